@@ -117,7 +117,7 @@ func (b *edge) handOver(k Key, epoch Epoch, num uint64) []Item {
 	}
 	items := b.itemsOf(in.sequence, num+1, in.buf.last)
 	for _, h := range in.far.held {
-		if h.Kind == ItemNotification {
+		if h.Kind == ItemNotification && !in.session.behind(h.Set) {
 			if h.Names = in.members.liveThere(h.Names, h.Set); len(h.Names) == 0 {
 				h.Kind, h.Reading = ItemPassed, nil
 			}

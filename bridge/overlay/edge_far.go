@@ -225,10 +225,14 @@ func (b *edge) unhold(in *inbox, it *Item) {
 	}
 }
 
+// behind reports whether a set is of a later attachment than the session's. This edge
+// cannot know which of its names have ended: what it has tested is held for the next edge.
+func (s *session) behind(set Epoch) bool { return set.Attachment > s.epoch.Attachment }
+
 // drain delivers what is held, as far as nothing is missing before it.
 func (b *edge) drain(in *inbox) {
 	f := in.far
-	for len(f.held) > 0 && f.held[0].From <= in.buf.last+1 {
+	for len(f.held) > 0 && f.held[0].From <= in.buf.last+1 && !in.session.behind(f.held[0].Set) {
 		it := f.held[0]
 		b.unhold(in, &it)
 		f.held = slices.Delete(f.held, 0, 1)

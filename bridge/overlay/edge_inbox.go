@@ -14,6 +14,7 @@ type inbox struct {
 	resumed uint64 // what the client had processed when it said hello
 	told    uint64 // the highest number that the client has been told of on this connection
 	endTold bool   // that the sequence has ended it was told on this connection
+	yields  bool   // what is next waits for its turn
 	next    Stamp  // of the key that follows one that has ended; 0: not known
 	far     *far   // of a key whose source is elsewhere
 }
@@ -21,7 +22,7 @@ type inbox struct {
 func (b *edge) addInbox(s *session, in *inbox) {
 	b.use(in.key.Source)
 	if _, awaited := s.awaits[in.key.Source]; s.roamed && !awaited && !s.follows(b, in.key.Source) {
-		b.await(s, in.key.Source)
+		b.awaitNew(s, in.key.Source)
 	}
 	at, _ := slices.BinarySearchFunc(s.inboxes, in.key, func(in *inbox, k Key) int { return in.key.Compare(k) })
 	s.inboxes = slices.Insert(s.inboxes, at, in)
@@ -100,9 +101,11 @@ func (b *edge) pump(in *inbox) {
 		case !s.conn.rights.allow(it.reading.Robot) || !b.alive(in.sequence, buf.next):
 			b.pass(in.sequence, buf.next)
 			continue
-		}
-		if !b.mayGo(in, buf.next) {
+		case !b.mayGo(in, buf.next) || !b.inTurn(in):
 			return
+		case len(it.names) == 0: // states that came too late
+			b.pass(in.sequence, buf.next)
+			continue
 		}
 		latest := b.onlyLatest(in.sequence, it)
 		buf.send(latest)
@@ -225,6 +228,7 @@ func (b *edge) ack(a *Ack) {
 	}
 	b.acknowledge(in, a.Num)
 	b.pump(in)
+	b.pumpYielding(s)
 }
 
 // acknowledge drops all up to num: A1.

@@ -198,6 +198,7 @@ func (b *edge) beginRoster(v *roster, m *Robots) {
 			s.awaits[v.broker] = left
 		}
 		b.tellRoster(s, v, s.upTo.Get(v.broker))
+		b.pumpYielding(s)
 	}
 }
 
@@ -249,7 +250,7 @@ func (s *session) follows(b *edge, id BrokerID) bool {
 // the device, is away for the session.
 func (b *edge) upAt(s *session, name string) (*roster, *Availability) {
 	for v := range b.rostersOf(s) {
-		if a := v.find(name); a != nil && a.Up && v.known() && !v.out {
+		if a := v.find(name); a != nil && a.Up && v.known() && !v.out && !b.movedOn(s, v, name) {
 			return v, a
 		}
 	}
@@ -276,8 +277,13 @@ func (b *edge) rostersOf(s *session) iter.Seq[*roster] {
 // client was told of it, up to version seen of the roster; 0: nothing.
 func (b *edge) tellState(s *session, v *roster, a *Availability, seen uint64, lost *uint64) {
 	robot, device := protocol.SplitAwayName(a.Robot)
-	if !s.conn.rights.allow(robot) {
+	if s.conn == nil || !s.conn.rights.allow(robot) {
 		return
+	}
+	if a.Turn != 0 {
+		if b.endTurn(s, robot); s.conn == nil { // L4
+			return
+		}
 	}
 	at, up := b.upAt(s, a.Robot)
 	_, away := s.away[a.Robot]
@@ -338,11 +344,19 @@ func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
 		return
 	}
 	for _, name := range v.names {
+		if b.arrived(s, v, v.robots[name]) && s.wants(name) {
+			s.miss(name)
+		}
+	}
+	for _, name := range v.names {
 		a := v.robots[name]
 		robot, device := protocol.SplitAwayName(name)
 		_, away := s.away[name]
 		news := !a.Up || away || s.missed[name] || seen > 0 && (a.Gone > seen || a.Dropped > seen) ||
 			device == "" && (v.out || len(s.away) > 0 && len(s.awayDevices(name)) > 0)
+		if a.Left && seen == 0 {
+			continue // the client has never had it from there
+		}
 		if news && s.wants(robot) {
 			b.tellState(s, v, a, seen, nil)
 		}

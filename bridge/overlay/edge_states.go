@@ -81,6 +81,9 @@ func (s *session) judge(k Key, seq uint64, r *Reading, names []protocol.Matched)
 // then: if it was told since that it is false, what is given again tells it.
 func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool {
 	st := s.states[n.ID][r.Robot]
+	if st != nil && r.Turn.before(st.reading.Turn) {
+		return true // inTurn sees whether it is too late
+	}
 	fresh := st == nil || st.source != k.Source || st.stamp != k.Stamp || seq > st.seq
 	if !fresh && st.over != 0 {
 		return false
@@ -119,13 +122,20 @@ func (b *edge) settleStates(s *session) {
 		return
 	}
 	var due [][2]string
+	moves := false
 	for id, of := range s.states { // a list to be sorted: order decides nothing
 		for robot, st := range of {
+			moves = moves || st.reading.Turn != 0
 			_, away := s.away[robot]
 			v := b.rosters[st.source]
 			if v != nil && s.subs[id] != nil && st.due(away, v.out) {
 				due = append(due, [2]string{id, robot})
 			}
+		}
+	}
+	if moves && s.local == nil { // endTurn will need a key here, and cannot wait for it
+		if b.enter(s, nil); s.conn == nil { // L4
+			return
 		}
 	}
 	slices.SortFunc(due, func(x, y [2]string) int { return cmp.Or(cmp.Compare(x[0], y[0]), cmp.Compare(x[1], y[1])) })
@@ -146,7 +156,7 @@ func (b *edge) settleStates(s *session) {
 		if s.conn == nil { // L4
 			return
 		}
-		if !v.out && !st.unsure {
+		if !v.out && !st.unsure && !b.movedOn(s, v, robot) {
 			b.askAgain(s, v, robot)
 		}
 	}
@@ -155,7 +165,12 @@ func (b *edge) settleStates(s *session) {
 // stillTrue reports whether the source here has given nothing since that a state of its
 // own follows from.
 func (b *edge) stillTrue(s *session, st *farState, id string) bool {
-	return s.local != nil && slices.ContainsFunc(b.source.statesOf(s.local.key), func(h HeldState) bool {
+	return s.local != nil && st.among(b.source.statesOf(s.local.key), id)
+}
+
+// among reports whether a state is one of those that its source has as true.
+func (st *farState) among(all []HeldState, id string) bool {
+	return slices.ContainsFunc(all, func(h HeldState) bool {
 		return h.ID == id && h.Reading.Robot == st.reading.Robot && h.Stamp == st.stamp && h.Seq == st.seq
 	})
 }
@@ -175,6 +190,7 @@ func (b *edge) tellInPlace(s *session, st *farState, id string) {
 	no := false
 	r := *st.reading
 	r.Arrived, r.refs, r.bare = 0, 0, nil
+	r.Turn = 0 // it is this edge's word
 	seq, given := b.source.givePassing(in.sequence, &r, []protocol.Matched{{ID: id, State: &no, Values: st.values}})
 	if !given {
 		return

@@ -26,8 +26,9 @@ type told struct {
 	listed bool   // its hello has told which robots are away
 	free   bool   // its attachment is not one more than the last
 	awaits map[BrokerID]int
-	blind  bool // which states of changes it was told is not known here
-	before bool // nor where it was before, and may have been told of this broker's robots
+	waited uint8 // periods since it came, up to awaitPeriods
+	blind  bool  // which states of changes it was told is not known here
+	before bool  // nor where it was before, and may have been told of this broker's robots
 }
 
 // nothingAwaited is in records an attachment under which no client comes from elsewhere.
@@ -88,7 +89,7 @@ func (b *edge) noteSeen(s *session) {
 // awaitTold has a session that comes from another edge, or may have been at one,
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
-	s.free, s.states = free, nil
+	s.free, s.states, s.turns = free, nil, nil
 	b.awaitAll(s, s.epoch.Attachment)
 }
 
@@ -96,6 +97,7 @@ func (b *edge) awaitTold(s *session, free bool) {
 // begun again since.
 func (b *edge) awaitAll(s *session, came uint64) {
 	s.roamed, s.came, s.blind, s.awaits = true, came, true, map[BrokerID]int{}
+	s.waited = 0
 	b.await(s, b.cfg.ID)
 	for _, in := range s.inboxes {
 		b.await(s, in.key.Source)
@@ -111,6 +113,19 @@ func (b *edge) await(s *session, id BrokerID) {
 	s.awaits[id] = awaitPeriods
 	if v := b.rosters[id]; v != nil && v.known() && s.upTo.Get(id) == 0 {
 		s.toldUpTo(id, v.version)
+	}
+}
+
+// awaitNew does so for a source broker that is new to a session that has roamed. In a
+// fleet new ones come at any time, so all waiting ends with that for the first.
+func (b *edge) awaitNew(s *session, id BrokerID) {
+	left := awaitPeriods
+	if b.cfg.Fleet {
+		left -= int(s.waited)
+	}
+	if left > 0 {
+		b.await(s, id)
+		s.awaits[id] = left
 	}
 }
 
@@ -156,6 +171,12 @@ func (s *session) miss(robot string) {
 func (b *edge) passAwaits(s *session) {
 	if s.conn == nil {
 		return
+	}
+	s.waited = min(s.waited+1, awaitPeriods)
+	for id, left := range s.awaits { // each by itself: order decides nothing
+		if left <= 1 {
+			b.missArrivals(s, b.rosters[id])
+		}
 	}
 	for _, id := range sortedKeys(s.awaits) {
 		if s.awaits[id]--; s.awaits[id] <= 0 {
@@ -204,7 +225,7 @@ func (b *edge) handTold(s *session) {
 	m.States = b.source.statesOf(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
 	for _, id := range sortedKeys(s.states) {
 		for _, robot := range sortedKeys(s.states[id]) {
-			if st := s.states[id][robot]; st.source != b.cfg.ID || st.over != 0 {
+			if st := s.states[id][robot]; st.source != b.cfg.ID || st.over != 0 && st.among(m.States, id) {
 				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.reading, st.values, st.over, st.by})
 			}
 		}

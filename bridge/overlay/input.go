@@ -103,6 +103,7 @@ type Advertise struct {
 	World   string
 	Devices []string // "laser:0" …; nil: not known yet, so anything can match
 	Bounds  []Bound  // of values; of what is left out nothing is known
+	Turn    Turn     // in which this broker reads it; the same until it is withdrawn
 }
 
 // Withdraw takes a robot's advertisement back.
@@ -130,6 +131,7 @@ type Reading struct {
 	JSON      []byte   // the reading as an object, which is JSON or CBOR (protocol.Seal); nil if nobody wants it
 	Messages  []byte   // what it came of: see protocol.Notify; nil if nobody wants them
 	Arrived   Instant  // when it was decoded, for measuring the way; 0: not known, or of an earlier life
+	Turn      Turn     // in which it was read; its source broker sets it
 	refs      int      // buffers that hold it
 	held      Instant  // since when any has
 	bare      *Reading // itself without messages, once it was needed
@@ -142,7 +144,7 @@ func (r *Reading) of(names []protocol.Matched) *Reading {
 		return r
 	}
 	if r.bare == nil {
-		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived}
+		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived, Turn: r.Turn}
 	}
 	return r.bare
 }

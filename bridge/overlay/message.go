@@ -295,6 +295,7 @@ type Advertisement struct {
 	Bounds  []Bound
 	Refused bool    // the registry has given its name to another broker
 	Claimed Instant // since when the broker advertises it, of a bulletin
+	Turn    Turn
 }
 
 // Refusals tells a broker which of its robots have the name of another
@@ -415,6 +416,8 @@ type Availability struct {
 	Dropped   uint64  // with which readings of it were lost last; 0: never
 	Lost      uint64  // how many in all, as far as known
 	Uncounted bool    // the last time it was not known how many
+	Turn      Turn    // in which its broker reads the robot, or did last
+	Left      bool    // that broker, of a fleet, does not read it now: another may
 }
 
 // Told hands over to a client's new edge what the client was told of robots.

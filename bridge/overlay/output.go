@@ -124,6 +124,7 @@ type RobotRefused struct {
 	Refused bool
 	Holder  BrokerID
 	Rival   BrokerID
+	Fleet   bool // it is of a fleet: another broker has a later turn, which is no mistake
 }
 
 // QueueDoubled reports that another broker declares a queue that this one does, too.

@@ -33,7 +33,9 @@ type Config struct {
 	Disk          int64                // bytes of what of it is stored, about; default 8 GB
 	Queues        []QueueConfig        // that live here, with or without servers
 	Neighbours    bool                 // it is to have some: no queue begins here before they have had the time to say which there are
-	ReplayBytes   int                  // of notifications that a replay message carries, about; default ReplayBytes
+	// Fleet says that robots come to this broker and go on to others, in turns.
+	Fleet       bool
+	ReplayBytes int // of notifications that a replay message carries, about; default ReplayBytes
 }
 
 // Mode says where the registry of a network is. It is one for the whole network.
@@ -334,6 +336,7 @@ func (b *Broker) passTime() {
 		}
 		b.edge.refreshKeys(s)
 		b.edge.passAwaits(s)
+		b.edge.pumpYielding(s)
 		b.edge.settleStates(s)
 		if s.elsewhere != 0 {
 			b.edge.handTold(s)

@@ -211,8 +211,11 @@ type tasksToRegistry interface {
 	answeredFrom(robot string, from BrokerID, found bool) (elsewhere bool)
 }
 
-// tasksToSource is what they ask of the source: whether it reads a robot.
-type tasksToSource interface{ readsRobot(string) bool }
+// tasksToSource is what they ask of the source: whether it reads a robot, and since when.
+type tasksToSource interface {
+	readsRobot(string) bool
+	cameWithin(robot string, d Duration) bool
+}
 
 // registryToNetwork is what it says to others.
 type registryToNetwork interface {

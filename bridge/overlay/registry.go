@@ -84,7 +84,7 @@ func (b *registry) onRegister(from BrokerID, m *Register) {
 		r.version, r.known = m.Version, true
 		robots := make([]*robot, 0, len(m.Robots))
 		for _, a := range m.Robots {
-			robots = append(robots, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, refused: a.Refused})
+			robots = append(robots, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, refused: a.Refused, turn: a.Turn})
 		}
 		b.claim(from, robots)
 	case r.version != m.Version || !r.known:

@@ -105,7 +105,7 @@ func (b *central) linkUp(BrokerID) { b.source.hastenRegister() }
 // whereIs returns the broker that a question about a robot goes to: one that
 // answered such before, or the registry.
 func (b *central) whereIs(robot string) (to BrokerID, passesOn bool) {
-	if at := b.places[robot]; at != "" {
+	if at := b.places[robot]; at != "" && (b.network.reaches(at) || !b.network.reaches(b.cfg.Registry)) { // else it may have moved
 		return at, false
 	}
 	return b.cfg.Registry, true

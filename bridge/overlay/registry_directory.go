@@ -99,3 +99,14 @@ func (b *directory) rival(name string, but BrokerID) (lowest BrokerID) {
 	}
 	return lowest
 }
+
+// topRank returns the highest rank with which a name is advertised. Only brokers with
+// that rank can have the name.
+func (b *directory) topRank(name string) (top uint64) {
+	for _, all := range b.robots { // the highest: order decides nothing
+		if one := all[name]; one != nil {
+			top = max(top, one.turn.rank())
+		}
+	}
+	return top
+}

@@ -37,7 +37,7 @@ func (b *flooded) apply(e *bulletin, m *BulletinMessage) {
 	touched := map[string]bool{}
 	for i := range m.Robots {
 		a := &m.Robots[i]
-		b.advertise(e.broker, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, claimed: a.Claimed})
+		b.advertise(e.broker, &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, claimed: a.Claimed, turn: a.Turn})
 		touched[a.Robot] = true
 	}
 	for _, name := range m.Withdrawn {
@@ -127,5 +127,5 @@ func (b *flooded) whole(e *bulletin) *BulletinMessage {
 }
 
 func (r *robot) advertisement() Advertisement {
-	return Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Claimed: r.claimed}
+	return Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Claimed: r.claimed, Turn: r.turn}
 }

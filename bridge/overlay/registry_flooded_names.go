@@ -35,9 +35,9 @@ func (b *flooded) holderOf(name string, only BrokerID) (holder BrokerID) {
 	case b.claims[name] == 1 && b.robots[only][name] != nil:
 		return only
 	}
-	oldest := never
+	oldest, top := never, b.topRank(name)
 	for id, all := range b.robots { // the oldest, then the lowest: order decides nothing
-		if one := all[name]; one != nil && (one.claimed < oldest || one.claimed == oldest && id < holder) {
+		if one := all[name]; one != nil && one.turn.rank() == top && (one.claimed < oldest || one.claimed == oldest && id < holder) {
 			holder, oldest = id, one.claimed
 		}
 	}
@@ -52,7 +52,7 @@ func (b *flooded) refuse(again bool) {
 		switch holder := b.holders[name]; {
 		case holder != b.cfg.ID:
 			m.Refused = append(m.Refused, Refusal{Robot: name, Broker: holder})
-		case b.claims[name] > 1:
+		case b.claims[name] > 1 && b.robots[b.cfg.ID][name].turn == 0:
 			m.Rivals = append(m.Rivals, Refusal{Robot: name, Broker: b.rival(name, b.cfg.ID)})
 		}
 	}

@@ -68,8 +68,8 @@ func (b *flooded) changedRobots(m *BulletinMessage) {
 	all := b.source.registration(true).Robots
 	for _, a := range all {
 		stays[a.Robot] = true
-		one := &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, claimed: a.Claimed}
-		if old := b.robots[b.cfg.ID][a.Robot]; old == nil || !old.matchesAs(one) || old.claimed != one.claimed {
+		one := &robot{name: a.Robot, world: a.World, devices: a.Devices, bounds: a.Bounds, claimed: a.Claimed, turn: a.Turn}
+		if old := b.robots[b.cfg.ID][a.Robot]; old == nil || !old.matchesAs(one) || old.claimed != one.claimed || old.turn != one.turn {
 			b.advertise(b.cfg.ID, one)
 			touched[a.Robot] = true
 			m.Robots = append(m.Robots, one.advertisement())

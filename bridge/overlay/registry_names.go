@@ -17,7 +17,7 @@ func (b *registry) claim(id BrokerID, robots []*robot) {
 	touched := map[string]bool{}
 	for _, one := range robots {
 		stays[one.name] = true
-		if old := b.advertise(id, one); old == nil || old.refused != one.refused {
+		if old := b.advertise(id, one); old == nil || old.refused != one.refused || old.turn != one.turn {
 			touched[one.name] = true
 		}
 	}
@@ -52,17 +52,17 @@ func (b *registry) holdAll(names map[string]bool, also BrokerID) {
 	}
 }
 
-// hold gives a name to a broker: the one that has it, as long as it advertises
-// it; else the lowest that was not refused it; else, after a while, the lowest.
+// hold gives a name to a broker of the top rank: the one that has it, as long as it
+// advertises it; else the lowest that was not refused it; else, after a while, the lowest.
 func (b *registry) hold(name string, settled bool) {
-	before := b.holders[name]
-	if b.robots[before][name] != nil {
+	before, top := b.holders[name], b.topRank(name)
+	if one := b.robots[before][name]; one != nil && one.turn.rank() == top {
 		return
 	}
 	var first, refused BrokerID
 	for id, all := range b.robots { // the lowest: order decides nothing
 		switch one := all[name]; {
-		case one == nil:
+		case one == nil || one.turn.rank() < top:
 		case one.refused && (refused == "" || id < refused):
 			refused = id
 		case !one.refused && (first == "" || id < first):
@@ -104,7 +104,7 @@ func (b *registry) refuse(id BrokerID) {
 		switch {
 		case holder != id:
 			refused = append(refused, Refusal{Robot: name, Broker: holder})
-		case b.claims[name] > 1:
+		case b.claims[name] > 1 && b.robots[id][name].turn == 0:
 			rivals = append(rivals, Refusal{Robot: name, Broker: b.rival(name, id)})
 		}
 	}

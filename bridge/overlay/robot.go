@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
@@ -14,7 +15,8 @@ type robot struct {
 	refused     bool          // the name is another broker's
 	holder      BrokerID      // whose
 	rival       BrokerID      // another broker that was refused it
-	claimed     Instant       // since when it is advertised, of a bulletin
+	claimed     Instant       // since when it is advertised
+	turn        Turn
 }
 
 // matchesAs reports whether the registry's test of two advertisements of a
@@ -107,4 +109,20 @@ func (r *robots) anyCanMatch(sub *sub) bool {
 		}
 	}
 	return false
+}
+
+// Turn orders the brokers that read a robot of a fleet one after the other: each has a
+// higher one than the broker before. That one may be dead, or cut off, so nothing waits
+// for it to give the robot up. 0: the robot is a broker's own.
+type Turn uint64
+
+// before reports whether both are turns of a fleet, and t is the earlier.
+func (t Turn) before(other Turn) bool { return t != 0 && t < other }
+
+// rank orders claims to a name: a broker's own robot first, then the latest turn.
+func (t Turn) rank() uint64 {
+	if t == 0 {
+		return math.MaxUint64
+	}
+	return uint64(t)
 }

@@ -40,7 +40,7 @@ func (b *source) startClaims() {
 		if since := b.claimed[name]; since < 0 {
 			gone = min(-since, b.now)
 		}
-		b.own.put(&Availability{Robot: name, Since: gone, Changed: b.own.version, Gone: b.own.version})
+		b.own.put(&Availability{Robot: name, Since: gone, Changed: b.own.version, Gone: b.own.version, Left: b.cfg.Fleet})
 	}
 }
 
@@ -60,4 +60,11 @@ func (b *source) forgetClaims() {
 			b.record(&ClaimRecord{Robot: name})
 		}
 	}
+}
+
+// cameWithin reports whether a robot of a fleet has come to this broker less than d ago.
+// The keys of commands that are older stay with the broker before.
+func (b *source) cameWithin(name string, d Duration) bool {
+	r := b.robots.named[name]
+	return r != nil && r.turn != 0 && Duration(b.now-r.claimed) < d
 }

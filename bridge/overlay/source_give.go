@@ -29,6 +29,11 @@ func (b *source) matched(m *Matched) {
 		b.stats.Stray++
 		return
 	}
+	if b.cfg.Fleet {
+		if r := b.robots.named[m.Reading.Robot]; r != nil {
+			m.Reading.Turn = r.turn
+		}
+	}
 	var given *GivenRecord
 	for i := range m.Hits {
 		hit := &m.Hits[i]

@@ -21,7 +21,7 @@ func (b *source) ownVersion() uint64 {
 
 // robotState takes what has become of a robot of this broker.
 func (b *source) robotState(in *RobotState) {
-	r := b.robot(in.Robot)
+	r := b.robot(in.Robot, 0)
 	if in.Device != "" {
 		if !r.refused {
 			b.deviceState(in)
@@ -31,6 +31,9 @@ func (b *source) robotState(in *RobotState) {
 	up := in.State == protocol.RobotUp
 	if in.State != protocol.RobotOverflow && up == r.now.Up {
 		return
+	}
+	if up && b.newTurn { // others hear of the turn before its readings, however many robots there are
+		b.newTurn, b.newsAt, b.hastenAt = false, b.now, b.now
 	}
 	before, a := b.own.version, *r.now
 	a.Changed = b.ownVersion()
@@ -100,11 +103,14 @@ func (b *source) disappear(r *robot) {
 	}
 	b.endStates(r.name)
 	before, version := b.own.version, b.ownVersion()
-	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version}
+	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
 	if !old.Up && old.Before == 0 {
 		b.own.remove(r.name)
 		b.ownWhole = version
 	} else if old.Up {
+		b.own.put(gone)
+	} else if gone.Left {
+		gone.Since, gone.Before, gone.Gone = old.Since, old.Before, old.Gone
 		b.own.put(gone)
 	}
 	b.edge.tellChange(&b.own, gone, old, before)
@@ -201,7 +207,7 @@ func (b *source) registration(whole bool) *Register {
 	if whole {
 		for _, name := range b.robots.names {
 			r := b.robots.named[name]
-			m.Robots = append(m.Robots, Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Refused: r.refused, Claimed: b.claimed[name]})
+			m.Robots = append(m.Robots, Advertisement{Robot: r.name, World: r.world, Devices: r.devices, Bounds: r.bounds, Refused: r.refused, Claimed: b.claimed[name], Turn: r.turn})
 		}
 	}
 	return m
@@ -237,7 +243,7 @@ func (b *source) onRefusals(m *Refusals) {
 		} else if moved {
 			b.appear(r)
 		}
-		b.put(&RobotRefused{Robot: name, Refused: refused, Holder: holder, Rival: r.rival})
+		b.put(&RobotRefused{Robot: name, Refused: refused, Holder: holder, Rival: r.rival, Fleet: r.turn != 0})
 	}
 }
 
@@ -253,7 +259,7 @@ func (b *source) isRefused(robot string) bool {
 // advertise registers a robot: sets that can match it come into the local
 // registry now (6).
 func (b *source) advertise(in *Advertise) {
-	r := b.robot(in.Robot)
+	r := b.robot(in.Robot, in.Turn)
 	r.world, r.devices, r.bounds = in.World, slices.Clone(in.Devices), slices.Clone(in.Bounds)
 	if in.Devices != nil && r.devices == nil {
 		r.devices = []string{}
@@ -264,10 +270,11 @@ func (b *source) advertise(in *Advertise) {
 }
 
 // robot returns the robot's registration, a new one if need be.
-func (b *source) robot(name string) *robot {
+func (b *source) robot(name string, turn Turn) *robot {
 	r := b.robots.named[name]
 	if r == nil {
-		r = &robot{name: name, now: &Availability{Robot: name, Up: slices.Contains(b.goOn, name), Since: b.now}}
+		r = &robot{name: name, turn: turn, claimed: b.now, now: &Availability{Robot: name, Up: slices.Contains(b.goOn, name), Since: b.now, Turn: turn}}
+		b.newTurn = b.newTurn || turn != 0
 		b.robots.named[name] = r
 		at, _ := slices.BinarySearch(b.robots.names, name)
 		b.robots.names = slices.Insert(b.robots.names, at, name)
@@ -297,6 +304,9 @@ func (b *source) withdraw(in *Withdraw) {
 	b.robots.names = slices.Delete(b.robots.names, at, at+1)
 	b.robots.version++
 	b.disclaim(in.Robot)
+	if r.turn != 0 && r.refused { // it may come back, as a new one
+		b.put(&RobotRefused{Robot: r.name, Fleet: true})
+	}
 	b.advertised()
 	b.disappear(r)
 }

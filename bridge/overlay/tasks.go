@@ -146,7 +146,7 @@ type tasks struct {
 func newTasks(s *step, edge tasksToEdge, source tasksToSource, network tasksToNetwork, registry tasksToRegistry) *tasks {
 	t := &tasks{
 		directory: &queueDirectory{step: s, network: network, heard: map[BrokerID]*heardQueues{}, places: map[string]queuePlace{}},
-		home:      newTaskHome(s, network, registry),
+		home:      newTaskHome(s, source, network, registry),
 		edge:      newTaskEdge(s, edge, source, network, registry),
 	}
 	t.directory.home, t.home.directory, t.edge.directory, t.edge.home = t.home, t.directory, t.directory, t.home

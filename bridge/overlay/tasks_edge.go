@@ -33,6 +33,7 @@ type taskClient struct {
 	client     string
 	attachment uint64
 	anonymous  bool
+	resumed    Instant                // when its hello went on with a session, at a broker of a fleet; else 0
 	waits      map[string]*taskWait   // by key
 	serves     map[string]*TaskServe  // by id
 	homes      map[string]BrokerID    // of those: where they were said to be served last
@@ -57,6 +58,7 @@ type taskWait struct {
 	replied   bool // and the answer: it waits for the client's acknowledgement
 	cancelled bool
 	began     Instant
+	sent      Instant // when a broker may have got the request first; 0: none has
 	until     Instant
 	ttl       Duration
 	asked     Instant           // when its home was asked last
@@ -110,13 +112,17 @@ func (e *taskEdge) here(client string, attachment uint64) *taskClient {
 
 // hello takes the tasks that a client waits for, and those that it has in hand.
 func (e *taskEdge) hello(h *Hello) {
-	if len(h.Tasks) == 0 {
+	resumes := e.cfg.Fleet && h.Session != ""
+	if len(h.Tasks) == 0 && !resumes {
 		return
 	}
 	if _, _, _, ok := e.edge.clientOn(h.Conn); !ok {
 		return // it was refused
 	}
 	p := e.client(h.Conn, "")
+	if resumes {
+		p.resumed = e.now
+	}
 	for _, word := range h.Tasks {
 		if number, home, ok := parseTaskWord(word); ok {
 			p.hands[word] = &taskInHand{number, home}
@@ -197,6 +203,9 @@ func (e *taskEdge) request(in *RequestTask) {
 		key: key, id: in.ID, robot: in.Robot, began: e.now, until: e.now + Instant(ttl), ttl: ttl, asked: e.now, pause: Instant(e.cfg.Heartbeat),
 		request: &TaskRequest{Client: p.client, Attachment: p.attachment, Key: key, ID: in.ID, Queue: in.Queue, Robot: in.Robot, TTL: ttl, Body: in.Body},
 	}
+	if p.resumed != 0 && e.now < p.resumed+Instant(e.cfg.Heartbeat) { // it may have said it at its edge before
+		w.sent = e.now - Instant(max(ttl, defaultTTL))
+	}
 	e.bytes += int64(len(in.Body))
 	p.waits[key] = w
 	e.sendRequest(p, w)
@@ -239,6 +248,10 @@ func (e *taskEdge) sendRequest(p *taskClient, w *taskWait) {
 		w.home = to
 	}
 	if to != "" && e.network.reaches(to) {
+		if m.Robot != "" && w.sent != 0 {
+			m.Age = Duration(max(e.now-w.sent, 1))
+		}
+		w.sent = cmp.Or(w.sent, e.now)
 		e.network.route(to, &m)
 	}
 }

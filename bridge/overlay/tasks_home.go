@@ -11,6 +11,7 @@ import (
 // and how they have ended.
 type taskHome struct {
 	*step
+	source    tasksToSource
 	network   tasksToNetwork
 	registry  tasksToRegistry
 	directory *queueDirectory
@@ -67,9 +68,9 @@ type task struct {
 // taskOverhead is about what a task takes beside its body, bytes.
 const taskOverhead = 400
 
-func newTaskHome(s *step, network tasksToNetwork, registry tasksToRegistry) *taskHome {
+func newTaskHome(s *step, source tasksToSource, network tasksToNetwork, registry tasksToRegistry) *taskHome {
 	return &taskHome{
-		step: s, network: network, registry: registry,
+		step: s, source: source, network: network, registry: registry,
 		queues: map[string]*taskQueue{}, tasks: map[uint64]*task{}, byKey: map[taskKey]*task{}, holders: map[string]*taskHolder{},
 		tombs: tombs{until: map[taskKey]Instant{}},
 	}
@@ -135,6 +136,7 @@ func (h *taskHome) isReader(from BrokerID, m *TaskRequest) bool {
 		return true
 	case at == "":
 		refuse(protocol.NotFound, noRobot(m.Robot))
+	case !h.network.reaches(at) && m.Age > 0: // it may have been carried out: no refusal is true
 	case !h.network.reaches(at):
 		refuse(protocol.Unavailable, "broker "+string(at)+", which reads the robot, is out of reach")
 	default:
@@ -150,6 +152,9 @@ func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 	size := int64(len(m.Body) + taskOverhead)
 	if h.bytes+size > h.cfg.Memory/4 {
 		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " take all the memory that they may"}
+	}
+	if m.Robot != "" && h.source.cameWithin(m.Robot, m.Age) {
+		return nil, &outcome{code: protocol.Unknown, message: "the robot has moved to another broker meanwhile; the one before may have carried the command out"}
 	}
 	q := h.queues[m.Queue]
 	if m.Robot != "" {

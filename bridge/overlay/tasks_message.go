@@ -34,6 +34,7 @@ type TaskRequest struct {
 	Left       Duration
 	TTL        Duration
 	Body       []byte
+	Age        Duration // of a command: how long ago a broker may have got it first
 }
 
 // TaskRenew asks for a TaskRequest once more, if its client still waits: it may be

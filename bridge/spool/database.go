@@ -139,7 +139,7 @@ func (s *Store) check(tx *bbolt.Tx) error {
 		return &damagedError{err}
 	}
 	v := readNumber(version)
-	if v < oldestVersion || v > formatVersion {
+	if v < OldestVersion || v > FormatVersion {
 		return versionError(int(v))
 	}
 	broker, err := unseal(keyBroker, meta.Get(keyBroker))
@@ -149,7 +149,7 @@ func (s *Store) check(tx *bbolt.Tx) error {
 	if overlay.BrokerID(broker) != s.cfg.Broker {
 		return fmt.Errorf("it is the store of broker %q, and this is %q; give this broker a directory of its own, or its old id", broker, s.cfg.Broker)
 	}
-	if v < formatVersion {
+	if v < FormatVersion {
 		return errOlder
 	}
 	for _, name := range buckets {
@@ -167,7 +167,7 @@ func (s *Store) prepare(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	return cmp.Or(put(tx, bucketMeta, keyVersion, number(formatVersion)), put(tx, bucketMeta, keyBroker, []byte(s.cfg.Broker)))
+	return cmp.Or(put(tx, bucketMeta, keyVersion, number(FormatVersion)), put(tx, bucketMeta, keyBroker, []byte(s.cfg.Broker)))
 }
 
 // put writes a value, sealed by a checksum of it and its key: bbolt has none

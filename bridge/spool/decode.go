@@ -146,6 +146,13 @@ func (d *decoder) pointer(f reflect.Value) {
 
 func (d *decoder) reading() *overlay.Reading {
 	r := &overlay.Reading{Robot: d.text(), Interface: d.text(), Index: int(d.uvarint()), Time: d.float(), JSON: d.bytes()}
+	if len(r.JSON) > 0 && r.JSON[0] == withTurn {
+		rest := &decoder{b: r.JSON[1:]}
+		r.Turn = overlay.Turn(rest.uvarint())
+		if r.JSON = rest.b; r.Turn == 0 {
+			d.fail(errShort)
+		}
+	}
 	if len(r.JSON) > 0 && r.JSON[0] == withMessages {
 		both := &decoder{b: r.JSON[1:]}
 		r.JSON, r.Messages = both.raw(), both.b

@@ -13,7 +13,7 @@ import (
 )
 
 // Kinds of records, as written. They are part of the store's format: a change
-// of one, or of the fields of what it stands for, is another formatVersion.
+// of one, or of the fields of what it stands for, is another FormatVersion.
 const (
 	kindStamp = iota + 1
 	kindSession
@@ -160,17 +160,22 @@ func appendReading(b []byte, r *overlay.Reading) []byte {
 	b = appendText(b, r.Interface)
 	b = binary.AppendUvarint(b, uint64(r.Index))
 	b = binary.BigEndian.AppendUint64(b, math.Float64bits(r.Time))
-	if r.Messages == nil {
-		return appendBytes(b, r.JSON)
+	head := make([]byte, 0, 2*(1+binary.MaxVarintLen64))
+	if r.Turn != 0 {
+		head = binary.AppendUvarint(append(head, withTurn), uint64(r.Turn))
 	}
-	head := binary.AppendUvarint([]byte{withMessages}, uint64(len(r.JSON)))
+	if r.Messages != nil {
+		head = binary.AppendUvarint(append(head, withMessages), uint64(len(r.JSON)))
+	}
 	b = binary.AppendUvarint(b, uint64(len(head)+len(r.JSON)+len(r.Messages)))
 	return append(append(append(b, head...), r.JSON...), r.Messages...)
 }
 
-// withMessages stands before the object of a reading, with its length, if its
-// messages follow it. An object begins with a brace.
-const withMessages = 0
+// What may stand before the object of a reading, which begins with neither.
+const (
+	withMessages = 0 // the object's length: the reading's messages follow it
+	withTurn     = 1 // the reading's turn; it stands first
+)
 
 // appendHits writes hits as differences, each from the one before: names of
 // subscriptions, which are often the same, only where they are others.

@@ -58,6 +58,7 @@ func all() []overlay.Record {
 		&overlay.TaskAnsweredRecord{Number: 2, Until: 1 << 50, Code: protocol.Unknown, Message: "it may have been"},
 		&overlay.TaskAnsweredRecord{Number: 3, Until: 1 << 50, Body: []byte(`1`)},
 		&overlay.TaskEndedRecord{Number: 2},
+		&overlay.StateRecord{Handle: 1, ID: "a", Reading: &overlay.Reading{Robot: "r0", Turn: 300, JSON: []byte(`{}`), Messages: []byte("m")}},
 	}
 }
 
@@ -86,7 +87,7 @@ func TestEncode(t *testing.T) {
 // TestFormat: what this version of the format looks like stays as it is, so that
 // every program of the version reads it.
 func TestFormat(t *testing.T) {
-	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", formatVersion))
+	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", FormatVersion))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +97,7 @@ func TestFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.HasPrefix(want, b) {
-			t.Fatalf("a %T is written as %x, and was as %.60x; expected the same, or another formatVersion", r, b, want)
+			t.Fatalf("a %T is written as %x, and was as %.60x; expected the same, or another FormatVersion", r, b, want)
 		}
 		want = want[len(b):]
 	}

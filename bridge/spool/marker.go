@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// formatVersion is that of everything in the directory.
-const formatVersion = 7
+// FormatVersion is that of everything in the directory.
+const FormatVersion = 8
 
-// oldestVersion is the first that this program reads: 5 has claims to robots' names
-// beside what 4 has, 6 the terms of a pair, 7 tasks.
-const oldestVersion = 4
+// OldestVersion is the first that this program reads: 5 has claims to robots' names
+// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings.
+const OldestVersion = 4
 
 // markerSize is the size of the marker file. It is written once and then
 // overwritten in place, which needs no space on the disk.

@@ -175,7 +175,7 @@ func (s *Store) complete(p *plan) error {
 		s.wakeUp() // writing failed since: once more
 		return nil
 	case s.incomplete && s.appended:
-		if err := (marker{Version: formatVersion, Boot: s.boot}).write(s.marker, !s.cfg.noSync); err != nil {
+		if err := (marker{Version: FormatVersion, Boot: s.boot}).write(s.marker, !s.cfg.noSync); err != nil {
 			return err
 		}
 		s.incomplete = false

@@ -160,7 +160,7 @@ func (s *Store) open() (err error) {
 		return err
 	}
 	s.incomplete = s.restored.Lost // until the broker has said how it goes on
-	return marker{Version: formatVersion, Boot: s.boot, Incomplete: s.incomplete}.write(s.marker, !s.cfg.noSync)
+	return marker{Version: FormatVersion, Boot: s.boot, Incomplete: s.incomplete}.write(s.marker, !s.cfg.noSync)
 }
 
 func (s *Store) lose(why string) {
@@ -176,7 +176,7 @@ func (s *Store) openMarker() (left marker, known bool, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return marker{}, false, err
 	}
-	if left, known = parseMarker(text); known && (left.Version < oldestVersion || left.Version > formatVersion) {
+	if left, known = parseMarker(text); known && (left.Version < OldestVersion || left.Version > FormatVersion) {
 		return marker{}, false, versionError(left.Version)
 	}
 	s.marker, err = os.OpenFile(s.path("marker"), os.O_RDWR|os.O_CREATE, 0o600)
@@ -185,7 +185,7 @@ func (s *Store) openMarker() (left marker, known bool, err error) {
 
 func versionError(version int) error {
 	return fmt.Errorf("its format is version %d, and this program reads versions %d to %d; start the program that wrote it, or move the directory away (what waits in it for absent clients is then lost)",
-		version, oldestVersion, formatVersion)
+		version, OldestVersion, FormatVersion)
 }
 
 // openTails reads what was appended and did not come into the database.
@@ -340,7 +340,7 @@ func (s *Store) lack(err error) {
 		return
 	}
 	s.incomplete = true
-	if err := (marker{Version: formatVersion, Boot: s.boot, Incomplete: true}).write(s.marker, false); err != nil {
+	if err := (marker{Version: FormatVersion, Boot: s.boot, Incomplete: true}).write(s.marker, false); err != nil {
 		s.err = errors.Join(s.err, err)
 	}
 }
@@ -397,7 +397,7 @@ func (s *Store) wakeUp() {
 func (s *Store) Close() error {
 	err := s.commit()
 	if err == nil && !s.incomplete {
-		err = marker{Version: formatVersion, Boot: s.boot, Clean: true}.write(s.marker, !s.cfg.noSync)
+		err = marker{Version: FormatVersion, Boot: s.boot, Clean: true}.write(s.marker, !s.cfg.noSync)
 	}
 	return errors.Join(err, s.closeFiles())
 }

@@ -137,7 +137,7 @@ func TestOtherBroker(t *testing.T) {
 func TestVersion(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	m := marker{Version: formatVersion + 1, Boot: "boot", Clean: true}
+	m := marker{Version: FormatVersion + 1, Boot: "boot", Clean: true}
 	s.Close()
 	f, err := os.OpenFile(filepath.Join(dir, "marker"), os.O_RDWR, 0)
 	if err != nil {
@@ -147,7 +147,7 @@ func TestVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.Close()
-	if _, err := Open(Config{Dir: dir, Broker: "b1"}); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("version %d, and this program reads versions %d to %d; start the program that wrote it", formatVersion+1, oldestVersion, formatVersion)) {
+	if _, err := Open(Config{Dir: dir, Broker: "b1"}); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("version %d, and this program reads versions %d to %d; start the program that wrote it", FormatVersion+1, OldestVersion, FormatVersion)) {
 		t.Fatal(err)
 	}
 }
@@ -164,7 +164,7 @@ func TestOlderVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := db.Update(func(tx *bbolt.Tx) error {
-		return errors.Join(tx.DeleteBucket(bucketClaims), tx.DeleteBucket(bucketTasks), tx.DeleteBucket(bucketHeld), tx.DeleteBucket(bucketAnswers), put(tx, bucketMeta, keyVersion, number(oldestVersion)))
+		return errors.Join(tx.DeleteBucket(bucketClaims), tx.DeleteBucket(bucketTasks), tx.DeleteBucket(bucketHeld), tx.DeleteBucket(bucketAnswers), put(tx, bucketMeta, keyVersion, number(OldestVersion)))
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestOlderVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := (marker{Version: oldestVersion, Boot: "boot", Clean: true}).write(f, false); err != nil {
+	if err := (marker{Version: OldestVersion, Boot: "boot", Clean: true}).write(f, false); err != nil {
 		t.Fatal(err)
 	}
 	f.Close()

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"errors"
 	"testing"
 
 	"callboard/bridge/overlay"
@@ -17,10 +18,11 @@ func TestMemory(t *testing.T) {
 				records = append(records, b...)
 			}
 			return &Life{
-				Store: m, Records: records, Refuse: m.Refuse,
-				Crash: func(TB) *Life { return live(NewMemory(m.Survive(survives))) },
-				Close: func() {},
-				Keep:  func(_ TB, more int) { m.Keep(more) },
+				Store: m, Records: records,
+				Refuse: func(TB) error { why := errors.New("followed"); m.Refuse(why); return why },
+				Crash:  func(TB) *Life { return live(NewMemory(m.Survive(survives))) },
+				Close:  func() {},
+				Keep:   func(_ TB, more int) { m.Keep(more) },
 			}
 		}
 		Test(t, func(TB) *Life { return live(NewMemory(nil)) })

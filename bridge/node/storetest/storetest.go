@@ -30,13 +30,13 @@ type TB interface {
 // Life is a store from its opening to a crash.
 type Life struct {
 	Store
-	Records []overlay.Record     // what earlier lives have left
-	Lost    bool                 // some may be missing at the end
-	Crash   func(t TB) *Life     // ends it as a killed process does, and opens it again
-	Close   func()               // ends it for good
-	Rest    func(t TB)           // brings what has been appended to where it stays; nil: it is there
-	Keep    func(t TB, more int) // lets so many batches more be kept; nil: each is when it is appended
-	Refuse  func(why error)      // has what is not kept refused; nil: that does not happen
+	Records []overlay.Record       // what earlier lives have left
+	Lost    bool                   // some may be missing at the end
+	Crash   func(t TB) *Life       // ends it as a killed process does, and opens it again
+	Close   func()                 // ends it for good
+	Rest    func(t TB)             // brings what has been appended to where it stays; nil: it is there
+	Keep    func(t TB, more int)   // lets so many batches more be kept; nil: each is when it is appended
+	Refuse  func(t TB) (why error) // has what is not kept refused; nil: that does not happen
 }
 
 // Test holds a kind of store against the rules; open begins the first life of one.
@@ -118,11 +118,10 @@ func refused(t *testing.T, life *Life) {
 	life.Keep(t, 1000)
 	before := len(h.records)
 	r.Step(&overlay.Hello{Conn: 1, Client: "x", Subscriptions: []*overlay.Subscription{Subscription("a", "")}})
-	why := errors.New("another one has followed this broker")
 	for len(life.Changed()) > 0 {
 		<-life.Changed()
 	}
-	life.Refuse(why)
+	why := life.Refuse(t)
 	<-life.Changed()
 	kept, err := life.Kept()
 	if !errors.Is(err, why) {

@@ -174,7 +174,7 @@ var mutants = []mutanttest.Mutant{
 		From: "	if b.isDead(k) {\n		b.tell(from, &GoneMessage{Key: k})", To: "	if m.Num > 1<<60 && b.isDead(k) {\n		b.tell(from, &GoneMessage{Key: k})",
 		Survives: "haste only: L2 answers broken, and the subscribe of the renewal meets the tombstone"},
 	{Rule: "inbox: in sequence", In: "edge.drain",
-		From: "for len(f.held) > 0 && f.held[0].From <= in.buf.last+1 {", To: "for len(f.held) > 0 {"},
+		From: " && f.held[0].From <= in.buf.last+1", To: ""},
 	{Rule: "inbox: once", In: "edge.arrive",
 		From: "it.To < it.From || it.To < want ||", To: "it.To < it.From ||",
 		Survives: "drain drops what is before its turn, too"},
@@ -356,7 +356,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "told: an edge that waits itself tells since when", In: "edge.takeTold",
 		From: "awaited(x.Broker) && (before == 0 || x.Version < before || x.At > s.toldAt[x.Broker]) {", To: "awaited(x.Broker) && before+1 == 0 {"},
 	{Rule: "told: a client that is not here is told nothing", In: "edge.passAwaits",
-		From: "	if s.conn == nil {\n		return\n	}\n	for _, id := range sortedKeys(s.awaits) {", To: "	for _, id := range sortedKeys(s.awaits) {"},
+		From: "	if s.conn == nil {\n		return\n	}\n", To: ""},
 	{Rule: "told: only of what it covers", In: "edge.takeTold",
 		From: "awaited(source) && (m.covers(source) || m.knownAt(source) > s.toldAt[source]) && !s.listed {", To: "awaited(source) && !s.listed {"},
 	{Rule: "told: what an edge knows that waits itself is older", In: "Told.knownAt",
@@ -487,6 +487,30 @@ var mutants = []mutanttest.Mutant{
 		From: "	if !b.registry.remembersNamed() {\n", To: "	if b == nil {\n"},
 	{Rule: "D6: a question goes straight to the broker", In: "flooded.whereIs",
 		From: "return b.holders[robot], false }", To: "return b.network.neighbours()[0], true }"},
+	{Rule: "turns: the latest has the name, at one registry", In: "registry.hold",
+		From: "one != nil && one.turn.rank() == top {", To: "one != nil {"},
+	{Rule: "turns: and at every broker", In: "flooded.holderOf",
+		From: "one.turn.rank() == top", To: "one.turn.rank() <= top"},
+	{Rule: "turns: an earlier one's word counts no more", In: "edge.upAt",
+		From: " && !b.movedOn(s, v, name)", To: ""},
+	{Rule: "turns: a robot that comes to a new broker was away", In: "edge.arrived",
+		From: "return true", To: "return false"},
+	{Rule: "turns: and one that came while the client's edge was dead", In: "edge.missArrivals",
+		From: "s.miss(name)", To: "_ = name"},
+	{Rule: "turns: a new client is not told of what a broker has given up", In: "edge.tellRoster",
+		From: "a.Left && seen == 0", To: "a.Left && s == nil"},
+	{Rule: "turns: what was true is false", In: "edge.endTurn",
+		From: "b.tellInPlace(s, st, id)", To: "_ = st"},
+	{Rule: "turns: late states are passed over", In: "edge.inTurn",
+		From: "slices.DeleteFunc(slices.Clone(it.names), hasState)", To: "it.names"},
+	{Rule: "turns: earlier states go first", In: "edge.inTurn",
+		From: "case !b.sendEarlier(in, r):", To: "case b == nil:"},
+	{Rule: "turns: after a roam states wait for the rosters", In: "edge.unheard",
+		From: "return true", To: "return false"},
+	{Rule: "turns: a command from before is unknown", In: "source.cameWithin",
+		From: "r.turn != 0", To: "r.turn == 1<<60"},
+	{Rule: "an edge does not judge a later attachment's names", In: "session.behind",
+		From: "set.Attachment > s.epoch.Attachment", To: "false"},
 }
 
 // TestMutantsFit: each mutant changes one place of the overlay as it is now.
@@ -495,5 +519,5 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
-		mutanttest.Tests{Run: "^TestTranscripts$"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$"})
+		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$"})
 }

@@ -31,6 +31,7 @@ type broker struct {
 	stored   []int          // how many records there were after each step that stored any
 	sessions map[int]uint64 // of links that are up, by neighbour
 	out      []*way         // to its neighbours
+	unkept   []batch        // of a store that is late
 	installs []*overlay.Install
 	sets     []*testedSet  // by handle
 	before   overlay.Stats // of earlier lives
@@ -99,6 +100,7 @@ type cluster struct {
 	sources    []int
 	appeared   map[int]bool
 	slow       bool // the matcher takes its time
+	late       bool // so do stores
 	asked      int
 	said       []string // what brokers say of robots' names, for scripts
 
@@ -291,11 +293,18 @@ func (c *cluster) step(i int, in overlay.Input) {
 	} else {
 		x.b.Step(c.now, in)
 	}
-	for _, r := range x.b.Records() {
+	records, outputs := c.delay(x, x.b.Records(), x.b.Outputs())
+	c.store(x, records)
+	c.carryAllOut(x, outputs)
+}
+
+// store has a broker's store keep the records of a step.
+func (c *cluster) store(x *broker, records []overlay.Record) {
+	for _, r := range records {
 		if c.traced {
 			c.trace.all(r)
 		}
-		c.observe(i, r)
+		c.observe(x.id, r)
 		if c.stores != nil {
 			c.stores(x, r)
 		}
@@ -306,7 +315,10 @@ func (c *cluster) step(i int, in overlay.Input) {
 	if n := len(x.records); n > 0 && (len(x.stored) == 0 || x.stored[len(x.stored)-1] != n) {
 		x.stored = append(x.stored, n)
 	}
-	for _, out := range x.b.Outputs() {
+}
+
+func (c *cluster) carryAllOut(x *broker, outputs []overlay.Output) {
+	for _, out := range outputs {
 		if _, beat := out.(*overlay.Heartbeat); !beat && c.log != nil {
 			c.tell("%s > %s", x.name, describeOutput(out))
 		}
@@ -534,7 +546,7 @@ func (c *cluster) match(i int, test func(*testedSet, *overlay.Subscription, int)
 		c.tested[c.reading] = tests
 		c.step(i, &overlay.Matched{Hits: hits, Reading: reading})
 	}
-	if !c.slow {
+	if !c.slow && !c.late {
 		delete(c.tested, c.reading)
 	}
 }
@@ -607,7 +619,7 @@ func numberOf(r *overlay.Reading) string { return strconv.Itoa(int(r.Time)) }
 
 // copied returns a reading as another broker, or a store, has it.
 func copied(r *overlay.Reading) *overlay.Reading {
-	return &overlay.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages}
+	return &overlay.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn}
 }
 
 // clone returns a frame as the link's other end reads it: readings of its own.

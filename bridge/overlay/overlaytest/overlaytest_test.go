@@ -44,6 +44,8 @@ var kinds = []struct {
 	{"absent, every", Config{Kind: Absent, Every: true}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "crashes", "changed away", "changes"}},
 	{"anew", Config{Kind: Anew}, []string{"notified", "cuts", "crashes", "changes", "begun anew"}},
 	{"anew, every", Config{Kind: Anew, Every: true}, []string{"notified", "cuts", "crashes", "changes", "begun anew"}},
+	{"late store", Config{Kind: Late}, []string{"notified", "cuts", "crashes", "changes", "kept late", "kept unheard", "refused"}},
+	{"late store, every", Config{Kind: Late, Every: true}, []string{"notified", "cuts", "crashes", "changes", "kept late", "kept unheard", "refused"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 }
@@ -238,6 +240,8 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Absent, Every: true}, []uint64{9382}},
 		{Config{Kind: Anew}, []uint64{16021, 20374}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474}},
+		{Config{Kind: Late}, []uint64{640}},
+		{Config{Kind: Late, Every: true}, []uint64{1953}},
 		{Config{Kind: Mobile}, []uint64{14541, 18182, 18776, 19277}},
 	} {
 		for _, seed := range hard.seeds {
@@ -262,7 +266,7 @@ func FuzzSchedule(f *testing.F) {
 		if len(b) == 0 || len(b) > 20_000 {
 			return
 		}
-		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 7), Every: b[0]/7%2 == 1}); err != nil {
+		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 8), Every: b[0]/8%2 == 1}); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -21,6 +21,7 @@ const (
 	Absent               // as one of the first two, and clients change what they subscribe to while they are away
 	Anew                 // as Faults, and subscriptions to changes end and begin again, alike, at edges that crash then
 	Mobile               // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
+	Late                 // as Faults, and stores acknowledge late, and refuse the rest when a term ends
 )
 
 // Config says what schedules to run.
@@ -68,6 +69,21 @@ type double struct {
 
 // Run runs one schedule. An error says what did not hold.
 func Run(choice Choice, cfg Config) (result Result, err error) {
+	err = holds(func() {
+		s := newSchedule(choice, cfg)
+		s.run()
+		if s.faults {
+			s.outOfReach()
+			s.worksAlone()
+		}
+		s.finale()
+		result = Result{Hash: uint64(s.trace), Marks: s.marks, Stats: s.stats()}
+	})
+	return result, err
+}
+
+// holds runs a schedule, and returns what it has found to be wrong.
+func holds(run func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			f, ok := p.(failure)
@@ -77,14 +93,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			err = fmt.Errorf("%s", f.text)
 		}
 	}()
-	s := newSchedule(choice, cfg)
-	s.run()
-	if s.faults {
-		s.outOfReach()
-		s.worksAlone()
-	}
-	s.finale()
-	return Result{Hash: uint64(s.trace), Marks: s.marks, Stats: s.stats()}, nil
+	run()
+	return nil
 }
 
 func newSchedule(choice Choice, cfg Config) *schedule {
@@ -92,7 +102,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	switch kind {
 	case Absent:
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
-	case Anew, Mobile:
+	case Anew, Mobile, Late:
 		kind = Faults
 	}
 	n := 2 + choice.Intn(7)
@@ -133,7 +143,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		oc.ReplayBytes = 1 // each item alone
 	}
 	s.cluster = newCluster(choice, n, links, oc, choice.Intn(n), cfg.Log)
-	s.traced = !cfg.Once
+	s.traced, s.late = !cfg.Once, cfg.Kind == Late
 	if s.mobile {
 		s.alone = choice.Intn(2) == 0
 		for _, l := range links {
@@ -211,9 +221,7 @@ func (s *schedule) move() bool {
 		}
 	}
 	for _, x := range s.brokers {
-		if len(x.installs) > 0 {
-			n++
-		}
+		n += min(len(x.installs), 1) + min(len(x.unkept), 1)
 	}
 	if n == 0 {
 		return false
@@ -237,6 +245,13 @@ func (s *schedule) move() bool {
 		if len(x.installs) > 0 {
 			if at == 0 {
 				s.see(x)
+				return true
+			}
+			at--
+		}
+		if len(x.unkept) > 0 {
+			if at == 0 {
+				s.keepNext(x)
 				return true
 			}
 			at--
@@ -350,7 +365,7 @@ func (s *schedule) act(p *client) {
 	}
 	u, y := s.choice.Intn(100), s.choice.Intn(len(s.brokers))
 	roam := func() { p.detach(); p.attach(y) }
-	if s.choice.Intn(2) == 0 && p.connected() && !p.anonymous {
+	if s.choice.Intn(2) == 0 && p.connected() && !p.anonymous && (p.session != "" || !s.late) { // no library moves before its first welcome
 		roam = func() { p.move(y) } // the connection in use goes on meanwhile
 	}
 	switch {
@@ -490,6 +505,7 @@ func (s *schedule) cuts() []link {
 // crash kills a broker and starts it again, with what it has stored.
 func (s *schedule) crash(x int) {
 	s.marks["crashes"]++
+	s.endTerm(s.brokers[x])
 	for _, p := range s.clients {
 		p.edgeCrashed(x)
 	}
