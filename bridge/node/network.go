@@ -91,6 +91,10 @@ func (n *Node) asked(a *overlay.Asked) {
 func (n *Node) refused(r *overlay.RobotRefused) {
 	n.names.Store(r.Robot, r)
 	switch {
+	case r.Fleet: // the fleet tells of what moves
+		if !r.Refused {
+			n.names.Delete(r.Robot)
+		}
 	case r.Refused:
 		n.log.Error("robot refused: another broker reads one of the same name; give one of them another name", "robot", r.Robot, "broker", r.Holder)
 	case r.Rival != "":

@@ -56,7 +56,11 @@ type Terms interface {
 	AppendBeside(records []overlay.Record, beside []byte) (batch uint64)
 	// Followed reports whether there is a standby that what is beside is for.
 	Followed() bool
-	// Full reports whether so much waits for the standby that nothing more is to be
+}
+
+// Bounded is a store in which only so much may wait.
+type Bounded interface {
+	// Full reports whether so much waits to be kept that nothing more is to be
 	// taken in. Changed tells of it, too.
 	Full() bool
 }
@@ -144,6 +148,7 @@ type Node struct {
 	compiled  map[*overlay.Subscription]*subscribe.Subscription
 	kept      <-chan struct{}             // nil: outputs wait for no store
 	terms     Terms                       // nil: the broker is of no pair
+	bounded   Bounded                     // nil: the store takes all that comes
 	term      uint64                      // that connections have been told of
 	held      held                        // outputs that wait for it
 	beside    []byte                      // for the standby, with the next batch
@@ -228,11 +233,12 @@ func (n *Node) store(s Store) {
 	if s != nil {
 		n.kept = s.Changed()
 		n.terms, _ = s.(Terms)
+		n.bounded, _ = s.(Bounded)
 	}
 }
 
-// Restore has a broker that is not run yet restore what the side of the pair that
-// is active has stored.
+// Restore has a broker that is not run yet restore what another process of it has
+// stored.
 func (n *Node) Restore(records []overlay.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
@@ -294,7 +300,7 @@ func (n *Node) Run(ctx context.Context) error {
 			close(n.restored)
 		}
 		due, ready, timer := false, n.queue.ready, n.timer.C
-		if n.held.full() || n.terms != nil && n.terms.Full() { // time stands still, too: what has arrived comes before any verdict
+		if n.held.full() || n.bounded != nil && n.bounded.Full() { // time stands still, too: what has arrived comes before any verdict
 			ready, timer = nil, nil
 		}
 		select {

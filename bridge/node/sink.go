@@ -70,13 +70,25 @@ func (n *Node) Robot(e robots.Event) {
 	if n.rests.Load() {
 		return
 	}
+	if e.Removed {
+		n.withdraw(e.Robot)
+		return
+	}
 	if e.Device == "" && (e.State == protocol.RobotUp || e.State == "") {
-		n.queue.must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds)}})
+		n.queue.must(item{in: &overlay.Advertise{Robot: e.Robot, World: e.World, Devices: e.Devices, Bounds: bounds(e.Bounds), Turn: e.Turn}})
 	}
 	if e.State == "" {
 		return
 	}
 	n.queue.must(item{in: state(e)})
+}
+
+// withdraw takes a robot out. What was dropped of it is not told any more: it is away.
+func (n *Node) withdraw(robot string) {
+	n.lostMu.Lock()
+	delete(n.lost, robot)
+	n.lostMu.Unlock()
+	n.queue.must(item{in: &overlay.Withdraw{Robot: robot}})
 }
 
 func bounds(all []robots.Bound) []overlay.Bound {

@@ -75,7 +75,7 @@ func (d *drive) over(h *hold) {
 	select {
 	case <-h.session.stands.passed():
 		d.stop(h)
-	case <-d.robot.session.owner.ending:
+	case <-d.robot.session.ending:
 	}
 }
 
@@ -118,5 +118,5 @@ func (d *drive) end() {
 }
 
 func errEnding(robot string) error {
-	return fail(protocol.Unavailable, "%s: the broker that reads it is ending", robot)
+	return fail(protocol.Unavailable, "%s: the broker that reads it is ending, or gives it up", robot)
 }

@@ -67,7 +67,7 @@ func (r *Robots) figures(to *metric.Scrape) {
 		}
 	}
 	seen := map[string]bool{} // two connections with one server count as one
-	for _, s := range r.sessions {
+	for _, s := range r.now().sessions {
 		if seen[s.server.Address] {
 			continue
 		}

@@ -90,7 +90,7 @@ func (s *session) worldName() string {
 
 // Plan returns the floor plan of a world that a Player server has told, as JSON.
 func (r *Robots) Plan(world string) ([]byte, bool) {
-	for _, s := range r.sessions {
+	for _, s := range r.now().sessions {
 		s.planMu.Lock()
 		name, plan := s.world, s.plan
 		s.planMu.Unlock()

@@ -64,7 +64,7 @@ func (q *commands) do(ctx context.Context, c *command, args []float64, index *in
 	select {
 	case a := <-t.done:
 		return a.result, a.err
-	case <-q.robot.session.owner.ending:
+	case <-q.robot.session.ending:
 		return nil, errEnding(q.robot.name)
 	case <-ctx.Done():
 		return nil, q.expired(t)

@@ -152,7 +152,7 @@ func (r *robot) learned(d *player.Device) {
 
 // tell completes an event and hands it to the sink.
 func (r *robot) tell(e Event) {
-	e.Robot, e.World, e.Since = r.name, r.session.worldName(), r.session.now()
+	e.Robot, e.World, e.Since, e.Turn = r.name, r.session.worldName(), r.session.now(), r.session.server.Turn
 	r.session.owner.config.Sink.Robot(e)
 }
 

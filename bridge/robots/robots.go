@@ -9,20 +9,19 @@ import (
 	"log/slog"
 	"math"
 	"net"
-	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clock"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
+	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Server is one Player server to read.
@@ -32,6 +31,7 @@ type Server struct {
 	Robots  map[string][]string // several robots, each with the devices that are its own
 	World   string              // the world they are in, "" if not known
 	Devices []string            // which to open, with Robot; none or "*": all that conditions know
+	Turn    overlay.Turn        // in which it is read for a fleet; 0: it is this broker's own
 	// Simulation is where the robots' simulation is, unless their own Player
 	// server has it; nil: that is not known.
 	Simulation *Simulation
@@ -95,23 +95,25 @@ type Event struct {
 	Robot   string
 	Device  string // "laser:0"; "": the robot
 	World   string
-	State   string   // protocol.RobotUp, RobotAway or RobotOverflow; "": as it was, but its World is known now
-	Devices []string // "laser:0" …, if it is up
-	Bounds  []Bound  // of values of its readings, if it is up
-	Lost    uint64   // readings lost; 0 is not known
-	Since   float64  // s, Unix
+	State   string       // protocol.RobotUp, RobotAway or RobotOverflow; "": as it was, but it is new here or more is known of it
+	Devices []string     // "laser:0" …, if it is up
+	Bounds  []Bound      // of values of its readings, if it is up
+	Lost    uint64       // readings lost; 0 is not known
+	Since   float64      // s, Unix
+	Turn    overlay.Turn // of its Server
+	Removed bool         // it is read here no more
 }
 
 // Robots supervises the Player sessions of one broker.
 type Robots struct {
-	config   Config
-	sessions []*session
-	byName   map[string]*robot // immutable after New
-	names    []string          // sorted
-	grids    grids
-	ending   chan struct{} // closed when Run is to end
-	log      *slog.Logger
-	comings  *lograte.Log // of robots
+	config  Config
+	roster  atomic.Pointer[roster]
+	grids   grids
+	log     *slog.Logger
+	comings *lograte.Log // of robots
+
+	changing sync.Mutex // held while sessions are started or stopped
+	running  bool
 }
 
 // New checks the configuration; Run connects.
@@ -125,23 +127,9 @@ func New(c Config) (*Robots, error) {
 	if !c.Clock.Started() {
 		c.Clock = clock.New()
 	}
-	r := &Robots{config: c, byName: map[string]*robot{}, ending: make(chan struct{}), log: c.Logger, comings: lograte.New(c.Logger)}
-	for _, server := range c.Servers {
-		s, err := newSession(r, server)
-		if err != nil {
-			return nil, err
-		}
-		r.sessions = append(r.sessions, s)
-		for _, one := range s.robots {
-			if _, taken := r.byName[one.name]; taken {
-				return nil, errors.New("robots: two robots are named " + one.name)
-			}
-			r.byName[one.name] = one
-			r.names = append(r.names, one.name)
-		}
-	}
-	sort.Strings(r.names)
-	if err := r.findSimulations(); err != nil {
+	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger)}
+	r.publish(&roster{byName: map[string]*robot{}})
+	if _, err := r.extend(c.Servers); err != nil {
 		return nil, err
 	}
 	if c.Metrics != nil {
@@ -150,49 +138,18 @@ func New(c Config) (*Robots, error) {
 	return r, nil
 }
 
-// Run keeps the sessions until ctx ends. Before they do, the robots stop whose
-// velocity has an end: nobody would be there to stop them.
-func (r *Robots) Run(ctx context.Context) error {
-	defer r.comings.Close()
-	group, running := errgroup.WithContext(ctx)
-	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx))
-	defer disconnect()
-	for _, s := range r.sessions {
-		group.Go(func() error { return s.client.Run(connected) })
-		group.Go(func() error { s.fetchPlans(running); return nil })
-	}
-	for _, one := range r.byName {
-		group.Go(func() error { one.queue.run(running); return nil })
-	}
-	group.Go(func() error { // also without sessions
-		<-running.Done()
-		close(r.ending)
-		var stops sync.WaitGroup
-		for _, one := range r.byName {
-			stops.Go(one.drive.end)
-		}
-		stops.Wait()
-		disconnect()
-		return nil
-	})
-	err := group.Wait()
-	if ctx.Err() != nil {
-		return nil
-	}
-	return err
-}
-
 // TellAgain tells the sink what has become of all robots: it did not listen before.
 func (r *Robots) TellAgain() {
-	for _, name := range r.names {
-		r.byName[name].tellAgain()
+	all := r.now()
+	for _, name := range all.names {
+		all.byName[name].tellAgain()
 	}
 }
 
 // Barrier returns when every reading whose test had begun has been handed to
 // the sink: what is tested afterwards sees all that the matcher holds now.
 func (r *Robots) Barrier() {
-	for _, s := range r.sessions {
+	for _, s := range r.now().sessions {
 		s.testing.Lock()
 		//lint:ignore SA2001 waiting for the holder is all that is wanted
 		s.testing.Unlock()
@@ -202,7 +159,7 @@ func (r *Robots) Barrier() {
 // Count returns how many robots a subscription matches now.
 func (r *Robots) Count(sub *subscribe.Subscription) int {
 	n := 0
-	for _, one := range r.byName {
+	for _, one := range r.now().byName {
 		if one.matching.Counts(sub) {
 			n++
 		}
@@ -211,12 +168,12 @@ func (r *Robots) Count(sub *subscribe.Subscription) int {
 }
 
 // Reads reports whether a robot is one of these.
-func (r *Robots) Reads(robot string) bool { return r.byName[robot] != nil }
+func (r *Robots) Reads(robot string) bool { return r.now().byName[robot] != nil }
 
 // Command carries one command to its robot, behind those that came before,
 // and waits for the answer.
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
-	one := r.byName[c.Robot]
+	one := r.now().byName[c.Robot]
 	if one == nil {
 		return nil, fail(protocol.NotFound, "no robot is named %q here", c.Robot)
 	}
@@ -317,9 +274,10 @@ type Robot struct {
 
 // List describes all robots, by name.
 func (r *Robots) List() []Robot {
-	out := make([]Robot, len(r.names))
-	for i, name := range r.names {
-		out[i] = r.byName[name].describe()
+	all := r.now()
+	out := make([]Robot, len(all.names))
+	for i, name := range all.names {
+		out[i] = all.byName[name].describe()
 	}
 	return out
 }

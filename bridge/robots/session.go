@@ -23,6 +23,8 @@ type session struct {
 	client  *client.Client
 	robots  []*robot
 	devices map[device]*opened
+	stop    func()        // of one that was started
+	ending  chan struct{} // closed by it
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body; of a pair
@@ -53,7 +55,7 @@ type opened struct {
 }
 
 func newSession(owner *Robots, server Server) (*session, error) {
-	s := &session{owner: owner, server: server, upped: make(chan struct{}, 1)}
+	s := &session{owner: owner, server: server, upped: make(chan struct{}, 1), ending: make(chan struct{})}
 	if server.Robots == nil && server.Robot != "" {
 		s.robots = append(s.robots, newRobot(s, server.Robot, server.Devices))
 	}

@@ -128,7 +128,7 @@ func (r *robot) instant() overlay.Instant {
 
 // Tell posts what the session with a robot has come to, for the standby (R8).
 func (r *Robots) Tell(robot string) {
-	one := r.byName[robot]
+	one := r.now().byName[robot]
 	if one == nil || one.trail == nil {
 		return
 	}
@@ -153,7 +153,7 @@ func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.
 				break
 			}
 		}
-		if one := r.byName[name]; one != nil {
+		if one := r.now().byName[name]; one != nil {
 			one.follow(items[:n], by)
 		}
 		items = items[n:]
@@ -190,8 +190,9 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 
 // each calls do for each robot that follows the active.
 func (r *Robots) each(do func(*robot)) {
-	for _, name := range r.names {
-		one := r.byName[name]
+	all := r.now()
+	for _, name := range all.names {
+		one := all.byName[name]
 		one.session.testing.Lock()
 		if one.behind() {
 			do(one)

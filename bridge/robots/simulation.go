@@ -1,33 +1,30 @@
 package robots
 
 import (
-	"slices"
 	"sync"
 
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
 
-// findSimulations finds the session with each simulation that is not on its
-// robots' own Player server; there is one even if no robot is there.
-func (r *Robots) findSimulations() error {
-	for _, s := range r.sessions {
-		at := s.server.Simulation
-		if at == nil {
-			continue
-		}
-		i := slices.IndexFunc(r.sessions, func(other *session) bool { return other.server.Address == at.Address })
-		if i >= 0 {
-			s.simulation = r.sessions[i]
-			continue
-		}
-		other, err := newSession(r, Server{Address: at.Address, Dial: s.server.Dial})
-		if err != nil {
-			return err
-		}
-		r.sessions = append(r.sessions, other)
-		s.simulation = other
+// findSimulation finds the session with a session's simulation, if that is named. There is
+// one even if no robot is there. That of another server of a fleet is not used: it may go.
+func (all *roster) findSimulation(s *session) (err error) {
+	at := s.server.Simulation
+	if at == nil {
+		return nil
 	}
+	for _, other := range all.sessions {
+		if other.server.Address == at.Address && (other == s || other.server.Turn == 0) {
+			s.simulation = other
+			return nil
+		}
+	}
+	if s.simulation, err = newSession(s.owner, Server{Address: at.Address, Dial: s.server.Dial}); err != nil {
+		s.server.Simulation = nil
+		return err
+	}
+	all.sessions = append(all.sessions, s.simulation)
 	return nil
 }
 

@@ -1,0 +1,163 @@
+package robots
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+)
+
+// roster is the sessions and robots that there are at one time. Once others can see it,
+// it does not change.
+type roster struct {
+	sessions []*session
+	byName   map[string]*robot
+	names    []string // sorted
+}
+
+func (all *roster) clone() *roster {
+	return &roster{sessions: slices.Clone(all.sessions), byName: maps.Clone(all.byName)}
+}
+
+// add adds a session with a server, unless the name of one of its robots is taken.
+func (all *roster) add(owner *Robots, server Server) error {
+	s, err := newSession(owner, server)
+	if err != nil {
+		return err
+	}
+	for _, one := range s.robots {
+		if other := all.byName[one.name]; other != nil {
+			return fmt.Errorf("robots: two robots are named %s, at %s and at %s", one.name, other.session.server.Address, server.Address)
+		}
+	}
+	all.sessions = append(all.sessions, s)
+	for _, one := range s.robots {
+		all.byName[one.name] = one
+	}
+	return nil
+}
+
+func (r *Robots) now() *roster { return r.roster.Load() }
+
+func (r *Robots) publish(all *roster) {
+	all.names = sortedKeys(all.byName)
+	r.roster.Store(all)
+}
+
+// extend adds the servers that can be added, and returns the sessions that are new.
+func (r *Robots) extend(servers []Server) (added []*session, err error) {
+	all := r.now().clone()
+	before := len(all.sessions)
+	for _, server := range servers {
+		err = errors.Join(err, all.add(r, server))
+	}
+	for _, s := range all.sessions[before:] {
+		err = errors.Join(err, all.findSimulation(s))
+	}
+	r.publish(all)
+	return all.sessions[before:], err
+}
+
+// Run keeps the sessions until ctx ends.
+func (r *Robots) Run(ctx context.Context) error {
+	defer r.comings.Close()
+	r.changing.Lock()
+	r.running = true
+	for _, s := range r.now().sessions {
+		s.start()
+	}
+	r.changing.Unlock()
+	<-ctx.Done()
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	r.running = false
+	stopAll(r.now().sessions)
+	return nil
+}
+
+// Add begins to read servers of a fleet: each has a Turn. The error names those that are
+// left out.
+func (r *Robots) Add(servers []Server) error {
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	added, err := r.extend(servers)
+	for _, s := range added {
+		for _, one := range s.robots {
+			one.tell(Event{})
+		}
+	}
+	if r.running {
+		for _, s := range added {
+			s.start()
+		}
+	}
+	return err
+}
+
+// Remove ends the reading of servers that were added, by their addresses. When it returns,
+// the sink has had the last of them.
+func (r *Robots) Remove(addresses []string) {
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	all := r.now().clone()
+	var gone []*session
+	take := func(goes func(*session) bool) {
+		var left []*session
+		for _, s := range all.sessions {
+			if goes(s) {
+				gone = append(gone, s)
+			} else {
+				left = append(left, s)
+			}
+		}
+		all.sessions = left
+	}
+	take(func(s *session) bool { return s.server.Turn != 0 && slices.Contains(addresses, s.server.Address) })
+	take(func(s *session) bool { // with a simulation in which no robot is left
+		return len(s.robots) == 0 && !slices.ContainsFunc(all.sessions, func(o *session) bool { return o.simulation == s })
+	})
+	if r.running {
+		stopAll(gone)
+	}
+	for _, s := range gone {
+		for _, one := range s.robots {
+			delete(all.byName, one.name)
+			one.tell(Event{Removed: true})
+		}
+	}
+	r.publish(all)
+}
+
+// start starts the session's goroutines. Before stop ends the connection, the robots stop
+// whose velocity has an end: nobody would be there to stop them.
+func (s *session) start() {
+	connected, disconnect := context.WithCancel(context.Background())
+	serving, cancel := context.WithCancel(connected)
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.client.Run(connected) }) // its error is the context's
+	running.Go(func() { s.fetchPlans(serving) })
+	for _, one := range s.robots {
+		running.Go(func() { one.queue.run(serving) })
+	}
+	s.stop = func() {
+		cancel()
+		close(s.ending)
+		var stops sync.WaitGroup
+		for _, one := range s.robots {
+			stops.Go(one.drive.end)
+		}
+		stops.Wait()
+		disconnect()
+		running.Wait()
+	}
+}
+
+func stopAll(sessions []*session) {
+	var stops sync.WaitGroup
+	for _, s := range sessions {
+		stops.Go(s.stop)
+	}
+	stops.Wait()
+}
