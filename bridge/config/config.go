@@ -20,6 +20,7 @@ type Config struct {
 	Tokens     []Token
 	Standby    Standby
 	Store      *Store // nil: what must outlive a crash is on this machine only
+	Fleet      *Fleet // nil: it reads only the Player servers that Players lists
 	Queues     []Queue
 
 	source *source // where keys stand in the file; nil without one
@@ -67,26 +68,26 @@ type Inbox struct {
 
 // Player is one [[player]]: a Player server to read. Either CFG is set (all
 // robots of a Player configuration; the rest is empty but perhaps World), or
-// Address with Robot or Robots.
+// Address with Robot or Robots. The bucket of a fleet has it as JSON.
 type Player struct {
-	Address string              // host:port
-	Robot   string              // default "port-6665", or "host:port" when not local; "" with Robots
-	Robots  map[string][]string // several robots behind one connection: name to device patterns
-	World   string              // "" if not told
-	Devices []string            // which to open: "laser:0", "laser" or path.Match patterns; default ["*"]: all data interfaces that conditions know; nil with Robots
-	CFG     string              // path of a Player configuration
+	Address string              `json:"address"`           // host:port
+	Robot   string              `json:"robot,omitempty"`   // default "port-6665", or "host:port" when not local; "" with Robots
+	Robots  map[string][]string `json:"robots,omitempty"`  // several robots behind one connection: name to device patterns
+	World   string              `json:"world,omitempty"`   // "" if not told
+	Devices []string            `json:"devices,omitempty"` // which to open: "laser:0", "laser" or path.Match patterns; default ["*"]: all data interfaces that conditions know; nil with Robots
+	CFG     string              `json:"-"`                 // path of a Player configuration
 	// WorldFile is the path of the file of the world that the CFG names; "": it
 	// names none.
-	WorldFile string
+	WorldFile string `json:"-"`
 	// Simulation is the device by which the robots' simulation is asked and told,
 	// as the CFG says; nil: it says none.
-	Simulation *Simulation
+	Simulation *Simulation `json:"simulation,omitempty"`
 }
 
 // Simulation is a simulation device of a Player server.
 type Simulation struct {
-	Address string // host:port
-	Index   uint16
+	Address string `json:"address"` // host:port
+	Index   uint16 `json:"index"`
 }
 
 // Neighbour is one [[neighbour]]: another broker.

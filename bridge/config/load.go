@@ -212,6 +212,7 @@ func (r *reader) document(t *table, c *Config) {
 		}
 	})
 	t.sub("store", func(t *table) { c.Store = r.store(t) })
+	t.sub("fleet", func(t *table) { c.Fleet = r.fleet(t, c.Store) })
 	t.sub("gateway", func(t *table) { t.text("listen", &c.Gateway.Listen) })
 	t.sub("zones", func(t *table) { c.Zones = r.zones(t) })
 	t.each("queue", func(t *table) {

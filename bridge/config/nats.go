@@ -21,6 +21,9 @@ type NATS struct {
 	TLS             NATSTLS
 }
 
+// String lists the servers.
+func (n NATS) String() string { return strings.Join(n.Servers, ", ") }
+
 // NATSTLS is the table tls beside these keys: paths of PEM files, "" if not given.
 type NATSTLS struct {
 	CAFile            string // whom to trust; default the system's

@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"callboard/player/problem"
 )
@@ -49,10 +48,15 @@ func (k *checks) store() {
 
 // streamProblem returns what is wrong with the name of a stream of JetStream.
 func streamProblem(name string) string {
-	if name == "" || len(name) > maxStreamName || !utf8.ValidString(name) || strings.ContainsAny(name, " .*>/\\\t\r\n") {
-		return fmt.Sprintf("%q is no name of a stream; expected up to %d bytes without blanks, dots, *, > and slashes", problem.Short(name), maxStreamName)
+	if !isBucketName(name) {
+		return fmt.Sprintf("%q is no name of a stream; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
 	}
 	return ""
+}
+
+// isBucketName reports whether a name can be a part of a bucket's.
+func isBucketName(name string) bool {
+	return name != "" && len(name) <= maxStreamName && !strings.ContainsFunc(name, func(r rune) bool { return !isBare(r) })
 }
 
 // defaultStream is the name of the stream of a broker: a dot cannot stand in one.

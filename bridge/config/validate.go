@@ -42,6 +42,7 @@ func (c *Config) Validate() problem.List {
 	k.tokens()
 	k.standby()
 	k.store()
+	k.fleet()
 	k.queues()
 	return k.problems
 }

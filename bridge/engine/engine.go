@@ -6,7 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"net"
 	"strings"
 	"time"
 
@@ -43,7 +45,7 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 	options := []nats.Option{
 		nats.Name(o.Name), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1), nats.IgnoreAuthErrorAbort(),
 		nats.Timeout(connectWait), nats.PingInterval(pingEach), nats.MaxPingsOutstanding(1),
-		nats.ReconnectWait(redialEach), nats.ReconnectJitter(redialEach, redialEach),
+		nats.NoCallbacksAfterClientClose(), nats.FlusherTimeout(connectWait), nats.ReconnectWait(redialEach), nats.ReconnectJitter(redialEach, redialEach),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { o.Logger.Warn("connection with NATS lost", "error", err) }),
 		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("connected with NATS again", "url", c.ConnectedUrlRedacted()) }),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { o.Logger.Warn("NATS", "error", err) }),
@@ -55,19 +57,22 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 		switch {
 		case err == nil:
 			return conn, nil
-		case errors.Is(err, nats.ErrAuthorization) || !errors.Is(err, nats.ErrNoServers) && !errors.Is(err, nats.ErrTimeout):
-			return nil, fmt.Errorf("NATS at %s: %w", strings.Join(c.Servers, ", "), err)
+		case !unreached(err):
+			return nil, fmt.Errorf("NATS at %s: %w", c, err)
 		case !told && o.Waits != nil:
 			o.Waits()
 		}
-		timer := time.NewTimer(tryAgain)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if !Pause(ctx, tryAgain) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// unreached reports whether no server has answered, rather than one has refused.
+func unreached(err error) bool {
+	var network *net.OpError
+	return errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF) ||
+		errors.As(err, &network) && network.Op != "remote error" // which is an alert of TLS
 }
 
 // credentials say who this client is, and whom it trusts.
@@ -92,11 +97,11 @@ func credentials(c config.NATS) (all []nats.Option) {
 func Passes(err error) bool {
 	var refused *jetstream.APIError
 	if errors.As(err, &refused) {
-		return refused.Code == 503 && refused.ErrorCode != jetstream.JSErrCodeJetStreamNotEnabled && refused.ErrorCode != jetstream.JSErrCodeJetStreamNotEnabledForAccount
+		return refused.ErrorCode == noPeers || refused.Code == 503 && refused.ErrorCode != jetstream.JSErrCodeJetStreamNotEnabled && refused.ErrorCode != jetstream.JSErrCodeJetStreamNotEnabledForAccount
 	}
 	for _, passing := range []error{
 		context.DeadlineExceeded, nats.ErrTimeout, nats.ErrNoResponders, nats.ErrConnectionReconnecting, nats.ErrDisconnected, nats.ErrReconnectBufExceeded, nats.ErrStaleConnection,
-		jetstream.ErrNoStreamResponse, jetstream.ErrNoHeartbeat,
+		jetstream.ErrNoStreamResponse, jetstream.ErrNoHeartbeat, ErrBehind,
 	} {
 		if errors.Is(err, passing) {
 			return true

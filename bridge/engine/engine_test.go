@@ -13,37 +13,15 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// start starts servers that end with the test.
-func start(t *testing.T, servers int, arguments ...string) enginetest.Servers {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	program, err := enginetest.Program(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, err := enginetest.Start(ctx, program, t.TempDir(), servers, arguments...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log(all.Said())
-		}
-		_ = all.Close()
-	})
-	return all
-}
-
 // TestConnect: a server that is not there is waited for, one that comes again is
 // connected with again, and one that does not want this client is an error.
 func TestConnect(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
+	server := enginetest.For(t, 1, "--user", "me", "--pass", "secret")[0]
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	server := start(t, 1, "--user", "me", "--pass", "secret")[0]
 	c := config.NATS{Servers: []string{server.URL()}, User: "me", Password: "wrong"}
 	if _, err := engine.Connect(ctx, c, engine.Options{}); err == nil {
 		t.Fatal("a wrong password is taken")
@@ -81,7 +59,7 @@ func TestConflict(t *testing.T) {
 	for _, servers := range []int{1, 3} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		all := start(t, servers)
+		all := enginetest.For(t, servers)
 		conn, err := engine.Connect(ctx, config.NATS{Servers: all.URLs()}, engine.Options{})
 		if err != nil {
 			t.Fatal(err)

@@ -9,80 +9,18 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"callboard/bridge/engine"
+	"callboard/bridge/engine/enginetest"
 	processes "callboard/cmd/callboard/bench/network"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
-
-// natsProcess is a real nats-server that can be killed and started again.
-type natsProcess struct {
-	program, dir string
-	address      string // once it is known
-	process      *exec.Cmd
-}
-
-// buildNATS builds nats-server, whose version go.mod has.
-func buildNATS(t *testing.T) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "nats-server")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/nats-io/nats-server/v2").CombinedOutput(); err != nil {
-		t.Fatalf("building nats-server: %v\n%s", err, out)
-	}
-	return program
-}
-
-// startNATS starts a server with JetStream that ends with the test.
-func startNATS(t *testing.T) *natsProcess {
-	t.Helper()
-	n := &natsProcess{program: buildNATS(t), dir: t.TempDir(), address: "127.0.0.1:-1"}
-	if err := n.start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(n.kill)
-	return n
-}
-
-func (n *natsProcess) url() string { return "nats://" + n.address }
-
-// start starts it where it was before, and waits until it is ready.
-func (n *natsProcess) start() error {
-	host, port, _ := strings.Cut(n.address, ":")
-	n.process = exec.Command(n.program, "--addr", host, "--port", port, "--jetstream", "--store_dir", n.dir)
-	log, err := n.process.StderrPipe()
-	if err != nil {
-		return err
-	}
-	if err := n.process.Start(); err != nil {
-		return err
-	}
-	lines, last := bufio.NewScanner(log), ""
-	for lines.Scan() {
-		last = lines.Text()
-		if _, address, found := strings.Cut(last, "Listening for client connections on "); found {
-			n.address = address
-		}
-		if strings.Contains(last, "Server is ready") {
-			go func() {
-				for lines.Scan() { // so that it never waits to say something
-				}
-			}()
-			return nil
-		}
-	}
-	return fmt.Errorf("nats-server ended: %s", last)
-}
-
-func (n *natsProcess) kill() {
-	_ = n.process.Process.Kill()
-	_ = n.process.Wait()
-}
 
 // relayed is what a stream has of what a relay wrote, as a consumer counts it.
 type relayed struct {
@@ -95,6 +33,8 @@ type relayed struct {
 
 // readRelayed reads a stream from its beginning.
 func readRelayed(ctx context.Context, url, name string) (*relayed, error) {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // servers without a leader say nothing
+	defer cancel()
 	conn, err := nats.Connect(url, nats.MaxReconnects(-1))
 	if err != nil {
 		return nil, err
@@ -104,7 +44,7 @@ func readRelayed(ctx context.Context, url, name string) (*relayed, error) {
 	if err != nil {
 		return nil, err
 	}
-	stream, err := js.Stream(ctx, name)
+	stream, err := engine.Look(ctx, js, name)
 	if err != nil {
 		return nil, err
 	}
@@ -114,8 +54,13 @@ func readRelayed(ctx context.Context, url, name string) (*relayed, error) {
 	if err != nil {
 		return nil, err
 	}
+	messages, err := consumer.Messages()
+	if err != nil {
+		return nil, err
+	}
+	defer messages.Stop()
 	for at := uint64(0); at < end; {
-		m, err := consumer.Next()
+		m, err := messages.Next(jetstream.NextContext(ctx))
 		if err != nil {
 			return nil, err
 		}
@@ -190,9 +135,13 @@ func TestRelay(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Run("one server", func(t *testing.T) { relayThroughKills(t, enginetest.For(t, 1)) })
+	t.Run("a cluster", func(t *testing.T) { relayThroughKills(t, enginetest.For(t, 3)) })
+}
+
+func relayThroughKills(t *testing.T, servers enginetest.Servers) {
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	server := startNATS(t)
 	n, err := processes.Start(ctx, processes.Config{
 		Dir: t.TempDir(), Brokers: 2, Sources: []int{0, 1}, Heartbeat: 300 * time.Millisecond,
 		Log: func(broker, line string) { t.Logf("%s says %s", broker, line) },
@@ -206,7 +155,7 @@ func TestRelay(t *testing.T) {
 		}
 	}()
 	relay := &relayProcess{arguments: []string{
-		"relay", "near=true", "--client", "alarms", "--subject", "alarms.{robot}.{id}", "--nats", server.url(),
+		"relay", "near=true", "--client", "alarms", "--subject", "alarms.{robot}.{id}", "--nats", servers.URL(), "--replicas", strconv.Itoa(len(servers)),
 		"--broker", n.URLs()[0], "--broker", n.URLs()[1],
 	}}
 	if err := relay.start(); err != nil {
@@ -221,7 +170,7 @@ func TestRelay(t *testing.T) {
 	programs := []*processes.Program{reference}
 	awaitFirst(ctx, t, n, programs)
 	read := func() *relayed {
-		got, err := readRelayed(ctx, server.url(), "callboard-relay-alarms")
+		got, err := readRelayed(ctx, servers.URL(), "callboard-relay-alarms")
 		if err != nil {
 			return &relayed{}
 		}
@@ -240,7 +189,7 @@ func TestRelay(t *testing.T) {
 	published := make(chan struct{})
 	go func() {
 		defer close(published)
-		tick := time.NewTicker(time.Millisecond)
+		tick := time.NewTicker(2 * time.Millisecond)
 		defer tick.Stop()
 		for robot := 0; publishing.Err() == nil; robot = 1 - robot {
 			n.Robots.Publish(robot)
@@ -256,9 +205,15 @@ func TestRelay(t *testing.T) {
 		pause(500 * time.Millisecond)
 		switch {
 		case i%7 == 3:
-			server.kill()
+			server := servers[0]
+			if len(servers) > 1 {
+				if server, err = servers.Leader(ctx, "callboard-relay-alarms"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			server.Kill()
 			pause(500 * time.Millisecond)
-			err = server.start()
+			err = server.Start()
 		case i%7 == 6:
 			b := n.Brokers()[rng.IntN(2)]
 			if err = b.Kill(); err == nil {
@@ -341,9 +296,9 @@ func TestRelayAnswers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
+	server := enginetest.For(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	server := startNATS(t)
 	demo := exec.CommandContext(ctx, "callboard", "demo", "--listen", "127.0.0.1:0")
 	out, err := demo.StdoutPipe()
 	if err != nil {
@@ -362,7 +317,7 @@ func TestRelayAnswers(t *testing.T) {
 	}
 	broker := strings.Replace(strings.TrimSpace(address), "http://", "ws://", 1)
 	work := exec.CommandContext(ctx, "callboard", "work", "echo", "--broker", broker, "--", "tr", "a-z", "A-Z")
-	relay := &relayProcess{arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.url(), "--broker", broker}}
+	relay := &relayProcess{arguments: []string{"relay", "position.speed > 100", "--client", "alarms", "--nats", server.URL(), "--broker", broker}}
 	if err := errors.Join(work.Start(), relay.start()); err != nil {
 		t.Fatal(err)
 	}
@@ -373,7 +328,7 @@ func TestRelayAnswers(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	conn, err := nats.Connect(server.url())
+	conn, err := nats.Connect(server.URL())
 	if err != nil {
 		t.Fatal(err)
 	}

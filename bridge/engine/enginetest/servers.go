@@ -12,12 +12,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/nats-io/nats.go"
+	"callboard/bridge/config"
+	"callboard/bridge/engine"
+
 	"github.com/nats-io/nats.go/jetstream"
 )
 
@@ -35,16 +37,39 @@ func Program(ctx context.Context) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
+// T is what For needs of a test.
+type T interface {
+	Context() context.Context
+	TempDir() string
+	Cleanup(func())
+	Fatal(...any)
+}
+
+// For starts servers that end with a test.
+func For(t T, servers int, arguments ...string) Servers {
+	program, err := Program(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := Start(t.Context(), program, t.TempDir(), servers, arguments...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = all.Close() })
+	return all
+}
+
 // Servers are those of a cluster, or one.
 type Servers []*Server
 
 // Server is a process of nats-server with JetStream.
 type Server struct {
+	Dir string // where it keeps what it has
+
 	program   string
 	address   string // host:port of clients
 	arguments []string
 	process   *exec.Cmd
-	said      []string
 }
 
 // Start starts so many servers of a program (Program) that keep what they have below
@@ -57,11 +82,11 @@ func Start(ctx context.Context, program, dir string, servers int, arguments ...s
 		if err != nil {
 			return nil, err
 		}
-		all[i] = &Server{program: program, address: ports[0]}
+		all[i] = &Server{Dir: filepath.Join(dir, "n"+strconv.Itoa(i)), program: program, address: ports[0]}
 		routes = append(routes, "nats://"+ports[1])
 	}
 	for i, s := range all {
-		s.arguments = append([]string{"--jetstream", "--store_dir", filepath.Join(dir, "n"+strconv.Itoa(i))}, arguments...)
+		s.arguments = append([]string{"--jetstream", "--store_dir", s.Dir}, arguments...)
 		if servers > 1 { // all know all routes before the first one starts: so they know how many they are
 			s.arguments = append(s.arguments, "--server_name", "n"+strconv.Itoa(i), "--cluster_name", "test", "--cluster", routes[i], "--routes", strings.Join(routes, ","))
 		}
@@ -95,16 +120,11 @@ func free(n int) ([]string, error) {
 	return all, nil
 }
 
-// askWait is how long an answer is waited for before it is asked for again: servers
-// without a leader say nothing.
-const askWait = time.Second
-
-// await waits until JetStream answers.
-func (all Servers) await(ctx context.Context) error {
-	conn, err := nats.Connect(all.URL(), nats.MaxReconnects(-1))
-	if errors.Is(err, nats.ErrAuthorization) { // it is there
-		return nil
-	}
+// ask asks again until the answer is no error, for two minutes at most.
+func (all Servers) ask(ctx context.Context, question func(context.Context, jetstream.JetStream) error) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	conn, err := engine.Connect(ctx, config.NATS{Servers: all.URLs()}, engine.Options{})
 	if err != nil {
 		return err
 	}
@@ -114,16 +134,58 @@ func (all Servers) await(ctx context.Context) error {
 		return err
 	}
 	for {
-		asking, cancel := context.WithTimeout(ctx, askWait)
-		_, err := js.AccountInfo(asking)
+		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
+		err := question(asking, js)
 		cancel()
-		switch {
-		case err == nil:
-			return nil
-		case ctx.Err() != nil:
-			return fmt.Errorf("JetStream does not answer: %w", err)
+		if err == nil || !engine.Pause(ctx, 20*time.Millisecond) {
+			return err
 		}
 	}
+}
+
+// await waits until the servers of a cluster can keep a stream together.
+func (all Servers) await(ctx context.Context) error {
+	if len(all) == 1 {
+		return nil
+	}
+	return all.ask(ctx, func(ctx context.Context, js jetstream.JetStream) error {
+		if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "probe", Replicas: len(all)}); err != nil {
+			return fmt.Errorf("JetStream does not answer: %w", err)
+		}
+		return js.DeleteStream(ctx, "probe")
+	})
+}
+
+// Leader waits until all servers of a cluster are up to date with a stream, and returns
+// the one that leads it.
+func (all Servers) Leader(ctx context.Context, stream string) (leader *Server, err error) {
+	err = all.ask(ctx, func(ctx context.Context, js jetstream.JetStream) error {
+		found, err := js.Stream(ctx, stream)
+		if err != nil {
+			return fmt.Errorf("stream %s: %w", stream, err)
+		}
+		c := found.CachedInfo().Cluster
+		i, err := strconv.Atoi(strings.TrimPrefix(c.Leader, "n"))
+		if err != nil || slices.ContainsFunc(c.Replicas, func(p *jetstream.PeerInfo) bool { return !p.Current }) {
+			return fmt.Errorf("stream %s has no leader, or a server is behind", stream)
+		}
+		leader = all[i]
+		return nil
+	})
+	return leader, err
+}
+
+// TOML returns the keys by which [store] or [fleet] uses all of them.
+func (all Servers) TOML() string {
+	return fmt.Sprintf("nats = [\"%s\"]\nreplicas = %d\n", strings.Join(all.URLs(), `", "`), len(all))
+}
+
+// Pids are those of their processes.
+func (all Servers) Pids() (pids []int) {
+	for _, s := range all {
+		pids = append(pids, s.process.Process.Pid)
+	}
+	return pids
 }
 
 // URLs are where clients connect.
@@ -145,20 +207,8 @@ func (all Servers) Close() error {
 	return nil
 }
 
-// Said is what they logged, for a test that fails.
-func (all Servers) Said() string {
-	var b strings.Builder
-	for _, s := range all {
-		fmt.Fprintf(&b, "%s:\n%s\n", s.address, strings.Join(s.said, "\n"))
-	}
-	return b.String()
-}
-
 // URL is where clients connect.
 func (s *Server) URL() string { return "nats://" + s.address }
-
-// maxSaid is how many lines of its log are kept.
-const maxSaid = 1000
 
 // Start starts it where it was before, and waits until it takes connections.
 func (s *Server) Start() error {
@@ -171,10 +221,9 @@ func (s *Server) Start() error {
 	if err := s.process.Start(); err != nil {
 		return err
 	}
+	var said []string
 	for lines := bufio.NewScanner(log); lines.Scan(); {
-		if len(s.said) < maxSaid {
-			s.said = append(s.said, lines.Text())
-		}
+		said = append(said, lines.Text())
 		if strings.Contains(lines.Text(), "Server is ready") {
 			go func() {
 				for lines.Scan() { // so that it never waits to say something
@@ -183,21 +232,14 @@ func (s *Server) Start() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("nats-server ended: %s", strings.Join(s.said, "\n"))
+	return fmt.Errorf("nats-server ended: %s", strings.Join(said, "\n"))
 }
 
 // Kill ends it as a machine that is gone does.
 func (s *Server) Kill() {
 	if s.process != nil && s.process.Process != nil {
-		_ = s.process.Process.Signal(syscall.SIGCONT)
 		_ = s.process.Process.Kill()
 		_ = s.process.Wait()
 	}
 	s.process = nil
 }
-
-// Freeze has it do nothing, as one whose network is cut, until Thaw.
-func (s *Server) Freeze() error { return s.process.Process.Signal(syscall.SIGSTOP) }
-
-// Thaw has it go on.
-func (s *Server) Thaw() error { return s.process.Process.Signal(syscall.SIGCONT) }

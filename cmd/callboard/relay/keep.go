@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"callboard/bridge/engine"
 
@@ -30,14 +28,11 @@ type keeper struct {
 func openKeeper(ctx context.Context, js jetstream.JetStream, client string, replicas int) (*keeper, *memory, error) {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
-	kv, err := js.KeyValue(ctx, bucket)
-	if errors.Is(err, jetstream.ErrBucketNotFound) {
-		kv, err = js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucket, Replicas: replicas, Description: "how far each callboard relay has come"})
-	}
+	kv, err := engine.Bucket(ctx, js, jetstream.KeyValueConfig{Bucket: bucket, Replicas: replicas, Description: "how far each callboard relay has come"})
 	if err != nil {
-		return nil, nil, fmt.Errorf("bucket %s: %w", bucket, err)
+		return nil, nil, err
 	}
-	k := &keeper{bucket: kv, key: key(client)}
+	k := &keeper{bucket: kv, key: engine.Key(client)}
 	entry, err := kv.Get(ctx, k.key)
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return k, nil, nil
@@ -51,19 +46,6 @@ func openKeeper(ctx context.Context, js jetstream.JetStream, client string, repl
 		return nil, nil, fmt.Errorf("bucket %s, key %s: %w; what it says is not of this relay: delete it, or take another --client", bucket, k.key, err)
 	}
 	return k, m, nil
-}
-
-// key is how a bucket names a client: what NATS cannot have there goes as =XX.
-func key(client string) string {
-	var b strings.Builder
-	for i := range len(client) {
-		if c := client[i]; c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' {
-			b.WriteByte(c)
-		} else {
-			fmt.Fprintf(&b, "=%02X", c)
-		}
-	}
-	return b.String()
 }
 
 // keep keeps a memory in place of the last one.
@@ -92,21 +74,12 @@ func (k *keeper) settle(ctx context.Context, text []byte) error {
 	if err != nil {
 		return err
 	}
+	if entry.Revision() <= k.revision {
+		return engine.ErrBehind
+	}
 	if string(entry.Value()) != string(text) {
 		return errFollowed
 	}
 	k.revision = entry.Revision()
 	return nil
-}
-
-// pause waits a little; false at the end of ctx.
-func pause(ctx context.Context) bool {
-	timer := time.NewTimer(tryAgain)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"callboard/bridge/config"
@@ -68,7 +67,7 @@ func Run(ctx context.Context, config Config) error {
 	defer r.conn.Close()
 	for err = r.open(ctx); engine.Passes(err); err = r.open(ctx) {
 		r.complain(err)
-		if !pause(ctx) {
+		if !engine.Pause(ctx, tryAgain) {
 			return nil
 		}
 	}
@@ -119,13 +118,13 @@ func random() string {
 func (r *relay) connect(ctx context.Context) (*nats.Conn, error) {
 	return engine.Connect(ctx, r.NATS, engine.Options{
 		Name: "callboard relay " + r.Client.Client, Logger: r.Logger,
-		Waits: func() { r.Note("no NATS server answers at %s; waiting for it", strings.Join(r.NATS.Servers, ", ")) },
+		Waits: func() { r.Note("no NATS server answers at %s; waiting for it", r.NATS) },
 	})
 }
 
 // open finds out where the last relay of this client came to.
 func (r *relay) open(ctx context.Context) error {
-	js, err := jetstream.New(r.conn, jetstream.WithPublishAsyncMaxPending(1<<20)) // put bounds it
+	js, err := jetstream.New(r.conn, jetstream.WithPublishAsyncMaxPending(1<<20), jetstream.WithPublishAsyncTimeout(ackWait)) // put bounds it
 	if err != nil {
 		return err
 	}
@@ -138,10 +137,11 @@ func (r *relay) open(ctx context.Context) error {
 	if r.memory == nil || r.memory.Stream != r.Stream {
 		r.memory = &memory{Stream: r.Stream}
 		r.memory.begun("")
-		if err := r.stream.read(ctx, func(uint64, nats.Header) {}); err != nil {
+		found, err := engine.Look(ctx, js, r.Stream)
+		if err != nil {
 			return err
 		}
-		r.memory.Sequence = r.stream.last
+		r.memory.Sequence = found.CachedInfo().State.LastSeq
 	}
 	if r.stream.last = max(r.stream.last, r.memory.Sequence); r.memory.State.Num == nil {
 		r.memory.State.Num = map[string]uint64{}
@@ -286,7 +286,7 @@ func (r *relay) failed(err error) bool {
 		return true
 	}
 	r.complain(err)
-	return pause(r.ctx)
+	return engine.Pause(r.ctx, tryAgain)
 }
 
 // complain says, once, that NATS does not take what comes.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/engine"
+
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -75,8 +77,6 @@ func (s *stream) put(ctx context.Context, messages []*nats.Msg) (kept int, err e
 		}
 		acks = append(acks, ack)
 	}
-	timer := time.NewTimer(ackWait)
-	defer timer.Stop()
 	expected := s.last
 	for _, ack := range acks {
 		expected++
@@ -89,8 +89,6 @@ func (s *stream) put(ctx context.Context, messages []*nats.Msg) (kept int, err e
 			s.last = expected
 		case failed := <-ack.Err():
 			return kept, failed
-		case <-timer.C:
-			return kept, fmt.Errorf("stream %s has not answered within %s", s.name, ackWait)
 		case <-ctx.Done():
 			return kept, ctx.Err()
 		}
@@ -98,42 +96,32 @@ func (s *stream) put(ctx context.Context, messages []*nats.Msg) (kept int, err e
 	return kept, err
 }
 
-// read takes the messages behind the last one that is known, of whom only headers come.
+// read takes the headers of the messages behind the last one that is known. It asks for
+// each: a consumer that brings nothing does not say whether there is nothing.
 func (s *stream) read(ctx context.Context, take func(sequence uint64, h nats.Header)) error {
-	asking, cancel := context.WithTimeout(ctx, askWait)
-	defer cancel()
-	found, err := s.js.Stream(asking, s.name)
+	found, err := engine.Look(ctx, s.js, s.name)
 	if err != nil {
-		return fmt.Errorf("stream %s: %w", s.name, err)
+		return err
 	}
 	end := found.CachedInfo().State.LastSeq
 	if end < s.last {
 		return fmt.Errorf("stream %s ends at %d, but had %d: an older state of it is there now, or another one; the relay cannot know what is missing (another --stream, or --client)", s.name, end, s.last)
 	}
-	if end == s.last {
-		return nil
-	}
-	consumer, err := found.OrderedConsumer(asking, jetstream.OrderedConsumerConfig{
-		DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: s.last + 1, HeadersOnly: true,
-	})
-	if err != nil {
-		return fmt.Errorf("reading stream %s: %w", s.name, err)
-	}
-	for s.last < end {
-		m, err := consumer.Next(jetstream.FetchMaxWait(askWait))
-		if errors.Is(err, nats.ErrTimeout) || errors.Is(err, jetstream.ErrNoMessages) {
-			s.last = end // the rest has been deleted meanwhile
+	for s.last = max(s.last+1, found.CachedInfo().State.FirstSeq) - 1; s.last < end; {
+		asking, cancel := context.WithTimeout(ctx, askWait)
+		m, err := found.GetMsg(asking, s.last+1, jetstream.WithGetMsgSubject(">"))
+		cancel()
+		if errors.Is(err, jetstream.ErrMsgNotFound) && !found.CachedInfo().Config.AllowDirect {
+			s.last = end // the leader says that the rest has been deleted
 			return nil
+		} else if errors.Is(err, jetstream.ErrMsgNotFound) {
+			err = engine.ErrBehind
 		}
 		if err != nil {
 			return fmt.Errorf("reading stream %s behind %d: %w", s.name, s.last, err)
 		}
-		about, err := m.Metadata()
-		if err != nil {
-			return fmt.Errorf("reading stream %s behind %d: %w", s.name, s.last, err)
-		}
-		take(about.Sequence.Stream, m.Headers())
-		s.last = about.Sequence.Stream
+		take(m.Sequence, m.Header)
+		s.last = m.Sequence
 	}
 	return nil
 }

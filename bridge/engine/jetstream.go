@@ -1,0 +1,145 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/synadia-io/orbit.go/jetstreamext"
+)
+
+// Servers without a leader do not answer, so every question has its time. Whoever has
+// no answer asks again.
+const (
+	AskWait  = 500 * time.Millisecond // a small question
+	OpenWait = 3 * time.Second        // finding or making a stream
+	readWait = 2 * time.Second        // one Read
+)
+
+// One Read brings so many messages and bytes at most.
+const (
+	maxReadMessages = 4096
+	maxReadBytes    = 4 << 20
+)
+
+// Open returns JetStream at a connection, or says that the server is too old for Read.
+func Open(conn *nats.Conn, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
+	var major, minor int
+	version := conn.ConnectedServerVersion()
+	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); n == 2 && major == 2 && minor < 11 {
+		return nil, fmt.Errorf("the NATS server at %s is version %s; expected 2.11 or later", conn.ConnectedUrlRedacted(), version)
+	}
+	return jetstream.New(conn, options...)
+}
+
+// ErrBehind says that the server which has answered may lack what others have. It passes.
+var ErrBehind = errors.New("the server that answers is behind")
+
+// Look asks a stream's leader how the stream stands. The answer is in CachedInfo.
+func Look(ctx context.Context, js jetstream.JetStream, name string) (jetstream.Stream, error) {
+	ctx, cancel := context.WithTimeout(ctx, AskWait)
+	defer cancel()
+	found, err := js.Stream(ctx, name)
+	if err != nil {
+		return nil, fmt.Errorf("asking for stream %s: %w", name, err)
+	}
+	if c := found.CachedInfo().Cluster; c != nil && c.Name != "" && c.Leader == "" {
+		return nil, fmt.Errorf("stream %s has no leader: %w", name, ErrBehind)
+	}
+	return found, nil
+}
+
+// Read hands a stream's messages to take, in order, from a sequence on. It reports
+// whether the server that answered has more.
+//
+// Any server that keeps the stream may answer. It has only what a majority has, but
+// perhaps not all of that yet. Unlike a consumer, Read leaves nothing on a server that
+// would have to be made again when that one is lost.
+func Read(ctx context.Context, js jetstream.JetStream, stream string, from uint64, take func(*jetstream.RawStreamMsg) error) (more bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, readWait)
+	defer cancel()
+	all, err := jetstreamext.GetBatch(ctx, js, stream, maxReadMessages, jetstreamext.GetBatchSeq(from), jetstreamext.GetBatchMaxBytes(maxReadBytes))
+	if err != nil {
+		return false, err
+	}
+	before := ""
+	for m, err := range all {
+		switch {
+		case errors.Is(err, jetstreamext.ErrNoMessages):
+			return false, nil
+		case err != nil:
+			return false, err
+		case before != "" && m.Header.Get("Nats-Last-Sequence") != before:
+			return true, nil // one was lost on the way
+		}
+		if err := take(m); err != nil {
+			return false, err
+		}
+		before, more = m.Header.Get(jetstream.SequenceHeader), m.Header.Get("Nats-Num-Pending") != "0"
+	}
+	if before == "" {
+		return false, context.DeadlineExceeded
+	}
+	return more, nil
+}
+
+// Bucket returns a key-value bucket, which is made if it is missing.
+func Bucket(ctx context.Context, js jetstream.JetStream, c jetstream.KeyValueConfig) (jetstream.KeyValue, error) {
+	ctx, cancel := context.WithTimeout(ctx, OpenWait)
+	defer cancel()
+	bucket, err := js.KeyValue(ctx, c.Bucket)
+	if errors.Is(err, jetstream.ErrBucketNotFound) {
+		bucket, err = js.CreateKeyValue(ctx, c)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("bucket %s: %w", c.Bucket, Explain(err))
+	}
+	return bucket, nil
+}
+
+// Explain adds what to do to the errors with which servers refuse to make a stream.
+func Explain(err error) error {
+	var refused *jetstream.APIError
+	switch {
+	case errors.Is(err, nats.ErrNoResponders):
+		return fmt.Errorf("%w; expected servers that run with --jetstream", err)
+	case errors.As(err, &refused) && (refused.ErrorCode == noPeers || refused.ErrorCode == noCluster):
+		return fmt.Errorf("%w; expected no more replicas than there are servers", err)
+	}
+	return err
+}
+
+// Codes of errors that nats.go has no name for.
+const (
+	noPeers   jetstream.ErrorCode = 10005 // too few servers are up
+	noCluster jetstream.ErrorCode = 10074 // replicas, of a server that is alone
+)
+
+// Key returns a name as a part of a bucket's key: what cannot stand there goes as =XX.
+func Key(name string) string {
+	var b strings.Builder
+	for i := range len(name) {
+		if c := name[i]; c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' {
+			b.WriteByte(c)
+		} else {
+			fmt.Fprintf(&b, "=%02X", c)
+		}
+	}
+	return b.String()
+}
+
+// Pause waits for some time. It reports whether ctx has outlived that.
+func Pause(ctx context.Context, length time.Duration) bool {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
