@@ -48,6 +48,9 @@ type Config struct {
 	Extra map[string]func() any
 	// Actions are done for POST /api/NAME, by name; nil: none.
 	Actions map[string]Action
+	// Serves is called whenever this process has become the broker, and GatewayPorts has
+	// its ports; nil: nothing is.
+	Serves func()
 	// Air carries beacons where brokers move, instead of multicast; nil: that.
 	Air Air
 	// Dial connects to Player servers; nil is TCP.
@@ -67,9 +70,19 @@ type Bridge struct {
 	metrics  *metric.Set
 	push     *push.Server
 	tls      bool
-	life     atomic.Pointer[life] // nil: a side of a pair that is not active
-	side     *side                // nil: of no pair
-	votes    *witness.Votes       // nil: one that is of a pair is no witness
+	life     atomic.Pointer[life]  // nil: another process is the broker, or none
+	role     role                  // nil: this process is the broker as long as it runs
+	gate     *gate                 // of one with a role
+	extra    map[string]func() any // objects at /api
+	side     *side                 // nil: of no pair
+	votes    *witness.Votes        // nil: one with a role is no witness
+}
+
+// role is what a process does that is the broker only at times: it is a side of a pair,
+// or a candidate for a lease.
+type role interface {
+	run(ctx context.Context) error
+	close() error
 }
 
 // New takes the data directory and the address and builds the broker; Run
@@ -81,7 +94,8 @@ func New(c Config) (*Bridge, error) {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != ""}
+	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != "", extra: map[string]func() any{}}
+	maps.Copy(b.extra, c.Extra)
 	if err := b.build(); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
@@ -90,9 +104,6 @@ func New(c Config) (*Bridge, error) {
 
 func (b *Bridge) build() error {
 	c := b.config.Config
-	if c.Store != nil {
-		return errors.New("the configuration has [store], and this program cannot keep a broker's store with NATS")
-	}
 	var err error
 	if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
 		return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
@@ -109,6 +120,9 @@ func (b *Bridge) build() error {
 	})
 	if c.Standby.Side != "" {
 		return b.newSide()
+	}
+	if c.Store != nil {
+		return b.newCandidate()
 	}
 	if b.votes, err = witness.New(witness.Config{Dir: c.Broker.Data, Clock: b.clock, Logger: b.config.Logger}); err != nil {
 		return err
@@ -147,16 +161,11 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Peers: b.peers, Extra: b.config.Extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 	}
 	if b.side != nil {
 		p.Pair, p.PairPath = b.side.pair, pair.Path
-		p.Extra = maps.Clone(p.Extra)
-		if p.Extra == nil {
-			p.Extra = map[string]func() any{}
-		}
-		p.Extra["standby"] = b.side.standing
 		p.Actions = maps.Clone(p.Actions)
 		if p.Actions == nil {
 			p.Actions = map[string]Action{}
@@ -229,13 +238,21 @@ func (b *Bridge) Run(ctx context.Context) error {
 	var stores errgroup.Group
 	stores.Go(func() error { return b.store.Run(storing) })
 	var err error
-	if b.side != nil {
-		err = b.side.run(ctx)
+	if b.role != nil {
+		err = b.role.run(ctx)
 	} else {
 		err = b.life.Load().run(ctx, b.push.Run)
 	}
 	stopStore()
 	return errors.Join(err, stores.Wait(), b.Close())
+}
+
+// ready reports why the broker is not ready to serve.
+func (b *Bridge) ready() error {
+	if b.gate != nil && !b.gate.isOpen() {
+		return errors.New(b.gate.why())
+	}
+	return b.store.Err()
 }
 
 // Close lets go of the address and the data directory. Run does it by itself.
@@ -249,8 +266,8 @@ func (b *Bridge) Close() error {
 	} else if l := b.config.LinkListener; l != nil {
 		errs = append(errs, closed(l))
 	}
-	if b.side != nil {
-		errs = append(errs, b.side.close())
+	if b.role != nil {
+		errs = append(errs, b.role.close())
 	}
 	if b.votes != nil {
 		errs = append(errs, b.votes.Close())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/node"
@@ -11,17 +12,22 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// gate is what clients of a side of a pair attach to (attach.Broker): the broker
-// while the side is active, else nothing but the word of which side is.
+// gate is what clients attach to (attach.Broker) at a process that is the broker only at
+// times: the broker while it is, else nothing but the word of where that is.
 type gate struct {
-	side *side
+	why  func() string // it is shut
+	side *side         // nil: of no pair
+	// undecided is how long a client waits at a shut gate for open or turnAway. So it is
+	// served as soon as a lease has run out, not when it next tries.
+	undecided time.Duration
 
-	mu    sync.Mutex
-	node  *node.Node  // nil: the side is not active
-	begun *pair.Begun // of that
-	term  uint64      // the newest that this side knows
-	conns map[uint64]*gated
-	last  uint64
+	mu      sync.Mutex
+	node    *node.Node    // nil: it is shut
+	decided chan struct{} // closed by the next open or turnAway
+	begun   *pair.Begun   // of a side's node
+	term    uint64        // the newest that a side knows
+	conns   map[uint64]*gated
+	last    uint64
 }
 
 // gated is a client's connection.
@@ -34,24 +40,56 @@ type gated struct {
 	listens bool       // it is only for being told which side is active
 }
 
-func newGate(s *side) *gate { return &gate{side: s, conns: map[uint64]*gated{}} }
+func newGate(why func() string) *gate {
+	return &gate{why: why, decided: make(chan struct{}), conns: map[uint64]*gated{}}
+}
 
-// open lets clients in, and tells those who listen.
-func (g *gate) open(n *node.Node, b *pair.Begun, term uint64) {
+// open lets clients in, and tells those who listen. b is nil unless it is a side's gate.
+func (g *gate) open(n *node.Node, b *pair.Begun) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.node, g.begun, g.term = n, b, max(g.term, term)
+	if g.node, g.begun = n, b; b != nil {
+		g.term = max(g.term, b.First)
+	}
+	g.decide()
 	g.tellAll()
 }
 
+// turnAway has those who wait at the gate refused.
+func (g *gate) turnAway() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.decide()
+}
+
+func (g *gate) decide() {
+	close(g.decided)
+	g.decided = make(chan struct{})
+}
+
+// await waits at a shut gate until it is decided.
+func (g *gate) await(ctx context.Context) {
+	g.mu.Lock()
+	n, decided := g.node, g.decided
+	g.mu.Unlock()
+	if n != nil || g.undecided == 0 {
+		return
+	}
+	select {
+	case <-decided:
+	case <-time.After(g.undecided):
+	case <-ctx.Done():
+	}
+}
+
 // shut lets nobody in, and ends the connections of those who are.
-func (g *gate) shut() {
+func (g *gate) shut(why string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.node, g.begun = nil, nil
 	for _, c := range g.conns {
 		if c.node != nil {
-			c.out.Close(protocol.Unavailable, "this side of the pair is not active any more; the other is at "+g.side.otherURL())
+			c.out.Close(protocol.Unavailable, why)
 		}
 	}
 	g.tellAll()
@@ -82,10 +120,9 @@ func (g *gate) follow(ctx context.Context) {
 }
 
 func (g *gate) tellAll() {
-	word := g.word()
 	for _, c := range g.conns {
 		if c.listens {
-			c.out.Send(word)
+			c.out.Send(g.word())
 		}
 	}
 }
@@ -120,27 +157,30 @@ func (g *gate) Disconnect(conn uint64, how attach.Ending) {
 
 // Hello implements attach.Broker.
 func (g *gate) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant attach.Grant) error {
+	g.await(ctx)
 	g.mu.Lock()
 	c, n, begun := g.conns[conn], g.node, g.begun
 	switch {
 	case c == nil:
 		g.mu.Unlock()
 		return unavailable("the connection has ended")
-	case m.Standby:
+	case m.Standby && g.side != nil:
 		c.listens = true
 		c.out.Send(g.word())
 		g.mu.Unlock()
 		return nil
 	case n == nil:
 		g.mu.Unlock()
-		return g.refuse(c, fmt.Sprintf("this side of the pair is not active; the other is at %s", g.side.otherURL()))
+		return g.refuse(c, g.why())
 	}
 	c.node, c.conn = n, n.Connect(c.out, c.remote)
 	g.mu.Unlock()
-	if begun.Newer(m.Term) {
-		return g.refuse(c, fmt.Sprintf("term %d is above all that this side knows; the other is at %s", m.Term, g.side.otherURL()))
+	if g.side != nil {
+		if begun.Newer(m.Term) {
+			return g.refuse(c, fmt.Sprintf("term %d is above all that this side knows; the other is at %s", m.Term, g.side.otherURL()))
+		}
+		g.side.pair.OuterLives()
 	}
-	g.side.pair.OuterLives()
 	return n.Hello(ctx, c.conn, m, grant)
 }
 
@@ -206,18 +246,19 @@ func (g *gate) Ack(ctx context.Context, conn uint64, m protocol.Ack) error {
 	return n.Ack(ctx, c, m)
 }
 
-// now returns the broker of a side that is active.
-func (g *gate) now() (*node.Node, error) {
+// now returns the broker, if this process is it.
+func (g *gate) now(ctx context.Context) (*node.Node, error) {
+	g.await(ctx)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.node == nil {
-		return nil, unavailable("this side of the pair is not active; the other is at " + g.side.otherURL())
+		return nil, unavailable(g.why())
 	}
 	return g.node, nil
 }
 
 func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
-	n, err := g.now()
+	n, err := g.now(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +266,7 @@ func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 }
 
 func (g *gate) List(ctx context.Context, what string, grant attach.Grant) (any, error) {
-	n, err := g.now()
+	n, err := g.now(ctx)
 	if err != nil {
 		return nil, err
 	}

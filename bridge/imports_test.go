@@ -47,9 +47,10 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                "adhoc attach beacon config gateway link node overlay pair push robots segment shadow spool standby virtual witness",
+		".":                "adhoc attach beacon config fleet gateway link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":            "overlay",
 		"engine":           "config",
+		"fleet":            "config engine",
 		"gateway":          "attach config",
 		"link":             "link/frame multicast overlay",
 		"link/frame":       "overlay",
@@ -66,6 +67,7 @@ var siblings = map[string]map[string]string{
 		"spool":            "overlay",
 		"standby":          "overlay",
 		"standby/format":   "overlay spool standby",
+		"stream":           "config engine overlay spool",
 		"witness":          "link overlay standby standby/format",
 	},
 	"clients": {

@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"callboard/bridge/beacon"
+	"callboard/bridge/config"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
 	"callboard/bridge/metric"
@@ -22,7 +23,7 @@ import (
 )
 
 // life is a broker while it serves, with all that ends with that: as long as the
-// process, or as long as one side of a pair is active.
+// process, as long as one side of a pair is active, or for a term of a stream.
 type life struct {
 	*Bridge
 	metrics  *metric.Set
@@ -39,7 +40,8 @@ type life struct {
 	links        *link.Links      // nil: a broker without neighbours
 	finder       *finder          // nil: its neighbours are configured
 	segments     []*segment.Segment
-	beacon       *beacon.Sender // nil: it is not announced
+	beacon       *beacon.Sender              // nil: it is not announced
+	member       func(context.Context) error // has it read its share of a fleet; nil: of none
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
@@ -77,6 +79,7 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 			Inbox:         overlay.Limits{Count: c.Limits.Inbox.Count, Bytes: c.Limits.Inbox.Bytes, Keep: duration(c.Limits.Inbox.Seconds)},
 			Queues:        queues(c.Queues),
 			Neighbours:    len(c.Neighbours) > 0 || c.Adhoc != nil,
+			Fleet:         c.Fleet != nil,
 		},
 		URL:      b.WebSocketURL(),
 		Coverage: b.config.Coverage,
@@ -110,6 +113,12 @@ func (b *life) build(links net.Listener) error {
 		b.node.Attach(b.robots, nil)
 	} else {
 		b.node.Attach(b.robots, b.links)
+	}
+	if b.config.Config.Fleet != nil {
+		var err error
+		if b.member, err = b.newMember(); err != nil {
+			return err
+		}
 	}
 	return b.newBeacon()
 }
@@ -150,6 +159,9 @@ func (b *life) read(ctx context.Context) error {
 // that nothing more is asked, then the robots, then the node, which does what
 // was posted before and so leaves the store complete.
 func (b *life) run(ctx context.Context, clients func(context.Context) error) error {
+	if b.config.Serves != nil {
+		b.config.Serves()
+	}
 	serving, stop := context.WithCancel(ctx)
 	defer stop()
 	noding, stopNode := context.WithCancel(context.WithoutCancel(ctx))
@@ -170,13 +182,11 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 			<-ctx.Done()
 			return b.reads()
 		}
-		select {
-		case <-b.node.Restored():
-			return b.robots.Run(ctx)
-		case <-ctx.Done():
-			return nil
-		}
+		return b.onceRestored(ctx, b.robots.Run)
 	})
+	if b.member != nil {
+		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.member) })
+	}
 	if b.links != nil {
 		part(b.links.Run)
 	}
@@ -192,6 +202,16 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 	err := parts.Wait()
 	stopNode()
 	return errors.Join(err, nodes.Wait())
+}
+
+// onceRestored runs a part that reads robots, once all sets are there to test them by.
+func (b *life) onceRestored(ctx context.Context, run func(context.Context) error) error {
+	select {
+	case <-b.node.Restored():
+		return run(ctx)
+	case <-ctx.Done():
+		return nil
+	}
 }
 
 // close lets go of what build has taken. run's parts have closed theirs.
@@ -214,10 +234,7 @@ func (b *life) servers() []robots.Server {
 	players := b.config.Config.Players
 	out := make([]robots.Server, len(players))
 	for i, p := range players {
-		out[i] = robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
-		if p.Simulation != nil {
-			out[i].Simulation = &robots.Simulation{Address: p.Simulation.Address, Index: p.Simulation.Index}
-		}
+		out[i] = b.server(p)
 		if b.gateway != nil {
 			out[i].Relay = b.gateway.Relay(i)
 			out[i].Attach = func(c *client.Client) { b.gateway.Attach(i, c) }
@@ -225,4 +242,12 @@ func (b *life) servers() []robots.Server {
 		}
 	}
 	return out
+}
+
+func (b *life) server(p config.Player) robots.Server {
+	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
+	if p.Simulation != nil {
+		s.Simulation = &robots.Simulation{Address: p.Simulation.Address, Index: p.Simulation.Index}
+	}
+	return s
 }

@@ -31,7 +31,6 @@ type side struct {
 	*Bridge
 	log  *slog.Logger
 	pair *pair.Pair
-	gate *gate
 	todo *orders
 
 	// Of its goroutine:
@@ -50,8 +49,10 @@ type side struct {
 func (b *Bridge) newSide() error {
 	c := b.config.Config.Standby
 	s := &side{Bridge: b, log: b.config.Logger, todo: newOrders()}
-	b.side = s
-	s.gate = newGate(s)
+	b.side, b.role = s, s
+	b.gate = newGate(func() string { return "this side of the pair is not active; the other is at " + s.otherURL() })
+	b.gate.side = s
+	b.extra["standby"] = s.standing
 	restored := b.store.Restored()
 	inner, err := net.Listen("tcp", c.Inner[0])
 	if err != nil {
@@ -136,8 +137,12 @@ func (s *side) Begin(b *pair.Begun) {
 
 // Stop implements pair.Role.
 func (s *side) Stop() {
-	s.gate.shut()
+	s.shutGate()
 	s.todo.put(func(ctx context.Context) error { return s.end(ctx) })
+}
+
+func (s *side) shutGate() {
+	s.gate.shut("this side of the pair is not active any more; the other is at " + s.otherURL())
 }
 
 // run runs the side until ctx ends. One that is active then leaves first, if the
@@ -247,7 +252,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	ended := make(chan error, 1)
 	go func() {
 		err := l.run(living, func(ctx context.Context) error {
-			s.gate.open(l.node, b, b.First)
+			s.gate.open(l.node, b)
 			<-ctx.Done()
 			return nil
 		})
@@ -263,7 +268,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		cancel()
 		s.moving.Wait()
 		err := <-ended
-		s.gate.shut()
+		s.shutGate()
 		s.life.Store(nil)
 		return errors.Join(err, l.close())
 	}
@@ -367,12 +372,4 @@ func (s *side) close() error {
 		return nil
 	}
 	return s.pair.Close()
-}
-
-// ready reports why the broker is not ready to serve.
-func (b *Bridge) ready() error {
-	if b.side != nil && !b.side.gate.isOpen() {
-		return errors.New("this side of the pair is not active")
-	}
-	return b.store.Err()
 }

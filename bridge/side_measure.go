@@ -32,9 +32,9 @@ func (s *side) measure(to *metric.Set) {
 		now, _ := s.pair.Status()
 		give.Give(f.term, float64(now.Term))
 		for _, stands := range []standby.Stands{standby.Out, standby.Both, standby.Alone, standby.In} {
-			give.Give(f.stands, one(now.Stands == stands), stands.String())
+			give.Give(f.stands, metric.Bool(now.Stands == stands), stands.String())
 		}
-		give.Give(f.active, one(now.Active))
+		give.Give(f.active, metric.Bool(now.Active))
 		give.Give(f.lag, float64(now.Waiting))
 		give.Give(f.asked, float64(now.Stats.Asked))
 		give.Give(f.stoodStill, float64(now.Stats.StoodStill))
@@ -44,19 +44,12 @@ func (s *side) measure(to *metric.Set) {
 		give.Give(f.voices, float64(now.Stats.Given), "given")
 		give.Give(f.voices, float64(now.Stats.Refused), "refused")
 		give.Give(f.snapshots, float64(now.Stats.Snapshots))
-		give.Give(f.other, one(now.Other))
+		give.Give(f.other, metric.Bool(now.Other))
 		give.Give(f.behind, float64(s.behind.Load()))
 		if s.config.Config.Standby.Witness != "" {
-			give.Give(f.witness, one(now.Witness))
+			give.Give(f.witness, metric.Bool(now.Witness))
 		}
 	}, f.term, f.stands, f.active, f.lag, f.asked, f.stoodStill, f.terms, f.voices, f.snapshots, f.other, f.witness, f.behind)
-}
-
-func one(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
 }
 
 // A pair that is not in step for so long, and a witness that is away for so long,

@@ -217,3 +217,11 @@ func (s *Set) Handler(sees func(*http.Request) func(label, value string) bool) h
 		_, _ = w.Write(s.text(sees(r))) // the client may have gone
 	})
 }
+
+// Bool returns the value of a gauge that says whether something is so.
+func Bool(is bool) float64 {
+	if is {
+		return 1
+	}
+	return 0
+}

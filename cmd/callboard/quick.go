@@ -14,19 +14,21 @@ import (
 // plots, whose packages nothing else needs. It takes half the time.
 const quick = true
 
-func (p *program) bench() command {
-	return command{
-		name: "bench", summary: "reproducible benchmarks (not in this quick build)", args: "NAME",
-		about:    "Benchmarks are not in the quick build of make demo. make build makes the whole one.",
-		examples: []string{"make build"},
-		run:      func(context.Context, *cli.Context) error { return errLeftOut },
-	}
-}
+func (p *program) bench() command { return leftOut("bench", "NAME", "reproducible benchmarks") }
 
 func (p *program) relay() command {
+	return leftOut("relay", "CONDITION", "bring notifications into NATS")
+}
+
+func (p *program) fleet() command {
+	return leftOut("fleet", "add|remove|list|watch", "Player servers that brokers share")
+}
+
+// leftOut is a command that this build lacks.
+func leftOut(name, args, summary string) command {
 	return command{
-		name: "relay", summary: "bring notifications into NATS (not in this quick build)", args: "CONDITION",
-		about:    "NATS is not in the quick build of make demo. make build makes the whole one.",
+		name: name, summary: summary + " (not in this quick build)", args: args,
+		about:    "This command is not in the quick build of make demo. make build makes the whole one.",
 		examples: []string{"make build"},
 		run:      func(context.Context, *cli.Context) error { return errLeftOut },
 	}

@@ -20,6 +20,9 @@ func TestQuickBuild(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-tags", "quick", "-o", binary, ".").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
+	if out, err := exec.Command("go", "version", "-m", binary).CombinedOutput(); err != nil || strings.Contains(string(out), "nats-io") {
+		t.Errorf("it links NATS (%v):\n%s", err, out)
+	}
 	picture := filepath.Join(t.TempDir(), "run.png")
 	for _, c := range []struct {
 		args []string
@@ -30,6 +33,7 @@ func TestQuickBuild(t *testing.T) {
 		{[]string{"check", "--condition", "laser.min < 1"}, exitOK, ""},
 		{[]string{"bench", "match"}, exitFailed, "callboard bench: " + errLeftOut.Error()},
 		{[]string{"relay", "true"}, exitFailed, "callboard relay: " + errLeftOut.Error()},
+		{[]string{"fleet", "list"}, exitFailed, "callboard fleet: " + errLeftOut.Error()},
 		{[]string{"query", "absent.log", "true", "--plot", picture}, exitFailed, "callboard query: --plot is " + errLeftOut.Error()},
 	} {
 		out, err := exec.Command(binary, c.args...).CombinedOutput()

@@ -6,17 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
-	"callboard/bridge/config"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/relay"
-	"callboard/player/regular"
 
-	"github.com/nats-io/nats.go"
 	"github.com/urfave/cli/v2"
 )
 
@@ -47,17 +43,12 @@ The stream is made if it is missing. Only one relay may write it.`,
 			&cli.StringFlag{Name: "client", Usage: "lasting `ID` of this relay; needed"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "`WHAT` the broker keeps while NATS or this program is away: all, or latest (per robot and device) (default all)"},
-			repeated("nats", "`URL` of a NATS server (repeat to name others of its cluster; default "+nats.DefaultURL+")"),
 			&cli.StringFlag{Name: "subject", Usage: "`TEMPLATE` of the subjects that notifications go to", Value: "callboard.notify.{client}.{robot}"},
 			&cli.StringFlag{Name: "stream", Usage: "`NAME` of the stream (default callboard-relay-CLIENT)"},
 			&cli.IntFlag{Name: "replicas", Usage: "`N` servers that keep the stream, 1 to 5, if it is made", Value: 1},
 			&cli.StringFlag{Name: "prefix", Usage: "`WORD` that subjects of commands and requests begin with", Value: "callboard"},
 			&cli.BoolFlag{Name: "no-commands", Usage: "take neither commands nor requests"},
-			&cli.StringFlag{Name: "nats-credentials", Usage: "`FILE` with NATS credentials (.creds)"},
-			&cli.StringFlag{Name: "nats-user", Usage: "`NAME` of the user for NATS"},
-			&cli.StringFlag{Name: "nats-password-file", Usage: "`FILE` that holds that user's password"},
-			&cli.StringFlag{Name: "nats-ca", Usage: "`FILE` with the certificates to trust for tls:// (PEM; default the system's)"},
-		}, logFlags("warn")),
+		}, natsFlags(), logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, client, err := p.attaching(c, 1, -1, "CONDITION")
 			if err != nil {
@@ -67,7 +58,7 @@ The stream is made if it is missing. Only one relay may write it.`,
 				return usagef("no --client: the broker keeps what comes while this program is away by that name; expected a lasting one, as --client alarms")
 			}
 			relayed := relay.Config{
-				Client: client, NATS: config.NATS{Servers: textsOf(c, "nats")}, Stream: c.String("stream"), Replicas: c.Int("replicas"),
+				Client: client, Stream: c.String("stream"), Replicas: c.Int("replicas"),
 				Prefix: c.String("prefix"), Logger: client.Logger,
 				Note: func(format string, words ...any) { fmt.Fprintf(p.stderr, "callboard relay: "+format+"\n", words...) },
 			}
@@ -82,7 +73,7 @@ The stream is made if it is missing. Only one relay may write it.`,
 				}
 				relayed.Subscriptions = append(relayed.Subscriptions, s)
 			}
-			if err := natsFlags(c, &relayed); err != nil {
+			if err := relayFlags(c, &relayed); err != nil {
 				return err
 			}
 			return explainRelay(relayed, relay.Run(ctx, relayed))
@@ -98,12 +89,8 @@ func subscriptionID(text string) (id, condition string) {
 	return "relay", text
 }
 
-// natsFlags takes what is about NATS.
-func natsFlags(c *cli.Context, config *relay.Config) (err error) {
-	to := &config.NATS
-	if len(to.Servers) == 0 {
-		to.Servers = []string{nats.DefaultURL}
-	}
+// relayFlags takes what is about NATS.
+func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 	if config.Stream == "" {
 		config.Stream = "callboard-relay-" + config.Client.Client
 	}
@@ -123,25 +110,7 @@ func natsFlags(c *cli.Context, config *relay.Config) (err error) {
 	case err != nil || prefix.Filter() != config.Prefix:
 		return usagef("--prefix %q, expected a word of a subject, as callboard", config.Prefix)
 	}
-	if file := c.String("nats-credentials"); file != "" {
-		if _, err := os.Stat(file); err != nil {
-			return fmt.Errorf("reading the NATS credentials: %w", err)
-		}
-		to.CredentialsFile = file
-	}
-	if user := c.String("nats-user"); user != "" {
-		file := c.String("nats-password-file")
-		if file == "" {
-			return usagef("--nats-user %s without --nats-password-file; expected both", user)
-		}
-		password, err := regular.ReadNamed(file, regular.MaxPEM)
-		if err != nil {
-			return fmt.Errorf("reading the NATS password: %w", err)
-		}
-		to.User, to.Password = user, strings.TrimSpace(string(password))
-	}
-	to.TLS.CAFile = c.String("nats-ca")
-	return nil
+	return natsOf(c, &config.NATS)
 }
 
 // explainRelay says what to do about why a relay ended.

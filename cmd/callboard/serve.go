@@ -91,7 +91,11 @@ and --player-cfg add to it.`,
 			}
 			plans.read(settings.Players, logger)
 			boundMemory(settings.Limits.Memory)
-			b, err := bridge.New(bridge.Config{Config: settings, Page: web.FS(), World: plans.of, Stop: ctx.Done(), Logger: logger})
+			var b *bridge.Bridge
+			b, err = bridge.New(bridge.Config{
+				Config: settings, Page: web.FS(), World: plans.of, Stop: ctx.Done(), Logger: logger,
+				Serves: func() { printGateway(p.stdout, b) },
+			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
 				return nil
@@ -99,14 +103,13 @@ and --player-cfg add to it.`,
 				return listenError(settings.Broker.Listen, err)
 			case err != nil:
 				return err
-			case len(settings.Players) == 0:
+			case len(settings.Players) == 0 && settings.Fleet == nil:
 				logger.Warn("no Player server to read; name one with --player NAME=HOST:PORT, or in the configuration")
 			}
 			if quick {
 				logger.Warn("this is the quick build of make demo, which is slow; make build makes the whole one")
 			}
 			fmt.Fprintln(p.stdout, b.URL())
-			printGateway(p.stdout, b)
 			return b.Run(ctx)
 		},
 	}
@@ -156,7 +159,7 @@ func playerFlags(c *cli.Context) ([]config.Player, error) {
 // configuration loads the file that --config names, if any, and lets the
 // flags change it. Warnings are told at once.
 func (p *program) configuration(c *cli.Context, flags func(*config.Config)) (*config.Config, error) {
-	settings, problems := config.Load(c.String("config"), func(s *config.Config) {
+	return p.load(c.String("config"), func(s *config.Config) {
 		if c.IsSet("id") {
 			s.Broker.ID = c.String("id")
 		}
@@ -165,6 +168,11 @@ func (p *program) configuration(c *cli.Context, flags func(*config.Config)) (*co
 		}
 		flags(s)
 	})
+}
+
+// load does so for any file; "" is none.
+func (p *program) load(file string, flags func(*config.Config)) (*config.Config, error) {
+	settings, problems := config.Load(file, flags)
 	if err := p.problems(problems); err != nil {
 		onlyFlags := !slices.ContainsFunc(problems, func(one problem.Problem) bool { return !one.Warning && one.File != "" })
 		return nil, &problemsError{problems.Lines(false), onlyFlags}
