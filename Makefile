@@ -60,9 +60,11 @@ lint: ## gofmt and go vet
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
 	$(GO) vet ./...
 
-bench: build ## benchmarks beside the code, then the binary's own
+build/nats-server: go.mod
+	$(GO) build -o $@ github.com/nats-io/nats-server/v2
+
+bench: build build/nats-server ## benchmarks beside the code, then the binary's own
 	@.ci/setup mosquitto
-	$(GO) build -o build/nats-server github.com/nats-io/nats-server/v2
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(BIN) bench match
 	$(BIN) bench push
@@ -71,6 +73,7 @@ bench: build ## benchmarks beside the code, then the binary's own
 	$(BIN) bench first
 	$(BIN) bench sim
 	$(BIN) bench tasks
+	$(BIN) bench engine
 
 fuzz: ## every fuzz target for FUZZTIME each
 	@set -e; for file in $$(grep -rl --include='*_test.go' '^func Fuzz' . | sort); do \
@@ -81,16 +84,17 @@ fuzz: ## every fuzz target for FUZZTIME each
 		done; \
 	done
 
-soak: ## the long runs: a network of processes for 5 minutes, huge worlds, a log of 5 GB, SOAK schedules of each kind, more of the properties
+soak: build build/nats-server ## the long runs: a network of processes for 5 minutes, huge worlds, a log of 5 GB, SOAK schedules of each kind, more of the properties
 	CALLBOARD_SOAK_NETWORK=5m $(GO) test -timeout 30m -count 1 -v -run TestNetworkSoak ./cmd/callboard
 	CALLBOARD_LOG_MB=5000 $(GO) test -timeout 30m -run '^$$' -bench Plain -benchtime 1x ./bridge/search
 	CALLBOARD_HUGE=1 $(GO) test -timeout 30m -count 1 -v -run TestHuge ./sim/...
-	CALLBOARD_SOAK=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run 'TestSchedules|TestTasks$$' ./bridge/overlay/overlaytest
+	CALLBOARD_SOAK=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run 'TestSchedules|TestTasks$$|TestFleet$$' ./bridge/overlay/overlaytest
 	CALLBOARD_SOAK_TASKS=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run TestTaskSoak ./cmd/callboard
 	for seed in 1 2 3 4 5 6 7 8 9 10; do CALLBOARD_SEED=$$seed $(GO) test -timeout 30m -count 1 -v -run 'TestKills|TestAlike' ./clients/conformance || exit 1; done
 	CALLBOARD_SOAK=$$(( $(SOAK) / 100 )) $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/multicast/multicasttest
 	CALLBOARD_DELIVERIES=30000000 $(GO) test -timeout 0 -count 1 -v -run TestNothingIsLost ./bridge/multicast/multicasttest
 	CALLBOARD_SOAK=100000 $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/standby/standbytest
 	CALLBOARD_SOAK_STANDBY=30m $(GO) test -timeout 60m -count 1 -v -run TestStandbySoak ./cmd/callboard
+	$(BIN) bench engine --cases takeover,nats --kills 100
 	$(GO) test -timeout 0 -count 1 ./bridge/overlay -run 'TestBroker$$' -args -rapid.checks=100000
 	$(GO) test -timeout 0 -count 1 $(filter-out %/overlaytest %/cmd/callboard,$(PROPERTIES)) -args -rapid.checks=2000

@@ -99,8 +99,8 @@ type pairRig struct {
 	stop   func()
 }
 
-// standbyCommand makes the process of a side; nil: this program.
-var standbyCommand func(config string) (*exec.Cmd, error)
+// brokerCommand makes the process of a broker; nil: this program.
+var brokerCommand func(config string) (*exec.Cmd, error)
 
 func measureStandby(ctx context.Context, name string, v Values, report func(Result)) error {
 	given := func(metric string, value float64, unit string) {
@@ -129,7 +129,7 @@ func newPairRig(ctx context.Context, v Values, single bool, name string) (r *pai
 		return nil, err
 	}
 	host, more := "127.0.0.1", ""
-	c := twins.Config{Dir: dir, Heartbeat: v.Duration("heartbeat"), Witness: v.Switch("witness") && !single, Single: single, Command: standbyCommand}
+	c := twins.Config{Dir: dir, Heartbeat: v.Duration("heartbeat"), Witness: v.Switch("witness") && !single, Single: single, Command: brokerCommand}
 	if name == "unplug" || name == "inner" || name == "one-way" {
 		if r.lines, err = newLines(); err != nil {
 			return nil, err

@@ -13,7 +13,7 @@ func TestStandby(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	standbyCommand = func(config string) (*exec.Cmd, error) { return benchtest.Command(config), nil }
+	brokerCommand = func(config string) (*exec.Cmd, error) { return benchtest.Command(config), nil }
 	v := Values{}
 	for _, p := range standby().Parameters {
 		v[p.Name] = p.Default

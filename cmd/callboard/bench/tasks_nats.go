@@ -1,17 +1,17 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"callboard/bridge/engine/enginetest"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -42,37 +42,13 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// startNATS starts nats-server with JetStream, and returns its address.
-func startNATS(path, dir string) (*broker, error) {
-	process := exec.Command(path, "--addr", "127.0.0.1", "--port", "-1", "--jetstream", "--store_dir", dir)
-	log, err := process.StderrPipe()
+// startNATS starts nats-server with JetStream.
+func startNATS(ctx context.Context, path, dir string) (*broker, error) {
+	servers, err := enginetest.Start(ctx, path, dir, 1)
 	if err != nil {
 		return nil, err
 	}
-	if err := process.Start(); err != nil {
-		return nil, fmt.Errorf("starting nats-server: %w", err)
-	}
-	b := &broker{pid: process.Process.Pid, stop: func() error { return terminate(process) }}
-	lines := bufio.NewScanner(log)
-	var said []string
-	for lines.Scan() {
-		const listening = "Listening for client connections on "
-		said = append(said, lines.Text())
-		if _, address, found := strings.Cut(lines.Text(), listening); found {
-			b.url = "nats://" + address
-		}
-		if strings.Contains(lines.Text(), "Server is ready") {
-			break
-		}
-	}
-	go func() {
-		for lines.Scan() { // so that it never waits to say something
-		}
-	}()
-	if b.url == "" {
-		return nil, errors.Join(fmt.Errorf("nats-server does not tell its address; it said %q", said), b.stop())
-	}
-	return b, nil
+	return &broker{url: servers.URL(), pid: servers.Pids()[0], stop: servers.Close}, nil
 }
 
 // natsTasks is request and reply of NATS.

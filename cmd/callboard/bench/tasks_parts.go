@@ -49,7 +49,7 @@ func startTaskSystems(ctx context.Context, dir string, start startTasks) (all []
 		}
 	}
 	if path := findNATS(); path != "" {
-		theirs, err := startNATS(path, dir)
+		theirs, err := startNATS(ctx, path, dir)
 		if err != nil {
 			return all, stop, err
 		}

@@ -57,7 +57,7 @@ func (b *Broker) try() error {
 	}
 	for _, j := range b.network.neighbours(b.index) {
 		if j < b.index {
-			b.network.Link(b.index, j).forward(b.links)
+			b.network.Link(b.index, j).Forward(b.links)
 		}
 	}
 	file := filepath.Join(b.network.config.Dir, b.Name+".toml")
@@ -152,31 +152,44 @@ func (b *Broker) Stop() error {
 	return nil
 }
 
+// Wipe takes away the data of a broker that does not run, as the loss of its machine does.
+func (b *Broker) Wipe() error { return os.RemoveAll(filepath.Join(b.network.config.Dir, b.Name)) }
+
+// Wait waits until it has ended by itself, and returns its exit code.
+func (b *Broker) Wait() int {
+	process := b.process
+	b.reap()
+	return process.ProcessState.ExitCode()
+}
+
+// Ready returns why the broker is not ready; nil if it is.
+func (b *Broker) Ready(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, b.HTTP()+"/readyz", nil)
+	if err != nil {
+		return err
+	}
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if text, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("network: %s is not ready; it says %s", b.Name, text)
+	}
+	return nil
+}
+
 // AwaitReady waits until the broker says that it is ready: that what it has
 // to store is stored.
 func (b *Broker) AwaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	for {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, b.HTTP()+"/readyz", nil)
-		if err != nil {
-			return err
-		}
-		answer := "nothing"
-		if resp, err := http.DefaultClient.Do(request); err == nil {
-			text, _ := io.ReadAll(resp.Body)
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return nil
-			}
-			answer = string(text)
-		}
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			return fmt.Errorf("network: %s is not ready; it says %s", b.Name, answer)
-		}
-	}
+	var why error
+	err := benchtest.Until(ctx, b.Name+" is ready", func() (bool, error) {
+		why = b.Ready(ctx)
+		return why == nil, nil
+	})
+	return errors.Join(err, why)
 }
 
 // reap waits for the process.

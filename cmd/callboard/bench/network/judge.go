@@ -1,6 +1,11 @@
 package network
 
-import "fmt"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
 
 // Verdict is what Judge finds.
 type Verdict struct {
@@ -19,6 +24,25 @@ func (n *Network) Begin() {
 	for r := range n.from {
 		n.from[r] = n.Robots.Given(r)
 	}
+}
+
+// Rest has the robots give a last reading, waits until programs have it, and judges.
+// A reading that nobody has read is followed by another.
+func (n *Network) Rest(ctx context.Context, programs ...*Program) (v Verdict, err error) {
+	for range 20 {
+		for r := range n.Robots.Len() {
+			n.Robots.Publish(r)
+		}
+		waiting, cancel := context.WithTimeout(ctx, 3*time.Second)
+		err = nil
+		for _, p := range programs {
+			err = errors.Join(err, p.Gets(waiting, 0))
+		}
+		if cancel(); err == nil {
+			return n.Judge(programs), nil
+		}
+	}
+	return v, err
 }
 
 // Judge compares what programs got. What one of them got its broker had

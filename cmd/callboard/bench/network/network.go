@@ -23,7 +23,8 @@ type Config struct {
 	Dir     string   // for configurations and data; required
 	Brokers int      // b1 … bN; required
 	Links   [][2]int // pairs of brokers, from 0; default a row
-	// Sources says which broker reads each robot, from 0: the robots are r0, r1, …
+	OneID   bool     // all are processes of the broker b1, without links; More has its [store]
+	// Sources says which broker reads each robot, from 0, or Nobody: the robots are r0, r1, …
 	Sources   []int
 	Registry  int                // the broker that holds the registry, from 0
 	Every     bool               // instead each broker does
@@ -47,6 +48,9 @@ type Config struct {
 	Log func(broker, line string)
 }
 
+// Nobody is the source of a robot that no configuration lists.
+const Nobody = -1
+
 // Inbox are limits of a broker's inboxes; 0 is the broker's default.
 type Inbox struct {
 	Count   int
@@ -69,7 +73,7 @@ func Start(ctx context.Context, c Config) (*Network, error) {
 	if c.Brokers < 1 || c.Dir == "" {
 		return nil, errors.New("network: Brokers and Dir are required")
 	}
-	if c.Links == nil {
+	if c.Links == nil && !c.OneID {
 		for i := 1; i < c.Brokers; i++ {
 			c.Links = append(c.Links, [2]int{i - 1, i})
 		}
@@ -99,13 +103,17 @@ func (n *Network) start(ctx context.Context) error {
 		return err
 	}
 	for i := range n.config.Brokers {
-		n.brokers = append(n.brokers, &Broker{network: n, index: i, Name: fmt.Sprint("b", i+1), listen: "127.0.0.1:0"})
+		listen, err := benchtest.FreeAddress() // nobody takes it while the broker is dead
+		if err != nil {
+			return err
+		}
+		n.brokers = append(n.brokers, &Broker{network: n, index: i, Name: fmt.Sprint("b", i+1), listen: listen})
 	}
 	for _, l := range n.config.Links {
 		if l[0] > l[1] {
 			l[0], l[1] = l[1], l[0]
 		}
-		p, err := newProxy(n.config.Delay)
+		p, err := NewProxy(n.config.Delay)
 		if err != nil {
 			return err
 		}
@@ -115,11 +123,11 @@ func (n *Network) start(ctx context.Context) error {
 		if !n.config.PlayerLinks {
 			break
 		}
-		p, err := newProxy(0)
+		p, err := NewProxy(0)
 		if err != nil {
 			return err
 		}
-		p.forward(n.Robots.Address(robot))
+		p.Forward(n.Robots.Address(robot))
 		n.players = append(n.players, p)
 	}
 	for _, b := range n.brokers {
@@ -132,6 +140,19 @@ func (n *Network) start(ctx context.Context) error {
 
 // Brokers returns the brokers, in their order.
 func (n *Network) Brokers() []*Broker { return n.brokers }
+
+// Active waits until one of the processes of one broker is ready, and returns it.
+func (n *Network) Active(ctx context.Context) (active *Broker, err error) {
+	err = benchtest.Until(ctx, "a process is the broker", func() (bool, error) {
+		for _, active = range n.brokers {
+			if active.Ready(ctx) == nil {
+				return true, nil
+			}
+		}
+		return false, nil
+	})
+	return active, err
+}
 
 // Links returns the pairs of brokers that are linked, the lower one first.
 func (n *Network) Links() [][2]int {
@@ -204,9 +225,12 @@ func (n *Network) neighbours(i int) (all []int) {
 // toml writes a broker's configuration.
 func (n *Network) toml(b *Broker) string {
 	var t strings.Builder
-	c := &n.config
+	c, as := &n.config, b
+	if c.OneID {
+		as = n.brokers[0]
+	}
 	fmt.Fprintf(&t, "[broker]\nid = %q\nlisten = %q\nlinks = %q\ndata = %q\nheartbeat = %v\n",
-		b.Name, b.listen, b.links, filepath.Join(c.Dir, b.Name), c.Heartbeat.Seconds())
+		as.Name, b.listen, b.links, filepath.Join(c.Dir, b.Name), c.Heartbeat.Seconds())
 	if c.Every {
 		fmt.Fprintf(&t, "[registry]\nmode = %q\n", config.RegistryEvery)
 	} else {
@@ -229,7 +253,7 @@ func (n *Network) toml(b *Broker) string {
 		fmt.Fprintf(&t, "[[neighbour]]\nid = %q\naddress = %q\n", n.brokers[j].Name, address)
 	}
 	for robot, source := range c.Sources {
-		if source == b.index {
+		if source == as.index {
 			address := n.Robots.Address(robot)
 			if c.PlayerLinks {
 				address = n.Player(robot).Address()

@@ -295,6 +295,18 @@ func (p *Program) Last(robot int) int {
 	return p.last[robot]
 }
 
+// Gets waits until readings of all its robots have come that are so many behind those
+// given so far.
+func (p *Program) Gets(ctx context.Context, more int) error {
+	wanted := map[int]int{}
+	for _, r := range p.Robots {
+		wanted[r] = p.network.Robots.Given(r) + more
+	}
+	return benchtest.Until(ctx, "readings come to "+p.Name, func() (bool, error) {
+		return !slices.ContainsFunc(p.Robots, func(r int) bool { return p.Last(r) < wanted[r] }), nil
+	})
+}
+
 // Counts returns what has been counted so far, without Missing, which Judge finds.
 func (p *Program) Counts() Counts {
 	p.mu.Lock()

@@ -35,7 +35,8 @@ const (
 	chunk    = 32 << 10
 )
 
-func newProxy(delay time.Duration) (*Proxy, error) {
+// NewProxy starts one that is so slow each way.
+func NewProxy(delay time.Duration) (*Proxy, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -105,8 +106,8 @@ func (p *Proxy) Close() error {
 	return err
 }
 
-// forward says where connections go from now on.
-func (p *Proxy) forward(target string) {
+// Forward says where connections go from now on.
+func (p *Proxy) Forward(target string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.target = target

@@ -93,3 +93,11 @@ func (r *Robots) Stream(ctx context.Context, perSecond float64) {
 		}
 	}
 }
+
+// Start does so in a goroutine of its own, until stop.
+func (r *Robots) Start(ctx context.Context, perSecond float64) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { r.Stream(ctx, perSecond) })
+	return func() { cancel(); running.Wait() }
+}

@@ -1,0 +1,156 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"callboard/bridge/benchtest"
+	"callboard/bridge/engine/enginetest"
+	client "callboard/clients/go"
+	"callboard/cmd/callboard/bench/network"
+)
+
+func engine() Workload {
+	return Workload{
+		Name:    "engine",
+		Summary: "brokers on NATS JetStream: latency, throughput, takeovers, a fleet",
+		About: `Brokers and NATS servers run as processes of their own on this machine. It needs
+nats-server 2.11 or later, beside this program or in PATH. The cases:
+
+  latency     from a robot's reading to a program with an id: with the local store,
+              and with a stream on one server (R1) and on three (R3), in turn
+  throughput  notifications a second through the same three, and who spends the
+              processor's time; for one program and for ten
+  takeover    kill -9 of the broker, until a program gets readings of another process
+  nats        kill -9 of one of three NATS servers, the stream's leader or another
+  fleet       a broker of five dies and comes again, until the robots are shared anew
+
+Two programs check what they get; one is away at each kill. A reading is lost if
+one got it and the other did not. Those that no broker has read are "unread";
+programs are told that their robot was away.`,
+		Examples: []string{"callboard bench engine", "callboard bench engine --cases takeover,nats --kills 100"},
+		Parameters: []Parameter{
+			{"cases", "`LIST` of latency, throughput, takeover, nats, fleet", "latency,throughput,takeover,nats,fleet"},
+			{"duration", "`TIME` that latency and throughput are measured for each store", 5 * time.Second},
+			{"beams", "`N` ranges of a scan", 180},
+			{"kills", "`N` of each case that kills", 4},
+			{"lease", "`TIME` of the brokers' lease", 3 * time.Second},
+			{"robots", "`N` of the fleet", 1000},
+		},
+		Run: runEngine,
+	}
+}
+
+// engineRun is a run of one case, with all that it has started.
+type engineRun struct {
+	Values
+	report  func(Result)
+	program string // nats-server
+	dir     string
+	ends    []func() error
+}
+
+func runEngine(ctx context.Context, v Values, report func(Result)) error {
+	cases := map[string]func(*engineRun, context.Context) error{
+		"latency": (*engineRun).latency, "throughput": (*engineRun).throughput,
+		"takeover": (*engineRun).takeover, "nats": (*engineRun).natsKills, "fleet": (*engineRun).fleet,
+	}
+	names := strings.Split(v.Text("cases"), ",")
+	if i := slices.IndexFunc(names, func(name string) bool { return cases[name] == nil }); i >= 0 {
+		return fmt.Errorf("--cases has %q; expected latency, throughput, takeover, nats or fleet", names[i])
+	}
+	if v.Int("kills") < 1 || v.Int("robots") < fleetBrokers || v.Duration("duration") <= 0 {
+		return fmt.Errorf("expected a --duration, one of --kills or more, and %d --robots or more", fleetBrokers)
+	}
+	program := findNATS()
+	if program == "" {
+		return errors.New("there is no nats-server beside this program or in PATH; in a checkout make build/nats-server builds one")
+	}
+	for _, name := range names {
+		dir, err := os.MkdirTemp("", "callboard-bench-")
+		if err != nil {
+			return err
+		}
+		e := &engineRun{Values: v, report: report, program: program, dir: dir}
+		if err := errors.Join(cases[name](e, ctx), e.end(), os.RemoveAll(dir)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// end ends all that was started, the last first.
+func (e *engineRun) end() (err error) {
+	for _, end := range slices.Backward(e.ends) {
+		err = errors.Join(err, end())
+	}
+	e.ends = nil
+	return err
+}
+
+func (e *engineRun) tell(name, metric string, value float64, unit string) {
+	e.report(Result{Case: name, Metric: metric, Value: value, Unit: unit})
+}
+
+// tellTimes tells the median and the longest of times, if there are any.
+func (e *engineRun) tellTimes(name, metric string, all []time.Duration) {
+	if slices.Sort(all); len(all) > 0 {
+		e.tell(name, metric+" p50", quantile(all, .5).Seconds(), "s")
+		e.tell(name, metric+" max", quantile(all, 1).Seconds(), "s")
+	}
+}
+
+// start starts so many NATS servers, perhaps none, and brokers whose configuration has a
+// table that names them.
+func (e *engineRun) start(ctx context.Context, replicas int, table string, c network.Config) (n *network.Network, servers enginetest.Servers, err error) {
+	if c.Dir, err = os.MkdirTemp(e.dir, ""); err != nil {
+		return nil, nil, err
+	}
+	if replicas > 0 {
+		if servers, err = enginetest.Start(ctx, e.program, filepath.Join(c.Dir, "nats"), replicas); err != nil {
+			return nil, nil, err
+		}
+		e.ends = append(e.ends, servers.Close)
+		c.More = func(int) string { return table + servers.TOML() }
+	}
+	c.Command, c.Beams = brokerCommand, e.Int("beams")
+	if n, err = network.Start(ctx, c); err != nil {
+		return nil, nil, err
+	}
+	e.ends = append(e.ends, n.Close)
+	return n, servers, nil
+}
+
+// stored starts processes of one broker, which reads so many robots, and waits until one
+// of them does.
+func (e *engineRun) stored(ctx context.Context, replicas, processes, robots int) (*network.Network, enginetest.Servers, error) {
+	table := fmt.Sprintf("[store]\nlease = %v\n", e.Duration("lease").Seconds())
+	n, servers, err := e.start(ctx, replicas, table, network.Config{Brokers: processes, OneID: true, Sources: make([]int, robots), ConnectTimeout: 10 * time.Second})
+	if err != nil {
+		return nil, nil, err
+	}
+	active, err := n.Active(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return n, servers, benchtest.Up(ctx, active.HTTP(), robots)
+}
+
+// attach starts a program that gets the readings of all robots.
+func (e *engineRun) attach(ctx context.Context, n *network.Network, name string, events func(client.Event, time.Time)) (*network.Program, error) {
+	robots := make([]int, n.Robots.Len())
+	for i := range robots {
+		robots[i] = i
+	}
+	p, err := n.NewProgram(ctx, name, 0, robots, events)
+	if err == nil {
+		e.ends = append(e.ends, func() error { p.Close(); return nil })
+	}
+	return p, err
+}
