@@ -52,6 +52,7 @@ var prints = map[string][]string{
 	"build/callboard query testdata":                 {notified},
 	"build/callboard watch 'laser.min < 7'":          {`^r0 `, `^r1 `, `^r2 `}, // so send has a robot to command
 	"build/callboard check --condition 'lasr.min":    {"did you mean `laser`"},
+	"build/callboard fleet list":                     {`r2\tcave\tb[12]\tclaimed`},
 	"build/callboard relay":                          {`near is subscribed: 3 robots`},
 	"build/callboard record -o run.log":              {},
 	"build/callboard record -o run.mcap":             {},
@@ -67,8 +68,8 @@ var prints = map[string][]string{
 // then, some of which the README leaves out.
 var records = map[string]int64{"run.log": 8 << 20, "run.mcap": 1 << 17, "fleet.mcap": 1 << 18}
 
-// TestReadme runs every command of the README as it is written, in a folder that
-// looks like a checkout.
+// TestReadme runs every command of the README and of the operators' page as it is written,
+// in a folder that looks like a checkout.
 func TestReadme(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
@@ -78,13 +79,15 @@ func TestReadme(t *testing.T) {
 		return
 	}
 	r := newReader(t)
-	text, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, block := range commandBlocks(t, string(text)) {
-		first, _, _ := strings.Cut(block, "\n")
-		t.Run(first, func(t *testing.T) { r.runBlock(t, block) })
+	for _, page := range []string{"README.md", "bridge/engine/OPERATING.md"} {
+		text, err := os.ReadFile("../../" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, block := range commandBlocks(t, string(text)) {
+			first, _, _ := strings.Cut(block, "\n")
+			t.Run(first, func(t *testing.T) { r.runBlock(t, block) })
+		}
 	}
 }
 
