@@ -237,6 +237,11 @@ func (h *program) take(e callboard.Event, ok bool) bool {
 		if e.Source != h.source || e.Seq != h.last+1+e.Skipped {
 			h.t.Fatalf("%s %d (skipped %d) after %s %d", e.Source, e.Seq, e.Skipped, h.source, h.last)
 		}
+		if s := e.Subscriptions[0].State; len(e.Subscriptions) == 1 && s != nil && !*s && e.Time <= h.newest {
+			h.last = e.Seq // a state ends with the robot's session: it has the reading that it began with
+			h.told++
+			return false
+		}
 		if e.Time <= h.newest {
 			h.t.Fatalf("the reading of %v after that of %v", e.Time, h.newest)
 		}

@@ -28,7 +28,11 @@ func (s *side) follow(b standby.Batch) {
 		}
 		s.lookBehind()
 	}
-	if len(b.Beside) == 0 || l.robots == nil {
+	if l.robots == nil {
+		return
+	}
+	if len(b.Beside) == 0 {
+		l.robots.Given(b.Records)
 		return
 	}
 	items, err := shadow.Parse(b.Beside)

@@ -349,6 +349,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		}
 	}
 	s.hadInPlace()
+	s.judgeAgain()
 	// A source broker once named stays named, and a sequence that has ended is followed by another.
 	for _, in := range slices.Clone(s.inboxes) {
 		b.follow(in)

@@ -76,6 +76,21 @@ func (s *session) judge(k Key, seq uint64, r *Reading, names []protocol.Matched)
 	return kept
 }
 
+// judgeAgain takes note of the states that wait for a client which has been elsewhere.
+// It gets them behind all that it was told there.
+func (s *session) judgeAgain() {
+	if s.came != s.epoch.Attachment {
+		return
+	}
+	for _, in := range s.inboxes {
+		for _, it := range in.buf.items {
+			if in.far != nil && it.reading != nil && it.from > in.buf.num {
+				s.judge(in.key, it.from, it.reading, in.liveNames(it.names, it.revision))
+			}
+		}
+	}
+}
+
 // tells takes a state that comes in its turn, and reports whether it is news to the
 // client. One that has come to an edge before the client may have had, and drops it
 // then: if it was told since that it is false, what is given again tells it.

@@ -160,6 +160,23 @@ func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.
 	}
 }
 
+// Given tells a standby's robots of the readings in records, which the active has tested.
+func (r *Robots) Given(records []overlay.Record) {
+	for _, record := range records {
+		given, is := record.(*overlay.GivenRecord)
+		if !is {
+			continue
+		}
+		if one := r.now().byName[given.Reading.Robot]; one != nil {
+			one.session.testing.Lock()
+			if one.behind() {
+				one.shadow.Given(given.Reading)
+			}
+			one.session.testing.Unlock()
+		}
+	}
+}
+
 // of returns which robot an item is of, and by which version.
 func of(x shadow.Item) (robot string, version uint64) {
 	switch x := x.(type) {
@@ -252,9 +269,9 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	r.each(func(one *robot) {
 		ok := goesOn[one.name] && one.shadow.GoOn()
 		if !ok {
-			one.shadow.Anew(goesOn[one.name])
+			one.shadow.Anew(one.instant(), goesOn[one.name])
 		}
-		if !ok || one.shadow.Done() {
+		if one.shadow.Done() {
 			one.shadow = nil
 		}
 		one.post()

@@ -25,6 +25,7 @@ type Robot struct {
 	up      bool
 	since   overlay.Instant // the session's beginning
 	groups  []*group
+	floors  floors
 	arrived uint64 // messages so far
 }
 
@@ -96,7 +97,7 @@ const (
 // NewRobot makes one whose session tells nobody anything.
 func NewRobot(session *subscribe.Session, trail *Trail) *Robot {
 	session.Shadow(nil)
-	return &Robot{session: session, trail: trail, devices: map[player.Addr]*device{}}
+	return &Robot{session: session, trail: trail, devices: map[player.Addr]*device{}, floors: floors{of: map[deviceName]*floor{}}}
 }
 
 // Up begins a session of this side.
@@ -139,6 +140,7 @@ func address(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, I
 func (r *Robot) Down() {
 	r.lose()
 	r.up = false
+	clear(r.floors.of) // the next session has nothing that is old
 	r.session.Down()
 }
 
@@ -151,7 +153,13 @@ func (r *Robot) lose() {
 
 // Message takes a message of this side's session.
 func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
-	d := r.know(k)
+	d, below := r.know(k), r.floors.below(nameOf(k.Addr), m.Time)
+	if r.floors.until != 0 { // it has begun anew
+		if r.passOver(now); !below || r.done {
+			r.test(d, &m)
+		}
+		return
+	}
 	if d.late(now, &m) {
 		return
 	}
@@ -184,6 +192,7 @@ func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
 	if !is {
 		last.then = x
 	} else {
+		r.floors.raise(nameOf(t.Device), t.Mark.Time)
 		m := mark{device: address(t.Device), Mark: t.Mark}
 		m.Fresh = r.up && now-r.since > settled
 		i := slices.IndexFunc(last.marks, func(old mark) bool { return old.device == m.device })
@@ -399,7 +408,7 @@ func (r *Robot) GoOn() bool {
 
 // Anew begins all anew in the active's place (R7). told: nobody has ended the states
 // that clients know.
-func (r *Robot) Anew(told bool) {
+func (r *Robot) Anew(now overlay.Instant, told bool) {
 	r.session.Shadow(nil)
 	if told {
 		r.session.Alone()
@@ -412,8 +421,18 @@ func (r *Robot) Anew(told bool) {
 	r.session.Alone()
 	r.lose()
 	r.trail.Anew(r.up)
-	r.done = true
+	r.floors.until = now + maxBelow
+	r.passOver(now)
 }
+
+// passOver has one that has begun anew pass over readings as long as floors stand.
+func (r *Robot) passOver(now overlay.Instant) {
+	r.passing = r.up && r.floors.stand(now)
+	r.done = !r.passing
+}
+
+// Given takes a reading that the active has given to a program, while no marks come.
+func (r *Robot) Given(x *overlay.Reading) { r.floors.raise(deviceName{x.Interface, x.Index}, x.Time) }
 
 // Done reports whether the session goes by itself now.
 func (r *Robot) Done() bool { return r.done }

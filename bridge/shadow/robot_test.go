@@ -3,6 +3,7 @@ package shadow
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"callboard/bridge/overlay"
@@ -216,9 +217,38 @@ func (p *pairOf) ship() {
 	p.robot.Advance()
 }
 
+// beginAnew has a standby that is not sound go on: it tells nothing of a time before what the
+// active has told, and all of what the robot sends from now on.
+func (p *pairOf) beginAnew() {
+	every, _ := p.matchers[1].Compile(protocol.Subscription{ID: "every", Condition: "true"})
+	p.matchers[1].Install(9, []*subscribe.Subscription{every})
+	p.robot.Anew(p.now, false)
+	for len(p.waiting) > 0 {
+		p.hear()
+	}
+	reading := func(x told) (device string, time float64) {
+		_, _ = fmt.Sscan(strings.Replace(string(x), ":", " ", 1), &device, &time)
+		return device, time
+	}
+	for _, before := range p.shipped {
+		for _, now := range p.got[1] {
+			device, time := reading(before)
+			if d, t := reading(now); d == device && t < time {
+				p.t.Fatalf("%q is told after %q", now, before)
+			}
+		}
+	}
+	p.now, p.got[1] = p.now+settled, nil
+	p.send()
+	p.hear()
+	if p.sessions[1].Flush(); len(p.got[1]) == 0 {
+		p.t.Fatal("a new reading is not told")
+	}
+}
+
 // TestFollow: whatever the order in which a standby hears of its robot and of the
 // active, when it goes on in the active's place programs are told what they would
-// have been told, each once; or it knows that it does not know.
+// have been told, each once; or it knows that it does not know, and tells nothing again.
 func TestFollow(t *testing.T) {
 	sound, all := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -252,6 +282,7 @@ func TestFollow(t *testing.T) {
 		}
 		all++
 		if !p.robot.GoOn() {
+			p.beginAnew()
 			return
 		}
 		sound++

@@ -237,7 +237,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
-		{Config{Kind: Absent, Every: true}, []uint64{9382}},
+		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871}},
 		{Config{Kind: Anew}, []uint64{16021, 20374}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474}},
 		{Config{Kind: Late}, []uint64{640}},
