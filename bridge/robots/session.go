@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +23,8 @@ type session struct {
 	server  Server
 	client  *client.Client
 	robots  []*robot
+	plain   map[string]int // by pattern: the first of robots that has it
+	wild    []int          // robots that have a pattern with wildcards, or none; the last first
 	devices map[device]*opened
 	stop    func()        // of one that was started
 	ending  chan struct{} // closed by it
@@ -62,6 +65,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	for _, name := range sortedKeys(server.Robots) {
 		s.robots = append(s.robots, newRobot(s, name, server.Robots[name]))
 	}
+	s.index()
 	var err error
 	s.client, err = client.New(client.Config{
 		Address: server.Address,
@@ -91,28 +95,52 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	return s, nil
 }
 
-// robotOf returns which robot a device belongs to; nil means that it is not to
-// be opened.
-func (s *session) robotOf(a player.Addr) *robot {
-	for _, r := range s.robots {
-		if wanted(r.patterns, a) {
-			return r
+// index sorts the robots' patterns, so that a server with a thousand robots does not try
+// each pattern on each device.
+func (s *session) index() {
+	s.plain = map[string]int{}
+	for i, r := range slices.Backward(s.robots) {
+		wild := len(r.patterns) == 0
+		for _, p := range r.patterns {
+			s.plain[p], wild = i, wild || strings.ContainsAny(p, `*?[\`)
+		}
+		if wild {
+			s.wild = append(s.wild, i)
 		}
 	}
-	return nil
+}
+
+// robotOf returns which robot a device belongs to: the first that asks for it. nil means
+// that it is not to be opened.
+func (s *session) robotOf(a player.Addr) *robot {
+	first := len(s.robots)
+	for _, name := range []string{a.String(), a.Interf.String()} {
+		if i, named := s.plain[name]; named {
+			first = min(first, i)
+		}
+	}
+	for _, i := range slices.Backward(s.wild) {
+		if i < first && wanted(s.robots[i].patterns, a) {
+			return s.robots[i]
+		}
+	}
+	if first == len(s.robots) {
+		return nil
+	}
+	return s.robots[first]
 }
 
 // wanted reports whether patterns ask for a device. "*" stands for all that
 // conditions know; what is named is opened whatever it is.
 func wanted(patterns []string, a player.Addr) bool {
-	known := slices.Contains(subscribe.Interfaces(), a.Interf.String())
+	known := func() bool { return slices.Contains(subscribe.Interfaces(), a.Interf.String()) }
 	if len(patterns) == 0 {
-		return known
+		return known()
 	}
 	for _, p := range patterns {
 		whole, _ := path.Match(p, a.String())
 		kind, _ := path.Match(p, a.Interf.String())
-		if (whole || kind) && (known || p != "*") {
+		if (whole || kind) && (p != "*" || known()) {
 			return true
 		}
 	}
