@@ -99,7 +99,7 @@ func (d *dialectLoad) run(b *testing.B) {
 	ctx, cancel := context.WithCancel(b.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- fleet.Run(ctx) }()
-	broker := startProcess(b, fleetFile(b, fleet))
+	broker := startProcess(b, fleetFile(b, fleet.Addresses()...))
 	if err := benchtest.Up(ctx, broker.URL, robots); err != nil {
 		b.Fatal(err)
 	}
@@ -197,13 +197,13 @@ func (d *dialectLoad) read(ws *websocket.Conn, to chan<- arrival) {
 	}
 }
 
-// fleetFile writes the configuration of a broker that reads a fleet.
-func fleetFile(b *testing.B, fleet *benchtest.Fleet) string {
+// fleetFile writes the configuration of a broker that reads the robots r0, r1, …
+func fleetFile(b *testing.B, addresses ...string) string {
 	b.Helper()
 	dir := b.TempDir()
 	text := "[broker]\nid = \"bench\"\nlisten = \"127.0.0.1:0\"\ndata = \"data\"\n"
-	for i, address := range fleet.Addresses() {
-		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", address, fleet.Robot(i))
+	for i, address := range addresses {
+		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r%d\"\n", address, i)
 	}
 	file := filepath.Join(dir, "callboard.toml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

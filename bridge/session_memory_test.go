@@ -11,8 +11,10 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/sim/simtest"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -28,6 +30,42 @@ func BenchmarkSessionMemory(b *testing.B) {
 				heap, stack := sessionMemory(b, 5000, kind)
 				b.ReportMetric(heap, "B/session")
 				b.ReportMetric(stack, "stack-B/session")
+			}
+		})
+	}
+}
+
+// BenchmarkSessionResident does so with a broker in a process of its own, and reports the
+// resident memory that a session adds: at once, and at most over the next ten heartbeats.
+func BenchmarkSessionResident(b *testing.B) {
+	const first, count = 100, 5000
+	for _, kind := range []string{"anonymous", "lasting", "subscribed"} {
+		b.Run(kind, func(b *testing.B) {
+			robot := simtest.Wander(b, 1, "r0")[0]
+			beats := time.NewTicker(time.Second)
+			defer beats.Stop()
+			for b.Loop() {
+				broker, all := startProcess(b, fleetFile(b, robot)), make([]net.Conn, count)
+				resident := func() float64 {
+					bytes, err := benchtest.Metric(broker.URL, "process_resident_memory_bytes")
+					if err != nil {
+						b.Skip(err)
+					}
+					return bytes / 1024 / (count - first)
+				}
+				openSessions(b, broker.URL, kind, all, 0, first)
+				before, most := resident(), 0.0
+				openSessions(b, broker.URL, kind, all, first, count)
+				b.ReportMetric(resident()-before, "KiB/session")
+				for range 10 {
+					<-beats.C
+					most = max(most, resident())
+				}
+				b.ReportMetric(most-before, "most-KiB/session")
+				broker.Kill()
+				for _, c := range all {
+					c.Close()
+				}
 			}
 		})
 	}
@@ -77,23 +115,7 @@ func sessionMemory(t testing.TB, count int, kind string) (heap, stack float64) {
 		t.Fatal(err)
 	}
 	all := make([]net.Conn, count)
-	open := func(from, to int) {
-		var opening errgroup.Group
-		opening.SetLimit(20)
-		for i := from; i < to; i++ {
-			opening.Go(func() (err error) {
-				client := ""
-				if kind != "anonymous" {
-					client = fmt.Sprintf("client-%d", i)
-				}
-				all[i], err = openSession(t.Context(), broker.URL(), client, kind == "subscribed", net.IPv4(127, 0, 1, byte(i)))
-				return err
-			})
-		}
-		if err := opening.Wait(); err != nil {
-			t.Fatal(err)
-		}
-	}
+	open := func(from, to int) { openSessions(t, broker.URL(), kind, all, from, to) }
 	settled := func() (heap, stack float64) {
 		h := settledHeap()
 		var m runtime.MemStats
@@ -111,6 +133,25 @@ func sessionMemory(t testing.TB, count int, kind string) (heap, stack float64) {
 		t.Fatal(err)
 	}
 	return (h2 - h) / float64(count-100), (s2 - s) / float64(count-100)
+}
+
+// openSessions opens some of all, of a kind.
+func openSessions(t testing.TB, url, kind string, all []net.Conn, from, to int) {
+	var opening errgroup.Group
+	opening.SetLimit(20)
+	for i := from; i < to; i++ {
+		opening.Go(func() (err error) {
+			client := ""
+			if kind != "anonymous" {
+				client = fmt.Sprintf("client-%d", i)
+			}
+			all[i], err = openSession(t.Context(), url, client, kind == "subscribed", net.IPv4(127, 0, 1, byte(i)))
+			return err
+		})
+	}
+	if err := opening.Wait(); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // openSession opens a session without anything that a client keeps beside its
