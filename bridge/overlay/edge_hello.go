@@ -245,6 +245,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 		s.lookAgain()
 	}
 	s.elsewhere, s.newest, s.newestEdge, s.unsure = 0, 0, "", false
+	s.linger = h.Linger
 	b.recordSession(s)
 	if !stayed {
 		b.awaitTold(s, h.Attachment == nil)

@@ -41,9 +41,10 @@ type session struct {
 	settled   bool    // the registry has let it in
 	claims    bool    // and knows its client as the one that has the id
 	birth     Session
-	epoch     Epoch   // the newest attachment, and the revision of the set
-	conn      *conn   // nil: absent
-	seen      Instant // when it was last here, while it is absent
+	epoch     Epoch    // the newest attachment, and the revision of the set
+	conn      *conn    // nil: absent
+	seen      Instant  // when it was last here, while it is absent
+	linger    Duration // of its last hello; not stored, since the broker's own time bounds it
 	*set
 	inboxes []*inbox // by key
 	local   *inbox   // of the live key at this source broker; nil if there is none

@@ -55,6 +55,7 @@ type Hello struct {
 	Subscriptions []*Subscription   // all that are to go on, in the client's order, compiled
 	Away          *[]string         // robots that it was told are away; nil: it does not say
 	Window        *uint64           // of notifications, if the client asks for a smaller one than the broker's
+	Linger        Duration          // how long the session is kept without it, if it asks for less than the broker's time; else 0
 	Refused       []protocol.Error  // those listed that did not compile: told after welcome; they do not go on
 	Tasks         []string          // keys whose answers it waits for, and words of tasks that it has in hand
 	Foreign       bool              // a broker with this one's id has served it, and this one does not know all that it gave: what is numbered here ends by a gap

@@ -78,3 +78,22 @@ func TestWindowOfHello(t *testing.T) {
 		t.Errorf("window 0 was taken: %v", out)
 	}
 }
+
+// TestLinger: a client may ask to be forgotten sooner than others, not later.
+func TestLinger(t *testing.T) {
+	for asked, want := range map[Duration]Duration{0: 60, 5: 5, 100: 60} {
+		var cfg Config
+		cfg.Inbox.Keep = 60 * Second
+		b, _ := busy(t, 0, "", cfg)
+		b.Step(0, &Hello{Conn: 1, Client: "tab", Linger: asked * Second})
+		left := Instant(200 * Second)
+		b.Step(left, &Tick{})
+		b.Step(left, &Disconnected{Conn: 1})
+		b.Step(left+Instant(want*Second), &Tick{})
+		kept := len(b.edge.sessions)
+		b.Step(left+Instant((want+2)*Second), &Tick{})
+		if kept != 1 || len(b.edge.sessions) != 0 {
+			t.Errorf("linger %d s: %d sessions after %d s, then %d; expected 1, then 0", asked, kept, want, len(b.edge.sessions))
+		}
+	}
+}

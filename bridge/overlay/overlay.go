@@ -330,7 +330,7 @@ func (b *Broker) passTime() {
 		case s.elsewhere != 0 && s.elsewhere+leasePeriods*period < b.now: // L4
 			b.edge.forgetElsewhere(s)
 			continue
-		case s.conn == nil && s.seen < before:
+		case s.conn == nil && (s.seen < before || s.linger > 0 && s.elsewhere == 0 && s.seen+Instant(s.linger) < b.now):
 			b.edge.forget(s)
 			continue
 		}

@@ -172,6 +172,9 @@ func (s *session) Command(ctx context.Context, m protocol.Command, answer attach
 	if !grant.Allows(m.Robot) {
 		return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow to command robot %q", m.Robot[:min(len(m.Robot), 64)])}
 	}
+	if m.OfWorld() && !grant.AllRobots() {
+		return &protocol.Problem{Code: protocol.Forbidden, Message: m.Name + " acts on all robots of a simulation, and the token allows only some"}
+	}
 	if m.Key != "" { // the broker that reads the robot keeps its clients' commands in order
 		return s.server.config.Broker.Task(ctx, s.conn, &m)
 	}

@@ -179,6 +179,8 @@ func TestTokensOverWebSocket(t *testing.T) {
 	if call := s.broker.expect(t, "hello"); !strings.HasSuffix(call, `{"op":"hello"} "lab"`) {
 		t.Errorf("the broker was told %s: expected the token's name and not its secret", call)
 	}
+	c.send(`{"op":"command","id":"a","robot":"r0","name":"pause"}`)
+	c.expect(`{"op":"reply","id":"a","ok":false,"error":{"code":"forbidden","message":"pause acts on all robots of a simulation, and the token allows only some"}}`)
 	c.send(`{"op":"command","id":"a","robot":"x0","name":"stop"}`)
 	c.expect(`{"op":"reply","id":"a","ok":false,"error":{"code":"forbidden","message":"the token does not allow to command robot \"x0\""}}`)
 	c.send(`{"op":"command","id":"a","robot":"r0","name":"stop"}`)

@@ -17,20 +17,22 @@ import (
 // command says how a named command becomes one Player message. Lengths are m
 // and m/s, angles rad and rad/s.
 type command struct {
-	name    string
-	aliases []string
-	args    string // for error messages
-	interf  player.Interface
-	least   int // arguments
-	most    int
-	request bool // answered by Player; else it is sent and that is all
-	moves   bool // the base: it replaces a velocity that has an end
-	build   func(robot string, args []float64) (subtype uint8, body, answer any)
-	result  func(answer any) any
+	name     string
+	aliases  []string
+	args     string // for error messages
+	interf   player.Interface
+	least    int // arguments
+	most     int
+	request  bool                      // answered by Player; else it is sent and that is all
+	moves    bool                      // the base: it replaces a velocity that has an end
+	property bool                      // of a simulation, which may not have it
+	valid    func(args []float64) bool // nil: all numbers are
+	build    func(robot string, args []float64) (subtype uint8, body, answer any)
+	result   func(answer any) any
 }
 
 // table lists the commands in the order of messages.
-var table = []command{
+var table = append([]command{
 	{
 		name: "velocity", args: "VX [VY [VYAW [FOR]]] in m/s, rad/s and s", interf: player.InterfacePosition2D, least: 1, most: 4, moves: true,
 		build: func(_ string, a []float64) (uint8, any, any) {
@@ -100,7 +102,7 @@ var table = []command{
 			return map[string]float64{"x": p.Px, "y": p.Py, "yaw": p.Pa}
 		},
 	},
-}
+}, properties...)
 
 // halting stops a robot.
 var halting = &table[slices.IndexFunc(table, func(c command) bool { return c.name == "stop" })]
@@ -173,6 +175,9 @@ func numbers(c *command, args []any) ([]float64, error) {
 			return nil, fail(protocol.BadMessage, "command %s: argument %d is not finite; expected %s", c.name, i+1, c.args)
 		}
 	}
+	if c.valid != nil && !c.valid(out) {
+		return nil, fail(protocol.BadMessage, "command %s got %v; expected %s", c.name, out, c.args)
+	}
 	if c.name == "motor_power" && out[0] != 0 && out[0] != 1 {
 		return nil, fail(protocol.BadMessage, "command motor_power: argument 1 is %v; expected on or off", out[0])
 	}
@@ -208,6 +213,8 @@ func translate(err error, s *session, robot string, c *command) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.As(err, &nack) && c.property:
+		return fail(protocol.NotFound, "%s: the simulation of the Player server %s refused %s; expected %s", robot, s.server.Address, c.name, c.args)
 	case errors.As(err, &nack) && c.interf == player.InterfaceSimulation:
 		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, s.server.Address, c.name, robot)
 	case errors.As(err, &nack):

@@ -180,7 +180,8 @@ func (r *robot) describe() Robot {
 	defer r.mu.Unlock()
 	out := Robot{
 		Robot: r.name, World: r.session.worldName(), Player: r.session.server.Address,
-		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
+		Simulated: r.session.simulated.Load(),
+		State:     r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
 	}
 	for i, d := range r.devices {

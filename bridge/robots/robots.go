@@ -255,21 +255,22 @@ func finite(v float64) float64 {
 
 // Robot is one robot as lists show it.
 type Robot struct {
-	Robot    string            `json:"robot"`
-	World    string            `json:"world,omitempty"`
-	Player   string            `json:"player"`                  // address of its Player server
-	Gateway  string            `json:"gateway,omitempty"`       // where Player programs find it
-	Number   int               `json:"gateway_index,omitempty"` // by index, on a port that robots share
-	State    string            `json:"state"`
-	Since    float64           `json:"since"` // s, Unix
-	Devices  []Device          `json:"devices"`
-	Readings uint64            `json:"readings"` // tested so far
-	Matched  uint64            `json:"matched"`
-	Lost     uint64            `json:"lost"` // before they reached this broker
-	Failures uint64            `json:"failures"`
-	Silences uint64            `json:"silences"`          // how often one of its devices fell silent
-	Skipped  map[string]uint64 `json:"skipped,omitempty"` // messages that gave no reading, by reason
-	Error    string            `json:"error,omitempty"`   // why it is away
+	Robot     string            `json:"robot"`
+	World     string            `json:"world,omitempty"`
+	Player    string            `json:"player"`                  // address of its Player server
+	Gateway   string            `json:"gateway,omitempty"`       // where Player programs find it
+	Number    int               `json:"gateway_index,omitempty"` // by index, on a port that robots share
+	Simulated bool              `json:"simulated,omitempty"`     // commands reach a simulation that it is in
+	State     string            `json:"state"`
+	Since     float64           `json:"since"` // s, Unix
+	Devices   []Device          `json:"devices"`
+	Readings  uint64            `json:"readings"` // tested so far
+	Matched   uint64            `json:"matched"`
+	Lost      uint64            `json:"lost"` // before they reached this broker
+	Failures  uint64            `json:"failures"`
+	Silences  uint64            `json:"silences"`          // how often one of its devices fell silent
+	Skipped   map[string]uint64 `json:"skipped,omitempty"` // messages that gave no reading, by reason
+	Error     string            `json:"error,omitempty"`   // why it is away
 }
 
 // List describes all robots, by name.

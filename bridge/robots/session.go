@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/shadow"
@@ -36,7 +37,8 @@ type session struct {
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing sync.Mutex
 
-	simulation *session // with the Player server that server.Simulation names; nil: none is known
+	simulation *session    // with the Player server that server.Simulation names; nil: none is known
+	simulated  atomic.Bool // there is that one, or this server has a simulation
 
 	stands gate          // open while the session stands
 	upped  chan struct{} // holds one: a session has begun
@@ -158,6 +160,8 @@ func (s *session) Up(devices []client.Device) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.devices = make(map[device]*opened, len(devices))
+	listed, _ := s.client.Devices() // none, if it has gone away again
+	s.simulated.Store(s.simulation != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	byRobot := map[*robot][]*player.Device{}
 	for _, d := range devices {
 		if r := s.robotOf(d.Addr); r != nil {

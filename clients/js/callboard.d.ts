@@ -169,6 +169,10 @@ export interface Config {
   client?: string;
   /** Attaches without an id: nothing is acknowledged, nor kept over a lost connection. Default no. */
   anonymous?: boolean;
+  /** How many notifications of a source may be under way, if fewer than the broker's window. */
+  window?: number;
+  /** Whole seconds that the broker keeps the session without this client, if fewer than its own limit. */
+  linger?: number;
   /** The secret that the broker asks for. */
   token?: string;
   /** Goes on where an earlier program was: what state() returned there, with its subscriptions. */

@@ -105,12 +105,12 @@ export class Session {
   }
 
   #hello(url) {
-    const { token } = this.#config;
+    const { token, window, linger } = this.#config;
     const subscriptions = this.#confirmed();
     const tasks = this.#identity.client ? [...this.tasks.words(), ...this.servers.words()] : [];
     const term = this.terms.of(url);
     return {
-      op: "hello", ...this.#who(), ...(token && { token }), ...(term && { term }),
+      op: "hello", ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
       ...(subscriptions.length > 0 && { subscriptions }), ...(tasks.length > 0 && { tasks }),
     };
   }

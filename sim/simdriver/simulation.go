@@ -166,6 +166,10 @@ func (s *Simulation) Run(ctx context.Context) error {
 		if ctx.Err() != nil || s.cfg.Duration > 0 && s.world.Time() >= end {
 			return nil
 		}
+		if p.speed != s.cfg.Speed {
+			p.speed = s.cfg.Speed
+			p.rebase(s.world.Time())
+		}
 		if s.paused {
 			if len(s.errands) > 0 {
 				s.step()

@@ -83,11 +83,12 @@ const (
 	colorSize  = 16 // red, green, blue, alpha as float32, 0…1
 	timeSize   = 8  // simulated µs
 	pausedSize = 4  // a uint32, 1 while paused
+	speedSize  = 8  // a float64, as Config.Speed
 	stepSize   = 4  // a uint32, the number of steps
 )
 
 // property gets or sets a property: of a model its color, as in Stage; of the
-// world, whatever model is named, time and paused. Stage wants a model's name
+// world, whatever model is named, time, paused and speed. Stage wants a model's name
 // for time too, which is not asked for here.
 func (s *Simulation) property(subtype uint8, req *iface.SimulationPropertyReq) (any, bool) {
 	get := subtype == iface.ReqSimulationGetProperty
@@ -101,6 +102,16 @@ func (s *Simulation) property(subtype uint8, req *iface.SimulationPropertyReq) (
 	case prop == "time" && get:
 		req.Value = binary.LittleEndian.AppendUint64(make([]byte, 0, timeSize), uint64(s.world.Microseconds()))
 		return req, true
+	case prop == "speed" && get:
+		req.Value = binary.LittleEndian.AppendUint64(make([]byte, 0, speedSize), math.Float64bits(s.cfg.Speed))
+		return req, true
+	case prop == "speed" && len(req.Value) == speedSize:
+		speed := math.Float64frombits(binary.LittleEndian.Uint64(req.Value))
+		ok := speed == 0 || speed >= minSpeed && !math.IsInf(speed, 0)
+		if ok {
+			s.cfg.Speed = speed
+		}
+		return nil, ok
 	case prop == "paused" && get:
 		req.Value = binary.LittleEndian.AppendUint32(make([]byte, 0, pausedSize), flag(s.paused))
 		return req, true
@@ -110,6 +121,9 @@ func (s *Simulation) property(subtype uint8, req *iface.SimulationPropertyReq) (
 	}
 	return nil, false
 }
+
+// minSpeed keeps the time between steps a time.Duration.
+const minSpeed = 0.001
 
 // color gets or sets a model's colour.
 func color(m *sim.Model, get bool, req *iface.SimulationPropertyReq) (any, bool) {

@@ -5,15 +5,16 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"testing"
-
-	"golang.org/x/sync/errgroup"
 
 	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Wander serves robots of a bundled world who drive about until the test ends, so
@@ -27,6 +28,18 @@ func Wander(t testing.TB, speed float64, robots ...string) []string {
 // Serve serves robots of a world until the test ends, each at a port of its own. It
 // returns their addresses.
 func Serve(t testing.TB, open worldfile.Open, name string, how simdriver.Config, robots ...string) []string {
+	t.Helper()
+	return serve(t, open, name, how, 1, robots)
+}
+
+// Swarm is Wander with all robots at one port, by index, as callboard sim serves many.
+func Swarm(t testing.TB, robots ...string) (address string) {
+	t.Helper()
+	open, name := worlds.Swarm(len(robots))
+	return serve(t, open, name, simdriver.Config{Speed: 1, Wander: true}, len(robots), robots)[0]
+}
+
+func serve(t testing.TB, open worldfile.Open, name string, how simdriver.Config, perPort int, robots []string) []string {
 	t.Helper()
 	file, problems := worldfile.Load(open, name)
 	if file == nil {
@@ -44,8 +57,8 @@ func Serve(t testing.TB, open worldfile.Open, name string, how simdriver.Config,
 	ctx, cancel := context.WithCancel(context.Background())
 	var group errgroup.Group
 	var addresses []string
-	for _, robot := range robots {
-		drivers, err := simulation.Drivers([]string{robot})
+	for some := range slices.Chunk(robots, perPort) {
+		drivers, err := simulation.Drivers(some)
 		if err != nil {
 			t.Fatal(err)
 		}

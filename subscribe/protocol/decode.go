@@ -53,7 +53,7 @@ func (o *object) message() (any, *Invalid) {
 		return m, o.take(false, fields{
 			"client": text(&m.Client), "token": text(&m.Token), "attachment": pointer(&m.Attachment, count),
 			"session": text(&m.Session), "num": counts(&m.Num), "subscriptions": subscriptions(&m.Subscriptions),
-			"window": pointer(&m.Window, count), "away": pointer(&m.Away, texts),
+			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
 			"tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
 		})
 	case OpSubscribe:

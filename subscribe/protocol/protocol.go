@@ -118,6 +118,9 @@ type Hello struct {
 	// Window asks for fewer notifications of a source to go out unacknowledged
 	// than the broker would let go. Left out: as many as that.
 	Window *uint64 `json:"window,omitempty"`
+	// Linger asks for the session to be kept no longer than so many s without its
+	// client. 0: as long as the broker keeps any.
+	Linger uint64 `json:"linger,omitempty"`
 	// Away lists the robots, and the devices of robots, that the client was last
 	// told are away, by Robot.Name. Left out: what was written to its connections
 	// counts as told.
@@ -181,6 +184,9 @@ type Command struct {
 	TTL       float64 `json:"ttl,omitempty"` // s that it may wait for the robot
 	Key       string  `json:"key,omitempty"` // lasting name, unique for the client: it is carried out once
 }
+
+// OfWorld reports whether the command acts on all robots of a simulation, whichever it names.
+func (c Command) OfWorld() bool { return c.Name == "pause" || c.Name == "step" || c.Name == "speed" }
 
 // List asks for what a broker knows: "robots", "brokers", "subscriptions".
 type List struct {
