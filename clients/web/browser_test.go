@@ -250,6 +250,14 @@ func (p *page) shot(name string) {
 	}
 }
 
+// pointer has an event of the mouse happen on the map, at a place in the world.
+func (p *page) pointer(event string, x, y float64) {
+	p.t.Helper()
+	p.do(fmt.Sprintf(`{ const c = document.querySelector("#map"), v = callboard.map, box = c.getBoundingClientRect(); c.setPointerCapture = () => {};
+		c.dispatchEvent(new PointerEvent(%q, { pointerId: 1, pointerType: "mouse", button: 0, bubbles: true,
+			clientX: box.left + box.width / 2 + (%v - v.x) * v.scale, clientY: box.top + box.height / 2 - (%v - v.y) * v.scale })); }`, event, x, y))
+}
+
 // seen waits until the map shows a colour of the theme, nearly, within 2 px of a place in the world.
 func (p *page) seen(colour string, x, y float64) {
 	p.t.Helper()

@@ -7,39 +7,46 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/performance"
-	"github.com/chromedp/chromedp"
-
 	"callboard/bridge/benchtest"
 	"callboard/sim/simtest"
+
+	"github.com/chromedp/cdproto/cdp"
+	cdpnetwork "github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/performance"
+	"github.com/chromedp/chromedp"
 )
 
 // BenchmarkCrowd opens the page on a broker in a process of its own, with robots
 // that all drive about in the simulator, and reports for some seconds how smooth the
 // map is: frames a second, the longest time between two (ms), what a frame takes of a
 // processor for the page's script and layout (ms), the script's memory (MB), and how
-// much of a processor the broker takes more than without the page (%).
+// much of a processor the broker takes more than without the page (%). An operation is
+// ten seconds: -benchtime 360x is an hour.
 func BenchmarkCrowd(b *testing.B) {
 	chromium := browser(b)
 	for _, robots := range []int{100, 1000} {
 		b.Run(fmt.Sprint(robots), func(b *testing.B) {
 			broker := crowd(b, robots)
-			p := visit(b, chromium, "about:blank")
-			without := processorTime(p, broker)
-			p = open(b, chromium, broker.URL)
+			p := open(b, chromium, broker.URL)
+			if _, err := chromedp.Call(p.ctx, cdpnetwork.Disable, cdp.Empty{}); err != nil { // else this program is told of every message
+				b.Fatal(err)
+			}
 			p.until(fmt.Sprintf(`callboard.robots.filter((r) => r.x !== undefined).length === %d`, robots))
+			with := processorTime(p, broker) // and the page has loaded
 			var m smoothness
 			taken := mainThread(p)
 			for b.Loop() {
-				m = value[smoothness](p, measure)
+				more := value[smoothness](p, measure)
+				m = smoothness{m.Frames + more.Frames, m.Seconds + more.Seconds, max(m.Worst, more.Worst), more.Memory}
 			}
-			b.ReportMetric(1000*(mainThread(p)-taken)/float64(b.N*m.Frames), "script-ms/frame")
-			b.ReportMetric(100*(processorTime(p, broker)-without), "broker-%")
+			b.ReportMetric(1000*(mainThread(p)-taken)/float64(m.Frames), "script-ms/frame")
 			b.ReportMetric(float64(m.Frames)/m.Seconds, "frames/s")
 			b.ReportMetric(m.Worst, "worst-ms")
 			b.ReportMetric(m.Memory/1e6, "heap-MB")
 			p.shot(fmt.Sprintf("crowd-%d", robots))
+			with = (with + processorTime(p, broker)) / 2
+			p.run(chromedp.Navigate("about:blank"))
+			b.ReportMetric(100*(with-(processorTime(p, broker)+processorTime(p, broker))/2), "broker-%")
 		})
 	}
 }
@@ -65,7 +72,7 @@ const measure = `new Promise((done) => {
 })`
 
 // crowd starts a broker that reads so many simulated robots.
-func crowd(b *testing.B, robots int) *benchtest.Process {
+func crowd(b testing.TB, robots int) *benchtest.Process {
 	b.Helper()
 	names := make([]string, robots)
 	for i := range names {
@@ -76,8 +83,9 @@ func crowd(b *testing.B, robots int) *benchtest.Process {
 		b.Fatal(err)
 	}
 	text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = \"data\"\n", address)
-	for i, player := range simtest.Wander(b, 1, names...) {
-		text += fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", player, names[i])
+	text += fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\n", simtest.Swarm(b, names...))
+	for i, name := range names {
+		text += fmt.Sprintf("%s = [\"position2d:%d\", \"ranger:%[2]d\"]\n", name, i)
 	}
 	file := filepath.Join(b.TempDir(), "callboard.toml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

@@ -74,6 +74,8 @@ func TestPage(t *testing.T) {
 		"a bounded list":                 testBounded,
 		"on a phone":                     testPhone,
 		"sensors where they sit":         testSensors,
+		"a flood":                        testFlood,
+		"a simulation":                   testSimulation,
 		"a crowd":                        testCrowd,
 		"a map of its own":               testViewer,
 		"a real broker killed":           testRealBroker,
@@ -471,6 +473,7 @@ func testGapsAndStates(t *testing.T, chromium context.Context) {
 		b.tell(protocol.Robot{Op: protocol.OpRobot, Robot: "r2", Source: source, State: protocol.RobotAway, Since: 1.7e9})
 	})
 	p.until(`document.querySelector("#notices .gap")?.textContent.startsWith("7 notifications could not be kept: the inbox was full")`)
+	p.until(`document.querySelector("#notices-lost:not([hidden])")?.textContent === "7 lost"`)
 	p.until(`[...document.querySelectorAll("#notices .away .what")].map((e) => e.textContent).join("; ") === "r2 is away; r1: 12 readings lost before the broker"`)
 	p.until(`document.querySelector('#robots li[data-robot="r2"]').dataset.state === "away" && document.querySelector('#robots li[data-robot="r1"]').dataset.state === "overflow"`)
 	b.wait("the gap's acknowledgement", func() bool { return b.one().acked == b.one().seq })

@@ -66,13 +66,9 @@ func testZones(t *testing.T, chromium context.Context) {
 	p.until(`callboard.zones.configured.join() === "dock" && callboard.map.world === "hall" && callboard.map.plan`)
 	p.seen("ink-2", -3, -1)
 	p.click("#draw-zone")
-	click := func(x, y float64) {
-		p.run(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`{ const c = document.querySelector("#map"), v = callboard.map, box = c.getBoundingClientRect(); c.setPointerCapture = () => {};
-			const at = { pointerId: 1, pointerType: "mouse", button: 0, bubbles: true, clientX: box.left + box.width / 2 + (%v - v.x) * v.scale, clientY: box.top + box.height / 2 - (%v - v.y) * v.scale };
-			c.dispatchEvent(new PointerEvent("pointerdown", at)); c.dispatchEvent(new PointerEvent("pointerup", at)); }`, x, y)))
-	}
 	for i, corner := range [][2]float64{{1, 1}, {3, 1}, {3, 2}, {1, 2}, {1, 2}} { // the last one again ends it
-		click(corner[0], corner[1])
+		p.pointer("pointerdown", corner[0], corner[1])
+		p.pointer("pointerup", corner[0], corner[1])
 		if i < 4 {
 			p.until(fmt.Sprintf(`callboard.zones.drawing?.length === %d`, i+1))
 		}

@@ -6,6 +6,8 @@ import { Theme } from "./theme.js";
 import { Robots } from "./robots.js";
 import { Layers } from "./layers.js";
 import { FloorPlans } from "./floorplan.js";
+import { Floods } from "./flood.js";
+import { Simulation } from "./simulation.js";
 import { Feed } from "./feed.js";
 import { WorldMap } from "./map.js";
 import { Watches } from "./watches.js";
@@ -34,12 +36,13 @@ import { Diagram } from "./diagram.js";
 
 const listPeriod = 5000; // ms between looks at the list of robots; longer if it is
 const many = 100; // robots of which the list is looked at so often
+const linger = 30; // s that the broker keeps what comes for a tab: one that is closed looks like one that is reloaded
 const networkPeriod = 600; // ms between looks at the list of brokers, if there are several
 
 async function start() {
   const brokers = [besidePage(document.baseURI)];
   const config = { brokers, sides: false, backoff: [250, 5000] }; // the broker that the page is from; if that is gone, another of the network
-  const client = new Client({ ...config, store: await openStore() }); // the user's subscriptions and commands
+  const client = new Client({ ...config, linger, store: await openStore() }); // the user's subscriptions and commands
   const viewer = new Client({ ...config, anonymous: true }); // what the map shows: no flood of notifications stands before it
   const theme = new Theme();
   const robots = new Robots();
@@ -51,10 +54,11 @@ async function start() {
   const map = new WorldMap({ robots, theme, layers, plans, network, zones });
   const ghost = new Ghost({ map, robots });
   const feed = new Feed({ client: viewer, robots, layers, inView: () => map.inView, changed: () => map.draw() });
-  const watches = new Watches({ client, store: watchStore });
+  const floods = new Floods({ client: (more) => new Client({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more }), words });
+  const watches = new Watches({ client, store: watchStore, floods });
   const views = new Views();
   const past = new Past({ watches, robots });
-  const draft = new Draft({ client: new Client({ ...config, anonymous: true }) });
+  const draft = new Draft({ client: new Client({ ...config, anonymous: true }), floods });
   const sensors = new Sensors({ client: viewer });
   const composer = new Composer({ watches, draft, words, robots, connected: () => client.status.name === "attached" });
   const notices = new Notices({ client, watches, robots, map, words, ghost });
@@ -68,6 +72,7 @@ async function start() {
   new Keys({ views });
   new RobotPanel({ robots, sensors, views, theme, words, past, watch: watchRobot, show: showPast });
   new Drive({ client, robots });
+  new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
   new Fleet({ client: viewer, network, views });
   new Diagram({ network, robots });
@@ -88,7 +93,7 @@ async function start() {
   viewer.on("robot", (m) => { robots.told(m); list(); });
   viewer.on("failure", (f) => console.warn("callboard: the map's connection:", f.message));
   client.on("status", (s) => { if (s.name === "attached") viewer.connect(); }); // the broker is there: no need to wait
-  let looked = 0;
+  let looked = Date.now();
   setInterval(() => {
     const due = looked + listPeriod * Math.max(1, robots.size / many);
     if (document.hidden || (Date.now() < due && ![...robots.each()].some((r) => r.state === "unknown"))) return;
@@ -141,10 +146,10 @@ function expose({ client, viewer, robots, watches, notices, map, network, sensor
     get known() { return client.known.map((b) => b.id); },
     get client() { return { id: client.id, session: client.session, attachment: client.attachment }; },
     get robots() {
-      return robots.all.map((r) => ({ name: r.name, world: r.world, state: r.state, x: r.position?.x, y: r.position?.y, yaw: r.position?.yaw, scans: r.scans.size, sonars: r.sonars.size, body: r.body, matching: r.matches.size }));
+      return robots.all.map((r) => ({ name: r.name, world: r.world, state: r.state, x: r.position?.x, y: r.position?.y, yaw: r.position?.yaw, scans: r.scans.size, sonars: r.sonars.size, body: r.body, colour: r.colour, matching: r.matches.size }));
     },
     get selected() { return robots.selected; },
-    get subscriptions() { return watches.all.map((w) => ({ id: w.id, condition: w.spec.condition, colour: w.colour, count: w.meter.total, live: w.subscription !== null })); },
+    get subscriptions() { return watches.all.map((w) => ({ id: w.id, condition: w.spec.condition, colour: w.colour, count: w.meter.total, rate: w.meter.rate(), unshown: w.unshown, live: w.subscription !== null })); },
     get notifications() { return { listed: notices.length, total: watches.meter.total, newest: notices.newest }; },
     get network() {
       return {

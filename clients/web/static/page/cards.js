@@ -46,6 +46,7 @@ export class Cards {
       rate: h("span", { class: "number" }),
       robots: h("span", { class: "card-robots" }),
       chart: chart(),
+      flood: h("p", { class: "card-flood" }),
       problem: h("p", { class: "problem" }),
     };
     const button = (name, label, action) => h("button", { type: "button", class: "icon", title: label, "aria-label": `${label}: ${watch.spec.condition}`, onclick: action }, icon(name));
@@ -57,7 +58,7 @@ export class Cards {
           button("close", text.cards.unsubscribe, () => this.#remove(watch)))),
       parts.options,
       h("div", { class: "card-foot" }, h("span", { class: "card-counts" }, parts.count, parts.rate, parts.robots), parts.chart.svg),
-      parts.problem);
+      parts.flood, parts.problem);
     return { item, parts };
   }
 
@@ -67,7 +68,7 @@ export class Cards {
     parts.options.hidden = !options.length;
     setText(parts.options, options.join(" · "));
     const s = watch.subscription;
-    setText(parts.robots, s ? text.cards.count(s.robots) : watch.problem ? "" : text.cards.waiting);
+    setText(parts.robots, s ? text.cards.count(s.robots) : watch.problem || watch.flood ? "" : text.cards.waiting);
     parts.robots.title = text.cards.robots;
     const problem = watch.problem ? watch.problem.message : s?.warning ?? "";
     parts.problem.hidden = !problem;
@@ -80,6 +81,8 @@ export class Cards {
     for (const [watch, { parts }] of this.#cards) {
       setText(parts.count, count(watch.meter.total));
       setText(parts.rate, rate(watch.meter.rate(now)));
+      parts.flood.hidden = !watch.flood && !watch.unshown;
+      setText(parts.flood, text.cards.flood(watch.unshown, watch.flood?.holding.size));
       parts.chart.draw(watch.meter.history(now));
     }
   }

@@ -3,19 +3,40 @@
  * and the smallest are arrows; otherwise they look as paint.js draws them. Takes
  * what paint.js takes, and robots as {robot, pose, o: outline}.
  */
+import { Stamps } from "./stamps.js";
+import { leastOfMany } from "./outline.js";
 import { flash } from "./paint.js";
 
 const together = 50; // robots in one path: of more each costs more
 const tau = 2 * Math.PI;
 const small = 10; // px; a robot whose sides are shorter is an arrow
 const shades = 8; // steps in which matches fade, so that many share one
+const ringOfLeast = 13; // px across
+const arrows = new Stamps((c, o) => {
+  heading(c, o, true);
+  c.fill();
+});
+const circles = new Stamps((c, { x, y, length }) => {
+  c.lineWidth = length / 7;
+  c.arc(x, y, length / 2, 0, tau);
+  c.stroke();
+});
+
+const isLeast = (o) => o.length < leastOfMany + 0.5;
 
 export function paintCrowd(c, theme, ratio, shown) {
   c.setTransform(ratio, 0, 0, ratio, 0, 0);
   c.lineJoin = "round";
   c.lineWidth = 1.5;
+  const least = [];
+  const others = [];
+  for (const one of shown) {
+    if (isLeast(one.o) && !one.robot.away) least.push(one.o);
+    else others.push(one);
+  }
+  const left = arrows.paint(c, least, leastOfMany, ratio, theme.ink) ? others : shown;
   for (const away of [true, false]) {
-    const all = shown.filter(({ robot }) => robot.away === away);
+    const all = left.filter(({ robot }) => robot.away === away);
     for (let i = 0; i < all.length; i += together) paintLike(c, theme, all.slice(i, i + together), away);
   }
   paintStalled(c, theme, shown);
@@ -56,26 +77,28 @@ function paintStalled(c, theme, shown) {
 
 /** Rings around the robots that matched. Returns whether any still glows. */
 export function paintCrowdMatches(c, theme, ratio, shown, now) {
-  const rings = new Map(); // "colour shade" → [{x, y, radius}]
+  const rings = new Map(); // colour and shade, as one number → [{x, y, radius}]
   for (const { robot, o } of shown) {
+    if (!robot.matches.size) continue;
     let ring = 0;
     for (const [id, match] of robot.matches) {
-      const age = now - match.at;
+      const age = Math.max(0, now - match.at);
       if (age > flash) {
         robot.matches.delete(id);
         continue;
       }
-      const key = `${match.colour} ${Math.ceil(shades * (1 - (age / flash) ** 2))}`;
+      const key = match.colour * (shades + 1) + Math.ceil(shades * (1 - (age / flash) ** 2));
       if (!rings.has(key)) rings.set(key, []);
-      rings.get(key).push({ x: o.x, y: o.y, radius: o.reach + 5 + 4 * ring++ });
+      rings.get(key).push({ x: o.x, y: o.y, heading: 0, radius: (isLeast(o) ? ringOfLeast / 2 : o.reach + 5) + 4 * ring++ });
     }
   }
   c.setTransform(ratio, 0, 0, ratio, 0, 0);
   c.lineWidth = 2.5;
   for (const [key, all] of rings) {
-    const [colour, shade] = key.split(" ").map(Number);
+    const [colour, shade] = [Math.floor(key / (shades + 1)), key % (shades + 1)];
     c.strokeStyle = theme.colour(colour);
     c.globalAlpha = shade / shades;
+    if (all.length > together && all.every((r) => r.radius === ringOfLeast / 2) && circles.paint(c, all, ringOfLeast, ratio, theme.colour(colour))) continue;
     for (let i = 0; i < all.length; i += together) {
       c.beginPath();
       for (const { x, y, radius } of all.slice(i, i + together)) {
@@ -104,10 +127,9 @@ function box(c, { x, y, heading, length, width }) {
 }
 
 /** The mark at the front, as paintRobot's; it is all of a small robot. */
-function heading(c, { x, y, heading, length, width }) {
+function heading(c, { x, y, heading, length, width }, arrow = length < small) {
   const cos = Math.cos(heading);
   const sin = Math.sin(heading);
-  const arrow = length < small;
   const r = arrow ? 0.8 * length : Math.min(length, width) / 2;
   const at = arrow ? 0 : length / 2 - r;
   const front = at + r * 0.78;

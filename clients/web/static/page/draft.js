@@ -12,6 +12,8 @@ const shown = 60; // s that firings are counted over
  */
 export class Draft extends Emitter {
   #client;
+  #floods;
+  #sampled = null; // ends the sample that counts the firings of a flood
   #timer = 0;
   #spec = null; // what is tried, or is to be
   #step = Promise.resolve();
@@ -23,9 +25,11 @@ export class Draft extends Emitter {
   error = null; // the broker's
   running = false;
 
-  constructor({ client }) {
+  constructor({ client, floods }) {
     super();
     this.#client = client;
+    this.#floods = floods;
+    setInterval(() => { if (this.running && this.#spec && !this.#sampled && this.#fired.flooded) this.#sample(); }, 500);
     client.on("notification", (n) => this.#notified(n));
   }
 
@@ -56,12 +60,20 @@ export class Draft extends Emitter {
     this.#step = this.#step.then(() => (spec === this.#spec ? this.#try(spec) : null));
   }
 
+  #sample() {
+    const fired = this.#live.pop();
+    this.#sampled = this.#floods.sample(fired.spec, (n) => this.#fired.add(Date.now(), 1 + (n.skipped ?? 0)), () => {}); // the other one tells of errors
+    fired.unsubscribe().catch(() => {}); // it may have ended by itself
+  }
+
   async #try(spec) {
+    this.running = false;
+    this.#sampled?.();
+    this.#sampled = null;
     for (const s of this.#live) await s.unsubscribe().catch(() => {}); // it may have ended by itself
     this.#live = [];
     this.#states = new Map();
     this.#fired = new Meter();
-    this.running = false;
     this.#fresh = true;
     this.error = null;
     if (spec) {

@@ -17,6 +17,12 @@ const kinds = {
   sonar: { condition: "sonar.count >= 0", intervals: often },
 };
 
+// Robots of one simulation are all due at once, and a thousand messages hold up several frames. So a swarm is asked for
+// in parts, by the last character of names, each at a pace of its own.
+const swarm = 300; // robots
+const parts = ["*[^1-9]", ..."123456789".split("").map((digit) => `*${digit}`)];
+parts.forEach((_, i) => { kinds[`position${i}`] = { condition: kinds.position.condition, intervals: [[Infinity, (11 + i) / 10]] }; });
+
 export class Feed {
   #client;
   #robots;
@@ -47,7 +53,9 @@ export class Feed {
   adjust() {
     this.#look();
     const near = this.#near.size ? [...this.#near].map(exactly) : []; // all: no list
-    this.#want("position", near);
+    const parted = !near.length && this.#robots.size > swarm;
+    this.#want("position", parted ? null : near);
+    parts.forEach((pattern, i) => this.#want(`position${i}`, parted ? [pattern] : null));
     this.#want("others", near.length ? [] : null);
     for (const kind of ["laser", "sonar"]) {
       const shown = this.#layers.shows(kind === "laser" ? "scans" : "sonar");

@@ -1,7 +1,8 @@
 /**
  * Pan, zoom and pick on the map's canvas: drag, wheel, two fingers, keys.
  * The target gets pan(dx, dy), zoom(factor, x, y), pick(x, y), double(x, y),
- * hover(x, y) (or hover(null)), fit(), follow(), and key(name) first of a key.
+ * hover(x, y) (or hover(null)), fit(), follow(), and key(name) first of a key. If its grab(x, y) takes
+ * something up, a drag is carry(x, y) and drop(meant).
  */
 const slack = 5; // px that a click may move
 
@@ -10,6 +11,7 @@ export class Gestures {
   #target;
   #pointers = new Map(); // id → {x, y}
   #dragged = 0;
+  #carries = false;
 
   constructor(canvas, target) {
     this.#canvas = canvas;
@@ -28,6 +30,8 @@ export class Gestures {
     this.#canvas.setPointerCapture(e.pointerId);
     this.#pointers.set(e.pointerId, { x: e.offsetX, y: e.offsetY });
     if (this.#pointers.size === 1) this.#dragged = 0;
+    if (this.#carries) this.#target.drop(false); // a second finger
+    this.#carries = this.#pointers.size === 1 && this.#target.grab(e.offsetX, e.offsetY);
   }
 
   #move(e) {
@@ -42,10 +46,11 @@ export class Gestures {
     this.#dragged += Math.hypot(dx, dy);
     Object.assign(pointer, { x: e.offsetX, y: e.offsetY });
     if (this.#dragged < slack) return;
+    this.#canvas.classList.add("dragged");
+    if (this.#carries) return this.#target.carry(e.offsetX, e.offsetY);
     const after = this.#grip();
     this.#target.pan(after.x - before.x, after.y - before.y);
     if (before.span && after.span) this.#target.zoom(after.span / before.span, after.x, after.y);
-    this.#canvas.classList.add("dragged");
   }
 
   /** The middle of what holds the map, and for two fingers how far apart they are. */
@@ -58,6 +63,8 @@ export class Gestures {
   #up(e) {
     if (!this.#pointers.delete(e.pointerId)) return;
     this.#canvas.classList.remove("dragged");
+    if (this.#carries) this.#target.drop(e.type === "pointerup");
+    this.#carries = false;
     if (e.type === "pointerup" && this.#dragged < slack && !this.#pointers.size) this.#target.pick(e.offsetX, e.offsetY);
   }
 

@@ -14,7 +14,10 @@ import { paintZones } from "./zones.js";
 
 const few = 60; // robots in view that are painted one by one, with trails and names
 
-/** The canvas: floor plan, robots, what they see. Draws only when something has changed. Event: view (another part is shown). */
+/**
+ * The canvas: floor plan, robots, what they see. Draws only when something has changed. Events: view (another part is
+ * shown), put {robot, x, y} (somebody wants a simulated robot there).
+ */
 export class WorldMap extends Emitter {
   #canvas = byId("map");
   #context = this.#canvas.getContext("2d", { alpha: false });
@@ -32,6 +35,7 @@ export class WorldMap extends Emitter {
   #following = false;
   #place = null; // {world, x, y, scale} to be shown once the world is known
   #ghost = null; // a reading of the past: {scan, pose, colour}
+  #carried = null; // {robot, x, y} while a robot is dragged
   #frame = 0;
   #ratio = 1;
   #inView = []; // names of robots, when it was painted last
@@ -124,6 +128,26 @@ export class WorldMap extends Emitter {
     this.#robots.pick(this.#at(x, y)?.name ?? null);
   }
 
+  /** Takes up the selected robot, if it is there and can be put elsewhere. A drag at any other moves the map. */
+  grab(x, y) { return Boolean(this.#movable) && this.#at(x, y) === this.#movable; }
+
+  get #movable() {
+    const robot = this.#robots.get(this.#robots.selected);
+    return robot?.simulated && robot.placed && !this.#zones.drawing ? robot : null;
+  }
+
+  carry(px, py) {
+    const [x, y] = this.#camera.toWorld(px, py);
+    this.#carried = this.#movable && { robot: this.#movable, x, y };
+    this.#follow(false);
+  }
+
+  drop(meant) {
+    if (meant && this.#carried) this.emit("put", this.#carried);
+    this.#carried = null;
+    this.draw();
+  }
+
   double(x, y) {
     if (this.#zones.drawing || this.#zones.drawn) return; // its clicks were corners
     if (this.#at(x, y)) this.#follow(true);
@@ -134,6 +158,7 @@ export class WorldMap extends Emitter {
   key(key) {
     const zones = this.#zones;
     if (key === "z") zones.toggle();
+    else if (key === "p" && this.#movable) this.emit("put", { robot: this.#movable, x: this.#camera.x, y: this.#camera.y });
     else if (!zones.drawing) return false;
     else if (key === "Enter") zones.corner(this.#camera.x, this.#camera.y, this.#camera.scale);
     else if (key === "Backspace") zones.back();
@@ -348,6 +373,8 @@ export class WorldMap extends Emitter {
       if (!crowded) glowing = paint.paintMatches(c, theme, ratio, one.robot, one.o, now) || glowing;
       paint.paintRobot(c, theme, ratio, one.robot, one.o, one === selected);
     }
+    const carried = this.#carried;
+    if (carried) paint.paintRobot(c, theme, ratio, carried.robot, outline(camera, carried.robot.body, { ...carried, yaw: carried.robot.position.yaw }), true);
     const named = this.#layers.shows("names") ? single : selected ? [selected] : [];
     for (const one of named) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected);
     return glowing;

@@ -22,6 +22,7 @@ export class Notices {
   #list = byId("notices");
   #waiting = []; // newest first, not in the list yet
   #missed = 0; // of those that waited, dropped for the bound
+  #lost = 0; // in gaps, since the list was cleared
   #slips = []; // in the list, newest first
   #filter = null; // a Watch
   #paused = false;
@@ -39,7 +40,11 @@ export class Notices {
     this.#words = words;
     this.#ghost = ghost;
     watches.on("notified", (n) => this.#notified(n));
-    client.on("gap", (m) => this.#add({ kind: "gap", at: Date.now(), text: text.notices.gap(m), source: m.source }));
+    watches.on("holds", ({ watch, robot, holds }) => {
+      robots.know(robot).holds(watch.id, watch.colour, holds, performance.now());
+      map.draw();
+    });
+    client.on("gap", (m) => this.#gap(m));
     client.on("fault", (f) => this.#fault(f));
     robots.on("told", (m) => this.#robot(m));
     client.on("failure", (f) => this.#failed(f));
@@ -86,10 +91,16 @@ export class Notices {
   #notified({ notification, matches }) {
     const now = performance.now();
     const robot = this.#robots.know(notification.robot);
-    for (const { watch, state } of matches) if (state !== false) robot.matched(watch.id, watch.colour, now);
+    for (const { watch, state } of matches) if (state !== false && !watch.flood) robot.matched(watch.id, watch.colour, now);
     this.#map.draw();
     const pose = robot.poseAt(notification.time);
     this.#add({ kind: "notification", at: Date.now(), robot: notification.robot, time: notification.time, notification, matches, pose });
+  }
+
+  /** A gap scrolls away with the list, so its count stands above. */
+  #gap(m) {
+    if (m.to) this.#lost += m.to - m.from + 1;
+    this.#add({ kind: "gap", at: Date.now(), text: text.notices.gap(m), source: m.source });
   }
 
   /** What is about a subscription is shown at its card. */
@@ -199,12 +210,15 @@ export class Notices {
     this.#slips = [];
     this.#waiting = [];
     this.#missed = 0;
+    this.#lost = 0;
     this.#list.replaceChildren();
     this.#more(0);
     this.#empty();
   }
 
   #count() {
+    byId("notices-lost").hidden = !this.#lost;
+    setText(byId("notices-lost"), text.notices.lost(this.#lost));
     const { total } = this.#watches.meter;
     setText(byId("notices-count"), total ? `${count(total)} · ${rate(this.#watches.meter.rate())}` : "");
   }

@@ -24,7 +24,7 @@ export function outline(camera, body, pose, atLeast = least, into = {}) {
   into.length = length * scale;
   into.width = width * scale;
   into.corner = body ? 0.28 * side : side / 2;
-  into.reach = (body ? Math.hypot(length, width) / 2 : radius) * scale;
+  into.reach = (body ? Math.sqrt(length * length + width * width) / 2 : radius) * scale;
   return into;
 }
 

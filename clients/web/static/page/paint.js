@@ -130,6 +130,10 @@ export function paintRobot(c, theme, ratio, robot, o, selected) {
   c.lineJoin = "round";
   c.fillStyle = theme.paper;
   c.fill();
+  if (robot.colour && !robot.away) { // thinned, so that the heading is seen on every colour
+    c.fillStyle = `${robot.colour}99`;
+    c.fill();
+  }
   c.strokeStyle = ink;
   c.setLineDash(robot.away ? [3, 3] : []);
   c.stroke();
@@ -160,7 +164,7 @@ export function paintMatches(c, theme, ratio, robot, { x, y, reach }, now) {
   let ring = 0;
   c.setTransform(ratio, 0, 0, ratio, ratio * x, ratio * y);
   for (const [id, match] of robot.matches) {
-    const age = now - match.at;
+    const age = Math.max(0, now - match.at);
     if (age > flash) {
       robot.matches.delete(id);
       continue;

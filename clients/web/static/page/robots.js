@@ -4,13 +4,17 @@ import { Mount, compose } from "./mount.js";
 const history = 24; // poses kept, to place a scan where it was taken
 const trailLength = 240; // places kept
 const trailStep = 0.06; // m between them
-const jump = 2; // m; more between two readings is no motion
+const jump = 2; // m; more between two readings, and in a second, is no motion
+const longestGlide = 2000; // ms
+const tau = 2 * Math.PI;
 
 /** One robot as the page knows it. */
 export class Robot {
   name;
   world = "";
   source = "";
+  simulated = false; // commands reach a simulation that it is in
+  colour = null; // "#rrggbb" that it has there; "": none; null: not asked for yet
   devices = [];
   mounts = new Map(); // "laser:0" → Mount, also of devices that are away
   state = "unknown"; // up, away; unknown until the broker tells
@@ -23,7 +27,7 @@ export class Robot {
   trail = []; // [x, y]
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
   sonars = new Map(); // "sonar:0" → likewise
-  matches = new Map(); // subscription id → {colour, at, begun}, ms
+  matches = new Map(); // subscription id → {colour, at, begun}, ms; at is Infinity while the condition is known to hold
   drawn = { robot: this, pose: null, o: {} }; // as the map has painted it last
   #mover = null; // the device whose position it is
   #equippedAt = null; // since, of the list that told its devices
@@ -72,13 +76,13 @@ export class Robot {
     if (![x, y, yaw].every(Number.isFinite)) return;
     const last = this.poses[this.poses.length - 1];
     if (last?.time === time) return; // two subscriptions had it
-    const jumped = !last || time < last.time || Math.hypot(x - last.x, y - last.y) > jump;
+    const jumped = !last || time < last.time || Math.hypot(x - last.x, y - last.y) > jump * Math.max(1, time - last.time);
     if (jumped) {
       this.poses = [];
       this.trail = [];
     }
     this.#from = jumped ? { x, y, yaw } : { ...this.pose(now) };
-    if (last) this.#period += 0.2 * (Math.min(1000, Math.max(20, now - this.#arrived)) - this.#period);
+    if (last) this.#period += Math.max(0.2, 1 / Math.max(1, this.poses.length)) * (Math.min(longestGlide, Math.max(20, now - this.#arrived)) - this.#period);
     this.#arrived = now;
     this.position = reading;
     this.poses.push({ time, x, y, yaw });
@@ -86,6 +90,15 @@ export class Robot {
     const end = this.trail[this.trail.length - 1];
     if (!end || Math.hypot(x - end[0], y - end[1]) >= trailStep) this.trail.push([x, y]);
     if (this.trail.length > trailLength) this.trail.shift();
+  }
+
+  /** Somebody has put it at a place. */
+  put(x, y, now) {
+    const { time } = this.poses.at(-1);
+    this.poses = [];
+    this.scans.clear();
+    this.sonars.clear();
+    this.moved({ ...this.position, x, y }, time, now);
   }
 
   /** The pose to show at now (ms): on the way from the last one to the newest. */
@@ -134,6 +147,12 @@ export class Robot {
     this.sonars.set(device, { reading, time, at: now, anchor: null });
   }
 
+  /** A condition holds from now on, or no more. */
+  holds(id, colour, holds, now) {
+    if (holds) this.matches.set(id, { colour, at: Infinity, begun: now });
+    else this.matches.delete(id);
+  }
+
   matched(id, colour, now) {
     const before = this.matches.get(id);
     const begun = before && now - before.at < 1200 ? before.begun : now;
@@ -143,7 +162,7 @@ export class Robot {
 
 /** The pose a share of the way from a to b; headings turn the short way. */
 function between(a, b, t, into) {
-  const turn = Math.atan2(Math.sin(b.yaw - a.yaw), Math.cos(b.yaw - a.yaw));
+  const turn = b.yaw - a.yaw - tau * Math.round((b.yaw - a.yaw) / tau);
   into.x = a.x + (b.x - a.x) * t;
   into.y = a.y + (b.y - a.y) * t;
   into.yaw = a.yaw + turn * t;
@@ -184,7 +203,7 @@ export class Robots extends Emitter {
       if (typeof o?.robot !== "string" || o.refused) continue; // the name is another broker's robot's
       names.add(o.robot);
       const robot = this.know(o.robot);
-      Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
+      Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }
     for (const name of this.#robots.keys()) if (!names.has(name)) this.#forget(name);

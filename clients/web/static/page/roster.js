@@ -3,6 +3,8 @@ import { degrees, fixed } from "./format.js";
 import { text } from "./text.js";
 
 const few = 8; // robots that need no search
+const many = 60; // rows that are laid out at first; twice as many each time that their end is near
+const near = 100; // px beyond what is to be seen
 const overflowShown = 10_000; // ms
 const byName = new Intl.Collator("en", { numeric: true });
 
@@ -14,8 +16,8 @@ export class Roster {
   #rows = new Map(); // name → parts, in the list's order
   #chosen = null; // the selected robot's row
   #shown = null; // how many the search leaves; null: nobody searches
-  #inView = new Set(); // rows that are to be seen, or nearly: only they are kept up to date
-  #scrolled = new IntersectionObserver((entries) => this.#scroll(entries), { rootMargin: "200px" });
+  #most = many; // rows that are laid out: each costs whenever one changes
+  #listed = []; // those, in order
 
   /** @param {{robots: object, views: object}} parts */
   constructor({ robots, views }) {
@@ -26,6 +28,7 @@ export class Roster {
     byId("robots-filter").addEventListener("input", () => this.#filter());
     robots.on("pose", throttled(400, () => this.#update()));
     robots.on("select", () => this.#select());
+    document.addEventListener("scroll", throttled(50, () => this.#update()), { capture: true, passive: true });
     setInterval(() => this.#update(), 2000);
     this.#arrange();
   }
@@ -36,7 +39,6 @@ export class Roster {
     byId("robots-empty").hidden = robots.length > 0;
     byId("robots-search").hidden = robots.length < few;
     this.#filter();
-    this.#update();
     this.#select();
   }
 
@@ -48,11 +50,7 @@ export class Roster {
       this.#rows.set(robot.name, before.get(robot.name) ?? this.#make(robot));
       before.delete(robot.name);
     }
-    for (const row of before.values()) {
-      this.#scrolled.unobserve(row.item);
-      this.#inView.delete(row);
-      row.item.remove();
-    }
+    for (const row of before.values()) row.item.remove();
     let next = this.#list.firstChild;
     for (const { item } of this.#rows.values()) {
       if (item === next) next = next.nextSibling;
@@ -63,25 +61,37 @@ export class Roster {
   /** Hides the rows of robots that the search does not name. */
   #filter() {
     const words = byId("robots-filter").value.toLowerCase().split(/\s+/).filter(Boolean);
-    if (!words.length && this.#shown === null) return;
     let shown = 0;
+    this.#listed = [];
     for (const row of this.#rows.values()) {
       const robot = this.#robots.get(row.name);
-      const all = [row.name, robot?.world, robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : ""].join(" ").toLowerCase();
-      row.item.hidden = !words.every((w) => all.includes(w));
-      if (!row.item.hidden) shown++;
+      const all = () => [row.name, robot?.world, robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : ""].join(" ").toLowerCase();
+      const hidden = !words.every((w) => all().includes(w)) || ++shown > this.#most;
+      if (row.item.hidden !== hidden) row.item.hidden = hidden;
+      if (!hidden) this.#listed.push(row);
     }
     this.#shown = words.length ? shown : null;
     this.#update();
   }
 
-  #scroll(entries) {
-    for (const { target, isIntersecting } of entries) {
-      const row = this.#rows.get(target.dataset.robot);
-      if (isIntersecting && row) this.#inView.add(row);
-      else this.#inView.delete(row);
-    }
-    this.#update();
+  /**
+   * The rows that are to be seen, or nearly: only they are kept up to date. They are looked for when they are needed,
+   * since a browser that observes a thousand rows does so in each frame of the map.
+   */
+  #inView() {
+    const rows = this.#listed;
+    if (rows.length < many) return rows;
+    const box = this.#list.getBoundingClientRect();
+    const first = (y) => {
+      let [low, high] = [0, rows.length];
+      while (low < high) {
+        const middle = (low + high) >> 1;
+        if (rows[middle].item.getBoundingClientRect().bottom < y) low = middle + 1;
+        else high = middle;
+      }
+      return low;
+    };
+    return box.height ? rows.slice(first(Math.max(0, box.top) - near), first(Math.min(innerHeight, box.bottom) + near) + 1) : [];
   }
 
   #make(robot) {
@@ -90,7 +100,6 @@ export class Roster {
     const button = h("button", { type: "button", class: "robot", "aria-pressed": "false", onclick: () => this.#pick(name) },
       parts.state, h("span", { class: "name" }, name), parts.note, parts.pose);
     const item = h("li", { "data-robot": name }, button);
-    this.#scrolled.observe(item);
     return { name, item, button, ...parts };
   }
 
@@ -98,7 +107,12 @@ export class Roster {
   #pick(name) { this.#robots.pick(this.#robots.selected === name && this.#views.current === "robot" ? null : name); }
 
   #update() {
-    for (const row of this.#inView) this.#describe(row);
+    const rows = this.#inView();
+    if (this.#listed.length === this.#most && rows.at(-1) === this.#listed.at(-1)) {
+      this.#most *= 2;
+      return this.#filter();
+    }
+    for (const row of rows) this.#describe(row);
     const away = this.#robots.all.filter((r) => r.away).length;
     setText(byId("robots-count"), this.#robots.size ? text.robot.count(this.#robots.size, this.#shown, away) : "");
   }

@@ -54,6 +54,7 @@ export const text = {
     waiting: "waiting for the broker",
     robots: "Robots that match its patterns and have the readings that it names",
     count: (n) => plural(n, "robot"),
+    flood: (unshown, now) => `not shown: ${count(unshown)}${now === undefined ? "" : `. It holds for ${plural(now, "robot")} now; list and time line have a sample. Name robots or a trigger to see each.`}`,
   },
   composer: {
     changing: "changing a subscription",
@@ -80,6 +81,7 @@ export const text = {
   notices: {
     only: (condition) => `only ${condition}`,
     all: "Show all again",
+    lost: (n) => `${count(n)} lost`,
     fresh: (n) => `${count(n)} new`,
     empty: (some) => (some ? "Nothing has matched yet." : "Nothing yet. Subscribe to a condition; what matches is pinned here."),
     spoken: (n, newest) => `${plural(n, "new notification")}, the newest: ${newest}`,

@@ -1,4 +1,5 @@
 import { Emitter } from "../emitter.js";
+import { ebbs, floods } from "./flood.js";
 import { colours } from "./theme.js";
 
 const seconds = 60; // of history behind the little chart
@@ -24,6 +25,9 @@ export class Meter {
     return sum / window;
   }
 
+  /** Whether each of the last two whole seconds had more events than a page is to take. */
+  get flooded() { return this.history().slice(-3, -1).every((n) => n > floods); }
+
   /** Counts of the last seconds, oldest first; the last one is not over yet. */
   history(now = Date.now()) {
     this.#advance(now);
@@ -43,11 +47,16 @@ class Watch {
   subscription = null; // while the broker has it
   problem = null; // why it has not, or what it said last
   removed = false;
+  flood = null; // {since, ends, holding} while only a sample of it is taken (flood.js)
+  unshown = 0; // notifications that were counted, and not taken
 
   constructor(spec, colour) {
     this.spec = spec;
     this.colour = colour;
   }
+
+  /** Those with another trigger fire for all robots when they begin, which is no flood. */
+  get mayFlood() { return this.subscription !== null && !this.flood && (this.spec.trigger || "every") === "every"; }
 
   get id() { return this.spec.id; }
 }
@@ -55,19 +64,23 @@ class Watch {
 /**
  * The user's subscriptions, side by side, each with a colour. They outlive a
  * reload of the page. Events: list, notified {notification, matches: [{watch,
- * state, values}]}.
+ * state, values}]}, holds {watch, robot, holds} of one that floods.
  */
 export class Watches extends Emitter {
   #client;
   #store;
+  #floods;
   #watches = new Map(); // id → Watch
   meter = new Meter(); // of all notifications
 
-  constructor({ client, store }) {
+  constructor({ client, store, floods }) {
     super();
     this.#client = client;
     this.#store = store;
+    this.#floods = floods;
+    setInterval(() => this.all.forEach((watch) => this.#tide(watch)), 500);
     client.on("notification", (n) => this.#notified(n));
+    client.on("gap", (m) => { if (m.why === "overflow") this.#relieve(); });
   }
 
   get all() { return [...this.#watches.values()]; }
@@ -109,6 +122,7 @@ export class Watches extends Emitter {
     if (watch.subscription) await watch.subscription.update(changes);
     const whole = { ...spec, id: watch.id };
     if (!watch.subscription) await this.#subscribe(watch, whole);
+    this.#ebb(watch);
     watch.spec = whole;
     watch.problem = null;
     this.#changed();
@@ -117,8 +131,52 @@ export class Watches extends Emitter {
   async remove(watch) {
     this.#watches.delete(watch.id);
     watch.removed = true;
+    this.#ebb(watch);
     this.#changed();
     await this.#leave(watch);
+  }
+
+  /** Takes a sample of what floods, and all again when that is little. */
+  #tide(watch) {
+    if (watch.mayFlood && watch.meter.flooded) return this.#sample(watch);
+    if (!watch.flood || document.hidden || Date.now() - watch.flood.since < 2000 * window || watch.meter.rate() >= ebbs) return;
+    this.#ebb(watch);
+    this.#subscribe(watch).catch((error) => { watch.problem = error; }).finally(() => this.emit("list"));
+  }
+
+  /** A slow page overflows before it has counted a flood. */
+  #relieve() {
+    const [busiest] = this.all.sort((a, b) => b.meter.rate() - a.meter.rate());
+    if (busiest?.mayFlood && busiest.meter.rate() > 0) this.#sample(busiest);
+  }
+
+  #sample(watch) {
+    const holding = new Set();
+    const failed = (error) => {
+      watch.problem = error;
+      this.emit("list");
+    };
+    const sample = (notification) => {
+      const skipped = notification.skipped ?? 0;
+      watch.unshown += skipped;
+      for (const meter of [watch.meter, this.meter]) meter.add(Date.now(), skipped);
+      this.#notified(notification);
+    };
+    const state = (robot, holds) => {
+      holding[holds ? "add" : "delete"](robot);
+      this.emit("holds", { watch, robot, holds });
+    };
+    this.#leave(watch);
+    watch.subscription = null;
+    watch.flood = { since: Date.now(), holding, ends: [this.#floods.sample(watch.spec, sample, failed), this.#floods.states(watch.spec, state, failed)] };
+    this.emit("list");
+  }
+
+  #ebb(watch) {
+    if (!watch.flood) return;
+    for (const end of watch.flood.ends) end();
+    for (const robot of watch.flood.holding) this.emit("holds", { watch, robot, holds: false });
+    watch.flood = null;
   }
 
   #leave(watch) {

@@ -1,0 +1,60 @@
+/**
+ * A condition that matches thousands of readings a second is more than a page can take. What it took would be shown as
+ * the truth, and the rest lost. So the broker is asked for a sample, and for which robots the condition holds.
+ */
+export const floods = 200; // notifications a second from which on that is done
+export const ebbs = 100; // and below which no more
+
+const window = 8; // notifications that the broker sends ahead
+const pause = 100; // ms after each so many
+
+/** A subscription that brings the numbers that its condition names, not the whole reading. */
+function slim(spec, words) {
+  if (Object.keys(spec.select ?? {}).length) return spec;
+  const named = new Set(spec.condition.replace(/"[^"]*"|'[^']*'/g, "").match(/[\w.]+/g));
+  const numbers = words.kinds.flatMap((k) => k.fields.filter((f) => f.type === "number").map((f) => `${k.name}.${f.name}`)).filter((name) => named.has(name));
+  return { ...spec, select: Object.fromEntries((numbers.length ? numbers : ["time"]).map((name) => [name, name])) };
+}
+
+/** Makes both, each with a client of its own. Each returns what ends it. */
+export class Floods {
+  #client;
+  #words;
+
+  /** @param {{client: function, words: object}} parts client(config) makes one */
+  constructor({ client, words }) {
+    this.#client = client;
+    this.#words = words;
+  }
+
+  /**
+   * Takes few of a subscription's notifications, slowly. The broker keeps the newest of each device meanwhile, and says
+   * how many it has passed over: so all are counted. take(notification) has that in `skipped`.
+   */
+  sample(spec, take, failed) {
+    let taken = 0;
+    const notify = (n) => {
+      take(n);
+      if (++taken % window === 0) return new Promise((done) => setTimeout(done, pause));
+    };
+    return this.#subscribe({ window, linger: 5 }, { ...slim(spec, this.#words), keep: "latest" }, notify, failed);
+  }
+
+  /** Calls take(robot, holds) at first, and whenever that changes. */
+  states(spec, take, failed) {
+    const changes = { ...spec, trigger: "change", min_interval: 0.5, keep: "latest", select: { time: "time" } };
+    return this.#subscribe({ anonymous: true }, changes, (n, { state }) => { take(n.robot, state === true); }, failed);
+  }
+
+  #subscribe(config, spec, notify, failed) {
+    const client = this.#client(config);
+    let ended = false;
+    const error = (e) => { if (!ended) failed(e); };
+    client.connect();
+    client.subscribe(spec, { notify: (n, match) => (ended ? undefined : notify(n, match)), error }).catch(error);
+    return () => {
+      ended = true;
+      client.close();
+    };
+  }
+}
