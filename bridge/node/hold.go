@@ -18,8 +18,12 @@ type held struct {
 	count int // of outputs
 }
 
-// full reports whether the broker is to take in nothing more.
-func (h *held) full() bool { return h.count >= heldOutputs }
+// full reports whether so much waits for the store that the broker is to take in nothing more.
+func (n *Node) full() bool {
+	n.stepping.Lock()
+	defer n.stepping.Unlock()
+	return n.held.count >= heldOutputs || n.bounded != nil && n.bounded.Full()
+}
 
 // hold stores records and has outputs wait until they are kept, with all before
 // them; also outputs of a step without records, which others may have led to.

@@ -300,7 +300,7 @@ func (n *Node) Run(ctx context.Context) error {
 			close(n.restored)
 		}
 		due, ready, timer := false, n.queue.ready, n.timer.C
-		if n.held.full() || n.bounded != nil && n.bounded.Full() { // time stands still, too: what has arrived comes before any verdict
+		if n.kept != nil && n.full() { // time stands still, too: what has arrived comes before any verdict
 			ready, timer = nil, nil
 		}
 		select {
