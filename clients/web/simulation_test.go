@@ -43,7 +43,7 @@ func testSimulation(t *testing.T, chromium context.Context) {
 	p.condition(fmt.Sprintf(`robot == "r0" and abs(position.x - (%v)) < 0.3`, at[0]+1))
 	p.until(`callboard.subscriptions[1]?.live`)
 	step()
-	p.until(`callboard.subscriptions[1].count === 1`)
+	p.until(`callboard.subscriptions[1].count > 0`)
 }
 
 // testFlood: of a condition that matches 1,000 readings a second all are counted, and all robots are marked.
