@@ -64,7 +64,9 @@ func (h *history) crash(life *Life, r *Rig) (*Life, *Rig) {
 	for i := len(h.ends) - 1; ; i-- {
 		diff := cmp.Diff(Finds(h.t, r.now, h.records[:h.ends[i].records], false), got)
 		if diff == "" {
-			h.records = h.records[:h.ends[i].records]
+			if h.ends[len(h.ends)-1].batch > kept { // several ends may look alike now, and differ later
+				h.records = Clone(life.Records)
+			}
 			return life, h.begin(life, r.now)
 		}
 		if h.ends[i].batch <= kept {
