@@ -136,6 +136,10 @@ func (c *idleTimeoutConn) Write(b []byte) (int, error) {
 	}
 }
 
-// interrupt ends reads and writes under way. To be called after ended was
-// closed.
-func (c *idleTimeoutConn) interrupt() { c.Conn.SetDeadline(time.Unix(1, 0)) }
+// interrupt ends a read under way at once, and a write within byeTime: no bye can
+// follow a torn piece, and TLS writes nothing after a write that timed out. To be
+// called after ended was closed.
+func (c *idleTimeoutConn) interrupt() {
+	c.Conn.SetReadDeadline(time.Unix(1, 0))
+	c.Conn.SetWriteDeadline(time.Now().Add(byeTime))
+}
