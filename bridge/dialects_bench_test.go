@@ -22,9 +22,10 @@ import (
 
 // BenchmarkDialects is what a program costs that gets the scans (181 beams) of ten
 // robots, ten a second each, by callboard.v1, rosbridge and Foxglove. The broker is a
-// process of its own. An operation is a scan of each robot, spread over 0.1 s: the
-// time of an operation says nothing. p50 and p99 are from the stamp of a scan, when
-// its robot sends it, to its arrival at the program's socket.
+// process of its own. An operation is a scan of each robot, and its time says nothing.
+// The scans come together, as those of one Stage world do, or spread over 0.1 s, so
+// that each wakes the broker. p50 and p99 are from the stamp of a scan, when its robot
+// sends it, to its arrival at the program's socket.
 func BenchmarkDialects(b *testing.B) {
 	for _, dialect := range []*dialectLoad{
 		{name: "callboard.v1", path: "/ws", subprotocol: protocol.Subprotocol, asks: func(int) string {
@@ -46,7 +47,8 @@ func BenchmarkDialects(b *testing.B) {
 		}},
 		rosbridgeLoad("json", "none"), rosbridgeLoad("cbor", "cbor"), rosbridgeLoad("cbor-raw", "cbor-raw"),
 	} {
-		b.Run(dialect.name, func(b *testing.B) { dialect.run(b) })
+		b.Run(dialect.name+"/together", func(b *testing.B) { dialect.run(b, true) })
+		b.Run(dialect.name+"/spread", func(b *testing.B) { dialect.run(b, false) })
 	}
 }
 
@@ -90,7 +92,7 @@ func rosbridgeStamp(m []byte) (time.Duration, bool) {
 	return time.Duration(secs*1e9 + nsecs), true
 }
 
-func (d *dialectLoad) run(b *testing.B) {
+func (d *dialectLoad) run(b *testing.B, together bool) {
 	const robots, beams = 10, 181
 	fleet, err := benchtest.NewFleetOn(robots, beams, func(int) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") })
 	if err != nil {
@@ -125,7 +127,6 @@ func (d *dialectLoad) run(b *testing.B) {
 	pace := time.NewTicker(100 * time.Millisecond / robots)
 	defer pace.Stop()
 	publish := func(robot int) {
-		<-pace.C
 		fleet.Publish(robot, true, float64(time.Now().UnixMicro())/1e6)
 	}
 	for robot := range robots { // each is subscribed once its scan comes
@@ -149,8 +150,14 @@ func (d *dialectLoad) run(b *testing.B) {
 	}
 	var delays []time.Duration
 	size := 0
+	if together {
+		pace.Reset(100 * time.Millisecond)
+	}
 	for b.Loop() {
 		for robot := range robots {
+			if !together || robot == 0 {
+				<-pace.C
+			}
 			publish(robot)
 		}
 		for range robots {
