@@ -74,8 +74,9 @@ func appendClose(dst []byte, status int, reason string) []byte {
 	return appendControl(dst, opClose, append(payload, reason...))
 }
 
-// deflateLeast is from how many bytes on a message is compressed.
-const deflateLeast = 128
+// deflateLeast is from how many bytes on a message is compressed. Each message
+// needs Huffman tables of its own, which cost a short one more than all else does.
+const deflateLeast = 512
 
 // deflater compresses messages one by one (no context takeover), so that it
 // can be shared: a flate writer is large.

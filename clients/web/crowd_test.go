@@ -13,15 +13,20 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	cdpnetwork "github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/performance"
+	"github.com/chromedp/cdproto/systeminfo"
 	"github.com/chromedp/chromedp"
 )
 
 // BenchmarkCrowd opens the page on a broker in a process of its own, with robots
-// that all drive about in the simulator, and reports for some seconds how smooth the
-// map is: frames a second, the longest time between two (ms), what a frame takes of a
-// processor for the page's script and layout (ms), the script's memory (MB), and how
-// much of a processor the broker takes more than without the page (%). An operation is
-// ten seconds: -benchtime 360x is an hour.
+// that all drive about in the simulator. An operation is ten seconds: -benchtime 360x
+// is an hour. It reports
+//
+//   - frames/s, the longest time between two frames (worst-ms), and how many took more
+//     than three of the display's, 50 ms (long-frames);
+//   - processor time of a frame for script and layout (script-ms/frame);
+//   - memory at the end: the script's (heap-MB), and all that the tab's process has to
+//     itself (tab-MB);
+//   - how much of a processor the broker takes more than without the page (broker-%).
 func BenchmarkCrowd(b *testing.B) {
 	chromium := browser(b)
 	for _, robots := range []int{100, 1000} {
@@ -37,12 +42,14 @@ func BenchmarkCrowd(b *testing.B) {
 			taken := mainThread(p)
 			for b.Loop() {
 				more := value[smoothness](p, measure)
-				m = smoothness{m.Frames + more.Frames, m.Seconds + more.Seconds, max(m.Worst, more.Worst), more.Memory}
+				m = smoothness{m.Frames + more.Frames, m.Long + more.Long, m.Seconds + more.Seconds, max(m.Worst, more.Worst), more.Memory}
 			}
 			b.ReportMetric(1000*(mainThread(p)-taken)/float64(m.Frames), "script-ms/frame")
 			b.ReportMetric(float64(m.Frames)/m.Seconds, "frames/s")
 			b.ReportMetric(m.Worst, "worst-ms")
 			b.ReportMetric(m.Memory/1e6, "heap-MB")
+			b.ReportMetric(tabMemory(p)/1e6, "tab-MB")
+			b.ReportMetric(float64(m.Long), "long-frames")
 			p.shot(fmt.Sprintf("crowd-%d", robots))
 			with = (with + processorTime(p, broker)) / 2
 			p.run(chromedp.Navigate("about:blank"))
@@ -54,6 +61,7 @@ func BenchmarkCrowd(b *testing.B) {
 // smoothness is what measure measures.
 type smoothness struct {
 	Frames  int     `json:"frames"`
+	Long    int     `json:"long"`
 	Seconds float64 `json:"seconds"`
 	Worst   float64 `json:"worst"`  // ms
 	Memory  float64 `json:"memory"` // bytes
@@ -61,12 +69,13 @@ type smoothness struct {
 
 const measure = `new Promise((done) => {
 	const begun = performance.now(), from = callboard.map.frames;
-	let last = begun, worst = 0;
+	let last = begun, worst = 0, long = 0;
 	const frame = (now) => {
 		worst = Math.max(worst, now - last);
+		if (Math.round(now - last) > 50) long++;
 		last = now;
 		if (now - begun < 10_000) return requestAnimationFrame(frame);
-		done({ frames: callboard.map.frames - from, seconds: (now - begun) / 1000, worst, memory: performance.memory?.usedJSHeapSize ?? 0 });
+		done({ frames: callboard.map.frames - from, seconds: (now - begun) / 1000, worst, long, memory: performance.memory?.usedJSHeapSize ?? 0 });
 	};
 	requestAnimationFrame((now) => { last = now; requestAnimationFrame(frame); });
 })`
@@ -132,4 +141,25 @@ func processorTime(p *page, broker *benchtest.Process) float64 {
 	before := taken()
 	seconds := value[float64](p, `new Promise((done) => { const begun = performance.now(); setTimeout(() => done((performance.now() - begun) / 1000), 5000); })`)
 	return (taken() - before) / seconds
+}
+
+// tabMemory returns the anonymous resident bytes of the largest renderer: the "memory
+// footprint" of the browser's task manager.
+func tabMemory(p *page) (most float64) {
+	p.t.Helper()
+	all, err := chromedp.CallBrowser(p.ctx, systeminfo.GetProcessInfo, cdp.Empty{})
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	for _, process := range all.ProcessInfo {
+		if process.Type != "renderer" {
+			continue
+		}
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.ID)) // a spare one may have ended
+		_, after, _ := strings.Cut(string(status), "RssAnon:")
+		var kib float64
+		fmt.Sscan(after, &kib)
+		most = max(most, 1024*kib)
+	}
+	return most
 }

@@ -46,7 +46,8 @@ func testSimulation(t *testing.T, chromium context.Context) {
 	p.until(`callboard.subscriptions[1].count > 0`)
 }
 
-// testFlood: of a condition that matches 1,000 readings a second all are counted, and all robots are marked.
+// testFlood: of a condition that matches 1,000 readings a second the page counts more than it
+// takes, and marks all robots.
 func testFlood(t *testing.T, chromium context.Context) {
 	p := open(t, chromium, crowd(t, 100).URL)
 	p.until(`callboard.robots.length === 100 && callboard.robots.every((r) => r.x !== undefined)`)

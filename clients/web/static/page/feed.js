@@ -17,11 +17,16 @@ const kinds = {
   sonar: { condition: "sonar.count >= 0", intervals: often },
 };
 
-// Robots of one simulation are all due at once, and a thousand messages hold up several frames. So a swarm is asked for
-// in parts, by the last character of names, each at a pace of its own.
+// Robots of one simulation are all due at once, and a few hundred messages hold up several frames. So a swarm is asked
+// for in parts, by the ends of names, which take turns: a part's condition holds for half of each round, and the first
+// reading of that half comes. Turns go by the readings' own time, so neither a pause nor a new connection upsets them.
 const swarm = 300; // robots
-const parts = ["*[^1-9]", ..."123456789".split("").map((digit) => `*${digit}`)];
-parts.forEach((_, i) => { kinds[`position${i}`] = { condition: kinds.position.condition, intervals: [[Infinity, (11 + i) / 10]] }; });
+const round = 2.93; // s; odd, so that no slow device always misses its turn
+const parts = ["[^1-9]", ..."123456789"].flatMap((last) => [[`*[0-4]${last}`], [`*[^0-4]${last}`, last]]);
+parts.forEach((_, i) => {
+  const rounds = `position.time / ${round} + ${i / parts.length}`;
+  kinds[`position${i}`] = { condition: `${rounds} >= round(${rounds})`, intervals: [[Infinity, 0.75 * round]] };
+});
 
 export class Feed {
   #client;
@@ -55,7 +60,7 @@ export class Feed {
     const near = this.#near.size ? [...this.#near].map(exactly) : []; // all: no list
     const parted = !near.length && this.#robots.size > swarm;
     this.#want("position", parted ? null : near);
-    parts.forEach((pattern, i) => this.#want(`position${i}`, parted ? [pattern] : null));
+    parts.forEach((patterns, i) => this.#want(`position${i}`, parted ? patterns : null));
     this.#want("others", near.length ? [] : null);
     for (const kind of ["laser", "sonar"]) {
       const shown = this.#layers.shows(kind === "laser" ? "scans" : "sonar");

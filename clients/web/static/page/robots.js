@@ -5,7 +5,7 @@ const history = 24; // poses kept, to place a scan where it was taken
 const trailLength = 240; // places kept
 const trailStep = 0.06; // m between them
 const jump = 2; // m; more between two readings, and in a second, is no motion
-const longestGlide = 2000; // ms
+const longestGlide = 3000; // ms
 const tau = 2 * Math.PI;
 
 /** One robot as the page knows it. */
