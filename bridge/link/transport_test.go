@@ -4,16 +4,17 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-
 	"callboard/bridge/overlay"
 	"callboard/player/deadline/deadlinetest"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // network is a way for two brokers to reach each other.
@@ -168,6 +169,9 @@ func busyNeighbour(t *testing.T, n network) {
 	}
 	b1.expect(t, "down")
 	st := b1.Status()[0]
+	for end := time.Now().Add(time.Minute); st.Dropped+st.Sent.Messages < sent && time.Now().Before(end); st = b1.Status()[0] {
+		runtime.Gosched() // a segment counts what waits there when it comes to it
+	}
 	if !strings.Contains(st.Problem, "more waits to be sent than may") || st.Dropped+st.Sent.Messages != sent {
 		t.Errorf("%q; %d dropped and %d on their way of %d", st.Problem, st.Dropped, st.Sent.Messages, sent)
 	}
