@@ -20,6 +20,7 @@ type far struct {
 	renewed Instant
 	moved   bool // it was improved since it was renewed: what the old way has lost nobody tells
 	dear    int  // at how many periods' ends it was dearer than the best path (H4)
+	recall  recall
 }
 
 // sessionOf returns the session of a key's client here.
@@ -272,6 +273,9 @@ func (b *edge) deliver(in *inbox, it Item) {
 		buf.last = it.To
 	default:
 		names := in.members.liveThere(it.Names, it.Set)
+		if slices.ContainsFunc(names, hasState) {
+			in.far.recall.changed = it.From
+		}
 		names = in.session.judge(in.key, it.From, it.Reading, names)
 		if len(names) == 0 {
 			b.stats.Passed++

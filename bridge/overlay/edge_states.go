@@ -283,7 +283,7 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	}
 	slices.SortFunc(all, func(x, y StateAgain) int { return cmp.Compare(x.ID, y.ID) })
 	doubt := s.blind && (s.roamed || s.before || v.broker != b.cfg.ID) // nobody else tells in the place of the broker where a client is
-	if doubt && s.anySub(func(sub *sub) bool { return sub.Trigger == protocol.TriggerChange }) {
+	if doubt && s.anySub(toChanges) {
 		b.stats.Doubted++
 		all = []StateAgain{{Key: in.key, Robot: robot}}
 	}
@@ -303,6 +303,8 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 		}
 	}
 }
+
+func toChanges(s *sub) bool { return s.Trigger == protocol.TriggerChange }
 
 // askFor asks until there is an answer.
 func (b *edge) askFor(v *roster, again StateAgain) {

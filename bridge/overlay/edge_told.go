@@ -101,6 +101,9 @@ func (b *edge) awaitAll(s *session, came uint64) {
 	b.await(s, b.cfg.ID)
 	for _, in := range s.inboxes {
 		b.await(s, in.key.Source)
+		if in.far != nil {
+			in.far.recall = recall{}
+		}
 	}
 }
 

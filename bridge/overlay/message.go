@@ -274,7 +274,8 @@ func (*RoutedMessage) message() {}
 // RegistryMessage is what a RoutedMessage carries. Brokers and the registry
 // tell each other a *Register, *RegisterAgain, *Refusals, *Lookup or *Sources; brokers ask
 // each other by *Call and *CallAnswer; edges watch source brokers' robots by
-// *Watch and *Robots, and hand over what a client was told of them by *Told.
+// *Watch and *Robots, hand over what a client was told of them by *Told, and ask for
+// its states by *Recall and *Recalled.
 type RegistryMessage interface{ registryMessage() }
 
 // Register tells the registry a source broker's stamp and robots. Once a
@@ -457,6 +458,22 @@ type HeldState struct {
 	By      string
 }
 
+// Recall asks a source broker what a key was given as true, behind the number After.
+type Recall struct {
+	Key   Key
+	Epoch Epoch // of the session when it asked
+	After uint64
+}
+
+// Recalled answers a Recall.
+type Recalled struct {
+	Asked  Recall
+	Hash   Hash   // of the key's set
+	Last   uint64 // number that the key was given
+	States []HeldState
+	More   bool // there are states behind these
+}
+
 // SeenSource is a source broker, and the version of its robots up to which a
 // client was told what has become of them.
 type SeenSource struct {
@@ -508,3 +525,7 @@ func (*Watch) registryMessage() {}
 func (*Robots) registryMessage() {}
 
 func (*Told) registryMessage() {}
+
+func (*Recall) registryMessage() {}
+
+func (*Recalled) registryMessage() {}

@@ -67,6 +67,10 @@ func (b *network) onRegistry(from BrokerID, body RegistryMessage) {
 		b.edge.onRobots(from, m)
 	case *Told:
 		b.edge.onTold(m)
+	case *Recall:
+		b.source.onRecall(from, m)
+	case *Recalled:
+		b.edge.onRecalled(m)
 	default:
 		b.tasks.take(from, body)
 	}

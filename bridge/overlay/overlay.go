@@ -336,6 +336,7 @@ func (b *Broker) passTime() {
 		}
 		b.edge.refreshKeys(s)
 		b.edge.passAwaits(s)
+		b.edge.recallStates(s)
 		b.edge.pumpYielding(s)
 		b.edge.settleStates(s)
 		if s.elsewhere != 0 {

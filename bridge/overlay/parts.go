@@ -97,6 +97,7 @@ type networkToEdge interface {
 	onRobots(BrokerID, *Robots)
 	onAskOther(BrokerID, *Watch)
 	onTold(*Told)
+	onRecalled(*Recalled)
 
 	setOf(Key) (set *SetChange, known uint64)
 	knownOf(Key) uint64
@@ -113,6 +114,7 @@ type networkToSource interface {
 	linkForeign(neighbour BrokerID)
 
 	onWatch(BrokerID, *Watch)
+	onRecall(BrokerID, *Recall)
 
 	epochOf(Key) (epoch Epoch, num uint64, known bool)
 	retained(Key) *sequence

@@ -221,3 +221,19 @@ func (b *source) giveAgain(e *entry, again *StateAgain) {
 		}
 	}
 }
+
+// onRecall answers with what a key was given as true, oldest first, about ReplayBytes at
+// a time. The states of one number go together.
+func (b *source) onRecall(from BrokerID, ask *Recall) {
+	e := b.keys[ask.Key]
+	if e == nil || e.ended {
+		return
+	}
+	all := slices.DeleteFunc(b.statesOf(ask.Key), func(h HeldState) bool { return h.Seq <= ask.After })
+	slices.SortStableFunc(all, func(x, y HeldState) int { return cmp.Compare(x.Seq, y.Seq) })
+	n := 0
+	for size := 0; n < len(all) && (size < ReplayBytes || all[n].Seq == all[n-1].Seq); n++ {
+		size += all[n].Reading.size() + len(all[n].Values)
+	}
+	b.network.route(from, &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, States: all[:n], More: n < len(all)})
+}

@@ -67,6 +67,8 @@ var (
 		reflect.TypeFor[overlay.TaskDone](),
 		reflect.TypeFor[overlay.TaskTaken](),
 		reflect.TypeFor[overlay.TaskProgress](),
+		reflect.TypeFor[overlay.Recall](),
+		reflect.TypeFor[overlay.Recalled](),
 	}
 )
 

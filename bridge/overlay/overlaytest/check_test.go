@@ -243,6 +243,7 @@ func (s *schedule) finale() {
 	s.onBestPaths()
 	s.ownersAgree()
 	s.ownersAreOldest()
+	s.isolate()
 	for _, p := range s.clients {
 		p.detach()
 	}
@@ -258,6 +259,77 @@ func (s *schedule) finale() {
 		if st := x.b.Stats(); fetches+dead+inboxes+len(x.b.Routes())+len(x.b.Keys())+st.Clients != 0 || st.HeldBytes != 0 {
 			failf("%s keeps %d fetches, %d tombstones, %d inboxes, %d routes, %d keys, %d clients, %d bytes", x.name, fetches, dead, inboxes, len(x.b.Routes()), len(x.b.Keys()), st.Clients, st.HeldBytes)
 		}
+	}
+}
+
+// isolate cuts all links of a network that has come to rest, and mends them. Whatever
+// its edges have been through, a client is told that what was true of other brokers'
+// robots is false, and then that it is true again.
+func (s *schedule) isolate() {
+	farAndTrue := func(p *client) string {
+		for _, i := range s.sources {
+			for _, id := range sortedKeys(p.subs) {
+				if i != p.at && !p.changes.lost && p.subs[id].sub.Trigger == protocol.TriggerChange && p.changes.states[[2]string{id, robotName(i)}] {
+					return id + " of " + robotName(i) + " is still true"
+				}
+			}
+		}
+		return ""
+	}
+	await := func(when string, wrong func(*client) string) {
+		for _, p := range s.clients {
+			for periods := 0; wrong(p) != ""; periods++ {
+				if periods == 12 {
+					failf("%s, for %s %s", when, p.name, wrong(p))
+				}
+				if periods == 8 { // one that has begun anew is told with a reading
+					for _, i := range s.sources {
+						s.publish(i)
+					}
+				}
+				s.period()
+				s.settle()
+				p.acknowledge()
+				s.settle()
+			}
+		}
+	}
+	if !s.faults || !slices.ContainsFunc(s.clients, func(p *client) bool { return farAndTrue(p) != "" }) {
+		return
+	}
+	if s.choice.Intn(2) == 0 {
+		s.loseEdge()
+	}
+	for _, l := range s.links {
+		s.down(l)
+	}
+	await("cut off", farAndTrue)
+	for _, l := range s.cuts() {
+		s.up(l)
+	}
+	await("in reach again", (*client).changed)
+}
+
+// loseEdge kills a client's edge, and lets all come to rest again without a reading: no
+// edge learns by one what is true.
+func (s *schedule) loseEdge() {
+	x := s.clients[s.choice.Intn(len(s.clients))].at
+	if slices.Contains(s.sources, x) {
+		return
+	}
+	s.crash(x)
+	for _, l := range s.cuts() {
+		s.up(l)
+	}
+	for range 8 {
+		for _, p := range s.clients {
+			for !p.connected() {
+				p.attach(s.choice.Intn(len(s.brokers)))
+			}
+			p.acknowledge()
+		}
+		s.period()
+		s.settle()
 	}
 }
 

@@ -329,6 +329,8 @@ var mutants = []mutanttest.Mutant{
 		From: "	return st.over == 0 || in == nil || in.buf.num < st.over", To: "	return st.over == 0 || in == nil"},
 	{Rule: "states: what comes counts, not what had come to an edge before", In: "session.tells",
 		From: "	if !fresh && st.over != 0 {\n		return false\n	}\n", To: "	if !fresh {\n		return true\n	}\n"},
+	{Rule: "states: an edge that does not know them asks", In: "edge.recallStates",
+		From: "		b.recall(in)\n", To: "		_ = in\n"},
 	{Rule: "states: true again when it is back", In: "source.onAgain",
 		From: "		b.giveAgain(e, again)\n", To: "		_ = again\n"},
 	{Rule: "states: numbers of a key that has ended are not those of the next", In: "session.tells",

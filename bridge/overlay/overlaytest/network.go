@@ -33,9 +33,9 @@ type broker struct {
 	out      []*way         // to its neighbours
 	unkept   []batch        // of a store that is late
 	installs []*overlay.Install
-	sets     []*testedSet  // by handle
-	before   overlay.Stats // of earlier lives
-	restored bool          // it has begun with what was stored, and nothing has happened since
+	sets     []*testedSet         // by handle
+	before   overlay.Stats        // of earlier lives
+	restored map[overlay.Key]bool // the keys that it has begun with
 }
 
 // testedSet is what the matcher tests readings of a key by.
@@ -207,7 +207,6 @@ func (c *cluster) start(i int, records []overlay.Record, lost bool) {
 	}
 	x.b, x.records, x.installs, x.sets, x.sessions = b, slices.Clone(records), nil, nil, map[int]uint64{}
 	x.stored = slices.DeleteFunc(x.stored, func(n int) bool { return n > len(records) })
-	x.restored = records != nil
 	c.restoreClaims(i, records)
 	if records == nil {
 		c.keyOf[i] = map[overlay.Handle]overlay.Key{}
@@ -215,6 +214,10 @@ func (c *cluster) start(i int, records []overlay.Record, lost bool) {
 		x.b.Step(c.now, &overlay.Restore{Records: KeepAll(records)})
 	}
 	c.step(i, &overlay.Start{StoreLost: lost})
+	x.restored = map[overlay.Key]bool{}
+	for _, k := range x.b.Keys() {
+		x.restored[k.Key] = true
+	}
 	if c.appeared[i] {
 		c.advertise(i)
 	}
@@ -481,7 +484,7 @@ func (c *cluster) see(x *broker) bool {
 		s.drop(id)
 	}
 	for _, sub := range in.Put {
-		if s.put(sub); in.Whole && x.restored {
+		if s.put(sub); in.Whole && x.restored[c.keyOf[x.id][in.Handle]] {
 			s.states[sub.ID] = false // it was told to end, whatever it was
 		}
 	}
@@ -577,7 +580,7 @@ func ofRegistry(m overlay.Message) bool {
 		return false
 	}
 	switch r.Body.(type) {
-	case *overlay.Watch, *overlay.Robots, *overlay.Told:
+	case *overlay.Watch, *overlay.Robots, *overlay.Told, *overlay.Recall, *overlay.Recalled:
 		return false
 	}
 	return true
