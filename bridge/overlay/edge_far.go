@@ -275,6 +275,9 @@ func (b *edge) deliver(in *inbox, it Item) {
 		names := in.members.liveThere(it.Names, it.Set)
 		if slices.ContainsFunc(names, hasState) {
 			in.far.recall.changed = it.From
+			if r := it.Reading; r.Turn != 0 && in.session.local != nil { // it may have overtaken the word that the robot has moved
+				b.endTurn(in.session, r.Robot, r.Turn)
+			}
 		}
 		names = in.session.judge(in.key, it.From, it.Reading, names)
 		if len(names) == 0 {

@@ -281,7 +281,7 @@ func (b *edge) tellState(s *session, v *roster, a *Availability, seen uint64, lo
 		return
 	}
 	if a.Turn != 0 {
-		if b.endTurn(s, robot); s.conn == nil { // L4
+		if b.endTurn(s, robot, a.Turn); s.conn == nil { // L4
 			return
 		}
 	}

@@ -141,6 +141,7 @@ func (b *edge) settleStates(s *session) {
 	for id, of := range s.states { // a list to be sorted: order decides nothing
 		for robot, st := range of {
 			moves = moves || st.reading.Turn != 0
+			b.presentTurn(s, st)
 			_, away := s.away[robot]
 			v := b.rosters[st.source]
 			if v != nil && s.subs[id] != nil && st.due(away, v.out) {

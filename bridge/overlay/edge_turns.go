@@ -93,13 +93,14 @@ func (b *edge) inTurn(in *inbox) bool {
 }
 
 // unheard reports whether a session that was elsewhere, or in an earlier life, still
-// expects to hear of a source broker's robots.
+// expects to hear of a source broker's robots. That no path is known says nothing: this
+// broker may just have begun.
 func (b *edge) unheard(s *session) bool {
 	if s.came == 0 && !s.blind {
 		return false
 	}
 	for v := range b.rostersOf(s) {
-		if !v.known() && v.missed < outPeriods && b.network.reaches(v.broker) {
+		if !v.known() && v.missed < outPeriods {
 			return true
 		}
 	}
@@ -148,12 +149,24 @@ func (s *session) toldTurn(robot string, t Turn) {
 	}
 }
 
+// presentTurn notes the turn of a true state that was told elsewhere, if no later one is
+// known. So the false that ends it is not too late when the robot goes on.
+func (b *edge) presentTurn(s *session, st *farState) {
+	r, v := st.reading, b.rosters[st.source]
+	if r.Turn == 0 || s.turns[r.Robot] != 0 || v == nil || b.unheard(s) {
+		return
+	}
+	if a := v.robots[r.Robot]; a != nil && a.Turn == r.Turn && !b.movedOn(s, v, r.Robot) {
+		s.toldTurn(r.Robot, r.Turn)
+	}
+}
+
 // endTurn tells a client that what was true of a robot is false, in the place of the
-// broker from which the robot has gone on.
-func (b *edge) endTurn(s *session, robot string) {
+// broker from which the robot has gone on to turn t.
+func (b *edge) endTurn(s *session, robot string, t Turn) {
 	for _, id := range sortedKeys(s.states) {
 		st := s.states[id][robot]
-		if st != nil && st.over == 0 && s.conn != nil && s.subs[id] != nil && !s.unsent(st.source) && b.later(s, robot, st.reading.Turn) != nil {
+		if st != nil && st.over == 0 && s.conn != nil && s.subs[id] != nil && !s.unsent(st.source) && (st.reading.Turn.before(t) || b.later(s, robot, st.reading.Turn) != nil) {
 			b.tellInPlace(s, st, id)
 		}
 	}
