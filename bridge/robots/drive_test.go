@@ -36,7 +36,7 @@ func inBubble(t *testing.T, f func(d *driven)) { inBubbleWith(t, &base{}, f) }
 func inBubbleWith(t *testing.T, b *base, f func(d *driven)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &driven{t: t, base: b, conns: make(chan net.Conn, 10)}
-		d.pipe = d.base.serve(t)
+		d.pipe = serve(t, d.base)
 		matcher, err := subscribe.New(subscribe.Config{})
 		if err != nil {
 			t.Fatal(err)

@@ -1,10 +1,12 @@
 package robots
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"callboard/bridge/shadow"
@@ -134,18 +136,19 @@ func addresses(devices []*player.Device) []string {
 	return names
 }
 
-// learned takes a device of which more is known now.
+// learned takes a device of a robot that is up: a new one, or one of which more is known.
 func (r *robot) learned(d *player.Device) {
 	r.mu.Lock()
 	r.devices = slices.Clone(r.devices)
-	for i, old := range r.devices {
-		if old.Interf == d.Interf && old.Index == d.Index {
-			r.devices[i] = d
-		}
+	i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Interf == d.Interf && old.Index == d.Index })
+	if i < 0 {
+		r.devices = append(r.devices, d)
+	} else {
+		r.devices[i] = d
 	}
-	up, devices := r.state == protocol.RobotUp, r.devices
+	devices := r.devices
 	r.mu.Unlock()
-	if up && d.Config != nil { // bounds come of it
+	if i < 0 || d.Config != nil { // bounds come of it
 		r.tell(Event{Devices: addresses(devices), Bounds: r.bounds.of(devices)})
 	}
 }
@@ -169,9 +172,18 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 	case ok:
 		return r.session, index, nil
 	case asked != nil:
-		return nil, 0, fail(protocol.NotFound, "%s has no device %s:%d", r.name, c.interf, *asked)
+		return nil, 0, fail(protocol.NotFound, "%s has no device %s:%d; it has %s", r.name, c.interf, *asked, r.deviceNames())
 	}
-	return nil, 0, fail(protocol.NotFound, "%s has no device of interface %s", r.name, c.interf)
+	return nil, 0, fail(protocol.NotFound, "%s has no device of interface %s; it has %s", r.name, c.interf, r.deviceNames())
+}
+
+// deviceNames lists the robot's devices for an error. r.mu is held.
+func (r *robot) deviceNames() string {
+	var names []string
+	for _, d := range r.devices {
+		names = append(names, d.Addr.String())
+	}
+	return cmp.Or(strings.Join(names, " "), "none")
 }
 
 func (r *robot) describe() Robot {

@@ -108,11 +108,11 @@ func (s *sink) Matched(string, *subscribe.Matched, time.Time) {}
 func (s *sink) Robot(e robots.Event)                          { s.events <- e }
 func (s *sink) Failed(subscribe.Failure)                      {}
 
-// serve runs a Player server with the base until the test ends.
-func (b *base) serve(t *testing.T) *server.PipeListener {
+// serve runs a Player server with a driver until the test ends.
+func serve(t *testing.T, driver server.Driver) *server.PipeListener {
 	t.Helper()
 	pipe := server.NewPipeListener("base", 0)
-	s, err := server.New(server.Config{Listener: pipe, Drivers: []server.Driver{b}})
+	s, err := server.New(server.Config{Listener: pipe, Drivers: []server.Driver{driver}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func (b *base) serve(t *testing.T) *server.PipeListener {
 // start runs Robots over in-memory pipes to the base until the test ends.
 func start(t *testing.T, b *base, servers ...robots.Server) (*robots.Robots, *sink) {
 	t.Helper()
-	pipe := b.serve(t)
+	pipe := serve(t, b)
 	matcher, err := subscribe.New(subscribe.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -311,8 +311,8 @@ func TestSeveralRobots(t *testing.T) {
 func TestSimulationElsewhere(t *testing.T) {
 	robot := []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "base"}}
 	world := &base{has: []server.DeviceInfo{{Interf: player.InterfaceSimulation, Index: 2, Driver: "base"}}}
-	far, worldPipe := &base{has: robot}, world.serve(t)
-	farPipe := far.serve(t)
+	far, worldPipe := &base{has: robot}, serve(t, world)
+	farPipe := serve(t, far)
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
 		if address == "world:1" {
 			return worldPipe.Dial(ctx, address)

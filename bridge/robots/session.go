@@ -172,13 +172,18 @@ func (s *session) Up(devices []client.Device) {
 	}
 	for _, r := range s.robots {
 		if len(byRobot[r]) == 0 {
-			r.away(fmt.Errorf("the Player server %s has no device of it", s.server.Address))
+			r.away(fmt.Errorf("the Player server %s has no device of it, or has opened none yet", s.server.Address))
 			continue
 		}
 		r.begin(byRobot[r])
 		r.up(byRobot[r])
 	}
 	s.stands.open()
+	s.wantPlan()
+}
+
+// wantPlan has the server asked for its map.
+func (s *session) wantPlan() {
 	select {
 	case s.upped <- struct{}{}:
 	default:
@@ -192,15 +197,26 @@ func (s *session) describe(r *robot, d client.Device) *player.Device {
 	}
 }
 
-// Changed takes what was learned of a device later.
+// Changed takes what was learned of a device later, or a device that has opened since Up.
 func (s *session) Changed(d client.Device) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
-	if o := s.devices[device{d.Interf, d.Index}]; o != nil {
-		o.known = s.describe(o.robot, d)
-		o.robot.changed(o.known)
-		o.robot.learned(o.known)
+	if d.Interf == player.InterfaceMap {
+		s.wantPlan()
 	}
+	r := s.robotOf(d.Addr)
+	if r == nil {
+		return
+	}
+	known := s.describe(r, d)
+	s.devices[device{d.Interf, d.Index}] = &opened{r, known}
+	if r.isUp() {
+		r.changed(known)
+		r.learned(known)
+		return
+	}
+	r.begin([]*player.Device{known})
+	r.up([]*player.Device{known})
 }
 
 // Message takes one reading.
