@@ -151,6 +151,8 @@ func explainDial(config callboard.Config, err error) error {
 		return fmt.Errorf("%w; is the host's name right?", err)
 	case strings.Contains(err.Error(), "to an HTTPS server"): // as net/http answers
 		return fmt.Errorf("%w; the broker speaks TLS: wss:// instead of ws://", err)
+	case strings.Contains(err.Error(), `malformed HTTP status code "v.`): // Player's banner
+		return fmt.Errorf("%s is a Player server, not a broker: `callboard serve --player HOST:PORT` starts a broker that reads it, on port 8800", strings.Join(config.Brokers, " or "))
 	case errors.As(err, new(tls.RecordHeaderError)):
 		return fmt.Errorf("%w; the broker does not speak TLS: ws:// instead of wss://", err)
 	case errors.As(err, new(x509.UnknownAuthorityError)):

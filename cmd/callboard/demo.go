@@ -244,9 +244,9 @@ func (d *demo) announce(n *cluster, s *simulation) {
 	for _, b := range n.brokers {
 		fmt.Fprintln(p.stdout, b.URL())
 	}
-	s.ports.print(p.stdout)
+	s.ports.print(p)
 	for _, b := range n.brokers {
-		printGateway(p.stdout, b)
+		printGateway(p, b)
 	}
 	watch := p.commandName() + " watch 'laser.min < 1'"
 	if url := n.brokers[0].WebSocketURL(); url != defaultBroker {

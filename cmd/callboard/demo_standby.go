@@ -80,7 +80,7 @@ func (d *demo) pair(ctx context.Context, s *simulation, data string) error {
 	for _, side := range t.Sides {
 		fmt.Fprintln(p.stdout, side.HTTP())
 	}
-	s.ports.print(p.stdout)
+	s.ports.print(p)
 	p.say(p.stderr, "The two sides of a broker read %s in %s. The active one is killed each %v; %d programs count what they get.", plural(len(s.driver.Robots()), "robot"), s.file.Name, d.killEach(), len(programs))
 	p.say(p.stderr, "See how they stand, from another terminal:")
 	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", p.commandName(), t.Sides[0].URL(), t.Sides[1].URL())

@@ -23,9 +23,16 @@ func execute() int {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // errUnread tells of it
+	hangup := make(chan os.Signal, 1)                       // a closed terminal sends several, which is no impatience
+	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
+		signal.Notify(hangup, syscall.SIGHUP)
+	}
 	p := &program{name: os.Args[0], stdin: os.Stdin, stdout: output{os.Stdout}, stderr: os.Stderr, getenv: os.Getenv}
 	go func() {
-		<-signals
+		select {
+		case <-signals:
+		case <-hangup:
+		}
 		cancel()
 		p.stopped(signals)
 		os.Exit(exitFailed)

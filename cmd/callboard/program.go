@@ -199,6 +199,16 @@ func (p *program) logger(c *cli.Context) (*slog.Logger, error) {
 	}
 }
 
+// printPort prints the address of a Player port with its robots. A terminal too narrow for
+// their names gets the count; a program that reads the line gets them all.
+func (p *program) printPort(address string, robots []string) {
+	line := fmt.Sprintf("player://%s %s", address, strings.Join(robots, " "))
+	if columns, n := p.columns(p.stdout), len(robots); columns > 0 && len(line) > columns && n > 2 {
+		line = fmt.Sprintf("player://%s %d robots, %s to %s", address, n, robots[0], robots[n-1])
+	}
+	fmt.Fprintln(p.stdout, line)
+}
+
 // colours reports whether w is a terminal that may be coloured.
 func (p *program) colours(w io.Writer) bool {
 	return p.terminal(w) && p.getenv("NO_COLOR") == "" && p.getenv("TERM") != "dumb"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"math"
@@ -71,7 +70,7 @@ what comes before it is read, too, so that a late part of a large file begins la
 			if err != nil {
 				return err
 			}
-			servers.print(p.stdout)
+			servers.print(p)
 			stop := p.replayProgress(r, servers)
 			defer stop()
 			return servers.run(ctx, r)
@@ -235,9 +234,9 @@ func (s playerServers) close() error {
 }
 
 // print prints a line for each port.
-func (s playerServers) print(w io.Writer) {
+func (s playerServers) print(p *program) {
 	for _, port := range s {
-		fmt.Fprintf(w, "player://%s %s\n", port.address, strings.Join(port.robots, " "))
+		p.printPort(port.address, port.robots)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -132,4 +133,17 @@ func newBroker(t *testing.T) (url string) {
 	}
 	go io.Copy(io.Discard, out)
 	return "ws" + strings.TrimPrefix(address, "http") + "/ws"
+}
+
+func TestSharedPortOnTerminal(t *testing.T) {
+	terminal, cmd := onTerminal(t, 80, 24, "sim", "--robots", "300", "--listen", "127.0.0.1:0")
+	defer cmd.Wait()
+	defer cmd.Process.Kill()
+	terminal.SetReadDeadline(time.Now().Add(limit))
+	lines := bufio.NewScanner(terminal)
+	for lines.Scan() && !strings.Contains(lines.Text(), "player://") {
+	}
+	if !strings.HasSuffix(lines.Text(), " 300 robots, r0 to r299") {
+		t.Errorf("the address line is %q", lines.Text())
+	}
 }

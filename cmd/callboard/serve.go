@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime/debug"
 	"slices"
-	"strings"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -94,7 +92,7 @@ and --player-cfg add to it.`,
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: plans.of, Stop: ctx.Done(), Logger: logger,
-				Serves: func() { printGateway(p.stdout, b) },
+				Serves: func() { printGateway(p, b) },
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -125,9 +123,9 @@ func boundMemory(limit int64) {
 }
 
 // printGateway prints a line for each port where Player programs find robots.
-func printGateway(w io.Writer, b *bridge.Bridge) {
+func printGateway(p *program, b *bridge.Bridge) {
 	for _, port := range b.GatewayPorts() {
-		fmt.Fprintf(w, "player://%s %s\n", port.Address, strings.Join(port.Robots, " "))
+		p.printPort(port.Address, port.Robots)
 	}
 }
 

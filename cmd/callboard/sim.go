@@ -79,7 +79,7 @@ floor plan.`,
 			if err != nil {
 				return err
 			}
-			s.ports.print(p.stdout)
+			s.ports.print(p)
 			err = p.simulate(ctx, s)
 			if err == nil && ctx.Err() == nil && !duration.set {
 				logger.Info("the simulation is over: quit_time of its world has come; --duration 0 goes on without end", "world", file.File, "simulated", s.lasts)

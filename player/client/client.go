@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"callboard/player"
@@ -68,6 +70,9 @@ func (c *Client) down(err error) {
 	c.cfg.Handler.Down(err)
 }
 
+// portHint is added where no Player server answers.
+const portHint = "does Player run at this port? Its default is 6665"
+
 // once runs one session and returns how long it stood.
 func (c *Client) once(ctx context.Context) (time.Duration, error) {
 	dialing, cancel := context.WithTimeout(ctx, c.cfg.ConnectTimeout)
@@ -75,6 +80,9 @@ func (c *Client) once(ctx context.Context) (time.Duration, error) {
 	cancel()
 	if err != nil {
 		c.counters.failedDials.Add(1)
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			err = fmt.Errorf("%w; %s", err, portHint)
+		}
 		return 0, fmt.Errorf("client: connect to %s: %w", c.cfg.Address, err)
 	}
 	c.counters.connects.Add(1)

@@ -114,7 +114,7 @@ func TestFaultyServers(t *testing.T) {
 		down  string // in the error, with alternatives; "": the session goes on
 		ready string // an event that must come then
 	}{
-		{playertest.Absent, "connection refused", ""},
+		{playertest.Absent, "connection refused; does Player run", ""},
 		{playertest.Silent, "0 of the 32 bytes of Player's banner in time", ""},
 		{playertest.HalfBanner, "bytes of Player's banner in time", ""},
 		{playertest.Hangup, "closed the connection|reset", ""},
