@@ -26,6 +26,7 @@ func (b *life) newLinks() error {
 		Heartbeat:  time.Duration(c.Broker.Heartbeat * float64(time.Second)),
 		Registry:   overlay.Mode(c.Registry.Mode),
 		Handler:    handler,
+		Served:     handler.Served,
 		Logger:     b.config.Logger,
 	}
 	if b.votes != nil {
@@ -95,7 +96,7 @@ func (b *life) newSegments() ([]link.Segment, error) {
 func neighbours(all []config.Neighbour) []link.Neighbour {
 	out := make([]link.Neighbour, len(all))
 	for i, n := range all {
-		out[i] = link.Neighbour{ID: overlay.BrokerID(n.ID), Address: n.Address, Compress: n.Compress}
+		out[i] = link.Neighbour{ID: overlay.BrokerID(n.ID), Address: n.Address, Others: n.Others, Compress: n.Compress}
 	}
 	return out
 }

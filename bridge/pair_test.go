@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -27,7 +28,8 @@ type twins struct {
 	files   [2]string
 	sides   [2]*benchtest.Process
 	listens [2]string
-	robot   string // address of its Player server
+	witness *benchtest.Process // nil: none
+	robot   string             // address of its Player server
 }
 
 // newTwins starts a pair and its witness, and waits until it is in step.
@@ -37,15 +39,16 @@ func newTwins(t *testing.T, witness bool) *twins {
 	dir := t.TempDir()
 	w := &twins{t: t, robot: robot, listens: [2]string{freeAddress(t), freeAddress(t)}}
 	inner := [2]string{freeAddress(t), freeAddress(t)}
+	linked := [2]string{freeAddress(t), freeAddress(t)}
 	links, more, standby := freeAddress(t), "", ""
 	if witness {
-		text := fmt.Sprintf("[broker]\nid = \"w\"\nlisten = %q\nlinks = %q\ndata = \"witness\"\n[beacon]\nannounce = false\n[registry]\nbroker = \"w\"\n[[neighbour]]\nid = \"p\"\naddress = %q\n", freeAddress(t), links, freeAddress(t))
-		startProcess(t, w.write(dir, "witness.toml", text))
-		more, standby = fmt.Sprintf("[registry]\nbroker = \"w\"\n[[neighbour]]\nid = \"w\"\naddress = %q\n", links), "witness = \"w\"\n"
+		text := fmt.Sprintf("[broker]\nid = \"a\"\nlisten = %q\nlinks = %q\ndata = \"witness\"\n[beacon]\nannounce = false\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"p\"\naddress = %q\nothers = [%q]\n", freeAddress(t), links, linked[0], linked[1])
+		w.witness = startProcess(t, w.write(dir, "witness.toml", text))
+		more, standby = fmt.Sprintf("[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"a\"\naddress = %q\n", links), "witness = \"a\"\n"
 	}
 	for i, side := range []string{"A", "B"} {
-		text := fmt.Sprintf("[broker]\nid = \"p\"\nlisten = %q\ndata = \"data%s\"\nheartbeat = 0.2\n[beacon]\nannounce = false\n[[player]]\naddress = %q\nrobot = \"r0\"\n%s[standby]\nside = %[2]q\ninner = [%[5]q, %[6]q]\nouter = %[7]q\nheartbeat = 0.1\n%[8]s",
-			w.listens[i], side, robot, more, inner[i], inner[1-i], w.listens[1-i], standby)
+		text := fmt.Sprintf("[broker]\nid = \"p\"\nlisten = %q\ndata = \"data%s\"\nheartbeat = 0.2\nlinks = %[9]q\n[beacon]\nannounce = false\n[[player]]\naddress = %[3]q\nrobot = \"r0\"\n%s[standby]\nside = %[2]q\ninner = [%[5]q, %[6]q]\nouter = %[7]q\nheartbeat = 0.1\n%[8]s",
+			w.listens[i], side, robot, more, inner[i], inner[1-i], w.listens[1-i], standby, linked[i])
 		w.files[i] = w.write(dir, side+".toml", text)
 		w.sides[i] = startProcess(t, w.files[i])
 	}
@@ -169,6 +172,29 @@ func TestPair(t *testing.T) {
 			h.more(ctx, 20)
 			w.inStep(ctx)
 		})
+	}
+}
+
+// TestPairAsNeighbour: a neighbour that dials the pair finds the side that is active, and
+// the sequence of a program there goes on without a gap.
+func TestPairAsNeighbour(t *testing.T) {
+	w := newTwins(t, true)
+	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	defer cancel()
+	w.inStep(ctx)
+	urls := []string{"ws" + strings.TrimPrefix(w.witness.URL, "http") + "/ws"}
+	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, Client: "c1", Choose: func(string, []callboard.Broker) []string { return urls }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+	h := &program{t: t, c: c}
+	h.more(ctx, 20)
+	for _, way := range []string{"killed", "frozen"} {
+		mend := w.lose(way, w.inStep(ctx))
+		h.more(ctx, 100)
+		mend()
 	}
 }
 

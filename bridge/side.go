@@ -141,6 +141,12 @@ func (s *side) Stop() {
 	s.todo.put(func(ctx context.Context) error { return s.end(ctx) })
 }
 
+// Hangs implements pair.Role.
+func (s *side) Hangs() bool {
+	l := s.life.Load()
+	return l != nil && l.node.Busy() > max(time.Second, seconds(s.config.Config.Broker.Heartbeat))
+}
+
 func (s *side) shutGate() {
 	s.gate.shut("this side of the pair is not active any more; the other is at " + s.otherURL())
 }

@@ -93,7 +93,8 @@ type Simulation struct {
 // Neighbour is one [[neighbour]]: another broker.
 type Neighbour struct {
 	ID, Address string
-	Compress    bool // the link, if both sides ask for it
+	Others      []string // addresses of its further machines: the other side of a pair
+	Compress    bool     // the link, if both sides ask for it
 }
 
 // Registry is the table [registry].

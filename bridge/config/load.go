@@ -166,6 +166,7 @@ func (r *reader) document(t *table, c *Config) {
 		var n Neighbour
 		t.text("id", &n.ID)
 		t.text("address", &n.Address)
+		t.texts("others", &n.Others)
 		t.boolean("compress", &n.Compress)
 		c.Neighbours = append(c.Neighbours, n)
 	})

@@ -189,6 +189,10 @@ func (k *checks) neighbours() {
 			k.say(key+".address", addressProblem(n.Address, false))
 			k.proven(key+".address", n)
 		}
+		for _, other := range n.Others {
+			k.say(key+".others", addressProblem(other, false))
+			k.proven(key+".others", Neighbour{ID: n.ID, Address: other})
+		}
 	}
 	k.registry()
 }

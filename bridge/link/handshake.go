@@ -45,6 +45,9 @@ type hello struct {
 
 	Groups []string `cbor:"groups,omitempty"` // of segments that the sender is on
 
+	Term   uint64 `cbor:"term,omitempty"`   // of the sender, a side of a pair
+	Served uint64 `cbor:"served,omitempty"` // the last term that the sender has heard of the other one
+
 	Side          string `cbor:"side,omitempty"`            // the sender is this side of a pair and wants a witness, no session
 	TakeOverAfter uint64 `cbor:"take_over_after,omitempty"` // of that pair, µs
 }
@@ -81,11 +84,12 @@ func checkID(id overlay.BrokerID) error {
 	return nil
 }
 
-func (l *Links) hello(to Neighbour, attempt uint64) []byte {
+func (l *Links) hello(to Neighbour, attempt, served uint64) []byte {
 	content, err := helloEncoding.Marshal(hello{
 		Protocol: Protocol, Version: Version, Format: frame.Format(), ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
+		Term: l.term.Load(), Served: served,
 	})
 	if err != nil {
 		panic(err) // a flat struct of texts and numbers
@@ -179,8 +183,8 @@ func (o *opening) answer(err error) {
 
 // greet is the dialing side's handshake: hello, hello, begin. When it returns,
 // the other side has agreed to a session.
-func (o *opening) greet(l *Links, n Neighbour, attempt uint64) (hello, error) {
-	if _, err := o.conn.Write(l.hello(n, attempt)); err != nil {
+func (o *opening) greet(l *Links, n Neighbour, attempt, served uint64) (hello, error) {
+	if _, err := o.conn.Write(l.hello(n, attempt, served)); err != nil {
 		return hello{}, fmt.Errorf("handshake: %w", err)
 	}
 	content, err := o.expect(pieceHello)
@@ -228,14 +232,14 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		err = refuse("broker %q waits to be dialed, since its id is not the lower one", h.ID)
 	default:
 		if err = o.checkPeer(l, h, n); err == nil {
-			err = p.stale(h.Attempt)
+			err = p.stale(h)
 		}
 	}
 	if err != nil {
 		o.answer(err)
 		return p, h, err
 	}
-	if _, err := o.conn.Write(l.hello(n, 0)); err != nil {
+	if _, err := o.conn.Write(l.hello(n, 0, p.term.Load())); err != nil {
 		return p, h, fmt.Errorf("handshake: %w", err)
 	}
 	_, err = o.expect(pieceBegin)

@@ -52,6 +52,9 @@ type Config struct {
 	Handler    Handler          // required
 	Votes      Votes            // serves pairs of brokers as their witness; default: none is served
 	Logger     *slog.Logger     // default: discards
+	// Served is told before each Up the last term that the neighbour has had of this
+	// broker's id (Announce); 0: none. It may be nil.
+	Served func(neighbour overlay.BrokerID, term uint64)
 }
 
 // Links are a broker's links with its neighbours.
@@ -60,6 +63,7 @@ type Links struct {
 	neighbours atomic.Pointer[neighbours]
 	sessions   atomic.Uint64 // numbers given
 	attempts   atomic.Uint64 // dials made; begins with the time
+	term       atomic.Uint64 // that was announced last
 	limit      *listener.Limit
 
 	side          string        // of a pair, for Call

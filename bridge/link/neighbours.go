@@ -12,10 +12,13 @@ import (
 // neighbours the one with the lower id dials.
 type Neighbour struct {
 	ID      overlay.BrokerID
-	Address string // host:port; needed where this broker dials
+	Address string   // host:port; needed where this broker dials
+	Others  []string // of further machines that are this neighbour at times
 	// Compress asks for compression of this link, as Config.Compress does for all.
 	Compress bool
 }
+
+func (n Neighbour) addresses() []string { return append([]string{n.Address}, n.Others...) }
 
 // neighbours are those of a moment: a snapshot that is not changed.
 type neighbours struct {

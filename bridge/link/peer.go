@@ -32,6 +32,7 @@ type peer struct {
 	current   *session
 	problem   string // why there is no session, the last that was told
 
+	term           atomic.Uint64 // that the neighbour has announced last; 0: it is no pair
 	sent, received traffic
 	dropped        atomic.Uint64 // messages of sessions that had ended, or for which there was no room
 }
@@ -80,7 +81,7 @@ func (p *peer) dialOn(ctx context.Context) {
 	cfg := &p.links.cfg
 	wait := cfg.DialMin
 	for {
-		s, err := p.dial(ctx)
+		s, err := p.dialAll(ctx)
 		if ctx.Err() != nil {
 			if s != nil {
 				s.raw.Close()
@@ -121,11 +122,10 @@ func (p *peer) logProblem(err error) {
 	}
 }
 
-func (p *peer) dial(ctx context.Context) (*session, error) {
+func (p *peer) dial(ctx context.Context, n Neighbour, address string) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.links.cfg.Handshake)
 	defer cancel()
-	n := p.configured()
-	raw, err := p.links.cfg.Transport.Dial(ctx, n.Address)
+	raw, err := p.links.cfg.Transport.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (p *peer) dial(ctx context.Context) (*session, error) {
 	o, err := p.links.open(ctx, raw, true)
 	if err == nil {
 		var h hello
-		if h, err = o.greet(p.links, n, attempt); err == nil {
+		if h, err = o.greet(p.links, n, attempt, p.term.Load()); err == nil {
 			return newSession(p, n, o, h, attempt), nil
 		}
 	}
@@ -155,6 +155,10 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 	handler := p.links.cfg.Handler
 	if s.segment != nil {
 		s.segment.up(s) // before anything can be sent
+	}
+	p.announce()
+	if served := p.links.cfg.Served; served != nil {
+		served(p.id, s.served)
 	}
 	handler.Up(p.id, s.number)
 	s.run(func() error {
@@ -205,11 +209,15 @@ func (p *peer) send(session uint64, o outgoing) *segment {
 }
 
 // stale refuses a connection that is older than the one in use: it took its
-// time on the way.
-func (p *peer) stale(attempt uint64) error {
+// time on the way, or is of a pair's side whose term is over.
+func (p *peer) stale(h hello) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.current != nil && attempt <= p.current.attempt {
+	switch term := p.term.Load(); {
+	case p.current == nil: // a pair that was set up anew counts from the beginning
+	case h.Term != 0 && h.Term < term:
+		return refuse("this side of broker %q is in term %d; the one that is linked is in term %d", p.id, h.Term, term)
+	case h.Term <= term && h.Attempt <= p.current.attempt:
 		return refuse("this connection of broker %q is older than the one in use", p.id)
 	}
 	return nil

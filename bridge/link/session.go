@@ -35,6 +35,7 @@ const byeTime = 200 * time.Millisecond
 type session struct {
 	number   uint64
 	attempt  uint64 // of the dialing side
+	served   uint64 // as the neighbour's hello says
 	peer     *peer
 	raw      net.Conn
 	conn     *idleTimeoutConn
@@ -78,7 +79,7 @@ func newSession(p *peer, n Neighbour, o *opening, h hello, attempt uint64) *sess
 	ended := make(chan struct{})
 	o.raw.SetDeadline(time.Time{})
 	s := &session{
-		attempt: attempt, peer: p, raw: o.raw, r: o.r,
+		attempt: attempt, served: h.Served, peer: p, raw: o.raw, r: o.r,
 		conn:  &idleTimeoutConn{Conn: o.conn, deadline: max(cfg.Deadline, 3*beat), ended: ended},
 		since: time.Now(), beat: cfg.Heartbeat, maxFrame: int(min(h.MaxFrame, maxMaxFrame)),
 		compress: p.links.compresses(n) && h.Compress, ended: ended, wake: make(chan struct{}, 1),
@@ -231,6 +232,8 @@ func (s *session) limit(kind byte) int {
 		}
 	case pieceBye:
 		return maxReason
+	case pieceTerm:
+		return 8
 	case pieceNumber:
 		if s.segment != nil {
 			return 4
@@ -270,6 +273,12 @@ func (s *session) read() error {
 				return fmt.Errorf("a frame's number of %d bytes; expected 4", len(content))
 			}
 			number, buf = binary.BigEndian.Uint32(content)-1, content
+			continue
+		case pieceTerm:
+			if err := s.peer.announced(content); err != nil {
+				return err
+			}
+			buf = content
 			continue
 		case pieceStream:
 			if err := s.segment.told(s, content); err != nil {

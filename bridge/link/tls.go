@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"callboard/bridge/overlay"
 	"callboard/player/regular"
@@ -79,16 +80,20 @@ func (t *TLS) Secure(ctx context.Context, raw net.Conn, dialed bool) (net.Conn, 
 }
 
 // Verify implements Transport: the other side's certificate names the broker's
-// id, or the host that it is reached at.
+// id, or a host that it is reached at.
 func (t *TLS) Verify(conn net.Conn, n Neighbour) error {
 	cert := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
 	if overlay.BrokerID(cert.Subject.CommonName) == n.ID || cert.VerifyHostname(string(n.ID)) == nil {
 		return nil
 	}
-	host, _, err := net.SplitHostPort(n.Address)
-	if err == nil && cert.VerifyHostname(host) == nil {
-		return nil
+	var hosts []string
+	for _, address := range n.addresses() {
+		host, _, err := net.SplitHostPort(address)
+		if err == nil && cert.VerifyHostname(host) == nil {
+			return nil
+		}
+		hosts = append(hosts, host)
 	}
 	return fmt.Errorf("the certificate is for %q %v %v; expected one that names broker %q or host %q",
-		cert.Subject.CommonName, cert.DNSNames, cert.IPAddresses, n.ID, host)
+		cert.Subject.CommonName, cert.DNSNames, cert.IPAddresses, n.ID, strings.Join(hosts, ", "))
 }

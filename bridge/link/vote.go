@@ -77,7 +77,7 @@ func Call(ctx context.Context, cfg Config, witness Neighbour, side string, takeO
 	defer context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })()
 	o, err := l.open(ctx, conn, true)
 	if err == nil {
-		_, err = o.greet(l, witness, 0)
+		_, err = o.greet(l, witness, 0, 0)
 	}
 	if err == nil {
 		err = ctx.Err()

@@ -22,6 +22,7 @@ const (
 	pieceNumber                // pair number of the frame that follows (4 bytes), where it is not the last one's successor
 	pieceStream                // a message about a stream on a segment (package multicast)
 	pieceVote                  // between a side of a pair and its witness (package standby)
+	pieceTerm                  // in which a side of a pair sends what follows (8 bytes)
 )
 
 const (

@@ -23,6 +23,8 @@ func (l *neighbour) Send(all ...*overlay.Frame) {
 		l.frames <- f
 	}
 }
+func (*neighbour) Announce(uint64) {}
+
 func (l *neighbour) Status() []link.Status { return nil }
 
 // counted waits until the broker has told for so many clients how many robots

@@ -14,11 +14,12 @@ type Neighbours struct {
 	mu       sync.Mutex
 	costs    map[overlay.BrokerID]overlay.Cost // of neighbours that have been given one
 	sessions map[overlay.BrokerID]uint64       // that are up
+	foreign  map[overlay.BrokerID]bool         // see Served
 }
 
 // Neighbours returns the node as the handler of its links: one handler for all of them.
 func (n *Node) Neighbours() *Neighbours {
-	return &Neighbours{node: n, costs: map[overlay.BrokerID]overlay.Cost{}, sessions: map[overlay.BrokerID]uint64{}}
+	return &Neighbours{node: n, costs: map[overlay.BrokerID]overlay.Cost{}, sessions: map[overlay.BrokerID]uint64{}, foreign: map[overlay.BrokerID]bool{}}
 }
 
 // Up says that a session with a neighbour has begun.
@@ -26,7 +27,17 @@ func (h *Neighbours) Up(neighbour overlay.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
-	h.node.queue.must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour]}})
+	h.node.queue.must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
+	delete(h.foreign, neighbour)
+}
+
+// Served takes, before Up, the term in which a neighbour was last served. If that is not
+// in this side's history, the other side has told it what this one does not know (C7).
+func (h *Neighbours) Served(neighbour overlay.BrokerID, term uint64) {
+	foreign := h.node.terms != nil && !h.node.terms.Served(term)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.foreign[neighbour] = foreign
 }
 
 // SetCost says what the link with a neighbour costs from now on, also while it is not

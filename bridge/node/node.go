@@ -70,6 +70,8 @@ type Links interface {
 	// Send sends frames over the sessions that they name, all of a step at once; to
 	// those that have ended, nothing. It never blocks.
 	Send(all ...*overlay.Frame)
+	// Announce tells neighbours the term in which a side of a pair sends what follows.
+	Announce(term uint64)
 	// Status describes the links, for lists.
 	Status() []link.Status
 }
@@ -130,6 +132,8 @@ type item struct {
 
 // Node is the runtime of one broker. It is a attach.Broker and a robots.Sink.
 type Node struct {
+	busySince atomic.Int64 // see Busy; 0: it is not
+
 	config   Config
 	log      *slog.Logger
 	queue    *queue[item]
@@ -293,6 +297,7 @@ func (n *Node) Run(ctx context.Context) error {
 		defer ticks.Stop()
 		record = ticks.C
 	}
+	defer n.busySince.Store(0)
 	var spent []item
 	for restored := false; ; {
 		if !restored && n.restoring == 0 {
@@ -303,23 +308,27 @@ func (n *Node) Run(ctx context.Context) error {
 		if n.kept != nil && n.full() { // time stands still, too: what has arrived comes before any verdict
 			ready, timer = nil, nil
 		}
+		n.busySince.Store(0)
 		select {
 		case <-ready:
 		case <-timer:
 			due = true
 		case <-n.kept:
+			n.busySince.Store(int64(n.instant()))
 			if err := n.storeSays(); err != nil {
 				n.end()
 				return fmt.Errorf("the store keeps nothing more of this broker: %w", err)
 			}
 			continue
 		case <-record:
+			n.busySince.Store(int64(n.instant()))
 			n.tellStandby()
 			continue
 		case <-ctx.Done():
 			n.end()
 			return nil
 		}
+		n.busySince.Store(int64(n.instant()))
 		spent = n.turn(due, spent)
 	}
 }
@@ -429,6 +438,7 @@ func (n *Node) work(items []item) {
 		some := items[:min(chunk, len(items))]
 		items = items[len(some):]
 		now := n.instant()
+		n.busySince.Store(int64(now))
 		for i := range some {
 			n.step(now, &some[i])
 		}

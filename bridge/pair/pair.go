@@ -67,6 +67,8 @@ type Role interface {
 	// Stop ends what Begin has begun, at once; the broker is one anew that has
 	// restored what is stored.
 	Stop()
+	// Hangs reports whether the broker has not got on with its work for too long.
+	Hangs() bool
 }
 
 // Pair is one side.
@@ -92,6 +94,7 @@ type Pair struct {
 	life    uint64           // of this process
 	outer   string           // where clients find this side, as the other side says
 	failed  bool
+	hung    bool // see watch
 }
 
 // Status is how a side stands.
@@ -206,7 +209,7 @@ func (p *Pair) Close() error { return p.state.Close() }
 
 // step hands the rules an input, and does what they say.
 func (p *Pair) step(in standby.Input) {
-	if p.failed {
+	if _, own := in.(*standby.Append); p.failed || p.hung && !own {
 		return
 	}
 	p.m.Step(p.now(), in)

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -153,23 +155,7 @@ func TestQueue(t *testing.T) {
 // TestSaveWaits: while a side stores how it stands, nothing behind that is done, and
 // nobody who has something to hand in waits.
 func TestSaveWaits(t *testing.T) {
-	dir := t.TempDir()
-	store, err := spool.Open(spool.Config{Dir: dir, Broker: "p"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer inner.Close()
-	role := begins{make(chan *Begun, 1)}
-	p, err := New(Config{ID: "p", Dir: dir, Store: store, Restored: store.Restored(), Inner: inner, OtherInner: "127.0.0.1:1", OtherOuter: "127.0.0.1:1", Heartbeat: time.Second, Role: role})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer p.Close()
+	p, role := newSide(t, standby.A, time.Second)
 	disk := make(chan error)
 	p.state.sync = func(*os.File) error { return <-disk }
 	if err := p.Lose(); err != nil {
@@ -189,16 +175,83 @@ func TestSaveWaits(t *testing.T) {
 	go p.input(&standby.FromOther{Line: standby.Outer, Message: &standby.Beat{Life: 1, Number: 1, Status: standby.Status{Term: 1000}}})
 	disk <- nil // how it stands now
 	<-role.begun
-	if batch := b.Append(nil); batch <= store.Position().Number {
+	if batch := b.Append(nil); batch <= p.cfg.Store.Position().Number {
 		t.Errorf("a side that has stopped keeps batch %d", batch)
 	}
 }
 
+// TestBrokerHangs: the standby takes over from an active whose broker hangs, and that one
+// is the standby when its broker goes on.
+func TestBrokerHangs(t *testing.T) {
+	a, roleA := newSide(t, standby.A, 200*time.Millisecond)
+	b, roleB := newSide(t, standby.B, 200*time.Millisecond)
+	a.cfg.OtherInner, b.cfg.OtherInner = b.cfg.Inner.Addr().String(), a.cfg.Inner.Addr().String()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { a.Run(t.Context()) })
+	running.Go(func() { b.Run(t.Context()) })
+	looks := time.NewTicker(10 * time.Millisecond)
+	defer looks.Stop()
+	within := func(d time.Duration, holds func(a, b Status) bool) bool {
+		for end := time.Now().Add(d); time.Now().Before(end); <-looks.C {
+			x, _ := a.Status()
+			if y, _ := b.Status(); holds(x, y) {
+				return true
+			}
+		}
+		return false
+	}
+	inStep := func(a, b Status) bool { return a.Term == b.Term && a.Fresh && b.Fresh && a.Active != b.Active }
+	for range 10 { // a standby that stood still itself, on a busy machine, does not take over
+		if !within(time.Minute, inStep) {
+			t.Fatal("the pair does not come in step")
+		}
+		active := roleB
+		before, _ := a.Status()
+		if before.Active {
+			active = roleA
+		}
+		active.hangs.Store(true)
+		taken := within(2*time.Second, func(a, b Status) bool { return a.Active && b.Active })
+		active.hangs.Store(false)
+		if taken && within(time.Minute, inStep) {
+			return
+		}
+	}
+	t.Error("the standby does not take over")
+}
+
+// newSide makes a side that does not run, and knows no other.
+func newSide(t *testing.T, side standby.Side, heartbeat time.Duration) (*Pair, begins) {
+	dir := t.TempDir()
+	store, err := spool.Open(spool.Config{Dir: dir, Broker: "p"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { store.Close() })
+	inner, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { inner.Close() })
+	role := begins{make(chan *Begun, 100), new(atomic.Bool)}
+	p, err := New(Config{ID: "p", Side: side, Dir: dir, Store: store, Restored: store.Restored(), Inner: inner, OtherInner: "127.0.0.1:1", OtherOuter: "127.0.0.1:1", Heartbeat: heartbeat, Role: role})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { p.Close() })
+	return p, role
+}
+
 // begins is a Role that is told when it begins, and nil when it stops.
-type begins struct{ begun chan *Begun }
+type begins struct {
+	begun chan *Begun
+	hangs *atomic.Bool
+}
 
 func (r begins) Restore(uint64, standby.Batch) {}
 func (r begins) Replace(*spool.Snapshot)       {}
+func (r begins) Hangs() bool                   { return r.hangs.Load() }
 func (r begins) Wanted(string)                 {}
 func (r begins) Begin(b *Begun)                { r.begun <- b }
 func (r begins) Stop()                         { r.begun <- nil }

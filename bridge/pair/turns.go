@@ -21,6 +21,7 @@ func (p *Pair) turns(ctx context.Context) error {
 				due = time.Now()
 			}
 			sleep(time.Until(due))
+			p.watch()
 			p.drain()
 			if p.cfg.Witness == nil { // nobody tells whether the outer line lives: it is taken for well
 				p.input(&standby.OuterLives{})
@@ -31,6 +32,18 @@ func (p *Pair) turns(ctx context.Context) error {
 	}()
 	<-done
 	return nil
+}
+
+// watch has an active whose broker hangs stand still as a whole, so that its standby takes
+// over (H7). The rules get no turn and no message until the broker goes on.
+func (p *Pair) watch() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	hung := p.begun != nil && p.m.Stands == standby.Both && p.cfg.Role.Hangs()
+	if hung && !p.hung {
+		p.log.Error("this side's broker hangs, so the other side is to take over; if it stays so, restart this one")
+	}
+	p.hung = hung
 }
 
 // maxDrain is how often a turn looks whether all that waits in the sockets is read.
