@@ -38,7 +38,7 @@ export class WorldMap extends Emitter {
   #carried = null; // {robot, x, y} while a robot is dragged
   #frame = 0;
   #ratio = 1;
-  #inView = []; // names of robots, when it was painted last
+  #inView = []; // as #seen returns them, when it was painted last
   frames = 0;
 
   constructor({ robots, theme, layers, plans, network, zones }) {
@@ -94,7 +94,7 @@ export class WorldMap extends Emitter {
   }
 
   /** Names of the robots that are to be seen, or nearly. */
-  get inView() { return this.#inView; }
+  get inView() { return this.#inView.map(({ robot }) => robot.name); }
 
   pan(dx, dy) {
     this.#follow(false);
@@ -300,7 +300,7 @@ export class WorldMap extends Emitter {
     const networked = this.#paintNetwork(robots, now);
     const shown = this.#seen(robots, now);
     const moving = shown.some(({ robot }) => robot.moving(now));
-    this.#inView = shown.map(({ robot }) => robot.name);
+    this.#inView = shown;
     const glowing = this.#paintRobots(shown, now);
     if (networked || moving || glowing) this.draw();
   }

@@ -61,8 +61,8 @@ export function paintTrail(c, camera, theme, ratio, robot) {
     const to = Math.floor(((part + 1) * (trail.length - 1)) / parts);
     c.globalAlpha = (0.7 * (part + 1)) / parts;
     c.beginPath();
-    c.moveTo(trail[from][0], trail[from][1]);
-    for (let i = from + 1; i <= to; i++) c.lineTo(trail[i][0], trail[i][1]);
+    c.moveTo(trail.x(from), trail.y(from));
+    for (let i = from + 1; i <= to; i++) c.lineTo(trail.x(i), trail.y(i));
     c.stroke();
   }
   c.globalAlpha = 1;

@@ -8,7 +8,27 @@ const jump = 2; // m; more between two readings, and in a second, is no motion
 const longestGlide = 3000; // ms
 const tau = 2 * Math.PI;
 
-/** One robot as the page knows it. */
+/** Where a robot has been, oldest place first. As objects, a thousand of these would be most of the page's memory. */
+class Trail {
+  length = 0;
+  #places = new Float64Array(2 * trailLength);
+
+  x(i) { return this.#places[2 * i]; }
+  y(i) { return this.#places[2 * i + 1]; }
+
+  /** Adds a place, unless it is near the last one. */
+  add(x, y) {
+    if (this.length && Math.hypot(x - this.x(this.length - 1), y - this.y(this.length - 1)) < trailStep) return;
+    if (this.length === trailLength) this.#places.copyWithin(0, 2);
+    else this.length++;
+    this.#places.set([x, y], 2 * (this.length - 1));
+  }
+}
+
+/**
+ * One robot as the page knows it. A position is written into the objects that are there: garbage that has lived for some
+ * seconds is collected late.
+ */
 export class Robot {
   name;
   world = "";
@@ -24,7 +44,7 @@ export class Robot {
   overflowAt = 0; // ms, when it was told of last
   position = null; // the latest reading
   poses = []; // {time, x, y, yaw}, oldest first
-  trail = []; // [x, y]
+  trail = new Trail();
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
   sonars = new Map(); // "sonar:0" → likewise
   matches = new Map(); // subscription id → {colour, at, begun}, ms; at is Infinity while the condition is known to hold
@@ -32,7 +52,7 @@ export class Robot {
   #mover = null; // the device whose position it is
   #equippedAt = null; // since, of the list that told its devices
   #shown = { x: 0, y: 0, yaw: 0 };
-  #from = null;
+  #from = {};
   #arrived = 0;
   #period = 100; // ms between readings, smoothed
 
@@ -48,9 +68,9 @@ export class Robot {
 
   /** Takes the devices of a list, and where they sit; what is as before costs nothing. */
   equipped(devices, since) {
-    const same = since === this.#equippedAt && devices.length === this.devices.length && devices.every((d, i) => d.interface === this.devices[i].interface && d.index === this.devices[i].index && Boolean(d.geometry) === Boolean(this.devices[i].geometry));
+    const alike = (d, e) => ["interface", "index", "driver", "silent"].every((key) => d[key] === e[key]) && Boolean(d.geometry) === Boolean(e.geometry);
+    if (since === this.#equippedAt && devices.length === this.devices.length && devices.every((d, i) => alike(d, this.devices[i]))) return;
     this.devices = devices;
-    if (same) return;
     this.#equippedAt = since;
     for (const d of devices) {
       const mount = Mount.of(d.geometry);
@@ -79,17 +99,14 @@ export class Robot {
     const jumped = !last || time < last.time || Math.hypot(x - last.x, y - last.y) > jump * Math.max(1, time - last.time);
     if (jumped) {
       this.poses = [];
-      this.trail = [];
+      this.trail.length = 0;
     }
-    this.#from = jumped ? { x, y, yaw } : { ...this.pose(now) };
+    Object.assign(this.#from, jumped ? { x, y, yaw } : this.pose(now));
     if (last) this.#period += Math.max(0.2, 1 / Math.max(1, this.poses.length)) * (Math.min(longestGlide, Math.max(20, now - this.#arrived)) - this.#period);
     this.#arrived = now;
-    this.position = reading;
-    this.poses.push({ time, x, y, yaw });
-    if (this.poses.length > history) this.poses.shift();
-    const end = this.trail[this.trail.length - 1];
-    if (!end || Math.hypot(x - end[0], y - end[1]) >= trailStep) this.trail.push([x, y]);
-    if (this.trail.length > trailLength) this.trail.shift();
+    this.position = Object.assign(jumped ? {} : this.position, reading);
+    this.poses.push(Object.assign(this.poses.length === history ? this.poses.shift() : {}, { time, x, y, yaw }));
+    this.trail.add(x, y);
   }
 
   /** Somebody has put it at a place. */

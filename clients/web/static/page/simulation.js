@@ -82,7 +82,7 @@ export class Simulation {
 
   /** Puts a robot at a place of the map. The map shows odometry, whose frame need not be the world's. */
   #put({ robot, x, y }) {
-    const shown = robot.position;
+    const shown = { ...robot.position };
     const [dx, dy] = [x - shown.x, y - shown.y];
     return this.#try(async () => {
       const is = await this.#command(robot, "get_pose");
