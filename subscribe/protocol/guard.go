@@ -17,8 +17,9 @@ func Guard(text []byte, subscriptions int) *Invalid {
 	if len(text) < guardFrom {
 		return nil
 	}
-	if !Valid(text) {
-		// The decoder stops at the fault; what comes before it must be small.
+	// Many subscriptions take many commas. The decoder stops at a fault; what comes before
+	// it must be small.
+	if bytes.Count(text, []byte{','}) < subscriptions || !Valid(text) {
 		return guardValues(text)
 	}
 	var problem *Invalid
@@ -40,6 +41,9 @@ func Guard(text []byte, subscriptions int) *Invalid {
 
 // guardValues counts what may be a value, that in strings too.
 func guardValues(text []byte) *Invalid {
+	if len(text) <= maxValues {
+		return nil
+	}
 	n := bytes.Count(text, []byte{','}) + bytes.Count(text, []byte{'{'}) + bytes.Count(text, []byte{'['})
 	if n > maxValues {
 		return &Invalid{Code: TooCostly, Message: fmt.Sprintf("more than %d values in one message; expected fewer", maxValues)}

@@ -60,10 +60,7 @@ func skipValue(text []byte, i int) int {
 	for i < len(text) {
 		switch text[i] {
 		case '"':
-			for i = skipPlain(text, i+1); i < len(text) && text[i] != '"'; i = skipPlain(text, i) {
-				i += 2 // a backslash and what it is before
-			}
-			i++
+			i = skipText(text, i+1)
 		case '{', '[':
 			depth++
 			i++
@@ -84,6 +81,15 @@ func skipValue(text []byte, i int) int {
 		}
 	}
 	return min(i, len(text))
+}
+
+// skipText returns the end of the text whose opening quote is before i.
+func skipText(text []byte, i int) int {
+	if n := bytes.IndexByte(text[i:], '"'); n >= 0 && text[i+n-1] != '\\' {
+		return i + n + 1
+	}
+	end, _ := validText(text, i)
+	return end
 }
 
 // unquote returns what a JSON string says.
