@@ -25,7 +25,7 @@ import (
 )
 
 func (p *program) replay() command {
-	pace, from, to := speed(), point(), point()
+	play := newPlayback()
 	return command{
 		name: "replay", summary: "a recorded run as Player servers", args: "FILE…",
 		about: `Serves recorded runs (Player logs, also gzipped, and MCAP) with Player's protocol
@@ -45,9 +45,7 @@ what comes before it is read, too, so that a late part of a large file begins la
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 takes free ones (default 127.0.0.1\nand the ports of the recording)"},
-			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "`X` times the recording's, or max: as fast as the slowest client takes it (default 1)"},
-			&cli.GenericFlag{Name: "from", Value: from, Usage: "begin at this `TIME` of the run, or @T: when its clock shows T"},
-			&cli.GenericFlag{Name: "to", Value: to, Usage: "end at this `TIME` of the run, or @T"},
+		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "loop", Usage: "begin again at the end"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -55,14 +53,8 @@ what comes before it is read, too, so that a late part of a large file begins la
 			if err != nil {
 				return err
 			}
-			sources, err := p.openRuns(ctx, args)
+			r, sources, err := p.openReplay(ctx, args, play, c.Bool("loop"), logger)
 			defer closeRuns(sources)
-			if err != nil {
-				return err
-			}
-			r, err := replay.New(replay.Config{
-				Sources: sources, Speed: pace.or(1), From: from.v, To: to.v, Loop: c.Bool("loop"), Logger: logger,
-			})
 			if err != nil {
 				return err
 			}
@@ -76,6 +68,32 @@ what comes before it is read, too, so that a late part of a large file begins la
 			return servers.run(ctx, r)
 		},
 	}
+}
+
+// playback is the part of a run that is played, and how fast.
+type playback struct {
+	pace     *flagValue[float64]
+	from, to *flagValue[replay.Point]
+}
+
+func newPlayback() playback { return playback{speed(), point(), point()} }
+
+func (b playback) flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.GenericFlag{Name: "speed", Value: b.pace, Usage: "`X` times the recording's, or max: as fast as the slowest client takes it (default 1)"},
+		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "begin at this `TIME` of the run, or @T: when its clock shows T"},
+		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "end at this `TIME` of the run, or @T"},
+	}
+}
+
+// openReplay makes the replay of some files. The sources are to be closed, after an error too.
+func (p *program) openReplay(ctx context.Context, files []string, b playback, loop bool, logger *slog.Logger) (*replay.Replay, []replay.Source, error) {
+	sources, err := p.openRuns(ctx, files)
+	if err != nil {
+		return nil, sources, err
+	}
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Logger: logger})
+	return r, sources, err
 }
 
 // openRuns opens recorded runs and looks at what is in them.

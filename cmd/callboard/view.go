@@ -11,14 +11,13 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
-	"callboard/player/replay"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 )
 
 func (p *program) view() command {
-	pace, from, to := speed(), point(), point()
+	play := newPlayback()
 	return command{
 		name: "view", summary: "recorded runs on the page, with one command", args: "FILE…",
 		about: `Replays recorded runs (Player logs, also gzipped, and MCAP) to a broker of its own,
@@ -35,9 +34,7 @@ address; what the broker keeps is temporary.`,
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` of the page and for programs; port 0 takes a free one"},
-			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "`X` times the recording's, or max (default 1)"},
-			&cli.GenericFlag{Name: "from", Value: from, Usage: "begin at this `TIME` of the run, or @T: when its clock shows T"},
-			&cli.GenericFlag{Name: "to", Value: to, Usage: "end at this `TIME` of the run, or @T"},
+		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "once", Usage: "do not begin again at the end"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -45,14 +42,8 @@ address; what the broker keeps is temporary.`,
 			if err != nil {
 				return err
 			}
-			sources, err := p.openRuns(ctx, args)
+			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)
 			defer closeRuns(sources)
-			if err != nil {
-				return err
-			}
-			r, err := replay.New(replay.Config{
-				Sources: sources, Speed: pace.or(1), From: from.v, To: to.v, Loop: !c.Bool("once"), Logger: logger,
-			})
 			if err != nil {
 				return err
 			}
