@@ -96,7 +96,7 @@ async function start() {
   let looked = Date.now();
   setInterval(() => {
     const due = looked + listPeriod * Math.max(1, robots.size / many);
-    if (document.hidden || (Date.now() < due && ![...robots.each()].some((r) => r.state === "unknown"))) return;
+    if (document.hidden || (Date.now() < due && !robots.all.some((r) => r.state === "unknown"))) return;
     looked = Date.now();
     list();
   }, listPeriod);

@@ -22,18 +22,20 @@ const circles = new Stamps((c, { x, y, length }) => {
   c.stroke();
 });
 
+const least = []; // outlines that are stamped; kept between frames, so that it is no garbage
 const isLeast = (o) => o.length < leastOfMany + 0.5;
 
 export function paintCrowd(c, theme, ratio, shown) {
   c.setTransform(ratio, 0, 0, ratio, 0, 0);
   c.lineJoin = "round";
   c.lineWidth = 1.5;
-  const least = [];
+  let count = 0;
   const others = [];
   for (const one of shown) {
-    if (isLeast(one.o) && !one.robot.away) least.push(one.o);
+    if (isLeast(one.o) && !one.robot.away) least[count++] = one.o;
     else others.push(one);
   }
+  least.length = count;
   const left = arrows.paint(c, least, leastOfMany, ratio, theme.ink) ? others : shown;
   for (const away of [true, false]) {
     const all = left.filter(({ robot }) => robot.away === away);

@@ -38,7 +38,9 @@ export class WorldMap extends Emitter {
   #carried = null; // {robot, x, y} while a robot is dragged
   #frame = 0;
   #ratio = 1;
-  #inView = []; // as #seen returns them, when it was painted last
+  // Of the last frame. Lists made anew for each would be megabytes of garbage a second, for which the browser takes memory.
+  #placed = []; // robots of this world
+  #inView = []; // see #seen
   frames = 0;
 
   constructor({ robots, theme, layers, plans, network, zones }) {
@@ -267,7 +269,7 @@ export class WorldMap extends Emitter {
   /** Without a floor plan the view widens when a robot leaves it. */
   #widen() {
     if (this.#touched || this.#following || this.#plans.get(this.#world)) return;
-    const out = this.#shown.some((r) => r.placed && !this.#camera.sees(r.poses.at(-1).x, r.poses.at(-1).y, -24));
+    const out = this.#placed.some((r) => !this.#camera.sees(r.poses.at(-1).x, r.poses.at(-1).y, -24));
     if (out) this.#autofit();
   }
 
@@ -288,19 +290,20 @@ export class WorldMap extends Emitter {
   #paint(now) {
     this.#frame = 0;
     this.frames++;
+    const robots = this.#placed;
+    let count = 0;
+    this.#robots.forEach((r) => { if (r.world === this.#world && r.placed) robots[count++] = r; });
+    robots.length = count;
     this.#widen();
     if (this.#following) this.#centre(now);
     const c = this.#context;
     this.#paintUnder();
     c.setTransform(1, 0, 0, 1, 0, 0);
     c.drawImage(this.#under, 0, 0);
-    const robots = [];
-    for (const r of this.#robots.each()) if (r.world === this.#world && r.placed) robots.push(r);
     this.#paintZones();
     const networked = this.#paintNetwork(robots, now);
     const shown = this.#seen(robots, now);
     const moving = shown.some(({ robot }) => robot.moving(now));
-    this.#inView = shown;
     const glowing = this.#paintRobots(shown, now);
     if (networked || moving || glowing) this.draw();
   }
@@ -308,13 +311,15 @@ export class WorldMap extends Emitter {
   /** Robots in view, or nearly: {robot, pose, o: outline}. */
   #seen(robots, now) {
     const camera = this.#camera;
-    const shown = [];
+    const shown = this.#inView;
+    let count = 0;
     for (const robot of robots) {
       const pose = robot.pose(now);
       if (!camera.sees(pose.x, pose.y)) continue;
       robot.drawn.pose = pose;
-      shown.push(robot.drawn);
+      shown[count++] = robot.drawn;
     }
+    shown.length = count;
     const least = shown.length > few ? leastOfMany : undefined;
     for (const one of shown) outline(camera, one.robot.body, one.pose, least, one.o);
     return shown;
@@ -362,7 +367,7 @@ export class WorldMap extends Emitter {
     const single = crowded ? (selected ? [selected] : []) : shown;
     if (this.#layers.shows("trails")) for (const { robot } of single) paint.paintTrail(c, camera, theme, ratio, robot);
     const senses = { sonar: this.#layers.shows("sonar"), scans: this.#layers.shows("scans") };
-    for (const { robot } of shown) if (robot.sonars.size || robot.scans.size) this.#paintSenses(robot, senses, now);
+    shown.forEach(({ robot }) => { if (robot.sonars.size || robot.scans.size) this.#paintSenses(robot, senses, now); });
     this.#paintGhost();
     let glowing = false;
     if (crowded) {

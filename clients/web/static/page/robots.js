@@ -197,7 +197,7 @@ export class Robots extends Emitter {
   #wanted = null; // to be selected once it is known
 
   get all() { return [...this.#robots.values()]; }
-  each() { return this.#robots.values(); }
+  forEach(f) { this.#robots.forEach(f); }
   get size() { return this.#robots.size; }
   get(name) { return this.#robots.get(name) ?? null; }
 
