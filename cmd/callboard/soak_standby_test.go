@@ -182,9 +182,10 @@ func soakStandby(t *testing.T, witness bool, length time.Duration, seed uint64) 
 	if _, err := p.Whole(within); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(2 * time.Second) // what is told beside readings may come after them
 	var all twins.Counts
 	for _, one := range p.programs {
+		before := one.Now().Readings
+		waitFor(within, t, "readings come, and it is known what is lost", func() bool { return one.Now().Readings > before+100 && !one.Undecided() })
 		c := one.Now()
 		all.Readings, all.Declared = all.Readings+c.Readings, all.Declared+c.Declared
 		if c.Bad() > 0 {

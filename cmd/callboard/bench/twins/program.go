@@ -148,6 +148,18 @@ func (p *Program) Now() Counts {
 	return c
 }
 
+// Undecided reports whether readings are missing for which a reason may still be told.
+func (p *Program) Undecided() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, all := range p.missed {
+		if slices.ContainsFunc(all, func(m missing) bool { return time.Since(m.at) < explained }) {
+			return true
+		}
+	}
+	return false
+}
+
 // missing are readings of a robot that have not come. What has become of a robot is
 // told beside its readings: it may come soon before, or after.
 type missing struct {
