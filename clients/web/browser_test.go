@@ -183,15 +183,35 @@ func (p *page) text() string {
 // condition writes a condition into the box and subscribes.
 func (p *page) condition(text string) {
 	p.t.Helper()
+	p.until(`document.querySelector("#subscribe").getAttribute("aria-disabled") !== "true"`) // the one before is confirmed
 	p.fill("#condition", "")
 	p.run(chromedp.SendKeys(chromedp.CSS("#condition"), text))
 	p.click("#subscribe")
 }
 
+// click clicks an element with the mouse. The page lives, so the element may move while the
+// mouse is on its way: a click that misses has no effect, and is made again.
 func (p *page) click(selector string) {
 	p.t.Helper()
-	p.run(chromedp.Click(chromedp.CSS(selector)))
+	for range 10 {
+		p.do(fmt.Sprintf(aim, selector))
+		p.run(chromedp.Click(chromedp.CSS(selector)))
+		if !value[bool](p, `(window.aim?.abort(), window.aim?.missed === true)`) {
+			return
+		}
+	}
+	p.t.Fatalf("something else is where %s should be", selector)
 }
+
+const aim = `{
+	window.aim = new AbortController();
+	for (const type of ["pointerdown", "mousedown", "click"]) addEventListener(type, (e) => {
+		if (!e.isTrusted || e.target.closest(%q)) return void (type === "click" && aim.abort());
+		aim.missed = true;
+		e.preventDefault();
+		e.stopPropagation();
+	}, { capture: true, signal: aim.signal });
+}`
 
 // choose clicks a robot in the list, once that has a row for each: rows that come
 // later would move it away under the pointer.
