@@ -84,8 +84,10 @@ fuzz: ## every fuzz target for FUZZTIME each
 		done; \
 	done
 
-soak: build build/nats-server ## the long runs: a network of processes for 5 minutes, huge worlds, a log of 5 GB, SOAK schedules of each kind, more of the properties
+soak: build build/nats-server ## the long runs: a network of processes for 5 minutes, also on a lossy segment, huge worlds, a log of 5 GB, SOAK schedules of each kind, more of the properties
 	CALLBOARD_SOAK_NETWORK=5m $(GO) test -timeout 30m -count 1 -v -run TestNetworkSoak ./cmd/callboard
+	@.ci/setup iproute2 nftables
+	CALLBOARD_SOAK_NETWORK=5m CALLBOARD_SOAK_SEGMENT=lo .ci/lossy 2 $(GO) test -timeout 30m -count 1 -v -run TestNetworkSoak ./cmd/callboard
 	CALLBOARD_LOG_MB=5000 $(GO) test -timeout 30m -run '^$$' -bench Plain -benchtime 1x ./bridge/search
 	CALLBOARD_HUGE=1 $(GO) test -timeout 30m -count 1 -v -run TestHuge ./sim/...
 	CALLBOARD_SOAK=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run 'TestSchedules|TestTasks$$|TestFleet$$' ./bridge/overlay/overlaytest

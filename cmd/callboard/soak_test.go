@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/benchtest"
 	processes "callboard/cmd/callboard/bench/network"
 	"callboard/subscribe/protocol"
 
@@ -33,7 +34,8 @@ type soak struct {
 // soakSettings returns the short form, which every test run has, or the one that
 // CALLBOARD_SOAK_NETWORK asks for: "5m" (50 programs, 1,000 readings/s), or
 // "5m,50,1000,SEED". CALLBOARD_SOAK_TROUBLE lists kinds of trouble, if not all
-// are wanted: "kill,cut".
+// are wanted: "kill,cut". CALLBOARD_SOAK_SEGMENT names an interface that loses datagrams,
+// on which all brokers then share a segment.
 func soakSettings(t *testing.T) soak {
 	s := soak{length: 6 * time.Second, programs: 12, rate: 200, robots: 6, each: 1, inbox: 350, seed: uint64(time.Now().UnixNano()) % 1_000_000}
 	text := os.Getenv("CALLBOARD_SOAK_NETWORK")
@@ -89,9 +91,16 @@ func testNetworkSoak(t *testing.T, every bool) {
 		defer mu.Unlock()
 		t.Logf("%7.3f "+format, append([]any{time.Since(began).Seconds()}, args...)...)
 	}
+	segment := os.Getenv("CALLBOARD_SOAK_SEGMENT")
 	n, err := processes.Start(ctx, processes.Config{
 		Dir: t.TempDir(), Brokers: 6, Registry: 2, Every: every, Sources: sources, Heartbeat: 500 * time.Millisecond,
 		Inbox: processes.Inbox{Count: s.inbox},
+		More: func(int) string {
+			if segment == "" {
+				return ""
+			}
+			return fmt.Sprintf("[[segment]]\ninterface = %q\n", segment)
+		},
 		Links: [][2]int{{0, 1}, {1, 2}, {2, 3}, {3, 4}, {4, 5}, {0, 5}, {1, 4}},
 		Log: func(broker, line string) {
 			if !strings.Contains(line, "level=WARN") && !strings.Contains(line, "WARN ") {
@@ -142,6 +151,28 @@ func testNetworkSoak(t *testing.T, every bool) {
 	stopReadings()
 	streaming.Wait()
 	settleAndJudge(ctx, t, n, programs, absent, happened, s)
+	if segment != "" {
+		checkRepairs(t, n)
+	}
+}
+
+// checkRepairs fails unless brokers have multicast, and made up for losses.
+func checkRepairs(t *testing.T, n *processes.Network) {
+	sum := func(name string) (all float64) {
+		for _, b := range n.Brokers() {
+			v, err := benchtest.Metric(b.HTTP(), "callboard_segment_"+name+`_total{segment="239.255.67.66:8803"}`)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all += v
+		}
+		return all
+	}
+	repairs := sum("repairs")
+	t.Logf("in the brokers' last lives: %v datagrams, %v repairs", sum("datagrams"), repairs)
+	if repairs == 0 {
+		t.Error("nothing was repaired: the segment was not used, or loses nothing")
+	}
 }
 
 func startPrograms(ctx context.Context, t *testing.T, n *processes.Network, s soak, rng *rand.Rand) []*processes.Program {
