@@ -23,6 +23,7 @@ func (l *neighbour) Send(all ...*overlay.Frame) {
 		l.frames <- f
 	}
 }
+
 func (*neighbour) Announce(uint64) {}
 
 func (l *neighbour) Status() []link.Status { return nil }
@@ -93,7 +94,7 @@ func TestCompilesBeside(t *testing.T) {
 	n.work(n.queue.take(nil))
 	n.stepping.Unlock()
 
-	if counts := links.counted(1); len(counts) != 1 {
+	if counts := links.counted(2); len(counts) != 1 { // each of the two sets is answered
 		t.Errorf("robots of %v are counted; expected those of one subscription", counts)
 	}
 	b.rest()
