@@ -75,7 +75,7 @@ func appendClose(dst []byte, status int, reason string) []byte {
 }
 
 // deflateLeast is from how many bytes on a message is compressed. Each message
-// needs Huffman tables of its own, which cost a short one more than all else does.
+// needs Huffman tables of its own, which is costly for a short one.
 const deflateLeast = 512
 
 // deflater compresses messages one by one (no context takeover), so that it

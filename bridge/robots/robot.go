@@ -179,11 +179,7 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 
 // deviceNames lists the robot's devices for an error. r.mu is held.
 func (r *robot) deviceNames() string {
-	var names []string
-	for _, d := range r.devices {
-		names = append(names, d.Addr.String())
-	}
-	return cmp.Or(strings.Join(names, " "), "none")
+	return cmp.Or(strings.Join(addresses(r.devices), " "), "none")
 }
 
 func (r *robot) describe() Robot {

@@ -23,7 +23,7 @@ func execute() int {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // errUnread tells of it
-	hangup := make(chan os.Signal, 1)                       // a closed terminal sends several, which is no impatience
+	hangup := make(chan os.Signal, 1)                       // apart from signals, where a second one forces the end
 	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
 		signal.Notify(hangup, syscall.SIGHUP)
 	}

@@ -21,7 +21,7 @@ const kinds = {
 // for in parts, by the ends of names, which take turns: a part's condition holds for half of each round, and the first
 // reading of that half comes. Turns go by the readings' own time, so neither a pause nor a new connection upsets them.
 const swarm = 300; // robots
-const round = 2.93; // s; odd, so that no slow device always misses its turn
+const round = 2.93; // s; no multiple of a usual period, so that no slow device always misses its turn
 const parts = ["[^1-9]", ..."123456789"].flatMap((last) => [[`*[0-4]${last}`], [`*[^0-4]${last}`, last]]);
 parts.forEach((_, i) => {
   const rounds = `position.time / ${round} + ${i / parts.length}`;

@@ -8,7 +8,7 @@ const jump = 2; // m; more between two readings, and in a second, is no motion
 const longestGlide = 3000; // ms
 const tau = 2 * Math.PI;
 
-/** Where a robot has been, oldest place first. As objects, a thousand of these would be most of the page's memory. */
+/** Where a robot has been, oldest place first. One typed array, so that a place is not an object to collect. */
 class Trail {
   length = 0;
   #places = new Float64Array(2 * trailLength);
