@@ -36,7 +36,8 @@ func BenchmarkSessionMemory(b *testing.B) {
 }
 
 // BenchmarkSessionResident does so with a broker in a process of its own, and reports the
-// resident memory that a session adds: at once, and at most over the next ten heartbeats.
+// resident memory that a session adds: at once, and at most over the next 35 s, in
+// which the clients read heartbeats and answer two pings.
 func BenchmarkSessionResident(b *testing.B) {
 	const first, count = 100, 5000
 	for _, kind := range []string{"anonymous", "lasting", "subscribed"} {
@@ -57,7 +58,10 @@ func BenchmarkSessionResident(b *testing.B) {
 				before, most := resident(), 0.0
 				openSessions(b, broker.URL, kind, all, first, count)
 				b.ReportMetric(resident()-before, "KiB/session")
-				for range 10 {
+				for _, c := range all {
+					go answerPings(c)
+				}
+				for range 35 {
 					<-beats.C
 					most = max(most, resident())
 				}
@@ -68,6 +72,21 @@ func BenchmarkSessionResident(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// answerPings reads a session's socket until it is closed.
+func answerPings(c net.Conn) {
+	const ping = 9
+	for in := bufio.NewReaderSize(c, 256); ; {
+		first, size, err := benchtest.FrameHeader(in)
+		if err != nil {
+			return
+		}
+		in.Discard(int(size))
+		if first&0xf == ping {
+			c.Write([]byte{0x8a, 0x80, 0, 0, 0, 0})
+		}
 	}
 }
 

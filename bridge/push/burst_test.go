@@ -128,7 +128,7 @@ func TestBurstWritesAtOnce(t *testing.T) {
 
 // testOutbox is an outbox whose burst may write, and whose writer is only counted.
 func testOutbox() (o *outbox, started *int) {
-	o, started = newOutbox(&session{raw: &rawConn{}}), new(int)
+	o, started = newOutbox(&session{server: &Server{}, raw: &rawConn{}}), new(int)
 	o.bursts, o.start = true, func() { *started++ }
 	o.begin()
 	return o, started

@@ -47,14 +47,20 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 		return
 	}
 	s.hello.Store(true)
-	s.identity = []any{"session", s.conn, "remote", s.remoteAddr}
-	if m.Client != "" {
-		s.identity = append(s.identity, "client", m.Client)
+	s.client = m.Client
+	s.server.log.Info("client attached", s.identity()...)
+}
+
+// identity returns who the client is, for the log.
+func (s *session) identity() []any {
+	attrs := []any{"session", s.conn, "remote", s.remoteAddr}
+	if s.client != "" {
+		attrs = append(attrs, "client", s.client)
 	}
-	if grant.Token != "" {
-		s.identity = append(s.identity, "token", grant.Token)
+	if s.grant.Token != "" {
+		attrs = append(attrs, "token", s.grant.Token)
 	}
-	s.server.log.Info("client attached", s.identity...)
+	return attrs
 }
 
 // Known reports whether the client has shown a token, or needs none.

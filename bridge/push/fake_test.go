@@ -154,6 +154,9 @@ func start(t testing.TB, c Config) *started {
 		}
 		c.Listener = listener
 	}
+	if _, test := t.(*testing.T); test && c.parkAbove == 0 {
+		c.parkAbove = -1 // all that is tested here holds of parked sessions; other packages have few
+	}
 	broker := newFakeBroker()
 	if c.Broker == nil {
 		c.Broker = broker

@@ -325,11 +325,7 @@ func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 		session.place = conn
 		s.add(session)
 		// The request ends here: what it holds would cost more than the session.
-		go func() {
-			defer s.running.Done()
-			defer s.remove(session)
-			session.serve(s.sessionContext, dialect)
-		}()
+		go session.serve(s.sessionContext, dialect)
 	})
 }
 
@@ -349,7 +345,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, subprotocol str
 		return nil, err
 	}
 	h.conn.handshaken()
-	session := &session{server: s, ws: ws, raw: h.conn, remoteAddr: r.RemoteAddr}
+	session := &session{server: s, key: s.keys.Add(1), ws: ws, raw: h.conn, remoteAddr: r.RemoteAddr}
 	session.outbox = newOutbox(session)
 	return session, nil
 }

@@ -197,6 +197,7 @@ func (o *outbox) finish(e ending) {
 	o.run()
 	o.mu.Unlock()
 	signal(o.room)
+	o.session.server.parking.wake(o.session.key)
 }
 
 // ponged keeps the payload of the newest ping, which alone needs an answer.

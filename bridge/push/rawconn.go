@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"callboard/player/deadline"
-	"callboard/player/listener"
 )
 
 // sendBuffer is the socket's, in bytes: small, so that a client that does not
@@ -23,9 +22,15 @@ import (
 // notifications. (The kernel doubles it.)
 const sendBuffer = 64 << 10
 
-// readBuffer is a session's, in bytes: most of what a client says is less. What is
-// larger is read past it.
-const readBuffer = 512
+// What a session reads at a time, in bytes; what is larger is read past the buffer. A
+// session that cannot be parked keeps its buffer, which therefore is small.
+const (
+	readBuffer     = 4 << 10
+	keptReadBuffer = 512
+)
+
+// readers have the buffers that parked sessions have dropped.
+var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, readBuffer) }}
 
 // chunk is what is written at once over TLS, in bytes: one record, since a
 // write that is cut short by a deadline ends a TLS connection.
@@ -41,8 +46,8 @@ type rawConn struct {
 	extension string // what else it says of that
 	secure    bool
 	socket    syscall.RawConn // beneath; nil if it is none
-	idle      *deadline.Conn  // beneath, if that is where one can wait for what is to be read; else nil
-	in        *bufio.Reader   // what the WebSocket library reads through
+	parks     bool            // its session can be parked
+	in        bufio.Reader    // what the WebSocket library reads through
 
 	late    func() bool  // reports whether a client has more time; nil: it has none
 	written atomic.Int64 // bytes that went to the client
@@ -68,28 +73,36 @@ func (h *hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	}
 	h.conn = &rawConn{Conn: conn, extension: h.extension}
 	_, h.conn.secure = conn.(*tls.Conn)
-	h.conn.in = rw.Reader
-	if rw.Reader.Buffered() == 0 { // else the library refuses: the client did not wait for the handshake
-		h.conn.in = bufio.NewReaderSize(h.conn, readBuffer)
-	}
 	if tcp, ok := deadline.Unwrap(conn).(*net.TCPConn); ok {
 		// Where it cannot be set, slow clients are noticed later.
 		_ = tcp.SetWriteBuffer(sendBuffer)
 		h.conn.socket, _ = tcp.SyscallConn() // nil: an error says that it is closed
 	}
-	if place, ok := conn.(*listener.Conn); ok {
-		h.conn.idle, _ = place.NetConn().(*deadline.Conn)
+	// Over TLS the socket does not tell whether there is something to read.
+	h.conn.parks = hasPoller && h.conn.socket != nil && !h.conn.secure
+	switch {
+	case rw.Reader.Buffered() > 0: // the library refuses: the client did not wait for the handshake
+		return h.conn, rw, nil
+	case h.conn.parks:
+		h.conn.takeBuffer()
+	default:
+		h.conn.in = *bufio.NewReaderSize(h.conn, keptReadBuffer)
 	}
-	return h.conn, bufio.NewReadWriter(h.conn.in, rw.Writer), nil
+	return h.conn, bufio.NewReadWriter(&h.conn.in, rw.Writer), nil
 }
 
-// await waits until there is something to read, or Read has an error. A goroutine
-// that waits here needs a smaller stack than one that waits in Read, and a smaller
-// one than it had for the last message.
-func (c *rawConn) await() {
-	if c.idle != nil && c.in.Buffered() == 0 {
-		c.idle.Await()
-	}
+// takeBuffer gives the reader a buffer. The reader stays in its place, to which the
+// WebSocket library points.
+func (c *rawConn) takeBuffer() {
+	c.in = *readers.Get().(*bufio.Reader)
+	c.in.Reset(c)
+}
+
+// dropBuffer takes it away again. It must be empty.
+func (c *rawConn) dropBuffer() {
+	c.in.Reset(nil)
+	readers.Put(new(c.in))
+	c.in = bufio.Reader{}
 }
 
 // Read implements net.Conn. When its time has passed it asks late whether the

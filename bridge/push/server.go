@@ -5,6 +5,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/attach"
@@ -79,6 +81,7 @@ type Config struct {
 	dialects     map[string]attach.Dialect // by path; other ones in tests
 	maxHello     int                       // bytes; protocol.MaxHello, less in tests
 	messageGrace time.Duration             // for one message to come whole, beside what its bytes take at minPace; less in tests
+	parkAbove    int                       // sessions; parkAbove, negative in tests
 	limits       listener.Limits           // of connections, beside MaxSessions; other ones in tests
 }
 
@@ -115,6 +118,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.maxHello == 0 {
 		c.maxHello = protocol.MaxHello
 	}
+	c.parkAbove = cmp.Or(c.parkAbove, parkAbove)
 	if c.Metrics == nil {
 		c.Metrics = metric.New()
 	}
@@ -134,6 +138,8 @@ type Server struct {
 	writers      writers
 	deflater     deflater
 	burst        burst
+	parking      parking
+	keys         atomic.Uint64 // the last session.key
 	writeBuffers sync.Pool
 	graph        *rosgraph.Graph     // of the dialects for ROS programs; nil: there are none
 	limit        *listener.Limit     // of connections
@@ -184,6 +190,7 @@ func (s *Server) Run(ctx context.Context) error {
 	defer s.log.Close()
 	defer s.burst.close()
 	defer s.cutOff()
+	defer s.parking.close()
 	limited := s.limit.Listen(deadline.Listen(s.config.Listener))
 	if s.config.TLS != nil {
 		secure := s.config.TLS.Clone()
@@ -296,10 +303,19 @@ func (s *Server) add(session *session) {
 	}
 }
 
+// remove forgets a session that has ended.
 func (s *Server) remove(session *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.sessions, session)
+	s.running.Done()
+}
+
+// crowded reports whether there are so many sessions that idle ones are parked.
+func (s *Server) crowded() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.sessions) > s.config.parkAbove
 }
 
 // LoadTLS makes a TLS configuration (TLS 1.2 or later) from PEM files.

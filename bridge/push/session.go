@@ -8,15 +8,16 @@ import (
 	"math"
 	"net"
 	"os"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/gorilla/websocket"
-
 	"callboard/bridge/attach"
 	"callboard/player/listener"
 	"callboard/subscribe/protocol"
+
+	"github.com/gorilla/websocket"
 )
 
 const (
@@ -25,16 +26,19 @@ const (
 	silentPings   = 3               // a client that is silent for so many is gone
 )
 
-// session is one client's WebSocket connection. One goroutine reads; another
-// writes while something waits for the client.
+// session is one client's WebSocket connection. One goroutine reads, unless the session
+// is parked; another writes while something waits for the client.
 type session struct {
 	server  *Server
 	ws      *websocket.Conn
 	raw     *rawConn
 	outbox  *outbox
 	lanes   lanes
+	ctx     context.Context // outlives the goroutines that read
 	cancel  context.CancelFunc
-	conn    uint64
+	pings   *time.Timer
+	key     uint64         // among the server's sessions
+	conn    uint64         // at the broker
 	speaker attach.Speaker // speaks the client's dialect
 
 	place      *listener.Conn // kept once hello was said
@@ -42,7 +46,7 @@ type session struct {
 	hello      atomic.Bool    // hello was said and taken
 	helloBy    time.Time      // when it must have begun
 	anonymous  atomic.Bool    // hello gave no client id
-	identity   []any          // of the client, for the log; nil: hello was not taken
+	client     string         // the id that it gave
 	inMessage  bool           // a message has begun: pings do not give it more time
 	taken      int64          // what the client had taken when nothing else was heard of it in time
 	doubted    bool           // that is known: it was not heard of since
@@ -51,90 +55,111 @@ type session struct {
 	remoteAddr string
 }
 
-// serve runs the session until its connection ends.
+// serve begins the session.
 func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
-	ctx, s.cancel = context.WithCancel(ctx)
-	defer s.cancel()
-	m := s.server.metrics
-	m.sessions.Inc()
-	defer m.sessions.Dec()
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.server.metrics.sessions.Inc()
 	s.conn = s.server.config.Broker.Connect(s.outbox, s.remoteAddr)
-	defer func() {
-		end := s.outbox.ended()
-		s.server.config.Broker.Disconnect(s.conn, attach.Ending{Closed: end != nil && end.reason == byClient, Goodbye: s.goodbye})
-	}()
-	s.speaker = dialect.Attach(ctx, s, s.ws.Subprotocol())
+	s.speaker = dialect.Attach(s.ctx, s, s.ws.Subprotocol())
 	s.outbox.begin()
-	pings := s.ping()
-	s.read(ctx)
+	s.pings = time.AfterFunc(math.MaxInt64, s.ping)
+	s.pings.Reset(s.server.config.PingInterval)
+	s.ws.SetPingHandler(func(payload string) error {
+		s.outbox.ponged(payload)
+		return s.afterControl()
+	})
+	s.ws.SetPongHandler(func(payload string) error {
+		s.pinged(s.ctx, payload)
+		return s.afterControl()
+	})
+	s.ws.SetCloseHandler(func(int, string) error { return nil })
+	s.raw.late = s.late
+	s.helloBy = time.Now().Add(s.server.config.HelloTimeout)
+	s.readBy(s.helloBy)
+	s.run()
+}
+
+// run reads until the session is parked, or until its connection ends.
+func (s *session) run() {
+	for s.read() {
+		if s.park() {
+			return
+		}
+	}
+	s.end()
+}
+
+// read reads one message and does what it says. If it reports false the connection
+// ends, and the outbox knows how.
+func (s *session) read() bool {
+	s.ws.SetReadLimit(s.frameLimit())
+	kind, r, err := s.ws.NextReader()
+	if err == nil {
+		s.inMessage = true
+		err = s.message(s.ctx, kind, r)
+	}
+	if err != nil {
+		s.readFailed(err)
+		return false
+	}
+	if !s.waitForRoom(s.ctx) {
+		return false
+	}
+	s.inMessage = false
+	if s.hello.Load() {
+		s.alive()
+	} else {
+		s.readBy(s.helloBy)
+	}
+	return true
+}
+
+// park parks the session if it is one of many and between two messages. If it reports
+// true, the caller must not touch the session again.
+func (s *session) park() bool {
+	return s.raw.parks && s.raw.in.Buffered() == 0 && !s.inMessage && s.hello.Load() && s.server.crowded() && s.server.parking.park(s)
+}
+
+// afterControl goes on after a ping or a pong. The WebSocket library would wait for
+// the next frame, and an error would end the connection; so the goroutine of a session
+// that is parked ends here. The library has done with the frame, and holds no lock.
+func (s *session) afterControl() error {
+	s.alive()
+	if s.park() {
+		runtime.Goexit()
+	}
+	return nil
+}
+
+// end ends a session from which nothing more is read.
+func (s *session) end() {
 	select {
 	case <-s.outbox.done:
-	case <-ctx.Done():
+	case <-s.ctx.Done():
 	}
 	s.outbox.finish(ending{reason: "lost"}) // if it had not ended: it was cut off
 	s.raw.Close()
 	<-s.outbox.done
-	pings.Stop()
+	s.pings.Stop()
 	s.owed.stop()
 	s.cancel()
 	s.lanes.wait()
 	s.speaker.End()
 	end := s.outbox.ended()
-	m.closed.Of(end.reason).Inc()
-	if s.identity != nil {
-		s.server.log.Info("client gone", append(s.identity, "reason", end.reason)...)
+	s.server.metrics.closed.Of(end.reason).Inc()
+	if s.hello.Load() {
+		s.server.log.Info("client gone", append(s.identity(), "reason", end.reason)...)
 	}
+	s.server.config.Broker.Disconnect(s.conn, attach.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
+	s.server.metrics.sessions.Dec()
+	s.server.remove(s)
 }
 
-// ping pings the client again and again until the timer is stopped.
-func (s *session) ping() *time.Timer {
-	interval := s.server.config.PingInterval
-	var timer *time.Timer
-	timer = time.AfterFunc(math.MaxInt64, func() {
-		if s.outbox.ping(nil) {
-			timer.Reset(interval)
-		}
-	})
-	timer.Reset(interval)
-	return timer
-}
-
-// read reads until the connection ends; how it ends is in the outbox then.
-func (s *session) read(ctx context.Context) {
-	s.helloBy = time.Now().Add(s.server.config.HelloTimeout)
-	s.ws.SetPingHandler(func(payload string) error {
-		s.alive()
-		s.outbox.ponged(payload)
-		return nil
-	})
-	s.ws.SetPongHandler(func(payload string) error {
-		s.alive()
-		s.pinged(ctx, payload)
-		return nil
-	})
-	s.ws.SetCloseHandler(func(int, string) error { return nil })
-	s.raw.late = s.late
-	for {
-		if !s.waitForRoom(ctx) {
-			return
-		}
-		s.inMessage = false
-		if s.hello.Load() {
-			s.alive()
-		} else {
-			s.readBy(s.helloBy)
-		}
-		s.raw.await()
-		s.ws.SetReadLimit(s.frameLimit())
-		kind, r, err := s.ws.NextReader()
-		if err == nil {
-			s.inMessage = true
-			err = s.message(ctx, kind, r)
-		}
-		if err != nil {
-			s.readFailed(err)
-			return
-		}
+// ping pings the client, and has itself called again.
+func (s *session) ping() {
+	s.server.parking.wake(s.key)
+	if s.outbox.ping(nil) {
+		s.pings.Reset(s.server.config.PingInterval)
 	}
 }
 
@@ -174,7 +199,7 @@ func (s *session) readBy(by time.Time) {
 	}
 }
 
-// awaitClose returns the client a while to answer a close frame.
+// awaitClose gives the client a while to answer a close frame.
 func (s *session) awaitClose() { _ = s.raw.SetReadDeadline(time.Now().Add(lingerTimeout)) }
 
 // waitForRoom holds the client up while it does not read its answers.

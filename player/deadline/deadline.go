@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -23,17 +22,12 @@ const lookFor = 20 * time.Millisecond
 // past ends what is under way at once, as with any net.Conn.
 type Conn struct {
 	net.Conn
-	socket           syscall.RawConn // beneath; nil: none
 	reading, writing parts
 }
 
 // New returns conn with deadlines that follow the rule.
 func New(conn net.Conn) *Conn {
-	c := &Conn{Conn: conn, reading: parts{set: conn.SetReadDeadline}, writing: parts{set: conn.SetWriteDeadline}}
-	if socket, ok := conn.(syscall.Conn); ok {
-		c.socket, _ = socket.SyscallConn() // nil: an error says that it is closed
-	}
-	return c
+	return &Conn{Conn: conn, reading: parts{set: conn.SetReadDeadline}, writing: parts{set: conn.SetWriteDeadline}}
 }
 
 // NetConn returns the connection beneath.
@@ -47,27 +41,6 @@ func Unwrap(conn net.Conn) net.Conn {
 			return conn
 		}
 		conn = outer.NetConn()
-	}
-}
-
-// Await waits until there is something to read, or Read has an error. It may return
-// too early, and does where the connection is no socket.
-func (c *Conn) Await() {
-	if c.socket == nil {
-		return
-	}
-	for {
-		looked := false
-		err := c.socket.Read(func(fd uintptr) bool {
-			if looked {
-				return true // the system says that there is
-			}
-			looked = true
-			return readable(fd)
-		})
-		if !errors.Is(err, os.ErrDeadlineExceeded) || !c.reading.extend() {
-			return
-		}
 	}
 }
 
