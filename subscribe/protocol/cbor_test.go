@@ -68,7 +68,7 @@ func FuzzGuard(f *testing.F) {
 		var object map[string]json.RawMessage
 		if bytes.HasPrefix(bytes.TrimLeft(text, " \t\r\n"), []byte("{")) && json.Unmarshal(text, &object) == nil {
 			got := map[string]json.RawMessage{}
-			members(text, func(name string, v []byte) { got[strings.ToValidUTF8(name, "\ufffd")] = v })
+			members(text, func(name, v []byte) { got[strings.ToValidUTF8(string(name), "\ufffd")] = v })
 			if len(got) != len(object) && json.Valid(text) && bytes.Equal(text, bytes.ToValidUTF8(text, nil)) {
 				t.Fatalf("%s: %d members, expected %d", text, len(got), len(object))
 			}

@@ -200,24 +200,27 @@ func (o *object) add(key string, value json.RawMessage) bool {
 	return true
 }
 
-// readObject reads exactly one object. What is none encoding/json words.
+// readObject reads exactly one object.
 func readObject(data []byte, path string) (*object, *Invalid) {
-	if !Valid(data) {
-		return nil, readWrong(data, path)
-	}
-	o := &object{path: path, fields: make([]field, 0, 8)}
+	o := &object{path: path}
+	return o, o.read(data)
+}
+
+// read takes the fields of exactly one object. What is none encoding/json words.
+func (o *object) read(data []byte) *Invalid {
+	o.fields = make([]field, 0, 6)
 	twice := ""
-	if !members(data, func(key string, value []byte) {
-		if !o.add(key, value) && twice == "" {
+	if !members(data, func(name, value []byte) {
+		if key := word(name); !o.add(key, value) && twice == "" {
 			twice = key
 		}
 	}) {
-		return nil, &Invalid{Code: BadMessage, Field: path, Message: "expected an object"}
+		return readWrong(data, o.path)
 	}
 	if twice != "" {
-		return nil, o.twice(twice)
+		return o.twice(twice)
 	}
-	return o, nil
+	return nil
 }
 
 func (o *object) twice(key string) *Invalid {

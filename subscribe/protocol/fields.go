@@ -71,7 +71,7 @@ func text(to *string) setter {
 		if raw[0] != '"' {
 			return wrongType(field, raw, "text")
 		}
-		*to = unquote(raw)
+		*to = word(unquoted(raw))
 		return nil
 	}
 }
@@ -87,7 +87,7 @@ func truth(to *bool) setter {
 
 func number(to *float64) setter {
 	return func(field string, raw json.RawMessage) *Invalid {
-		if raw[0] == 'n' || json.Unmarshal(raw, to) != nil {
+		if raw[0] == 'n' || !unmarshalField(to, raw) {
 			return wrongType(field, raw, "a number")
 		}
 		return nil

@@ -23,8 +23,8 @@ func Guard(text []byte, subscriptions int) *Invalid {
 		return guardValues(text)
 	}
 	var problem *Invalid
-	members(text, func(name string, value []byte) {
-		if name != "subscriptions" {
+	members(text, func(name, value []byte) {
+		if string(name) != "subscriptions" {
 			return
 		}
 		n := 0
@@ -54,8 +54,6 @@ func guardValues(text []byte) *Invalid {
 // SaysHello reports whether a message is a hello, even one that is wrong.
 func SaysHello(text []byte) bool {
 	hello := false
-	if Valid(text) {
-		members(text, func(name string, value []byte) { hello = hello || name == "op" && unquote(value) == OpHello })
-	}
-	return hello
+	valid := members(text, func(name, value []byte) { hello = hello || string(name) == "op" && unquote(value) == OpHello })
+	return valid && hello
 }

@@ -72,20 +72,18 @@ func Operation(m any) string {
 // AppendMessage appends a message other than a notification: op first, whatever
 // its Op field says, then its fields, as AppendJSON does.
 func AppendMessage(dst []byte, m any) []byte {
-	from := len(dst)
-	return plain(appendMessage(dst, m), from)
+	return asJSON.appendMessage(dst, m)
 }
 
 // AppendMessageCBOR appends it in CBOR. It uses the room of text.
 func AppendMessageCBOR(dst []byte, m any, text []byte) (_, used []byte) {
-	text = appendMessage(text[:0], m)
+	text = forSeal.appendMessage(text[:0], m)
 	return AppendCBOR(dst, text), text
 }
 
-func appendMessage(dst []byte, m any) []byte {
-	dst = append(dst, `{"op":`...)
-	dst = AppendText(dst, Operation(m))
-	dst, _ = appendFields(dst, reflect.ValueOf(m).Elem(), true, 0)
+func (e encoder) appendMessage(dst []byte, m any) []byte {
+	dst = append(append(append(dst, `{"op":"`...), Operation(m)...), '"')
+	dst, _ = e.appendFields(dst, reflect.ValueOf(m).Elem(), true, 0)
 	return append(dst, '}')
 }
 
@@ -93,32 +91,29 @@ func appendMessage(dst []byte, m any) []byte {
 // with null for numbers that are not finite (encoding/json refuses the whole
 // value), and without escaping <, > and &.
 func AppendJSON(dst []byte, v any) []byte {
-	from := len(dst)
-	return plain(appendValue(dst, reflect.ValueOf(v), 0), from)
+	return asJSON.appendValue(dst, reflect.ValueOf(v), 0)
 }
 
 // Object returns any value as an object.
-func Object(v any) []byte { return Seal(appendValue(nil, reflect.ValueOf(v), 0)) }
+func Object(v any) []byte { return Seal(forSeal.appendValue(nil, reflect.ValueOf(v), 0)) }
 
-// plain makes JSON of the text for Seal that begins in b.
-func plain(b []byte, from int) []byte {
-	text := b[from:]
-	if object := Seal(text); IsCBOR(object) {
-		return appendObject(b[:from], object, false)
-	}
-	return b
+// encoder writes values as text.
+type encoder struct {
+	words bool // for Seal: numbers that are not finite are words; else they are null
 }
+
+var asJSON, forSeal = encoder{}, encoder{words: true}
 
 // maxNesting bounds the values that are encoded: no message is as deep, and a
 // value that contains itself ends.
 const maxNesting = 64
 
-func appendValue(dst []byte, v reflect.Value, depth int) []byte {
+func (e encoder) appendValue(dst []byte, v reflect.Value, depth int) []byte {
 	if !v.IsValid() || depth > maxNesting {
 		return append(dst, "null"...)
 	}
 	if kind := v.Kind(); v.Type().PkgPath() != "" || kind == reflect.Interface || kind == reflect.Pointer || kind == reflect.Struct { // others have no methods
-		if out, ok := appendMarshaler(dst, v); ok {
+		if out, ok := e.appendMarshaler(dst, v); ok {
 			return out
 		}
 	}
@@ -129,20 +124,21 @@ func appendValue(dst []byte, v reflect.Value, depth int) []byte {
 		return strconv.AppendInt(dst, v.Int(), 10)
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
 		return strconv.AppendUint(dst, v.Uint(), 10)
-	case reflect.Float32:
-		return AppendWord(dst, v.Float(), 32)
-	case reflect.Float64:
-		return AppendWord(dst, v.Float(), 64)
+	case reflect.Float32, reflect.Float64:
+		if e.words {
+			return AppendWord(dst, v.Float(), v.Type().Bits())
+		}
+		return AppendFloatBits(dst, v.Float(), v.Type().Bits())
 	case reflect.String:
 		return AppendText(dst, v.String())
 	case reflect.Interface, reflect.Pointer:
-		return appendValue(dst, v.Elem(), depth+1)
+		return e.appendValue(dst, v.Elem(), depth+1)
 	case reflect.Struct:
 		dst = append(dst, '{')
-		dst, _ = appendFields(dst, v, false, depth)
+		dst, _ = e.appendFields(dst, v, false, depth)
 		return append(dst, '}')
 	case reflect.Map:
-		return appendMap(dst, v, depth)
+		return e.appendMap(dst, v, depth)
 	case reflect.Slice:
 		if v.IsNil() {
 			return append(dst, "null"...)
@@ -150,24 +146,21 @@ func appendValue(dst []byte, v reflect.Value, depth int) []byte {
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes()), '"')
 		}
-		return appendList(dst, v, depth)
+		return e.appendList(dst, v, depth)
 	case reflect.Array:
-		return appendList(dst, v, depth)
+		return e.appendList(dst, v, depth)
 	}
 	return append(dst, "null"...)
 }
 
 // appendMarshaler appends what encodes itself: raw JSON, times, names.
-func appendMarshaler(dst []byte, v reflect.Value) ([]byte, bool) {
+func (e encoder) appendMarshaler(dst []byte, v reflect.Value) ([]byte, bool) {
 	if !v.CanInterface() || (v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface) && v.IsNil() {
 		return dst, false
 	}
 	switch m := v.Interface().(type) {
 	case json.RawMessage:
-		if m == nil {
-			return append(dst, "null"...), true
-		}
-		return appendObject(dst, m, true), true
+		return e.appendRaw(dst, m), true
 	case json.Marshaler:
 		if b, err := m.MarshalJSON(); err == nil {
 			return append(dst, b...), true
@@ -182,19 +175,26 @@ func appendMarshaler(dst []byte, v reflect.Value) ([]byte, bool) {
 	return dst, false
 }
 
-func appendList(dst []byte, v reflect.Value, depth int) []byte {
+func (e encoder) appendRaw(dst, object []byte) []byte {
+	if object == nil {
+		return append(dst, "null"...)
+	}
+	return appendObject(dst, object, e.words)
+}
+
+func (e encoder) appendList(dst []byte, v reflect.Value, depth int) []byte {
 	dst = append(dst, '[')
 	for i := range v.Len() {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendValue(dst, v.Index(i), depth+1)
+		dst = e.appendValue(dst, v.Index(i), depth+1)
 	}
 	return append(dst, ']')
 }
 
 // appendMap appends a map, its keys in order.
-func appendMap(dst []byte, v reflect.Value, depth int) []byte {
+func (e encoder) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 	if v.IsNil() {
 		return append(dst, "null"...)
 	}
@@ -207,7 +207,7 @@ func appendMap(dst []byte, v reflect.Value, depth int) []byte {
 		}
 		dst = AppendText(dst, fmt.Sprint(k))
 		dst = append(dst, ':')
-		dst = appendValue(dst, v.MapIndex(k), depth+1)
+		dst = e.appendValue(dst, v.MapIndex(k), depth+1)
 	}
 	return append(dst, '}')
 }
@@ -219,6 +219,7 @@ type structField struct {
 	embedded            bool   // its own fields are written instead
 	omitEmpty, omitZero bool
 	op                  bool // it is called op
+	text, raw           bool // it is a string, a json.RawMessage
 }
 
 // structFields are those of types that were written already.
@@ -241,6 +242,7 @@ func fieldsOf(t reflect.Type) []structField {
 		all = append(all, structField{
 			index: i, name: string(AppendText(nil, name)) + ":", embedded: embedded,
 			omitEmpty: has("omitempty"), omitZero: has("omitzero"), op: name == "op",
+			text: field.Type == reflect.TypeFor[string](), raw: field.Type == reflect.TypeFor[json.RawMessage](),
 		})
 	}
 	structFields.Store(t, all)
@@ -262,7 +264,7 @@ func jsonName(field reflect.StructField) string {
 // appendFields appends the exported fields of a struct, those of embedded
 // structs among them. more says that a field stands before them; the field op
 // is then left out. It reports whether a field stands there now.
-func appendFields(dst []byte, v reflect.Value, more bool, depth int) ([]byte, bool) {
+func (e encoder) appendFields(dst []byte, v reflect.Value, more bool, depth int) ([]byte, bool) {
 	skipOp := more
 	fields := fieldsOf(v.Type())
 	for i := range fields {
@@ -270,7 +272,7 @@ func appendFields(dst []byte, v reflect.Value, more bool, depth int) ([]byte, bo
 		value := v.Field(f.index)
 		switch {
 		case f.embedded:
-			dst, more = appendFields(dst, value, more, depth+1)
+			dst, more = e.appendFields(dst, value, more, depth+1)
 			continue
 		case skipOp && f.op, f.omitEmpty && isEmpty(value), f.omitZero && value.IsZero():
 			continue
@@ -280,7 +282,14 @@ func appendFields(dst []byte, v reflect.Value, more bool, depth int) ([]byte, bo
 		}
 		more = true
 		dst = append(dst, f.name...)
-		dst = appendValue(dst, value, depth+1)
+		switch {
+		case f.text:
+			dst = AppendText(dst, value.String())
+		case f.raw:
+			dst = e.appendRaw(dst, value.Bytes())
+		default:
+			dst = e.appendValue(dst, value, depth+1)
+		}
 	}
 	return dst, more
 }

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"bytes"
 	"encoding/json"
 	"math"
 	"net/netip"
@@ -151,6 +152,17 @@ func TestAppendNotify(t *testing.T) {
 
 // appendMessageOf encodes a notification by its tags.
 func appendMessageOf(n *Notify) []byte {
-	dst, _ := appendFields([]byte(`{"op":"notify"`), reflect.ValueOf(n).Elem(), true, 0)
+	dst, _ := asJSON.appendFields([]byte(`{"op":"notify"`), reflect.ValueOf(n).Elem(), true, 0)
 	return append(dst, '}')
+}
+
+// TestBodyStaysAsItIs: a body with the letters of a number that is not finite keeps
+// its own numbers.
+func TestBodyStaysAsItIs(t *testing.T) {
+	body := []byte(`{"film":"Infinity","serial":123456789012345678901234567890,"price":1.10}`)
+	for _, m := range []any{&Request{Body: body}, &Task{Body: body}, &Done{Body: body}, &Progress{Progress: body}, &Reply{Result: RawResult(body)}} {
+		if got := AppendMessage(nil, m); !bytes.Contains(got, body) {
+			t.Errorf("%s, expected %s in it", got, body)
+		}
+	}
 }

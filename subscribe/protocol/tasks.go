@@ -241,60 +241,58 @@ func (o *object) taskMessage(op string) (any, *Invalid) {
 // The messages of which there are many are read without a list of their fields.
 
 func (o *object) takeRequest(m *Request) *Invalid {
-	return o.each(func(key string) setter {
+	return o.each(func(key string, value []byte) *Invalid {
 		switch key {
 		case "id":
-			return text(&m.ID)
+			return text(&m.ID)(key, value)
 		case "queue":
-			return text(&m.Queue)
+			return text(&m.Queue)(key, value)
 		case "body":
-			return raw(&m.Body)
+			return raw(&m.Body)(key, value)
 		case "ttl":
-			return pointer(&m.TTL, number)
+			return pointer(&m.TTL, number)(key, value)
 		case "key":
-			return text(&m.Key)
+			return text(&m.Key)(key, value)
 		}
 		return nil
 	})
 }
 
 func (o *object) takeDone(m *Done) *Invalid {
-	return o.each(func(key string) setter {
+	return o.each(func(key string, value []byte) *Invalid {
 		switch key {
 		case "task":
-			return text(&m.Task)
+			return text(&m.Task)(key, value)
 		case "body":
-			return raw(&m.Body)
+			return raw(&m.Body)(key, value)
 		case "error":
-			return taskError(&m.Error)
+			return taskError(&m.Error)(key, value)
 		case "progress":
-			return raw(&m.Progress)
+			return raw(&m.Progress)(key, value)
 		}
 		return nil
 	})
 }
 
 func (o *object) takeAck(m *Ack) *Invalid {
-	return o.each(func(key string) setter {
+	return o.each(func(key string, value []byte) *Invalid {
 		switch key {
 		case "source":
-			return text(&m.Source)
+			return text(&m.Source)(key, value)
 		case "num":
-			return count(&m.Num)
+			return count(&m.Num)(key, value)
 		case "key":
-			return text(&m.Key)
+			return text(&m.Key)(key, value)
 		}
 		return nil
 	})
 }
 
-// each decodes the fields for which there is a setter.
-func (o *object) each(setterOf func(key string) setter) *Invalid {
-	for i := range o.fields {
-		if set := setterOf(o.fields[i].key); set != nil {
-			if problem := set(o.field(o.fields[i].key), o.fields[i].value); problem != nil {
-				return problem
-			}
+// each decodes a message's fields, up to the first that is wrong.
+func (o *object) each(decode func(key string, value []byte) *Invalid) *Invalid {
+	for _, f := range o.fields {
+		if problem := decode(f.key, f.value); problem != nil {
+			return problem
 		}
 	}
 	return nil

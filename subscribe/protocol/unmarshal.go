@@ -10,72 +10,81 @@ import (
 
 // Unmarshal decodes a message into a struct as json.Unmarshal does, in one pass over
 // what is plain: texts, numbers, truths and raw values. These are parts of text, which
-// must stay as it is. Names are those of the tags, to the letter.
+// must stay as it is. Names are those of the tags, to the letter. After an error the
+// struct may be filled in part.
 func Unmarshal(text []byte, to any) error {
 	v := reflect.ValueOf(to).Elem()
 	fields := readableFields(v.Type())
-	if fields == nil || !Valid(text) {
-		return json.Unmarshal(text, to) // or says what is wrong
-	}
-	good := true
-	if !members(text, func(name string, value []byte) {
-		if at, known := fields[name]; known && good {
-			good = unmarshalField(v.Field(at), value)
+	good := fields != nil
+	if !good || !members(text, func(name, value []byte) {
+		for i := range fields {
+			if fields[i] == string(name) {
+				good = good && unmarshalField(v.Field(i).Addr().Interface(), value)
+				return
+			}
 		}
 	}) || !good {
-		return json.Unmarshal(text, to)
+		return json.Unmarshal(text, to) // or says what is wrong
 	}
 	return nil
 }
 
-// fieldsByName are the fields of types that were read already, by name; nil for what is
-// left to encoding/json.
-var fieldsByName sync.Map // reflect.Type → map[string]int
+// fieldNames are those of types that were read already; nil for what is left to
+// encoding/json.
+var fieldNames sync.Map // reflect.Type → []string
 
-func readableFields(t reflect.Type) map[string]int {
-	if known, found := fieldsByName.Load(t); found {
-		return known.(map[string]int)
+func readableFields(t reflect.Type) []string {
+	if known, found := fieldNames.Load(t); found {
+		return known.([]string)
 	}
-	var all map[string]int
+	var all []string
 	if t.Kind() == reflect.Struct && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
-		all = map[string]int{}
-		for i := range t.NumField() {
-			name := jsonName(t.Field(i))
-			if name == "" || t.Field(i).Anonymous {
+		for field := range t.Fields() {
+			name := jsonName(field)
+			if name == "" || field.Anonymous {
 				all = nil
 				break
 			}
-			all[name] = i
+			all = append(all, name)
 		}
 	}
-	fieldsByName.Store(t, all)
+	fieldNames.Store(t, all)
 	return all
 }
 
-var rawType = reflect.TypeFor[json.RawMessage]()
-
 // unmarshalField decodes a value that is valid; false: it is not of that type.
-func unmarshalField(v reflect.Value, value []byte) bool {
-	isText := value[0] == '"' && utf8.Valid(value)
-	switch kind := v.Kind(); {
-	case v.Type() == rawType:
-		v.SetBytes(value[:len(value):len(value)])
+func unmarshalField(field any, value []byte) bool {
+	var err error
+	first := value[0]
+	switch to := field.(type) {
+	case *json.RawMessage:
+		*to = value[:len(value):len(value)]
 		return true
-	case v.Type().PkgPath() != "":
-	case kind == reflect.String && isText:
-		v.SetString(unquote(value))
-		return true
-	case kind == reflect.Bool && (value[0] == 't' || value[0] == 'f'):
-		v.SetBool(value[0] == 't')
-		return true
-	case kind == reflect.Uint64 && isDigit(value[0]):
-		n, err := strconv.ParseUint(string(value), 10, 64)
-		v.SetUint(n)
-		return err == nil
-	case kind == reflect.Float64 && (isDigit(value[0]) || value[0] == '-'):
-		f, err := strconv.ParseFloat(string(value), 64)
-		v.SetFloat(f)
-		return err == nil
+	case *string:
+		if first == '"' && utf8.Valid(value) {
+			*to = word(unquoted(value))
+			return true
+		}
+	case *bool:
+		if first == 't' || first == 'f' {
+			*to = first == 't'
+			return true
+		}
+	case **bool:
+		if first == 't' || first == 'f' {
+			*to = new(first == 't')
+			return true
+		}
+	case *uint64:
+		if isDigit(first) {
+			*to, err = strconv.ParseUint(string(value), 10, 64)
+			return err == nil
+		}
+	case *float64:
+		if isDigit(first) || first == '-' {
+			*to, err = strconv.ParseFloat(string(value), 64)
+			return err == nil
+		}
 	}
-	return json.Unmarshal(value, v.Addr().Interface()) == nil
+	return json.Unmarshal(value, field) == nil
 }

@@ -1,6 +1,9 @@
 package protocol
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // maxDepth is how deep JSON may be, as encoding/json has it.
 const maxDepth = 10_000
@@ -9,6 +12,17 @@ const maxDepth = 10_000
 // eight bytes at a time, and most of what comes is texts and numbers.
 func Valid(text []byte) bool {
 	end, ok := validValue(text, skipBlanks(text, 0), 0)
+	return ok && skipBlanks(text, end) == len(text)
+}
+
+// members reports whether text is an object in JSON. It calls found for each member, in
+// order, up to the first fault.
+func members(text []byte, found func(name, value []byte)) bool {
+	i := skipBlanks(text, 0)
+	if i == len(text) || text[i] != '{' {
+		return false
+	}
+	end, ok := validMembers(text, skipBlanks(text, i+1), 1, found)
 	return ok && skipBlanks(text, end) == len(text)
 }
 
@@ -21,7 +35,7 @@ func validValue(text []byte, i, depth int) (end int, ok bool) {
 	case c == '"':
 		return validText(text, i+1)
 	case c == '{':
-		return validMembers(text, skipBlanks(text, i+1), depth+1)
+		return validMembers(text, skipBlanks(text, i+1), depth+1, nil)
 	case c == '[':
 		return validElements(text, skipBlanks(text, i+1), depth+1)
 	case c == '-' || isDigit(c):
@@ -35,19 +49,25 @@ func validValue(text []byte, i, depth int) (end int, ok bool) {
 	return i, false
 }
 
-func validMembers(text []byte, i, depth int) (end int, ok bool) {
+func validMembers(text []byte, i, depth int, found func(name, value []byte)) (end int, ok bool) {
 	if i < len(text) && text[i] == '}' {
 		return i + 1, depth <= maxDepth
 	}
 	for i < len(text) && text[i] == '"' {
+		from := i
 		if i, ok = validText(text, i+1); !ok {
 			return i, false
 		}
+		name := text[from:i]
 		if i = skipBlanks(text, i); i >= len(text) || text[i] != ':' {
 			return i, false
 		}
-		if i, ok = validValue(text, skipBlanks(text, i+1), depth); !ok {
+		from = skipBlanks(text, i+1)
+		if i, ok = validValue(text, from, depth); !ok {
 			return i, false
+		}
+		if found != nil {
+			found(unquoted(name), text[from:i])
 		}
 		if i = skipBlanks(text, i); i >= len(text) || text[i] != ',' {
 			return i + 1, i < len(text) && text[i] == '}'
@@ -104,21 +124,27 @@ func validText(text []byte, i int) (end int, ok bool) {
 
 // skipPlain returns where the next quote, backslash or control character is.
 func skipPlain(text []byte, i int) int {
-	const (
-		ones  = 0x0101010101010101
-		highs = 0x8080808080808080
-	)
-	for ; i+8 <= len(text); i += 8 {
-		w := binary.LittleEndian.Uint64(text[i:])
-		quote, slash := w^ones*'"', w^ones*'\\'
-		if ((w-ones*' ')&^w|(quote-ones)&^quote|(slash-ones)&^slash)&highs != 0 {
-			break
+	at := func(b []byte) uint64 { return special(binary.LittleEndian.Uint64(b)) }
+	for rest := text[i:]; len(rest) >= 8; i = len(text) - len(rest) {
+		if found := at(rest); found != 0 {
+			return i + bits.TrailingZeros64(found)/8
+		}
+		for rest = rest[8:]; len(rest) > 32 && at(rest)|at(rest[8:])|at(rest[16:])|at(rest[24:]) == 0; {
+			rest = rest[32:]
 		}
 	}
 	for i < len(text) && text[i] >= ' ' && text[i] != '"' && text[i] != '\\' {
 		i++
 	}
 	return i
+}
+
+// special returns 0 if none of eight bytes is a quote, a backslash or a control
+// character. Else its lowest bit is in the first that is.
+func special(w uint64) uint64 {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	// With its bit 1 turned, a quote is the next after the control characters.
+	return (((w ^ ones*2) - ones*(' '+1)) | ((w ^ ones*'\\') - ones)) &^ w & highs
 }
 
 func validNumber(text []byte, i int) (end int, ok bool) {

@@ -3,32 +3,11 @@ package protocol
 import (
 	"bytes"
 	"encoding/json"
-	"slices"
 	"strings"
 )
 
 // The functions of this file walk over JSON that Valid has accepted, in
 // place, and so may take its grammar for granted.
-
-// members calls found for each member of an object, in order. It reports
-// whether the text is an object.
-func members(text []byte, found func(name string, value []byte)) bool {
-	i := skipBlanks(text, 0)
-	if i >= len(text) || text[i] != '{' {
-		return false
-	}
-	for i = skipBlanks(text, i+1); i < len(text) && text[i] != '}'; {
-		end := skipValue(text, i)
-		name := unquote(text[i:end])
-		i = skipBlanks(text, skipBlanks(text, end)+1) // the colon
-		end = skipValue(text, i)
-		found(name, text[i:end])
-		if i = skipBlanks(text, end); i < len(text) && text[i] == ',' {
-			i = skipBlanks(text, i+1)
-		}
-	}
-	return true
-}
 
 // elements calls found for each element of an array, in order. It reports
 // whether the text is an array.
@@ -93,27 +72,37 @@ func skipText(text []byte, i int) int {
 }
 
 // unquote returns what a JSON string says.
-func unquote(text []byte) string {
+func unquote(text []byte) string { return string(unquoted(text)) }
+
+// unquoted is unquote that copies only a string with escapes.
+func unquoted(text []byte) []byte {
 	if len(text) >= 2 && bytes.IndexByte(text, '\\') < 0 {
-		text = text[1 : len(text)-1]
-		if word, often := words[string(text)]; often {
-			return word
-		}
-		return string(text)
+		return text[1 : len(text)-1]
 	}
 	var s string
 	_ = json.Unmarshal(text, &s) // it is valid
-	return s
+	return []byte(s)
 }
 
-// words are those that come so often that they are not made each time.
-var words = func() map[string]string {
-	all := map[string]string{}
-	for _, w := range slices.Concat(clientOps, []string{
-		"op", "id", "queue", "body", "ttl", "key", "task", "source", "num", "left", "from", "again", "ahead", "result", "ok", "error",
-		OpAccepted, OpTask, OpCancelled, OpProgress, OpReply,
-	}) {
-		all[w] = w
+// word returns b as a string, which is not made anew for the most frequent ones.
+func word(b []byte) string {
+	if len(b) < len(words) {
+		for _, w := range words[len(b)] {
+			if w[0] == b[0] && w == string(b) {
+				return w
+			}
+		}
 	}
-	return all
-}()
+	return string(b)
+}
+
+// words are those, by length.
+var words = [...][]string{
+	2: {"op", "id"},
+	3: {"key", OpAck, "ttl", "num"},
+	4: {"body", OpTask, OpDone},
+	5: {"queue", OpReply},
+	6: {"source", OpNotify},
+	7: {OpRequest},
+	8: {OpAccepted},
+}
