@@ -82,21 +82,34 @@ type parts struct {
 
 	mu         sync.Mutex
 	half, look time.Duration
-	left       int // of them after the present one
+	left       int       // of them after the present one
+	ends       time.Time // of the present one
+	armed      time.Time // what is set beneath: ends, or earlier
 }
 
-// begin sets the deadline anew.
+// begin sets the deadline anew. Most deadlines are put off long before they pass, so one
+// that is put off is set beneath only when the earlier one has passed.
 func (p *parts) begin(t time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	whole := time.Until(t)
 	if t.IsZero() || whole <= 0 {
 		p.left = 0
-		return p.set(t)
+		return p.arm(t)
 	}
 	p.look = min(lookFor, whole/10)
 	p.half, p.left = (whole-p.look)/2, 2
-	return p.set(time.Now().Add(p.half))
+	p.ends = t.Add(p.half - whole)
+	if early := p.ends.Sub(p.armed); 0 <= early && early < p.half {
+		return nil
+	}
+	return p.arm(p.ends)
+}
+
+// arm has the present part end at t. mu is held.
+func (p *parts) arm(t time.Time) error {
+	p.ends, p.armed = t, t
+	return p.set(t)
 }
 
 // extend goes on to the next part once one has passed. It reports false if there is
@@ -104,14 +117,17 @@ func (p *parts) begin(t time.Time) error {
 func (p *parts) extend() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.left == 0 {
+	switch {
+	case p.armed.Before(p.ends):
+		return p.arm(p.ends) == nil
+	case p.left == 0:
 		return false
 	}
 	more := p.half
 	if p.left--; p.left == 0 {
 		more = p.look
 	}
-	return p.set(time.Now().Add(more)) == nil
+	return p.arm(time.Now().Add(more)) == nil
 }
 
 // Listen returns a listener whose connections have deadlines that follow the

@@ -127,3 +127,21 @@ func TestInterrupt(t *testing.T) {
 		}
 	})
 }
+
+// TestMoved: a deadline that is put off, or brought forward, passes when it was said
+// to last.
+func TestMoved(t *testing.T) {
+	for _, last := range []time.Duration{time.Second, 3 * time.Second, 4 * time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b := net.Pipe()
+			defer a.Close()
+			defer b.Close()
+			c, began := New(a), time.Now()
+			c.SetReadDeadline(began.Add(3 * time.Second))
+			time.AfterFunc(time.Second/2, func() { c.SetReadDeadline(began.Add(last)) })
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(began) != last {
+				t.Errorf("%v after %v, expected the deadline after %v", err, time.Since(began), last)
+			}
+		})
+	}
+}
