@@ -1,14 +1,16 @@
 package spool
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
-	"go.etcd.io/bbolt"
-
 	"callboard/bridge/overlay"
+
+	"go.etcd.io/bbolt"
 )
 
 // plan is a change that goes to the disk as one transaction.
@@ -207,6 +209,9 @@ func (p *plan) apply(tx *bbolt.Tx) error {
 			return err
 		}
 	}
+	// bbolt splits its nodes when it commits. Keys out of order would each move half of
+	// all that came before.
+	slices.SortFunc(p.changes, func(a, b change) int { return bytes.Compare(a.key, b.key) })
 	for _, c := range p.changes {
 		if err := c.apply(tx); err != nil {
 			return err
