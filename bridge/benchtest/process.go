@@ -44,6 +44,7 @@ func serve(path string, what bridge.Config) error {
 		return err
 	}
 	what.Config = c
+	bridge.TuneCollector(c.Limits.Memory)
 	if os.Getenv("CALLBOARD_TEST_LOG") != "" && what.Logger == nil {
 		what.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}

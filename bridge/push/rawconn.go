@@ -25,7 +25,7 @@ const sendBuffer = 64 << 10
 // What a session reads at a time, in bytes; what is larger is read past the buffer. A
 // session that cannot be parked keeps its buffer, which therefore is small.
 const (
-	readBuffer     = 4 << 10
+	readBuffer     = 16 << 10
 	keptReadBuffer = 512
 )
 

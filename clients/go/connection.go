@@ -77,6 +77,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 			return together, nil
 		},
 		ReadBufferSize:    readBuffer,
+		WriteBufferSize:   maxFrame,
 		TLSClientConfig:   c.config.TLS,
 		HandshakeTimeout:  c.config.ConnectTimeout,
 		Subprotocols:      []string{c.subprotocol()},

@@ -9,6 +9,9 @@ import (
 // readBuffer is how much is read from a connection at a time, in bytes.
 const readBuffer = 16 << 10
 
+// maxFrame is the payload of a frame, in bytes; a larger message takes several.
+const maxFrame = 16 << 10
+
 // maxTogether is how much is written at a time, in bytes.
 const maxTogether = 64 << 10
 

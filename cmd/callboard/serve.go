@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"slices"
 
 	"callboard/bridge"
@@ -88,7 +87,7 @@ and --player-cfg add to it.`,
 				return err
 			}
 			plans.read(settings.Players, logger)
-			boundMemory(settings.Limits.Memory)
+			bridge.TuneCollector(settings.Limits.Memory)
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: plans.of, Stop: ctx.Done(), Logger: logger,
@@ -110,15 +109,6 @@ and --player-cfg add to it.`,
 			fmt.Fprintln(p.stdout, b.URL())
 			return b.Run(ctx)
 		},
-	}
-}
-
-// boundMemory has the garbage collector work harder where the process takes more
-// than limits.memory, as GOMEMLIMIT would if it were set. What is beyond it is for
-// messages and readings under way, which are bounded, and for the heap's own order.
-func boundMemory(limit int64) {
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(limit + limit/8 + 32<<20)
 	}
 }
 
