@@ -34,6 +34,18 @@ func TestValid(t *testing.T) {
 	}
 }
 
+// TestValidAtEachPlace: every byte is seen at every place of a long text.
+func TestValidAtEachPlace(t *testing.T) {
+	for at := 1; at <= 90; at++ {
+		for c := range 256 {
+			text := []byte(`"` + strings.Repeat("x", 90) + `"`)
+			if text[at] = byte(c); Valid(text) != json.Valid(text) {
+				t.Fatalf("%q: %v", text, Valid(text))
+			}
+		}
+	}
+}
+
 func FuzzValid(f *testing.F) {
 	for _, text := range jsonTexts {
 		f.Add([]byte(text))
