@@ -19,10 +19,9 @@ type inbound struct {
 	room chan struct{} // some have been taken
 
 	mu     sync.Mutex
-	merge  multicast.Merge[arrival]
-	ready  []arrival // in order
-	weight int       // of ready
-	free   [][]byte
+	merge  multicast.Merge[*arrival]
+	ready  []*arrival // in order
+	weight int        // of ready
 }
 
 // arrival is a frame as it came.
@@ -34,15 +33,35 @@ type arrival struct {
 	number   uint64 // of the datagram; 0: over the link
 }
 
+var spareArrivals = sync.Pool{New: func() any { return new(arrival) }}
+
+// newArrival returns one with a copy of a frame.
+func newArrival(frame []byte) *arrival {
+	a := spareArrivals.Get().(*arrival)
+	*a = arrival{buf: append(a.buf[:0], frame...), frame: len(frame), readings: a.readings[:0]}
+	return a
+}
+
+// recycle has arrivals used again.
+func recycle(all []*arrival) {
+	for _, a := range all {
+		if cap(a.buf) <= min(keptBuffer, 4*len(a.buf)+1024) { // else its weight says too little
+			spareArrivals.Put(a)
+		}
+	}
+	clear(all)
+}
+
 func newInbound(limit int) *inbound {
-	return &inbound{wake: make(chan struct{}, 1), room: make(chan struct{}, 1), merge: multicast.Merge[arrival]{Limit: limit}}
+	return &inbound{wake: make(chan struct{}, 1), room: make(chan struct{}, 1), merge: multicast.Merge[*arrival]{Limit: limit}}
 }
 
 // fromGroup takes a frame that came by multicast.
 func (in *inbound) fromGroup(a *multicast.Arrived) error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	at := arrival{buf: append(in.buffer(), a.Frame...), frame: len(a.Frame), stream: a.Stream, number: a.Number}
+	at := newArrival(a.Frame)
+	at.stream, at.number = a.Stream, a.Number
 	for _, r := range a.Readings {
 		at.buf = append(at.buf, r...)
 		at.readings = append(at.readings, len(at.buf))
@@ -56,7 +75,7 @@ func (in *inbound) fromLink(number uint32, content []byte, ended <-chan struct{}
 	for {
 		in.mu.Lock()
 		if in.weight <= maxReadAhead {
-			err := in.add(number, arrival{buf: append(in.buffer(), content...), frame: len(content)})
+			err := in.add(number, newArrival(content))
 			in.mu.Unlock()
 			return err
 		}
@@ -69,19 +88,10 @@ func (in *inbound) fromLink(number uint32, content []byte, ended <-chan struct{}
 	}
 }
 
-// buffer returns one for a frame. It is called with in.mu held, as add is.
-func (in *inbound) buffer() []byte {
-	if n := len(in.free); n > 0 {
-		b := in.free[n-1]
-		in.free = in.free[:n-1]
-		return b
-	}
-	return nil
-}
-
-func (in *inbound) add(number uint32, a arrival) error {
+// add takes a frame of either channel. mu is held.
+func (in *inbound) add(number uint32, a *arrival) error {
 	const each = 128
-	err := in.merge.Add(number, a, len(a.buf)+each, func(a arrival) {
+	err := in.merge.Add(number, a, len(a.buf)+each, func(a *arrival) {
 		in.ready = append(in.ready, a)
 		in.weight += len(a.buf) + each
 	})
@@ -105,7 +115,7 @@ func (in *inbound) complete(pair uint32) error {
 }
 
 // take returns the frames that are ready.
-func (in *inbound) take(into []arrival) []arrival {
+func (in *inbound) take(into []*arrival) []*arrival {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	taken := in.ready
@@ -113,26 +123,11 @@ func (in *inbound) take(into []arrival) []arrival {
 	return taken
 }
 
-// maxFree is how many buffers are kept for the next frames.
-const maxFree = 64
-
-// give takes buffers back.
-func (in *inbound) give(taken []arrival) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for i := range taken {
-		if len(in.free) < maxFree && cap(taken[i].buf) <= keptBuffer {
-			in.free = append(in.free, taken[i].buf[:0])
-		}
-		taken[i] = arrival{}
-	}
-}
-
 // deliver hands the session's frames to the handler, until it ends and none is
 // left.
 func (s *session) deliver() error {
 	decoder := frame.NewDecoder()
-	var taken []arrival
+	var taken []*arrival
 	for ended := false; !ended; {
 		select {
 		case <-s.in.wake:
@@ -143,7 +138,7 @@ func (s *session) deliver() error {
 		if err := s.hand(decoder, taken); err != nil {
 			return err
 		}
-		s.in.give(taken)
+		recycle(taken)
 		select {
 		case s.in.room <- struct{}{}:
 		default:
@@ -152,11 +147,10 @@ func (s *session) deliver() error {
 	return nil
 }
 
-func (s *session) hand(decoder *frame.Decoder, all []arrival) error {
+func (s *session) hand(decoder *frame.Decoder, all []*arrival) error {
 	var shared [][]byte
 	var last *arrival
-	for i := range all {
-		a := &all[i]
+	for _, a := range all {
 		shared = shared[:0]
 		start := a.frame
 		for _, end := range a.readings {

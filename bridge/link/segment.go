@@ -56,6 +56,7 @@ type Segment struct {
 	Group    Group   // closed when the links end
 	Rate     float64 // bits/s; default 200 Mbit/s
 	Datagram int     // bytes of the longest; default 1,400
+	Slow     int     // by how much its clock is slowed down, for measurements; default 1
 }
 
 // segment runs a broker's part in a segment: it owns the machine, and is the way of
@@ -65,6 +66,7 @@ type segment struct {
 	group Group
 	log   *slog.Logger
 	begun time.Time
+	slow  time.Duration // a factor
 	alarm Alarm
 	wake  chan struct{} // frames wait
 	queue []queued      // under links.queueMu
@@ -90,7 +92,8 @@ type queued struct {
 func newSegment(l *Links, cfg Segment) *segment {
 	g := &segment{
 		links: l, group: cfg.Group, log: l.cfg.Logger.With("segment", cfg.Group.Address().String()),
-		begun: time.Now(), wake: make(chan struct{}, 1), sessions: map[uint64]*session{}, rings: never,
+		begun: time.Now(), slow: time.Duration(max(cfg.Slow, 1)),
+		wake: make(chan struct{}, 1), sessions: map[uint64]*session{}, rings: never,
 	}
 	g.machine = multicast.NewSegment(multicast.Config{
 		Sender: multicast.SenderConfig{
@@ -185,7 +188,7 @@ func (g *segment) newAlarm() (Alarm, error) {
 	return newTimer(), nil
 }
 
-func (g *segment) now() time.Duration { return time.Since(g.begun) }
+func (g *segment) now() time.Duration { return time.Since(g.begun) / g.slow }
 
 // receive takes a datagram.
 func (g *segment) receive(from netip.Addr, datagram []byte, dropped uint32) {
@@ -245,7 +248,7 @@ func (g *segment) stepLocked(in multicast.Input) {
 	}
 	if at := g.machine.Deadline(); at < g.rings && g.alarm != nil {
 		g.rings = at
-		g.alarm.Set(max(at-g.now(), 0))
+		g.alarm.Set(max(at-g.now(), 0) * g.slow)
 	}
 }
 

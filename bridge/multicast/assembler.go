@@ -9,13 +9,29 @@ import (
 // assembler puts a stream's fragments together again, in the order of their
 // datagrams.
 type assembler struct {
-	begun bool // a first fragment has come: what was under way at the start is passed over
-	open  bool // a frame is being put together
-	frame []byte
+	begun  bool   // a first fragment has come: what was under way at the start is passed over
+	open   bool   // a frame is being put together
+	frames []byte // those that were handed over since release, then the open one
+	from   int    // where that begins
+}
+
+// keptFrames is how much memory an assembler keeps, bytes.
+const keptFrames = 256 << 10
+
+// release has the memory of the frames that were handed over used again.
+func (a *assembler) release() {
+	if a.from == 0 {
+		return
+	}
+	open := a.frames[a.from:]
+	if cap(a.frames) > keptFrames {
+		a.frames = nil
+	}
+	a.frames, a.from = append(a.frames[:0], open...), 0
 }
 
 // take hands what a datagram completes to whole: it is a part of the fragments, or
-// memory of its own. The fragments have been checked.
+// valid until release. The fragments have been checked.
 func (a *assembler) take(fragments []byte, whole func(frame []byte) error) error {
 	for at := 0; at < len(fragments); {
 		head := binary.BigEndian.Uint16(fragments[at:])
@@ -30,7 +46,7 @@ func (a *assembler) take(fragments []byte, whole func(frame []byte) error) error
 			return errors.New("a series goes on that has not begun")
 		case !first && !a.open:
 			continue
-		case len(a.frame)+n > MaxSeries:
+		case len(a.frames)-a.from+n > MaxSeries:
 			return fmt.Errorf("a series of more than %d bytes", MaxSeries)
 		}
 		a.begun = true
@@ -40,11 +56,12 @@ func (a *assembler) take(fragments []byte, whole func(frame []byte) error) error
 			err = whole(fragment)
 		case last:
 			a.open = false
-			err = whole(append(a.frame, fragment...))
-			a.frame = nil // it is who took it's
+			a.frames = append(a.frames, fragment...)
+			err = whole(a.frames[a.from:])
+			a.from = len(a.frames)
 		default:
 			a.open = true
-			a.frame = append(a.frame, fragment...)
+			a.frames = append(a.frames, fragment...)
 		}
 		if err != nil {
 			return err

@@ -281,6 +281,7 @@ func (g *Segment) stepSender(in Input) {
 func (g *Segment) stepMember(f *following, in Input) {
 	m := f.member
 	m.Step(g.now, in)
+	f.parts.release()
 	for _, out := range m.Outputs() {
 		d, ok := out.(*delivered)
 		if !ok {

@@ -7,6 +7,7 @@ package multicast
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -23,6 +24,7 @@ const (
 	minWindow      = 16     // datagrams
 	maxWindow      = 2048
 	maxMembers     = 64
+	shortQueue     = 64   // series; up to here the queue moves up, so that its memory is used again
 	maxNACKs       = 2000 // that are taken from one member in a second
 	maxDatagrams   = 1 << 32
 	firstWait      = 10 * time.Second // until who was turned off may join again
@@ -198,10 +200,9 @@ func (s *Sender) finish() {
 	if s.now >= s.beatAt && s.heard() {
 		s.heartbeat()
 	}
-	for i := range s.queue {
-		if w := &s.queue[i]; !w.kept {
-			w.rest, w.kept = append([]byte(nil), w.rest...), true
-		}
+	for i := len(s.queue) - 1; i >= 0 && !s.queue[i].kept; i-- { // those of this step
+		w := &s.queue[i]
+		w.rest, w.kept = append([]byte(nil), w.rest...), true
 	}
 }
 
@@ -306,7 +307,12 @@ func (s *Sender) sendData() {
 		s.queued -= n
 		free -= fragmentHead + n
 	}
-	s.queue = append(s.queue[:0], s.queue[completed:]...)
+	if len(s.queue) <= shortQueue {
+		s.queue = slices.Delete(s.queue, 0, completed)
+	} else {
+		clear(s.queue[:completed])
+		s.queue = s.queue[completed:]
+	}
 	s.done += uint64(completed)
 	n := s.transmit(slot, false)
 	s.share -= n

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -8,18 +9,25 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
+	"unsafe"
+
+	"callboard/bridge/link"
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
-
-	"callboard/bridge/link"
 )
 
-// batch is how many datagrams one call sends or receives.
-const batch = 64
+// Datagrams of one length that follow each other to one address go through the kernel
+// as one run (UDP_SEGMENT, UDP_GRO). On the wire each is by itself.
+const (
+	batch       = 16 // runs that one call sends or receives
+	maxRun      = 64 // datagrams
+	maxRunBytes = 65535 - ipHeads
+)
 
 // Segment is a broker's sockets on a segment: one that the group's datagrams come
 // to, and one of its own, that sends and takes statuses.
@@ -32,7 +40,8 @@ type Segment struct {
 	to    net.UDPAddr // the group
 
 	mu       sync.Mutex
-	messages []ipv4.Message // of Send
+	messages [batch]ipv4.Message // of Send
+	runs     bool                // the kernel takes them
 	closed   bool
 }
 
@@ -41,6 +50,7 @@ type socket struct {
 	conn   *net.UDPConn
 	packet *ipv4.PacketConn
 	window int
+	runs   bool // the kernel knows them
 }
 
 // Open joins the segment. Its errors say what is wrong with the interface.
@@ -82,6 +92,7 @@ func open(cfg Config) (_ *Segment, err error) {
 	if s.own, err = listen(netip.AddrPortFrom(netip.IPv4Unspecified(), 0), false); err != nil {
 		return nil, err
 	}
+	s.runs = s.own.runs
 	s.port = uint16(s.own.conn.LocalAddr().(*net.UDPAddr).Port)
 	if err = errors.Join(s.sendFrom(), s.own.packet.SetMulticastLoopback(true), s.own.packet.SetMulticastTTL(1)); err != nil {
 		return nil, fmt.Errorf("sending to the group: %w", err)
@@ -126,10 +137,13 @@ func addressOf(i *net.Interface) ([4]byte, error) {
 
 // listen opens a socket. Brokers of one machine share the group's port.
 func listen(address netip.AddrPort, shared bool) (*socket, error) {
-	buffer := 0
+	buffer, runs := 0, false
 	control := func(_, _ string, raw syscall.RawConn) error {
 		var err error
-		failed := raw.Control(func(fd uintptr) { buffer, err = prepare(int(fd), shared) })
+		failed := raw.Control(func(fd uintptr) {
+			buffer, err = prepare(int(fd), shared)
+			runs = unix.SetsockoptInt(int(fd), unix.IPPROTO_UDP, unix.UDP_GRO, 1) == nil
+		})
 		return errors.Join(failed, err)
 	}
 	lc := net.ListenConfig{Control: control}
@@ -137,7 +151,7 @@ func listen(address netip.AddrPort, shared bool) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &socket{conn.(*net.UDPConn), ipv4.NewPacketConn(conn), window(buffer)}, nil
+	return &socket{conn.(*net.UDPConn), ipv4.NewPacketConn(conn), window(buffer), runs}, nil
 }
 
 // prepare sets what a socket is to have, and returns the size of its buffer.
@@ -182,23 +196,44 @@ func (s *Segment) Send(all []link.Datagram) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for len(all) > 0 && !s.closed {
-		n := min(len(all), batch)
-		for len(s.messages) < n {
-			s.messages = append(s.messages, ipv4.Message{Buffers: make([][]byte, 1)})
-		}
-		for i, d := range all[:n] {
-			m := &s.messages[i]
-			m.Buffers[0], m.Addr = d.Content, &s.to
-			if d.To.IsValid() {
-				m.Addr = net.UDPAddrFromAddrPort(d.To)
-			}
+		n := 0
+		for rest := all; n < batch && len(rest) > 0; n++ {
+			rest = s.pack(&s.messages[n], rest)
 		}
 		sent, err := s.own.packet.WriteBatch(s.messages[:n], 0)
-		if err != nil || sent <= 0 {
-			sent = 1 // the first one is lost
+		if len(s.messages[0].Buffers) > 1 && (errors.Is(err, unix.EIO) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EMSGSIZE)) {
+			s.runs = false // not by this interface
+			continue
 		}
-		all = all[sent:]
+		for _, m := range s.messages[:max(sent, 1)] { // after an error the first one is lost
+			all = all[len(m.Buffers):]
+		}
 	}
+}
+
+// pack makes a message of the first run, whose last datagram may be shorter. It returns
+// the datagrams that are left.
+func (s *Segment) pack(m *ipv4.Message, all []link.Datagram) []link.Datagram {
+	to, length := all[0].To, len(all[0].Content)
+	m.Buffers, m.OOB, m.Addr = append(m.Buffers[:0], all[0].Content), m.OOB[:0], &s.to
+	if to.IsValid() {
+		m.Addr = net.UDPAddrFromAddrPort(to)
+	}
+	for _, d := range all[1:min(len(all), maxRun)] {
+		n := len(m.Buffers)
+		if !s.runs || d.To != to || len(d.Content) > length || len(m.Buffers[n-1]) < length || (n+1)*length > maxRunBytes {
+			break
+		}
+		m.Buffers = append(m.Buffers, d.Content)
+	}
+	if len(m.Buffers) > 1 {
+		m.OOB = append(m.OOB, make([]byte, unix.CmsgSpace(2))...)
+		h := (*unix.Cmsghdr)(unsafe.Pointer(&m.OOB[0]))
+		h.Level, h.Type = unix.IPPROTO_UDP, unix.UDP_SEGMENT
+		h.SetLen(unix.CmsgLen(2))
+		binary.NativeEndian.PutUint16(m.OOB[unix.CmsgLen(0):], uint16(length))
+	}
+	return all[len(m.Buffers):]
 }
 
 // Receive implements link.Group.
@@ -232,7 +267,7 @@ func (s *Segment) Receive(take func(from netip.Addr, datagram []byte, dropped ui
 func (s *socket) receive(take func(from netip.Addr, index int, datagram []byte, dropped uint32)) error {
 	messages := make([]ipv4.Message, batch)
 	for i := range messages {
-		messages[i] = ipv4.Message{Buffers: [][]byte{make([]byte, 9216)}, OOB: make([]byte, 128)}
+		messages[i] = ipv4.Message{Buffers: [][]byte{make([]byte, maxRunBytes)}, OOB: make([]byte, 128)}
 	}
 	for {
 		n, err := s.packet.ReadBatch(messages, 0)
@@ -245,29 +280,33 @@ func (s *socket) receive(take func(from netip.Addr, index int, datagram []byte, 
 			if !ok || m.Flags&unix.MSG_TRUNC != 0 {
 				continue
 			}
-			index, dropped := control(m.OOB[:m.NN])
-			take(from.AddrPort().Addr().Unmap(), index, m.Buffers[0][:m.N], dropped)
+			index, length, dropped := control(m.OOB[:m.NN])
+			for datagram := range slices.Chunk(m.Buffers[0][:m.N], cmp.Or(length, maxRunBytes)) {
+				take(from.AddrPort().Addr().Unmap(), index, datagram, dropped)
+			}
 		}
 	}
 }
 
-// control reads the interface that a datagram came by, and how many its socket has
-// dropped.
-func control(oob []byte) (index int, dropped uint32) {
+// control reads the interface that a run came by, the length of its datagrams (0: it is
+// one), and how many its socket has dropped.
+func control(oob []byte) (index, length int, dropped uint32) {
 	for len(oob) > 0 {
 		h, data, rest, err := unix.ParseOneSocketControlMessage(oob)
 		if err != nil {
-			return index, dropped
+			return index, length, dropped
 		}
 		switch {
 		case h.Level == unix.IPPROTO_IP && h.Type == unix.IP_PKTINFO && len(data) >= 4:
 			index = int(binary.NativeEndian.Uint32(data))
+		case h.Level == unix.IPPROTO_UDP && h.Type == unix.UDP_GRO && len(data) >= 4:
+			length = int(binary.NativeEndian.Uint32(data))
 		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_RXQ_OVFL && len(data) >= 4:
 			dropped = binary.NativeEndian.Uint32(data)
 		}
 		oob = rest
 	}
-	return index, dropped
+	return index, length, dropped
 }
 
 // Close implements link.Group.

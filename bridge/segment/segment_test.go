@@ -3,16 +3,18 @@
 package segment
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"callboard/bridge/link"
+
+	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -107,6 +109,24 @@ func TestGroupAndOwn(t *testing.T) {
 	}
 	if one.Address() != group || one.Port() == two.Port() || one.Window() < minWindow || one.Window() > maxWindow {
 		t.Errorf("%v, ports %d and %d, window %d", one.Address(), one.Port(), two.Port(), one.Window())
+	}
+}
+
+// TestRuns: datagrams that go through the kernel together arrive as they were, and only
+// where they were sent.
+func TestRuns(t *testing.T) {
+	group := freeGroup(t)
+	one, two := loopback(t, group), loopback(t, group)
+	hears := receive(t, two)
+	for _, lengths := range [][]int{{9, 9, 5, 5, 9, 10, 1}, slices.Repeat([]int{8}, 130), slices.Repeat([]int{DefaultDatagram}, 50)} {
+		var all []link.Datagram
+		var want []string
+		for i, n := range lengths {
+			want = append(want, fmt.Sprintf("%*d", n, i))
+			all = append(all, link.Datagram{Content: []byte(want[i])})
+		}
+		one.Send(append(all, link.Datagram{To: netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), one.Port()), Content: []byte("me")}))
+		hears.expect(t, want...)
 	}
 }
 

@@ -153,7 +153,8 @@ func (b *broker) step(in multicast.Input) {
 				e.push(piece{message: out.Message})
 			}
 		case *multicast.Arrived:
-			a := *out
+			a := *out // it is looked at after further steps
+			a.Frame, a.Readings = bytes.Clone(a.Frame), [][]byte{bytes.Clone(a.Readings[0][:16])}
 			frames = append(frames, &a)
 		case *multicast.Complete:
 			complete = out
