@@ -64,7 +64,7 @@ build/nats-server: go.mod
 	$(GO) build -o $@ github.com/nats-io/nats-server/v2
 
 bench: build build/nats-server ## benchmarks beside the code, then the binary's own
-	@.ci/setup mosquitto
+	@.ci/setup mosquitto g++ libnorm-dev
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(BIN) bench match
 	$(BIN) bench push

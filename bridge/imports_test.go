@@ -79,7 +79,7 @@ var siblings = map[string]map[string]string{
 	},
 	"cmd": {
 		"callboard":       "callboard/bench callboard/bench/twins callboard/relay",
-		"callboard/bench": "callboard/bench/network callboard/bench/twins",
+		"callboard/bench": "callboard/bench/lan callboard/bench/network callboard/bench/twins",
 	},
 	"player": {
 		"client":    "deadline iface",
@@ -260,18 +260,19 @@ func TestPureRoomsImportNoWorld(t *testing.T) {
 // of what counts on monotonically, and what for: never for a deadline or a length
 // of time, which somebody who sets the clock would change.
 var wallClock = map[string]string{
-	"bridge/clock/clock.go":         "the broker's clock is made of it",
-	"bridge/gateway/gateway.go":     "the time that replies tell",
-	"bridge/link/link.go":           "where the count of dials begins",
-	"bridge/push/rosgraph/graph.go": "the time that messages tell",
-	"bridge/node/list.go":           "told: since when a link is up",
-	"bridge/spool/database.go":      "a file's name",
-	"player/client/request.go":      "the time that requests tell",
-	"player/run/mcapwriter.go":      "the time that a log tells",
-	"player/run/world.go":           "the same",
-	"player/server/server.go":       "the time that replies tell",
-	"cmd/callboard/patrol.go":       "told: the time of a coverage",
-	"bridge/benchtest/arrival.go":   "beside the kernel's stamp of a frame, which is of the wall clock",
+	"bridge/clock/clock.go":                 "the broker's clock is made of it",
+	"bridge/gateway/gateway.go":             "the time that replies tell",
+	"bridge/link/link.go":                   "where the count of dials begins",
+	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
+	"bridge/node/list.go":                   "told: since when a link is up",
+	"bridge/spool/database.go":              "a file's name",
+	"player/client/request.go":              "the time that requests tell",
+	"player/run/mcapwriter.go":              "the time that a log tells",
+	"player/run/world.go":                   "the same",
+	"player/server/server.go":               "the time that replies tell",
+	"cmd/callboard/patrol.go":               "told: the time of a coverage",
+	"cmd/callboard/bench/lan/peer_linux.go": "from one process to another",
+	"bridge/benchtest/arrival.go":           "beside the kernel's stamp of a frame, which is of the wall clock",
 }
 
 // TestWallClock: whoever sets the wall clock back or forward moves no deadline.

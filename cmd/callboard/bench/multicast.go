@@ -2,36 +2,48 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"callboard/bridge/multicast/multicasttest"
+	"callboard/cmd/callboard/bench/lan"
 )
 
 // multicast measures the multicast of a segment.
 func multicast() Workload {
 	return Workload{
 		Name:    "multicast",
-		Summary: "multicast between brokers of a segment, simulated",
-		About: `Measures the rules by which brokers of a segment multicast to each other and repair
-what is lost, in virtual time: the real code seals, sends, asks and merges, and
-only the network is simulated (1 Gbit/s, 200 ± 100 µs each way, in order). Loss is
-of each receiver alone, or of all at once. From message to delivery, what was
-repaired included:
+		Summary: "multicast between brokers of a segment; beside UDP, TCP and NORM",
+		About: `Measures how brokers of a segment multicast to each other and repair what is lost.
+The network has 1 Gbit/s and takes 200 ± 100 µs each way, in order. Loss is of each
+receiver alone, or of all at once. Delays are from message to delivery, repairs
+included. A loss, a double, or disorder of Callboard's is an error. Parts:
 
-  delay            of each delivery
-  NACKs            for each datagram that was lost
-  bytes            on the sender's and the members' wires, for each message, with
-                   the heads of Ethernet, IP and UDP
+  simulated    the rules in virtual time: the real code seals, sends, asks and merges
+  slowed       a process for each machine, in a network namespace of its own, and an
+               emulator between them. Network, rate (1,000/s) and timers are slowed
+               down, and delays divided by as much, so that a busy machine counts
+               little. TCP's timers are not slowed, which flatters it
+  live         the same in real time, and with a member that stalls
+  saturated    as fast as the processors allow, on a loopback
 
-A loss, a double, or disorder is an error.`,
+The last three have a broker's links beside plain UDP multicast, a TCP connection to
+each member, and NORM. Callboard's message is a reading in a sealed notification, the
+others' is bare. They take Linux and root (or unshare --map-root-user), NORM also g++
+and libnorm-dev; what cannot be run is left out. All parts take some ten minutes.`,
 		Examples: []string{
 			"callboard bench multicast",
-			"callboard bench multicast --deliveries 30000000 --json",
+			"callboard bench multicast --only saturated",
+			"callboard bench multicast --only simulated --deliveries 30000000 --json",
 		},
 		Parameters: []Parameter{
-			{"deliveries", "`N` of deliveries in each case", 100000},
-			{"bytes", "of a message, a `NUMBER`", 256},
+			{"only", "`PART` to measure: simulated, slowed, live or saturated (default all)", ""},
+			{"deliveries", "`N` of deliveries in each simulated case", 100000},
+			{"bytes", "of a simulated message, a `NUMBER`", 256},
+			{"messages", "`N` of them in each slowed case; other cases grow with it", 2000},
+			{"slow", "`FACTOR` by which the part slowed is slowed down", 50},
 			{"seed", "of the losses, a `NUMBER`", 1},
 		},
 		Run: runMulticast,
@@ -39,7 +51,8 @@ A loss, a double, or disorder is an error.`,
 }
 
 func runMulticast(ctx context.Context, v Values, report func(Result)) error {
-	for name, least := range map[string]int{"deliveries": 100, "bytes": 1, "seed": 0} {
+	lan.PeerIfAsked()
+	for name, least := range map[string]int{"deliveries": 100, "bytes": 1, "messages": 10, "slow": 1, "seed": 0} {
 		if v.Int(name) < least {
 			return fmt.Errorf("--%s is %d, expected at least %d", name, v.Int(name), least)
 		}
@@ -47,6 +60,27 @@ func runMulticast(ctx context.Context, v Values, report func(Result)) error {
 	if v.Int("bytes") > 500_000 {
 		return fmt.Errorf("--bytes is %d, expected up to 500000", v.Int("bytes"))
 	}
+	switch only := v.Text("only"); only {
+	case "simulated":
+		return simulateMulticast(ctx, v, report)
+	case "slowed", "live", "saturated":
+		return multicastOnLAN(ctx, v, report, only)
+	case "":
+	default:
+		return fmt.Errorf("--only is %q, expected simulated, slowed, live or saturated", only)
+	}
+	if err := simulateMulticast(ctx, v, report); err != nil {
+		return err
+	}
+	err := multicastOnLAN(ctx, v, report, "slowed", "live", "saturated")
+	if errors.Is(err, lan.ErrUnavailable) {
+		fmt.Fprintln(os.Stderr, "left out:", err)
+		return nil
+	}
+	return err
+}
+
+func simulateMulticast(ctx context.Context, v Values, report func(Result)) error {
 	for _, c := range multicastCases() {
 		c.Seed, c.Bytes, c.Messages = uint64(v.Int("seed")), v.Int("bytes"), max(1, v.Int("deliveries")/c.Members)
 		c.Stop = func() bool { return ctx.Err() != nil }

@@ -9,9 +9,11 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
+	"callboard/cmd/callboard/bench/lan"
 )
 
 func TestMain(m *testing.M) {
+	lan.PeerIfAsked()
 	benchtest.ServeIfAsked(bridge.Config{})
 	os.Exit(m.Run())
 }
