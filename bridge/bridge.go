@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"callboard/bridge/attach"
@@ -63,6 +64,8 @@ type Config struct {
 
 // Bridge is one broker.
 type Bridge struct {
+	lookingBack sync.Mutex // so that it takes one processor at most
+
 	config   Config
 	clock    clock.Clock
 	listener net.Listener
@@ -161,7 +164,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 	}
 	if b.side != nil {

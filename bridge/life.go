@@ -47,8 +47,7 @@ type life struct {
 // newLife makes a broker that has restored records. It can restore more before it
 // is built.
 func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
-	c := b.config.Config
-	matcher, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength})
+	matcher, err := b.newMatcher()
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,12 @@ func (s *Server) handler() http.Handler {
 		}))
 	}
 	for name, do := range s.config.Actions {
-		mux.Handle("POST /api/"+name, s.ours(s.allowed(s.action(do))))
+		mux.Handle("POST /api/"+name, s.ours(s.allowed(s.action(commandsAll, "commands to all robots", do))))
+	}
+	if s.config.LookBack != nil {
+		mux.Handle("POST /api/lookback", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
+			return s.config.LookBack(ctx, body, ctx.Value(grantKey{}).(attach.Grant))
+		}))))
 	}
 	api("worlds/{name}", http.HandlerFunc(s.world))
 	api("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -69,16 +74,19 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// action does something, if it is not a page of another site that asks for it.
-func (s *Server) action(do func(context.Context, []byte) (any, error)) http.Handler {
+func commandsAll(g *attach.Grant) bool { return g.Command && g.AllRobots() }
+
+// action does something, if the token allows that, and it is not a page of another site
+// that asks for it.
+func (s *Server) action(allows func(*attach.Grant) bool, what string, do func(context.Context, []byte) (any, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		grant := grantOf(r)
 		switch {
 		case !s.mayUse(r):
 			s.metrics.refused.Of("origin").Inc()
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own page, one of broker.origins, or none")
-		case !grant.AllRobots() || !grant.Command:
-			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token is not for commands to all robots")
+		case !allows(&grant):
+			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token is not for "+what)
 		default:
 			body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxAction))
 			if err != nil {

@@ -56,6 +56,9 @@ type Config struct {
 	Grid func(world string) *floorplan.Grid
 	// Words returns what conditions may name, at /api/words; nil: there is nothing.
 	Words func() any
+	// LookBack answers POST /api/lookback as one of Actions does, but for all who may
+	// subscribe; nil: nothing does.
+	LookBack func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
 	// Extra adds objects at /api/NAME, for those who may see all robots: what to
 	// give when asked; nil: none.
 	Extra map[string]func() any

@@ -27,6 +27,7 @@ type robot struct {
 	queue    *commands
 	drive    drive
 	bounds   bounds
+	past     past
 
 	mu      sync.Mutex
 	state   string

@@ -31,7 +31,7 @@ type session struct {
 	ending  chan struct{} // closed by it
 
 	decoded time.Time // when the newest message was
-	raw     []byte    // its body; of a pair
+	raw     []byte    // its body
 	holds   bool      // the newest message's robot holds something for completion
 
 	// testing is held while readings are tested, see Robots.Barrier.
@@ -84,7 +84,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		},
 		Holding: func() bool { return s.holds },
 		Relay:   server.Relay,
-		Raw:     s.takeRaw(),
+		Raw:     func(body []byte) { s.raw = body },
 		Room:    owner.config.Room,
 		Logger:  owner.log.With("player", server.Address),
 	})

@@ -10,15 +10,6 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// takeRaw returns what keeps a message's body for those who note what is tested; nil:
-// nobody does.
-func (s *session) takeRaw() func(body []byte) {
-	if s.owner.config.Recorder == nil {
-		return nil
-	}
-	return func(body []byte) { s.raw = body }
-}
-
 // What follows is called under the session's testing lock.
 
 // begin begins a session with the robot's Player server.
@@ -33,6 +24,7 @@ func (r *robot) begin(devices []*player.Device) {
 
 // end ends it.
 func (r *robot) end() {
+	r.past.add(entry{at: time.Now(), down: true})
 	if r.follows() {
 		r.shadow.Down()
 		return
@@ -68,6 +60,7 @@ func (r *robot) changed(d *player.Device) {
 
 // arrive takes a message. It reports whether something is held for completion.
 func (r *robot) arrive(x player.Reading) (holds bool) {
+	r.past.add(entry{at: r.session.decoded, device: x.Device, subtype: x.Subtype, time: x.Time, body: r.session.raw})
 	a := x.Device.Addr
 	switch {
 	case r.shadow != nil:
@@ -99,6 +92,7 @@ func (r *robot) flush() {
 	if r.behind() || !r.matching.Holding() {
 		return
 	}
+	r.past.add(entry{at: r.session.decoded})
 	r.matching.Flush()
 	if r.trail != nil {
 		r.trail.Flushed()

@@ -109,6 +109,7 @@ func newBroker(t *testing.T, crew ...robot) *broker {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, hall)
 	})
+	mux.HandleFunc("POST /api/lookback", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }) // it keeps no past
 	mux.HandleFunc("/api/words", func(w http.ResponseWriter, _ *http.Request) {
 		b.do(func() {
 			extras := []string{}

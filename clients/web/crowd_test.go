@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,7 +27,8 @@ import (
 //   - processor time of a frame for script and layout (script-ms/frame);
 //   - memory at the end: the script's (heap-MB), and all that the tab's process has to
 //     itself (tab-MB);
-//   - how much of a processor the broker takes more than without the page (broker-%).
+//   - how much of a processor the broker takes more than without the page (broker-%): the
+//     median of turns with and without, since a machine's speed drifts.
 func BenchmarkCrowd(b *testing.B) {
 	chromium := browser(b)
 	for _, robots := range []int{100, 1000} {
@@ -36,8 +38,9 @@ func BenchmarkCrowd(b *testing.B) {
 			if _, err := chromedp.Call(p.ctx, cdpnetwork.Disable, cdp.Empty{}); err != nil { // else this program is told of every message
 				b.Fatal(err)
 			}
-			p.until(fmt.Sprintf(`callboard.robots.filter((r) => r.x !== undefined).length === %d`, robots))
-			with := processorTime(p, broker) // and the page has loaded
+			shown := fmt.Sprintf(`window.callboard?.robots.filter((r) => r.x !== undefined).length === %d`, robots)
+			p.until(shown)
+			processorTime(p, broker, 5) // the page has loaded after that
 			var m smoothness
 			taken := mainThread(p)
 			for b.Loop() {
@@ -51,9 +54,17 @@ func BenchmarkCrowd(b *testing.B) {
 			b.ReportMetric(tabMemory(p)/1e6, "tab-MB")
 			b.ReportMetric(float64(m.Long), "long-frames")
 			p.shot(fmt.Sprintf("crowd-%d", robots))
-			with = (with + processorTime(p, broker)) / 2
-			p.run(chromedp.Navigate("about:blank"))
-			b.ReportMetric(100*(with-(processorTime(p, broker)+processorTime(p, broker))/2), "broker-%")
+			var more []float64
+			for range 5 {
+				with := processorTime(p, broker, 3)
+				p.run(chromedp.Navigate("about:blank"))
+				more = append(more, with-processorTime(p, broker, 3))
+				p.run(chromedp.Navigate(broker.URL))
+				p.until(shown)
+				processorTime(p, broker, 2)
+			}
+			slices.Sort(more)
+			b.ReportMetric(100*more[len(more)/2], "broker-%")
 		})
 	}
 }
@@ -124,22 +135,17 @@ func mainThread(p *page) float64 {
 
 // processorTime is how much of a processor a process takes, for some seconds of the
 // browser's.
-func processorTime(p *page, broker *benchtest.Process) float64 {
+func processorTime(p *page, broker *benchtest.Process, about int) float64 {
 	p.t.Helper()
 	taken := func() float64 {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", broker.PID()))
+		used, err := benchtest.Processor(broker.PID())
 		if err != nil {
-			p.t.Skip("no /proc here: ", err)
+			p.t.Skip(err)
 		}
-		_, after, _ := strings.Cut(string(stat), ") ")
-		fields := strings.Fields(after)
-		var user, system float64
-		fmt.Sscan(fields[11], &user)
-		fmt.Sscan(fields[12], &system)
-		return (user + system) / 100 // ticks
+		return used.Seconds()
 	}
 	before := taken()
-	seconds := value[float64](p, `new Promise((done) => { const begun = performance.now(); setTimeout(() => done((performance.now() - begun) / 1000), 5000); })`)
+	seconds := value[float64](p, fmt.Sprintf(`new Promise((done) => { const begun = performance.now(); setTimeout(() => done((performance.now() - begun) / 1000), %d); })`, 1000*about))
 	return (taken() - before) / seconds
 }
 

@@ -90,5 +90,21 @@ func testDraft(t *testing.T, chromium context.Context) {
 	p.click("#subscribe")
 	b.subscribed(1)
 	b.wait("the draft's end", func() bool { return b.drafts().conn == nil })
-	p.until(`document.querySelector("#draft").hidden`)
+	p.until(`document.querySelector("#draft").textContent === ""`)
+}
+
+// testLookBack: a real broker counts firings from before the condition was written.
+func testLookBack(t *testing.T, chromium context.Context) {
+	p := open(t, chromium, crowd(t, 2).URL)
+	p.until(`callboard.robots.filter((r) => r.x !== undefined).length === 2`)
+	// The time of a reading that came while the page was open, and has passed.
+	then := value[float64](p, `new Promise((done) => {
+		const ws = new WebSocket("ws://" + location.host + "/ws", "callboard.v1");
+		let seen = 0;
+		ws.onopen = () => ['{"op":"hello"}', '{"op":"subscribe","id":"a","condition":"position.x > -1e9","robots":["r0"]}'].forEach((m) => ws.send(m));
+		ws.onmessage = ({ data }) => { const m = JSON.parse(data); if (m.op === "notify" && ++seen === 20) { ws.close(); done(m.time); } };
+	})`)
+	p.write(fmt.Sprintf(`robot == "r0" and position.x > -1e9 and abs(time - %g) < 0.001`, then))
+	p.until(`/^0 of . robots? match now; would have fired once in /.test(document.querySelector("#draft").textContent)`)
+	p.shot("lookback")
 }

@@ -1,4 +1,5 @@
 /** The page: makes the parts and connects them. */
+import { api } from "./api.js";
 import { Client } from "../callboard.js";
 import { throttled } from "./dom.js";
 import { besidePage, openStore, watchStore } from "./identity.js";
@@ -58,7 +59,7 @@ async function start() {
   const watches = new Watches({ client, store: watchStore, floods });
   const views = new Views();
   const past = new Past({ watches, robots });
-  const draft = new Draft({ client: new Client({ ...config, anonymous: true }), floods });
+  const draft = new Draft({ client: new Client({ ...config, anonymous: true }), floods, robots });
   const sensors = new Sensors({ client: viewer });
   const composer = new Composer({ watches, draft, words, robots, connected: () => client.status.name === "attached" });
   const notices = new Notices({ client, watches, robots, map, words, ghost });
@@ -90,6 +91,7 @@ async function start() {
   watchNetwork(viewer, network, layers);
   robots.on("select", (name) => network.setFocus(network.guideOf(name)?.name ?? null));
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
+  viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === brokers[0]));
   viewer.on("robot", (m) => { robots.told(m); list(); });
   viewer.on("failure", (f) => console.warn("callboard: the map's connection:", f.message));
   client.on("status", (s) => { if (s.name === "attached") viewer.connect(); }); // the broker is there: no need to wait
@@ -117,10 +119,8 @@ async function watchNetwork(viewer, network, layers) {
     const covers = network.brokers.some((b) => b.coverage);
     layers.offerNetwork(covers || network.tally?.carriers !== undefined);
     if (!counts || network.size < 2) return;
-    const url = new URL(covers ? "api/roam" : "api/adhoc", document.baseURI);
-    url.username = url.password = ""; // fetch refuses them; the browser knows them by now
     if (covers || network.moving) {
-      const answer = await fetch(url);
+      const answer = await api(covers ? "roam" : "adhoc");
       counts = answer.ok;
       if (answer.ok) network.counted(await answer.json());
     }

@@ -104,7 +104,6 @@ export class Composer {
     const { matching, firings, running } = this.#draft;
     const said = !running ? "" : matching.known === 0 ? text.draft.nobody : `${text.draft.matching(matching)}; ${text.draft.fired(firings)}`;
     setText(byId("draft"), said);
-    byId("draft").hidden = !said;
   }
 
   async #submit() {

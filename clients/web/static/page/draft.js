@@ -1,18 +1,25 @@
 import { Emitter } from "../emitter.js";
+import { api } from "./api.js";
 import { Meter } from "./watches.js";
 
 const pause = 600; // ms without a key before the broker is asked
 const shown = 60; // s that firings are counted over
+const lookEvery = 2000; // ms between two looks back, at least
+const keepEvery = 45_000; // ms between two requests to keep the past; one holds for 2 min
 
 /**
  * A condition while it is written: the broker tries it, so that what is wrong is
  * shown in place, how many robots match now, and how often it would have fired
- * since. It has a client of its own, which notifications of it may flood. Event:
+ * in the last minute. For that the broker looks back, until the draft has been counted
+ * for as long. It has a client of its own, which notifications of it may flood. Event:
  * change.
  */
 export class Draft extends Emitter {
   #client;
   #floods;
+  #robots;
+  #keeping = 0; // timer; 0: the broker keeps no past for this page
+  #past = null; // { count, seconds } of the last look back
   #sampled = null; // ends the sample that counts the firings of a flood
   #timer = 0;
   #spec = null; // what is tried, or is to be
@@ -25,10 +32,11 @@ export class Draft extends Emitter {
   error = null; // the broker's
   running = false;
 
-  constructor({ client, floods }) {
+  constructor({ client, floods, robots }) {
     super();
     this.#client = client;
     this.#floods = floods;
+    this.#robots = robots;
     setInterval(() => { if (this.running && this.#spec && !this.#sampled && this.#fired.flooded) this.#sample(); }, 500);
     client.on("notification", (n) => this.#notified(n));
   }
@@ -42,6 +50,14 @@ export class Draft extends Emitter {
     this.#timer = setTimeout(() => this.#next(), pause);
   }
 
+  /** Has the page's own broker keep its last minute, or not any longer. */
+  keepPast(wanted) {
+    const ask = () => api("lookback", { method: "POST" }).catch(() => {}); // then firings are counted from a draft's beginning
+    clearInterval(this.#keeping);
+    this.#keeping = wanted ? setInterval(ask, keepEvery) : 0;
+    if (wanted) ask();
+  }
+
   /** How many robots match now, and of how many that is known. */
   get matching() {
     let now = 0;
@@ -51,8 +67,28 @@ export class Draft extends Emitter {
 
   /** How often it would have fired, and in how many s. */
   get firings() {
+    return this.#past ?? this.#counted;
+  }
+
+  get #counted() {
     const history = this.#fired.history();
     return { count: history.reduce((a, b) => a + b, 0), seconds: Math.min(shown, (performance.now() - this.#since) / 1000) };
+  }
+
+  /** Asks again and again, while the broker reads all robots and sees further back than was counted. */
+  async #lookBack(spec) {
+    const live = this.#live;
+    const body = JSON.stringify({ ...spec, op: "subscribe", id: "draft" });
+    while (live === this.#live) {
+      const asked = performance.now();
+      const past = this.#keeping && await api("lookback", { method: "POST", body }).then((a) => a.ok && a.json()).catch(() => null);
+      if (live !== this.#live) return;
+      const better = past && past.robots >= this.#robots.size && past.seconds > this.#counted.seconds;
+      this.#past = better ? { count: past.fired, seconds: past.seconds } : null;
+      this.emit("change");
+      if (!better) return;
+      await new Promise((done) => setTimeout(done, Math.max(lookEvery, 10 * (performance.now() - asked))));
+    }
   }
 
   #next() {
@@ -74,6 +110,7 @@ export class Draft extends Emitter {
     this.#live = [];
     this.#states = new Map();
     this.#fired = new Meter();
+    this.#past = null;
     this.#fresh = true;
     this.error = null;
     if (spec) {
@@ -85,6 +122,7 @@ export class Draft extends Emitter {
         }
         this.#since = performance.now();
         this.running = true;
+        this.#lookBack(spec);
       } catch (error) {
         if (spec === this.#spec) this.error = error;
       }

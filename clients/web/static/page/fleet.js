@@ -1,3 +1,4 @@
+import { api } from "./api.js";
 import { byId, setText } from "./dom.js";
 import { count, plural, rate, since, size } from "./format.js";
 import { Grid } from "./grid.js";
@@ -46,9 +47,7 @@ export class Fleet {
   }
 
   async #askPair() {
-    const url = new URL("api/standby", document.baseURI);
-    url.username = url.password = ""; // fetch refuses them; the browser knows them by now
-    const answer = await fetch(url);
+    const answer = await api("standby");
     return answer.ok ? answer.json() : null; // a token may see some robots only
   }
 

@@ -1,3 +1,5 @@
+import { api } from "./api.js";
+
 /**
  * A world's floor plan, as /api/worlds/NAME gives it: {name, bounds: [xmin,
  * ymin, xmax, ymax], outlines: [{points: [[x, y], …], closed, color}, …]}.
@@ -89,9 +91,7 @@ export class FloorPlans {
 
   async #fetch(name) {
     try {
-      const url = new URL(`api/worlds/${encodeURIComponent(name)}`, document.baseURI);
-      url.username = url.password = ""; // fetch refuses them; the browser knows them by now
-      const answer = await fetch(url);
+      const answer = await api(`worlds/${encodeURIComponent(name)}`);
       this.#plans.set(name, answer.ok ? new FloorPlan(await answer.json()) : null);
     } catch (error) {
       console.warn(`callboard: floor plan of ${name}:`, error.message);

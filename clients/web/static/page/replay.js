@@ -1,3 +1,4 @@
+import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
 import { byId, h, setText, throttled } from "./dom.js";
 import { count } from "./format.js";
@@ -59,9 +60,7 @@ export class Replay extends Emitter {
   }
 
   async #ask(path, body) {
-    const url = new URL(`api/${path}`, document.baseURI);
-    url.username = url.password = ""; // fetch refuses them; the browser knows them by now
-    const answer = await fetch(url, body && { method: "POST", body: JSON.stringify(body) });
+    const answer = await api(path, body && { method: "POST", body: JSON.stringify(body) });
     const result = await answer.json();
     if (!answer.ok) throw new Error(result.message ?? answer.statusText);
     return result;

@@ -1,3 +1,4 @@
+import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
 
 /**
@@ -14,9 +15,7 @@ export class Words extends Emitter {
   /** Asks the broker; what it does not tell stays empty. */
   async load() {
     try {
-      const url = new URL("api/words", document.baseURI);
-      url.username = url.password = ""; // fetch refuses them; the browser knows them by now
-      const answer = await fetch(url);
+      const answer = await api("words");
       if (!answer.ok) return;
       const { variables, kinds, functions, zones, extras } = await answer.json();
       Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [] });
