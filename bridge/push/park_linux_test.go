@@ -28,7 +28,7 @@ func (s *started) untilParked(t *testing.T, want int) {
 // TestParking: the session that makes a crowd is parked after each message and each
 // ping, misses nothing, and ends with the server.
 func TestParking(t *testing.T) {
-	s := start(t, Config{parkAbove: 1})
+	s := start(t, Config{parkAbove: 1, PingInterval: time.Hour})
 	answered := func(c *client) {
 		t.Helper()
 		c.send(`{"op":"dance"}`)

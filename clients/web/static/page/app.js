@@ -42,7 +42,7 @@ const networkPeriod = 600; // ms between looks at the list of brokers, if there 
 
 async function start() {
   const brokers = [besidePage(document.baseURI)];
-  const config = { brokers, sides: false, backoff: [250, 5000] }; // the broker that the page is from; if that is gone, another of the network
+  const config = { brokers, token: tokenOf(document.baseURI), sides: false, backoff: [250, 5000] }; // the broker that the page is from; if that is gone, another of the network
   const client = new Client({ ...config, linger, store: await openStore() }); // the user's subscriptions and commands
   const viewer = new Client({ ...config, anonymous: true }); // what the map shows: no flood of notifications stands before it
   const theme = new Theme();
@@ -109,6 +109,16 @@ async function start() {
   expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay });
   viewer.connect();
   client.connect();
+}
+
+/** The password in the page's address, for other brokers. One that was typed into the browser's dialog no script can read. */
+function tokenOf(address) {
+  const { password } = new URL(address);
+  try {
+    return decodeURIComponent(password) || undefined;
+  } catch {
+    return password; // it has a % that stands for itself
+  }
 }
 
 /** Looks at the list of brokers: often if there are several, and then at what a demo counts, too. */

@@ -54,7 +54,7 @@ export class Link {
       closed: text.link.closed,
       connecting: this.#lostAt ? text.link.again(gone, 0) : text.link.connecting,
       attached: text.link.attached(s.broker, away ? this.#home.id : "", this.#blind),
-      waiting: text.link.again(gone, left),
+      waiting: text.link.again(s.error?.code === "unauthorized" ? text.link.noToken(gone) : gone, left),
       "taken-over": text.link.takenOver,
       refused: text.link.refused(s.error?.message ?? ""),
     };

@@ -12,6 +12,7 @@ export const text = {
     gone: (since) => `Broker gone since ${since}`,
     again: (what, seconds) => `${what}; trying again${seconds > 1 ? ` in ${seconds} s` : "…"}`,
     attached: (broker, home, blind) => `Connected to ${broker}${home ? `; ${home}, which this page is from, is gone` : ""}${blind ? "; the map stands still" : ""}`,
+    noToken: (gone) => `${gone}, and the others want a token`,
     takenOver: "Another window uses this session",
     refused: (why) => `Refused: ${why}`,
     actions: { waiting: "Try now", "taken-over": "Take it back", refused: "Try again" },
