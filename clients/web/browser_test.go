@@ -271,19 +271,20 @@ func (p *page) shot(name string) {
 }
 
 // pointer has an event of the mouse happen on the map, at a place in the world.
+// The size is the view's: the element's is a frame ahead when the timeline has just grown.
 func (p *page) pointer(event string, x, y float64) {
 	p.t.Helper()
 	p.do(fmt.Sprintf(`{ const c = document.querySelector("#map"), v = callboard.map, box = c.getBoundingClientRect(); c.setPointerCapture = () => {};
 		c.dispatchEvent(new PointerEvent(%q, { pointerId: 1, pointerType: "mouse", button: 0, bubbles: true,
-			clientX: box.left + box.width / 2 + (%v - v.x) * v.scale, clientY: box.top + box.height / 2 - (%v - v.y) * v.scale })); }`, event, x, y))
+			clientX: box.left + v.width / 2 + (%v - v.x) * v.scale, clientY: box.top + v.height / 2 - (%v - v.y) * v.scale })); }`, event, x, y))
 }
 
 // seen waits until the map shows a colour of the theme, nearly, within 2 px of a place in the world.
 func (p *page) seen(colour string, x, y float64) {
 	p.t.Helper()
 	p.until(fmt.Sprintf(`(() => {
-		const c = document.querySelector("#map"), v = callboard.map, box = c.getBoundingClientRect();
-		const px = Math.round(box.width / 2 + (%v - v.x) * v.scale), py = Math.round(box.height / 2 - (%v - v.y) * v.scale);
+		const c = document.querySelector("#map"), v = callboard.map;
+		const px = Math.round(v.width / 2 + (%v - v.x) * v.scale), py = Math.round(v.height / 2 - (%v - v.y) * v.scale);
 		const one = document.createElement("canvas").getContext("2d"); one.fillStyle = getComputedStyle(document.documentElement).getPropertyValue("--floor"); one.fillRect(0, 0, 1, 1);
 		one.fillStyle = getComputedStyle(document.documentElement).getPropertyValue("--%s"); one.fillRect(0, 0, 1, 1);
 		const want = one.getImageData(0, 0, 1, 1).data, got = c.getContext("2d").getImageData(px - 2, py - 2, 5, 5).data;

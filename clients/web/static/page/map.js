@@ -69,7 +69,7 @@ export class WorldMap extends Emitter {
   }
 
   /** The view, for tests and the curious. */
-  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), x: this.#camera.x, y: this.#camera.y, scale: this.#camera.scale, following: this.#following }; }
+  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), ...this.#camera, following: this.#following }; }
 
   /** Whether somebody has chosen what is shown. */
   get touched() { return this.#touched; }
