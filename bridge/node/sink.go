@@ -55,7 +55,7 @@ func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p
 // weight is what a reading that waits holds in memory, in bytes, about.
 func weight(m *subscribe.Matched) int {
 	const match, key = int(unsafe.Sizeof(subscribe.Match{})), int(unsafe.Sizeof(subscribe.KeyMatches{}))
-	bytes := len(m.Reading) + key*len(m.Matches)
+	bytes := len(m.Reading) + len(m.Messages) + key*len(m.Matches)
 	for _, k := range m.Matches {
 		bytes += match * len(k.Subscriptions)
 		for i := range k.Subscriptions {

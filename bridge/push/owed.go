@@ -62,7 +62,7 @@ func (s *session) owe(n *protocol.Notify) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.count++
-	o.bytes += len(n.Reading)
+	o.bytes += len(n.Reading) + len(n.Messages)
 	o.latest = o.latest || n.Latest
 	at := slices.IndexFunc(o.newest, func(a protocol.Ack) bool { return a.Source == n.Source })
 	if at < 0 {
