@@ -32,7 +32,10 @@ func (m *Machine) goOnAlone() {
 			m.stop()
 			return
 		}
-		m.win(m.next(), GoOn, m.now)
+		if !m.cutOff() {
+			m.stats.BySilence++
+			m.win(m.next(), GoOn, m.now)
+		}
 		return
 	}
 	if m.claim == nil {
@@ -107,6 +110,7 @@ func (m *Machine) agree() {
 	switch {
 	case !first:
 		m.claim = nil
+	case m.patient():
 	case m.claim == nil || o.Floor >= m.claim.number && m.now-m.claim.at >= m.periods(1): // two claims at once: the next number
 		kind := LostStart
 		if mine {
@@ -114,6 +118,13 @@ func (m *Machine) agree() {
 		}
 		m.ask(kind, false)
 	}
+}
+
+// patient reports whether the claim keeps its number: nobody knows a higher one, so its voices
+// may yet come. Disks sync for each number in turn, and slow ones would never be done.
+func (m *Machine) patient() bool {
+	c := m.claim
+	return c != nil && max(m.other.Floor, m.hint) <= c.number && m.now-c.at < overlay.Instant(m.cfg.Patience)
 }
 
 // before decides between two sides that both have all: the one that is warm, then
@@ -136,9 +147,11 @@ func (m *Machine) takeOver() {
 		if m.claim == nil {
 			m.ask(TakeOver, false)
 		}
+	case m.cutOff():
 	case mine && (m.Stands == In && m.fresh || m.Stands == Alone): // N2, N3
+		m.stats.BySilence++
 		m.win(m.next(), TakeOver, m.now)
-	case m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.heard[Inner], m.heard[Outer]) >= overlay.Instant(m.cfg.TakeOverAfter) &&
+	case m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.lastHeard()) >= overlay.Instant(m.cfg.TakeOverAfter) &&
 		(m.claim == nil || m.claim.kind != LostStart): // L1
 		if m.cfg.Witness {
 			m.ask(LostStart, true)

@@ -94,6 +94,7 @@ func (m *Machine) askSilent() {
 		}
 		if times > m.asked[line] {
 			m.stats.Asked++
+			m.stats.AskedAgain += uint64(times - 1)
 			m.toOther(line, &Ask{m.cfg.Life})
 		}
 		m.asked[line] = times
@@ -105,6 +106,23 @@ func (m *Machine) silent(line Line) bool { return m.dead || m.now-m.heard[line] 
 
 // gone reports whether that is so of both.
 func (m *Machine) gone() bool { return m.silent(Inner) && m.silent(Outer) }
+
+// lastHeard is when the other side was, on any line.
+func (m *Machine) lastHeard() overlay.Instant { return max(m.heard[Inner], m.heard[Outer]) }
+
+// cutOff reports whether the other side's silence may be this side's own: the reference has
+// not answered since, either (N4).
+func (m *Machine) cutOff() bool {
+	return m.cfg.Reference && !m.dead && m.outer < m.lastHeard()+m.periods(1)
+}
+
+// doubt has a side that stays cut off be as one that stood still: the other may have gone on.
+// When the line is back, the reference may well answer before the other side does.
+func (m *Machine) doubt() {
+	if m.cutOff() && m.now-m.lastHeard() >= m.periods(5) {
+		m.fresh, m.from = false, m.number+1
+	}
+}
 
 // stuck reports whether the inner line does not take what this side sends,
 // though it brings (H5).

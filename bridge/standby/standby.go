@@ -18,11 +18,14 @@ type Config struct {
 	Life          uint64           // of this process: greater than that of any before; required
 	Heartbeat     overlay.Duration // T; default 10 ms
 	Witness       bool             // there is one
+	Reference     bool             // somebody on the outer line is asked when the other side is silent there (N4)
 	TakeOverAfter overlay.Duration // how long a side that may lack something waits before it goes on all the same; default for ever
 	MaxBatches    int              // that may wait for the standby; default 10,000
 	MaxBytes      int              // of them; default 64 MiB
 	Burst         int              // batches that are sent again at a time; default 1,000
 	Again         overlay.Duration // after which they are sent again, if the standby has got no further; default 2 T
+	Rest          overlay.Duration // of a term alone before a join, which would hold outputs just when clients arrive; default none
+	Patience      overlay.Duration // for the voices to a number, while neither side is active; at least T
 }
 
 // State is what a side stores at once, in a file of its own (S1). It is not lost
@@ -34,6 +37,16 @@ type State struct {
 	Given  bool // it has given its voice: it begins a term by the other side's only, until it hears of a new one
 	Shown  Term // the newest claim of its own that the other side has given its voice to
 	Lost   bool // its store has lost its end: whatever else it says, it has not all that was promised
+}
+
+// Ahead returns the state as a side stores it. One that is not out stores the floor of its
+// next claim or join, so that this waits for no disk. To a later life that is one which was
+// stored and never sent.
+func (s State) Ahead(side Side) State {
+	if s.Stands != Out && s.Floor == s.Term {
+		s.Floor = s.Term.after(side)
+	}
+	return s
 }
 
 // Left is what earlier lives have left.
@@ -76,6 +89,7 @@ type active struct {
 	released uint64          // up to where outputs may go
 	lease    overlay.Instant // until when it may put out alone, with a witness and TakeOverAfter
 	hold     overlay.Instant // until when it does not, after it stood still
+	copies   bool            // it has sent a snapshot, and the standby has not joined since
 	leaves   bool            // it is to stop once all is acknowledged
 
 	joining Term            // the term that the standby was asked to join; 0: none
@@ -91,7 +105,10 @@ type active struct {
 // Stats count what a side has done.
 type Stats struct {
 	Asked      uint64
+	AskedAgain uint64 // of these, after T/2 more
 	StoodStill uint64
+	Silence    [lines]overlay.Instant // the longest that ended in step
+	BySilence  uint64                 // terms begun here without anybody's voice
 	Snapshots  uint64
 	Terms      [kinds]uint64 // begun here, by their ways
 	Given      uint64        // voices
@@ -122,6 +139,11 @@ func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
 	if left.Lost && !m.Lost {
 		m.Lost = true
 		m.save()
+	}
+	// The last life ended between storing a term and its first batch. Without that batch the
+	// other side, which will hear of the term, would refuse every claim (T3).
+	if m.Stands == Alone && m.complete() && m.Last().ID < m.Term {
+		m.store([]Batch{{ID: m.Term}}, false)
 	}
 	m.told = m.status()
 	return m, nil
@@ -157,6 +179,9 @@ func (m *Machine) Step(now overlay.Instant, in Input) {
 		if !sane(in.Message) {
 			m.stats.Senseless++
 			break
+		}
+		if m.fresh && m.Stands != Alone && m.Stands != Out {
+			m.stats.Silence[in.Line] = max(m.stats.Silence[in.Line], m.now-m.heard[in.Line])
 		}
 		m.heard[in.Line], m.dead = m.now, false
 		m.fromOther(in.Line, in.Message)
@@ -246,10 +271,27 @@ func (m *Machine) Released() uint64 { return m.active.released }
 func (m *Machine) Served(t Term) bool { return t == 0 || m.terms.has(t) }
 
 // Full reports whether the outputs of so much wait that clients and links are to
-// wait, too (D4).
+// wait, too (D4), or this side is about to leave (P1).
 func (m *Machine) Full() bool {
 	a := &m.active
-	return a.on && (m.Last().Index-a.released >= uint64(m.cfg.MaxBatches) || a.pending >= m.cfg.MaxBytes)
+	return a.on && (m.Last().Index-a.released >= uint64(m.cfg.MaxBatches) || a.pending >= m.cfg.MaxBytes || m.Leaves())
+}
+
+// Leaves reports whether this side stops at the first turn at which all is acknowledged.
+func (m *Machine) Leaves() bool { return m.active.leaves && m.Stands == Both }
+
+// WaitingBytes returns the bytes of the batches whose outputs wait.
+func (m *Machine) WaitingBytes() int { return m.active.pending }
+
+// OuterUp reports whether this side's outer line was seen to live of late.
+func (m *Machine) OuterUp() bool { return m.status().Outer }
+
+// Heard returns from when the silence on a line counts.
+func (m *Machine) Heard(line Line) overlay.Instant { return m.heard[line] }
+
+// Verdict returns when the other side is gone, unless it is heard before.
+func (m *Machine) Verdict() overlay.Instant {
+	return m.lastHeard() + m.quarters(7)
 }
 
 // Stats returns the counts as they are now.
@@ -274,6 +316,7 @@ func (m *Machine) tick() {
 		m.beat(Inner, Outer)
 	}
 	m.askSilent()
+	m.doubt()
 	if m.cfg.Witness && m.now-m.renewed >= m.periods(1) {
 		m.renewed = m.now
 		m.put(&ToWitness{&Renew{Term: m.Term, Stands: m.Stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})

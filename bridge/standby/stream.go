@@ -9,6 +9,10 @@ const joinBehind = 20
 // batch that has more, and for those of a Join.
 const maxMessage = 1 << 20
 
+// copyWindows is how many times MaxBytes are kept from a snapshot until the join. A large
+// snapshot takes its time, and is of no use if the batches behind it have gone meanwhile.
+const copyWindows = 4
+
 // append stores what one step wants stored, and sends it to the standby.
 func (m *Machine) append(in *Append) {
 	if !m.active.on {
@@ -52,6 +56,8 @@ func (m *Machine) store(batches []Batch, restore bool) {
 	switch {
 	case a.joining != 0 || a.on && m.Stands == Both:
 		keep = min(a.acked, a.released)
+	case a.copies && m.window.bytes < copyWindows*m.cfg.MaxBytes:
+		keep = 0
 	case a.on:
 		keep = a.released
 	}
@@ -117,6 +123,7 @@ func (m *Machine) run() {
 		} else if o.life != 0 {
 			m.askToJoin()
 		}
+	case m.now-a.since < overlay.Instant(m.cfg.Rest):
 	case o.life != 0 && m.now-m.heard[Inner] < m.periods(1) && !o.Active:
 		if o.Term == m.Term && o.Stands == Out && o.Last.Index > 0 && o.Last.Index+joinBehind >= m.Last().Index && m.window.has(o.Last) {
 			m.join()
@@ -149,7 +156,7 @@ func (m *Machine) sendAgain() {
 		m.send(o.Last.Index, m.cfg.Burst)
 	case m.Stands == Alone:
 		m.stats.Snapshots++
-		a.sent = m.Last().Index
+		a.sent, a.copies = m.Last().Index, true
 		m.toOther(Inner, &Snapshot{Term: m.Term, Last: m.Last(), Terms: m.terms})
 	}
 }
@@ -179,7 +186,7 @@ func (m *Machine) askToJoin() {
 func (m *Machine) begun(has uint64) {
 	a := &m.active
 	m.Term, m.Stands, m.Shown = a.joining, Both, max(m.Shown, a.joining) // an accepted join is a voice, too (W2)
-	a.since, a.joining, m.claim = m.now, 0, nil
+	a.since, a.joining, a.copies, m.claim = m.now, 0, false, nil
 	m.save()
 	m.fresh, m.from = true, m.number+1
 	m.stats.Terms[Joined]++

@@ -219,8 +219,15 @@ func (c *client) complete() bool {
 	if c.confirmed != c.revision || c.conn == 0 {
 		return false
 	}
+	goesOn := map[string]bool{}
 	for _, k := range c.keys() {
-		if word := overlay.SourceWord(k.Key.Source, k.Key.Stamp); k.Last != c.nums[word] || k.Num != k.Last {
+		word := overlay.SourceWord(k.Key.Source, k.Key.Stamp)
+		if goesOn[word] = true; k.Last != c.nums[word] || k.Num != k.Last {
+			return false
+		}
+	}
+	for word := range c.got {
+		if !goesOn[word] && !c.ended[word] { // its gap is on the way
 			return false
 		}
 	}

@@ -33,6 +33,7 @@ func (w *world) run() {
 	if w.Faults == Many {
 		w.slow, w.drop = pick(w.choice, []int{0, 0, 0, 200}), pick(w.choice, []int{0, 0, 100})
 	}
+	w.tears = w.Faults == Many || w.Faults == Line
 	terms := [2]standby.Term{w.sides[0].m.Term, w.sides[1].m.Term}
 	for range 1 + w.choice.Intn(10) {
 		kind := w.fault()
@@ -60,7 +61,7 @@ func (w *world) run() {
 
 // settle mends all: the pair comes back in step, and the clients hang on the active.
 func (w *world) settle() {
-	w.cut = map[way]int{}
+	w.cut, w.tears = map[way]int{}, false
 	drop, slow := w.drop, w.slow
 	w.drop, w.slow, w.even = 0, 0, w.Even
 	w.revive()

@@ -81,13 +81,13 @@ func (s *side) boot() {
 	var err error
 	s.m, err = standby.New(standby.Config{
 		Side: standby.Side(s.at), Life: s.life, Heartbeat: period, Witness: w.Witness, TakeOverAfter: w.after,
-		MaxBatches: s.most, Burst: 40,
+		MaxBatches: s.most, Burst: 40, Rest: period, Patience: 8 * period,
 	}, left, w.now)
 	if err != nil {
 		failf("%v", err)
 	}
 	s.rest()
-	s.carryOut()
+	s.carryOut(false)
 }
 
 func (s *side) position() standby.Position {
@@ -171,7 +171,8 @@ func (s *side) step(in standby.Input, log ...stored) {
 	if w.Log != nil {
 		w.tell("%s %s", s.name, describeInput(in))
 	}
-	begins := s.carryOut(log...)
+	_, own := in.(*standby.Append)
+	begins := s.carryOut(w.tears && !own, log...)
 	w.bySilence(s, in, before)
 	if begins != nil {
 		s.start(begins)
@@ -179,8 +180,9 @@ func (s *side) step(in standby.Input, log ...stored) {
 	s.release()
 }
 
-// carryOut does what the rules say. It returns what is to be done last.
-func (s *side) carryOut(log ...stored) (begins *standby.Begin) {
+// carryOut does what the rules say. It returns what is to be done last. tears: the
+// process may be killed while it waits for its disk, with the rest undone.
+func (s *side) carryOut(tears bool, log ...stored) (begins *standby.Begin) {
 	w := s.w
 	outs := slices.Clone(s.m.Outputs())
 	if w.Log != nil {
@@ -194,7 +196,13 @@ func (s *side) carryOut(log ...stored) (begins *standby.Begin) {
 			begins = o
 			w.begins(s, o)
 		case *standby.Save:
-			s.state = o.State
+			s.state = o.State.Ahead(standby.Side(s.at))
+			if tears && chance(w.choice, 300) {
+				w.marks["torn"]++
+				w.kill(s, false)
+				s.news = nil
+				return nil
+			}
 		default:
 			s.do(o, log)
 		}

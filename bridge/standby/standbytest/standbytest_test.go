@@ -23,10 +23,10 @@ var kinds = []struct {
 	{"calm", Calm, false, []string{"stops", "notifications"}},
 	{"single with a witness", Single, true, []string{"take", "alone", "lost starts", "foreign", "gaps", "twins", "switches", "power cuts", "new witness"}},
 	{"single", Single, false, []string{"take", "alone", "by silence", "forks", "lost starts", "foreign", "gaps", "twins", "full", "switches"}},
-	{"line with a witness", Line, true, []string{"new witness", "take", "alone", "lost starts", "foreign", "gaps", "twins", "switches"}},
+	{"line with a witness", Line, true, []string{"new witness", "take", "alone", "lost starts", "gaps", "twins", "switches"}},
 	{"line", Line, false, []string{"take", "alone", "by silence", "lost starts", "foreign", "gaps", "twins", "full", "switches"}},
 	{"many with a witness", Many, true, []string{"new witness", "take", "alone", "lost starts", "foreign", "gaps", "twins", "switches"}},
-	{"many", Many, false, []string{"take", "alone", "by silence", "forks", "lost starts", "foreign", "gaps", "twins", "switches", "ordered"}},
+	{"many", Many, false, []string{"take", "alone", "by silence", "forks", "lost starts", "foreign", "gaps", "twins", "switches", "ordered", "torn"}},
 }
 
 // known is how many schedules of each kind a run has: up to there marks are known

@@ -127,7 +127,8 @@ type world struct {
 	bad    [2]overlay.Instant      // when a message between the sides last was lost or late, by line
 	drop   int                     // of 10,000
 	even   bool
-	slow   int // likewise
+	tears  bool // see side.carryOut
+	slow   int  // likewise
 
 	check
 }
