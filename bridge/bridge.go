@@ -173,7 +173,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 		if p.Actions == nil {
 			p.Actions = map[string]Action{}
 		}
-		p.Actions["standby/switch"], p.Actions["standby/take-over"] = action(b.side.pair.Switch), action(b.side.pair.Lose)
+		p.Actions["standby/switch"], p.Actions["standby/take-over"] = action(b.side.switchOver), action(b.side.pair.Lose)
 	}
 	var err error
 	if b.tls {

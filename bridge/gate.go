@@ -173,7 +173,10 @@ func (g *gate) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant a
 		g.mu.Unlock()
 		return g.refuse(c, g.why())
 	}
-	c.node, c.conn = n, n.Connect(c.out, c.remote)
+	if c.node == nil { // else an earlier hello was refused
+		c.node, c.conn, c.listens = n, n.Connect(c.out, c.remote), false
+	}
+	n = c.node
 	g.mu.Unlock()
 	if g.side != nil {
 		if begun.Newer(m.Term) {

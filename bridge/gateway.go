@@ -19,7 +19,7 @@ func (b *life) newGateway() error {
 		}
 	}
 	var err error
-	b.gateway, err = gateway.New(gateway.Config{Listen: c.Gateway.Listen, Players: players, Broker: b.node, Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger})
+	b.gateway, err = gateway.New(gateway.Config{Listen: c.Gateway.Listen, Players: players, Broker: b.node, Shut: func() bool { return b.side != nil && !b.gate.isOpen() }, Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger})
 	return err
 }
 

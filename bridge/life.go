@@ -131,24 +131,24 @@ func (b *life) newRobots() error {
 	var err error
 	b.robots, err = robots.New(robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
-		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil && b.config.Config.Gateway.Listen == "",
+		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
 	})
 	return err
 }
 
 // read reads the robots of a side of a pair before it is active: when it becomes
-// so, its sessions with them stand. With a gateway they begin then.
+// so, its sessions with them stand. Its gateway relays to nobody meanwhile.
 func (b *life) read(ctx context.Context) error {
-	if b.config.Config.Gateway.Listen != "" {
-		return nil
-	}
 	if err := b.newRobots(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	ended := make(chan error, 1)
-	go func() { ended <- b.robots.Run(ctx) }()
-	b.reads = func() error { cancel(); return <-ended }
+	var parts errgroup.Group
+	parts.Go(func() error { return b.robots.Run(ctx) })
+	if b.gateway != nil {
+		parts.Go(func() error { return b.gateway.Run(ctx) })
+	}
+	b.reads = func() error { cancel(); return parts.Wait() }
 	return nil
 }
 
@@ -192,7 +192,7 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 	if b.finder != nil {
 		part(b.finder.run)
 	}
-	if b.gateway != nil {
+	if b.gateway != nil && b.reads == nil {
 		part(b.gateway.Run)
 	}
 	if b.beacon != nil {

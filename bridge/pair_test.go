@@ -5,7 +5,9 @@ package bridge_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -24,12 +26,13 @@ import (
 // twins are a pair of brokers as processes, with a witness or none, and one robot
 // that both read.
 type twins struct {
-	t       *testing.T
-	files   [2]string
-	sides   [2]*benchtest.Process
-	listens [2]string
-	witness *benchtest.Process // nil: none
-	robot   string             // address of its Player server
+	t        *testing.T
+	files    [2]string
+	sides    [2]*benchtest.Process
+	listens  [2]string
+	gateways [2]string
+	witness  *benchtest.Process // nil: none
+	robot    string             // address of its Player server
 }
 
 // newTwins starts a pair and its witness, and waits until it is in step.
@@ -38,6 +41,7 @@ func newTwins(t *testing.T, witness bool) *twins {
 	robot := simtest.Wander(t, 5, "r0")[0]
 	dir := t.TempDir()
 	w := &twins{t: t, robot: robot, listens: [2]string{freeAddress(t), freeAddress(t)}}
+	w.gateways = [2]string{freeAddress(t), freeAddress(t)}
 	inner := [2]string{freeAddress(t), freeAddress(t)}
 	linked := [2]string{freeAddress(t), freeAddress(t)}
 	links, more, standby := freeAddress(t), "", ""
@@ -49,7 +53,7 @@ func newTwins(t *testing.T, witness bool) *twins {
 	for i, side := range []string{"A", "B"} {
 		text := fmt.Sprintf("[broker]\nid = \"p\"\nlisten = %q\ndata = \"data%s\"\nheartbeat = 0.2\nlinks = %[9]q\n[beacon]\nannounce = false\n[[player]]\naddress = %[3]q\nrobot = \"r0\"\n%s[standby]\nside = %[2]q\ninner = [%[5]q, %[6]q]\nouter = %[7]q\nheartbeat = 0.1\n%[8]s",
 			w.listens[i], side, robot, more, inner[i], inner[1-i], w.listens[1-i], standby, linked[i])
-		w.files[i] = w.write(dir, side+".toml", text)
+		w.files[i] = w.write(dir, side+".toml", text+fmt.Sprintf("[gateway]\nlisten = %q\n", w.gateways[i]))
 		w.sides[i] = startProcess(t, w.files[i])
 	}
 	return w
@@ -70,7 +74,7 @@ func (w *twins) inStep(ctx context.Context) int {
 	defer again.Stop()
 	for {
 		one, other := w.standing(0), w.standing(1)
-		if one.InStep && other.InStep && one.Active != other.Active && one.Term == other.Term {
+		if one.InStep && other.InStep && one.Active != other.Active && one.Term == other.Term && (w.witness == nil || one.Answers && other.Answers) {
 			if one.Active {
 				return 0
 			}
@@ -173,6 +177,61 @@ func TestPair(t *testing.T) {
 			w.inStep(ctx)
 		})
 	}
+}
+
+// TestPairCommands: commands are the active's alone. The standby's gateway serves nobody, and an
+// active that cannot know whether it still is holds commands back.
+func TestPairCommands(t *testing.T) {
+	w := newTwins(t, true)
+	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	defer cancel()
+	for {
+		i := w.inStep(ctx)
+		before := w.standing(i)
+		c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{w.listens[i], w.listens[1-i]}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		command := func(wait time.Duration) error {
+			within, cancel := context.WithTimeout(ctx, wait)
+			defer cancel()
+			_, err := c.Command(within, protocol.Command{Robot: "r0", Name: "stop"})
+			return err
+		}
+		signal := func(s os.Signal) {
+			if err := errors.Join(w.witness.Signal(s), w.sides[1-i].Signal(s)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		inStep := command(patience)
+		served := [2]bool{greets(w.gateways[i]), greets(w.gateways[1-i])}
+		signal(syscall.SIGSTOP)
+		_ = benchtest.Until(ctx, "it is noticed", func() (bool, error) { return !w.standing(i).Heard, nil })
+		cutOff, after := command(300*time.Millisecond), w.standing(i)
+		signal(syscall.SIGCONT)
+		if c.Close(); inStep != nil || !after.Active || after.Term != before.Term || after.Stands != "both" {
+			t.Logf("again, since the robot was not up yet, or a busy machine has changed the term: %v", inStep)
+			if ctx.Err() != nil {
+				t.Fatal(ctx.Err())
+			}
+			continue
+		}
+		if served != [2]bool{true, false} || cutOff == nil {
+			t.Errorf("the gateways of active and standby serve: %v; a command without standby and witness: %v", served, cutOff)
+		}
+		return
+	}
+}
+
+// greets reports whether a server says something to who connects.
+func greets(address string) bool {
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	_, err = conn.Read(make([]byte, 1))
+	return err == nil
 }
 
 // TestPairAsNeighbour: a neighbour that dials the pair finds the side that is active, and

@@ -41,6 +41,7 @@ type side struct {
 	told map[string]time.Time // when that was last asked for, by what
 	stop func() error         // ends the life that has been started; nil: none has
 
+	cold   atomic.Int64   // calls of rebuild that are not done
 	behind atomic.Int64   // robots that do not follow the active, of a standby
 	moving sync.WaitGroup // what has the network find the active side
 }
@@ -65,7 +66,7 @@ func (b *Bridge) newSide() error {
 	p := pair.Config{
 		ID: overlay.BrokerID(b.config.Config.Broker.ID), Side: which, Dir: b.config.Config.Broker.Data, Store: b.store, Restored: restored,
 		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: b.tls, Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
-		Role: s, Clock: b.clock, Logger: b.config.Logger,
+		Reference: c.Reference, Role: s, Metrics: b.metrics, Clock: b.clock, Logger: b.config.Logger,
 	}
 	if c.Witness != "" {
 		if p.Witness, err = s.witness(c.Witness); err != nil {
@@ -80,7 +81,7 @@ func (b *Bridge) newSide() error {
 	}
 	s.next.node.Restore(restored.Records)
 	s.at = b.store.Position().Number
-	s.measure(b.metrics)
+	b.metrics.Func("callboard_standby_robots_unaligned", "Robots of a standby that would begin anew if it took over now.", func() float64 { return float64(s.behind.Load()) })
 	return b.newPush(s.gate)
 }
 
@@ -127,7 +128,7 @@ func (s *side) Wanted(what string) {
 
 // Replace implements pair.Role.
 func (s *side) Replace(with *spool.Snapshot) {
-	s.todo.put(func(ctx context.Context) error { return s.renew(ctx, with) })
+	s.rebuild(func(ctx context.Context) error { return s.renew(ctx, with) })
 }
 
 // Begin implements pair.Role.
@@ -138,7 +139,16 @@ func (s *side) Begin(b *pair.Begun) {
 // Stop implements pair.Role.
 func (s *side) Stop() {
 	s.shutGate()
-	s.todo.put(func(ctx context.Context) error { return s.end(ctx) })
+	s.rebuild(s.end)
+}
+
+// rebuild has the broker made anew. Until that is done this side cannot take over at once.
+func (s *side) rebuild(do func(context.Context) error) {
+	s.cold.Add(1)
+	s.todo.put(func(ctx context.Context) error {
+		defer s.cold.Add(-1)
+		return do(ctx)
+	})
 }
 
 // Hangs implements pair.Role.
@@ -173,18 +183,38 @@ func (s *side) run(ctx context.Context) error {
 	return errors.Join(err, s.drop())
 }
 
-// leaveTime is how long a side that ends waits for the other one to be active.
+// leaveTime is how long a side that leaves waits for commands, and for the other one to be
+// active.
 const leaveTime = 2 * time.Second
 
 // leave has the other side go on, if it can, which takes this side's voice.
 func (s *side) leave() {
-	if s.pair.Switch() != nil {
-		return
+	if s.switchOver() == nil {
+		s.await(leaveTime, func(now pair.Status) bool { return !now.Active && now.Serves })
 	}
-	looks := time.NewTicker(seconds(s.config.Config.Standby.Heartbeat) / 4)
+}
+
+// switchOver has the other side go on, once the commands under way are answered (P1).
+func (s *side) switchOver() error {
+	now, _ := s.pair.Status()
+	if l := s.life.Load(); l != nil && now.Stands == standby.Both {
+		ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
+		defer cancel()
+		defer l.node.Drain(ctx)()
+	}
+	if err := s.pair.Switch(); err != nil {
+		return err
+	}
+	s.await(leaveTime, func(now pair.Status) bool { return now.Stands != standby.Both })
+	return nil
+}
+
+// await looks each heartbeat whether the pair stands in a way, for some time at most.
+func (s *side) await(most time.Duration, holds func(pair.Status) bool) {
+	looks := time.NewTicker(seconds(s.config.Config.Standby.Heartbeat))
 	defer looks.Stop()
-	for began := time.Now(); time.Since(began) < leaveTime; <-looks.C {
-		if now, _ := s.pair.Status(); !now.Active && now.Serves {
+	for began := time.Now(); time.Since(began) < most; <-looks.C {
+		if now, _ := s.pair.Status(); holds(now) {
 			return
 		}
 	}
@@ -245,7 +275,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	l := s.next
 	s.next = nil
 	s.behind.Store(0)
-	if l.robots != nil && !b.StoreLost {
+	if !b.StoreLost {
 		l.sound = l.robots.Sound()
 	}
 	l.missed = s.term != 0
@@ -254,11 +284,11 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())
 	}
 	s.life.Store(l)
+	s.gate.open(l.node, b) // hellos wait in the node's queue
 	living, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
 	go func() {
 		err := l.run(living, func(ctx context.Context) error {
-			s.gate.open(l.node, b)
 			<-ctx.Done()
 			return nil
 		})
@@ -291,6 +321,8 @@ func (s *side) end(ctx context.Context) error {
 			return err
 		}
 	}
+	// The other side may wait for this one's voice, and that for the disk.
+	s.await(seconds(s.config.Config.Standby.Heartbeat), func(now pair.Status) bool { return now.Serves })
 	stored, err := s.store.Snapshot()
 	if err != nil {
 		return err
@@ -345,7 +377,7 @@ func (s *side) standing() any {
 	now, _ := s.pair.Status()
 	return &Standing{
 		Side: now.Side.String(), Active: now.Active, Term: uint64(now.Term), Stands: now.Stands.String(),
-		InStep: inStep(now), Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
+		InStep: inStep(now) && s.cold.Load() == 0, Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
 		Behind: int(s.behind.Load()), Given: now.Given, Claims: now.Claims,
 		Witness: s.config.Config.Standby.Witness, Answers: now.Witness,
 	}

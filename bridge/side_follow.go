@@ -23,13 +23,8 @@ func (s *side) follow(b standby.Batch) {
 	if b.ID != s.term {
 		s.term, s.told = b.ID, map[string]time.Time{}
 		l.node.ForgetSets()
-		if l.robots != nil {
-			l.robots.Forget()
-		}
+		l.robots.Forget()
 		s.lookBehind()
-	}
-	if l.robots == nil {
-		return
 	}
 	if len(b.Beside) == 0 {
 		l.robots.Given(b.Records)
@@ -59,7 +54,7 @@ func isSets(x shadow.Item) bool { _, is := x.(*shadow.Sets); return is }
 func (s *side) askAgain(context.Context) error {
 	s.asks.Reset(askEach)
 	s.lookBehind()
-	if s.next == nil || s.next.robots == nil || s.term == 0 {
+	if s.next == nil || s.term == 0 {
 		return nil
 	}
 	if !s.next.node.HasSets() {
@@ -75,7 +70,7 @@ func (s *side) askAgain(context.Context) error {
 // lookBehind counts the robots that do not follow the active.
 func (s *side) lookBehind() {
 	n := 0
-	if s.next != nil && s.next.robots != nil {
+	if s.next != nil {
 		n = s.next.robots.Behind()
 	}
 	s.behind.Store(int64(n))

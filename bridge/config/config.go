@@ -154,6 +154,7 @@ type Standby struct {
 	Interface     string   // that has it
 	OnActive      []string // a command and its arguments that is run when this side becomes active, instead
 	Witness       string   // id of the neighbour that votes; "" means none
+	Reference     string   // HOST:PORT of a third machine that tells a side without a witness that its outer line lives; "" means none
 	Heartbeat     float64  // T, s; default 0.01
 	TakeOverAfter float64  // s after which a side that may lack something goes on all the same; 0, the default: never
 }

@@ -301,7 +301,7 @@ devices = "laser:0"
 5:1: standby.witness: "b7" is no [[neighbour]] with an address; expected the id of one, on a third machine
 6:1: standby.heartbeat: is 2; expected 0.001 to 1 s
 7:1: standby.take_over_after: is 0.1; expected 40 s (20 heartbeats) or more, or nothing: then a side that may lack something waits for the other
-8:1: standby.spare: unknown key; expected one of address, heartbeat, inner, interface, on_active, outer, side, take_over_after or witness`},
+8:1: standby.spare: unknown key; expected one of address, heartbeat, inner, interface, on_active, outer, reference, side, take_over_after or witness`},
 		{"standby without a side", "[standby]\nouter = \"10.0.0.2:8800\"", `1:1: standby: names no side; expected side = "A" at one broker of the pair and "B" at the other`},
 		{"standby both ways", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\naddress = \"10.0.0.100/24\"\ninterface = \"eth0\"\non_active = [\"x\"]", `7:1: standby.on_active: contradicts standby.address; expected either`},
 		{"standby twice the same", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.1:8805\"]\nouter = \"nowhere\"\ninterface = \"eth0\"\nheartbeat = 0.1\ntake_over_after = 60", `3:1: standby.inner: "10.1.0.1:8805" is this side's own address and the other's; expected two

@@ -206,6 +206,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.text("interface", &c.Standby.Interface)
 		t.texts("on_active", &c.Standby.OnActive)
 		t.text("witness", &c.Standby.Witness)
+		t.text("reference", &c.Standby.Reference)
 		t.number("heartbeat", &c.Standby.Heartbeat)
 		t.number("take_over_after", &c.Standby.TakeOverAfter)
 		if _, given := t.keys["side"]; !given {

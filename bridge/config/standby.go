@@ -38,6 +38,12 @@ func (k *checks) standby() {
 	if s.Witness != "" && !slices.ContainsFunc(k.c.Neighbours, func(n Neighbour) bool { return n.ID == s.Witness && n.Address != "" }) {
 		k.say("standby.witness", fmt.Sprintf("%q is no [[neighbour]] with an address; expected the id of one, on a third machine", s.Witness))
 	}
+	switch {
+	case s.Reference != "" && s.Witness != "":
+		k.say("standby.reference", "is of no use beside standby.witness, which tells the same; expected either")
+	case s.Reference != "":
+		k.say("standby.reference", addressProblem(s.Reference, false))
+	}
 	if !(s.Heartbeat >= minT && s.Heartbeat <= maxT) {
 		k.say("standby.heartbeat", fmt.Sprintf("is %v; expected %v to %v s", s.Heartbeat, minT, maxT))
 	}

@@ -42,6 +42,8 @@ type Config struct {
 	// Broker has conditions tested that programs subscribe to by blackboard:0; nil:
 	// there is none.
 	Broker attach.Broker
+	// Shut reports whether programs that connect now are turned away. Default: never.
+	Shut func() bool
 	// Limits are those of the connections of all ports together. A program that
 	// has no device open may have to give way to a new one.
 	Limits listener.Limits
@@ -129,6 +131,9 @@ func (g *Gateway) listen(c *Config, i int, group []*robot) error {
 	if err != nil {
 		return err
 	}
+	if c.Shut != nil {
+		socket = door{socket, c.Shut}
+	}
 	p := &port{listener: socket, robots: group}
 	drivers := make([]server.Driver, len(group))
 	for n, r := range group {
@@ -176,6 +181,22 @@ func listen(address string, i int) (net.Listener, error) {
 		return nil, fmt.Errorf("gateway: cannot listen on %s: %w", at, err)
 	}
 	return socket, nil
+}
+
+// door is a listener that ends connections at once while it is shut.
+type door struct {
+	net.Listener
+	shut func() bool
+}
+
+func (d door) Accept() (net.Conn, error) {
+	for {
+		conn, err := d.Listener.Accept()
+		if err != nil || !d.shut() {
+			return conn, err
+		}
+		conn.Close()
+	}
 }
 
 // TakenError is the error of an address that something else listens on. It is

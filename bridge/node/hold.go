@@ -10,6 +10,7 @@ const heldOutputs = 65536
 type heldStep struct {
 	batch   uint64
 	outputs []overlay.Output
+	kept    chan struct{} // to be closed then; nil: nobody waits
 }
 
 // held are outputs that wait for the store, in order.
@@ -66,6 +67,9 @@ func (n *Node) release() error {
 		h.count -= len(step.outputs)
 		n.tellTerm(step.batch)
 		n.doAll(step.outputs)
+		if step.kept != nil {
+			close(step.kept)
+		}
 	}
 	if refused == nil {
 		n.tellTerm(kept + 1)

@@ -127,7 +127,7 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "the question of another broker: " + err.Error()}
 	}
 	if q.Command != nil {
-		result, err := n.robots.Command(ctx, *q.Command)
+		result, err := n.command(ctx, *q.Command)
 		return protocol.Object(result), err
 	}
 	list, err := n.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
@@ -139,7 +139,10 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	if n.links == nil || n.reads(m.Robot) {
-		return n.robots.Command(ctx, m)
+		if err := n.confirm(ctx); err != nil {
+			return nil, err
+		}
+		return n.command(ctx, m)
 	}
 	wait := answerTime
 	if m.TTL > 0 {

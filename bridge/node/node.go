@@ -179,6 +179,7 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
+	commands     commands
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
 }

@@ -71,7 +71,7 @@ func (n *Node) execute(o *overlay.Execute) {
 		err := json.Unmarshal(o.Body, &m)
 		if err == nil {
 			var result any
-			if result, err = n.robots.Command(ctx, m); err == nil {
+			if result, err = n.command(ctx, m); err == nil {
 				done.Body = protocol.AppendJSON(nil, result)
 			}
 		}

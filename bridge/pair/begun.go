@@ -45,7 +45,7 @@ func (b *Begun) Append(records []overlay.Record) (batch uint64) { return b.Appen
 func (b *Begun) AppendBeside(records []overlay.Record, beside []byte) (batch uint64) {
 	p := b.pair
 	own := make([]overlay.Record, len(records))
-	bytes := 16 + len(beside)
+	bytes := recordBytes + len(beside)
 	for i, r := range records {
 		own[i] = r
 		bytes += recordBytes
@@ -59,11 +59,16 @@ func (b *Begun) AppendBeside(records []overlay.Record, beside []byte) (batch uin
 	if b.ended || p.stops() {
 		return p.m.Last().Index + 1 // which is never kept here
 	}
+	batch, now := p.m.Last().Index+1, p.now()
+	if p.m.Stands == standby.Both {
+		p.acks.start(batch, now)
+	}
+	p.holds.start(batch, now)
 	p.step(&standby.Append{Records: own, Beside: beside, Bytes: bytes})
-	return p.m.Last().Index
+	return batch
 }
 
-// What records, and keys of them, take in a message, in bytes, about.
+// What a batch or record, and a key of it, take in a message or in memory, in bytes, about.
 const (
 	recordBytes = 64
 	hitBytes    = 12

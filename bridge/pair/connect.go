@@ -49,6 +49,9 @@ func (p *Pair) listen(ctx context.Context) error {
 // one that B makes only asks whether A lives.
 func (p *Pair) accepted(ctx context.Context, conn net.Conn, r *bufio.Reader, which standby.Line) {
 	l, err := p.greet(conn, r, which)
+	if which == standby.Inner && errors.Is(err, errMisfit) && p.misfit.Swap(err.Error()) != err.Error() {
+		p.log.Warn("the other side is refused", "error", err)
+	}
 	if err != nil {
 		p.log.Debug("a connection of the other side came to nothing", "line", name(which), "remote", conn.RemoteAddr(), "error", err)
 		return
@@ -159,7 +162,7 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 		return
 	}
 	p.log.Debug("a line has ended", "line", name(l.which), "error", err)
-	for range 5 {
+	for try := range 5 {
 		switch alive, dead := p.probe(ctx); {
 		case dead:
 			p.input(&standby.Dead{})
@@ -167,7 +170,7 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 		case alive:
 			return
 		}
-		if !rest(ctx, p.cfg.Heartbeat/10) {
+		if !rest(ctx, time.Duration(try)*p.cfg.Heartbeat/10) {
 			return
 		}
 	}
@@ -187,6 +190,33 @@ func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
 	_ = conn.SetDeadline(time.Now().Add(2 * p.cfg.Heartbeat)) // a closed connection says so when read from
 	_, err = readHello(bufio.NewReader(conn))
 	return err == nil, false
+}
+
+// referOn asks the reference whether the outer line lives, while the other side is silent
+// there. A refusal is an answer, too.
+func (p *Pair) referOn(ctx context.Context) {
+	d := net.Dialer{Timeout: p.cfg.Heartbeat}
+	var asked time.Time
+	for wait := time.Duration(0); rest(ctx, wait); {
+		p.mu.Lock()
+		silent := time.Duration(p.now()-p.m.Heard(standby.Outer)) * time.Microsecond
+		paired := p.m.Stands == standby.Both || p.m.Stands == standby.In
+		p.mu.Unlock()
+		if wait = p.cfg.Heartbeat*5/4 - silent; wait > 0 {
+			continue
+		}
+		if wait = p.cfg.Heartbeat; !paired && time.Since(asked) < p.patience() { // nothing is urgent
+			continue
+		}
+		asked = time.Now()
+		conn, err := d.DialContext(ctx, "tcp", p.cfg.Reference)
+		if err == nil {
+			conn.Close()
+		}
+		if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
+			p.OuterLives()
+		}
+	}
 }
 
 func name(which standby.Line) string {

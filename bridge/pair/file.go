@@ -19,7 +19,7 @@ import (
 type stateFile struct {
 	file   *os.File
 	sync   func(*os.File) error
-	stored standby.State
+	stored standby.State // or on its way to the disk
 }
 
 func openState(dir string) (*stateFile, error) {

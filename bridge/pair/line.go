@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"callboard/bridge/overlay"
@@ -24,7 +25,8 @@ type line struct {
 	r     *bufio.Reader
 	out   queue
 
-	sealing, checking *seals // nil on the inner line
+	sealing, checking *seals     // nil on the inner line
+	order             sync.Mutex // frames go in that of their seals
 
 	pieces []overlay.Record // of a snapshot that is coming
 }
@@ -41,7 +43,7 @@ func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, 
 // greet says hello, hears the other side's, and makes a line of a connection.
 func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line, error) {
 	_ = conn.SetDeadline(time.Now().Add(p.patience())) // a closed connection says so when read from
-	own := &hello{Protocol: protocol, Version: version, ID: string(p.cfg.ID), Side: p.cfg.Side.String()}
+	own := &hello{Protocol: protocol, Version: version, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords}
 	var err error
 	if own.Nonce, err = newNonce(); err != nil {
 		return nil, err
@@ -56,14 +58,15 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 		return nil, err
 	}
 	h, err := readHello(r)
-	if err == nil {
-		err = h.check(own)
-	}
 	if err != nil {
 		return nil, err
 	}
+	if err := h.check(own); err != nil {
+		return nil, fmt.Errorf("%w: %w", errMisfit, err)
+	}
 	l := &line{pair: p, which: which, conn: conn, r: r}
 	l.out.init(maxWaiting)
+	l.out.try = writeNow(conn)
 	l.out.begin()
 	if which == standby.Inner {
 		err = p.learn(h)
@@ -134,10 +137,9 @@ func (l *line) carry(ctx context.Context) error {
 	defer context.AfterFunc(ctx, l.close)()
 	p := l.pair
 	p.mu.Lock()
-	if old := p.lines[l.which]; old != nil {
+	if old := p.lines[l.which].Swap(l); old != nil {
 		old.close()
 	}
-	p.lines[l.which] = l
 	p.mu.Unlock()
 	defer p.forget(l)
 	written := make(chan struct{})
@@ -155,9 +157,7 @@ func (l *line) carry(ctx context.Context) error {
 func (p *Pair) forget(l *line) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lines[l.which] == l {
-		p.lines[l.which] = nil
-	}
+	p.lines[l.which].CompareAndSwap(l, nil)
 	if p.copying.line == l {
 		p.copying = copying{}
 	}
@@ -171,19 +171,23 @@ func (l *line) close() {
 // send has the other side be told something. A line on which that much waits is
 // none.
 func (l *line) send(kind byte, content []byte) {
-	if content != nil && !l.out.put(appendFrame(nil, kind, content)) {
+	if content == nil {
+		return
+	}
+	frame := appendFrame(make([]byte, 0, frameHead+len(content)+sealSize), kind, content)
+	if l.sealing != nil {
+		l.order.Lock()
+		defer l.order.Unlock()
+		frame = append(frame, l.sealing.of(frame)...)
+	}
+	if !l.out.put(frame) {
 		l.close()
 	}
 }
 
-// write writes what waits, sealed in the order in which it goes.
+// write writes what waits.
 func (l *line) write() {
 	for all := l.out.take(); all != nil; all = l.out.take() {
-		if l.sealing != nil {
-			for i, b := range all {
-				all[i] = append(b, l.sealing.of(b)...)
-			}
-		}
 		_ = l.conn.SetWriteDeadline(time.Now().Add(writeTime)) // a closed connection says so when written to
 		buffers := net.Buffers(all)
 		if _, err := buffers.WriteTo(l.conn); err != nil {
@@ -233,7 +237,7 @@ func (l *line) read() error {
 func (p *Pair) fromOther(l *line, m standby.Message) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lines[l.which] != l { // another connection has taken its place
+	if p.lines[l.which].Load() != l { // another connection has taken its place
 		return
 	}
 	switch m := m.(type) {
@@ -241,13 +245,17 @@ func (p *Pair) fromOther(l *line, m standby.Message) {
 		p.copying.arrived(m.Last)
 	case *standby.Acked:
 		p.copying.arrived(m.Last)
+		p.acks.reached(m.Last.Index, p.now())
+	}
+	if l.which == standby.Outer { // else a witness that is late for one side would be its dead line (P2)
+		p.step(&standby.OuterLives{})
 	}
 	p.step(&standby.FromOther{Line: l.which, Message: m})
 }
 
 // toOther carries out that the other side is told something.
 func (p *Pair) toOther(o *standby.ToOther) {
-	l := p.lines[o.Line]
+	l := p.lines[o.Line].Load()
 	if l == nil {
 		return
 	}
@@ -297,11 +305,10 @@ func (p *Pair) sendSnapshot(l *line, term standby.Term) error {
 	if err != nil {
 		return err
 	}
-	pieces, err := s.Pieces()
-	if err != nil {
-		return err
-	}
-	for _, piece := range pieces {
+	for piece, err := range s.Pieces {
+		if err != nil {
+			return err
+		}
 		if !l.out.putBelow(maxAhead, appendFrame(nil, kindPiece, piece)) {
 			return nil // the line has ended, and forgets it
 		}

@@ -3,6 +3,7 @@
 package pair
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -12,9 +13,11 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clock"
+	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
@@ -36,6 +39,8 @@ type Config struct {
 	Heartbeat     time.Duration  // T; required
 	TakeOverAfter time.Duration  // 0: never
 	Role          Role           // required
+	Reference     string         // HOST:PORT of a third machine on the outer line, in the place of a witness; "": none
+	Metrics       *metric.Set    // gets callboard_standby_*; default: none
 	Clock         clock.Clock    // default: one that begins now
 	Logger        *slog.Logger   // default: discard
 	// Witness calls the witness; nil: there is none. What is read and written are
@@ -79,40 +84,48 @@ type Pair struct {
 	key     *keyFile
 	witness queue // messages for the witness
 	wrong   chan error
+	lines   [2]atomic.Pointer[line] // changed under mu
+	turn    atomic.Int64            // see turned
+	misfit  atomic.Value            // string: why the other side was last refused
 
-	mu      sync.Mutex // guards what follows, and the order of what is carried out
-	m       *standby.Machine
-	begun   *Begun // nil: this side is not active
-	lines   [2]*line
-	told    Status
-	changed chan struct{} // closed when told changes
-	copying copying
-	outs    []standby.Output // that are to be carried out
-	saving  bool             // they wait for a Save
-	signed  overlay.Instant  // when this side last said that it lives meanwhile
-	stood   uint64           // how often this side had stood still when it last asked what that has missed
-	life    uint64           // of this process
-	outer   string           // where clients find this side, as the other side says
-	failed  bool
-	hung    bool // see watch
+	mu          sync.Mutex // guards what follows, and the order of what is carried out
+	m           *standby.Machine
+	begun       *Begun // nil: this side is not active
+	told        Status
+	changed     chan struct{} // closed when told changes
+	copying     copying
+	outs        []standby.Output // that are to be carried out
+	saving      bool             // they wait for a Save
+	stood       uint64           // how often this side had stood still when it last asked what that has missed
+	life        uint64           // of this process
+	outer       string           // where clients find this side, as the other side says
+	failed      bool
+	hung        bool // see watch
+	known       bool // the witness has said on this connection that it knows the pair
+	acks, holds stopwatch
 }
 
 // Status is how a side stands.
 type Status struct {
-	Side    standby.Side
-	Active  bool
-	Term    standby.Term
-	Stands  standby.Stands
-	Last    standby.Position
-	Waiting uint64 // batches whose outputs wait
-	Other   bool   // the other side is heard of
-	Fresh   bool   // and has heard this one, in step
-	Serves  bool   // the other side is active
-	Witness bool   // the witness answers
-	Given   bool   // its voice is: it may not go on before the other side is heard
-	Claims  bool   // it asks for voices
-	Stats   standby.Stats
+	Side         standby.Side
+	Active       bool
+	Term         standby.Term
+	Stands       standby.Stands
+	Last         standby.Position
+	Waiting      uint64 // batches whose outputs wait
+	WaitingBytes int    // of them
+	Outer        bool   // the outer line lives
+	Other        bool   // the other side is heard of
+	Fresh        bool   // and has heard this one, in step
+	Serves       bool   // the other side is active
+	Witness      bool   // the witness answers, and knows the pair (W4)
+	Given        bool   // its voice is: it may not go on before the other side is heard
+	Claims       bool   // it asks for voices
+	Stats        standby.Stats
 }
+
+// restAlone is the time that clients get to arrive at a side that has taken over.
+const restAlone = 10 * time.Millisecond
 
 // New makes a side that an earlier life has left as its files say.
 func New(c Config) (*Pair, error) {
@@ -139,13 +152,15 @@ func New(c Config) (*Pair, error) {
 	if err == nil {
 		p.m, err = standby.New(standby.Config{
 			Side: c.Side, Life: life, Heartbeat: overlay.Duration(c.Heartbeat.Microseconds()),
-			Witness: c.Witness != nil, TakeOverAfter: overlay.Duration(c.TakeOverAfter.Microseconds()),
+			Rest: overlay.Duration(restAlone.Microseconds()), Patience: overlay.Second,
+			Witness: c.Witness != nil, Reference: c.Reference != "", TakeOverAfter: overlay.Duration(c.TakeOverAfter.Microseconds()),
 		}, p.left(), p.now())
 	}
 	if err != nil {
 		return nil, errors.Join(err, p.state.Close())
 	}
 	p.told = p.status()
+	p.measure(cmp.Or(c.Metrics, metric.New()))
 	return p, nil
 }
 
@@ -168,7 +183,8 @@ func (p *Pair) now() overlay.Instant { return overlay.Instant(p.cfg.Clock.Micro(
 // Run runs the side until ctx ends. An error says that it cannot store how it
 // stands any more, or take connections: then it has stopped.
 func (p *Pair) Run(ctx context.Context) error {
-	hasten()
+	Hasten()
+	lockProgram()
 	all, running := errgroup.WithContext(ctx)
 	all.Go(func() error {
 		select {
@@ -185,7 +201,11 @@ func (p *Pair) Run(ctx context.Context) error {
 	if p.cfg.Witness != nil {
 		all.Go(func() error { p.callOn(running); return nil })
 	}
+	if p.cfg.Reference != "" {
+		all.Go(func() error { p.referOn(running); return nil })
+	}
 	all.Go(func() error { p.turns(running); return nil })
+	all.Go(func() error { p.signs(running); return nil })
 	err := all.Wait()
 	p.end()
 	return err
@@ -196,8 +216,8 @@ func (p *Pair) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.failed = true
-	for _, l := range p.lines {
-		if l != nil {
+	for i := range p.lines {
+		if l := p.lines[i].Load(); l != nil {
 			l.close()
 		}
 	}
@@ -212,15 +232,29 @@ func (p *Pair) step(in standby.Input) {
 	if _, own := in.(*standby.Append); p.failed || p.hung && !own {
 		return
 	}
-	p.m.Step(p.now(), in)
+	now, left, silences := p.now(), p.m.Leaves(), p.m.Stats().BySilence
+	p.m.Step(now, in)
+	switch _, dead := in.(*standby.Dead); {
+	case dead || p.m.Leaves(): // these wait for no turn
+		p.m.Step(now, &standby.Tick{})
+	case left: // the standby was lost meanwhile: the order does not wait for it to come back
+		p.m.Step(now, &standby.Switch{Cancel: true})
+	}
+	if p.m.Stats().BySilence > silences {
+		p.log.Warn("this side goes on because the other is silent; if that one lives, two are active until a line is back. A witness rules that out", "term", p.m.Term)
+	}
 	p.outs = append(p.outs, p.m.Outputs()...)
 	p.carryOut()
 }
 
-// carryOut does what the rules have said, in order, up to what waits for a Save.
+// carryOut does what the rules have said, in order, up to what waits for a Save. The broker
+// may begin beside that: nothing of it is stored or goes out meanwhile.
 func (p *Pair) carryOut() {
-	for len(p.outs) > 0 && !p.saving && !p.failed {
+	for len(p.outs) > 0 && !p.failed {
 		o := p.outs[0]
+		if _, begins := o.(*standby.Begin); p.saving && !begins {
+			break
+		}
 		p.outs = p.outs[1:]
 		if err := p.do(o); err != nil {
 			p.fail(err)
@@ -232,6 +266,7 @@ func (p *Pair) carryOut() {
 	p.outs = nil
 	if b := p.begun; b != nil {
 		b.released(p.m.Released(), p.m.Full())
+		p.holds.reached(p.m.Released(), p.now())
 	}
 	if now := p.status(); now != p.told {
 		p.tell(now)
@@ -251,19 +286,6 @@ func (p *Pair) save(state standby.State) {
 		p.fail(fmt.Errorf("pair: how this side stands cannot be stored: %w", err))
 	default:
 		p.carryOut()
-	}
-}
-
-// signs says that this side lives while it stores how it stands: its beats wait for that.
-func (p *Pair) signs() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	now := p.now()
-	if p.saving && now-p.signed >= overlay.Instant(p.cfg.Heartbeat.Microseconds()) {
-		p.signed = now
-		for _, line := range []standby.Line{standby.Inner, standby.Outer} {
-			p.toOther(&standby.ToOther{Line: line, Message: &standby.Ask{Life: p.life}})
-		}
 	}
 }
 
@@ -292,8 +314,16 @@ func (p *Pair) input(in standby.Input) {
 func (p *Pair) do(o standby.Output) error {
 	switch o := o.(type) {
 	case *standby.Save:
-		p.saving = true
-		go p.save(o.State)
+		state := o.State.Ahead(p.cfg.Side)
+		if len(p.outs) > 0 {
+			if _, newer := p.outs[0].(*standby.Save); newer {
+				return nil
+			}
+		}
+		if p.saving = state != p.state.stored; p.saving {
+			p.state.stored = state
+			go p.save(state)
+		}
 	case *standby.ToOther:
 		p.toOther(o)
 		if _, beat := o.Message.(*standby.Beat); beat && p.stood != p.m.Stats().StoodStill { // the answer has its echo: this side is fresh at once
@@ -308,10 +338,14 @@ func (p *Pair) do(o standby.Output) error {
 		return p.replace(o)
 	case *standby.Begin:
 		p.log.Info("this side is active", "term", o.Term, "store_lost", o.StoreLost)
+		if o.StoreLost && p.cfg.Store.Position().Number > 0 {
+			p.log.Warn("no side at hand has all that was promised: sequences end by a gap", "term", o.Term)
+		}
 		p.begun = newBegun(p, o)
 		p.cfg.Role.Begin(p.begun)
 	case *standby.Announce:
 		p.begun.announce(o)
+		p.acks.batch = 0
 	case *standby.Stop:
 		p.log.Info("this side is not active any more", "term", p.m.Term)
 		p.stop()
@@ -322,7 +356,7 @@ func (p *Pair) do(o standby.Output) error {
 func (p *Pair) stop() {
 	if p.begun != nil {
 		p.begun.end()
-		p.begun = nil
+		p.begun, p.holds.batch = nil, 0
 		p.cfg.Role.Stop()
 	}
 }
@@ -376,10 +410,10 @@ func (p *Pair) Status() (Status, <-chan struct{}) {
 	s := p.status()
 	s.Last, s.Stats = p.m.Last(), p.m.Stats()
 	if s.Active {
-		s.Waiting = s.Last.Index - p.m.Released()
+		s.Waiting, s.WaitingBytes = s.Last.Index-p.m.Released(), p.m.WaitingBytes()
 	}
-	s.Other, s.Fresh, s.Serves, s.Witness = p.m.Hears(), p.m.Fresh(), p.m.OtherActive(), p.witness.isOpen()
-	s.Given, s.Claims = p.m.Given, p.m.Claims()
+	s.Other, s.Fresh, s.Serves, s.Witness = p.m.Hears(), p.m.Fresh(), p.m.OtherActive(), p.known
+	s.Given, s.Claims, s.Outer = p.m.Given, p.m.Claims(), p.m.OuterUp()
 	return s, p.changed
 }
 
@@ -399,7 +433,7 @@ func (p *Pair) OuterLives() { p.input(&standby.OuterLives{}) }
 func (p *Pair) Want(what string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := p.lines[standby.Inner]; l != nil && !p.m.Active() && p.m.Stands == standby.In {
+	if l := p.lines[standby.Inner].Load(); l != nil && !p.m.Active() && p.m.Stands == standby.In {
 		l.send(kindWant, []byte(what))
 	}
 }

@@ -38,9 +38,11 @@ func TestSeals(t *testing.T) {
 
 // TestHello: who is not the other side of this pair is refused.
 func TestHello(t *testing.T) {
-	own := &hello{Protocol: protocol, Version: version, ID: "p", Side: "A", Nonce: make([]byte, 16)}
+	own := &hello{Protocol: protocol, Version: version, ID: "p", Side: "A", Records: ownRecords, Nonce: make([]byte, 16)}
 	for name, change := range map[string]func(h *hello){
-		"":               func(*hello) {},
+		"":               func(h *hello) { h.Records.Newest++ }, // a later program
+		"it has stored":  func(h *hello) { h.Records.Writes++ },
+		"it reads":       func(h *hello) { h.Records.Oldest = h.Records.Writes + 1 },
 		"speaks":         func(h *hello) { h.Version++ },
 		"of broker":      func(h *hello) { h.ID = "q" },
 		"both sides":     func(h *hello) { h.Side = "A" },
@@ -162,21 +164,38 @@ func TestSaveWaits(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.input(&standby.Tick{})
-	select {
-	case <-role.begun:
-		t.Error("the side is active and has not stored that")
-	default:
-	}
-	disk <- nil
 	b := <-role.begun
-	if batch := b.Append(nil); batch < 2 {
-		t.Errorf("batch %d; expected one behind that which begins the term", batch)
+	batch := b.Append(nil)
+	if kept, _ := b.Kept(); batch < 2 || kept > 0 || b.Term(batch) > 0 || p.cfg.Store.Position().Number > 0 {
+		t.Errorf("batch %d, kept %d; expected nothing to be stored or told before the term is", batch, kept)
+	}
+	disk <- nil // the term
+	disk <- nil // that the store is not lost any more
+	for kept, _ := b.Kept(); kept < batch; kept, _ = b.Kept() {
+		<-b.Changed()
 	}
 	go p.input(&standby.FromOther{Line: standby.Outer, Message: &standby.Beat{Life: 1, Number: 1, Status: standby.Status{Term: 1000}}})
 	disk <- nil // how it stands now
 	<-role.begun
 	if batch := b.Append(nil); batch <= p.cfg.Store.Position().Number {
 		t.Errorf("a side that has stopped keeps batch %d", batch)
+	}
+}
+
+// TestSigns: a side whose lock is held, as by a write that waits for the disk, says that it lives.
+func TestSigns(t *testing.T) {
+	p, _ := newSide(t, standby.A, time.Second)
+	l := &line{}
+	l.out.init(maxWaiting)
+	l.out.begin()
+	p.lines[standby.Inner].Store(l)
+	p.turned()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	go p.signs(t.Context())
+	defer time.AfterFunc(p.patience(), func() { l.out.end() }).Stop()
+	if len(l.out.take()) == 0 {
+		t.Error("it is silent")
 	}
 }
 

@@ -13,8 +13,12 @@ type queue struct {
 	bytes   int
 	most    int
 	open    bool
-	ready   chan struct{} // holds one while something waits, or it was closed
-	room    chan struct{} // holds one when something was taken
+	taken   bool // something is being written
+	// try writes what the connection takes without waiting, and returns how much; nil: it
+	// cannot. That saves waking the writer, whose thread has no priority.
+	try   func(b []byte) int
+	ready chan struct{} // holds one while something waits, or it was closed
+	room  chan struct{} // holds one when something was taken
 }
 
 func (q *queue) init(most int) {
@@ -39,19 +43,17 @@ func (q *queue) end() bool {
 	return was
 }
 
-// isOpen reports whether a connection is there.
-func (q *queue) isOpen() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return q.open
-}
-
 // put has b written, if there is room.
 func (q *queue) put(b []byte) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.open || b == nil || q.bytes+len(b) > q.most {
 		return false
+	}
+	if q.try != nil && !q.taken && len(q.waiting) == 0 && len(b) <= readChunk {
+		if b = b[q.try(b):]; len(b) == 0 {
+			return true
+		}
 	}
 	q.waiting, q.bytes = append(q.waiting, b), q.bytes+len(b)
 	signal(q.ready)
@@ -76,7 +78,7 @@ func (q *queue) take() [][]byte {
 	for {
 		q.mu.Lock()
 		all, open := q.waiting, q.open
-		q.waiting, q.bytes = nil, 0
+		q.waiting, q.bytes, q.taken = nil, 0, len(all) > 0
 		q.mu.Unlock()
 		if len(all) > 0 {
 			signal(q.room)

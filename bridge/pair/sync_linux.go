@@ -1,10 +1,13 @@
 package pair
 
 import (
+	"crypto/tls"
+	"fmt"
 	"net"
 	"os"
 	"runtime"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -28,12 +31,42 @@ func unread(c net.Conn) (n int) {
 	return n
 }
 
+// writeNow returns a function that writes what a connection takes without waiting, and
+// says how much that was; nil over TLS.
+func writeNow(c net.Conn) func([]byte) int {
+	tcp, is := plain(c).(*net.TCPConn)
+	if _, secure := c.(*tls.Conn); secure || !is {
+		return nil
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return nil
+	}
+	return func(b []byte) (n int) {
+		_ = raw.Control(func(fd uintptr) { n, _ = unix.Write(int(fd), b) }) // what is wrong the next write tells
+		return max(n, 0)
+	}
+}
+
+// lockProgram keeps the program in memory where that is allowed (H8). A standby has never
+// run the code that it needs to take over. The heap is not locked: Go could not give it back.
+func lockProgram() {
+	program, _ := os.Executable()
+	maps, _ := os.ReadFile("/proc/self/maps")
+	for line := range strings.Lines(string(maps)) {
+		var from, to uintptr
+		if _, err := fmt.Sscanf(line, "%x-%x", &from, &to); err == nil && program != "" && strings.HasSuffix(line, " "+program+"\n") {
+			_, _, _ = unix.Syscall(unix.SYS_MLOCK, from, to-from, 0) // not allowed
+		}
+	}
+}
+
 // hastened is the nice value of a side's process.
 const hastened = -20
 
-// hasten has this process run before others where that is allowed: its beats are due
+// Hasten has this process run before others where that is allowed: its beats are due
 // each T, and threads that carry them are no others than those that do all else (H8).
-func hasten() {
+func Hasten() {
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return

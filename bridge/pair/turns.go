@@ -11,27 +11,59 @@ import (
 
 // turns gives the rules their turns, each T/4, from a thread of its own: a process
 // that is busy is no dead one.
-func (p *Pair) turns(ctx context.Context) error {
-	done := make(chan struct{})
-	go func() { // ends with its thread
-		defer close(done)
-		ahead()
-		for due := time.Now(); ctx.Err() == nil; {
-			if due = due.Add(p.cfg.Heartbeat / 4); time.Until(due) < 0 { // it stood still
-				due = time.Now()
-			}
-			sleep(time.Until(due))
-			p.watch()
-			p.drain()
-			if p.cfg.Witness == nil { // nobody tells whether the outer line lives: it is taken for well
-				p.input(&standby.OuterLives{})
-			}
-			p.input(&standby.Tick{})
-			p.signs()
+func (p *Pair) turns(ctx context.Context) {
+	ahead()
+	for due := time.Now(); ctx.Err() == nil; {
+		if due = due.Add(p.cfg.Heartbeat / 4); time.Until(due) < 0 { // it stood still
+			due = time.Now()
 		}
-	}()
-	<-done
-	return nil
+		if verdict := p.untilVerdict(); verdict > 0 && verdict < time.Until(due) {
+			due = time.Now().Add(verdict)
+		}
+		sleep(time.Until(due))
+		p.watch()
+		p.drain()
+		if p.cfg.Witness == nil && p.cfg.Reference == "" { // nobody tells whether the outer line lives: it is taken for well
+			p.input(&standby.OuterLives{})
+		}
+		p.input(&standby.Tick{})
+		p.turned()
+	}
+}
+
+// turned notes that this side has had a turn whose beats went out.
+func (p *Pair) turned() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.saving {
+		p.turn.Store(int64(p.now()))
+	}
+}
+
+// signs says that this side lives while its turns or beats wait for the disk, by asking. It has
+// a thread of its own, too, and takes no lock that is held there. A disk that takes as long as
+// a broker that hangs is no life (H7).
+func (p *Pair) signs(ctx context.Context) {
+	ahead()
+	ask := encoded(&standby.Ask{Life: p.life})
+	for half := p.cfg.Heartbeat / 2; ctx.Err() == nil; sleep(half) {
+		late := time.Duration(int64(p.now())-p.turn.Load()) * time.Microsecond
+		if late < half || late > max(time.Second, p.patience()) {
+			continue
+		}
+		for i := range p.lines {
+			if l := p.lines[i].Load(); l != nil {
+				l.send(kindMessage, ask)
+			}
+		}
+	}
+}
+
+// untilVerdict is how long it is until the other side is gone, unless it is heard.
+func (p *Pair) untilVerdict() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Duration(p.m.Verdict()-p.now()) * time.Microsecond
 }
 
 // watch has an active whose broker hangs stand still as a whole, so that its standby takes
@@ -52,11 +84,9 @@ const maxDrain = 20
 // drain waits until what has arrived is handed in: it comes before any verdict (H3).
 func (p *Pair) drain() {
 	for range maxDrain {
-		p.mu.Lock()
-		lines := p.lines
-		p.mu.Unlock()
 		waits := false
-		for _, l := range lines {
+		for i := range p.lines {
+			l := p.lines[i].Load()
 			waits = waits || l != nil && unread(plain(l.conn)) > 0
 		}
 		if !waits {
@@ -119,6 +149,11 @@ func (p *Pair) ask(ctx context.Context, m Messages) error {
 	defer func() { <-written }()
 	defer p.witness.end()
 	defer m.Close()
+	defer p.knows(false)
+	// Over a line that was cut and is mended, a new connection is sooner than TCP's next try.
+	patience := max(p.patience(), time.Second)
+	silence := time.AfterFunc(patience, func() { m.Close() })
+	defer silence.Stop()
 	for {
 		b, err := m.Read()
 		if err != nil {
@@ -128,6 +163,17 @@ func (p *Pair) ask(ctx context.Context, m Messages) error {
 		if err != nil {
 			return err
 		}
+		silence.Reset(patience)
+		if lease, is := answer.(*standby.Lease); is {
+			p.knows(lease.Newest != 0)
+		}
 		p.input(&standby.FromWitness{Message: answer})
 	}
+}
+
+// knows notes whether the witness would vote.
+func (p *Pair) knows(known bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.known = known
 }

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 
+	"callboard/bridge/spool"
 	"callboard/bridge/standby"
 	"callboard/bridge/standby/format"
 )
@@ -41,14 +42,33 @@ const (
 
 // hello is the first that each side says on a connection.
 type hello struct {
-	Protocol string `json:"protocol"`
-	Version  int    `json:"version"`
-	ID       string `json:"id"`
-	Side     string `json:"side"`
-	Nonce    []byte `json:"nonce"`
-	Key      []byte `json:"key,omitempty"`   // of the pair, on the inner line
-	Outer    string `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
+	Protocol string   `json:"protocol"`
+	Version  int      `json:"version"`
+	ID       string   `json:"id"`
+	Side     string   `json:"side"`
+	Records  versions `json:"records"`
+	Nonce    []byte   `json:"nonce"`
+	Key      []byte   `json:"key,omitempty"`   // of the pair, on the inner line
+	Outer    string   `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
 }
+
+// versions are those of records that a side reads and writes (P4).
+type versions struct {
+	Oldest int `json:"oldest"` // that it reads
+	Newest int `json:"newest"` // that it reads
+	Writes int `json:"writes"` // the lowest in which it can send what it has stored
+}
+
+// ownRecords are this program's. It has one way to write, so it is the lower side beside
+// any later program: that one must write this version until both sides are new.
+var ownRecords = versions{Oldest: spool.OldestVersion, Newest: spool.FormatVersion, Writes: spool.FormatVersion}
+
+func (v versions) reads(other versions) bool {
+	return v.Oldest <= other.Writes && other.Writes <= v.Newest
+}
+
+// errMisfit is the cause of a refusal that only an operator can end.
+var errMisfit = errors.New("the other side does not fit")
 
 func newNonce() ([]byte, error) {
 	b := make([]byte, 16)
@@ -65,6 +85,10 @@ func (h *hello) check(own *hello) error {
 		return fmt.Errorf("it is a side of broker %.256q; expected %q", h.ID, own.ID)
 	case h.Side == own.Side:
 		return fmt.Errorf("both sides are %s; expected standby.side = \"A\" at one and \"B\" at the other", h.Side)
+	case !own.Records.reads(h.Records):
+		return fmt.Errorf("it has stored records of version %d, and this side reads %d to %d; expected the older program to be updated", h.Records.Writes, own.Records.Oldest, own.Records.Newest)
+	case !h.Records.reads(own.Records):
+		return fmt.Errorf("it reads records of versions %d to %d, and this side has stored %d; expected the older program to be updated", h.Records.Oldest, h.Records.Newest, own.Records.Writes)
 	case len(h.Nonce) < 16 || len(h.Nonce) > 64:
 		return errors.New("its hello has no nonce")
 	case h.Key != nil && len(h.Key) != keySize:
@@ -104,7 +128,7 @@ func readHello(r *bufio.Reader) (*hello, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &hello{}
+	h := &hello{Records: versions{4, 8, 8}} // of the programs that did not tell them
 	if kind != kindHello || json.Unmarshal(content, h) != nil {
 		return nil, errors.New("it does not say hello")
 	}

@@ -18,6 +18,9 @@ type burst struct {
 	slots *[maxBurst]slot // made when first needed
 	batch *batchWriter    // with them
 	used  int
+	// singly has each written by itself. A killed process that has used io_submit keeps its
+	// sockets for some 20 ms more, and the other side of a pair would wait for that.
+	singly bool
 }
 
 // slot is one notification that waits for flush.
@@ -111,7 +114,7 @@ func (b *burst) holdFrom(i int) {
 			return // the others were held within
 		}
 	}
-	b.batch.write(b.slots[:b.used])
+	b.batch.write(b.slots[:b.used], b.singly)
 }
 
 // close returns what the system lent. flush may follow.

@@ -73,7 +73,7 @@ func (p *parts) set(i int, b []byte) {
 }
 
 // write writes to the slots whose sockets are held and sets n of each.
-func (w *batchWriter) write(slots []slot) {
+func (w *batchWriter) write(slots []slot, singly bool) {
 	count := 0
 	for i := range slots {
 		slot := &slots[i]
@@ -87,7 +87,7 @@ func (w *batchWriter) write(slots []slot) {
 		w.list[count] = &w.blocks[count]
 		count++
 	}
-	if count > 1 && w.ready() {
+	if count > 1 && !singly && w.ready() {
 		w.submit(slots, count)
 	} else {
 		for i := range slots {

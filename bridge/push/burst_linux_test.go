@@ -24,7 +24,7 @@ func TestBatchGoesOnBehindABadSocket(t *testing.T) {
 				ends[i] = pair[1]
 			}
 			slots[bad].fd = 1 << 20 // none is open
-			w.write(slots)
+			w.write(slots, false)
 			for i := range slots {
 				var got [16]byte
 				n, want := 0, ""

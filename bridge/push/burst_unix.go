@@ -7,7 +7,7 @@ import "syscall"
 // batchWriter writes to several sockets, one after the other.
 type batchWriter struct{}
 
-func (*batchWriter) write(slots []slot) {
+func (*batchWriter) write(slots []slot, _ bool) {
 	for i := range slots {
 		if s := &slots[i]; s.held {
 			n, _ := syscall.Write(int(s.fd), s.whole())

@@ -14,7 +14,7 @@ import (
 // Hello checks the token and hands hello to the broker.
 func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 	s.said(protocol.OpHello)
-	if s.hello.Load() {
+	if s.hello.Load() && !s.listens {
 		s.fail(badMessage("hello for the second time; expected it once a connection"))
 		return
 	}
@@ -47,7 +47,7 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 		return
 	}
 	s.hello.Store(true)
-	s.client = m.Client
+	s.client, s.listens = m.Client, m.Standby && s.server.config.Pair != nil
 	s.server.log.Info("client attached", s.identity()...)
 }
 

@@ -169,6 +169,7 @@ func New(c Config) (*Server, error) {
 	s := &Server{
 		config: c, log: lograte.New(c.Logger), tokens: newTokens(c.Tokens), metrics: newMetrics(c.Metrics),
 		maxLarge: min(max(c.Memory/8, minLarge), maxLarge), decoded: semaphore.NewWeighted(maxDecoded), sessions: map[*session]struct{}{},
+		burst: burst{singly: c.Pair != nil},
 	}
 	if s.config.dialects == nil {
 		s.graph = rosgraph.New(rosgraph.Config{Broker: c.Broker, World: c.World, Grid: c.Grid, Logger: c.Logger})

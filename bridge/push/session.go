@@ -47,6 +47,7 @@ type session struct {
 	helloBy    time.Time      // when it must have begun
 	anonymous  atomic.Bool    // hello gave no client id
 	client     string         // the id that it gave
+	listens    bool           // it only asked which side of a pair is active: another hello may follow
 	inMessage  bool           // a message has begun: pings do not give it more time
 	taken      int64          // what the client had taken when nothing else was heard of it in time
 	doubted    bool           // that is known: it was not heard of since

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// FormatVersion is that of everything in the directory.
+// FormatVersion is that of everything in the directory. Who counts it up reads "Versions" in
+// bridge/pair/DESIGN.md.
 const FormatVersion = 8
 
 // OldestVersion is the first that this program reads: 5 has claims to robots' names

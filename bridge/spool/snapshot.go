@@ -86,19 +86,20 @@ func (s *Store) exchange(with *Snapshot) error {
 const maxBytes = 1 << 20
 
 // Pieces cuts a snapshot's records as encoded into pieces that DecodeRecords reads,
-// each of some size.
-func (s *Snapshot) Pieces() (all [][]byte, err error) {
+// each of some size. A piece is valid until the next; an error is the last.
+func (s *Snapshot) Pieces(yield func([]byte, error) bool) {
 	var piece []byte
-	for _, r := range s.Records {
+	for i, r := range s.Records {
+		var err error
 		if piece, err = AppendRecord(piece, r); err != nil {
-			return nil, err
+			yield(nil, err)
+			return
 		}
-		if len(piece) >= maxBytes {
-			all, piece = append(all, piece), nil
+		if len(piece) >= maxBytes || i == len(s.Records)-1 {
+			if !yield(piece, nil) {
+				return
+			}
+			piece = piece[:0]
 		}
 	}
-	if len(piece) > 0 {
-		all = append(all, piece)
-	}
-	return all, nil
 }

@@ -124,13 +124,12 @@ func (t *Term) snapshot(ctx context.Context, stream, objects jetstream.Stream, a
 	if err != nil {
 		return err
 	}
-	pieces, err := all.Pieces()
-	if err != nil {
-		return err
-	}
 	object, size := []io.Reader{bytes.NewReader(at.last.with(nil))}, uint64(0)
-	for _, piece := range pieces {
-		object, size = append(object, bytes.NewReader(piece)), size+uint64(len(piece))
+	for piece, err := range all.Pieces {
+		if err != nil {
+			return err
+		}
+		object, size = append(object, bytes.NewReader(bytes.Clone(piece))), size+uint64(len(piece))
 	}
 	ctx, cancel := transferring(ctx, size)
 	defer cancel()

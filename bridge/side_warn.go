@@ -1,0 +1,60 @@
+package bridge
+
+import (
+	"context"
+	"time"
+
+	"callboard/bridge/pair"
+	"callboard/bridge/standby"
+)
+
+// A pair that is not in step for so long, and a witness that is away for so long,
+// are told, since one machine may not be lost then. That is looked at so often.
+const (
+	warnAfter = time.Minute
+	warnEach  = 10 * time.Second
+)
+
+// warn logs what an operator is to know, until ctx ends.
+func (s *side) warn(ctx context.Context) {
+	ticks := time.NewTicker(warnEach)
+	defer ticks.Stop()
+	stepped, answered := time.Now(), time.Now()
+	toldStep, toldWitness := false, false
+	counted, asked := time.Now(), uint64(0)
+	for {
+		select {
+		case <-ticks.C:
+		case <-ctx.Done():
+			return
+		}
+		now, _ := s.pair.Status()
+		if time.Since(counted) >= warnAfter {
+			// It is asked whenever a beat is late at all; a second time, little is left to a verdict.
+			if n := now.Stats.AskedAgain - asked; n > 1 && inStep(now) {
+				s.log.Warn("the other side is often late, so a takeover may come that is not needed; look at the lines and the load, or make standby.heartbeat longer", "times_a_minute", n)
+			}
+			counted, asked = time.Now(), now.Stats.AskedAgain
+		}
+		if inStep(now) {
+			stepped, toldStep = time.Now(), false
+		}
+		if now.Witness || s.config.Config.Standby.Witness == "" {
+			answered, toldWitness = time.Now(), false
+		}
+		if time.Since(stepped) > warnAfter && !toldStep {
+			toldStep = true
+			s.log.Warn("the pair is not in step: if this machine is lost now, the other cannot go on, or not without a gap", "stands", now.Stands.String(), "active", now.Active, "other_heard", now.Other)
+		}
+		if time.Since(answered) > warnAfter && !toldWitness {
+			toldWitness = true
+			s.log.Warn("the witness does not answer: if a side is lost now, the other cannot go on", "witness", s.config.Config.Standby.Witness)
+		}
+	}
+}
+
+// inStep reports whether the other side can go on without this one, or this one
+// without the other.
+func inStep(now pair.Status) bool {
+	return now.Other && now.Fresh && (now.Active && now.Stands == standby.Both || !now.Active && now.Stands == standby.In)
+}
