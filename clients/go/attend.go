@@ -32,7 +32,7 @@ func (c *Client) attend(conn *connection, tried uint64, welcomed func()) error {
 		switch {
 		case taken:
 			err = c.take(conn, op, text)
-		case op == protocol.OpHeartbeat:
+		case op == protocol.OpHeartbeat, op == protocol.OpActive, op == protocol.OpStandby:
 		default:
 			if err = c.welcome(conn, op, text, tried); err == nil {
 				taken = true

@@ -14,6 +14,7 @@ type move struct {
 	ctx       context.Context
 	url       string
 	began     time.Time
+	open      <-chan *connection // see moveTo
 	overtaken bool
 	answer    chan error // cap 1
 }
@@ -28,7 +29,12 @@ func (c *Client) Move(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
-	m := &move{ctx: ctx, url: url, began: time.Now(), answer: make(chan error, 1)}
+	return c.moveTo(ctx, url, nil)
+}
+
+// moveTo is Move. open has a connection that stands with the broker; nil: there is none.
+func (c *Client) moveTo(ctx context.Context, url string, open <-chan *connection) error {
+	m := &move{ctx: ctx, url: url, open: open, began: time.Now(), answer: make(chan error, 1)}
 	select {
 	case c.moves <- m:
 		return <-m.answer

@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -29,6 +30,9 @@ func (s sides) others() []string {
 // sideWait is how long a client that has lost one side of a pair waits for the
 // other, to which it listens, to be active before it looks for any broker.
 const sideWait = 500 * time.Millisecond
+
+// sideRest is how long after it has left a side the client begins to listen there.
+const sideRest = 10 * time.Millisecond
 
 // errOldTerm ends a connection with a side that does not know yet that it has been
 // replaced.
@@ -76,14 +80,19 @@ func (c *Client) takeHeartbeat(conn *connection, text []byte) error {
 // watch keeps a connection with each side of a pair that the client does not hang
 // on, until ctx ends: when one becomes active, the client goes there at once.
 func (c *Client) watch(ctx context.Context) {
-	for {
+	for before := (sides{}); ; {
 		c.mu.Lock()
 		now := c.sides
 		c.mu.Unlock()
+		left := slices.Contains(now.others(), before.current)
+		before = now
 		watching, stop := context.WithCancel(ctx)
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
+			if left { // that side is not ready yet, and what has waited at this one comes first
+				pause(watching, sideRest)
+			}
 			c.listenAt(watching, now.others())
 		}()
 		for same := true; same; {
@@ -120,36 +129,54 @@ func (c *Client) listenAt(ctx context.Context, others []string) {
 		if ctx.Err() == nil {
 			c.log.Debug("the other side of the pair is not listened to", "url", others[0], "error", err)
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-		}
+		pause(ctx, wait)
 	}
 }
 
-// listen hears which side is active, until the connection ends.
+func pause(ctx context.Context, length time.Duration) {
+	select {
+	case <-time.After(length):
+	case <-ctx.Done():
+	}
+}
+
+// listen waits until a side is active, and moves there over the same connection.
 func (c *Client) listen(ctx context.Context, url string) error {
 	conn, err := c.dial(ctx, url)
 	if err != nil {
 		return err
 	}
-	conn.silence = 0 // it says little; whether it lives, the broker asks
-	defer context.AfterFunc(ctx, func() { conn.socket.Close() })()
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		conn.write(func(*connection, bool) ([]protocol.Ack, bool) { return nil, false }, c.config.AckDelay)
-	}()
-	defer func() { <-written }()
-	defer conn.finish()
-	defer conn.socket.Close()
-	c.mu.Lock()
-	hello := protocol.Hello{Op: protocol.OpHello, Token: c.config.Token, Standby: true, Term: c.terms[url]}
-	c.mu.Unlock()
-	conn.send(hello)
 	defer c.listening.Store(false)
+	stop := context.AfterFunc(ctx, func() { conn.socket.Close() })
+	err = c.awaitActive(conn)
+	if !stop() || err != nil {
+		conn.socket.Close()
+		return cmp.Or(err, ctx.Err())
+	}
+	open := make(chan *connection, 1)
+	open <- conn
+	err = c.moveTo(ctx, url, open)
+	select {
+	case <-open: // it was not needed
+		conn.socket.Close()
+	default:
+	}
+	return err
+}
+
+// awaitActive asks a side which one is active, and reads until it says that it is.
+func (c *Client) awaitActive(conn *connection) error {
+	conn.silence = 0 // it says little; whether it lives, the broker asks
+	defer func() { conn.silence = c.config.ConnectTimeout }()
+	c.mu.Lock()
+	hello, err := encode(protocol.Hello{Op: protocol.OpHello, Token: c.config.Token, Standby: true, Term: c.terms[conn.url]})
+	c.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	if err := conn.writeAll([][]byte{hello}); err != nil {
+		return err
+	}
 	for {
 		text, err := conn.read()
 		if err != nil {
@@ -167,13 +194,11 @@ func (c *Client) listen(ctx context.Context, url string) error {
 			return err
 		}
 		c.mu.Lock()
-		newer := m.Term >= c.terms[url]
+		newer := m.Term >= c.terms[conn.url]
 		c.mu.Unlock()
 		if newer {
-			c.log.Info("the other side of the pair is active now", "url", url, "term", m.Term)
-			if err := c.Move(ctx, url); err != nil {
-				return err
-			}
+			c.log.Info("the other side of the pair is active now", "url", conn.url, "term", m.Term)
+			return nil
 		}
 	}
 }

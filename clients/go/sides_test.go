@@ -41,7 +41,7 @@ func TestSides(t *testing.T) {
 		synctest.Wait() // an older term moves nobody
 
 		b.send(protocol.Active{Op: protocol.OpActive, Term: 6})
-		now := n["b"].accept()
+		now := b
 		if hello = expect[protocol.Hello](now, protocol.OpHello); hello.Term != 5 || hello.Session != "one" || hello.Standby {
 			t.Errorf("%+v", hello)
 		}
@@ -49,7 +49,6 @@ func TestSides(t *testing.T) {
 		if at := next[*Attached](r); at.URL != "ws://b/ws" || !at.Resumed {
 			t.Errorf("%+v", at)
 		}
-		b.cut()
 		a.end()
 		listens("a", 6).cut()
 		if terms := r.State().Terms; terms["ws://a/ws"] != 6 || terms["ws://b/ws"] != 6 {

@@ -17,7 +17,7 @@ func (r *roamer) try(ctx context.Context, a *attempt) {
 	}
 	t := &trial{roamer: r, attempt: a, urls: slices.Clone(a.urls), renumbered: map[string]bool{}, mayEnd: true}
 	for len(t.urls) > 0 && ctx.Err() == nil {
-		conn, failed := r.c.first(ctx, t.urls, &r.running)
+		conn, failed := t.connect(ctx)
 		for _, url := range slices.Clone(t.urls) {
 			if err := failed[url]; err != nil {
 				t.refuse(url, err)
@@ -57,6 +57,18 @@ type trial struct {
 	faults     []error
 	fatal      bool // a broker has refused this client for good
 	mayEnd     bool // none that has taken it before may do so again
+}
+
+// connect returns the connection to say hello on next, and by URL what failed before.
+func (t *trial) connect(ctx context.Context) (*connection, map[string]error) {
+	if m := t.attempt.move; m != nil {
+		select {
+		case conn := <-m.open:
+			return conn, nil
+		default:
+		}
+	}
+	return t.roamer.c.first(ctx, t.urls, &t.roamer.running)
 }
 
 // refuse strikes a broker out, unless its next answer will be another.

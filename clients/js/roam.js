@@ -43,7 +43,7 @@ export class Roamer {
     this.#backoff = config.backoff[0];
     this.#listener = new Listener({
       config, dial: (url, h) => this.#dial(url, h), hello: (url) => session.listens(url),
-      active: (url, term) => (term < session.terms.of(url) ? null : this.move(url)),
+      newest: (url) => session.terms.of(url), go: (connection) => this.#go(connection),
     });
   }
 
@@ -83,6 +83,13 @@ export class Roamer {
     const url = brokerURL(text);
     if (!this.#running) throw new CallboardError({ code: "closed", message: "the client is closed" });
     return new Promise((resolve, reject) => this.#move({ url, resolve, reject }));
+  }
+
+  /** Hands over by a connection that stands. */
+  async #go(connection) {
+    const move = { url: connection.url, connection };
+    await new Promise((resolve) => this.#move(Object.assign(move, { resolve, reject: resolve })));
+    move.connection?.close(); // it was not needed
   }
 
   #move(move) {
@@ -150,16 +157,27 @@ export class Roamer {
     const trial = { urls: [...a.urls], errors: [], renumbered: new Set(), fatal: null, mayEnd: true };
     if (!a.move && !a.choice) await this.#queue.half();
     while (trial.urls.length > 0 && !signal.aborted) {
-      const { connection, failed } = await race(trial.urls, (url, h) => this.#dial(url, h), signal, this.#config.connectTimeout);
+      const { connection, failed } = await this.#connect(a, trial.urls);
       for (const [url, error] of failed) this.#refuse(trial, url, error);
       if (!connection) continue;
-      const known = this.#roster.find(connection.url);
-      if (known) known.roundTrip = Math.max(1, performance.now() - connection.began);
       const error = await this.#greet(a, connection, signal);
       if (!error) return;
       this.#refuse(trial, connection.url, error);
     }
     if (this.#attempt === a) this.#failed(a, trial);
+  }
+
+  /** The connection to say hello on next, and by URL what failed before. */
+  async #connect({ move, abort }, urls) {
+    if (move?.connection) {
+      const { connection } = move;
+      move.connection = null;
+      return { connection, failed: [] };
+    }
+    const won = await race(urls, (url, h) => this.#dial(url, h), abort.signal, this.#config.connectTimeout);
+    const known = won.connection && this.#roster.find(won.connection.url);
+    if (known) known.roundTrip = Math.max(1, performance.now() - won.connection.began);
+    return won;
   }
 
   #dial(url, handlers) {

@@ -222,7 +222,7 @@ export class Session {
     if (!this.attached) {
       if (m.op === "welcome") return this.#taken(m);
       if (m.op === "error") return this.#connection.end(this.#refused(new CallboardError(m)));
-      return m.op === "heartbeat" ? undefined : broken(`${m.op} before welcome`);
+      return ["heartbeat", "active", "standby"].includes(m.op) ? undefined : broken(`${m.op} before welcome`);
     }
     const size = data.byteLength ?? data.length;
     switch (m.op) {

@@ -49,16 +49,18 @@ export class Listener {
   #config;
   #dial;
   #hello;
-  #active;
+  #newest;
+  #go;
   #url = ""; // of the side
   #abort = null; // ends the listening there
 
-  /** @param {{config: object, dial: function, hello: function, active: function}} parts hello(url) → message; active(url, term) → Promise, null if the term is an old one */
-  constructor({ config, dial, hello, active }) {
+  /** @param {{config: object, dial: function, hello: function, newest: function, go: function}} parts hello(url) → message; newest(url) → term; go(connection) → Promise */
+  constructor({ config, dial, hello, newest, go }) {
     this.#config = config;
     this.#dial = dial;
     this.#hello = hello;
-    this.#active = active;
+    this.#newest = newest;
+    this.#go = go;
   }
 
   /** The client hangs on url, as its welcome says a side of a pair. */
@@ -89,7 +91,7 @@ export class Listener {
     }
   }
 
-  /** Hears which side is active, until the connection ends. */
+  /** Waits until the side is active, and goes there over the same connection. */
   async #listen(url, signal) {
     const { connection } = await race([url], this.#dial, signal, this.#config.connectTimeout);
     if (!connection) return;
@@ -98,20 +100,21 @@ export class Listener {
     await new Promise((resolve) => {
       connection.ended = resolve;
       if (signal.aborted || connection.over) return resolve(stop());
-      connection.received = (data) => this.#heard(connection, data);
+      connection.received = (data) => this.#saysActive(connection, data) && resolve();
       connection.send(this.#hello(url));
     });
     signal.removeEventListener("abort", stop);
+    if (!connection.over) await this.#go(connection);
     if (!signal.aborted) this.listening = false;
   }
 
-  #heard(connection, data) {
+  #saysActive(connection, data) {
     const { message: m, wrong } = read(data, this.#config.cbor);
     if (wrong) return connection.end(unavailable(`the broker broke the protocol: ${wrong}`));
     this.listening = true;
-    if (m.op !== "active") return;
+    if (m.op !== "active") return false;
     if (!Number.isSafeInteger(m.term)) return connection.end(unavailable("the broker broke the protocol: active without a term"));
-    this.#active(connection.url, m.term)?.catch((error) => connection.end(error));
+    return m.term >= this.#newest(connection.url);
   }
 }
 

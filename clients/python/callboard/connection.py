@@ -52,8 +52,8 @@ class Connection:
         self._writer = loop.create_task(self._write())
 
     def start(self) -> None:
-        """Begins to read."""
-        self._reader = asyncio.get_running_loop().create_task(self._read())
+        """Begins to read, unless it has."""
+        self._reader = self._reader or asyncio.get_running_loop().create_task(self._read())
 
     def send(self, message: dict[str, Any]) -> None:
         if self.over is None:

@@ -28,6 +28,7 @@ log.addHandler(logging.NullHandler())  # nothing is printed unless the program w
 class Move:
     url: str
     answer: asyncio.Future[None]
+    connection: Connection | None = None  # that stands with the broker, until it is used
 
     def refuse(self, error: CallboardError) -> None:
         if not self.answer.done():
@@ -80,7 +81,7 @@ class Roamer:
         self._retry: asyncio.TimerHandle | None = None
         self._watch: asyncio.TimerHandle | None = None
         self._running = False
-        self._listener = Listener(config, self._dial, session.listens, self._active)
+        self._listener = Listener(config, self._dial, session.listens, session.terms.of, self._go)
         self.first: asyncio.Future[None] | None = None  # the outcome of the first round of attempts
 
     def start(self) -> None:
@@ -118,9 +119,15 @@ class Roamer:
         self._move(move)
         await move.answer
 
-    def _active(self, url: str, term: int) -> Awaitable[None] | None:
-        """A side of a pair to which the client listens is active."""
-        return self.move(url) if term >= self._session.terms.of(url) else None
+    async def _go(self, connection: Connection) -> None:
+        """Hands over by a connection that stands."""
+        move = Move(connection.url, self._loop.create_future(), connection)
+        self._move(move)
+        try:
+            await move.answer
+        finally:
+            if move.connection:  # it was not needed
+                connection.close()
 
     def _move(self, move: Move) -> None:
         if a := self._attempt:
@@ -130,7 +137,8 @@ class Roamer:
             a.overtaken = True
             self._cancel(a)
         elif self._current and self._current.url == move.url:
-            move.answer.set_result(None)
+            if not move.answer.done():  # else its caller was cancelled while it waited
+                move.answer.set_result(None)
         else:
             self._start(Attempt([move.url], move))
 
@@ -188,7 +196,7 @@ class Roamer:
             if not a.move and not a.choice:
                 await self._queue.half()
             while a.urls and not a.overtaken and self._running:
-                connection, failed = await race(a.urls, self._dial)
+                connection, failed = await self._connect(a)
                 for url, error in failed.items():
                     self._refuse(a, url, error)
                 if not connection:
@@ -204,6 +212,13 @@ class Roamer:
         if self._attempt is a:
             self._failed(a)
 
+    async def _connect(self, a: Attempt) -> tuple[Connection | None, dict[str, CallboardError]]:
+        """Returns the connection to say hello on next, and by URL what failed before."""
+        if a.move and a.move.connection and not a.move.connection.over:
+            connection, a.move.connection = a.move.connection, None
+            return connection, {}
+        return await race(a.urls, self._dial)
+
     async def _dial(self, url: str) -> Connection:
         c = self._config
         token = c.token if c.token and self._session.large else ""
@@ -217,6 +232,8 @@ class Roamer:
         except asyncio.CancelledError:
             connection.close()
             raise
+        if connection.over:
+            return connection.over
         if self._current:
             old, self._current = self._current, None
             old.close()

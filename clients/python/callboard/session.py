@@ -225,7 +225,7 @@ class Session:
                     self._taken(m)
                 elif m["op"] == "error":
                     raise self._identity.refused(CallboardError.of(m))
-                elif m["op"] != "heartbeat":
+                elif m["op"] not in ("heartbeat", "active", "standby"):
                     raise malformed(f"{m['op']} before welcome")
                 return
             takes: dict[str, Callable[[Message, int], None]] = {

@@ -70,14 +70,13 @@ class Listener:
         config: Any,
         dial: Callable[[str], Awaitable[Connection]],
         hello: Callable[[str], Message],
-        active: Callable[[str, int], Awaitable[None] | None],  # None: the term is an old one
+        newest: Callable[[str], int],  # term, by URL
+        go: Callable[[Connection], Awaitable[None]],
     ) -> None:
         self.listening = False
-        self._config, self._dial, self._hello, self._active = config, dial, hello, active
+        self._config, self._dial, self._hello, self._newest, self._go = config, dial, hello, newest, go
         self._url = ""  # of the side
         self._task: asyncio.Task[None] | None = None
-        self._connection: Connection | None = None
-        self._going: asyncio.Task[None] | None = None  # to the side that is active now
 
     def attached(self, url: str, welcome: Message) -> None:
         """The client hangs on url, as its welcome says a side of a pair."""
@@ -111,40 +110,41 @@ class Listener:
             wait = min(2 * wait, most)
 
     async def _listen(self, url: str) -> None:
-        """Hears which side is active, until the connection ends."""
+        """Waits until the side is active, and goes there over the same connection."""
         connection = await self._dial(url)
-        over: asyncio.Future[CallboardError] = asyncio.get_running_loop().create_future()
-
-        def ended(error: CallboardError) -> None:
-            if not over.done():
-                over.set_result(error)
-
-        connection.ended = ended
-        connection.received = lambda data: self._heard(connection, data)
-        connection.send(self._hello(url))
-        connection.start()
         try:
-            raise await over
-        finally:
+            await self._until_active(connection)
+        except BaseException:
             connection.close()
+            raise
+        else:
+            log.info("the other side of the pair is active now: %s", url)
+            await self._go(connection)
+        finally:
             if self._url == url:
                 self.listening = False
 
-    def _heard(self, connection: Connection, data: str | bytes) -> None:
+    async def _until_active(self, connection: Connection) -> None:
+        over: asyncio.Future[CallboardError | None] = asyncio.get_running_loop().create_future()
+
+        def end(error: CallboardError | None) -> None:
+            if not over.done():
+                over.set_result(error)
+
+        connection.ended = end
+        connection.received = lambda data: end(None) if self._says_active(connection, data) else None
+        connection.send(self._hello(connection.url))
+        connection.start()
+        if error := await over:
+            raise error
+
+    def _says_active(self, connection: Connection, data: str | bytes) -> bool:
         try:
             m = read(data, self._config.cbor)
             if m["op"] == "active" and not whole(m.get("term"), 0):
                 raise malformed("active without a term")
         except CallboardError as error:
             connection.end(error)
-            return
+            return False
         self.listening = True
-        if m["op"] == "active" and (going := self._active(connection.url, int(m["term"]))):
-            log.info("the other side of the pair is active now: %s, term %s", connection.url, m["term"])
-            self._going = asyncio.get_running_loop().create_task(self._go(connection, going))
-
-    async def _go(self, connection: Connection, going: Awaitable[None]) -> None:
-        try:
-            await going
-        except CallboardError as error:
-            connection.end(error)
+        return bool(m["op"] == "active" and m["term"] >= self._newest(connection.url))
