@@ -96,7 +96,8 @@ soak: build build/nats-server ## the long runs: a network of processes for 5 min
 	CALLBOARD_SOAK=$$(( $(SOAK) / 100 )) $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/multicast/multicasttest
 	CALLBOARD_DELIVERIES=30000000 $(GO) test -timeout 0 -count 1 -v -run TestNothingIsLost ./bridge/multicast/multicasttest
 	CALLBOARD_SOAK=100000 $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/standby/standbytest
-	CALLBOARD_SOAK_STANDBY=30m $(GO) test -timeout 60m -count 1 -v -run TestStandbySoak ./cmd/callboard
+	$(BIN) bench standby --cases faults --duration 15m
+	$(BIN) bench standby --cases faults --duration 15m --witness=false
 	$(BIN) bench engine --cases takeover,nats --kills 100
 	$(GO) test -timeout 0 -count 1 ./bridge/overlay -run 'TestBroker$$' -args -rapid.checks=100000
 	$(GO) test -timeout 0 -count 1 $(filter-out %/overlaytest %/cmd/callboard,$(PROPERTIES)) -args -rapid.checks=2000

@@ -93,13 +93,6 @@ func (d *demo) takeOvers(ctx context.Context, t *twins.Twins, programs []*twins.
 	p := d.p
 	ticks := time.NewTicker(d.killEach())
 	defer ticks.Stop()
-	all := func() (c twins.Counts) {
-		for _, one := range programs {
-			n := one.Now()
-			c.Readings, c.Lost, c.Doubled, c.Faults, c.Declared = c.Readings+n.Readings, c.Lost+n.Lost, c.Doubled+n.Doubled, c.Faults+n.Faults, c.Declared+n.Declared
-		}
-		return c
-	}
 	for {
 		select {
 		case <-ticks.C:
@@ -112,7 +105,7 @@ func (d *demo) takeOvers(ctx context.Context, t *twins.Twins, programs []*twins.
 		if err != nil {
 			return err
 		}
-		before := all()
+		before := twins.Sum(programs)
 		lost, other := t.Sides[active], t.Sides[1-active]
 		killed := time.Now()
 		if err := lost.Kill(); err != nil {
@@ -134,7 +127,7 @@ func (d *demo) takeOvers(ctx context.Context, t *twins.Twins, programs []*twins.
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		now := all()
+		now := twins.Sum(programs)
 		fmt.Fprintf(p.stdout, "%s side %s was killed; side %s went on: all %d programs had the next reading after %v; %d readings since, %d lost, %d doubled, %d declared missing\n",
 			killed.Format(time.TimeOnly), lost.Name, other.Name, len(programs), longest.Round(100*time.Microsecond),
 			now.Readings-before.Readings, now.Lost-before.Lost, now.Doubled-before.Doubled, now.Declared-before.Declared)

@@ -14,8 +14,9 @@ import (
 // Two network namespaces are the machines of a pair. Each has a line to this one's
 // bridge of clients, and one to that between the two.
 const (
-	linesHost   = "10.213.0.254"
-	insideLines = "CALLBOARD_BENCH_LINES"
+	outer, inner = "outer", "inner" // the bridges, and the interfaces of each side
+	linesHost    = "10.213.0.254"
+	insideLines  = "CALLBOARD_BENCH_LINES"
 )
 
 var linesPlaces = []twins.Place{
@@ -35,20 +36,19 @@ func within(ctx context.Context) (inside bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := exec.CommandContext(ctx, "unshare", "--net", "--mount", "sh", "-c", script, "true").Run(); err != nil {
+		return false, fmt.Errorf("no network of its own, which takes root on Linux, unshare and ip: %w", err)
+	}
 	c := exec.CommandContext(ctx, "unshare", append([]string{"--net", "--mount", "sh", "-c", script, program}, os.Args[1:]...)...)
 	c.Env, c.Stdout, c.Stderr = append(os.Environ(), insideLines+"=1"), os.Stdout, os.Stderr
-	if err := c.Run(); err != nil {
-		return false, fmt.Errorf("in a network of its own, which takes root on Linux, unshare and ip: %w", err)
-	}
-	return false, nil
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // it ends its brokers
+	return false, c.Run()
 }
 
-// lines are the network of a pair.
-type lines struct{}
-
-func newLines() (*lines, error) {
+// makeLines makes the network of a pair, which ends with this process.
+func makeLines() error {
 	var setup []string
-	for i, bridge := range []string{"outer", "inner"} {
+	for i, bridge := range []string{outer, inner} {
 		setup = append(setup, "link add "+bridge+" type bridge", "link set "+bridge+" up")
 		for k, side := range twins.Names[:2] {
 			if i == 0 {
@@ -60,36 +60,17 @@ func newLines() (*lines, error) {
 				fmt.Sprintf("-n %s addr add 10.213.%d.%d/24 dev %s", side, i, k+1, bridge), fmt.Sprintf("-n %s link set %s up", side, bridge))
 		}
 	}
-	l := &lines{}
-	return l, ip(append(setup, "addr add "+linesHost+"/24 dev outer")...)
+	return ip(append(setup, "addr add "+linesHost+"/24 dev outer")...)
 }
 
-func (l *lines) close() {
-	_ = ip("netns del A", "netns del B", "link del outer", "link del inner") // they end with this process, too
-}
-
-// cut cuts both lines of a side at once.
-func (l *lines) cut(side int) error {
-	c := exec.Command("ip", "-batch", "-")
-	name := twins.Names[side]
-	c.Stdin = strings.NewReader("link set outer" + name + " down\nlink set inner" + name + " down\n")
-	return c.Run()
-}
-
-// cutInner cuts the line between the sides, or has it bring the other side nothing.
-func (l *lines) cutInner(side int, oneWay bool) error {
-	name := twins.Names[side]
-	if oneWay {
-		return ip(fmt.Sprintf("-n %s neigh replace 10.213.1.%d lladdr 02:00:00:00:00:99 dev inner nud permanent", name, 2-side))
+// mute has a line carry nothing from a side, but all to it.
+func mute(line string) fault {
+	return func(s *twins.Side, on bool) error {
+		if on {
+			return ip(fmt.Sprintf("netns exec %s tc qdisc add dev %s root pfifo limit 0", s.Name, line))
+		}
+		return ip(fmt.Sprintf("netns exec %s tc qdisc del dev %s root", s.Name, line))
 	}
-	return ip("link set inner" + name + " down")
-}
-
-// mend mends all that is cut of a side.
-func (l *lines) mend(side int) error {
-	name := twins.Names[side]
-	_ = ip(fmt.Sprintf("-n %s neigh del 10.213.1.%d dev inner", name, 2-side)) // there is none, else
-	return ip("link set outer"+name+" up", "link set inner"+name+" up")
 }
 
 func ip(commands ...string) error {

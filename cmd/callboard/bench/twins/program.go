@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
+	"callboard/bridge/benchtest"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
@@ -22,10 +25,9 @@ type Program struct {
 
 	mu      sync.Mutex
 	url     string
-	at      time.Time            // when it came there
+	before  time.Time            // the last notification before it came there
 	first   time.Time            // the first notification since; zero: none
-	unread  map[string]bool      // robots that nobody has read
-	longest time.Duration        // between two since Mark
+	longest time.Duration        // between two since Longest
 	last    time.Time            // the newest notification
 	newest  map[string]float64   // time of the newest reading, by robot
 	missed  map[string][]missing // by robot
@@ -48,14 +50,39 @@ type Counts struct {
 // Bad counts what must not be.
 func (c Counts) Bad() uint64 { return c.Lost + c.Doubled + c.Faults }
 
+// Sum returns what programs have got so far.
+func Sum(programs []*Program) (c Counts) {
+	for _, p := range programs {
+		n := p.Now()
+		c = Counts{c.Readings + n.Readings, c.Lost + n.Lost, c.Doubled + n.Doubled, c.Declared + n.Declared, c.Faults + n.Faults, c.Attached + n.Attached}
+	}
+	return c
+}
+
 // NewProgram attaches one. step is the time between two readings of a robot, in s of
 // readings' time. each is called with every notification; nil: nobody is.
 func (t *Twins) NewProgram(ctx context.Context, name string, step float64, sub protocol.Subscription, each func(*callboard.Notification)) (*Program, error) {
-	p := &Program{step: step, newest: map[string]float64{}, told: map[string]time.Time{}, unread: map[string]bool{}, missed: map[string][]missing{}, seqs: map[string]uint64{}, ended: make(chan error, 1), delays: each}
-	urls := t.URLs()
+	return newProgram(ctx, t.URLs(), nil, name, step, sub, each)
+}
+
+// NewProgramAt attaches one that can reach a single address, HOST:PORT.
+func NewProgramAt(ctx context.Context, only, name string, step float64, sub protocol.Subscription) (*Program, error) {
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address != only {
+			return nil, syscall.ENETUNREACH
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	return newProgram(ctx, []string{"ws://" + only + "/ws"}, dial, name, step, sub, nil)
+}
+
+type dial = func(ctx context.Context, network, address string) (net.Conn, error)
+
+func newProgram(ctx context.Context, urls []string, dial dial, name string, step float64, sub protocol.Subscription, each func(*callboard.Notification)) (*Program, error) {
+	p := &Program{step: step, newest: map[string]float64{}, told: map[string]time.Time{}, missed: map[string][]missing{}, seqs: map[string]uint64{}, ended: make(chan error, 1), delays: each}
 	var err error
 	p.client, err = callboard.New(callboard.Config{
-		Brokers: urls, Client: name, BackoffMin: 10 * time.Millisecond, BackoffMax: 100 * time.Millisecond, Handle: p.take,
+		Brokers: urls, Dial: dial, Client: name, BackoffMin: 10 * time.Millisecond, BackoffMax: 100 * time.Millisecond, Handle: p.take,
 		Choose: func(current string, _ []callboard.Broker) []string {
 			if current != "" {
 				return []string{current}
@@ -89,7 +116,7 @@ func (p *Program) take(e callboard.Event) {
 	case *callboard.Notification:
 		p.notified(e)
 	case *callboard.Attached:
-		p.url, p.at, p.first = e.URL, time.Now(), time.Time{}
+		p.url, p.before, p.first = e.URL, p.last, time.Time{}
 		p.Counts.Attached++
 	case *callboard.Gap:
 		p.Counts.Declared++
@@ -121,9 +148,7 @@ func (p *Program) notified(n *callboard.Notification) {
 		switch steps := math.Round((n.Time - before) / p.step); {
 		case steps < 1:
 			p.Counts.Doubled++
-		case steps > 1 && p.unread[n.Robot]:
-			delete(p.unread, n.Robot)
-		case steps > 1 && time.Since(p.told[n.Robot]) > explained:
+		case steps > 1 && time.Since(p.told[n.Robot]) > foretold:
 			p.missed[n.Robot] = append(p.missed[n.Robot], missing{uint64(steps - 1), p.last})
 		}
 	}
@@ -167,46 +192,36 @@ type missing struct {
 	at    time.Time
 }
 
-const explained = time.Second
+const (
+	foretold  = time.Second
+	explained = 20 * time.Second // after a hello that failed an edge waits three heartbeats, anew with each takeover
+)
 
-// Unread says that nobody has read the robots for a while: that they have gone on
-// meanwhile is no loss, once.
-func (p *Program) Unread() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for robot := range p.newest {
-		p.unread[robot] = true
-	}
-}
-
-// Mark has Longest begin anew.
-func (p *Program) Mark() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.longest = 0
-}
-
-// Longest is the longest time between two notifications since Mark.
+// Longest returns the longest time without a notification since the last call.
 func (p *Program) Longest() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return max(p.longest, time.Since(p.last))
+	longest := max(p.longest, time.Since(p.last))
+	p.longest = 0
+	return longest
 }
 
 // GoesOn waits until a notification has come from a side, after a moment. It returns
 // how long after that the first one came.
-func (p *Program) GoesOn(ctx context.Context, url string, since time.Time) (time.Duration, error) {
-	for {
+func (p *Program) GoesOn(ctx context.Context, url string, since time.Time) (took time.Duration, err error) {
+	err = benchtest.Until(ctx, "readings come from "+url, func() (bool, error) {
 		p.mu.Lock()
-		at, first := p.url, p.first
-		p.mu.Unlock()
-		if at == url && !first.IsZero() && first.After(since) {
-			return first.Sub(since), nil
-		}
-		select {
-		case <-time.After(500 * time.Microsecond):
-		case <-ctx.Done():
-			return 0, fmt.Errorf("nothing comes from %s; the program hangs on %s", url, at)
-		}
-	}
+		defer p.mu.Unlock()
+		took = p.first.Sub(since)
+		return p.url == url && took > 0, nil
+	})
+	return took, err
+}
+
+// Silence returns, after GoesOn, the time from the last notification of one side to the first
+// of the other.
+func (p *Program) Silence() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.first.Sub(p.before)
 }

@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"callboard/bridge"
@@ -28,7 +29,7 @@ type Config struct {
 	Heartbeat time.Duration   // T; default 10 ms
 	Witness   bool            // a third broker votes
 	Single    bool            // one broker alone, to compare with
-	More      string          // TOML that both sides have beside
+	More      string          // TOML that both sides have beside: keys of [standby], then tables
 	// Places are where the sides run, and the witness; default on loopback.
 	Places []Place
 	// Command makes the process that serves a configuration file and prints the
@@ -61,7 +62,8 @@ type Side struct {
 	place Place
 	file  string
 	data  string
-	now   *exec.Cmd // nil: it does not run
+	now   *exec.Cmd   // nil: it does not run
+	last  chan string // has its last line once it has ended
 }
 
 // Start starts the pair.
@@ -118,7 +120,11 @@ func (t *Twins) toml(i int) string {
 	if i == 2 {
 		id = "witness"
 	}
-	fmt.Fprintf(&b, "[broker]\nid = %q\nlisten = %q\ndata = %q\ninsecure = true\n", id, p[i].Listen, Names[i])
+	listen := p[i].Listen
+	if len(p[i].Within) > 0 { // a machine of its own, which may get a virtual address
+		listen = "0.0.0.0" + listen[strings.LastIndex(listen, ":"):]
+	}
+	fmt.Fprintf(&b, "[broker]\nid = %q\nlisten = %q\ndata = %q\ninsecure = true\n", id, listen, Names[i])
 	if i == 2 {
 		fmt.Fprintf(&b, "links = %q\n[registry]\nbroker = \"witness\"\n[beacon]\nannounce = false\n[[neighbour]]\nid = \"pair\"\naddress = %q\n", p[2].Inner, p[2].Inner)
 		return b.String()
@@ -189,6 +195,7 @@ func (s *Side) Start() error {
 	}
 	s.now = cmd
 	last := make(chan string, 1)
+	s.last = last
 	go func() { last <- s.drain(said) }()
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
 		_ = s.Kill() // it has ended, or is of no use
@@ -207,12 +214,19 @@ func (s *Side) drain(said io.Reader) (last string) {
 	return last
 }
 
-// Signal sends the process a signal.
-func (s *Side) Signal(what os.Signal) error {
-	if s.now == nil {
-		return fmt.Errorf("twins: side %s does not run", s.Name)
+// supervise starts a side again that has ended for its full disk, as a service manager would.
+// Any other end is an error.
+func (s *Side) supervise() error {
+	select {
+	case last := <-s.last:
+		if !strings.Contains(last, syscall.EFBIG.Error()) {
+			return fmt.Errorf("twins: side %s has ended: %s", s.Name, last)
+		}
+		_ = s.Kill() // it has ended
+		return s.Start()
+	default:
+		return nil
 	}
-	return s.now.Process.Signal(what)
 }
 
 // Kill ends the process as kill -9 does.
@@ -255,6 +269,9 @@ func (s *Side) Standing(ctx context.Context) (x bridge.Standing, err error) {
 	return x, json.NewDecoder(answer.Body).Decode(&x)
 }
 
+// ErrRefused is the error of a Switch at a side that is not active, or not in step.
+var ErrRefused = errors.New("twins: the switch is refused")
+
 // Switch has the other side go on.
 func (s *Side) Switch() error {
 	answer, err := s.twins.clients.Post(s.HTTP()+"/api/standby/switch", "", nil)
@@ -263,25 +280,25 @@ func (s *Side) Switch() error {
 	}
 	text, _ := io.ReadAll(answer.Body)
 	if answer.Body.Close(); answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("switch: %s: %s", answer.Status, text)
+		return fmt.Errorf("%w: %s: %s", ErrRefused, answer.Status, text)
 	}
 	return nil
 }
 
-// Whole waits until the pair is in step and its standby follows all robots. It
-// returns which side is active.
+// Whole waits until the pair is in step, its standby follows all robots, and its witness
+// would vote. It returns which side is active.
 func (t *Twins) Whole(ctx context.Context) (active int, err error) {
 	err = benchtest.Until(ctx, "the pair is in step", func() (bool, error) {
 		var all [2]bridge.Standing
 		for i := range all {
 			var err error
 			if all[i], err = t.Sides[i].Standing(ctx); err != nil {
-				return false, nil // it does not answer yet
+				return false, t.Sides[i].supervise()
 			}
 		}
 		for i := range all {
 			a, b := all[i], all[1-i]
-			if a.InStep && b.InStep && a.Active && !b.Active && a.Term == b.Term && b.Behind == 0 {
+			if a.InStep && b.InStep && a.Active && !b.Active && a.Term == b.Term && b.Behind == 0 && a.Answers == t.config.Witness && b.Answers == a.Answers {
 				active = i
 				return true, nil
 			}

@@ -1,0 +1,81 @@
+package bench
+
+import (
+	"net"
+	"runtime"
+	"syscall"
+	"time"
+	"unsafe"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// forward has ports of bridges forward, or drop all. That takes microseconds, so it happens
+// to all at once; to set a link down takes milliseconds.
+func forward(on bool, ports ...string) error {
+	const disabled, forwarding = 0, 3 // BR_STATE_*
+	state := byte(disabled)
+	if on {
+		state = forwarding
+	}
+	var requests []*nl.NetlinkRequest
+	for _, name := range ports {
+		port, err := net.InterfaceByName(name)
+		if err != nil {
+			return err
+		}
+		link := nl.NewIfInfomsg(unix.AF_BRIDGE)
+		link.Index = int32(port.Index)
+		info := nl.NewRtAttr(unix.IFLA_PROTINFO|unix.NLA_F_NESTED, nil)
+		info.AddRtAttr(unix.IFLA_BRPORT_STATE, []byte{state})
+		r := nl.NewNetlinkRequest(unix.RTM_SETLINK, unix.NLM_F_ACK)
+		r.AddData(link)
+		r.AddData(info)
+		requests = append(requests, r)
+	}
+	for _, r := range requests {
+		if _, err := r.Execute(unix.NETLINK_ROUTE, 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// freeze stops a process, or lets it go on.
+func freeze(pid int, on bool) error {
+	if on {
+		return unix.Kill(pid, unix.SIGSTOP)
+	}
+	return unix.Kill(pid, unix.SIGCONT)
+}
+
+// pause stops a process for a short time, and returns how long that really was. The calling
+// goroutine keeps its thread from then on, which goes before all others.
+func pause(pid int, length time.Duration) (time.Duration, error) {
+	runtime.LockOSThread()
+	if err := unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 50}, 0); err != nil {
+		return 0, err
+	}
+	began, left := time.Now(), unix.NsecToTimespec(int64(length))
+	stopFor(uintptr(pid), &left)
+	return time.Since(began), nil
+}
+
+// stopFor has no place at which Go's scheduler could make the stop longer.
+//
+//go:nosplit
+func stopFor(pid uintptr, length *unix.Timespec) {
+	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGSTOP), 0)
+	_, _, _ = syscall.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(length)), 0, 0)
+	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGCONT), 0)
+}
+
+// fillDisk has a process write nothing beyond the first 4 KiB of any file, or all again.
+func fillDisk(pid int, full bool) error {
+	limit := unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+	if full {
+		limit.Cur = 4096
+	}
+	return unix.Prlimit(pid, unix.RLIMIT_FSIZE, &limit, nil)
+}

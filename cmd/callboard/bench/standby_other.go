@@ -1,0 +1,13 @@
+//go:build !linux
+
+package bench
+
+import (
+	"errors"
+	"time"
+)
+
+func forward(bool, ...string) error                   { return errors.ErrUnsupported }
+func freeze(int, bool) error                          { return errors.ErrUnsupported }
+func pause(int, time.Duration) (time.Duration, error) { return 0, errors.ErrUnsupported }
+func fillDisk(int, bool) error                        { return errors.ErrUnsupported }
