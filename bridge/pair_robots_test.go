@@ -71,6 +71,43 @@ func TestPairReadings(t *testing.T) {
 	}
 }
 
+// TestPairTellsOfThePast: a program that was absent while its robot was away is told so, also
+// by a side that has taken over since.
+func TestPairTellsOfThePast(t *testing.T) {
+	w := newTwins(t, false)
+	ctx, cancel := context.WithTimeout(context.Background(), 4*patience)
+	defer cancel()
+	dial := func(resume *callboard.State) *program {
+		active := w.inStep(ctx)
+		c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{w.listens[active], w.listens[1-active]}, Client: "c1", Resume: resume})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		return &program{t: t, c: c}
+	}
+	h := dial(nil)
+	subscribe(t, h.c, protocol.Subscription{ID: "a", Condition: "position.x > -1000"})
+	h.more(ctx, 1)
+	h.c.Close()
+	for _, mend := range []func(){w.lose("killed", 0), w.lose("killed", 1)} {
+		mend()
+	}
+	active := w.inStep(ctx)
+	w.aligned(ctx, 1-active)
+	w.lose("ended", active)()
+	for c := dial(new(h.c.State())).c; ; {
+		select {
+		case e := <-c.Events():
+			if r, is := e.(*callboard.Robot); is && r.State == protocol.RobotAway {
+				return
+			}
+		case <-ctx.Done():
+			t.Fatal("it is not told that nobody has read its robot")
+		}
+	}
+}
+
 // interval is what lies between two notifications of "seldom" at least, in s.
 const interval = 0.5
 

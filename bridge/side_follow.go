@@ -34,21 +34,19 @@ func (s *side) follow(b standby.Batch) {
 	if err != nil {
 		s.log.Error("what the active side tells of its robots makes no sense", "error", err)
 	}
-	for i := 0; i < len(items); {
-		if sets, is := items[i].(*shadow.Sets); is {
-			l.node.FollowSets(sets)
-			i++
-			continue
+	from := 0 // the robots' items go together, up to a change of sets
+	for i, item := range items {
+		switch x := item.(type) {
+		case *shadow.Roster:
+			l.node.FollowRoster(x)
+		case *shadow.Sets:
+			l.robots.Follow(items[from:i], l.node.By)
+			l.node.FollowSets(x)
+			from = i + 1
 		}
-		from := i
-		for i < len(items) && !isSets(items[i]) {
-			i++
-		}
-		l.robots.Follow(items[from:i], l.node.By)
 	}
+	l.robots.Follow(items[from:], l.node.By)
 }
-
-func isSets(x shadow.Item) bool { _, is := x.(*shadow.Sets); return is }
 
 // askAgain asks the active for what is lacking.
 func (s *side) askAgain(context.Context) error {

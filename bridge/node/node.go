@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -150,20 +151,22 @@ type Node struct {
 	broker    *overlay.Broker
 	tested    map[overlay.Handle]*tested // of the keys that are installed, or will be
 	compiled  map[*overlay.Subscription]*subscribe.Subscription
-	kept      <-chan struct{}             // nil: outputs wait for no store
-	terms     Terms                       // nil: the broker is of no pair
-	bounded   Bounded                     // nil: the store takes all that comes
-	term      uint64                      // that connections have been told of
-	held      held                        // outputs that wait for it
-	beside    []byte                      // for the standby, with the next batch
-	followed  *followed                   // of a standby: the sets of the active's matcher
-	started   bool                        // Run is on
-	stepped   bool                        // there are records and outputs to carry out
-	waiting   map[overlay.Handle]*waiting // changes whose conditions are being compiled
-	restoring int                         // changes of an earlier life that are not visible yet
-	soon      attach.Outbox               // has notifications that are written together; nil: none does
-	frames    []*overlay.Frame            // scratch, of doAll
-	timer     *time.Timer                 // runs out at armed
+	kept      <-chan struct{}                 // nil: outputs wait for no store
+	terms     Terms                           // nil: the broker is of no pair
+	bounded   Bounded                         // nil: the store takes all that comes
+	term      uint64                          // that connections have been told of
+	held      held                            // outputs that wait for it
+	beside    []byte                          // for the standby, with the next batch
+	followed  *followed                       // of a standby: the sets of the active's matcher
+	roster    uint64                          // the version of it that the standby was told
+	past      map[string]overlay.Availability // of a standby: the active's roster
+	started   bool                            // Run is on
+	stepped   bool                            // there are records and outputs to carry out
+	waiting   map[overlay.Handle]*waiting     // changes whose conditions are being compiled
+	restoring int                             // changes of an earlier life that are not visible yet
+	soon      attach.Outbox                   // has notifications that are written together; nil: none does
+	frames    []*overlay.Frame                // scratch, of doAll
+	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
 
 	conns    sync.Map // overlay.Conn → *conn
@@ -417,7 +420,7 @@ func (n *Node) begin(ctx context.Context) bool {
 		n.take(now, &overlay.Restore{Records: some})
 	}
 	n.config.Restore = nil
-	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Robots: n.config.GoOn})
+	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
 		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World})
 	}

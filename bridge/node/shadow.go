@@ -22,6 +22,9 @@ func (n *Node) takeBeside() []byte {
 		n.beside = nil
 		return nil
 	}
+	if news := n.broker.RosterSince(n.roster); news != nil {
+		n.roster, n.beside = news.Version, shadow.Append(n.beside, (*shadow.Roster)(news))
+	}
 	beside := r.Take(n.beside)
 	n.beside = nil
 	return beside
@@ -84,6 +87,9 @@ func (i *installer) tell() {
 		changes, count = nil, 0
 		n.queue.must(item{ask: func() {
 			n.carryOut() // before it
+			if !more {
+				n.roster = 0
+			}
 			n.beside = shadow.Append(n.beside, x)
 			n.hold(nil, nil)
 		}})
@@ -187,6 +193,16 @@ func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) []su
 		sets = append(sets, of)
 	}
 	return sets
+}
+
+// FollowRoster has a broker that is not run take what has become of the active's robots.
+func (n *Node) FollowRoster(x *shadow.Roster) {
+	if x.Whole || n.past == nil {
+		n.past = map[string]overlay.Availability{}
+	}
+	for _, a := range x.Robots {
+		n.past[a.Robot] = a
+	}
 }
 
 // HasSets reports whether the active's sets are all here.

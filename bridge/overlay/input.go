@@ -36,6 +36,9 @@ type Start struct {
 	// clients are told nothing. A side of a pair that goes on where the other one has
 	// stopped has such.
 	Robots []string
+	// Past is the other side's roster. A client that was not told yet that one of Robots
+	// was away, or has lost readings, is told by it.
+	Past []Availability
 }
 
 // Tick says that the time is now. One is due when Deadline is reached; more

@@ -193,7 +193,7 @@ func (b *Broker) start(in *Start) {
 	lost := in.StoreLost
 	b.started = true
 	b.settle()
-	b.source.goOn = in.Robots
+	b.source.inherit(in)
 	b.source.ownWhole = b.source.ownVersion()
 	b.source.startClaims()
 	b.period = b.now + Instant(b.cfg.Heartbeat)

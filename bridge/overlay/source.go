@@ -32,8 +32,8 @@ type source struct {
 	newsAt   Instant // or of one after this, if robots are many
 	watchers map[BrokerID]*watcher
 
-	goOn    []string           // robots that are up from the beginning, in the place of another side's
-	foreign map[BrokerID]Stamp // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
+	goOn    map[string]*Availability // robots that are up from the beginning, in the place of another side's
+	foreign map[BrokerID]Stamp       // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
 }
 
 // linkForeign has the keys of this source broker end as edges behind a neighbour ask

@@ -1,7 +1,5 @@
 package overlay
 
-import "slices"
-
 // A broker stores which robots it reads, and since when. The older claim to a name counts
 // (D4). And a robot that it does not read any more when it begins again is away: nobody
 // else may remember it. For that, one that was withdrawn is remembered for the session
@@ -33,7 +31,7 @@ func (b *source) restoreClaim(r *ClaimRecord) {
 func (b *source) startClaims() {
 	b.began = b.now
 	for _, name := range sortedKeys(b.claimed) {
-		if slices.Contains(b.goOn, name) {
+		if b.goOn[name] != nil {
 			continue
 		}
 		gone := b.now

@@ -19,6 +19,35 @@ func (b *source) ownVersion() uint64 {
 	return b.own.version
 }
 
+// inherit takes the robots that go on in the place of another side's, with their past.
+func (b *source) inherit(in *Start) {
+	b.goOn = map[string]*Availability{}
+	for _, name := range in.Robots {
+		b.goOn[name] = &Availability{Robot: name, Up: true, Since: b.now}
+	}
+	for _, a := range in.Past {
+		b.own.version = max(b.own.version, a.Changed) // the other side's clock may be ahead
+		if !a.Up {                                    // to this side it is
+			a.Up, a.Since, a.Before = true, b.now, a.Since
+		}
+		switch robot, device := protocol.SplitAwayName(a.Robot); {
+		case b.goOn[robot] == nil:
+		case device == "":
+			b.goOn[robot] = &a
+		default:
+			b.own.put(&a)
+		}
+	}
+}
+
+// RosterSince returns what has changed of this broker's robots since a version; nil: nothing.
+func (b *Broker) RosterSince(version uint64) *Robots {
+	if version == b.source.own.version {
+		return nil
+	}
+	return b.source.robotsSince(version)
+}
+
 // robotState takes what has become of a robot of this broker.
 func (b *source) robotState(in *RobotState) {
 	r := b.robot(in.Robot, 0)
@@ -273,7 +302,11 @@ func (b *source) advertise(in *Advertise) {
 func (b *source) robot(name string, turn Turn) *robot {
 	r := b.robots.named[name]
 	if r == nil {
-		r = &robot{name: name, turn: turn, claimed: b.now, now: &Availability{Robot: name, Up: slices.Contains(b.goOn, name), Since: b.now, Turn: turn}}
+		r = &robot{name: name, turn: turn, claimed: b.now, now: &Availability{Robot: name, Since: b.now, Turn: turn}}
+		if a := b.goOn[name]; a != nil {
+			r.now = a
+			delete(b.goOn, name)
+		}
 		b.newTurn = b.newTurn || turn != 0
 		b.robots.named[name] = r
 		at, _ := slices.BinarySearch(b.robots.names, name)

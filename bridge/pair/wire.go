@@ -37,7 +37,7 @@ const (
 // lines counts the version up.
 const (
 	protocol = "callboard.pair"
-	version  = 2
+	version  = 3
 )
 
 // hello is the first that each side says on a connection.
@@ -128,7 +128,7 @@ func readHello(r *bufio.Reader) (*hello, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &hello{Records: versions{4, 8, 8}} // of the programs that did not tell them
+	h := &hello{}
 	if kind != kindHello || json.Unmarshal(content, h) != nil {
 		return nil, errors.New("it does not say hello")
 	}

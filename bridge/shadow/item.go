@@ -36,6 +36,10 @@ type SetChange struct {
 	Put    []*overlay.Subscription
 }
 
+// Roster is what has changed of the active's roster, which is not stored: when robots were away,
+// and when readings were lost.
+type Roster overlay.Robots
+
 // Tested says up to which message of a device the active has tested those of a
 // robot, by a version of the matcher.
 type Tested struct {
@@ -79,6 +83,8 @@ type Message struct {
 
 func (*Sets) item() {}
 
+func (*Roster) item() {}
+
 func (*Tested) item() {}
 
 func (*Flushed) item() {}
@@ -95,6 +101,7 @@ const (
 	kindFlushed
 	kindAnew
 	kindState
+	kindRoster
 )
 
 // Append appends an item.
@@ -104,6 +111,8 @@ func Append(b []byte, item Item) []byte {
 		return appendTested(b, x)
 	case *Sets:
 		return appendJSON(b, kindSets, x)
+	case *Roster:
+		return appendJSON(b, kindRoster, x)
 	case *Flushed:
 		return appendJSON(b, kindFlushed, x)
 	case *Anew:
@@ -195,6 +204,8 @@ func parse(kind byte, b []byte) (Item, error) {
 		return parseTested(b)
 	case kindSets:
 		x = &Sets{}
+	case kindRoster:
+		x = &Roster{}
 	case kindFlushed:
 		x = &Flushed{}
 	case kindAnew:
@@ -202,7 +213,7 @@ func parse(kind byte, b []byte) (Item, error) {
 	case kindState:
 		x = &State{}
 	default:
-		return nil, fmt.Errorf("expected one up to %d", kindState)
+		return nil, fmt.Errorf("expected one up to %d", kindRoster)
 	}
 	if err := json.Unmarshal(b, x); err != nil {
 		return nil, err
