@@ -299,7 +299,9 @@ func (r *roamer) move(m *move) {
 		if a.move != nil {
 			a.move.overtaken = true
 		}
-		a.cancel()
+		if a.move != nil || !r.c.greets(m.url) {
+			a.cancel()
+		}
 		return
 	}
 	if r.current != nil && r.current.url == m.url {
@@ -308,6 +310,14 @@ func (r *roamer) move(m *move) {
 	}
 	r.waiting = false
 	r.start(&attempt{urls: []string{m.url}, move: m, began: m.began})
+}
+
+// greets reports whether a hello to a broker is under way. What that answers of robots it
+// does not say again, so the connection is not given up for another one to the same.
+func (c *Client) greets(url string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.next != nil && c.next.url == url
 }
 
 // start begins an attempt.

@@ -97,6 +97,7 @@ export class Roamer {
     if (a) {
       this.#pending?.reject(overtaken(this.#pending));
       this.#pending = move;
+      if (!a.move && a.greets === move.url) return; // what it answers of robots it does not say again
       a.overtaken = true;
       a.abort.abort();
     } else if (this.#current?.url === move.url) move.resolve();
@@ -148,7 +149,7 @@ export class Roamer {
 
   #start({ urls, move = null, choice = false }) {
     this.#clear();
-    this.#attempt = { urls, move, choice, abort: new AbortController(), overtaken: false };
+    this.#attempt = { urls, move, choice, abort: new AbortController(), overtaken: false, greets: "" };
     this.#try(this.#attempt);
   }
 
@@ -160,7 +161,9 @@ export class Roamer {
       const { connection, failed } = await this.#connect(a, trial.urls);
       for (const [url, error] of failed) this.#refuse(trial, url, error);
       if (!connection) continue;
+      a.greets = connection.url;
       const error = await this.#greet(a, connection, signal);
+      a.greets = "";
       if (!error) return;
       this.#refuse(trial, connection.url, error);
     }

@@ -134,6 +134,8 @@ class Roamer:
             if self._pending:
                 self._pending.refuse(self._pending.overtaken())
             self._pending = move
+            if not a.move and a.connection and a.connection.url == move.url:
+                return  # what it answers of robots it does not say again
             a.overtaken = True
             self._cancel(a)
         elif self._current and self._current.url == move.url:
