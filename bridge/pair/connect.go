@@ -200,7 +200,7 @@ func (p *Pair) referOn(ctx context.Context) {
 	for wait := time.Duration(0); rest(ctx, wait); {
 		p.mu.Lock()
 		silent := time.Duration(p.now()-p.m.Heard(standby.Outer)) * time.Microsecond
-		paired := p.m.Stands == standby.Both || p.m.Stands == standby.In
+		paired := p.m.Fresh() && (p.m.Stands == standby.Both || p.m.Stands == standby.In)
 		p.mu.Unlock()
 		if wait = p.cfg.Heartbeat*5/4 - silent; wait > 0 {
 			continue

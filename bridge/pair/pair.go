@@ -273,6 +273,19 @@ func (p *Pair) carryOut() {
 	}
 }
 
+// beginSave has a state stored, unless the file has it, or a newer one follows at once.
+func (p *Pair) beginSave(state standby.State) {
+	if len(p.outs) > 0 {
+		if _, newer := p.outs[0].(*standby.Save); newer {
+			return
+		}
+	}
+	if state != p.state.stored {
+		p.state.stored, p.saving = state, true
+		go p.save(state)
+	}
+}
+
 // save stores how this side stands. Meanwhile what is behind that waits, but not who
 // has something to hand in: a disk may take its time.
 func (p *Pair) save(state standby.State) {
@@ -314,16 +327,7 @@ func (p *Pair) input(in standby.Input) {
 func (p *Pair) do(o standby.Output) error {
 	switch o := o.(type) {
 	case *standby.Save:
-		state := o.State.Ahead(p.cfg.Side)
-		if len(p.outs) > 0 {
-			if _, newer := p.outs[0].(*standby.Save); newer {
-				return nil
-			}
-		}
-		if p.saving = state != p.state.stored; p.saving {
-			p.state.stored = state
-			go p.save(state)
-		}
+		p.beginSave(o.State.Ahead(p.cfg.Side))
 	case *standby.ToOther:
 		p.toOther(o)
 		if _, beat := o.Message.(*standby.Beat); beat && p.stood != p.m.Stats().StoodStill { // the answer has its echo: this side is fresh at once

@@ -39,6 +39,7 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 		s.outbox.Close(protocol.Overloaded, "no more connections are taken now")
 		return
 	}
+	s.hello.Store(false) // one that has only listened begins anew
 	s.anonymous.Store(m.Client == "")
 	if err := s.server.config.Broker.Hello(ctx, s.conn, m, *grant); err != nil {
 		if ctx.Err() == nil {
