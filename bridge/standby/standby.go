@@ -278,7 +278,7 @@ func (m *Machine) Full() bool {
 }
 
 // Leaves reports whether this side stops at the first turn at which all is acknowledged.
-func (m *Machine) Leaves() bool { return m.active.leaves && m.Stands == Both }
+func (m *Machine) Leaves() bool { return m.active.leaves && m.Stands == Both && m.claim == nil }
 
 // WaitingBytes returns the bytes of the batches whose outputs wait.
 func (m *Machine) WaitingBytes() int { return m.active.pending }

@@ -104,3 +104,17 @@ func TestSlowWitness(t *testing.T) {
 		t.Errorf("it has gone on to claim %d", w.sides[A].Floor)
 	}
 }
+
+// TestLeavesNotWhileClaiming: a side that leaves gets a turn with each input. If it claimed in
+// those, each late voice would bring three more.
+func TestLeavesNotWhileClaiming(t *testing.T) {
+	w := newWired(t, Config{})
+	w.run(10)
+	w.sides[A].cfg.Witness = true // one that does not answer
+	w.drops = func(Message) bool { return true }
+	w.step(A, &Append{})
+	w.step(A, &Switch{})
+	if w.run(6); !w.sides[A].Claims() || w.sides[A].Leaves() {
+		t.Errorf("claims %v, leaves %v", w.sides[A].Claims(), w.sides[A].Leaves())
+	}
+}
