@@ -67,7 +67,9 @@ func pause(pid int, length time.Duration) (time.Duration, error) {
 //go:nosplit
 func stopFor(pid uintptr, length *unix.Timespec) {
 	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGSTOP), 0)
-	_, _, _ = syscall.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(length)), 0, 0)
+	for why := unix.EINTR; why == unix.EINTR; { // the stop itself brings a SIGCHLD
+		_, _, why = syscall.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(length)), uintptr(unsafe.Pointer(length)), 0)
+	}
 	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGCONT), 0)
 }
 
