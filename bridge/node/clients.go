@@ -30,7 +30,8 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 		found.grant = grant
 	}
 	in := &overlay.Hello{
-		Conn: overlay.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num, Window: m.Window, Away: m.Away, Tasks: m.Tasks,
+		Conn: overlay.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,
+		Window: m.Window, Away: m.Away, Seen: m.Seen, Tasks: m.Tasks,
 		Linger: overlay.Duration(min(m.Linger, math.MaxInt32)) * overlay.Second,
 	}
 	if n.terms != nil {

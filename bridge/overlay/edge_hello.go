@@ -52,6 +52,7 @@ func (b *edge) hello(h *Hello) {
 	if s.listed = h.Away != nil && h.Session != ""; s.listed {
 		b.listAway(s, *h.Away)
 	}
+	s.takeSeen(h.Seen)
 	b.unfollow(s)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set
 		ended, put = nil, nil
@@ -124,6 +125,9 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 	}
 	if h.Away != nil && (len(*h.Away) > maxAway || slices.ContainsFunc(*h.Away, func(name string) bool { return len(name) > maxWord })) {
 		return bad("away lists %d robots; expected up to %d, of names up to %d bytes", len(*h.Away), maxAway, maxWord)
+	}
+	if len(h.Seen) > maxSources || slices.ContainsFunc(sortedKeys(h.Seen), func(id string) bool { return len(id) > maxWord }) {
+		return bad("seen lists %d brokers; expected up to %d, of ids up to %d bytes", len(h.Seen), maxSources, maxWord)
 	}
 	if wrong := checkTasks(h.Tasks); wrong != "" {
 		return bad("%s", wrong)

@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -169,6 +170,7 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 	before := v.version
 	v.version = m.Version
 	named := map[string]bool{}
+	var all []news
 	for i := range m.Robots {
 		a := &m.Robots[i]
 		named[a.Robot] = true
@@ -177,14 +179,15 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 			continue
 		}
 		v.put(a)
-		b.tellChange(v, a, old, before)
+		all = appendNews(all, a, old, before)
 	}
 	for _, name := range slices.Clone(v.names) {
 		if old := v.robots[name]; m.Whole && !named[name] {
 			v.remove(name)
-			b.tellChange(v, &Availability{Robot: name, Since: b.now}, old, before)
+			all = appendNews(all, &Availability{Robot: name, Since: b.now}, old, before)
 		}
 	}
+	b.tellAll(v, all, before)
 }
 
 // beginRoster takes the first word of a source broker's robots since the roster
@@ -197,7 +200,7 @@ func (b *edge) beginRoster(v *roster, m *Robots) {
 			b.await(s, v.broker)
 			s.awaits[v.broker] = left
 		}
-		b.tellRoster(s, v, s.upTo.Get(v.broker))
+		b.tellRoster(s, v, s.seenOf(v.broker))
 		b.pumpYielding(s)
 	}
 }
@@ -216,18 +219,39 @@ func (b *edge) tellReach(v *roster) {
 // robot, what has become of it. old is what was known of it at the version
 // before.
 func (b *edge) tellChange(v *roster, a, old *Availability, before uint64) {
-	b.selectors.event++
-	robot, _ := protocol.SplitAwayName(a.Robot)
-	for _, s := range b.order {
-		if !b.hears(s, v.broker) || !s.selects(&b.selectors, robot) {
-			continue
+	b.tellAll(v, appendNews(nil, a, old, before), before)
+}
+
+func (b *edge) tellAll(v *roster, all []news, before uint64) {
+	sortNews(all, before)
+	for _, n := range all {
+		b.selectors.event++
+		robot, _ := protocol.SplitAwayName(n.Robot)
+		for _, s := range b.order {
+			if b.hears(s, v.broker) && s.selects(&b.selectors, robot) {
+				b.tell(s, v, n, before)
+			}
 		}
-		var lost *uint64
-		if old != nil && !a.Uncounted && a.Lost > old.Lost {
-			n := a.Lost - old.Lost
-			lost = &n
-		}
-		b.tellState(s, v, a, before, lost)
+	}
+}
+
+// tell tells a client that was told up to version seen of the roster; 0: nothing.
+func (b *edge) tell(s *session, v *roster, n news, seen uint64) {
+	if robot, _ := protocol.SplitAwayName(n.Robot); s.conn == nil || !s.conn.rights.allow(robot) {
+		return
+	}
+	version := n.version()
+	if seen == 0 || version <= seen { // it stands for nothing else
+		version = 0
+	}
+	if !n.overflow {
+		b.tellState(s, v, n.Availability, version)
+	} else if at, _ := b.upAt(s, n.Robot); at == v {
+		b.toldAll(s, v)
+		b.tellRobot(s, v, n.Robot, protocol.RobotOverflow, b.now, version).Lost = n.lost
+	}
+	if s.lacks(v, version) {
+		b.tellSeen(s, v, version)
 	}
 }
 
@@ -274,12 +298,9 @@ func (b *edge) rostersOf(s *session) iter.Seq[*roster] {
 }
 
 // tellState tells a client the difference between what a robot is and what the
-// client was told of it, up to version seen of the roster; 0: nothing.
-func (b *edge) tellState(s *session, v *roster, a *Availability, seen uint64, lost *uint64) {
+// client was told of it. gone is the version with which it has gone away since; 0: it has not.
+func (b *edge) tellState(s *session, v *roster, a *Availability, gone uint64) {
 	robot, device := protocol.SplitAwayName(a.Robot)
-	if s.conn == nil || !s.conn.rights.allow(robot) {
-		return
-	}
 	if a.Turn != 0 {
 		if b.endTurn(s, robot, a.Turn); s.conn == nil { // L4
 			return
@@ -293,26 +314,26 @@ func (b *edge) tellState(s *session, v *roster, a *Availability, seen uint64, lo
 		if a.Up {
 			since = v.heard // its broker is out of reach
 		}
-		b.tellRobot(s, v, a.Robot, protocol.RobotAway, since, nil)
+		b.tellRobot(s, v, a.Robot, protocol.RobotAway, since, gone)
 		s.toldAway(b, v, a.Robot)
 	case up == nil:
+	case at != v && s.lacks(at, up.Gone): // it is told with the other roster
 	case away:
+		if at != v {
+			gone = 0
+		}
 		s.toldUp(b, at, a.Robot)
-		b.tellRobot(s, at, a.Robot, protocol.RobotUp, up.Since, nil)
+		b.tellRobot(s, at, a.Robot, protocol.RobotUp, up.Since, gone)
 		if device == "" {
 			b.askAgain(s, at, robot)
 		}
-	case at == v && (seen > 0 && a.Gone > seen || s.missed[a.Robot]): // it was away meanwhile
-		b.tellRobot(s, v, a.Robot, protocol.RobotAway, a.Before, nil)
-		b.tellRobot(s, v, a.Robot, protocol.RobotUp, a.Since, nil)
+	case at == v && (gone > 0 || s.missed[a.Robot]): // it was away meanwhile
+		b.tellRobot(s, v, a.Robot, protocol.RobotAway, a.Before, gone)
+		b.tellRobot(s, v, a.Robot, protocol.RobotUp, a.Since, 0)
 		s.toldUp(b, v, a.Robot)
 	}
 	if up != nil && device == "" {
 		b.tellDevices(s, robot)
-	}
-	if at == v && seen > 0 && a.Dropped > seen {
-		b.recordTold(s, v.broker, v.version, "", false)
-		b.tellRobot(s, v, a.Robot, protocol.RobotOverflow, b.now, lost)
 	}
 }
 
@@ -322,7 +343,7 @@ func (b *edge) tellDevices(s *session, robot string) {
 	for _, name := range s.awayDevices(robot) {
 		if at, up := b.upAt(s, name); up != nil && at.robots[name] == nil {
 			s.toldUp(b, at, name)
-			b.tellRobot(s, at, name, protocol.RobotUp, up.Since, nil)
+			b.tellRobot(s, at, name, protocol.RobotUp, up.Since, 0)
 		}
 	}
 }
@@ -348,21 +369,30 @@ func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
 			s.miss(name)
 		}
 	}
+	var all []news
 	for _, name := range v.names {
 		a := v.robots[name]
 		robot, device := protocol.SplitAwayName(name)
 		_, away := s.away[name]
-		news := !a.Up || away || s.missed[name] || seen > 0 && (a.Gone > seen || a.Dropped > seen) ||
+		differs := !a.Up || away || s.missed[name] || seen > 0 && (a.Gone > seen || a.Dropped > seen) ||
 			device == "" && (v.out || len(s.away) > 0 && len(s.awayDevices(name)) > 0)
 		if a.Left && seen == 0 {
 			continue // the client has never had it from there
 		}
-		if news && s.wants(robot) {
-			b.tellState(s, v, a, seen, nil)
+		if differs && s.wants(robot) {
+			all = appendNews(all, a, nil, seen)
 		}
 	}
-	if s.upTo.Get(v.broker) != v.version {
-		b.recordTold(s, v.broker, v.version, "", false)
+	sortNews(all, cmp.Or(seen, v.version))
+	for _, n := range all {
+		b.tell(s, v, n, seen)
+	}
+	if s.conn == nil { // L4
+		return
+	}
+	b.toldAll(s, v)
+	if s.lacks(v, v.version) || s.ahead(v) {
+		b.tellSeen(s, v, v.version)
 	}
 }
 
@@ -373,9 +403,15 @@ func (b *edge) tellRosters(s *session, seen func(BrokerID) uint64) {
 	}
 }
 
-func (b *edge) tellRobot(s *session, v *roster, name, state string, since Instant, lost *uint64) {
+// tellRobot sends a robot message, with which the client has seen a version; 0: no new one.
+func (b *edge) tellRobot(s *session, v *roster, name, state string, since Instant, version uint64) *protocol.Robot {
 	robot, device := protocol.SplitAwayName(name)
-	b.send(s.conn.id, &protocol.Robot{Op: protocol.OpRobot, Robot: robot, Device: device, Source: b.wordOf(s, v.broker), State: state, Lost: lost, Since: since.Seconds()})
+	m := &protocol.Robot{Op: protocol.OpRobot, Robot: robot, Device: device, Source: b.wordOf(s, v.broker), State: state, Since: since.Seconds()}
+	if s.lacks(v, version) {
+		m.Seen = s.see(v, version)
+	}
+	b.send(s.conn.id, m)
+	return m
 }
 
 // wordOf returns the word by which a client knows a source broker.

@@ -77,6 +77,9 @@ type conn struct {
 	window   int     // notifications of a source that go out unacknowledged
 	ready    bool    // all that hello listed has had its subscribed: notifications may go
 	heard    Instant // when it last said something
+
+	keepsVersions bool                      // its client does, of rosters
+	seen          few.Map[BrokerID, uint64] // those of its hello, and those that were written since
 }
 
 // pending is a subscribed that waits for the matcher.

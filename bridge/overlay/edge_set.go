@@ -280,7 +280,7 @@ func (b *edge) inForce(in *inbox) { b.settleStates(in.session) }
 // becomeReady lets notifications go: all that hello listed has had its subscribed.
 func (b *edge) becomeReady(s *session) {
 	s.conn.ready = true
-	b.tellRosters(s, func(id BrokerID) uint64 { return s.upTo.Get(id) })
+	b.tellRosters(s, s.seenOf)
 	if s.anySub(func(sub *sub) bool { return sub.untold != nil }) {
 		for _, sub := range s.sorted() {
 			if sub.untold != nil {

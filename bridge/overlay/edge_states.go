@@ -17,6 +17,7 @@ type farState struct {
 	by     string // the source word of the edge's key that has this number
 	unsure bool   // whether the client has had that number is not known
 	again  bool   // it was given again, and told so
+	first  uint64 // if seq was passed over as no news: the number that told it; else 0
 	at     uint64 // the attachment under which the client was told so
 }
 
@@ -109,6 +110,9 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 		had := now.again && (st.over == 0 || st.unsure) && !s.mayBeOver(st)
 		if had {
 			now.over, now.by, now.unsure = st.over, st.by, st.unsure
+			if st.stamp == k.Stamp {
+				now.first = cmp.Or(st.first, st.seq)
+			}
 		}
 		s.states.put(n.ID, r.Robot, now)
 		return !had
@@ -252,7 +256,7 @@ func (s *session) hadOver(st *farState) {
 	}
 	by, in := s.inboxOf(st.by), s.follower(st.source)
 	st.unsure = by == nil || by.resumed < st.over
-	if !st.unsure && in != nil && in.key.Stamp == st.stamp && in.resumed < st.seq && st.seq <= in.buf.last {
+	if !st.unsure && in != nil && in.key.Stamp == st.stamp && in.resumed < cmp.Or(st.first, st.seq) && st.seq <= in.buf.last {
 		st.over, st.by = 0, ""
 	}
 }

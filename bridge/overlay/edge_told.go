@@ -10,11 +10,12 @@ import (
 // told is what the client of a session was told of robots: those that are away.
 // All others are up, as far as it knows. It is stored with the session, and
 // handed over to the client's next edge. What was written to the client's
-// connection counts as told.
+// connection counts as told, unless the client keeps versions (edge_seen.go).
 type told struct {
 	away map[string]BrokerID // robots that it was told are away, with the broker that reads them
 	// upTo tells, of source brokers, up to which version of their robots it was
-	// told, when it was here last.
+	// told, when it was here last. If it keeps versions: from which on, should none
+	// of them have reached it.
 	upTo   few.Map[BrokerID, uint64]
 	missed map[string]bool     // robots that are away by what was told, of which its hello does not know
 	toldAt map[BrokerID]uint64 // the attachment under which that was, if it was handed over or may be
@@ -44,13 +45,28 @@ func (s *session) toldAway(b *edge, v *roster, robot string) {
 	}
 	s.away[robot] = v.broker
 	delete(s.missed, robot)
-	b.recordTold(s, v.broker, v.version, robot, true)
+	b.recordTold(s, v.broker, s.written(v), robot, true)
 }
 
 func (s *session) toldUp(b *edge, v *roster, robot string) {
 	delete(s.away, robot)
 	delete(s.missed, robot)
-	b.recordTold(s, v.broker, v.version, robot, false)
+	b.recordTold(s, v.broker, s.written(v), robot, false)
+}
+
+// toldAll notes that all of a roster was written to the client.
+func (b *edge) toldAll(s *session, v *roster) {
+	if version := s.written(v); s.upTo.Get(v.broker) != version {
+		b.recordTold(s, v.broker, version, "", false)
+	}
+}
+
+// written returns what upTo becomes once a roster was written to the client.
+func (s *session) written(v *roster) uint64 {
+	if first := s.upTo.Get(v.broker); first != 0 && s.keepsVersions() {
+		return first
+	}
+	return v.version
 }
 
 func (b *edge) recordTold(s *session, source BrokerID, version uint64, robot string, away bool) {
@@ -80,8 +96,8 @@ func (b *edge) unfollow(s *session) {
 // noteSeen notes up to where the client was told, for when it is not here.
 func (b *edge) noteSeen(s *session) {
 	for v := range b.rostersOf(s) {
-		if v.known() && b.hears(s, v.broker) && s.upTo.Get(v.broker) != v.version {
-			b.recordTold(s, v.broker, v.version, "", false)
+		if v.known() && b.hears(s, v.broker) {
+			b.toldAll(s, v)
 		}
 	}
 }
@@ -204,7 +220,7 @@ func (b *edge) settleTold(s *session, id BrokerID) {
 		b.recordTold(s, "", nothingAwaited, "", false)
 	}
 	if v := b.rosters[id]; v != nil {
-		b.tellRoster(s, v, s.upTo.Get(id))
+		b.tellRoster(s, v, s.seenOf(id))
 	}
 }
 
@@ -278,7 +294,7 @@ func (b *edge) onTold(m *Told) {
 		s.roamed = false
 	}
 	for _, id := range sortedKeys(s.awaits) {
-		if m.covers(id) {
+		if m.covers(id) && !s.ahead(b.rosters[id]) {
 			b.settleTold(s, id)
 		}
 	}

@@ -33,11 +33,11 @@ func (b *edge) movedOn(s *session, v *roster, name string) bool {
 // arrived reports whether a robot has come to a broker that is new to the client, from
 // one at which the client takes it for up. It was away in between.
 func (b *edge) arrived(s *session, v *roster, a *Availability) bool {
-	if a.Turn == 0 || s.upTo.Get(v.broker) != 0 {
+	if a.Turn == 0 || s.seenOf(v.broker) != 0 {
 		return false
 	}
 	for w := range b.rostersOf(s) {
-		if old := w.robots[a.Robot]; old != nil && old.Turn.before(a.Turn) && (old.Up || s.upTo.Get(w.broker) != 0 && old.Gone > s.upTo.Get(w.broker)) {
+		if old := w.robots[a.Robot]; old != nil && old.Turn.before(a.Turn) && (old.Up || s.seenOf(w.broker) != 0 && old.Gone > s.seenOf(w.broker)) {
 			return true
 		}
 	}

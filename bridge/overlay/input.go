@@ -57,6 +57,7 @@ type Hello struct {
 	Num           map[string]uint64 // source word → highest number processed
 	Subscriptions []*Subscription   // all that are to go on, in the client's order, compiled
 	Away          *[]string         // robots that it was told are away; nil: it does not say
+	Seen          protocol.Versions // of rosters, up to which it was told; nil: it keeps none
 	Window        *uint64           // of notifications, if the client asks for a smaller one than the broker's
 	Linger        Duration          // how long the session is kept without it, if it asks for less than the broker's time; else 0
 	Refused       []protocol.Error  // those listed that did not compile: told after welcome; they do not go on

@@ -76,7 +76,7 @@ func TestSchemaFields(t *testing.T) {
 		"hello": protocol.Hello{}, "listed": protocol.Subscription{}, "subscribe": protocol.Subscribe{}, "update": protocol.Update{},
 		"unsubscribe": protocol.Unsubscribe{}, "ack": protocol.Ack{}, "command": protocol.Command{}, "list": protocol.List{},
 		"welcome": protocol.Welcome{}, "subscribed": protocol.Subscribed{}, "notify": protocol.Notify{}, "gap": protocol.Gap{},
-		"robot": protocol.Robot{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
+		"robot": protocol.Robot{}, "seen": protocol.Seen{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
 		"serve": protocol.Serve{}, "unserve": protocol.Unserve{}, "request": protocol.Request{}, "cancel": protocol.Cancel{}, "done": protocol.Done{},
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
 	} {
@@ -91,7 +91,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 12, "broker": 14} {
+	for kind, parts := range map[string]int{"client": 12, "broker": 15} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
@@ -100,7 +100,7 @@ func TestSchemaFields(t *testing.T) {
 
 // wholes are a client's messages with all fields.
 var wholes = []string{
-	`{"op":"hello","client":"c","token":"t","attachment":3,"session":"s","num":{"a":1},"subscriptions":[{"id":"i","condition":"true"}],"window":7,"away":["r1"],"tasks":["k"]}`,
+	`{"op":"hello","client":"c","token":"t","attachment":3,"session":"s","num":{"a":1},"subscriptions":[{"id":"i","condition":"true"}],"window":7,"away":["r1"],"seen":{"b":1},"tasks":["k"]}`,
 	`{"op":"subscribe","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest"}`,
 	`{"op":"subscribe","id":"i","condition":"true","messages":true}`,
 	`{"op":"update","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest"}`,
@@ -206,7 +206,7 @@ func TestSchemaFrames(t *testing.T) {
 		}
 	}
 	want := []string{
-		"broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker subscribed", "broker welcome",
+		"broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
 		"client ack", "client command", "client hello", "client list", "client subscribe", "client unsubscribe", "client update",
 	}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(seen))); diff != "" {

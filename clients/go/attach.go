@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -101,11 +102,11 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		hello.Session = c.session
 		c.resumeLeg(conn)
 		hello.Num = conn.told
-		away := append([]string{}, sortedKeys(c.away)...) // none is an empty list, not null
+		away := append([]string{}, sortedKeys(c.robots.come.away)...) // none is an empty list, not null
 		hello.Away = &away
 	}
 	if !c.config.Anonymous {
-		hello.Tasks = c.tasksOf()
+		hello.Tasks, hello.Seen = c.tasksOf(), maps.Clone(c.robots.come.seen)
 	}
 	hello.Subscriptions = c.confirmed()
 	for _, s := range hello.Subscriptions {

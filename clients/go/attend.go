@@ -150,7 +150,7 @@ func (c *Client) forgetSources() {
 		}}})
 	}
 	clear(c.sources)
-	clear(c.away)
+	c.robots.forget(func(string) bool { return true })
 }
 
 // refused takes an error in place of welcome.
@@ -188,6 +188,11 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 		if err = decode(text, &r, checkRobot); err == nil {
 			err = c.locked(conn, func() error { return c.settle(func() { c.takeRobot(conn, r, len(text)) }) })
 		}
+	case protocol.OpSeen:
+		var s protocol.Seen
+		if err = decode(text, &s, func(s *protocol.Seen) error { return checkVersions(s.Seen) }); err == nil {
+			err = c.locked(conn, func() error { return c.settle(func() { c.takeSeen(conn, s.Seen) }) })
+		}
 	case protocol.OpSubscribed:
 		var s protocol.Subscribed
 		if err = decode(text, &s, checkSubscribed); err == nil {
@@ -221,16 +226,27 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 // takeRobot tells the program what has become of a robot, and notes what the next
 // hello is to tell of it. mu is held.
 func (c *Client) takeRobot(conn *connection, r protocol.Robot, size int) {
-	if err := c.push(item{event: &Robot{r}, bytes: size}); err != nil {
-		conn.failed = err
-		return
+	if c.roomForVersions(conn, r.Seen) {
+		if conn.failed = c.push(item{event: &Robot{r}, bytes: size}); conn.failed == nil {
+			c.robots.queued(r)
+		}
 	}
-	switch r.State {
-	case protocol.RobotAway:
-		c.away[r.Name()] = true
-	case protocol.RobotUp:
-		delete(c.away, r.Name())
+}
+
+// takeSeen notes versions for the next hello. mu is held.
+func (c *Client) takeSeen(conn *connection, versions protocol.Versions) {
+	if c.roomForVersions(conn, versions) {
+		c.robots.see(versions)
 	}
+}
+
+// roomForVersions reports whether versions may be taken. Behind a message that was not
+// taken none may: they would stand for it. mu is held.
+func (c *Client) roomForVersions(conn *connection, versions protocol.Versions) bool {
+	if len(c.robots.come.seen)+len(versions) > maxSources {
+		conn.failed = fmt.Errorf("broker %s: versions of more than %d brokers", conn.url, maxSources)
+	}
+	return conn.failed == nil
 }
 
 // locked carries something out for the connection in use. Of one that was

@@ -48,7 +48,7 @@ type Client struct {
 	roster     roster
 	inReach    bool // a broker has come into reach since the last attempt
 	sources    map[string]*sequence
-	away       map[string]bool     // robots, and devices, that the broker has told are away
+	robots     robots
 	entries    map[string]*entry   // subscriptions by id
 	requests   map[string]*request // commands and lists by id
 	asked      map[string]*asked   // tasks and commands by key
@@ -93,7 +93,7 @@ func New(config Config) (*Client, error) {
 		sided:     make(chan struct{}, 1),
 		terms:     map[string]uint64{},
 		sources:   map[string]*sequence{},
-		away:      map[string]bool{},
+		robots:    newRobots(nil, nil),
 		entries:   map[string]*entry{},
 		requests:  map[string]*request{},
 		asked:     map[string]*asked{},
@@ -125,9 +125,7 @@ func (c *Client) restore(r *State) {
 	for source, num := range r.Num {
 		c.sources[source] = &sequence{given: num, handled: num, acked: num}
 	}
-	for _, robot := range r.Away {
-		c.away[robot] = true
-	}
+	c.robots = newRobots(r.Away, r.Seen)
 	maps.Copy(c.terms, r.Terms)
 	for _, s := range r.Subscriptions {
 		c.entries[s.ID] = &entry{current: s, confirmed: true}
@@ -215,8 +213,8 @@ func (c *Client) State() State {
 	defer c.mu.Unlock()
 	return State{
 		Client: c.config.Client, Session: c.session, Attachment: c.attachment,
-		Num: c.handledNums(), Subscriptions: c.confirmed(), Away: sortedKeys(c.away),
-		Terms: maps.Clone(c.terms),
+		Num: c.handledNums(), Subscriptions: c.confirmed(), Away: sortedKeys(c.robots.handled.away),
+		Seen: maps.Clone(c.robots.handled.seen), Terms: maps.Clone(c.terms),
 	}
 }
 
@@ -224,8 +222,7 @@ func (c *Client) State() State {
 // one matches: the broker tells no more of them. mu is held.
 func (c *Client) remove(id string) {
 	delete(c.entries, id)
-	maps.DeleteFunc(c.away, func(name string, _ bool) bool {
-		robot, _ := protocol.SplitAwayName(name)
+	c.robots.forget(func(robot string) bool {
 		for _, e := range c.entries {
 			if e.names(robot) {
 				return false
@@ -336,9 +333,7 @@ func (c *Client) deliver(ctx context.Context) {
 			}
 		}
 		for i := range items {
-			if items[i].sequence != nil {
-				c.handled(items[i])
-			}
+			c.handled(items[i])
 		}
 		clear(items)
 	}
@@ -348,6 +343,12 @@ func (c *Client) deliver(ctx context.Context) {
 func (c *Client) handled(it item) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if _, is := it.event.(*Robot); is {
+		c.robots.handle()
+	}
+	if it.sequence == nil {
+		return
+	}
 	if c.conn == nil {
 		it.sequence.handle(it.seq, it.bytes)
 		return

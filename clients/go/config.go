@@ -94,6 +94,7 @@ type State struct {
 	Num           map[string]uint64 `json:"num"`
 	Subscriptions []Subscription    `json:"subscriptions"`
 	Away          []string          `json:"away,omitempty"` // robots that the program was last told are away
+	Seen          map[string]uint64 `json:"seen,omitempty"` // how far it was told of robots, by broker
 	// Terms are the newest of pairs of brokers in which each served the client, by
 	// the brokers' URLs.
 	Terms map[string]uint64 `json:"terms,omitempty"`

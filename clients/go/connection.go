@@ -118,8 +118,8 @@ func (c *Client) header() http.Header {
 		return nil
 	}
 	c.mu.Lock()
-	away := sortedKeys(c.away)
-	text, err := json.Marshal(protocol.Hello{Num: c.handledNums(), Subscriptions: c.confirmed(), Away: &away})
+	away := sortedKeys(c.robots.come.away)
+	text, err := json.Marshal(protocol.Hello{Num: c.handledNums(), Subscriptions: c.confirmed(), Away: &away, Seen: c.robots.come.seen})
 	c.mu.Unlock()
 	if err == nil && len(text) <= protocol.MaxFirst/2 { // more may come until hello is said
 		return nil

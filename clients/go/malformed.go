@@ -134,6 +134,15 @@ func checkRobot(r *protocol.Robot) error {
 	if r.Lost != nil && *r.Lost > maxNumber {
 		return fmt.Errorf("lost is %d; expected a number from 0 to %d", *r.Lost, uint64(maxNumber))
 	}
+	return checkVersions(r.Seen)
+}
+
+func checkVersions(versions protocol.Versions) error {
+	for _, version := range versions {
+		if version < 1 || version > maxNumber {
+			return fmt.Errorf("seen has %d; expected numbers from 1 to %d", version, uint64(maxNumber))
+		}
+	}
 	return nil
 }
 

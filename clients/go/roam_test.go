@@ -30,7 +30,7 @@ func TestMove(t *testing.T) {
 		hello := expect[protocol.Hello](b, protocol.OpHello)
 		want := protocol.Hello{
 			Op: protocol.OpHello, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
-			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Away: &[]string{},
+			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{}, Away: &[]string{},
 		}
 		if diff := cmp.Diff(want, hello); diff != "" {
 			t.Error(diff)

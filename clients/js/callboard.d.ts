@@ -143,6 +143,7 @@ export interface State {
   num: Record<string, number>;
   subscriptions: Spec[];
   away?: string[];
+  seen?: Record<string, number>;
   unanswered?: number[];
   /** Of pairs of brokers the newest in which each served the client, by their URLs. */
   terms?: Record<string, number>;

@@ -22,6 +22,7 @@ const integer = (v) => absent(v) || Number.isSafeInteger(v);
 const place = (v) => absent(v) || (object(v) && integer(v.line) && integer(v.column));
 const truth = (v) => absent(v) || typeof v === "boolean";
 const maybeWhole = (v) => absent(v) || whole(v, 0);
+const versions = (v) => absent(v) || (object(v) && Object.values(v).every((n) => whole(n, 1)));
 const failure = (v) => absent(v) || (object(v) && string(v.code) && string(v.message) && place(v.position));
 
 /** op → [field, what it has to be, whether it is]. What is wrong elsewhere is the program's. */
@@ -72,7 +73,9 @@ const fields = {
     ["state", "text", text],
     ["lost", "a number from 0", maybeWhole],
     ["since", "a number", number],
+    ["seen", "an object of numbers from 1", versions],
   ],
+  seen: [["seen", "an object of numbers from 1", versions]],
   reply: [
     ["id", "text, of what has no key", (v, m) => string(v) && (text(v) || text(m.key))],
     ["key", "text", string],
@@ -130,7 +133,7 @@ export function isState(state) {
   return object(state) && text(state.client) &&
     (absent(state.session) || typeof state.session === "string") &&
     (absent(state.attachment) || counter(state.attachment)) &&
-    [state.num, state.terms].every((all) => absent(all) || (object(all) && Object.values(all).every((n) => whole(n, 0)))) &&
+    [state.num, state.terms, state.seen].every((all) => absent(all) || (object(all) && Object.values(all).every((n) => whole(n, 0)))) &&
     list(state.unanswered, Number.isFinite) && list(state.subscriptions, (s) => object(s) && text(s.id)) && list(state.away, text);
 }
 

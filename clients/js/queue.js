@@ -31,9 +31,12 @@ export class Queue {
     queueMicrotask(() => this.#pump());
   }
 
+  /** Whether there is room for an item of that size. */
+  fits(size) { return this.length < this.#maxCount && (this.length === 0 || this.#bytes + size <= this.#maxBytes); }
+
   /** Adds an item; false if there is no room. */
   push(item) {
-    if (this.length >= this.#maxCount || (this.length > 0 && this.#bytes + item.size > this.#maxBytes)) return false;
+    if (!this.fits(item.size)) return false;
     this.force(item);
     return true;
   }

@@ -2,6 +2,7 @@ import { Acknowledger } from "./acks.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { checkSize, isState, read } from "./messages.js";
 import { Requests, requestPrefix } from "./requests.js";
+import { Robots } from "./robots.js";
 import { Sequences } from "./sequences.js";
 import { Servers } from "./serve.js";
 import { Terms } from "./sides.js";
@@ -29,7 +30,7 @@ export class Session {
   #identity = { client: "", session: "", attachment: 0 };
   #fresh = true; // no hello has been answered by a welcome yet
   #tried = 0; // the highest attachment before the newest hello
-  #away = new Set(); // robots, and devices, that the broker has told are away
+  #robots = new Robots();
   #unanswered = []; // ms, when hellos without a number were said that got no answer: a broker may take each late
   #unnumbered = false; // the newest hello is the last of them
   #random = false; // nobody comes back to the client id
@@ -53,7 +54,7 @@ export class Session {
     this.#identity.session = state.session;
     this.#identity.attachment = state.attachment || 0;
     this.#sequences.restore(state.num);
-    this.#away = new Set(state.away ?? []);
+    this.#robots = new Robots(state);
     this.terms.restore(state.terms);
     for (const spec of state.subscriptions ?? []) {
       if (config.resume) this.subscriptions.set(spec.id, this.#restored(spec));
@@ -74,7 +75,7 @@ export class Session {
   state() {
     const { client, session, attachment } = this.#identity;
     return {
-      client, session, attachment, num: this.#sequences.numbers(), away: [...this.#away].sort(),
+      client, session, attachment, num: this.#sequences.numbers(), ...this.#robots.handled.fields(),
       subscriptions: this.#confirmed(), unanswered: this.#unanswered, terms: this.terms.all(),
     };
   }
@@ -85,8 +86,8 @@ export class Session {
 
   /** Whether hello may be too large for a client whose token is not known yet. */
   get large() {
-    const { num, away, subscriptions } = this.state();
-    return JSON.stringify([num, away, subscriptions]).length > maxFirst / 4; // of characters that may have 4 bytes
+    const { num, subscriptions } = this.state();
+    return JSON.stringify([num, this.#robots.come.fields(), subscriptions]).length > maxFirst / 4; // of characters that may have 4 bytes
   }
 
   send(message) { this.#connection?.send(message); }
@@ -132,10 +133,11 @@ export class Session {
     if (!client) return {};
     this.#tried = attachment;
     this.#unnumbered = !attachment;
-    const fields = { client };
+    const { away, seen } = this.#robots.come.fields();
+    const fields = { client, seen };
     if (attachment) fields.attachment = this.#identity.attachment = attachment + 1;
     else this.#unanswered = [...this.#unanswered, Date.now()].slice(-maxUnanswered);
-    return session ? { ...fields, session, num: this.#sequences.hello(), away: [...this.#away].sort() } : fields;
+    return session ? { ...fields, session, num: this.#sequences.hello(), away } : fields;
   }
 
   /** The newest hello has its answer. */
@@ -203,7 +205,7 @@ export class Session {
 
   forget(id) {
     this.subscriptions.delete(id);
-    if (this.subscriptions.size === 0) this.#away.clear(); // the broker tells of no robots any more
+    if (this.subscriptions.size === 0) this.#robots.forget(); // the broker tells of no robots any more
     this.save();
   }
 
@@ -218,7 +220,7 @@ export class Session {
     const { message: m, wrong } = read(data, this.#config.cbor);
     const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker broke the protocol: ${why}` }));
     if (wrong) return broken(wrong);
-    if (this.#sequences.size > maxSources) return broken(`more than ${maxSources} sources`);
+    if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
     if (!this.attached) {
       if (m.op === "welcome") return this.#taken(m);
       if (m.op === "error") return this.#connection.end(this.#refused(new CallboardError(m)));
@@ -230,6 +232,7 @@ export class Session {
       case "subscribed": return this.#subscribed(m, size);
       case "gap": return this.#gapped(m, size);
       case "robot": return this.#robot(m, size);
+      case "seen": return this.#seen(m);
       case "reply": return this.#replied(m);
       case "error": return this.#failed(new CallboardError(m), size);
       case "accepted": return this.tasks.accepted(m);
@@ -250,7 +253,7 @@ export class Session {
       for (const [source, given] of this.#sequences.clear()) {
         this.#tell({ type: "gap", source, from: given + 1, why: "the broker does not know the session any more" });
       }
-      this.#away.clear();
+      this.#robots.forget();
     }
     if (this.#identity.client) this.#identity.session = m.session;
     this.#identity.attachment = Math.max(this.#identity.attachment, m.attachment);
@@ -295,12 +298,13 @@ export class Session {
     this.save();
   }
 
-  /** The next hello tells which robots the program takes for away. */
   #robot(m, size) {
-    if (!this.#push({ event: Object.assign(m, { type: "robot" }), size })) return;
-    const name = m.device ? `${m.robot} ${m.device}` : m.robot;
-    if (m.state === "away") this.#away.add(name);
-    if (m.state === "up") this.#away.delete(name);
+    if (this.#queue.fits(size)) this.#robots.queued(m); // first, for it may be handled at once
+    this.#push({ event: Object.assign(m, { type: "robot" }), size, robot: true });
+  }
+
+  #seen(m) {
+    this.#robots.see(m.seen);
     this.save();
   }
 
@@ -333,7 +337,11 @@ export class Session {
   }
 
   /** The program has handled an item of the queue. */
-  handled({ source, sequence: s, seq, size }) {
+  handled({ source, sequence: s, seq, size, robot }) {
+    if (robot) {
+      this.#robots.handle();
+      this.save();
+    }
     if (!s) return;
     s.handled = Math.max(s.handled, seq);
     s.bytes += size;

@@ -298,6 +298,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		}
 		w.note("%d notifications are lost: %s", *e.To-e.From+1, e.Why)
 	case *callboard.Robot:
+		e.Seen = nil // the library's business
 		w.note("%s", robotState(e))
 	case *callboard.Failure:
 		w.note("%s", e.Error.Error())

@@ -54,7 +54,7 @@ func (o *object) message() (any, *Invalid) {
 			"client": text(&m.Client), "token": text(&m.Token), "attachment": pointer(&m.Attachment, count),
 			"session": text(&m.Session), "num": counts(&m.Num), "subscriptions": subscriptions(&m.Subscriptions),
 			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
-			"tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
+			"seen": counts(&m.Seen), "tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
 		})
 	case OpSubscribe:
 		m := &Subscribe{Op: op}

@@ -37,6 +37,8 @@ func Operation(m any) string {
 		return OpGap
 	case *Robot:
 		return OpRobot
+	case *Seen:
+		return OpSeen
 	case *Reply:
 		return OpReply
 	case *Heartbeat:

@@ -39,6 +39,7 @@ const (
 	OpNotify     = "notify"
 	OpGap        = "gap"
 	OpRobot      = "robot"
+	OpSeen       = "seen"
 	OpReply      = "reply"
 	OpHeartbeat  = "heartbeat"
 	OpError      = "error"
@@ -125,6 +126,9 @@ type Hello struct {
 	// told are away, by Robot.Name. Left out: what was written to its connections
 	// counts as told.
 	Away *[]string `json:"away,omitempty"`
+	// Seen has the last version of each broker that came in a Robot or a Seen. What
+	// has happened to robots since is told now. Empty asks for versions; nil does not.
+	Seen Versions `json:"seen,omitzero"`
 	// Term is the newest of a pair of brokers that the client has been told of. 0:
 	// none.
 	Term uint64 `json:"term,omitempty"`
@@ -313,13 +317,25 @@ const (
 // it without a break: what it sent between the two is missing. Of a device it
 // tells that it alone is away, while others of the robot go on, and up again.
 type Robot struct {
-	Op     string  `json:"op"`
-	Robot  string  `json:"robot"`
-	Device string  `json:"device,omitempty"` // "laser:0"; "": the robot
-	Source string  `json:"source"`
-	State  string  `json:"state"`
-	Lost   *uint64 `json:"lost,omitempty"` // readings, if known
-	Since  float64 `json:"since"`          // s, Unix
+	Op     string   `json:"op"`
+	Robot  string   `json:"robot"`
+	Device string   `json:"device,omitempty"` // "laser:0"; "": the robot
+	Source string   `json:"source"`
+	State  string   `json:"state"`
+	Lost   *uint64  `json:"lost,omitempty"` // readings, if known
+	Since  float64  `json:"since"`          // s, Unix
+	Seen   Versions `json:"seen,omitempty"` // those that go on with this message
+}
+
+// Versions say how far a client has been told of robots: for each broker that reads
+// some, up to which of their changes. They are to Robot what Num is to Notify.
+type Versions = map[string]uint64
+
+// Seen has versions that go on with nothing to tell. Only a client whose hello has
+// Seen gets it.
+type Seen struct {
+	Op   string   `json:"op"`
+	Seen Versions `json:"seen"`
 }
 
 // Name returns what is away or up: "r1", or of its devices "r1 laser:0". Names of

@@ -41,6 +41,7 @@ type client struct {
 	anonymous  bool                    // it has no id: each connection is another session
 	changes    changes                 // what its subscriptions to changes were told
 	lists      bool                    // its hello tells which robots it was told are away
+	seen       protocol.Versions       // and these
 	processed  states                  // of robots, as it has processed them
 	written    states                  // as they were written to its connections
 	knew       map[*protocol.Robot]int // departures of which all brokers had heard when it was written
@@ -51,7 +52,7 @@ type client struct {
 }
 
 func newClient(c *cluster, name string) *client {
-	return &client{c: c, name: name, subs: map[string]*asked{}, nums: map[string]uint64{}, lives: map[string]notified{}, processed: newStates(), written: newStates(), had: map[string]int{}, knew: map[*protocol.Robot]int{}}
+	return &client{c: c, name: name, seen: protocol.Versions{}, subs: map[string]*asked{}, nums: map[string]uint64{}, lives: map[string]notified{}, processed: newStates(), written: newStates(), had: map[string]int{}, knew: map[*protocol.Robot]int{}}
 }
 
 // notified is a notification that a client has had: its number, and the life of
@@ -241,6 +242,7 @@ func (p *client) replace(welcome any) {
 	p.conn, p.at, p.wire, p.queue, p.acked = next.conn, next.at, next.wire, next.queue, map[string]uint64{}
 	p.answers = nil
 	p.take(welcome)
+	p.takeSeen()
 	if slices.ContainsFunc(sortedKeys(p.nums), func(word string) bool { _, told := p.wire[word]; return !told }) {
 		p.c.marks["hello again"]++
 		p.detach()
@@ -265,6 +267,7 @@ func (p *client) push(conn overlay.Conn, m any) {
 		p.next.queue = append(p.next.queue, m)
 	case p.conn == conn:
 		p.queue = append(p.queue, m)
+		p.takeSeen()
 	}
 }
 
@@ -315,6 +318,8 @@ func (p *client) message(conn overlay.Conn, attachment uint64) *overlay.Hello {
 	h.Owner, h.Client = overlay.ClientOf(p.name)
 	if p.anonymous {
 		h.Attachment = nil
+	} else if p.lists {
+		h.Seen = maps.Clone(p.seen)
 	}
 	if p.session != "" {
 		h.Num = map[string]uint64{}
@@ -494,13 +499,14 @@ func (p *client) process() {
 	m := p.queue[0]
 	p.queue = p.queue[1:]
 	p.take(m)
+	p.takeSeen()
 }
 
 // take processes a message. Once another connection has said hello, what the one
 // in use confirms or ends need not hold there: it is told so itself.
 func (p *client) take(m any) {
 	switch g, gap := m.(*protocol.Gap); m.(type) {
-	case *protocol.Subscribed, *protocol.Gap, *protocol.Robot:
+	case *protocol.Subscribed, *protocol.Gap, *protocol.Robot, *protocol.Seen:
 		if p.next != nil && (!gap || g.To == nil) {
 			p.answers = append(p.answers, m)
 			return
@@ -524,7 +530,10 @@ func (p *client) take(m any) {
 		if m.Warning != "" {
 			p.heard = append(p.heard, m.ID+": "+m.Warning)
 		}
+	case *protocol.Seen:
+		maps.Copy(p.seen, m.Seen)
 	case *protocol.Robot:
+		maps.Copy(p.seen, m.Seen)
 		p.c.marks["robot "+m.State]++
 		if p.lists && !p.anonymous {
 			p.toldState(&p.processed, m)

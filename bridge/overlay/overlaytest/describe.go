@@ -96,6 +96,8 @@ func describeOutput(out overlay.Output) string {
 			return fmt.Sprintf("subscribed %s %v robots %d %s", m.ID, m.Sources, m.Robots, m.Warning)
 		case *protocol.Robot:
 			return fmt.Sprintf("robot %s %s", m.Name(), m.State)
+		case *protocol.Seen:
+			return fmt.Sprintf("seen %v", m.Seen)
 		case *protocol.Error:
 			return fmt.Sprintf("error %s %s", m.Code, m.Message)
 		}

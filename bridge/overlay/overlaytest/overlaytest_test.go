@@ -46,6 +46,8 @@ var kinds = []struct {
 	{"anew, every", Config{Kind: Anew, Every: true}, []string{"notified", "cuts", "crashes", "changes", "begun anew"}},
 	{"late store", Config{Kind: Late}, []string{"notified", "cuts", "crashes", "changes", "kept late", "kept unheard", "refused"}},
 	{"late store, every", Config{Kind: Late, Every: true}, []string{"notified", "cuts", "crashes", "changes", "kept late", "kept unheard", "refused"}},
+	{"flapping", Config{Kind: Flapping}, []string{"robot up", "robot away", "robot overflow"}},
+	{"flapping, every", Config{Kind: Flapping, Every: true}, []string{"robot up", "robot away", "robot overflow"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 }
@@ -228,7 +230,7 @@ func TestHardSeeds(t *testing.T) {
 		Config
 		seeds []uint64
 	}{
-		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155}},
+		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155}},
 		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785}},
 		{Config{Kind: Absent}, []uint64{2433, 13730}},
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129}},
@@ -242,7 +244,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Anew, Every: true}, []uint64{24474}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953}},
-		{Config{Kind: Mobile}, []uint64{14541, 18182, 18776, 19277}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
@@ -266,7 +268,7 @@ func FuzzSchedule(f *testing.F) {
 		if len(b) == 0 || len(b) > 20_000 {
 			return
 		}
-		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 8), Every: b[0]/8%2 == 1}); err != nil {
+		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 9), Every: b[0]/9%2 == 1}); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -12,7 +12,8 @@ import (
 type robot struct {
 	known, up bool
 
-	gone int // how often it has gone away, by the cluster's count of such
+	gone      int // how often it has gone away, by the cluster's count of such
+	overflows int // how often it has lost readings
 }
 
 // robotName names the robot of a source broker.
@@ -48,6 +49,14 @@ func (c *cluster) knows(i int, in overlay.Input) {
 		if in.Robot == robotName(i) && in.Device == "" && in.State != protocol.RobotOverflow {
 			known, up = true, in.State == protocol.RobotUp
 		}
+		if in.Robot == robotName(i) && in.State == protocol.RobotOverflow {
+			r.overflows++
+			for _, p := range c.clients {
+				if _, had := p.had[in.Robot]; had && r.up {
+					p.processed.owed[in.Robot] = true
+				}
+			}
+		}
 	default:
 		return
 	}
@@ -64,6 +73,9 @@ type states struct {
 	away  map[string]bool // the last word was that it is away
 	last  map[string]int  // the cluster's departures at that word
 	knew  map[string]int  // those that all brokers had heard of when that word was written
+
+	owed      map[string]bool // readings were lost since the last word
+	overflows map[string]int  // how many it was told
 }
 
 // heardOf returns how many departures all brokers have heard of without faults:
@@ -78,6 +90,7 @@ func (c *cluster) heardOf() int {
 
 // toldState takes a robot's state: away and up take turns, and begin with away.
 func (p *client) toldState(s *states, m *protocol.Robot) {
+	delete(s.owed, m.Name())
 	switch m.State {
 	case protocol.RobotAway:
 		if s.away[m.Name()] {
@@ -93,6 +106,7 @@ func (p *client) toldState(s *states, m *protocol.Robot) {
 		}
 		delete(s.away, m.Name())
 	default:
+		s.overflows[m.Robot]++
 		return
 	}
 	s.last[m.Name()], s.knew[m.Name()] = len(p.c.departed), p.knew[m]
@@ -123,13 +137,19 @@ func (p *client) truthful() string {
 			}
 			return "it takes " + robot + " for away"
 		}
-		if !p.c.calmRobots || p.anonymous || p.lists { // what was written in vain may have been the word
+		if !p.c.calmRobots || p.anonymous {
 			continue
 		}
 		for i := range p.c.brokers {
 			r, name := p.c.robots[i], robotName(i)
 			if since, had := p.had[name]; r != nil && had && since < r.gone && s.last[name] < r.gone {
 				return "it was not told that " + name + " was away"
+			}
+			if s.owed[name] {
+				return "it was not told that readings of " + name + " were lost"
+			}
+			if r != nil && p.lists && s.overflows[name] > r.overflows {
+				return "it was told twice that readings of " + name + " were lost"
 			}
 		}
 	}
@@ -149,7 +169,7 @@ func (p *client) judged() (all []*states) {
 }
 
 func newStates() states {
-	return states{away: map[string]bool{}, last: map[string]int{}, knew: map[string]int{}}
+	return states{away: map[string]bool{}, last: map[string]int{}, knew: map[string]int{}, owed: map[string]bool{}, overflows: map[string]int{}}
 }
 
 // awayList is what a hello tells of it.
@@ -159,6 +179,19 @@ func (p *client) awayList() *[]string {
 	}
 	list := sortedKeys(p.processed.away)
 	return &list
+}
+
+// takeSeen takes the versions that are next in the queue. That is no step of a schedule,
+// since the program is told nothing.
+func (p *client) takeSeen() {
+	for len(p.queue) > 0 {
+		m, is := p.queue[0].(*protocol.Seen)
+		if !is {
+			return
+		}
+		p.queue = p.queue[1:]
+		p.take(m)
+	}
 }
 
 // writtenState takes what a broker writes to a connection.
@@ -177,7 +210,7 @@ func (p *client) writtenState(m any) {
 // before two periods may never have heard of the robot: then no edge knows up to
 // when the client was told.
 func (p *client) hasHad(n *overlay.Notify) {
-	if p.c.now < p.since+2*second {
+	if p.c.now < p.since+2*second || len(p.subs) == 0 { // or it was under way when the last ended
 		return
 	}
 	if _, had := p.had[n.Reading.Robot]; !had {

@@ -22,6 +22,7 @@ const (
 	Anew                 // as Faults, and subscriptions to changes end and begin again, alike, at edges that crash then
 	Mobile               // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
 	Late                 // as Faults, and stores acknowledge late, and refuse the rest when a term ends
+	Flapping             // as NoFaults, and robots come, go and lose readings while clients move
 )
 
 // Config says what schedules to run.
@@ -50,6 +51,7 @@ type schedule struct {
 	kind    Kind
 	absent  bool
 	anew    bool
+	flaps   bool
 	calm    bool // every change ends before the next: costs are exact
 	away    int  // how often the registry was out of reach
 	limited bool
@@ -102,6 +104,8 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	switch kind {
 	case Absent:
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
+	case Flapping:
+		kind = NoFaults
 	case Anew, Mobile, Late:
 		kind = Faults
 	}
@@ -123,7 +127,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 			add(linkOf(choice.Intn(n), choice.Intn(n)))
 		}
 	}
-	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, mobile: cfg.Kind == Mobile, faults: kind != NoFaults}
+	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, flaps: cfg.Kind == Flapping, mobile: cfg.Kind == Mobile, faults: kind != NoFaults}
 	oc := overlay.Config{Mode: overlay.ModeOne, Inbox: overlay.Limits{Keep: 100_000 * overlay.Second}}
 	if cfg.Every || s.mobile {
 		oc.Mode = overlay.ModeEvery
@@ -208,6 +212,28 @@ func (s *schedule) robotState(i int, state string) {
 			s.leave(i)
 		}
 		s.step(i, &overlay.RobotState{Robot: robotName(i), State: state, Since: s.now})
+	}
+}
+
+// flap lets clients get readings for a while, and then has things happen to a robot. Word
+// of them is still under way when it returns.
+func (s *schedule) flap() {
+	i := pick(s.choice, s.sources)
+	for range s.choice.Intn(4) {
+		s.period()
+		s.publish(i)
+		s.settle()
+	}
+	for range s.choice.Intn(3) {
+		if s.choice.Intn(2) == 0 {
+			s.robotState(i, protocol.RobotOverflow)
+			continue
+		}
+		s.robotState(i, protocol.RobotAway)
+		s.robotState(i, protocol.RobotUp)
+	}
+	for range s.choice.Intn(12) {
+		s.move()
 	}
 }
 
@@ -306,6 +332,9 @@ func (s *schedule) run() {
 		switch {
 		case u < haste:
 			moves--
+			if s.flaps {
+				s.flap()
+			}
 			s.act(pick(s.choice, s.clients))
 		case u < haste*3/2:
 			s.period()

@@ -55,6 +55,10 @@ def _maybe_whole(v: Any) -> bool:
     return v is None or whole(v, 0)
 
 
+def _versions(v: Any) -> bool:
+    return v is None or (isinstance(v, dict) and all(whole(n, 1) for n in v.values()))
+
+
 def _place(v: Any) -> bool:
     return v is None or (isinstance(v, dict) and _integer(v.get("line")) and _integer(v.get("column")))
 
@@ -133,7 +137,9 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("state", "text", _text),
         ("lost", "a number from 0", _maybe_whole),
         ("since", "a number", _maybe_number),
+        ("seen", "an object of numbers from 1", _versions),
     ],
+    "seen": [("seen", "an object of numbers from 1", _versions)],
     "reply": [
         ("id", "text", _string),
         ("key", "text", _string),

@@ -15,6 +15,7 @@ from .identity import Identity
 from .messages import Message, check_size, malformed, read
 from .queue import Item, Queue
 from .requests import REQUEST_PREFIX, Requests
+from .robots import Robots
 from .sequences import Sequence, Sequences
 from .serve import Servers
 from .sides import Terms
@@ -35,7 +36,7 @@ class Session:
         self._queue = queue
         self._connection: Connection | None = None
         self._welcomed: Callable[[], None] = lambda: None
-        self._away: set[str] = set()  # robots, and devices, that the broker has told are away
+        self._robots = Robots(config.resume or State())
         self._sequences = Sequences()
         self._requests = Requests(self.send)
         self.tasks = Tasks(self.send, not config.anonymous)
@@ -51,7 +52,6 @@ class Session:
         self._identity.client = state["client"]
         self._identity.session, self._identity.attachment = state["session"], state["attachment"]
         self._sequences.restore(state.get("num") or {})
-        self._away = set(state.get("away") or [])
         self.terms.restore(state.get("terms") or {})
         for spec in state.get("subscriptions") or []:
             s = self.subscriptions[spec["id"]] = Subscription(spec)
@@ -69,7 +69,8 @@ class Session:
             "attachment": self._identity.attachment,
             "num": self._sequences.numbers(),
             "subscriptions": self._confirmed(),
-            "away": sorted(self._away),
+            "away": sorted(self._robots.handled.away),
+            "seen": dict(self._robots.handled.seen),
             "terms": self.terms.all(),
         }
 
@@ -79,7 +80,7 @@ class Session:
     @property
     def large(self) -> bool:
         """Whether hello may be too large for a client whose token is not known yet."""
-        return len(json.dumps(self.state())) > MAX_FIRST // 2
+        return len(json.dumps({**self.state(), "away": list(self._robots.come.away)})) > MAX_FIRST // 2
 
     def send(self, message: Message) -> None:
         if self._connection:
@@ -90,7 +91,9 @@ class Session:
         self._connection, self._welcomed = connection, welcomed
         message: Message = {"op": "hello", **self._identity.hello()}
         if self._identity.session:
-            message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._away)}
+            message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._robots.come.away)}
+        if self.client:
+            message["seen"] = dict(self._robots.come.seen)
         if self._config.token:
             message["token"] = self._config.token
         if confirmed := self._confirmed():
@@ -204,7 +207,7 @@ class Session:
         self.subscriptions.pop(s.id, None)
         s.ended()
         if not self.subscriptions:
-            self._away.clear()  # the broker tells of no robots any more
+            self._robots.forget()  # the broker tells of no robots any more
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
@@ -218,7 +221,7 @@ class Session:
         assert connection
         try:
             m = read(data, self._config.cbor)
-            if len(self._sequences) > MAX_SOURCES:
+            if max(len(self._sequences), len(self._robots.come.seen)) > MAX_SOURCES:
                 raise malformed(f"more than {MAX_SOURCES} sources")
             if not self.attached:
                 if m["op"] == "welcome":
@@ -233,6 +236,7 @@ class Session:
                 "subscribed": self._subscribed,
                 "gap": self._gapped,
                 "robot": self._robot,
+                "seen": lambda m, _: self._robots.see(m),
                 "reply": self._replied,
                 "error": self._failed,
                 "welcome": self._again,
@@ -257,7 +261,7 @@ class Session:
         if not resumed:
             for source, given in self._sequences.clear():
                 self._tell(Gap(source, given + 1, None, "the broker does not know the session any more"))
-            self._away.clear()
+            self._robots.forget()
         self._identity.welcomed(m["session"], int(m["attachment"]))
         self.welcome, self.attached = m, True
         for s in list(self.subscriptions.values()):
@@ -294,11 +298,7 @@ class Session:
 
     def _robot(self, m: Message, size: int) -> None:
         self._push(Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size))
-        name = f"{m['robot']} {m['device']}" if m.get("device") else m["robot"]
-        if m["state"] == "away":
-            self._away.add(name)
-        elif m["state"] == "up":
-            self._away.discard(name)
+        self._robots.queued(m)
 
     def _notified(self, m: Message, size: int) -> None:
         source, seq = m["source"], int(m["seq"])
@@ -338,6 +338,8 @@ class Session:
 
     def handled(self, item: Item) -> None:
         """The program has handled an item of the queue."""
+        if isinstance(item.event, Robot):
+            self._robots.handle()
         if s := item.sequence:
             s.handled = max(s.handled, item.seq)
             s.bytes += item.size

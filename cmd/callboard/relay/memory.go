@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,7 @@ const (
 	headerRobot        = "Callboard-Robot"
 	headerDevice       = "Callboard-Device"
 	headerState        = "Callboard-State" // of a robot
+	headerSeen         = "Callboard-Seen"  // of a robot: its message's versions, as JSON
 	headerTime         = "Callboard-Time"  // s: the reading's, or since when the robot's state is so
 	headerSubscription = "Callboard-Subscription"
 	headerError        = "Callboard-Error" // why there is no body, or of an answer: the code
@@ -80,6 +82,7 @@ func (m *memory) learn(h nats.Header) {
 			m.State.Num[next] = 0
 		}
 	case kindRobot:
+		_ = json.Unmarshal([]byte(h.Get(headerSeen)), &m.State.Seen) // adds to those there; without any they stay
 		name := protocol.AwayName(h.Get(headerRobot), h.Get(headerDevice))
 		switch at, found := slices.BinarySearch(m.State.Away, name); {
 		case h.Get(headerState) == protocol.RobotAway && !found:

@@ -89,7 +89,9 @@ func (r *relay) gap(all []*nats.Msg, g *callboard.Gap) []*nats.Msg {
 
 // robot tells them that a robot, or a device of it, came or went or lost readings.
 func (r *relay) robot(all []*nats.Msg, e *callboard.Robot) []*nats.Msg {
-	body, _ := json.Marshal(e.Robot)
+	told := e.Robot
+	told.Seen = nil
+	body, _ := json.Marshal(told)
 	r.told++
 	m := r.message(r.Subject.about(r.Client.Client, e.Robot.Robot, e.Source), kindRobot, body, "%s/%d", r.life, r.told)
 	m.Header.Set(headerSource, e.Source)
@@ -98,6 +100,10 @@ func (r *relay) robot(all []*nats.Msg, e *callboard.Robot) []*nats.Msg {
 		m.Header.Set(headerDevice, e.Device)
 	}
 	m.Header.Set(headerState, e.State)
+	if e.Seen != nil {
+		seen, _ := json.Marshal(e.Seen)
+		m.Header.Set(headerSeen, string(seen))
+	}
 	m.Header.Set(headerTime, strconv.FormatFloat(e.Since, 'f', -1, 64))
 	return append(all, m)
 }

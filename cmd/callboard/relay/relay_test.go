@@ -117,6 +117,12 @@ func TestMemory(t *testing.T) {
 		has(h, false)
 		m.learn(h)
 	}
+	for _, seen := range []string{`{"b1":4}`, `{"b2":5}`, "", `{"b1":6}`} {
+		m.learn(header(headerKind, kindRobot, headerSeen, seen))
+	}
+	if diff := cmp.Diff(map[string]uint64{"b1": 6, "b2": 5}, m.State.Seen); diff != "" {
+		t.Error(diff)
+	}
 	if diff := cmp.Diff([]string{"r1 laser:0", "r2"}, m.State.Away); diff != "" {
 		t.Error(diff)
 	}

@@ -1,0 +1,89 @@
+package overlay
+
+import (
+	"cmp"
+	"slices"
+
+	"callboard/subscribe/protocol"
+)
+
+// What was written to a connection that broke is not what its client was told. So a
+// client may keep the versions of rosters itself, as it keeps the numbers of
+// notifications, and give them back in its hello. Changes are told in the order of their
+// versions, so that the last one that it has seen stands for all before.
+
+// news is one thing to tell of a robot or a device.
+type news struct {
+	*Availability
+	overflow bool    // that readings were lost; else whether it is up
+	lost     *uint64 // how many, if that is known
+}
+
+// version returns with which version of the roster readings went missing.
+func (n news) version() uint64 {
+	if n.overflow {
+		return n.Dropped
+	}
+	return n.Gone
+}
+
+// appendNews appends what is to be told of a to whom was told up to version seen; 0:
+// nothing. old is what it was then; nil: not known.
+func appendNews(all []news, a, old *Availability, seen uint64) []news {
+	all = append(all, news{Availability: a})
+	if seen == 0 || a.Dropped <= seen {
+		return all
+	}
+	n := news{Availability: a, overflow: true}
+	if old != nil && !a.Uncounted && a.Lost > old.Lost {
+		n.lost = new(a.Lost - old.Lost)
+	}
+	return append(all, n)
+}
+
+// sortNews sorts what is newer than version seen by its version, behind the rest.
+func sortNews(all []news, seen uint64) {
+	slices.SortStableFunc(all, func(x, y news) int { return cmp.Compare(max(x.version(), seen), max(y.version(), seen)) })
+}
+
+// takeSeen takes the versions of a hello.
+func (s *session) takeSeen(versions protocol.Versions) {
+	s.conn.keepsVersions = versions != nil && !s.anonymous
+	for _, id := range sortedKeys(versions) {
+		if s.conn.keepsVersions {
+			s.conn.seen.Put(BrokerID(id), versions[id])
+		}
+	}
+}
+
+func (s *session) keepsVersions() bool { return s.conn != nil && s.conn.keepsVersions }
+
+// seenOf returns up to which version the client was told of a source broker's robots; 0:
+// nothing.
+func (s *session) seenOf(id BrokerID) uint64 {
+	if s.conn == nil {
+		return s.upTo.Get(id)
+	}
+	return cmp.Or(s.conn.seen.Get(id), s.upTo.Get(id))
+}
+
+// lacks reports whether a client that keeps versions has not got this one yet.
+func (s *session) lacks(v *roster, version uint64) bool {
+	return s.keepsVersions() && s.conn.seen.Get(v.broker) < version
+}
+
+// ahead reports whether the client has seen elsewhere what has not come here yet.
+func (s *session) ahead(v *roster) bool {
+	return s.keepsVersions() && v != nil && v.known() && s.conn.seen.Get(v.broker) > v.version
+}
+
+// see returns a version for the client to keep, and notes that it has got it.
+func (s *session) see(v *roster, version uint64) protocol.Versions {
+	s.conn.seen.Put(v.broker, version)
+	return protocol.Versions{string(v.broker): version}
+}
+
+// tellSeen gives the client a version that no robot message has brought.
+func (b *edge) tellSeen(s *session, v *roster, version uint64) {
+	b.send(s.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: s.see(v, version)})
+}
