@@ -8,6 +8,8 @@ import (
 	"math"
 	"net"
 	"os"
+	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,6 +28,9 @@ import (
 // The scans come together, as those of one Stage world do, or spread over 0.1 s, so
 // that each wakes the broker. p50 and p99 are from the stamp of a scan, when its robot
 // sends it, to its arrival at the program's socket.
+//
+// CALLBOARD_ROSBRIDGE="PID URL" names a real rosbridge of ROS 1, which then takes its turn
+// behind each case of that dialect. python3 needs rospy for it.
 func BenchmarkDialects(b *testing.B) {
 	for _, dialect := range []*dialectLoad{
 		{name: "callboard.v1", path: "/ws", subprotocol: protocol.Subprotocol, asks: func(int) string {
@@ -72,9 +77,9 @@ func rosbridgeLoad(name, compression string) *dialectLoad {
 
 // rosbridgeStamp reads the stamp of a scan: in JSON, in CBOR, or in ROS 1's bytes.
 func rosbridgeStamp(m []byte) (time.Duration, bool) {
-	if _, rest, ok := bytes.Cut(m, []byte(`"stamp":{"secs":`)); ok {
+	if _, rest, ok := bytes.Cut(m, []byte(`"secs":`)); ok {
 		var secs, nsecs int64
-		n, err := fmt.Sscanf(string(rest[:min(len(rest), 40)]), `%d,"nsecs":%d`, &secs, &nsecs)
+		n, err := fmt.Sscanf(strings.ReplaceAll(string(rest[:min(len(rest), 40)]), " ", ""), `%d,"nsecs":%d`, &secs, &nsecs)
 		return time.Duration(secs*1e9 + nsecs), n == 2 && err == nil
 	}
 	if _, rest, ok := bytes.Cut(m, []byte("\x65bytes")); ok && len(rest) > 3+12 {
@@ -93,7 +98,7 @@ func rosbridgeStamp(m []byte) (time.Duration, bool) {
 }
 
 func (d *dialectLoad) run(b *testing.B, together bool) {
-	const robots, beams = 10, 181
+	const robots, beams = scanners, 181
 	fleet, err := benchtest.NewFleetOn(robots, beams, func(int) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") })
 	if err != nil {
 		b.Fatal(err)
@@ -105,25 +110,7 @@ func (d *dialectLoad) run(b *testing.B, together bool) {
 	if err := benchtest.Up(ctx, broker.URL, robots); err != nil {
 		b.Fatal(err)
 	}
-	dialer := websocket.Dialer{NetDialContext: benchtest.DialStamped}
-	if d.subprotocol != "" {
-		dialer.Subprotocols = []string{d.subprotocol}
-	}
-	ws, _, err := dialer.Dial("ws"+strings.TrimPrefix(broker.URL, "http")+d.path, nil)
-	if err != nil {
-		b.Fatal(err)
-	}
-	kind := websocket.TextMessage
-	if d.subprotocol == protocol.SubprotocolCBOR {
-		kind = websocket.BinaryMessage
-	}
-	for _, text := range strings.Split(d.asks(robots), "\n") {
-		if err := ws.WriteMessage(kind, []byte(text)); err != nil {
-			b.Fatal(err)
-		}
-	}
-	arrived := make(chan arrival, 1000)
-	go d.read(ws, arrived)
+	ws, arrived := d.subscribe(b, "ws"+strings.TrimPrefix(broker.URL, "http")+d.path)
 	pace := time.NewTicker(100 * time.Millisecond / robots)
 	defer pace.Stop()
 	publish := func(robot int) {
@@ -144,43 +131,122 @@ func (d *dialectLoad) run(b *testing.B, together bool) {
 	for len(arrived) > 0 {
 		<-arrived
 	}
-	before, err := benchtest.Processor(broker.Pid())
-	if err != nil {
-		b.Skip(err)
-	}
-	var delays []time.Duration
-	size := 0
 	if together {
 		pace.Reset(100 * time.Millisecond)
 	}
-	for b.Loop() {
+	own := measureScans(b, broker.Pid(), arrived, b.Loop, func() {
 		for robot := range robots {
 			if !together || robot == 0 {
 				<-pace.C
 			}
 			publish(robot)
 		}
-		for range robots {
-			a := <-arrived
-			delays, size = append(delays, a.delay), size+a.size
-		}
-	}
-	after, err := benchtest.Processor(broker.Pid())
-	if err != nil {
-		b.Fatal(err)
-	}
-	n := len(delays)
-	slices.Sort(delays)
-	b.ReportMetric(float64(delays[n/2].Microseconds()), "p50-µs")
-	b.ReportMetric(float64(delays[n*99/100].Microseconds()), "p99-µs")
-	b.ReportMetric(float64(size)/float64(n), "B/scan")
-	b.ReportMetric(float64((after-before).Microseconds())/float64(n), "processor-µs/scan")
+	})
+	own.report(b, "")
 	ws.Close()
 	broker.Kill()
 	cancel()
 	if err := <-ended; err != nil {
 		b.Error(err)
 	}
+	if where := os.Getenv("CALLBOARD_ROSBRIDGE"); where != "" && d.path == "/rosbridge" {
+		other := d.runReal(b, where)
+		other.report(b, "real-")
+		b.ReportMetric(own.processor.Seconds()/other.processor.Seconds(), "processor/real")
+	}
+}
+
+// runReal has the real rosbridge carry as many scans as the broker has.
+func (d *dialectLoad) runReal(b *testing.B, where string) scanCost {
+	var pid int
+	var url string
+	if _, err := fmt.Sscan(where, &pid, &url); err != nil {
+		b.Fatalf("CALLBOARD_ROSBRIDGE is %q; expected a process id and a URL", where)
+	}
+	publisher := exec.Command("python3", "testdata/scans.py", path.Base(b.Name()))
+	if err := publisher.Start(); err != nil {
+		b.Fatal(err)
+	}
+	defer func() { _, _ = publisher.Process.Signal(os.Interrupt), publisher.Wait() }()
+	ws, arrived := d.subscribe(b, url)
+	defer ws.Close()
+	left := b.N
+	return measureScans(b, pid, arrived, func() bool { left--; return left >= 0 }, func() {})
+}
+
+// subscribe asks a server for the scans.
+func (d *dialectLoad) subscribe(b *testing.B, url string) (*websocket.Conn, <-chan arrival) {
+	dialer := websocket.Dialer{NetDialContext: benchtest.DialStamped}
+	if d.subprotocol != "" {
+		dialer.Subprotocols = []string{d.subprotocol}
+	}
+	ws, _, err := dialer.Dial(url, nil)
+	if err != nil {
+		b.Fatal(err)
+	}
+	kind := websocket.TextMessage
+	if d.subprotocol == protocol.SubprotocolCBOR {
+		kind = websocket.BinaryMessage
+	}
+	for _, text := range strings.Split(d.asks(scanners), "\n") {
+		if err := ws.WriteMessage(kind, []byte(text)); err != nil {
+			b.Fatal(err)
+		}
+	}
+	arrived := make(chan arrival, 1000)
+	go d.read(ws, arrived)
+	return ws, arrived
+}
+
+const (
+	scanners = 10
+	warmUp   = 30 // rounds that do not count
+)
+
+// scanCost is what all scans of a run have cost.
+type scanCost struct {
+	delays    []time.Duration // sorted
+	size      int
+	processor time.Duration
+}
+
+// measureScans takes rounds of scans from the server with a process id, while there are more.
+func measureScans(b *testing.B, pid int, arrived <-chan arrival, more func() bool, publish func()) (c scanCost) {
+	round := func() {
+		publish()
+		for range scanners {
+			a, ok := <-arrived
+			if !ok {
+				b.Fatal("the connection ended")
+			}
+			c.delays, c.size = append(c.delays, a.delay), c.size+a.size
+		}
+	}
+	for range warmUp {
+		round()
+	}
+	before, err := benchtest.Processor(pid)
+	if err != nil {
+		b.Skip(err)
+	}
+	for c = (scanCost{}); more(); {
+		round()
+	}
+	after, err := benchtest.Processor(pid)
+	if err != nil {
+		b.Fatal(err)
+	}
+	slices.Sort(c.delays)
+	c.processor = after - before
+	return c
+}
+
+func (c scanCost) report(b *testing.B, whose string) {
+	n := len(c.delays)
+	b.ReportMetric(float64(c.delays[n/2].Microseconds()), whose+"p50-µs")
+	b.ReportMetric(float64(c.delays[n*99/100].Microseconds()), whose+"p99-µs")
+	b.ReportMetric(float64(c.size)/float64(n), whose+"B/scan")
+	b.ReportMetric(float64(c.processor.Microseconds())/float64(n), whose+"processor-µs/scan")
 }
 
 // arrival is a scan at the program: how long after it was sent, and its bytes.

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/player/deadline"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -42,10 +44,7 @@ func writeNow(c net.Conn) func([]byte) int {
 	if err != nil {
 		return nil
 	}
-	return func(b []byte) (n int) {
-		_ = raw.Control(func(fd uintptr) { n, _ = unix.Write(int(fd), b) }) // what is wrong the next write tells
-		return max(n, 0)
-	}
+	return func(b []byte) int { return deadline.WriteNow(raw, b) }
 }
 
 // lockProgram keeps the program in memory where that is allowed (H8). A standby has never

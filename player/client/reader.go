@@ -97,9 +97,8 @@ func (r *reader) partial() int { return r.w - r.r }
 // deadline pass.
 func (r *reader) fill(deadline time.Time, mail *atomic.Bool) (int, error) {
 	r.makeRoom()
-	// Only an earlier deadline, or one that has passed, must be set: waking
-	// too early does no harm and costs less than a new deadline for each read.
-	if deadline.Before(r.armed) || r.armed.IsZero() {
+	// A deadline that is only a little later is not set: waking too early does no harm.
+	if deadline.Before(r.armed) || deadline.Sub(r.armed) > housework/4 {
 		if err := r.conn.SetReadDeadline(deadline); err != nil {
 			return 0, err
 		}

@@ -46,6 +46,7 @@ type session struct {
 	earlyAt int       // where in early the delivery stands
 
 	wake     time.Time // when tick is due
+	ticked   time.Time // and when it was last
 	lastRead time.Time
 	probing  bool   // silent for Idle: a sign of life was asked for
 	fresh    bool   // pushed data came that waits for a Round
@@ -151,7 +152,7 @@ func (s *session) loop(ctx context.Context) error {
 				return err
 			}
 		}
-		if !now.Before(s.wake) {
+		if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway: waking costs more than the work
 			if err := s.tick(now); err != nil {
 				return err
 			}
@@ -182,7 +183,7 @@ func (s *session) loop(ctx context.Context) error {
 
 // tick does what time brings and sets when it is due again.
 func (s *session) tick(now time.Time) error {
-	s.wake = now.Add(housework)
+	s.ticked, s.wake = now, now.Add(housework)
 	late, next := s.pending.expired(now)
 	s.due(next)
 	for _, x := range late {

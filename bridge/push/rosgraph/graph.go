@@ -10,6 +10,8 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -50,6 +52,7 @@ type Graph struct {
 	probed     map[string]bool // robots whose simulation was asked for since they came up
 	starts     map[string]*player.Pose
 	plans      map[string]*Plan
+	built      known // what a snapshot was last built of
 	same       string
 
 	mu      sync.Mutex
@@ -162,13 +165,30 @@ func (g *Graph) refresh(ctx context.Context) {
 	g.number(list)
 	g.findSimulations(ctx, list)
 	g.findPlans(ctx, list)
-	next := build(known{robots: list, numbers: g.numbers, starts: g.starts, plans: g.plans, before: g.snapshot.Load()})
 	g.refreshed = time.Now()
+	if g.same != "" && maps.Equal(g.starts, g.built.starts) && maps.Equal(g.plans, g.built.plans) && reflect.DeepEqual(list, g.built.robots) {
+		return
+	}
+	g.built = known{robots: list, starts: maps.Clone(g.starts), plans: maps.Clone(g.plans)}
+	next := build(known{robots: list, numbers: g.numbers, starts: g.starts, plans: g.plans, before: g.snapshot.Load()})
 	if same := next.same(); same != g.same {
 		g.same = same
 		g.snapshot.Store(next)
 		g.tell(&Changed{})
 	}
+}
+
+// ownRobots returns a list's robots if none of them is another broker's text.
+func ownRobots(answer any) (list []robots.Robot, ok bool) {
+	all, ok := answer.([]any)
+	for _, one := range all {
+		own, is := one.(interface{ Listed() robots.Robot })
+		if !is {
+			return nil, false
+		}
+		list = append(list, own.Listed())
+	}
+	return list, ok
 }
 
 // list asks the broker for all robots.
@@ -177,9 +197,15 @@ func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	if err != nil {
 		return nil, err
 	}
-	var list []robots.Robot
-	if err := json.Unmarshal(protocol.AppendJSON(nil, answer), &list); err != nil {
-		return nil, err
+	list, plain := ownRobots(answer)
+	if !plain {
+		if err := json.Unmarshal(protocol.AppendJSON(nil, answer), &list); err != nil {
+			return nil, err
+		}
+	}
+	for i := range list {
+		r := &list[i] // without what changes all the time
+		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices}
 	}
 	return slices.DeleteFunc(list, func(r robots.Robot) bool { return r.Robot == "" }), nil
 }

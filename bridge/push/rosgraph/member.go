@@ -3,6 +3,7 @@ package rosgraph
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/push/ros"
@@ -168,6 +169,9 @@ func (m *Member) decode() bool {
 	return !m.failed
 }
 
+// drafts are where messages are written, so that each is allocated once.
+var drafts = sync.Pool{New: func() any { return new([]byte) }}
+
 // Message returns what a kind of topic says of the notification; nil: nothing. It
 // is shared, and must not be changed.
 func (m *Member) Message(k *ros.Kind, f ros.Format) []byte {
@@ -185,9 +189,11 @@ func (m *Member) Message(k *ros.Kind, f ros.Format) []byte {
 	if !m.decode() {
 		return nil
 	}
-	b, ok := k.Append(nil, f, &m.reading)
-	if !ok {
-		b = nil
+	draft := drafts.Get().(*[]byte)
+	defer drafts.Put(draft)
+	var b []byte
+	if written, ok := k.Append((*draft)[:0], f, &m.reading); ok {
+		*draft, b = written, slices.Clone(written)
 	}
 	m.graph.shared.put(key, m.snapshot, of, b)
 	return b
