@@ -122,7 +122,14 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 	}
 	s.states.remove(n.ID, r.Robot)
 	in := s.inboxOf(st.by)
-	return st.over == 0 || in == nil || in.buf.num < st.over // the client may not have had it
+	return st.over == 0 || in == nil || in.buf.num < st.over || s.outdated(st) // the client may not have had it
+}
+
+// outdated reports whether a state is the word of an edge before the last, and the client
+// has had later numbers. Those may have told it otherwise.
+func (s *session) outdated(st *farState) bool {
+	in := s.follower(st.source)
+	return st.at+1 < s.came && in != nil && in.resumed > st.seq
 }
 
 // mayBeOver reports whether the client may have been told that a true state is false
