@@ -374,7 +374,7 @@ func (b *edge) takeTold(s *session, m *Told, last bool) {
 	for _, a := range m.Away {
 		switch {
 		case !awaited(a.Broker):
-		case s.listed && last:
+		case s.listed && last && a.Broker != "": // else that edge has it from the client
 			s.miss(a.Robot)
 		case !s.listed:
 			s.away[a.Robot] = a.Broker

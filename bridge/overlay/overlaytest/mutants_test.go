@@ -307,7 +307,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "states: and may have been told if it does not", In: "session.hadOver",
 		From: "st.unsure = by == nil || by.resumed < st.over", To: "st.unsure = by != nil && by.resumed > 1<<60"},
 	{Rule: "states: true that goes out behind it tells itself", In: "session.hadOver",
-		From: "in.resumed < st.seq && st.seq <= in.buf.last {", To: "in.resumed < st.seq && st.seq > 1<<60 {"},
+		From: "in.resumed < cmp.Or(st.first, st.seq) && st.seq <= in.buf.last {", To: "in.resumed < cmp.Or(st.first, st.seq) && st.seq > 1<<60 {"},
 	{Rule: "states: true that may have come before it does not count", In: "session.tells",
 		From: "	if !fresh && st.over != 0 {", To: "	if !fresh && st.over > 1<<60 {"},
 	{Rule: "states: given again where it is not known what was told, it is told false first", In: "session.tells",
