@@ -21,6 +21,7 @@ type far struct {
 	moved   bool // it was improved since it was renewed: what the old way has lost nobody tells
 	dear    int  // at how many periods' ends it was dearer than the best path (H4)
 	recall  recall
+	kept    trueStates // in the store
 }
 
 // sessionOf returns the session of a key's client here.
@@ -280,6 +281,11 @@ func (b *edge) deliver(in *inbox, it Item) {
 			}
 		}
 		names = in.session.judge(in.key, it.From, it.Reading, names)
+		for i := range names {
+			if names[i].State != nil {
+				b.keepState(in, names[i].ID, it.Reading.Robot)
+			}
+		}
 		if len(names) == 0 {
 			b.stats.Passed++
 			buf.last = it.To

@@ -19,6 +19,7 @@ func (b *edge) recallStates(s *session) {
 	}
 	for _, in := range s.inboxes {
 		b.recall(in)
+		b.recallKept(in)
 	}
 }
 
@@ -48,6 +49,7 @@ func (b *edge) onRecalled(m *Recalled) {
 		case h.Reading.Turn.before(s.turns[h.Reading.Robot]):
 		default:
 			s.states.put(h.ID, h.Reading.Robot, &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: in.key.Source, stamp: in.key.Stamp})
+			b.keepState(in, h.ID, h.Reading.Robot)
 		}
 	}
 	r.done = !m.More

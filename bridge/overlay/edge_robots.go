@@ -20,14 +20,18 @@ import (
 // stood still itself looks at what has come meanwhile first.
 const outPeriods = 3
 
+// roster returns a source broker's, a new one if need be.
+func (b *edge) roster(id BrokerID) *roster {
+	if b.rosters[id] == nil {
+		b.rosters[id] = newRoster(id)
+	}
+	return b.rosters[id]
+}
+
 // use counts an inbox of a key of a source broker, whose robots are watched
 // while there are such.
 func (b *edge) use(id BrokerID) {
-	v := b.rosters[id]
-	if v == nil {
-		v = newRoster(id)
-		b.rosters[id] = v
-	}
+	v := b.roster(id)
 	if v.users++; v.users == 1 {
 		v.missed, v.out, v.stale, v.again = 0, false, true, nil
 		if b.started {
@@ -44,7 +48,11 @@ func (b *edge) unuse(id BrokerID) {
 
 func (b *edge) watch(v *roster) {
 	if b.network.reaches(v.broker) {
-		b.registry.watch(v.broker, &Watch{Version: v.version, Again: slices.Clone(v.again), Asked: v.asked}, v.heardOf())
+		m := &Watch{Version: v.version, Again: slices.Clone(v.again), Asked: v.asked}
+		if v.guessed {
+			m.Version = 0
+		}
+		b.registry.watch(v.broker, m, v.heardOf())
 	}
 }
 
@@ -52,11 +60,16 @@ func (b *edge) watch(v *roster) {
 func (b *edge) passRosters() {
 	for _, id := range sortedKeys(b.rosters) {
 		v := b.rosters[id]
+		if v.version == 0 && v.kept.version > 0 && v.missed > outPeriods { // others were asked in vain
+			b.guessRoster(v)
+		}
 		switch {
 		case id == b.cfg.ID:
 			continue
 		case v.users == 0:
 			if v.version == 0 || !b.network.knows(id) {
+				clear(v.robots)
+				b.keepRoster(v, &Robots{Whole: true})
 				delete(b.rosters, id)
 			}
 			continue
@@ -79,7 +92,7 @@ func (b *edge) passRosters() {
 // onAskOther answers with what is known of another source broker's robots, if that is
 // newer than what whoever asks knows.
 func (b *edge) onAskOther(from BrokerID, ask *Watch) {
-	if v := b.rosters[ask.Of]; v != nil && v.version > ask.Version && ask.Of != b.cfg.ID {
+	if v := b.rosters[ask.Of]; v != nil && !v.guessed && v.version > ask.Version && ask.Of != b.cfg.ID {
 		m := &Robots{Of: ask.Of, Version: v.version, Whole: true}
 		for _, name := range v.names {
 			m.Robots = append(m.Robots, *v.robots[name])
@@ -99,6 +112,7 @@ func (b *edge) onOther(m *Robots) {
 	case v.version == 0:
 		v.heard = b.now
 		v.replace(m)
+		b.keepRoster(v, m)
 	}
 }
 
@@ -128,7 +142,7 @@ func (b *edge) onRobots(from BrokerID, m *Robots) {
 		return
 	}
 	v := b.rosterFor(from, m)
-	if v == nil || m.Version == 0 {
+	if v == nil || m.Version == 0 || v.guessed && !m.Whole {
 		return
 	}
 	back := v.out
@@ -160,8 +174,7 @@ func (b *edge) onRobots(from BrokerID, m *Robots) {
 func (b *edge) rosterFor(id BrokerID, m *Robots) *roster {
 	v := b.rosters[id]
 	if v == nil && (m.Whole || m.From == 0) && b.network.knows(id) {
-		v = newRoster(id)
-		b.rosters[id] = v
+		v = b.roster(id)
 	}
 	return v
 }
@@ -187,6 +200,7 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 			all = appendNews(all, &Availability{Robot: name, Since: b.now}, old, before)
 		}
 	}
+	b.keepRoster(v, m)
 	b.tellAll(v, all, before)
 }
 
@@ -195,6 +209,7 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 func (b *edge) beginRoster(v *roster, m *Robots) {
 	v.stale = false
 	v.replace(m)
+	b.keepRoster(v, m)
 	for _, s := range b.order {
 		if left, awaited := s.awaits[v.broker]; awaited {
 			b.await(s, v.broker)

@@ -28,14 +28,14 @@ func (n news) version() uint64 {
 }
 
 // appendNews appends what is to be told of a to whom was told up to version seen; 0:
-// nothing. old is what it was then; nil: not known.
+// nothing. old is what it was then; nil, or without a version: not known.
 func appendNews(all []news, a, old *Availability, seen uint64) []news {
 	all = append(all, news{Availability: a})
 	if seen == 0 || a.Dropped <= seen {
 		return all
 	}
 	n := news{Availability: a, overflow: true}
-	if old != nil && !a.Uncounted && a.Lost > old.Lost {
+	if old != nil && old.Changed != 0 && !a.Uncounted && a.Lost > old.Lost {
 		n.lost = new(a.Lost - old.Lost)
 	}
 	return append(all, n)

@@ -22,7 +22,7 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 	if !known {
 		added.since = s.endedAt
 	}
-	delete(s.states, subscription.ID)
+	b.dropStates(s, subscription.ID)
 	if !s.anonymous {
 		b.record(&SubscriptionRecord{Client: s.client, Born: added.born, Subscription: subscription})
 	}
@@ -32,7 +32,7 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 // endSub takes a subscription out of the set for good.
 func (b *edge) endSub(s *session, old *sub) {
 	b.takeSub(s.set, old)
-	delete(s.states, old.ID)
+	b.dropStates(s, old.ID)
 	s.endedAt = s.epoch
 	s.ends++
 	s.pending = slices.DeleteFunc(s.pending, func(p pending) bool { return p.id == old.ID })

@@ -21,6 +21,9 @@ type farState struct {
 	at     uint64 // the attachment under which the client was told so
 }
 
+// number returns by which the client is told that the state is true.
+func (st *farState) number() uint64 { return cmp.Or(st.first, st.seq) }
+
 // due reports whether the client is to be told more of a state: that it is false, or
 // that it is true again.
 func (st *farState) due(away, out bool) bool {
@@ -111,7 +114,7 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 		if had {
 			now.over, now.by, now.unsure = st.over, st.by, st.unsure
 			if st.stamp == k.Stamp {
-				now.first = cmp.Or(st.first, st.seq)
+				now.first = st.number()
 			}
 		}
 		s.states.put(n.ID, r.Robot, now)
@@ -228,6 +231,7 @@ func (b *edge) tellInPlace(s *session, st *farState, id string) {
 		return
 	}
 	st.over, st.by, st.unsure, st.at = seq, in.word, false, s.epoch.Attachment
+	b.keepState(s.follower(st.source), id, r.Robot)
 }
 
 // passInPlace passes over what was told in the place of source brokers and not
@@ -263,7 +267,7 @@ func (s *session) hadOver(st *farState) {
 	}
 	by, in := s.inboxOf(st.by), s.follower(st.source)
 	st.unsure = by == nil || by.resumed < st.over
-	if !st.unsure && in != nil && in.key.Stamp == st.stamp && in.resumed < cmp.Or(st.first, st.seq) && st.seq <= in.buf.last {
+	if !st.unsure && in != nil && in.key.Stamp == st.stamp && in.resumed < st.number() && st.seq <= in.buf.last {
 		st.over, st.by = 0, ""
 	}
 }

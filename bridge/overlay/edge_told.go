@@ -318,6 +318,7 @@ func (b *edge) takeStates(s *session, m *Told) {
 		}
 		s.hadOver(st)
 		s.states.put(h.ID, h.Reading.Robot, st)
+		b.keepState(s.follower(h.Source), h.ID, h.Reading.Robot)
 	}
 }
 

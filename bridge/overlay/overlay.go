@@ -358,6 +358,8 @@ func (b *Broker) passTime() {
 		b.network.forgetBrokers()
 		b.network.announce()
 		b.network.forgetCalls()
+	} else {
+		b.edge.passRosters() // stored keys may be of brokers that never link again
 	}
 	b.source.forgetClaims()
 	b.tasks.pass()

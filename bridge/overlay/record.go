@@ -113,13 +113,14 @@ type PassedRecord struct {
 }
 
 // StateRecord says that a subscription to changes was given as true of the
-// reading's robot, and not as false since. A broker does not give it: it follows
+// reading's robot, and not as false since. A source does not give it: it follows
 // from what Givens name, and from StatesEnded between them. A store has only some
 // of those left, so it ends what they say and gives StateRecords behind them.
+// An edge gives it for an inbox whose source is elsewhere.
 type StateRecord struct {
 	Handle  Handle
 	ID      string
-	Seq     uint64 // that it was given with
+	Seq     uint64 // that it was given with; 0: it is true no more
 	Reading *Reading
 	Values  []byte // of a subscription that selects
 }
@@ -134,6 +135,9 @@ type StatesEnded struct {
 // robots, up to Version (0: as before); and that it was told that Robot is away,
 // or not any more. Robot "": none. Source "": what it was told elsewhere, before it
 // came here under the attachment Version, is awaited; 1: not any more.
+//
+// Client "" is this edge: it was told of Source's robots up to Version (0: of none); or
+// Robot is one of them, which is away if Source is, or not any more.
 type ToldRecord struct {
 	Client  string
 	Source  BrokerID

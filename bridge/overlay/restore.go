@@ -68,19 +68,21 @@ func (b *Broker) restore(records []Record) {
 		case *PassedRecord:
 			b.source.restorePassed(r)
 		case *StateRecord:
-			if e := b.source.entries[r.Handle]; e != nil && r.Reading != nil {
-				e.trues.put(r.ID, r.Reading, r.Values, r.Seq)
+			if t := b.storedStates(r.Handle); t != nil && r.Reading != nil {
+				t.take(r)
 			}
 		case *StatesEnded:
-			switch e := b.source.entries[r.Handle]; {
-			case e == nil:
+			switch t := b.storedStates(r.Handle); {
+			case t == nil:
 			case r.ID == "":
-				clear(e.trues)
+				clear(*t)
 			default:
-				delete(e.trues, r.ID)
+				delete(*t, r.ID)
 			}
 		case *ToldRecord:
-			if s := b.edge.sessions[r.Client]; s != nil {
+			if r.Client == "" {
+				b.edge.roster(r.Source).kept.take(r)
+			} else if s := b.edge.sessions[r.Client]; s != nil {
 				s.restoreTold(r)
 			}
 		case *TaskRecord, *TaskHeldRecord, *TaskAnsweredRecord, *TaskEndedRecord:
@@ -99,6 +101,17 @@ func (b *Broker) stored(h Handle) *sequence {
 	}
 	if in := b.edge.far[h]; in != nil {
 		return in.sequence
+	}
+	return nil
+}
+
+// storedStates returns the true states of what a handle names.
+func (b *Broker) storedStates(h Handle) *trueStates {
+	if e := b.source.entries[h]; e != nil {
+		return &e.trues
+	}
+	if in := b.edge.far[h]; in != nil {
+		return &in.far.kept
 	}
 	return nil
 }

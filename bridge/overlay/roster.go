@@ -19,6 +19,8 @@ type roster struct {
 	missed  int      // periods' ends since it was heard of
 	heard   Instant
 	out     bool // it is out of reach
+	kept    keptRoster
+	guessed bool // from that: only a whole one may follow
 
 	again []StateAgain // to be asked for, until an answer has come
 	asked uint64       // numbers them

@@ -42,6 +42,15 @@ func (t *trueStates) put(id string, r *Reading, values []byte, seq uint64) {
 	(*t)[id][r.Robot] = &trueState{r.of([]protocol.Matched{{Values: values}}), values, seq}
 }
 
+// take takes what is stored.
+func (t *trueStates) take(r *StateRecord) {
+	if r.Seq == 0 {
+		t.remove(r.ID, r.Reading.Robot)
+	} else {
+		t.put(r.ID, r.Reading, r.Values, r.Seq)
+	}
+}
+
 func (t trueStates) remove(id, robot string) {
 	if delete(t[id], robot); len(t[id]) == 0 {
 		delete(t, id)

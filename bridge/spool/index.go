@@ -100,7 +100,9 @@ func (x *index) apply(r overlay.Record, encoded []byte) {
 			x.put(bucketSubs, subKey(r.Client, r.ID), nil)
 		}
 	case *overlay.ToldRecord:
-		if s := x.sessions[r.Client]; s != nil {
+		if r.Client == "" {
+			x.rosterRecord(r)
+		} else if s := x.sessions[r.Client]; s != nil {
 			x.toldRecord(s, r)
 		}
 	case *overlay.EntryRecord:
@@ -179,6 +181,15 @@ func (x *index) toldRecord(s *sessionState, r *overlay.ToldRecord) {
 		s.told.Delete(name)
 		x.put(bucketTold, subKey(r.Client, name), nil)
 	}
+}
+
+// rosterRecord keeps the names of another broker's robots, and their version.
+func (x *index) rosterRecord(r *overlay.ToldRecord) {
+	var stands overlay.Record
+	if r.Away || r.Version > 0 {
+		stands = r
+	}
+	x.put(bucketTold, subKey("", string(r.Source)+"\x00"+r.Robot), stands)
 }
 
 func (x *index) dropMembers(h overlay.Handle, e *entryState) {

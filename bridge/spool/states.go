@@ -35,8 +35,11 @@ func (x *index) states(r *overlay.GivenRecord) {
 	}
 }
 
-// isTrue takes a state that is true, or (nil) one that is not any more.
+// isTrue takes a state that is true, or (nil, or without a number) one that is not any more.
 func (x *index) isTrue(e *entryState, k stateKey, r *overlay.StateRecord) {
+	if r != nil && r.Seq == 0 {
+		r = nil
+	}
 	if r == nil && !e.trues[k] {
 		return
 	}

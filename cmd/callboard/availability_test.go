@@ -196,3 +196,43 @@ func testAvailability(t *testing.T, every bool) {
 		t.Error(f)
 	}
 }
+
+// TestBlackout: a program's edge is killed with the broker that reads its robot, and comes
+// back alone. It tells from its store that the robot is away, and its state false.
+func TestBlackout(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	n, err := processes.Start(ctx, processes.Config{Dir: t.TempDir(), Brokers: 2, Sources: []int{1}, Heartbeat: 300 * time.Millisecond})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	h := &heard{robots: map[string][]string{}, states: map[string][]bool{}, state: map[string]bool{}}
+	c, err := callboard.Dial(ctx, callboard.Config{Brokers: n.URLs()[:1], Client: "c", Handle: func(e callboard.Event) { h.take(e, time.Time{}) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.Subscribe(ctx, protocol.Subscription{ID: "change", Condition: benchtest.Near, Trigger: protocol.TriggerChange}); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(ctx, t, "the state is true, and the edge knows the robot", func() bool {
+		n.Robots.Publish(0)
+		return h.last("r0") && c.State().Seen["b2"] != 0
+	})
+	edge, source := n.Brokers()[0], n.Brokers()[1]
+	if err := errors.Join(edge.Kill(), source.Kill(), edge.Start(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(ctx, t, "the state is false", func() bool { return !h.last("r0") })
+	if told, _ := h.taken("r0"); len(told) == 0 || told[len(told)-1] != protocol.RobotAway {
+		t.Errorf("the program was told %v of its robot, expected away", told)
+	}
+	if err := source.Start(ctx); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(ctx, t, "the state is true again, and the robot up", func() bool {
+		n.Robots.Publish(0)
+		return h.last("r0") && len(c.State().Away) == 0
+	})
+}

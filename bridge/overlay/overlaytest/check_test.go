@@ -434,13 +434,49 @@ func (s *schedule) outOfReach() {
 		reached := s.reachedFrom(p.at)
 		for _, i := range s.sources {
 			robot := robotName(i)
-			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(reached, i) {
+			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(reached, i) && !s.stayed(p, i) {
 				continue
 			}
 			s.marks["out of reach"]++
 			if !p.processed.away[robot] {
 				failf("%s was not told that %s is away, whose broker has been out of reach for 8 periods", p.name, robot)
 			}
+			for _, id := range sortedKeys(p.subs) {
+				if s.stayed(p, i) && p.changes.states[[2]string{id, robot}] && p.changes.begun[id] == 1 && !p.changes.lost {
+					failf("%s was not told that %s of %s is false, whose broker has been out of reach for 8 periods", p.name, id, robot)
+				}
+			}
 		}
 	}
+}
+
+// stayed reports whether a client was at its edge when that went down with a source broker.
+func (s *schedule) stayed(p *client, source int) bool { return s.dark == outage{p, source} }
+
+// outage is a client whose edge has come back alone, without a source broker.
+type outage struct {
+	client *client
+	source int
+}
+
+// blackOut has that happen, once all is at rest.
+func (s *schedule) blackOut() {
+	p, i := s.clients[0], pick(s.choice, s.sources)
+	if p.next != nil || !p.connected() || p.doubted || p.at == i || len(s.held) > 0 || !s.reachedFrom(p.at)[i] || !s.appeared[i] {
+		return
+	}
+	for range 8 {
+		s.period()
+		s.publish(i)
+		s.settle()
+	}
+	s.crash(p.at)
+	for _, l := range s.links {
+		if (l.a == i || l.b == i) && !s.cut[l] {
+			s.down(l)
+		}
+	}
+	p.attach(p.at)
+	s.dark = outage{p, i}
+	s.marks["blackouts"]++
 }

@@ -48,6 +48,8 @@ var kinds = []struct {
 	{"late store, every", Config{Kind: Late, Every: true}, []string{"notified", "cuts", "crashes", "changes", "kept late", "kept unheard", "refused"}},
 	{"flapping", Config{Kind: Flapping}, []string{"robot up", "robot away", "robot overflow"}},
 	{"flapping, every", Config{Kind: Flapping, Every: true}, []string{"robot up", "robot away", "robot overflow"}},
+	{"blackout", Config{Kind: Blackout}, []string{"blackouts", "out of reach"}},
+	{"blackout, every", Config{Kind: Blackout, Every: true}, []string{"blackouts", "out of reach"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 }
@@ -269,7 +271,7 @@ func FuzzSchedule(f *testing.F) {
 		if len(b) == 0 || len(b) > 20_000 {
 			return
 		}
-		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 9), Every: b[0]/9%2 == 1}); err != nil {
+		if _, err := Run(Bytes(b[1:]), Config{Kind: Kind(b[0] % 10), Every: b[0]/10%2 == 1}); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -23,6 +23,7 @@ const (
 	Mobile               // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
 	Late                 // as Faults, and stores acknowledge late, and refuse the rest when a term ends
 	Flapping             // as NoFaults, and robots come, go and lose readings while clients move
+	Blackout             // as Faults, and then an edge begins again that cannot reach a source broker
 )
 
 // Config says what schedules to run.
@@ -59,6 +60,7 @@ type schedule struct {
 	mobile  bool // links have costs
 	alone   bool // and no other faults come
 	doubles []double
+	dark    outage
 	older   int  // of OldStore: the broker whose store goes back
 	wasBack bool // it has
 }
@@ -74,6 +76,9 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 	err = holds(func() {
 		s := newSchedule(choice, cfg)
 		s.run()
+		if cfg.Kind == Blackout {
+			s.blackOut()
+		}
 		if s.faults {
 			s.outOfReach()
 			s.worksAlone()
@@ -106,7 +111,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
 	case Flapping:
 		kind = NoFaults
-	case Anew, Mobile, Late:
+	case Anew, Mobile, Late, Blackout:
 		kind = Faults
 	}
 	n := 2 + choice.Intn(7)
