@@ -18,8 +18,15 @@ func (b *life) newGateway() error {
 			players[i].Robots = append(players[i].Robots, gateway.Robot{Name: name, Devices: p.Robots[name]})
 		}
 	}
+	cfg := gateway.Config{
+		Listen: c.Gateway.Listen, Players: players, Broker: b.node,
+		Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
+	}
+	if b.side != nil {
+		cfg.Shut, cfg.Confirm = func() bool { return !b.gate.isOpen() }, b.node.Confirm
+	}
 	var err error
-	b.gateway, err = gateway.New(gateway.Config{Listen: c.Gateway.Listen, Players: players, Broker: b.node, Shut: func() bool { return b.side != nil && !b.gate.isOpen() }, Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger})
+	b.gateway, err = gateway.New(cfg)
 	return err
 }
 

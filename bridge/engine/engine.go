@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -62,7 +63,7 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 		case !told && o.Waits != nil:
 			o.Waits()
 		}
-		if !Pause(ctx, tryAgain) {
+		if !deadline.Pause(ctx, tryAgain) {
 			return nil, ctx.Err()
 		}
 	}

@@ -131,15 +131,3 @@ func Key(name string) string {
 	}
 	return b.String()
 }
-
-// Pause waits for some time. It reports whether ctx has outlived that.
-func Pause(ctx context.Context, length time.Duration) bool {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -89,7 +90,7 @@ func (b *Bucket) Read(ctx context.Context) (*Board, error) {
 	const tries, wait = 10, 10 * time.Millisecond
 	board := newBoard()
 	for range tries {
-		if err = b.update(ctx, board); err != nil || board.revision >= stream.CachedInfo().State.LastSeq || !engine.Pause(ctx, wait) {
+		if err = b.update(ctx, board); err != nil || board.revision >= stream.CachedInfo().State.LastSeq || !deadline.Pause(ctx, wait) {
 			break
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/metric"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -119,7 +120,7 @@ func (m *Member) Run(ctx context.Context) error {
 	var beating sync.WaitGroup
 	defer beating.Wait()
 	beating.Go(func() { m.beat(ctx) })
-	for wrote := false; wrote || engine.Pause(ctx, readEach); {
+	for wrote := false; wrote || deadline.Pause(ctx, readEach); {
 		if wrote, err = m.round(ctx); ctx.Err() == nil {
 			m.trouble(err)
 		}
@@ -130,7 +131,7 @@ func (m *Member) Run(ctx context.Context) error {
 func (m *Member) open(ctx context.Context, conn *nats.Conn) (err error) {
 	for {
 		m.bucket, err = Create(ctx, conn, m.config.Fleet.Name, m.config.Fleet.Replicas)
-		if !engine.Passes(err) || !engine.Pause(ctx, beatEach) {
+		if !engine.Passes(err) || !deadline.Pause(ctx, beatEach) {
 			return err
 		}
 		m.trouble(err)
@@ -151,7 +152,7 @@ func (m *Member) trouble(err error) {
 // beat shows that the broker lives, until ctx ends.
 func (m *Member) beat(ctx context.Context) {
 	id, told := m.config.Broker, false
-	for goOn := true; goOn; goOn = engine.Pause(ctx, beatEach) {
+	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
 		ack, err := m.bucket.js.Publish(asking, m.bucket.subject(brokerKey+engine.Key(id)), []byte(id), jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()

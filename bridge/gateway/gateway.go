@@ -44,6 +44,9 @@ type Config struct {
 	Broker attach.Broker
 	// Shut reports whether programs that connect now are turned away. Default: never.
 	Shut func() bool
+	// Confirm waits until it is sure that this broker may command robots. A program's
+	// connection waits for it with each command and request. Default: it always may.
+	Confirm func(context.Context) error
 	// Limits are those of the connections of all ports together. A program that
 	// has no device open may have to give way to a new one.
 	Limits listener.Limits
@@ -76,6 +79,7 @@ type Port struct {
 // Gateway is the Player servers of a broker's robots.
 type Gateway struct {
 	log     *slog.Logger
+	confirm func(context.Context) error
 	players []*remote
 	ports   []*port
 	limit   *listener.Limit
@@ -94,7 +98,7 @@ type port struct {
 // New listens; Run serves. Each Player server's session must be given its Relay
 // and be told to Attach before it runs. A Gateway that is not run must be closed.
 func New(c Config) (*Gateway, error) {
-	g := &Gateway{log: c.Logger, limit: listener.New(c.Limits), robots: map[string]*robot{}, stop: context.Background()}
+	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: listener.New(c.Limits), robots: map[string]*robot{}, stop: context.Background()}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
 	}

@@ -2,6 +2,8 @@ package gateway_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"callboard/bridge/gateway"
 	"callboard/player"
+	"callboard/player/client"
 	"callboard/player/iface"
 	"callboard/player/server"
 )
@@ -492,4 +495,27 @@ func TestNewRefuses(t *testing.T) {
 	if _, err := gateway.New(gateway.Config{Listen: "127.0.0.1:0", Players: players}); err == nil || !strings.Contains(err.Error(), "no pattern") {
 		t.Errorf("a bad pattern: %v", err)
 	}
+}
+
+// TestConfirm: what is not confirmed does not reach the robot.
+func TestConfirm(t *testing.T) {
+	robot := newReal(odd)
+	s, _ := serve(t, "127.0.0.1:0", robot)
+	verdicts := make(chan error, 4)
+	r := startConfig(t, nil, func(*client.Config) {}, gateway.Config{
+		Listen: "127.0.0.1:0", Players: []gateway.Player{one("r0", s.Addr().String())},
+		Confirm: func(context.Context) error { return <-verdicts },
+	})
+	r.isUp()
+	p := r.attach(0)
+	p.until(1)
+	for i, verdict := range []error{errors.New("replaced"), nil} {
+		verdicts <- verdict
+		verdicts <- verdict
+		p.send(odd, player.Command, 9, raw(0, 0, 0, byte(i)))
+		if m := p.request(odd, 8, raw(0, 0, 0, byte(i))); (m.Type == player.Ack) != (verdict == nil) {
+			t.Errorf("with %v the answer is %s", verdict, m.Header)
+		}
+	}
+	robot.noted(t, "CMD 9 of 777:5: 00000001", "REQ 8 of 777:5: 00000001")
 }

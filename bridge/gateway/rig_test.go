@@ -188,7 +188,13 @@ func start(t testing.TB, wanted func(player.Addr) bool, players ...gateway.Playe
 // startWith is start with sessions of another configuration.
 func startWith(t testing.TB, wanted func(player.Addr) bool, change func(*client.Config), players ...gateway.Player) *rig {
 	t.Helper()
-	g, err := gateway.New(gateway.Config{Listen: "127.0.0.1:0", Players: players})
+	return startConfig(t, wanted, change, gateway.Config{Listen: "127.0.0.1:0", Players: players})
+}
+
+func startConfig(t testing.TB, wanted func(player.Addr) bool, change func(*client.Config), config gateway.Config) *rig {
+	t.Helper()
+	players := config.Players
+	g, err := gateway.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"iter"
@@ -170,13 +171,13 @@ func (r *robot) Handle(c *server.Call) {
 		r.ask(c, h)
 		return
 	}
-	if err := r.remote.client.Pass(h, c.Body, nil); err != nil {
+	if err := r.pass(h, c.Body, nil); err != nil {
 		r.counters.failed(&r.counters.commands, err)
 	}
 }
 
 func (r *robot) ask(c *server.Call, h player.Header) {
-	err := r.remote.client.Pass(h, c.Body, func(h player.Header, body []byte, err error) {
+	err := r.pass(h, c.Body, func(h player.Header, body []byte, err error) {
 		if err != nil {
 			r.counters.failed(&r.counters.requests, err)
 			c.Nack(nil)
@@ -188,6 +189,18 @@ func (r *robot) ask(c *server.Call, h player.Header) {
 		r.counters.failed(&r.counters.requests, err)
 		c.Nack(nil)
 	}
+}
+
+// pass sends a message to the robot, once that is confirmed.
+func (r *robot) pass(h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
+	if g := r.remote.gateway; g.confirm != nil {
+		ctx, cancel := context.WithTimeout(g.stop, patience)
+		defer cancel()
+		if err := g.confirm(ctx); err != nil {
+			return err
+		}
+	}
+	return r.remote.client.Pass(h, body, answer)
 }
 
 // failures are counted by reason.

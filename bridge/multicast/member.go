@@ -9,12 +9,12 @@ const (
 	statusEvery  = 64 // datagrams delivered until a status
 	statusWithin = 50 * time.Millisecond
 	leastRetry   = time.Millisecond
-	mostRetry    = 100 * time.Millisecond
-	mostBackoff  = 64 // times the retry time, until a round trip was taken
+	maxRetry     = 100 * time.Millisecond
+	maxBackoff   = 64 // times the retry time, until a round trip was taken
 	fastRounds   = 3  // of asking, before the retry time doubles
 	askLinkAfter = 400 * time.Millisecond
 	fillWithin   = 3 // heartbeats of the link
-	mostReorder  = 2 * time.Millisecond
+	maxReorder   = 2 * time.Millisecond
 	calmDown     = 10 * time.Second // in which the time allowed for reordering halves
 	provedBy     = 2                // datagrams of a stream, that it arrives
 	maxRanks     = 2 * maxMembers   // whose packet numbers are known

@@ -25,7 +25,7 @@ func (m *Member) ask() {
 		m.earliest = min(m.earliest, s.due)
 	}
 	if again {
-		m.backoff = min(2*m.backoff, mostBackoff) // Y6
+		m.backoff = min(2*m.backoff, maxBackoff) // Y6
 	}
 	for spans := range slices.Chunk(m.spans, maxRanges) {
 		h := m.head(KindNACK)
@@ -53,7 +53,7 @@ func (m *Member) retry(rounds int) time.Duration {
 	for range min(max(0, rounds-fastRounds), 7) {
 		t *= 2
 	}
-	return min(t, mostRetry)
+	return min(t, maxRetry)
 }
 
 // overhear takes another member's NACK (Y5).

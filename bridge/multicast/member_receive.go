@@ -180,7 +180,7 @@ func (m *Member) close(number uint64, s *slot, by via) {
 		m.trips.take(m.now - s.last)
 		m.backoff = 1
 	case by == viaGroup && s.rounds > 0: // Y8
-		m.reorder = max(m.reorder, min(mostReorder, (m.now-s.since)*3/2))
+		m.reorder = max(m.reorder, min(maxReorder, (m.now-s.since)*3/2))
 		m.calmAt = m.now + calmDown
 		m.counters.Reordered++
 	}

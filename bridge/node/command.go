@@ -60,16 +60,16 @@ func (n *Node) Drain(ctx context.Context) (resume func()) {
 	if none := n.commands.drain(1); none != nil {
 		select {
 		case <-none:
-			_ = n.confirm(ctx) // answers to those with a key wait for the store; in vain, they are lost
+			_ = n.Confirm(ctx) // answers to those with a key wait for the store; in vain, they are lost
 		case <-ctx.Done():
 		}
 	}
 	return func() { n.commands.drain(-1) }
 }
 
-// confirm has a side of a pair wait until an empty batch is kept. That shows that the other
+// Confirm has a side of a pair wait until an empty batch is kept. That shows that the other
 // side had not taken over when it was called (D1).
-func (n *Node) confirm(ctx context.Context) error {
+func (n *Node) Confirm(ctx context.Context) error {
 	if n.terms == nil {
 		return nil
 	}

@@ -139,7 +139,7 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	if n.links == nil || n.reads(m.Robot) {
-		if err := n.confirm(ctx); err != nil {
+		if err := n.Confirm(ctx); err != nil {
 			return nil, err
 		}
 		return n.command(ctx, m)

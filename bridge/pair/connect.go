@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/standby"
+	"callboard/player/deadline"
 )
 
 // Path is where the outer line begins on the address that serves clients.
@@ -33,7 +34,7 @@ func (p *Pair) listen(ctx context.Context) error {
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("pair: listen on %s: %w", p.cfg.Inner.Addr(), err)
 		case err != nil: // no descriptors, say: they may come back
-			if !rest(ctx, leastWait) {
+			if !deadline.Pause(ctx, leastWait) {
 				return nil
 			}
 			continue
@@ -90,7 +91,7 @@ func (p *Pair) dialOn(ctx context.Context, which standby.Line) {
 		return
 	}
 	told := ""
-	for wait := time.Duration(0); rest(ctx, wait); {
+	for wait := time.Duration(0); deadline.Pause(ctx, wait); {
 		l, err := p.dial(ctx, which)
 		if err == nil {
 			told, wait = "", 0
@@ -170,7 +171,7 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 		case alive:
 			return
 		}
-		if !rest(ctx, time.Duration(try)*p.cfg.Heartbeat/10) {
+		if !deadline.Pause(ctx, time.Duration(try)*p.cfg.Heartbeat/10) {
 			return
 		}
 	}
@@ -197,7 +198,7 @@ func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
 func (p *Pair) referOn(ctx context.Context) {
 	d := net.Dialer{Timeout: p.cfg.Heartbeat}
 	var asked time.Time
-	for wait := time.Duration(0); rest(ctx, wait); {
+	for wait := time.Duration(0); deadline.Pause(ctx, wait); {
 		p.mu.Lock()
 		silent := time.Duration(p.now()-p.m.Heard(standby.Outer)) * time.Microsecond
 		paired := p.m.Fresh() && (p.m.Stands == standby.Both || p.m.Stands == standby.In)
@@ -224,16 +225,4 @@ func name(which standby.Line) string {
 		return "inner"
 	}
 	return "outer"
-}
-
-// rest waits. It returns false if ctx has ended.
-func rest(ctx context.Context, length time.Duration) bool {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }

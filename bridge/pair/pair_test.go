@@ -274,3 +274,29 @@ func (r begins) Hangs() bool                   { return r.hangs.Load() }
 func (r begins) Wanted(string)                 {}
 func (r begins) Begin(b *Begun)                { r.begun <- b }
 func (r begins) Stop()                         { r.begun <- nil }
+
+// TestReference: a side that does not hear the other learns from the reference that its own
+// outer line lives.
+func TestReference(t *testing.T) {
+	p, _ := newSide(t, standby.A, 200*time.Millisecond)
+	reference, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reference.Close()
+	p.cfg.Reference = reference.Addr().String()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { p.Run(t.Context()) })
+	reference.(*net.TCPListener).SetDeadline(time.Now().Add(time.Minute))
+	for asked := 1; ; asked++ {
+		conn, err := reference.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
+		if now, _ := p.Status(); asked > 1 && now.Outer {
+			return
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/standby"
 	"callboard/bridge/standby/format"
+	"callboard/player/deadline"
 )
 
 // turns gives the rules their turns, each T/4, from a thread of its own: a process
@@ -110,7 +111,7 @@ func plain(c net.Conn) net.Conn {
 // callOn keeps a connection with the witness.
 func (p *Pair) callOn(ctx context.Context) {
 	told := ""
-	for wait := time.Duration(0); rest(ctx, wait); wait = min(max(2*wait, p.cfg.Heartbeat), leastWait) {
+	for wait := time.Duration(0); deadline.Pause(ctx, wait); wait = min(max(2*wait, p.cfg.Heartbeat), leastWait) {
 		m, err := p.call(ctx)
 		if err == nil {
 			told, wait = "", 0

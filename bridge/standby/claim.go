@@ -110,7 +110,7 @@ func (m *Machine) agree() {
 	switch {
 	case !first:
 		m.claim = nil
-	case m.patient():
+	case m.keepsNumber():
 	case m.claim == nil || o.Floor >= m.claim.number && m.now-m.claim.at >= m.periods(1): // two claims at once: the next number
 		kind := LostStart
 		if mine {
@@ -120,9 +120,9 @@ func (m *Machine) agree() {
 	}
 }
 
-// patient reports whether the claim keeps its number: nobody knows a higher one, so its voices
+// keepsNumber reports whether the claim keeps its number: nobody knows a higher one, so its voices
 // may yet come. Disks sync for each number in turn, and slow ones would never be done.
-func (m *Machine) patient() bool {
+func (m *Machine) keepsNumber() bool {
 	c := m.claim
 	return c != nil && max(m.other.Floor, m.hint) <= c.number && m.now-c.at < overlay.Instant(m.cfg.Patience)
 }

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/engine"
 	"callboard/bridge/spool"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -100,7 +101,7 @@ func (s *Stream) applySnapshot(sequence uint64, object []byte) error {
 // compact makes a snapshot whenever the stream has grown to twice the last one, until ctx
 // ends.
 func (t *Term) compact(ctx context.Context) {
-	for s := t.stream; engine.Pause(ctx, compactEach); {
+	for s := t.stream; deadline.Pause(ctx, compactEach); {
 		stream, objects, err := s.lookAtBoth(ctx)
 		if err != nil {
 			continue // the writer tells of NATS out of reach
@@ -137,7 +138,7 @@ func (t *Term) snapshot(ctx context.Context, stream, objects jetstream.Stream, a
 	if _, err := s.snapshots.Put(ctx, meta, io.MultiReader(object...)); err != nil {
 		return err
 	}
-	engine.Pause(ctx, after)
+	deadline.Pause(ctx, after)
 	if err := stream.Purge(ctx, jetstream.WithPurgeSequence(at.sequence)); err != nil {
 		return err
 	}

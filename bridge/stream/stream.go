@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -95,7 +96,7 @@ func (s *Stream) connect(ctx context.Context) error {
 		conn.Close()
 		return err
 	}
-	for err = s.open(ctx); engine.Passes(err) && engine.Pause(ctx, followEach); err = s.open(ctx) {
+	for err = s.open(ctx); engine.Passes(err) && deadline.Pause(ctx, followEach); err = s.open(ctx) {
 		s.trouble(err)
 	}
 	return err
@@ -179,7 +180,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if s.at.sequence > before {
 			continue
 		}
-		if tries++; tries > maxBehind || !engine.Pause(ctx, behindWait) {
+		if tries++; tries > maxBehind || !deadline.Pause(ctx, behindWait) {
 			return fmt.Errorf("message %d: %w", before+1, engine.ErrBehind)
 		}
 	}

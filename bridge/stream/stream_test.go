@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/engine"
 	"callboard/bridge/engine/enginetest"
 	"callboard/bridge/node/storetest"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
+	"callboard/player/deadline"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/nats-io/nats.go/jetstream"
@@ -61,7 +61,7 @@ func (p *process) again(t storetest.TB, do func() error) {
 	ctx, cancel := context.WithTimeout(p.ctx, time.Minute)
 	defer cancel()
 	for err := do(); err != nil; err = do() {
-		if !engine.Pause(ctx, 10*time.Millisecond) {
+		if !deadline.Pause(ctx, 10*time.Millisecond) {
 			t.Fatal(err)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/engine"
 	"callboard/bridge/overlay"
 	"callboard/bridge/spool"
+	"callboard/player/deadline"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -168,7 +168,7 @@ func (t *Term) Run(ctx context.Context) error {
 
 // renew renews the lease until ctx ends.
 func (t *Term) renew(ctx context.Context) error {
-	for l := &t.stream.lease; engine.Pause(ctx, t.stream.length/renewals); {
+	for l := &t.stream.lease; deadline.Pause(ctx, t.stream.length/renewals); {
 		switch err := l.pass(ctx, l.self); {
 		case errors.Is(err, ErrFollowed):
 			return err
@@ -185,7 +185,7 @@ func (t *Term) renew(ctx context.Context) error {
 // nothing for so long (E3). It counts looks, not time: a process that stood still first
 // hears what NATS says now.
 func (t *Term) guard(ctx context.Context) error {
-	for engine.Pause(ctx, t.stream.length/looks) {
+	for deadline.Pause(ctx, t.stream.length/looks) {
 		t.mu.Lock()
 		t.silent++
 		if t.kept < t.appended {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/engine"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -166,7 +167,7 @@ func (w *writer) keep() {
 func (w *writer) settle(ctx context.Context, err error) error {
 	s := w.stream
 	s.counts.retries.Inc()
-	for w.sent = 0; err != nil && engine.Pause(ctx, retryWait); w.keep() {
+	for w.sent = 0; err != nil && deadline.Pause(ctx, retryWait); w.keep() {
 		if !engine.IsConflict(err) {
 			s.trouble(err)
 		}

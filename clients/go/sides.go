@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -91,7 +92,7 @@ func (c *Client) watch(ctx context.Context) {
 		go func() {
 			defer close(done)
 			if left { // that side is not ready yet, and what has waited at this one comes first
-				pause(watching, sideRest)
+				deadline.Pause(watching, sideRest)
 			}
 			c.listenAt(watching, now.others())
 		}()
@@ -129,14 +130,7 @@ func (c *Client) listenAt(ctx context.Context, others []string) {
 		if ctx.Err() == nil {
 			c.log.Debug("the other side of the pair is not listened to", "url", others[0], "error", err)
 		}
-		pause(ctx, wait)
-	}
-}
-
-func pause(ctx context.Context, length time.Duration) {
-	select {
-	case <-time.After(length):
-	case <-ctx.Done():
+		deadline.Pause(ctx, wait)
 	}
 }
 

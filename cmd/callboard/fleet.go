@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/fleet"
+	"callboard/player/deadline"
 
 	"github.com/urfave/cli/v2"
 )
@@ -148,7 +149,7 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 		if err == nil {
 			err = do(bucket)
 		}
-		if !engine.Passes(err) || !engine.Pause(waiting, engine.AskWait) {
+		if !engine.Passes(err) || !deadline.Pause(waiting, engine.AskWait) {
 			return err
 		}
 	}
@@ -306,7 +307,7 @@ func (p *program) fleetWatch(ctx context.Context, c *cli.Context) error {
 	}
 	return p.withFleet(ctx, c, false, func(b *fleet.Bucket) error {
 		var before []fleet.Server
-		for failing := false; ctx.Err() == nil; engine.Pause(ctx, 250*time.Millisecond) {
+		for failing := false; ctx.Err() == nil; deadline.Pause(ctx, 250*time.Millisecond) {
 			board, err := b.Read(ctx)
 			if err != nil && !failing && ctx.Err() == nil {
 				fmt.Fprintf(p.stderr, "callboard fleet: %v; trying again\n", err)

@@ -63,3 +63,13 @@ func Context(parent context.Context, d time.Duration) (context.Context, context.
 		cancel(context.Canceled)
 	}
 }
+
+// Pause waits for some time. It reports whether ctx has outlived that.
+func Pause(ctx context.Context, length time.Duration) bool {
+	select {
+	case <-time.After(length):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

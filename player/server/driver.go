@@ -18,6 +18,7 @@ type DeviceInfo struct {
 // behind a gateway. Except for Devices and Attach its methods are called from
 // several goroutines, those of the connections, and must not block: what takes
 // long is handed to the driver's own goroutine, which answers the Call later.
+// While Handle lasts, nothing more is read of the caller's connection.
 type Driver interface {
 	// Devices lists what the driver provides, in the order in which clients are
 	// shown it. It is called once, by New.

@@ -19,6 +19,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -137,7 +138,7 @@ func (all Servers) ask(ctx context.Context, question func(context.Context, jetst
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
 		err := question(asking, js)
 		cancel()
-		if err == nil || !engine.Pause(ctx, 20*time.Millisecond) {
+		if err == nil || !deadline.Pause(ctx, 20*time.Millisecond) {
 			return err
 		}
 	}

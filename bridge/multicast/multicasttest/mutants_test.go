@@ -54,7 +54,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "Y5: a short while ago changes nothing", In: "Member.overhear", From: "s.rounds > 0 && m.now-s.last", To: "s.rounds > 1000 && m.now-s.last",
 		Survives: "the NACKs of one turn are not apart for long enough to move what is due by much"},
 	{Rule: "Y6: the least retry time", In: "leastRetry", From: "time.Millisecond", To: "100 * time.Microsecond"},
-	{Rule: "Y6: until a round trip is known", In: "Member.ask", From: "m.backoff = min(2*m.backoff, mostBackoff) // Y6", To: "m.backoff = 1"},
+	{Rule: "Y6: until a round trip is known", In: "Member.ask", From: "m.backoff = min(2*m.backoff, maxBackoff) // Y6", To: "m.backoff = 1"},
 	{Rule: "Y7: over the link", In: "Member.askLink", From: "		asked.To = n\n	}\n	if asked.To > 0 {", To: "		asked.To = n\n	}\n	if asked.To > 1<<60 {"},
 	{Rule: "Y7: a gap that stays ends the session", In: "Member.askLink", From: "if m.awake-s.linked >= fillWithin*m.cfg.Heartbeat {", To: "if m.awake-s.linked >= 1000*fillWithin*m.cfg.Heartbeat {"},
 	{Rule: "Y8: reordering", In: "Member.close", From: "case by == viaGroup && s.rounds > 0: // Y8", To: "case by == viaGroup && s.rounds > 1000:"},

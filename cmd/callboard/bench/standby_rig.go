@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/config"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -220,10 +221,6 @@ func (r *pairRig) quantiles(metric string, all []time.Duration) {
 
 // rest lets time pass.
 func rest(ctx context.Context, length time.Duration) error {
-	select {
-	case <-time.After(length):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	deadline.Pause(ctx, length)
+	return ctx.Err()
 }

@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	callboard "callboard/clients/go"
+	"callboard/player/deadline"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -67,7 +68,7 @@ func Run(ctx context.Context, config Config) error {
 	defer r.conn.Close()
 	for err = r.open(ctx); engine.Passes(err); err = r.open(ctx) {
 		r.complain(err)
-		if !engine.Pause(ctx, tryAgain) {
+		if !deadline.Pause(ctx, tryAgain) {
 			return nil
 		}
 	}
@@ -286,7 +287,7 @@ func (r *relay) failed(err error) bool {
 		return true
 	}
 	r.complain(err)
-	return engine.Pause(r.ctx, tryAgain)
+	return deadline.Pause(r.ctx, tryAgain)
 }
 
 // complain says, once, that NATS does not take what comes.
