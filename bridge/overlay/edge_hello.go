@@ -52,7 +52,7 @@ func (b *edge) hello(h *Hello) {
 	if s.listed = h.Away != nil && h.Session != ""; s.listed {
 		b.listAway(s, *h.Away)
 	}
-	s.takeSeen(h.Seen)
+	b.takeSeen(s, h.Seen)
 	b.unfollow(s)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set
 		ended, put = nil, nil

@@ -46,13 +46,17 @@ func sortNews(all []news, seen uint64) {
 	slices.SortStableFunc(all, func(x, y news) int { return cmp.Compare(max(x.version(), seen), max(y.version(), seen)) })
 }
 
-// takeSeen takes the versions of a hello.
-func (s *session) takeSeen(versions protocol.Versions) {
-	s.conn.keepsVersions = versions != nil && !s.anonymous
+// takeSeen takes the versions of a hello. To a client that has one of this broker's, and
+// takes no robot for away, another edge has nothing to add about the robots here.
+func (b *edge) takeSeen(s *session, versions protocol.Versions) {
+	if s.conn.keepsVersions = versions != nil && !s.anonymous; !s.conn.keepsVersions {
+		return
+	}
 	for _, id := range sortedKeys(versions) {
-		if s.conn.keepsVersions {
-			s.conn.seen.Put(BrokerID(id), versions[id])
-		}
+		s.conn.seen.Put(BrokerID(id), versions[id])
+	}
+	if _, awaited := s.awaits[b.cfg.ID]; awaited && s.conn.seen.Has(b.cfg.ID) && s.listed && len(s.away) == 0 && !b.cfg.Fleet {
+		b.settleTold(s, b.cfg.ID)
 	}
 }
 

@@ -102,7 +102,9 @@ func (b *broker) happens(e event) {
 			b.happens(w)
 		}
 	case eventWake:
-		b.wake = never
+		if b.wake <= n.Now { // else that one is still to come, and they would multiply
+			b.wake = never
+		}
 		b.step(nil)
 	case eventTake:
 		for _, end := range b.ends {

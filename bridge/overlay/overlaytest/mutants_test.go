@@ -286,7 +286,7 @@ var mutants = []mutanttest.Mutant{
 		From: "	answer := b.robotsSince(m.Version)\n", To: "	answer := &Robots{From: m.Version, Version: m.Version}\n"},
 	{Rule: "robots: who was away meanwhile is told to have been", In: "edge.tellState",
 		From: "	case at == v && (gone > 0 || s.missed[a.Robot]):", To: "	case at == nil && (gone > 0 || s.missed[a.Robot]):"},
-	{Rule: "robots: the client knows what it has seen", In: "session.takeSeen",
+	{Rule: "robots: the client knows what it has seen", In: "edge.takeSeen",
 		From: "versions != nil && ", To: "false && "},
 	{Rule: "robots: changes go in the order of their versions", In: "sortNews",
 		From: "max(y.version(), seen)", To: "max(x.version(), seen)"},
