@@ -15,7 +15,9 @@ type keptRoster struct {
 // keepRoster stores what a message has changed. Robots of a fleet need none: another
 // broker tells of them.
 func (b *edge) keepRoster(v *roster, m *Robots) {
-	v.guessed = false
+	if v.guessed = false; v.version < v.kept.version { // hearsay from before
+		return
+	}
 	for i := range m.Robots {
 		if robot, device := protocol.SplitAwayName(m.Robots[i].Robot); device == "" && m.Robots[i].Turn == 0 && !v.kept.robots[robot] {
 			b.keep(v, &ToldRecord{Source: v.broker, Robot: robot, Away: true})
@@ -37,6 +39,12 @@ func (b *edge) keepRoster(v *roster, m *Robots) {
 	}
 }
 
+// dropRoster forgets a roster, in the store too.
+func (b *edge) dropRoster(v *roster) {
+	delete(b.rosters, v.broker)
+	b.keepRoster(&roster{broker: v.broker, version: v.kept.version, kept: v.kept}, &Robots{Whole: true})
+}
+
 func (b *edge) keep(v *roster, r *ToldRecord) {
 	v.kept.take(r)
 	b.record(r)
@@ -55,7 +63,7 @@ func (k *keptRoster) take(r *ToldRecord) {
 	}
 }
 
-// guessRoster makes a roster of what is stored, when nobody in reach knows it. It is good
+// guessRoster makes a roster of what is stored, which is newer than what was heard. It is good
 // only while its broker is out of reach.
 func (b *edge) guessRoster(v *roster) {
 	v.version, v.guessed = v.kept.version, true

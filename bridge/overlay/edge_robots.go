@@ -60,23 +60,21 @@ func (b *edge) watch(v *roster) {
 func (b *edge) passRosters() {
 	for _, id := range sortedKeys(b.rosters) {
 		v := b.rosters[id]
-		if v.version == 0 && v.kept.version > 0 && v.missed > outPeriods { // others were asked in vain
-			b.guessRoster(v)
-		}
 		switch {
 		case id == b.cfg.ID:
 			continue
 		case v.users == 0:
 			if v.version == 0 || !b.network.knows(id) {
-				clear(v.robots)
-				b.keepRoster(v, &Robots{Whole: true})
-				delete(b.rosters, id)
+				b.dropRoster(v)
 			}
 			continue
 		case v.missed < outPeriods || v.out:
-		case v.version == 0:
+		case v.version == 0 && v.kept.version == 0:
 			b.registry.askOthers(id, 0)
 		default:
+			if v.version < v.kept.version {
+				b.guessRoster(v)
+			}
 			v.out, v.stale = true, false
 			b.tellReach(v)
 			b.registry.askOthers(id, v.version)

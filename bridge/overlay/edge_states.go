@@ -105,7 +105,7 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 	}
 	fresh := st == nil || st.source != k.Source || st.stamp != k.Stamp || seq > st.seq
 	if !fresh && st.over != 0 {
-		return false
+		return st.unsure // it may have had neither
 	}
 	if *n.State {
 		now := &farState{trueState: trueState{r, n.Values, seq}, source: k.Source, stamp: k.Stamp, at: s.epoch.Attachment}

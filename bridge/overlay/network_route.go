@@ -39,10 +39,11 @@ type route struct {
 // newestEpoch returns the newest epoch that is known of a key: that of its
 // route; a source broker that lost the route in a crash has it in its store.
 func (b *network) newestEpoch(k Key) (epoch Epoch, num uint64, known bool) {
-	if r := b.routes[k]; r != nil {
+	epoch, num, known = b.source.epochOf(k)
+	if r := b.routes[k]; r != nil && r.epoch.Attachment >= epoch.Attachment { // else StateAgain has told of a newer one
 		return r.epoch, r.num, true
 	}
-	return b.source.epochOf(k)
+	return epoch, num, known
 }
 
 // onSubscribe takes a neighbour's subscribe: S1 to S7.

@@ -517,7 +517,7 @@ func (p *client) take(m any) {
 		if p.session != "" && p.session != m.Session {
 			failf("%s: session %s became %s", p.name, p.session, m.Session)
 		}
-		p.session, p.attachment = m.Session, m.Attachment
+		p.session, p.attachment = m.Session, max(p.attachment, m.Attachment) // it may come behind the next hello
 	case *protocol.Subscribed:
 		if m.Warning != "" && strings.Contains(m.Warning, "out of reach") {
 			p.c.marks["warned"]++

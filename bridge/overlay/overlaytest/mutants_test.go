@@ -336,7 +336,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "states: unless the client may not have had the other", In: "session.tells",
 		From: "	return st.over == 0 || in == nil || in.buf.num < st.over", To: "	return st.over == 0 || in == nil"},
 	{Rule: "states: what comes counts, not what had come to an edge before", In: "session.tells",
-		From: "	if !fresh && st.over != 0 {\n		return false\n	}\n", To: "	if !fresh {\n		return true\n	}\n"},
+		From: "	if !fresh && st.over != 0 {\n		return st.unsure", To: "	if !fresh {\n		return true"},
 	{Rule: "states: an edge that does not know them asks", In: "edge.recallStates",
 		From: "		b.recall(in)\n", To: "		_ = in\n"},
 	{Rule: "states: true again when it is back", In: "source.onAgain",

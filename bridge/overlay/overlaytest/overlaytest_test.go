@@ -238,16 +238,17 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129}},
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825}},
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734}},
-		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105}},
+		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063}},
 		{Config{Kind: Anew}, []uint64{16021, 20374}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447}},
+		{Config{Kind: Blackout, Every: true}, []uint64{110820}},
 		{Config{Kind: Late}, []uint64{640}},
-		{Config{Kind: Late, Every: true}, []uint64{1953}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277}},
+		{Config{Kind: Late, Every: true}, []uint64{1953, 109781}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
