@@ -52,9 +52,12 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	clear(d.paths)
 	d.paths = d.paths[:0]
 	all := make([]overlay.Message, d.length(messages.least, 16))
-	v := reflect.ValueOf(all)
 	for i := range all {
-		messages.decode(d, v.Index(i))
+		if n := d.notify(); n != nil {
+			all[i] = n
+		} else {
+			messages.decode(d, reflect.ValueOf(&all[i]).Elem())
+		}
 		if d.err == nil {
 			d.check(all[i])
 		}
@@ -210,38 +213,31 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 	}
 }
 
-func (d *Decoder) reading(v reflect.Value, inner *plan) {
+func (d *Decoder) reading() *overlay.Reading {
 	if d.null() {
-		return
+		return nil
 	}
-	if d.peek()&0xe0 == cbor.Uint {
-		n := d.head(cbor.Uint, "the number of a reading")
-		if n >= uint64(len(d.readings)) {
-			d.fail("reading number %d of the frame was not told", n)
-			return
-		}
-		if d.readings[n] == nil {
-			d.readings[n] = d.sharedReading(d.shared[n], inner)
-		}
-		v.Set(reflect.ValueOf(d.readings[n]))
-		return
-	}
-	d.charge(int(v.Type().Elem().Size()))
-	r := new(overlay.Reading)
-	inner.decode(d, reflect.ValueOf(r).Elem())
-	if d.err == nil {
+	if d.peek()&0xe0 != cbor.Uint {
+		r := d.readingFields()
 		d.readings = append(d.readings, r)
-		v.Set(reflect.ValueOf(r))
+		return r
 	}
+	n := d.head(cbor.Uint, "the number of a reading")
+	if n >= uint64(len(d.readings)) {
+		d.fail("reading number %d of the frame was not told", n)
+		return nil
+	}
+	if d.readings[n] == nil {
+		d.readings[n] = d.sharedReading(d.shared[n])
+	}
+	return d.readings[n]
 }
 
 // sharedReading reads a reading from beside the frame; nil after an error.
-func (d *Decoder) sharedReading(data []byte, inner *plan) *overlay.Reading {
+func (d *Decoder) sharedReading(data []byte) *overlay.Reading {
 	frame := d.input
 	d.input = input{data: data}
-	d.charge(int(reflect.TypeFor[overlay.Reading]().Size()))
-	r := new(overlay.Reading)
-	inner.decode(d, reflect.ValueOf(r).Elem())
+	r := d.readingFields()
 	if d.err == nil && d.rest() > 0 {
 		d.fail("%d bytes behind a shared reading", d.rest())
 	}

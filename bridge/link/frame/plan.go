@@ -125,7 +125,7 @@ func newPlans() *plans {
 	inner := p.structure(reflect.TypeFor[overlay.Reading]())
 	p.made[reflect.TypeFor[*overlay.Reading]()] = &plan{
 		encode: func(e *Encoder, v reflect.Value) { e.reading(v, inner) },
-		decode: func(d *Decoder, v reflect.Value) { d.reading(v, inner) },
+		decode: func(d *Decoder, v reflect.Value) { v.Set(reflect.ValueOf(d.reading())) },
 		least:  1, shape: "shared " + inner.shape,
 	}
 	p.made[reflect.TypeFor[overlay.RegistryMessage]()] = p.union("registry", registryTypes)
@@ -219,8 +219,8 @@ func (f *field) of(v reflect.Value) reflect.Value {
 func (p *plans) structure(t reflect.Type) *plan {
 	var fields []field
 	var shape strings.Builder
-	least := 1
-	fmt.Fprintf(&shape, "%s[", t.Name())
+	least, name := 1, t.Name()
+	fmt.Fprintf(&shape, "%s[", name)
 	for i := range t.NumField() {
 		f := t.Field(i)
 		if !f.IsExported() {
@@ -253,7 +253,7 @@ func (p *plans) structure(t reflect.Type) *plan {
 			}
 		},
 		decode: func(d *Decoder, v reflect.Value) {
-			d.array(len(fields), t.Name())
+			d.array(len(fields), name)
 			for i := range fields {
 				if d.err != nil {
 					return
