@@ -22,6 +22,7 @@ type far struct {
 	dear    int  // at how many periods' ends it was dearer than the best path (H4)
 	recall  recall
 	kept    trueStates // in the store
+	swept   bool       // none of them has become false since they were looked through
 }
 
 // sessionOf returns the session of a key's client here.
@@ -275,7 +276,7 @@ func (b *edge) deliver(in *inbox, it Item) {
 	default:
 		names := in.members.liveThere(it.Names, it.Set)
 		if slices.ContainsFunc(names, hasState) {
-			in.far.recall.changed = it.From
+			in.far.recall.changed, in.far.swept = it.From, false
 			if r := it.Reading; r.Turn != 0 && in.session.local != nil { // it may have overtaken the word that the robot has moved
 				b.endTurn(in.session, r.Robot, r.Turn)
 			}

@@ -48,7 +48,7 @@ func (b *edge) hello(h *Hello) {
 	}
 	s := b.attach(h, birth, newest)
 	before := s.hash
-	ended, put, tell := b.listed(s, h.Subscriptions, s.came == s.epoch.Attachment)
+	ended, put, tell := b.listed(s, h.Subscriptions)
 	if s.listed = h.Away != nil && h.Session != ""; s.listed {
 		b.listAway(s, *h.Away)
 	}
@@ -275,9 +275,13 @@ func (b *edge) conflict(s *session, newest uint64) {
 }
 
 // listed makes the session's set what hello lists. What it does not list has
-// ended; what has changed is an update. What a client that has roamed lists and
+// ended; what has changed is an update. What it lists and
 // this edge does not know may have begun at another.
-func (b *edge) listed(s *session, list []*Subscription, roamed bool) (ended []string, put, tell []*sub) {
+func (b *edge) listed(s *session, list []*Subscription) (ended []string, put, tell []*sub) {
+	since := s.endedAt // before this hello, whose own ends say nothing of other edges
+	if s.came == s.epoch.Attachment {
+		since = Epoch{}
+	}
 	goesOn := make(map[string]bool, len(list))
 	for _, subscription := range list {
 		goesOn[subscription.ID] = true
@@ -293,8 +297,8 @@ func (b *edge) listed(s *session, list []*Subscription, roamed bool) (ended []st
 		old := s.subs[subscription.ID]
 		if old == nil || old.hash != hash {
 			added := b.addSub(s, subscription, hash, s.epoch.Revision)
-			if old == nil && roamed {
-				added.since = Epoch{}
+			if old == nil {
+				added.since = since
 			}
 			old = added
 			put = append(put, old)

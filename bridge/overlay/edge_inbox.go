@@ -11,12 +11,13 @@ import (
 type inbox struct {
 	*sequence
 	session *session
-	resumed uint64 // what the client had processed when it said hello
-	told    uint64 // the highest number that the client has been told of on this connection
-	endTold bool   // that the sequence has ended it was told on this connection
-	yields  bool   // what is next waits for its turn
-	next    Stamp  // of the key that follows one that has ended; 0: not known
-	far     *far   // of a key whose source is elsewhere
+	resumed uint64   // what the client had processed when it said hello
+	told    uint64   // the highest number that the client has been told of on this connection
+	endTold bool     // that the sequence has ended it was told on this connection
+	yields  bool     // what is next waits for its turn
+	next    Stamp    // of the key that follows one that has ended; 0: not known
+	far     *far     // of a key whose source is elsewhere
+	inPlace []uint64 // numbers of what was told in the place of source brokers, over this connection
 }
 
 func (b *edge) addInbox(s *session, in *inbox) {

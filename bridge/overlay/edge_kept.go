@@ -73,28 +73,46 @@ func (b *edge) guessRoster(v *roster) {
 	}
 }
 
-// keepState stores whether a state that comes through an inbox is true for its client.
+// keepState stores that a state which comes through an inbox is true, unless it is stored.
 func (b *edge) keepState(in *inbox, id, robot string) {
-	if in == nil || in.far == nil || !in.stored() {
+	if in == nil || in.far == nil || !in.stored() || in.far.kept[id][robot] != nil {
 		return
 	}
-	r := &StateRecord{Handle: in.handle, ID: id}
-	st, kept := in.session.states[id][robot], in.far.kept[id][robot]
-	switch is := st != nil && st.over == 0 && st.source == in.key.Source && st.stamp == in.key.Stamp && st.reading.Turn == 0; {
-	case is && (kept == nil || kept.seq != st.number()):
-		r.Seq, r.Reading, r.Values = st.number(), st.reading, st.values
-	case !is && kept != nil:
-		r.Reading = &Reading{Robot: robot}
-	default:
+	if st := in.session.states[id][robot]; st != nil && st.over == 0 && st.source == in.key.Source && st.stamp == in.key.Stamp && st.reading.Turn == 0 {
+		r := &StateRecord{Handle: in.handle, ID: id, Seq: st.number(), Reading: st.reading, Values: st.values}
+		in.far.kept.take(r)
+		b.record(r)
+	}
+}
+
+// unkeepState takes one out of the store.
+func (b *edge) unkeepState(in *inbox, id, robot string) {
+	if in != nil && in.far != nil && in.far.kept[id][robot] != nil {
+		in.far.kept.remove(id, robot)
+		b.record(&StateRecord{Handle: in.handle, ID: id, Reading: &Reading{Robot: robot}})
+	}
+}
+
+// unkeepFalse does so, once a period, for states whose false the client has acknowledged.
+func (b *edge) unkeepFalse(in *inbox) {
+	s, f := in.session, in.far
+	if f == nil || len(f.kept) == 0 || s.blind && !f.recall.done || f.swept || in.buf.num < f.recall.changed {
 		return
 	}
-	in.far.kept.take(r)
-	b.record(r)
+	f.swept = true
+	for _, id := range sortedKeys(f.kept) {
+		for _, robot := range sortedKeys(f.kept[id]) {
+			if s.states[id][robot] == nil {
+				b.unkeepState(in, id, robot)
+			}
+		}
+	}
 }
 
 // dropStates forgets the states of a subscription that ends or begins anew.
 func (b *edge) dropStates(s *session, id string) {
 	delete(s.states, id)
+	delete(s.falses, id)
 	for _, in := range s.inboxes {
 		if in.far != nil && in.far.kept[id] != nil {
 			delete(in.far.kept, id)

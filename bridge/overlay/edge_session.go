@@ -61,6 +61,7 @@ type session struct {
 	newestEdge BrokerID // where the newest attachment is
 	told
 	states farStates
+	falses farStates       // that have come while edges before may still say that they are true
 	turns  map[string]Turn // by robot of a fleet: the latest that the client has states of, if that is known here
 
 	// tested is, by source broker, the newest set of which it has been heard that

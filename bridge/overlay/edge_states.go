@@ -120,6 +120,9 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 		s.states.put(n.ID, r.Robot, now)
 		return !had
 	}
+	if s.roamed {
+		s.falses.put(n.ID, r.Robot, &farState{trueState: trueState{seq: seq}, source: k.Source, stamp: k.Stamp})
+	}
 	if st == nil {
 		return true
 	}
@@ -231,20 +234,21 @@ func (b *edge) tellInPlace(s *session, st *farState, id string) {
 		return
 	}
 	st.over, st.by, st.unsure, st.at = seq, in.word, false, s.epoch.Attachment
-	b.keepState(s.follower(st.source), id, r.Robot)
+	b.unkeepState(s.follower(st.source), id, r.Robot)
+	acked, _ := slices.BinarySearch(in.inPlace, in.buf.num+1)
+	in.inPlace = append(in.inPlace[acked:], seq)
 }
 
 // passInPlace passes over what was told in the place of source brokers and not
 // acknowledged: the connection is gone. Its hello shows what the client has had.
 func (b *edge) passInPlace(s *session) {
-	for _, of := range s.states { // each by itself: order decides nothing
-		for _, st := range of {
-			if in := s.inboxOf(st.by); in != nil && in.own {
-				if i, found := in.buf.find(st.over); found && st.over > in.buf.num {
-					in.buf.kill(i)
-				}
+	for _, in := range s.inboxes {
+		for _, seq := range in.inPlace {
+			if i, found := in.buf.find(seq); found && seq > in.buf.num {
+				in.buf.kill(i)
 			}
 		}
+		in.inPlace = nil
 	}
 }
 

@@ -105,7 +105,7 @@ func (b *edge) noteSeen(s *session) {
 // awaitTold has a session that comes from another edge, or may have been at one,
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
-	s.free, s.states, s.turns = free, nil, nil
+	s.free, s.states, s.falses, s.turns = free, nil, nil, nil
 	b.awaitAll(s, s.epoch.Attachment)
 }
 
@@ -291,7 +291,7 @@ func (b *edge) onTold(m *Told) {
 	s.blind = s.blind && m.Blind
 	s.before = s.blind
 	if m.Whole { // of others that edge has told nothing
-		s.roamed = false
+		s.roamed, s.falses = false, nil
 	}
 	for _, id := range sortedKeys(s.awaits) {
 		if m.covers(id) && !s.ahead(b.rosters[id]) {
@@ -307,6 +307,9 @@ func (b *edge) takeStates(s *session, m *Told) {
 	for _, h := range m.States {
 		sub := s.subs[h.ID]
 		if h.Reading == nil || sub == nil || sub.since.Attachment > m.Attachment { // it was told to one that has ended
+			continue
+		}
+		if no := s.falses[h.ID][h.Reading.Robot]; no != nil && no.source == h.Source && no.stamp == h.Stamp && no.seq > h.Seq {
 			continue
 		}
 		st := &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, at: m.Attachment}

@@ -348,6 +348,7 @@ func (b *Broker) passTime() {
 				b.source.refresh(in.sequence)
 			}
 			b.expire(in.sequence, before)
+			b.edge.unkeepFalse(in)
 		}
 	}
 	if b.networked {
