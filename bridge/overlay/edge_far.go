@@ -114,6 +114,9 @@ func (b *edge) subscribeFar(s *session, k Key, num uint64, before Hash, change *
 	case num == 0, r != nil && r.up != "" && missing == nil && r.hash != s.hash: // the source may not have it yet
 		m.Set = s.whole()
 	}
+	if change != nil && change.Whole {
+		m.Set = change
+	}
 	b.network.subscribe(m)
 }
 
@@ -129,6 +132,17 @@ func (b *edge) beginFar(s *session, k Key) {
 		missing = &Missing{}
 	}
 	b.subscribeFar(s, k, 0, s.hash, nil, missing)
+}
+
+// resumeFar is the subscribe of a hello. It goes all the way, with the whole set, if the
+// source may not have heard of a subscription that has begun here: a junction with an equal
+// set would keep that from it for ever.
+func (b *edge) resumeFar(s *session, k Key, num uint64, before Hash, change *SetChange) {
+	var missing *Missing
+	if tested := s.tested.Get(k.Source); s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 }) {
+		change, missing = s.whole(), &Missing{}
+	}
+	b.subscribeFar(s, k, num, before, change, missing)
 }
 
 // renew subscribes again, all the way to the source, and names what is missing.

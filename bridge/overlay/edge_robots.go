@@ -130,6 +130,8 @@ func (b *edge) watchAgain() {
 func (b *edge) onKnown(id BrokerID, m *Robots) {
 	if v := b.rosters[id]; v != nil && v.heardOf() {
 		b.onRobots(id, m)
+	} else if v != nil && v.out {
+		b.registry.askOthers(id, v.version) // it may name more robots that are away
 	}
 }
 

@@ -233,7 +233,7 @@ func TestHardSeeds(t *testing.T) {
 		seeds []uint64
 	}{
 		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155}},
-		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785}},
+		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785, 115967}},
 		{Config{Kind: Absent}, []uint64{2433, 13730}},
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129}},
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825}},
@@ -243,12 +243,12 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692}},
 		{Config{Kind: Anew}, []uint64{16021, 20374}},
-		{Config{Kind: Anew, Every: true}, []uint64{24474, 113543, 118962}},
+		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
