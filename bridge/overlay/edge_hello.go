@@ -52,7 +52,7 @@ func (b *edge) hello(h *Hello) {
 	if s.listed = h.Away != nil && h.Session != ""; s.listed {
 		b.listAway(s, *h.Away)
 	}
-	b.takeSeen(s, h.Seen)
+	b.takeSeen(s, h.Seen, nums)
 	b.unfollow(s)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set
 		ended, put = nil, nil

@@ -19,7 +19,7 @@ type news struct {
 	lost     *uint64 // how many, if that is known
 }
 
-// version returns with which version of the roster readings went missing.
+// version returns the roster version at which readings went missing.
 func (n news) version() uint64 {
 	if n.overflow {
 		return n.Dropped
@@ -27,8 +27,8 @@ func (n news) version() uint64 {
 	return n.Gone
 }
 
-// appendNews appends what is to be told of a to whom was told up to version seen; 0:
-// nothing. old is what it was then; nil, or without a version: not known.
+// appendNews appends the news of a since version seen, which is 0 for a new client. old
+// is the entry at that version; it is unknown if it is nil or has no version.
 func appendNews(all []news, a, old *Availability, seen uint64) []news {
 	all = append(all, news{Availability: a})
 	if seen == 0 || a.Dropped <= seen {
@@ -46,14 +46,18 @@ func sortNews(all []news, seen uint64) {
 	slices.SortStableFunc(all, func(x, y news) int { return cmp.Compare(max(x.version(), seen), max(y.version(), seen)) })
 }
 
-// takeSeen takes the versions of a hello. To a client that has one of this broker's, and
-// takes no robot for away, another edge has nothing to add about the robots here.
-func (b *edge) takeSeen(s *session, versions protocol.Versions) {
+// takeSeen takes the versions of a hello. A client that has this broker's version, and lists
+// no robot as away, hears of the robots here without waiting for its last edge.
+func (b *edge) takeSeen(s *session, versions protocol.Versions, nums []resumed) {
 	if s.conn.keepsVersions = versions != nil && !s.anonymous; !s.conn.keepsVersions {
 		return
 	}
-	for _, id := range sortedKeys(versions) {
-		s.conn.seen.Put(BrokerID(id), versions[id])
+	for _, name := range sortedKeys(versions) {
+		id := BrokerID(name)
+		_, named := slices.BinarySearchFunc(nums, id, func(r resumed, id BrokerID) int { return cmp.Compare(r.source, id) })
+		if named || b.rosters[id] != nil || b.network.knows(id) { // invented names would be memory that no limit counts
+			s.conn.seen.Put(id, versions[name])
+		}
 	}
 	if _, awaited := s.awaits[b.cfg.ID]; awaited && s.conn.seen.Has(b.cfg.ID) && s.listed && len(s.away) == 0 && !b.cfg.Fleet {
 		b.settleTold(s, b.cfg.ID)
@@ -87,7 +91,7 @@ func (s *session) see(v *roster, version uint64) protocol.Versions {
 	return protocol.Versions{string(v.broker): version}
 }
 
-// tellSeen gives the client a version that no robot message has brought.
+// tellSeen sends the client a version that no robot message has brought.
 func (b *edge) tellSeen(s *session, v *roster, version uint64) {
 	b.send(s.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: s.see(v, version)})
 }

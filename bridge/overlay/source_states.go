@@ -150,14 +150,17 @@ func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
 	}
 }
 
-// givePassing returns a notification that is stored as passed over, unless a set is not
-// in force yet.
+// givePassing gives a false that is stored as passed over, unless a set is not in force
+// yet. It is the edge's word: what is true here stays true, and can be given again.
 func (b *source) givePassing(q *sequence, r *Reading, names []protocol.Matched) (seq uint64, given bool) {
 	e := b.entries[q.handle]
 	if e.set > e.installed {
 		return 0, false
 	}
 	seq = e.next
+	if st := e.trues[names[0].ID][r.Robot]; st != nil {
+		defer e.trues.put(names[0].ID, st.reading, st.values, st.seq)
+	}
 	if b.give(e, r, names, e.set, nil) != nil {
 		b.record(&PassedRecord{Handle: e.handle, From: seq, To: seq})
 	}
