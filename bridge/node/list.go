@@ -181,7 +181,7 @@ func (n *Node) listHere(ctx context.Context, what string, grant attach.Grant) (a
 	return nil, unknownList(what)
 }
 
-// Listed returns the robot for a dialect, which would else have to read its JSON.
+// Listed returns the robot for a dialect, which would otherwise have to read its JSON.
 func (r Robot) Listed() robots.Robot { return r.Robot }
 
 // listed is an element of a list of the whole network.

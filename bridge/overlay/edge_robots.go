@@ -20,7 +20,7 @@ import (
 // stood still itself looks at what has come meanwhile first.
 const outPeriods = 3
 
-// roster returns a source broker's, a new one if need be.
+// roster returns a source broker's roster, a new one if need be.
 func (b *edge) roster(id BrokerID) *roster {
 	if b.rosters[id] == nil {
 		b.rosters[id] = newRoster(id)
@@ -250,13 +250,13 @@ func (b *edge) tellAll(v *roster, all []news, before uint64) {
 	}
 }
 
-// tell tells a client that was told up to version seen of the roster; 0: nothing.
+// tell sends news to a client that knows the roster up to version seen; 0: not at all.
 func (b *edge) tell(s *session, v *roster, n news, seen uint64) {
 	if robot, _ := protocol.SplitAwayName(n.Robot); s.conn == nil || !s.conn.rights.allow(robot) {
 		return
 	}
 	version := n.version()
-	if seen == 0 || version <= seen { // it stands for nothing else
+	if seen == 0 || version <= seen { // the client's version stays as it is
 		version = 0
 	}
 	if !n.overflow {

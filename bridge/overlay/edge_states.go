@@ -21,7 +21,7 @@ type farState struct {
 	at     uint64 // the attachment under which the client was told so
 }
 
-// number returns by which the client is told that the state is true.
+// number returns the sequence number that tells the client that the state is true.
 func (st *farState) number() uint64 { return cmp.Or(st.first, st.seq) }
 
 // due reports whether the client is to be told more of a state: that it is false, or

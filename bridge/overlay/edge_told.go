@@ -14,8 +14,8 @@ import (
 type told struct {
 	away map[string]BrokerID // robots that it was told are away, with the broker that reads them
 	// upTo tells, of source brokers, up to which version of their robots it was
-	// told, when it was here last. If it keeps versions: from which on, should none
-	// of them have reached it.
+	// told, when it was here last. For a client that keeps versions it stays at the
+	// first one, in case none reaches the client.
 	upTo   few.Map[BrokerID, uint64]
 	missed map[string]bool     // robots that are away by what was told, of which its hello does not know
 	toldAt map[BrokerID]uint64 // the attachment under which that was, if it was handed over or may be

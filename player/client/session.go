@@ -152,7 +152,7 @@ func (s *session) loop(ctx context.Context) error {
 				return err
 			}
 		}
-		if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway: waking costs more than the work
+		if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway, which saves a wake-up
 			if err := s.tick(now); err != nil {
 				return err
 			}

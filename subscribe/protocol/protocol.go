@@ -324,14 +324,14 @@ type Robot struct {
 	State  string   `json:"state"`
 	Lost   *uint64  `json:"lost,omitempty"` // readings, if known
 	Since  float64  `json:"since"`          // s, Unix
-	Seen   Versions `json:"seen,omitempty"` // those that go on with this message
+	Seen   Versions `json:"seen,omitempty"` // versions that this message advances
 }
 
 // Versions say how far a client has been told of robots: for each broker that reads
 // some, up to which of their changes. They are to Robot what Num is to Notify.
 type Versions = map[string]uint64
 
-// Seen has versions that go on with nothing to tell. Only a client whose hello has
+// Seen advances versions when there is no Robot to send. Only a client whose hello has
 // Seen gets it.
 type Seen struct {
 	Op   string   `json:"op"`
