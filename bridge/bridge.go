@@ -162,9 +162,13 @@ func (b *Bridge) words() any {
 
 func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
+	compiler, err := condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength})
+	if err != nil {
+		return err
+	}
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: compiler.JSONSchema, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 	}
 	if b.side != nil {
@@ -175,7 +179,6 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 		}
 		p.Actions["standby/switch"], p.Actions["standby/take-over"] = action(b.side.switchOver), action(b.side.pair.Lose)
 	}
-	var err error
 	if b.tls {
 		if p.TLS, err = push.LoadTLS(c.TLS.Cert, c.TLS.Key); err != nil {
 			return fmt.Errorf("cannot use the certificate %s with the key %s: %w", c.TLS.Cert, c.TLS.Key, err)

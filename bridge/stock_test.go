@@ -41,6 +41,7 @@ foxglove odometry ["base_footprint",36]
 foxglove map true
 foxglove transforms ["odom","base_footprint","base_link","base_laser_link"]
 foxglove condition {"ok":true,"robots":1,"topic":"/callboard/condition/near"}
+foxglove schema [["number"],"boolean","number","string","object","integer"]
 foxglove values ["r0",true]
 foxglove drives true
 foxglove statuses []`

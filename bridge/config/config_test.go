@@ -410,14 +410,14 @@ id = "b6"`, `3:1: neighbour[0].id: "b5" is this broker itself; expected another 
 		{"origins", `broker = { origins = ["https://lab.example.org", "http://localhost:3000", "HTTPS://[::1]:8443", "https://Lab.example.org"] }`, ``},
 		{"a token's name", "[[token]]\nname = \"a\\u0000b\"\nsecret_file = \"lab.token\"", `2:1: token[0].name: "a\x00b" is no name for a token: clients and their sessions belong to it; expected up to 128 bytes of text without control characters`},
 		{"no origins", "[broker]\norigins = []", `2:1: broker.origins: is empty; expected at least one, or leave the key out`},
-		{"wrong origins", "[broker]\norigins = [\"https://lab.example.org/\", \"*\", \"https://*.example.org\", \"lab.example.org\", \"null\", \"https://u@h\", \"ws://h\", \"https://\"]", `2:12: broker.origins[0]: "https://lab.example.org/" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:40: broker.origins[1]: "*" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:45: broker.origins[2]: "https://*.example.org" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:70: broker.origins[3]: "lab.example.org" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:89: broker.origins[4]: "null" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:97: broker.origins[5]: "https://u@h" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:112: broker.origins[6]: "ws://h" is no origin of a page; expected https://HOST or https://HOST:PORT
-2:122: broker.origins[7]: "https://" is no origin of a page; expected https://HOST or https://HOST:PORT`},
+		{"wrong origins", "[broker]\norigins = [\"https://lab.example.org/\", \"*\", \"https://*.example.org\", \"lab.example.org\", \"null\", \"https://u@h\", \"ws://h\", \"https://\"]", `2:12: broker.origins[0]: "https://lab.example.org/" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:40: broker.origins[1]: "*" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:45: broker.origins[2]: "https://*.example.org" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:70: broker.origins[3]: "lab.example.org" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:89: broker.origins[4]: "null" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:97: broker.origins[5]: "https://u@h" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:112: broker.origins[6]: "ws://h" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
+2:122: broker.origins[7]: "https://" is no origin of a page; expected https://HOST, https://HOST:PORT or file://`},
 		{"registry", "[broker]\nid = \"b5\"\n[registry]\nbroker = \"b1\"", `4:1: registry.broker: "b1" is unknown: this broker has no neighbour to reach it by; expected "b5" or a [[neighbour]]`},
 		{"registry at every broker", "[registry]\nmode = \"every\"", ``},
 		{"registry at every broker and at one", "[registry]\nmode = \"every\"\nbroker = \"b1\"", `3:1: registry.broker: contradicts registry.mode = "every", with which each broker holds the registry; expected either`},

@@ -100,11 +100,14 @@ func (k *checks) url(text string) {
 
 // originProblem returns what is wrong with the origin of a page, as browsers write it.
 func originProblem(text string) string {
+	if text == "file://" { // of desktop applications, such as Lichtblick's
+		return ""
+	}
 	u, err := url.Parse(text)
 	if err == nil && strings.EqualFold(u.Scheme+"://"+u.Host, text) && (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != "" && !strings.Contains(u.Host, "*") {
 		return ""
 	}
-	return fmt.Sprintf("%q is no origin of a page; expected https://HOST or https://HOST:PORT", text)
+	return fmt.Sprintf("%q is no origin of a page; expected https://HOST, https://HOST:PORT or file://", text)
 }
 
 func (k *checks) tls() {

@@ -83,8 +83,7 @@ func (s *Server) action(allows func(*attach.Grant) bool, what string, do func(co
 		grant := grantOf(r)
 		switch {
 		case !s.mayUse(r):
-			s.metrics.refused.Of("origin").Inc()
-			refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own page, one of broker.origins, or none")
+			s.refuseOrigin(w, r)
 		case !allows(&grant):
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token is not for "+what)
 		default:
@@ -299,8 +298,7 @@ func (s *Server) world(w http.ResponseWriter, r *http.Request) {
 func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.mayUse(r) && !s.peer(r) {
-			s.metrics.refused.Of("origin").Inc()
-			refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own page, one of broker.origins, or none")
+			s.refuseOrigin(w, r)
 			return
 		}
 		grant, ok, given := s.shown(r)

@@ -27,7 +27,17 @@ func (s *Server) mayUse(r *http.Request) bool {
 		return true
 	}
 	u, err := url.Parse(origins[0])
-	return err == nil && len(origins) == 1 && u.Host != "" && (strings.EqualFold(u.Host, r.Host) || s.configured(origins[0]))
+	return err == nil && len(origins) == 1 && (u.Host != "" && strings.EqualFold(u.Host, r.Host) || s.configured(origins[0]))
+}
+
+// refuseOrigin answers a page that is kept out. Browsers hide the answer from it, so only
+// the log can say what to do.
+func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
+	const maxLogged = 200 // bytes
+	origin := r.Header.Get("Origin")
+	s.metrics.refused.Of("origin").Inc()
+	s.log.Warn("a page of another origin was refused; to let it in, add that to broker.origins", "origin", origin[:min(len(origin), maxLogged)], "remote", r.RemoteAddr)
+	refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own page, one of broker.origins, or none")
 }
 
 // peer reports whether a request comes from the page of another broker of the network.
@@ -90,8 +100,7 @@ func (s *Server) shared(next http.Handler) http.Handler {
 // token to the API.
 func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
 	if !s.share(w, r) {
-		s.metrics.refused.Of("origin").Inc()
-		refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected one of broker.origins")
+		s.refuseOrigin(w, r)
 		return
 	}
 	h := w.Header()

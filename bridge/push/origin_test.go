@@ -1,7 +1,10 @@
 package push
 
 import (
+	"bufio"
 	"context"
+	"io"
+	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -157,5 +160,35 @@ func TestOriginsOfPeers(t *testing.T) {
 		if status != 403 {
 			t.Errorf("%s: an action answers %d, expected 403", tt.origin, status)
 		}
+	}
+}
+
+// A browser does not show a page why its WebSocket was refused: the log does. A desktop
+// application is let in like any page.
+func TestRefusedOriginIsLogged(t *testing.T) {
+	logged, log := io.Pipe()
+	defer logged.Close()
+	s := start(t, Config{Origins: []string{"file://"}, Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
+	dial := func(origin string) error {
+		ws, _, err := websocket.DefaultDialer.Dial("ws://"+s.addr+"/ws", http.Header{"Origin": {origin}})
+		if err == nil {
+			ws.Close()
+		}
+		return err
+	}
+	lines := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(logged).ReadString('\n')
+		lines <- line
+	}()
+	if err := dial("file://"); err != nil {
+		t.Errorf("file://: %v", err)
+	}
+	if dial("http://127.0.0.1:8080") == nil {
+		t.Error("a foreign page was let in")
+	}
+	log.Close()
+	if line := <-lines; !strings.Contains(line, "broker.origins") || !strings.Contains(line, "origin=http://127.0.0.1:8080") {
+		t.Errorf("logged: %q", line)
 	}
 }

@@ -56,6 +56,9 @@ type Config struct {
 	Grid func(world string) *floorplan.Grid
 	// Words returns what conditions may name, at /api/words; nil: there is nothing.
 	Words func() any
+	// Schema returns the JSON Schema of what an expression selects; nil: Foxglove is not
+	// told of selected values before they come.
+	Schema func(expression string) map[string]any
 	// LookBack answers POST /api/lookback as one of Actions does, but for all who may
 	// subscribe; nil: nothing does.
 	LookBack func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
@@ -176,7 +179,7 @@ func New(c Config) (*Server, error) {
 		s.config.dialects = map[string]attach.Dialect{
 			"/ws":        callboardv1.New(c.MaxSubscriptions),
 			"/rosbridge": rosbridge.New(s.graph, c.MaxSubscriptions),
-			"/foxglove":  foxglove.New(s.graph, "callboard "+c.ID, c.MaxSubscriptions),
+			"/foxglove":  foxglove.New(s.graph, "callboard "+c.ID, c.MaxSubscriptions, c.Schema),
 		}
 	}
 	s.large = semaphore.NewWeighted(s.maxLarge)

@@ -115,8 +115,12 @@ async function foxglove() {
       client.on('serviceCallFailure', f => fail(new Error(f.message)))
     }), 'foxglove ' + name)
   }
-  say('foxglove condition', await call('/callboard/subscribe', { id: 'near', condition: 'laser.min < 100', select: { min: 'laser.min' } }))
+  say('foxglove condition', await call('/callboard/subscribe', { id: 'near', condition: 'laser.min < 100', select: { min: 'laser.min', all: 'laser.ranges', who: 'robot', far: 'laser.max > 2', scan: 'laser' } }))
   const near = await first('/callboard/condition/near')
+  // Lichtblick drops a channel whose schema has a field without a type.
+  const kind = s => s.type === 'array' ? [kind(s.items)] : s.type
+  const { all, far, min, who, scan: whole } = JSON.parse(channels.get('/callboard/condition/near').schema).properties.values.properties
+  say('foxglove schema', [all, far, min, who, whole, whole.properties?.count ?? {}].map(kind))
   say('foxglove values', [near.robot, near.values.min > 1 && near.values.min < 2.9])
   const channel = client.advertise({ topic: '/cmd_vel', encoding: 'ros1', schemaName: 'geometry_msgs/Twist' })
   const writer = new MessageWriter(parse('geometry_msgs/Vector3 linear\ngeometry_msgs/Vector3 angular\n================================================================================\nMSG: geometry_msgs/Vector3\nfloat64 x\nfloat64 y\nfloat64 z\n', { ros2: false }))

@@ -38,3 +38,37 @@ func appendAny(dst []byte, v any) []byte {
 	}
 	return append(dst, ']')
 }
+
+// JSONSchema returns the JSON Schema of what an expression selects. That of a text which
+// does not compile says "an object".
+func (c *Compiler) JSONSchema(expression string) map[string]any {
+	var t Type
+	if p, problem := c.Expression(expression); problem == nil {
+		t = p.typ
+	}
+	return t.jsonSchema()
+}
+
+// jsonSchema names a type everywhere, also for the elements of an empty list: Lichtblick
+// refuses a schema that leaves one open.
+func (t Type) jsonSchema() map[string]any {
+	switch t.base {
+	case baseBool:
+		return map[string]any{"type": "boolean"}
+	case baseInt:
+		return map[string]any{"type": "integer"}
+	case baseFloat:
+		return map[string]any{"type": "number"}
+	case baseString:
+		return map[string]any{"type": "string"}
+	case baseList:
+		return map[string]any{"type": "array", "items": t.element().jsonSchema()}
+	case baseView:
+		properties := map[string]any{}
+		for _, a := range interfaces[t.kind].Attributes {
+			properties[a.Name] = a.Type.jsonSchema()
+		}
+		return map[string]any{"type": "object", "properties": properties}
+	}
+	return map[string]any{"type": "object"}
+}

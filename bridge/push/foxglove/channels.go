@@ -205,7 +205,7 @@ type condition struct {
 }
 
 // schema describes the notifications of a condition.
-func (c *condition) schema(selects map[string]string, trigger string) string {
+func (c *condition) schema(selects map[string]string, trigger string, describe func(string) map[string]any) string {
 	properties := object{
 		"robot": object{"type": "string"}, "interface": object{"type": "string"}, "index": object{"type": "integer"}, "time": object{"type": "number"},
 	}
@@ -214,8 +214,10 @@ func (c *condition) schema(selects map[string]string, trigger string) string {
 	}
 	if len(selects) > 0 {
 		values := object{}
-		for name := range selects {
-			values[name] = object{}
+		for name, expression := range selects {
+			if describe != nil {
+				values[name] = describe(expression)
+			}
 		}
 		properties["values"] = object{"type": "object", "properties": values}
 	} else {

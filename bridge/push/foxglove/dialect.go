@@ -22,6 +22,7 @@ type Dialect struct {
 	graph            *rosgraph.Graph
 	name             string
 	maxSubscriptions int
+	describe         func(expression string) map[string]any
 
 	mu      sync.Mutex
 	ids     map[string]uint32 // of channels and services, by what they are: never another's
@@ -30,9 +31,10 @@ type Dialect struct {
 }
 
 // New returns the dialect. name is what clients are told the server is called; a
-// client may have so many subscriptions.
-func New(graph *rosgraph.Graph, name string, maxSubscriptions int) *Dialect {
-	return &Dialect{graph: graph, name: name, maxSubscriptions: maxSubscriptions, ids: map[string]uint32{}, schemas: map[string]string{}}
+// client may have so many subscriptions. describe returns the JSON Schema of what an
+// expression selects; it may be nil.
+func New(graph *rosgraph.Graph, name string, maxSubscriptions int, describe func(expression string) map[string]any) *Dialect {
+	return &Dialect{graph: graph, name: name, maxSubscriptions: maxSubscriptions, describe: describe, ids: map[string]uint32{}, schemas: map[string]string{}}
 }
 
 // Choose returns the first of the subprotocols that a client offers.

@@ -12,7 +12,7 @@ import (
 )
 
 func TestChoose(t *testing.T) {
-	d := New(rosgraph.New(rosgraph.Config{Broker: robots{}}), "x", 10)
+	d := New(rosgraph.New(rosgraph.Config{Broker: robots{}}), "x", 10, nil)
 	for _, tt := range []struct {
 		offered []string
 		want    string
@@ -90,7 +90,7 @@ func FuzzReceive(f *testing.F) {
 	} {
 		f.Add([]byte(text))
 	}
-	dialect := New(rosgraph.New(rosgraph.Config{Broker: robots{}}), "x", 100)
+	dialect := New(rosgraph.New(rosgraph.Config{Broker: robots{}}), "x", 100, nil)
 	f.Fuzz(func(t *testing.T, script []byte) {
 		n := &nobody{}
 		s := dialect.Attach(t.Context(), n, "")

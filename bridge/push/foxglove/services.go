@@ -228,7 +228,7 @@ func (c *client) subscribeCondition(ctx context.Context, b []byte, by *call) (re
 	cond.channel = &channel{id: c.dialect.id(""), condition: cond}
 	cond.sub = &subscription{channel: cond.channel}
 	cond.waiting = message("advertise", object{"channels": []advertisedChannel{{
-		cond.channel.id, conditionTopics + cond.id, "json", cond.schemaName(), cond.schema(m.Select, m.Trigger), "jsonschema",
+		cond.channel.id, conditionTopics + cond.id, "json", cond.schemaName(), cond.schema(m.Select, m.Trigger, c.dialect.describe), "jsonschema",
 	}}})
 	c.mu.Lock()
 	c.conditions[m.ID] = cond
