@@ -20,6 +20,14 @@ func Decode(data []byte) (any, *Invalid) {
 	if !utf8.Valid(data) {
 		return nil, &Invalid{Code: BadMessage, Message: "the message is not UTF-8"}
 	}
+	if m := decodeOften(data); m != nil && check(m) == nil {
+		return m, nil
+	}
+	return decode(data)
+}
+
+// decode is Decode of any message that is UTF-8.
+func decode(data []byte) (any, *Invalid) {
 	o, problem := readObject(data, "")
 	if problem != nil {
 		return nil, problem
@@ -72,7 +80,7 @@ func (o *object) message() (any, *Invalid) {
 		return m, o.take(false, fields{"id": text(&m.ID)})
 	case OpAck:
 		m := &Ack{Op: op}
-		return m, o.takeAck(m)
+		return m, o.take(false, fields{"source": text(&m.Source), "num": count(&m.Num), "key": text(&m.Key)})
 	case OpCommand:
 		m := &Command{Op: op}
 		return m, o.take(false, fields{

@@ -14,7 +14,7 @@ const (
 // a hello of 64 MiB can list 20 million empty subscriptions. It decodes
 // nothing. What is not JSON is for the decoder to tell.
 func Guard(text []byte, subscriptions int) *Invalid {
-	if len(text) < guardFrom {
+	if len(text) < guardFrom || len(text) <= MaxMessage && carriesBody(text) {
 		return nil
 	}
 	// Many subscriptions take many commas. The decoder stops at a fault; what comes before
@@ -37,6 +37,11 @@ func Guard(text []byte, subscriptions int) *Invalid {
 		return problem
 	}
 	return guardValues(text)
+}
+
+// carriesBody reports whether a message begins as one whose bulk is passed on undecoded.
+func carriesBody(text []byte) bool {
+	return bytes.HasPrefix(text, []byte(`{"op":"`+OpRequest+`"`)) || bytes.HasPrefix(text, []byte(`{"op":"`+OpDone+`"`))
 }
 
 // guardValues counts what may be a value, that in strings too.

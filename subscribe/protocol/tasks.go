@@ -227,73 +227,15 @@ func (o *object) taskMessage(op string) (any, *Invalid) {
 		return m, o.take(false, fields{"id": text(&m.ID)})
 	case OpRequest:
 		m := &Request{Op: op}
-		return m, o.takeRequest(m)
+		return m, o.take(false, fields{
+			"id": text(&m.ID), "queue": text(&m.Queue), "body": raw(&m.Body), "ttl": pointer(&m.TTL, number), "key": text(&m.Key),
+		})
 	case OpCancel:
 		m := &Cancel{Op: op}
 		return m, o.take(false, fields{"key": text(&m.Key)})
 	case OpDone:
 		m := &Done{Op: op}
-		return m, o.takeDone(m)
+		return m, o.take(false, fields{"task": text(&m.Task), "body": raw(&m.Body), "error": taskError(&m.Error), "progress": raw(&m.Progress)})
 	}
 	return nil, nil
-}
-
-// The messages of which there are many are read without a list of their fields.
-
-func (o *object) takeRequest(m *Request) *Invalid {
-	return o.each(func(key string, value []byte) *Invalid {
-		switch key {
-		case "id":
-			return text(&m.ID)(key, value)
-		case "queue":
-			return text(&m.Queue)(key, value)
-		case "body":
-			return raw(&m.Body)(key, value)
-		case "ttl":
-			return pointer(&m.TTL, number)(key, value)
-		case "key":
-			return text(&m.Key)(key, value)
-		}
-		return nil
-	})
-}
-
-func (o *object) takeDone(m *Done) *Invalid {
-	return o.each(func(key string, value []byte) *Invalid {
-		switch key {
-		case "task":
-			return text(&m.Task)(key, value)
-		case "body":
-			return raw(&m.Body)(key, value)
-		case "error":
-			return taskError(&m.Error)(key, value)
-		case "progress":
-			return raw(&m.Progress)(key, value)
-		}
-		return nil
-	})
-}
-
-func (o *object) takeAck(m *Ack) *Invalid {
-	return o.each(func(key string, value []byte) *Invalid {
-		switch key {
-		case "source":
-			return text(&m.Source)(key, value)
-		case "num":
-			return count(&m.Num)(key, value)
-		case "key":
-			return text(&m.Key)(key, value)
-		}
-		return nil
-	})
-}
-
-// each decodes a message's fields, up to the first that is wrong.
-func (o *object) each(decode func(key string, value []byte) *Invalid) *Invalid {
-	for _, f := range o.fields {
-		if problem := decode(f.key, f.value); problem != nil {
-			return problem
-		}
-	}
-	return nil
 }

@@ -9,7 +9,7 @@ import (
 const maxDepth = 10_000
 
 // Valid reports what json.Valid does, several times as fast: texts are passed over
-// eight bytes at a time, and most of what comes is texts and numbers.
+// many bytes at a time, and most of what comes is texts and numbers.
 func Valid(text []byte) bool {
 	end, ok := validValue(text, skipBlanks(text, 0), 0)
 	return ok && skipBlanks(text, end) == len(text)
@@ -124,13 +124,14 @@ func validText(text []byte, i int) (end int, ok bool) {
 
 // skipPlain returns where the next quote, backslash or control character is.
 func skipPlain(text []byte, i int) int {
-	at := func(b []byte) uint64 { return special(binary.LittleEndian.Uint64(b)) }
-	for rest := text[i:]; len(rest) >= 8; i = len(text) - len(rest) {
-		if found := at(rest); found != 0 {
-			return i + bits.TrailingZeros64(found)/8
+	for long := i + 32; i+8 <= len(text); i += 8 {
+		if i == long { // most texts are shorter
+			if i += plainBlocks(text[i:]); i+8 > len(text) {
+				break
+			}
 		}
-		for rest = rest[8:]; len(rest) > 32 && at(rest)|at(rest[8:])|at(rest[16:])|at(rest[24:]) == 0; {
-			rest = rest[32:]
+		if found := special(text[i:]); found != 0 {
+			return i + bits.TrailingZeros64(found)/8
 		}
 	}
 	for i < len(text) && text[i] >= ' ' && text[i] != '"' && text[i] != '\\' {
@@ -139,9 +140,10 @@ func skipPlain(text []byte, i int) int {
 	return i
 }
 
-// special returns 0 if none of eight bytes is a quote, a backslash or a control
+// special returns 0 if none of the first eight bytes is a quote, a backslash or a control
 // character. Else its lowest bit is in the first that is.
-func special(w uint64) uint64 {
+func special(b []byte) uint64 {
+	w := binary.LittleEndian.Uint64(b)
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	// With its bit 1 turned, a quote is the next after the control characters.
 	return (((w ^ ones*2) - ones*(' '+1)) | ((w ^ ones*'\\') - ones)) &^ w & highs

@@ -36,9 +36,9 @@ func TestValid(t *testing.T) {
 
 // TestValidAtEachPlace: every byte is seen at every place of a long text.
 func TestValidAtEachPlace(t *testing.T) {
-	for at := 1; at <= 90; at++ {
+	for at := 1; at <= 150; at++ {
 		for c := range 256 {
-			text := []byte(`"` + strings.Repeat("x", 90) + `"`)
+			text := []byte(`"` + strings.Repeat("x", 150) + `"`)
 			if text[at] = byte(c); Valid(text) != json.Valid(text) {
 				t.Fatalf("%q: %v", text, Valid(text))
 			}
