@@ -72,7 +72,7 @@ const (
 	maxPassing   = 100_000 // tasks that wait in a passing queue
 	maxTTL       = 86_400 * Second
 	defaultTTL   = 10 * Second
-	maxTombs     = 1 << 18 // of tasks that were acknowledged
+	maxTombs     = 1 << 18 // of tasks that were acknowledged, in one generation
 	awayPeriods  = 3       // how long a server that is away keeps what it has in hand
 )
 
@@ -106,7 +106,8 @@ const wordMark = "~"
 
 // taskWord returns the lasting word for a task: its number, and where it lives.
 func taskWord(number uint64, home BrokerID) string {
-	return wordMark + strconv.FormatUint(number, 10) + "." + string(home)
+	var digits [20]byte
+	return wordMark + string(strconv.AppendUint(digits[:0], number, 10)) + "." + string(home)
 }
 
 // parseTaskWord reads it.

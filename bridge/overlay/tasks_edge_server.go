@@ -133,6 +133,9 @@ func (e *taskEdge) done(in *DoneTask) {
 	case !ok || !known && !e.network.knows(home) && home != e.cfg.ID:
 		e.fail(in.Conn, "", protocol.NotFound, "no task is named %q", clip(in.Task))
 		return
+	case home == e.cfg.ID: // it cannot be lost on its way
+		e.network.route(home, &TaskDone{Client: p.client, Task: number, Body: in.Body, Failed: in.Failed, Message: in.Message})
+		return
 	case e.dones[doneName(p.client, in.Task)] != nil:
 		return // it said so already
 	case e.bytes > e.cfg.Memory/8:
@@ -148,7 +151,9 @@ func (e *taskEdge) done(in *DoneTask) {
 // onTaken says that a task's home has an answer.
 func (e *taskEdge) onTaken(from BrokerID, m *TaskTaken) {
 	word := taskWord(m.Task, from)
-	e.dropDone(doneName(m.Client, word))
+	if from != e.cfg.ID {
+		e.dropDone(doneName(m.Client, word))
+	}
 	if p := e.clients[m.Client]; p != nil {
 		delete(p.hands, word)
 	}

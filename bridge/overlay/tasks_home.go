@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -18,7 +20,7 @@ type taskHome struct {
 
 	queues  map[string]*taskQueue
 	tasks   map[uint64]*task
-	byKey   map[taskKey]*task
+	byKey   map[keyDigest]*task
 	holders map[string]*taskHolder // by client
 	tombs   tombs
 	timers  taskTimers
@@ -37,11 +39,21 @@ type TaskCounts struct {
 // taskKey names a task as its client does.
 type taskKey struct{ client, key string }
 
+// keyDigest stands for a taskKey in maps. Nobody can find two keys that have the same.
+type keyDigest [16]byte
+
+func (k taskKey) digest() keyDigest {
+	text := binary.AppendUvarint(make([]byte, 0, 128), uint64(len(k.client)))
+	sum := sha256.Sum256(append(append(text, k.client...), k.key...))
+	return keyDigest(sum[:])
+}
+
 // task is one task at its home.
 type task struct {
 	number   uint64
 	key      taskKey
-	id       string // of the request
+	digest   keyDigest // of key
+	id       string    // of the request
 	queue    *taskQueue
 	body     []byte
 	until    Instant
@@ -71,8 +83,7 @@ const taskOverhead = 400
 func newTaskHome(s *step, source tasksToSource, network tasksToNetwork, registry tasksToRegistry) *taskHome {
 	return &taskHome{
 		step: s, source: source, network: network, registry: registry,
-		queues: map[string]*taskQueue{}, tasks: map[uint64]*task{}, byKey: map[taskKey]*task{}, holders: map[string]*taskHolder{},
-		tombs: tombs{until: map[taskKey]Instant{}},
+		queues: map[string]*taskQueue{}, tasks: map[uint64]*task{}, byKey: map[keyDigest]*task{}, holders: map[string]*taskHolder{},
 	}
 }
 
@@ -81,7 +92,7 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 	if m.Registry && !h.isReader(from, m) {
 		return
 	}
-	key := taskKey{m.Client, m.Key}
+	key := taskKey{m.Client, m.Key}.digest()
 	asker := binding{m.Attachment, from}
 	if t := h.byKey[key]; t != nil {
 		h.bind(t, asker)
@@ -107,7 +118,7 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 	}
 	h.last = max(h.last+1, uint64(max(h.now, 1)))
 	t := &task{
-		number: h.last, key: key, id: m.ID, queue: q, body: m.Body, asker: asker, accepted: h.now,
+		number: h.last, key: taskKey{m.Client, m.Key}, digest: key, id: m.ID, queue: q, body: m.Body, asker: asker, accepted: h.now,
 		until: h.now + Instant(max(m.Left, 0)), ttl: m.TTL,
 	}
 	h.add(t)
@@ -179,7 +190,7 @@ func noQueue(name string) string {
 
 // add puts a task into the lists of the home, but not into its queue.
 func (h *taskHome) add(t *task) {
-	h.tasks[t.number], h.byKey[t.key] = t, t
+	h.tasks[t.number], h.byKey[t.digest] = t, t
 	h.weigh(t, len(t.body)+taskOverhead)
 	h.timers.push(t.until, t)
 }
@@ -257,9 +268,9 @@ func (h *taskHome) forget(t *task) {
 	}
 	t.gone = true
 	h.weigh(t, -t.answer.size()-taskOverhead)
-	delete(h.byKey, t.key)
+	delete(h.byKey, t.digest)
 	delete(h.tasks, t.number)
-	h.tombs.put(t.key, h.lease())
+	h.tombs.put(t.digest, h.lease())
 	if t.queue.stored() {
 		h.record(&TaskEndedRecord{Number: t.number})
 	}
@@ -271,7 +282,7 @@ func (h *taskHome) forget(t *task) {
 func (h *taskHome) onPoll(from BrokerID, m *TaskPoll) {
 	out := &TaskPolled{Client: m.Client, Attachment: m.Attachment}
 	for _, key := range m.Keys {
-		t := h.byKey[taskKey{m.Client, key}]
+		t := h.byKey[taskKey{m.Client, key}.digest()]
 		if t == nil {
 			out.Unknown = append(out.Unknown, key)
 			continue
@@ -296,7 +307,7 @@ func (h *taskHome) onPoll(from BrokerID, m *TaskPoll) {
 
 // onCancel takes a task back that nobody has in hand; who has it is told.
 func (h *taskHome) onCancel(m *TaskCancel) {
-	if t := h.byKey[taskKey{m.Client, m.Key}]; t != nil && t.answer == nil {
+	if t := h.byKey[taskKey{m.Client, m.Key}.digest()]; t != nil && t.answer == nil {
 		h.cancel(t)
 	}
 }
@@ -313,7 +324,7 @@ func (h *taskHome) cancel(t *task) {
 
 // onAck forgets a task whose answer its client has.
 func (h *taskHome) onAck(m *TaskAck) {
-	if t := h.byKey[taskKey{m.Client, m.Key}]; t != nil && t.answer != nil {
+	if t := h.byKey[taskKey{m.Client, m.Key}.digest()]; t != nil && t.answer != nil {
 		h.forget(t)
 	}
 }

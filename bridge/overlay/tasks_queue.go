@@ -129,35 +129,32 @@ func (q *taskQueue) ahead(t *task) (n int) {
 }
 
 // tombs remember which keys were acknowledged, for a lease: a request of theirs that
-// is still under way is not done again.
+// is still under way is not done again. They are in two generations, of which the older
+// one goes as a whole. They hold no pointers, so the collector passes over them.
 type tombs struct {
-	until map[taskKey]Instant
-	order []taskKey
+	young, old           map[keyDigest]Instant // until when
+	youngUntil, oldUntil Instant               // the latest of those
 }
 
-func (t *tombs) has(k taskKey, now Instant) bool {
-	until, found := t.until[k]
-	return found && until > now
-}
+func (t *tombs) has(k keyDigest, now Instant) bool { return t.young[k] > now || t.old[k] > now }
 
-func (t *tombs) put(k taskKey, until Instant) {
-	if len(t.order) >= maxTombs {
-		delete(t.until, t.order[0])
-		t.order = t.order[1:]
+func (t *tombs) put(k keyDigest, until Instant) {
+	if len(t.young) >= maxTombs {
+		t.age()
 	}
-	t.until[k] = until
-	t.order = append(t.order, k)
+	if t.young == nil {
+		t.young = map[keyDigest]Instant{}
+	}
+	t.young[k], t.youngUntil = until, until
 }
 
 func (t *tombs) pass(now Instant) {
-	for len(t.order) > 0 && t.until[t.order[0]] <= now {
-		delete(t.until, t.order[0])
-		t.order = t.order[1:]
-	}
-	if len(t.order) == 0 {
-		t.order = nil
+	if t.oldUntil <= now {
+		t.age()
 	}
 }
+
+func (t *tombs) age() { *t = tombs{old: t.young, oldUntil: t.youngUntil} }
 
 // taskTimers say when something of a task is due, the next one first.
 type taskTimers []taskTimer

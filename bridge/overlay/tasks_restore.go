@@ -10,13 +10,13 @@ import (
 func (h *taskHome) restore(r Record) {
 	switch r := r.(type) {
 	case *TaskRecord:
-		key := taskKey{r.Client, r.Key}
+		key := taskKey{r.Client, r.Key}.digest()
 		if h.tasks[r.Number] != nil || h.byKey[key] != nil {
 			return
 		}
 		h.last = max(h.last, r.Number)
 		t := &task{
-			number: r.Number, key: key, id: r.ID, body: r.Body, until: r.Until, ttl: r.TTL, asker: binding{r.Attachment, r.Edge},
+			number: r.Number, key: taskKey{r.Client, r.Key}, digest: key, id: r.ID, body: r.Body, until: r.Until, ttl: r.TTL, asker: binding{r.Attachment, r.Edge},
 			queue: &taskQueue{name: r.Queue, robot: r.Robot, declared: r.Robot == ""}, // start finds the queue
 		}
 		h.tasks[t.number], h.byKey[key] = t, t
@@ -43,7 +43,7 @@ func (h *taskHome) restore(r Record) {
 			}
 			h.weigh(t, -size-taskOverhead)
 			delete(h.tasks, t.number)
-			delete(h.byKey, t.key)
+			delete(h.byKey, t.digest)
 		}
 	}
 }
