@@ -107,9 +107,10 @@ type Config struct {
 
 const (
 	defaultQueue = 65536
-	clientQueue  = 4096    // inputs that may wait before clients are made to
-	minQueue     = 1 << 20 // bytes of readings that may wait at least
-	chunk        = 512     // inputs between two writes to the store
+	clientQueue  = 4096      // inputs that may wait before clients are made to
+	minQueue     = 1 << 20   // bytes of readings that may wait at least
+	chunk        = 512       // inputs between two writes to the store
+	chunkBytes   = 256 << 10 // of tasks' bodies in those, which then are in the processor's cache still
 
 	// writtenAtOnce is how many notifications of one step the stepping goroutine
 	// writes itself while nothing else waits for it: that saves waking as many
@@ -439,7 +440,7 @@ func (n *Node) light() bool { return n.config.Store == nil || len(n.broker.Recor
 // work takes inputs in, in order.
 func (n *Node) work(items []item) {
 	for len(items) > 0 {
-		some := items[:min(chunk, len(items))]
+		some := items[:batchOf(items)]
 		items = items[len(some):]
 		now := n.instant()
 		n.busySince.Store(int64(now))
@@ -449,6 +450,19 @@ func (n *Node) work(items []item) {
 		n.carryOut()
 		n.backpressure.set(n.broker.Crowded() == 0)
 	}
+}
+
+// batchOf returns how many of the first items are stored together.
+func batchOf(items []item) (n int) {
+	for bytes := 0; n < min(chunk, len(items)) && bytes < chunkBytes; n++ {
+		switch in := items[n].in.(type) {
+		case *overlay.RequestTask:
+			bytes += len(in.Body)
+		case *overlay.DoneTask:
+			bytes += len(in.Body)
+		}
+	}
+	return n
 }
 
 func (n *Node) step(now overlay.Instant, it *item) {

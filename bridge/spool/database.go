@@ -420,5 +420,6 @@ func (s *Store) loaded() error {
 	x.stampDirty, x.fresh = false, nil
 	clear(x.dirty)
 	clear(x.dirtyEntries)
+	x.planTasks()
 	return nil
 }

@@ -14,10 +14,11 @@ type index struct {
 	entries    map[overlay.Handle]*entryState
 	tasks      map[uint64]*taskState
 	lastID     uint64 // of readings
+	born       uint64 // tasks that have come
 
-	plans        uint64                   // that have been made
 	dirty        map[place]overlay.Record // what the database lacks; nil: it has what is gone
 	dirtyEntries map[overlay.Handle]bool
+	dirtyTasks   []*taskState
 	fresh        []*heldState // readings that the database does not have
 	hits         []byte       // theirs, in one piece
 	deletedIDs   []uint64     // readings that it has

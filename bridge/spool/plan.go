@@ -25,6 +25,7 @@ type plan struct {
 	changes  []change
 	entries  []plannedEntry
 	readings []plannedReading
+	tasks    []taskChange
 }
 
 // change puts a record in the place of what the database has by a key, or (nil)
@@ -78,7 +79,7 @@ func (s *Store) makePlan() {
 			r.reading, r.hits, r.stored = nil, nil, true
 		}
 	}
-	x.plans++
+	p.tasks = x.planTasks()
 	x.stampDirty, x.fresh, x.hits, x.deletedIDs = false, nil, nil, nil
 	x.dirty, x.dirtyEntries = map[place]overlay.Record{}, map[overlay.Handle]bool{}
 	s.plan = p
@@ -113,7 +114,7 @@ func (s *Store) commitLocked() error {
 }
 
 func (x *index) clean() bool {
-	return !x.stampDirty && len(x.dirty)+len(x.dirtyEntries)+len(x.fresh)+len(x.deletedIDs) == 0
+	return !x.stampDirty && len(x.dirty)+len(x.dirtyEntries)+len(x.dirtyTasks)+len(x.fresh)+len(x.deletedIDs) == 0
 }
 
 // bringToDisk carries the plan out. If that fails the plan stays for the next try.
@@ -121,6 +122,10 @@ func (s *Store) bringToDisk() error {
 	begun := time.Now()
 	p := s.plan
 	err := s.update(p)
+	var cleared error
+	if err == nil && p.old != nil {
+		cleared = p.old.clear() // it may take long, and Append has the other tail
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
@@ -140,9 +145,9 @@ func (s *Store) bringToDisk() error {
 	if p.old == nil {
 		return nil // while opening
 	}
-	if err := p.old.clear(); err != nil {
-		s.fail(fmt.Errorf("spool: %w", err))
-		return err
+	if cleared != nil {
+		s.fail(fmt.Errorf("spool: %w", cleared))
+		return cleared
 	}
 	return s.complete(p)
 }
@@ -232,7 +237,7 @@ func (p *plan) apply(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	return nil
+	return p.applyTasks(tx)
 }
 
 func (c *change) apply(tx *bbolt.Tx) error {

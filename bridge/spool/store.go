@@ -25,7 +25,7 @@ import (
 type Config struct {
 	Dir      string           // the data directory; made if it is not there; required
 	Broker   overlay.BrokerID // whose store it is; required
-	Interval time.Duration    // between commits to the disk: what a power cut can lose; default 50 ms
+	Interval time.Duration    // from a record to its commit: what a power cut can lose; default 50 ms
 	Logger   *slog.Logger     // default: none
 	Stop     <-chan struct{}  // ends Open with ErrStopped, however much there is to read; nil: nothing does
 
@@ -359,30 +359,46 @@ func (s *Store) Stats() Stats {
 	return s.stats
 }
 
-// Run brings what is appended to the disk, one commit an interval, until ctx
+// Run brings what is appended to the disk, an interval after the first of it, until ctx
 // ends; then once more. It returns nil, or why the last could not be done.
 func (s *Store) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	<-timer.C
-	for {
+	for failed := false; ; {
 		select {
 		case <-ctx.Done():
 			return s.commit()
 		case <-s.wake:
 		}
-		pause := s.cfg.Interval
-		if s.commit() != nil {
-			pause *= 10
-			s.wakeUp()
-		}
-		timer.Reset(pause)
+		timer.Reset(s.pause(failed))
 		select {
 		case <-ctx.Done():
 			return s.commit()
 		case <-timer.C:
 		}
+		select {
+		case <-s.wake: // of what this commit takes
+		default:
+		}
+		retried := failed // then the commit is that of the old plan
+		if failed = s.commit() != nil; failed || retried {
+			s.wakeUp()
+		}
 	}
+}
+
+// pause returns how long a commit waits for more. What ends meanwhile never reaches the
+// database.
+func (s *Store) pause(failed bool) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case failed:
+		return 10 * s.cfg.Interval
+	case s.incomplete && s.failures == 0: // it was opened so: until a commit, a crash would end all sequences again
+		return 0
+	}
+	return s.cfg.Interval
 }
 
 func (s *Store) wakeUp() {

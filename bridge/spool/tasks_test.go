@@ -48,3 +48,29 @@ func TestTasks(t *testing.T) {
 		}
 	}
 }
+
+// TestTasksThatPass: a task that ends before a commit leaves nothing in memory; one that
+// is answered by then is stored without its body.
+func TestTasksThatPass(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	for n := uint64(1); n <= 100; n++ {
+		s.Append([]overlay.Record{&overlay.TaskRecord{Number: n, Body: []byte("1")}})
+	}
+	answer := &overlay.TaskAnsweredRecord{Number: 50, Body: []byte("2")}
+	s.Append([]overlay.Record{&overlay.TaskHeldRecord{Number: 50, Server: "y"}, answer})
+	for n := uint64(1); n <= 100; n++ {
+		if n != 50 {
+			s.Append([]overlay.Record{&overlay.TaskEndedRecord{Number: n}})
+		}
+	}
+	if n := len(s.index.dirtyTasks); n != 1 {
+		t.Errorf("%d tasks wait for the commit, expected 1", n)
+	}
+	s.Close()
+	s = open(t, dir)
+	defer s.Close()
+	if diff := cmp.Diff([]overlay.Record{&overlay.TaskRecord{Number: 50}, answer}, s.Restored().Records); diff != "" {
+		t.Error(diff)
+	}
+}
