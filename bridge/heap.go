@@ -5,14 +5,18 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 // Between two collections a broker's heap grows by minGrowth bytes or by
 // growthPercent of what is live, whichever is more. Go's own rule, 100 %, collects a
 // small heap a hundred times a second under load, and doubles a large one that is idle.
+// A size that was needed holds for keepPeak: the next burst would have to get the pages
+// from the system again.
 const (
 	minGrowth     = 16 << 20
 	growthPercent = 50
+	keepPeak      = 5 * time.Second
 )
 
 // TuneCollector sets the garbage collector of a process that is a broker, unless GOGC
@@ -24,14 +28,34 @@ func TuneCollector(limit int64) {
 		debug.SetMemoryLimit(limit + limit/8 + 32<<20)
 	}
 	if os.Getenv("GOGC") == "" {
-		setGrowth([]metrics.Sample{{Name: "/gc/heap/live:bytes"}})
+		(&heapPacer{live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}}).pace()
 	}
 }
 
-// setGrowth sets how far the heap may grow, now and after each collection.
-func setGrowth(live []metrics.Sample) {
+// heapPacer sets how far the heap may grow.
+type heapPacer struct {
+	live   []metrics.Sample // what the runtime takes its percent of
+	peak   uint64           // the largest size that was wanted lately, bytes
+	peakAt time.Time
+}
+
+// pace does so now and after each collection.
+func (p *heapPacer) pace() {
+	metrics.Read(p.live)
+	var live uint64
+	for _, part := range p.live {
+		live += part.Value.Uint64()
+	}
+	debug.SetGCPercent(p.percent(live, time.Now()))
+	runtime.AddCleanup(new(*byte), (*heapPacer).pace, p)
+}
+
+// percent returns by how much a heap of so many live bytes may grow.
+func (p *heapPacer) percent(live uint64, now time.Time) int {
 	const minHeap = 4 << 20 // the runtime takes a smaller one for that
-	metrics.Read(live)
-	debug.SetGCPercent(max(growthPercent, int(100*minGrowth/max(live[0].Value.Uint64(), minHeap))))
-	runtime.AddCleanup(new(*byte), setGrowth, live)
+	live = max(live, minHeap)
+	if want := live + max(minGrowth, live*growthPercent/100); want >= p.peak || now.Sub(p.peakAt) > keepPeak {
+		p.peak, p.peakAt = want, now
+	}
+	return int(100 * (p.peak - live) / live)
 }

@@ -167,8 +167,7 @@ func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 	s := in.session
 	text := (*in.text)[:0]
 	defer func() { *in.text = text }()
-	by := time.Now().Add(s.messageGrace())
-	s.readBy(by)
+	var waited time.Duration // for room, since it was paced last
 	for paced := 0; ; {
 		if len(text) == cap(text) {
 			text = slices.Grow(text, len(text)) // doubled: append grows large ones by little, and copies as often
@@ -179,18 +178,20 @@ func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 			err = errTooLarge
 		}
 		if err == nil {
-			var waited time.Duration
-			waited, err = in.room(ctx, len(text))
-			by = by.Add(waited)
+			var more time.Duration
+			more, err = in.room(ctx, len(text))
+			waited += more
 		}
 		if err == nil {
 			if len(text)-paced >= minPace {
+				s.renew()
+				by := s.messageBy.Add(waited)
 				if now := time.Now(); by.Before(now) { // this process stood still
 					by = now
 				}
-				by = by.Add(time.Duration(len(text)-paced) * time.Second / minPace)
-				paced = len(text)
-				s.readBy(by)
+				s.messageBy = by.Add(time.Duration(len(text)-paced) * time.Second / minPace)
+				paced, waited = len(text), 0
+				s.readBy(s.messageBy)
 			}
 			continue
 		}

@@ -49,7 +49,9 @@ type rawConn struct {
 	parks     bool            // its session can be parked
 	in        bufio.Reader    // what the WebSocket library reads through
 
+	renew   func()       // sets the deadline before the socket is read; nil: it stays
 	late    func() bool  // reports whether a client has more time; nil: it has none
+	wide    atomic.Bool  // see wide.go
 	written atomic.Int64 // bytes that went to the client
 	writing atomic.Bool  // more of them wait for the client to take some
 
@@ -94,20 +96,31 @@ func (h *hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 // takeBuffer gives the reader a buffer. The reader stays in its place, to which the
 // WebSocket library points.
 func (c *rawConn) takeBuffer() {
-	c.in = *readers.Get().(*bufio.Reader)
+	pool := &readers
+	if c.wide.Load() {
+		pool = &wideReaders
+	}
+	c.in = *pool.Get().(*bufio.Reader)
 	c.in.Reset(c)
 }
 
 // dropBuffer takes it away again. It must be empty.
 func (c *rawConn) dropBuffer() {
 	c.in.Reset(nil)
-	readers.Put(new(c.in))
+	if c.in.Size() == wideReadBuffer {
+		wideReaders.Put(new(c.in))
+	} else {
+		readers.Put(new(c.in))
+	}
 	c.in = bufio.Reader{}
 }
 
 // Read implements net.Conn. When its time has passed it asks late whether the
 // client has more.
 func (c *rawConn) Read(b []byte) (int, error) {
+	if c.renew != nil {
+		c.renew()
+	}
 	for {
 		n, err := c.Conn.Read(b)
 		if n > 0 || !isTimeout(err) || c.late == nil || !c.late() {

@@ -49,6 +49,8 @@ type session struct {
 	client     string         // the id that it gave
 	listens    bool           // it only asked which side of a pair is active: another hello may follow
 	inMessage  bool           // a message has begun: pings do not give it more time
+	messageBy  time.Time      // when that must be complete
+	stale      bool           // a message has begun or ended since the deadline was set
 	taken      int64          // what the client had taken when nothing else was heard of it in time
 	doubted    bool           // that is known: it was not heard of since
 	goodbye    bool           // the client has said that it does not come back
@@ -74,7 +76,7 @@ func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
 		return s.afterControl()
 	})
 	s.ws.SetCloseHandler(func(int, string) error { return nil })
-	s.raw.late = s.late
+	s.raw.late, s.raw.renew = s.late, s.renew
 	s.helloBy = time.Now().Add(s.server.config.HelloTimeout)
 	s.readBy(s.helloBy)
 	s.run()
@@ -96,7 +98,7 @@ func (s *session) read() bool {
 	s.ws.SetReadLimit(s.frameLimit())
 	kind, r, err := s.ws.NextReader()
 	if err == nil {
-		s.inMessage = true
+		s.inMessage, s.stale = true, true
 		err = s.message(s.ctx, kind, r)
 	}
 	if err != nil {
@@ -106,13 +108,29 @@ func (s *session) read() bool {
 	if !s.waitForRoom(s.ctx) {
 		return false
 	}
-	s.inMessage = false
-	if s.hello.Load() {
-		s.alive()
-	} else {
-		s.readBy(s.helloBy)
+	s.inMessage, s.stale = false, true
+	if s.raw.in.Buffered() == 0 { // it may be parked now
+		s.renew()
+		s.raw.fitBuffer()
 	}
 	return true
+}
+
+// renew sets the deadline for what is awaited now. Messages that have arrived together
+// need none between them.
+func (s *session) renew() {
+	if !s.stale {
+		return
+	}
+	switch s.stale = false; {
+	case s.inMessage:
+		s.messageBy = time.Now().Add(s.messageGrace())
+		s.readBy(s.messageBy)
+	case s.hello.Load():
+		s.alive()
+	default:
+		s.readBy(s.helloBy)
+	}
 }
 
 // park parks the session if it is one of many and between two messages. If it reports

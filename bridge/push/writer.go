@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	flushAt   = 64 << 10  // bytes that are gathered for one write
-	keepBelow = 256 << 10 // larger buffers are not kept
-	keepItems = 64        // longer queues are not kept
+	flushAt   = 64 << 10                        // bytes that are gathered for one write
+	keepBelow = 256 << 10                       // larger buffers are not kept for good
+	poolBelow = 2*protocol.MaxMessage + flushAt // larger ones are not pooled, where the collector takes what is idle
+	poolItems = 4096                            // longer queues are not pooled
 	stallFrom = time.Second
 )
 
@@ -68,7 +69,7 @@ func (m *messages) get() *[]byte {
 }
 
 func (m *messages) put(b *[]byte) {
-	if cap(*b) <= flushAt {
+	if cap(*b) <= poolBelow {
 		m.pool.Put(b)
 	}
 }
@@ -80,7 +81,7 @@ var queues = sync.Pool{New: func() any { return new(queue) }}
 
 // release shares a queue whose items have been written.
 func (q *queue) release() {
-	if q == nil || cap(q.items) > keepItems {
+	if q == nil || cap(q.items) > poolItems {
 		return
 	}
 	clear(q.items)
@@ -171,7 +172,7 @@ func (b *buffers) get() *scratch {
 }
 
 func (b *buffers) put(s *scratch) {
-	if s.keep() {
+	if cap(s.frames) <= poolBelow && cap(s.payload) <= poolBelow {
 		b.pool.Put(s)
 	}
 }
@@ -249,6 +250,7 @@ func (s *session) writeBatch(b batch) error {
 // say has the client's dialect say something.
 func (s *session) say(to *scratch, it *item) {
 	if it.message != nil {
+		s.raw.carries(it.message)
 		s.speaker.Send(to, it.message)
 	} else {
 		s.speaker.Notify(to, &it.notify)

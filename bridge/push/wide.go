@@ -1,0 +1,59 @@
+package push
+
+import (
+	"bufio"
+	"encoding/json"
+	"net"
+	"sync"
+
+	"callboard/player/deadline"
+	"callboard/subscribe/protocol"
+)
+
+// A connection becomes wide when it has carried a large body of a task: it gets larger
+// buffers. With the small ones, which notifications want, a process would be woken for
+// every few bodies. All in bytes.
+const (
+	wideFrom       = 2 << 10
+	wideSendBuffer = 512 << 10
+	wideReadBuffer = 128 << 10
+)
+
+// wideReaders are as readers, for wide connections.
+var wideReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, wideReadBuffer) }}
+
+// carries looks at a message that goes over the connection, either way.
+func (c *rawConn) carries(m any) {
+	if bodySize(m) < wideFrom || c.wide.Swap(true) {
+		return
+	}
+	if tcp, ok := deadline.Unwrap(c.Conn).(*net.TCPConn); ok {
+		_ = tcp.SetWriteBuffer(wideSendBuffer) // it costs speed only
+	}
+}
+
+// bodySize returns the bytes of the body of a message of a task; 0 of other messages.
+func bodySize(m any) int {
+	switch m := m.(type) {
+	case *protocol.Request:
+		return len(m.Body)
+	case *protocol.Task:
+		return len(m.Body)
+	case *protocol.Done:
+		return len(m.Body)
+	case *protocol.Reply:
+		if result, is := m.Result.(*json.RawMessage); is {
+			return len(*result)
+		}
+	}
+	return 0
+}
+
+// fitBuffer exchanges the reader's buffer, which is empty, if the connection has become
+// wide. One that cannot be parked would keep it for good, and does without.
+func (c *rawConn) fitBuffer() {
+	if c.parks && c.wide.Load() && c.in.Size() < wideReadBuffer {
+		c.dropBuffer()
+		c.takeBuffer()
+	}
+}
