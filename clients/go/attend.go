@@ -392,7 +392,7 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 	if (e.ID != "" && c.finishRequest(e.ID, answer{err: err})) || c.conn != conn {
 		return c.current(conn)
 	}
-	if a := c.askedByID[e.ID]; a != nil {
+	if a := c.askedOf(e.ID); a != nil {
 		c.forgetAsked(a)
 		a.answer <- answer{err: err}
 		return nil

@@ -49,16 +49,20 @@ type Client struct {
 	inReach    bool // a broker has come into reach since the last attempt
 	sources    map[string]*sequence
 	robots     robots
-	entries    map[string]*entry   // subscriptions by id
-	requests   map[string]*request // commands and lists by id
-	asked      map[string]*asked   // tasks and commands by key
-	askedByID  map[string]*asked
+	entries    map[string]*entry    // subscriptions by id
+	requests   map[string]*request  // commands and lists by id
+	asked      map[string]*asked    // tasks and commands by key
+	askedByID  map[string]*asked    // those whose key the program has chosen
+	keyPrefix  string               // of the other keys: random
+	overdue    *time.Timer          // gives up tasks that nobody answers; nil before the first
+	overdueAt  time.Time            // when it runs out; zero: it does not run
 	servers    map[string]*Server   // by id
 	cancels    map[string]time.Time // by key: until when their cancelling is said behind each hello
 	hands      map[string]*Task     // by name
+	ready      []*Task              // of those, what no handler has begun
+	spare      bool                 // a goroutine is on its way to begin them
 	dones      []answered           // answers that were sent lately
-	doneBytes  int                  // of their bodies
-	nextID     uint64
+	doneBytes  int                  // of their texts
 	started    bool
 	ended      bool          // no call is answered any more
 	err        error         // why Run ended
@@ -68,7 +72,8 @@ type Client struct {
 	news  chan struct{} // cap 1: the roster has some
 	sided chan struct{} // cap 1: sides may be another one
 
-	listening atomic.Bool // to the side of a pair that the client does not hang on
+	lastID    atomic.Uint64 // of commands, lists, tasks and servers
+	listening atomic.Bool   // to the side of a pair that the client does not hang on
 
 	handling     context.Context // of tasks in hand
 	stopHandling context.CancelFunc
@@ -98,6 +103,7 @@ func New(config Config) (*Client, error) {
 		requests:  map[string]*request{},
 		asked:     map[string]*asked{},
 		askedByID: map[string]*asked{},
+		keyPrefix: randomKey(),
 		servers:   map[string]*Server{},
 		cancels:   map[string]time.Time{},
 		hands:     map[string]*Task{},
@@ -432,6 +438,9 @@ func (c *Client) failPending() {
 		a := c.asked[key]
 		c.forgetAsked(a)
 		a.answer <- answer{err: err}
+	}
+	if c.overdue != nil {
+		c.overdue.Stop()
 	}
 	for _, s := range c.servers {
 		s.end(err)

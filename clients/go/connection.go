@@ -34,19 +34,18 @@ const missedHeartbeats = 3
 type connection struct {
 	url      string
 	socket   *websocket.Conn
-	together *together     // below it; nil in tests that have none
+	together *together     // below it
 	kind     int           // of its messages: text, or binary, which is CBOR
 	done     chan struct{} // closed when both goroutines have ended
 
 	leg // guarded by Client.mu
 
-	scratch bytes.Buffer // of the reader
-
 	sides []string // of the pair that the broker is; none: it is none
 
 	mu      sync.Mutex
-	outbox  [][]byte
-	later   [][]byte      // goes out with the outbox, or by itself when it is many or has waited
+	outbox  []outgoing
+	later   []outgoing    // goes out with the outbox, or by itself when it is many or has waited
+	kept    int           // bytes of the answers that later acknowledges
 	closing bool          // the writer ends once the outbox is written
 	reason  string        // which the close frame gives then
 	wake    chan struct{} // cap 1: the outbox or the acknowledgements have news
@@ -61,6 +60,9 @@ func newConnection(url string, socket *websocket.Conn, silence time.Duration) *c
 		leg: leg{wire: map[string]uint64{}, resuming: map[string]bool{}},
 	}
 }
+
+// frames are the buffers that the WebSocket library writes frames in.
+var frames sync.Pool
 
 // dial opens a WebSocket connection to a broker.
 func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
@@ -78,6 +80,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 		},
 		ReadBufferSize:    readBuffer,
 		WriteBufferSize:   maxFrame,
+		WriteBufferPool:   &frames,
 		TLSClientConfig:   c.config.TLS,
 		HandshakeTimeout:  c.config.ConnectTimeout,
 		Subprotocols:      []string{c.subprotocol()},
@@ -183,36 +186,51 @@ func encodeBody(body any) (json.RawMessage, error) {
 	return json.Marshal(body)
 }
 
-func (n *connection) enqueue(text []byte) {
+// outgoing is a message that waits to be written.
+type outgoing struct {
+	text  []byte
+	asked *asked // instead of text
+}
+
+func (n *connection) enqueue(text []byte) { n.add(outgoing{text: text}) }
+
+func (n *connection) add(m outgoing) {
 	n.mu.Lock()
-	n.outbox = append(n.outbox, text)
+	n.outbox = append(n.outbox, m)
 	n.mu.Unlock()
 	signal(n.wake)
 }
 
-// maxLater is how many messages wait for others to go out with them.
-const maxLater = 64
+// So many acknowledgements of answers wait for others to go out with them, and those of
+// so many bytes, which the broker keeps meanwhile.
+const (
+	maxLater = 64
+	maxKept  = 128 << 10
+)
 
-// enqueueLater adds a message that may wait.
-func (n *connection) enqueueLater(text []byte) {
+// enqueueLater adds the acknowledgement of an answer of so many bytes, which may wait.
+func (n *connection) enqueueLater(text []byte, kept int) {
 	n.mu.Lock()
-	n.later = append(n.later, text)
-	due := len(n.later)
+	n.later, n.kept = append(n.later, outgoing{text: text}), n.kept+kept
+	wake := len(n.later) == 1 || n.laterDue()
 	n.mu.Unlock()
-	if due == 1 || due == maxLater {
+	if wake {
 		signal(n.wake)
 	}
 }
 
+// laterDue reports whether enough of them wait. mu is held.
+func (n *connection) laterDue() bool { return len(n.later) >= maxLater || n.kept >= maxKept }
+
 // take takes what is to be written now; waits: something is left.
-func (n *connection) take(now bool) (outbox [][]byte, waits, closing bool, reason string) {
+func (n *connection) take(now bool) (outbox []outgoing, waits, closing bool, reason string) {
 	runtime.Gosched() // others may be about to say something, too
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	outbox, n.outbox = n.outbox, nil
-	if now || n.closing || len(outbox) > 0 || len(n.later) >= maxLater {
+	if now || n.closing || len(outbox) > 0 || n.laterDue() {
 		outbox = append(outbox, n.later...)
-		n.later = n.later[:0]
+		n.later, n.kept = n.later[:0], 0
 	}
 	return outbox, len(n.later) > 0, n.closing, n.reason
 }
@@ -248,7 +266,7 @@ func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ac
 		due, wait := acks(n, late || closing)
 		for _, a := range due {
 			text, _ := json.Marshal(a) // strings and numbers only
-			outbox = append(outbox, text)
+			outbox = append(outbox, outgoing{text: text})
 		}
 		if err := n.writeAll(outbox); err != nil {
 			return
@@ -265,13 +283,23 @@ func (n *connection) write(acks func(n *connection, now bool) (due []protocol.Ac
 	}
 }
 
+// drafts are what writers encode requests in.
+var drafts = sync.Pool{New: func() any { return new([]byte) }}
+
 // writeAll writes messages, as many as there are with one call of the system.
-func (n *connection) writeAll(outbox [][]byte) (err error) {
-	if n.together != nil && len(outbox) > 1 {
+func (n *connection) writeAll(outbox []outgoing) (err error) {
+	if len(outbox) > 1 {
 		n.together.begin()
 		defer func() { err = errors.Join(err, n.together.end()) }()
 	}
-	for i, text := range outbox {
+	draft := drafts.Get().(*[]byte)
+	defer drafts.Put(draft)
+	for i, m := range outbox {
+		text := m.text
+		if outbox[i] = (outgoing{}); m.asked != nil {
+			*draft = m.asked.written((*draft)[:0])
+			text = *draft
+		}
 		if i%maxLater == 0 {
 			n.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
 		}
@@ -287,9 +315,7 @@ func (n *connection) writeAll(outbox [][]byte) (err error) {
 
 // read returns the next message. Silence beyond what is taken is an error.
 func (n *connection) read() ([]byte, error) {
-	if n.silence > 0 {
-		n.socket.SetReadDeadline(time.Now().Add(n.silence))
-	} else {
+	if n.together.within = n.silence; n.silence == 0 {
 		n.socket.SetReadDeadline(time.Time{})
 	}
 	kind, text, err := n.readMessage()
@@ -315,8 +341,11 @@ func (n *connection) read() ([]byte, error) {
 	return text, nil
 }
 
-// maxScratch is how much room is kept for the next message, in bytes.
-const maxScratch = 256 << 10
+// maxScratch is the largest buffer that is used again, in bytes.
+const maxScratch = 2*protocol.MaxMessage + readBuffer
+
+// scratches are what messages are read into.
+var scratches = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // readMessage is the WebSocket library's ReadMessage into memory that is as large as
 // the message.
@@ -325,11 +354,12 @@ func (n *connection) readMessage() (kind int, text []byte, err error) {
 	if err != nil {
 		return kind, nil, err
 	}
-	n.scratch.Reset()
-	_, err = n.scratch.ReadFrom(r)
-	text = bytes.Clone(n.scratch.Bytes())
-	if n.scratch.Cap() > maxScratch {
-		n.scratch = bytes.Buffer{}
+	scratch := scratches.Get().(*bytes.Buffer)
+	scratch.Reset()
+	_, err = scratch.ReadFrom(r)
+	text = bytes.Clone(scratch.Bytes())
+	if scratch.Cap() <= maxScratch {
+		scratches.Put(scratch)
 	}
 	return kind, text, err
 }

@@ -49,7 +49,7 @@ func FuzzTake(f *testing.F) {
 	f.Add(`{"op":"notify"` + "\n" + `{"op":"notify","seq":-1}` + "\n[]\nnull\n{}")
 	f.Fuzz(func(t *testing.T, session string) {
 		c, conn := idle(t)
-		c.asked["k"] = &asked{key: "k", id: "~t2", answer: make(chan answer, 1), request: &Request{}}
+		c.asked["k"] = &asked{key: "k", id: "~t2", answer: make(chan answer, 1)}
 		if _, err := c.Serve("docks", func(context.Context, *Task) (any, error) { return nil, nil }); err != nil {
 			t.Fatal(err)
 		}

@@ -76,8 +76,7 @@ func (c *Client) sendRequest(ctx context.Context, r *request, message func(id st
 		}
 		if c.conn != nil {
 			defer c.mu.Unlock()
-			c.nextID++
-			id := requestPrefix + strconv.FormatUint(c.nextID, 10)
+			id := requestPrefix + strconv.FormatUint(c.lastID.Add(1), 10)
 			m := message(id)
 			if err := checkSize(m); err != nil {
 				return "", err

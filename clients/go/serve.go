@@ -20,8 +20,8 @@ type Task struct {
 	Body  json.RawMessage
 	Again bool // somebody had it in hand before, perhaps this program
 
-	client *Client
-	cancel context.CancelFunc
+	server *Server
+	ctx    taskContext
 }
 
 // TaskHandler does a task and returns its answer, which is encoded as JSON, or why it
@@ -40,7 +40,7 @@ func (t *Task) Progress(progress any) error {
 	if err := checkSize(m); err != nil {
 		return err
 	}
-	c := t.client
+	c := t.server.client
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conn != nil && c.hands[t.Name] == t {
@@ -62,8 +62,8 @@ type Server struct {
 	err    error
 }
 
-// Serve does the tasks of a queue, one at a time, until Stop. handle runs in a goroutine
-// of its own.
+// Serve does the tasks of a queue, one at a time, until Stop. handle may take its time: it
+// holds up nothing else.
 func (c *Client) Serve(queue string, handle TaskHandler) (*Server, error) {
 	return c.ServeMany(queue, 1, handle)
 }
@@ -81,9 +81,8 @@ func (c *Client) ServeMany(queue string, atOnce int, handle TaskHandler) (*Serve
 	if c.ended {
 		return nil, c.closedError()
 	}
-	c.nextID++
 	s := &Server{
-		client: c, id: taskPrefix + "s" + strconv.FormatUint(c.nextID, 10), queue: queue, atOnce: uint64(atOnce), handle: handle,
+		client: c, id: taskPrefix + "s" + strconv.FormatUint(c.lastID.Add(1), 10), queue: queue, atOnce: uint64(atOnce), handle: handle,
 		done: make(chan struct{}),
 	}
 	c.servers[s.id] = s
@@ -154,26 +153,48 @@ func (c *Client) takeTask(m protocol.Task) {
 	if s == nil || c.hands[m.Task] != nil || c.ended {
 		return // it is given to another server, once the broker knows
 	}
-	ctx, cancel := context.WithTimeout(c.handling, time.Duration(m.Left*float64(time.Second)))
-	t := &Task{Name: m.Task, Queue: m.Queue, From: m.From, Body: m.Body, Again: m.Again, client: c, cancel: cancel}
+	t := &Task{Name: m.Task, Queue: m.Queue, From: m.From, Body: m.Body, Again: m.Again, server: s}
+	t.ctx.parent, t.ctx.deadline = c.handling, time.Now().Add(time.Duration(m.Left*float64(time.Second)))
 	c.hands[m.Task] = t
 	s.inHand++
-	c.working.Go(func() {
-		defer cancel()
-		d, text := t.do(ctx, s.handle)
-		c.answerTask(s, t, d, text)
-	})
+	c.ready = append(c.ready, t)
+	c.callSpare()
 }
 
-// do does a task and words its answer, also as text.
-func (t *Task) do(ctx context.Context, handle TaskHandler) (d *protocol.Done, text []byte) {
-	d = &protocol.Done{Task: t.Name}
-	result, err := handle(ctx, t)
+// callSpare sees to it that a goroutine is on its way while tasks are ready. So no
+// handler waits for another, and quick ones share a few goroutines. mu is held.
+func (c *Client) callSpare() {
+	if len(c.ready) > 0 && !c.spare {
+		c.spare = true
+		c.working.Go(c.work)
+	}
+}
+
+// work does tasks, in their order, until none is ready.
+func (c *Client) work() {
+	c.mu.Lock()
+	for c.spare = false; len(c.ready) > 0; {
+		t := c.ready[0]
+		c.ready[0], c.ready = nil, c.ready[1:]
+		c.callSpare()
+		c.mu.Unlock()
+		text := t.do()
+		c.mu.Lock()
+		c.answerTask(t, text)
+	}
+	c.mu.Unlock()
+}
+
+// do does a task and returns the message that answers it.
+func (t *Task) do() (text []byte) {
+	defer t.ctx.cancel()
+	d := &protocol.Done{Task: t.Name}
+	result, err := t.server.handle(&t.ctx, t)
 	if err == nil {
 		if d.Body, err = encodeBody(result); err != nil {
 			err = fmt.Errorf("the answer cannot be encoded: %w", err)
 		} else {
-			text = protocol.AppendMessage(make([]byte, 0, len(d.Body)+128), d)
+			text = protocol.AppendMessage(roomFor(d), d)
 			if err = checkLength(text); err != nil {
 				err = fmt.Errorf("the answer is too long: %w", err)
 			}
@@ -184,13 +205,22 @@ func (t *Task) do(ctx context.Context, handle TaskHandler) (d *protocol.Done, te
 		d.Body, d.Error = nil, &protocol.TaskError{Message: why[:min(len(why), 4096)]}
 		text = protocol.AppendMessage(nil, d)
 	}
-	return d, text
+	return text
 }
 
-// answerTask sends a task's answer.
-func (c *Client) answerTask(s *Server, t *Task, d *protocol.Done, text []byte) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+// roomFor returns a buffer for an answer. Room for a large body is left to append, which
+// does not clear it first.
+func roomFor(d *protocol.Done) []byte {
+	const around, large = 48, 4 << 10
+	if len(d.Body) >= large {
+		return make([]byte, 0, around+len(d.Task))
+	}
+	return make([]byte, 0, around+len(d.Task)+len(d.Body))
+}
+
+// answerTask sends a task's answer. mu is held.
+func (c *Client) answerTask(t *Task, text []byte) {
+	s := t.server
 	if s.inHand--; s.inHand == 0 && s.idle != nil {
 		close(s.idle)
 	}
@@ -198,15 +228,16 @@ func (c *Client) answerTask(s *Server, t *Task, d *protocol.Done, text []byte) {
 		return // of another connection of an anonymous client
 	}
 	delete(c.hands, t.Name)
-	c.remember(t, d)
+	c.remember(t, text)
 	c.enqueue(text)
 }
 
 // answered is an answer to a task. A broker that is killed may not have passed on what came
 // last: it is said again to the next one.
 type answered struct {
-	message *protocol.Done
-	at      time.Time
+	task string
+	text []byte
+	at   time.Time
 }
 
 // Answers are said again for so long, and so many.
@@ -217,26 +248,27 @@ const (
 )
 
 // remember notes a task's answer. The newest counts of a task that came again. mu is held.
-func (c *Client) remember(t *Task, d *protocol.Done) {
+func (c *Client) remember(t *Task, text []byte) {
 	if t.Again {
 		c.dones = slices.DeleteFunc(c.dones, func(a answered) bool {
-			again := a.message.Task == t.Name
+			again := a.task == t.Name
 			if again {
-				c.doneBytes -= len(a.message.Body)
+				c.doneBytes -= len(a.text)
 			}
 			return again
 		})
 	}
-	c.dones = append(c.dones, answered{d, time.Now()})
-	c.doneBytes += len(d.Body)
-	c.lately()
+	now := time.Now()
+	c.dones = append(c.dones, answered{t.Name, text, now})
+	c.doneBytes += len(text)
+	c.lately(now)
 }
 
 // lately returns what was answered lately. mu is held.
-func (c *Client) lately() []answered {
-	for len(c.dones) > 0 && (time.Since(c.dones[0].at) > sayAgain || len(c.dones) > maxSaid || c.doneBytes > maxSaidBytes) {
-		c.doneBytes -= len(c.dones[0].message.Body)
-		c.dones = c.dones[1:]
+func (c *Client) lately(now time.Time) []answered {
+	for len(c.dones) > 0 && (now.Sub(c.dones[0].at) > sayAgain || len(c.dones) > maxSaid || c.doneBytes > maxSaidBytes) {
+		c.doneBytes -= len(c.dones[0].text)
+		c.dones[0], c.dones = answered{}, c.dones[1:]
 	}
 	return c.dones
 }
@@ -246,7 +278,7 @@ func (c *Client) takeCancelled(conn *connection, m protocol.CancelledTask) error
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if t := c.hands[m.Task]; t != nil {
-		t.cancel()
+		t.ctx.cancel()
 	}
 	return c.current(conn)
 }

@@ -168,7 +168,7 @@ func (c *Client) awaitActive(conn *connection) error {
 	if err != nil {
 		return err
 	}
-	if err := conn.writeAll([][]byte{hello}); err != nil {
+	if err := conn.writeAll([]outgoing{{text: hello}}); err != nil {
 		return err
 	}
 	for {

@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -10,6 +11,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"callboard/subscribe/protocol"
@@ -29,7 +32,7 @@ type Request struct {
 	// TTL is how long it may wait and take. Default 10 s.
 	TTL time.Duration
 	// Key is its lasting name, unique for this client: the same key again, also of a
-	// later process with the same client id, is the same task. Default: a random one.
+	// later process with the same client id, is the same task. Default: one that no other has.
 	Key string
 	// Accepted is called when the task is stored, with how many are before it.
 	// Progress is called with what the server tells of how it comes on. Either is
@@ -41,11 +44,73 @@ type Request struct {
 // asked is a task, or a command with a key, whose answer is awaited.
 type asked struct {
 	key, id  string
-	message  func(id string, left time.Duration) any
+	chosen   bool // the key is the program's
 	deadline time.Time
 	accepted bool
-	request  *Request    // nil: a command
+	queue    string
+	command  *Command    // instead of queue and body
 	answer   chan answer // cap 1
+
+	onAccepted func(ahead int)
+	onProgress func(json.RawMessage)
+
+	// A connection's writer encodes the message, so that a body is not copied to wait.
+	mu     sync.Mutex
+	body   json.RawMessage // may be the program's, until release
+	queued int             // in how many outboxes it waits
+}
+
+// append appends the message that asks for it.
+func (a *asked) append(dst []byte) []byte {
+	left := max(time.Until(a.deadline).Truncate(time.Microsecond), time.Microsecond).Seconds()
+	if a.command != nil {
+		command := *a.command
+		command.ID, command.TTL = a.id, left
+		text, _ := encode(command) // check has seen that it can be
+		return append(dst, text...)
+	}
+	return protocol.AppendMessage(dst, &protocol.Request{ID: a.id, Queue: a.queue, Body: a.body, TTL: &left, Key: a.key})
+}
+
+// check refuses what cannot be sent.
+func (a *asked) check() error {
+	const around, escaped = 128, 6 // bytes beside body and texts; of a byte of those, at most
+	if a.command != nil {
+		if _, err := encode(*a.command); err != nil {
+			return err
+		}
+	} else if len(a.body)+escaped*(len(a.queue)+len(a.key))+around <= protocol.MaxMessage {
+		return nil
+	}
+	const longerTTL = 8 // bytes that it may have when it is written
+	return checkLength(a.append(make([]byte, longerTTL)))
+}
+
+// sendOn has a connection ask for it.
+func (a *asked) sendOn(conn *connection) {
+	if conn != nil {
+		a.mu.Lock()
+		a.queued++
+		a.mu.Unlock()
+		conn.add(outgoing{asked: a})
+	}
+}
+
+// written is append, for the writer that has taken it from its outbox.
+func (a *asked) written(dst []byte) []byte {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.queued--
+	return a.append(dst)
+}
+
+// release lets go of the program's body, which it may change from now on.
+func (a *asked) release() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.queued > 0 {
+		a.body = bytes.Clone(a.body)
+	}
 }
 
 // Request has a program that serves the queue do a task, and returns its answer. It
@@ -57,69 +122,44 @@ func (c *Client) Request(ctx context.Context, r Request) (json.RawMessage, error
 	if err != nil {
 		return nil, fmt.Errorf("callboard: the body of a task: %w", err)
 	}
-	return c.ask(ctx, &asked{
-		key: r.Key, request: &r, deadline: deadlineOf(r.TTL),
-		message: func(id string, left time.Duration) any {
-			ttl := left.Seconds()
-			return &protocol.Request{ID: id, Queue: r.Queue, Body: body, TTL: &ttl, Key: r.Key}
-		},
-	}, func(key string) { r.Key = key })
-}
-
-func deadlineOf(ttl time.Duration) time.Time {
-	if ttl <= 0 {
-		ttl = defaultTTL
-	}
-	return time.Now().Add(ttl)
+	return c.ask(ctx, &asked{key: r.Key, queue: r.Queue, body: body, onAccepted: r.Accepted, onProgress: r.Progress}, r.TTL)
 }
 
 // commandOnce sends a command with a key: it is carried out once, whatever becomes of
 // connections and brokers meanwhile.
 func (c *Client) commandOnce(ctx context.Context, command Command) (json.RawMessage, error) {
-	return c.ask(ctx, &asked{
-		key: command.Key, deadline: deadlineOf(time.Duration(command.TTL * float64(time.Second))),
-		message: func(id string, left time.Duration) any {
-			command.ID, command.TTL = id, left.Seconds()
-			return command
-		},
-	}, nil)
+	return c.ask(ctx, &asked{key: command.Key, command: &command}, time.Duration(command.TTL*float64(time.Second)))
 }
 
 // ask asks for a task or a command, and waits for its answer.
-func (c *Client) ask(ctx context.Context, a *asked, name func(key string)) (json.RawMessage, error) {
-	if a.key == "" {
-		a.key = randomKey()
-		name(a.key)
+func (c *Client) ask(ctx context.Context, a *asked, ttl time.Duration) (json.RawMessage, error) {
+	if ttl <= 0 {
+		ttl = defaultTTL
 	}
-	a.answer = make(chan answer, 1)
-	if err := c.begins(a); err != nil {
+	if err := c.begins(a, ttl); err != nil {
 		return nil, err
 	}
-	late := time.NewTimer(time.Until(a.deadline) + graceTTL)
-	defer late.Stop()
+	defer a.release()
 	select {
 	case got := <-a.answer:
 		return got.result, got.err
 	case <-ctx.Done():
+		c.mu.Lock()
+		defer c.mu.Unlock()
 		c.giveUpTask(a)
 		return nil, fmt.Errorf("callboard: waiting for the answer to a task: %w", ctx.Err())
-	case <-late.C:
-		c.giveUpTask(a)
-		return nil, &Error{ID: a.id, Code: protocol.Unavailable, Message: "no broker has answered in time; the task may have been done"}
 	}
 }
 
 // begins notes that a task is asked for, and says so to the broker if there is one.
-func (c *Client) begins(a *asked) error {
-	c.mu.Lock()
-	c.nextID++
-	a.id = taskPrefix + strconv.FormatUint(c.nextID, 10)
-	c.mu.Unlock()
-	text, err := encode(a.message(a.id, time.Until(a.deadline))) // others have the lock meanwhile
-	if err == nil {
-		err = checkLength(text)
+func (c *Client) begins(a *asked, ttl time.Duration) error {
+	var digits [20]byte
+	number := strconv.AppendUint(digits[:0], c.lastID.Add(1), 10)
+	a.id, a.deadline, a.answer = taskPrefix+string(number), time.Now().Add(ttl), make(chan answer, 1)
+	if a.chosen = a.key != ""; !a.chosen {
+		a.key = c.keyPrefix + string(number)
 	}
-	if err != nil {
+	if err := a.check(); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -130,15 +170,57 @@ func (c *Client) begins(a *asked) error {
 	case c.asked[a.key] != nil:
 		return &Error{Code: protocol.Conflict, Message: fmt.Sprintf("the answer to the task %q is awaited already", a.key)}
 	}
-	c.asked[a.key], c.askedByID[a.id] = a, a
-	delete(c.cancels, a.key)
-	switch {
-	case !c.config.Anonymous:
-		c.enqueue(text)
-	case c.conn != nil: // over another connection it is another client, which would ask a second time
-		c.conn.enqueue(text)
+	if c.asked[a.key] = a; a.chosen {
+		c.askedByID[a.id] = a
+		delete(c.cancels, a.key)
+	}
+	c.watchOverdue(a.deadline.Add(graceTTL))
+	a.sendOn(c.conn)
+	if !c.config.Anonymous { // else it is another client over another connection, which would ask a second time
+		a.sendOn(c.next)
 	}
 	return nil
+}
+
+// askedOf returns what was asked for under an id; nil if nothing waits. mu is held.
+func (c *Client) askedOf(id string) *asked {
+	if number, is := strings.CutPrefix(id, taskPrefix); is && c.asked[c.keyPrefix+number] != nil {
+		return c.asked[c.keyPrefix+number]
+	}
+	return c.askedByID[id]
+}
+
+// watchOverdue has giveUpOverdue called at a time, or before. One timer does for all
+// tasks. mu is held.
+func (c *Client) watchOverdue(at time.Time) {
+	switch {
+	case c.overdue == nil:
+		c.overdue = time.AfterFunc(time.Until(at), c.giveUpOverdue)
+	case c.overdueAt.IsZero() || at.Before(c.overdueAt):
+		c.overdue.Reset(time.Until(at))
+	default:
+		return
+	}
+	c.overdueAt = at
+}
+
+// overdueEach is how often giveUpOverdue looks at all tasks, at most.
+const overdueEach = 100 * time.Millisecond
+
+// giveUpOverdue answers the tasks that no broker has answered in time.
+func (c *Client) giveUpOverdue() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.overdueAt = time.Time{}
+	now := time.Now()
+	for _, a := range c.asked {
+		if left := a.deadline.Add(graceTTL).Sub(now); left > 0 {
+			c.watchOverdue(now.Add(max(left, overdueEach)))
+			continue
+		}
+		c.giveUpTask(a)
+		a.answer <- answer{err: &Error{ID: a.id, Code: protocol.Unavailable, Message: "no broker has answered in time; the task may have been done"}}
+	}
 }
 
 // enqueue sends a message over the connections that there are. mu is held.
@@ -153,18 +235,14 @@ func (c *Client) enqueue(text []byte) {
 // taskPrefix begins the ids of tasks that are asked for, and of queues that are served.
 const taskPrefix = "~t"
 
-func (c *Client) sayAsked(conn *connection, a *asked) {
-	if left := time.Until(a.deadline); conn != nil && left > 0 {
-		conn.send(a.message(a.id, left)) // its size was checked
-	}
-}
-
 // forgetAsked ends the waiting for a task. mu is held.
 func (c *Client) forgetAsked(a *asked) {
 	if c.asked[a.key] == a {
 		delete(c.asked, a.key)
 	}
-	delete(c.askedByID, a.id)
+	if a.chosen {
+		delete(c.askedByID, a.id)
+	}
 }
 
 // maxCancels bounds the tasks whose cancelling is remembered.
@@ -172,10 +250,8 @@ const maxCancels = 1000
 
 // giveUpTask has a task cancelled whose answer nobody waits for. A connection may be
 // lost before the broker has heard of it: it is said behind each hello until there is
-// an answer, or the task's time is over.
+// an answer, or the task's time is over. mu is held.
 func (c *Client) giveUpTask(a *asked) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	if c.asked[a.key] != a {
 		return
 	}
@@ -194,7 +270,7 @@ func (c *Client) giveUpTask(a *asked) {
 func (c *Client) takeAnswer(conn *connection, r *reply) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	conn.enqueueLater(protocol.AppendMessage(make([]byte, 0, len(r.Key)+24), &protocol.Ack{Key: r.Key}))
+	conn.enqueueLater(protocol.AppendMessage(make([]byte, 0, len(r.Key)+24), &protocol.Ack{Key: r.Key}), len(r.Result))
 	delete(c.cancels, r.Key)
 	a := c.asked[r.Key]
 	if a == nil {
@@ -218,8 +294,8 @@ func (c *Client) takeAccepted(conn *connection, m protocol.Accepted) error {
 	}
 	err := c.current(conn)
 	c.mu.Unlock()
-	if fresh && a.request != nil && a.request.Accepted != nil {
-		a.request.Accepted(int(min(m.Ahead, math.MaxInt32)))
+	if fresh && a.onAccepted != nil {
+		a.onAccepted(int(min(m.Ahead, math.MaxInt32)))
 	}
 	return err
 }
@@ -228,8 +304,8 @@ func (c *Client) takeProgress(conn *connection, m protocol.Progress) error {
 	c.mu.Lock()
 	a := c.asked[m.Key]
 	c.mu.Unlock()
-	if a != nil && a.request != nil && a.request.Progress != nil {
-		a.request.Progress(m.Progress)
+	if a != nil && a.onProgress != nil {
+		a.onProgress(m.Progress)
 	}
 	return nil
 }
@@ -243,8 +319,8 @@ func (c *Client) tasksOf() (words []string) {
 		}
 	}
 	served := sortedKeys(c.hands)
-	for _, d := range c.lately() {
-		served = append(served, d.message.Task)
+	for _, d := range c.lately(time.Now()) {
+		served = append(served, d.task)
 	}
 	slices.Sort(served)
 	return append(words, slices.Compact(served)...)
@@ -255,8 +331,8 @@ func (c *Client) tasksOf() (words []string) {
 // is held.
 func (c *Client) sayTasks(conn *connection) {
 	if !c.config.Anonymous {
-		for _, d := range c.lately() {
-			conn.send(d.message)
+		for _, d := range c.lately(time.Now()) {
+			conn.enqueue(d.text)
 		}
 	}
 	for _, id := range sortedKeys(c.servers) {
@@ -274,8 +350,8 @@ func (c *Client) sayTasks(conn *connection) {
 // sayUnaccepted asks for what was not accepted. mu is held.
 func (c *Client) sayUnaccepted(conn *connection) {
 	for _, key := range sortedKeys(c.asked) {
-		if a := c.asked[key]; !a.accepted {
-			c.sayAsked(conn, a)
+		if a := c.asked[key]; !a.accepted && time.Now().Before(a.deadline) {
+			a.sendOn(conn)
 		}
 	}
 }
@@ -292,7 +368,7 @@ func (c *Client) loseTasks() {
 		a.answer <- answer{err: ErrLost}
 	}
 	for _, t := range c.hands {
-		t.cancel()
+		t.ctx.cancel()
 	}
 	clear(c.hands)
 	c.dones, c.doneBytes = nil, 0

@@ -7,10 +7,10 @@ import (
 )
 
 // readBuffer is how much is read from a connection at a time, in bytes.
-const readBuffer = 16 << 10
+const readBuffer = 64 << 10
 
 // maxFrame is the payload of a frame, in bytes; a larger message takes several.
-const maxFrame = 16 << 10
+const maxFrame = 128 << 10
 
 // maxTogether is how much is written at a time, in bytes.
 const maxTogether = 64 << 10
@@ -23,9 +23,21 @@ type together struct {
 	waits   bool
 	waiting []byte
 	by      time.Time // until when that is to be written
+
+	within time.Duration // of the reader: the next read sets its deadline so far off; 0: it leaves it
 }
 
 func newTogether(c net.Conn) *together { return &together{Conn: c} }
+
+// Read reads the connection. Messages that have arrived together need no deadline between
+// them, so it is set here.
+func (t *together) Read(b []byte) (int, error) {
+	if t.within > 0 {
+		_ = t.Conn.SetReadDeadline(time.Now().Add(t.within)) // a closed connection says so when read from
+		t.within = 0
+	}
+	return t.Conn.Read(b)
+}
 
 // Write writes b, or keeps it for end.
 func (t *together) Write(b []byte) (int, error) {
