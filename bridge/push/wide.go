@@ -2,7 +2,6 @@ package push
 
 import (
 	"bufio"
-	"encoding/json"
 	"net"
 	"sync"
 
@@ -24,29 +23,12 @@ var wideReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, wi
 
 // carries looks at a message that goes over the connection, either way.
 func (c *rawConn) carries(m any) {
-	if bodySize(m) < wideFrom || c.wide.Swap(true) {
+	if len(protocol.Body(m)) < wideFrom || c.wide.Swap(true) {
 		return
 	}
 	if tcp, ok := deadline.Unwrap(c.Conn).(*net.TCPConn); ok {
 		_ = tcp.SetWriteBuffer(wideSendBuffer) // it costs speed only
 	}
-}
-
-// bodySize returns the bytes of the body of a message of a task; 0 of other messages.
-func bodySize(m any) int {
-	switch m := m.(type) {
-	case *protocol.Request:
-		return len(m.Body)
-	case *protocol.Task:
-		return len(m.Body)
-	case *protocol.Done:
-		return len(m.Body)
-	case *protocol.Reply:
-		if result, is := m.Result.(*json.RawMessage); is {
-			return len(*result)
-		}
-	}
-	return 0
 }
 
 // fitBuffer exchanges the reader's buffer, which is empty, if the connection has become

@@ -94,7 +94,7 @@ type scratch struct {
 	frames  []byte
 	payload []byte    // of the message that is to be compressed
 	deflate *deflater // nil: messages go out as they are
-	gather  bool      // the last message may be left in parts
+	gather  bool      // the last message may be left in parts; a large one is in any case
 	binary  bool      // the message that has begun is
 	from    int       // where it begins in frames
 	shared  []byte    // comes behind frames, and then
@@ -145,7 +145,7 @@ func (s *scratch) End(payload []byte) {
 
 // EndWith implements attach.Messages.
 func (s *scratch) EndWith(payload, shared, tail []byte) {
-	if !s.gather || s.deflate != nil {
+	if !s.gather && len(shared) < flushAt || s.deflate != nil {
 		s.End(append(append(payload, shared...), tail...))
 		return
 	}
@@ -224,7 +224,7 @@ func (s *session) writeBatch(b batch) error {
 	from, items, m := 0, b.items(), s.server.metrics
 	for i := range items {
 		s.say(buf, &items[i])
-		if len(buf.frames) >= flushAt {
+		if buf.length() >= flushAt {
 			if err := s.flush(buf, items[from:i+1]); err != nil {
 				return err
 			}
@@ -233,6 +233,7 @@ func (s *session) writeBatch(b batch) error {
 	}
 	if b.heartbeat != nil {
 		s.speaker.Send(buf, b.heartbeat)
+		buf.join()
 		m.sent.Of(protocol.OpHeartbeat).Inc()
 	}
 	if b.pong != nil {
@@ -260,9 +261,14 @@ func (s *session) say(to *scratch, it *item) {
 // flush writes the frames, which hold these items, and accounts for them.
 func (s *session) flush(buf *scratch, items []item) error {
 	m, now := s.server.metrics, time.Now()
-	if len(buf.frames) > 0 { // a dialect may have nothing to say of what it is told
+	parts, length := [...][]byte{buf.frames, buf.shared, buf.tail}, buf.length()
+	buf.frames, buf.shared, buf.tail = buf.frames[:0], nil, nil
+	for _, part := range parts {
+		if len(part) == 0 { // a dialect may have nothing to say of what it is told
+			continue
+		}
 		began := now
-		err := s.raw.writeAll(buf.frames, s.server.config.StallTimeout)
+		err := s.raw.writeAll(part, s.server.config.StallTimeout)
 		if now = time.Now(); now.Sub(began) > stallFrom {
 			m.stalls.Inc()
 		}
@@ -270,8 +276,7 @@ func (s *session) flush(buf *scratch, items []item) error {
 			return err
 		}
 	}
-	m.sentBytes.Add(len(buf.frames))
-	buf.frames = buf.frames[:0]
+	m.sentBytes.Add(length)
 	notifications, replies := 0, 0
 	for i := range items {
 		it := &items[i]

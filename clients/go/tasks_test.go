@@ -185,3 +185,34 @@ func TestServerGoes(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestLargeBodies: bodies of any size come back as they were, several at a time, in each
+// encoding.
+func TestLargeBodies(t *testing.T) {
+	url := startBroker(t)
+	for name, config := range map[string]callboard.Config{"json": {}, "cbor": {CBOR: true}, "deflated": {Compression: true}} {
+		config.Brokers, config.Handle = []string{url}, func(callboard.Event) {}
+		c, err := callboard.Dial(t.Context(), config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if _, err := c.ServeMany(name, 8, func(_ context.Context, task *callboard.Task) (any, error) { return task.Body, nil }); err != nil {
+			t.Fatal(err)
+		}
+		var asking sync.WaitGroup
+		for _, size := range []int{8, 3 << 10, 64<<10 - 8, 64 << 10, 8, 200 << 10, protocol.MaxMessage - 4<<10, 8} {
+			asking.Go(func() {
+				body := `"` + strings.Repeat("abcdeé.", size/8) + `"`
+				answer, err := c.Request(t.Context(), callboard.Request{Queue: name, Body: json.RawMessage(body), TTL: time.Minute})
+				if string(answer) != body {
+					t.Errorf("%s, %d bytes: %d came back: %v", name, len(body), len(answer), err)
+				}
+			})
+		}
+		asking.Wait()
+		if _, err := c.Request(t.Context(), callboard.Request{Queue: name, Body: strings.Repeat("x", protocol.MaxMessage)}); err == nil || !strings.Contains(err.Error(), "the limit is") {
+			t.Errorf("%s, too large: %v", name, err)
+		}
+	}
+}

@@ -20,13 +20,18 @@ func Decode(data []byte) (any, *Invalid) {
 	if !utf8.Valid(data) {
 		return nil, &Invalid{Code: BadMessage, Message: "the message is not UTF-8"}
 	}
+	return DecodeUTF8(data)
+}
+
+// DecodeUTF8 is Decode of a text that is known to be UTF-8.
+func DecodeUTF8(data []byte) (any, *Invalid) {
 	if m := decodeOften(data); m != nil && check(m) == nil {
 		return m, nil
 	}
 	return decode(data)
 }
 
-// decode is Decode of any message that is UTF-8.
+// decode is DecodeUTF8 of any message.
 func decode(data []byte) (any, *Invalid) {
 	o, problem := readObject(data, "")
 	if problem != nil {

@@ -239,3 +239,37 @@ func (o *object) taskMessage(op string) (any, *Invalid) {
 	}
 	return nil, nil
 }
+
+// Body returns the body of a request, a task, a done or a task's reply; nil of all else.
+func Body(m any) []byte {
+	switch m := m.(type) {
+	case *Request:
+		return m.Body
+	case *Task:
+		return m.Body
+	case *Done:
+		return m.Body
+	case *Reply:
+		if result, is := m.Result.(*json.RawMessage); is && result != nil {
+			return *result
+		}
+	}
+	return nil
+}
+
+// AppendMessageHead appends a task or a reply that has a Body up to that, which then comes last:
+// what remains to be appended is the body and a closing brace.
+func AppendMessageHead(dst []byte, m any) []byte {
+	name := `,"body":`
+	switch m := m.(type) {
+	case *Task:
+		bare := *m
+		bare.Body = nil
+		dst = AppendMessage(dst, &bare)
+	case *Reply:
+		bare := *m
+		bare.Result, name = nil, `,"result":`
+		dst = AppendMessage(dst, &bare)
+	}
+	return append(dst[:len(dst)-1], name...)
+}

@@ -75,8 +75,12 @@ func (c *client) decode(binary bool, message []byte) (m any, text []byte, proble
 		}
 	}
 	invalid := protocol.Guard(text, c.dialect.maxSubscriptions)
-	if invalid == nil {
+	switch {
+	case invalid != nil:
+	case binary:
 		m, invalid = protocol.Decode(text)
+	default: // the session has looked at the encoding of a text frame
+		m, invalid = protocol.DecodeUTF8(text)
 	}
 	if invalid != nil {
 		return nil, text, &protocol.Problem{ID: invalid.ID, Code: invalid.Code, Message: invalid.Error()}
@@ -147,7 +151,7 @@ func (c *client) replyTo(id string) attach.Answer {
 	}
 }
 
-// behind is what comes behind the reading of a notification.
+// behind is what comes behind the reading of a notification, or a large body.
 var behind = []byte("}")
 
 // Notify sends a notification: a head of its own and the reading's shared bytes.
@@ -165,10 +169,17 @@ func (c *client) Notify(to attach.Messages, n *protocol.Notify) {
 	}
 }
 
+// largeBody is from how many bytes on the body of a task need not be copied.
+const largeBody = 64 << 10
+
 // Send sends any other message.
 func (c *client) Send(to attach.Messages, m any) {
 	if !c.cbor {
-		to.End(protocol.AppendMessage(to.Begin(false), m))
+		if body := protocol.Body(m); len(body) >= largeBody {
+			to.EndWith(protocol.AppendMessageHead(to.Begin(false), m), protocol.JSON(body), behind)
+		} else {
+			to.End(protocol.AppendMessage(to.Begin(false), m))
+		}
 		return
 	}
 	text, b := c.dialect.text(), to.Begin(true)

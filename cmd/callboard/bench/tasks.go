@@ -40,7 +40,7 @@ use them: each request is a goroutine that waits for its answer. Parts:
   large         20 requests at once of 1 MiB, less 4 KiB for what is around them
   order         1,000 requests over one connection, none waiting for another's answer,
                 by the protocols' own messages: does the server get them in order?
-  hang          servers that take 1 ms for a task, with and without one more that
+  hang          four servers that answer at once, with and without one more that
                 never answers: what becomes of the others' tasks?
 
 Each system has each case so many times, in turn with the others and in another order

@@ -104,7 +104,7 @@ const hangSuffix = "-hang"
 const (
 	hangServers  = 4
 	hangCallers  = 4
-	hangRequests = 4000
+	hangRequests = 10_000
 )
 
 // measureHang compares what others' tasks take while one server of their queue hangs
