@@ -55,8 +55,10 @@ func (s *schedule) behind(p *client) bool {
 	return false
 }
 
-// priceOfRoam is what it costs at best to roam to y.
-func (s *schedule) priceOfRoam(p *client, y int) (price messages) {
+// priceOfRoam is what it costs at best to roam to y. At an edge where a subscription of the
+// client has ended, subscribes may go so many hops beyond their junctions: that edge need
+// not know whether the source has heard of what has begun since (resumeFar).
+func (s *schedule) priceOfRoam(p *client, y int) (price messages, beyond uint64) {
 	for _, word := range sortedKeys(p.nums) {
 		k := p.key(word)
 		path, chain := s.path(y, s.index(k.Source)), s.chain(k)
@@ -64,17 +66,21 @@ func (s *schedule) priceOfRoam(p *client, y int) (price messages) {
 		toNew := slices.Index(path, junction)
 		toOld := len(chain) - 1 - slices.Index(chain, junction)
 		price.subscribe += uint64(toNew)
+		if slices.Contains(p.endedAt, y) {
+			beyond += uint64(len(path) - 1 - toNew)
+		}
 		price.fetch += uint64(toOld)
 		price.replay += uint64(toOld)
 		if t := s.truth[k]; t != nil && t.last > p.nums[word] {
 			price.replay += uint64(toNew)
 		}
 	}
-	return price
+	return price, beyond
 }
 
-// quiet makes a change. In a calm schedule it costs exactly that.
-func (s *schedule) quiet(what string, change func(), price messages) {
+// quiet makes a change. In a calm schedule it costs exactly that, but for subscribes
+// that may go beyond.
+func (s *schedule) quiet(what string, change func(), price messages, beyond uint64) {
 	if !s.calm || s.away > 0 {
 		change()
 		return
@@ -86,6 +92,9 @@ func (s *schedule) quiet(what string, change func(), price messages) {
 	cost := messages{
 		after.subscribe - before.subscribe, after.fetch - before.fetch, after.replay - before.replay, after.unsubscribe - before.unsubscribe,
 		after.gone - before.gone, after.broken - before.broken, after.head - before.head, after.refresh - before.refresh, 0,
+	}
+	if cost.subscribe > price.subscribe && cost.subscribe <= price.subscribe+beyond {
+		price.subscribe = cost.subscribe
 	}
 	if cost != price {
 		failf("a %s cost %+v, at best it is %+v", what, cost, price)

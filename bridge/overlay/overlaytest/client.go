@@ -28,6 +28,7 @@ type client struct {
 	doubtful   bool              // that one was lost, which may have had a welcome: before anything is changed hello is said again
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
+	endedAt    []int                   // the edges at which it has unsubscribed
 	nums       map[string]uint64       // by source, the last number that was processed
 	lives      map[string]notified     // by source, the last notification that was processed
 	lazy       bool                    // it acknowledges late
@@ -87,6 +88,9 @@ func (a *asked) isFor(g given, s *overlay.Subscription) bool {
 	return slices.Contains(a.versions, s) && g.set.Compare(a.since) >= 0
 }
 
+// otherToken is whose programs intrude.
+const otherToken = "other"
+
 // observe learns the truth from what a broker stores.
 func (c *cluster) observe(i int, r overlay.Record) {
 	keys := c.keyOf[i]
@@ -108,7 +112,9 @@ func (c *cluster) observe(i int, r overlay.Record) {
 	case *overlay.EntryRecord:
 		keys[r.Handle] = r.Key
 		if r.Key.Source == brokerName(i) {
-			if last := c.epochs[r.Key]; last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] {
+			// An intruder resumes sessions that it has ended itself, with attachments at random.
+			owner, _ := overlay.ClientOf(r.Key.Client)
+			if last := c.epochs[r.Key]; last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] && owner != otherToken {
 				failf("%s: an older set comes back to %s: %s after %s", brokerName(i), describeKey(r.Key), describeEpoch(r.Epoch), describeEpoch(last))
 			}
 			if c.truth[r.Key] == nil && !c.lost[r.Key.Source] {
@@ -400,6 +406,7 @@ func (p *client) update(id string, every int) {
 
 func (p *client) unsubscribe(id string) {
 	delete(p.subs, id)
+	p.endedAt = append(p.endedAt, p.at)
 	p.changes.begin(id)
 	if len(p.subs) == 0 { // nothing is told of robots any more
 		p.processed, p.written, p.had = newStates(), newStates(), map[string]int{}

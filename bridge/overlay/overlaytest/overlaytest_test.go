@@ -232,17 +232,17 @@ func TestHardSeeds(t *testing.T) {
 		Config
 		seeds []uint64
 	}{
-		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155}},
+		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155, 207438}},
 		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785, 115967}},
-		{Config{Kind: Absent}, []uint64{2433, 13730}},
-		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129}},
+		{Config{Kind: Absent}, []uint64{2433, 13730, 215172}},
+		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129, 232204, 232977}},
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825}},
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734}},
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692}},
-		{Config{Kind: Anew}, []uint64{16021, 20374, 146417}},
+		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442}},

@@ -413,7 +413,8 @@ func (s *schedule) act(p *client) {
 		if !s.quietNow(p) {
 			roam()
 		} else {
-			s.quiet("roam", roam, s.priceOfRoam(p, y))
+			price, beyond := s.priceOfRoam(p, y)
+			s.quiet("roam", roam, price, beyond)
 		}
 	case u < 80 || len(p.subs) == 0:
 		s.quietSubscribe(p)
@@ -425,9 +426,9 @@ func (s *schedule) act(p *client) {
 			if every == len(p.subs[id].sub.Condition) {
 				price = messages{}
 			}
-			s.quiet("update", func() { p.update(id, every) }, price)
+			s.quiet("update", func() { p.update(id, every) }, price, 0)
 		} else {
-			s.quiet("unsubscribe", func() { p.unsubscribe(id) }, price)
+			s.quiet("unsubscribe", func() { p.unsubscribe(id) }, price, 0)
 		}
 	}
 }
@@ -588,9 +589,6 @@ func (s *schedule) crash(x int) {
 		}
 	}
 }
-
-// otherToken is whose programs intrude.
-const otherToken = "other"
 
 // intrude says hello with the client's id, session and numbers in another token's
 // name. It gets nothing of the client's, and the client goes on.
