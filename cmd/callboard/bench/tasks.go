@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
@@ -53,7 +54,7 @@ measured alone`,
 		},
 		Parameters: []Parameter{
 			{"only", "`PART` to measure: callers, bodies, crowd, large, order or hang (default all)", ""},
-			{"rounds", "`N` of turns that each system has in each case", 5},
+			{"rounds", "`N` of turns that each system has in each case; in crowd and hang a third", 21},
 			{"crowd", "`N` of requests at once in the part crowd", 50_000},
 		},
 		Run: func(ctx context.Context, v Values, report func(Result)) error {
@@ -168,14 +169,18 @@ func measureTasks(ctx context.Context, v Values, start startTasks, report func(R
 	if err != nil {
 		return err
 	}
-	known := false
+	known, long := false, (v.Int("rounds")+2)/3 // long: rounds of what takes long
 	for _, part := range taskParts(v) {
 		if only != "" && only != part.name {
 			continue
 		}
 		known = true
 		for _, c := range part.cases {
-			if err := c.measure(ctx, all, v.Int("rounds"), report); err != nil {
+			rounds := v.Int("rounds")
+			if part.name == "crowd" {
+				rounds = long
+			}
+			if err := c.measure(ctx, all, rounds, report); err != nil {
 				return fmt.Errorf("%s: %w", c, err)
 			}
 		}
@@ -188,7 +193,7 @@ func measureTasks(ctx context.Context, v Values, start startTasks, report func(R
 	}
 	if only == "" || only == "hang" {
 		known = true
-		if err := measureHang(ctx, all, v.Int("rounds"), report); err != nil {
+		if err := measureHang(ctx, all, long, report); err != nil {
 			return err
 		}
 	}
@@ -214,9 +219,10 @@ func (c taskCase) measure(ctx context.Context, all []namedSystem, rounds int, re
 	for i := range bodies {
 		bodies[i] = c.body(i)
 	}
+	order := rand.New(rand.NewPCG(uint64(c.requests), uint64(c.size)))
 	for round := range rounds + 1 {
-		for i := range all {
-			at := (i + round) % len(all)
+		// At random: what a system leaves behind (garbage, a commit) must not always meet the same one.
+		for _, at := range order.Perm(len(all)) {
 			t, err := c.run(ctx, all[at], bodies)
 			if err != nil {
 				return fmt.Errorf("%s: %w", all[at].name, err)
