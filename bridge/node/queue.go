@@ -22,6 +22,7 @@ type queue[T any] struct {
 	hard int // above it offer refuses
 
 	bytes    int // of what was offered and waits
+	bodies   int // bytes of tasks' bodies that wait
 	maxBytes int // above it offer refuses; 0: no limit
 }
 
@@ -55,22 +56,30 @@ func (q *queue[T]) must(in T) {
 	q.signal()
 }
 
+// maxBodies is how many bytes of tasks' bodies may wait: no limit counts them yet.
+const maxBodies = 16 << 20
+
 // post puts an input in as soon as there is room. It fails when ctx ends or
 // the queue is closed.
-func (q *queue[T]) post(ctx context.Context, in T) error {
+func (q *queue[T]) post(ctx context.Context, in T) error { return q.postBody(ctx, in, 0) }
+
+// postBody is post of an input with a body of so many bytes. It waits while maxBodies do.
+func (q *queue[T]) postBody(ctx context.Context, in T, bytes int) error {
 	for {
 		q.mu.Lock()
 		if q.closed {
 			q.mu.Unlock()
 			return errStopped
 		}
-		if len(q.waiting) < q.soft {
+		if len(q.waiting) < q.soft && (bytes == 0 || q.bodies < maxBodies) {
+			q.bodies += bytes
 			q.waiting = append(q.waiting, in)
 			q.mu.Unlock()
 			q.signal()
 			return nil
 		}
 		room := q.room
+		q.watched = true
 		q.mu.Unlock()
 		select {
 		case <-room:
@@ -86,7 +95,7 @@ func (q *queue[T]) take(spent []T) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	taken := q.waiting
-	q.waiting, q.bytes = spent[:0], 0
+	q.waiting, q.bytes, q.bodies = spent[:0], 0, 0
 	if len(taken) >= q.soft || q.watched {
 		q.watched = false
 		close(q.room)

@@ -95,3 +95,21 @@ func TestSetAt(t *testing.T) {
 		}
 	}
 }
+
+// Bodies wait for room by their bytes; what has none goes by.
+func TestQueueOfBodies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newQueue[int](10, 10)
+		for _, bytes := range []int{maxBodies, 0} {
+			if err := q.postBody(t.Context(), bytes, bytes); err != nil {
+				t.Fatal(err)
+			}
+		}
+		go q.postBody(t.Context(), 1, 1)
+		for _, want := range []int{2, 1} {
+			if synctest.Wait(); len(q.take(nil)) != want {
+				t.Errorf("expected %d to wait", want)
+			}
+		}
+	})
+}
