@@ -207,7 +207,7 @@ var errStalled = errors.New("the client does not read")
 // writeAll writes b. It may take long as long as it makes progress: it fails
 // when the client has taken nothing at all for stall.
 func (c *rawConn) writeAll(b []byte, stall time.Duration) error {
-	if c.socket != nil && !c.secure && len(b) <= flushAt { // more would hold the processor for long
+	if c.socket != nil && !c.secure && len(b) < 2*flushAt { // more would hold the processor for long
 		n := deadline.WriteNow(c.socket, b)
 		c.written.Add(int64(n))
 		b = b[n:]
