@@ -55,9 +55,9 @@ func (s *schedule) behind(p *client) bool {
 	return false
 }
 
-// priceOfRoam is what it costs at best to roam to y. At an edge where a subscription of the
-// client has ended, subscribes may go so many hops beyond their junctions: that edge need
-// not know whether the source has heard of what has begun since (resumeFar).
+// priceOfRoam is what it costs at best to roam to y. If the client comes back there, and a
+// subscription of it has ended, subscribes may go so many hops beyond their junctions: that edge
+// need not know whether the source has heard of what has begun since (resumeFar).
 func (s *schedule) priceOfRoam(p *client, y int) (price messages, beyond uint64) {
 	for _, word := range sortedKeys(p.nums) {
 		k := p.key(word)
@@ -66,7 +66,7 @@ func (s *schedule) priceOfRoam(p *client, y int) (price messages, beyond uint64)
 		toNew := slices.Index(path, junction)
 		toOld := len(chain) - 1 - slices.Index(chain, junction)
 		price.subscribe += uint64(toNew)
-		if slices.Contains(p.endedAt, y) {
+		if p.hasEnded && slices.Contains(p.edges, y) {
 			beyond += uint64(len(path) - 1 - toNew)
 		}
 		price.fetch += uint64(toOld)

@@ -28,7 +28,8 @@ type client struct {
 	doubtful   bool              // that one was lost, which may have had a welcome: before anything is changed hello is said again
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
-	endedAt    []int                   // the edges at which it has unsubscribed
+	hasEnded   bool                    // it has unsubscribed something
+	edges      []int                   // at which it has been
 	nums       map[string]uint64       // by source, the last number that was processed
 	lives      map[string]notified     // by source, the last notification that was processed
 	lazy       bool                    // it acknowledges late
@@ -201,6 +202,7 @@ func (p *client) attach(y int) {
 	if p.anonymous {
 		p.changes.states, p.changes.lost = nil, false
 	}
+	p.edges = append(p.edges, y)
 	p.at, p.wire, p.acked = y, maps.Clone(p.nums), map[string]uint64{}
 	p.answers, p.doubtful, p.again = nil, false, false
 	p.conn = p.newConn()
@@ -245,6 +247,7 @@ func (p *client) replace(welcome any) {
 	next := p.next
 	p.next = nil
 	p.detach()
+	p.edges = append(p.edges, next.at)
 	p.conn, p.at, p.wire, p.queue, p.acked = next.conn, next.at, next.wire, next.queue, map[string]uint64{}
 	p.answers = nil
 	p.take(welcome)
@@ -406,7 +409,7 @@ func (p *client) update(id string, every int) {
 
 func (p *client) unsubscribe(id string) {
 	delete(p.subs, id)
-	p.endedAt = append(p.endedAt, p.at)
+	p.hasEnded = true
 	p.changes.begin(id)
 	if len(p.subs) == 0 { // nothing is told of robots any more
 		p.processed, p.written, p.had = newStates(), newStates(), map[string]int{}
