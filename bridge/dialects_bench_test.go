@@ -259,6 +259,7 @@ type arrival struct {
 func (d *dialectLoad) read(ws *websocket.Conn, to chan<- arrival) {
 	defer close(to)
 	for {
+		ws.SetReadDeadline(time.Now().Add(30 * time.Second)) // a real rosbridge is silent about what it refuses
 		_, m, err := ws.ReadMessage()
 		if err != nil {
 			return

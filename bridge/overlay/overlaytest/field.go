@@ -247,6 +247,9 @@ func (f *field) next() {
 		}
 		f.events.add(f.now+overlay.Instant(f.Interval), eventRead, e.who, nil)
 	case eventLook:
+		if f.Stop != nil && f.Stop() {
+			failf("it was stopped")
+		}
 		f.move()
 		f.look()
 		f.events.add(f.now+look, eventLook, 0, nil)
@@ -389,9 +392,6 @@ func (f *field) read(i int) {
 
 func (f *field) arrived(to int, m *overlay.Notify) {
 	f.result.Notifications++
-	if f.Stop != nil && f.result.Notifications%10_000 == 0 && f.Stop() {
-		f.Until = 0
-	}
 	p := f.pubs[int(m.Reading.Time)]
 	if p == nil || f.ended {
 		return

@@ -32,3 +32,11 @@ func TestField(t *testing.T) {
 		}
 	}
 }
+
+// TestFieldStops: it ends when it is told to, whether notifications come or not.
+func TestFieldStops(t *testing.T) {
+	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
+	if _, err := Wander(w); err == nil {
+		t.Error("it ran to its end")
+	}
+}

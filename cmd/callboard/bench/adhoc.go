@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -74,7 +75,7 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 		name := fmt.Sprintf("%d brokers, degree %.3g, links live %.3g s", c.Brokers, c.Degree, float64(c.Life)/float64(overlay.Second))
 		r, err := overlaytest.Wander(c)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			return cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, err))
 		}
 		reportAdhoc(name, &r, report)
 	}
