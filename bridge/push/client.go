@@ -156,7 +156,7 @@ func (s *session) Task(ctx context.Context, m any) error {
 	if problem != nil {
 		return problem
 	}
-	s.raw.carries(m)
+	s.carries(m)
 	return s.server.config.Broker.Task(ctx, s.conn, m)
 }
 

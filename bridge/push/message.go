@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"math/bits"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -121,6 +122,42 @@ func (s *session) notUTF8() {
 	s.outbox.finish(ending{status: websocket.CloseInvalidFramePayloadData, text: "a text that is not UTF-8", reason: "utf8"})
 }
 
+// messages are the buffers that messages of clients are read into. A message that does not
+// go on must hold little more than has come of it, so large buffers are pooled by size.
+type messages struct {
+	small sync.Pool     // up to flushAt
+	large [32]sync.Pool // by the length of their size in bits
+}
+
+func (m *messages) get() *[]byte {
+	if b, ok := m.small.Get().(*[]byte); ok {
+		return b
+	}
+	return new(make([]byte, 0, 512))
+}
+
+// double exchanges a buffer for one of twice the size, with the same content.
+func (m *messages) double(b *[]byte) *[]byte {
+	size := 2 * cap(*b)
+	next, ok := m.large[bits.Len(uint(size))].Get().(*[]byte)
+	if !ok {
+		next = new(make([]byte, 0, size))
+	}
+	if *next = append((*next)[:0], *b...); size > flushAt {
+		m.put(b)
+	}
+	return next
+}
+
+func (m *messages) put(b *[]byte) {
+	switch size := cap(*b); {
+	case size <= flushAt:
+		m.small.Put(b)
+	case size <= 2*protocol.MaxMessage:
+		m.large[bits.Len(uint(size))].Put(b)
+	}
+}
+
 // reading is a message that is being read.
 type reading struct {
 	session *session
@@ -170,7 +207,9 @@ func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 	var waited time.Duration // for room, since it was paced last
 	for paced := 0; ; {
 		if len(text) == cap(text) {
-			text = slices.Grow(text, len(text)) // doubled: append grows large ones by little, and copies as often
+			*in.text = text
+			in.text = s.server.messages.double(in.text)
+			text = *in.text
 		}
 		n, err := r.Read(text[len(text):cap(text)])
 		text = text[:len(text)+n]

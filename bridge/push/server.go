@@ -149,6 +149,7 @@ type Server struct {
 	writeBuffers sync.Pool
 	graph        *rosgraph.Graph     // of the dialects for ROS programs; nil: there are none
 	limit        *listener.Limit     // of connections
+	wide         atomic.Int32        // connections that are
 	log          *lograte.Log        // of clients
 	large        *semaphore.Weighted // bytes of messages above protocol.MaxFirst
 	maxLarge     int64               // how many there are

@@ -164,6 +164,9 @@ func (s *session) end() {
 	s.cancel()
 	s.lanes.wait()
 	s.speaker.End()
+	if s.raw.wide.Load() {
+		s.server.wide.Add(-1)
+	}
 	end := s.outbox.ended()
 	s.server.metrics.closed.Of(end.reason).Inc()
 	if s.hello.Load() {

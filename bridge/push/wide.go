@@ -21,12 +21,17 @@ const (
 // wideReaders are as readers, for wide connections.
 var wideReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, wideReadBuffer) }}
 
+// maxWide is how many connections of a server are wide at most: no limit counts their buffers.
+const maxWide = 128
+
 // carries looks at a message that goes over the connection, either way.
-func (c *rawConn) carries(m any) {
-	if len(protocol.Body(m)) < wideFrom || c.wide.Swap(true) {
+func (s *session) carries(m any) {
+	if len(protocol.Body(m)) < wideFrom || s.raw.wide.Load() {
 		return
 	}
-	if tcp, ok := deadline.Unwrap(c.Conn).(*net.TCPConn); ok {
+	if s.server.wide.Add(1) > maxWide || s.raw.wide.Swap(true) {
+		s.server.wide.Add(-1)
+	} else if tcp, ok := deadline.Unwrap(s.raw.Conn).(*net.TCPConn); ok {
 		_ = tcp.SetWriteBuffer(wideSendBuffer) // it costs speed only
 	}
 }

@@ -10,10 +10,9 @@ import (
 )
 
 const (
-	flushAt   = 64 << 10                        // bytes that are gathered for one write
-	keepBelow = 256 << 10                       // larger buffers are not kept for good
-	poolBelow = 2*protocol.MaxMessage + flushAt // larger ones are not pooled, where the collector takes what is idle
-	poolItems = 4096                            // longer queues are not pooled
+	flushAt   = 64 << 10  // bytes that are gathered for one write
+	keepBelow = 256 << 10 // larger buffers are not kept
+	keepItems = 1024      // longer queues are not kept
 	stallFrom = time.Second
 )
 
@@ -57,23 +56,6 @@ func (w *writers) run(s *session) {
 	}
 }
 
-// messages are the buffers that messages of clients are read into.
-type messages struct{ pool sync.Pool }
-
-func (m *messages) get() *[]byte {
-	if b, ok := m.pool.Get().(*[]byte); ok {
-		return b
-	}
-	b := make([]byte, 0, 512)
-	return &b
-}
-
-func (m *messages) put(b *[]byte) {
-	if cap(*b) <= poolBelow {
-		m.pool.Put(b)
-	}
-}
-
 // queue is what waits in an outbox. Empty ones are shared by all.
 type queue struct{ items []item }
 
@@ -81,7 +63,7 @@ var queues = sync.Pool{New: func() any { return new(queue) }}
 
 // release shares a queue whose items have been written.
 func (q *queue) release() {
-	if q == nil || cap(q.items) > poolItems {
+	if q == nil || cap(q.items) > keepItems {
 		return
 	}
 	clear(q.items)
@@ -172,7 +154,7 @@ func (b *buffers) get() *scratch {
 }
 
 func (b *buffers) put(s *scratch) {
-	if cap(s.frames) <= poolBelow && cap(s.payload) <= poolBelow {
+	if s.keep() {
 		b.pool.Put(s)
 	}
 }
@@ -251,7 +233,7 @@ func (s *session) writeBatch(b batch) error {
 // say has the client's dialect say something.
 func (s *session) say(to *scratch, it *item) {
 	if it.message != nil {
-		s.raw.carries(it.message)
+		s.carries(it.message)
 		s.speaker.Send(to, it.message)
 	} else {
 		s.speaker.Notify(to, &it.notify)

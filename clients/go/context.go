@@ -7,7 +7,7 @@ import (
 )
 
 // taskContext is context.WithDeadline, made when a handler first asks for it. Many never
-// do, and its timer costs a tenth of a task.
+// do, and are spared its timer.
 type taskContext struct {
 	parent   context.Context // has no deadline
 	deadline time.Time
