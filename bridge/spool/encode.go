@@ -68,7 +68,11 @@ var records = [...]reflect.Type{
 }
 
 // AppendRecord appends a record: its kind, then its fields.
-func AppendRecord(b []byte, r overlay.Record) ([]byte, error) {
+func AppendRecord(b []byte, r overlay.Record) ([]byte, error) { return appendRecord(b, r, nil) }
+
+// appendRecord is AppendRecord. If apart is not nil, long bodies are left out and noted
+// there.
+func appendRecord(b []byte, r overlay.Record, apart *[]bodyAt) ([]byte, error) {
 	switch r := r.(type) {
 	case *overlay.GivenRecord:
 		b = appendReading(append(b, kindGiven), r.Reading)
@@ -86,14 +90,18 @@ func AppendRecord(b []byte, r overlay.Record) ([]byte, error) {
 	if kind < 0 {
 		return nil, fmt.Errorf("spool: no format for a %T", r)
 	}
-	return appendFields(append(b, byte(kind)), r)
+	return appendFieldsApart(append(b, byte(kind)), r, apart)
 }
 
 // appendFields appends the fields of a record in their order: whole numbers as
 // varints, texts and bytes behind their lengths, a subscription as its JSON. Those
 // that are true or false come last, as the bits of a byte.
 func appendFields(b []byte, record overlay.Record) ([]byte, error) {
-	b, err := appendStruct(b, reflect.ValueOf(record).Elem())
+	return appendFieldsApart(b, record, nil)
+}
+
+func appendFieldsApart(b []byte, record overlay.Record, apart *[]bodyAt) ([]byte, error) {
+	b, err := appendStruct(b, reflect.ValueOf(record).Elem(), apart)
 	if err != nil {
 		return nil, fmt.Errorf("spool: a %T cannot be stored: %w", record, err)
 	}
@@ -103,7 +111,7 @@ func appendFields(b []byte, record overlay.Record) ([]byte, error) {
 // unsure is the type whose bool is in its kind.
 var unsure = reflect.TypeFor[overlay.SessionRecord]()
 
-func appendStruct(b []byte, v reflect.Value) (_ []byte, err error) {
+func appendStruct(b []byte, v reflect.Value, apart *[]bodyAt) (_ []byte, err error) {
 	var flags, flag byte = 0, 1
 	for i := range v.NumField() {
 		switch f := v.Field(i); f.Kind() {
@@ -121,9 +129,14 @@ func appendStruct(b []byte, v reflect.Value) (_ []byte, err error) {
 		case reflect.String:
 			b = appendText(b, f.String())
 		case reflect.Slice:
-			b = appendBytes(b, f.Bytes())
+			b = binary.AppendUvarint(b, uint64(f.Len()))
+			if apart != nil && f.Len() >= longBody {
+				*apart = append(*apart, bodyAt{len(b), f.Bytes()})
+			} else {
+				b = append(b, f.Bytes()...)
+			}
 		case reflect.Struct:
-			b, err = appendStruct(b, f)
+			b, err = appendStruct(b, f, apart)
 		case reflect.Pointer:
 			b, err = appendPointer(b, f.Interface())
 		default:

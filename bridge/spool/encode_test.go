@@ -3,6 +3,7 @@ package spool
 import (
 	"bytes"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"testing"
 
@@ -109,19 +110,20 @@ func TestFormat(t *testing.T) {
 // FuzzTail: whatever a tail file holds, reading it neither panics nor takes
 // more than a small multiple of its bytes.
 func FuzzTail(f *testing.F) {
+	seal := func(b []byte) { (&draft{b: b}).seal(1, crc32.Checksum(b[batchHeader:], castagnoli)) }
 	b := make([]byte, batchHeader)
 	for _, r := range all() {
 		b, _ = AppendRecord(b, r)
 	}
-	sealBatch(b, 1)
+	seal(b)
 	f.Add(b)
 	f.Add(b[:len(b)-1])
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		parseTail(b)
 		if len(b) > batchHeader {
-			sealBatch(b, 1) // the checksum is right: the records are read
-			batches, err := parseTail(b)
+			seal(b) // the checksum is right: the records are read
+			batches, _, err := parseTail(b)
 			x := newIndex()
 			for _, batch := range batches {
 				for _, r := range batch.records {

@@ -124,7 +124,7 @@ func (s *Store) bringToDisk() error {
 	err := s.update(p)
 	var cleared error
 	if err == nil && p.old != nil {
-		cleared = p.old.clear() // it may take long, and Append has the other tail
+		cleared = p.old.recycle(begun) // it may take long, and Append has the other tail
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -63,10 +63,8 @@ func (s *Store) Replace(with *Snapshot) error {
 func (s *Store) exchange(with *Snapshot) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, t := range s.tails {
-		if err := t.clear(); err != nil {
-			return fmt.Errorf("spool: %w", err)
-		}
+	if err := s.emptyTails(); err != nil {
+		return fmt.Errorf("spool: %w", err)
 	}
 	s.index, s.plan, s.replaced = newIndex(), nil, true
 	s.batch, s.terms, s.termsDirty = with.At.Number, slices.Clone(with.Terms), true

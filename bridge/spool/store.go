@@ -82,7 +82,7 @@ type Store struct {
 	failures   uint64 // of writing to tails
 	appended   bool   // since it was opened
 	err        error
-	buffer     []byte
+	draft      draft
 	stats      Stats
 	restored   Restored
 
@@ -192,7 +192,7 @@ func versionError(version int) error {
 func (s *Store) openTails() error {
 	var batches []batch
 	for i, name := range tailNames {
-		read, damage := readTail(s.path(name))
+		read, end, damage := readTail(s.path(name))
 		if damage != nil {
 			s.lose(name + ": " + damage.Error())
 		}
@@ -201,7 +201,11 @@ func (s *Store) openTails() error {
 		if err != nil {
 			return err
 		}
-		s.tails[i] = t
+		if s.tails[i] = t; damage == nil { // what may be appended must follow the last batch
+			if err := t.truncate(int64(end)); err != nil {
+				return err
+			}
+		}
 	}
 	slices.SortFunc(batches, func(a, b batch) int { return cmp.Compare(a.number, b.number) })
 	for _, b := range batches {
@@ -238,12 +242,11 @@ func (s *Store) settleTails() error {
 	if s.bringToDisk() != nil {
 		return nil
 	}
-	for _, t := range s.tails {
-		if err := t.clear(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.emptyTails()
+}
+
+func (s *Store) emptyTails() error {
+	return errors.Join(s.tails[0].truncate(0), s.tails[1].truncate(0))
 }
 
 // Restored hands over what an earlier life has left, once.
@@ -280,30 +283,30 @@ func (s *Store) AppendIn(term uint64, records []overlay.Record) (batch uint64) {
 func (s *Store) append(term uint64, records []overlay.Record) (batch uint64) {
 	s.appended = true
 	s.batch++
-	b := append(s.buffer[:0], make([]byte, batchHeader)...)
+	d := &s.draft
+	d.begin()
+	defer d.end()
 	if term != s.term() {
 		s.begins(term)
-		b = binary.AppendUvarint(append(b, kindTerm), term)
+		d.b = binary.AppendUvarint(append(d.b, kindTerm), term)
 	}
 	for _, r := range records {
-		more, err := AppendRecord(b, r)
+		from, bodies := len(d.b), len(d.bodies)
+		more, err := appendRecord(d.b, r, &d.bodies)
 		if err != nil {
 			s.cfg.Logger.Error("a record cannot be stored", "error", err)
+			d.bodies = d.bodies[:bodies]
 			continue
 		}
-		s.index.apply(r, more[len(b):])
-		b = more
-	}
-	sealBatch(b, s.batch)
-	if cap(b) <= 4<<20 {
-		s.buffer = b
+		d.b = more
+		s.index.apply(r, d.b[from:])
 	}
 	s.stats.Batches++
 	s.stats.Records += uint64(len(records))
-	s.stats.Bytes += uint64(len(b))
-	s.stats.Waiting += int64(len(b))
+	s.stats.Bytes += uint64(d.size())
+	s.stats.Waiting += d.size()
 	if !s.broken {
-		if err := s.tails[s.active].write(b); err != nil {
+		if err := s.tails[s.active].write(d, s.batch); err != nil {
 			s.broken = true
 			s.lack(fmt.Errorf("spool: %w", err))
 		}
@@ -412,6 +415,9 @@ func (s *Store) wakeUp() {
 // have returned, and nobody may append any more.
 func (s *Store) Close() error {
 	err := s.commit()
+	if err == nil && !s.incomplete {
+		err = s.emptyTails()
+	}
 	if err == nil && !s.incomplete {
 		err = marker{Version: FormatVersion, Boot: s.boot, Clean: true}.write(s.marker, !s.cfg.noSync)
 	}
