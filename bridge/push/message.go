@@ -136,9 +136,8 @@ func (m *messages) get() *[]byte {
 	return new(make([]byte, 0, 512))
 }
 
-// double exchanges a buffer for one of twice the size, with the same content.
-func (m *messages) double(b *[]byte) *[]byte {
-	size := 2 * cap(*b)
+// grow exchanges a buffer for one of a size, which is a power of two, with the same content.
+func (m *messages) grow(b *[]byte, size int) *[]byte {
 	next, ok := m.large[bits.Len(uint(size))].Get().(*[]byte)
 	if !ok {
 		next = new(make([]byte, 0, size))
@@ -199,6 +198,17 @@ func (in *reading) room(ctx context.Context, size int) (time.Duration, error) {
 	return time.Since(began), nil
 }
 
+// nextSize returns the size of the buffer that follows a full one: twice that, or what the
+// client's last large message took if that can be had at once.
+func (in *reading) nextSize(full int) int {
+	last := 1 << in.session.lastLarge
+	if more := int64(last) - in.taken; full >= flushAt && last > 2*full && more > 0 && in.session.server.large.TryAcquire(more) {
+		in.taken += more
+		return last
+	}
+	return 2 * full
+}
+
 // read reads the message, at most limit bytes, which must come at a pace.
 func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 	s := in.session
@@ -208,7 +218,7 @@ func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 	for paced := 0; ; {
 		if len(text) == cap(text) {
 			*in.text = text
-			in.text = s.server.messages.double(in.text)
+			in.text = s.server.messages.grow(in.text, in.nextSize(cap(text)))
 			text = *in.text
 		}
 		n, err := r.Read(text[len(text):cap(text)])
@@ -235,6 +245,9 @@ func (in *reading) read(ctx context.Context, r io.Reader) ([]byte, error) {
 			continue
 		}
 		if errors.Is(err, io.EOF) {
+			if len(text) > flushAt {
+				s.lastLarge = uint8(bits.Len(uint(min(len(text), protocol.MaxMessage-1))))
+			}
 			return text, nil
 		}
 		return nil, err

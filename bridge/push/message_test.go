@@ -12,7 +12,7 @@ func TestMessageBuffers(t *testing.T) {
 		}
 		for *b = append((*b)[:0], "text"...); cap(*b) < 1<<20; {
 			size := cap(*b)
-			if b = all.double(b); cap(*b) != 2*size || string(*b) != "text" {
+			if b = all.grow(b, 2*size); cap(*b) != 2*size || string(*b) != "text" {
 				t.Fatalf("%d bytes became %d, with %q", size, cap(*b), *b)
 			}
 		}

@@ -54,6 +54,7 @@ type session struct {
 	taken      int64          // what the client had taken when nothing else was heard of it in time
 	doubted    bool           // that is known: it was not heard of since
 	goodbye    bool           // the client has said that it does not come back
+	lastLarge  uint8          // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	remoteAddr string
 }
