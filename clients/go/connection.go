@@ -32,11 +32,12 @@ const missedHeartbeats = 3
 // connection is one WebSocket connection: whoever has something to send adds
 // it to the outbox, one goroutine writes, one reads.
 type connection struct {
-	url      string
-	socket   *websocket.Conn
-	together *together     // below it
-	kind     int           // of its messages: text, or binary, which is CBOR
-	done     chan struct{} // closed when both goroutines have ended
+	url        string
+	socket     *websocket.Conn
+	together   *together     // below it
+	kind       int           // of its messages: text, or binary, which is CBOR
+	compresses bool          // its messages, if the broker agrees
+	done       chan struct{} // closed when both goroutines have ended
 
 	leg // guarded by Client.mu
 
@@ -79,7 +80,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 			return together, nil
 		},
 		ReadBufferSize:    readBuffer,
-		WriteBufferSize:   maxFrame,
+		WriteBufferSize:   longMessage,
 		WriteBufferPool:   &frames,
 		TLSClientConfig:   c.config.TLS,
 		HandshakeTimeout:  c.config.ConnectTimeout,
@@ -100,7 +101,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	}
 	socket.SetReadLimit(maxIncoming)
 	n := newConnection(url, socket, c.config.ConnectTimeout)
-	n.together = together
+	n.together, n.compresses = together, c.config.Compression
 	if c.config.CBOR {
 		n.kind = websocket.BinaryMessage
 	}
@@ -303,10 +304,7 @@ func (n *connection) writeAll(outbox []outgoing) (err error) {
 		if i%maxLater == 0 {
 			n.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
 		}
-		if n.kind == websocket.BinaryMessage {
-			text = protocol.AppendCBOR(nil, text)
-		}
-		if err := n.socket.WriteMessage(n.kind, text); err != nil {
+		if err := n.writeMessage(text); err != nil {
 			return err
 		}
 	}

@@ -9,9 +9,6 @@ import (
 // readBuffer is how much is read from a connection at a time, in bytes.
 const readBuffer = 64 << 10
 
-// maxFrame is the payload of a frame, in bytes; a larger message takes several.
-const maxFrame = 128 << 10
-
 // maxTogether is how much is written at a time, in bytes.
 const maxTogether = 64 << 10
 
