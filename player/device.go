@@ -41,4 +41,5 @@ type Reading struct {
 	Subtype uint8
 	Time    float64 // s, the message's timestamp
 	Payload any
+	Body    []byte // the payload as it was sent, valid as long; nil: not at hand
 }

@@ -51,8 +51,13 @@ func (s *Session) emit(a *view.Arrival) {
 		}
 		return cmp.Compare(x.entry.sub.Spec.ID, y.entry.sub.Spec.ID)
 	})
-	m := &Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Version: s.snapshot.version}
-	matches := make([]Match, 0, len(s.found))
+	one := new(struct { // most readings match once: that takes one allocation
+		Matched
+		key   [1]KeyMatches
+		match [1]Match
+	})
+	m, matches := &one.Matched, slices.Grow(one.match[:0], len(s.found))
+	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Version: s.snapshot.version}
 	keys, whole, messages := 0, false, false
 	for i, f := range s.found {
 		if i == 0 || f.key != s.found[i-1].key {
@@ -62,7 +67,7 @@ func (s *Session) emit(a *view.Arrival) {
 		messages = messages || f.entry.sub.Spec.Messages
 		matches = append(matches, s.content(f))
 	}
-	m.Matches = make([]KeyMatches, 0, keys)
+	m.Matches = slices.Grow(one.key[:0], keys)
 	for i := 0; i < len(s.found); {
 		end := i + 1
 		for end < len(s.found) && s.found[end].key == s.found[i].key {

@@ -229,7 +229,7 @@ func (s *session) Message(h player.Header, payload any) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
-	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload})
+	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
 }
 
 // silent notes that a device has fallen silent, or is heard again.

@@ -103,18 +103,23 @@ func (v *device) forget() {
 // keep keeps a message of a reading, behind those before it of the same one. What
 // a ranger's messages do not tell, its configuration, stands before the first.
 func (v *device) keep(m player.Reading, first bool) {
-	add := func(t player.Type, subtype uint8, payload any) {
-		h := player.Header{Addr: v.dev.Addr, Type: t, Subtype: subtype, Timestamp: m.Time}
-		// What came as a message can be written as one.
-		v.messages, _ = iface.AppendMessage(v.messages, h, payload)
+	header := func(t player.Type, subtype uint8) player.Header {
+		return player.Header{Addr: v.dev.Addr, Type: t, Subtype: subtype, Timestamp: m.Time}
 	}
+	// What came as a message can be written as one: there are no errors.
 	if first {
 		v.messages = v.messages[:0]
 		for _, a := range iface.Answers(v.dev.Interf, nil, v.config) {
-			add(player.Ack, a.Subtype, a.Payload)
+			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
 	}
-	add(player.Data, m.Subtype, m.Payload)
+	h := header(player.Data, m.Subtype)
+	if m.Body == nil {
+		v.messages, _ = iface.AppendMessage(v.messages, h, m.Payload)
+		return
+	}
+	h.Size = uint32(len(m.Body))
+	v.messages = append(h.Append(v.messages), m.Body...)
 }
 
 // commit makes the view that was filled the latest.

@@ -139,6 +139,9 @@ func (l *Laser) Sector(from, to float64) float64 {
 	near := l.MaxRange
 	if len(l.angles) == 0 && l.Resolution > 0 && math.Abs(l.AngleMin) <= turn && math.Abs(l.AngleMax) <= turn {
 		for shift := -2 * turn; shift <= 2*turn; shift += turn {
+			if s.from+shift > l.AngleMax+l.Resolution+edge || s.from+s.width+shift < l.AngleMin-edge {
+				continue
+			}
 			first, last := l.within(s.from+shift, s.from+s.width+shift)
 			for _, r := range l.Ranges[first:last] {
 				if r < near {
@@ -162,7 +165,7 @@ func (l *Laser) within(from, to float64) (first, last int) {
 	a := math.Ceil((from - edge - l.AngleMin) / l.Resolution)
 	b := math.Floor((to+edge-l.AngleMin)/l.Resolution) + 1
 	n := float64(l.Count)
-	a, b = math.Min(math.Max(a, 0), n), math.Min(math.Max(b, 0), n)
+	a, b = min(max(a, 0), n), min(max(b, 0), n)
 	if !(a < b) {
 		return 0, 0
 	}

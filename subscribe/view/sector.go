@@ -25,7 +25,10 @@ func newSector(from, to float64) (sector, bool) {
 	if width >= 360 {
 		return sector{from: -math.Pi, width: turn}, true
 	}
-	return sector{from: math.Remainder(from, 360) * (math.Pi / 180), width: width * (math.Pi / 180)}, true
+	if math.Abs(from) > 180 {
+		from = math.Remainder(from, 360)
+	}
+	return sector{from: from * (math.Pi / 180), width: width * (math.Pi / 180)}, true
 }
 
 // has reports whether a bearing in rad is in the sector.
