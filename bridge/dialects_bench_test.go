@@ -131,6 +131,14 @@ func (d *dialectLoad) run(b *testing.B, together bool) {
 	for len(arrived) > 0 {
 		<-arrived
 	}
+	for range fillHeap / robots {
+		for robot := range robots {
+			publish(robot)
+		}
+		for range robots {
+			<-arrived
+		}
+	}
 	if together {
 		pace.Reset(100 * time.Millisecond)
 	}
@@ -201,6 +209,9 @@ func (d *dialectLoad) subscribe(b *testing.B, url string) (*websocket.Conn, <-ch
 const (
 	scanners = 10
 	warmUp   = 30 // rounds that do not count
+	// So many scans go ahead at full speed. A broker's heap gets its pages from the system
+	// in its first minute only, and a run is shorter.
+	fillHeap = 20_000
 )
 
 // scanCost is what all scans of a run have cost.

@@ -275,3 +275,6 @@ func (g *gate) List(ctx context.Context, what string, grant attach.Grant) (any, 
 	}
 	return n.List(ctx, what, grant)
 }
+
+// RobotNews returns nil: the broker behind the gate changes.
+func (g *gate) RobotNews() <-chan struct{} { return nil }

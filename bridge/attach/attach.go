@@ -41,6 +41,9 @@ type Broker interface {
 	// List returns what a List's reply and /api/robots, /api/brokers and
 	// /api/subscriptions carry: only what the grant lets be seen.
 	List(ctx context.Context, what string, grant Grant) (any, error)
+	// RobotNews returns a channel, for one receiver, that is ready when a robot has
+	// come, gone or changed. It is nil in a network: there only List tells.
+	RobotNews() <-chan struct{}
 }
 
 // Ending says how a connection has ended, beside that it has.

@@ -163,6 +163,15 @@ func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, 
 	return nil, unknownList(what)
 }
 
+// RobotNews returns a channel that is ready when a robot has come, gone or changed; nil
+// if other brokers may have robots, too.
+func (n *Node) RobotNews() <-chan struct{} {
+	if n.links != nil {
+		return nil
+	}
+	return n.robotNews
+}
+
 func unknownList(what string) error {
 	return &protocol.Problem{Code: protocol.BadMessage, Message: fmt.Sprintf("cannot list %q; expected robots, brokers or subscriptions", what)}
 }

@@ -136,15 +136,16 @@ type item struct {
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
 
-	config   Config
-	log      *slog.Logger
-	queue    *queue[item]
-	jobs     *queue[*job]     // conditions to compile
-	installs *queue[*install] // changes of the matcher to carry out
-	robots   *robots.Robots
-	links    Links         // nil: a broker without neighbours
-	restored chan struct{} // closed once an earlier life is back
-	rests    atomic.Bool   // it only restores, until Begin
+	config    Config
+	log       *slog.Logger
+	queue     *queue[item]
+	jobs      *queue[*job]     // conditions to compile
+	installs  *queue[*install] // changes of the matcher to carry out
+	robots    *robots.Robots
+	links     Links         // nil: a broker without neighbours
+	robotNews chan struct{} // holds one
+	restored  chan struct{} // closed once an earlier life is back
+	rests     atomic.Bool   // it only restores, until Begin
 
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.
@@ -216,7 +217,7 @@ func New(c Config) (*Node, error) {
 	}
 	n := &Node{
 		config:   c,
-		restored: make(chan struct{}),
+		restored: make(chan struct{}), robotNews: make(chan struct{}, 1),
 		log:      c.Logger,
 		queue:    newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
 		jobs:     newQueue[*job](1, 1), // only must is used of it

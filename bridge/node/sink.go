@@ -67,6 +67,10 @@ func weight(m *subscribe.Matched) int {
 
 // Robot takes what became of a robot.
 func (n *Node) Robot(e robots.Event) {
+	select {
+	case n.robotNews <- struct{}{}:
+	default:
+	}
 	if n.rests.Load() {
 		return
 	}

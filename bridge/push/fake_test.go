@@ -278,3 +278,5 @@ func (s *started) get(t testing.TB, path string, edit func(*http.Request)) (int,
 	}
 	return response.StatusCode, body.String(), response.Header
 }
+
+func (b *fakeBroker) RobotNews() <-chan struct{} { return nil }

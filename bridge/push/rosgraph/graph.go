@@ -105,19 +105,25 @@ func (g *Graph) Run(ctx context.Context) error {
 	defer g.close()
 	timer := time.NewTimer(freshFor)
 	defer timer.Stop()
+	news := g.config.Broker.RobotNews()
 	for {
+		rest := freshFor // what has woken it may be in the next list only
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-g.joined:
+		case <-news:
 		case <-timer.C:
+			if news != nil {
+				rest = maxRest
+			}
 		}
 		if !g.watched() {
 			continue // until somebody joins
 		}
 		began := time.Now()
 		g.refresh(ctx)
-		timer.Reset(min(max(freshFor, loadFactor*time.Since(began)), maxRest))
+		timer.Reset(min(max(rest, loadFactor*time.Since(began)), maxRest))
 	}
 }
 

@@ -127,6 +127,8 @@ type commanded struct {
 	all []string
 }
 
+func (*commanded) RobotNews() <-chan struct{} { return nil }
+
 func (c *commanded) Command(_ context.Context, _ attach.Grant, m protocol.Command) (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
