@@ -56,7 +56,7 @@ func (s *schedule) behind(p *client) bool {
 }
 
 // priceOfRoam is what it costs at best to roam to y. If the client comes back there, and a
-// subscription of it has ended, subscribes may go so many hops beyond their junctions: that edge
+// subscription of it may have ended, subscribes may go so many hops beyond their junctions: that edge
 // need not know whether the source has heard of what has begun since (resumeFar).
 func (s *schedule) priceOfRoam(p *client, y int) (price messages, beyond uint64) {
 	for _, word := range sortedKeys(p.nums) {
@@ -443,7 +443,7 @@ func (s *schedule) outOfReach() {
 		reached := s.reachedFrom(p.at)
 		for _, i := range s.sources {
 			robot := robotName(i)
-			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(reached, i) && !s.stayed(p, i) {
+			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(s.answering(p.at), i) && !s.stayed(p, i) {
 				continue
 			}
 			s.marks["out of reach"]++

@@ -28,7 +28,7 @@ type client struct {
 	doubtful   bool              // that one was lost, which may have had a welcome: before anything is changed hello is said again
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
-	hasEnded   bool                    // it has unsubscribed something
+	hasEnded   bool                    // it has unsubscribed something, or subscribed at an edge that cannot know
 	edges      []int                   // at which it has been
 	nums       map[string]uint64       // by source, the last number that was processed
 	lives      map[string]notified     // by source, the last notification that was processed
@@ -383,6 +383,7 @@ func (p *client) subscribe(id string, every int, keep, trigger string) {
 func (p *client) subscribes(s *overlay.Subscription) {
 	p.changes.begin(s.ID)
 	p.changes.anew[s.ID] = true
+	p.hasEnded = p.hasEnded || slices.ContainsFunc(p.edges, func(y int) bool { return y != p.at })
 	a := &asked{sub: s, versions: []*overlay.Subscription{s}}
 	if p.next != nil {
 		p.changes.begun[s.ID]++ // over the connection in use, and another one behind the hello

@@ -2,6 +2,7 @@ package overlaytest
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"callboard/bridge/overlay"
@@ -275,4 +276,15 @@ func (c *cluster) reachedFrom(i int) map[int]bool {
 		}
 	}
 	return reached
+}
+
+// answering returns those of them whose shortest paths, there and back, pass no broker that
+// stands still. Real links to such a one would end; here they may last.
+func (c *cluster) answering(i int) map[int]bool {
+	still := func(x int) bool { _, is := c.held[x]; return is }
+	all := c.reachedFrom(i)
+	maps.DeleteFunc(all, func(y int, _ bool) bool {
+		return slices.ContainsFunc(c.path(i, y), still) || slices.ContainsFunc(c.path(y, i), still)
+	})
+	return all
 }
