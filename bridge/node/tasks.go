@@ -103,6 +103,7 @@ type Queue struct {
 	Away     int     `json:"away"`     // of the servers
 	Accepted uint64  `json:"accepted"` // tasks, since the broker started
 	Ended    uint64  `json:"ended"`    // of those
+	Rate     float64 `json:"rate"`     // 1/s at which they have ended, over the last 10 s
 }
 
 func queues(all []overlay.QueueInfo, allows func(string) bool) []Queue {
@@ -111,7 +112,7 @@ func queues(all []overlay.QueueInfo, allows func(string) bool) []Queue {
 		if allows(q.Name) {
 			out = append(out, Queue{
 				Name: q.Name, Declared: q.Declared, Since: q.Since.Seconds(), Waiting: q.Waiting, Bytes: q.Bytes, Count: q.Limits.Count, Limit: q.Limits.Bytes,
-				Oldest: float64(q.Oldest) / float64(overlay.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended,
+				Oldest: float64(q.Oldest) / float64(overlay.Second), InHand: q.InHand, Servers: q.Servers, Away: q.Away, Accepted: q.Accepted, Ended: q.Ended, Rate: q.Rate,
 			})
 		}
 	}

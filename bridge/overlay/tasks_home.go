@@ -235,6 +235,7 @@ func (h *taskHome) finish(t *task, o outcome) {
 	h.timers.push(t.keep, t)
 	h.countEnd(o.code)
 	t.queue.ended++
+	t.queue.lately.count(h.now)
 	if t.queue.stored() {
 		h.record(&TaskAnsweredRecord{Number: t.number, Until: t.keep, Body: o.body, Code: o.code, Message: o.message})
 	}

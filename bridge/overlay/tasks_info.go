@@ -14,6 +14,7 @@ type QueueInfo struct {
 	Oldest   Duration // how long the next task has waited; 0: none waits
 	Accepted uint64   // in all, of this life of the broker
 	Ended    uint64   // of those
+	Rate     float64  // at which they have ended lately, 1/s
 }
 
 // TaskInfo is what a broker has of tasks.
@@ -37,7 +38,7 @@ func (b *Broker) Queues() []QueueInfo {
 		}
 		i := QueueInfo{
 			Name: name, Declared: q.declared, Since: q.since, Waiting: q.waiting, Bytes: q.bytes, Limits: q.limits,
-			InHand: q.inHand, Servers: len(q.servers), Accepted: q.accepted, Ended: q.ended,
+			InHand: q.inHand, Servers: len(q.servers), Accepted: q.accepted, Ended: q.ended, Rate: q.lately.at(h.now),
 		}
 		for _, s := range q.servers {
 			if s.holder.away || s.listed != s.holder.at {
@@ -60,4 +61,38 @@ func (b *Broker) Tasks() TaskInfo {
 		i.Awaiting += len(p.waits)
 	}
 	return i
+}
+
+// rateSeconds is how many whole seconds a rate is of.
+const rateSeconds = 10
+
+// rate counts events by the second in which they happen.
+type rate struct {
+	second int64                   // of the last
+	counts [rateSeconds + 1]uint32 // a ring
+}
+
+func (r *rate) count(now Instant) {
+	r.advance(now)
+	r.counts[r.second%int64(len(r.counts))]++
+}
+
+// advance empties the seconds that have begun since the last event.
+func (r *rate) advance(now Instant) {
+	second, n := int64(now/Instant(Second)), int64(len(r.counts))
+	for r.second = max(r.second, second-n); r.second < second; {
+		r.second++
+		r.counts[r.second%n] = 0
+	}
+}
+
+// at returns the events a second, over the whole seconds before now.
+func (r rate) at(now Instant) float64 {
+	r.advance(now)
+	r.counts[r.second%int64(len(r.counts))] = 0
+	sum := 0.0
+	for _, n := range r.counts {
+		sum += float64(n)
+	}
+	return sum / rateSeconds
 }

@@ -25,6 +25,7 @@ type taskQueue struct {
 	servers         taskServers
 	inHand          int // tasks that servers have
 	accepted, ended uint64
+	lately          rate              // of those that end
 	running         *task             // a command that is being carried out
 	rivals          map[BrokerID]bool // that declare it, too
 }

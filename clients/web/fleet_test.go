@@ -24,7 +24,7 @@ func testFleet(t *testing.T, chromium context.Context) {
 		}
 		all[2]["links"] = []string{}
 		all[1]["links"] = []string{"b1"}
-		all[0]["queues"] = []object{{"name": "docks", "declared": true, "waiting": 3, "oldest": 75.0, "in_hand": 2, "servers": 4, "away": 1, "accepted": ended + 5, "ended": ended}}
+		all[0]["queues"] = []object{{"name": "docks", "declared": true, "waiting": 3, "oldest": 75.0, "in_hand": 2, "servers": 4, "away": 1, "accepted": ended + 5, "ended": ended, "rate": 2.5}}
 		all[at]["sessions"] = []object{{"client": "r1-guide", "attached": true, "attachment": attachment, "subscriptions": 2,
 			"sequences": []object{{"source": "b1.1", "num": given - 40, "last": given, "waiting": 7}}}}
 		return all
@@ -44,7 +44,7 @@ func testFleet(t *testing.T, chromium context.Context) {
 	p.until(`callboard.network.brokers.length === 3`)
 	p.click("#tab-fleet")
 	const cells = `((table, key) => [...document.querySelector('#fleet-' + table + ' tr[data-key="' + key + '"]')?.querySelectorAll("td") ?? []].map((c) => c.textContent))`
-	p.until(cells + `("queues", "queue b1 docks").slice(0, 7).join("|") === "docks|b1|declared|3|1 min|2|4, 1 away"`)
+	p.until(cells + `("queues", "queue b1 docks").slice(0, 8).join("|") === "docks|b1|declared|3|1 min|2|4, 1 away|2.5/s"`)
 	p.until(cells + `("links", "link b2 b1").at(-1) === "TCP: it is on no segment of ours" && ` + cells + `("links", "link b1 b2").at(-1).startsWith("multicast for ")`)
 	p.until(cells + `("links", "link b2 b3")[1] === "down: connection refused"`)
 	p.until(cells + `("brokers", "b1").join("|") === "b1|ws://b1:8800/ws|1/1|1/2|3|7|1,234|2.5 MB/4.0 GB|this one, holds the registry"`)

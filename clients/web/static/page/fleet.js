@@ -57,7 +57,7 @@ export class Fleet {
     this.#traffic.tidy(now);
     const fill = (name, rows) => this.#grids[name].show(this.#filtered(rows));
     fill("subscriptions", this.#clients(brokers, now));
-    fill("queues", this.#queues(brokers, now));
+    fill("queues", this.#queues(brokers));
     fill("brokers", brokers.map((b) => this.#broker(b)));
     fill("links", brokers.flatMap((b) => this.#links(b, now)));
     fill("routes", this.#routes(brokers));
@@ -106,11 +106,10 @@ export class Fleet {
     return rows;
   }
 
-  #queues(brokers, now) {
+  #queues(brokers) {
     return brokers.flatMap((b) => (b.queues ?? []).map((q) => {
       const key = `queue ${b.id} ${q.name}`;
-      const done = this.#traffic.rate(key, q.ended, now);
-      return { key, cells: [q.name, b.id, q.declared ? text.fleet.declared : text.fleet.passing, count(q.waiting), q.waiting ? since(q.oldest) : "", count(q.in_hand), text.fleet.servers(q.servers, q.away), done === null ? "" : rate(done), count(q.ended)] };
+      return { key, cells: [q.name, b.id, q.declared ? text.fleet.declared : text.fleet.passing, count(q.waiting), q.waiting ? since(q.oldest) : "", count(q.in_hand), text.fleet.servers(q.servers, q.away), rate(q.rate), count(q.ended)] };
     })).sort((a, b) => natural(a.cells[0], b.cells[0]));
   }
 

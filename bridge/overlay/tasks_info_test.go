@@ -1,0 +1,20 @@
+package overlay
+
+import "testing"
+
+// A rate is of the last ten whole seconds.
+func TestRate(t *testing.T) {
+	const began, second = 1000 * Instant(Second), Instant(Second)
+	var r rate
+	for now := began; now < began+20*second; now += second / 4 {
+		r.count(now)
+	}
+	for _, c := range []struct {
+		at   Instant
+		want float64
+	}{{19, 4}, {20, 4}, {25, 2}, {29, 0.4}, {30, 0}, {1000, 0}} {
+		if got := r.at(began + c.at*second + second*9/10); got != c.want {
+			t.Errorf("in second %d it is %v, expected %v", c.at, got, c.want)
+		}
+	}
+}
