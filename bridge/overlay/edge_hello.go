@@ -238,8 +238,8 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 			stayed = *h.Attachment == s.epoch.Attachment+1
 		}
 		stayed = stayed && s.elsewhere == 0 || !b.networked
-		if !s.roamed {
-			for id := range s.upTo.Keys() { // each by itself: order decides nothing
+		for id := range s.upTo.Keys() { // each by itself: order decides nothing
+			if !s.roamed || s.toldHere(b, id) {
 				s.noteTold(id, s.epoch.Attachment)
 			}
 		}

@@ -232,10 +232,10 @@ func (b *edge) handTold(s *session) {
 	}
 	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Whole: !s.roamed, Blind: s.blind}
 	for _, id := range slices.Sorted(s.upTo.Keys()) {
-		if _, awaited := s.awaits[id]; awaited || s.hearsay(b, id) {
-			m.Awaited = append(m.Awaited, SeenSource{id, s.upTo.Get(id), s.toldAt[id]})
-		} else {
+		if s.toldHere(b, id) {
 			m.Seen = append(m.Seen, SeenSource{id, s.upTo.Get(id), s.epoch.Attachment})
+		} else {
+			m.Awaited = append(m.Awaited, SeenSource{id, s.upTo.Get(id), s.toldAt[id]})
 		}
 	}
 	for _, robot := range sortedKeys(s.away) {
@@ -258,6 +258,13 @@ func (b *edge) handTold(s *session) {
 	}
 	m.Begun = s.unheard()
 	b.network.route(s.newestEdge, m)
+}
+
+// toldHere reports whether what is known of a source broker is what the client was told
+// under the session's attachment.
+func (s *session) toldHere(b *edge, id BrokerID) bool {
+	_, awaited := s.awaits[id]
+	return !awaited && !s.hearsay(b, id)
 }
 
 // hearsay reports whether what is known of a source broker is an earlier edge's word

@@ -415,10 +415,11 @@ func (p *client) unsubscribe(id string) {
 	if len(p.subs) == 0 { // nothing is told of robots any more
 		p.processed, p.written, p.had = newStates(), newStates(), map[string]int{}
 		p.written.loose = true
-		p.queue = slices.DeleteFunc(p.queue, func(m any) bool { _, state := m.(*protocol.Robot); return state })
+		isState := func(m any) bool { _, is := m.(*protocol.Robot); return is }
+		p.queue, p.answers = slices.DeleteFunc(p.queue, isState), slices.DeleteFunc(p.answers, isState)
 		p.deaf = map[overlay.Conn]string{p.conn: id}
 		if p.next != nil {
-			p.deaf[p.next.conn] = id
+			p.next.queue, p.deaf[p.next.conn] = slices.DeleteFunc(p.next.queue, isState), id
 		}
 	}
 	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Unsubscribe{Conn: c, ID: id} })
