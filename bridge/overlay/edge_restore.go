@@ -55,6 +55,7 @@ func (b *edge) startSession(s *session) {
 	}
 	if s.came > 0 {
 		b.awaitAll(s, s.came)
+		s.forgot = true
 	}
 	if s.local == nil && slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == b.cfg.ID }) {
 		b.enter(s, nil)

@@ -29,6 +29,7 @@ type told struct {
 	awaits map[BrokerID]int
 	waited uint8 // periods since it came, up to awaitPeriods
 	blind  bool  // which states of changes it was told is not known here
+	forgot bool  // and the last edge cannot tell all: this one has begun again since the client came
 	before bool  // nor where it was before, and may have been told of this broker's robots
 }
 
@@ -105,7 +106,7 @@ func (b *edge) noteSeen(s *session) {
 // awaitTold has a session that comes from another edge, or may have been at one,
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
-	s.free, s.states, s.falses, s.turns = free, nil, nil, nil
+	s.free, s.forgot, s.states, s.falses, s.turns = free, false, nil, nil, nil
 	b.awaitAll(s, s.epoch.Attachment)
 }
 
@@ -295,8 +296,8 @@ func (b *edge) onTold(m *Told) {
 	if !last {
 		return // there may be one that knows more
 	}
-	s.blind = s.blind && m.Blind
-	s.before = s.blind
+	s.before = s.blind && m.Blind
+	s.blind = s.before || s.forgot
 	if m.Whole { // of others that edge has told nothing
 		s.roamed, s.falses = false, nil
 	}
