@@ -27,14 +27,37 @@ func (s *session) unaware(sub *sub) BrokerID {
 	return ""
 }
 
-// unheard lists the subscriptions of which a source broker may not have heard so.
+// maxEnded is how many ends of subscriptions a session keeps for the next edge.
+const maxEnded = 16
+
+// noteEnded notes the end of such a subscription: one of its id that the client's next
+// hello lists is another one.
+func (s *session) noteEnded(id string) {
+	s.ended = slices.DeleteFunc(s.ended, func(e Begun) bool { return e.ID == id || !s.anyUnaware(e.Since) })
+	s.ended = append(s.ended[max(0, len(s.ended)+1-maxEnded):], Begun{id, s.epoch})
+}
+
+// anyUnaware reports whether a source broker may not have heard of a set.
+func (s *session) anyUnaware(set Epoch) bool {
+	for _, tested := range s.tested.All() { // one is enough, whichever
+		if set.Compare(tested) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// unheard lists the subscriptions of which a source broker may not have heard so, or that
+// they have ended.
 func (s *session) unheard() (all []Begun) {
 	for _, sub := range s.sorted() {
-		for _, tested := range s.tested.All() { // one is enough, whichever
-			if sub.unheard(tested) {
-				all = append(all, Begun{sub.ID, sub.since})
-				break
-			}
+		if s.anyUnaware(sub.began()) {
+			all = append(all, Begun{sub.ID, sub.since})
+		}
+	}
+	for _, e := range s.ended {
+		if s.subs[e.ID] == nil && s.anyUnaware(e.Since) {
+			all = append(all, e)
 		}
 	}
 	return all

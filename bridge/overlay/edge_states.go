@@ -294,6 +294,9 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	var all []StateAgain
 	for id, of := range s.states { // a list to be sorted: order decides nothing
 		if st := of[robot]; st != nil && st.over != 0 && st.source == v.broker {
+			if by := s.inboxOf(st.by); by != nil && by.buf.num < st.over && !st.unsure {
+				return // false may yet be lost with the connection: settleStates asks when it is acknowledged
+			}
 			again := StateAgain{Key: in.key, Robot: robot, ID: id, Seq: st.seq}
 			if in.far != nil {
 				again.Seq = in.buf.last // an edge before may have passed it over in what has come

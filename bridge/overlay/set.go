@@ -35,10 +35,15 @@ func (s *sub) member() Member { return Member{s.Subscription, s.began()} }
 // began returns since when the client of a subscription that is told at first what
 // holds is to be told it; zero if no other one may have had its id, and of others.
 func (s *sub) began() Epoch {
-	if s.Trigger != protocol.TriggerChange && s.Trigger != protocol.TriggerRising {
+	if !s.toldAtFirst() {
 		return Epoch{}
 	}
 	return s.since
+}
+
+// toldAtFirst reports whether its first notification tells what holds already.
+func (s *sub) toldAtFirst() bool {
+	return s.Trigger == protocol.TriggerChange || s.Trigger == protocol.TriggerRising
 }
 
 // robots returns how many match, as far as they have been counted.

@@ -170,14 +170,16 @@ func (c *cluster) leftBehind(k overlay.Key) bool {
 
 // cutOff takes note of a client that attaches to y while another edge has numbers
 // of a source's earlier life, of which the source has not heard yet: when the
-// client comes back there, nobody can tell whose number it says.
+// client comes back there, nobody can tell whose number it says. Nor can anybody if
+// a late subscribe of y's has brought it the numbers that were given anew.
 func (c *cluster) cutOff(p *client, y int) {
 	for k, t := range c.truth {
 		if k.Client != p.name || len(t.past) == 0 {
 			continue
 		}
 		for i, x := range c.brokers {
-			if r, found := c.brokers[i].b.Route(k); found && i != y && r.Down == x.name {
+			anew := y != p.at && t.last > t.past[len(t.past)-1].back
+			if r, found := c.brokers[i].b.Route(k); found && (i != y || anew) && r.Down == x.name {
 				t.unknown = true
 			}
 		}
