@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"callboard/bridge/few"
 	"callboard/subscribe/protocol"
 )
 
@@ -239,7 +240,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 		}
 		stayed = stayed && s.elsewhere == 0 || !b.networked
 		for id := range s.upTo.Keys() { // each by itself: order decides nothing
-			if !s.roamed || s.toldHere(b, id) {
+			if !s.roamed && !s.untold.Get(id) || s.toldHere(b, id) {
 				s.noteTold(id, s.epoch.Attachment)
 			}
 		}
@@ -260,6 +261,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 		s.conn.window = int(min(uint64(s.conn.window), *h.Window))
 	}
 	b.conns[h.Conn] = s.conn
+	s.untold = few.Map[BrokerID, bool]{}
 	b.usage.conns++
 	b.registry.attached(s)
 	return s

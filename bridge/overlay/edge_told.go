@@ -17,8 +17,9 @@ type told struct {
 	// told, when it was here last. For a client that keeps versions it stays at the
 	// first one, in case none reaches the client.
 	upTo   few.Map[BrokerID, uint64]
-	missed map[string]bool     // robots that are away by what was told, of which its hello does not know
-	toldAt map[BrokerID]uint64 // the attachment under which that was, if it was handed over or may be
+	untold few.Map[BrokerID, bool] // those of them that came while the client was not here
+	missed map[string]bool         // robots that are away by what was told, of which its hello does not know
+	toldAt map[BrokerID]uint64     // the attachment under which that was, if it was handed over or may be
 
 	// A session that comes from another edge awaits what was told there, of each
 	// source broker for so many periods' ends. After those that edge is dead.
@@ -132,7 +133,9 @@ func (b *edge) await(s *session, id BrokerID) {
 	}
 	s.awaits[id] = awaitPeriods
 	if v := b.rosters[id]; v != nil && v.known() && s.upTo.Get(id) == 0 {
-		s.toldUpTo(id, v.version)
+		if s.toldUpTo(id, v.version); s.conn == nil && b.started {
+			s.untold.Put(id, true)
+		}
 	}
 }
 
@@ -265,7 +268,7 @@ func (b *edge) handTold(s *session) {
 // under the session's attachment.
 func (s *session) toldHere(b *edge, id BrokerID) bool {
 	_, awaited := s.awaits[id]
-	return !awaited && !s.hearsay(b, id)
+	return !awaited && !s.hearsay(b, id) && !s.untold.Get(id)
 }
 
 // hearsay reports whether what is known of a source broker is an earlier edge's word

@@ -20,6 +20,7 @@ type client struct {
 	attachment uint64
 	at         int // its edge, the last one
 	conn       overlay.Conn
+	connAs     uint64            // its attachment
 	queue      []any             // what the edge has pushed
 	wire       map[string]uint64 // by source, the last number that came over the connection, or was told in its hello
 	acked      map[string]uint64 // by source, what was acknowledged over the connection
@@ -60,8 +61,9 @@ func newClient(c *cluster, name string) *client {
 // notified is a notification that a client has had: its number, and the life of
 // the source's store in which it was given.
 type notified struct {
-	seq  uint64
-	life int
+	seq        uint64
+	life       int
+	attachment uint64 // of the connection
 }
 
 // attempt is a connection that is to replace the one in use.
@@ -126,6 +128,7 @@ func (c *cluster) observe(i int, r overlay.Record) {
 				}
 			}
 			c.epochs[r.Key] = r.Epoch
+			c.servedLate(r.Key, r.Epoch)
 		}
 		of(r.Handle)
 	case *overlay.GivenRecord:
@@ -134,7 +137,7 @@ func (c *cluster) observe(i int, r overlay.Record) {
 			if t == nil || h.Seq != t.last+1 {
 				failf("%s gives %v out of turn", brokerName(i), h)
 			}
-			g := given{reading: numberOf(r.Reading), names: h.Names, set: c.epochs[keys[h.Handle]]}
+			g := given{reading: numberOf(r.Reading), names: h.Names, set: c.testedBy(c.brokers[i], h, t)}
 			n, _ := strconv.Atoi(g.reading)
 			for _, test := range c.tested[n] {
 				if test.handle == h.Handle && named(h.Names, test.sub.ID) {
@@ -205,7 +208,7 @@ func (p *client) attach(y int) {
 	p.edges = append(p.edges, y)
 	p.at, p.wire, p.acked = y, maps.Clone(p.nums), map[string]uint64{}
 	p.answers, p.doubtful, p.again = nil, false, false
-	p.conn = p.newConn()
+	p.conn, p.connAs = p.newConn(), p.attachment
 	if p.anonymous { // as the broker calls it
 		p.name = fmt.Sprintf("\x00%d@%s", p.conn, brokerName(y))
 	}
@@ -249,7 +252,7 @@ func (p *client) replace(welcome any) {
 	p.detach()
 	p.edges = append(p.edges, next.at)
 	p.conn, p.at, p.wire, p.queue, p.acked = next.conn, next.at, next.wire, next.queue, map[string]uint64{}
-	p.answers = nil
+	p.answers, p.connAs = nil, p.attachment
 	p.take(welcome)
 	p.takeSeen()
 	if slices.ContainsFunc(sortedKeys(p.nums), func(word string) bool { _, told := p.wire[word]; return !told }) {

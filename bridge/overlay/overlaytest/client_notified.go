@@ -36,7 +36,7 @@ func (p *client) notified(m *overlay.Notify) {
 	if !ok {
 		failf("%s: %s #%d is reading %s, given was %s", p.name, m.Source, m.Seq, numberOf(m.Reading), t.given(m.Seq).reading)
 	}
-	for seq := max(wire, num) + 1; seq < m.Seq; seq++ {
+	for seq := max(wire, num) + 1; seq < m.Seq && !t.unknown; seq++ {
 		p.mayPass(t.at(life), m.Source, seq)
 	}
 	p.wire[m.Source] = m.Seq
@@ -54,7 +54,7 @@ func (p *client) notified(m *overlay.Notify) {
 			failf("%s: %s #%d names %s, given were %v", p.name, m.Source, m.Seq, n.ID, ids(g.names))
 		}
 	}
-	p.nums[m.Source], p.lives[m.Source] = m.Seq, notified{m.Seq, life}
+	p.nums[m.Source], p.lives[m.Source] = m.Seq, notified{m.Seq, life, p.connAs}
 	p.hasHad(m)
 	p.toldChange(m)
 	p.c.marks["notified"]++

@@ -13,6 +13,8 @@ type truth struct {
 	life        // the present one
 	past []life // those that the source's store has gone back from
 
+	inForce overlay.Epoch // of a set that has tested a number, the newest
+
 	unknown bool // and only its client may know of it: nobody can tell
 }
 
@@ -170,20 +172,42 @@ func (c *cluster) leftBehind(k overlay.Key) bool {
 
 // cutOff takes note of a client that attaches to y while another edge has numbers
 // of a source's earlier life, of which the source has not heard yet: when the
-// client comes back there, nobody can tell whose number it says. Nor can anybody if
-// a late subscribe of y's has brought it the numbers that were given anew.
+// client comes back there, nobody can tell whose number it says.
 func (c *cluster) cutOff(p *client, y int) {
 	for k, t := range c.truth {
 		if k.Client != p.name || len(t.past) == 0 {
 			continue
 		}
 		for i, x := range c.brokers {
-			anew := y != p.at && t.last > t.past[len(t.past)-1].back
-			if r, found := c.brokers[i].b.Route(k); found && (i != y || anew) && r.Down == x.name {
+			if r, found := c.brokers[i].b.Route(k); found && i != y && r.Down == x.name {
 				t.unknown = true
 			}
 		}
 	}
+}
+
+// servedLate takes note of a source that has gone back and takes a subscribe from before
+// the attachment under which the client got its numbers: that edge knows none of them, and
+// is given them anew.
+func (c *cluster) servedLate(k overlay.Key, epoch overlay.Epoch) {
+	t := c.truth[k]
+	if t == nil || len(t.past) == 0 || c.cause == 0 {
+		return
+	}
+	for _, p := range c.clients {
+		if had := p.lives[overlay.SourceWord(k.Source, k.Stamp)]; p.name == k.Client && had.life < len(t.past) && epoch.Attachment < had.attachment {
+			t.unknown = true
+		}
+	}
+}
+
+// testedBy returns the epoch of the set that has tested a number; an older one if the matcher
+// has not seen the newest yet.
+func (c *cluster) testedBy(x *broker, h overlay.GivenHit, t *truth) overlay.Epoch {
+	if !slices.ContainsFunc(x.installs, func(in *overlay.Install) bool { return in.Handle == h.Handle && in.Set > h.Revision }) {
+		t.inForce = c.epochs[c.keyOf[x.id][h.Handle]]
+	}
+	return t.inForce
 }
 
 // goBack starts a broker with its store as it was after one of its earlier
