@@ -103,6 +103,7 @@ func (b *edge) rebirth(s *session, sub *sub, born uint64) {
 // on. The set stays with the key, and the session gets a copy.
 func (b *edge) release(in *inbox) {
 	s := in.session
+	b.passInPlace(s) // the next edge would take it for the word of the robot's broker
 	copied := newSet()
 	for _, old := range s.sorted() {
 		put := b.putSub(copied, old.Subscription, old.hash, old.born)

@@ -248,7 +248,20 @@ func (b *edge) passInPlace(s *session) {
 				in.buf.kill(i)
 			}
 		}
+		if len(in.inPlace) > 0 {
+			s.doubtOver(in)
+		}
 		in.inPlace = nil
+	}
+}
+
+// doubtOver notes that the client may not have had the falses of an inbox that it has not
+// acknowledged. So a true that comes again before its hello is no news yet.
+func (s *session) doubtOver(in *inbox) {
+	for _, of := range s.states { // each by itself: order decides nothing
+		for _, st := range of {
+			st.unsure = st.unsure || st.by == in.word && st.over > in.buf.num
+		}
 	}
 }
 
@@ -294,9 +307,6 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	var all []StateAgain
 	for id, of := range s.states { // a list to be sorted: order decides nothing
 		if st := of[robot]; st != nil && st.over != 0 && st.source == v.broker {
-			if by := s.inboxOf(st.by); by != nil && by.buf.num < st.over && !st.unsure {
-				return // false may yet be lost with the connection: settleStates asks when it is acknowledged
-			}
 			again := StateAgain{Key: in.key, Robot: robot, ID: id, Seq: st.seq}
 			if in.far != nil {
 				again.Seq = in.buf.last // an edge before may have passed it over in what has come
