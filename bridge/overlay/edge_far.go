@@ -16,7 +16,7 @@ type far struct {
 	head    uint64 // a number up to which the source has given some
 	open    uint64 // the number that was missing at the last period's end; 0: none
 	ends    int    // at how many periods' ends it was the same
-	stored  bool   // it comes from the store, and was not renewed since: a newer set than the stored one may be known
+	stored  bool   // it comes from the store, and no renewal has gone out since: a newer set than the stored one may be known
 	renewed Instant
 	moved   bool // it was improved since it was renewed: what the old way has lost nobody tells
 	dear    int  // at how many periods' ends it was dearer than the best path (H4)
@@ -153,7 +153,7 @@ func (b *edge) renew(in *inbox) {
 		b.nextRevision(s)
 		b.recordSession(s)
 	}
-	in.far.stored = false
+	in.far.stored = in.far.stored && !b.network.reaches(in.key.Source)
 	missing := &Missing{From: in.buf.last + 1}
 	if len(in.far.held) > 0 {
 		missing.To = in.far.held[0].From - 1

@@ -446,6 +446,9 @@ func (s *schedule) outOfReach() {
 			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(s.answering(p.at), i) && !s.stayed(p, i) {
 				continue
 			}
+			if s.lost[brokerName(i)] && !s.appeared[i] { // it may have gone with the store: nobody knows of it
+				continue
+			}
 			s.marks["out of reach"]++
 			if !p.processed.away[robot] {
 				failf("%s was not told that %s is away, whose broker has been out of reach for 8 periods", p.name, robot)

@@ -115,6 +115,9 @@ func (c *cluster) observe(i int, r overlay.Record) {
 	case *overlay.EntryRecord:
 		keys[r.Handle] = r.Key
 		if r.Key.Source == brokerName(i) {
+			if t := c.truth[r.Key]; t != nil && t.over && r.Next == 1 { // a late subscribe begins it once more, for nobody
+				*t, c.epochs[r.Key] = truth{}, overlay.Epoch{}
+			}
 			// An intruder resumes sessions that it has ended itself, with attachments at random.
 			owner, _ := overlay.ClientOf(r.Key.Client)
 			if last := c.epochs[r.Key]; last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] && owner != otherToken {
@@ -127,10 +130,16 @@ func (c *cluster) observe(i int, r overlay.Record) {
 					}
 				}
 			}
-			c.epochs[r.Key] = r.Epoch
 			c.servedLate(r.Key, r.Epoch)
+			c.epochs[r.Key] = r.Epoch
 		}
 		of(r.Handle)
+	case *overlay.EntryEnded:
+		k := keys[r.Handle]
+		goesOn := func(p *client) bool { return p.name == k.Client && (!p.anonymous || p.connected()) }
+		if t := c.truth[k]; t != nil && k.Source == brokerName(i) && !slices.ContainsFunc(c.clients, goesOn) {
+			t.over = true
+		}
 	case *overlay.GivenRecord:
 		for _, h := range r.Hits {
 			t := of(h.Handle)

@@ -13,8 +13,10 @@ type truth struct {
 	life        // the present one
 	past []life // those that the source's store has gone back from
 
+	newest  overlay.Epoch // that the source had when its store went back
 	inForce overlay.Epoch // of a set that has tested a number, the newest
 
+	over    bool // it has ended, with its session
 	unknown bool // and only its client may know of it: nobody can tell
 }
 
@@ -186,14 +188,15 @@ func (c *cluster) cutOff(p *client, y int) {
 	}
 }
 
-// servedLate takes note of a source that has gone back and takes a subscribe from before
-// the attachment under which the client got its numbers: that edge knows none of them, and
-// is given them anew.
+// servedLate takes note of a source that has gone back and takes a subscribe which is older
+// than one that it had, or than the attachment under which the client got its numbers. That
+// knows too few of them, and they are given anew.
 func (c *cluster) servedLate(k overlay.Key, epoch overlay.Epoch) {
 	t := c.truth[k]
 	if t == nil || len(t.past) == 0 || c.cause == 0 {
 		return
 	}
+	t.unknown = t.unknown || epoch.Compare(t.newest) < 0
 	for _, p := range c.clients {
 		if had := p.lives[overlay.SourceWord(k.Source, k.Stamp)]; p.name == k.Client && had.life < len(t.past) && epoch.Attachment < had.attachment {
 			t.unknown = true
@@ -223,6 +226,7 @@ func (c *cluster) goBack(i, steps int) {
 	for k, t := range c.truth {
 		if k.Source == x.name && t.last > last[k] {
 			t.goBack(last[k])
+			t.newest = c.epochs[k]
 			t.unknown = t.unknown || c.leftBehind(k)
 			c.marks["went back"]++
 		}
