@@ -406,7 +406,7 @@ func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
 		return
 	}
 	b.toldAll(s, v)
-	if s.lacks(v, v.version) || s.ahead(v) {
+	if s.lacks(v, v.version) || s.keepsVersions() && s.ahead(v) {
 		b.tellSeen(s, v, v.version)
 	}
 }

@@ -82,7 +82,7 @@ func (s *session) lacks(v *roster, version uint64) bool {
 
 // ahead reports whether the client has seen elsewhere what has not come here yet.
 func (s *session) ahead(v *roster) bool {
-	return s.keepsVersions() && v != nil && v.known() && s.conn.seen.Get(v.broker) > v.version
+	return v != nil && v.known() && s.seenOf(v.broker) > v.version
 }
 
 // see returns a version for the client to keep, and notes that it has got it.

@@ -160,7 +160,8 @@ func (c *cluster) leftBehind(k overlay.Key) bool {
 			if p.name != k.Client || i == p.at {
 				continue
 			}
-			says := func(in overlay.Input) bool { h, hello := in.(*overlay.Hello); return hello && h.Client == p.name }
+			_, id := overlay.ClientOf(p.name)
+			says := func(in overlay.Input) bool { h, hello := in.(*overlay.Hello); return hello && h.Client == id }
 			if slices.ContainsFunc(c.held[i], says) {
 				return true
 			}
