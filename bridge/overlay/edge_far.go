@@ -242,9 +242,10 @@ func (b *edge) unhold(in *inbox, it *Item) {
 	}
 }
 
-// behind reports whether a set is of a later attachment than the session's. This edge
-// cannot know which of its names have ended: what it has tested is held for the next edge.
-func (s *session) behind(set Epoch) bool { return set.Attachment > s.epoch.Attachment }
+// behind reports whether a set is newer than the session's: of a later attachment, or the
+// store here has gone back. This edge cannot know which of its names have ended: what it has
+// tested is held for the next hello.
+func (s *session) behind(set Epoch) bool { return set.Compare(s.epoch) > 0 }
 
 // drain delivers what is held, as far as nothing is missing before it.
 func (b *edge) drain(in *inbox) {

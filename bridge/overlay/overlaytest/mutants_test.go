@@ -534,7 +534,9 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "turns: a command from before is unknown", In: "source.cameWithin",
 		From: "r.turn != 0", To: "r.turn == 1<<60"},
 	{Rule: "an edge does not judge a later attachment's names", In: "session.behind",
-		From: "set.Attachment > s.epoch.Attachment", To: "false"},
+		From: "set.Compare(s.epoch) > 0", To: "false"},
+	{Rule: "an old store: nor those of a set that it has forgotten", In: "session.behind",
+		From: "set.Compare(s.epoch) > 0", To: "set.Attachment > s.epoch.Attachment"},
 }
 
 // TestMutantsFit: each mutant changes one place of the overlay as it is now.

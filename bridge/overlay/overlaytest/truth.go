@@ -173,6 +173,15 @@ func (c *cluster) leftBehind(k overlay.Key) bool {
 	return false
 }
 
+// handsOver reports whether the answer to a fetch of a key is under way: it may have numbers
+// that no broker between the new edge and the source knows of.
+func (c *cluster) handsOver(k overlay.Key) bool {
+	ends := func(m overlay.Message) bool { r, is := m.(*overlay.ReplayMessage); return is && r.Key == k && r.Last }
+	return slices.ContainsFunc(c.ways, func(w *way) bool {
+		return slices.ContainsFunc(w.queue[w.first:], func(f frame) bool { return slices.ContainsFunc(f.messages, ends) })
+	})
+}
+
 // cutOff takes note of a client that attaches to y while another edge has numbers
 // of a source's earlier life, of which the source has not heard yet: when the
 // client comes back there, nobody can tell whose number it says.
@@ -228,7 +237,7 @@ func (c *cluster) goBack(i, steps int) {
 		if k.Source == x.name && t.last > last[k] {
 			t.goBack(last[k])
 			t.newest = c.epochs[k]
-			t.unknown = t.unknown || c.leftBehind(k)
+			t.unknown = t.unknown || c.leftBehind(k) || c.handsOver(k)
 			c.marks["went back"]++
 		}
 	}
