@@ -1,10 +1,15 @@
 package overlay
 
-import "callboard/subscribe/protocol"
+import (
+	"strings"
+
+	"callboard/subscribe/protocol"
+)
 
 // An edge that begins again asks source brokers for their robots and for what is true. One
 // of them may have gone down with it, and stay down. For that case alone the edge stores
-// the robots' names and the true states: enough to tell away and false.
+// the robots' names and the true states: enough to tell away and false. And it stores which
+// of them it has told to be false: no source broker knows that these are to be given again.
 
 // keptRoster is what the store has of a roster.
 type keptRoster struct {
@@ -73,16 +78,69 @@ func (b *edge) guessRoster(v *roster) {
 	}
 }
 
-// keepState stores that a state which comes through an inbox is true, unless it is stored.
+// overMark begins the id under which it is stored that a state was told to be false, as
+// number Seq of the source that Values names. No subscription's id has a control character.
+const overMark = "\x01"
+
+// keepState has the store say of a state that comes through an inbox that it is true, and
+// whether the client was told that it is false.
 func (b *edge) keepState(in *inbox, id, robot string) {
-	if in == nil || in.far == nil || !in.stored() || in.far.kept[id][robot] != nil {
+	if in == nil || in.far == nil || !in.stored() {
 		return
 	}
-	if st := in.session.states[id][robot]; st != nil && st.over == 0 && st.source == in.key.Source && st.stamp == in.key.Stamp && st.reading.Turn == 0 {
-		r := &StateRecord{Handle: in.handle, ID: id, Seq: st.number(), Reading: st.reading, Values: st.values}
+	keep := func(r *StateRecord) {
 		in.far.kept.take(r)
 		b.record(r)
 	}
+	st, over := in.session.states[id][robot], in.far.kept[overMark+id][robot]
+	if st != nil && (st.source != in.key.Source || st.stamp != in.key.Stamp || st.reading.Turn != 0) {
+		st = nil
+	}
+	if over != nil && (st == nil || st.over != over.seq) {
+		b.unkeepState(in, overMark+id, robot)
+		b.unkeepState(in, id, robot)
+		over = nil
+	}
+	switch {
+	case st == nil || over != nil:
+	case st.over != 0:
+		keep(&StateRecord{Handle: in.handle, ID: id, Seq: st.seq, Reading: st.reading, Values: st.values})
+		keep(&StateRecord{Handle: in.handle, ID: overMark + id, Seq: st.over, Reading: &Reading{Robot: robot}, Values: []byte(st.by)})
+	case in.far.kept[id][robot] == nil:
+		keep(&StateRecord{Handle: in.handle, ID: id, Seq: st.number(), Reading: st.reading, Values: st.values})
+	}
+}
+
+// keptOver calls do with the states of an inbox that are stored as told to be false.
+func (in *inbox) keptOver(do func(id, robot string, over *trueState)) {
+	if in.far == nil || len(in.far.kept) == 0 {
+		return
+	}
+	for _, marked := range sortedKeys(in.far.kept) {
+		if id, is := strings.CutPrefix(marked, overMark); is {
+			for _, robot := range sortedKeys(in.far.kept[marked]) {
+				do(id, robot, in.far.kept[marked][robot])
+			}
+		}
+	}
+}
+
+// keepOver brings those up to date.
+func (b *edge) keepOver(s *session) {
+	for _, in := range s.inboxes {
+		in.keptOver(func(id, robot string, _ *trueState) { b.keepState(in, id, robot) })
+	}
+}
+
+// restoreOver brings them back. The client's hello shows whether it has had the false.
+func (s *session) restoreOver(in *inbox) {
+	in.keptOver(func(id, robot string, over *trueState) {
+		if st := in.far.kept[id][robot]; st != nil && s.subs[id] != nil {
+			s.states.put(id, robot, &farState{
+				trueState: *st, source: in.key.Source, stamp: in.key.Stamp, over: over.seq, by: string(over.values), unsure: true, at: s.epoch.Attachment,
+			})
+		}
+	})
 }
 
 // unkeepState takes one out of the store.
@@ -102,7 +160,7 @@ func (b *edge) unkeepFalse(in *inbox) {
 	f.swept = true
 	for _, id := range sortedKeys(f.kept) {
 		for _, robot := range sortedKeys(f.kept[id]) {
-			if s.states[id][robot] == nil {
+			if s.states[strings.TrimPrefix(id, overMark)][robot] == nil {
 				b.unkeepState(in, id, robot)
 			}
 		}
@@ -114,9 +172,14 @@ func (b *edge) dropStates(s *session, id string) {
 	delete(s.states, id)
 	delete(s.falses, id)
 	for _, in := range s.inboxes {
-		if in.far != nil && in.far.kept[id] != nil {
-			delete(in.far.kept, id)
-			b.record(&StatesEnded{Handle: in.handle, ID: id})
+		if in.far == nil || len(in.far.kept) == 0 {
+			continue
+		}
+		for _, id := range [...]string{overMark + id, id} {
+			if in.far.kept[id] != nil {
+				delete(in.far.kept, id)
+				b.record(&StatesEnded{Handle: in.handle, ID: id})
+			}
 		}
 	}
 }

@@ -45,6 +45,7 @@ func (b *edge) startSession(s *session) {
 			b.leave(in)
 		case in.far != nil: // B1: it has no way up
 			b.network.begin(in.key, s.epoch, in.buf.num, s.hash)
+			s.restoreOver(in)
 		case !in.ended && s.local == nil:
 			s.local = in
 			b.network.begin(in.key, s.epoch, 0, s.hash)

@@ -16,6 +16,7 @@ type farState struct {
 	over   uint64 // the number by which the client was told that it is false, while it is true for the source broker; 0: it was not
 	by     string // the source word of the edge's key that has this number
 	unsure bool   // whether the client has had that number is not known
+	stale  bool   // an edge that handed it on had it for outdated
 	again  bool   // it was given again, and told so
 	first  uint64 // if seq was passed over as no news: the number that told it; else 0
 	at     uint64 // the attachment under which the client was told so
@@ -135,7 +136,7 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 // has had later numbers. Those may have told it otherwise.
 func (s *session) outdated(st *farState) bool {
 	in := s.follower(st.source)
-	return st.at+1 < s.came && in != nil && in.resumed > st.seq
+	return st.stale || st.at+1 < s.came && in != nil && in.resumed > st.seq
 }
 
 // mayBeOver reports whether the client may have been told that a true state is false
@@ -153,6 +154,7 @@ func (b *edge) settleStates(s *session) {
 	if len(s.states) == 0 || s.conn == nil || !s.conn.ready {
 		return
 	}
+	b.keepOver(s)
 	var due [][2]string
 	moves := false
 	for id, of := range s.states { // a list to be sorted: order decides nothing
@@ -233,8 +235,8 @@ func (b *edge) tellInPlace(s *session, st *farState, id string) {
 		in.buf.trim()
 		return
 	}
-	st.over, st.by, st.unsure, st.at = seq, in.word, false, s.epoch.Attachment
-	b.unkeepState(s.follower(st.source), id, r.Robot)
+	st.over, st.by, st.unsure, st.stale, st.at = seq, in.word, false, false, s.epoch.Attachment
+	b.keepState(s.follower(st.source), id, r.Robot)
 	acked, _ := slices.BinarySearch(in.inPlace, in.buf.num+1)
 	in.inPlace = append(in.inPlace[acked:], seq)
 }
@@ -284,7 +286,10 @@ func (s *session) hadOver(st *farState) {
 	}
 	by, in := s.inboxOf(st.by), s.follower(st.source)
 	st.unsure = by == nil || by.resumed < st.over
-	if !st.unsure && in != nil && in.key.Stamp == st.stamp && in.resumed < st.number() && st.seq <= in.buf.last {
+	if st.unsure || in == nil || in.key.Stamp != st.stamp || in.resumed >= st.number() || st.seq > in.buf.last {
+		return
+	}
+	if _, waits := in.buf.find(st.number()); waits || st.number() <= in.buf.num { // else an edge before has passed it over
 		st.over, st.by = 0, ""
 	}
 }

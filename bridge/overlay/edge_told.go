@@ -108,6 +108,7 @@ func (b *edge) noteSeen(s *session) {
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
 	s.free, s.forgot, s.states, s.falses, s.turns = free, false, nil, nil, nil
+	b.keepOver(s)
 	b.awaitAll(s, s.epoch.Attachment)
 }
 
@@ -249,7 +250,7 @@ func (b *edge) handTold(s *session) {
 	for _, id := range sortedKeys(s.states) {
 		for _, robot := range sortedKeys(s.states[id]) {
 			if st := s.states[id][robot]; st.source != b.cfg.ID || st.over != 0 && st.among(m.States, id) {
-				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.reading, st.values, st.over, st.by})
+				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.reading, st.values, st.over, st.by, s.outdated(st)})
 			}
 		}
 	}
@@ -323,7 +324,7 @@ func (b *edge) takeStates(s *session, m *Told) {
 		if no := s.falses[h.ID][h.Reading.Robot]; no != nil && no.source == h.Source && no.stamp == h.Stamp && no.seq > h.Seq {
 			continue
 		}
-		st := &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, at: m.Attachment}
+		st := &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, stale: h.Outdated, at: m.Attachment}
 		if old := s.states[h.ID][h.Reading.Robot]; old != nil && old.at > m.Attachment {
 			if h.Over == 0 || old.over != 0 || old.again || old.at < s.epoch.Attachment || !old.alike(st) {
 				continue

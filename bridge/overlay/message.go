@@ -456,6 +456,8 @@ type HeldState struct {
 	Values  []byte
 	Over    uint64
 	By      string
+	// Outdated says that it is an earlier edge's word, and the client has had later numbers.
+	Outdated bool
 }
 
 // Recall asks a source broker what a key was given as true, behind the number After.

@@ -116,7 +116,7 @@ type PassedRecord struct {
 // reading's robot, and not as false since. A source does not give it: it follows
 // from what Givens name, and from StatesEnded between them. A store has only some
 // of those left, so it ends what they say and gives StateRecords behind them.
-// An edge gives it for an inbox whose source is elsewhere.
+// An edge gives it for an inbox whose source is elsewhere; see also overMark.
 type StateRecord struct {
 	Handle  Handle
 	ID      string

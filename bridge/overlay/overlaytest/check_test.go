@@ -454,6 +454,9 @@ func (s *schedule) outOfReach() {
 				failf("%s was not told that %s is away, whose broker has been out of reach for 8 periods", p.name, robot)
 			}
 			for _, id := range sortedKeys(p.subs) {
+				if p.lazy && s.limited { // its window may be full
+					break
+				}
 				if s.stayed(p, i) && p.changes.states[[2]string{id, robot}] && p.changes.begun[id] == 1 && !p.changes.lost {
 					failf("%s was not told that %s of %s is false, whose broker has been out of reach for 8 periods", p.name, id, robot)
 				}

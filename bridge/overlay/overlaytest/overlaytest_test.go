@@ -240,17 +240,17 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129, 232204, 232977, 512913}},
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825, 307492, 324240, 351643, 384269, 429906, 448845, 516694, 564257, 642173, 682402, 763171}},
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734, 265941, 288584}},
-		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476}},
+		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476, 317447}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692}},
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447}},
-		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442}},
+		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612}},
 		{Config{Kind: Late}, []uint64{640}},
-		{Config{Kind: Late, Every: true}, []uint64{1953, 109781}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858}},
+		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
