@@ -337,7 +337,7 @@ func (b *edge) tellState(s *session, v *roster, a *Availability, gone uint64) {
 		if at != v {
 			gone = 0
 		}
-		s.toldUp(b, at, a.Robot)
+		s.toldUp(b, v, at, a.Robot)
 		b.tellRobot(s, at, a.Robot, protocol.RobotUp, up.Since, gone)
 		if device == "" {
 			b.askAgain(s, at, robot)
@@ -345,19 +345,19 @@ func (b *edge) tellState(s *session, v *roster, a *Availability, gone uint64) {
 	case at == v && (gone > 0 || s.missed[a.Robot]): // it was away meanwhile
 		b.tellRobot(s, v, a.Robot, protocol.RobotAway, a.Before, gone)
 		b.tellRobot(s, v, a.Robot, protocol.RobotUp, a.Since, 0)
-		s.toldUp(b, v, a.Robot)
+		s.toldUp(b, v, v, a.Robot)
 	}
 	if up != nil && device == "" {
-		b.tellDevices(s, robot)
+		b.tellDevices(s, v, robot)
 	}
 }
 
 // tellDevices tells a client of the devices of a robot that it takes for away and
 // that are up, since the robot's session or its broker is another one.
-func (b *edge) tellDevices(s *session, robot string) {
+func (b *edge) tellDevices(s *session, v *roster, robot string) {
 	for _, name := range s.awayDevices(robot) {
 		if at, up := b.upAt(s, name); up != nil && at.robots[name] == nil {
-			s.toldUp(b, at, name)
+			s.toldUp(b, v, at, name)
 			b.tellRobot(s, at, name, protocol.RobotUp, up.Since, 0)
 		}
 	}

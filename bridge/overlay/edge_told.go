@@ -50,10 +50,16 @@ func (s *session) toldAway(b *edge, v *roster, robot string) {
 	b.recordTold(s, v.broker, s.written(v), robot, true)
 }
 
-func (s *session) toldUp(b *edge, v *roster, robot string) {
+// toldUp notes that the client was told, with the news of roster v, that a robot is up at a
+// broker. If that is another one, the rest of its news may not be told yet.
+func (s *session) toldUp(b *edge, v, at *roster, robot string) {
 	delete(s.away, robot)
 	delete(s.missed, robot)
-	b.recordTold(s, v.broker, s.written(v), robot, false)
+	version := uint64(0)
+	if at == v {
+		version = s.written(v)
+	}
+	b.recordTold(s, at.broker, version, robot, false)
 }
 
 // toldAll notes that all of a roster was written to the client.

@@ -377,6 +377,8 @@ var mutants = []mutanttest.Mutant{
 		From: "s.noteEnded(old.ID)", To: ""},
 	{Rule: "H4: nor is one that this edge has taken over", In: "network.turn",
 		From: "r.exact && old == from", To: "r.exact"},
+	{Rule: "told: a robot that is up at another broker says nothing of that one's other news", In: "session.toldUp",
+		From: "if at == v {", To: "if v = at; at == v {"},
 	{Rule: "told: handed on at once", In: "edge.onTold",
 		From: "\tb.handTold(s) // the client may", To: "\t// the client may"},
 	{Rule: "told: awaited", In: "awaitPeriods",

@@ -70,7 +70,7 @@ func (c *cluster) knows(i int, in overlay.Input) {
 
 // states is what a client was told of robots.
 type states struct {
-	loose bool            // it has had subscriptions before that were told of robots
+	loose bool            // it has had subscriptions before that were told of robots, or its edges may not hear of each other
 	away  map[string]bool // the last word was that it is away
 	last  map[string]int  // the cluster's departures at that word
 	knew  map[string]int  // those that all brokers had heard of when that word was written

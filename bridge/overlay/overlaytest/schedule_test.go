@@ -307,6 +307,9 @@ func (s *schedule) period() {
 		return
 	}
 	s.now += second
+	for _, p := range s.clients { // without a key only the registry has an old edge hand over
+		p.written.loose = p.written.loose || !s.registryUp && len(p.nums) == 0
+	}
 	left := make([]int, len(s.brokers))
 	for i := range left {
 		left[i] = i
