@@ -80,7 +80,7 @@ func (b *edge) takeBegun(s *session, begun []Begun) {
 			case in.ended:
 			case in.own:
 				b.source.onAgain(&again)
-			case sub.unheard(s.tested.Get(in.key.Source)):
+			default: // also if it tests by a set of this edge: that did not say so
 				v := b.rosters[in.key.Source]
 				b.askFor(v, again)
 				b.watch(v)

@@ -48,7 +48,7 @@ func (b *edge) onRecalled(m *Recalled) {
 		case h.Seq > in.buf.last: // it is under way
 		case h.Reading.Turn.before(s.turns[h.Reading.Robot]):
 		default:
-			s.states.put(h.ID, h.Reading.Robot, &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: in.key.Source, stamp: in.key.Stamp})
+			s.states.put(h.ID, h.Reading.Robot, &farState{trueState: trueState{reading: h.Reading, values: h.Values, seq: h.Seq}, source: in.key.Source, stamp: in.key.Stamp})
 			b.keepState(in, h.ID, h.Reading.Robot)
 		}
 	}

@@ -109,7 +109,7 @@ func (s *session) tells(k Key, seq uint64, r *Reading, n *protocol.Matched) bool
 		return st.unsure // it may have had neither
 	}
 	if *n.State {
-		now := &farState{trueState: trueState{r, n.Values, seq}, source: k.Source, stamp: k.Stamp, at: s.epoch.Attachment}
+		now := &farState{trueState: trueState{reading: r, values: n.Values, seq: seq}, source: k.Source, stamp: k.Stamp, at: s.epoch.Attachment}
 		now.again = fresh && st.alike(now)
 		had := now.again && (st.over == 0 || st.unsure) && !s.mayBeOver(st)
 		if had {

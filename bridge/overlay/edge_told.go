@@ -330,7 +330,7 @@ func (b *edge) takeStates(s *session, m *Told) {
 		if no := s.falses[h.ID][h.Reading.Robot]; no != nil && no.source == h.Source && no.stamp == h.Stamp && no.seq > h.Seq {
 			continue
 		}
-		st := &farState{trueState: trueState{h.Reading, h.Values, h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, stale: h.Outdated, at: m.Attachment}
+		st := &farState{trueState: trueState{reading: h.Reading, values: h.Values, seq: h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, stale: h.Outdated, at: m.Attachment}
 		if old := s.states[h.ID][h.Reading.Robot]; old != nil && old.at > m.Attachment {
 			if h.Over == 0 || old.over != 0 || old.again || old.at < s.epoch.Attachment || !old.alike(st) {
 				continue

@@ -13,6 +13,7 @@ type trueState struct {
 	reading *Reading
 	values  []byte // of a subscription that selects
 	seq     uint64
+	repeat  bool // that was the number of its being given again
 }
 
 // trueStates are those of a key, by subscription and robot.
@@ -39,7 +40,7 @@ func (t *trueStates) put(id string, r *Reading, values []byte, seq uint64) {
 	if (*t)[id] == nil {
 		(*t)[id] = map[string]*trueState{}
 	}
-	(*t)[id][r.Robot] = &trueState{r.of([]protocol.Matched{{Values: values}}), values, seq}
+	(*t)[id][r.Robot] = &trueState{reading: r.of([]protocol.Matched{{Values: values}}), values: values, seq: seq}
 }
 
 // take takes what is stored.
@@ -228,8 +229,17 @@ func (b *source) giveAgain(e *entry, again *StateAgain) {
 		}
 		r := *st.reading
 		r.Arrived, r.refs, r.bare = 0, 0, nil
-		if names := e.liveNames([]protocol.Matched{{ID: id, State: &yes, Values: st.values}}, e.set); len(names) > 0 {
-			b.giveOr(e, &r, names)
+		names := e.liveNames([]protocol.Matched{{ID: id, State: &yes, Values: st.values}}, e.set)
+		if len(names) == 0 {
+			continue
+		}
+		if i, found := e.buf.find(st.seq); found && st.repeat && i >= e.buf.next && !e.buf.items[i].gap() {
+			b.pass(e.sequence, i) // a client that comes here would get both
+			e.buf.trim()
+		}
+		b.giveOr(e, &r, names)
+		if now := e.trues[id][again.Robot]; now != nil && now != st {
+			now.repeat = true
 		}
 	}
 }
