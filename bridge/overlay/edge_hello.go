@@ -228,7 +228,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 		if h.Session == "" {
 			birth = Session(epoch)
 		} else {
-			stayed = !b.networked
+			stayed = !b.networked && birth.Edge == b.cfg.ID // else its first link is yet to come
 		}
 		s = b.newSession(client, birth, epoch)
 		s.anonymous, s.fresh, s.blind = h.Client == "", !h.resumes(), h.Session != ""

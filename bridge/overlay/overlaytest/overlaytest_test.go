@@ -251,7 +251,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014}},
 		{Config{Kind: Flapping}, []uint64{329292}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 339562}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 339562, 337629}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
