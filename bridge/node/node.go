@@ -216,17 +216,18 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		config:   c,
-		restored: make(chan struct{}), robotNews: make(chan struct{}, 1),
-		log:      c.Logger,
-		queue:    newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
-		jobs:     newQueue[*job](1, 1), // only must is used of it
-		installs: newQueue[*install](1, 1),
-		broker:   broker,
-		waiting:  map[overlay.Handle]*waiting{},
-		tested:   map[overlay.Handle]*tested{},
-		compiled: map[*overlay.Subscription]*subscribe.Subscription{},
-		lost:     map[string]uint64{},
+		config:    c,
+		restored:  make(chan struct{}),
+		robotNews: make(chan struct{}, 1),
+		log:       c.Logger,
+		queue:     newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
+		jobs:      newQueue[*job](1, 1), // only must is used of it
+		installs:  newQueue[*install](1, 1),
+		broker:    broker,
+		waiting:   map[overlay.Handle]*waiting{},
+		tested:    map[overlay.Handle]*tested{},
+		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
+		lost:      map[string]uint64{},
 	}
 	n.store(c.Store)
 	n.rests.Store(c.Sides != nil)

@@ -30,8 +30,8 @@ func (s *session) unaware(sub *sub) BrokerID {
 // maxEnded is how many ends of subscriptions a session keeps for the next edge.
 const maxEnded = 16
 
-// noteEnded notes the end of such a subscription: one of its id that the client's next
-// hello lists is another one.
+// noteEnded notes that a subscription which is told at first has ended. If the client's next
+// hello lists its id, that is another one.
 func (s *session) noteEnded(id string) {
 	s.ended = slices.DeleteFunc(s.ended, func(e Begun) bool { return e.ID == id || !s.anyUnaware(e.Since) })
 	s.ended = append(s.ended[max(0, len(s.ended)+1-maxEnded):], Begun{id, s.epoch})

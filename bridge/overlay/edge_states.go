@@ -16,7 +16,7 @@ type farState struct {
 	over   uint64 // the number by which the client was told that it is false, while it is true for the source broker; 0: it was not
 	by     string // the source word of the edge's key that has this number
 	unsure bool   // whether the client has had that number is not known
-	stale  bool   // an edge that handed it on had it for outdated
+	stale  bool   // it was outdated at the edge that handed it on
 	again  bool   // it was given again, and told so
 	first  uint64 // if seq was passed over as no news: the number that told it; else 0
 	at     uint64 // the attachment under which the client was told so

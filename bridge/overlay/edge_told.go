@@ -30,8 +30,8 @@ type told struct {
 	awaits map[BrokerID]int
 	waited uint8 // periods since it came, up to awaitPeriods
 	blind  bool  // which states of changes it was told is not known here
-	forgot bool  // and the last edge cannot tell all: this one has begun again since the client came
 	before bool  // nor where it was before, and may have been told of this broker's robots
+	forgot bool  // this broker has begun again since the client came: the last edge cannot know all
 }
 
 // nothingAwaited is in records an attachment under which no client comes from elsewhere.

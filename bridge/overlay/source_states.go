@@ -13,7 +13,7 @@ type trueState struct {
 	reading *Reading
 	values  []byte // of a subscription that selects
 	seq     uint64
-	repeat  bool // that was the number of its being given again
+	repeat  bool // it was given again under that number
 }
 
 // trueStates are those of a key, by subscription and robot.

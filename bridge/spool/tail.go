@@ -240,7 +240,7 @@ func (t *tail) write(d *draft, number uint64) (err error) {
 	sum, at := uint32(0), start+batchHeader
 	for piece := range d.pieces {
 		at = put(piece, at)
-		sum = crc32.Update(sum, castagnoli, piece) // second: it is three times as fast on what is in the cache
+		sum = crc32.Update(sum, castagnoli, piece) // after the write, which has brought it into the cache
 	}
 	if at < t.length {
 		at = mark(at)

@@ -34,21 +34,20 @@ func writeFrames(w io.Writer, kind int, message []byte) error {
 	f := framers.Get().(*framer)
 	defer framers.Put(f)
 	const final, continuation = 0x80, 0
-	for first := byte(kind); first&final == 0; {
-		n := min(len(message), maxFrame)
-		if n == len(message) {
-			first |= final
-		}
-		if _, err := w.Write(f.make(first, message[:n])); err != nil {
+	for opcode := byte(kind); ; opcode = continuation {
+		if len(message) <= maxFrame {
+			_, err := w.Write(f.encode(final|opcode, message))
 			return err
 		}
-		first, message = first&final|continuation, message[n:]
+		if _, err := w.Write(f.encode(opcode, message[:maxFrame])); err != nil {
+			return err
+		}
+		message = message[maxFrame:]
 	}
-	return nil
 }
 
-// make returns a frame, which is valid until the next.
-func (f *framer) make(first byte, payload []byte) []byte {
+// encode returns a frame, which is valid until the next.
+func (f *framer) encode(first byte, payload []byte) []byte {
 	const masked = 0x80
 	b := append(f.frame[:0], first)
 	switch n := len(payload); {
