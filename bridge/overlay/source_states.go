@@ -13,7 +13,6 @@ type trueState struct {
 	reading *Reading
 	values  []byte // of a subscription that selects
 	seq     uint64
-	repeat  bool // it was given again under that number
 }
 
 // trueStates are those of a key, by subscription and robot.
@@ -229,17 +228,8 @@ func (b *source) giveAgain(e *entry, again *StateAgain) {
 		}
 		r := *st.reading
 		r.Arrived, r.refs, r.bare = 0, 0, nil
-		names := e.liveNames([]protocol.Matched{{ID: id, State: &yes, Values: st.values}}, e.set)
-		if len(names) == 0 {
-			continue
-		}
-		if i, found := e.buf.find(st.seq); found && st.repeat && i >= e.buf.next && !e.buf.items[i].gap() {
-			b.pass(e.sequence, i) // a client that comes here would get both
-			e.buf.trim()
-		}
-		b.giveOr(e, &r, names)
-		if now := e.trues[id][again.Robot]; now != nil && now != st {
-			now.repeat = true
+		if names := e.liveNames([]protocol.Matched{{ID: id, State: &yes, Values: st.values}}, e.set); len(names) > 0 {
+			b.giveOr(e, &r, names)
 		}
 	}
 }

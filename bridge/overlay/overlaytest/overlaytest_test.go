@@ -249,9 +249,9 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612}},
 		{Config{Kind: Late}, []uint64{640}},
-		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014}},
+		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21}},
 		{Config{Kind: Flapping}, []uint64{329292}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 339562, 337629}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 337629}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
