@@ -159,6 +159,7 @@ func (c *counters) body(m RegistryMessage) {
 		for _, source := range m.Named {
 			c.stamp(source.Stamp)
 		}
+		c.epoch(m.Ended)
 		for i := range m.Begun {
 			c.epoch(m.Begun[i].Since)
 		}

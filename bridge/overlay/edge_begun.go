@@ -27,16 +27,6 @@ func (s *session) unaware(sub *sub) BrokerID {
 	return ""
 }
 
-// maxEnded is how many ends of subscriptions a session keeps for the next edge.
-const maxEnded = 16
-
-// noteEnded notes that a subscription which is told at first has ended. If the client's next
-// hello lists its id, that is another one.
-func (s *session) noteEnded(id string) {
-	s.ended = slices.DeleteFunc(s.ended, func(e Begun) bool { return e.ID == id || !s.anyUnaware(e.Since) })
-	s.ended = append(s.ended[max(0, len(s.ended)+1-maxEnded):], Begun{id, s.epoch})
-}
-
 // anyUnaware reports whether a source broker may not have heard of a set.
 func (s *session) anyUnaware(set Epoch) bool {
 	for _, tested := range s.tested.All() { // one is enough, whichever
@@ -47,44 +37,56 @@ func (s *session) anyUnaware(set Epoch) bool {
 	return false
 }
 
-// unheard lists the subscriptions of which a source broker may not have heard so, or that
-// they have ended.
-func (s *session) unheard() (all []Begun) {
+// handBegun says in m which subscriptions a source broker may not have heard to be others
+// than before, or to have ended.
+func (s *session) handBegun(m *Told) {
+	if s.anyUnaware(s.endedAt) {
+		m.Ended = s.endedAt
+	}
 	for _, sub := range s.sorted() {
-		if s.anyUnaware(sub.began()) {
-			all = append(all, Begun{sub.ID, sub.since})
+		switch {
+		case s.anyUnaware(sub.began()):
+			m.Begun = append(m.Begun, Begun{sub.ID, sub.since})
+		case m.Ended != Epoch{} && sub.toldAtFirst():
+			m.Begun = append(m.Begun, Begun{ID: sub.ID})
 		}
 	}
-	for _, e := range s.ended {
-		if s.subs[e.ID] == nil && s.anyUnaware(e.Since) {
-			all = append(all, e)
-		}
-	}
-	return all
 }
 
 // takeBegun takes which subscriptions are others, by the word of an edge where the
 // client was before.
-func (b *edge) takeBegun(s *session, begun []Begun) {
-	for _, m := range begun {
-		sub := s.subs[m.ID]
-		if sub == nil || sub.since.Compare(m.Since) >= 0 {
-			continue
+func (b *edge) takeBegun(s *session, m *Told) {
+	if len(m.Begun) == 0 && m.Ended == (Epoch{}) {
+		return
+	}
+	begun := make(map[string]Epoch, len(m.Begun))
+	for _, x := range m.Begun {
+		begun[x.ID] = x.Since
+	}
+	for _, sub := range s.sorted() {
+		since, listed := begun[sub.ID]
+		if !listed {
+			since = m.Ended
 		}
-		if sub.since = m.Since; sub.began() == (Epoch{}) {
-			continue
+		if sub.toldAtFirst() && sub.since.Compare(since) < 0 {
+			sub.since = since
+			b.askAnew(s, sub)
 		}
-		for _, in := range slices.Clone(s.inboxes) {
-			again := StateAgain{Key: in.key, ID: m.ID, Since: m.Since}
-			switch {
-			case in.ended:
-			case in.own:
-				b.source.onAgain(&again)
-			default: // also if it tests by a set of this edge: that did not say so
-				v := b.rosters[in.key.Source]
-				b.askFor(v, again)
-				b.watch(v)
-			}
+	}
+}
+
+// askAnew asks a session's source brokers to have a subscription begin anew.
+func (b *edge) askAnew(s *session, sub *sub) {
+	for _, in := range slices.Clone(s.inboxes) {
+		again := StateAgain{Key: in.key, ID: sub.ID, Since: sub.since}
+		switch {
+		case in.ended:
+		case in.own:
+			b.source.onAgain(&again)
+		default: // also if it tests by a set of this edge: that did not say so
+			v := b.rosters[in.key.Source]
+			b.askFor(v, again)
+			b.watch(v)
 		}
 	}
 }

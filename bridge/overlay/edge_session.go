@@ -67,7 +67,6 @@ type session struct {
 	// tested is, by source broker, the newest set of which it has been heard that
 	// readings are tested by it, or by a later one.
 	tested few.Map[BrokerID, Epoch]
-	ended  []Begun // subscriptions that may begin again elsewhere, oldest first (noteEnded)
 }
 
 // conn is a client's connection that has said hello.

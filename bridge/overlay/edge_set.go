@@ -34,9 +34,6 @@ func (b *edge) endSub(s *session, old *sub) {
 	b.takeSub(s.set, old)
 	b.dropStates(s, old.ID)
 	s.endedAt = s.epoch
-	if b.networked && old.toldAtFirst() {
-		s.noteEnded(old.ID)
-	}
 	s.ends++
 	s.pending = slices.DeleteFunc(s.pending, func(p pending) bool { return p.id == old.ID })
 	if !s.anonymous {

@@ -197,7 +197,8 @@ func (s *session) miss(robot string) {
 }
 
 // passAwaits ends the waiting for edges that are dead. While the client is not
-// here it is told nothing, and what it was told stays unknown.
+// here it is told nothing, and what it was told stays unknown. So it does while a source
+// broker's robots are unknown: they are yet to be asked for (askAll).
 func (b *edge) passAwaits(s *session) {
 	if s.conn == nil {
 		return
@@ -209,7 +210,8 @@ func (b *edge) passAwaits(s *session) {
 		}
 	}
 	for _, id := range sortedKeys(s.awaits) {
-		if s.awaits[id]--; s.awaits[id] <= 0 {
+		s.awaits[id] = max(s.awaits[id]-1, 0)
+		if v := b.rosters[id]; s.awaits[id] == 0 && (v == nil || v.version > 0 || s.listed) {
 			b.settleTold(s, id)
 			b.askAll(s, id)
 		}
@@ -267,7 +269,7 @@ func (b *edge) handTold(s *session) {
 			}
 		}
 	}
-	m.Begun = s.unheard()
+	s.handBegun(m)
 	b.network.route(s.newestEdge, m)
 }
 
@@ -296,7 +298,7 @@ func (b *edge) onTold(m *Told) {
 			b.nameSource(s, source)
 		}
 	}
-	b.takeBegun(s, m.Begun)
+	b.takeBegun(s, m)
 	if !s.roamed {
 		return
 	}

@@ -434,6 +434,9 @@ type Told struct {
 	Blind      bool           // there may have been others that it told to be false
 	Named      []SourceBroker // that the session has keys at, if the registry does not know
 	Begun      []Begun
+	// Ended is a set by which all subscriptions that Begun does not list had ended. It is
+	// zero if all source brokers have heard of that set: Begun then lists the new ones only.
+	Ended Epoch
 }
 
 // Begun is a subscription whose first notification tells what holds already, and
@@ -441,7 +444,7 @@ type Told struct {
 // of that, and it may be alike.
 type Begun struct {
 	ID    string
-	Since Epoch // as in Member
+	Since Epoch // as in Member; zero: they have heard
 }
 
 // HeldState is a state of a subscription to changes that has come to a client as

@@ -47,10 +47,17 @@ func (c *cluster) leave(i int) {
 type changes struct {
 	states map[[2]string]bool
 	from   map[[2]string]string // source words
-	begun  map[string]int       // how often each has begun: what is under way may be of the one before
-	anew   map[string]bool      // those that began by a subscribe: they are to be told their state
-	at     map[string][]int     // the edges that have not confirmed so yet: should one crash, they need not be told
-	lost   bool                 // something was given up: what was told is not known
+	trues  map[[2]string]toldTrue
+	begun  map[string]int   // how often each has begun: what is under way may be of the one before
+	anew   map[string]bool  // those that began by a subscribe: they are to be told their state
+	at     map[string][]int // the edges that have not confirmed so yet: should one crash, they need not be told
+	lost   bool             // something was given up: what was told is not known
+}
+
+// toldTrue is the reading with which a state was told to be true last.
+type toldTrue struct {
+	reading string
+	again   bool // it was so the time before, too
 }
 
 // begin forgets the states of a subscription that ends or begins anew.
@@ -94,11 +101,19 @@ func (p *client) toldChange(m *overlay.Notify) {
 		}
 		if p.changes.states == nil {
 			p.changes.states, p.changes.from = map[[2]string]bool{}, map[[2]string]string{}
+			p.changes.trues = map[[2]string]toldTrue{}
 		}
 		k := [2]string{n.ID, m.Reading.Robot}
 		// False may come twice of a robot whose broker was out of reach: of the edge in
 		// its place, and of the broker. True may, if the edge that told has died.
 		twice := *n.State || p.changes.from[k] == m.Source
+		if last := p.changes.trues[k]; *n.State {
+			now := toldTrue{numberOf(m.Reading), numberOf(m.Reading) == last.reading}
+			if last.again && now.again && len(p.edges) > 1 && m.Reading.Robot == robotName(p.at) {
+				twice = false // it was given again twice, and the source's own broker passes over neither
+			}
+			p.changes.trues[k] = now
+		}
 		if was, told := p.changes.states[k]; told && was == *n.State && twice && p.changes.begun[n.ID] == 1 && (!was || p.c.stats().Doubted == 0) {
 			failf("%s is told twice that %s of %s is %v, now as %s #%d", p.name, n.ID, m.Reading.Robot, was, m.Source, m.Seq)
 		}

@@ -64,7 +64,7 @@ func newClient(c *cluster, name string) *client {
 type notified struct {
 	seq        uint64
 	life       int
-	attachment uint64 // of the connection
+	attachment uint64 // the first under which an edge knows of it
 }
 
 // attempt is a connection that is to replace the one in use.

@@ -55,6 +55,9 @@ func (p *client) notified(m *overlay.Notify) {
 		}
 	}
 	p.nums[m.Source], p.lives[m.Source] = m.Seq, notified{m.Seq, life, p.connAs}
+	if p.next != nil { // the hello that is under way does not know of it
+		p.lives[m.Source] = notified{m.Seq, life, p.attachment + 1}
+	}
 	p.hasHad(m)
 	p.toldChange(m)
 	p.c.marks["notified"]++

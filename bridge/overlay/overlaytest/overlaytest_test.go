@@ -236,22 +236,22 @@ func TestHardSeeds(t *testing.T) {
 	}{
 		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155, 207438, 322727, 663003}},
 		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785, 115967, 331433, 386592, 479132, 505057, 556324}},
-		{Config{Kind: Absent}, []uint64{2433, 13730, 215172, 383301, 483499, 495747}},
+		{Config{Kind: Absent}, []uint64{2433, 13730, 215172, 383301, 483499, 495747, 940100}},
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129, 232204, 232977, 512913}},
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825, 307492, 324240, 351643, 384269, 429906, 448845, 516694, 564257, 642173, 682402, 763171}},
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734, 265941, 288584}},
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476, 317447, 325672}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
-		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587}},
-		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692}},
+		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
+		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179}},
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21}},
-		{Config{Kind: Flapping}, []uint64{329292}},
-		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 337629}},
+		{Config{Kind: Flapping}, []uint64{329292, 357725}},
+		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 337629, 339562}},
 	} {
 		for _, seed := range hard.seeds {
 			if _, wrong := twice(seed, hard.Config); wrong != "" {
