@@ -150,6 +150,8 @@ type Node struct {
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.
 	stepping  sync.Mutex
+	spare     []item          // for the queue, from stepMeanwhile
+	matched   overlay.Matched // see reading
 	broker    *overlay.Broker
 	tested    map[overlay.Handle]*tested // of the keys that are installed, or will be
 	compiled  map[*overlay.Subscription]*subscribe.Subscription
@@ -391,20 +393,41 @@ func (n *Node) atOnce(it *item) bool {
 		return false
 	}
 	defer n.stepping.Unlock()
-	if !n.started || n.stepped || n.kept != nil || n.queue.length() > 0 {
+	if !n.started || n.stepped || n.kept != nil || !n.queue.attend() {
 		return false
 	}
+	defer n.queue.leave()
 	n.step(n.instant(), it)
-	n.backpressure.set(n.broker.Crowded() == 0)
-	if !n.light() {
-		n.queue.signal()
-		return true
+	for left := maxAtOnce; n.stepped; n.stepMeanwhile(&left) {
+		n.stepMeanwhile(&left) // these go out in the same write
+		n.backpressure.set(n.broker.Crowded() == 0)
+		if !n.light() {
+			n.queue.signal()
+			return true
+		}
+		n.carryOut()
 	}
-	n.carryOut()
 	if n.broker.Deadline() < n.armed {
 		n.arm()
 	}
 	return true
+}
+
+// maxAtOnce is how many readings of other robots a robot's session takes in beside its own.
+const maxAtOnce = 8
+
+// stepMeanwhile takes in the readings that have come during atOnce, if nothing else has,
+// and they are no more than left.
+func (n *Node) stepMeanwhile(left *int) {
+	taken := n.queue.takeFew(n.spare, *left, func(it *item) bool { return it.matched != nil })
+	if taken == nil {
+		return
+	}
+	for i := range taken {
+		n.step(n.instant(), &taken[i])
+	}
+	clear(taken)
+	n.spare, *left = taken, *left-len(taken)
 }
 
 // Restored is closed once the sets of an earlier life are in the matcher. A

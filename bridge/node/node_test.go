@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -21,6 +22,7 @@ type recorded struct {
 	times      []float64 // of the readings
 	atOnce     int
 	subscribed chan struct{}
+	flushed    func() // nil: nothing
 }
 
 func (r *recorded) take(n protocol.Notify, atOnce int) {
@@ -32,11 +34,17 @@ func (r *recorded) take(n protocol.Notify, atOnce int) {
 
 func (r *recorded) Notify(n protocol.Notify, _ time.Time)     { r.take(n, 0) }
 func (r *recorded) NotifySoon(n protocol.Notify, _ time.Time) { r.take(n, 1) }
-func (r *recorded) Flush()                                    {}
 func (r *recorded) Close(protocol.Code, string)               {}
 func (r *recorded) Send(m any) {
 	if _, ok := m.(*protocol.Subscribed); ok {
 		r.subscribed <- struct{}{}
+	}
+}
+
+func (r *recorded) Flush() {
+	if f := r.flushed; f != nil {
+		r.flushed = nil
+		f()
 	}
 }
 
@@ -144,6 +152,32 @@ func TestReadingIsSteppedAtOnce(t *testing.T) {
 		b.scan(float64(i))
 		if times, atOnce := out.got(); len(times) != i+1 || atOnce != i+1 {
 			t.Fatalf("after %d readings: notifications %v, %d of them at once", i+1, times, atOnce)
+		}
+	}
+}
+
+// TestReadingsAreTakenAlong: a few readings that come during a session's step go out before it
+// goes on. More are left to the broker's goroutine, and none is forgotten.
+func TestReadingsAreTakenAlong(t *testing.T) {
+	for _, others := range []int{1, maxAtOnce, maxAtOnce + 1} {
+		b := begin(t, nil)
+		out := b.attach(t, "")
+		other := &bench{laser: b.laser}
+		other.robot = b.node.config.Matcher.NewSession(subscribe.SessionConfig{Robot: "r0", Emit: func(m *subscribe.Matched) { b.node.Matched("r0", m, time.Now()) }})
+		other.robot.Up([]*player.Device{b.laser})
+		want := []float64{0}
+		out.flushed = func() {
+			for range others {
+				want = append(want, float64(len(want)))
+				other.scan(want[len(want)-1])
+			}
+		}
+		b.scan(0)
+		if others > maxAtOnce {
+			b.rest()
+		}
+		if times, _ := out.got(); len(times) != others+1 || !slices.Equal(times, want) {
+			t.Errorf("with %d others: readings of the times %v, expected %v", others, times, want)
 		}
 	}
 }

@@ -16,7 +16,8 @@ type queue[T any] struct {
 	ready   chan struct{} // holds one token while something waits
 	ended   chan struct{} // closed with the queue
 
-	watched bool // somebody waits for room, perhaps with less than soft
+	watched  bool // somebody waits for room, perhaps with less than soft
+	attended bool // somebody else than the consumer looks for what is offered: see attend
 
 	soft int // above it post waits
 	hard int // above it offer refuses
@@ -38,11 +39,46 @@ func (q *queue[T]) offer(in T, bytes int) bool {
 		q.bytes += bytes
 		q.waiting = append(q.waiting, in)
 	}
+	wake := ok && !q.attended
 	q.mu.Unlock()
-	if ok {
+	if wake {
 		q.signal()
 	}
 	return ok
+}
+
+// attend reports whether nothing waits. If so, what is offered wakes nobody until leave.
+func (q *queue[T]) attend() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.attended = len(q.waiting) == 0
+	return q.attended
+}
+
+// takeFew is take if some inputs wait, up to most, and all of them fit. Else it returns nil.
+func (q *queue[T]) takeFew(spent []T, most int, fits func(*T) bool) []T {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 || len(q.waiting) > most {
+		return nil
+	}
+	for i := range q.waiting {
+		if !fits(&q.waiting[i]) {
+			return nil
+		}
+	}
+	return q.takeAll(spent)
+}
+
+// leave ends attend, and wakes the consumer for what waits.
+func (q *queue[T]) leave() {
+	q.mu.Lock()
+	q.attended = false
+	waits := len(q.waiting) > 0
+	q.mu.Unlock()
+	if waits {
+		q.signal()
+	}
 }
 
 // must puts an input in whatever waits already: for the few that may neither
@@ -94,6 +130,11 @@ func (q *queue[T]) postBody(ctx context.Context, in T, bytes int) error {
 func (q *queue[T]) take(spent []T) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	return q.takeAll(spent)
+}
+
+// takeAll is take. mu is held.
+func (q *queue[T]) takeAll(spent []T) []T {
 	taken := q.waiting
 	q.waiting, q.bytes, q.bodies = spent[:0], 0, 0
 	if len(taken) >= q.soft || q.watched {

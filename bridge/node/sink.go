@@ -135,12 +135,12 @@ func (n *Node) tellLost() {
 	clear(n.lost)
 }
 
-// reading turns a matched reading into the overlay's input.
+// reading turns a matched reading into the overlay's input, which is valid until the next.
 func (n *Node) reading(m *subscribe.Matched, it *item) *overlay.Matched {
-	in := &overlay.Matched{
-		Reading: &overlay.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded},
-		Hits:    make([]overlay.Hit, 0, len(m.Matches)),
-	}
+	in := &n.matched // the overlay keeps its reading and names only
+	clear(in.Hits)
+	in.Hits = in.Hits[:0]
+	in.Reading = &overlay.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded}
 	count := 0
 	for _, k := range m.Matches {
 		count += len(k.Subscriptions)

@@ -26,7 +26,7 @@ type Config struct {
 	Subscriptions int                  // of one client; default 10,000
 	Clients       int                  // sessions kept, absent ones included; default 100,000
 	Window        int                  // notifications of a source that go out unacknowledged; default 1,024
-	WindowBytes   int                  // and their bytes; default 1 MiB
+	WindowBytes   int                  // and their bytes; default and at most 1 MiB
 	Inbox         Limits               // of each inbox
 	SetBytes      int                  // of the texts of a client's subscriptions; default 1 MiB
 	Memory        int64                // bytes of all that is kept, about; default 2 GiB
@@ -93,6 +93,11 @@ type Broker struct {
 	strained Instant // until when nothing more can give way
 }
 
+const maxWindowBytes = 1 << 20
+
+// WindowBytes returns how many bytes may be unacknowledged at most, where an inbox holds so many.
+func WindowBytes(inbox int) int { return max(1, min(maxWindowBytes, inbox/2)) }
+
 // New makes a broker that waits for Restore and Start.
 func New(cfg Config) (*Broker, error) {
 	if err := cfg.complete(); err != nil {
@@ -104,7 +109,7 @@ func New(cfg Config) (*Broker, error) {
 		edge: &edge{
 			step:        s,
 			windowCount: max(1, min(cfg.Window, cfg.Inbox.Count/2)),
-			windowBytes: max(1, min(cfg.WindowBytes, cfg.Inbox.Bytes/2)),
+			windowBytes: min(cfg.WindowBytes, WindowBytes(cfg.Inbox.Bytes)),
 			sessions:    map[string]*session{},
 			ids:         map[string][]*session{},
 			conns:       map[Conn]*conn{},
@@ -172,7 +177,7 @@ func (c *Config) complete() error {
 		{&c.Subscriptions, "Subscriptions", 10_000},
 		{&c.Clients, "Clients", 100_000},
 		{&c.Window, "Window", 1024},
-		{&c.WindowBytes, "WindowBytes", 1 << 20},
+		{&c.WindowBytes, "WindowBytes", maxWindowBytes},
 		{&c.Inbox.Count, "Inbox.Count", 10_000},
 		{&c.Inbox.Bytes, "Inbox.Bytes", 16 << 20},
 		{&c.ReplayBytes, "ReplayBytes", ReplayBytes},

@@ -51,26 +51,29 @@ func (p *pipes) dial(string, string) (net.Conn, error) {
 func TestWrittenIsAcknowledged(t *testing.T) {
 	small, big := []byte(`{}`), []byte(`"`+strings.Repeat("9", 256<<10)+`"`)
 	for _, tt := range []struct {
-		name     string
-		readings int
-		reading  []byte
-		rest     int           // readings that follow, one each millisecond
-		from, to time.Duration // after the readings are written
-		upTo     int
+		name          string
+		window, bytes int
+		readings      int
+		reading       []byte
+		rest          int           // readings that follow, one each millisecond
+		from, to      time.Duration // after the readings are written
+		upTo          int
 	}{
-		{"many", 64, small, 0, time.Millisecond, 10 * time.Millisecond, 64},
-		{"large", 1, big, 0, time.Millisecond, 10 * time.Millisecond, 1},
-		{"many, and more follow", 64, small, 50, time.Millisecond, 10 * time.Millisecond, 64},
-		{"few", 63, small, 0, time.Second, time.Second, 63},
-		{"few, and few more", 1, small, 50, time.Second, time.Second, 51},
+		{"many", 1024, 0, 256, small, 0, time.Millisecond, 10 * time.Millisecond, 256},
+		{"many for a small window", 8, 0, 2, small, 0, time.Millisecond, 10 * time.Millisecond, 2},
+		{"large for a small window", 1024, 40, 5, small, 0, time.Millisecond, 10 * time.Millisecond, 5},
+		{"large", 1024, 0, 1, big, 0, time.Millisecond, 10 * time.Millisecond, 1},
+		{"many, and more follow", 256, 0, 64, small, 50, time.Millisecond, 10 * time.Millisecond, 64},
+		{"few", 256, 0, 63, small, 0, time.Second, time.Second, 63},
+		{"few, and few more", 256, 0, 1, small, 50, time.Second, time.Second, 51},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				listener := newPipes()
-				s := start(t, Config{Listener: listener})
+				s := start(t, Config{Listener: listener, WindowBytes: tt.bytes})
 				c := s.dial(t, &websocket.Dialer{NetDial: listener.dial}, nil)
-				c.send(`{"op":"hello"}`)
-				c.expect(welcome)
+				c.send(fmt.Sprintf(`{"op":"hello","window":%d}`, tt.window))
+				c.next()                  // welcome
 				notify := func(seq int) { // and the client has it
 					s.broker.out(1).Notify(protocol.Notify{Source: "b1", Seq: uint64(seq), Reading: tt.reading}, time.Now())
 					c.next()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxBurst is how many notifications are written together.
+// maxBurst is how many connections are written to together.
 const maxBurst = 16
 
 // burst gathers notifications for connections for which nothing waits, and writes
@@ -23,11 +23,11 @@ type burst struct {
 	singly bool
 }
 
-// slot is one notification that waits for flush.
+// slot is what waits for flush of one connection.
 type slot struct {
 	session *session
-	item    item
-	buf     scratch // its messages
+	items   []item
+	buf     scratch // their messages
 	fd      uintptr
 	n       int  // bytes that the kernel took; unknown
 	held    bool // fd is held: it is not closed meanwhile
@@ -44,6 +44,10 @@ var errUnknown = errors.New("push: the kernel does not tell what it has written"
 func (b *burst) add(o *outbox, it item) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if slot := b.slotOf(o); slot != nil {
+		slot.say(it)
+		return
+	}
 	if b.used == maxBurst {
 		b.write()
 	}
@@ -63,9 +67,25 @@ func (b *burst) add(o *outbox, it item) {
 	}
 	slot := &b.slots[b.used]
 	b.used++
-	slot.session, slot.item = o.session, it
+	slot.session = o.session
 	slot.buf.begin(o.session.raw, nil, true)
-	o.session.say(&slot.buf, &slot.item)
+	slot.say(it)
+}
+
+// slotOf returns the slot of a connection, if another notification may follow in it.
+func (b *burst) slotOf(o *outbox) *slot {
+	for i := range b.used {
+		if slot := &b.slots[i]; slot.session == o.session && slot.buf.length() < flushAt && o.next() {
+			return slot
+		}
+	}
+	return nil
+}
+
+// say adds a notification to a slot.
+func (s *slot) say(it item) {
+	s.items = append(s.items, it)
+	s.session.say(&s.buf, &s.items[len(s.items)-1])
 }
 
 // whole puts what a slot has to write together.
@@ -92,7 +112,8 @@ func (b *burst) write() {
 	for i := range b.used {
 		slot := &b.slots[i]
 		slot.session.burstWritten(slot, now)
-		slot.session, slot.item, slot.buf.shared, slot.buf.tail = nil, item{}, nil, nil
+		clear(slot.items)
+		slot.session, slot.items, slot.buf.shared, slot.buf.tail = nil, slot.items[:0], nil, nil
 		if !slot.buf.keep() {
 			slot.buf = scratch{}
 		}
@@ -136,12 +157,18 @@ func (s *session) burstWritten(slot *slot, now time.Time) {
 	if n := slot.n; n > 0 && n < length {
 		rest = slot.whole()[n:]
 	}
-	s.outbox.release(&slot.item, slot.n == 0 && length > 0, rest)
-	if slot.n < 0 || slot.n == 0 && length > 0 {
+	if slot.n == 0 && length > 0 {
+		s.outbox.release(slot.items, nil)
+		return
+	}
+	s.outbox.release(nil, rest)
+	if slot.n < 0 {
 		return
 	}
 	s.raw.written.Add(int64(slot.n))
-	s.notified(&slot.item, now)
+	for i := range slot.items {
+		s.notified(&slot.items[i], now)
+	}
 	s.server.metrics.sentBytes.Add(slot.n)
-	s.server.metrics.notifications.Inc()
+	s.server.metrics.notifications.Add(len(slot.items))
 }

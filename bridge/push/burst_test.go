@@ -58,7 +58,9 @@ func TestBurstKeepsTheOrder(t *testing.T) {
 					out.Send(&protocol.Gap{Source: "b1", From: uint64(i + 2), Why: "test"})
 				}
 			}
-			s.broker.out(1).Flush()
+			if i%3 == 2 { // so several go to a client together
+				s.broker.out(1).Flush()
+			}
 		}
 	}()
 	<-begin
@@ -182,7 +184,11 @@ func TestBurstLeavesTheRest(t *testing.T) {
 			if *started > 0 {
 				t.Error("the writer writes between")
 			}
-			o.release(&item{notify: protocol.Notify{Seq: 1}}, tt.whole, []byte(tt.rest))
+			var unwritten []item
+			if tt.whole {
+				unwritten = []item{{notify: protocol.Notify{Seq: 1}}}
+			}
+			o.release(unwritten, []byte(tt.rest))
 			if *started != 1 {
 				t.Errorf("the writer was started %d times", *started)
 			}
@@ -195,5 +201,35 @@ func TestBurstLeavesTheRest(t *testing.T) {
 				t.Errorf("the writer takes %q and %v, expected %q and %v", b.rest, items, tt.rest, tt.items)
 			}
 		})
+	}
+}
+
+// Several notifications for one client are with the kernel when Flush returns. What was
+// sent between two of them is not overtaken.
+func TestBurstOfOneClient(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("there the writers write")
+	}
+	s := start(t, Config{})
+	c := s.greeted(t)
+	out := s.broker.out(1).(*outbox)
+	notify := func(seq uint64) {
+		out.NotifySoon(protocol.Notify{Source: "b1", Seq: seq, Reading: []byte(`{}`)}, time.Now())
+	}
+	atRest(t, out)
+	notify(1)
+	notify(2)
+	out.mu.Lock()
+	if out.queue != nil {
+		t.Error("the second is left to the writer")
+	}
+	out.mu.Unlock()
+	out.Send(&protocol.Gap{Source: "b1", From: 3, Why: "test"})
+	notify(4)
+	out.Flush()
+	for _, want := range []string{`"seq":1,`, `"seq":2,`, `"from":3,`, `"seq":4,`} {
+		if got := c.next(); !strings.Contains(got, want) {
+			t.Fatalf("got %s, expected %s", got, want)
+		}
 	}
 }

@@ -63,7 +63,11 @@ func (b *fakeBroker) Hello(_ context.Context, conn uint64, m protocol.Hello, g a
 	if b.hello != nil {
 		return b.hello(b.out(conn), m)
 	}
-	b.out(conn).Send(&protocol.Welcome{Broker: "b1", Client: m.Client, Session: "s1", Attachment: 1, Heartbeat: 1, Window: 1024, Brokers: []protocol.BrokerURL{}})
+	window := 1024
+	if m.Window != nil {
+		window = int(*m.Window)
+	}
+	b.out(conn).Send(&protocol.Welcome{Broker: "b1", Client: m.Client, Session: "s1", Attachment: 1, Heartbeat: 1, Window: window, Brokers: []protocol.BrokerURL{}})
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -125,17 +126,25 @@ func (o *outbox) reserve() bool {
 	return true
 }
 
-// release goes on after the burst, which has written an item but for the rest of
-// its frame, or not begun it. That, and what came meanwhile, is the writer's.
-func (o *outbox) release(it *item, whole bool, rest []byte) {
+// next reports whether the burst, which has the turn, may write one more: nothing has
+// come since that is to be written before.
+func (o *outbox) next() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.end == nil && o.queue == nil
+}
+
+// release goes on after the burst, which has not begun some items, or has written all but
+// the rest of their frames. That, and what came meanwhile, is the writer's.
+func (o *outbox) release(unwritten []item, rest []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.writing = false
-	if whole {
-		o.push(item{})
-		items := o.queue.items
-		copy(items[1:], items)
-		items[0] = *it
+	if len(unwritten) > 0 {
+		if o.queue == nil {
+			o.queue = queues.Get().(*queue)
+		}
+		o.queue.items = slices.Insert(o.queue.items, 0, unwritten...)
 	}
 	o.rest = append(o.rest[:0], rest...)
 	o.run()

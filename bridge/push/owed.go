@@ -11,12 +11,11 @@ import (
 )
 
 const (
-	// What was written to a client without an id is acknowledged after so many
-	// notifications, so many bytes (both far below a window), or this long
-	// after the first of them. Soon and not at once: all clients that get the
-	// same are due at the same time, and should have read by then.
-	ackCount = 64
-	ackBytes = 256 << 10
+	// What was written to a client without an id is acknowledged when it is a quarter
+	// of its window, in notifications or in bytes, or ackDelay after the first of it.
+	// Soon and not at once: all clients that get the same are due at the same time, and
+	// should have read by then.
+	ackShare = 4
 	ackDelay = time.Second
 	ackSoon  = 2 * time.Millisecond
 )
@@ -30,6 +29,7 @@ type owed struct {
 	mu           sync.Mutex
 	newest       []protocol.Ack // by source
 	count, bytes int
+	window       int         // in notifications, as welcome has said
 	latest       bool        // a ping is to ask for some of it
 	due          bool        // settle is called soon
 	timer        *time.Timer // calls settle; nil until it is needed
@@ -44,6 +44,13 @@ func (o *owed) take() []protocol.Ack {
 	all := o.newest
 	o.newest, o.count, o.bytes, o.latest = nil, 0, 0, false
 	return all
+}
+
+// welcomed takes note of the client's window.
+func (o *owed) welcomed(w *protocol.Welcome) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.window = w.Window
 }
 
 // stop lets nothing more be settled.
@@ -63,6 +70,9 @@ func (s *session) owe(n *protocol.Notify) {
 	defer o.mu.Unlock()
 	o.count++
 	o.bytes += len(n.Reading) + len(n.Messages)
+	for i := range n.Subscriptions {
+		o.bytes += len(n.Subscriptions[i].ID) + len(n.Subscriptions[i].Values)
+	}
 	o.latest = o.latest || n.Latest
 	at := slices.IndexFunc(o.newest, func(a protocol.Ack) bool { return a.Source == n.Source })
 	if at < 0 {
@@ -74,7 +84,7 @@ func (s *session) owe(n *protocol.Notify) {
 	case o.asked != "" || o.due: // an acknowledgement is of all before it
 	case o.latest:
 		s.settleSoon(0)
-	case o.count >= ackCount || o.bytes >= ackBytes:
+	case o.count >= o.window/ackShare || o.bytes >= s.server.config.WindowBytes/ackShare:
 		s.settleSoon(ackSoon)
 	case o.count == 1:
 		s.settleIn(ackDelay)

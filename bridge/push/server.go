@@ -79,6 +79,7 @@ type Config struct {
 	HelloTimeout     time.Duration // in which hello must begin; default 10 s
 	StallTimeout     time.Duration // in which a write must make some progress; default 30 s
 	PingInterval     time.Duration // between pings; a client silent for three is gone; default 15 s
+	WindowBytes      int           // of the broker's window; default 1 MiB
 	MaxSessions      int           // WebSocket connections at a time that have said hello; default 10,000, a quarter from one address
 	MaxSubscriptions int           // in one hello; default 10,000
 	Memory           int64         // bytes; an eighth is for large messages that come in, 16 to 128 MiB; default 1 GiB
@@ -111,6 +112,9 @@ func (c Config) withDefaults() (Config, error) {
 	positive(&c.HelloTimeout, 10*time.Second)
 	positive(&c.StallTimeout, 30*time.Second)
 	positive(&c.PingInterval, 15*time.Second)
+	if c.WindowBytes <= 0 {
+		c.WindowBytes = 1 << 20
+	}
 	if c.MaxSessions <= 0 {
 		c.MaxSessions = 10_000
 	}

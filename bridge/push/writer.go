@@ -233,6 +233,9 @@ func (s *session) writeBatch(b batch) error {
 // say has the client's dialect say something.
 func (s *session) say(to *scratch, it *item) {
 	if it.message != nil {
+		if w, is := it.message.(*protocol.Welcome); is {
+			s.owed.welcomed(w)
+		}
 		s.carries(it.message)
 		s.speaker.Send(to, it.message)
 	} else {

@@ -341,12 +341,16 @@ func (e *Encoder) Int32s(name string, v []int32) {
 // Float32s writes numbers; float64s are rounded to what the message has.
 func Float32s[T float32 | float64](e *Encoder, name string, v []T) {
 	e.counted(name, tagFloat32, len(v), 4, false)
-	for i, x := range v {
-		if e.format == JSON {
-			e.b = appendFloat(e.comma(i), float64(float32(x)), 32)
-		} else {
-			e.u32(math.Float32bits(float32(x)))
+	if e.format != JSON {
+		b := e.b // in a register
+		for _, x := range v {
+			b = binary.LittleEndian.AppendUint32(b, math.Float32bits(float32(x)))
 		}
+		e.b = b
+		return
+	}
+	for i, x := range v {
+		e.b = appendFloat(e.comma(i), float64(float32(x)), 32)
 	}
 	e.close(len(v))
 }
