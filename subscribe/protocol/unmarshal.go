@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"encoding/json"
+	"math/bits"
 	"reflect"
 	"strconv"
 	"sync"
@@ -15,22 +16,29 @@ import (
 func Unmarshal(text []byte, to any) error {
 	v := reflect.ValueOf(to).Elem()
 	fields := readableFields(v.Type())
-	good := fields != nil
-	if !good || !members(text, func(name, value []byte) {
+	good, seen := fields != nil, uint64(0)
+	if good && members(text, func(name, value []byte) {
 		for i := range fields {
-			if fields[i] == string(name) {
-				good = good && unmarshalField(v.Field(i).Addr().Interface(), value)
+			if good && fields[i] == string(name) && len(name) > 0 {
+				good = seen&(1<<i) == 0 && unmarshalField(v.Field(i).Addr().Interface(), value)
+				seen |= 1 << i
 				return
 			}
 		}
-	}) || !good {
-		return json.Unmarshal(text, to) // or says what is wrong
+	}) && good {
+		return nil
 	}
-	return nil
+	for ; seen != 0; seen &= seen - 1 { // encoding/json would write over the text that these are parts of
+		switch field := v.Field(bits.TrailingZeros64(seen)); field.Interface().(type) {
+		case json.RawMessage, []Matched:
+			field.SetZero()
+		}
+	}
+	return json.Unmarshal(text, to) // or says what is wrong
 }
 
 // fieldNames are those of types that were read already; nil for what is left to
-// encoding/json.
+// encoding/json. A field that is not sent has none.
 var fieldNames sync.Map // reflect.Type → []string
 
 func readableFields(t reflect.Type) []string {
@@ -38,10 +46,12 @@ func readableFields(t reflect.Type) []string {
 		return known.([]string)
 	}
 	var all []string
-	if t.Kind() == reflect.Struct && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+	if t.Kind() == reflect.Struct && t.NumField() <= 64 && !reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
 		for field := range t.Fields() {
 			name := jsonName(field)
-			if name == "" || field.Anonymous {
+			if field.Tag.Get("json") == "-" {
+				name = ""
+			} else if name == "" || field.Anonymous {
 				all = nil
 				break
 			}
@@ -78,6 +88,18 @@ func unmarshalField(field any, value []byte) bool {
 	case *uint64:
 		if isDigit(first) {
 			*to, err = strconv.ParseUint(string(value), 10, 64)
+			return err == nil
+		}
+	case *int:
+		if isDigit(first) {
+			*to, err = strconv.Atoi(string(value))
+			return err == nil
+		}
+	case *[]Matched: // nearly always of one
+		var one Matched
+		if inner := value[min(1, len(value)-1) : len(value)-1]; first == '[' && *to == nil && members(inner, nil) {
+			err = Unmarshal(inner, &one)
+			*to = []Matched{one}
 			return err == nil
 		}
 	case *float64:

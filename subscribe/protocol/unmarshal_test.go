@@ -15,7 +15,7 @@ func TestUnmarshal(t *testing.T) {
 	messages := []any{&Task{}, &Accepted{}, &Reply{}, &Progress{}, &CancelledTask{}, &Notify{}, &Welcome{}, &Subscribed{}, &Gap{}, &Robot{}, &Heartbeat{}, &Error{}, &Subscribe{}, &Hello{}}
 	values := []string{
 		`"text"`, `"\u00e9\n\"é"`, "\"\xff\"", `""`, `0`, `-0`, `1`, `-1.5e3`, `1e400`, `18446744073709551615`, `18446744073709551616`, `1.0`, `true`, `false`, `null`,
-		`{"message":"m"}`, `{}`, `[]`, `["a","b"]`, `[{"id":"x","url":"y"}]`, ` {"a" : 1 } `, `{"a":`, `tru`, ``,
+		`{"message":"m"}`, `{}`, `[]`, `["a","b"]`, `[{"id":"x","url":"y"}]`, `[ {"id":"x","state":true,"values":{"a":1}} ]`, `[{"id":"x"},{"id":"y"}]`, `[{"id":1}]`, ` {"a" : 1 } `, `{"a":`, `tru`, ``,
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		kind := reflect.TypeOf(rapid.SampledFrom(messages).Draw(t, "message")).Elem()
@@ -41,4 +41,22 @@ func TestUnmarshal(t *testing.T) {
 			t.Fatalf("%s: %s", text.String(), diff)
 		}
 	})
+}
+
+// TestUnmarshalNotify: the most frequent message is read in one pass, and its reading is not copied.
+func TestUnmarshalNotify(t *testing.T) {
+	text := []byte(`{"op":"notify","source":"b1.1","seq":1,"index":0,"subscriptions":[{"id":"a"}],"reading":{"min":1}}`)
+	var n Notify
+	if err := Unmarshal(text, &n); err != nil || &n.Reading[0] != &text[len(text)-len(n.Reading)-1] {
+		t.Errorf("the reading %s is a copy; error %v", n.Reading, err)
+	}
+}
+
+// TestUnmarshalTwice: a field that is there twice leaves the text as it is.
+func TestUnmarshalTwice(t *testing.T) {
+	const given = `{"body":"a long first one","body":[1],"left":"wrong"}`
+	text := []byte(given)
+	if err := Unmarshal(text, &Task{}); err == nil || string(text) != given {
+		t.Errorf("the text is %s; error %v", text, err)
+	}
 }
