@@ -205,7 +205,9 @@ func (p *Pair) Run(ctx context.Context) error {
 		all.Go(func() error { p.referOn(running); return nil })
 	}
 	all.Go(func() error { p.turns(running); return nil })
-	all.Go(func() error { p.signs(running); return nil })
+	for n := range signers {
+		all.Go(func() error { p.signs(running, n); return nil })
+	}
 	err := all.Wait()
 	p.end()
 	return err

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -192,10 +193,43 @@ func TestSigns(t *testing.T) {
 	p.turned()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	go p.signs(t.Context())
+	go p.signs(t.Context(), 1)
 	defer time.AfterFunc(p.patience(), func() { l.out.end() }).Stop()
 	if len(l.out.take()) == 0 {
 		t.Error("it is silent")
+	}
+}
+
+// TestUnreadIsNoSilence: a side in step gives no verdict on a line that has brought something,
+// however long its reader is held up.
+func TestUnreadIsNoSilence(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells what is unread")
+	}
+	p, _ := newSide(t, standby.B, time.Microsecond) // so the line is silent already
+	far, err := net.Dial("tcp", p.cfg.Inner.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer far.Close()
+	near, err := p.cfg.Inner.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer near.Close()
+	p.lines[standby.Inner].Store(&line{conn: near})
+	p.m.Stands = standby.In
+	if !p.drain() {
+		t.Error("no turn though nothing has come")
+	}
+	if _, err := far.Write([]byte("ab")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := near.Read(make([]byte, 1)); err != nil { // the other byte is there, too
+		t.Fatal(err)
+	}
+	if p.drain() {
+		t.Error("a turn before what has come is read")
 	}
 }
 

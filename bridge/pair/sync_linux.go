@@ -91,3 +91,19 @@ func ahead() {
 	runtime.LockOSThread()
 	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 10}, 0)
 }
+
+// pin keeps the calling thread on the nth processor that it may use, if there are that many.
+func pin(n int) {
+	var allowed, one unix.CPUSet
+	if unix.SchedGetaffinity(0, &allowed) != nil || n >= allowed.Count() {
+		return
+	}
+	cpu := 0
+	for ; !allowed.IsSet(cpu) || n > 0; cpu++ {
+		if allowed.IsSet(cpu) {
+			n--
+		}
+	}
+	one.Set(cpu)
+	_ = unix.SchedSetaffinity(0, &one) // not allowed
+}

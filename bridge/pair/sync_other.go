@@ -26,3 +26,5 @@ func ahead() { runtime.LockOSThread() }
 func writeNow(net.Conn) func([]byte) int { return nil }
 
 func lockProgram() {}
+
+func pin(int) {}

@@ -3,6 +3,7 @@ package pair
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"callboard/bridge/standby"
@@ -23,7 +24,9 @@ func (p *Pair) turns(ctx context.Context) {
 		}
 		sleep(time.Until(due))
 		p.watch()
-		p.drain()
+		if !p.drain() {
+			continue // as a side that stands still
+		}
 		if p.cfg.Witness == nil && p.cfg.Reference == "" { // nobody tells whether the outer line lives: it is taken for well
 			p.input(&standby.OuterLives{})
 		}
@@ -41,11 +44,16 @@ func (p *Pair) turned() {
 	}
 }
 
-// signs says that this side lives while its turns or beats wait for the disk, by asking. It has
-// a thread of its own, too, and takes no lock that is held there. A disk that takes as long as
-// a broker that hangs is no life (H7).
-func (p *Pair) signs(ctx context.Context) {
+// signers is how many threads give signs, each on another processor: the host of a virtual
+// machine takes one away at times, with the threads that are there.
+const signers = 2
+
+// signs says that this side lives while its turns or beats wait for the disk or a processor, by
+// asking. It has a thread of its own, too, on the nth processor, and takes no lock that is held
+// there. A disk that takes as long as a broker that hangs is no life (H7).
+func (p *Pair) signs(ctx context.Context, n int) {
 	ahead()
+	pin(n)
 	ask := encoded(&standby.Ask{Life: p.life})
 	for half := p.cfg.Heartbeat / 2; ctx.Err() == nil; sleep(half) {
 		late := time.Duration(int64(p.now())-p.turn.Load()) * time.Microsecond
@@ -82,19 +90,30 @@ func (p *Pair) watch() {
 // maxDrain is how often a turn looks whether all that waits in the sockets is read.
 const maxDrain = 20
 
-// drain waits until what has arrived is handed in: it comes before any verdict (H3).
-func (p *Pair) drain() {
+// drain waits until what has arrived is handed in: it comes before any verdict (H3). It
+// reports whether the rules may have their turn. They may not while a line would seem silent
+// only because its reader does not get to run.
+func (p *Pair) drain() bool {
+	var waits [len(p.lines)]bool
 	for range maxDrain {
-		waits := false
 		for i := range p.lines {
 			l := p.lines[i].Load()
-			waits = waits || l != nil && unread(plain(l.conn)) > 0
+			waits[i] = l != nil && unread(plain(l.conn)) > 0
 		}
-		if !waits {
-			return
+		if !slices.Contains(waits[:], true) {
+			return true
 		}
 		time.Sleep(p.cfg.Heartbeat / 100)
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range waits {
+		silent := time.Duration(p.now()-p.m.Heard(standby.Line(i))) * time.Microsecond
+		if waits[i] && silent > p.cfg.Heartbeat*3/2 && (p.m.Stands == standby.Both || p.m.Stands == standby.In) {
+			return false
+		}
+	}
+	return true
 }
 
 // plain returns the connection below those that wrap it.
