@@ -54,7 +54,7 @@ func TestUnmarshalNotify(t *testing.T) {
 
 // TestUnmarshalTwice: a field that is there twice leaves the text as it is.
 func TestUnmarshalTwice(t *testing.T) {
-	const given = `{"body":"a long first one","body":[1],"left":"wrong"}`
+	const given = `{"body":[1],"body":"a long last one","left":"wrong"}`
 	text := []byte(given)
 	if err := Unmarshal(text, &Task{}); err == nil || string(text) != given {
 		t.Errorf("the text is %s; error %v", text, err)
