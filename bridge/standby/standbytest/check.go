@@ -36,7 +36,7 @@ func (w *world) most(s *side) {
 // promise: what a side's step n puts out goes out, so all that led to it is promised.
 func (w *world) promise(s *side, n int) {
 	other := s.other()
-	if w.Witness && other.on && other.m.Term > s.m.Term {
+	if w.Witness && other.on && other.m.Term > s.m.Term && !w.forked {
 		if s.m.Stands == standby.Alone {
 			failf("two are active: alone in %d, and in %d", s.m.Term, other.m.Term)
 		}

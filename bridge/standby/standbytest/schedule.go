@@ -247,6 +247,7 @@ func (w *world) fault() string {
 		if s.up && !s.on {
 			w.marks["ordered"]++
 			w.ordered = true
+			w.forked = w.forked || s.other().on // the operator is wrong, and two are active
 			s.step(&standby.Lose{})
 		}
 	case s.up && s.on:
