@@ -56,6 +56,7 @@ func (b *edge) take(m Message) {
 func (b *edge) notified(r *Reading, h *KeyHit) {
 	if in := b.inboxOf(h.Key); in != nil && in.far != nil {
 		b.arrive(in, Item{Kind: ItemNotification, From: h.Seq, To: h.Seq, Reading: r, Names: h.Names, Set: h.Set()})
+		b.renewIfLeftBehind(in)
 		b.pump(in)
 	}
 }

@@ -11,18 +11,19 @@ import (
 // came before its turn, and what is known to be missing. The next number to
 // deliver is one more than the buffer's last.
 type far struct {
-	held    []Item // by number
-	bytes   int    // their size
-	head    uint64 // a number up to which the source has given some
-	open    uint64 // the number that was missing at the last period's end; 0: none
-	ends    int    // at how many periods' ends it was the same
-	stored  bool   // it comes from the store, and no renewal has gone out since: a newer set than the stored one may be known
-	renewed Instant
-	moved   bool // it was improved since it was renewed: what the old way has lost nobody tells
-	dear    int  // at how many periods' ends it was dearer than the best path (H4)
-	recall  recall
-	kept    trueStates // in the store
-	swept   bool       // none of them has become false since they were looked through
+	held      []Item // by number
+	bytes     int    // their size
+	head      uint64 // a number up to which the source has given some
+	open      uint64 // the number that was missing at the last period's end; 0: none
+	ends      int    // at how many periods' ends it was the same
+	stored    bool   // it comes from the store, and no renewal has gone out since: a newer set than the stored one may be known
+	renewed   Instant
+	moved     bool    // it was improved since it was renewed: what the old way has lost nobody tells
+	overtaken Instant // since when the new way brings what is not in turn; 0: it does not
+	dear      int     // at how many periods' ends it was dearer than the best path (H4)
+	recall    recall
+	kept      trueStates // in the store
+	swept     bool       // none of them has become false since they were looked through
 }
 
 // sessionOf returns the session of a key's client here.

@@ -33,6 +33,19 @@ func TestField(t *testing.T) {
 	}
 }
 
+// TestFieldRecovers: where a path stays, a broken way costs little more than the period in
+// which five beacons are missed (H3).
+func TestFieldRecovers(t *testing.T) {
+	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * overlay.Second, Seed: 1, Wants: 4, Interval: overlay.Second / 10, Hop: 5000, Until: 30_000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.Sort(r.Steady)
+	if p99 := r.Steady[len(r.Steady)*99/100]; p99 > overlay.Second*5/4 {
+		t.Errorf("p99 of the delay is %d ms", p99/1000)
+	}
+}
+
 // TestFieldStops: it ends when it is told to, whether notifications come or not.
 func TestFieldStops(t *testing.T) {
 	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}

@@ -69,6 +69,8 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "H4: a gap of a key that has moved is renewed sooner", In: "edge.refreshKeys",
 		From: "if f.moved && f.ends == 2 {", To: "if f.moved && f.ends > 1<<40 {",
 		Survives: "after three periods it is renewed anyway; bench adhoc shows the delay"},
+	{Rule: "H4: and at once if the new way has overtaken it", In: "edge.notified",
+		From: "b.renewIfLeftBehind(in)", To: ""},
 	{Rule: "H4: nothing is sent again", In: "edge.improve",
 		From: "Missing: &Missing{}", To: "Missing: &Missing{From: 1}"},
 	{Rule: "S6: a renewal is sent again what it misses", In: "network.onSubscribe",
@@ -557,5 +559,5 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
-		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$"})
+		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldRecovers$"})
 }
