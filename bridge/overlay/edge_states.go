@@ -309,9 +309,11 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	if in == nil {
 		return
 	}
+	// What this broker gives again nobody passes over. So the false must be sure first (settleStates).
+	waits := func(st *farState) bool { return st != nil && st.unsure && st.source == b.cfg.ID }
 	var all []StateAgain
 	for id, of := range s.states { // a list to be sorted: order decides nothing
-		if st := of[robot]; st != nil && st.over != 0 && st.source == v.broker {
+		if st := of[robot]; st != nil && st.over != 0 && st.source == v.broker && !waits(st) {
 			again := StateAgain{Key: in.key, Robot: robot, ID: id, Seq: st.seq}
 			if in.far != nil {
 				again.Seq = in.buf.last // an edge before may have passed it over in what has come
@@ -324,6 +326,7 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	if doubt && s.anySub(toChanges) {
 		b.stats.Doubted++
 		all = []StateAgain{{Key: in.key, Robot: robot}}
+		waits = func(*farState) bool { return false }
 	}
 	if len(all) == 0 {
 		return
@@ -335,8 +338,8 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 			b.askFor(v, again)
 		}
 	}
-	for id := range s.states { // each by itself: order decides nothing
-		if v.broker == b.cfg.ID {
+	for id, of := range s.states { // each by itself: order decides nothing
+		if v.broker == b.cfg.ID && !waits(of[robot]) {
 			s.states.remove(id, robot)
 		}
 	}

@@ -51,6 +51,7 @@ type changes struct {
 	begun  map[string]int   // how often each has begun: what is under way may be of the one before
 	anew   map[string]bool  // those that began by a subscribe: they are to be told their state
 	at     map[string][]int // the edges that have not confirmed so yet: should one crash, they need not be told
+	apart  map[int]int      // by edge: periods in a row in which it has not reached the client's
 	lost   bool             // something was given up: what was told is not known
 }
 
@@ -76,9 +77,10 @@ func (s *changes) begin(id string) {
 }
 
 // confirmed takes a subscribed, which says so: all source brokers have heard of it. If
-// one has not, or there is no answer, its beginning may be lost with the edge.
-func (s *changes) confirmed(m *protocol.Subscribed) {
-	if m.Warning == "" || strings.HasPrefix(m.Warning, "nobody") {
+// one has not, or there is no answer, its beginning may be lost with the edge. Another
+// edge, which has it from a hello, cannot know.
+func (s *changes) confirmed(m *protocol.Subscribed, edge int) {
+	if (m.Warning == "" || strings.HasPrefix(m.Warning, "nobody")) && slices.Contains(s.at[m.ID], edge) {
 		delete(s.at, m.ID)
 	}
 }
@@ -89,6 +91,22 @@ func (p *client) edgeCrashed(x int) {
 		if slices.Contains(at, x) {
 			p.changes.anew[id] = false
 			p.c.marks["begun in vain"]++
+		}
+	}
+}
+
+// edgesApart takes note, once a period, of the edges that do not reach the client's. One that
+// does not for a lease forgets what it has not handed over.
+func (p *client) edgesApart(reached map[int]bool) {
+	const lease = 4 // periods
+	if p.changes.apart == nil {
+		p.changes.apart = map[int]int{}
+	}
+	for x := range p.c.brokers {
+		if p.changes.apart[x]++; reached[x] {
+			p.changes.apart[x] = 0
+		} else if p.changes.apart[x] == lease {
+			p.edgeCrashed(x)
 		}
 	}
 }

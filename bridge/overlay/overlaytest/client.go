@@ -501,7 +501,7 @@ func (p *client) answered(conn overlay.Conn, m any) {
 		delete(p.deaf, conn)
 	}
 	if m, is := m.(*protocol.Subscribed); is && p.next == nil && !slices.ContainsFunc(p.owed[conn], func(o owed) bool { return o.id == id }) {
-		p.changes.confirmed(m)
+		p.changes.confirmed(m, p.at)
 	}
 }
 

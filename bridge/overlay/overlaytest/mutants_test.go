@@ -335,6 +335,8 @@ var mutants = []mutanttest.Mutant{
 		From: "	if doubt && s.anySub(", To: "	if doubt && b == nil && s.anySub("},
 	{Rule: "states: what has been given as true anew is not given again", In: "source.giveAgain",
 		From: "(id != again.ID || st.seq > again.Seq)", To: "id != again.ID"},
+	{Rule: "states: at the source's own broker the false is made sure first", In: "edge.askAgain",
+		From: "st != nil && st.unsure &&", To: "st == nil && b == nil &&"},
 	{Rule: "states: also what an edge before has passed over is given again", In: "edge.askAgain",
 		From: "			if in.far != nil {", To: "			if in.far != nil && b == nil {"},
 	{Rule: "states: its own false comes to nobody then", In: "session.tells",

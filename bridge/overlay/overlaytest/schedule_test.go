@@ -313,6 +313,9 @@ func (s *schedule) period() {
 		} else if p.unaided++; p.unaided >= 3 && s.now <= p.since+3*second && len(p.written.away) > 0 && slices.Contains(s.sources, p.at) {
 			p.written.loose = true
 		}
+		if len(p.changes.at) > 0 {
+			p.edgesApart(s.reachedFrom(p.at))
+		}
 	}
 	left := make([]int, len(s.brokers))
 	for i := range left {
