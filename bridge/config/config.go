@@ -145,6 +145,11 @@ type Segment struct {
 	Datagram  int     // bytes of the longest; default 1,400
 }
 
+// DefaultSegment returns the segment on an interface of which nothing else is said.
+func DefaultSegment(iface string) Segment {
+	return Segment{Interface: iface, Group: DefaultGroup, Rate: 200e6, Datagram: 1400}
+}
+
 // Standby is the table [standby]: this broker is one side of a pair.
 type Standby struct {
 	Side          string   // SideA or SideB; "": of no pair

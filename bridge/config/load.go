@@ -191,7 +191,7 @@ func (r *reader) document(t *table, c *Config) {
 		c.Adhoc = &a
 	})
 	t.each("segment", func(t *table) {
-		s := Segment{Group: DefaultGroup, Rate: 200e6, Datagram: 1400}
+		s := DefaultSegment("")
 		t.text("interface", &s.Interface)
 		t.text("group", &s.Group)
 		t.rate("rate", &s.Rate)

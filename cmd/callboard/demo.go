@@ -46,6 +46,10 @@ comes into the next broker's coverage the program hands over to that one. A
 running count tells how many notifications the programs got, how many were lost
 or came twice, and how long hand-overs took; it ends with 1 if any was.
 
+With --segment all brokers are neighbours on one segment, the loopback (Linux), and a
+program at each subscribes to all scans. A scan goes to the other brokers once, by
+multicast. The page's brokers and callboard status say so for each link.
+
 With --adhoc each robot carries a broker, which reads it, and a program there that
 subscribes to all other robots. Brokers find each other by beacons, which reach as
 far as --range, the less often the farther; with --sight walls stop them. Links
@@ -61,6 +65,7 @@ were lost or came twice. It ends with 1 if any was.`,
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
 			"callboard demo --world worlds/office.world",
 			"callboard demo --brokers 6 --roam",
+			"callboard demo --segment",
 			"callboard demo --adhoc --robots 12 --range 5",
 			"callboard demo --standby",
 		},
@@ -69,9 +74,10 @@ were lost or came twice. It ends with 1 if any was.`,
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for the page and programs, the next ports for further brokers (default " + defaultListen + ")"},
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE` to take instead, in real time and without end, whatever it says"},
-			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "`N` brokers that are linked with each other (default 1, with --roam 6)"},
+			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "`N` brokers that are linked with each other (default 1, with --roam 6, with --segment 4)"},
 			&cli.StringFlag{Name: "registry", Usage: "where the brokers have their registry, a `MODE`: one (of them, the default), or every"},
 			&cli.BoolFlag{Name: "roam", Usage: "robots' programs hand over between brokers as their robots drive through the\nbrokers' coverage"},
+			&cli.BoolFlag{Name: "segment", Usage: "the brokers multicast what several of them want"},
 			&cli.BoolFlag{Name: "adhoc", Usage: "each robot carries a broker; they find each other by beacons"},
 			&cli.Float64Flag{Name: "range", Usage: "how far beacons and links reach, in `METRES`", Value: adhocRange},
 			&cli.BoolFlag{Name: "sight", Usage: "and only where no wall is between"},
@@ -82,7 +88,7 @@ were lost or came twice. It ends with 1 if any was.`,
 			if _, err := arguments(c, 0, 0, ""); err != nil {
 				return err
 			}
-			d := demo{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
+			d := demo{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
 			if err := d.check(); err != nil {
 				return err
 			}
@@ -98,6 +104,7 @@ type demo struct {
 	brokers  int
 	robots   int // 0: as the world has
 	roam     bool
+	segment  bool
 	adhoc    bool
 	standby  bool
 	every    time.Duration // of standby: the active side is killed; 0: the default
@@ -110,6 +117,11 @@ type demo struct {
 func (d *demo) check() (err error) {
 	if d.logger, err = d.p.logger(d.c); err != nil {
 		return err
+	}
+	if d.segment {
+		if err := d.checkSegment(); err != nil {
+			return err
+		}
 	}
 	if d.adhoc || d.c.IsSet("range") || d.c.IsSet("sight") {
 		if err := d.checkAdhoc(); err != nil {
@@ -180,6 +192,9 @@ func (d *demo) run(ctx context.Context) error {
 	group.Go(func() error { return n.run(running) })
 	if d.roam {
 		group.Go(func() error { return n.roam(running, d.p, patrols) })
+	}
+	if d.segment {
+		group.Go(func() error { return n.watchAll(running) })
 	}
 	if d.adhoc {
 		d.field.n = n

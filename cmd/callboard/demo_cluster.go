@@ -107,9 +107,12 @@ func (d *demo) broker(n *cluster, i int, links []net.Listener, made bridge.Confi
 				c.Registry.Broker = ""
 			}
 			for j := range n.ids {
-				if j != i && !d.adhoc && n.cells[i].borders(n.cells[j]) {
+				if j != i && !d.adhoc && (d.segment || n.cells[i].borders(n.cells[j])) {
 					c.Neighbours = append(c.Neighbours, config.Neighbour{ID: n.ids[j], Address: links[j].Addr().String()})
 				}
+			}
+			if d.segment && len(c.Segments) == 0 {
+				c.Segments = loopbackSegment()
 			}
 			if d.adhoc {
 				c.Registry.Mode, c.Registry.Broker = config.RegistryEvery, ""

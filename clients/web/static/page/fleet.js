@@ -95,7 +95,7 @@ export class Fleet {
       const sum = (f) => c.sequences.reduce((all, s) => all + (f(s) ?? 0), 0);
       const given = sum((s) => s.last);
       const behind = Math.max(0, given - sum((s) => s.num));
-      const speed = this.#traffic.rate(c.key, given, now);
+      const speed = this.#traffic.rate(c.key, given, this.#network.listedAt);
       const lag = behind === 0 ? text.fleet.none : text.fleet.behind(behind, speed);
       const name = c.name || text.fleet.nameless(c.remote);
       rows.push({ key: c.key, kind: c.attached ? "client" : "client away", also: c.subscriptions.map((s) => s.condition).join(" "), cells: [name, c.broker, c.attached ? text.fleet.attached : text.fleet.away(c.since ? now / 1000 - c.since : null), speed === null ? "" : rate(speed), lag, count(sum((s) => s.waiting))] });
@@ -123,7 +123,7 @@ export class Fleet {
   #links(b, now) {
     return (b.neighbours ?? []).map((n) => {
       const key = `link ${b.id} ${n.id}`;
-      const [sent, received] = ["sent", "received"].map((way) => this.#traffic.rate(`${key} ${way}`, n[way] ?? 0, now));
+      const [sent, received] = ["sent", "received"].map((way) => this.#traffic.rate(`${key} ${way}`, n[way] ?? 0, this.#network.listedAt));
       const state = n.up ? text.fleet.up(n.since ? now / 1000 - n.since : null) : text.fleet.down(n.problem);
       return { key, kind: n.up ? "" : "failed", cells: [`${b.id} → ${n.id}`, state, sent === null ? "" : `${size(sent)}/s`, received === null ? "" : `${size(received)}/s`, size(n.waiting ?? 0), n.cost ? String(n.cost) : "", text.fleet.way(n.segment, n.segment?.since ? now / 1000 - n.segment.since : null)] };
     });

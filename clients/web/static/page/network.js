@@ -14,6 +14,7 @@ export class Network extends Emitter {
   static shown = shown;
 
   objects = []; // as the list gives them
+  listedAt = 0; // when (ms since 1970)
   #brokers = new Map(); // id → broker
   #clients = new Map(); // name → {name, broker, attached, attachment, seen, from, movedAt}
   moves = []; // {client, from, to, at (ms), took (s, if known)}, newest first
@@ -32,6 +33,7 @@ export class Network extends Emitter {
     const all = (objects ?? []).filter((o) => typeof o?.id === "string");
     all.sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
     this.objects = all;
+    this.listedAt = Date.now();
     this.#brokers = new Map(all.map((o, i) => [o.id, {
       id: o.id, url: o.url ?? "", here: o.here === true, error: o.error ?? "", colour: i, registry: o.registry_mode === "every" ? text.network.everywhere : o.registry === o.id ? text.network.isHere : "",
       robots: o.robots ?? 0, attached: o.attached ?? 0, subscriptions: o.subscriptions ?? 0, waiting: o.waiting ?? 0, lost: o.lost ?? 0, routeCount: o.route_count ?? 0,

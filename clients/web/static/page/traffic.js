@@ -2,7 +2,7 @@
 export class Traffic {
   #seen = new Map(); // key → {at (ms), value, rate}
 
-  /** Takes a number; returns what it grows a second, or null at first. */
+  /** Takes a number and when it was so; returns what it grows a second, or null at first. */
   rate(key, value, now) {
     const before = this.#seen.get(key);
     if (before && now - before.at < 400) return before.rate; // looked at already
