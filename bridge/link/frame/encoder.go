@@ -49,9 +49,12 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 	clear(e.paths)
 	e.paths = e.paths[:0]
 	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(all)))
-	v := reflect.ValueOf(all)
 	for i := range all {
-		messages.encode(e, v.Index(i))
+		if n, is := all[i].(*overlay.NotifyMessage); is && n != nil {
+			e.notify(n)
+		} else {
+			messages.encode(e, reflect.ValueOf(&all[i]).Elem())
+		}
 	}
 	b, e.b = e.b, nil
 	if e.err != nil {
@@ -64,7 +67,7 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 // session's numbers.
 func (e *Encoder) AppendReading(b []byte, r *overlay.Reading) []byte {
 	e.b, e.plain = b, true
-	readingPlan.encode(e, reflect.ValueOf(r).Elem())
+	e.readingFields(r)
 	b, e.b, e.plain = e.b, nil, false
 	return b
 }
@@ -142,18 +145,17 @@ func (e *Encoder) path(p *[]overlay.BrokerID) {
 }
 
 // reading writes a reading once a frame.
-func (e *Encoder) reading(v reflect.Value, inner *plan) {
-	if v.IsNil() {
+func (e *Encoder) reading(r *overlay.Reading) {
+	if r == nil {
 		e.b = append(e.b, cbor.Null)
 		return
 	}
-	r := v.Interface().(*overlay.Reading)
 	if n, ok := e.readings[r]; ok {
 		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
 		return
 	}
 	e.readings[r] = len(e.readings)
-	inner.encode(e, v.Elem())
+	e.readingFields(r)
 }
 
 func (e *Encoder) bytes(value []byte) {

@@ -19,6 +19,7 @@ type numbers[T comparable] struct {
 	names  []T
 	used   []bool
 	hand   int
+	last   uint32 // the number asked for last: it is often asked for again
 	limit  int
 }
 
@@ -28,8 +29,12 @@ func newNumbers[T comparable](limit int) *numbers[T] {
 
 // number returns a name's number, and whether the receiver knows it already.
 func (t *numbers[T]) number(name T) (n uint32, known bool) {
-	if n, ok := t.byName[name]; ok {
+	if n = t.last; len(t.names) > 0 && t.names[n] == name {
 		t.used[n] = true
+		return n, true
+	}
+	if n, ok := t.byName[name]; ok {
+		t.used[n], t.last = true, n
 		return n, true
 	}
 	if len(t.names) < t.limit {

@@ -7,10 +7,11 @@ import (
 
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/protocol/cbor"
 )
 
-// Notifications are nearly all that a link carries, so they are read without reflection.
-// Their plans still write them: a field that is forgotten here fails every round trip.
+// Notifications are nearly all that a link carries, so they are written and read without
+// reflection, as their plans say. A field that is forgotten here fails every round trip.
 
 // notifyHead begins a notification: an array of its type's number and its fields.
 const notifyHead = "\x82\x05"
@@ -63,4 +64,50 @@ func (d *Decoder) readingFields() *overlay.Reading {
 		Robot: d.name(), Interface: d.name(), Index: int(d.int(bits.UintSize)), Time: d.float(), JSON: d.bytes(), Messages: d.bytes(),
 		Arrived: overlay.Instant(d.int(64)), Turn: overlay.Turn(d.uint(math.MaxUint64)),
 	}
+}
+
+func (e *Encoder) notify(m *overlay.NotifyMessage) {
+	e.b = append(append(e.b, notifyHead...), cbor.Array|2)
+	e.reading(m.Reading)
+	putList(e, m.Hits, (*Encoder).hit)
+}
+
+// putList writes an array of structs, or null.
+func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
+	if all == nil {
+		e.b = append(e.b, cbor.Null)
+		return
+	}
+	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(all)))
+	for i := range all {
+		item(e, &all[i])
+	}
+}
+
+func (e *Encoder) hit(h *overlay.KeyHit) {
+	e.b = append(e.b, cbor.Array|4)
+	e.key(&h.Key)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Seq)
+	e.epoch(h.Set())
+	putList(e, h.Names, (*Encoder).matched)
+}
+
+func (e *Encoder) matched(m *protocol.Matched) {
+	e.b = append(e.b, cbor.Array|3)
+	if e.name(m.ID); m.State == nil {
+		e.b = append(e.b, cbor.Null)
+	} else {
+		e.b = appendBool(e.b, *m.State)
+	}
+	e.bytes(m.Values)
+}
+
+func (e *Encoder) readingFields(r *overlay.Reading) {
+	e.b = append(e.b, cbor.Array|8)
+	e.name(r.Robot)
+	e.name(r.Interface)
+	e.b = appendFloat(appendInt(e.b, int64(r.Index)), r.Time)
+	e.bytes(r.JSON)
+	e.bytes(r.Messages)
+	e.b = cbor.AppendHead(appendInt(e.b, int64(r.Arrived)), cbor.Uint, uint64(r.Turn))
 }

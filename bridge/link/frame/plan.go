@@ -89,12 +89,8 @@ var numbered = map[reflect.Type][]string{
 	reflect.TypeFor[overlay.TaskTaken]():     {"Client"},
 }
 
-// messages is the plan of all that a frame can carry, readingPlan that of a reading
-// in it.
-var (
-	messages    = newPlans().union("message", messageTypes)
-	readingPlan = newPlans().structure(reflect.TypeFor[overlay.Reading]())
-)
+// messages is the plan of all that a frame can carry.
+var messages = newPlans().union("message", messageTypes)
 
 // Format is a number for what messages are made of and how they are written.
 // Two ends compare it before they talk: it differs between releases whose
@@ -124,7 +120,7 @@ func newPlans() *plans {
 	p.made[reflect.TypeFor[[]overlay.BrokerID]()] = special((*Encoder).path, (*Decoder).path, "path")
 	inner := p.structure(reflect.TypeFor[overlay.Reading]())
 	p.made[reflect.TypeFor[*overlay.Reading]()] = &plan{
-		encode: func(e *Encoder, v reflect.Value) { e.reading(v, inner) },
+		encode: func(e *Encoder, v reflect.Value) { e.reading(v.Interface().(*overlay.Reading)) },
 		decode: func(d *Decoder, v reflect.Value) { v.Set(reflect.ValueOf(d.reading())) },
 		least:  1, shape: "shared " + inner.shape,
 	}
