@@ -114,6 +114,7 @@ func (b *edge) noteSeen(s *session) {
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
 	s.free, s.forgot, s.states, s.falses, s.turns = free, false, nil, nil, nil
+	s.missed = nil // it may have been told of them since
 	b.keepOver(s)
 	b.awaitAll(s, s.epoch.Attachment)
 }

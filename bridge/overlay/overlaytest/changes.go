@@ -2,6 +2,7 @@ package overlaytest
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"callboard/bridge/overlay"
@@ -124,7 +125,11 @@ func (p *client) toldChange(m *overlay.Notify) {
 		k := [2]string{n.ID, m.Reading.Robot}
 		// False may come twice of a robot whose broker was out of reach: of the edge in
 		// its place, and of the broker. True may, if the edge that told has died.
-		twice := *n.State || p.changes.from[k] == m.Source
+		from := m.Source
+		if m.Reading.Robot != robotName(p.at) && p.key(from).Source == brokerName(p.at) { // an edge forgets what it has told when the client leaves
+			from += " under " + strconv.FormatUint(p.connAs, 10)
+		}
+		twice := *n.State || p.changes.from[k] == from
 		if last := p.changes.trues[k]; *n.State {
 			now := toldTrue{numberOf(m.Reading), numberOf(m.Reading) == last.reading}
 			if last.again && now.again && len(p.edges) > 1 && m.Reading.Robot == robotName(p.at) {
@@ -135,7 +140,7 @@ func (p *client) toldChange(m *overlay.Notify) {
 		if was, told := p.changes.states[k]; told && was == *n.State && twice && p.changes.begun[n.ID] == 1 && (!was || p.c.stats().Doubted == 0) {
 			failf("%s is told twice that %s of %s is %v, now as %s #%d", p.name, n.ID, m.Reading.Robot, was, m.Source, m.Seq)
 		}
-		p.changes.states[k], p.changes.from[k] = *n.State, m.Source
+		p.changes.states[k], p.changes.from[k] = *n.State, from
 		p.c.marks["changes"]++
 	}
 }

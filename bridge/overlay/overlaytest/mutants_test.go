@@ -391,6 +391,8 @@ var mutants = []mutanttest.Mutant{
 		From: "\tb.handTold(s) // the client may", To: "\t// the client may"},
 	{Rule: "told: awaited", In: "awaitPeriods",
 		From: "awaitPeriods = 3", To: "awaitPeriods = 1"},
+	{Rule: "told: what the client had missed may have been told elsewhere", In: "edge.awaitTold",
+		From: "s.missed = nil", To: ""},
 	{Rule: "told: not for ever", In: "edge.passAwaits",
 		From: "		s.awaits[id] = max(s.awaits[id]-1, 0)", To: "		s.awaits[id] = awaitPeriods"},
 	{Rule: "told: an edge that waits itself tells since when", In: "edge.takeTold",
