@@ -379,6 +379,11 @@ func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
 	if v == nil || !v.known() || !b.hears(s, v.broker) {
 		return
 	}
+	if s.keepsVersions() && s.ahead(v) && s.awaits != nil && s.waited < awaitPeriods { // it was not known when the last edge spoke
+		b.await(s, v.broker)
+		s.awaits[v.broker] -= int(s.waited)
+		return
+	}
 	for _, name := range v.names {
 		if b.arrived(s, v, v.robots[name]) && s.wants(name) {
 			s.miss(name)

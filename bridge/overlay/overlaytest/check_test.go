@@ -485,6 +485,9 @@ func (s *schedule) blackOut() {
 		s.publish(i)
 		s.settle()
 	}
+	if !p.connected() { // another connection has taken over meanwhile
+		return
+	}
 	s.crash(p.at)
 	for _, l := range s.links {
 		if (l.a == i || l.b == i) && !s.cut[l] {

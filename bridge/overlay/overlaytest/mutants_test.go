@@ -393,6 +393,8 @@ var mutants = []mutanttest.Mutant{
 		From: "awaitPeriods = 3", To: "awaitPeriods = 1"},
 	{Rule: "told: what the client had missed may have been told elsewhere", In: "edge.awaitTold",
 		From: "s.missed = nil", To: ""},
+	{Rule: "told: a roster that comes late, and is behind the client, is awaited too", In: "edge.tellRoster",
+		From: "s.waited < awaitPeriods {", To: "b == nil {"},
 	{Rule: "told: not for ever", In: "edge.passAwaits",
 		From: "		s.awaits[id] = max(s.awaits[id]-1, 0)", To: "		s.awaits[id] = awaitPeriods"},
 	{Rule: "told: an edge that waits itself tells since when", In: "edge.takeTold",
