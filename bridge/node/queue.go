@@ -17,7 +17,7 @@ type queue[T any] struct {
 	ended   chan struct{} // closed with the queue
 
 	watched  bool // somebody waits for room, perhaps with less than soft
-	attended bool // somebody else than the consumer looks for what is offered: see attend
+	attended bool // someone other than the consumer takes what is offered: see attend
 
 	soft int // above it post waits
 	hard int // above it offer refuses

@@ -47,7 +47,7 @@ func (s *session) handBegun(m *Told) {
 		switch {
 		case s.anyUnaware(sub.began()):
 			m.Begun = append(m.Begun, Begun{sub.ID, sub.since})
-		case m.Ended != Epoch{} && sub.toldAtFirst():
+		case m.Ended != Epoch{}: // of any trigger: it may be updated before this arrives
 			m.Begun = append(m.Begun, Begun{ID: sub.ID})
 		}
 	}

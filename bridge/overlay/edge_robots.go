@@ -379,7 +379,8 @@ func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
 	if v == nil || !v.known() || !b.hears(s, v.broker) {
 		return
 	}
-	if s.keepsVersions() && s.ahead(v) && s.awaits != nil && s.waited < awaitPeriods { // it was not known when the last edge spoke
+	// A roster that comes after the last edge has spoken may be behind the client, too.
+	if s.keepsVersions() && s.ahead(v) && s.awaits != nil && s.waited < awaitPeriods {
 		b.await(s, v.broker)
 		s.awaits[v.broker] -= int(s.waited)
 		return

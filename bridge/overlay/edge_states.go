@@ -309,7 +309,7 @@ func (b *edge) askAgain(s *session, v *roster, robot string) {
 	if in == nil {
 		return
 	}
-	// What this broker gives again nobody passes over. So the false must be sure first (settleStates).
+	// What the source here gives again always goes out. So an unsure false is told first (settleStates).
 	waits := func(st *farState) bool { return st != nil && st.unsure && st.source == b.cfg.ID }
 	var all []StateAgain
 	for id, of := range s.states { // a list to be sorted: order decides nothing

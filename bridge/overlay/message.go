@@ -435,7 +435,7 @@ type Told struct {
 	Named      []SourceBroker // that the session has keys at, if the registry does not know
 	Begun      []Begun
 	// Ended is a set by which all subscriptions that Begun does not list had ended. It is
-	// zero if all source brokers have heard of that set: Begun then lists the new ones only.
+	// zero if all source brokers have heard of that set: Begun then lists only the new ones.
 	Ended Epoch
 }
 
