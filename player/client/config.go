@@ -106,7 +106,7 @@ type Handler interface {
 	// the handler wait for it (Config.Holding).
 	Round()
 	// Overflow reports that the server's queue for us was full and how many
-	// messages it dropped since the last round.
+	// messages it dropped since the last round; 0: it pushes, and does not say.
 	Overflow(lost uint64)
 	// Down reports that the session has ended, or that an attempt to begin one has
 	// failed, and why. Run tries again, unless its context has ended.

@@ -46,6 +46,7 @@ func (s *session) deliver(h player.Header, body []byte) error {
 		d.opened()
 		s.changed(d)
 	}
+	s.findOverflow(d, h)
 	s.hear(d, h)
 	if s.cfg.Relay != nil {
 		s.burst = true

@@ -39,6 +39,11 @@ func (r *rhythm) known() bool {
 	return r.beats >= minBeats && r.step > 0 && r.deviation <= r.step/2
 }
 
+// skips reports whether beats are missing before a message of this time.
+func (r *rhythm) skips(subtype uint8, stamp float64) bool {
+	return r.known() && subtype == r.subtype && stamp-r.stamp > 1.5*r.step+4*r.deviation
+}
+
 // maxSilence is how long the device may send nothing; without a rhythm it says
 // nothing.
 func (r *rhythm) maxSilence() time.Duration {

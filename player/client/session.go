@@ -48,7 +48,8 @@ type session struct {
 	wake     time.Time // when tick is due
 	ticked   time.Time // and when it was last
 	lastRead time.Time
-	probing  bool   // silent for Idle: a sign of life was asked for
+	probing  bool // silent for Idle: a sign of life was asked for
+	backlog  backlog
 	fresh    bool   // pushed data came that waits for a Round
 	pull     []byte // the DATA request
 	dataAcks int    // DATA requests whose ACK is to come
