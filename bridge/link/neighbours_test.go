@@ -293,20 +293,23 @@ func comeAndGo(t *testing.T, seed uint64) {
 }
 
 // TestGivenUpWithinItsHandshake: who is no neighbour any more when its handshake
-// ends is told so.
+// ends is told so, and the handler hears nothing. Which goroutine is first is a
+// matter of chance, so it is tried often.
 func TestGivenUpWithinItsHandshake(t *testing.T) {
-	bubble(t, "", func(t *testing.T) {
-		b2, memory := accepting(t, nil)
-		s := connect(t, memory, "b2")
-		s.write(helloPiece(nil))
-		s.expect(pieceHello, "b2")
-		b2.set(t)
-		s.write(beginning)
-		s.expect(pieceBye, "gives up the link")
-		if len(b2.all) > 0 {
-			t.Errorf("%+v", b2.all)
-		}
-	})
+	for try := 0; try < 3000 && !t.Failed(); try++ {
+		synctest.Test(t, func(t *testing.T) {
+			b2, memory := accepting(t, nil)
+			s := connect(t, memory, "b2")
+			s.write(helloPiece(nil))
+			s.expect(pieceHello, "b2")
+			b2.set(t)
+			s.write(beginning)
+			s.expect(pieceBye, "gives up the link")
+			if len(b2.all) > 0 {
+				t.Errorf("%+v", b2.all)
+			}
+		})
+	}
 }
 
 // TestThereIsRoomForWhoCame: connections of neighbours that were set later are kept

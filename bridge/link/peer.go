@@ -69,11 +69,29 @@ func (p *peer) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case s := <-p.offered:
-			for s != nil {
+			for s != nil && ctx.Err() == nil {
 				s = p.carry(ctx, s)
+			}
+			if s != nil {
+				s.dismiss(whyEnded(ctx))
 			}
 		}
 	}
+}
+
+// whyEnded returns what the neighbour is told once its peer's context has ended.
+func whyEnded(ctx context.Context) error {
+	if errors.Is(context.Cause(ctx), errGivenUp) {
+		return errGivenUp
+	}
+	return errStopping
+}
+
+// dismiss ends a session that has not begun, and tells the neighbour why. The
+// handler never hears of it.
+func (s *session) dismiss(why error) {
+	s.end(why)
+	s.close()
 }
 
 // dialOn dials, again and again.
@@ -84,7 +102,7 @@ func (p *peer) dialOn(ctx context.Context) {
 		s, err := p.dialAll(ctx)
 		if ctx.Err() != nil {
 			if s != nil {
-				s.raw.Close()
+				s.dismiss(whyEnded(ctx))
 			}
 			return
 		}
@@ -166,10 +184,7 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 		case <-s.ended:
 			return nil
 		case <-ctx.Done():
-			if errors.Is(context.Cause(ctx), errGivenUp) {
-				return errGivenUp
-			}
-			return errStopping
+			return whyEnded(ctx)
 		case next = <-p.offered:
 			return errReplaced
 		}
@@ -274,8 +289,7 @@ func (l *Links) admit(ctx context.Context, place *listener.Conn) {
 			select {
 			case p.offered <- s:
 			case <-p.ended:
-				s.end(errGivenUp)
-				s.close()
+				s.dismiss(errGivenUp)
 			case <-ctx.Done():
 				raw.Close()
 			}
