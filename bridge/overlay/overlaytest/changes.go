@@ -91,7 +91,33 @@ func (p *client) edgeCrashed(x int) {
 	for id, at := range p.changes.at { // each by itself: order decides nothing
 		if slices.Contains(at, x) {
 			p.changes.anew[id] = false
+			p.forgetInPlace(id, x)
 			p.c.marks["begun in vain"]++
+		}
+	}
+}
+
+// forgetInPlace forgets what an edge has told of a subscription in the place of source
+// brokers. It was under way, and is of the one before: the new one has had no true.
+func (p *client) forgetInPlace(id string, edge int) {
+	for k, from := range p.changes.from { // each by itself: order decides nothing
+		word, _, inPlace := strings.Cut(from, " under ")
+		if k[0] == id && inPlace && p.key(word).Source == brokerName(edge) {
+			delete(p.changes.states, k)
+		}
+	}
+}
+
+// askedAnew takes note of the epochs with which a source broker is asked to have a
+// subscription begin anew. The subscribes up to such an epoch may still be under way.
+func (c *cluster) askedAnew(m overlay.Message) {
+	if routed, is := m.(*overlay.RoutedMessage); is {
+		if watch, is := routed.Body.(*overlay.Watch); is {
+			for _, again := range watch.Again {
+				if again.Since != (overlay.Epoch{}) {
+					c.anew[again.Key] = append(c.anew[again.Key], again.Since)
+				}
+			}
 		}
 	}
 }

@@ -121,7 +121,9 @@ func (c *cluster) observe(i int, r overlay.Record) {
 			}
 			// An intruder resumes sessions that it has ended itself, with attachments at random.
 			owner, _ := overlay.ClientOf(r.Key.Client)
-			if last := c.epochs[r.Key]; last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] && owner != otherToken {
+			last := c.epochs[r.Key]
+			ahead := last.Attachment == r.Epoch.Attachment && slices.Contains(c.anew[r.Key], last)
+			if last.Compare(r.Epoch) > 0 && !ahead && !c.lost[r.Key.Source] && owner != otherToken {
 				failf("%s: an older set comes back to %s: %s after %s", brokerName(i), describeKey(r.Key), describeEpoch(r.Epoch), describeEpoch(last))
 			}
 			if c.truth[r.Key] == nil && !c.lost[r.Key.Source] {

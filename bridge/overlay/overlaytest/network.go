@@ -132,6 +132,7 @@ type cluster struct {
 
 	forgetful bool                               // nothing is stored: no broker will be started again
 	epochs    map[overlay.Key]overlay.Epoch      // of the sets in local registries
+	anew      map[overlay.Key][]overlay.Epoch    // see askedAnew
 	twins     map[int]bool                       // brokers that read a robot of the same name
 	refused   map[int]map[string]bool            // by broker: its robots whose name is another's
 	claims    map[int]map[string]overlay.Instant // as brokers have stored them
@@ -161,7 +162,7 @@ func newClusterOf(choice Choice, n int, links []link, cfg overlay.Config, regist
 		choice: choice, cfg: cfg, queues: queues, now: 1000 * second, links: links, cut: map[link]bool{}, costs: map[link]overlay.Cost{}, between: map[[2]int]*way{}, conns: map[overlay.Conn]*client{}, intruders: map[overlay.Conn]bool{},
 		registry: registry, registryUp: true, appeared: map[int]bool{}, truth: map[overlay.Key]*truth{}, keyOf: map[int]map[overlay.Handle]overlay.Key{},
 		lost: map[overlay.BrokerID]bool{}, marks: map[string]int{}, log: log,
-		tested: map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{},
+		tested: map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{}, anew: map[overlay.Key][]overlay.Epoch{},
 		behind: map[*overlay.Subscription]*asked{}, robots: map[int]*robot{}, heard: map[int]map[overlay.BrokerID]overlay.Instant{}, last: map[int]int{},
 	}
 	for i := range n {
@@ -424,6 +425,9 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 	}
 	c.crossesOnce(link.Neighbour, messages)
 	c.floodsOnce(x.out[at], messages)
+	for _, m := range messages {
+		c.askedAnew(m)
+	}
 	parts := 0
 	for part := range overlay.Parts(messages, cmp.Or(c.cfg.ReplayBytes, overlay.ReplayBytes)) {
 		for step := range overlay.Steps(part, cmp.Or(c.stepMembers, overlay.StepMembers)) {
