@@ -251,12 +251,17 @@ func (s *session) Round() {
 // Overflow reports that the server dropped readings for want of room. Which
 // robot they were of is known only if the connection has one.
 func (s *session) Overflow(lost uint64) {
+	s.testing.Lock()
+	defer s.testing.Unlock()
 	for _, r := range s.robots {
 		n := lost
 		if len(s.robots) > 1 {
 			n = 0
 		}
 		r.overflow(n)
+		if r.behind() {
+			r.shadow.Overflow(r.instant())
+		}
 	}
 }
 

@@ -117,6 +117,10 @@ func (r *Robot) Up(now overlay.Instant, devices []*player.Device) {
 	r.session.Up(devices)
 }
 
+// Overflow says that this side's session has missed readings. That is as if it began
+// anew: the active may die before it has tested them.
+func (r *Robot) Overflow(now overlay.Instant) { r.Up(now, r.all()) }
+
 // Changed takes what was learned of a device.
 func (r *Robot) Changed(k *player.Device) {
 	r.know(k)

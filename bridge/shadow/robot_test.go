@@ -183,6 +183,14 @@ func (p *pairOf) hear() {
 	}
 }
 
+// overflow has the robot's server drop what waits for the standby's session.
+func (p *pairOf) overflow() {
+	if p.robot.Sound() { // while the State is under way it is R9's loss
+		p.waiting = nil
+		p.robot.Overflow(p.now)
+	}
+}
+
 // ship brings the standby what is oldest.
 func (p *pairOf) ship() {
 	if len(p.stream) == 0 {
@@ -277,6 +285,9 @@ func TestFollow(t *testing.T) {
 			p.now += rapid.SampledFrom([]overlay.Instant{settled / 10, settled / 2, 2 * settled}).Draw(t, "busy")
 		}
 		acts := []func(){p.send, p.send, p.hear, p.hear, p.ship, p.ship, p.install, busy}
+		if rapid.IntRange(0, 4).Draw(t, "overflows") == 0 {
+			acts = append(acts, p.overflow)
+		}
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			rapid.SampledFrom(acts).Draw(t, "act")()
 		}
