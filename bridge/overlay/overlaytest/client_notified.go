@@ -154,11 +154,12 @@ func (p *client) gap(m *protocol.Gap) {
 
 // ended: a sequence has ended, which only a lost store may do, or absence for
 // the session time. One that has not begun may be followed by another if somebody
-// named numbers that the source has not given: it takes a new stamp.
+// named numbers that the source does not know: it takes a new stamp. An intruder does,
+// and the subscribe of a key that has ended, if it comes later than its tombstone stands.
 func (p *client) ended(m *protocol.Gap, k overlay.Key) {
 	x := p.c.brokers[p.c.index(k.Source)]
 	st := added(x.before, x.b.Stats())
-	unbegun := p.nums[m.Source] == 0 && len(p.c.intruders) > 0
+	unbegun := p.nums[m.Source] == 0 && (len(p.c.intruders) > 0 || p.c.truth[k] == nil && p.c.anyOver(k.Source))
 	if !p.c.lost[k.Source] && st.Forgotten+st.ForgottenKeys == 0 && !unbegun {
 		failf("%s: %s ends after %d, but its store was not lost", p.name, m.Source, p.nums[m.Source])
 	}

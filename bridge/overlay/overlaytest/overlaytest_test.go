@@ -244,7 +244,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179}},
-		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566}},
+		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316}},

@@ -151,6 +151,16 @@ func lasts(records []overlay.Record, source overlay.BrokerID) (last map[overlay.
 	return last, keys
 }
 
+// anyOver reports whether a key of a source broker has ended with its session.
+func (c *cluster) anyOver(source overlay.BrokerID) bool {
+	for k, t := range c.truth { // one is enough, whichever
+		if k.Source == source && t.over {
+			return true
+		}
+	}
+	return false
+}
+
 // leftBehind reports whether an edge that a key's client has left, or is about
 // to attach to, has a route for it, or a hello that it has not taken yet. Such an edge may get what a source that has
 // gone back gives anew before anybody who knows has told it.
