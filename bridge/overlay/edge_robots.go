@@ -376,7 +376,11 @@ func (s *session) awayDevices(robot string) (names []string) {
 
 // tellRoster tells a client of all robots of a roster that are not what it was told.
 func (b *edge) tellRoster(s *session, v *roster, seen uint64) {
-	if v == nil || !v.known() || !b.hears(s, v.broker) {
+	if v == nil || !v.known() {
+		return
+	}
+	if !b.hears(s, v.broker) {
+		b.beginUntold(s, v)
 		return
 	}
 	// A roster that comes after the last edge has spoken may be behind the client, too.

@@ -110,6 +110,15 @@ func (b *edge) noteSeen(s *session) {
 	}
 }
 
+// beginUntold notes the version of a source broker that is new to a client which is not
+// here. Readings wait for it from now on, so it is to be told what interrupts them.
+func (b *edge) beginUntold(s *session, v *roster) {
+	if s.conn == nil && b.started && s.upTo.Get(v.broker) == 0 && s.follows(b, v.broker) {
+		b.recordTold(s, v.broker, v.version, "", false)
+		s.untold.Put(v.broker, true)
+	}
+}
+
 // awaitTold has a session that comes from another edge, or may have been at one,
 // wait for what was told there.
 func (b *edge) awaitTold(s *session, free bool) {
