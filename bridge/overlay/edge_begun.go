@@ -17,6 +17,13 @@ func (s *session) heardOf(source BrokerID, set Epoch) {
 // the subscription is another one than before.
 func (s *sub) unheard(tested Epoch) bool { return s.began().Compare(tested) > 0 }
 
+// anyUnheard reports whether a source broker may not have heard so of some subscription,
+// whatever its trigger.
+func (s *session) anyUnheard(source BrokerID) bool {
+	tested := s.tested.Get(source)
+	return s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 })
+}
+
 // unaware returns a source broker in use that may not have heard so; "" if there is none.
 func (s *session) unaware(sub *sub) BrokerID {
 	for _, in := range s.inboxes {

@@ -23,7 +23,11 @@ func (b *edge) improve(in *inbox) {
 	b.nextRevision(s)
 	b.recordSession(s)
 	in.far.dear, in.far.moved = 0, true
-	b.network.subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Missing: &Missing{}})
+	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Missing: &Missing{}}
+	if s.anyUnheard(in.key.Source) { // it may overtake the change that says so
+		m.Set = s.whole()
+	}
+	b.network.subscribe(m)
 }
 
 // renewIfLeftBehind renews a key that has moved, once notifications have come the new way

@@ -106,6 +106,8 @@ func (b *edge) subscribeFar(s *session, k Key, num uint64, before Hash, change *
 	case r != nil && b.local(r): // S3
 		in.far.open = 0
 		switch {
+		case missing != nil && !slices.Equal(r.rest, b.network.path(k.Source)) && s.anyUnheard(k.Source):
+			m.Set = s.whole() // it may overtake what has gone the way before
 		case r.up != "" && r.hash == s.hash:
 		case r.up != "" && r.hash == before && change != nil:
 			m.Set = change
@@ -140,7 +142,7 @@ func (b *edge) beginFar(s *session, k Key) {
 // set would keep that from it for ever.
 func (b *edge) resumeFar(s *session, k Key, num uint64, before Hash, change *SetChange) {
 	var missing *Missing
-	if tested := s.tested.Get(k.Source); s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 }) {
+	if s.anyUnheard(k.Source) {
 		change, missing = s.whole(), &Missing{}
 	}
 	b.subscribeFar(s, k, num, before, change, missing)

@@ -49,11 +49,12 @@ type changes struct {
 	states map[[2]string]bool
 	from   map[[2]string]string // source words
 	trues  map[[2]string]toldTrue
-	begun  map[string]int   // how often each has begun: what is under way may be of the one before
-	anew   map[string]bool  // those that began by a subscribe: they are to be told their state
-	at     map[string][]int // the edges that have not confirmed so yet: should one crash, they need not be told
-	apart  map[int]int      // by edge: periods in a row in which it has not reached the client's
-	lost   bool             // something was given up: what was told is not known
+	unseen map[[2]string]bool // false was written in a source broker's place, and the client has not had it
+	begun  map[string]int     // how often each has begun: what is under way may be of the one before
+	anew   map[string]bool    // those that began by a subscribe: they are to be told their state
+	at     map[string][]int   // the edges that have not confirmed so yet: should one crash, they need not be told
+	apart  map[int]int        // by edge: periods in a row in which it has not reached the client's
+	lost   bool               // something was given up: what was told is not known
 }
 
 // toldTrue is the reading with which a state was told to be true last.
@@ -138,6 +139,21 @@ func (p *client) edgesApart(reached map[int]bool) {
 	}
 }
 
+// writtenChange takes what an edge writes to a client's connection.
+func (p *client) writtenChange(m *overlay.Notify, edge int) {
+	if source, _, _ := strings.Cut(m.Source, "."); overlay.BrokerID(source) != brokerName(edge) {
+		return
+	}
+	for _, n := range m.Subscriptions {
+		if n.State != nil && !*n.State && m.Reading.Robot != robotName(edge) {
+			if p.changes.unseen == nil {
+				p.changes.unseen = map[[2]string]bool{}
+			}
+			p.changes.unseen[[2]string{n.ID, m.Reading.Robot}] = true
+		}
+	}
+}
+
 // toldChange takes what a client is told of changes: true and false take turns.
 func (p *client) toldChange(m *overlay.Notify) {
 	for _, n := range m.Subscriptions {
@@ -163,6 +179,10 @@ func (p *client) toldChange(m *overlay.Notify) {
 			}
 			p.changes.trues[k] = now
 		}
+		if *n.State && p.changes.unseen[k] && len(p.edges) > 1 && p.changes.trues[k].again {
+			twice = false // the false between was lost with a connection, and this edge may not have heard of that
+		}
+		delete(p.changes.unseen, k)
 		if was, told := p.changes.states[k]; told && was == *n.State && twice && p.changes.begun[n.ID] == 1 && (!was || p.c.stats().Doubted == 0) {
 			failf("%s is told twice that %s of %s is %v, now as %s #%d", p.name, n.ID, m.Reading.Robot, was, m.Source, m.Seq)
 		}

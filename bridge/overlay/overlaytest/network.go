@@ -376,6 +376,7 @@ func (c *cluster) carryOut(x *broker, out overlay.Output) {
 			failf("%s gives #%d of %s to another token's program", x.name, o.Seq, o.Source)
 		}
 		if p := c.conns[o.Conn]; p != nil {
+			p.writtenChange(o, x.id)
 			p.push(o.Conn, o)
 		}
 	case *overlay.Close:

@@ -244,13 +244,14 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179}},
-		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919}},
+		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813}},
+		{Config{Kind: Blackout}, []uint64{56173}},
 		{Config{Kind: Mobile}, []uint64{3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 337629, 339562, 409583, 425254}},
 	} {
 		for _, seed := range hard.seeds {
