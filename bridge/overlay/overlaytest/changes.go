@@ -102,11 +102,15 @@ func (p *client) edgeCrashed(x int) {
 // brokers. It was under way, and is of the one before: the new one has had no true.
 func (p *client) forgetInPlace(id string, edge int) {
 	for k, from := range p.changes.from { // each by itself: order decides nothing
-		word, _, inPlace := strings.Cut(from, " under ")
-		if k[0] == id && inPlace && p.key(word).Source == brokerName(edge) {
+		if k[0] == id && inPlace(from, k[1], edge) {
 			delete(p.changes.states, k)
 		}
 	}
+}
+
+// inPlace reports whether a source word is an edge's own, and the robot another broker's.
+func inPlace(source, robot string, edge int) bool {
+	return robot != robotName(edge) && strings.HasPrefix(source, string(brokerName(edge))+".")
 }
 
 // askedAnew takes note of the epochs with which a source broker is asked to have a
@@ -141,11 +145,8 @@ func (p *client) edgesApart(reached map[int]bool) {
 
 // writtenChange takes what an edge writes to a client's connection.
 func (p *client) writtenChange(m *overlay.Notify, edge int) {
-	if source, _, _ := strings.Cut(m.Source, "."); overlay.BrokerID(source) != brokerName(edge) {
-		return
-	}
 	for _, n := range m.Subscriptions {
-		if n.State != nil && !*n.State && m.Reading.Robot != robotName(edge) {
+		if n.State != nil && !*n.State && inPlace(m.Source, m.Reading.Robot, edge) {
 			if p.changes.unseen == nil {
 				p.changes.unseen = map[[2]string]bool{}
 			}
