@@ -30,7 +30,7 @@ type client struct {
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
 	hasEnded   bool                    // it has unsubscribed something, or subscribed at an edge that cannot know
-	unaided    int                     // periods in a row without a key and without the registry
+	unaided    int                     // periods in a row without the registry, since one without a key
 	edges      []int                   // at which it has been
 	nums       map[string]uint64       // by source, the last number that was processed
 	lives      map[string]notified     // by source, the last notification that was processed

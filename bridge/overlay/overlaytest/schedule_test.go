@@ -308,9 +308,9 @@ func (s *schedule) period() {
 	}
 	s.now += second
 	for _, p := range s.clients { // without a key only the registry has an old edge hand over: a new one tells away again
-		if s.registryUp || len(p.wire) > 0 {
+		if s.registryUp || len(p.wire) > 0 && p.unaided == 0 { // a later key does not lead to an edge that had none
 			p.unaided = 0
-		} else if p.unaided++; p.unaided >= 3 && s.now <= p.since+3*second && len(p.written.away) > 0 && slices.Contains(s.sources, p.at) {
+		} else if p.unaided++; p.unaided >= 3 && s.now <= p.since+3*second && len(p.written.away) > 0 && (len(p.wire) > 0 || slices.Contains(s.sources, p.at)) {
 			p.written.loose = true
 		}
 		if len(p.changes.at) > 0 {
