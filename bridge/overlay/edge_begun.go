@@ -17,8 +17,8 @@ func (s *session) heardOf(source BrokerID, set Epoch) {
 // the subscription is another one than before.
 func (s *sub) unheard(tested Epoch) bool { return s.began().Compare(tested) > 0 }
 
-// anyUnheard reports whether a source broker may not have heard so of some subscription,
-// whatever its trigger.
+// anyUnheard reports whether some subscription, of any trigger, may have begun after the
+// last set that a source broker has heard of.
 func (s *session) anyUnheard(source BrokerID) bool {
 	tested := s.tested.Get(source)
 	return s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 })
