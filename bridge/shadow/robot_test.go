@@ -314,7 +314,7 @@ func TestFollow(t *testing.T) {
 			t.Fatalf("told %d, of which %d by the active:\n%v\nexpected:\n%v", len(got), len(p.shipped), got, want)
 		}
 	})
-	if sound*3 < all {
+	if sound*6 < all { // about a third do, and a run of 100 scatters by 5
 		t.Errorf("only %d of %d have known", sound, all)
 	}
 }
