@@ -2,6 +2,7 @@ package shadow
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -285,18 +286,19 @@ func TestFollow(t *testing.T) {
 			p.now += rapid.SampledFrom([]overlay.Instant{settled / 10, settled / 2, 2 * settled}).Draw(t, "busy")
 		}
 		acts := []func(){p.send, p.send, p.hear, p.hear, p.ship, p.ship, p.install, busy}
+		counts := 1
 		if rapid.IntRange(0, 4).Draw(t, "overflows") == 0 {
-			acts = append(acts, p.overflow)
+			acts, counts = append(acts, p.overflow), 0 // it is meant not to know
 		}
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			rapid.SampledFrom(acts).Draw(t, "act")()
 		}
-		all++
+		all += counts
 		if !p.robot.GoOn() {
 			p.beginAnew()
 			return
 		}
-		sound++
+		sound += counts
 		waited, gone := slices.Clone(p.waiting), p.now
 		for len(p.waiting) > 0 {
 			if p.now-gone < maxLate/2 && rapid.IntRange(0, 4).Draw(t, "late") == 0 { // its machine has been busy
@@ -314,7 +316,7 @@ func TestFollow(t *testing.T) {
 			t.Fatalf("told %d, of which %d by the active:\n%v\nexpected:\n%v", len(got), len(p.shipped), got, want)
 		}
 	})
-	if sound*6 < all { // about a third do, and a run of 100 scatters by 5
+	if chance := 1.5 * math.Sqrt(float64(all)); float64(sound) < float64(all)/3-chance { // three standard deviations
 		t.Errorf("only %d of %d have known", sound, all)
 	}
 }
