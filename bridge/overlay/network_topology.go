@@ -21,7 +21,8 @@ type topology struct {
 	states map[BrokerID]*heardState
 	paths  map[BrokerID][]BrokerID // that have been asked for since the last change
 
-	tree span // of the paths to all brokers
+	tree    span // of the paths to all brokers
+	changed bool // links have, since keys without a way up were looked for
 
 	announced Instant // when this broker flooded its own state last
 }
@@ -169,7 +170,7 @@ func (b *network) keepState(s *LinkState) {
 		return
 	}
 	clear(b.topology.paths)
-	b.topology.tree.known = false
+	b.topology.tree.known, b.topology.changed = false, true
 	b.rerouted = b.rerouted || !alike // what links cost decides of no broker whether it is in reach
 }
 
@@ -203,7 +204,10 @@ func (b *network) learn(s *LinkState, from BrokerID) {
 	}
 	b.keepState(s)
 	b.flood(s, from)
-	b.edge.renewStranded()
+	if b.topology.changed { // a state that is only announced again opens no way
+		b.topology.changed = false
+		b.edge.renewStranded()
+	}
 }
 
 // announce floods this broker's state again a few times in a session time, so

@@ -17,6 +17,7 @@ type registry struct {
 	clients map[string]*whereabouts
 	ids     map[string]*whereabouts // by client id, of whichever token
 	began   Instant                 // when the first broker registered
+	oldest  Instant                 // no client was last heard of before it
 }
 
 // clientWith returns the word of the client that has an id; "" if it is not known.
@@ -46,6 +47,30 @@ type registered struct {
 
 	refused, rivals []Refusal // as it was told last
 	refusals        uint64    // with this version
+
+	listed  []ClientLookup // its last Lookup that needed no answer
+	listing *listing       // of that
+}
+
+// listing is a Lookup, as the clients have it in common that it listed last.
+type listing struct {
+	heard Instant // when it came last
+	stale bool    // something is new of one of them since
+}
+
+// repeats reports whether a Lookup is one that needed no answer before, of clients of
+// which nothing is new.
+func (r *registered) repeats(m *Lookup) bool {
+	if r.listing == nil || r.listing.stale || len(m.Clients) != len(r.listed) {
+		return false
+	}
+	for i := range m.Clients {
+		c, old := &m.Clients[i], &r.listed[i]
+		if c.Whole || c.Client != old.Client || c.Session != old.Session || c.Attachment != old.Attachment || c.Hash != old.Hash || c.Version != old.Version {
+			return false
+		}
+	}
+	return true
 }
 
 // whereabouts is what the edges have told of a client.
@@ -59,7 +84,14 @@ type whereabouts struct {
 	named   map[BrokerID]bool // source brokers once named stay named until the session ends
 	version uint64            // of the answer: changes when a source broker is named
 	began   Instant           // to be kept by an edge, for whoever has the client id
-	heard   Instant
+	listing *listing
+}
+
+// stir says that something is new of a client: its edge's next Lookup is read.
+func (w *whereabouts) stir() {
+	if w != nil && w.listing != nil {
+		w.listing.stale = true
+	}
 }
 
 // onRegister takes what a source broker says of itself: edges learn of sources
@@ -151,7 +183,10 @@ func (b *registry) nameFor(w *whereabouts, wants map[string]*sub, robots map[str
 }
 
 // newAnswer counts a change of the answer.
-func (b *registry) newAnswer(w *whereabouts) { w.version = max(w.version+1, uint64(max(b.now, 0))) }
+func (b *registry) newAnswer(w *whereabouts) {
+	w.stir()
+	w.version = max(w.version+1, uint64(max(b.now, 0)))
+}
 
 // sourcesOf tells an edge what is known of a client's set.
 func (b *registry) sourcesOf(w *whereabouts) ClientSources {
@@ -164,9 +199,17 @@ func (b *registry) sourcesOf(w *whereabouts) ClientSources {
 	return answer
 }
 
-// onLookup takes where an edge's clients are, and what they want: G1, G2.
+// onLookup takes where an edge's clients are, and what they want: G1, G2. One that says
+// nothing new, as in most periods, touches no client.
 func (b *registry) onLookup(from BrokerID, m *Lookup) {
 	answer := &Sources{}
+	r := b.brokers[from]
+	if r != nil && r.repeats(m) {
+		r.listing.heard = b.now
+		b.network.route(from, answer)
+		return
+	}
+	l := &listing{heard: b.now}
 	for i := range m.Clients {
 		c := &m.Clients[i]
 		epoch := Epoch{Attachment: c.Attachment, Edge: from}
@@ -180,12 +223,14 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 			continue
 		}
 		if w == nil && len(b.clients) >= maxBrokers*b.cfg.Clients {
+			l.stale = true // there may be room next time
 			continue
 		}
+		w.stir()
 		if w == nil || w.session != c.Session {
 			w = b.keepClient(c)
 		}
-		w.epoch, w.heard = epoch, b.now
+		w.epoch, w.listing = epoch, l
 		if c.Whole {
 			b.takeWants(w, c)
 		} else if w.hash != c.Hash {
@@ -196,6 +241,9 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 			b.answerLookup(c, w, &one)
 			answer.Clients = append(answer.Clients, one)
 		}
+	}
+	if r != nil && len(answer.Clients) == 0 {
+		r.listed, r.listing = m.Clients, l
 	}
 	b.network.route(from, answer)
 }
@@ -258,9 +306,15 @@ func (b *registry) forgetDirectory() {
 		b.claim(id, nil)
 		delete(b.brokers, id)
 	}
-	for _, w := range b.clients {
-		if w.heard < before {
+	if b.oldest >= before {
+		return
+	}
+	b.oldest = b.now
+	for _, w := range b.clients { // each by itself: order decides nothing
+		if w.listing.heard < before {
 			b.forgetClient(w)
+		} else {
+			b.oldest = min(b.oldest, w.listing.heard)
 		}
 	}
 }
@@ -290,6 +344,7 @@ func (b *registry) keepClient(c *ClientLookup) *whereabouts {
 
 // forgetClient takes it out.
 func (b *registry) forgetClient(w *whereabouts) {
+	w.stir()
 	delete(b.clients, w.client)
 	if _, id := ClientOf(w.client); b.ids[id] == w {
 		delete(b.ids, id)

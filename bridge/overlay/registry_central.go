@@ -32,7 +32,7 @@ func (b *central) lookUp(s *session) {
 
 // lookUpAll asks for all, once a period.
 func (b *central) lookUpAll(sessions []*session) {
-	m := &Lookup{}
+	m := &Lookup{Clients: make([]ClientLookup, 0, len(sessions))}
 	for _, s := range sessions {
 		m.Clients = append(m.Clients, b.edge.clientLookup(s, false))
 	}

@@ -73,11 +73,12 @@ func (b *source) hearOf(from BrokerID, k Key, epoch Epoch, number uint64) (ended
 	return true
 }
 
-// awayEntries returns the keys of the local registry whose edge is elsewhere, in order.
-func (b *source) awayEntries() []*entry {
+// awayEntries returns, in order, those keys of the local registry whose edge is
+// elsewhere and that pass a test.
+func (b *source) awayEntries(test func(*entry) bool) []*entry {
 	var away []*entry
 	for _, e := range b.entries {
-		if e.inbox == nil {
+		if e.inbox == nil && test(e) {
 			away = append(away, e)
 		}
 	}
@@ -90,7 +91,7 @@ func (b *source) awayEntries() []*entry {
 func (b *source) forgetKeys() {
 	before := b.now - Instant(b.cfg.Inbox.Keep)
 	forgot := false
-	for _, e := range b.awayEntries() {
+	for _, e := range b.awayEntries(func(e *entry) bool { return e.seen < before || !e.buf.empty() }) {
 		if e.seen < before { // L5
 			b.network.dropRoute(e.key)
 			b.unsubscribe(e.sequence)

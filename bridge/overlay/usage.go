@@ -188,10 +188,8 @@ func (b *Broker) yielding() []*sequence {
 			}
 		}
 	}
-	for _, e := range b.source.awayEntries() {
-		if e.buf.count > 0 {
-			all = append(all, e.sequence)
-		}
+	for _, e := range b.source.awayEntries(func(e *entry) bool { return e.buf.count > 0 }) {
+		all = append(all, e.sequence)
 	}
 	absent := func(q *sequence) bool { return q.inbox != nil && q.inbox.session.conn == nil }
 	slices.SortStableFunc(all, func(p, q *sequence) int {

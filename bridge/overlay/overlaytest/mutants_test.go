@@ -244,6 +244,14 @@ var mutants = []mutanttest.Mutant{
 		From: "b.network.route(edge, answers[edge])\n", To: "_ = edge\n"},
 	{Rule: "G2: the registry knows of a newer attachment", In: "registry.onLookup",
 		From: "if w != nil && w.epoch.Compare(epoch) > 0 { // G2", To: "if w != nil && from == \"\" {"},
+	{Rule: "a repeated Lookup: it is read if a client was listed elsewhere", In: "registry.onLookup",
+		From: "		w.stir()\n", To: ""},
+	{Rule: "a repeated Lookup: it is read if a client has a new answer", In: "registry.newAnswer",
+		From: "	w.stir()\n", To: ""},
+	{Rule: "a repeated Lookup: it is read if a client was forgotten", In: "registry.forgetClient",
+		From: "	w.stir()\n", To: ""},
+	{Rule: "a repeated Lookup: its clients are heard of", In: "registry.onLookup",
+		From: "		r.listing.heard = b.now\n", To: ""},
 	{Rule: "G2: an edge that learns it closes the connection", In: "edge.onSources",
 		From: "			b.attachedAt(c.Client, c.Newest)\n", To: ""},
 	{Rule: "G3: new subscriptions are told that the registry is away", In: "edge.tellSubscribed",
@@ -569,5 +577,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
+		mutanttest.Tests{Package: "..", Run: "^TestRepeatedLookup$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldRecovers$"})
 }

@@ -1,0 +1,88 @@
+package overlay
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// answers is the network of a registry by itself: it keeps what that says.
+type answers struct {
+	registryToNetwork
+	said []string
+}
+
+func (a *answers) route(to BrokerID, m RegistryMessage) {
+	a.said = append(a.said, fmt.Sprintf("to %s: %+v", to, m))
+}
+
+// TestRepeatedLookup: a registry that passes over a Lookup which is the one before says
+// the same, and keeps the same clients, as one that reads each.
+func TestRepeatedLookup(t *testing.T) {
+	const keep = 3 * Second
+	repeated := 0
+	rapid.Check(t, func(t *rapid.T) {
+		s := &step{cfg: Config{Clients: 10, Inbox: Limits{Keep: keep}}, now: 1e9}
+		passes, reads := newRegistry(s), newRegistry(s)
+		passes.network, reads.network = &answers{}, &answers{}
+		edge := rapid.SampledFrom([]BrokerID{"a", "b"})
+		lists := map[BrokerID][]ClientLookup{}
+		lookUp := func(from BrokerID, clients []ClientLookup) {
+			for _, r := range reads.brokers {
+				r.listing = nil
+			}
+			m := &Lookup{Clients: slices.Clone(clients)}
+			if r := passes.brokers[from]; r != nil && len(clients) > 0 && r.repeats(m) {
+				repeated++
+			}
+			passes.onLookup(from, m)
+			reads.onLookup(from, m)
+		}
+		register := func(from BrokerID, m *Register) {
+			passes.onRegister(from, m)
+			reads.onRegister(from, m)
+		}
+		for n := range uint64(200) {
+			at := edge.Draw(t, "edge")
+			switch rapid.SampledFrom([]string{"period", "period", "period", "answered", "attach", "robots", "time"}).Draw(t, "what") {
+			case "period":
+				register(at, &Register{Stamp: 1})
+				lookUp(at, lists[at])
+			case "answered":
+				for i, c := range lists[at] {
+					if w := reads.clients[c.Client]; w != nil {
+						lists[at][i].Version = w.version
+					}
+				}
+			case "attach":
+				c := ClientLookup{Client: rapid.SampledFrom([]string{"c", "d"}).Draw(t, "client"), Attachment: n, Session: Session{Attachment: rapid.Uint64Range(1, 2).Draw(t, "session")}}
+				lists[at] = append(slices.DeleteFunc(lists[at], func(old ClientLookup) bool { return old.Client == c.Client }), c)
+				if rapid.Bool().Draw(t, "heard") {
+					c.Whole, c.Wants = true, []Want{{ID: "s"}}
+					lookUp(at, []ClientLookup{c})
+				}
+			case "robots":
+				register(at, &Register{Stamp: 1, Whole: true, Robots: []Advertisement{{Robot: fmt.Sprint(at, n)}}})
+			case "time":
+				s.now += Instant(Second) * Instant(rapid.IntRange(1, 4).Draw(t, "seconds"))
+				register(at, &Register{Stamp: 1})
+				reads.oldest = 0
+				passes.forgetDirectory()
+				reads.forgetDirectory()
+			}
+			got, want := passes.network.(*answers), reads.network.(*answers)
+			if !slices.Equal(got.said, want.said) {
+				t.Fatalf("it said %q, expected %q", got.said, want.said)
+			}
+			got.said, want.said = nil, nil
+			if got, want := sortedKeys(passes.clients), sortedKeys(reads.clients); !slices.Equal(got, want) {
+				t.Fatalf("it keeps %q, expected %q", got, want)
+			}
+		}
+	})
+	if repeated == 0 {
+		t.Error("no Lookup was passed over")
+	}
+}
