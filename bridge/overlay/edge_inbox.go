@@ -87,6 +87,25 @@ func (b *edge) pump(in *inbox) {
 	if in.told < buf.num && buf.num > 0 { // acknowledged once, and now asked for again
 		b.tellGap(in, buf.num, whyAcknowledged)
 	}
+	all := b.sendWaiting(in)
+	if buf.dead > 0 {
+		buf.trim()
+	}
+	if !all {
+		return
+	}
+	if len(buf.newest) > 0 {
+		clear(buf.newest) // nothing waits
+	}
+	if in.ended {
+		b.tellEnd(in)
+	}
+}
+
+// sendWaiting sends items, or passes them over, up to the first that has to wait. It
+// reports whether there is none.
+func (b *edge) sendWaiting(in *inbox) (all bool) {
+	s, buf := in.session, &in.buf
 	for ; buf.next < len(buf.items); buf.next++ {
 		it := &buf.items[buf.next]
 		switch {
@@ -94,7 +113,7 @@ func (b *edge) pump(in *inbox) {
 			continue
 		case it.gap():
 			if !b.mayTell(in) {
-				return
+				return false
 			}
 			b.tellGap(in, it.to(), it.why)
 			buf.mergeSent()
@@ -103,7 +122,7 @@ func (b *edge) pump(in *inbox) {
 			b.pass(in.sequence, buf.next)
 			continue
 		case !b.mayGo(in, buf.next) || !b.inTurn(in):
-			return
+			return false
 		case len(it.names) == 0: // states that came too late
 			b.pass(in.sequence, buf.next)
 			continue
@@ -114,15 +133,7 @@ func (b *edge) pump(in *inbox) {
 		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.from, Skipped: it.from - in.told - 1, Reading: it.reading, Latest: latest, Subscriptions: it.names})
 		in.tell(it.from)
 	}
-	if len(buf.newest) > 0 {
-		clear(buf.newest) // nothing waits
-	}
-	if buf.dead > 0 {
-		buf.trim()
-	}
-	if in.ended {
-		b.tellEnd(in)
-	}
+	return true
 }
 
 // tell takes note that the client knows of all up to a number.
