@@ -577,6 +577,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
-		mutanttest.Tests{Package: "..", Run: "^TestRepeatedLookup$"},
+		mutanttest.Tests{Package: "..", Run: "^TestRepeatedLookup$|^TestRenewalIsStored$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldRecovers$"})
 }

@@ -1,0 +1,24 @@
+package overlay
+
+import (
+	"slices"
+	"testing"
+)
+
+// TestRenewalIsStored: the epoch under which an edge renews a key is in its store. An edge
+// that begins again renews under the stored one, which others must not take for stale.
+func TestRenewalIsStored(t *testing.T) {
+	m := newMesh(t, 2, ModeOne)
+	m.populate(2, 1, 2)
+	b := m.brokers["b00"]
+	s := b.edge.order[0]
+	before := s.epoch
+	b.Step(m.now, &FrameReceived{Neighbour: "b01", Session: 1, Messages: []Message{&BrokenMessage{Key: s.follower("b01").key}}})
+	stored := slices.ContainsFunc(b.Records(), func(r Record) bool {
+		session, is := r.(*SessionRecord)
+		return is && session.Epoch == s.epoch
+	})
+	if s.epoch == before || !stored {
+		t.Errorf("it renews under %v after %v, stored: %v; expected a newer epoch, stored", s.epoch, before, stored)
+	}
+}
