@@ -216,12 +216,37 @@ func (c *cluster) servedLate(k overlay.Key, epoch overlay.Epoch) {
 	if t == nil || len(t.past) == 0 || c.cause == 0 {
 		return
 	}
-	t.unknown = t.unknown || epoch.Compare(t.newest) < 0
+	t.unknown = t.unknown || epoch.Compare(t.newest) < 0 || c.overtaken(k, t)
 	for _, p := range c.clients {
 		if had := p.lives[overlay.SourceWord(k.Source, k.Stamp)]; p.name == k.Client && had.life < len(t.past) && epoch.Attachment < had.attachment {
 			t.unknown = true
 		}
 	}
+}
+
+// overtaken reports whether numbers that a source has gone back from are still under way
+// beside the key's route: no broker that its subscribe has passed knows of them.
+func (c *cluster) overtaken(k overlay.Key, t *truth) bool {
+	down := map[overlay.BrokerID]overlay.BrokerID{}
+	for at := k.Source; down[at] == ""; at = down[at] {
+		x := c.brokers[slices.IndexFunc(c.brokers, func(x *broker) bool { return x.name == at })]
+		r, found := x.b.Route(k)
+		if !found {
+			break
+		}
+		down[at] = r.Down
+	}
+	old := func(m overlay.Message) bool {
+		n, is := m.(*overlay.NotifyMessage)
+		return is && slices.ContainsFunc(n.Hits, func(h overlay.KeyHit) bool {
+			life, given := t.lifeOf(h.Seq, numberOf(n.Reading))
+			return h.Key == k && given && life < len(t.past)
+		})
+	}
+	return slices.ContainsFunc(c.ways, func(w *way) bool {
+		return down[brokerName(w.from)] != brokerName(w.to) &&
+			slices.ContainsFunc(w.queue[w.first:], func(f frame) bool { return slices.ContainsFunc(f.messages, old) })
+	})
 }
 
 // testedBy returns the epoch of the set that has tested a number; an older one if the matcher
