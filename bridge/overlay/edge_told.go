@@ -268,7 +268,7 @@ func (b *edge) handTold(s *session) {
 	for _, id := range sortedKeys(s.states) {
 		for _, robot := range sortedKeys(s.states[id]) {
 			if st := s.states[id][robot]; st.source != b.cfg.ID || st.over != 0 && st.among(m.States, id) {
-				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.reading, st.values, st.over, st.by, s.outdated(st)})
+				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.first, st.reading, st.values, st.over, st.by, s.outdated(st)})
 			}
 		}
 	}
@@ -342,12 +342,12 @@ func (b *edge) takeStates(s *session, m *Told) {
 		if no := s.falses[h.ID][h.Reading.Robot]; no != nil && no.source == h.Source && no.stamp == h.Stamp && no.seq > h.Seq {
 			continue
 		}
-		st := &farState{trueState: trueState{reading: h.Reading, values: h.Values, seq: h.Seq}, source: h.Source, stamp: h.Stamp, over: h.Over, by: h.By, stale: h.Outdated, at: m.Attachment}
+		st := &farState{trueState: trueState{reading: h.Reading, values: h.Values, seq: h.Seq}, source: h.Source, stamp: h.Stamp, first: h.First, over: h.Over, by: h.By, stale: h.Outdated, at: m.Attachment}
 		if old := s.states[h.ID][h.Reading.Robot]; old != nil && old.at > m.Attachment {
 			if h.Over == 0 || old.over != 0 || old.again || old.at < s.epoch.Attachment || !old.alike(st) {
 				continue
 			}
-			st.stamp, st.seq, st.at = old.stamp, old.seq, old.at // it has come here since, and the client may have dropped it
+			st.stamp, st.seq, st.first, st.at = old.stamp, old.seq, old.first, old.at // it has come here since, and the client may have dropped it
 		}
 		s.hadOver(st)
 		s.states.put(h.ID, h.Reading.Robot, st)

@@ -455,6 +455,7 @@ type HeldState struct {
 	Source  BrokerID
 	Stamp   Stamp // of the key whose number Seq is
 	Seq     uint64
+	First   uint64 // if Seq was passed over as no news: the number that told it; else 0
 	Reading *Reading
 	Values  []byte
 	Over    uint64

@@ -211,7 +211,7 @@ func (b *source) statesOf(k Key) (all []HeldState) {
 	for _, id := range sortedKeys(e.trues) {
 		for _, robot := range sortedKeys(e.trues[id]) {
 			st := e.trues[id][robot]
-			all = append(all, HeldState{id, b.cfg.ID, e.key.Stamp, st.seq, st.reading, st.values, 0, "", false})
+			all = append(all, HeldState{ID: id, Source: b.cfg.ID, Stamp: e.key.Stamp, Seq: st.seq, Reading: st.reading, Values: st.values})
 		}
 	}
 	return all

@@ -324,6 +324,8 @@ var mutants = []mutanttest.Mutant{
 		From: "waits || st.number() <= in.buf.num {", To: "waits || s != nil {"},
 	{Rule: "states: an edge that begins again knows which it told to be false", In: "edge.startSession",
 		From: "s.restoreOver(in)", To: ""},
+	{Rule: "states: one is handed over with the number that told it", In: "edge.takeStates",
+		From: "first: h.First, ", To: ""},
 	{Rule: "states: a word that is outdated stays so when it is handed on", In: "session.outdated",
 		From: "st.stale || ", To: ""},
 	{Rule: "states: true that may have come before it does not count", In: "session.tells",

@@ -247,7 +247,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402}},
-		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316}},
+		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633}},
