@@ -22,7 +22,7 @@ type topology struct {
 	paths  map[BrokerID][]BrokerID // that have been asked for since the last change
 
 	tree    span // of the paths to all brokers
-	changed bool // links have, since keys without a way up were looked for
+	changed bool // a link has come, gone or changed its cost since the edge last renewed its stranded keys
 
 	announced Instant // when this broker flooded its own state last
 }

@@ -49,13 +49,14 @@ type registered struct {
 	refusals        uint64    // with this version
 
 	listed  []ClientLookup // its last Lookup that needed no answer
-	listing *listing       // of that
+	listing *listing       // what has become of that Lookup
 }
 
-// listing is a Lookup, as the clients have it in common that it listed last.
+// listing stands for one Lookup of an edge. Each client in it points here, so one write
+// notes that all of them were heard of, and news of any has the next Lookup read.
 type listing struct {
-	heard Instant // when it came last
-	stale bool    // something is new of one of them since
+	heard Instant // when the Lookup came last
+	stale bool    // something is new of one of its clients
 }
 
 // repeats reports whether a Lookup is one that needed no answer before, of clients of
