@@ -27,11 +27,15 @@ func (m *Machine) append(in *Append) {
 
 func (m *Machine) appendBatch(b Batch) {
 	a, before := &m.active, m.Last()
-	m.store([]Batch{b}, false)
 	a.pending += b.Bytes
-	o := &m.other
-	follows := o.life != 0 && o.Term == m.Term && a.sent == before.Index && before.Index < o.Last.Index+uint64(m.cfg.Burst)
-	if m.Stands == Both || follows {
+	if m.Stands == Both { // both write at the same time: nothing is promised before both have
+		m.keep([]Batch{b})
+		m.send(before.Index, 1)
+		m.put(&Write{Batches: []Batch{b}})
+		return
+	}
+	m.store([]Batch{b}, false)
+	if o := &m.other; o.life != 0 && o.Term == m.Term && a.sent == before.Index && before.Index < o.Last.Index+uint64(m.cfg.Burst) {
 		m.send(before.Index, 1)
 	}
 }
@@ -51,6 +55,14 @@ func (m *Machine) send(behind uint64, n int) {
 
 // store appends batches.
 func (m *Machine) store(batches []Batch, restore bool) {
+	if len(batches) > 0 {
+		m.keep(batches)
+		m.put(&Write{Batches: batches, Restore: restore})
+	}
+}
+
+// keep puts batches into the window, which lets go of what nobody needs any more.
+func (m *Machine) keep(batches []Batch) {
 	a := &m.active
 	keep := m.Last().Index + uint64(len(batches))
 	switch {
@@ -66,9 +78,6 @@ func (m *Machine) store(batches []Batch, restore bool) {
 			m.terms = m.terms.with(b.ID)
 		}
 		m.window.put(b, keep)
-	}
-	if len(batches) > 0 {
-		m.put(&Write{Batches: batches, Restore: restore})
 	}
 }
 

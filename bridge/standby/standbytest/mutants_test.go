@@ -21,7 +21,7 @@ var mutants = []mutanttest.Mutant{
 		From: "	case m.Stands == Alone:\n", To: "	case m.Stands == Out:\n"},
 	{Rule: "D4: no more is unacknowledged than may", In: "Machine.Full",
 		From: ">= uint64(m.cfg.MaxBatches) ||", To: ">= 1<<40 ||"},
-	{Rule: "D4: what the standby lacks stays at hand", In: "Machine.store",
+	{Rule: "D4: what the standby lacks stays at hand", In: "Machine.keep",
 		From: "		keep = min(a.acked, a.released)\n", To: ""},
 	{Rule: "H4: a side that stood still counts every silence anew", In: "Machine.look",
 		From: "if m.now-m.turn > m.quarters(3) {", To: "if m.now-m.turn > m.quarters(1<<30) {"},

@@ -165,6 +165,9 @@ func (s *side) other() *side { return s.w.sides[1-s.at] }
 // step hands the rules an input and does what they say. log is what a snapshot
 // stands for.
 func (s *side) step(in standby.Input, log ...stored) {
+	if !s.up { // killed in the middle of its turn
+		return
+	}
 	w := s.w
 	before := s.m.Stats().Terms
 	s.m.Step(w.now, in)
@@ -203,6 +206,14 @@ func (s *side) carryOut(tears bool, log ...stored) (begins *standby.Begin) {
 				s.news = nil
 				return nil
 			}
+		case *standby.Write:
+			if w.tears && s.m.Stands == standby.Both && chance(w.choice, 10) { // the standby has a batch more
+				w.marks["torn"]++
+				w.kill(s, false)
+				s.news = nil
+				return nil
+			}
+			s.do(o, log)
 		default:
 			s.do(o, log)
 		}
