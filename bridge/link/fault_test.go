@@ -120,8 +120,8 @@ func TestRefusedConnections(t *testing.T) {
 	}{
 		{"a web browser", [][]byte{[]byte("GET / HTTP/1.1\r\nHost: b2\r\n\r\n")}, "", "begins no piece that is expected here"},
 		{"garbage", [][]byte{{0, 0, 0, 3, pieceHello, 0xff, 0xff, 0xff}}, "its hello cannot be read", "cannot be read"},
-		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt" version 1; expected "callboard.link" version 1`, "mqtt"},
-		{"another version", [][]byte{helloPiece(func(h *hello) { h.Version = 2 })}, "version 2; expected", "version 2"},
+		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt" version 2; expected "callboard.link" version 2`, "mqtt"},
+		{"another version", [][]byte{helloPiece(func(h *hello) { h.Version = 1 })}, "version 1; expected", "version 1"},
 		{"another format", [][]byte{helloPiece(func(h *hello) { h.Format = 5 })}, "it is of another release: its messages have the format 0000000000000005", "another release"},
 		{"an unknown broker", [][]byte{helloPiece(func(h *hello) { h.ID = "b9" })}, `broker "b9" is no neighbour of broker "b2"`, "no neighbour"},
 		{"no id", [][]byte{helloPiece(func(h *hello) { h.ID = "" })}, "an id of 0 bytes", "an id of"},

@@ -21,7 +21,7 @@ import (
 // Name and version of the protocol.
 const (
 	Protocol = "callboard.link"
-	Version  = 1
+	Version  = 2
 )
 
 const (

@@ -51,6 +51,19 @@ func (m *Machine) ask(kind Kind, silence bool) {
 	m.claim = &claim{number: n, base: m.Term, kind: kind, silence: silence, at: m.now}
 }
 
+// intend has a standby tell the witness of the claim that it is about to make: the other side
+// has not answered the first ask (W6).
+func (m *Machine) intend() {
+	doubts := m.now-m.lastHeard() >= m.quarters(5) && !m.gone()
+	if m.cfg.Witness && doubts && m.Stands == In && m.complete() && !m.Given && m.claim == nil {
+		m.put(&ToWitness{&Intent{m.claimOf(m.next(m.other.Floor, m.other.Term, m.hint), TakeOver)}})
+	}
+}
+
+func (m *Machine) claimOf(number Term, kind Kind) Claim {
+	return Claim{Number: number, Kind: kind, Base: m.Term, History: m.terms.shown(), Asked: m.now, Shown: m.Shown}
+}
+
 // press asks for the voices that the claim still lacks, again each turn.
 func (m *Machine) press() {
 	c := m.claim
@@ -62,7 +75,7 @@ func (m *Machine) press() {
 		m.claim = nil
 		return
 	}
-	x := &Claim{Number: c.number, Kind: c.kind, Base: c.base, History: m.terms.shown(), Asked: m.now, Shown: m.Shown}
+	x := new(m.claimOf(c.number, c.kind))
 	lost := c.kind == LostStart
 	if m.cfg.Witness && (lost && (c.consent || c.silence) || !lost && !m.Given) {
 		m.put(&ToWitness{x})

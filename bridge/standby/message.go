@@ -74,6 +74,10 @@ type Claim struct {
 	Shown   Term            // the newest claim to which the other side has given its voice
 }
 
+// Intent tells the witness of a claim that follows unless the other side is heard first.
+// It has no answer (W6).
+type Intent struct{ Claim }
+
 // Kind is the way in which a term begins, or is to begin.
 type Kind uint8
 
@@ -138,6 +142,8 @@ func (*Snapshot) message() {}
 func (*Join) message() {}
 
 func (*Claim) message() {}
+
+func (*Intent) message() {}
 
 func (*Voice) message() {}
 

@@ -219,7 +219,9 @@ func did(m *Machine, in string) (all []string) {
 		case *Stop:
 			all = append(all, "stop")
 		case *ToWitness:
-			all = append(all, "w "+describe(o.Message)[0])
+			if _, ours := o.Message.(*Intent); !ours { // the model's disks take no time
+				all = append(all, "w "+describe(o.Message)[0])
+			}
 		case *ToOther:
 			for _, text := range describe(o.Message) {
 				all = append(all, string("io"[o.Line])+" "+text)

@@ -22,6 +22,8 @@ func sane(message Message) bool {
 		return counted(x.Term) && row(x.Before, x.Batches)
 	case *Claim:
 		return counted(x.Number, x.Base, x.Shown) && len(x.History) <= maxShown && rising(x.History, maxNumber)
+	case *Intent:
+		return sane(&x.Claim)
 	case *Voice:
 		return counted(x.Number, x.Newest)
 	case *Renew:

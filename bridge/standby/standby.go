@@ -324,6 +324,7 @@ func (m *Machine) tick() {
 	if m.active.on {
 		m.run()
 	} else {
+		m.intend()
 		m.consider()
 	}
 	m.press()

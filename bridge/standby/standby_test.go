@@ -13,6 +13,8 @@ type wired struct {
 	sides [2]*Machine
 	drops func(Message) bool // nil: none
 	lives [2]bool            // a side's reference answers
+
+	witness *Witness // nil: none answers
 }
 
 func newWired(t *testing.T, c Config) *wired {
@@ -38,6 +40,11 @@ func (w *wired) step(side Side, in Input) {
 		for _, o := range slices.Clone(w.sides[d.side].Outputs()) {
 			if o, is := o.(*ToOther); is && (w.drops == nil || !w.drops(o.Message)) {
 				all = append(all, due{d.side.Other(), &FromOther{Line: o.Line, Message: o.Message}})
+			}
+			if o, is := o.(*ToWitness); is && w.witness != nil {
+				if answer := w.witness.Receive(w.now, d.side, o.Message); answer != nil {
+					all = append(all, due{d.side, &FromWitness{Message: answer}})
+				}
 			}
 		}
 	}
@@ -116,5 +123,36 @@ func TestLeavesNotWhileClaiming(t *testing.T) {
 	w.step(A, &Switch{})
 	if w.run(6); !w.sides[A].Claims() || w.sides[A].Leaves() {
 		t.Errorf("claims %v, leaves %v", w.sides[A].Claims(), w.sides[A].Leaves())
+	}
+}
+
+// TestIntent: when the active falls silent, the witness has the standby's voice stored before that
+// is asked for, and has given none. If the active is heard again, it stores what it had before.
+func TestIntent(t *testing.T) {
+	for _, back := range []bool{false, true} {
+		w := newWired(t, Config{Witness: true})
+		w.witness = NewWitness(Vote{}, 0, 0)
+		w.run(10)
+		before, standby := w.witness.Vote(), w.sides[B]
+		for w.witness.Vote() == before && !standby.Active() {
+			w.now += standby.quarters(1)
+			w.drops = func(Message) bool { return true }
+			w.step(B, &Tick{})
+		}
+		ahead := w.witness.Vote()
+		if standby.Active() || w.witness.vote != before {
+			t.Fatalf("nothing was stored ahead of the voice %v", w.witness.vote)
+		}
+		if back {
+			w.drops = nil
+			if w.run(3); w.witness.Vote() != before || !w.sides[A].Active() {
+				t.Errorf("the active is back: stored %v, expected %v; active %v", w.witness.Vote(), before, w.sides[A].Active())
+			}
+			continue
+		}
+		w.now += standby.quarters(2)
+		if w.step(B, &Tick{}); !standby.Active() || w.witness.Vote() != ahead {
+			t.Errorf("active %v by the voice %v; expected %v", standby.Active(), w.witness.Vote(), ahead)
+		}
 	}
 }

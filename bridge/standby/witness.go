@@ -1,6 +1,10 @@
 package standby
 
-import "callboard/bridge/overlay"
+import (
+	"cmp"
+
+	"callboard/bridge/overlay"
+)
 
 // Vote is what a witness stores of a pair, on the disk before it answers (W1).
 type Vote struct {
@@ -15,6 +19,7 @@ type Witness struct {
 	after   overlay.Instant // TakeOverAfter
 	began   overlay.Instant
 	vote    Vote
+	ahead   Vote               // that an Intent would get; zero: none
 	renewed [2]overlay.Instant // by each side: when it last renewed as the active, or got a voice; 0: never
 }
 
@@ -24,22 +29,30 @@ func NewWitness(vote Vote, takeOverAfter overlay.Duration, now overlay.Instant) 
 }
 
 // Vote returns what is to be stored. If it has changed, that is done before the
-// answer goes.
-func (w *Witness) Vote() Vote { return w.vote }
+// answer goes. A voice that is about to be asked for is stored ahead, so that the claim
+// waits for no disk. To a later life that is one which was given and never arrived (W6).
+func (w *Witness) Vote() Vote { return cmp.Or(w.ahead, w.vote) }
 
 // Receive answers a message of a side; nil: it has no answer.
 func (w *Witness) Receive(now overlay.Instant, from Side, message Message) Message {
 	if !sane(message) {
 		return nil
 	}
+	if !w.ahead.Newest.Of(from) { // the other side lives after all
+		w.ahead = Vote{}
+	}
 	switch x := message.(type) {
+	case *Intent:
+		if x.Kind == TakeOver && x.Number > w.vote.Newest && w.grants(now, from, &x.Claim) {
+			w.ahead = Vote{Newest: x.Number, Base: x.Base}
+		}
 	case *Renew:
 		w.renew(now, from, x)
 		return &Lease{Sent: x.Sent, Newest: w.vote.Newest}
 	case *Claim:
 		given := w.grants(now, from, x)
 		if given && x.Number >= w.vote.Newest {
-			w.vote = Vote{Newest: x.Number, Base: x.Base}
+			w.vote, w.ahead = Vote{Newest: x.Number, Base: x.Base}, Vote{}
 			w.renewed[from] = now
 		}
 		return &Voice{Number: x.Number, Given: given, Newest: w.vote.Newest, Asked: x.Asked}
@@ -61,7 +74,7 @@ func (w *Witness) renew(now overlay.Instant, from Side, x *Renew) {
 		return
 	}
 	if x.Term.Of(from) && x.Term > w.vote.Newest && w.vote.Newest != 0 && w.complete(from, x.History, x.Shown) {
-		w.vote = Vote{Newest: x.Term, Base: x.Term}
+		w.vote, w.ahead = Vote{Newest: x.Term, Base: x.Term}, Vote{}
 	}
 	if x.Term == w.vote.Newest && x.Term.Of(from) {
 		w.renewed[from] = now

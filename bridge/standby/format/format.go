@@ -27,6 +27,7 @@ const (
 	kindVoice
 	kindRenew
 	kindLease
+	kindIntent
 )
 
 // Append appends a message: its kind, then its fields. Whole numbers are varints.
@@ -48,7 +49,7 @@ func Parse(b []byte) (standby.Message, error) {
 	}
 	message := blank(b[0])
 	if message == nil {
-		return nil, fmt.Errorf("standby: a message of kind %d; expected one up to %d", b[0], kindLease)
+		return nil, fmt.Errorf("standby: a message of kind %d; expected one up to %d", b[0], kindIntent)
 	}
 	c := &coder{b: b[1:], reading: true}
 	c.message(message)
@@ -83,6 +84,8 @@ func kindOf(message standby.Message) byte {
 		return kindRenew
 	case *standby.Lease:
 		return kindLease
+	case *standby.Intent:
+		return kindIntent
 	}
 	return 0
 }
@@ -110,6 +113,8 @@ func blank(kind byte) standby.Message {
 		return &standby.Renew{}
 	case kindLease:
 		return &standby.Lease{}
+	case kindIntent:
+		return &standby.Intent{}
 	}
 	return nil
 }
@@ -156,6 +161,8 @@ func (c *coder) message(message standby.Message) {
 		c.terms(&x.History)
 		c.instant(&x.Asked)
 		c.term(&x.Shown)
+	case *standby.Intent:
+		c.message(&x.Claim)
 	case *standby.Voice:
 		c.term(&x.Number)
 		c.flags(&x.Given)

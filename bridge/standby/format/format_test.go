@@ -33,6 +33,7 @@ var golden = []struct {
 	{&standby.Voice{Number: 6, Given: true, Newest: 5, Asked: 1000}, "08 06 01 05 e807"},
 	{&standby.Renew{Term: 5, Stands: standby.Alone, Active: true, History: []standby.Term{5}, Shown: 4, Sent: 1000}, "09 05 02 01 01 05 04 e807"},
 	{&standby.Lease{Sent: 1000, Newest: 5}, "0a e807 05"},
+	{&standby.Intent{Claim: standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{5}, Asked: 1000}}, "0b 06 01 05 01 05 e807 00"},
 }
 
 func TestGolden(t *testing.T) {
@@ -64,7 +65,7 @@ func TestGolden(t *testing.T) {
 			t.Errorf("%T is read with a byte too much", g.message)
 		}
 	}
-	if kinds := kindLease; len(golden) != kinds {
+	if kinds := kindIntent; len(golden) != kinds {
 		t.Errorf("%d messages; expected the %d that there are", len(golden), kinds)
 	}
 }
@@ -72,7 +73,7 @@ func TestGolden(t *testing.T) {
 // TestRoundTrip: what is written is read again.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		message := blank(byte(rapid.IntRange(kindBeat, kindLease).Draw(t, "kind")))
+		message := blank(byte(rapid.IntRange(kindBeat, kindIntent).Draw(t, "kind")))
 		fill(t, reflect.ValueOf(message).Elem())
 		b, err := Append(nil, message)
 		if err != nil {
