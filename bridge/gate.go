@@ -101,6 +101,18 @@ func (g *gate) isOpen() bool {
 	return g.node != nil
 }
 
+// listened reports whether some client waits to be told that this side is active.
+func (g *gate) listened() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, c := range g.conns {
+		if c.listens {
+			return true
+		}
+	}
+	return false
+}
+
 // follow tells those who listen of new terms, until ctx ends.
 func (g *gate) follow(ctx context.Context) {
 	for {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"time"
 
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
@@ -16,6 +17,7 @@ import (
 	"callboard/bridge/segment"
 	"callboard/bridge/shadow"
 	"callboard/player/client"
+	"callboard/player/deadline"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -38,6 +40,7 @@ type life struct {
 	gateway      *gateway.Gateway // nil: none
 	linkListener net.Listener     // nil: no broker connects here
 	links        *link.Links      // nil: a broker without neighbours
+	linksRest    time.Duration    // before they begin
 	finder       *finder          // nil: its neighbours are configured
 	segments     []*segment.Segment
 	beacon       *beacon.Sender              // nil: it is not announced
@@ -187,7 +190,10 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.member) })
 	}
 	if b.links != nil {
-		part(b.links.Run)
+		part(func(ctx context.Context) error {
+			deadline.Pause(ctx, b.linksRest) // if ctx has ended, so does Run
+			return b.links.Run(ctx)
+		})
 	}
 	if b.finder != nil {
 		part(b.finder.run)

@@ -270,6 +270,10 @@ func (s *side) renew(ctx context.Context, with *spool.Snapshot) error {
 	return l.read(context.WithoutCancel(ctx))
 }
 
+// clientsFirst is how long links wait for the clients that are called at a takeover: those
+// are connected already, and a link's handshake would take the processor from them.
+const clientsFirst = 3 * time.Millisecond
+
 // begin starts the broker, with all that it serves with.
 func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	l := s.next
@@ -284,6 +288,9 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())
 	}
 	s.life.Store(l)
+	if s.gate.listened() {
+		l.linksRest = clientsFirst
+	}
 	s.gate.open(l.node, b) // hellos wait in the node's queue
 	living, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
