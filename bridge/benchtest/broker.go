@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -128,6 +129,29 @@ func Until(ctx context.Context, what string, ok func() (bool, error)) error {
 			return fmt.Errorf("benchtest: waiting until %s: %w", what, ctx.Err())
 		}
 	}
+}
+
+// Quantile returns a quantile of a histogram without labels as /metrics of a broker at url shows
+// it. Within a bucket it interpolates, as Prometheus does.
+func Quantile(url, name string, q float64) (float64, error) {
+	resp, err := http.Get(url + "/metrics")
+	if err != nil {
+		return 0, err
+	}
+	defer resp.Body.Close()
+	bounds, counts := []float64{0}, []float64{0}
+	for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
+		var bound, count float64
+		if _, err := fmt.Sscanf(lines.Text(), name+`_bucket{le="%g"} %g`, &bound, &count); err == nil {
+			bounds, counts = append(bounds, bound), append(counts, count)
+		}
+	}
+	rank := q * counts[len(counts)-1]
+	i, _ := slices.BinarySearch(counts, rank)
+	if i == 0 {
+		return 0, fmt.Errorf("benchtest: the broker at %s has counted nothing in %s", url, name)
+	}
+	return bounds[i-1] + (bounds[i]-bounds[i-1])*(rank-counts[i-1])/(counts[i]-counts[i-1]), nil
 }
 
 // Metric returns a metric without labels as /metrics of a broker at url shows it.

@@ -26,9 +26,11 @@ var families = struct {
 	metric.NewFamily("callboard_standby_witness_up", "1 if the witness answers and knows the pair."),
 }
 
+// bounds are those of the histograms of waiting, in s: close around a round trip of the inner line.
+var bounds = []float64{50e-6, 75e-6, 100e-6, 125e-6, 150e-6, 175e-6, 200e-6, 250e-6, 300e-6, 500e-6, 750e-6, 1e-3, 1.5e-3, 2e-3, 3e-3, 5e-3, 0.01, 0.02, 0.05, 0.1, 1}
+
 // measure adds what a side counts.
 func (p *Pair) measure(to *metric.Set) {
-	bounds := []float64{50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 0.01, 0.02, 0.05, 0.1, 1}
 	p.acks.took = to.Histogram("callboard_standby_ack_seconds", "From the storing of a batch until the standby has acknowledged it.", bounds)
 	p.holds.took = to.Histogram("callboard_standby_held_seconds", "From the storing of a batch until its outputs may go.", bounds)
 	f := &families

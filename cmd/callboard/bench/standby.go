@@ -28,9 +28,9 @@ type standbyCase struct {
 // standbyCases are all, in the order in which they are measured.
 var standbyCases = []standbyCase{
 	{"latency", false, (*pairRig).latency},
-	{"kill", false, losses(killed, false)},
-	{"switch", false, losses(switched, false)},
-	{"unplug", true, losses(unplugged, true)},
+	{"kill", false, losses(killed)},
+	{"switch", false, losses(switched)},
+	{"unplug", true, losses(unplugged)},
 	{"inner", true, silences(cut(inner))},
 	{"one-way", true, silences(mute(inner))},
 	{"address", true, (*pairRig).address},
@@ -50,7 +50,8 @@ is from the loss, or the order, until the last of the subscribers has a reading 
 other side; the silence is from its last reading before. Nothing may be lost or come
 twice, undeclared: that is an error at the end.
 
-  latency   from a robot to a subscriber, of a pair and of one broker; a ping's round trip
+  latency   from a robot to a subscriber, of a pair and of one broker. What the pair adds is
+            told in inner round trips (a batch and its acknowledgement), and in bare pings
   kill      the active process is killed, as by kill -9, in the middle of sending
   switch    it is told to have the other go on
   join      a standby without data joins while an inbox is full: time, longest silence
@@ -128,14 +129,13 @@ func runStandby(ctx context.Context, v Values, report func(Result)) error {
 	return errors.Join(bad...)
 }
 
-// losses loses the active side again and again. atEnd: it is lost when the fault returns,
-// not when that is called.
-func losses(f fault, atEnd bool) func(*pairRig, context.Context, Values) error {
+// losses loses the active side again and again.
+func losses(f fault) func(*pairRig, context.Context, Values) error {
 	return func(r *pairRig, ctx context.Context, v Values) error {
 		var gaps, silences []time.Duration
 		again := 0
 		for len(gaps) < v.Int("runs") {
-			switch gap, silence, err := r.lose(ctx, f, atEnd); {
+			switch gap, silence, err := r.lose(ctx, f); {
 			case errors.Is(err, errOutOfStep):
 				again++
 			case err != nil:
@@ -156,26 +156,23 @@ func losses(f fault, atEnd bool) func(*pairRig, context.Context, Values) error {
 var errOutOfStep = errors.New("the pair was not in step")
 
 // lose does so once, and mends it.
-func (r *pairRig) lose(ctx context.Context, f fault, atEnd bool) (gap, silence time.Duration, err error) {
+func (r *pairRig) lose(ctx context.Context, f fault) (gap, silence time.Duration, err error) {
 	if err := r.settle(ctx); err != nil {
 		return 0, 0, err
 	}
 	active, err := r.whole(ctx)
-	if err = errors.Join(err, rest(ctx, rand.N(10*time.Millisecond))); err != nil { // at any point between readings and beats
+	if err != nil {
 		return 0, 0, err
 	}
-	began := time.Now()
+	sleepExactly(rand.N(10 * time.Millisecond)) // to any point between readings and beats
 	if err := f(r.Sides[active], true); err != nil {
 		return 0, 0, err
-	}
-	if atEnd {
-		began = time.Now()
 	}
 	if err := errors.Join(rest(ctx, 50*time.Millisecond), r.takesOver(ctx, r.Sides[1-active])); err != nil { // asking sooner would disturb
 		return 0, 0, errors.Join(err, f(r.Sides[active], false))
 	}
 	for _, p := range r.programs {
-		took, err := p.GoesOn(ctx, r.Sides[1-active].URL(), began)
+		took, err := p.GoesOn(ctx, r.Sides[1-active].URL(), r.Sides[active].Lost)
 		if err != nil {
 			return 0, 0, r.explain(ctx, err)
 		}
@@ -211,8 +208,8 @@ func silences(f fault) func(*pairRig, context.Context, Values) error {
 	}
 }
 
-// latency compares the pair with one broker alone, and with a round trip to the standby, in
-// turns of a second.
+// latency compares the pair with one broker alone, and with a ping of the standby, in turns of
+// a second.
 func (r *pairRig) latency(ctx context.Context, v Values) error {
 	alone := &pairRig{single: true}
 	defer alone.close()
@@ -230,24 +227,34 @@ func (r *pairRig) latency(ctx context.Context, v Values) error {
 			}
 			delays[i] = append(delays[i], some...)
 		}
-		some, err := r.roundTrips(ctx, v.Int("rate"))
+		some, err := r.pings(ctx, v.Int("rate"))
 		if err != nil {
 			return err
 		}
 		delays[2] = append(delays[2], some...)
 	}
-	for i, name := range []string{"alone", "pair", "round trip"} {
+	for i, name := range []string{"alone", "pair", "ping"} {
 		r.quantiles(name, delays[i])
 	}
+	active, err := r.whole(ctx)
+	if err != nil {
+		return err
+	}
 	for _, percent := range []float64{50, 99} {
-		added := quantile(delays[1], percent/100) - quantile(delays[0], percent/100)
-		r.report(fmt.Sprint("added p", percent), float64(added)/float64(quantile(delays[2], percent/100)), "round trips")
+		trip, err := benchtest.Quantile(r.Sides[active].HTTP(), "callboard_standby_ack_seconds", percent/100)
+		if err != nil {
+			return err
+		}
+		added := (quantile(delays[1], percent/100) - quantile(delays[0], percent/100)).Seconds()
+		r.report(fmt.Sprint("inner round trip p", percent), trip*1e3, "ms")
+		r.report(fmt.Sprint("added p", percent), added/trip, "inner round trips")
+		r.report(fmt.Sprint("added p", percent, " by pings"), added/quantile(delays[2], percent/100).Seconds(), "pings")
 	}
 	return nil
 }
 
-// roundTrips pings the standby's process for a second.
-func (r *pairRig) roundTrips(ctx context.Context, rate int) (all []time.Duration, err error) {
+// pings pings the standby's process for a second.
+func (r *pairRig) pings(ctx context.Context, rate int) (all []time.Duration, err error) {
 	active, err := r.whole(ctx)
 	if err != nil {
 		return nil, err

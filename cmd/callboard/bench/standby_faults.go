@@ -34,9 +34,16 @@ func switched(s *twins.Side, on bool) error {
 	return err
 }
 
-func frozen(s *twins.Side, on bool) error    { return freeze(s.Pid(), on) }
-func diskFull(s *twins.Side, on bool) error  { return fillDisk(s.Pid(), on) }
-func unplugged(s *twins.Side, on bool) error { return forward(!on, inner+s.Name, outer+s.Name) }
+func frozen(s *twins.Side, on bool) error   { return freeze(s.Pid(), on) }
+func diskFull(s *twins.Side, on bool) error { return fillDisk(s.Pid(), on) }
+
+func unplugged(s *twins.Side, on bool) error {
+	err := forward(!on, inner+s.Name, outer+s.Name)
+	if on {
+		s.Lost = time.Now()
+	}
+	return err
+}
 
 func cut(line string) fault {
 	return func(s *twins.Side, on bool) error { return forward(!on, line+s.Name) }

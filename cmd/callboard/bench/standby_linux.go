@@ -42,6 +42,14 @@ func forward(on bool, ports ...string) error {
 	return nil
 }
 
+// sleepExactly sleeps by the kernel's timer. Go's end when the process next wakes, which
+// mostly is for a reading.
+func sleepExactly(length time.Duration) {
+	left := unix.NsecToTimespec(int64(length))
+	for unix.Nanosleep(&left, &left) == unix.EINTR {
+	}
+}
+
 // freeze stops a process, or lets it go on.
 func freeze(pid int, on bool) error {
 	if on {

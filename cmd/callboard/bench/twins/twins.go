@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -57,7 +58,9 @@ type Twins struct {
 
 // Side is a broker of it in a process of its own.
 type Side struct {
-	Name  string
+	Name string
+	Lost time.Time // when it was last killed, cut off, or sent the order to switch
+
 	twins *Twins
 	place Place
 	file  string
@@ -234,6 +237,7 @@ func (s *Side) Kill() error {
 	if s.now == nil {
 		return nil
 	}
+	s.Lost = time.Now()
 	err := s.now.Process.Kill()
 	_ = s.now.Wait() // it was killed
 	s.now = nil
@@ -274,7 +278,12 @@ var ErrRefused = errors.New("twins: the switch is refused")
 
 // Switch has the other side go on.
 func (s *Side) Switch() error {
-	answer, err := s.twins.clients.Post(s.HTTP()+"/api/standby/switch", "", nil)
+	sends := httptrace.WithClientTrace(context.Background(), &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { s.Lost = time.Now() }})
+	request, err := http.NewRequestWithContext(sends, http.MethodPost, s.HTTP()+"/api/standby/switch", nil)
+	if err != nil {
+		return err
+	}
+	answer, err := s.twins.clients.Do(request)
 	if err != nil {
 		return err
 	}
