@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 
@@ -31,6 +32,7 @@ func ServeIfAsked(what bridge.Config) {
 	if path == "" {
 		return
 	}
+	runtime.MemProfileRate = 0 // as in the command: only a test's program has the profiler linked in
 	if err := serve(path, what); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
