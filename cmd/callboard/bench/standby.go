@@ -208,8 +208,8 @@ func silences(f fault) func(*pairRig, context.Context, Values) error {
 	}
 }
 
-// latency compares the pair with one broker alone, and with a ping of the standby, in turns of
-// a second.
+// latency compares the pair with one broker alone, and with a ping of the standby. Each gets a
+// second of a run; the first two in short turns, so that both meet the machine in the same state.
 func (r *pairRig) latency(ctx context.Context, v Values) error {
 	alone := &pairRig{single: true}
 	defer alone.close()
@@ -218,10 +218,13 @@ func (r *pairRig) latency(ctx context.Context, v Values) error {
 	}
 	var delays [3][]time.Duration
 	for range v.Int("runs") {
-		for i, one := range []*pairRig{alone, r} {
+		const turns = 10
+		for n := range 2 * turns {
+			i := n % 2
+			one := []*pairRig{alone, r}[i]
 			alone.rests.Store(one != alone)
 			r.rests.Store(one != r)
-			some, err := one.delaysOf(ctx, time.Second)
+			some, err := one.delaysOf(ctx, time.Second/turns)
 			if err != nil {
 				return err
 			}
