@@ -29,7 +29,7 @@ type Config struct {
 	Players   []config.Player // that both sides read
 	Heartbeat time.Duration   // T; default 10 ms
 	Witness   bool            // a third broker votes
-	Single    bool            // one broker alone, to compare with
+	Single    bool            // to compare with: A is one broker alone, and B another, which only reads the robots too
 	More      string          // TOML that both sides have beside: keys of [standby], then tables
 	// Places are where the sides run, and the witness; default on loopback.
 	Places []Place
@@ -93,10 +93,7 @@ func Start(c Config) (*Twins, error) {
 	t := &Twins{config: c, clients: http.Client{Timeout: 2 * time.Second}}
 	t.clients.Transport = &http.Transport{DisableKeepAlives: true}
 	n := 2
-	switch {
-	case c.Single:
-		n = 1
-	case c.Witness:
+	if c.Witness {
 		n = 3
 	}
 	for i := range n {
@@ -318,11 +315,11 @@ func (t *Twins) Whole(ctx context.Context) (active int, err error) {
 }
 
 // URLs are where programs connect, those of the sides.
-func (t *Twins) URLs() (all []string) {
-	for _, s := range t.Sides[:min(2, len(t.Sides))] {
-		all = append(all, s.URL())
+func (t *Twins) URLs() []string {
+	if t.config.Single {
+		return []string{t.Sides[0].URL()}
 	}
-	return all
+	return []string{t.Sides[0].URL(), t.Sides[1].URL()}
 }
 
 // Close ends all.
