@@ -185,6 +185,7 @@ func (p *Pair) now() overlay.Instant { return overlay.Instant(p.cfg.Clock.Micro(
 func (p *Pair) Run(ctx context.Context) error {
 	Hasten()
 	lockProgram()
+	roomForThreads()
 	all, running := errgroup.WithContext(ctx)
 	all.Go(func() error {
 		select {

@@ -3,7 +3,9 @@ package pair
 import (
 	"context"
 	"net"
+	"runtime"
 	"slices"
+	"sync"
 	"time"
 
 	"callboard/bridge/standby"
@@ -47,6 +49,10 @@ func (p *Pair) turned() {
 // signers is how many threads give signs, each on another processor: the host of a virtual
 // machine takes one away at times, with the threads that are there.
 const signers = 2
+
+// roomForThreads gives the threads of turns and signs places of their own in Go's scheduler. A
+// thread keeps its place while it sleeps, and other work would wait until that is taken from it.
+var roomForThreads = sync.OnceFunc(func() { runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1 + signers) })
 
 // signs says that this side lives while its turns or beats wait for the disk or a processor, by
 // asking. It has a thread of its own, too, on the nth processor, and takes no lock that is held
