@@ -50,8 +50,9 @@ is from the loss, or the order, until the last of the subscribers has a reading 
 other side; the silence is from its last reading before. Nothing may be lost or come
 twice, undeclared: that is an error at the end.
 
-  latency   from a robot to a subscriber, of a pair and of one broker. What the pair adds is
-            told in inner round trips (a batch and its acknowledgement), and in bare pings
+  latency   from a robot to a subscriber, of a pair and of one broker, beside which
+            another reads the robot as a standby does. What the pair adds is told in inner
+            round trips (a batch and its acknowledgement), and in bare pings
   kill      the active process is killed, as by kill -9, in the middle of sending
   switch    it is told to have the other go on
   join      a standby without data joins while an inbox is full: time, longest silence

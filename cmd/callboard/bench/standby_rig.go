@@ -25,7 +25,7 @@ import (
 type pairRig struct {
 	name    string // of the case
 	lines   bool   // it runs in network namespaces, not on loopback
-	single  bool   // it is one broker, to compare with
+	single  bool   // its brokers are no pair, to compare with
 	results func(Result)
 
 	*twins.Twins
