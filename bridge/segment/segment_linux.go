@@ -13,7 +13,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-	"unsafe"
 
 	"callboard/bridge/link"
 
@@ -37,17 +36,17 @@ type Segment struct {
 	group *socket
 	own   *socket
 	port  uint16
-	to    net.UDPAddr // the group
 
-	mu       sync.Mutex
-	messages [batch]ipv4.Message // of Send
-	runs     bool                // the kernel takes them
-	closed   bool
+	mu     sync.Mutex
+	out    *messages // of Send
+	runs   bool      // the kernel takes them
+	closed bool
 }
 
 // socket is one of them.
 type socket struct {
 	conn   *net.UDPConn
+	raw    syscall.RawConn
 	packet *ipv4.PacketConn
 	window int
 	runs   bool // the kernel knows them
@@ -66,7 +65,7 @@ func Open(cfg Config) (*Segment, error) {
 }
 
 func open(cfg Config) (_ *Segment, err error) {
-	s := &Segment{cfg: cfg, to: *net.UDPAddrFromAddrPort(cfg.Group)}
+	s := &Segment{cfg: cfg}
 	if s.iface, err = net.InterfaceByName(cfg.Interface); err != nil {
 		return nil, errors.New("there is no network interface of that name")
 	}
@@ -86,13 +85,13 @@ func open(cfg Config) (_ *Segment, err error) {
 	if s.group, err = listen(netip.AddrPortFrom(netip.IPv4Unspecified(), cfg.Group.Port()), true); err != nil {
 		return nil, err
 	}
-	if err = s.group.packet.JoinGroup(s.iface, &net.UDPAddr{IP: s.to.IP}); err != nil {
+	if err = s.group.packet.JoinGroup(s.iface, &net.UDPAddr{IP: cfg.Group.Addr().AsSlice()}); err != nil {
 		return nil, fmt.Errorf("joining the group: %w", err)
 	}
 	if s.own, err = listen(netip.AddrPortFrom(netip.IPv4Unspecified(), 0), false); err != nil {
 		return nil, err
 	}
-	s.runs = s.own.runs
+	s.runs, s.out = s.own.runs, newMessages(s.own.raw)
 	s.port = uint16(s.own.conn.LocalAddr().(*net.UDPAddr).Port)
 	if err = errors.Join(s.sendFrom(), s.own.packet.SetMulticastLoopback(true), s.own.packet.SetMulticastTTL(1)); err != nil {
 		return nil, fmt.Errorf("sending to the group: %w", err)
@@ -111,11 +110,7 @@ func (s *Segment) sendFrom() error {
 	if err != nil {
 		return err
 	}
-	raw, err := s.own.conn.SyscallConn()
-	if err != nil {
-		return err
-	}
-	failed := raw.Control(func(fd uintptr) {
+	failed := s.own.raw.Control(func(fd uintptr) {
 		err = unix.SetsockoptIPMreqn(int(fd), unix.IPPROTO_IP, unix.IP_MULTICAST_IF, &unix.IPMreqn{Address: address, Ifindex: int32(s.iface.Index)})
 	})
 	return errors.Join(failed, err)
@@ -151,7 +146,11 @@ func listen(address netip.AddrPort, shared bool) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &socket{conn.(*net.UDPConn), ipv4.NewPacketConn(conn), window(buffer), runs}, nil
+	raw, err := conn.(*net.UDPConn).SyscallConn()
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return &socket{conn.(*net.UDPConn), raw, ipv4.NewPacketConn(conn), window(buffer), runs}, nil
 }
 
 // prepare sets what a socket is to have, and returns the size of its buffer.
@@ -198,42 +197,28 @@ func (s *Segment) Send(all []link.Datagram) {
 	for len(all) > 0 && !s.closed {
 		n := 0
 		for rest := all; n < batch && len(rest) > 0; n++ {
-			rest = s.pack(&s.messages[n], rest)
+			run := s.runOf(rest)
+			s.out.put(n, cmp.Or(run[0].To, s.cfg.Group), run)
+			rest = rest[len(run):]
 		}
-		sent, err := s.own.packet.WriteBatch(s.messages[:n], 0)
-		if len(s.messages[0].Buffers) > 1 && (errors.Is(err, unix.EIO) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EMSGSIZE)) {
+		sent, err := s.out.send(n)
+		if len(s.out.parts[0]) > 1 && (errors.Is(err, unix.EIO) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EMSGSIZE)) {
 			s.runs = false // not by this interface
 			continue
 		}
-		for _, m := range s.messages[:max(sent, 1)] { // after an error the first one is lost
-			all = all[len(m.Buffers):]
+		for _, run := range s.out.parts[:max(sent, 1)] { // after an error the first one is lost
+			all = all[len(run):]
 		}
 	}
 }
 
-// pack makes a message of the first run, whose last datagram may be shorter. It returns
-// the datagrams that are left.
-func (s *Segment) pack(m *ipv4.Message, all []link.Datagram) []link.Datagram {
-	to, length := all[0].To, len(all[0].Content)
-	m.Buffers, m.OOB, m.Addr = append(m.Buffers[:0], all[0].Content), m.OOB[:0], &s.to
-	if to.IsValid() {
-		m.Addr = net.UDPAddrFromAddrPort(to)
+// runOf returns the first run, whose last datagram may be shorter.
+func (s *Segment) runOf(all []link.Datagram) []link.Datagram {
+	to, length, n := all[0].To, len(all[0].Content), 1
+	for s.runs && n < min(len(all), maxRun) && (n+1)*length <= maxRunBytes && all[n].To == to && len(all[n].Content) <= length && len(all[n-1].Content) == length {
+		n++
 	}
-	for _, d := range all[1:min(len(all), maxRun)] {
-		n := len(m.Buffers)
-		if !s.runs || d.To != to || len(d.Content) > length || len(m.Buffers[n-1]) < length || (n+1)*length > maxRunBytes {
-			break
-		}
-		m.Buffers = append(m.Buffers, d.Content)
-	}
-	if len(m.Buffers) > 1 {
-		m.OOB = append(m.OOB, make([]byte, unix.CmsgSpace(2))...)
-		h := (*unix.Cmsghdr)(unsafe.Pointer(&m.OOB[0]))
-		h.Level, h.Type = unix.IPPROTO_UDP, unix.UDP_SEGMENT
-		h.SetLen(unix.CmsgLen(2))
-		binary.NativeEndian.PutUint16(m.OOB[unix.CmsgLen(0):], uint16(length))
-	}
-	return all[len(m.Buffers):]
+	return all[:n]
 }
 
 // Receive implements link.Group.
@@ -265,24 +250,17 @@ func (s *Segment) Receive(take func(from netip.Addr, datagram []byte, dropped ui
 
 // receive hands over what comes, until the socket is closed.
 func (s *socket) receive(take func(from netip.Addr, index int, datagram []byte, dropped uint32)) error {
-	messages := make([]ipv4.Message, batch)
-	for i := range messages {
-		messages[i] = ipv4.Message{Buffers: [][]byte{make([]byte, maxRunBytes)}, OOB: make([]byte, 128)}
-	}
+	in := newMessages(s.raw)
 	for {
-		n, err := s.packet.ReadBatch(messages, 0)
+		n, err := in.receive()
 		if err != nil {
 			return err
 		}
-		for i := range messages[:n] {
-			m := &messages[i]
-			from, ok := m.Addr.(*net.UDPAddr)
-			if !ok || m.Flags&unix.MSG_TRUNC != 0 {
-				continue
-			}
-			index, length, dropped := control(m.OOB[:m.NN])
-			for datagram := range slices.Chunk(m.Buffers[0][:m.N], cmp.Or(length, maxRunBytes)) {
-				take(from.AddrPort().Addr().Unmap(), index, datagram, dropped)
+		for i := range n {
+			from, run, oob := in.received(i)
+			index, length, dropped := control(oob)
+			for datagram := range slices.Chunk(run, cmp.Or(length, maxRunBytes)) {
+				take(from, index, datagram, dropped)
 			}
 		}
 	}
