@@ -24,7 +24,18 @@ func (d *Decoder) notify() *overlay.NotifyMessage {
 	d.at += len(notifyHead)
 	d.charge(int(unsafe.Sizeof(overlay.NotifyMessage{})))
 	d.array(2, "NotifyMessage")
-	return &overlay.NotifyMessage{Reading: d.reading(), Hits: list(d, (*Decoder).hit)}
+	reading := d.reading()
+	if d.peek() != cbor.Array|1 {
+		return &overlay.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
+	}
+	d.length(1, int(unsafe.Sizeof(overlay.KeyHit{})))
+	one := &struct { // one allocation, for what most are
+		overlay.NotifyMessage
+		hit [1]overlay.KeyHit
+	}{}
+	one.Reading, one.Hits = reading, one.hit[:]
+	d.hit(&one.hit[0])
+	return &one.NotifyMessage
 }
 
 // list reads an array of structs, or null.
