@@ -74,7 +74,7 @@ func firstIn(ctx context.Context, v Values, every bool, command func(config stri
 		return err
 	}
 	defer os.RemoveAll(dir)
-	n, err := network.Start(ctx, network.Config{Dir: dir, Brokers: sources + 1, Sources: []int{0, 1, 2}, Mixed: true, Every: every, Command: command})
+	n, err := network.Start(ctx, network.Config{Dir: dir, Brokers: sources + 1, Sources: []int{0, 1, 2}, Mixed: true, Direct: true, Every: every, Command: command})
 	if err != nil {
 		return err
 	}

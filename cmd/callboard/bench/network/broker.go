@@ -51,14 +51,8 @@ func (b *Broker) Start(ctx context.Context) error {
 }
 
 func (b *Broker) try() error {
-	var err error
-	if b.links, err = benchtest.FreeAddress(); err != nil {
+	if err := b.placeLinks(); err != nil {
 		return err
-	}
-	for _, j := range b.network.neighbours(b.index) {
-		if j < b.index {
-			b.network.Link(b.index, j).Forward(b.links)
-		}
 	}
 	file := filepath.Join(b.network.config.Dir, b.Name+".toml")
 	if err := os.WriteFile(file, []byte(b.network.toml(b)), 0o600); err != nil {
@@ -89,6 +83,24 @@ func (b *Broker) try() error {
 		return fmt.Errorf("network: %s does not serve: %s", b.Name, <-last)
 	}
 	b.listen = strings.TrimPrefix(strings.TrimSpace(line), "http://")
+	return nil
+}
+
+// placeLinks finds a port for the links of the next life, and has the proxies lead there.
+// Without proxies it stays the same.
+func (b *Broker) placeLinks() (err error) {
+	direct := b.network.config.Direct
+	if direct && b.links != "" {
+		return nil
+	}
+	if b.links, err = benchtest.FreeAddress(); err != nil || direct {
+		return err
+	}
+	for _, j := range b.network.neighbours(b.index) {
+		if j < b.index {
+			b.network.Link(b.index, j).Forward(b.links)
+		}
+	}
 	return nil
 }
 

@@ -20,6 +20,7 @@ import (
 
 // Config says what network to run.
 type Config struct {
+	Direct  bool     // links have no proxies: they cannot be cut or delayed, and cost this process nothing
 	Dir     string   // for configurations and data; required
 	Brokers int      // b1 … bN; required
 	Links   [][2]int // pairs of brokers, from 0; default a row
@@ -113,6 +114,13 @@ func (n *Network) start(ctx context.Context) error {
 		if l[0] > l[1] {
 			l[0], l[1] = l[1], l[0]
 		}
+		if n.config.Direct {
+			n.proxies[l] = nil
+			if err := errors.Join(n.brokers[l[0]].placeLinks(), n.brokers[l[1]].placeLinks()); err != nil {
+				return err
+			}
+			continue
+		}
 		p, err := NewProxy(n.config.Delay)
 		if err != nil {
 			return err
@@ -197,8 +205,10 @@ func (n *Network) Close() error {
 	for _, b := range n.brokers {
 		errs = append(errs, b.Stop())
 	}
-	for _, l := range n.Links() {
-		errs = append(errs, n.proxies[l].Close())
+	for _, p := range n.proxies {
+		if p != nil {
+			errs = append(errs, p.Close())
+		}
 	}
 	for _, p := range n.players {
 		errs = append(errs, p.Close())
@@ -249,7 +259,10 @@ func (n *Network) toml(b *Broker) string {
 		fmt.Fprintf(&t, "[limits]\ninbox = { %s }\n", strings.Join(inbox, ", "))
 	}
 	for _, j := range n.neighbours(b.index) {
-		address := n.Link(b.index, j).Address() // the lower id dials
+		address := n.brokers[j].links
+		if !c.Direct {
+			address = n.Link(b.index, j).Address() // the lower id dials
+		}
 		fmt.Fprintf(&t, "[[neighbour]]\nid = %q\naddress = %q\n", n.brokers[j].Name, address)
 	}
 	for robot, source := range c.Sources {
