@@ -71,7 +71,8 @@ type Links struct {
 	log           *lograte.Log  // of strangers
 	wg            sync.WaitGroup
 	segments      []*segment
-	queueMu       sync.Mutex // guards the segments' queues
+	queueMu       sync.Mutex // guards the segments' queues, and steps
+	steps         uint64     // whose frames were sent
 
 	mu      sync.Mutex
 	running context.Context // of Run; nil before
@@ -191,7 +192,7 @@ func (l *Links) Run(ctx context.Context) error {
 	return nil
 }
 
-// Send hands the frames of a step to the sessions that they are for. It never
+// Send hands the frames of whole steps to the sessions that they are for. It never
 // blocks. What is for a session that has ended is dropped and counted; a frame for
 // which there is no room ends the session.
 func (l *Links) Send(frames ...*overlay.Frame) {
@@ -199,7 +200,10 @@ func (l *Links) Send(frames ...*overlay.Frame) {
 		l.queueMu.Lock()
 		defer l.queueMu.Unlock()
 	}
-	for _, frame := range frames {
+	for i, frame := range frames {
+		if len(l.segments) > 0 && (i == 0 || frame.First) {
+			l.steps++
+		}
 		if len(frame.Messages) == 0 {
 			continue
 		}

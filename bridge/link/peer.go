@@ -215,7 +215,7 @@ func (p *peer) send(session uint64, o outgoing) *segment {
 	p.mu.Unlock()
 	switch {
 	case s != nil && s.number == session && s.segment != nil && s.reserve(o.weight):
-		s.segment.queue = append(s.segment.queue, queued{s, o})
+		s.segment.queue = append(s.segment.queue, queued{s, p.links.steps, o})
 		return s.segment
 	case s == nil || s.number != session || s.segment != nil || !s.enqueue(o):
 		p.dropped.Add(uint64(len(o.messages)))

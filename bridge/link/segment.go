@@ -86,6 +86,7 @@ type segment struct {
 // queued is a frame of one step that waits for the segment's goroutine.
 type queued struct {
 	session *session
+	step    uint64
 	outgoing
 }
 

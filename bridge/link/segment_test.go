@@ -253,6 +253,38 @@ func TestOnASegment(t *testing.T) {
 	}
 }
 
+// TestJoinedOnASegment: readings that wait to be passed on to the same neighbours share
+// frames. Each gets them in order, between whatever else is said, by either channel.
+func TestJoinedOnASegment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := onSegment(t, 3, 0.01)
+		for round := range 2 { // over links, while they join; then by multicast
+			var frames []*overlay.Frame
+			for n := range 1000 {
+				shared, first := reading(n).Reading, len(frames)
+				for i, l := range c.to {
+					var m overlay.Message = &overlay.NotifyMessage{Reading: shared, Hits: []overlay.KeyHit{{Key: overlay.Key{Client: fmt.Sprint("c", i)}, Seq: uint64(n)}}}
+					switch c.rng.IntN(100) {
+					case 0:
+						continue
+					case 1:
+						m = head(uint64(n))
+					}
+					c.want[l.Neighbour] = append(c.want[l.Neighbour], m)
+					frames = append(frames, &overlay.Frame{To: []overlay.Link{l}, Messages: []overlay.Message{m}, First: len(frames) == first})
+				}
+			}
+			before := c.middle.Status()[0].Sent.Frames
+			c.middle.Send(frames...)
+			c.check(t)
+			if sent := c.middle.Status()[0].Sent.Frames - before; sent > 300 {
+				t.Errorf("round %d: %d frames for 1000 steps", round, sent)
+			}
+			c.middle.await(t, 3)
+		}
+	})
+}
+
 // TestDeafNeighbour: a neighbour that hears nothing more gets all over its link,
 // and by multicast again when it hears again.
 func TestDeafNeighbour(t *testing.T) {

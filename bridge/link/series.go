@@ -13,19 +13,25 @@ const (
 	// minShared is the shortest content of a reading that is worth being shared,
 	// bytes.
 	minShared = 64
-	// maxPut is how many series go into one step of the machine.
-	maxPut = 64
+	// maxPut is how many steps of the broker go into one of the machine, and putBytes from how
+	// many bytes on no more do: about a burst, since the machine copies what has to wait.
+	maxPut   = 64
+	putBytes = 40 << 10
+	// maxJoined is the weight up to which frames to one neighbour become one.
+	maxJoined = 32 << 10
 )
 
 // seriesWriter makes series of what one step says to several neighbours.
 type seriesWriter struct {
 	put     multicast.Put
+	bytes   int      // in put
 	buffers [][]byte // of put
 	plain   []byte   // readings and frames of a series
 	count   map[*overlay.Reading]int
 	shared  []*overlay.Reading
 	series  multicast.Series
 	members []member
+	joined  [][]overlay.Message // of join, for each session
 }
 
 // member is a frame that a series may take.
@@ -44,13 +50,11 @@ func (g *segment) send() {
 	w := &g.series
 	for rest := all; len(rest) > 0; {
 		g.mu.Lock()
-		w.put.Series = w.put.Series[:0]
-		for range maxPut {
-			n := stepOf(rest)
-			g.sendStep(rest[:n])
-			if rest = rest[n:]; len(rest) == 0 {
-				break
-			}
+		w.put.Series, w.bytes = w.put.Series[:0], 0
+		for steps := 0; len(rest) > 0 && steps < maxPut && w.bytes < putBytes; steps++ {
+			step := rest[:stepOf(rest)]
+			rest = w.join(step, rest[len(step):])
+			g.sendStep(step)
 		}
 		if len(w.put.Series) > 0 {
 			g.stepLocked(&w.put)
@@ -58,17 +62,68 @@ func (g *segment) send() {
 		g.mu.Unlock()
 	}
 	clear(all)
+	for _, messages := range w.joined {
+		clear(messages[:cap(messages)])
+	}
 }
 
-// stepOf returns how many frames belong to one step: up to where a session comes
-// again.
+// stepOf returns how many frames belong to one step. It has one for a session.
 func stepOf(all []queued) int {
-	for n := range all {
-		if slices.ContainsFunc(all[:n], func(q queued) bool { return q.session == all[n].session }) {
+	for n := 1; n < len(all); n++ {
+		if all[n].step != all[0].step || slices.ContainsFunc(all[:n], func(q queued) bool { return q.session == all[n].session }) {
 			return n
 		}
 	}
 	return len(all)
+}
+
+// join adds to a step's frames those of the steps that wait behind it, as long as each passes
+// one reading on to the same sessions. Under load a series and a frame then cost each reading
+// little. It returns what is left.
+func (w *seriesWriter) join(step, rest []queued) []queued {
+	n := len(step)
+	if n < 2 || !passesOn(step, step) {
+		return rest
+	}
+	for len(w.joined) < n {
+		w.joined = append(w.joined, nil)
+	}
+	most := min(maxJoined, multicast.MaxSeries/n)
+	for first := true; stepOf(rest) == n && passesOn(rest[:n], step); first, rest = false, rest[n:] {
+		for i := range step {
+			if step[i].weight+rest[i].weight > most {
+				return rest
+			}
+		}
+		for i := range step {
+			if first {
+				w.joined[i] = append(w.joined[i][:0], step[i].messages...)
+			}
+			w.joined[i] = append(w.joined[i], rest[i].messages...)
+			step[i].messages = w.joined[i]
+			step[i].weight += rest[i].weight
+		}
+	}
+	return rest
+}
+
+// passesOn reports whether frames are for the sessions of a step, and each is a notification
+// of the same reading, one that is worth being shared.
+func passesOn(frames, step []queued) bool {
+	var reading *overlay.Reading
+	for i := range frames {
+		q := &frames[i]
+		n, is := q.messages[0].(*overlay.NotifyMessage)
+		if !is || len(q.messages) > 1 || q.session != step[i].session || i > 0 && n.Reading != reading {
+			return false
+		}
+		reading = n.Reading
+	}
+	return worthSharing(reading)
+}
+
+func worthSharing(r *overlay.Reading) bool {
+	return r != nil && len(r.JSON)+len(r.Messages) >= minShared
 }
 
 // sendStep sends what one step says to several sessions. It is called with g.mu
@@ -139,7 +194,7 @@ func readingsOf(messages []overlay.Message) func(func(*overlay.Reading) bool) {
 	return func(yield func(*overlay.Reading) bool) {
 		for i, m := range messages {
 			n, ok := m.(*overlay.NotifyMessage)
-			if !ok || n.Reading == nil || len(n.Reading.JSON)+len(n.Reading.Messages) < minShared || notifiedBefore(messages[:i], n.Reading) {
+			if !ok || !worthSharing(n.Reading) || notifiedBefore(messages[:i], n.Reading) {
 				continue
 			}
 			if !yield(n.Reading) {
@@ -203,7 +258,7 @@ func (w *seriesWriter) append(g *segment) {
 		w.buffers = append(w.buffers, nil)
 	}
 	w.buffers[at] = s.Append(keep(w.buffers[at]))
-	w.put.Series = append(w.put.Series, w.buffers[at])
+	w.put.Series, w.bytes = append(w.put.Series, w.buffers[at]), w.bytes+len(w.buffers[at])
 }
 
 // sendOverLink hands a frame to its session's writer.

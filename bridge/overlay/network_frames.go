@@ -63,7 +63,7 @@ func (b *network) flush() {
 		made := &struct { // one allocation
 			Frame
 			to [1]Link
-		}{Frame{Messages: messages}, [1]Link{to}}
+		}{Frame{Messages: messages, First: len(b.out) == first}, [1]Link{to}}
 		made.To = made.to[:]
 		b.put(&made.Frame)
 	}

@@ -66,6 +66,7 @@ type Uninstall struct{ Handle Handle }
 type Frame struct {
 	To       []Link // one at least; each neighbour once
 	Messages []Message
+	First    bool // of its step's frames, which may share readings
 }
 
 // Link is a session of the link with a neighbour.
