@@ -61,7 +61,6 @@ type finder struct {
 	handler *node.Neighbours
 	logger  *slog.Logger
 	log     *lograte.Log
-	known   []adhoc.Neighbour
 	stats   atomic.Pointer[adhoc.Stats]
 	near    atomic.Pointer[[]adhoc.Neighbour]
 }
@@ -165,34 +164,34 @@ func (f *finder) carryOut(o adhoc.Output) error {
 	switch o := o.(type) {
 	case *adhoc.Send:
 		return f.air.Send(o.Datagram)
-	case *adhoc.Cost:
-		if !f.isFixed(o.ID) {
-			f.handler.SetCost(o.ID, o.Cost)
-		}
+	case *adhoc.Costs:
+		f.setCosts(o.Neighbours)
 	case *adhoc.Linked:
+		f.setCosts(o.Neighbours)
 		return f.link(o.Neighbours)
 	}
 	return nil
+}
+
+// setCosts tells what links cost. Those that are configured have no cost.
+func (f *finder) setCosts(near []adhoc.Neighbour) {
+	costs := map[overlay.BrokerID]overlay.Cost{}
+	for _, n := range near {
+		if !f.isFixed(n.ID) {
+			costs[n.ID] = n.Cost
+		}
+	}
+	f.handler.SetCosts(costs)
 }
 
 // link makes links with those who are near, and gives up the others.
 func (f *finder) link(near []adhoc.Neighbour) error {
 	all := slices.Clone(f.fixed)
 	for _, n := range near {
-		if f.isFixed(n.ID) {
-			continue
-		}
-		if !slices.ContainsFunc(f.known, func(k adhoc.Neighbour) bool { return k.ID == n.ID }) {
-			f.handler.SetCost(n.ID, n.Cost)
-		}
-		all = append(all, link.Neighbour{ID: n.ID, Address: n.Address})
-	}
-	for _, n := range f.known {
-		if !f.isFixed(n.ID) && !slices.ContainsFunc(near, func(k adhoc.Neighbour) bool { return k.ID == n.ID }) {
-			f.handler.SetCost(n.ID, 0)
+		if !f.isFixed(n.ID) {
+			all = append(all, link.Neighbour{ID: n.ID, Address: n.Address})
 		}
 	}
-	f.known = near
 	return f.links.Set(all)
 }
 

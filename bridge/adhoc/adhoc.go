@@ -50,15 +50,12 @@ type Send struct{ Datagram []byte }
 // Linked says with whom links are to be, from now on: all of them, by id.
 type Linked struct{ Neighbours []Neighbour }
 
-// Cost says that a link costs something else.
-type Cost struct {
-	ID   overlay.BrokerID
-	Cost overlay.Cost
-}
+// Costs says what all links cost, when some cost something else: once a beat at most.
+type Costs struct{ Neighbours []Neighbour }
 
 func (*Send) output()   {}
 func (*Linked) output() {}
-func (*Cost) output()   {}
+func (*Costs) output()  {}
 
 // Stats counts beacons. What is not taken never makes a link.
 type Stats struct {
@@ -146,7 +143,8 @@ func (f *Finder) Tick(now overlay.Instant) {
 	}
 	f.next += (1 + (now-f.next)/overlay.Instant(f.beat)) * overlay.Instant(f.beat)
 	f.others = slices.DeleteFunc(f.others, func(o *other) bool { return f.missed(o, now) > recent })
-	f.judge(now, true)
+	f.judge(now)
+	f.weigh(now)
 	f.number++
 	b := beacon{boot: f.cfg.Boot, number: f.number, content: content{ID: string(f.cfg.Self), Address: f.cfg.Address, Heard: f.list(now)}}
 	f.stats.Sent++
@@ -207,7 +205,7 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 	}
 	o.take(&c, number, host)
 	o.at, o.there = now, f.share(&c)
-	f.judge(now, false)
+	f.judge(now)
 	return nil
 }
 
@@ -257,15 +255,21 @@ func (f *Finder) list(now overlay.Instant) []heard {
 	return all
 }
 
-// costOf is H2: how many sendings a message takes, there and back.
+// overdue returns how many of another's beacons are late by more than a quarter of a beat.
+func (f *Finder) overdue(o *other, now overlay.Instant) int {
+	return int((now - o.at - overlay.Instant(f.beat)/4) / overlay.Instant(f.beat))
+}
+
+// costOf is H2: how many sendings a message takes, there and back. Each beacon that is
+// overdue doubles it, since the link may be gone (H6).
 func (f *Finder) costOf(o *other, now overlay.Instant) overlay.Cost {
 	product := int(o.there) * int(f.back(o, now))
 	one := int(overlay.CostOne)
-	return min(overlay.Cost((one*recent*recent+product/2)/product), overlay.MaxCost)
+	return min(overlay.Cost((one*recent*recent+product/2)/product)<<f.overdue(o, now), overlay.MaxCost)
 }
 
-// judge looks which links are to be, and, at a beat, what they cost.
-func (f *Finder) judge(now overlay.Instant, beat bool) {
+// judge looks which links are to be.
+func (f *Finder) judge(now overlay.Instant) {
 	changed, linked := false, 0
 	for _, o := range f.others {
 		if o.linked && (f.gone(o, now) || o.there == 0) {
@@ -276,14 +280,10 @@ func (f *Finder) judge(now overlay.Instant, beat bool) {
 		}
 	}
 	for _, o := range f.others {
-		switch {
-		case f.gone(o, now) || o.there == 0:
-		case !o.linked && linked < maxNeighbours:
+		if !o.linked && !f.gone(o, now) && o.there > 0 && linked < maxNeighbours {
 			o.linked, changed = true, true
 			o.cost, o.differs = f.costOf(o, now), 0
 			linked++
-		case o.linked && beat:
-			f.weigh(o, now)
 		}
 	}
 	if changed {
@@ -291,19 +291,28 @@ func (f *Finder) judge(now overlay.Instant, beat bool) {
 	}
 }
 
-// weigh tells a cost that has been another for some beats.
-func (f *Finder) weigh(o *other, now overlay.Instant) {
-	cost := f.costOf(o, now)
-	if cost == o.cost {
-		o.differs = 0
+// weigh tells the costs, at a beat, if one has been another for some beats (H2), or at once
+// if that link's beacon is overdue (H6).
+func (f *Finder) weigh(now overlay.Instant) {
+	due := false
+	for _, o := range f.others {
+		if !o.linked || f.costOf(o, now) == o.cost {
+			o.differs = 0
+			continue
+		}
+		o.differs++
+		due = due || o.differs >= steady || f.overdue(o, now) > 0
+	}
+	if !due {
 		return
 	}
-	if o.differs++; o.differs < steady {
-		return
+	for _, o := range f.others {
+		if o.linked {
+			o.cost, o.differs = f.costOf(o, now), 0
+		}
 	}
-	o.cost, o.differs = cost, 0
 	f.keepLinked()
-	f.out = append(f.out, &Cost{o.id, cost})
+	f.out = append(f.out, &Costs{f.linked})
 }
 
 func (f *Finder) keepLinked() {

@@ -64,7 +64,7 @@ func (a *air) run(beats int) {
 func (a *air) carry(from int) {
 	for _, out := range a.finders[from].Outputs() {
 		switch out := out.(type) {
-		case *Cost:
+		case *Costs:
 			a.costs++
 		case *Send:
 			a.sent = append(a.sent, out.Datagram)
@@ -149,43 +149,36 @@ func TestCost(t *testing.T) {
 		for range 2000 {
 			a.run(1)
 			if len(a.finders[0].Neighbours()) > 0 {
-				sum += float64(a.finders[0].Neighbours()[0].Cost) / float64(overlay.CostOne)
-				n++
+				if f := a.finders[0]; f.overdue(f.others[0], a.now) == 0 {
+					sum += float64(f.costOf(f.others[0], a.now)) / float64(overlay.CostOne)
+					n++
+				}
 			}
 		}
 		mean, want := sum/float64(n), 1/(1-loss)/(1-loss)
-		if mean < want*0.9 || mean > want*1.35 { // the mean of a reciprocal is more than that of the mean
+		if mean < want*0.85 || mean > want*1.35 { // the mean of a reciprocal is more than that of the mean
 			t.Errorf("a loss of %v costs %.2f on average; expected about %.2f", loss, mean, want)
 		}
-		if told := float64(a.costs) / 2 / 2000; told > 0.45 || loss == 0 && told > 0 {
+		if told := float64(a.costs) / 2 / 2000; told > 0.45+loss || loss == 0 && told > 0 {
 			t.Errorf("a loss of %v: a cost is told with %.2f of the beats", loss, told)
 		}
 	}
 }
 
-// TestCostIsSteady: a cost is told when it has been another for two beats.
-func TestCostIsSteady(t *testing.T) {
+// TestOverdue: each beacon that is overdue doubles the cost, which is told at that beat (H6).
+func TestOverdue(t *testing.T) {
 	a := newAir(t, 2)
 	a.run(30)
-	f := a.finders[0]
-	o := f.others[0]
 	a.heard = func(int, int) bool { return false }
-	beats := 0
-	for a.costs == 0 && beats < 10 {
-		differed := f.costOf(o, a.now) != o.cost
+	var costs []overlay.Cost
+	for range 4 {
 		a.run(1)
-		if beats++; differed {
-			if f.costOf(o, a.now) == o.cost {
-				t.Error("a cost was told at once")
-			}
-			a.run(1)
-			if a.finders[0].Neighbours()[0].Cost == overlay.CostOne {
-				t.Error("a cost was not told after two beats")
-			}
-			return
-		}
+		costs = append(costs, a.finders[0].Neighbours()[0].Cost)
 	}
-	t.Errorf("%d beats and %d costs", beats, a.costs)
+	// Of shares of 10, 9, 8 and 7 tenths. At the first beat the beacon is only just due.
+	if want := []overlay.Cost{4, 4 * 2, 5 * 4, 6 * 8}; !slices.Equal(costs, want) {
+		t.Errorf("costs of %v; expected %v", costs, want)
+	}
 }
 
 // TestHostile: what is not to be taken is counted, and makes no link.

@@ -48,18 +48,19 @@ func TestCostFlickers(t *testing.T) {
 	a := newAir(t, 1)
 	f := a.finders[0]
 	o := &other{id: "b1", first: 1, last: 20, heard: 1<<recent - 1, at: a.now, linked: true, cost: overlay.CostOne}
+	f.others = append(f.others, o)
 	for range 6 {
 		o.there = recent / 2
-		f.weigh(o, a.now)
+		f.weigh(a.now)
 		o.there = recent
-		f.weigh(o, a.now)
+		f.weigh(a.now)
 	}
 	if out := f.Outputs(); len(out) > 0 {
 		t.Errorf("told %d times", len(out))
 	}
 	o.there = recent / 2
-	f.weigh(o, a.now)
-	f.weigh(o, a.now)
+	f.weigh(a.now)
+	f.weigh(a.now)
 	if out := f.Outputs(); len(out) != 1 {
 		t.Errorf("told %d times; expected once", len(out))
 	}

@@ -40,19 +40,19 @@ func (h *Neighbours) Served(neighbour overlay.BrokerID, term uint64) {
 	h.foreign[neighbour] = foreign
 }
 
-// SetCost says what the link with a neighbour costs from now on, also while it is not
-// up; 0 forgets it.
-func (h *Neighbours) SetCost(neighbour overlay.BrokerID, cost overlay.Cost) {
+// SetCosts says what links cost from now on, by neighbour, also while they are not up. It
+// replaces what was said before, and keeps the map.
+func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if cost == 0 {
-		delete(h.costs, neighbour)
-		return
+	h.costs = costs
+	var in overlay.LinkCosts
+	for neighbour, cost := range costs {
+		if session, up := h.sessions[neighbour]; up {
+			in.Links = append(in.Links, overlay.LinkCost{Neighbour: neighbour, Session: session, Cost: cost})
+		}
 	}
-	h.costs[neighbour] = cost
-	if session, up := h.sessions[neighbour]; up {
-		h.node.queue.must(item{in: &overlay.LinkCost{Neighbour: neighbour, Session: session, Cost: cost}})
-	}
+	h.node.queue.must(item{in: &in})
 }
 
 // Frame takes what one step of a neighbour sent. It waits for room, also for

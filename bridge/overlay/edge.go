@@ -16,7 +16,7 @@ type edge struct {
 	order    []*session            // by client
 	conns    map[Conn]*conn
 	far      map[Handle]*inbox // of keys whose source is elsewhere
-	renewals []*inbox          // to be renewed at the end of this step, where there is a way
+	inReview []*inbox          // whose ways up are looked at when the step ends
 
 	rosters map[BrokerID]*roster // this broker's own, which is the source's, among them
 }
@@ -46,8 +46,8 @@ func (b *edge) take(m Message) {
 		}
 	case *BrokenMessage: // B1
 		b.stats.Orphaned++
-		if in := b.inboxOf(m.Key); in != nil && in.far != nil && in.far.renewed < b.period {
-			b.renewals = append(b.renewals, in)
+		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
+			b.inReview = append(b.inReview, in)
 		}
 	}
 }

@@ -13,17 +13,61 @@ func (b *edge) tooDear(in *inbox, r *route) bool {
 	return in.far.dear >= dearPeriods
 }
 
-// improve subscribes again, along the best path and all the way to the source. Nothing
-// is missing, so nothing is sent again: what still comes down the old way ends there
+// reviewWays has the keys here that have no way up, or a doubtful one, looked at when the
+// step ends: links have changed.
+func (b *edge) reviewWays() {
+	for _, s := range b.order {
+		for _, in := range s.inboxes {
+			if in.far == nil || in.ended {
+				continue
+			}
+			if r := b.network.routeOf(in.key); r != nil && (r.up == "" || b.network.doubtful(r)) {
+				b.inReview = append(b.inReview, in)
+			}
+		}
+	}
+}
+
+// mendWays looks at them.
+func (b *edge) mendWays() {
+	for len(b.inReview) > 0 {
+		in := b.inReview[0]
+		b.inReview = b.inReview[1:]
+		b.mendWay(in)
+	}
+	b.inReview = nil
+}
+
+// mayBeStuck is for how many notifications a key asks again when it leaves a doubtful way.
+// To ask for all would have a long replay that is under way sent again with each move.
+const mayBeStuck = 8
+
+// mendWay renews a key that has lost its way up, if there is a path: once a period (B1), or
+// as soon as there is another to try. A doubtful way it leaves (H6).
+func (b *edge) mendWay(in *inbox) {
+	r := b.network.routeOf(in.key)
+	switch {
+	case in.far == nil || in.ended || r == nil || !b.local(r) || b.inboxOf(in.key) != in:
+	case r.up == "":
+		if b.network.reaches(in.key.Source) && (in.far.renewed < b.period || b.network.untried(r)) {
+			b.renew(in)
+		}
+	case b.network.doubtful(r):
+		b.improve(in, Missing{From: in.buf.last + 1, To: in.buf.last + mayBeStuck})
+	}
+}
+
+// improve subscribes again, along the best path and all the way to the source. Only what
+// is missing is sent again: what still comes down the old way ends there
 // with a fetch, which this edge answers. If a link of the old way is lost meanwhile nobody
 // says so, since it is this key's no more: a gap that stays is renewed sooner.
-func (b *edge) improve(in *inbox) {
+func (b *edge) improve(in *inbox, missing Missing) {
 	s := in.session
 	b.stats.Improved++
 	b.nextRevision(s)
 	b.recordSession(s)
 	in.far.dear, in.far.moved = 0, true
-	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Missing: &Missing{}}
+	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Missing: &missing}
 	if s.anyUnheard(in.key.Source) { // it may overtake the change that says so
 		m.Set = s.whole()
 	}

@@ -165,17 +165,6 @@ func (b *edge) renew(in *inbox) {
 	b.network.subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Set: s.whole(), Missing: missing})
 }
 
-// renewIfStranded renews a key that lost its way up, if there is another.
-func (b *edge) renewIfStranded(in *inbox) {
-	r := b.network.routeOf(in.key)
-	if in.far == nil || in.ended || r == nil || !b.local(r) || b.inboxOf(in.key) != in || r.up != "" || in.far.renewed >= b.period {
-		return
-	}
-	if b.network.reaches(in.key.Source) {
-		b.renew(in)
-	}
-}
-
 // arrive takes an item into the inbox: what is before its turn is held until
 // the replay has filled the gap before it.
 func (b *edge) arrive(in *inbox, it Item) {
@@ -299,10 +288,11 @@ func (b *edge) deliver(in *inbox, it Item) {
 				b.endTurn(in.session, r.Robot, r.Turn)
 			}
 		}
+		came := names
 		names = in.session.judge(in.key, it.From, it.Reading, names)
-		for i := range names {
-			if names[i].State != nil {
-				b.keepState(in, names[i].ID, it.Reading.Robot)
+		for i := range came { // a false that is no news ends what is stored of a state, too
+			if came[i].State != nil {
+				b.keepState(in, came[i].ID, it.Reading.Robot)
 			}
 		}
 		if len(names) == 0 {
@@ -362,34 +352,9 @@ func (b *edge) refreshKeys(s *session) {
 			continue
 		}
 		if b.tooDear(in, r) {
-			b.improve(in)
+			b.improve(in, Missing{})
 			continue
 		}
 		b.network.tell(r.up, &RefreshMessage{Key: in.key, Epoch: r.epoch, Num: in.buf.num, Known: max(r.known, in.known())})
 	}
-}
-
-// renewStranded has the keys here renewed that have no way up, now that there
-// may be one: at most once a period each.
-func (b *edge) renewStranded() {
-	for _, s := range b.order {
-		for _, in := range s.inboxes {
-			if in.far == nil || in.ended || in.far.renewed >= b.period {
-				continue
-			}
-			if r := b.network.routeOf(in.key); r != nil && r.up == "" {
-				b.renewals = append(b.renewals, in)
-			}
-		}
-	}
-}
-
-// renewAll renews those, at a step's end.
-func (b *edge) renewAll() {
-	for len(b.renewals) > 0 {
-		in := b.renewals[0]
-		b.renewals = b.renewals[1:]
-		b.renewIfStranded(in)
-	}
-	b.renewals = nil
 }

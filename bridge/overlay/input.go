@@ -200,8 +200,11 @@ type LinkUp struct {
 	Foreign   bool   // a broker with this one's id has been the neighbour's, and this one does not know all that it gave: what is numbered here ends by gone, for edges behind the neighbour
 }
 
-// LinkCost says that a session's link costs something else from now on. Who is told
-// of it, and how often, is the runtime's to bound.
+// LinkCosts says that links cost something else from now on. Each such input is flooded,
+// so it is the runtime's to bound how often there is one.
+type LinkCosts struct{ Links []LinkCost }
+
+// LinkCost is what a session's link costs.
 type LinkCost struct {
 	Neighbour BrokerID
 	Session   uint64
@@ -308,6 +311,6 @@ func (*LinkUp) input() {}
 
 func (*LinkDown) input() {}
 
-func (*LinkCost) input() {}
+func (*LinkCosts) input() {}
 
 func (*FrameReceived) input() {}

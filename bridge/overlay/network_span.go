@@ -1,49 +1,75 @@
 package overlay
 
 import (
-	"cmp"
 	"container/heap"
 	"slices"
 )
 
-// span is the tree of the cheapest paths from this broker to all others.
+// span is the tree of the cheapest paths from this broker to all others. Where brokers move
+// it is found many times a second, so it keeps the graph, and only what has changed is
+// looked up again.
 type span struct {
-	known  bool // since the last change
-	costly bool // some link was given a cost: routes are held against the best paths (H4)
-	steps  map[BrokerID]*pathStep
-	queue  spanQueue
-	one    []BrokerID // of before, to be used again
-	other  []BrokerID
+	known    bool   // since the last change
+	round    uint64 // how often it was found
+	vertices map[BrokerID]*vertex
+	queue    spanQueue
+	one      []BrokerID // of before, to be used again
+	other    []BrokerID
 }
 
-// pathStep is the last step of the path to a broker.
-type pathStep struct {
-	to     BrokerID
-	before BrokerID // the one before it; of this broker: itself
-	cost   uint64   // of the whole path
-	final  bool     // no cheaper one can be found
+// vertex is a broker of the graph.
+type vertex struct {
+	id    BrokerID
+	arcs  []arc // its links
+	fresh bool  // they are as the link states say
+
+	round  uint64  // in which it was in reach last. The rest is of that one
+	before *vertex // on the path to it; nil of this broker
+	cost   uint64  // of that path
+	at     int     // in the queue
 }
 
-func newSpan() span { return span{steps: map[BrokerID]*pathStep{}} }
+type arc struct {
+	to   *vertex
+	cost Cost
+}
+
+func newSpan() span { return span{vertices: map[BrokerID]*vertex{}} }
+
+func (s *span) vertex(id BrokerID) *vertex {
+	v := s.vertices[id]
+	if v == nil {
+		v = &vertex{id: id}
+		s.vertices[id] = v
+	}
+	return v
+}
+
+// touch notes that a link state has come or gone: the links that it names may be others.
+func (s *span) touch(state *LinkState) {
+	s.known = false
+	s.vertex(state.Broker).fresh = false
+	for _, id := range state.Neighbours {
+		if v := s.vertices[id]; v != nil {
+			v.fresh = false
+		}
+	}
+}
 
 // spanQueue has the paths that may be lengthened yet, the cheapest first.
-type spanQueue []queuedStep
-
-type queuedStep struct {
-	to   BrokerID
-	cost uint64
-}
+type spanQueue []*vertex
 
 func (q spanQueue) Len() int { return len(q) }
 
-func (q spanQueue) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(q[i].cost, q[j].cost), cmp.Compare(q[i].to, q[j].to)) < 0
+func (q spanQueue) Less(i, j int) bool { return q[i].cost < q[j].cost }
+
+func (q spanQueue) Swap(i, j int) {
+	q[i], q[j] = q[j], q[i]
+	q[i].at, q[j].at = i, j
 }
 
-func (q spanQueue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
-
 // Push implements heap.Interface.
-func (q *spanQueue) Push(x any) { *q = append(*q, x.(queuedStep)) }
+func (q *spanQueue) Push(x any) { *q = append(*q, x.(*vertex)) }
 
 // Pop implements heap.Interface.
 func (q *spanQueue) Pop() any {
@@ -85,18 +111,15 @@ func (b *network) path(to BrokerID) []BrokerID {
 	if !b.reaches(to) {
 		return nil
 	}
-	path := t.tree.way(to, nil)
+	path := t.tree.vertices[to].way(nil)
 	t.paths[to] = path
 	return path
 }
 
 // way appends the path to a broker in reach.
-func (s *span) way(to BrokerID, path []BrokerID) []BrokerID {
-	for x := to; ; x = s.steps[x].before {
-		path = append(path, x)
-		if s.steps[x].before == x {
-			break
-		}
+func (v *vertex) way(path []BrokerID) []BrokerID {
+	for ; v != nil; v = v.before {
+		path = append(path, v.id)
 	}
 	slices.Reverse(path)
 	return path
@@ -105,90 +128,117 @@ func (s *span) way(to BrokerID, path []BrokerID) []BrokerID {
 // reaches reports whether there is a path to a broker.
 func (b *network) reaches(to BrokerID) bool {
 	b.span()
-	return b.topology.tree.steps[to] != nil
+	v := b.topology.tree.vertices[to]
+	return v != nil && v.round == b.topology.tree.round
 }
 
-// span finds the paths to all brokers. The cheapest is lengthened first, so one that
-// is found later is never cheaper.
+// span finds the paths to all brokers (Dijkstra). The cheapest is lengthened first, so one
+// that is found later is never cheaper.
 func (b *network) span() {
 	t := &b.topology
 	s := &t.tree
 	if s.known {
 		return
 	}
-	s.known, s.costly, s.queue = true, false, s.queue[:0]
-	clear(s.steps)
-	s.steps[b.cfg.ID] = &pathStep{to: b.cfg.ID, before: b.cfg.ID}
-	heap.Push(&s.queue, queuedStep{b.cfg.ID, 0})
+	s.known = true
+	s.round++
+	s.offer(nil, s.vertex(b.cfg.ID), 0)
 	for s.queue.Len() > 0 {
-		x := s.steps[heap.Pop(&s.queue).(queuedStep).to]
-		state := t.states[x.to]
-		if x.final || state == nil {
-			continue
+		x := heap.Pop(&s.queue).(*vertex)
+		for _, a := range t.arcsOf(x) {
+			s.offer(x, a.to, x.cost+uint64(a.cost))
 		}
-		x.final = true
-		s.costly = s.costly || len(state.Costs) > 0
+	}
+}
+
+// arcsOf returns a broker's links that are up.
+func (t *topology) arcsOf(x *vertex) []arc {
+	if x.fresh {
+		return x.arcs
+	}
+	x.arcs, x.fresh = x.arcs[:0], true
+	if state := t.states[x.id]; state != nil {
 		for _, y := range state.Neighbours {
-			if cost, up := t.linkCostOf(x.to, y); up {
-				s.offer(x, y, x.cost+uint64(cost))
+			if cost, up := t.linkCostOf(x.id, y); up {
+				x.arcs = append(x.arcs, arc{t.tree.vertex(y), cost})
 			}
 		}
 	}
+	return x.arcs
 }
 
 // offer takes a path to y by way of x, if it is better than what is known.
-func (s *span) offer(x *pathStep, y BrokerID, cost uint64) {
-	known := s.steps[y]
+func (s *span) offer(x, y *vertex, cost uint64) {
 	switch {
-	case known == nil:
-		s.steps[y] = &pathStep{to: y, before: x.to, cost: cost}
-	case known.final || known.cost < cost:
-		return
-	case known.cost > cost:
-		known.before, known.cost = x.to, cost
-	default:
-		if s.lower(x.to, known.before, y) {
-			known.before = x.to
-		}
-		return
+	case y.round != s.round:
+		y.round, y.before, y.cost, y.at = s.round, x, cost, len(s.queue)
+		heap.Push(&s.queue, y)
+	case cost < y.cost:
+		y.before, y.cost = x, cost
+		heap.Fix(&s.queue, y.at)
+	case cost == y.cost && s.lower(x, y):
+		y.before = x
 	}
-	heap.Push(&s.queue, queuedStep{y, cost})
 }
 
-// lower reports whether of two paths to y the one by way of x has the lower id where
-// they part.
-func (s *span) lower(x, other, y BrokerID) bool {
-	s.one = append(s.way(x, s.one[:0]), y)
-	s.other = append(s.way(other, s.other[:0]), y)
+// lower reports whether the path to y by way of x has a lower id than the one that is known,
+// where they part.
+func (s *span) lower(x, y *vertex) bool {
+	s.one, s.other = append(x.way(s.one[:0]), y.id), y.way(s.other[:0])
 	return slices.Compare(s.one, s.other) < 0
 }
 
+// wayCost returns what a route's way up costs, and the dearest link of it. It is not up if a
+// link is known to be lost.
+func (t *topology) wayCost(r *route) (sum uint64, dearest Cost, up bool) {
+	for i := 1; i < len(r.rest); i++ {
+		cost, up := t.linkCostOf(r.rest[i-1], r.rest[i])
+		if !up {
+			return 0, 0, false
+		}
+		sum, dearest = sum+uint64(cost), max(dearest, cost)
+	}
+	return sum, dearest, true
+}
+
 // dearer reports whether a route's way up is dearer than the best path by more than a
-// third, is not known, or is known to be lost. Where no link was given a cost nobody
+// third, is not known, or is known to be lost (H4). Where no link was given a cost nobody
 // asks.
 func (b *network) dearer(r *route) bool {
 	t := &b.topology
-	b.span()
-	best := t.tree.steps[r.key.Source]
-	if !t.tree.costly || best == nil {
+	if !t.costly || !b.reaches(r.key.Source) {
 		return false
 	}
 	if !r.exact {
 		return true
 	}
-	sum := uint64(0)
-	for i := 1; i < len(r.rest); i++ {
-		cost, up := t.linkCostOf(r.rest[i-1], r.rest[i])
-		if !up {
-			return true
-		}
-		sum += uint64(cost)
-	}
-	return 3*sum > 4*best.cost
+	sum, _, up := t.wayCost(r)
+	return !up || 3*sum > 4*t.tree.vertices[r.key.Source].cost
 }
 
-// costly reports whether a link on the way to brokers in reach was given a cost.
-func (b *network) costly() bool {
-	b.span()
-	return b.topology.tree.costly
+// doubtfulCost is from which cost on a link may be gone already. One whose beacon is
+// overdue costs as much.
+const doubtfulCost = 2 * CostOne
+
+// doubtful reports whether a route's way up is to be left at once (H6): a link of it is
+// lost, or may be while the way is dearer than the best path by more than a tenth.
+func (b *network) doubtful(r *route) bool {
+	t := &b.topology
+	if !t.costly || !r.exact {
+		return false
+	}
+	sum, dearest, up := t.wayCost(r)
+	if up && dearest < doubtfulCost || !b.reaches(r.key.Source) {
+		return false
+	}
+	return !up || 10*sum > 11*t.tree.vertices[r.key.Source].cost
 }
+
+// untried reports whether, where links have costs, the best path is another than the way
+// that a route has lost (H6).
+func (b *network) untried(r *route) bool {
+	return b.topology.costly && !slices.Equal(r.rest, b.path(r.key.Source))
+}
+
+// costly reports whether some link has been given a cost.
+func (b *network) costly() bool { return b.topology.costly }

@@ -22,7 +22,8 @@ type topology struct {
 	paths  map[BrokerID][]BrokerID // that have been asked for since the last change
 
 	tree    span // of the paths to all brokers
-	changed bool // a link has come, gone or changed its cost since the edge last renewed its stranded keys
+	changed bool // links have changed since the edge last reviewed its keys' ways
+	costly  bool // some link has been given a cost: ways are held against the best paths (H4, H6)
 
 	announced Instant // when this broker flooded its own state last
 }
@@ -101,15 +102,19 @@ func (t *topology) dropLink(neighbour BrokerID) {
 	}
 }
 
-// linkCost tells all that a link's cost has changed (H2).
-func (b *network) linkCost(in *LinkCost) {
-	t := &b.topology
-	if session, up := t.links[in.Neighbour]; !up || session != in.Session {
-		return
+// linkCosts tells all that costs have changed (H2).
+func (b *network) linkCosts(in *LinkCosts) {
+	t, changed := &b.topology, false
+	for _, l := range in.Links {
+		if session, up := t.links[l.Neighbour]; up && session == l.Session {
+			before := t.costs[l.Neighbour]
+			t.setCost(l.Neighbour, l.Cost)
+			changed = changed || t.costs[l.Neighbour] != before
+		}
 	}
-	before := t.costs[in.Neighbour]
-	if t.setCost(in.Neighbour, in.Cost); t.costs[in.Neighbour] != before {
+	if changed {
 		b.ownState()
+		b.edge.reviewWays()
 	}
 }
 
@@ -165,12 +170,17 @@ func (b *network) numberOwnState(number uint64) {
 func (b *network) keepState(s *LinkState) {
 	old := b.topology.states[s.Broker]
 	b.topology.states[s.Broker] = &heardState{LinkState: *s, heard: b.now}
+	b.topology.costly = b.topology.costly || len(s.Costs) > 0
 	alike := old != nil && slices.Equal(old.Neighbours, s.Neighbours)
 	if alike && slices.Equal(old.Costs, s.Costs) {
 		return
 	}
 	clear(b.topology.paths)
-	b.topology.tree.known, b.topology.changed = false, true
+	if old != nil {
+		b.topology.tree.touch(&old.LinkState)
+	}
+	b.topology.tree.touch(s)
+	b.topology.changed = true
 	b.rerouted = b.rerouted || !alike // what links cost decides of no broker whether it is in reach
 }
 
@@ -206,7 +216,7 @@ func (b *network) learn(s *LinkState, from BrokerID) {
 	b.flood(s, from)
 	if b.topology.changed { // a state that is only announced again opens no way
 		b.topology.changed = false
-		b.edge.renewStranded()
+		b.edge.reviewWays()
 	}
 }
 
@@ -249,6 +259,8 @@ func (b *network) forgetBrokers() {
 		case b.reaches(id):
 			s.heard = b.now
 		case s.heard < before:
+			b.topology.tree.touch(&s.LinkState)
+			delete(b.topology.tree.vertices, id)
 			delete(b.topology.states, id)
 		}
 	}

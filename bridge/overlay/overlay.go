@@ -253,7 +253,7 @@ func (b *Broker) Step(now Instant, in Input) {
 	b.source.tellNews()
 	b.registry.endStep()
 	b.tasks.endStep()
-	b.edge.renewAll()
+	b.edge.mendWays()
 	b.network.flush()
 }
 
@@ -295,8 +295,8 @@ func (b *Broker) do(in Input) {
 		b.network.linkUp(in)
 	case *LinkDown:
 		b.network.linkDown(in)
-	case *LinkCost:
-		b.network.linkCost(in)
+	case *LinkCosts:
+		b.network.linkCosts(in)
 	default:
 		b.tasks.do(in)
 	}

@@ -70,6 +70,8 @@ type edgeToNetwork interface {
 	reaches(BrokerID) bool
 	costly() bool
 	dearer(*route) bool
+	doubtful(*route) bool
+	untried(*route) bool
 	knows(BrokerID) bool
 	linkStates() []LinkState
 }
@@ -101,7 +103,7 @@ type networkToEdge interface {
 
 	setOf(Key) (set *SetChange, known uint64)
 	knownOf(Key) uint64
-	renewStranded()
+	reviewWays()
 }
 
 // networkToSource is what comes to a source from other brokers.

@@ -9,7 +9,7 @@ func (c *cluster) cost(l link, cost overlay.Cost) {
 		return
 	}
 	for _, e := range [][2]int{{l.a, l.b}, {l.b, l.a}} {
-		c.step(e[0], &overlay.LinkCost{Neighbour: brokerName(e[1]), Session: c.brokers[e[0]].sessions[e[1]], Cost: c.costAt(e[0], l)})
+		c.step(e[0], &overlay.LinkCosts{Links: []overlay.LinkCost{{Neighbour: brokerName(e[1]), Session: c.brokers[e[0]].sessions[e[1]], Cost: c.costAt(e[0], l)}}})
 	}
 }
 

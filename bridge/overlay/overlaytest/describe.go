@@ -58,8 +58,12 @@ func describeInput(in overlay.Input) string {
 		return fmt.Sprintf("ack %s %d", in.Source, in.Num)
 	case *overlay.LinkUp:
 		return fmt.Sprintf("link up %s", in.Neighbour)
-	case *overlay.LinkCost:
-		return fmt.Sprintf("link with %s costs %d", in.Neighbour, in.Cost)
+	case *overlay.LinkCosts:
+		var all []string
+		for _, l := range in.Links {
+			all = append(all, fmt.Sprintf("link with %s costs %d", l.Neighbour, l.Cost))
+		}
+		return strings.Join(all, ", ")
 	case *overlay.LinkDown:
 		return fmt.Sprintf("link down %s", in.Neighbour)
 	case *overlay.Subscribe:

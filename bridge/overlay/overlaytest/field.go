@@ -18,6 +18,7 @@ type Field struct {
 	Brokers  int
 	Degree   float64          // brokers in range of one, on average, about
 	Life     overlay.Duration // of a link, on average, about
+	Period   overlay.Duration // the brokers' heartbeat
 	Wants    int              // robots that each program subscribes to
 	Interval overlay.Duration // between two readings of a robot
 	Reading  int              // bytes of one, with what carries it
@@ -56,7 +57,7 @@ type Wandered struct {
 const (
 	nearShare  = 0.6 // of the range, in which nothing is lost
 	worstShare = 0.5 // of beacons that arrive, at its end
-	look       = second / 10
+	looks      = 10  // at where robots are, in a period
 )
 
 // field is one that runs. The unit of length is the range.
@@ -64,6 +65,7 @@ type field struct {
 	*cluster
 	Field
 	result  Wandered
+	period  overlay.Instant
 	side    float64
 	speed   float64 // a second
 	places  [][2]float64
@@ -154,11 +156,11 @@ func Wander(w Field) (result Wandered, err error) {
 func newField(w Field) *field {
 	n := w.Brokers
 	f := &field{
-		Field: w, side: math.Sqrt(math.Pi * float64(n) / w.Degree), speed: math.Pi * math.Pi / 8 / (float64(w.Life) / float64(second)),
+		Field: w, period: overlay.Instant(w.Period), side: math.Sqrt(math.Pi * float64(n) / w.Degree), speed: math.Pi * math.Pi / 8 / (float64(w.Life) / float64(second)),
 		places: make([][2]float64, n), goals: make([][2]float64, n), busy: map[*way]bool{}, sizes: map[*way]func([]overlay.Message) int{},
 		wanted: make([][]int, n), pubs: map[int]*published{},
 	}
-	f.cluster = newCluster(Seed(w.Seed), n, nil, overlay.Config{Mode: overlay.ModeEvery}, 0, nil)
+	f.cluster = newCluster(Seed(w.Seed), n, nil, overlay.Config{Mode: overlay.ModeEvery, Heartbeat: w.Period}, 0, nil)
 	f.forgetful = true
 	f.sent = func(w *way) { f.frameSent(w) }
 	f.cluster.ends = func(i int, l link) overlay.Cost { return f.costOfEnd(i, l.a+l.b-i) }
@@ -169,7 +171,7 @@ func newField(w Field) *field {
 			f.cut[linkOf(i, j)] = true
 			f.addWays(linkOf(i, j))
 		}
-		finder, err := adhoc.New(adhoc.Config{Network: "field", Key: []byte("field"), Self: brokerName(i), Boot: uint64(f.choice.Intn(1<<30)) + 1, Address: ":1"}, f.now)
+		finder, err := adhoc.New(adhoc.Config{Network: "field", Key: []byte("field"), Self: brokerName(i), Boot: uint64(f.choice.Intn(1<<30)) + 1, Address: ":1", Heartbeat: w.Period}, f.now)
 		if err != nil {
 			failf("%v", err)
 		}
@@ -177,7 +179,7 @@ func newField(w Field) *field {
 		f.appeared[i] = true
 		f.advertise(i)
 		f.events.add(finder.Deadline(), eventBeacon, i, nil)
-		f.events.add(f.now+f.some(second), eventTick, i, nil)
+		f.events.add(f.now+f.some(f.period), eventTick, i, nil)
 		f.events.add(f.now+f.some(overlay.Instant(w.Interval)), eventRead, i, nil)
 	}
 	for i := range n {
@@ -197,9 +199,9 @@ func newField(w Field) *field {
 		p.subscribes(sub)
 		f.attend(i)
 	}
-	f.oracle, f.began = newOracle(n), f.now+5*second
+	f.oracle, f.began = newOracle(n), f.now+5*f.period
 	f.look()
-	f.events.add(f.now+look, eventLook, 0, nil)
+	f.events.add(f.now+f.period/looks, eventLook, 0, nil)
 	return f
 }
 
@@ -240,7 +242,7 @@ func (f *field) next() {
 	case eventTick:
 		f.step(e.who, &overlay.Tick{})
 		f.attend(e.who)
-		f.events.add(f.now+second/4, eventTick, e.who, nil)
+		f.events.add(f.now+f.period/4, eventTick, e.who, nil)
 	case eventRead:
 		if !f.ended {
 			f.read(e.who)
@@ -252,7 +254,7 @@ func (f *field) next() {
 		}
 		f.move()
 		f.look()
-		f.events.add(f.now+look, eventLook, 0, nil)
+		f.events.add(f.now+f.period/looks, eventLook, 0, nil)
 	}
 }
 
@@ -261,8 +263,10 @@ func (f *field) find(i int) {
 	for _, out := range f.finders[i].Outputs() {
 		switch out := out.(type) {
 		case *adhoc.Send:
-			f.result.Beacons += uint64(len(out.Datagram))
-			f.result.Control += uint64(len(out.Datagram))
+			if !f.ended {
+				f.result.Beacons += uint64(len(out.Datagram))
+				f.result.Control += uint64(len(out.Datagram))
+			}
 			for j, share := range f.shares[i] {
 				if share > 0 && float64(f.choice.Intn(1<<20)) < share*(1<<20) {
 					f.finders[j].Hear(f.now, out.Datagram, "10.0.0.1")
@@ -271,10 +275,12 @@ func (f *field) find(i int) {
 			}
 		case *adhoc.Linked:
 			f.link(i, out.Neighbours)
-		case *adhoc.Cost:
-			if j := f.index(out.ID); !f.cut[linkOf(i, j)] {
-				f.step(i, &overlay.LinkCost{Neighbour: out.ID, Session: f.brokers[i].sessions[j], Cost: out.Cost})
+		case *adhoc.Costs:
+			var in overlay.LinkCosts
+			for _, n := range out.Neighbours {
+				in.Links = append(in.Links, overlay.LinkCost{Neighbour: n.ID, Session: f.brokers[i].sessions[f.index(n.ID)], Cost: n.Cost})
 			}
+			f.step(i, &in)
 		}
 	}
 }
@@ -321,7 +327,9 @@ func (f *field) takes(w *way) overlay.Instant {
 }
 
 func (f *field) frameSent(w *way) {
-	f.weigh(w)
+	if !f.ended {
+		f.weigh(w)
+	}
 	if !f.busy[w] {
 		f.busy[w] = true
 		f.events.add(f.now+f.takes(w), eventFrame, 0, w)
@@ -354,7 +362,7 @@ func (f *field) carry(w *way) {
 		return
 	}
 	if f.near[w.from][w.to] == 0 {
-		f.again(w, f.now+look)
+		f.again(w, f.now+f.period/looks)
 		return
 	}
 	if due := w.next().born + f.takes(w); due > f.now {
@@ -381,8 +389,8 @@ func (f *field) read(i int) {
 	for _, to := range f.wanted[i] {
 		best := f.oracle.costs[i][to]
 		p.best = append(p.best, overlay.Duration(best*float64(f.Hop)))
-		p.path = append(p.path, f.oracle.islands[i] == f.oracle.islands[to] && f.now-f.began >= 2*second)
-		p.steady = append(p.steady, !math.IsInf(best, 1) && f.now-max(f.oracle.since[i][to], f.began) >= 2*second)
+		p.path = append(p.path, f.oracle.islands[i] == f.oracle.islands[to] && f.now-f.began >= 2*f.period)
+		p.steady = append(p.steady, !math.IsInf(best, 1) && f.now-max(f.oracle.since[i][to], f.began) >= 2*f.period)
 	}
 	f.pubs[f.reading+1] = p
 	f.result.Flooding += uint64(f.oracle.flood[i] * f.Reading)
@@ -399,6 +407,9 @@ func (f *field) arrived(to int, m *overlay.Notify) {
 	i := slices.IndexFunc(f.brokers, func(x *broker) bool { return robotName(x.id) == m.Reading.Robot })
 	at := slices.Index(f.wanted[i], to)
 	took := overlay.Duration(f.now - p.at)
+	if f.oracle.parted(i, to, p.at, p.at+overlay.Instant(p.best[at])) { // the oracle would not have brought it either
+		p.path[at], p.steady[at] = false, false
+	}
 	if p.path[at] {
 		f.result.Live, f.result.LiveBest = append(f.result.Live, took), append(f.result.LiveBest, p.best[at])
 	}
@@ -416,8 +427,10 @@ func (f *field) meet() {
 	f.ended, f.speed = true, 0
 	f.result.Seconds = float64(f.now-1000*second) / float64(second)
 	columns := int(math.Ceil(math.Sqrt(float64(f.Brokers))))
-	for i := range f.places {
-		f.places[i] = [2]float64{0.55 * float64(i%columns), 0.55 * float64(i/columns)}
+	for i := range f.places { // in a honeycomb: each is near, or out of range
+		const apart = 0.59
+		row := i / columns
+		f.places[i] = [2]float64{apart * (float64(i%columns) + float64(row%2)/2), apart * math.Sqrt(3) / 2 * float64(row)}
 	}
 	lacks := ""
 	for i := range 80 {
@@ -427,7 +440,7 @@ func (f *field) meet() {
 				f.attend(x)
 			}
 		}
-		for until := f.now + second; f.now < until; {
+		for until := f.now + f.period; f.now < until; {
 			f.next()
 		}
 		if lacks = f.lacks(); lacks == "" && i > 20 {

@@ -2,25 +2,34 @@ package overlaytest
 
 import (
 	"math"
+	"slices"
 
 	"callboard/bridge/overlay"
 )
 
 // oracle knows all links at any time.
 type oracle struct {
-	costs   [][]float64         // of the best paths; Inf: there is none
-	before  [][]int             // on them
-	since   [][]overlay.Instant // since when the best path is the same
-	islands []int               // of links that have existed for two periods
-	flood   []int               // how often a reading of each crosses a link if it is flooded
+	costs   [][]float64                  // of the best paths; Inf: there is none
+	before  [][]int                      // on them
+	since   [][]overlay.Instant          // since when the best path is the same
+	islands []int                        // of links that have existed for two periods
+	parts   map[[2]int][]overlay.Instant // when two came to be on different ones
+	flood   []int                        // how often a reading of each crosses a link if it is flooded
 }
 
 func newOracle(n int) (o oracle) {
 	for range n {
 		o.costs, o.before, o.since = append(o.costs, make([]float64, n)), append(o.before, make([]int, n)), append(o.since, make([]overlay.Instant, n))
 	}
-	o.islands, o.flood = make([]int, n), make([]int, n)
+	o.islands, o.flood, o.parts = make([]int, n), make([]int, n), map[[2]int][]overlay.Instant{}
 	return o
+}
+
+// parted reports whether two brokers came to be on different islands within a time.
+func (o *oracle) parted(i, j int, from, to overlay.Instant) bool {
+	all := o.parts[[2]int{max(i, j), min(i, j)}]
+	at, _ := slices.BinarySearch(all, from)
+	return at < len(all) && all[at] <= to
 }
 
 // move has robots go on for the time between two looks.
@@ -29,7 +38,7 @@ func (f *field) move() {
 		return
 	}
 	for i := range f.places {
-		left := f.speed * float64(look) / float64(second)
+		left := f.speed * float64(f.period/looks) / float64(second)
 		for left > 0 {
 			dx, dy := f.goals[i][0]-f.places[i][0], f.goals[i][1]-f.places[i][1]
 			d := math.Hypot(dx, dy)
@@ -78,7 +87,7 @@ func (f *field) look() {
 		f.cheapest(i)
 	}
 	f.unite()
-	if !f.ended && int(f.now/look)%10 == 0 {
+	if !f.ended && f.now/(f.period/looks)%looks == 0 {
 		f.stretch()
 	}
 }
@@ -134,7 +143,7 @@ func (f *field) cheapest(from int) {
 
 // unite finds who can reach whom by links that have existed for two periods.
 func (f *field) unite() {
-	islands := f.oracle.islands
+	islands, before := f.oracle.islands, slices.Clone(f.oracle.islands)
 	for i := range islands {
 		islands[i] = -1
 	}
@@ -145,10 +154,17 @@ func (f *field) unite() {
 		islands[i] = i
 		for todo := []int{i}; len(todo) > 0; todo = todo[1:] {
 			for y, since := range f.near[todo[0]] {
-				if since > 0 && f.now-since >= 2*second && islands[y] < 0 {
+				if since > 0 && f.now-since >= 2*f.period && islands[y] < 0 {
 					islands[y] = i
 					todo = append(todo, y)
 				}
+			}
+		}
+	}
+	for i := range islands {
+		for j := range i {
+			if pair := [2]int{i, j}; before[i] == before[j] && islands[i] != islands[j] {
+				f.oracle.parts[pair] = append(f.oracle.parts[pair], f.now)
 			}
 		}
 	}
@@ -174,7 +190,7 @@ func (f *field) stretch() {
 				continue
 			}
 			f.routes[0], f.routes[1] = f.routes[0]+cost/best, f.routes[1]+1
-			if f.now-max(f.oracle.since[from][to], f.began) >= 2*second {
+			if f.now-max(f.oracle.since[from][to], f.began) >= 2*f.period {
 				f.routes[2], f.routes[3] = f.routes[2]+cost/best, f.routes[3]+1
 			}
 		}

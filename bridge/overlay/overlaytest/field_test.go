@@ -15,7 +15,7 @@ func TestField(t *testing.T) {
 		{Brokers: 20, Degree: 4, Life: 30 * overlay.Second, Seed: 2},
 		{Brokers: 20, Degree: 8, Life: 3 * overlay.Second, Seed: 3},
 	} {
-		w.Wants, w.Interval, w.Reading, w.Hop, w.Until = 3, overlay.Second/5, 1167, 5*overlay.Duration(1000), 2000
+		w.Period, w.Wants, w.Interval, w.Reading, w.Hop, w.Until = overlay.Second, 3, overlay.Second/5, 1167, 5*overlay.Duration(1000), 2000
 		r, err := Wander(w)
 		if err != nil {
 			t.Errorf("%+v: %v", w, err)
@@ -33,22 +33,22 @@ func TestField(t *testing.T) {
 	}
 }
 
-// TestFieldRecovers: where a path stays, a broken way costs little more than the period in
-// which five beacons are missed (H3).
-func TestFieldRecovers(t *testing.T) {
-	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * overlay.Second, Seed: 1, Wants: 4, Interval: overlay.Second / 10, Hop: 5000, Until: 30_000})
+// TestFieldIsTimely: most ways are left before they break, and the others soon after (H6).
+func TestFieldIsTimely(t *testing.T) {
+	r, err := Wander(Field{Brokers: 20, Degree: 4, Life: 15 * overlay.Second, Period: overlay.Second * 3 / 5, Seed: 1, Wants: 4, Interval: overlay.Second / 10, Hop: 5000, Until: 30_000})
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.Sort(r.Steady)
-	if p99 := r.Steady[len(r.Steady)*99/100]; p99 > overlay.Second*5/4 {
-		t.Errorf("p99 of the delay is %d ms", p99/1000)
+	slices.Sort(r.Live)
+	slices.Sort(r.LiveBest)
+	if at := len(r.Live) * 99 / 100; r.Live[at] > 2*r.LiveBest[at] || r.Stretch > 1.2 {
+		t.Errorf("p99 of the delay is %d ms, the oracle's %d; the stretch is %.2f", r.Live[at]/1000, r.LiveBest[at]/1000, r.Stretch)
 	}
 }
 
 // TestFieldStops: it ends when it is told to, whether notifications come or not.
 func TestFieldStops(t *testing.T) {
-	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
+	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Period: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
 	if _, err := Wander(w); err == nil {
 		t.Error("it ran to its end")
 	}

@@ -23,10 +23,10 @@ beacon arrives the less often the farther it has to go, and a frame takes as man
 sendings. Beside them are flooding, which sends every reading over every link, and an
 oracle, which knows all links at any time. Figures:
 
-  live     delay of readings given while a path of links had existed for two periods
-           (2 s), and what they would have taken on the oracle's path
-  steady   the same while the oracle's path had been the same for two periods: what
-           is promised
+  live     delay of readings, and what they take on the oracle's path. Those count for
+           which some path existed from two periods (heartbeats) before they were
+           given until the oracle has brought them
+  steady   of those, the ones whose oracle's path had been the same for two periods
   stretch  what routes cost against the oracle's paths
   control  bytes of all but readings, beacons included, against what flooding spends
 
@@ -41,6 +41,7 @@ could reach for longer than it is kept is declared as a gap.`,
 			{"brokers", "`N` of them (default 20, 50 and 100)", 0},
 			{"degree", "brokers in range of one on average, a `NUMBER` (default 2, 4 and 8)", 0.0},
 			{"life", "of a link on average, in `SECONDS` (default 3, 15 and 60)", time.Duration(0)},
+			{"heartbeat", "of the brokers, in `SECONDS` (default a 25th of a link's life, within 0.2 to 1)", time.Duration(0)},
 			{"wants", "`N` of robots that each program subscribes to", 4},
 			{"rate", "readings a second of each robot, in `HZ`", 10.0},
 			{"bytes", "of a reading on a link, a `NUMBER`", 1167},
@@ -61,8 +62,8 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 	if v.Int("brokers") == 1 || v.Int("brokers") > 500 {
 		return fmt.Errorf("--brokers is %d, expected 2 to 500", v.Int("brokers"))
 	}
-	if v.Float("rate") <= 0 || v.Float("degree") < 0 || v.Duration("life") < 0 || v.Duration("delay") <= 0 {
-		return fmt.Errorf("--rate, --degree, --life and --delay have to be more than 0")
+	if v.Float("rate") <= 0 || v.Float("degree") < 0 || v.Duration("life") < 0 || v.Duration("heartbeat") < 0 || v.Duration("delay") <= 0 {
+		return fmt.Errorf("--rate, --degree, --life, --heartbeat and --delay have to be more than 0")
 	}
 	cases := adhocCases(v)
 	for _, c := range cases {
@@ -72,7 +73,7 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 		c.Wants, c.Interval, c.Reading = v.Int("wants"), overlay.Duration(float64(overlay.Second)/v.Float("rate")), v.Int("bytes")
 		c.Hop, c.Until, c.Seed = micros(v.Duration("delay")), uint64(max(1, v.Int("notifications")/len(cases))), uint64(v.Int("seed"))
 		c.Size, c.Stop = frameSize, func() bool { return ctx.Err() != nil }
-		name := fmt.Sprintf("%d brokers, degree %.3g, links live %.3g s", c.Brokers, c.Degree, float64(c.Life)/float64(overlay.Second))
+		name := fmt.Sprintf("%d brokers, degree %.3g, links live %.3g s, heartbeat %.3g s", c.Brokers, c.Degree, float64(c.Life)/float64(overlay.Second), float64(c.Period)/float64(overlay.Second))
 		r, err := overlaytest.Wander(c)
 		if err != nil {
 			return cmp.Or(ctx.Err(), fmt.Errorf("%s: %w", name, err))
@@ -96,7 +97,8 @@ func adhocCases(v Values) (all []overlaytest.Field) {
 	for _, n := range brokers {
 		for _, d := range degrees {
 			for _, l := range lives {
-				all = append(all, overlaytest.Field{Brokers: n, Degree: d, Life: micros(l)})
+				period := cmp.Or(v.Duration("heartbeat"), min(max(l/25, 200*time.Millisecond), time.Second))
+				all = append(all, overlaytest.Field{Brokers: n, Degree: d, Life: micros(l), Period: micros(max(period, 10*time.Millisecond))})
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 // TestAdhoc: figures come of brokers that move, and those that are wrong are refused.
 func TestAdhoc(t *testing.T) {
-	v := Values{"brokers": 6, "degree": 3.0, "life": 10 * time.Second, "wants": 2, "rate": 5.0, "bytes": 1000, "delay": 5 * time.Millisecond, "notifications": 700, "seed": 1}
+	v := Values{"brokers": 6, "degree": 3.0, "life": 10 * time.Second, "heartbeat": time.Duration(0), "wants": 2, "rate": 5.0, "bytes": 1000, "delay": 5 * time.Millisecond, "notifications": 700, "seed": 1}
 	got := map[string]float64{}
 	if err := runAdhoc(context.Background(), v, func(r Result) { got[r.Metric] = r.Value }); err != nil {
 		t.Fatal(err)
