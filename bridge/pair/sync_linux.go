@@ -65,7 +65,13 @@ const hastened = -20
 
 // Hasten has this process run before others where that is allowed: its beats are due
 // each T, and threads that carry them are no others than those that do all else (H8).
+//
+// Many kernels share the processors out among sessions first (autogroup). A session that this
+// process leads is hastened too; another one, as a terminal's, would stay so after it.
 func Hasten() {
+	if session, err := unix.Getsid(0); err == nil && session == os.Getpid() {
+		_ = os.WriteFile("/proc/self/autogroup", []byte(strconv.Itoa(hastened)), 0) // not allowed, or there is none
+	}
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return
@@ -85,11 +91,19 @@ func sleep(length time.Duration) {
 	}
 }
 
-// ahead has the calling goroutine run on a thread of its own, before others where
-// that is allowed.
+// shortSlice is the least time slice that Linux grants (from 6.12 on). A thread that wakes
+// goes before those with longer ones.
+const shortSlice = 100 * time.Microsecond
+
+// ahead has the calling goroutine run on a thread of its own, which goes before others when
+// it wakes. It is no real-time thread, unlike H8: Go's runtime spins at times until another
+// thread has done something, and a real-time one keeps that from its processor meanwhile.
 func ahead() {
 	runtime.LockOSThread()
-	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 10}, 0)
+	if attr, err := unix.SchedGetAttr(0, 0); err == nil {
+		attr.Runtime = uint64(shortSlice)
+		_ = unix.SchedSetAttr(0, attr, 0) // it stays as it is
+	}
 }
 
 // pin keeps the calling thread on the nth processor that it may use, if there are that many.

@@ -80,7 +80,7 @@ Subscribers and witness then have the same high priority as the sides.
 			{"rate", "readings a second, a `NUMBER`", 500},
 			{"heartbeat", "`TIME` T between the sides", 10 * time.Millisecond},
 			{"witness", "false: without one", true},
-			{"busy", "other processes keep all processors busy", false},
+			{"busy", "processes of other sessions keep all processors busy", false},
 			{"state", "of an absent client that is joined with, in `MB`", 100},
 			{"seed", "`N` for the order and length of faults", 1},
 		},

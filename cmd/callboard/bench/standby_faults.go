@@ -148,19 +148,14 @@ func (r *pairRig) calm(ctx context.Context, v Values) error {
 	}
 	t, random := v.Duration("heartbeat"), rand.New(rand.NewPCG(uint64(v.Int("seed")), 7))
 	stops, long, longest := 0, 0, time.Duration(0)
-	done := make(chan struct{})
-	go func() { // its thread ends with it
-		defer close(done)
-		for began := time.Now(); err == nil && time.Since(began) < v.Duration("duration"); stops++ {
-			var took time.Duration
-			if took, err = pause(r.Sides[stops%2].Pid(), time.Duration(random.Int64N(int64(t*45/100)))); took >= t/2 {
-				long++
-			}
-			longest, err = max(longest, took), errors.Join(err, rest(ctx, 2*t))
+	for began := time.Now(); time.Since(began) < v.Duration("duration"); stops++ {
+		took, err := pause(r.Sides[stops%2].Pid(), time.Duration(random.Int64N(int64(t*45/100))))
+		if err := errors.Join(err, rest(ctx, 2*t)); err != nil {
+			return err
 		}
-	}()
-	if <-done; err != nil {
-		return err
+		if longest = max(longest, took); took >= t/2 {
+			long++
+		}
 	}
 	after, err := r.terms()
 	if err != nil {

@@ -42,6 +42,7 @@ func within(ctx context.Context) (inside bool, err error) {
 	c := exec.CommandContext(ctx, "unshare", append([]string{"--net", "--mount", "sh", "-c", script, program}, os.Args[1:]...)...)
 	c.Env, c.Stdout, c.Stderr = append(os.Environ(), insideLines+"=1"), os.Stdout, os.Stderr
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // it ends its brokers
+	apart(c)
 	return false, c.Run()
 }
 

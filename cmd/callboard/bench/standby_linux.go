@@ -2,7 +2,7 @@ package bench
 
 import (
 	"net"
-	"runtime"
+	"os/exec"
 	"syscall"
 	"time"
 	"unsafe"
@@ -50,6 +50,12 @@ func sleepExactly(length time.Duration) {
 	}
 }
 
+// apart has a command lead a session of its own, which the kernel gives a share of the
+// processors of its own. No terminal signals it, so it is interrupted when this process ends.
+func apart(c *exec.Cmd) {
+	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGINT}
+}
+
 // freeze stops a process, or lets it go on.
 func freeze(pid int, on bool) error {
 	if on {
@@ -58,27 +64,34 @@ func freeze(pid int, on bool) error {
 	return unix.Kill(pid, unix.SIGCONT)
 }
 
-// pause stops a process for a short time, and returns how long that really was. The calling
-// goroutine keeps its thread from then on, which goes before all others.
+// pause stops a process for a short time, and returns how long that really was.
 func pause(pid int, length time.Duration) (time.Duration, error) {
-	runtime.LockOSThread()
-	if err := unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_FIFO, Priority: 50}, 0); err != nil {
-		return 0, err
+	left := unix.NsecToTimespec(int64(length))
+	var began, ended unix.Timespec
+	if why := stopFor(uintptr(pid), &left, &began, &ended); why != 0 {
+		return 0, why
 	}
-	began, left := time.Now(), unix.NsecToTimespec(int64(length))
-	stopFor(uintptr(pid), &left)
-	return time.Since(began), nil
+	return time.Duration(ended.Nano() - began.Nano()), nil
 }
 
-// stopFor has no place at which Go's scheduler could make the stop longer.
+// stopFor has no place at which Go's scheduler could make the stop longer. Only meanwhile its
+// thread goes before all others: the runtime's code must not run so (see pair's ahead).
 //
 //go:nosplit
-func stopFor(pid uintptr, length *unix.Timespec) {
+func stopFor(pid uintptr, length, began, ended *unix.Timespec) syscall.Errno {
+	high, none := int32(50), int32(0)
+	if _, _, why := syscall.RawSyscall(unix.SYS_SCHED_SETSCHEDULER, 0, unix.SCHED_FIFO, uintptr(unsafe.Pointer(&high))); why != 0 {
+		return why
+	}
+	_, _, _ = syscall.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_MONOTONIC, uintptr(unsafe.Pointer(began)), 0)
 	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGSTOP), 0)
 	for why := unix.EINTR; why == unix.EINTR; { // the stop itself brings a SIGCHLD
 		_, _, why = syscall.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(length)), uintptr(unsafe.Pointer(length)), 0)
 	}
 	_, _, _ = syscall.RawSyscall(unix.SYS_KILL, pid, uintptr(unix.SIGCONT), 0)
+	_, _, _ = syscall.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_MONOTONIC, uintptr(unsafe.Pointer(ended)), 0)
+	_, _, why := syscall.RawSyscall(unix.SYS_SCHED_SETSCHEDULER, 0, unix.SCHED_NORMAL, uintptr(unsafe.Pointer(&none)))
+	return why
 }
 
 // fillDisk has a process write nothing beyond the first 4 KiB of any file, or all again.

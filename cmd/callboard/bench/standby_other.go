@@ -4,6 +4,7 @@ package bench
 
 import (
 	"errors"
+	"os/exec"
 	"time"
 )
 
@@ -13,3 +14,4 @@ func pause(int, time.Duration) (time.Duration, error) { return 0, errors.ErrUnsu
 func fillDisk(int, bool) error                        { return errors.ErrUnsupported }
 
 func sleepExactly(length time.Duration) { time.Sleep(length) }
+func apart(*exec.Cmd)                   {}

@@ -87,6 +87,7 @@ func (r *pairRig) start(ctx context.Context, v Values) (err error) {
 	}
 	for i := 0; v.Switch("busy") && !r.single && i < runtime.NumCPU(); i++ {
 		busy := exec.CommandContext(ctx, "sh", "-c", "renice 0 $$; while kill -0 $PPID; do :; done")
+		apart(busy)
 		if err := busy.Start(); err != nil {
 			return err
 		}
