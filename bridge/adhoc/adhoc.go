@@ -257,7 +257,7 @@ func (f *Finder) list(now overlay.Instant) []heard {
 
 // overdue returns how many of another's beacons are late by more than a quarter of a beat.
 func (f *Finder) overdue(o *other, now overlay.Instant) int {
-	return int((now - o.at - overlay.Instant(f.beat)/4) / overlay.Instant(f.beat))
+	return int(max(0, now-o.at-overlay.Instant(f.beat)/4) / overlay.Instant(f.beat))
 }
 
 // costOf is H2: how many sendings a message takes, there and back. Each beacon that is

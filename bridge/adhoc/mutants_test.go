@@ -38,7 +38,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "H2: in a row", In: "Finder.weigh", From: "			o.differs = 0\n", To: ""},
 	{Rule: "H2: at most", In: "Finder.costOf", From: ", overlay.MaxCost)", To: ", 1<<30)"},
 	{Rule: "H6: an overdue beacon doubles the cost", In: "Finder.costOf", From: "<<f.overdue(o, now)", To: ""},
-	{Rule: "H6: not one that is only just due", In: "Finder.overdue", From: " - overlay.Instant(f.beat)/4", To: " + overlay.Instant(f.beat)/4"},
+	{Rule: "H6: not one that is only just due", In: "Finder.overdue", From: "-overlay.Instant(f.beat)/4", To: "+overlay.Instant(f.beat)/4"},
 	{Rule: "H6: that is told at once", In: "Finder.weigh", From: " || f.overdue(o, now) > 0", To: ""},
 	{Rule: "H3: 5 beacons in a row", In: "silent", From: "5", To: "4"},
 	{Rule: "H3: not more", In: "silent", From: "5", To: "6"},
