@@ -33,7 +33,7 @@ has come; and again; for n from 1 on.
 
 It does so with the registry at one broker, at the other end of the row, and at
 every broker. The robots give readings so often that hardly any time is waiting
-for the next one.`,
+for the next one; a program asks for the first that matches only (rising).`,
 		Examples: []string{
 			"callboard bench first",
 			"callboard bench first --most 3 --samples 3000 --json",
@@ -170,7 +170,8 @@ func (p *newcomer) take(e client.Event) {
 // subscribe returns how long it takes from the subscribe to the first event.
 func (p *newcomer) subscribe(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
-	if _, err := p.Subscribe(ctx, protocol.Subscription{ID: "first", Condition: benchtest.Kinds[p.robot], Robots: []string{network.RobotName(p.robot)}}); err != nil {
+	once := protocol.Subscription{ID: "first", Condition: benchtest.Kinds[p.robot], Robots: []string{network.RobotName(p.robot)}, Trigger: protocol.TriggerRising}
+	if _, err := p.Subscribe(ctx, once); err != nil {
 		return 0, err
 	}
 	select {

@@ -20,7 +20,6 @@ import (
 
 // Config says what network to run.
 type Config struct {
-	Direct  bool     // links have no proxies: they cannot be cut or delayed, and cost this process nothing
 	Dir     string   // for configurations and data; required
 	Brokers int      // b1 … bN; required
 	Links   [][2]int // pairs of brokers, from 0; default a row
@@ -35,6 +34,7 @@ type Config struct {
 	Inbox     Inbox              // default the brokers' own limits
 	Beams     int                // of the robots' scans; default 20
 	Mixed     bool               // robots of benchtest.Kinds in turn, instead of scanners
+	Direct    bool               // links have no proxies: they cannot be cut or delayed, and cost this process nothing
 	// PlayerLinks has brokers reach the robots' Player servers over proxies, so that
 	// robots can be cut off: Network.Player.
 	PlayerLinks bool
