@@ -67,7 +67,8 @@ func (g *segment) send() {
 	}
 }
 
-// stepOf returns how many frames belong to one step. It has one for a session.
+// stepOf returns how many of the first frames belong to one step, which has one frame for a
+// session at most.
 func stepOf(all []queued) int {
 	for n := 1; n < len(all); n++ {
 		if all[n].step != all[0].step || slices.ContainsFunc(all[:n], func(q queued) bool { return q.session == all[n].session }) {

@@ -57,10 +57,10 @@ func (b *edge) mendWay(in *inbox) {
 	}
 }
 
-// improve subscribes again, along the best path and all the way to the source. Only what
-// is missing is sent again: what still comes down the old way ends there
-// with a fetch, which this edge answers. If a link of the old way is lost meanwhile nobody
-// says so, since it is this key's no more: a gap that stays is renewed sooner.
+// improve subscribes again, along the best path and all the way to the source. Only what is
+// missing is sent again: what still comes down the old way ends there with a fetch, which
+// this edge answers. If a link of the old way is lost meanwhile nobody says so, since it is
+// this key's no more: a gap that stays is renewed sooner.
 func (b *edge) improve(in *inbox, missing Missing) {
 	s := in.session
 	b.stats.Improved++
