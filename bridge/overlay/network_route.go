@@ -2,8 +2,8 @@ package overlay
 
 import "slices"
 
-// onNotify delivers a reading to the keys whose edge is here, and passes it on
-// for the others: once over each link.
+// onNotify passes a reading on, once over each link, and then delivers it to the keys
+// whose edge is here: what the edge sends for that must not come between.
 func (b *network) onNotify(m *NotifyMessage) {
 	if m.Reading == nil {
 		return
@@ -16,8 +16,11 @@ func (b *network) onNotify(m *NotifyMessage) {
 		case !b.local(r):
 			r.known = max(r.known, h.Seq)
 			b.tell(r.down, &NotifyMessage{Reading: m.Reading, Hits: []KeyHit{h}})
-		default:
-			b.edge.notified(m.Reading, &h)
+		}
+	}
+	for i := range m.Hits {
+		if r := b.routes[m.Hits[i].Key]; r != nil && b.local(r) {
+			b.edge.notified(m.Reading, &m.Hits[i])
 		}
 	}
 }

@@ -46,6 +46,15 @@ func TestFieldIsTimely(t *testing.T) {
 	}
 }
 
+// TestFieldCrossesOnce: an edge that renews a key for a notification does not part that from
+// the same reading's other keys, which it passes on.
+func TestFieldCrossesOnce(t *testing.T) {
+	w := Field{Brokers: 10, Degree: 4, Life: 2 * overlay.Second, Period: overlay.Second / 5, Seed: 40, Wants: 9, Interval: overlay.Second / 100, Hop: 5000, Until: 30_000}
+	if _, err := Wander(w); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestFieldStops: it ends when it is told to, whether notifications come or not.
 func TestFieldStops(t *testing.T) {
 	w := Field{Brokers: 4, Degree: 2, Life: overlay.Second, Period: overlay.Second, Wants: 1, Interval: overlay.Second, Hop: 1000, Until: 10, Stop: func() bool { return true }}
