@@ -95,7 +95,7 @@ var troubles = []struct {
 // faults has all kinds of trouble happen, one after the other, each for up to 2 s.
 func (r *pairRig) faults(ctx context.Context, v Values) error {
 	random := rand.New(rand.NewPCG(uint64(v.Int("seed")), 7))
-	times, declared := make([]int, len(troubles)), make([]int, len(troubles))
+	times, declared, gaps := make([]int, len(troubles)), make([]int, len(troubles)), make([]int, len(troubles))
 	var order []int
 	for began := time.Now(); time.Since(began) < v.Duration("duration"); order = order[1:] {
 		if len(order) == 0 {
@@ -105,14 +105,21 @@ func (r *pairRig) faults(ctx context.Context, v Values) error {
 		if err := r.trouble(ctx, t.fault, t.sides, time.Duration(random.IntN(2000))*time.Millisecond); err != nil && !errors.Is(err, errOutOfStep) {
 			return fmt.Errorf("%s: %w", t.name, err)
 		}
-		if times[order[0]]++; r.counts().Declared > before.Declared {
+		times[order[0]]++
+		switch after := r.counts(); {
+		case after.Gaps > before.Gaps:
+			gaps[order[0]]++
+		case after.Declared > before.Declared:
 			declared[order[0]]++
 		}
 	}
 	for i, t := range troubles {
 		r.report(t.name, float64(times[i]), "times")
 		if declared[i] > 0 {
-			r.report(t.name+", something declared", float64(declared[i]), "times")
+			r.report(t.name+", told of the robot", float64(declared[i]), "times")
+		}
+		if gaps[i] > 0 {
+			r.report(t.name+", a gap", float64(gaps[i]), "times")
 		}
 	}
 	return r.judge(ctx)

@@ -43,6 +43,7 @@ type Counts struct {
 	Lost     uint64 `json:"lost"`     // readings that never came, undeclared
 	Doubled  uint64 `json:"doubled"`  // or out of order
 	Declared uint64 `json:"declared"` // gaps, and robots that began anew
+	Gaps     uint64 `json:"gaps"`     // of those: what was promised is lost
 	Faults   uint64 `json:"faults"`   // of the protocol: numbers that do not follow
 	Attached uint64 `json:"attached"`
 }
@@ -54,7 +55,7 @@ func (c Counts) Bad() uint64 { return c.Lost + c.Doubled + c.Faults }
 func Sum(programs []*Program) (c Counts) {
 	for _, p := range programs {
 		n := p.Now()
-		c = Counts{c.Readings + n.Readings, c.Lost + n.Lost, c.Doubled + n.Doubled, c.Declared + n.Declared, c.Faults + n.Faults, c.Attached + n.Attached}
+		c = Counts{c.Readings + n.Readings, c.Lost + n.Lost, c.Doubled + n.Doubled, c.Declared + n.Declared, c.Gaps + n.Gaps, c.Faults + n.Faults, c.Attached + n.Attached}
 	}
 	return c
 }
@@ -120,6 +121,7 @@ func (p *Program) take(e callboard.Event) {
 		p.Counts.Attached++
 	case *callboard.Gap:
 		p.Counts.Declared++
+		p.Counts.Gaps++
 		p.newest, p.seqs = map[string]float64{}, map[string]uint64{}
 	case *callboard.Robot:
 		p.Counts.Declared++
