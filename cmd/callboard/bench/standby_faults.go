@@ -145,6 +145,7 @@ func (r *pairRig) trouble(ctx context.Context, f fault, sides []int, length time
 }
 
 // calm stops one side after the other for less than T/2, 2 T apart. None is to take over.
+// A machine that stands still itself makes a stop longer; what follows those is told apart.
 func (r *pairRig) calm(ctx context.Context, v Values) error {
 	if _, err := r.whole(ctx); err != nil {
 		return err
@@ -154,14 +155,21 @@ func (r *pairRig) calm(ctx context.Context, v Values) error {
 		return err
 	}
 	t, random := v.Duration("heartbeat"), rand.New(rand.NewPCG(uint64(v.Int("seed")), 7))
-	stops, long, longest := 0, 0, time.Duration(0)
+	stops, long, behindLong, longest := 0, 0, 0, time.Duration(0)
+	var lastLong time.Time
+	attached := r.programs[0].Now().Attached
 	for began := time.Now(); time.Since(began) < v.Duration("duration"); stops++ {
 		took, err := pause(r.Sides[stops%2].Pid(), time.Duration(random.Int64N(int64(t*45/100))))
 		if err := errors.Join(err, rest(ctx, 2*t)); err != nil {
 			return err
 		}
 		if longest = max(longest, took); took >= t/2 {
-			long++
+			long, lastLong = long+1, time.Now()
+		}
+		if now := r.programs[0].Now().Attached; now != attached { // a takeover
+			if attached = now; time.Since(lastLong) < 10*t {
+				behindLong++
+			}
 		}
 	}
 	after, err := r.terms()
@@ -172,6 +180,7 @@ func (r *pairRig) calm(ctx context.Context, v Values) error {
 	r.report("stops that came to T/2 or more", float64(long), "")
 	r.report("longest stop", float64(longest)/1e6, "ms")
 	r.report("takeovers", after[0]-before[0], "")
+	r.report("of them within 10 T of such a stop", float64(behindLong), "")
 	r.report("times alone", after[1]-before[1], "")
 	return r.judge(ctx)
 }
