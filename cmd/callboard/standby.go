@@ -69,7 +69,11 @@ is active and cannot be heard, two are active then.`,
 
 // sideCall asks one side something over HTTP.
 func sideCall(ctx context.Context, config callboard.Config, broker, method, path string) ([]byte, error) {
-	u, err := url.Parse(broker)
+	address, err := callboard.BrokerURL(broker)
+	if err != nil {
+		return nil, err
+	}
+	u, err := url.Parse(address)
 	if err != nil {
 		return nil, err
 	}
