@@ -22,6 +22,7 @@ type Decoder struct {
 	texts  names[string]
 	epochs names[overlay.Epoch]
 	keys   names[overlay.Key]
+	plain  [2]string // the last names that were written out: a shared reading has two
 
 	// of the present frame
 	input
@@ -29,6 +30,7 @@ type Decoder struct {
 	shared   [][]byte // readings beside the frame: the first of readings, once they are referred to
 	readings []*overlay.Reading
 	paths    [][]overlay.BrokerID
+	spare    []oneHit
 }
 
 // NewDecoder begins a session.
@@ -53,7 +55,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	d.paths = d.paths[:0]
 	all := make([]overlay.Message, d.length(messages.least, 16))
 	for i := range all {
-		if n := d.notify(); n != nil {
+		if n := d.notify(len(all) - i); n != nil {
 			all[i] = n
 		} else {
 			messages.decode(d, reflect.ValueOf(&all[i]).Elem())
@@ -70,7 +72,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	if d.err == nil && d.rest() > 0 {
 		d.fail("%d bytes behind the last message", d.rest())
 	}
-	d.data, d.shared = nil, nil
+	d.data, d.shared, d.spare = nil, nil, nil
 	if d.err != nil {
 		return nil, fmt.Errorf("frame of %d bytes: %w", len(data), d.err)
 	}
@@ -142,7 +144,24 @@ func (d *Decoder) name() string {
 		}
 		return name
 	}
-	return d.text()
+	return d.plainName()
+}
+
+// plainName reads a name that is written out. Most come again and again.
+func (d *Decoder) plainName() string {
+	at := d.at
+	raw := d.raw(cbor.Text, "text")
+	for _, name := range d.plain {
+		if name == string(raw) {
+			return name
+		}
+	}
+	d.at = at
+	name := d.text()
+	if len(name) <= maxName {
+		d.plain = [2]string{d.plain[1], name}
+	}
+	return name
 }
 
 func (d *Decoder) key(k *overlay.Key) {

@@ -16,8 +16,18 @@ import (
 // notifyHead begins a notification: an array of its type's number and its fields.
 const notifyHead = "\x82\x05"
 
-// notify reads the next message if it is a notification; else it returns nil.
-func (d *Decoder) notify() *overlay.NotifyMessage {
+// oneHit is a notification for one key, as most are.
+type oneHit struct {
+	overlay.NotifyMessage
+	hit [1]overlay.KeyHit
+}
+
+// spareHits is how many of a frame's are allocated together. Nobody keeps them for long.
+const spareHits = 32
+
+// notify reads the next of the messages that are left if it is a notification; else it
+// returns nil.
+func (d *Decoder) notify(left int) *overlay.NotifyMessage {
 	if d.rest() < len(notifyHead) || string(d.data[d.at:][:len(notifyHead)]) != notifyHead {
 		return nil
 	}
@@ -29,10 +39,11 @@ func (d *Decoder) notify() *overlay.NotifyMessage {
 		return &overlay.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
 	}
 	d.length(1, int(unsafe.Sizeof(overlay.KeyHit{})))
-	one := &struct { // one allocation, for what most are
-		overlay.NotifyMessage
-		hit [1]overlay.KeyHit
-	}{}
+	if len(d.spare) == 0 {
+		d.spare = make([]oneHit, min(left, spareHits))
+	}
+	one := &d.spare[0]
+	d.spare = d.spare[1:]
 	one.Reading, one.Hits = reading, one.hit[:]
 	d.hit(&one.hit[0])
 	return &one.NotifyMessage
