@@ -218,7 +218,7 @@ func (b *life) measureFinder(to *metric.Set) {
 	if b.finder == nil {
 		return
 	}
-	beacons := metric.NewFamily("callboard_adhoc_beacons_total", "Beacons of brokers that move: sent, taken, or why not.", "outcome")
+	beacons := metric.NewFamily("callboard_adhoc_beacons_total", "Beacons and keepalives of brokers that move: sent, taken, or why not.", "outcome")
 	near := metric.NewFamily("callboard_adhoc_neighbours", "Brokers whose beacons are heard, and that hear this one's.")
 	to.Add(func(scrape *metric.Scrape) {
 		s := b.finder.stats.Load()

@@ -1,7 +1,7 @@
 // Package adhoc holds the rules by which brokers that move find their neighbours:
 // beacons make links and end them, and say what they cost. It is a pure state
 // machine: it reads no clock, starts no goroutine, touches no socket. See DESIGN.md;
-// H1, H2 and H3 are rules of the overlay's description.
+// H1, H2 and H3 are rules of the overlay's description, H6 and H7 ours.
 package adhoc
 
 import (
@@ -17,8 +17,11 @@ import (
 
 const (
 	beatsInPeriod = 5   // beacons
-	recent        = 10  // beacons that a share is of
-	silent        = 5   // beacons in a row without which a link ends (H3)
+	ticksInBeat   = 4   // datagrams: a beacon, then keepalives (H7)
+	recent        = 10  // beats that a share is of
+	whole         = 10  // the share of who loses nothing: it is in tenths
+	silent        = 5   // beats of silence after which a link ends (H3)
+	doubtful      = 3   // datagrams in a row without which it is overdue (H6)
 	steady        = 2   // beats for which a cost has to be another before it is told (H2)
 	maxHeard      = 256 // brokers that are kept in mind
 	maxNeighbours = maxListed
@@ -44,20 +47,20 @@ type Neighbour struct {
 // Output is what the runtime is to do. The types of this file are all there are.
 type Output interface{ output() }
 
-// Send has a beacon sent to all that may hear it.
+// Send has a beacon or a keepalive sent to all that may hear it.
 type Send struct{ Datagram []byte }
 
 // Linked says with whom links are to be, from now on: all of them, by id.
 type Linked struct{ Neighbours []Neighbour }
 
-// Costs says what all links cost, when some cost something else: once a beat at most.
+// Costs says what all links cost, when some cost something else.
 type Costs struct{ Neighbours []Neighbour }
 
 func (*Send) output()   {}
 func (*Linked) output() {}
 func (*Costs) output()  {}
 
-// Stats counts beacons. What is not taken never makes a link.
+// Stats counts beacons and keepalives. What is not taken never makes a link.
 type Stats struct {
 	Sent, Taken uint64
 	Malformed   uint64 // no beacons at all
@@ -74,10 +77,10 @@ type Finder struct {
 	cfg    Config
 	seal   seal
 	own    cipher.AEAD
-	beat   overlay.Duration
-	next   overlay.Instant // beat
-	number uint64
-	others []*other // by boot
+	tick   overlay.Instant // how long one is
+	next   overlay.Instant // tick
+	number uint64          // of the last datagram
+	others []*other        // by boot
 	linked []Neighbour
 	stats  Stats
 	out    []Output
@@ -90,13 +93,14 @@ type other struct {
 	id      overlay.BrokerID
 	address string
 	first   uint64 // number that was heard
+	beacon  uint64 // the last that was a beacon's
 	last    uint64
-	heard   uint16          // of the last ones: bit 0 is the last
+	heard   uint64          // of the last ones: bit 0 is the last
 	at      overlay.Instant // when that was
-	there   uint8           // the share of this broker's beacons that it hears, tenths; 0: it does not
+	there   uint8           // the share of this broker's datagrams that it hears, tenths; 0: it does not
 	linked  bool
 	cost    overlay.Cost // as it was told
-	differs int          // for how many beats it has been another
+	differs int          // for how many ticks it has been another
 }
 
 // New checks the configuration. The first beacon is due within a beat of now.
@@ -111,12 +115,12 @@ func New(cfg Config, now overlay.Instant) (*Finder, error) {
 		return nil, fmt.Errorf("adhoc: own id: %w", checkID(string(cfg.Self)))
 	case len(cfg.Address) > maxAddress:
 		return nil, fmt.Errorf("adhoc: an address of %d bytes; expected up to %d", len(cfg.Address), maxAddress)
-	case cfg.Heartbeat < beatsInPeriod:
+	case cfg.Heartbeat < beatsInPeriod*ticksInBeat:
 		return nil, fmt.Errorf("adhoc: a heartbeat of %d µs", cfg.Heartbeat)
 	}
-	f := &Finder{cfg: cfg, seal: newSeal(cfg.Network, cfg.Key), beat: cfg.Heartbeat / beatsInPeriod}
+	f := &Finder{cfg: cfg, seal: newSeal(cfg.Network, cfg.Key), tick: overlay.Instant(cfg.Heartbeat / beatsInPeriod / ticksInBeat), number: ticksInBeat - 1}
 	f.own = f.seal.of(cfg.Boot)
-	f.next = now + overlay.Instant(cfg.Boot%uint64(f.beat)) // brokers that begin together do not beat together
+	f.next = now + overlay.Instant(cfg.Boot%uint64(ticksInBeat*f.tick)) // brokers that begin together do not beat together
 	return f, nil
 }
 
@@ -136,23 +140,26 @@ func (f *Finder) Stats() Stats { return f.stats }
 // Neighbours returns those with whom links are to be, by id.
 func (f *Finder) Neighbours() []Neighbour { return f.linked }
 
-// Tick passes time: at each beat a beacon goes out, and links and costs are looked at.
+// Tick passes time: at each tick a beacon or a keepalive goes out, and links and costs are looked at.
 func (f *Finder) Tick(now overlay.Instant) {
 	if now < f.next {
 		return
 	}
-	f.next += (1 + (now-f.next)/overlay.Instant(f.beat)) * overlay.Instant(f.beat)
-	f.others = slices.DeleteFunc(f.others, func(o *other) bool { return f.missed(o, now) > recent })
+	f.next += (1 + (now-f.next)/f.tick) * f.tick
+	f.others = slices.DeleteFunc(f.others, func(o *other) bool { return f.missed(o, now) > recent*ticksInBeat })
 	f.judge(now)
 	f.weigh(now)
 	f.number++
-	b := beacon{boot: f.cfg.Boot, number: f.number, content: content{ID: string(f.cfg.Self), Address: f.cfg.Address, Heard: f.list(now)}}
+	var c *content
+	if isBeacon(f.number) {
+		c = &content{ID: string(f.cfg.Self), Address: f.cfg.Address, Heard: f.list(now)}
+	}
 	f.stats.Sent++
-	f.out = append(f.out, &Send{f.seal.encode(&b, f.own)})
+	f.out = append(f.out, &Send{f.seal.encode(f.cfg.Boot, f.number, c, f.own)})
 }
 
-// Hear takes a datagram that has come from a host. An error says why it is no beacon
-// that counts; it has been counted.
+// Hear takes a datagram that has come from a host. An error says why it is not taken;
+// that has been counted.
 func (f *Finder) Hear(now overlay.Instant, data []byte, host string) error {
 	err := f.hear(now, data, host)
 	switch {
@@ -190,6 +197,11 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 	case known && number <= o.last:
 		f.stats.Replayed++
 		return errors.New("its number has been heard")
+	case c == nil && !known: // only a beacon says who it is
+		return nil
+	case c == nil:
+		f.keepAlive(o, number, now)
+		return nil
 	case c.brokerID() == f.cfg.Self:
 		f.stats.OwnID++
 		return fmt.Errorf("broker %q has this one's id", c.ID)
@@ -203,43 +215,55 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 		o.first, o.last = number, number-1
 		f.others = slices.Insert(f.others, at, o)
 	}
-	o.take(&c, number, host)
-	o.at, o.there = now, f.share(&c)
+	o.take(number, now)
+	o.id, o.address, o.beacon, o.there = c.brokerID(), withHost(c.Address, host), number, f.share(c)
 	f.judge(now)
 	return nil
 }
 
-func (o *other) take(c *content, number uint64, host string) {
-	o.heard = o.heard<<min(number-o.last, 16) | 1
-	o.last = number
-	o.id, o.address = c.brokerID(), withHost(c.Address, host)
+// keepAlive takes a keepalive (H7). It does not say whom its sender hears, so it stands in
+// for beacons only for a while.
+func (f *Finder) keepAlive(o *other, number uint64, now overlay.Instant) {
+	o.take(number, now)
+	if number-o.beacon > recent*ticksInBeat {
+		o.there = 0
+	}
 }
 
-// share returns the share of this broker's beacons that another one hears, as it says.
+// take notes that a datagram was heard.
+func (o *other) take(number uint64, now overlay.Instant) {
+	o.heard = o.heard<<(number-o.last) | 1
+	o.last, o.at = number, now
+}
+
+// share returns the share of this broker's datagrams that another one hears, as it says.
 // It has to name one of the last: so it is no old beacon that is sent again.
 func (f *Finder) share(c *content) uint8 {
 	for _, h := range c.Heard {
-		if h.Boot == f.cfg.Boot && h.Number <= f.number && h.Number+recent >= f.number {
+		if h.Boot == f.cfg.Boot && h.Number <= f.number && h.Number+recent*ticksInBeat >= f.number {
 			return h.Share
 		}
 	}
 	return 0
 }
 
-// missed returns how many of another's beacons should have come since its last.
+// missed returns how many of another's datagrams should have come since its last.
 func (f *Finder) missed(o *other, now overlay.Instant) int {
-	return int((now - o.at + overlay.Instant(f.beat)/2) / overlay.Instant(f.beat))
+	return int((now - o.at + f.tick/2) / f.tick)
 }
 
 // gone reports whether so many have not come that its link ends (H3).
-func (f *Finder) gone(o *other, now overlay.Instant) bool { return f.missed(o, now) > silent }
+func (f *Finder) gone(o *other, now overlay.Instant) bool {
+	return f.missed(o, now) > silent*ticksInBeat
+}
 
-// back returns the share of another's last beacons that have been heard, tenths.
+// back returns the share of another's last datagrams that have been heard, tenths.
 func (f *Finder) back(o *other, now overlay.Instant) uint8 {
+	const most = recent * ticksInBeat
 	missed := max(0, f.missed(o, now)-1)
-	expected := min(recent, int(min(o.last-o.first, recent))+1+missed)
-	heard := bits.OnesCount16(o.heard << missed & (1<<expected - 1))
-	return uint8(max(1, (recent*heard+expected/2)/expected))
+	expected := min(most, int(min(o.last-o.first, most))+1+missed)
+	heard := bits.OnesCount64(o.heard << missed & (1<<expected - 1))
+	return uint8(max(1, (whole*heard+expected/2)/expected))
 }
 
 // list names whom this broker has heard lately, neighbours first.
@@ -255,17 +279,20 @@ func (f *Finder) list(now overlay.Instant) []heard {
 	return all
 }
 
-// overdue returns how many of another's beacons are late by more than a quarter of a beat.
-func (f *Finder) overdue(o *other, now overlay.Instant) int {
-	return int(max(0, now-o.at-overlay.Instant(f.beat)/4) / overlay.Instant(f.beat))
+// overdue reports whether so many of another's datagrams in a row have not come that its link
+// may be gone (H6). The last has a quarter of a tick to be late.
+func (f *Finder) overdue(o *other, now overlay.Instant) bool {
+	return now-o.at >= doubtful*f.tick+f.tick/4
 }
 
-// costOf is H2: how many sendings a message takes, there and back. Each beacon that is
-// overdue doubles it, since the link may be gone (H6).
+// costOf is H2: how many sendings a message takes, there and back. A link that is overdue
+// costs the most (H6).
 func (f *Finder) costOf(o *other, now overlay.Instant) overlay.Cost {
+	if f.overdue(o, now) {
+		return overlay.MaxCost
+	}
 	product := int(o.there) * int(f.back(o, now))
-	one := int(overlay.CostOne)
-	return min(overlay.Cost((one*recent*recent+product/2)/product)<<f.overdue(o, now), overlay.MaxCost)
+	return overlay.Cost((int(overlay.CostOne)*whole*whole + product/2) / product)
 }
 
 // judge looks which links are to be.
@@ -291,8 +318,8 @@ func (f *Finder) judge(now overlay.Instant) {
 	}
 }
 
-// weigh tells the costs, at a beat, if one has been another for some beats (H2), or at once
-// if that link's beacon is overdue (H6).
+// weigh tells the costs if one has been another for some beats (H2), or at once if that link
+// is overdue (H6).
 func (f *Finder) weigh(now overlay.Instant) {
 	due := false
 	for _, o := range f.others {
@@ -301,7 +328,7 @@ func (f *Finder) weigh(now overlay.Instant) {
 			continue
 		}
 		o.differs++
-		due = due || o.differs >= steady || f.overdue(o, now) > 0
+		due = due || o.differs >= steady*ticksInBeat || f.overdue(o, now)
 	}
 	if !due {
 		return

@@ -149,7 +149,7 @@ func TestCost(t *testing.T) {
 		for range 2000 {
 			a.run(1)
 			if len(a.finders[0].Neighbours()) > 0 {
-				if f := a.finders[0]; f.overdue(f.others[0], a.now) == 0 {
+				if f := a.finders[0]; !f.overdue(f.others[0], a.now) {
 					sum += float64(f.costOf(f.others[0], a.now)) / float64(overlay.CostOne)
 					n++
 				}
@@ -159,25 +159,32 @@ func TestCost(t *testing.T) {
 		if mean < want*0.85 || mean > want*1.35 { // the mean of a reciprocal is more than that of the mean
 			t.Errorf("a loss of %v costs %.2f on average; expected about %.2f", loss, mean, want)
 		}
-		if told := float64(a.costs) / 2 / 2000; told > 0.45+loss || loss == 0 && told > 0 {
+		if told := float64(a.costs) / 2 / 2000; told > 0.2+loss/2 || loss == 0 && told > 0 {
 			t.Errorf("a loss of %v: a cost is told with %.2f of the beats", loss, told)
 		}
 	}
 }
 
-// TestOverdue: each beacon that is overdue doubles the cost, which is told at that beat (H6).
+// TestOverdue: a link costs the most when three datagrams in a row have not come, and that is
+// told at once (H6). The share that is listed falls meanwhile.
 func TestOverdue(t *testing.T) {
 	a := newAir(t, 2)
 	a.run(30)
-	a.heard = func(int, int) bool { return false }
-	var costs []overlay.Cost
-	for range 4 {
-		a.run(1)
-		costs = append(costs, a.finders[0].Neighbours()[0].Cost)
+	f := a.finders[0]
+	o, last := f.others[0], f.others[0].at
+	if f.overdue(o, last+doubtful*f.tick) {
+		t.Error("the third is only just due")
 	}
-	// Of shares of 10, 9, 8 and 7 tenths. At the first beat the beacon is only just due.
-	if want := []overlay.Cost{4, 4 * 2, 5 * 4, 6 * 8}; !slices.Equal(costs, want) {
+	var costs []overlay.Cost
+	for i := range overlay.Instant(4) {
+		f.weigh(last + (i+1)*f.tick - f.tick/2)
+		costs = append(costs, f.Neighbours()[0].Cost)
+	}
+	if want := []overlay.Cost{4, 4, 4, overlay.MaxCost}; !slices.Equal(costs, want) {
 		t.Errorf("costs of %v; expected %v", costs, want)
+	}
+	if share := f.list(last + 13*f.tick)[0].Share; share != 7 {
+		t.Errorf("a share of %d tenths where 12 of 40 are missing", share)
 	}
 }
 

@@ -22,7 +22,7 @@ const MaxDatagram = 1400
 
 const (
 	magic      = 0xCA
-	version    = 1
+	version    = 2
 	tagBytes   = 8
 	headBytes  = 2 + tagBytes + 16
 	maxID      = 128
@@ -30,14 +30,11 @@ const (
 	maxListed  = 64 // whom a beacon lists
 )
 
-// beacon is what a broker says of itself.
-type beacon struct {
-	boot   uint64 // of its sender's life, never again
-	number uint64 // from 1
-	content
-}
+// isBeacon reports whether a number is a beacon's. Those between are of keepalives.
+func isBeacon(number uint64) bool { return number%ticksInBeat == 0 }
 
-// content is the sealed part, as CBOR.
+// content is what a broker says of itself: the sealed part of a beacon, as CBOR. A keepalive
+// has none.
 type content struct {
 	_       struct{} `cbor:",toarray"`
 	ID      string
@@ -50,7 +47,7 @@ type heard struct {
 	_      struct{} `cbor:",toarray"`
 	Boot   uint64
 	Number uint64 // the last that was heard
-	Share  uint8  // of its last beacons, in tenths
+	Share  uint8  // of its last datagrams, in tenths
 }
 
 var (
@@ -99,20 +96,21 @@ func nonce(number uint64) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 4, 12), number)
 }
 
-// encode returns a beacon as a datagram. Of whom it lists the last are left out if it
-// would be too long.
-func (s *seal) encode(b *beacon, with cipher.AEAD) []byte {
-	data := append(make([]byte, 0, MaxDatagram), magic, version)
-	data = append(data, s.tag[:]...)
-	data = binary.BigEndian.AppendUint64(data, b.boot)
-	data = binary.BigEndian.AppendUint64(data, b.number)
-	for {
-		plain := must(encoding.Marshal(b.content))
-		if headBytes+len(plain)+with.Overhead() <= MaxDatagram {
-			return with.Seal(data, nonce(b.number), plain, data)
+// encode returns a beacon, or a keepalive if c is nil. Of whom a beacon lists the last are left
+// out if it would be too long.
+func (s *seal) encode(boot, number uint64, c *content, with cipher.AEAD) []byte {
+	var plain []byte
+	for c != nil {
+		if plain = must(encoding.Marshal(c)); headBytes+len(plain)+with.Overhead() <= MaxDatagram {
+			break
 		}
-		b.Heard = b.Heard[:len(b.Heard)-1]
+		c.Heard = c.Heard[:len(c.Heard)-1]
 	}
+	data := append(make([]byte, 0, headBytes+len(plain)+with.Overhead()), magic, version)
+	data = append(data, s.tag[:]...)
+	data = binary.BigEndian.AppendUint64(data, boot)
+	data = binary.BigEndian.AppendUint64(data, number)
+	return with.Seal(data, nonce(number), plain, data)
 }
 
 // head reads what is not sealed: whose beacon it is.
@@ -126,14 +124,20 @@ func (s *seal) head(data []byte) (boot, number uint64, err error) {
 	return binary.BigEndian.Uint64(data[2+tagBytes:]), binary.BigEndian.Uint64(data[10+tagBytes:]), nil
 }
 
-// open reads the sealed rest.
-func (s *seal) open(data []byte, number uint64, with cipher.AEAD) (c content, err error) {
+// open reads the sealed rest: nil of a keepalive.
+func (s *seal) open(data []byte, number uint64, with cipher.AEAD) (*content, error) {
 	plain, err := with.Open(nil, nonce(number), data[headBytes:], data[:headBytes])
-	if err != nil {
-		return c, errForged
+	switch {
+	case err != nil:
+		return nil, errForged
+	case !isBeacon(number) && len(plain) > 0:
+		return nil, fmt.Errorf("%w: a keepalive with %d bytes of content", errNoBeacon, len(plain))
+	case !isBeacon(number):
+		return nil, nil
 	}
-	if err := decoding.Unmarshal(plain, &c); err != nil {
-		return c, fmt.Errorf("%w: %v", errNoBeacon, err)
+	c := new(content)
+	if err := decoding.Unmarshal(plain, c); err != nil {
+		return nil, fmt.Errorf("%w: %v", errNoBeacon, err)
 	}
 	return c, c.check()
 }
@@ -146,7 +150,7 @@ func (c *content) check() error {
 		return fmt.Errorf("%w: the address %.200q", errNoBeacon, c.Address)
 	}
 	for _, h := range c.Heard {
-		if h.Share < 1 || h.Share > recent {
+		if h.Share < 1 || h.Share > whole {
 			return fmt.Errorf("%w: a share of %d tenths", errNoBeacon, h.Share)
 		}
 	}

@@ -47,20 +47,23 @@ func TestKeyOfLife(t *testing.T) {
 func TestCostFlickers(t *testing.T) {
 	a := newAir(t, 1)
 	f := a.finders[0]
-	o := &other{id: "b1", first: 1, last: 20, heard: 1<<recent - 1, at: a.now, linked: true, cost: overlay.CostOne}
+	o := &other{id: "b1", first: 1, last: 100, heard: 1<<64 - 1, at: a.now, linked: true, cost: overlay.CostOne}
 	f.others = append(f.others, o)
+	beat := func(there uint8) {
+		o.there = there
+		for range ticksInBeat {
+			f.weigh(a.now)
+		}
+	}
 	for range 6 {
-		o.there = recent / 2
-		f.weigh(a.now)
-		o.there = recent
-		f.weigh(a.now)
+		beat(whole / 2)
+		beat(whole)
 	}
 	if out := f.Outputs(); len(out) > 0 {
 		t.Errorf("told %d times", len(out))
 	}
-	o.there = recent / 2
-	f.weigh(a.now)
-	f.weigh(a.now)
+	beat(whole / 2)
+	beat(whole / 2)
 	if out := f.Outputs(); len(out) != 1 {
 		t.Errorf("told %d times; expected once", len(out))
 	}

@@ -16,7 +16,7 @@ func TestAnyMoves(t *testing.T) {
 		n := rapid.IntRange(2, 6).Draw(r, "brokers")
 		a := newAir(t, n)
 		last := map[[2]int]overlay.Instant{}
-		near := make([][]int, n) // how many of 4 beacons arrive
+		near := make([][]int, n) // how many of 4 datagrams arrive
 		for i := range near {
 			near[i] = make([]int, n)
 		}
@@ -94,8 +94,12 @@ func FuzzHear(f *testing.F) {
 		finder.Tick(1e6)
 		if sealed {
 			d := append([]byte{magic, version}, finder.seal.tag[:]...)
-			d = append(d, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9)
-			data = finder.seal.of(7).Seal(d, nonce(9), data, d)
+			number := byte(2 * ticksInBeat)
+			if len(data) < 2 { // a keepalive
+				number++
+			}
+			d = append(d, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, number)
+			data = finder.seal.of(7).Seal(d, nonce(uint64(number)), data, d)
 		}
 		err = finder.Hear(1e6, data, "10.0.0.1")
 		s := finder.Stats()
