@@ -62,6 +62,9 @@ func deepSize(v reflect.Value) int {
 	case reflect.String:
 		n += v.Len()
 	case reflect.Slice:
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			return n + v.Len()
+		}
 		for i := range v.Len() {
 			n += deepSize(v.Index(i))
 		}

@@ -38,6 +38,7 @@ var (
 		counter("fetches", "Hand-overs begun here, of one key each.", func(s *overlay.Stats) uint64 { return s.Fetches }),
 		counter("renewals", "Keys subscribed anew, all the way to their source: a lost way, or a gap that stayed.", func(s *overlay.Stats) uint64 { return s.Renewals }),
 		counter("improved", "Keys subscribed along a better path: their way up had been dearer than it for some time, or was doubtful.", func(s *overlay.Stats) uint64 { return s.Improved }),
+		counter("salvaged", "Notifications that were sent on by another path, since their link was overdue.", func(s *overlay.Stats) uint64 { return s.Salvaged }),
 		counter("resent", "Notifications that this source broker sent again.", func(s *overlay.Stats) uint64 { return s.Resent }),
 		counter("expired", "Routes that nobody refreshed.", func(s *overlay.Stats) uint64 { return s.Expired }),
 		counter("uncounted", "Messages and records that were not taken: they had numbers that nobody can have counted to.", func(s *overlay.Stats) uint64 { return s.Uncounted }),

@@ -76,8 +76,7 @@ func (b *step) counted(m Message) bool {
 	case *ReplayMessage:
 		c.key(&m.Key)
 		for i := range m.Items {
-			c.number(m.Items[i].From, m.Items[i].To)
-			c.epoch(m.Items[i].Set)
+			c.item(&m.Items[i])
 		}
 	case *EventMessage:
 		c.key(&m.Key)
@@ -106,6 +105,11 @@ func (b *step) counted(m Message) bool {
 		c.body(m.Body)
 	}
 	return c.max <= b.highest()
+}
+
+func (c *counters) item(it *Item) {
+	c.number(it.From, it.To)
+	c.epoch(it.Set)
 }
 
 func (c *counters) body(m RegistryMessage) {
@@ -142,6 +146,9 @@ func (c *counters) body(m RegistryMessage) {
 	case *Robots:
 		c.number(m.From, m.Version)
 		c.availability(m.Robots)
+	case *Salvaged:
+		c.key(&m.Key)
+		c.item(&m.Item)
 	case *TaskRequest:
 		c.number(m.Attachment)
 	case *TaskPoll:

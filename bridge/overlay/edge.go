@@ -55,7 +55,7 @@ func (b *edge) take(m Message) {
 // notified takes a notification of another source broker.
 func (b *edge) notified(r *Reading, h *KeyHit) {
 	if in := b.inboxOf(h.Key); in != nil && in.far != nil {
-		b.arrive(in, Item{Kind: ItemNotification, From: h.Seq, To: h.Seq, Reading: r, Names: h.Names, Set: h.Set()})
+		b.arrive(in, h.item(r))
 		b.renewIfLeftBehind(in)
 		b.pump(in)
 	}

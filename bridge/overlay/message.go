@@ -96,6 +96,11 @@ func newHit(k Key, seq uint64, set Epoch, names []protocol.Matched) KeyHit {
 // Set returns the epoch of the set by which it was tested.
 func (h *KeyHit) Set() Epoch { return Epoch{h.Attachment, h.Edge, h.Revision} }
 
+// item returns the notification that it is, with its reading.
+func (h *KeyHit) item(r *Reading) Item {
+	return Item{Kind: ItemNotification, From: h.Seq, To: h.Seq, Reading: r, Names: h.Names, Set: h.Set()}
+}
+
 // FetchID names a fetch: its broker and that broker's counter. The zero value
 // is none.
 type FetchID struct {
@@ -185,7 +190,7 @@ type LinkState struct {
 type Cost uint64
 
 // CostOne is the cost of a link that loses nothing, the least that there is; MaxCost
-// is the highest.
+// is the highest, and that of a link that is overdue.
 const (
 	CostOne Cost = 4
 	MaxCost Cost = 100 * CostOne
@@ -275,7 +280,7 @@ func (*RoutedMessage) message() {}
 // tell each other a *Register, *RegisterAgain, *Refusals, *Lookup or *Sources; brokers ask
 // each other by *Call and *CallAnswer; edges watch source brokers' robots by
 // *Watch and *Robots, hand over what a client was told of them by *Told, and ask for
-// its states by *Recall and *Recalled.
+// its states by *Recall and *Recalled; *Salvaged goes round a link that is overdue.
 type RegistryMessage interface{ registryMessage() }
 
 // Register tells the registry a source broker's stamp and robots. Once a
@@ -480,6 +485,13 @@ type Recalled struct {
 	More   bool // there are states behind these
 }
 
+// Salvaged is an item of a key that goes to the key's edge by another path than its route: a
+// link of that is overdue (H8).
+type Salvaged struct {
+	Key  Key
+	Item Item
+}
+
 // SeenSource is a source broker, and the version of its robots up to which a
 // client was told what has become of them.
 type SeenSource struct {
@@ -535,3 +547,5 @@ func (*Told) registryMessage() {}
 func (*Recall) registryMessage() {}
 
 func (*Recalled) registryMessage() {}
+
+func (*Salvaged) registryMessage() {}

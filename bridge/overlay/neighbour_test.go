@@ -58,6 +58,7 @@ func testStrangeMessages(t *testing.T, mode Mode) {
 					&RoutedMessage{To: "b1", From: "b2", Body: &Told{Client: k.Client, Session: k.Session, Seen: []SeenSource{{}}, Away: []AwayRobot{{}}}},
 					&RoutedMessage{To: "b1", From: "b2", Body: &Recall{Key: k}}, &RoutedMessage{To: "b1", From: k.Source, Body: &Recalled{Asked: Recall{Key: k}, States: []HeldState{{}}, More: true}},
 					&RoutedMessage{To: "b1", From: "b1", Body: &Sources{Clients: []ClientSources{{Client: "c", Sources: []SourceBroker{{}, {Broker: "b1"}, {Broker: "b2", Stamp: 5}}}}}},
+					&RoutedMessage{To: "b1", From: "b9", Body: &Salvaged{Key: k}}, &RoutedMessage{To: "b1", From: "b9", Body: &Salvaged{Key: k, Item: Item{Kind: ItemNotification, From: 1, To: 1}}},
 					&RoutedMessage{To: "b1", From: "b9", Body: &Call{Registry: true, Robot: "r"}},
 					&RoutedMessage{To: "b1", From: "b9", Body: &CallAnswer{Number: 7, Code: protocol.NotFound}},
 					&GoneMessage{Key: k, Stamp: Stamp(round)},

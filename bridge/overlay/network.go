@@ -16,7 +16,8 @@ type network struct {
 	dead      map[Key]Instant // tombstones: until when
 	passed    map[Key]passed
 	frames    map[BrokerID][]Message
-	rerouted  bool // paths may have changed: questions whose broker is out of reach end with this step
+	trails    map[BrokerID]*trail // of links that have a cost
+	rerouted  bool                // paths may have changed: questions whose broker is out of reach end with this step
 	calls     calls
 }
 
@@ -71,6 +72,8 @@ func (b *network) onRegistry(from BrokerID, body RegistryMessage) {
 		b.source.onRecall(from, m)
 	case *Recalled:
 		b.edge.onRecalled(m)
+	case *Salvaged:
+		b.edge.take(&ReplayMessage{Key: m.Key, Items: []Item{m.Item}})
 	default:
 		b.tasks.take(from, body)
 	}

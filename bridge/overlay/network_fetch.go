@@ -72,7 +72,11 @@ func (b *network) joinAgain(r *route) {
 	}
 	if set, known := b.edge.setOf(r.key); set != nil {
 		r.known = max(r.known, known)
-		b.join(r, b.path(r.key.Source), set, nil)
+		path := b.path(r.key.Source)
+		if b.topology.costly && r.up != "" { // else its way would not be known any more, nor watched (H6)
+			path = r.rest
+		}
+		b.join(r, path, set, nil)
 	}
 }
 

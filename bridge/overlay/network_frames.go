@@ -44,6 +44,7 @@ func joined(last, m Message) bool {
 // flush puts out the frames of this step. What is the same to several
 // neighbours, as a link state is, is one frame.
 func (b *network) flush() {
+	b.followFrames()
 	if len(b.frames) == 0 {
 		return
 	}

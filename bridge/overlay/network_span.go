@@ -216,8 +216,7 @@ func (b *network) dearer(r *route) bool {
 	return !up || 3*sum > 4*t.tree.vertices[r.key.Source].cost
 }
 
-// doubtfulCost is from which cost on a link may be gone already. One whose beacon is
-// overdue costs as much.
+// doubtfulCost is from which cost on a link may be gone already.
 const doubtfulCost = 2 * CostOne
 
 // doubtful reports whether a route's way up is to be left at once (H6): a link of it is

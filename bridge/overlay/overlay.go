@@ -132,6 +132,7 @@ func New(cfg Config) (*Broker, error) {
 			topology: newTopology(),
 			routes:   map[Key]*route{},
 			fetches:  map[Key][]*fetch{},
+			trails:   map[BrokerID]*trail{},
 			dead:     map[Key]Instant{},
 			passed:   map[Key]passed{},
 			frames:   map[BrokerID][]Message{},
@@ -358,6 +359,7 @@ func (b *Broker) passTime() {
 	}
 	if b.networked {
 		b.network.passLeases()
+		b.network.passTrails()
 		b.source.forgetKeys()
 		b.edge.passRosters()
 		b.registry.pass()

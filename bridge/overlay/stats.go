@@ -20,6 +20,7 @@ type Stats struct {
 	Fetches       uint64 // begun here
 	Renewals      uint64
 	Improved      uint64 // subscribes along a better path, of keys whose way up was dear or doubtful
+	Salvaged      uint64 // items that were sent on by another path, since their link was overdue
 	Resent        uint64 // notifications and gaps that this source broker sent again
 	Declared      uint64 // gaps that came from others
 	Orphaned      uint64 // keys here that lost their way up

@@ -13,6 +13,10 @@ func (d *Decoder) check(m overlay.Message) {
 		for i := range m.Items {
 			d.checkItem(&m.Items[i])
 		}
+	case *overlay.RoutedMessage:
+		if s, is := m.Body.(*overlay.Salvaged); is {
+			d.checkItem(&s.Item)
+		}
 	}
 }
 

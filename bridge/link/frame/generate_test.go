@@ -47,18 +47,24 @@ func (g *generator) mend(m overlay.Message) {
 			*r = new(overlay.Reading)
 		}
 	}
+	item := func(it *overlay.Item) {
+		it.Kind = overlay.ItemKind(1 + g.pick(3, "kind"))
+		it.To = max(it.From, it.To)
+		if it.Kind == overlay.ItemNotification {
+			it.To = it.From
+			reading(&it.Reading)
+		}
+	}
 	switch m := m.(type) {
 	case *overlay.NotifyMessage:
 		reading(&m.Reading)
 	case *overlay.ReplayMessage:
 		for i := range m.Items {
-			item := &m.Items[i]
-			item.Kind = overlay.ItemKind(1 + g.pick(3, "kind"))
-			item.To = max(item.From, item.To)
-			if item.Kind == overlay.ItemNotification {
-				item.To = item.From
-				reading(&item.Reading)
-			}
+			item(&m.Items[i])
+		}
+	case *overlay.RoutedMessage:
+		if s, is := m.Body.(*overlay.Salvaged); is {
+			item(&s.Item)
 		}
 	}
 }

@@ -69,6 +69,7 @@ var (
 		reflect.TypeFor[overlay.TaskProgress](),
 		reflect.TypeFor[overlay.Recall](),
 		reflect.TypeFor[overlay.Recalled](),
+		reflect.TypeFor[overlay.Salvaged](),
 	}
 )
 

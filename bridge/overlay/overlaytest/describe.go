@@ -256,6 +256,8 @@ func Describe(m overlay.Message) string {
 				text += fmt.Sprintf(" %s up=%v gone=%d", a.Robot, a.Up, a.Gone)
 			}
 			return text
+		case *overlay.Salvaged:
+			return fmt.Sprintf("salvaged to %s: %s %d…%d", m.To, describeKey(body.Key), body.Item.From, body.Item.To)
 		case *overlay.Told:
 			text := fmt.Sprintf("told to %s of %s under %d: whole=%v %v awaited %v away %v", m.To, body.Client, body.Attachment, body.Whole, body.Seen, body.Awaited, body.Away)
 			for _, h := range body.States {

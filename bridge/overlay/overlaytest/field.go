@@ -46,12 +46,13 @@ type Wandered struct {
 	Stretch       float64 // cost of routes in use against the best paths, on average
 	SteadyStretch float64 // of those whose best path has been the same for two periods
 	Control       uint64  // bytes of all but readings, with beacons
-	Beacons       uint64  // bytes of them
+	Beacons       uint64  // bytes of them and of keepalives
 	Data          uint64  // bytes of readings on all links
 	Flooding      uint64  // bytes that flooding every reading spends
 	LinkStates    uint64  // messages
 	Renewals      uint64
 	Improved      uint64
+	Salvaged      uint64
 }
 
 const (
@@ -340,11 +341,11 @@ func (f *field) frameSent(w *way) {
 func (f *field) weigh(w *way) {
 	var control []overlay.Message
 	for _, m := range w.queue[len(w.queue)-1].messages {
-		switch m := m.(type) {
-		case *overlay.NotifyMessage:
+		switch replay, is := m.(*overlay.ReplayMessage); {
+		case is:
+			f.result.Data += uint64(f.Reading * len(replay.Items))
+		case carriesReadings(m):
 			f.result.Data += uint64(f.Reading)
-		case *overlay.ReplayMessage:
-			f.result.Data += uint64(f.Reading * len(m.Items))
 		default:
 			control = append(control, m)
 		}
@@ -470,6 +471,7 @@ func (f *field) measure() {
 	st := f.stats()
 	r := &f.result
 	r.Gaps, r.Renewals, r.Improved, r.LinkStates = f.marks["gaps"], st.Renewals, st.Improved, st.Messages.LinkState
+	r.Salvaged = st.Salvaged
 	r.Degree = f.pairs[1] / f.pairs[0] * float64(f.Brokers-1)
 	r.Reach = f.pairs[2] / f.pairs[0]
 	for _, life := range f.lives {

@@ -12,6 +12,10 @@ import (
 // changeCost gives a link another cost: few values, so that paths are often alike.
 func (s *schedule) changeCost(l link) {
 	s.marks["costs changed"]++
+	if s.overdue && s.choice.Intn(2) == 0 {
+		s.cost(l, overlay.MaxCost)
+		return
+	}
 	s.cost(l, []overlay.Cost{4, 5, 6, 8, 12, 16}[s.choice.Intn(6)])
 }
 
@@ -42,6 +46,7 @@ func (s *schedule) onBestPaths() {
 		return
 	}
 	s.marks["improved"] += int(s.stats().Improved)
+	s.marks["salvaged"] += int(s.stats().Salvaged)
 	for _, p := range s.clients {
 		for _, word := range sortedKeys(p.nums) {
 			k := p.key(word)

@@ -585,7 +585,7 @@ func ofRegistry(m overlay.Message) bool {
 		return false
 	}
 	switch r.Body.(type) {
-	case *overlay.Watch, *overlay.Robots, *overlay.Told, *overlay.Recall, *overlay.Recalled:
+	case *overlay.Watch, *overlay.Robots, *overlay.Told, *overlay.Recall, *overlay.Recalled, *overlay.Salvaged:
 		return false
 	}
 	return true
@@ -658,6 +658,14 @@ func clone(messages []overlay.Message) []overlay.Message {
 				again.Items[i].Reading = own(again.Items[i].Reading)
 			}
 			all = append(all, &again)
+		case *overlay.RoutedMessage:
+			again := *m
+			if s, is := m.Body.(*overlay.Salvaged); is {
+				body := *s
+				body.Item.Reading = own(s.Item.Reading)
+				again.Body = &body
+			}
+			all = append(all, &again)
 		default:
 			all = append(all, m)
 		}
@@ -666,9 +674,12 @@ func clone(messages []overlay.Message) []overlay.Message {
 }
 
 func carriesReadings(m overlay.Message) bool {
-	switch m.(type) {
+	switch m := m.(type) {
 	case *overlay.NotifyMessage, *overlay.ReplayMessage:
 		return true
+	case *overlay.RoutedMessage:
+		_, is := m.Body.(*overlay.Salvaged)
+		return is
 	}
 	return false
 }

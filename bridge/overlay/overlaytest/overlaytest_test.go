@@ -54,6 +54,7 @@ var kinds = []struct {
 	{"blackout, every", Config{Kind: Blackout, Every: true}, []string{"blackouts", "out of reach"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
+	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},
 }
 
 // known is how many schedules of each kind a run has at least; up to there
@@ -193,6 +194,9 @@ func failed(seed uint64, cfg Config, err error) string {
 	if cfg.Every {
 		every = "CALLBOARD_EVERY=1 "
 	}
+	if cfg.Overdue {
+		every += "CALLBOARD_OVERDUE=1 "
+	}
 	return fmt.Sprintf("seed %d: %v\n(%sCALLBOARD_KIND=%d CALLBOARD_SEED=%d go test -run TestSeed shows its steps)", seed, err, every, cfg.Kind, seed)
 }
 
@@ -293,7 +297,7 @@ func TestSeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	kind, _ := strconv.Atoi(os.Getenv("CALLBOARD_KIND"))
-	if _, err := Run(Seed(seed), Config{Kind: Kind(kind), Every: os.Getenv("CALLBOARD_EVERY") != "", Log: t.Logf}); err != nil {
+	if _, err := Run(Seed(seed), Config{Kind: Kind(kind), Every: os.Getenv("CALLBOARD_EVERY") != "", Overdue: os.Getenv("CALLBOARD_OVERDUE") != "", Log: t.Logf}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -15,6 +15,7 @@ func added(a, b overlay.Stats) overlay.Stats {
 	b.Unclear += a.Unclear
 	b.Renewals += a.Renewals
 	b.Improved += a.Improved
+	b.Salvaged += a.Salvaged
 	b.Expired += a.Expired
 	b.Fetches += a.Fetches
 	b.Orphaned += a.Orphaned

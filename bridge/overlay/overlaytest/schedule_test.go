@@ -32,6 +32,8 @@ type Config struct {
 	Every bool                 // each broker has the registry
 	Log   func(string, ...any) // every step; nil: none
 
+	Overdue bool // of Mobile: links are overdue at times, so that what was sent over them is salvaged
+
 	Once bool // it runs once: its trace is not hashed
 
 	// Warm holds each broker that starts again against one that has followed
@@ -58,6 +60,7 @@ type schedule struct {
 	limited bool
 	faults  bool
 	mobile  bool // links have costs
+	overdue bool // and are overdue at times
 	alone   bool // and no other faults come
 	doubles []double
 	dark    outage
@@ -132,7 +135,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 			add(linkOf(choice.Intn(n), choice.Intn(n)))
 		}
 	}
-	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, flaps: cfg.Kind == Flapping, mobile: cfg.Kind == Mobile, faults: kind != NoFaults}
+	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, flaps: cfg.Kind == Flapping, mobile: cfg.Kind == Mobile, overdue: cfg.Overdue, faults: kind != NoFaults}
 	oc := overlay.Config{Mode: overlay.ModeOne, Inbox: overlay.Limits{Keep: 100_000 * overlay.Second}}
 	if cfg.Every || s.mobile {
 		oc.Mode = overlay.ModeEvery

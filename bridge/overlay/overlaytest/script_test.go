@@ -439,8 +439,10 @@ func (s *script) say(w *way) {
 	for _, m := range w.next().messages {
 		switch m.(type) {
 		case *overlay.LinkState, *overlay.RoutedMessage, *overlay.EventMessage:
-		default:
-			fmt.Fprintf(&s.out, "%s → %s: %s\n", brokerName(w.from), brokerName(w.to), Describe(m))
+			if !carriesReadings(m) {
+				continue
+			}
 		}
+		fmt.Fprintf(&s.out, "%s → %s: %s\n", brokerName(w.from), brokerName(w.to), Describe(m))
 	}
 }

@@ -65,6 +65,9 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 	if v.Float("rate") <= 0 || v.Float("degree") < 0 || v.Duration("life") < 0 || v.Duration("heartbeat") < 0 || v.Duration("delay") <= 0 {
 		return fmt.Errorf("--rate, --degree, --life, --heartbeat and --delay have to be more than 0")
 	}
+	if h := v.Duration("heartbeat"); h > 0 && h < 10*time.Millisecond {
+		return fmt.Errorf("--heartbeat is %v, expected at least 10ms", h)
+	}
 	cases := adhocCases(v)
 	for _, c := range cases {
 		if err := ctx.Err(); err != nil {
@@ -98,7 +101,7 @@ func adhocCases(v Values) (all []overlaytest.Field) {
 		for _, d := range degrees {
 			for _, l := range lives {
 				period := cmp.Or(v.Duration("heartbeat"), min(max(l/25, 200*time.Millisecond), time.Second))
-				all = append(all, overlaytest.Field{Brokers: n, Degree: d, Life: micros(l), Period: micros(max(period, 10*time.Millisecond))})
+				all = append(all, overlaytest.Field{Brokers: n, Degree: d, Life: micros(l), Period: micros(period)})
 			}
 		}
 	}
@@ -137,11 +140,12 @@ func reportAdhoc(name string, r *overlaytest.Wandered, report func(Result)) {
 		Result{Metric: "stretch", Value: r.Stretch, Unit: "ratio"},
 		Result{Metric: "stretch, steady", Value: r.SteadyStretch, Unit: "ratio"},
 		Result{Metric: "control", Value: float64(r.Control) / r.Seconds, Unit: "B/s"},
-		Result{Metric: "of them beacons", Value: float64(r.Beacons) / r.Seconds, Unit: "B/s"},
+		Result{Metric: "of them beacons and keepalives", Value: float64(r.Beacons) / r.Seconds, Unit: "B/s"},
 		Result{Metric: "readings", Value: float64(r.Data) / r.Seconds, Unit: "B/s"},
 		Result{Metric: "flooding", Value: float64(r.Flooding) / r.Seconds, Unit: "B/s"},
 		Result{Metric: "control against flooding", Value: float64(r.Control) / float64(max(r.Flooding, 1)), Unit: "ratio"},
 		Result{Metric: "keys that moved to a better path", Value: float64(r.Improved), Unit: "1"},
+		Result{Metric: "notifications that went round a link", Value: float64(r.Salvaged), Unit: "1"},
 		Result{Metric: "renewals", Value: float64(r.Renewals), Unit: "1"},
 	)
 	for _, one := range rest {

@@ -18,7 +18,7 @@ func TestAdhoc(t *testing.T) {
 			t.Errorf("%s is %v", metric, got[metric])
 		}
 	}
-	for name, wrong := range map[string]any{"brokers": 1, "wants": 0, "rate": 0.0, "delay": time.Duration(0), "degree": -1.0} {
+	for name, wrong := range map[string]any{"brokers": 1, "wants": 0, "rate": 0.0, "delay": time.Duration(0), "degree": -1.0, "heartbeat": time.Millisecond} {
 		bad := Values{}
 		for k, value := range v {
 			bad[k] = value
