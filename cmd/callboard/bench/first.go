@@ -28,8 +28,9 @@ func first() Workload {
 brings. Three robots of three kinds (a laser, a sonar, a position) hang on three
 brokers of their own, in a row with a fourth: processes of their own (callboard
 serve), links over TCP, programs on WebSockets. To the fourth n programs for each
-robot attach, subscribe at the same time, and leave when their first notification
-has come; and again; for n from 1 on.
+robot attach, subscribe, and leave when all have had their first notification; and
+again; for n from 1 on. They subscribe in turn, and then all at once: that is as
+long as the machine takes for all of them.
 
 It does so with the registry at one broker, at the other end of the row, and at
 every broker. The robots give readings so often that hardly any time is waiting
@@ -91,23 +92,22 @@ func firstIn(ctx context.Context, v Values, every bool, command func(config stri
 	if err := awaitRobots(ctx, n); err != nil {
 		return err
 	}
-	for each := range v.Int("most") {
-		programs := sources * (each + 1)
-		var took []time.Duration
-		for len(took) < v.Int("samples") {
-			some, err := subscribeTogether(ctx, n, programs)
-			if err != nil {
-				return err
+	for _, how := range []string{"in turn", "at once"} {
+		for each := range v.Int("most") {
+			programs := sources * (each + 1)
+			var took []time.Duration
+			for len(took) < v.Int("samples") {
+				some, err := subscribeAll(ctx, n, programs, how == "at once")
+				if err != nil {
+					return err
+				}
+				took = append(took, some...)
 			}
-			took = append(took, some...)
-		}
-		slices.Sort(took)
-		name := fmt.Sprintf("%s, %d programs", where, programs)
-		for _, q := range []struct {
-			name string
-			q    float64
-		}{{"p50", 0.5}, {"p99", 0.99}} {
-			report(Result{Case: name, Metric: "subscribe to first event, " + q.name, Value: quantile(took, q.q).Seconds() * 1e3, Unit: "ms"})
+			slices.Sort(took)
+			name := fmt.Sprintf("%s, %d programs %s", where, programs, how)
+			for _, percent := range []float64{50, 99} {
+				report(Result{Case: name, Metric: fmt.Sprint("subscribe to first event, p", percent), Value: quantile(took, percent/100).Seconds() * 1e3, Unit: "ms"})
+			}
 		}
 	}
 	return nil
@@ -117,13 +117,13 @@ func firstIn(ctx context.Context, v Values, every bool, command func(config stri
 func awaitRobots(ctx context.Context, n *network.Network) error {
 	within, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	_, err := subscribeTogether(within, n, sources)
+	_, err := subscribeAll(within, n, sources, true)
 	return err
 }
 
-// subscribeTogether has programs attach to the fourth broker and subscribe at the
-// same time. It returns how long each took to its first event.
-func subscribeTogether(ctx context.Context, n *network.Network, programs int) ([]time.Duration, error) {
+// subscribeAll has programs attach to the fourth broker and subscribe, at once or in turn.
+// It returns how long each took to its first event.
+func subscribeAll(ctx context.Context, n *network.Network, programs int, atOnce bool) ([]time.Duration, error) {
 	all := make([]*newcomer, programs)
 	took, failed := make([]time.Duration, programs), make([]error, programs)
 	var attaching sync.WaitGroup
@@ -131,14 +131,18 @@ func subscribeTogether(ctx context.Context, n *network.Network, programs int) ([
 		attaching.Go(func() { all[i], failed[i] = newNewcomer(ctx, n.URLs()[sources], i%sources) })
 	}
 	attaching.Wait()
+	attached := errors.Join(failed...) == nil
 	var measuring sync.WaitGroup
 	for i, p := range all {
 		if p == nil {
 			continue
 		}
 		defer p.Close()
-		if errors.Join(failed...) == nil {
+		if attached {
 			measuring.Go(func() { took[i], failed[i] = p.subscribe(ctx) })
+		}
+		if !atOnce {
+			measuring.Wait()
 		}
 	}
 	measuring.Wait()

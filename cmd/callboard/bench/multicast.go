@@ -30,9 +30,10 @@ included. A loss, a double, or disorder of Callboard's is an error. Parts:
   saturated    as fast as the processors allow, on a loopback
 
 The last three have a broker's links beside plain UDP multicast, a TCP connection to
-each member, and NORM. Callboard's message is a reading in a sealed notification, the
-others' is bare. They take Linux and root (or unshare --map-root-user), NORM also g++
-and libnorm-dev; what cannot be run is left out. All parts take some ten minutes.`,
+each member, and NORM. Callboard's message is a reading in a notification, with a frame
+for each member; the others' is bare. So "stream" is its multicast alone, sealed, with bare
+messages. They take Linux and root (or unshare --map-root-user), NORM also g++
+and libnorm-dev; what cannot be run is left out. All parts take some 15 minutes.`,
 		Examples: []string{
 			"callboard bench multicast",
 			"callboard bench multicast --only saturated",

@@ -60,8 +60,8 @@ func TestFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, where := range []string{"one", "every"} {
-		for _, programs := range []int{3, 6} {
-			between(t, got, fmt.Sprintf("registry at %s broker, %d programs: subscribe to first event, p50 ms", where, programs), 0.01, 5000)
+		for _, programs := range []string{"3 programs in turn", "6 programs at once"} {
+			between(t, got, fmt.Sprintf("registry at %s broker, %s: subscribe to first event, p50 ms", where, programs), 0.01, 5000)
 		}
 	}
 }

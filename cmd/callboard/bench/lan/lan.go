@@ -19,6 +19,7 @@ type System string
 // The systems that are compared.
 const (
 	Callboard System = "Callboard" // a broker's links on a segment; a message is a reading
+	Stream    System = "stream"    // their multicast alone; a message is a series, as bare as the others'
 	UDP       System = "UDP"       // plain multicast, which repairs nothing
 	TCP       System = "TCP"       // a connection to each member
 	NORM      System = "NORM"      // RFC 5740, by libnorm; see BuildNORM
@@ -27,7 +28,7 @@ const (
 // Load is a stream, and the network that it crosses.
 type Load struct {
 	Members  int
-	Bytes    int // of a message, 16 to 60,000
+	Bytes    int // of a message, up to 60,000; at least 24, and 10 more for each member
 	Messages int
 	// Rate is in messages/s. With 0 they go as fast as they can, and all peers share a
 	// loopback in place of the emulator.

@@ -16,6 +16,10 @@ import (
 // senderID is the highest, so that members dial.
 const senderID = "sender"
 
+// maxWaiting is how many bytes a sender lets wait. Nothing else holds it up; in a broker the
+// clients' windows do.
+const maxWaiting = 1 << 20
+
 func memberID(number int) overlay.BrokerID { return overlay.BrokerID(fmt.Sprint("member", number)) }
 
 // openLinks runs a broker's links on a segment, without the broker.
@@ -44,8 +48,7 @@ func (p *peer) openLinks() sendFunc {
 // notifier returns what sends a message to all neighbours, as a reading that a client
 // behind each of them wants.
 func notifier(links *link.Links) sendFunc {
-	// Links never hold a sender up; in a broker the clients' windows do.
-	const lookEvery, maxWaiting = 64 << 10, 1 << 20 // bytes
+	const lookEvery = 64 << 10 // bytes
 	var frame overlay.Frame
 	for _, s := range links.Status() {
 		frame.To = append(frame.To, overlay.Link{Neighbour: s.Neighbour.ID, Session: s.Session})

@@ -67,7 +67,7 @@ func PeerIfAsked() {
 	p.deliveries = make([]byte, 0, p.messages*deliverySize)
 	begin := make(chan struct{})
 	go func() {
-		send := map[System]func() sendFunc{Callboard: p.openLinks, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
+		send := map[System]func() sendFunc{Callboard: p.openLinks, Stream: p.openStream, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
 		fmt.Println("ready")
 		<-begin
 		p.sendAll(send)
@@ -118,6 +118,11 @@ func (p *peer) deliver(message []byte) {
 	if len(message) != p.bytes {
 		check(fmt.Errorf("a message of %d bytes; expected %d", len(message), p.bytes))
 	}
+	p.note(message)
+}
+
+// note notes it by its head.
+func (p *peer) note(message []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.deliveries = binary.NativeEndian.AppendUint64(append(p.deliveries, message[:headSize]...), uint64(time.Now().UnixNano()))
@@ -152,15 +157,19 @@ func (p *peer) openUDP() sendFunc {
 	return nil
 }
 
+func (p *peer) dialSender() (conn net.Conn) {
+	until(10*time.Millisecond, func() bool {
+		conn, _ = net.Dial("tcp", p.senderAddress()) // it may not listen yet
+		return conn != nil
+	})
+	return conn
+}
+
 // openTCP writes each message to one member after the other.
 func (p *peer) openTCP() sendFunc {
 	const buffer = 64 << 10
 	if p.number > 0 {
-		var conn net.Conn
-		until(10*time.Millisecond, func() bool {
-			conn, _ = net.Dial("tcp", p.senderAddress()) // the sender may not listen yet
-			return conn != nil
-		})
+		conn := p.dialSender()
 		go func() {
 			in, message := bufio.NewReaderSize(conn, buffer), make([]byte, p.bytes)
 			for range p.messages {
