@@ -40,7 +40,7 @@ func (b *edge) mendWays() {
 
 // mayBeStuck is for how many notifications a key asks again when it leaves a doubtful way.
 // To ask for all would have a long replay that is under way sent again with each move.
-const mayBeStuck = 8
+const mayBeStuck = 64
 
 // mendWay renews a key that has lost its way up, if there is a path: once a period (B1), or
 // as soon as there is another to try. A doubtful way it leaves (H6).
