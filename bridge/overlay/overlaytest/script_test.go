@@ -46,6 +46,7 @@ type script struct {
 //	settle                                        all that is under way happens; tells it
 //	step n                                        only so many frames
 //	tick                                          time goes on, and what that has brokers send is on its way
+//	wait 100                                      so many ms pass, in which nothing happens
 //	period                                        time goes on, all that follows happens
 //	carry b1 b2 n                                 n frames of that link, whatever waits on others
 //	cut b1 b2 | heal b1 b2 | registry up|down
@@ -211,6 +212,8 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		s.seeAll()
 	case "tick":
 		s.tick()
+	case "wait":
+		s.now += overlay.Instant(number(1)) * second / 1000
 	case "period":
 		s.tick()
 		s.settle(1 << 30)
