@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -299,7 +300,7 @@ func (l *Links) admit(ctx context.Context, place *listener.Conn) {
 	raw.Close()
 	if ctx.Err() == nil {
 		told := l.log.Warn
-		if r := new(refusal); l.cfg.Moving && errors.As(err, &r) {
+		if r := new(refusal); l.cfg.Moving && (errors.As(err, &r) || errors.Is(err, io.EOF)) { // a move has cut it short
 			told = l.log.Info
 		}
 		told("link refused", "remote", raw.RemoteAddr().String(), "error", err)
