@@ -30,8 +30,8 @@ func (t *trail) trim(before Instant) {
 	}
 }
 
-// trailsBegin is when the oldest was sent that trails hold: a third of a period ago. A link
-// that is gone is overdue sooner.
+// trailsBegin returns how far back trails reach: a third of a period. A link that is gone is
+// overdue sooner.
 func (b *network) trailsBegin() Instant { return b.now - Instant(b.cfg.Heartbeat)/3 }
 
 // followFrames keeps what this step sends over links that have a cost, and salvages the

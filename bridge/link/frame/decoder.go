@@ -22,6 +22,7 @@ type Decoder struct {
 	texts  names[string]
 	epochs names[overlay.Epoch]
 	keys   names[overlay.Key]
+	states states
 	plain  [2]string // the last names that were written out: a shared reading has two
 
 	// of the present frame
@@ -37,6 +38,7 @@ type Decoder struct {
 func NewDecoder() *Decoder {
 	return &Decoder{
 		texts: names[string]{limit: MaxNames}, epochs: names[overlay.Epoch]{limit: MaxNames}, keys: names[overlay.Key]{limit: MaxNames},
+		states: states{},
 	}
 }
 
@@ -57,11 +59,14 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	for i := range all {
 		if n := d.notify(len(all) - i); n != nil {
 			all[i] = n
+		} else if s := d.costs(); s != nil {
+			all[i] = s
 		} else {
 			messages.decode(d, reflect.ValueOf(&all[i]).Elem())
 		}
 		if d.err == nil {
 			d.check(all[i])
+			d.states.keep(all[i])
 		}
 		if d.err != nil {
 			err := fmt.Errorf("frame of %d bytes: message %d: %w", len(data), i, d.err)

@@ -18,6 +18,7 @@ type Encoder struct {
 	texts  *numbers[string]
 	epochs *numbers[overlay.Epoch]
 	keys   *numbers[overlay.Key]
+	states states
 
 	// of the present frame
 	b        []byte
@@ -33,6 +34,7 @@ func NewEncoder() *Encoder {
 		texts:    newNumbers[string](MaxNames),
 		keys:     newNumbers[overlay.Key](MaxNames),
 		epochs:   newNumbers[overlay.Epoch](MaxNames),
+		states:   states{},
 		readings: map[*overlay.Reading]int{},
 	}
 }
@@ -52,9 +54,10 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 	for i := range all {
 		if n, is := all[i].(*overlay.NotifyMessage); is && n != nil {
 			e.notify(n)
-		} else {
+		} else if !e.costs(all[i]) {
 			messages.encode(e, reflect.ValueOf(&all[i]).Elem())
 		}
+		e.states.keep(all[i])
 	}
 	b, e.b = e.b, nil
 	if e.err != nil {
