@@ -32,7 +32,7 @@ oracle, which knows all links at any time. Figures:
 
 In the end all robots meet. A loss, a double, or disorder is an error; what nobody
 could reach for longer than it is kept is declared as a gap. The cases of 100 brokers
-with links of 3 s take many minutes each, the others seconds.`,
+take longest: with links of 3 s, minutes each.`,
 		Examples: []string{
 			"callboard bench adhoc",
 			"callboard bench adhoc --brokers 100 --degree 8 --life 10 --json",

@@ -29,8 +29,8 @@ brings. Three robots of three kinds (a laser, a sonar, a position) hang on three
 brokers of their own, in a row with a fourth: processes of their own (callboard
 serve), links over TCP, programs on WebSockets. To the fourth n programs for each
 robot attach, subscribe, and leave when all have had their first notification; and
-again; for n from 1 on. They subscribe in turn, and in a second table all at once,
-so that each waits for the others' work, too.
+again; for n from 1 on. They subscribe in turn; in further cases all at once, so
+that each waits for the others' work, too.
 
 It does so with the registry at one broker, at the other end of the row, and at
 every broker. The robots give readings so often that hardly any time is waiting
