@@ -1,7 +1,6 @@
 package push
 
 import (
-	"errors"
 	"sync"
 	"time"
 )
@@ -36,8 +35,6 @@ type slot struct {
 
 // unknown is how much of a frame is written when the kernel does not tell.
 const unknown = -1
-
-var errUnknown = errors.New("push: the kernel does not tell what it has written")
 
 // add takes a notification: if the connection is free for it, until flush, else
 // its writer has it.
@@ -150,7 +147,7 @@ func (b *burst) close() {
 // burstWritten goes on with a connection after a burst.
 func (s *session) burstWritten(slot *slot, now time.Time) {
 	if slot.n == unknown { // to write on would tear a frame
-		s.broken(errUnknown)
+		s.cut("lost")
 	}
 	length := slot.buf.length()
 	var rest []byte

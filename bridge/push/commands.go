@@ -59,5 +59,5 @@ func (l *lanes) run(ctx context.Context, lane string) {
 	}
 }
 
-// wait waits for all jobs; none may be added any more.
+// wait waits for all jobs; only a job may add another now.
 func (l *lanes) wait() { l.running.Wait() }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/player/deadline"
 	"callboard/player/listener"
 	"callboard/subscribe/protocol"
 
@@ -23,6 +24,7 @@ import (
 const (
 	closeTimeout  = 2 * time.Second // for what waits, and the close frame, to be written
 	lingerTimeout = time.Second     // for the client to answer a close frame
+	lastCommands  = time.Second / 2 // for the commands of a client that has gone
 	silentPings   = 3               // a client that is silent for so many is gone
 )
 
@@ -162,8 +164,10 @@ func (s *session) end() {
 	<-s.outbox.done
 	s.pings.Stop()
 	s.owed.stop()
-	s.cancel()
+	late := deadline.AfterFunc(lastCommands, s.cancel)
 	s.lanes.wait()
+	late.Stop()
+	s.cancel()
 	s.speaker.End()
 	if s.raw.wide.Load() {
 		s.server.wide.Add(-1)

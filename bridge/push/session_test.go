@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -292,6 +293,52 @@ func TestClientsWithoutIDAreAcknowledgedWhenWritten(t *testing.T) {
 	if call := s.broker.expect(t, "ack 2"); call != "ack 2 b1 40" {
 		t.Errorf("the broker was told %q for a client with an id", call)
 	}
+}
+
+// A client's last command has its time though the client does not wait for the answer,
+// and no more.
+func TestLastCommand(t *testing.T) {
+	s := start(t, Config{})
+	began := time.Now()
+	s.broker.command = func(ctx context.Context, _ protocol.Command) (any, error) {
+		<-ctx.Done()
+		if had := time.Since(began); had < lastCommands {
+			t.Errorf("the command was given up after %v, expected %v", had, lastCommands)
+		}
+		s.broker.note("given up")
+		return nil, ctx.Err()
+	}
+	c := s.greeted(t)
+	c.send(`{"op":"command","id":"r","robot":"r0","name":"stop"}`)
+	c.Close()
+	s.broker.expect(t, "given up")
+	s.broker.expect(t, "disconnect 1")
+}
+
+// What a client has sent is read, though a write to it has failed before.
+func TestLastWords(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("other systems may drop what has arrived when a connection is reset")
+	}
+	s := start(t, Config{})
+	greeting, busy := make(chan *outbox), make(chan struct{})
+	s.broker.hello = func(out attach.Outbox, _ protocol.Hello) error {
+		greeting <- out.(*outbox)
+		<-busy
+		return nil
+	}
+	c := s.dial(t, nil, nil)
+	c.send(`{"op":"hello"}`)
+	out := <-greeting
+	c.send(`{"op":"ack","source":"b1","num":7}`)
+	_ = c.NetConn().(*net.TCPConn).SetLinger(0)
+	c.Close()
+	for out.ping(nil) { // until a write fails
+		runtime.Gosched()
+	}
+	close(busy)
+	s.broker.expect(t, "ack 1 b1 7")
+	s.broker.expect(t, "disconnect 1")
 }
 
 // Commands to one robot keep their order; one that hangs holds up no other.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/player/deadline"
 	"callboard/subscribe/protocol"
 )
 
@@ -186,12 +187,18 @@ func (s *session) write() {
 	}
 }
 
-// broken ends a session whose socket cannot be written to.
+// broken ends a session whose socket cannot be written to. What a client has sent
+// before it went is still read: the last command may be the one that stops its robot.
 func (s *session) broken(err error) {
-	reason := "lost"
 	if errors.Is(err, errStalled) {
-		reason = "stalled"
+		s.cut("stalled")
+		return
 	}
+	deadline.AfterFunc(lingerTimeout, func() { s.cut("lost") })
+}
+
+// cut ends at once whatever a session reads, writes or waits for.
+func (s *session) cut(reason string) {
 	s.outbox.finish(ending{reason: reason})
 	s.raw.Close()
 	s.cancel()

@@ -1,11 +1,13 @@
 package client_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,6 +55,47 @@ func expectEvents(t *testing.T, r *running, want ...string) {
 	if diff := cmp.Diff(want, r.events.all()); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
+}
+
+// deaf is a connection whose writes fail from some time on, as when its peer has gone.
+type deaf struct {
+	net.Conn
+	gone *atomic.Bool
+}
+
+func (d deaf) Write(b []byte) (int, error) {
+	if d.gone.Load() {
+		return 0, io.ErrClosedPipe
+	}
+	return d.Conn.Write(b)
+}
+
+// The last readings of a server count, though a write to it has failed before they were read.
+func TestLastReadings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var f *fake
+		var gone atomic.Bool
+		dial := pipes(func(conn net.Conn) {
+			defer conn.Close()
+			f = newFake(t, conn, laser0)
+			f.serve()
+		})
+		r := start(t, client.Config{Mode: player.Pull, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := dial(ctx, address)
+			return deaf{conn, &gone}, err
+		}})
+		synctest.Wait()
+		gone.Store(true)
+		for round := range 3 { // each has the next asked for
+			f.data(laser0, iface.DataLaserScan, float64(round), laserScan(1))
+			f.synch()
+			synctest.Wait()
+		}
+		f.conn.Close()
+		expectEvents(t, r, "up laser:0",
+			"DATA 1 of laser:0 at 0", "round", "DATA 1 of laser:0 at 1", "round", "DATA 1 of laser:0 at 2", "round", "down")
+		r.stop(t)
+	})
 }
 
 func TestPullSession(t *testing.T) {

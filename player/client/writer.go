@@ -1,7 +1,9 @@
 package client
 
 import (
+	"errors"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -38,6 +40,9 @@ func newWriter(conn net.Conn, timeout time.Duration) *writer {
 func (w *writer) send(b []byte, own bool, written chan error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if own && w.err != nil {
+		return nil // the session ends when it has read what has arrived
+	}
 	if err := w.capacity(len(b), own); err != nil {
 		return err
 	}
@@ -81,8 +86,7 @@ func (w *writer) signal() {
 	}
 }
 
-// run writes until finish or an error, which closes the connection: the
-// session's reader then fails, too.
+// run writes until finish or an error.
 func (w *writer) run() {
 	defer close(w.done)
 	var buf []byte
@@ -115,7 +119,8 @@ func (w *writer) run() {
 	}
 }
 
-// fail refuses what waits and what is yet to come.
+// fail refuses what waits and what is yet to come. A server that does not read is cut
+// off. Of one that has gone the session still reads the last readings.
 func (w *writer) fail(err error) {
 	w.mu.Lock()
 	w.err = err
@@ -125,7 +130,9 @@ func (w *writer) fail(err error) {
 	for _, c := range waiters {
 		c <- err
 	}
-	_ = w.conn.Close()
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		_ = w.conn.Close()
+	}
 }
 
 // finish lets run write what waits, for at most d, and end.

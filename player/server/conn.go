@@ -48,6 +48,7 @@ type conn struct {
 	flushed  time.Time  // when flush wrote readings
 	pacing   bool       // the pacer will call signal
 	over     bool       // nothing more is written
+	gone     bool       // over, but what has arrived is still read
 }
 
 func newConn(s *Server, nc *listener.Conn) *conn {
@@ -95,12 +96,18 @@ func (c *conn) serve() {
 // abort ends the connection from another goroutine.
 func (c *conn) abort() {
 	c.mu.Lock()
+	c.gone = false
+	c.stopWriting()
+	c.mu.Unlock()
+	c.nc.Close()
+}
+
+// stopWriting has nothing more written, and wakes who waits. c.mu is held.
+func (c *conn) stopWriting() {
 	c.over = true
 	c.measure()
 	c.wake.Broadcast()
 	c.capacity.Broadcast()
-	c.mu.Unlock()
-	c.nc.Close()
 }
 
 // finish lets go of everything once both goroutines have ended.
@@ -232,5 +239,5 @@ func (c *conn) waitRoom() bool {
 	for !c.over && (len(c.pending) >= maxPending || c.q.waitingReplies() >= maxReplies || c.q.replyBytes >= maxReplyBytes) {
 		c.capacity.Wait()
 	}
-	return !c.over
+	return !c.over || c.gone
 }

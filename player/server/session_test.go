@@ -88,6 +88,29 @@ func Test1HalfClosedClientGetsItsAnswers(t *testing.T) {
 	})
 }
 
+// Kinder: the last command of a client counts, though a write to it has failed before
+// the command was read.
+func Test1LastCommandOfAClientThatHasGone(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, r *rig) {
+		c := r.client()
+		c.open(position)
+		busy := make(chan struct{})
+		r.driver.answer = func(*server.Call) { <-busy }
+		c.send(position, player.Command, setVel, &iface.Position2DCmdVel{})
+		synctest.Wait()
+		c.send(self, player.Request, player.PlayerDevlist, nil)
+		c.send(position, player.Command, setVel, &iface.Position2DCmdVel{})
+		c.nc.Close()
+		r.driver.at(1)
+		synctest.Wait()
+		close(busy)
+		synctest.Wait()
+		if got, want := r.driver.noted(), "open position2d:0, CMD 1 of position2d:0, CMD 1 of position2d:0, close position2d:0"; got != want {
+			t.Errorf("driver saw %q, expected %q", got, want)
+		}
+	})
+}
+
 func Test2RepliesOfTheServerEchoTheSequenceNumberDevicesGive0(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, r *rig) {
 		c := r.client()

@@ -15,6 +15,9 @@ import (
 // readings fits: ACK, readings and SYNCH leave together.
 const chunk = 64 << 10
 
+// lastWords is how long a client is read from after a write to it has failed.
+const lastWords = time.Second
+
 var chunks = sync.Pool{New: func() any {
 	b := make([]byte, 0, chunk)
 	return &b
@@ -74,13 +77,20 @@ func (c *conn) take(rest []byte, batch []*message) ([]byte, []*message) {
 	return nil, nil
 }
 
-// failed ends the connection after a write that failed.
+// failed ends the connection after a write that failed. What a client has sent before
+// it went is still read: the last command may be the one that stops its robot.
 func (c *conn) failed(err error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		c.server.counters.stalled.Add(1)
 		c.log.Warn("Player client takes nothing, disconnected", slog.Duration("for", c.server.cfg.WriteTimeout))
+		c.abort()
+		return
 	}
-	c.abort()
+	c.mu.Lock()
+	c.gone = true
+	c.stopWriting()
+	c.mu.Unlock()
+	deadline.AfterFunc(lastWords, c.abort)
 }
 
 // progressWriter writes with a deadline that measures progress: a write fails
