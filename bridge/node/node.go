@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -172,6 +173,9 @@ type Node struct {
 	frames    []*overlay.Frame                // scratch, of doAll
 	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
+
+	lastRobot  string          // whose reading atOnce has carried out last
+	lastAtOnce overlay.Instant // and when
 
 	conns    sync.Map // overlay.Conn → *conn
 	lastConn atomic.Uint64
@@ -398,7 +402,11 @@ func (n *Node) atOnce(it *item) bool {
 	}
 	defer n.queue.leave()
 	n.step(n.instant(), it)
-	for left := maxAtOnce; n.stepped; n.stepMeanwhile(&left) {
+	left := maxAtOnce
+	if overlay.Duration(it.decoded-n.lastAtOnce) < burstGap && n.robots.ReadApart(it.robot, n.lastRobot) {
+		n.gather(&left)
+	}
+	for ; n.stepped; n.stepMeanwhile(&left) {
 		n.stepMeanwhile(&left) // these go out in the same write
 		n.backpressure.set(n.broker.Crowded() == 0)
 		if !n.light() {
@@ -410,11 +418,27 @@ func (n *Node) atOnce(it *item) bool {
 	if n.broker.Deadline() < n.armed {
 		n.arm()
 	}
+	n.lastRobot, n.lastAtOnce = it.robot, n.instant()
 	return true
 }
 
-// maxAtOnce is how many readings of other robots a robot's session takes in beside its own.
-const maxAtOnce = 8
+const (
+	// maxAtOnce is how many readings of other robots a robot's session takes in beside its own.
+	maxAtOnce = 16
+
+	// A reading that is decoded within burstGap after another session's has gone out is
+	// part of a burst. The robots of a simulated world send one at each step.
+	burstGap = 400 * overlay.Second / 1e6
+)
+
+// gather lets the other sessions run, and takes their readings in as long as they bring
+// some. A burst then costs each client few writes. It waits for nothing that has yet to arrive.
+func (n *Node) gather(left *int) {
+	for before := 0; *left != before && *left > 0; n.stepMeanwhile(left) {
+		before = *left
+		runtime.Gosched()
+	}
+}
 
 // stepMeanwhile takes in the readings that have come during atOnce, if nothing else has,
 // and they are no more than left.

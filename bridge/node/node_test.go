@@ -2,9 +2,12 @@ package node
 
 import (
 	"context"
+	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"callboard/bridge/attach"
@@ -21,6 +24,7 @@ type recorded struct {
 	mu         sync.Mutex
 	times      []float64 // of the readings
 	atOnce     int
+	flushes    int
 	subscribed chan struct{}
 	flushed    func() // nil: nothing
 }
@@ -42,6 +46,7 @@ func (r *recorded) Send(m any) {
 }
 
 func (r *recorded) Flush() {
+	r.flushes++
 	if f := r.flushed; f != nil {
 		r.flushed = nil
 		f()
@@ -69,9 +74,9 @@ type bench struct {
 }
 
 // begin runs a node until the test ends.
-func begin(t testing.TB, store Store) *bench {
+func begin(t testing.TB, store Store, others ...robots.Server) *bench {
 	t.Helper()
-	b := newBench(t, store)
+	b := newBench(t, store, others...)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- b.node.Run(ctx) }()
@@ -84,7 +89,7 @@ func begin(t testing.TB, store Store) *bench {
 	return b
 }
 
-func newBench(t testing.TB, store Store) *bench {
+func newBench(t testing.TB, store Store, others ...robots.Server) *bench {
 	t.Helper()
 	m, err := subscribe.New(subscribe.Config{})
 	if err != nil {
@@ -94,7 +99,7 @@ func newBench(t testing.TB, store Store) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := robots.New(robots.Config{Matcher: m, Sink: n, Servers: []robots.Server{{Address: "nowhere:1", Robot: "r0"}}}) // never run
+	r, err := robots.New(robots.Config{Matcher: m, Sink: n, Servers: append(others, robots.Server{Address: "nowhere:1", Robot: "r0"})}) // never run
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,6 +185,31 @@ func TestReadingsAreTakenAlong(t *testing.T) {
 			t.Errorf("with %d others: readings of the times %v, expected %v", others, times, want)
 		}
 	}
+}
+
+// TestBurstIsGathered: readings of sessions that are ready together share their writes.
+func TestBurstIsGathered(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // no reading comes during another's step by itself
+	synctest.Test(t, func(t *testing.T) {
+		var others []robots.Server
+		for i := 1; i < 10; i++ {
+			others = append(others, robots.Server{Address: fmt.Sprint("elsewhere:", i), Robot: fmt.Sprint("r", i)})
+		}
+		b := begin(t, nil, others...)
+		synctest.Wait()
+		out := b.attach(t, "")
+		b.scan(0)
+		for _, s := range others {
+			other := &bench{laser: &player.Device{Addr: b.laser.Addr, Robot: s.Robot}}
+			other.robot = b.node.config.Matcher.NewSession(subscribe.SessionConfig{Robot: s.Robot, Emit: func(m *subscribe.Matched) { b.node.Matched(s.Robot, m, time.Now()) }})
+			other.robot.Up([]*player.Device{other.laser})
+			go other.scan(0)
+		}
+		synctest.Wait()
+		if times, _ := out.got(); len(times) != 10 || out.flushes > 5 {
+			t.Errorf("%d notifications in %d writes, expected 10 in 5 at most", len(times), out.flushes)
+		}
+	})
 }
 
 // TestSessionDoesNotWaitForTheDisk: what has to be stored first is left to the

@@ -184,6 +184,14 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	return one.queue.do(ctx, known, args, c.Index, c.TTL)
 }
 
+// ReadApart reports whether two robots are read here by different sessions, and so by
+// different goroutines.
+func (r *Robots) ReadApart(a, b string) bool {
+	byName := r.now().byName
+	one, other := byName[a], byName[b]
+	return one != nil && other != nil && one.session != other.session
+}
+
 // Device is one device as lists show it.
 type Device struct {
 	Interface string `json:"interface"`
