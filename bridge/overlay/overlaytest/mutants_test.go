@@ -96,6 +96,8 @@ var mutants = []mutanttest.Mutant{
 		From: "t.costs[id] == MaxCost", To: "t.costs[id] > MaxCost"},
 	{Rule: "H8: only what was sent lately", In: "network.trailsBegin",
 		From: "b.now - Instant(b.cfg.Heartbeat)/3", To: "0"},
+	{Rule: "H8: only so much", In: "trail.trim",
+		From: " || t.bytes > trailBytes", To: ""},
 	{Rule: "H8: only by another link", In: "network.salvage",
 		From: " && path[1] != neighbour", To: ""},
 	{Rule: "S6: a renewal is sent again what it misses", In: "network.onSubscribe",
@@ -606,6 +608,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
-		mutanttest.Tests{Package: "..", Run: "^TestRepeatedLookup$|^TestRenewalIsStored$"},
+		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

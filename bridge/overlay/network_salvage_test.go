@@ -1,0 +1,19 @@
+package overlay
+
+import "testing"
+
+// TestTrailIsBounded: of much that is sent over a link at once its trail keeps the newest
+// 512 KiB (H8).
+func TestTrailIsBounded(t *testing.T) {
+	key := Key{Client: "c", Source: "A"}
+	b := &network{routes: map[Key]*route{key: {down: "B"}}, trails: map[BrokerID]*trail{}, step: &step{}}
+	const sent = 2000
+	scan := &Reading{JSON: make([]byte, 1000)}
+	for seq := range uint64(sent) {
+		b.followItem("B", key, Item{From: seq + 1, Reading: scan})
+	}
+	kept := b.trails["B"].sent
+	if room := 512 << 10 / kept[0].size(); len(kept) != room || kept[room-1].From != sent {
+		t.Errorf("%d items up to number %d; expected %d up to %d", len(kept), kept[len(kept)-1].From, room, sent)
+	}
+}
