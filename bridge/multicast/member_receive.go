@@ -67,6 +67,7 @@ func (m *Member) hear(kind Kind, content []byte) error {
 	if err != nil {
 		return err
 	}
+	probe := m.awake-m.heard < probePause // if it is a heartbeat
 	m.heard = m.awake
 	switch m.phase {
 	case phaseOffered:
@@ -82,7 +83,7 @@ func (m *Member) hear(kind Kind, content []byte) error {
 		m.low, m.width = max(m.low, b.low()), b.width
 		if kind == KindHeartbeat {
 			m.tell(min(b.number, m.want+uint64(len(m.ring))))
-			if m.phase == phaseStarted {
+			if m.phase == phaseStarted && !probe {
 				m.status()
 			}
 			return nil

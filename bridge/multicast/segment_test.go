@@ -282,6 +282,69 @@ func TestNACKLimits(t *testing.T) {
 	}
 }
 
+// TestProbes: what a stream costs beside its data, and when the loss of a burst's last
+// datagram is seen (X9).
+func TestProbes(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		before time.Duration // since a datagram was lost
+		size   int
+		every  time.Duration
+		probes uint64 // for 100 messages
+	}{
+		{"scans", 0, 1127, time.Millisecond, 100},
+		{"small messages", 0, 256, time.Millisecond, 25},
+		{"no pauses", 0, 1127, 200 * time.Microsecond, 0},
+		{"no losses any more", probeFor, 1127, time.Millisecond, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newLab(t, 1, nil)
+			lost := func() (repairedAtOnce bool) {
+				got, lose := l.got[1], true
+				l.lose = func(to int, _ []byte) (lost bool) {
+					lost, lose = lose && to == 1, lose && to != 1
+					return lost
+				}
+				l.say(tt.size)
+				return l.got[1] > got
+			}
+			talk := func(messages int) {
+				for range messages {
+					l.say(tt.size)
+					l.pass(tt.every)
+				}
+			}
+			lost()
+			l.pass(tick + tt.before)
+			talk(int(2 * tick / tt.every))
+			beats, statuses := l.segments[0].Status().Sent.Heartbeats, l.member(1).counters.Statuses
+			talk(100)
+			beats, statuses = l.segments[0].Status().Sent.Heartbeats-beats, l.member(1).counters.Statuses-statuses
+			if beats != tt.probes || statuses > 3 {
+				t.Errorf("%d probes and %d statuses; expected %d and up to 3", beats, statuses, tt.probes)
+			}
+			if got, want := lost(), tt.probes == 100; got != want {
+				t.Errorf("repaired at once: %v; expected %v", got, want)
+			}
+		})
+	}
+}
+
+// TestLastNeighbourLeaves: a sender whose queue outlasts its last neighbour waits for its
+// tokens, and does not spin.
+func TestLastNeighbourLeaves(t *testing.T) {
+	l := newLab(t, 1, func(c *Config) { c.Sender.Rate = 1e6 })
+	l.say(4 * burst)
+	l.step(0, &Down{Session: 1})
+	for sender := l.segments[0]; sender.Status().Waiting > 0; l.step(0, nil) {
+		at := sender.Deadline()
+		if at <= l.now {
+			t.Fatalf("at %v it is due since %v", l.now, at)
+		}
+		l.now = at
+	}
+}
+
 // TestManyMembers: beyond 64 neighbours one has all over TCP.
 func TestManyMembers(t *testing.T) {
 	l := newLab(t, maxMembers+1, nil)

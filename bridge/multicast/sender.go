@@ -74,7 +74,7 @@ func setDefault[T comparable](field *T, value T) {
 	}
 }
 
-// Sender is the sending end of one stream: rules X1 to X8.
+// Sender is the sending end of one stream: rules X1 to X9.
 type Sender struct {
 	cfg SenderConfig
 	box *box
@@ -102,6 +102,7 @@ type Sender struct {
 	pace    float64 // bytes/s
 	dropped bool    // a socket has dropped something in this tick
 
+	probes           probes
 	beatWait, beatAt time.Duration
 	tickAt           time.Duration
 	ticks            int
@@ -193,12 +194,18 @@ func (s *Sender) finish() {
 	if s.now >= s.tickAt {
 		s.passTick()
 	}
+	first := s.next
 	s.pump()
 	for s.watchWindow() {
 		s.pump()
 	}
+	if s.next > first && len(s.queue) == 0 && s.probes.burst(s.now) {
+		s.heartbeat()
+	}
 	if s.now >= s.beatAt && s.heard() {
 		s.heartbeat()
+		s.beatWait = min(2*s.beatWait, longestBeat)
+		s.beatAt = s.now + s.beatWait
 	}
 	for i := len(s.queue) - 1; i >= 0 && !s.queue[i].kept; i-- { // those of this step
 		w := &s.queue[i]
@@ -229,7 +236,10 @@ func (s *Sender) Deadline() time.Duration {
 	if !s.heard() && len(s.queue) == 0 {
 		return never
 	}
-	at := min(s.beatAt, s.tickAt)
+	at := s.tickAt
+	if s.heard() {
+		at = min(at, s.beatAt)
+	}
 	if s.tokens < 0 && (len(s.repairs) > 0 || s.mayGo()) {
 		at = min(at, s.now+time.Duration(-s.tokens/s.pace*1e9)+1)
 	}
@@ -244,15 +254,13 @@ func (s *Sender) Deadline() time.Duration {
 // never is a deadline that does not come.
 const never = time.Duration(1<<63 - 1)
 
-// heartbeat tells the next number (X2).
+// heartbeat tells the next number (X2, X9).
 func (s *Sender) heartbeat() {
 	h := s.head(KindHeartbeat)
 	start := s.out.datagram(h, beatSize)
 	s.out.bytes = appendBeat(s.out.bytes, beat{number: s.next, held: uint32(s.next - s.low), width: s.turn()})
 	s.tokens -= float64(s.out.send(s.box, 0, start, h))
 	s.counters.Heartbeats++
-	s.beatWait = min(2*s.beatWait, longestBeat)
-	s.beatAt = s.now + s.beatWait
 }
 
 func (s *Sender) head(kind Kind) Head {
@@ -316,6 +324,7 @@ func (s *Sender) sendData() {
 	s.done += uint64(completed)
 	n := s.transmit(slot, false)
 	s.share -= n
+	s.probes.sent(n)
 	s.next++
 	s.counters.Datagrams++
 	if len(s.members) == 0 {

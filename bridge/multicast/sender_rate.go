@@ -15,6 +15,7 @@ func (s *Sender) passTick() {
 	}
 	s.judgeLosses()
 	s.adjustRate()
+	s.probes.passTick()
 	s.ticks++
 	s.marks[s.ticks%ticksOfSecond] = s.next
 	for _, p := range s.order {

@@ -64,6 +64,7 @@ func (s *Sender) repair() {
 	slot.waits, slot.again, slot.doubled, slot.resent = false, true, false, s.now
 	n := s.transmit(slot, true)
 	s.share += n
+	s.probes.repaired(s.now)
 	s.counters.Repairs++
 	s.counters.RepairBytes += uint64(n)
 	s.judged = append(s.judged, repaired{slot.number, s.now})

@@ -200,7 +200,11 @@ func (b *broker) step(in multicast.Input) {
 		b.step(&multicast.Renewed{Stream: n.stream()})
 		return
 	}
-	if at := b.segment.Deadline(); at < b.wake {
+	at := b.segment.Deadline()
+	if in == nil && at <= n.Now {
+		n.fail("broker %d has done what was due, and is due since %v: it would spin", b.index, at)
+	}
+	if at < b.wake {
 		b.wake = max(at, n.Now)
 		n.agenda.add(event{at: b.wake, kind: eventWake, to: b, life: b.life})
 	}

@@ -77,11 +77,12 @@ func TestDelays(t *testing.T) {
 		loss      float64
 		p99, p999 time.Duration
 	}{
+		{5, 0.001, 350 * time.Microsecond, time.Millisecond},
 		{5, 0.01, 2 * time.Millisecond, 3 * time.Millisecond},
 		{5, 0.05, 3 * time.Millisecond, 6 * time.Millisecond},
 		{15, 0.01, 3 * time.Millisecond, 5 * time.Millisecond},
 	} {
-		f := measured(t, Load{Members: tt.members, Bytes: 256, Rate: 1000, Messages: max(10_000, messages/tt.members), Loss: tt.loss})
+		f := measured(t, Load{Members: tt.members, Bytes: 256, Rate: 1000, Messages: max(10_000, int(40/tt.loss), messages/tt.members), Loss: tt.loss})
 		if p99, p999 := f.Delays.Quantile(0.99), f.Delays.Quantile(0.999); p99 > tt.p99 || p999 > tt.p999 {
 			t.Errorf("%d members, %v: p99 %v, p99.9 %v; expected %v, %v", tt.members, tt.loss, p99, p999, tt.p99, tt.p999)
 		}

@@ -13,7 +13,7 @@ import (
 // TestSchedules runs random schedules of each kind, CALLBOARD_SOAK of them, and sees
 // that they reach the hard cases.
 func TestSchedules(t *testing.T) {
-	seeds := count(t, "CALLBOARD_SOAK", 12)
+	seeds := count(t, "CALLBOARD_SOAK", 24)
 	for kind := range Kinds {
 		t.Run(kind.String(), func(t *testing.T) {
 			var sum Counts
@@ -126,7 +126,7 @@ func Schedule(kind Kind, seed uint64) (*Network, error) {
 		s.Run(s.Now + time.Duration(s.rng.Int64N(int64(2*pace))))
 	}
 	s.heal()
-	for i := 0; i < 40 && s.failed == nil && (i < 3 || !s.whole()); i++ {
+	for i := 0; i < 120 && s.failed == nil && (i < 3 || !s.whole()); i++ {
 		s.Run(s.Now + time.Second)
 	}
 	for range 50 { // all say something that all can hear
@@ -180,10 +180,11 @@ func (s *schedule) others(i int) (all []int) {
 	return all
 }
 
-// whole reports whether all are members of all streams.
+// whole reports whether all are members of all streams, and nothing waits to be sent:
+// the longest queue takes 16 s at the lowest rate, and more until that has recovered.
 func (s *schedule) whole() bool {
-	for i := range s.brokers {
-		if s.Members(i) < len(s.brokers)-1 {
+	for i, b := range s.brokers {
+		if s.Members(i) < len(s.brokers)-1 || b.segment.Status().Waiting > 0 {
 			return false
 		}
 	}

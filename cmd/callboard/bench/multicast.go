@@ -127,7 +127,7 @@ func reportMulticast(c multicasttest.Load, f *multicasttest.Figures, report func
 	if f.Losses > 0 {
 		all = append(all, Result{Metric: "NACKs for each loss", Value: f.Each(), Unit: "1"})
 	}
-	all = append(all, Result{Metric: "bytes for each message", Value: f.Wire, Unit: "B"})
+	all = append(all, Result{Metric: "bytes on all wires for each message", Value: f.Wire, Unit: "B"})
 	for _, one := range all {
 		one.Case = name
 		report(one)

@@ -17,7 +17,7 @@ func TestMulticast(t *testing.T) {
 	err := runMulticast(context.Background(), v, func(r Result) {
 		cases[r.Case] = true
 		switch {
-		case r.Metric == "deliveries" && r.Value < 400, r.Metric == "bytes for each message" && r.Value < 256, r.Metric == "delay, p50" && (r.Value < 0.1 || r.Value > 1):
+		case r.Metric == "deliveries" && r.Value < 400, r.Metric == "bytes on all wires for each message" && r.Value < 256, r.Metric == "delay, p50" && (r.Value < 0.1 || r.Value > 1):
 			t.Errorf("%+v", r)
 		}
 	})
