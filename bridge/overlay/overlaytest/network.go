@@ -297,6 +297,9 @@ func (c *cluster) step(i int, in overlay.Input) {
 	} else {
 		x.b.Step(c.now, in)
 	}
+	if _, tick := in.(*overlay.Tick); tick && x.b.Deadline() <= c.now {
+		failf("%s has done what was due, and is due since %v: it would spin", x.name, x.b.Deadline())
+	}
 	records, outputs := c.delay(x, x.b.Records(), x.b.Outputs())
 	c.store(x, records)
 	c.carryAllOut(x, outputs)
