@@ -82,7 +82,7 @@ var siblings = map[string]map[string]string{
 		"callboard/bench": "callboard/bench/lan callboard/bench/network callboard/bench/twins",
 	},
 	"player": {
-		"client":    "deadline iface",
+		"client":    "deadline epoll iface",
 		"floorplan": "iface server",
 		"foxglove":  "iface",
 		"iface":     "xdr",

@@ -131,11 +131,15 @@ func (b *life) newRobots() error {
 	if err := b.newGateway(); err != nil {
 		return err
 	}
-	var err error
-	b.robots, err = robots.New(robots.Config{
+	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
-	})
+	}
+	if b.side == nil { // a pair's readings wait for the other side: nothing is written in a burst
+		c.Burst = b.node.Burst
+	}
+	var err error
+	b.robots, err = robots.New(c)
 	return err
 }
 

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -136,6 +135,7 @@ type item struct {
 // Node is the runtime of one broker. It is a attach.Broker and a robots.Sink.
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
+	burstEnds atomic.Int64 // until then readings are left in the queue for Burst; 0: there is none
 
 	config    Config
 	log       *slog.Logger
@@ -173,9 +173,6 @@ type Node struct {
 	frames    []*overlay.Frame                // scratch, of doAll
 	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
-
-	lastRobot  string          // whose reading atOnce has carried out last
-	lastAtOnce overlay.Instant // and when
 
 	conns    sync.Map // overlay.Conn → *conn
 	lastConn atomic.Uint64
@@ -393,54 +390,73 @@ func (n *Node) arm() {
 // the broker's goroutine. What could make the session wait (the disk) is left to
 // the broker's goroutine, and until that has done it readings go through the queue.
 func (n *Node) atOnce(it *item) bool {
-	if !n.stepping.TryLock() {
+	if it.decoded < overlay.Instant(n.burstEnds.Load()) || !n.tryStepping() {
 		return false
 	}
 	defer n.stepping.Unlock()
-	if !n.started || n.stepped || n.kept != nil || !n.queue.attend() {
+	if !n.queue.attend() {
 		return false
 	}
 	defer n.queue.leave()
 	n.step(n.instant(), it)
-	left := maxAtOnce
-	if overlay.Duration(it.decoded-n.lastAtOnce) < burstGap && n.robots.ReadApart(it.robot, n.lastRobot) {
-		n.gather(&left)
+	n.carryOutAtOnce()
+	return true
+}
+
+// Burst calls read, and then takes in the readings that have come meanwhile as atOnce takes
+// one: each client gets them in one write. It is for one goroutine.
+func (n *Node) Burst(read func()) {
+	if !n.queue.attend() {
+		read()
+		return
 	}
-	for ; n.stepped; n.stepMeanwhile(&left) {
-		n.stepMeanwhile(&left) // these go out in the same write
+	defer n.queue.leave()
+	n.burstEnds.Store(int64(n.instant() + longestBurst))
+	read()
+	n.burstEnds.Store(0)
+	if n.tryStepping() {
+		defer n.stepping.Unlock()
+		n.carryOutAtOnce()
+	}
+}
+
+// longestBurst is how long readings are left for a Burst. If it is held up for longer, the
+// next one wakes the broker's goroutine.
+const longestBurst = overlay.Instant(2 * overlay.Second / 1000)
+
+// tryStepping takes the lock stepping, if that is free and a reading's step can be carried out
+// at once.
+func (n *Node) tryStepping() bool {
+	if !n.stepping.TryLock() {
+		return false
+	}
+	if !n.started || n.stepped || n.kept != nil {
+		n.stepping.Unlock()
+		return false
+	}
+	return true
+}
+
+// maxAtOnce is how many readings that wait are taken in beside the broker's goroutine.
+const maxAtOnce = 16
+
+// carryOutAtOnce carries out what has been stepped, with a few readings that wait.
+func (n *Node) carryOutAtOnce() {
+	left := maxAtOnce
+	for n.stepMeanwhile(&left); n.stepped; n.stepMeanwhile(&left) {
 		n.backpressure.set(n.broker.Crowded() == 0)
 		if !n.light() {
 			n.queue.signal()
-			return true
+			return
 		}
 		n.carryOut()
 	}
 	if n.broker.Deadline() < n.armed {
 		n.arm()
 	}
-	n.lastRobot, n.lastAtOnce = it.robot, n.instant()
-	return true
 }
 
-const (
-	// maxAtOnce is how many readings of other robots a robot's session takes in beside its own.
-	maxAtOnce = 16
-
-	// A reading that is decoded within burstGap after another session's has gone out is
-	// part of a burst. The robots of a simulated world send one at each step.
-	burstGap = 400 * overlay.Second / 1e6
-)
-
-// gather lets the other sessions run, and takes their readings in as long as they bring
-// some. A burst then costs each client few writes. It waits for nothing that has yet to arrive.
-func (n *Node) gather(left *int) {
-	for before := 0; *left != before && *left > 0; n.stepMeanwhile(left) {
-		before = *left
-		runtime.Gosched()
-	}
-}
-
-// stepMeanwhile takes in the readings that have come during atOnce, if nothing else has,
+// stepMeanwhile takes in the readings that wait, if nothing else has,
 // and they are no more than left.
 func (n *Node) stepMeanwhile(left *int) {
 	taken := n.queue.takeFew(n.spare, *left, func(it *item) bool { return it.matched != nil })

@@ -2,8 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -74,9 +72,9 @@ type bench struct {
 }
 
 // begin runs a node until the test ends.
-func begin(t testing.TB, store Store, others ...robots.Server) *bench {
+func begin(t testing.TB, store Store) *bench {
 	t.Helper()
-	b := newBench(t, store, others...)
+	b := newBench(t, store)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- b.node.Run(ctx) }()
@@ -89,7 +87,7 @@ func begin(t testing.TB, store Store, others ...robots.Server) *bench {
 	return b
 }
 
-func newBench(t testing.TB, store Store, others ...robots.Server) *bench {
+func newBench(t testing.TB, store Store) *bench {
 	t.Helper()
 	m, err := subscribe.New(subscribe.Config{})
 	if err != nil {
@@ -99,7 +97,7 @@ func newBench(t testing.TB, store Store, others ...robots.Server) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := robots.New(robots.Config{Matcher: m, Sink: n, Servers: append(others, robots.Server{Address: "nowhere:1", Robot: "r0"})}) // never run
+	r, err := robots.New(robots.Config{Matcher: m, Sink: n, Servers: []robots.Server{{Address: "nowhere:1", Robot: "r0"}}}) // never run
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,28 +185,42 @@ func TestReadingsAreTakenAlong(t *testing.T) {
 	}
 }
 
-// TestBurstIsGathered: readings of sessions that are ready together share their writes.
-func TestBurstIsGathered(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // no reading comes during another's step by itself
+// TestBurst: the readings of a burst go out in one write when it ends. More than a few
+// are left to the broker's goroutine, and so are those of a burst that is held up.
+func TestBurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var others []robots.Server
-		for i := 1; i < 10; i++ {
-			others = append(others, robots.Server{Address: fmt.Sprint("elsewhere:", i), Robot: fmt.Sprint("r", i)})
-		}
-		b := begin(t, nil, others...)
+		b := begin(t, nil)
 		synctest.Wait()
 		out := b.attach(t, "")
-		b.scan(0)
-		for _, s := range others {
-			other := &bench{laser: &player.Device{Addr: b.laser.Addr, Robot: s.Robot}}
-			other.robot = b.node.config.Matcher.NewSession(subscribe.SessionConfig{Robot: s.Robot, Emit: func(m *subscribe.Matched) { b.node.Matched(s.Robot, m, time.Now()) }})
-			other.robot.Up([]*player.Device{other.laser})
-			go other.scan(0)
+		stamp := 0.0
+		scans := func(n int) {
+			for range n {
+				stamp++
+				b.scan(stamp)
+			}
+		}
+		expect := func(when string, notifications, writes int) {
+			t.Helper()
+			if times, _ := out.got(); len(times) != notifications || out.flushes != writes {
+				t.Errorf("%s: %d notifications in %d writes, expected %d in %d", when, len(times), out.flushes, notifications, writes)
+			}
+			out.times, out.flushes = nil, 0
 		}
 		synctest.Wait()
-		if times, _ := out.got(); len(times) != 10 || out.flushes > 5 {
-			t.Errorf("%d notifications in %d writes, expected 10 in 5 at most", len(times), out.flushes)
-		}
+		b.node.Burst(func() { scans(10) })
+		expect("a few", 10, 1)
+
+		b.node.Burst(func() { scans(maxAtOnce + 1) })
+		synctest.Wait()
+		expect("more", maxAtOnce+1, 1)
+
+		b.node.Burst(func() {
+			scans(1)
+			<-time.After(3 * time.Millisecond)
+			scans(1)
+			synctest.Wait()
+			expect("held up", 2, 1)
+		})
 	})
 }
 

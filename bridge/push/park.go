@@ -1,7 +1,10 @@
 package push
 
 import (
+	"iter"
 	"sync"
+
+	"callboard/player/epoll"
 )
 
 // parkAbove is how many sessions a server has before it parks any. Waking one
@@ -14,7 +17,7 @@ const parkAbove = 64
 // without need does no harm.
 type parking struct {
 	mu      sync.Mutex
-	poller  *poller             // nil until a session is parked
+	poller  *epoll.Set          // nil until a session is parked
 	parked  map[uint64]*session // by session.key
 	running sync.WaitGroup
 }
@@ -22,11 +25,17 @@ type parking struct {
 // open starts the poller if there is none, and reports whether it runs. mu is held.
 func (p *parking) open() bool {
 	if p.poller == nil {
-		if p.poller = newPoller(); p.poller == nil {
+		if p.poller = epoll.New(); p.poller == nil {
 			return false
 		}
 		p.parked = map[uint64]*session{}
-		p.running.Go(func() { p.poller.run(p.wake) })
+		p.running.Go(func() {
+			p.poller.Run(func(keys iter.Seq[uint64]) {
+				for key := range keys {
+					p.wake(key)
+				}
+			})
+		})
 	}
 	return true
 }
@@ -34,7 +43,7 @@ func (p *parking) open() bool {
 // close stops the poller. All sessions have ended.
 func (p *parking) close() {
 	if p.poller != nil {
-		p.poller.close()
+		p.poller.Close()
 		p.running.Wait()
 	}
 }
@@ -44,7 +53,7 @@ func (p *parking) close() {
 func (p *parking) park(s *session) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s.outbox.ended() != nil || !p.open() || p.poller.arm(s.raw.socket, s.key) != nil {
+	if s.outbox.ended() != nil || !p.open() || p.poller.Once(s.raw.socket, s.key) != nil {
 		return false
 	}
 	s.raw.dropBuffer()

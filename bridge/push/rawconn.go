@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/player/deadline"
+	"callboard/player/epoll"
 )
 
 // sendBuffer is the socket's, in bytes: small, so that a client that does not
@@ -81,7 +82,7 @@ func (h *hijacker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 		h.conn.socket, _ = tcp.SyscallConn() // nil: an error says that it is closed
 	}
 	// Over TLS the socket does not tell whether there is something to read.
-	h.conn.parks = hasPoller && h.conn.socket != nil && !h.conn.secure
+	h.conn.parks = epoll.Available && h.conn.socket != nil && !h.conn.secure
 	switch {
 	case rw.Reader.Buffered() > 0: // the library refuses: the client did not wait for the handshake
 		return h.conn, rw, nil

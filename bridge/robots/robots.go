@@ -73,6 +73,9 @@ type Config struct {
 	// Room is asked before readings of a server that waits for its clients are
 	// read, see client.Config. Default: there is always room.
 	Room func() <-chan struct{}
+	// Burst calls read, in which Sink gets the readings that have arrived together; see
+	// client.Poller. Default: each server is read by itself.
+	Burst func(read func())
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -109,6 +112,7 @@ type Robots struct {
 	config  Config
 	roster  atomic.Pointer[roster]
 	grids   grids
+	poller  *client.Poller // nil: there is none
 	log     *slog.Logger
 	comings *lograte.Log // of robots
 
@@ -128,6 +132,9 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger)}
+	if c.Burst != nil {
+		r.poller = client.NewPoller(c.Burst)
+	}
 	r.publish(&roster{byName: map[string]*robot{}})
 	if _, err := r.extend(c.Servers); err != nil {
 		return nil, err
@@ -182,14 +189,6 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 		return nil, err
 	}
 	return one.queue.do(ctx, known, args, c.Index, c.TTL)
-}
-
-// ReadApart reports whether two robots are read here by different sessions, and so by
-// different goroutines.
-func (r *Robots) ReadApart(a, b string) bool {
-	byName := r.now().byName
-	one, other := byName[a], byName[b]
-	return one != nil && other != nil && one.session != other.session
 }
 
 // Device is one device as lists show it.

@@ -63,6 +63,11 @@ func (r *Robots) extend(servers []Server) (added []*session, err error) {
 // Run keeps the sessions until ctx ends.
 func (r *Robots) Run(ctx context.Context) error {
 	defer r.comings.Close()
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	if r.poller != nil {
+		polling.Go(func() { r.poller.Run(ctx) })
+	}
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {

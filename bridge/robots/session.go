@@ -86,6 +86,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Relay:   server.Relay,
 		Raw:     func(body []byte) { s.raw = body },
 		Room:    owner.config.Room,
+		Poller:  owner.poller,
 		Logger:  owner.log.With("player", server.Address),
 	})
 	if err != nil {

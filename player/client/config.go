@@ -73,6 +73,10 @@ type Config struct {
 	// valid until that returns. Default: nobody wants it.
 	Raw func(body []byte)
 
+	// Poller reads for this client and others while that is little work. Default: the
+	// client reads by itself.
+	Poller *Poller
+
 	Handler Handler      // takes what comes; needed
 	Relay   Relay        // takes it as it comes, to pass it on; default: none
 	Logger  *slog.Logger // default: none
@@ -87,8 +91,8 @@ type Device struct {
 	Config   *player.RangerConfig // rangers only
 }
 
-// Handler takes what a session brings. All calls come from the goroutine that
-// Run runs in, one at a time; while one lasts nothing is read.
+// Handler takes what a session brings. Calls come one at a time, from the goroutine
+// that Run runs in or from the Poller's; while one lasts nothing is read.
 type Handler interface {
 	// Up reports that the session stands: its devices in the server's order,
 	// with their geometry as far as it is known.

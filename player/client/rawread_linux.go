@@ -15,6 +15,7 @@ type rawReader struct {
 	conn    net.Conn
 	raw     syscall.RawConn
 	attempt func(fd uintptr) bool // made once: it allocates
+	glance  func(fd uintptr)      // as that
 	b       []byte                // to read into
 	n       int
 	failed  syscall.Errno
@@ -40,7 +41,7 @@ func newRawReader(conn net.Conn) *rawReader {
 		return nil
 	}
 	r := &rawReader{conn: conn, raw: raw}
-	r.attempt = r.try
+	r.attempt, r.glance = r.try, func(fd uintptr) { r.try(fd) }
 	return r
 }
 
@@ -48,35 +49,30 @@ func newRawReader(conn net.Conn) *rawReader {
 func (r *rawReader) try(fd uintptr) bool {
 	for {
 		n, _, failed := syscall.RawSyscall(syscall.SYS_READ, fd, uintptr(unsafe.Pointer(unsafe.SliceData(r.b))), uintptr(len(r.b)))
-		switch failed {
-		case syscall.EINTR:
-			continue
-		case syscall.EAGAIN:
-			return false
+		if failed != syscall.EINTR {
+			r.n, r.failed = int(n), failed
+			return failed != syscall.EAGAIN
 		}
-		r.n, r.failed = int(n), failed
-		return true
 	}
 }
 
-// look reads what has arrived, without waiting, whatever the deadline is.
-func (r *rawReader) look(b []byte) int {
-	r.b, r.n, r.failed = b, 0, 0
-	_ = r.raw.Control(func(fd uintptr) { r.try(fd) }) // what is wrong the next read tells
-	r.b = nil
-	if r.failed != 0 {
-		return 0
-	}
-	return r.n
+// look is read without waiting, whatever the deadline is: 0 and no error if nothing has arrived.
+func (r *rawReader) look(b []byte) (int, error) {
+	r.b = b
+	return r.outcome(r.raw.Control(r.glance))
 }
 
 // read is as net.Conn's Read. b is not empty.
 func (r *rawReader) read(b []byte) (int, error) {
-	r.b, r.n, r.failed = b, 0, 0
-	err := r.raw.Read(r.attempt)
+	r.b = b
+	return r.outcome(r.raw.Read(r.attempt))
+}
+
+// outcome returns what has become of a read.
+func (r *rawReader) outcome(err error) (int, error) {
 	r.b = nil
 	switch {
-	case err != nil:
+	case err != nil, r.failed == syscall.EAGAIN:
 		return 0, err
 	case r.failed != 0:
 		return 0, &net.OpError{Op: "read", Net: "tcp", Source: r.conn.LocalAddr(), Addr: r.conn.RemoteAddr(), Err: os.NewSyscallError("read", r.failed)}

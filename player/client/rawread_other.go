@@ -2,13 +2,18 @@
 
 package client
 
-import "net"
+import (
+	"net"
+	"syscall"
+)
 
 // rawReader is not needed: connections are read in the ordinary way.
 type rawReader struct{}
 
 func newRawReader(net.Conn) *rawReader { return nil }
 
-func (*rawReader) look([]byte) int { return 0 }
+func socketOf(net.Conn) syscall.RawConn { return nil }
+
+func (*rawReader) look([]byte) (int, error) { return 0, net.ErrClosed }
 
 func (*rawReader) read([]byte) (int, error) { return 0, net.ErrClosed }

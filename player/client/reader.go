@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"callboard/player"
@@ -23,9 +24,10 @@ const (
 // reader cuts a connection's bytes into messages. Its buffer grows with what
 // has come, not with what a header announces.
 type reader struct {
-	conn net.Conn
-	raw  *rawReader // reads the connection if it is a socket; nil: it is none
-	ack  func()     // asks the kernel to acknowledge at once
+	conn   net.Conn
+	socket syscall.RawConn // nil: it is none, or not on Linux
+	raw    *rawReader      // reads the connection if it is a socket; nil: it is none
+	ack    func()          // asks the kernel to acknowledge at once
 	// unacked reports that something came since: what came is handled first.
 	unacked bool
 	buf     []byte
@@ -35,7 +37,7 @@ type reader struct {
 }
 
 func newReader(conn net.Conn) *reader {
-	return &reader{conn: conn, raw: newRawReader(conn), ack: quickack(conn), buf: make([]byte, readSize)}
+	return &reader{conn: conn, socket: socketOf(conn), raw: newRawReader(conn), ack: quickack(conn), buf: make([]byte, readSize)}
 }
 
 // banner reads the 32 bytes that a server sends first, and returns the version
@@ -97,8 +99,7 @@ func (r *reader) partial() int { return r.w - r.r }
 // deadline pass.
 func (r *reader) fill(deadline time.Time, mail *atomic.Bool) (int, error) {
 	r.makeRoom()
-	// A deadline that is only a little later is not set: waking too early does no harm.
-	if deadline.Before(r.armed) || deadline.Sub(r.armed) > housework/4 {
+	if moves(r.armed, deadline) {
 		if err := r.conn.SetReadDeadline(deadline); err != nil {
 			return 0, err
 		}
@@ -107,9 +108,7 @@ func (r *reader) fill(deadline time.Time, mail *atomic.Bool) (int, error) {
 	if mail.Load() { // the deadline that was to wake us may have been moved just now
 		return 0, nil
 	}
-	if r.unacked {
-		r.ack()
-	}
+	r.acknowledge()
 	n, err := r.read(r.buf[r.w:])
 	r.w += n
 	r.unacked = n > 0
@@ -123,6 +122,27 @@ func (r *reader) fill(deadline time.Time, mail *atomic.Bool) (int, error) {
 	return n, err
 }
 
+// moves reports whether a timer is to be set anew. For a time that is only a little later
+// it is not: waking too early does no harm.
+func moves(armed, to time.Time) bool { return to.Before(armed) || to.Sub(armed) > housework/4 }
+
+// acknowledge has the kernel acknowledge what has come.
+func (r *reader) acknowledge() {
+	if r.unacked {
+		r.unacked = false
+		r.ack()
+	}
+}
+
+// fillNow reads what has arrived at a socket, without waiting, whatever the deadline is.
+func (r *reader) fillNow() (int, error) {
+	r.makeRoom()
+	n, err := r.raw.look(r.buf[r.w:])
+	r.w += n
+	r.unacked = r.unacked || n > 0
+	return n, err
+}
+
 // lookFor is how long what has arrived is looked for where that takes a deadline,
 // which it does not at a socket.
 const lookFor = 10 * time.Millisecond
@@ -131,10 +151,12 @@ const lookFor = 10 * time.Millisecond
 // then, that comes first.
 func (r *reader) look() (n int, err error) {
 	if r.raw != nil {
-		n = r.raw.look(r.buf[r.w:])
-	} else if err := r.conn.SetReadDeadline(time.Now().Add(lookFor)); err != nil {
+		return r.fillNow()
+	}
+	if err := r.conn.SetReadDeadline(time.Now().Add(lookFor)); err != nil {
 		return 0, err
-	} else if n, err = r.conn.Read(r.buf[r.w:]); err != nil && n == 0 {
+	}
+	if n, err = r.conn.Read(r.buf[r.w:]); err != nil && n == 0 {
 		return 0, err
 	}
 	r.w += n

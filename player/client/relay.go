@@ -104,7 +104,7 @@ func (c *Client) settle(which func(*waiter) bool, err error) {
 // Pass sends a request or command with a body that is encoded already. Time
 // and sequence number of h are sent as they are; host and robot are not. For a
 // request answer is called once, unless Pass returns an error: with the answer,
-// whose body is valid during the call, from the goroutine that Run runs in, or
+// whose body is valid during the call, from the goroutine that calls the Handler, or
 // with ErrTimeout or ErrAway. It must not block. Pass waits for nothing; its
 // errors are ErrAway, ErrBusy, ErrUnanswered and ErrForbidden, bare.
 func (c *Client) Pass(h player.Header, body []byte, answer func(h player.Header, body []byte, err error)) error {
@@ -195,6 +195,7 @@ func (s *session) overhear(h player.Header, body []byte) {
 // call wakes the session's goroutine to look at what is to be open.
 func (s *session) call() {
 	s.mail.Store(true)
+	s.loan.recall()
 	_ = s.conn.SetReadDeadline(time.Unix(1, 0)) // a connection that is closed needs none
 }
 

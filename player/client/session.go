@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +25,8 @@ const (
 	housework = time.Second            // at least so often
 )
 
-// session is one connection, from banner to end. Its goroutine is the one
-// that Run runs in; others only reach pending and out.
+// session is one connection, from banner to end. Its goroutine is the one that Run
+// runs in, or the Poller's while it is lent; others only reach pending and out.
 type session struct {
 	client  *Client
 	cfg     *Config
@@ -35,6 +36,7 @@ type session struct {
 	in      *reader
 	out     *writer
 	pending pending
+	loan    loan
 
 	version string        // of the server, as its banner says
 	listed  []player.Addr // all devices that it has, in its order; not changed once up
@@ -71,6 +73,7 @@ func newSession(c *Client, conn net.Conn) *session {
 		client: c, cfg: &c.cfg, count: &c.counters, log: c.cfg.Logger.With("server", c.cfg.Address),
 		conn: conn, in: newReader(conn), out: newWriter(conn, c.cfg.RequestTimeout),
 		pending: pending{grace: c.cfg.RequestTimeout},
+		loan:    loan{recalled: make(chan struct{}, 1)},
 		byID:    map[uint32]*device{},
 		warned:  map[uint64]bool{},
 	}
@@ -90,7 +93,10 @@ func (s *session) run(ctx context.Context) error {
 	s.count.bytes.Add(player.BannerSize)
 	s.log.Debug("connected", "version", version)
 	var writing sync.WaitGroup
-	writing.Go(s.out.run)
+	writing.Go(func() {
+		s.out.run()
+		s.loan.recall() // a poller is not told that the writer has closed the socket
+	})
 	defer writing.Wait()
 	defer s.pending.end()
 	if err = s.begin(time.Now()); err == nil {
@@ -121,65 +127,83 @@ func (s *session) leave() {
 	}
 }
 
-// loop handles what has come, does what is due, waits for more.
+// loop works and waits for more, in turn.
 func (s *session) loop(ctx context.Context) error {
 	for {
-		handled := false
-		for {
-			h, body, ok, err := s.in.next()
-			if err != nil {
-				return err
-			}
-			if !ok {
-				break
-			}
-			handled = true
-			s.count.messages.Add(1)
-			if err := s.handle(h, body); err != nil {
-				return err
-			}
+		if err := cmp.Or(s.work(), ctx.Err()); err != nil {
+			return err
 		}
-		if s.burst {
-			s.burst = false
-			s.cfg.Relay.Burst()
-		}
-		now := time.Now()
-		s.attend(now)
-		if handled {
-			s.lastRead = now // a Handler that takes its time is no silence of the server
-		}
-		if s.mail.Swap(false) {
-			if err := s.reconcile(now); err != nil {
-				return err
-			}
-		}
-		if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway, which saves a wake-up
-			if err := s.tick(now); err != nil {
-				return err
-			}
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		n, err := s.in.fill(s.wake, &s.mail)
-		s.attend(time.Now())
-		if n > 0 {
-			s.count.bytes.Add(uint64(n))
-			s.lastRead = time.Now()
-			s.probing = false
-		}
+		lent, err := s.lend()
 		switch {
-		case err == nil, errors.Is(err, os.ErrDeadlineExceeded):
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case errors.Is(err, io.EOF) && s.in.partial() > 0:
-			return fmt.Errorf("the server closed the connection %d bytes into a message: %w", s.in.partial(), io.ErrUnexpectedEOF)
-		case errors.Is(err, io.EOF):
-			return fmt.Errorf("the server closed the connection: %w", err)
+		case err != nil:
+		case lent:
+			err = s.arrived(s.in.fillNow()) // that comes before what is due
 		default:
-			return fmt.Errorf("read: %w", err)
+			err = s.arrived(s.in.fill(s.wake, &s.mail))
+		}
+		if err != nil {
+			return err
 		}
 	}
+}
+
+// work handles what has come, and does what is due.
+func (s *session) work() error {
+	handled := false
+	for {
+		h, body, ok, err := s.in.next()
+		if err != nil {
+			return err
+		}
+		if !ok {
+			break
+		}
+		handled = true
+		s.count.messages.Add(1)
+		if err := s.handle(h, body); err != nil {
+			return err
+		}
+	}
+	if s.burst {
+		s.burst = false
+		s.cfg.Relay.Burst()
+	}
+	now := time.Now()
+	s.attend(now)
+	if handled {
+		if p := s.cfg.Poller; p != nil && now.Sub(s.lastRead) > p.limit { // it would hold up others
+			s.loan.alone = now.Add(aloneFor)
+		}
+		s.lastRead = now // a Handler that takes its time is no silence of the server
+	}
+	if s.mail.Swap(false) {
+		if err := s.reconcile(now); err != nil {
+			return err
+		}
+	}
+	if !now.Before(s.wake) || now.Sub(s.ticked) > housework/2 { // while awake anyway, which saves a wake-up
+		return s.tick(now)
+	}
+	return nil
+}
+
+// arrived takes the outcome of a read. It returns an error if the session is over.
+func (s *session) arrived(n int, err error) error {
+	now := time.Now()
+	s.attend(now)
+	if n > 0 {
+		s.count.bytes.Add(uint64(n))
+		s.lastRead, s.probing = now, false
+	}
+	switch {
+	case err == nil, errors.Is(err, os.ErrDeadlineExceeded):
+		return nil
+	case errors.Is(err, io.EOF) && s.in.partial() > 0:
+		return fmt.Errorf("the server closed the connection %d bytes into a message: %w", s.in.partial(), io.ErrUnexpectedEOF)
+	case errors.Is(err, io.EOF):
+		return fmt.Errorf("the server closed the connection: %w", err)
+	}
+	return fmt.Errorf("read: %w", err)
 }
 
 // tick does what time brings and sets when it is due again.
