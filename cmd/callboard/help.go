@@ -66,7 +66,7 @@ func flagHelp(f cli.Flag) string {
 	value, usage := usageOf(f)
 	margin := "\n" + strings.Repeat(" ", 24)
 	left := fmt.Sprintf("  %-22s", dashed(f.Names()[0])+strings.TrimSuffix(" "+value, " "))
-	if len(left) > len(margin)-1 {
+	if !strings.HasSuffix(left, " ") {
 		left += margin
 	}
 	return left + strings.Join(wrap(usage, 70), margin) + "\n"

@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+var runTogether = regexp.MustCompile(`(?m)^  --[\w-]+ [A-Z:]+[a-z].*`)
+
 // The help of every command is as in testdata/help; CALLBOARD_UPDATE=1 writes
 // it anew. It has an example that begins with the command, and no long lines.
 func TestHelp(t *testing.T) {
@@ -31,6 +33,9 @@ func TestHelp(t *testing.T) {
 				if utf8.RuneCountInString(line) > 96 && !strings.HasPrefix(line, "  callboard") {
 					t.Errorf("%s: a line of %d characters: %s", c.fullName(), utf8.RuneCountInString(line), line)
 				}
+			}
+			if run := runTogether.FindString(text); run != "" {
+				t.Errorf("%s: no space between a flag and what it is for: %s", c.fullName(), run)
 			}
 			add(c.subcommands)
 		}
