@@ -67,7 +67,7 @@ func (m *Member) hear(kind Kind, content []byte) error {
 	if err != nil {
 		return err
 	}
-	probe := m.awake-m.heard < probePause // if it is a heartbeat
+	probe := m.awake-m.heard < probePause // a heartbeat so soon after a datagram is a probe (X9)
 	m.heard = m.awake
 	switch m.phase {
 	case phaseOffered:

@@ -15,7 +15,7 @@ type rawReader struct {
 	conn    net.Conn
 	raw     syscall.RawConn
 	attempt func(fd uintptr) bool // made once: it allocates
-	glance  func(fd uintptr)      // as that
+	glance  func(fd uintptr)      // likewise
 	b       []byte                // to read into
 	n       int
 	failed  syscall.Errno
