@@ -16,6 +16,7 @@ type checker struct {
 	place    placer
 	types    map[node]Type
 	locals   []local
+	bound    map[node]*node // for each use of a local, its value
 
 	visits int
 	named  view.Kinds // named anywhere
@@ -31,8 +32,9 @@ type checker struct {
 
 // local is a name that let made.
 type local struct {
-	name string
-	typ  Type
+	name  string
+	typ   Type
+	value *node
 }
 
 func (c *checker) wrong(n node, format string, args ...any) *Error {
@@ -161,8 +163,12 @@ func (c *checker) refuse(n node, name string) *Error {
 func (c *checker) identifier(n *ast.IdentifierNode) (Type, *Error) {
 	for i := len(c.locals) - 1; i >= 0; i-- {
 		if c.locals[i].name == n.Value {
+			c.bind(n, c.locals[i].value)
 			return c.locals[i].typ, nil
 		}
+	}
+	if findConstant(n.Value) != nil {
+		return Float, nil
 	}
 	if v := findVariable(n.Value); v != nil {
 		return v.Type, nil
@@ -272,12 +278,10 @@ func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 		// Text could double with each name.
 		return t, c.wrong(n.Value, "this is text; `let` names numbers, lists, and what is true or false")
 	}
-	for _, taken := range c.names() {
-		if taken == n.Name {
-			return t, c.wrong(n, "the name %s is taken", quoted(n.Name))
-		}
+	if c.taken(n.Name) {
+		return t, c.wrong(n, "the name %s is taken", quoted(n.Name))
 	}
-	c.locals = append(c.locals, local{n.Name, t})
+	c.locals = append(c.locals, local{n.Name, t, &n.Value})
 	t, err = c.value(n.Expr)
 	c.locals = c.locals[:len(c.locals)-1]
 	return t, err

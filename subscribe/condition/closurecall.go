@@ -45,14 +45,8 @@ func (b *builder) call(n *ast.CallNode) floatFunc {
 	case "distance":
 		x, y := args[0], args[1]
 		return func(e *Env) float64 { return e.Position.Distance(x(e), y(e)) }
-	case "deg":
-		a := args[0]
-		return func(e *Env) float64 { return radians(a(e)) }
-	case "angle_diff":
-		x, y := args[0], args[1]
-		return func(e *Env) float64 { return angleDiff(x(e), y(e)) }
 	}
-	return nil
+	return mathCall(id.Value, args)
 }
 
 // inside builds a zone test.

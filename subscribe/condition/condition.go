@@ -11,6 +11,7 @@ import (
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 
+	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/conf"
 )
 
@@ -135,6 +136,7 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	if problem != nil {
 		return nil, problem
 	}
+	ast.Walk(&tree.Node, resolver{k})
 	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev}
 	b := builder{compiler: c, types: k.types}
 	if condition {

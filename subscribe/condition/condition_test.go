@@ -582,6 +582,9 @@ func FuzzCondition(f *testing.F) {
 func sameAsPlain(t *testing.T, p *Program) {
 	e := testEnv()
 	program, err := expr.Compile(p.Text(), expr.Env(plain(e)))
+	if err != nil && strings.Contains(err.Error(), "cannot redeclare") {
+		return // plain expr has no shadowing; see TestLetShadowsNewerNames
+	}
 	if err != nil {
 		t.Fatalf("%s: plain expr refuses: %v", p.Text(), err)
 	}

@@ -61,8 +61,12 @@ func (c *Compiler) exprConfig() *conf.Config {
 		(func(*view.Laser, any, any) float64)(nil), (func(*view.Sonar, any, any) float64)(nil))
 	add("distance", exprDistance, (func(*view.Position, any, any) float64)(nil))
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
-	add("deg", exprDeg, (func(any) float64)(nil))
-	add("angle_diff", exprAngleDiff, (func(any, any) float64)(nil))
+	for name, f := range unaryMath {
+		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))
+	}
+	for name, f := range binaryMath {
+		add(name, func(a ...any) (any, error) { return f(toFloat(a[0]), toFloat(a[1])), nil }, (func(any, any) float64)(nil))
+	}
 	return config
 }
 
@@ -80,12 +84,6 @@ func exprDistance(args ...any) (any, error) {
 func (c *Compiler) exprInside(args ...any) (any, error) {
 	p := args[0].(*view.Position)
 	return c.zones[args[1].(string)].has(p.X, p.Y), nil
-}
-
-func exprDeg(args ...any) (any, error) { return radians(toFloat(args[0])), nil }
-
-func exprAngleDiff(args ...any) (any, error) {
-	return angleDiff(toFloat(args[0]), toFloat(args[1])), nil
 }
 
 // toFloat takes integers and floats alike.

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"math"
+	"slices"
 
 	"github.com/expr-lang/expr/ast"
 )
@@ -220,7 +221,7 @@ func isFixed(n node) bool {
 		return n.Operator != "%" && isFixed(n.Left) && isFixed(n.Right)
 	case *ast.CallNode:
 		id, ok := n.Callee.(*ast.IdentifierNode)
-		return ok && id.Value == "deg" && isFixed(n.Arguments[0])
+		return ok && isMath(id.Value) && !slices.ContainsFunc(n.Arguments, func(a node) bool { return !isFixed(a) })
 	}
 	return false
 }

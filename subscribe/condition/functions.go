@@ -25,6 +25,11 @@ func functionTable() []Function {
 		{"inside", `"zone"`, "the robot's position is in a zone of the broker's configuration", checkInside},
 		{"deg", "a", "degrees as rad", numbersTo(1, Float)},
 		{"angle_diff", "a, b", "from bearing b to bearing a, in rad, the short way round", numbersTo(2, Float)},
+		{"sqrt", "a", "the square root; NaN if a is negative", numbersTo(1, Float)},
+		{"hypot", "x, y", "the length of the vector (x, y)", numbersTo(2, Float)},
+		{"sin", "a", "the sine of an angle in radians", numbersTo(1, Float)},
+		{"cos", "a", "the cosine of an angle in radians", numbersTo(1, Float)},
+		{"atan2", "y, x", "the direction of the vector (x, y) in radians, from -pi to pi", numbersTo(2, Float)},
 
 		{"any", "list, predicate", "the predicate holds for some element `#`", predicateTo(Bool)},
 		{"all", "list, predicate", "it holds for all", predicateTo(Bool)},
@@ -67,10 +72,10 @@ func findFunction(name string) *Function {
 // ours are the functions that are not the language's own.
 func ours(name string) bool {
 	switch name {
-	case "sector", "distance", "inside", "deg", "angle_diff":
+	case "sector", "distance", "inside":
 		return true
 	}
-	return false
+	return isMath(name)
 }
 
 // Radians converts degrees to rad.

@@ -104,6 +104,10 @@ func helpParts() []helpPart {
 	for _, f := range functionTable() {
 		fmt.Fprintf(&b, "  %-28s %s\n", f.Name+"("+f.Args+")", f.Doc)
 	}
+	b.WriteString("\nConstants:\n\n")
+	for _, k := range constants {
+		fmt.Fprintf(&b, "  %-28s %s\n", k.name, k.doc)
+	}
 	end("functions")
 	b.WriteString(helpOperators)
 	end("operators")

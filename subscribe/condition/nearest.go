@@ -18,6 +18,9 @@ func (c *checker) names() []string {
 	for _, v := range variables {
 		all = append(all, v.Name)
 	}
+	for _, k := range constants {
+		all = append(all, k.name)
+	}
 	all = append(all, interfaceNames()...)
 	all = append(all, "prev", "true", "false")
 	return append(all, functionNames()...)

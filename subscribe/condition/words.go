@@ -2,7 +2,7 @@ package condition
 
 // Words are all that a condition may name, for editors that complete it.
 type Words struct {
-	Variables []Word         `json:"variables"` // of the arriving reading
+	Variables []Word         `json:"variables"` // of the arriving reading, then the constants
 	Kinds     []KindWords    `json:"kinds"`
 	Functions []FunctionWord `json:"functions"`
 }
@@ -35,6 +35,9 @@ func Vocabulary() Words {
 	var w Words
 	for _, v := range variables {
 		w.Variables = append(w.Variables, Word{v.Name, v.Type.Name(), v.Unit, v.Doc})
+	}
+	for _, k := range constants {
+		w.Variables = append(w.Variables, Word{k.name, Float.Name(), "", k.doc})
 	}
 	for i := range interfaces {
 		in := &interfaces[i]

@@ -169,8 +169,10 @@ func (g generator) number(depth int, in bool) string {
 		},
 		func() string { return g.of("-", "+") + "(" + g.number(d, in) + ")" },
 		func() string { return g.of("abs", "floor", "ceil", "round", "deg") + "(" + g.number(d, in) + ")" },
+		func() string { return g.of("sqrt", "sin", "cos") + "(" + g.number(d, in) + ")" },
+		func() string { return g.of("pi", "inf") },
 		func() string {
-			return g.of("distance", "angle_diff", "min", "max") + "(" + g.number(d, in) + ", " + g.number(d, in) + ")"
+			return g.of("distance", "angle_diff", "hypot", "atan2", "min", "max") + "(" + g.number(d, in) + ", " + g.number(d, in) + ")"
 		},
 		func() string {
 			return "(" + g.of("laser.count", "index", "len(laser.ranges)") + " % " + g.of("2", "3", "laser.index", "(index - 1)") + ")"

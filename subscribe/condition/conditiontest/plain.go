@@ -33,6 +33,13 @@ func (p Plain) Env() map[string]any {
 		"inside":     func(string) bool { return at.X >= 0 && at.X <= 2 && at.Y >= 0 && at.Y <= 1 },
 		"deg":        func(a any) float64 { return number(a) * (math.Pi / 180) },
 		"angle_diff": func(a, b any) float64 { return angleDiff(number(a), number(b)) },
+		"sqrt":       func(a any) float64 { return math.Sqrt(number(a)) },
+		"sin":        func(a any) float64 { return math.Sin(number(a)) },
+		"cos":        func(a any) float64 { return math.Cos(number(a)) },
+		"hypot":      func(x, y any) float64 { return math.Hypot(number(x), number(y)) },
+		"atan2":      func(y, x any) float64 { return math.Atan2(number(y), number(x)) },
+		"pi":         math.Pi,
+		"inf":        math.Inf(1),
 	}
 	now := reflect.ValueOf(p.Now)
 	for i := range now.NumField() {

@@ -1,0 +1,55 @@
+package condition
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// reserved lists the names that let cannot declare. Never add to it: stored
+// conditions may declare any other name, so let shadows every newer one.
+var reserved = strings.Fields(`
+	robot world interface index time prev true false
+
+	laser sonar position bumper fiducial power gps imu blobfinder gripper localize ir ptz aio
+	dio joystick planner position1d actarray limb health wifi rfid wsn speech_recognition
+	blinkenlight coopobject
+
+	sector distance inside deg angle_diff any all none one count filter map sum mean median
+	min max len abs floor ceil round int float lower upper trim hasPrefix hasSuffix`)
+
+// taken reports whether a let in the current scope cannot declare the name.
+func (c *checker) taken(name string) bool {
+	return slices.Contains(reserved, name) || slices.ContainsFunc(c.locals, func(l local) bool { return l.name == name })
+}
+
+// bind records that an identifier refers to the value of a let.
+func (c *checker) bind(id *ast.IdentifierNode, value *node) {
+	if c.bound == nil {
+		c.bound = map[node]*node{}
+	}
+	c.bound[id] = value
+}
+
+// resolver rewrites a checked tree so that later stages need not track scopes.
+// Locals get names that cannot collide with the schema's, and named constants
+// become literals.
+type resolver struct{ *checker }
+
+// Visit rewrites one node. Chained comparisons share nodes, so it may see a
+// node twice.
+func (r resolver) Visit(at *node) {
+	const prefix = "let "
+	switch n := (*at).(type) {
+	case *ast.VariableDeclaratorNode:
+		n.Name = prefix + strings.TrimPrefix(n.Name, prefix)
+	case *ast.IdentifierNode:
+		if r.bound[n] != nil {
+			n.Value = prefix + strings.TrimPrefix(n.Value, prefix)
+		} else if k := findConstant(n.Value); k != nil {
+			ast.Patch(at, &ast.FloatNode{Value: k.value})
+			r.types[*at] = Float
+		}
+	}
+}
