@@ -18,7 +18,7 @@ func (c *checker) callNode(n *ast.CallNode) (Type, *Error) {
 	if !ok {
 		if m, ok := n.Callee.(*ast.MemberNode); ok {
 			if name, ok := m.Property.(*ast.StringNode); ok {
-				return Type{}, c.wrong(name, "%s is not a function%s", quoted(name.Value), didYouMean(name.Value, functionNames()))
+				return Type{}, c.methodCall(m, name)
 			}
 		}
 		return Type{}, c.wrong(n, "this is not a function")
@@ -49,7 +49,11 @@ func (c *checker) call(k call) (Type, *Error) {
 func (c *checker) arity(k call, least, most int) *Error {
 	if n := len(k.args); n < least || n > most {
 		f := findFunction(k.name)
-		return c.wrong(k.node, "%s has %d arguments; expected `%s(%s)`", quoted(k.name), n, f.Name, f.Args)
+		noun := "arguments"
+		if n == 1 {
+			noun = "argument"
+		}
+		return c.wrong(k.node, "%s is called with %d %s; expected `%s(%s)`", quoted(k.name), n, noun, f.Name, f.Args)
 	}
 	return nil
 }
@@ -81,7 +85,7 @@ func (c *checker) each(k call, list Type, body node) (Type, *Error) {
 		return Type{}, err
 	}
 	before := c.visits
-	c.predicate, c.element = true, list.element()
+	c.predicate, c.element, c.source = true, list.element(), &k.args[0]
 	t, err := c.value(body)
 	c.predicate, c.element = false, Type{}
 	if err == nil {

@@ -16,7 +16,7 @@ type checker struct {
 	place    placer
 	types    map[node]Type
 	locals   []local
-	bound    map[node]*node // for each use of a local, its value
+	bound    map[node]*node // for each use of a local, its value; for each #, its list
 
 	visits int
 	named  view.Kinds // named anywhere
@@ -26,7 +26,8 @@ type checker struct {
 
 	patterns int
 
-	element   Type // of #, in a predicate
+	element   Type  // of #, in a predicate
+	source    *node // the list that # ranges over
 	predicate bool
 }
 
@@ -199,7 +200,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	}
 	of, err := c.visit(n.Node)
 	if err != nil {
-		return of, err
+		return of, c.unknownOwner(n, err)
 	}
 	name, named := n.Property.(*ast.StringNode)
 	switch {
@@ -265,6 +266,7 @@ func (c *checker) pointer(n *ast.PointerNode) (Type, *Error) {
 	case n.Name != "":
 		return Type{}, c.wrong(n, "unknown name %s: an element is `#` alone", quoted("#"+n.Name))
 	}
+	c.bind(n, c.source)
 	return c.element, nil
 }
 

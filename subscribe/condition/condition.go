@@ -96,6 +96,8 @@ type Program struct {
 	// that it uses, else expr's machine.
 	append func([]byte, *Env) []byte
 	expr   *exprProgram
+
+	warnings []Warning
 }
 
 // Text returns the expression's text.
@@ -109,11 +111,11 @@ func (p *Program) Named() view.Kinds { return p.named }
 func (p *Program) Cost() int { return p.cost }
 
 // Condition compiles a condition: an expression that is true or false.
-func (c *Compiler) Condition(text string) (*Program, *Error) { return c.compile(text, true) }
+func (c *Compiler) Condition(text string) (*Program, *Error) { return c.compileOrCorrect(text, true) }
 
 // Expression compiles an expression that may give anything: what select
 // sends.
-func (c *Compiler) Expression(text string) (*Program, *Error) { return c.compile(text, false) }
+func (c *Compiler) Expression(text string) (*Program, *Error) { return c.compileOrCorrect(text, false) }
 
 func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Error) {
 	place := placer{text}
@@ -136,8 +138,9 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	if problem != nil {
 		return nil, problem
 	}
+	warnings := k.lint(tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
-	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev}
+	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings}
 	b := builder{compiler: c, types: k.types}
 	if condition {
 		if !b.condition(p, tree.Node) {

@@ -53,6 +53,9 @@ func functionNames() []string {
 // didYouMean ends a message with the nearest right name, if one is near: a
 // known one, or a value of an interface that was written without it.
 func didYouMean(name string, known []string) string {
+	if hint := synonymHint(name, known); hint != "" {
+		return hint
+	}
 	if hint := attributeHint(name); hint != "" && !slices.Contains(known, name) {
 		return hint
 	}

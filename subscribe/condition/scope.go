@@ -24,8 +24,9 @@ func (c *checker) taken(name string) bool {
 	return slices.Contains(reserved, name) || slices.ContainsFunc(c.locals, func(l local) bool { return l.name == name })
 }
 
-// bind records that an identifier refers to the value of a let.
-func (c *checker) bind(id *ast.IdentifierNode, value *node) {
+// bind records that an identifier refers to the value of a let, or # to the
+// elements of a list.
+func (c *checker) bind(id node, value *node) {
 	if c.bound == nil {
 		c.bound = map[node]*node{}
 	}

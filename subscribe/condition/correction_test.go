@@ -1,0 +1,96 @@
+package condition
+
+import (
+	"strings"
+	"testing"
+)
+
+var corrections = map[string]string{
+	"laser.min < 1 AND position.stall":       "laser.min < 1 and position.stall",
+	"NOT bumper.any Or gps.fix = True":       "not bumper.any or gps.fix == true",
+	"bumper.any | gps.fix & index <> 1":      "bumper.any || gps.fix && index != 1",
+	"inside(“dock”) && robot == ‘r1’":        `inside("dock") && robot == "r1"`,
+	`inside(„dock“) && robot == "r1”`:        `inside("dock") && robot == "r1"`,
+	`robot == "“a” AND 0,8 ≤ 1m" OR gps.fix`: `robot == "“a” AND 0,8 ≤ 1m" or gps.fix`,
+	"−π ≤ position.yaw":                      "-pi <= position.yaw",
+	"\ufefflaser.min < 1":                    "laser.min < 1",
+	"laser.min < 0,8":                        "laser.min < 0.8",
+	"sector(laser,-30,30) < 0,8m":            "sector(laser,-30,30) < 0.8",
+	"any(laser.ranges, # < 0,8)":             "any(laser.ranges, # < 0.8)",
+	"distance(1,5, 2,5) < min(1,2)":          "distance(1.5, 2.5) < min(1,2)",
+	"index in [0,1] AND (laser.min < 0,125)": "index in [0,1] and (laser.min < 0.125)",
+	"laser.min < 1m":                         "laser.min < 1",
+	"35 cm < laser.min < 700mm":              "0.35 < laser.min < 0.7",
+	"position.speed > 3.6km/h":               "position.speed > 1",
+	"power.percent < 20% and 5 % 2 == 1":     "power.percent < 20 and 5 % 2 == 1",
+	"position.yaw > 30deg":                   "position.yaw > deg(30)",
+	"sector(laser, -30°, 30deg) < 1":         "sector(laser, -30, 30) < 1",
+	"48° < gps.latitude && imu.tilt > 2,5°":  "48 < gps.latitude && imu.tilt > deg(2.5)",
+	"let PI = 3; // AND\nlaser.min ≥ PI":     "let PI = 3; laser.min >= PI",
+	"(laser.ranges | count(# < 1m)) > 2":     "(laser.ranges | count(# < 1)) > 2",
+
+	"battery < 20":         "power.percent",
+	"battery.voltage < 11": "power.volts",
+	"lidar.front < 1":      "laser.front",
+	"position.theta > 1":   "yaw",
+
+	// These have no single correction that is valid and printable.
+	"blobfinder.area > 1,500": "",
+	"distance(1,5,2) < 1":     "",
+	"laser.min < 1parsec":     "",
+	"zzzzz ≤ 1":               "",
+	"robot = '\x1b[2J'":       "",
+}
+
+func TestCorrections(t *testing.T) {
+	c := newCompiler(t)
+	for text, want := range corrections {
+		_, problem := c.Condition(text)
+		if problem == nil {
+			t.Errorf("%q compiles", text)
+			continue
+		}
+		if _, got, _ := strings.Cut(strings.TrimSuffix(problem.Message, "`?"), "did you mean `"); got != want {
+			t.Errorf("%q: %v; want the suggestion %q", text, problem, want)
+		}
+	}
+}
+
+func TestAdvice(t *testing.T) {
+	c := newCompiler(t)
+	for text, want := range map[string]string{
+		"robot == 'ä' AND\nlaser.min < 1m": "1:14: write `and` instead of `AND`; numbers take no unit: did you mean",
+		"lasr.min < 1 && True":             "1:1: unknown name `lasr`",
+		"blobfinder.area > 1,500":          "no thousands separator",
+		"distanse(1,2) < 1":                "unknown function `distanse`",
+		`prev.inside("dock")`:              "the trigger `rising` or `change`",
+		"prev.distance(1, 2) < 1":          "hypot(prev.position.x - x",
+		"prev.laser.sector(1, 2) < 1":      "sector(prev.laser,",
+		"math.sqrt(2) < 1":                 "write `sqrt(a)`",
+		"hypot(1) < 1":                     "called with 1 argument;",
+	} {
+		if _, problem := c.Condition(text); problem == nil || !strings.Contains(problem.Error(), want) {
+			t.Errorf("%q: %v; want %q", text, problem, want)
+		}
+	}
+	for word, name := range synonyms {
+		if _, problem := c.Expression(name); problem != nil {
+			t.Errorf("%s suggests %s: %v", word, name, problem)
+		}
+	}
+}
+
+// Correcting changes an error's message, never whether a text is accepted.
+func FuzzCorrection(f *testing.F) {
+	for text := range corrections {
+		f.Add(text)
+	}
+	c := newCompiler(f)
+	f.Fuzz(func(t *testing.T, text string) {
+		_, want := c.compile(text, true)
+		_, got := c.Condition(text)
+		if (got == nil) != (want == nil) || got != nil && (got.Code != want.Code || got.Message == "") {
+			t.Errorf("%q: %v; without correction: %v", text, got, want)
+		}
+	})
+}

@@ -1,0 +1,139 @@
+// Package notation translates everyday notation, such as AND, ≤, 0,8 and 30deg,
+// into the condition language. The result is a suggestion for an error message
+// and is never evaluated in place of the user's text.
+package notation
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Language supplies the facts that decide ambiguous cases.
+type Language struct {
+	// Arity returns the most arguments a function takes, and false if the name
+	// is not a function.
+	Arity func(name string) (int, bool)
+	// InDegrees reports whether a field is in degrees, or a function takes them.
+	InDegrees func(name string) bool
+}
+
+// Correction is a corrected text.
+type Correction struct {
+	Text    string   // on one line, without comments
+	Reasons []string // the rules that the original breaks; empty if none
+	At      int      // offset of the first mistake, in characters
+}
+
+type token struct {
+	text     string
+	at       int    // offset in characters
+	spaced   bool   // white space precedes it
+	function string // the innermost call around it
+}
+
+type corrector struct {
+	Language
+	Correction
+	tokens []token
+}
+
+// Correct rewrites the notation it recognizes. String contents are unchanged.
+func Correct(text string, language Language) Correction {
+	c := corrector{Language: language}
+	c.scan(text)
+	c.spelling()
+	c.decimalCommas()
+	c.units()
+	var b strings.Builder
+	for _, t := range c.tokens {
+		if t.spaced && t.text != "" && b.Len() > 0 {
+			b.WriteByte(' ')
+		}
+		b.WriteString(t.text)
+	}
+	c.Text = b.String()
+	return c.Correction
+}
+
+const curlyQuotes = "“”„«»‘’‚"
+
+var tokenPattern = regexp.MustCompile(`(?s)` + strings.Join([]string{
+	`//[^\n]*|/\*.*?\*/`,
+	`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`",
+	`["“”„«»][^"“”«»]*["“”«»]|['‘’‚][^'‘’]*['‘’]`,
+	`["'].*`, // an unterminated string
+	`0[xXoObB]\w+|(?:\d[\d_]*(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?`,
+	`[\pL_][\pL\d_]*(?:\.[\pL_][\pL\d_]*)*`,
+	`[<>=!]=+|=[<>]|<>|&&|\|\||.`,
+}, "|"))
+
+func (c *corrector) scan(text string) {
+	at, spaced := 0, false
+	for _, s := range tokenPattern.FindAllString(text, -1) {
+		blank := strings.TrimSpace(s) == "" || strings.HasPrefix(s, "//") || strings.HasPrefix(s, "/*")
+		if !blank {
+			c.tokens = append(c.tokens, token{text: s, at: at, spaced: spaced})
+		}
+		at, spaced = at+utf8.RuneCountInString(s), blank
+	}
+}
+
+// text returns the text of token i, or "" if there is none.
+func (c *corrector) text(i int) string {
+	if i < 0 || i >= len(c.tokens) {
+		return ""
+	}
+	return c.tokens[i].text
+}
+
+// replace puts text in place of n tokens, starting with token i.
+func (c *corrector) replace(i, n int, text, reason string) {
+	if at := c.tokens[i].at; len(c.Reasons) == 0 || at < c.At {
+		c.At = at
+	}
+	if !slices.Contains(c.Reasons, reason) {
+		c.Reasons = append(c.Reasons, reason)
+	}
+	for k := range n {
+		c.tokens[i+k].text = ""
+	}
+	c.tokens[i].text = text
+}
+
+var symbols = map[string]string{
+	"≤": "<=", "⩽": "<=", "≦": "<=", "=<": "<=", "≥": ">=", "⩾": ">=", "≧": ">=", "=>": ">=",
+	"≠": "!=", "<>": "!=", "!==": "!=", "=": "==", "===": "==",
+	"&": "&&", "∧": "&&", "|": "||", "∨": "||", "¬": "!",
+	"−": "-", "–": "-", "—": "-", "×": "*", "·": "*", "÷": "/", "π": "pi", "∞": "inf",
+	"（": "(", "）": ")", "，": ",", "＜": "<", "＞": ">",
+}
+
+var keywords = strings.Fields("and or not in true false contains matches startsWith endsWith pi inf")
+
+// spelling corrects keywords, symbols and quotes.
+func (c *corrector) spelling() {
+	var declared []string
+	for i, t := range c.tokens {
+		first, head := utf8.DecodeRuneInString(t.text)
+		last, tail := utf8.DecodeLastRuneInString(t.text)
+		right := symbols[t.text]
+		if k := slices.IndexFunc(keywords, func(k string) bool { return strings.EqualFold(k, t.text) }); k >= 0 {
+			right = keywords[k]
+		}
+		switch {
+		case c.text(i-1) == "let":
+			declared = append(declared, t.text)
+		case c.text(i-2) == "let", slices.Contains(declared, t.text), t.text == "|" && c.text(i+2) == "(":
+			// The = of a let, a local, or a pipe.
+		case right != "" && right != t.text:
+			c.replace(i, 1, right, "write `"+right+"` instead of `"+t.text+"`")
+		case unicode.Is(unicode.Cf, first):
+			c.replace(i, 1, "", "remove the invisible character")
+		case len(t.text) > head && strings.ContainsAny(string(first)+string(last), curlyQuotes):
+			c.replace(i, 1, `"`+t.text[head:len(t.text)-tail]+`"`, "strings need straight quotes")
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package condition
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// Warning describes a part of a valid expression that is almost certainly a
+// mistake. Line and Column count from 1, columns in characters.
+type Warning struct {
+	Message string
+	Line    int
+	Column  int
+}
+
+// String returns the position and the message.
+func (w Warning) String() string { return fmt.Sprintf("%d:%d: %s", w.Line, w.Column, w.Message) }
+
+// Warnings returns up to four likely mistakes in the expression, such as an
+// angle in the wrong unit. They do not affect evaluation.
+func (p *Program) Warnings() []Warning { return slices.Clone(p.warnings) }
+
+const maxWarnings = 4
+
+// linter finds the warnings of a checked tree.
+type linter struct {
+	*checker
+	condition bool // the tree is a condition, not a selected expression
+	known     map[node]quantity
+	warnings  []Warning
+}
+
+// lint must run before the resolver rewrites names.
+func (c *checker) lint(root node, condition bool) []Warning {
+	l := linter{checker: c, condition: condition, known: map[node]quantity{}}
+	ast.Walk(&root, &l)
+	return l.warnings
+}
+
+// Visit inspects a node after its children.
+func (l *linter) Visit(at *node) {
+	if q := l.infer(*at); q != (quantity{}) {
+		l.known[*at] = q
+	}
+	switch n := (*at).(type) {
+	case *ast.BinaryNode:
+		if list, ok := n.Right.(*ast.ArrayNode); ok {
+			for _, element := range list.Nodes {
+				l.operands(n.Left, element)
+			}
+		} else if flipped[n.Operator] != "" || n.Operator == "-" || n.Operator == "+" {
+			l.operands(n.Left, n.Right)
+			l.operands(n.Right, n.Left)
+		}
+	case *ast.CallNode:
+		for _, a := range n.Arguments {
+			l.argument(n.Callee.String(), a)
+		}
+	}
+}
+
+func (l *linter) warn(n node, format string, args ...any) {
+	e := l.wrong(n, format, args...)
+	if len(l.warnings) < maxWarnings && !slices.ContainsFunc(l.warnings, func(w Warning) bool { return w.Message == e.Message }) {
+		l.warnings = append(l.warnings, Warning{e.Message, e.Line, e.Column})
+	}
+}
+
+// operands checks two numbers that are compared, added or subtracted.
+func (l *linter) operands(x, y node) {
+	switch a, b := l.known[x], l.known[y]; {
+	case a.limit > 0 && looksLikeDegrees(b, a.limit):
+		unit := "radians"
+		if a.unit == "rad/s" {
+			unit = "radians per second"
+		}
+		l.warn(y, "`%s` is in %s, but %g looks like degrees: write `deg(%[3]g)`", a.name, unit, b.value)
+	case a.unit == "deg" && b.unit == "rad":
+		l.warn(y, "`%s` is in degrees, but `%s` is in radians", a.name, b.name)
+	case a.name == "time" && l.condition:
+		name, isTime := strings.CutSuffix(b.name, ".time")
+		if i := findInterface(name); isTime && i != nil && l.named == i.Kind.Set() {
+			l.warn(x, "`time` always equals `%[1]s.time` here, because the condition is tested only on %[1]s readings: "+
+				"to detect a gap once readings resume, write `%[1]s.time - prev.%[1]s.time`", name)
+		}
+	}
+}
+
+// argument checks the unit of a function's argument.
+func (l *linter) argument(function string, n node) {
+	q := l.known[n]
+	// A constant beyond a full turn has been converted, as in pi * 57.3.
+	inRadians := q.unit == "rad" && (!q.fixed || q.value != 0 && math.Abs(q.value) <= 2*math.Pi)
+	switch function {
+	case "sector":
+		switch {
+		case inRadians && q.name == "deg(…)":
+			l.warn(n, "`sector` takes degrees, but `deg` converts to radians: remove `deg`")
+		case inRadians:
+			l.warn(n, "`sector` takes degrees, but `%s` is in radians: multiply it by `180 / pi`", q.name)
+		case looksLikeRadians(q):
+			l.warn(n, "`sector` takes degrees, but %g looks like radians: write `%.0f`", q.value, q.value/radians(1))
+		}
+	case "deg":
+		if inRadians || q.unit == "rad/s" {
+			l.warn(n, "`deg` converts degrees to radians, but `%s` is already in radians: to get degrees, multiply it by `180 / pi`", q.name)
+		}
+	case "sin", "cos", "angle_diff":
+		switch {
+		case looksLikeDegrees(q, 2*math.Pi):
+			l.warn(n, "`%s` takes radians, but %g looks like degrees: write `deg(%[2]g)`", function, q.value)
+		case q.unit == "deg":
+			l.warn(n, "`%s` takes radians, but `%s` is in degrees: write `deg(%[2]s)`", function, q.name)
+		}
+	}
+}
+
+// looksLikeDegrees reports whether q is a bare constant beyond limit. The margin
+// allows for a rounded π, such as 3.2 or 6.3.
+func looksLikeDegrees(q quantity, limit float64) bool {
+	return q.bare() && math.Abs(q.value) > limit*1.02 && !math.IsInf(q.value, 0)
+}
+
+// looksLikeRadians reports whether q is a bare constant that rounds ±π/4, ±π/2,
+// ±3π/4 or ±π.
+func looksLikeRadians(q quantity) bool {
+	size := math.Abs(q.value)
+	return q.bare() && size > 0.5 && size < 3.2 && math.Abs(math.Remainder(size, math.Pi/4)) < 0.007
+}
