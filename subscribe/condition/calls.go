@@ -62,10 +62,10 @@ func (c *checker) arity(k call, least, most int) *Error {
 // in a predicate would be one for each element.
 func (c *checker) loop(n node, steps int) *Error {
 	if c.predicate {
-		return c.costly(n, "a loop over a list inside another costs too much")
+		return c.costly(n, "nested loops over lists are too expensive")
 	}
 	if c.cost += steps; c.cost > MaxCost {
-		return c.costly(n, "the loops over lists cost too much together: more than %d steps for each element", MaxCost)
+		return c.costly(n, "the loops over lists are too expensive in total: more than %d steps for each element", MaxCost)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (c *checker) loop(n node, steps int) *Error {
 func (c *checker) list(k call, i int) (Type, *Error) {
 	t, err := c.value(k.args[i])
 	if err == nil && t.base != baseList {
-		err = c.wrong(k.args[i], "%s takes a list, this is %s", quoted(k.name), t)
+		err = c.wrong(k.args[i], "%s takes a list, got %s", quoted(k.name), t)
 	}
 	return t, err
 }
@@ -105,7 +105,7 @@ func (c *checker) overList(k call) (Type, *Error) {
 	}
 	t, err := c.each(k, l, k.args[1])
 	if err == nil && t != Bool {
-		err = c.wrong(k.args[1], "the predicate of %s gives %s; expected true or false, as in `# < 1`", quoted(k.name), t)
+		err = c.wrong(k.args[1], "the predicate of %s returns %s; expected true or false, as in `# < 1`", quoted(k.name), t)
 	}
 	return l, err
 }
@@ -129,7 +129,7 @@ func checkMap(c *checker, k call) (Type, *Error) {
 	}
 	t, err := c.each(k, l, k.args[1])
 	if err == nil && !t.number() && t != Bool {
-		err = c.wrong(k.args[1], "the expression of `map` gives %s; expected a number, or true or false", t)
+		err = c.wrong(k.args[1], "the expression of `map` returns %s; expected a number or a boolean", t)
 	}
 	return list(t), err
 }
@@ -149,7 +149,7 @@ func checkSum(c *checker, k call) (Type, *Error) {
 		err = c.loop(k.node, 1)
 	}
 	if err == nil && !t.number() {
-		err = c.wrong(k.args[len(k.args)-1], "`sum` takes numbers, this is %s", t)
+		err = c.wrong(k.args[len(k.args)-1], "`sum` takes numbers, got %s", t)
 	}
 	return t, err
 }
@@ -161,7 +161,7 @@ func (c *checker) numbers(k call) *Error {
 		return err
 	}
 	if !l.element().number() {
-		return c.wrong(k.args[0], "%s takes numbers, this is %s", quoted(k.name), l)
+		return c.wrong(k.args[0], "%s takes numbers, got %s", quoted(k.name), l)
 	}
 	return c.loop(k.node, 1)
 }
@@ -194,7 +194,7 @@ func (c *checker) all(k call, what string, is func(Type) bool) *Error {
 			return err
 		}
 		if !is(t) {
-			return c.wrong(a, "%s takes %s, this is %s", quoted(k.name), what, t)
+			return c.wrong(a, "%s takes %s, got %s", quoted(k.name), what, t)
 		}
 	}
 	return nil
@@ -214,7 +214,7 @@ func textsTo(n int, to Type) func(*checker, call) (Type, *Error) {
 		if err := c.arity(k, n, n); err != nil {
 			return Type{}, err
 		}
-		return to, c.all(k, "text", func(t Type) bool { return t == String })
+		return to, c.all(k, "strings", func(t Type) bool { return t == String })
 	}
 }
 
@@ -222,7 +222,7 @@ func checkLen(c *checker, k call) (Type, *Error) {
 	if err := c.arity(k, 1, 1); err != nil {
 		return Type{}, err
 	}
-	return Int, c.all(k, "a list or text", func(t Type) bool { return t == String || t.base == baseList })
+	return Int, c.all(k, "a list or a string", func(t Type) bool { return t == String || t.base == baseList })
 }
 
 func checkAbs(c *checker, k call) (Type, *Error) {
@@ -240,7 +240,7 @@ func checkConvert(to Type) func(*checker, call) (Type, *Error) {
 		if err := c.arity(k, 1, 1); err != nil {
 			return Type{}, err
 		}
-		return to, c.all(k, "a number or text", func(t Type) bool { return t.number() || t == String })
+		return to, c.all(k, "a number or a string", func(t Type) bool { return t.number() || t == String })
 	}
 }
 
@@ -253,7 +253,7 @@ func checkSector(c *checker, k call) (Type, *Error) {
 		return t, err
 	}
 	if t.base != baseView || t.kind != view.KindLaser && t.kind != view.KindSonar {
-		return t, c.wrong(k.args[0], "`sector` takes `laser` or `sonar`, this is %s", t)
+		return t, c.wrong(k.args[0], "`sector` takes `laser` or `sonar`, got %s", t)
 	}
 	if err := c.loop(k.node, 1); err != nil {
 		return t, err
@@ -289,7 +289,7 @@ func checkInside(c *checker, k call) (Type, *Error) {
 		return Type{}, err
 	}
 	if c.predicate {
-		return Type{}, c.costly(k.node, "`inside` for each element costs too much")
+		return Type{}, c.costly(k.node, "`inside` is too expensive to use in a loop over a list")
 	}
 	_, ok = c.compiler.zones[name.Value]
 	if !ok {

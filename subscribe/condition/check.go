@@ -54,11 +54,11 @@ func (c *checker) root(n node, condition bool) (Type, *Error) {
 	}
 	switch {
 	case condition && t.number():
-		return t, c.wrong(n, "this gives a number; expected true or false, such as a comparison: `laser.min < 1`")
+		return t, c.wrong(n, "the result is a number; expected true or false, such as a comparison: `laser.min < 1`")
 	case condition && t != Bool:
-		return t, c.wrong(n, "this gives %s; expected true or false, such as a comparison: `laser.min < 1`", t)
+		return t, c.wrong(n, "the result is %s; expected true or false, such as a comparison: `laser.min < 1`", t)
 	case t.base == basePrev:
-		return t, c.wrong(n, "this gives %s; name one of their values, such as `prev.laser.min`", t)
+		return t, c.wrong(n, "the result is %s; use one of their fields, such as `prev.laser.min`", t)
 	}
 	return t, nil
 }
@@ -71,9 +71,9 @@ func (c *checker) value(n node) (Type, *Error) {
 	}
 	switch t.base {
 	case baseView:
-		return t, c.wrong(n, "this is %s; name one of its values, such as `%s`", t, firstAttribute(t))
+		return t, c.wrong(n, "this is %s; use one of its fields, such as `%s`", t, firstAttribute(t))
 	case basePrev:
-		return t, c.wrong(n, "these are %s; name one of their values, such as `prev.laser.min`", t)
+		return t, c.wrong(n, "these are %s; use one of their fields, such as `prev.laser.min`", t)
 	}
 	return t, nil
 }
@@ -96,7 +96,7 @@ func firstAttribute(t Type) string {
 // visit checks a part and everything below it.
 func (c *checker) visit(n node) (Type, *Error) {
 	if n == nil {
-		return Type{}, c.place.error(0, protocol.BadCondition, "this cannot be read")
+		return Type{}, c.place.error(0, protocol.BadCondition, "invalid syntax")
 	}
 	if c.visits++; c.visits > MaxNodes {
 		return Type{}, c.costly(n, "more than %d names, constants, operators and calls", MaxNodes)
@@ -145,13 +145,13 @@ func (c *checker) part(n node) (Type, *Error) {
 	case *ast.NilNode:
 		return Type{}, c.refuse(n, "nil")
 	case *ast.ChainNode:
-		return Type{}, c.wrong(n, "`?.` is not available: nothing is ever missing in a condition that is tested")
+		return Type{}, c.wrong(n, "`?.` is not available: a condition is tested only when all its readings exist")
 	case *ast.SequenceNode:
 		return Type{}, c.wrong(n, "sequences with `;` are not available: write one expression")
 	case *ast.MapNode:
 		return Type{}, c.wrong(n, "maps are not available")
 	case *ast.BytesNode:
-		return Type{}, c.wrong(n, "bytes are not available: write text as \"…\"")
+		return Type{}, c.wrong(n, "bytes are not available: write a string as \"…\"")
 	}
 	return Type{}, c.wrong(n, "this is not available in conditions")
 }
@@ -193,7 +193,7 @@ func (c *checker) identifier(n *ast.IdentifierNode) (Type, *Error) {
 
 func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	if n.Optional {
-		return Type{}, c.wrong(n, "`?.` is not available: nothing is ever missing in a condition that is tested")
+		return Type{}, c.wrong(n, "`?.` is not available: a condition is tested only when all its readings exist")
 	}
 	if id, ok := n.Node.(*ast.IdentifierNode); ok && id.Value == "$env" {
 		return Type{}, c.refuse(n.Node, "$env")
@@ -231,7 +231,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 		return at, err
 	}
 	if at != Int {
-		return Type{}, c.wrong(n.Property, "the number of an element is %s; expected a whole number", at)
+		return Type{}, c.wrong(n.Property, "a list index must be an integer, got %s", at.precise())
 	}
 	return of.element(), nil
 }
@@ -253,7 +253,7 @@ func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
 			return t, err
 		}
 		if t != Int {
-			return t, c.wrong(bound, "the bound of a slice is %s; expected a whole number", t)
+			return t, c.wrong(bound, "a slice bound must be an integer, got %s", t.precise())
 		}
 	}
 	return of, nil
@@ -262,7 +262,7 @@ func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
 func (c *checker) pointer(n *ast.PointerNode) (Type, *Error) {
 	switch {
 	case !c.predicate:
-		return Type{}, c.wrong(n, "`#` stands for an element; expected it inside `any(…)`, `all(…)` and their kin")
+		return Type{}, c.wrong(n, "`#` stands for an element; expected it inside `any(…)`, `all(…)` or another list function")
 	case n.Name != "":
 		return Type{}, c.wrong(n, "unknown name %s: an element is `#` alone", quoted("#"+n.Name))
 	}
@@ -278,10 +278,10 @@ func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 	}
 	if t == String {
 		// Text could double with each name.
-		return t, c.wrong(n.Value, "this is text; `let` names numbers, lists, and what is true or false")
+		return t, c.wrong(n.Value, "`let` takes a number, a list or a boolean, got a string")
 	}
 	if c.taken(n.Name) {
-		return t, c.wrong(n, "the name %s is taken", quoted(n.Name))
+		return t, c.wrong(n, "the name %s is already in use", quoted(n.Name))
 	}
 	c.locals = append(c.locals, local{n.Name, t, &n.Value})
 	t, err = c.value(n.Expr)

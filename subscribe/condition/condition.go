@@ -122,7 +122,7 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	defer func() {
 		// What a library makes of a text is never a reason to fall.
 		if r := recover(); r != nil {
-			p, problem = nil, place.error(0, protocol.BadCondition, "this cannot be compiled")
+			p, problem = nil, place.error(0, protocol.BadCondition, "the expression cannot be compiled")
 		}
 	}()
 	open, problem := c.guard(text)

@@ -29,8 +29,8 @@ type Machine struct{ vm vm.VM }
 
 // What fails while an expression runs.
 var (
-	errNoTruth = errors.New("the condition gave neither true nor false")
-	errFailed  = errors.New("the expression failed while it ran")
+	errNoTruth = errors.New("the condition did not return true or false")
+	errFailed  = errors.New("the expression failed at run time")
 )
 
 // parserConfig is the part of expr's configuration that its parser asks for:
@@ -141,7 +141,7 @@ func exprError(err error, place placer) *Error {
 	if strings.Contains(err.Error(), "divide by zero") {
 		return place.error(at, protocol.BadCondition, "division by zero")
 	}
-	return place.error(at, protocol.BadCondition, "this does not fit together")
+	return place.error(at, protocol.BadCondition, "the expression has mismatched types")
 }
 
 // run evaluates the program.
@@ -165,7 +165,7 @@ func runError(err error) error {
 	case strings.Contains(m, "divide by zero"):
 		return errors.New("division by zero")
 	case strings.HasPrefix(m, "invalid operation: int("), strings.HasPrefix(m, "invalid operation: float("):
-		return errors.New("a text is no number: " + strings.TrimPrefix(m, "invalid operation: "))
+		return errors.New("cannot convert the string to a number: " + strings.TrimPrefix(m, "invalid operation: "))
 	case strings.Contains(m, "memory budget"):
 		return errors.New("the expression took too much memory")
 	}

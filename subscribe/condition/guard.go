@@ -45,13 +45,13 @@ func (c *Compiler) guard(text string) (open int, problem *Error) {
 	place := placer{text}
 	if len(text) > c.length && utf8.RuneCountInString(text) > c.length {
 		return 0, &Error{Code: protocol.TooCostly, Line: 1, Column: c.length + 1,
-			Message: fmt.Sprintf("the text has %d characters, the limit is %d", utf8.RuneCountInString(text), c.length)}
+			Message: fmt.Sprintf("the expression has %d characters, the limit is %d", utf8.RuneCountInString(text), c.length)}
 	}
 	if !utf8.ValidString(text) {
-		return 0, &Error{Code: protocol.BadCondition, Line: 1, Column: 1, Message: "the text is not UTF-8"}
+		return 0, &Error{Code: protocol.BadCondition, Line: 1, Column: 1, Message: "the expression is not valid UTF-8"}
 	}
 	if strings.TrimSpace(text) == "" {
-		return 0, place.error(0, protocol.BadCondition, "the text is empty; expected an expression such as `laser.min < 1`")
+		return 0, place.error(0, protocol.BadCondition, "the expression is empty; expected something like `laser.min < 1`")
 	}
 	var stack [MaxDepth]int
 	depth, char, before := 0, 0, signs{}
@@ -61,7 +61,7 @@ func (c *Compiler) guard(text string) (open int, problem *Error) {
 			// Each sign before a value is a step down for the parser, as a
 			// bracket is.
 			if before.take(r, text[i:]); before.count > MaxDepth {
-				return 0, place.error(char, protocol.TooCostly, "more than %d signs before a value", MaxDepth)
+				return 0, place.error(char, protocol.TooCostly, "more than %d unary operators before a value", MaxDepth)
 			}
 		}
 		switch {
@@ -117,7 +117,7 @@ func parse(text string, open int, config *conf.Config) (*parser.Tree, *Error) {
 	place := placer{text}
 	var e *file.Error
 	if !errors.As(err, &e) {
-		return nil, place.error(0, protocol.BadCondition, "this cannot be read")
+		return nil, place.error(0, protocol.BadCondition, "invalid syntax")
 	}
 	at := min(e.From, utf8.RuneCountInString(text))
 	switch message := e.Message; {
@@ -126,7 +126,7 @@ func parse(text string, open int, config *conf.Config) (*parser.Tree, *Error) {
 	case strings.Contains(message, "EOF") && open >= 0:
 		return nil, place.error(open, protocol.BadCondition, "this bracket is never closed")
 	case strings.Contains(message, "EOF"), message == "unexpected end of expression":
-		return nil, place.error(at, protocol.BadCondition, "the text ends too early: an expression is missing here")
+		return nil, place.error(at, protocol.BadCondition, "the expression is incomplete: a value is missing here")
 	default:
 		return nil, place.error(at, protocol.BadCondition, "%s", wordParse(message))
 	}
@@ -141,9 +141,9 @@ func wordParse(message string) string {
 		case value == "=":
 			return "unexpected `=`: to compare, write `==`"
 		case value == "&":
-			return "unexpected `&`: for both, write `&&`"
+			return "unexpected `&`: for logical and, write `&&`"
 		case value == "":
-			return "something unexpected here"
+			return "unexpected token"
 		}
 		return "unexpected " + quoted(value) + " here"
 	}
@@ -151,12 +151,12 @@ func wordParse(message string) string {
 		_, char, _ := strings.Cut(rest, " ")
 		char = strings.Trim(char, "'")
 		if char == "&" {
-			return "unexpected character `&`: for both, write `&&`"
+			return "unexpected character `&`: for logical and, write `&&`"
 		}
 		return "unexpected character " + quoted(char)
 	}
 	if rest, ok := strings.CutPrefix(message, "bad number syntax: "); ok {
-		return quoted(strings.Trim(rest, `"`)) + " is no number"
+		return quoted(strings.Trim(rest, `"`)) + " is not a valid number"
 	}
 	if strings.HasPrefix(message, "expected at least") {
 		return "an argument is missing here"
@@ -166,22 +166,22 @@ func wordParse(message string) string {
 			return w.say
 		}
 	}
-	return "this cannot be read"
+	return "invalid syntax"
 }
 
 var parseWords = []struct{ has, say string }{
-	{"literal not terminated", "this text has no closing quote"},
+	{"literal not terminated", "this string has no closing quote"},
 	{"unclosed comment", "this comment is never closed"},
-	{"invalid char escape", "unknown escape in this text"},
+	{"invalid char escape", "unknown escape sequence in this string"},
 	{"expected name", "expected a name after the dot"},
-	{"coalesce", "`??` is not available: nothing is ever missing in a condition that is tested"},
+	{"coalesce", "`??` is not available: a condition is tested only when all its readings exist"},
 	{"literal is too large", "this number is too large"},
 	{"integer literal", "this number is too large"},
 	{"hex literal", "this number is too large"},
 	{"binary literal", "this number is too large"},
 	{"octal literal", "this number is too large"},
 	{"float literal", "this number is too large"},
-	{"map key", "expected the key of a map; but maps are not available"},
+	{"map key", "maps are not available"},
 	{"wrap predicate", "expected the end of `{ … }` here"},
 }
 
@@ -199,12 +199,12 @@ func checkPattern(pattern string) string {
 	if err != nil {
 		var e *syntax.Error
 		if errors.As(err, &e) {
-			return "the pattern is wrong: " + e.Code.String()
+			return "invalid regular expression: " + e.Code.String()
 		}
-		return "the pattern is wrong"
+		return "invalid regular expression"
 	}
 	if patternSize(re) > maxSize {
-		return "the pattern repeats too much"
+		return "the pattern has too many repetitions"
 	}
 	return ""
 }

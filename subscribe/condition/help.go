@@ -12,32 +12,32 @@ type Example struct{ Condition, Meaning string }
 // Examples are the conditions of the help text.
 func Examples() []Example {
 	return []Example{
-		{`laser.min < 1`, "something is nearer than 1 m"},
-		{`laser.front < 0.5 && position.vx > 0`, "driving towards something near"},
-		{`sector(laser, 150, -150) < 0.3`, "something is near behind; the sector crosses the back"},
+		{`laser.min < 1`, "an obstacle is closer than 1 m"},
+		{`laser.front < 0.5 && position.vx > 0`, "the robot is driving towards a close obstacle"},
+		{`sector(laser, 150, -150) < 0.3`, "an obstacle is close behind the robot; the sector wraps around at 180 degrees"},
 		{`any(laser.ranges, # < 0.4)`, "some range is below 0.4 m"},
 		{`count(laser.ranges, # < 1) >= 10`, "ten ranges or more are below 1 m"},
-		{`sonar.nearest in [0, 1, 7] and sonar.min < 0.5`, "one of three sonars has something near"},
+		{`sonar.nearest in [0, 1, 7] and sonar.min < 0.5`, "one of three sonars detects a close obstacle"},
 		{`position.stall`, "the robot is stuck"},
 		{`distance(2, 3) < 1`, "the robot is within 1 m of a point"},
-		{`abs(angle_diff(position.yaw, deg(90))) < deg(5)`, "it faces along y"},
-		{`position.x - prev.position.x > 0.1`, "it moved by more than 0.1 m along x since the reading before"},
-		{`bumper.any`, "something touches the robot"},
-		{`fiducial.range < 2 && abs(fiducial.bearing) < deg(10)`, "a mark is near, straight ahead"},
-		{`5 in fiducial.ids`, "it sees mark 5"},
-		{`power.percent < 20 && power.charging != 1`, "the battery is low and is not charged"},
-		{`!gps.fix && prev.gps.fix`, "it does not know any more where it is"},
-		{`imu.tilt > deg(30)`, "it tips over"},
-		{`blobfinder.area > 500 && blobfinder.color == 0xff0000`, "the largest patch of colour is large, and red"},
+		{`abs(angle_diff(position.yaw, deg(90))) < deg(5)`, "the robot faces along the y axis, within 5 degrees"},
+		{`position.x - prev.position.x > 0.1`, "the robot moved more than 0.1 m along x since the previous reading"},
+		{`bumper.any`, "a bumper is pressed"},
+		{`fiducial.range < 2 && abs(fiducial.bearing) < deg(10)`, "a marker is close and straight ahead"},
+		{`5 in fiducial.ids`, "marker 5 is visible"},
+		{`power.percent < 20 && power.charging != 1`, "the battery is low and is not charging"},
+		{`!gps.fix && prev.gps.fix`, "the GPS has just lost its fix"},
+		{`imu.tilt > deg(30)`, "the robot is tilted by more than 30 degrees"},
+		{`blobfinder.area > 500 && blobfinder.color == 0xff0000`, "the largest blob is red and covers more than 500 pixels"},
 		{`gripper.closed && gripper.broken > 0`, "the gripper holds something"},
-		{`localize.spread > 1 || localize.count > 1`, "it is not sure where it is"},
-		{`any(ir.ranges, # < 0.1)`, "an infrared sensor has something near"},
-		{`planner.done && !prev.planner.done`, "it has reached its goal"},
-		{`"e0040100" in rfid.tags`, "a radio tag is in reach"},
-		{`speech_recognition.text contains "stop"`, "somebody says so"},
-		{`robot startsWith "r" && interface == "laser" && index == 0`, "the first lasers of some robots"},
-		{`0.5 < laser.min < 1`, "comparisons chain"},
-		{`let ahead = sector(laser, -10, 10); ahead < 2 && ahead > 1`, "a name for a value"},
+		{`localize.spread > 1 || localize.count > 1`, "localization is uncertain"},
+		{`any(ir.ranges, # < 0.1)`, "an infrared sensor detects a close obstacle"},
+		{`planner.done && !prev.planner.done`, "the robot has just reached its goal"},
+		{`"e0040100" in rfid.tags`, "this RFID tag is in range"},
+		{`speech_recognition.text contains "stop"`, "the recognized speech contains \"stop\""},
+		{`robot startsWith "r" && interface == "laser" && index == 0`, "readings of laser:0 on robots whose names start with r"},
+		{`0.5 < laser.min < 1`, "comparisons can be chained"},
+		{`let ahead = sector(laser, -10, 10); ahead < 2 && ahead > 1`, "let names a value"},
 	}
 }
 
@@ -83,7 +83,7 @@ func helpParts() []helpPart {
 		parts = append(parts, helpPart{name, b.String()})
 		b.Reset()
 	}
-	b.WriteString("Of the arriving reading:\n\n")
+	b.WriteString("Variables of the current reading:\n\n")
 	var rows []row
 	for _, v := range variables {
 		rows = append(rows, row{v.Name, v.Type, v.Unit, v.Doc})
@@ -145,23 +145,26 @@ func writeRows(b *strings.Builder, rows []row) {
 	}
 }
 
-const helpHead = `A condition is an expression that gives true or false. It is tested when a
-reading of an interface that it names arrives; if it names none, when any
-reading arrives. Each arriving device is tested by itself; another interface
-stands for the latest reading of the same robot's device with the same index,
-or else the lowest. While an interface that it names has none, it is false.
-Under prev stand the readings before: prev.position.x. Lengths are in m,
-angles in rad, times in s, unless it says otherwise. What is no number is
-neither below nor above anything, nor equal to it.
+const helpHead = `A condition is an expression that is true or false. It is tested on each reading
+of an interface that it names, or on every reading if it names none. Each device
+is tested separately. Any other interface in the condition refers to the latest
+reading of the robot's device with the same index, or else the lowest index.
+The condition is false until every interface that it names has a reading.
+prev holds the previous readings, as in prev.position.x.
+
+Numbers take no unit. Lengths are in metres, angles in radians and times in
+seconds, unless stated otherwise. Write deg(30) for 30 degrees, except in sector,
+which takes degrees. Every comparison with NaN is false, except !=.
+To see a condition's errors and warnings, run callboard check --condition.
 `
 
 const helpOperators = `Operators: + - * / % **   < <= > >= == !=   && || ! (and or not)   in   ? :
-           contains startsWith endsWith matches (texts)   let name = value; …
+           contains startsWith endsWith matches (strings)   let name = value; …
            list[0] list[-1] list[2:5]
 `
 
 const helpLimits = `
-Limits: %d characters (unless configured), brackets %d deep, %d names,
-constants, operators and calls; one loop inside another is refused. A
-condition that fails while it runs, as by an index out of range, is false.
+Limits: %d characters (configurable), %d levels of brackets, and %d names,
+constants, operators and calls. Loops over lists cannot be nested. A condition
+that fails at run time, for example with an index out of range, is false.
 `

@@ -92,7 +92,7 @@ func interfaceHint(name string) string {
 		}
 	}
 	if len(kinds) == 0 {
-		return ": conditions do not see what devices of this interface send"
+		return ": conditions do not support this interface"
 	}
 	return ": did you mean " + strings.Join(kinds, " or ") + "?"
 }

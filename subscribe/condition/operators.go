@@ -12,11 +12,11 @@ func (c *checker) unary(n *ast.UnaryNode) (Type, *Error) {
 	switch n.Operator {
 	case "!", "not":
 		if t != Bool {
-			return t, c.wrong(n, "%s takes true or false, this is %s", quoted(n.Operator), t)
+			return t, c.wrong(n, "%s takes true or false, got %s", quoted(n.Operator), t)
 		}
 	default:
 		if !t.number() {
-			return t, c.wrong(n, "%s takes a number, this is %s", quoted(n.Operator), t)
+			return t, c.wrong(n, "%s takes a number, got %s", quoted(n.Operator), t)
 		}
 	}
 	return t, nil
@@ -27,7 +27,7 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	case "..":
 		return Type{}, c.wrong(n, "`..` is not available: compare with both ends, as in `0.5 < laser.min && laser.min < 1`")
 	case "??":
-		return Type{}, c.wrong(n, "`??` is not available: nothing is ever missing in a condition that is tested")
+		return Type{}, c.wrong(n, "`??` is not available: a condition is tested only when all its readings exist")
 	}
 	l, err := c.value(n.Left)
 	if err != nil {
@@ -49,12 +49,12 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 		return Bool, nil
 	case "==", "!=":
 		if !numbers && !texts && !(l == Bool && r == Bool) {
-			return mismatch("two numbers, two texts, or two that are true or false")
+			return mismatch("two numbers, two strings or two booleans")
 		}
 		return Bool, nil
 	case "<", "<=", ">", ">=":
 		if !numbers && !texts {
-			return mismatch("two numbers or two texts")
+			return mismatch("two numbers or two strings")
 		}
 		return Bool, nil
 	case "+":
@@ -77,7 +77,7 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 		return Float, nil
 	case "%":
 		if l != Int || r != Int {
-			return mismatch("two whole numbers")
+			return Type{}, c.wrong(n, "`%%` takes two integers; left is %s, right is %s", l.precise(), r.precise())
 		}
 		if i, ok := fixedInt(n.Right); ok && i == 0 {
 			return Type{}, c.wrong(n.Right, "division by zero")
@@ -87,7 +87,7 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 		return c.in(n, l, r)
 	case "contains", "startsWith", "endsWith":
 		if !texts {
-			return mismatch("two texts")
+			return mismatch("two strings")
 		}
 		return Bool, nil
 	case "matches":
@@ -131,11 +131,11 @@ func fixedInt(n node) (int, bool) {
 
 func (c *checker) in(n *ast.BinaryNode, l, r Type) (Type, *Error) {
 	if r.base != baseList {
-		return Type{}, c.wrong(n, "`in` takes a list at its right, this is %s", r)
+		return Type{}, c.wrong(n, "`in` takes a list on its right, got %s", r)
 	}
 	e := r.element()
 	if e.base != baseNone && !(e == l || e.number() && l.number()) {
-		return Type{}, c.wrong(n, "`in` looks for %s in %s", l, r)
+		return Type{}, c.wrong(n, "`in` cannot search for %s in %s", l, r)
 	}
 	if _, ok := n.Right.(*ast.ArrayNode); !ok {
 		if err := c.loop(n, 1); err != nil {
@@ -147,14 +147,14 @@ func (c *checker) in(n *ast.BinaryNode, l, r Type) (Type, *Error) {
 
 func (c *checker) matches(n *ast.BinaryNode, l, r Type) (Type, *Error) {
 	if l != String || r != String {
-		return Type{}, c.wrong(n, "`matches` takes a text and a pattern; left is %s, right is %s", l, r)
+		return Type{}, c.wrong(n, "`matches` takes a string and a pattern; left is %s, right is %s", l, r)
 	}
 	pattern, ok := n.Right.(*ast.StringNode)
 	if !ok {
-		return Type{}, c.wrong(n.Right, "the pattern of `matches` is not constant; expected text in quotes")
+		return Type{}, c.wrong(n.Right, "the pattern of `matches` is not constant; expected a string in quotes")
 	}
 	if c.predicate {
-		return Type{}, c.costly(n, "`matches` for each element costs too much")
+		return Type{}, c.costly(n, "`matches` is too expensive to use in a loop over a list")
 	}
 	const maxPatterns = 4 // each takes a while to compile
 	if c.patterns++; c.patterns > maxPatterns {
@@ -172,7 +172,7 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 		return cond, err
 	}
 	if cond != Bool {
-		return cond, c.wrong(n.Cond, "the choice is by %s; expected true or false", cond)
+		return cond, c.wrong(n.Cond, "the test of a conditional is %s; expected true or false", cond)
 	}
 	a, err := c.value(n.Exp1)
 	if err != nil {
@@ -187,7 +187,7 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 	case a.number() && b.number():
 		return Float, nil
 	}
-	return b, c.wrong(n.Exp2, "the two choices differ: one is %s, the other %s", a, b)
+	return b, c.wrong(n.Exp2, "the branches have different types: one is %s, the other %s", a, b)
 }
 
 func (c *checker) array(n *ast.ArrayNode) (Type, *Error) {
@@ -199,14 +199,14 @@ func (c *checker) array(n *ast.ArrayNode) (Type, *Error) {
 		}
 		switch {
 		case t.base == baseList:
-			return t, c.wrong(e, "lists in lists are not available")
+			return t, c.wrong(e, "nested lists are not available")
 		case elem.base == baseNone:
 			elem = t
 		case elem == t:
 		case elem.number() && t.number():
 			elem = Float
 		default:
-			return t, c.wrong(e, "the list has %s and %s; expected all of a kind", elem, t)
+			return t, c.wrong(e, "the list has %s and %s; expected elements of one type", elem, t)
 		}
 	}
 	return list(elem), nil

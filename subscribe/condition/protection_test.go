@@ -97,7 +97,7 @@ func TestHostileTexts(t *testing.T) {
 				t.Errorf("%s allocates %d times", name, made)
 			}
 			if problem != nil {
-				if problem.Message == "" || strings.Contains(problem.Message, "cannot be compiled") || strings.Contains(problem.Message, "does not fit together") {
+				if problem.Message == "" || strings.Contains(problem.Message, "cannot be compiled") || strings.Contains(problem.Message, "mismatched types") {
 					t.Errorf("%s: %v", name, problem)
 				}
 				continue

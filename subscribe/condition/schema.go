@@ -84,10 +84,10 @@ type Variable struct {
 
 var variables = []Variable{
 	{Name: "robot", Type: String, Doc: "the robot's name", text: func(e *Env) string { return e.Robot }},
-	{Name: "world", Type: String, Doc: "the world it is in", text: func(e *Env) string { return e.World }},
+	{Name: "world", Type: String, Doc: "the name of the robot's world", text: func(e *Env) string { return e.World }},
 	{Name: "interface", Type: String, Doc: "the device's interface, as Player names it: \"ranger\", \"laser\", …", text: func(e *Env) string { return e.Interface }},
 	{Name: "index", Type: Int, Doc: "the device's index", int: func(e *Env) int { return e.Index }},
-	{Name: "time", Type: Float, Unit: "s", Doc: "the reading's time, as Player gives it", float: func(e *Env) float64 { return e.Time }},
+	{Name: "time", Type: Float, Unit: "s", Doc: "the reading's timestamp, as reported by Player", float: func(e *Env) float64 { return e.Time }},
 }
 
 func findVariable(name string) *Variable {
@@ -101,15 +101,15 @@ func findVariable(name string) *Variable {
 
 // refused are names of the language that conditions do not have, and why.
 var refused = map[string]string{
-	"$env":     "conditions name what they need, such as `laser.min`",
-	"get":      "name the value itself, such as `laser.min` or `laser.ranges[0]`",
-	"now":      "conditions know no clock, only the readings' `time`",
-	"date":     "conditions know no clock, only the readings' `time`",
+	"$env":     "use a field directly, such as `laser.min`",
+	"get":      "use the field directly, such as `laser.min` or `laser.ranges[0]`",
+	"now":      "use `time`, the timestamp of the reading",
+	"date":     "use `time`, the timestamp of the reading",
 	"duration": "times are numbers, in seconds",
 	"timezone": "times are numbers, in seconds",
 	"reduce":   "use `sum`, `count`, `any` or `all`",
 	"first":    "write `laser.ranges[0]`",
 	"last":     "write `laser.ranges[-1]`",
 	"find":     "use `any`, or `count`",
-	"nil":      "nothing is ever missing in a condition that is tested",
+	"nil":      "a condition is tested only when all its readings exist",
 }

@@ -45,27 +45,38 @@ func (t Type) number() bool { return t.base == baseInt || t.base == baseFloat }
 func (t Type) String() string {
 	switch t.base {
 	case baseBool:
-		return "true or false"
+		return "a boolean"
 	case baseInt, baseFloat:
 		return "a number"
 	case baseString:
-		return "text"
+		return "a string"
 	case baseList:
 		switch t.elem {
 		case baseInt, baseFloat:
 			return "a list of numbers"
 		case baseString:
-			return "a list of texts"
+			return "a list of strings"
 		case baseBool:
-			return "a list of true or false"
+			return "a list of booleans"
 		}
 		return "an empty list"
 	case baseView:
 		return "a whole " + t.kind.String() + " reading"
 	case basePrev:
-		return "the readings before"
+		return "the previous readings"
 	}
 	return "nothing"
+}
+
+// precise is like String, but distinguishes integers from other numbers.
+func (t Type) precise() string {
+	switch t {
+	case Int:
+		return "an integer"
+	case Float:
+		return "a floating-point number"
+	}
+	return t.String()
 }
 
 // Name is the type in a word, for the description of names.
