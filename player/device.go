@@ -30,6 +30,8 @@ type Device struct {
 	Driver   string        // the name of Player's driver
 	Geometry *Geometry     // nil until known
 	Config   *RangerConfig // rangers only; nil until known
+
+	Annotation Annotation
 }
 
 // Reading is one data message of a device, decoded. Payload points to the

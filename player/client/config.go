@@ -69,6 +69,10 @@ type Config struct {
 	// silent as a whole. Default: all are of one.
 	Group func(player.Addr) string
 
+	// Annotations asks the server for annotations, which Handler.Changed reports in
+	// order with the readings. Only our own servers send any. Default: false.
+	Annotations bool
+
 	// Raw is handed the body of a message as it came, before Handler.Message; it is
 	// valid until that returns. Default: nobody wants it.
 	Raw func(body []byte)
@@ -89,6 +93,8 @@ type Device struct {
 	Driver   string // the driver's name
 	Geometry *player.Geometry
 	Config   *player.RangerConfig // rangers only
+
+	Annotation player.Annotation // as the server sent it; see Config.Annotations
 }
 
 // Handler takes what a session brings. Calls come one at a time, from the goroutine
