@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
-	"github.com/klauspost/compress/gzip"
 )
 
 // BlockSize is how many bytes of a log a Block has about: few enough to stay
@@ -32,22 +30,11 @@ func NewCutter(c ReaderConfig) (*Cutter, error) {
 	if c.Name == "" {
 		c.Name = "log"
 	}
-	k := &Cutter{name: c.Name, in: c.R, rest: make([]byte, 2, BlockSize)}
-	n, err := io.ReadFull(c.R, k.rest)
-	k.rest = k.rest[:n]
-	switch {
-	case err == io.EOF || errors.Is(err, io.ErrUnexpectedEOF):
-		k.end = io.EOF
-	case err != nil:
-		return nil, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)
-	case k.rest[0] == 0x1f && k.rest[1] == 0x8b:
-		z, err := gzip.NewReader(io.MultiReader(bytes.NewReader([]byte{0x1f, 0x8b}), c.R))
-		if err != nil {
-			return nil, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)
-		}
-		k.in, k.rest = z, k.rest[:0]
+	in, err := openText(c)
+	if err != nil {
+		return nil, err
 	}
-	return k, nil
+	return &Cutter{name: c.Name, in: in}, nil
 }
 
 // Next fills a block. io.EOF is the end, anything else an error that ends the

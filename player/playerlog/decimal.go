@@ -24,7 +24,7 @@ func decimal(in []byte, i int) (v float64, end int, ok bool) {
 		i++
 	}
 	digits, behind := i-from, 0
-	if i < len(in) && in[i] == '.' {
+	if i < len(in) && (in[i] == '.' || in[i] == ',') {
 		i++
 		from = i
 		for i < len(in) && in[i]-'0' <= 9 {

@@ -24,6 +24,11 @@ func blobfinderBlobs(l *text, p *iface.BlobfinderData) {
 
 // powerState writes 0 for what is not valid.
 func powerState(l *text, p *iface.PowerData) {
+	if l.legacy {
+		*p = iface.PowerData{Valid: iface.PowerMaskVolts}
+		l.float32(&p.Volts, f3)
+		return
+	}
 	v := *p
 	if l.writing {
 		v.Volts = valid(p, iface.PowerMaskVolts, v.Volts)

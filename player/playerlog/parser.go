@@ -37,6 +37,7 @@ func (r *parser) problem(at int, warning bool, message string) *problem.Problem 
 // message, and no comment.
 func (r *parser) parse(line *Line) (message bool, err error) {
 	l := &r.text
+	l.in = bytes.TrimPrefix(l.in, []byte(byteOrderMark)) // on any line: logs get concatenated
 	first, at := l.token()
 	if len(first) > 0 && first[0] == '#' && (len(first) == 1 || string(first) == "##") {
 		return false, r.head(first)
@@ -45,18 +46,17 @@ func (r *parser) parse(line *Line) (message bool, err error) {
 		return false, r.problem(0, true, "the line is empty; expected a message: time host robot interface index type subtype …")
 	}
 	l.at = at
-	h, err := r.prefix()
-	if err != nil {
+	if message, err := r.prefix(line); !message {
 		return false, err
 	}
-	line.Number, line.Offset, line.Header = r.number, r.offset, h
+	line.Number, line.Offset = r.number, r.offset
 	if r.want != nil && !r.want(&line.Header) {
 		line.Skipped = true
 		return true, nil
 	}
 	r.payload(line)
 	if l.bad != "" {
-		return false, r.problem(l.bady, false, fmt.Sprintf("%s, in a %s", l.bad, h))
+		return false, r.problem(l.bady, false, fmt.Sprintf("%s, in a %s", l.bad, line.Header))
 	}
 	if l.odd != "" {
 		line.Odd = r.problem(l.oddy, true, l.odd)
@@ -96,30 +96,30 @@ func (r *parser) head(mark []byte) error {
 }
 
 // prefix reads what stands before the payload.
-func (r *parser) prefix() (h player.Header, err error) {
-	l := &r.text
-	l.float(&h.Timestamp, form{})
-	if l.bad == "" && !(h.Timestamp > -1e15 && h.Timestamp < 1e15) {
-		l.fail(0, "time %v; expected seconds", h.Timestamp)
-	}
-	integer(l, &h.Host, form{})
+func (r *parser) prefix(line *Line) (message bool, err error) {
+	l, h := &r.text, &line.Header
+	h.Timestamp = l.seconds()
+	h.Host = r.host(line)
 	integer(l, &h.Robot, form{})
 	name, at, _ := l.value("the name of an interface")
 	interf, known := interfaces[string(name)]
 	h.Interf = interf
 	integer(l, &h.Index, form{})
+	if l.bad == "" && l.atDataTime() {
+		return r.legacyPrefix(line, name, at)
+	}
 	typ := uint8(0)
 	integer(l, &typ, form{})
 	h.Type = player.Type(typ)
 	integer(l, &h.Subtype, form{})
 	if l.bad != "" {
-		return h, r.problem(l.bady, false, l.bad+"; a line is time host robot interface index type subtype …")
+		return false, r.problem(l.bady, false, l.bad+"; a line is time host robot interface index type subtype …")
 	}
 	if !known {
-		return h, r.problem(at, true, fmt.Sprintf("interface %q is not known; expected one of Player's", short(name)))
+		return false, r.problem(at, true, fmt.Sprintf("interface %q is not known; expected one of Player's", short(name)))
 	}
 	l.read = 0
-	return h, nil
+	return true, nil
 }
 
 // payload reads what follows the prefix into a struct of its own for each kind

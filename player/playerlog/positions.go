@@ -69,10 +69,15 @@ func ptzState(l *text, p *iface.PTZData) {
 func localizeHypoths(l *text, p *iface.LocalizeData) {
 	integer(l, &p.PendingCount, d10)
 	l.float(&p.PendingTime, s73)
-	for i := range elements(l, &p.Hypoths, 10, d2) {
+	covariances := 6
+	if l.hasElementsOf(7) { // up to Player 3.0: only the diagonal
+		covariances = 3
+	}
+	for i := range elements(l, &p.Hypoths, 4+covariances, d2) {
 		h := &p.Hypoths[i]
 		localPose(l, &h.Mean)
-		for k := range h.Cov {
+		clear(h.Cov[covariances:])
+		for k := range covariances {
 			l.float(&h.Cov[k], wide)
 		}
 		l.float(&h.Alpha, wide)
@@ -106,7 +111,9 @@ func gpsState(l *text, p *iface.GPSData) {
 		case 14:
 		case 12:
 			whole = false
-			l.tolerate(l.at, "12 values follow, as Player's writer gives them: the time is exact to the second, satellites, speed and course are missing; expected 14")
+			if !l.legacy {
+				l.tolerate(l.at, "12 values follow, as Player's writer gives them: the time is exact to the second, satellites, speed and course are missing; expected 14")
+			}
 		default:
 			l.fail(l.at, "%d values follow; expected 14, or the 12 that Player's writer gives", n)
 			return
@@ -136,7 +143,7 @@ func gpsState(l *text, p *iface.GPSData) {
 		p.Latitude, p.Longitude, p.Altitude = cutSigned(lat*1e7), cutSigned(lon*1e7), cutSigned(alt*1e3)
 		p.HDOP, p.VDOP = cut(math.Round(hdop*10)), cut(math.Round(vdop*10))
 		if !whole {
-			if p.Quality > 2 {
+			if p.Quality > 2 && !l.legacy {
 				p.Quality, p.NumSats = p.NumSats, 0
 			}
 			p.Speed, p.Course = 0, 0
@@ -200,6 +207,10 @@ func imuFullstate(l *text, p *iface.IMUDataFullstate) {
 }
 
 func fiducialScan(l *text, p *iface.FiducialData) {
+	if l.legacy && l.hasElementsOf(4) {
+		l.fail(l.at, "the fiducial layout of Player 1.5 is not supported; expected 13 values for each fiducial")
+		return
+	}
 	for i := range elements(l, &p.Fiducials, 13, d) {
 		f := &p.Fiducials[i]
 		integer(l, &f.ID, d)

@@ -5,7 +5,11 @@ import "callboard/player/iface"
 // The layouts of what measures ranges: laser, ranger, sonar, ir, bumper.
 
 func laserScan(l *text, p *iface.LaserData) {
-	integer(l, &p.ID, d04)
+	if l.legacy {
+		p.ID, p.MaxRange = 0, 0 // not recorded
+	} else {
+		integer(l, &p.ID, d04)
+	}
 	laserRays(l, p)
 }
 
@@ -19,7 +23,9 @@ func laserRays(l *text, p *iface.LaserData) {
 	l.float32(&p.MinAngle, s74)
 	l.float32(&p.MaxAngle, s74)
 	l.float32(&p.Resolution, s8)
-	l.float32(&p.MaxRange, s74)
+	if !l.legacy {
+		l.float32(&p.MaxRange, s74)
+	}
 	ranges := elements(l, &p.Ranges, 2, d04)
 	intensity := intensities(l, &p.Intensity, len(ranges))
 	for i := 0; i < len(ranges); i++ {

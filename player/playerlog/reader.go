@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/gzip"
-
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/player/problem"
 )
 
@@ -55,6 +54,11 @@ type Line struct {
 	Payload any
 	Skipped bool             // ReaderConfig.Want did not want the payload
 	Odd     *problem.Problem // what was tolerated, nil: nothing
+	// HostName is the host column if that is a name. Header.Host is then a
+	// placeholder derived from it.
+	HostName string
+	// SonarGeom is the geometry that Player 1.x writes in each sonar line.
+	SonarGeom *iface.SonarGeom
 }
 
 // NewReader makes a Reader. It reads as far as it needs to see whether the
@@ -66,7 +70,11 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 	if c.Name == "" {
 		c.Name = "log"
 	}
-	r := &Reader{parser: parser{name: c.Name, want: c.Want, remark: c.Remark}, in: bufio.NewReaderSize(c.R, 64<<10), reuse: map[uint32]any{}}
+	in, err := openText(c)
+	if err != nil {
+		return nil, err
+	}
+	r := &Reader{parser: parser{name: c.Name, want: c.Want, remark: c.Remark}, in: in, reuse: map[uint32]any{}}
 	r.payloadOf = func(k uint32, l layout) any {
 		p := r.reuse[k]
 		if p == nil {
@@ -74,13 +82,6 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 			r.reuse[k] = p
 		}
 		return p
-	}
-	if magic, err := r.in.Peek(2); err == nil && magic[0] == 0x1f && magic[1] == 0x8b {
-		z, err := gzip.NewReader(r.in)
-		if err != nil {
-			return nil, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)
-		}
-		r.in = bufio.NewReaderSize(z, 64<<10)
 	}
 	return r, nil
 }

@@ -1,6 +1,7 @@
 package playerlog
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 // value, writing appends it.
 type text struct {
 	writing bool
+	legacy  bool // reading a line of Player 1.x
 
 	in   []byte // reading: the line
 	at   int    // byte where the next token is looked for
@@ -127,11 +129,21 @@ func (l *text) float(v *float64, f form) {
 	if !ok {
 		return
 	}
-	x, n := parseFloat(token)
+	x, n := parseFloat(withDecimalPoint(token))
 	if n < len(token) {
 		l.notWhole(token, n, at, "a number")
 	}
 	*v = x
+}
+
+// seconds reads a timestamp.
+func (l *text) seconds() (t float64) {
+	at := l.at
+	l.float(&t, form{})
+	if l.bad == "" && !(t > -1e15 && t < 1e15) {
+		l.fail(at, "time %v; expected seconds", t)
+	}
+	return t
 }
 
 // float32 is a number that Player keeps as a float.
@@ -146,6 +158,10 @@ func (l *text) float32(v *float32, f form) {
 func (l *text) notWhole(token []byte, n, at int, what string) {
 	if n == 0 {
 		l.fail(at, "%q is no number; expected %s as value %d", short(token), what, l.read)
+		return
+	}
+	if rest := token[n:]; bytes.ContainsAny(token, ",;'\u00a0") && bytes.ContainsAny(rest, "0123456789") { // dropping digits would give a wrong value
+		l.fail(at, "%q has %q between its digits; expected %s as value %d, and spaces between values", short(token), bytes.Runes(short(rest))[0], what, l.read)
 		return
 	}
 	l.tolerate(at, "%q is read as %s; expected %s as value %d", short(token), token[:n], what, l.read)
