@@ -168,6 +168,9 @@ func (s *Search) load(ctx context.Context, f *file) (bool, error) {
 			return false, ctx.Err()
 		}
 		f.blocks.Load().Records(&f.current.Block, func(rec *run.Record, p *problem.Problem) { s.take(f, rec, p) })
+		if err := f.blocks.Load().Err(); err != nil {
+			return false, err
+		}
 	}
 	return true, nil
 }

@@ -130,7 +130,9 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 		if err != nil {
 			cancel()
 		}
-		err = cmp.Or(readers.Wait(), err)
+		if failed := readers.Wait(); err == nil || errors.Is(err, context.Canceled) {
+			err = cmp.Or(failed, err)
+		}
 		close(s.work)
 		close(s.done)
 		for _, lane := range s.lanes {
@@ -191,4 +193,9 @@ func (s *Search) robot(name string) *robot {
 }
 
 // errReading wraps what ended the reading of a file.
-func errReading(f *run.File, err error) error { return fmt.Errorf("reading %s: %w", f.Name(), err) }
+func errReading(f *run.File, err error) error {
+	if errors.Is(err, run.ErrVersion) {
+		return err // it names the file
+	}
+	return fmt.Errorf("reading %s: %w", f.Name(), err)
+}

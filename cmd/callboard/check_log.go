@@ -22,7 +22,21 @@ func (k *checker) log(name string) {
 		return
 	}
 	defer func() { _ = file.Close() }()
-	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: run.CheckRemark})
+	recording, err := run.Open(name)
+	if err == nil { // otherwise the log reader reports the cause with its place
+		defer func() { _ = recording.Close() }()
+		if recording.Format() == run.MCAP {
+			k.recordedRun(name)
+			return
+		}
+	}
+	refused := false
+	remark := func(text []byte) error {
+		err := run.CheckRemark(text)
+		refused = errors.Is(err, run.ErrVersion)
+		return err
+	}
+	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: remark})
 	if err != nil {
 		k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read it: %v; expected a Player log, as text or gzip", err)})
 		return
@@ -34,9 +48,15 @@ func (k *checker) log(name string) {
 		switch {
 		case err == io.EOF:
 			s.end(name, r)
+			if s.scans && s.errors == 0 && recording != nil {
+				k.geometry(recording)
+			}
 			return
 		case errors.As(err, &wrong):
 			s.tell(wrong)
+			if refused {
+				return
+			}
 		case err != nil:
 			k.tell(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Message: err.Error()})
 			return
@@ -51,6 +71,7 @@ type survey struct {
 	k           *checker
 	errors      int
 	lines       int
+	scans       bool    // it has lines of a sonar or ranger
 	readings    int     // lines with DATA
 	first, last float64 // s, of readings
 	repeated    map[string]int
@@ -91,6 +112,7 @@ func (s *survey) add(line *playerlog.Line) {
 	}
 	h := line.Header
 	s.lines++
+	s.scans = s.scans || needsGeometry(h.Interf)
 	if h.Type == player.Data { // geometries may be asked for at another clock's time
 		if s.readings == 0 {
 			s.first, s.last = h.Timestamp, h.Timestamp

@@ -46,6 +46,13 @@ func (k *checker) mcapFile(name string) {
 	}
 	k.note(name, "%s on %s", plural(int(c.messages), "message"), plural(len(c.channels), "channel"))
 	c.list()
+	switch {
+	case c.objects:
+	case c.events || c.messages == 0 && !c.cut:
+		k.tell(problem.Problem{Place: problem.Place{File: name}, Message: "it holds no messages of devices; " + keepPlayerTopics})
+	default:
+		k.more(name, "no Player messages: %s", keepPlayerTopics)
+	}
 }
 
 // container is what is found in an MCAP file.
@@ -57,6 +64,8 @@ type container struct {
 	channels map[uint16]*channelCount
 	cut      bool
 	recorded bool // it has messages of Player servers
+	events   bool // it has the events of a recording
+	objects  bool // it has readings from a broker
 }
 
 type channelCount struct {
@@ -119,6 +128,8 @@ func (c *container) message(r *mcap.Reader, m *mcap.Message) {
 			n.schema = s.Name
 		}
 		c.recorded = c.recorded || n.schema == run.MessageSchema
+		c.events = c.events || n.schema == "callboard.Event"
+		c.objects = c.objects || n.schema == "callboard.Reading"
 		c.channels[m.ChannelID] = n
 	}
 	n.messages++
@@ -185,6 +196,9 @@ func (k *checker) recordedRun(name string) {
 		switch {
 		case err == io.EOF:
 			s.print(k, name)
+			if s.bare {
+				k.geometry(f)
+			}
 			k.recordedWorld(name, f)
 			for _, topic := range f.Objects() {
 				k.tell(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: objectsOnly(topic)})
@@ -212,6 +226,7 @@ type runSurvey struct {
 	lost          uint64
 	first, last   float64
 	begin, ending time.Time
+	bare          bool // a sonar or ranger message may lack its geometry
 }
 
 func (s *runSurvey) add(rec *run.Record) {
@@ -227,6 +242,7 @@ func (s *runSurvey) add(rec *run.Record) {
 		return
 	}
 	h := rec.Header
+	s.bare = s.bare || needsGeometry(h.Interf) && rec.Device.Geometry == nil || h.Interf == player.InterfaceRanger && rec.Device.Config == nil
 	if s.messages == 0 {
 		s.first, s.last = h.Timestamp, h.Timestamp
 	}

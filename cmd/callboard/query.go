@@ -207,6 +207,9 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		return fmt.Errorf("--from is past the end of the run, which takes %.3f s", result.Last-first)
 	}
 	q.tell(result)
+	if err := q.answerable(ctx, result); err != nil {
+		return err
+	}
 	if q.summary {
 		if err := q.summarise(result); err != nil {
 			return err
@@ -275,8 +278,11 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 		case err != nil:
 			return 0, err
 		case !found:
-			name := s.File.Name()
-			return 0, fmt.Errorf("%s holds no messages; expected a Player log or an MCAP file that callboard recorded (callboard check %s tells what is wrong with it)", name, name)
+			survey, err := q.p.survey(ctx, s.File)
+			if err != nil {
+				return 0, err
+			}
+			return 0, noMessages(s.File, survey)
 		case i == 0 || t < first:
 			first = t
 		}

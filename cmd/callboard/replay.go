@@ -111,8 +111,8 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		if err != nil {
 			return sources, err
 		}
-		if len(survey.Robots) == 0 {
-			return sources, fmt.Errorf("%s holds no messages; expected a Player log or an MCAP file that callboard recorded (callboard check %s tells what is wrong with it)", path, path)
+		if err := p.playable(file, survey); err != nil {
+			return sources, err
 		}
 		sources[len(sources)-1].Survey = survey
 		for _, topic := range file.Objects() {

@@ -26,7 +26,8 @@ type Selected struct {
 	message  Message
 }
 
-// Select makes a reader of a selection. Several may read at once.
+// Select makes a reader of a selection. Several may read at once. It finds
+// only indexed messages; see Complete.
 func (s *Summary) Select(q Selection) *Selected {
 	out := &Selected{summary: s, known: s.known.clone(), wanted: map[uint16]bool{}, from: q.From, to: q.To}
 	if q.To == 0 {

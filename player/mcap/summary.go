@@ -135,6 +135,23 @@ func (s *Summary) recordInto(buf *[]byte, at, length uint64, want Opcode) ([]byt
 	return b[recordHead:], nil
 }
 
+// Complete reports whether the index is known to cover every message and
+// channel. If not, Select may miss messages: use a Reader. MCAP makes chunks and
+// each part of the summary optional.
+func (s *Summary) Complete() bool {
+	const indexHead, indexEntry = recordHead + 2 + 4, 8 + 8 // of a message index
+	var indexed uint64
+	for _, c := range s.Chunks {
+		for id := range c.MessageIndexes {
+			if s.known.channels[id] == nil {
+				return false
+			}
+		}
+		indexed += (c.IndexLength - indexHead*uint64(len(c.MessageIndexes))) / indexEntry
+	}
+	return s.Statistics != nil && indexed > 0 && indexed == s.Statistics.Messages
+}
+
 // Channels returns the channels by id.
 func (s *Summary) Channels() map[uint16]*Channel { return s.known.channels }
 

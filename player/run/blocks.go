@@ -45,6 +45,7 @@ type Blocks struct {
 	start  int64 // byte of it
 	mcap   *mcapSource
 	at     atomic.Int64 // of an MCAP file: byte that was read up to
+	err    error        // see Err
 }
 
 // Block is a part of a run. What Records returns of it is valid until it is
@@ -138,8 +139,11 @@ func (k *Block) Size() int {
 // but for what it points to, or a Problem. Blocks must come in the order in
 // which Next filled them.
 func (b *Blocks) Records(k *Block, give func(*Record, *problem.Problem)) {
+	if b.err != nil {
+		return
+	}
 	if b.mcap != nil {
-		b.mcap.records(&k.mcap, give)
+		b.err = b.mcap.records(&k.mcap, give)
 		return
 	}
 	b.line, b.start = k.log.Place(b.line, b.start)
@@ -153,9 +157,16 @@ func (b *Blocks) Records(k *Block, give func(*Record, *problem.Problem)) {
 			give(nil, p)
 			continue
 		}
+		if b.err = err; err != nil {
+			return
+		}
 		give(rec, nil)
 	}
 }
+
+// Err returns the error that made Records stop early, or nil. It belongs to the
+// goroutine that calls Records.
+func (b *Blocks) Err() error { return b.err }
 
 // blockLines returns the messages of a block; io.EOF is its end.
 type blockLines struct {

@@ -24,6 +24,8 @@ type event struct {
 	Lost   uint64   `json:"lost,omitempty"`
 	Goes   bool     `json:"continued,omitempty"` // of up: Record.Continued
 	Device []device `json:"devices,omitempty"`
+
+	Version int `json:"version"` // see formatVersion
 }
 
 // device is a player.Device, whole, and how its messages are addressed in the
@@ -180,7 +182,7 @@ func addressOf(name string) (player.Addr, error) {
 
 // eventOf makes the event of a record that is not Data.
 func eventOf(r *Record) event {
-	e := event{Event: r.Kind.String(), Robot: r.Robot, World: r.World, Player: r.Player, Lost: r.Count, Goes: r.Continued}
+	e := event{Event: r.Kind.String(), Robot: r.Robot, World: r.World, Player: r.Player, Lost: r.Count, Goes: r.Continued, Version: formatVersion}
 	for _, d := range r.Devices {
 		e.Device = append(e.Device, describe(d))
 	}
@@ -202,8 +204,11 @@ func (e event) text() ([]byte, error) {
 	return bytes.ReplaceAll(bytes.TrimSpace(b.Bytes()), []byte(" "), []byte(`\u0020`)), nil
 }
 
-// parseEvent reads it. What a later version may add is ignored.
+// parseEvent reads it. Unknown fields are ignored.
 func parseEvent(text []byte) (*Record, error) {
+	if err := checkEventVersion(text); err != nil {
+		return nil, err
+	}
 	var e event
 	if err := json.Unmarshal(text, &e); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -33,6 +34,7 @@ type logSource struct {
 	servers map[server]*robot // of a server's devices that no event told of
 	line    *playerlog.Line   // read, to be given; nil: none
 	err     error             // that came instead
+	refused error             // an ErrVersion, which ends the reading
 	out     Record
 }
 
@@ -91,7 +93,9 @@ func parseRemark(text []byte) (*Record, error) {
 		return nil, nil
 	}
 	rec, err := parseEvent(text)
-	if err != nil {
+	if errors.Is(err, ErrVersion) {
+		return nil, err
+	} else if err != nil {
 		return nil, fmt.Errorf("%w; expected what callboard record writes behind ## callboard", err)
 	}
 	return rec, nil
@@ -107,6 +111,9 @@ func CheckRemark(text []byte) error {
 // remark takes a ## line.
 func (s *logSource) remark(text []byte) error {
 	rec, err := parseRemark(text)
+	if errors.Is(err, ErrVersion) {
+		s.refused = fmt.Errorf("%s: %w", s.file.name, err)
+	}
 	if rec == nil {
 		return err
 	}
@@ -118,6 +125,9 @@ func (s *logSource) next() (*Record, error) {
 	for {
 		if s.take(&s.out) {
 			return &s.out, nil
+		}
+		if s.refused != nil {
+			return nil, s.refused
 		}
 		if s.line != nil || s.err != nil {
 			line, err := s.line, s.err
@@ -134,32 +144,46 @@ func (s *logSource) next() (*Record, error) {
 		if s.line, s.err = line, err; err != nil {
 			s.err = err
 		} else {
-			s.meet(line.Header.Addr)
+			s.meet(line)
 		}
 	}
 }
 
 // meet introduces a device unless it is known and its robot up, as it is for
 // almost all lines.
-func (s *logSource) meet(a player.Addr) {
+func (s *logSource) meet(line *playerlog.Line) {
+	a := line.Header.Addr
 	if d := s.devices[logPlace(a)]; d == nil || !d.robot.up {
-		s.introduce(logPlace(a), a, func() *robot { return s.owner(a) })
+		s.introduce(logPlace(a), a, func() *robot { return s.owner(a, line.HostName) })
 	}
 }
 
 // owner returns the robot of a device that no event has told of: the one of its
 // server.
-func (s *logSource) owner(a player.Addr) *robot {
+func (s *logSource) owner(a player.Addr, hostName string) *robot {
 	key := server{addr(a).Host, a.Robot}
 	r := s.servers[key]
 	if r == nil {
-		r = &robot{name: serverName(a)}
+		r = &robot{name: s.robotName(a, hostName), namedHost: hostName != ""}
 		if same := s.robots[r.name]; same != nil {
 			r = same
 		}
 		s.servers[key], s.robots[r.name] = r, r
 	}
 	return r
+}
+
+// robotName names the robot of a new server. Like readlog, it takes a host name
+// for the local machine, unless that would merge the robots of two hosts.
+func (s *logSource) robotName(a player.Addr, hostName string) string {
+	if hostName != "" {
+		a.Host = localhost
+	}
+	name := serverName(a)
+	if other := s.robots[name]; other != nil && (hostName != "" || other.namedHost) {
+		return fmt.Sprintf("%s:%d", cmp.Or(hostName, "localhost"), a.Robot)
+	}
+	return name
 }
 
 // serverName is the name of a robot that has none: port-6665, or host:port if
@@ -178,7 +202,7 @@ func serverName(a player.Addr) string {
 func (s *logSource) record(line *playerlog.Line) *Record {
 	h := line.Header
 	d := s.devices[logPlace(h.Addr)]
-	news := d.learn(line.Payload)
+	news := d.learn(line.Payload) || line.SonarGeom != nil && d.learn(line.SonarGeom)
 	rec := d.robot.about(Record{Device: d.device, Header: h, Payload: line.Payload, Line: line.Number, Offset: line.Offset})
 	if line.Odd != nil {
 		rec.Odd = line.Odd
@@ -249,9 +273,12 @@ func (s *logSource) foresee() error {
 		a := line.Header.Addr
 		d := s.devices[logPlace(a)]
 		if d == nil {
-			d = s.add(logPlace(a), s.owner(a), a)
+			d = s.add(logPlace(a), s.owner(a, line.HostName), a)
 		}
 		d.learn(line.Payload)
+		if line.SonarGeom != nil && d.device.Geometry == nil {
+			d.learn(line.SonarGeom)
+		}
 	}
 	clear(s.devices)
 	clear(s.servers)

@@ -17,17 +17,17 @@ import (
 // mcapSource returns the records of an MCAP file.
 type mcapSource struct {
 	tracker
-	file    *File
-	options Options
-	in      messages
-	kinds   map[uint16]channelKind // of channels that were met
-	names   map[uint16]string      // robots of channels
-	reuse   map[*iface.Message]any // payloads
-	raw     iface.Raw
-	found   bool
-	waiting bool // out is to be given once what comes before it is
-	out     Record
-	before  Record
+	file     *File
+	options  Options
+	in       messages
+	channels map[uint16]*channel      // that were met
+	ahead    map[place]*player.Device // File.firstDevices, once needed
+	reuse    map[*iface.Message]any   // payloads
+	raw      iface.Raw
+	found    bool
+	waiting  bool // out is to be given once what comes before it is
+	out      Record
+	before   Record
 }
 
 // messages is what goes through the messages of a file: all of them, or those
@@ -36,6 +36,21 @@ type messages interface {
 	Next() (*mcap.Message, error)
 	Offset() (offset, within int64)
 	Close()
+}
+
+// channel is the immutable meaning of an MCAP channel.
+type channel struct {
+	kind        channelKind
+	robot       string
+	description []byte
+}
+
+// describe returns a message's own description, or else the channel's.
+func (c *channel) describe(own []byte) []byte {
+	if len(own) > 0 {
+		return own
+	}
+	return c.description
 }
 
 // channelKind is what a channel holds.
@@ -48,16 +63,18 @@ const (
 )
 
 func newMCAPSource(f *File, o Options) (*mcapSource, error) {
-	s := &mcapSource{tracker: newTracker(), file: f, options: o, kinds: map[uint16]channelKind{}, names: map[uint16]string{}, reuse: map[*iface.Message]any{}}
+	s := &mcapSource{tracker: newTracker(), file: f, options: o, channels: map[uint16]*channel{}, reuse: map[*iface.Message]any{}}
 	summary, err := f.summary()
-	if summary != nil {
+	if summary != nil && summary.Complete() {
 		for id, c := range summary.Channels() {
-			s.meet(id, c, summary.Schema(c.SchemaID))
+			if err := s.meet(id, c, summary.Schema(c.SchemaID)); err != nil {
+				return nil, err
+			}
 		}
-		if !s.found && len(s.kinds) > 0 {
+		if !s.found && len(s.channels) > 0 {
 			return nil, f.foreign()
 		}
-		s.in = summary.Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return s.kinds[c.ID] != kindOther }})
+		s.in = summary.Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return s.channels[c.ID].kind != kindOther }})
 		return s, nil
 	}
 	if err != nil {
@@ -87,6 +104,8 @@ func (f *File) summary() (*mcap.Summary, error) {
 		return nil, nil // it can still be read from its beginning
 	case err != nil:
 		return nil, err
+	case uint32(len(s.Attachments)) < s.Statistics.Attachments:
+		return nil, nil // the index lacks the world
 	}
 	return s, nil
 }
@@ -121,11 +140,11 @@ func (f *File) Objects() []string {
 }
 
 func (f *File) foreign() error {
-	return fmt.Errorf("run: %s is an MCAP file without messages of Player servers, expected one that callboard record wrote", f.name)
+	return fmt.Errorf("run: %s is an MCAP file without messages of Player servers, expected one that callboard record wrote, with its topics that end in /player", f.name)
 }
 
 // meet notes what a channel holds.
-func (s *mcapSource) meet(id uint16, c *mcap.Channel, schema *mcap.Schema) channelKind {
+func (s *mcapSource) meet(id uint16, c *mcap.Channel, schema *mcap.Schema) error {
 	kind := kindOther
 	switch {
 	case schema == nil:
@@ -135,8 +154,17 @@ func (s *mcapSource) meet(id uint16, c *mcap.Channel, schema *mcap.Schema) chann
 		kind = kindMessage
 	}
 	s.found = s.found || kind != kindOther
-	s.kinds[id], s.names[id] = kind, c.Metadata["robot"]
-	return kind
+	if schema != nil && strings.HasPrefix(schema.Name, "callboard.") {
+		if err := checkVersion(c.Metadata[versionKey]); err != nil {
+			return fmt.Errorf("%s: %w", s.file.name, err)
+		}
+	}
+	robot := c.Metadata["robot"]
+	if parts := strings.Split(c.Topic, "/"); robot == "" && len(parts) >= 5 {
+		robot = strings.Join(parts[1:len(parts)-3], "/") // a tool has dropped the metadata
+	}
+	s.channels[id] = &channel{kind, robot, []byte(c.Metadata[descriptionKey])}
+	return nil
 }
 
 func (s *mcapSource) next() (*Record, error) {
@@ -148,38 +176,46 @@ func (s *mcapSource) next() (*Record, error) {
 			s.waiting = false
 			return &s.out, nil
 		}
-		m, err := s.in.Next()
-		var p *problem.Problem
-		switch {
-		case err == io.EOF && !s.found && len(s.kinds) > 0:
-			s.found = true
-			return nil, s.file.foreign()
-		case errors.As(err, &p):
-			return nil, p
-		case err != nil:
+		m, c, err := s.nextMessage()
+		if err != nil {
 			return nil, err
 		}
-		switch s.kindOf(m.ChannelID) {
-		case kindEvent:
+		if c.kind == kindEvent {
 			err = s.read(m)
-		case kindMessage:
-			err = s.message(m)
+		} else {
+			err = s.message(m, c)
 		}
-		if err != nil {
+		if errors.Is(err, ErrVersion) {
+			return nil, fmt.Errorf("%s: %w", s.file.name, err)
+		} else if err != nil {
 			offset, _ := s.in.Offset()
 			return nil, s.problem(offset, err.Error())
 		}
 	}
 }
 
-// kindOf returns what a message's channel holds.
-func (s *mcapSource) kindOf(id uint16) channelKind {
-	if kind := s.kinds[id]; kind != 0 {
-		return kind
+// nextMessage returns the next event or Player message, and its channel.
+func (s *mcapSource) nextMessage() (*mcap.Message, *channel, error) {
+	for {
+		m, err := s.in.Next()
+		if err == io.EOF && !s.found && len(s.channels) > 0 {
+			s.found = true
+			err = s.file.foreign()
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if s.channels[m.ChannelID] == nil {
+			r := s.in.(*mcap.Reader) // with an index all are met
+			c := r.Channel(m.ChannelID)
+			if err := s.meet(c.ID, c, r.Schema(c.SchemaID)); err != nil {
+				return nil, nil, err
+			}
+		}
+		if c := s.channels[m.ChannelID]; c.kind != kindOther {
+			return m, c, nil
+		}
 	}
-	r := s.in.(*mcap.Reader) // with an index all are met
-	c := r.Channel(id)
-	return s.meet(id, c, r.Schema(c.SchemaID))
 }
 
 func logged(m *mcap.Message) time.Time { return time.Unix(0, int64(min(m.LogTime, 1<<63-1))) }
@@ -207,13 +243,16 @@ func mcapPlace(robot string, a player.Addr) place {
 }
 
 // message takes a message of a device.
-func (s *mcapSource) message(m *mcap.Message) error {
-	h, body, err := parseMessage(m.Data)
+func (s *mcapSource) message(m *mcap.Message, c *channel) error {
+	h, body, description, err := parseMessage(m.Data)
 	if err != nil {
 		return fmt.Errorf("in a message of a device: %w", err)
 	}
 	offset, _ := s.in.Offset()
-	d := s.arrived(s.names[m.ChannelID], h, logged(m), offset)
+	d, err := s.arrived(c.robot, c.describe(description), h, logged(m), offset)
+	if err != nil {
+		return err
+	}
 	if !s.options.Want(d.device, h.Subtype) {
 		return nil
 	}
@@ -236,26 +275,21 @@ func (s *mcapSource) unfit(h player.Header, err error) *problem.Problem {
 }
 
 // arrived makes out the record of a message, without its payload.
-func (s *mcapSource) arrived(name string, h player.Header, at time.Time, offset int64) *tracked {
-	d := s.devices[mcapPlace(name, h.Addr)]
+func (s *mcapSource) arrived(name string, description []byte, h player.Header, at time.Time, offset int64) (*tracked, error) {
+	from := mcapPlace(name, h.Addr)
+	d := s.devices[from]
+	if len(description) > 0 && (d == nil || d.description != string(description)) {
+		if err := s.restore(from, description, at); err != nil {
+			return nil, err
+		}
+		d = s.devices[from]
+	}
 	if d == nil || !d.robot.up {
-		d = s.met(name, h.Addr)
+		d = s.introduce(from, h.Addr, func() *robot { return s.robotNamed(name) })
 	}
 	s.out = d.robot.about(Record{Kind: Data, Device: d.device, Header: h, Logged: at, Offset: offset})
 	s.waiting = true
-	return d
-}
-
-// met introduces a device.
-func (s *mcapSource) met(name string, a player.Addr) *tracked {
-	return s.introduce(mcapPlace(name, a), a, func() *robot {
-		r := s.robots[name]
-		if r == nil {
-			r = &robot{name: name}
-			s.robots[name] = r
-		}
-		return r
-	})
+	return d, nil
 }
 
 // payload decodes a body into a struct of its own for each kind of message.

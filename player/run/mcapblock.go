@@ -2,6 +2,7 @@ package run
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -23,8 +24,7 @@ type mcapBlock struct {
 
 // mcapItem is a message, or a place without one.
 type mcapItem struct {
-	kind     channelKind
-	robot    string
+	channel
 	at       time.Time
 	offset   int64
 	from, to int // in text
@@ -46,12 +46,9 @@ type payloads struct {
 func (s *mcapSource) fill(b *mcapBlock) error {
 	b.text, b.messages = b.text[:0], b.messages[:0]
 	for len(b.text) < mcapBlockSize {
-		m, err := s.in.Next()
+		m, c, err := s.nextMessage()
 		var p *problem.Problem
 		switch {
-		case err == io.EOF && !s.found && len(s.kinds) > 0:
-			s.found = true
-			return s.file.foreign()
 		case err == io.EOF && len(b.messages) > 0:
 			return nil
 		case errors.As(err, &p):
@@ -60,11 +57,7 @@ func (s *mcapSource) fill(b *mcapBlock) error {
 		case err != nil:
 			return err
 		}
-		kind := s.kindOf(m.ChannelID)
-		if kind == kindOther {
-			continue
-		}
-		item := mcapItem{kind: kind, robot: s.names[m.ChannelID], at: logged(m), from: len(b.text)}
+		item := mcapItem{channel: *c, at: logged(m), from: len(b.text)}
 		item.offset, _ = s.in.Offset()
 		b.text = append(b.text, m.Data...)
 		item.to = len(b.text)
@@ -86,10 +79,11 @@ func (b *mcapBlock) parse(choose func(player.Interface) Choice) {
 		if m.kind != kindMessage {
 			continue
 		}
-		var body []byte
-		if m.header, body, m.err = parseMessage(b.text[m.from:m.to]); m.err != nil {
+		var body, description []byte
+		if m.header, body, description, m.err = parseMessage(b.text[m.from:m.to]); m.err != nil {
 			continue
 		}
+		m.description = m.describe(description)
 		switch choose(m.header.Interf) {
 		case Nothing:
 			m.skip = true
@@ -126,7 +120,7 @@ func (b *mcapBlock) decode(h *player.Header, body []byte) (any, error) {
 }
 
 // records returns the records of a block that is parsed.
-func (s *mcapSource) records(b *mcapBlock, give func(*Record, *problem.Problem)) {
+func (s *mcapSource) records(b *mcapBlock, give func(*Record, *problem.Problem)) error {
 	for i := range b.messages {
 		m := &b.messages[i]
 		err := m.err
@@ -140,13 +134,16 @@ func (s *mcapSource) records(b *mcapBlock, give func(*Record, *problem.Problem))
 			err = s.happened(b.text[m.from:m.to], m.at, m.offset)
 		case m.header == (player.Header{}):
 		default:
-			s.arrived(m.robot, m.header, m.at, m.offset)
-			if s.out.Payload = m.payload; err != nil {
-				s.out.Odd = s.unfit(m.header, err)
+			if _, err = s.arrived(m.robot, m.description, m.header, m.at, m.offset); err != nil {
+				break
 			}
-			err = nil
+			if s.out.Payload = m.payload; m.err != nil {
+				s.out.Odd = s.unfit(m.header, m.err)
+			}
 		}
-		if err != nil {
+		if errors.Is(err, ErrVersion) {
+			return fmt.Errorf("%s: %w", s.file.name, err)
+		} else if err != nil {
 			give(nil, s.problem(m.offset, err.Error()))
 			continue
 		}
@@ -158,4 +155,5 @@ func (s *mcapSource) records(b *mcapBlock, give func(*Record, *problem.Problem))
 			give(&s.out, nil)
 		}
 	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"strconv"
 	"time"
 
 	"callboard/player"
@@ -47,6 +48,8 @@ type MCAPWriter struct {
 	sharing  map[string]place   // the device of a robot that tells what is shared
 	buf      []byte
 	json     []byte
+
+	descriptions map[place][]byte // the latest of each device
 }
 
 // stream is a channel and the number of its next message.
@@ -60,6 +63,9 @@ type deviceChannels struct {
 	player *stream
 	object *stream // of what a broker told; nil until it does
 	drawn  []drawKind
+
+	description []byte // in the metadata of the player channel
+	changed     []byte // the current description if it differs, or nil
 }
 
 // NewMCAPWriter makes an MCAPWriter and writes the file's beginning, with the
@@ -72,7 +78,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, sharing: map[string]place{}}
+	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, sharing: map[string]place{}, descriptions: map[place][]byte{}}
 	if err := c.World.attach(out, c.Now()); err != nil {
 		return nil, err
 	}
@@ -90,7 +96,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 // eventJSONSchema describes an event.
 const eventJSONSchema = `{"type":"object","title":"callboard.Event","description":"a session with a robot that begins or ends, what is known of its devices, messages that were lost","properties":{` +
 	`"event":{"type":"string","enum":["up","known","lost","down"]},"robot":{"type":"string"},"world":{"type":"string"},"player":{"type":"string"},` +
-	`"continued":{"type":"boolean"},"lost":{"type":"integer"},"devices":{"type":"array","items":{"type":"object"}}}}`
+	`"continued":{"type":"boolean"},"version":{"type":"integer"},"lost":{"type":"integer"},"devices":{"type":"array","items":{"type":"object"}}}}`
 
 func (w *MCAPWriter) stream(c mcap.Channel) (*stream, error) {
 	id, err := w.out.AddChannel(c)
@@ -108,6 +114,9 @@ func (w *MCAPWriter) Write(rec *Record) error {
 		if err != nil {
 			return fmt.Errorf("run: %w", err)
 		}
+		if err := w.remember(rec); err != nil {
+			return err
+		}
 		return w.put(w.events, log, log, text)
 	}
 	channels, err := w.of(rec)
@@ -124,6 +133,7 @@ func (w *MCAPWriter) Write(rec *Record) error {
 	if err != nil {
 		return &Unwritable{rec.Header, err.Error()}
 	}
+	w.buf = appendDescription(w.buf, channels.changed)
 	if err := w.put(channels.player, log, published, w.buf); err != nil {
 		return err
 	}
@@ -189,12 +199,12 @@ func (w *MCAPWriter) of(rec *Record) (*deviceChannels, error) {
 	}
 	s, err := w.stream(mcap.Channel{
 		Topic: topic(rec) + "/player", SchemaID: w.message, Encoding: "protobuf", Group: groupRun,
-		Metadata: map[string]string{"robot": rec.Robot, "device": at.addr.String()},
+		Metadata: map[string]string{"robot": rec.Robot, "device": at.addr.String(), versionKey: strconv.Itoa(formatVersion), descriptionKey: string(w.descriptions[at])},
 	})
 	if err != nil {
 		return nil, &Unwritable{rec.Header, err.Error()}
 	}
-	c := &deviceChannels{player: s}
+	c := &deviceChannels{player: s, description: w.descriptions[at]}
 	w.channels[at] = c
 	return c, nil
 }

@@ -22,6 +22,7 @@ const (
 	fieldSubtype
 	fieldSeq
 	fieldBody
+	fieldDescription // see description.go
 )
 
 // MessageSchema is the name of that message.
@@ -71,14 +72,23 @@ func appendBody(b []byte, encode func([]byte) ([]byte, error)) ([]byte, error) {
 	return b, nil
 }
 
+// appendDescription appends a device's description, if there is one.
+func appendDescription(b, text []byte) []byte {
+	if text == nil {
+		return b
+	}
+	b = append(b, fieldDescription<<3|wireBytes)
+	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
+}
+
 var errProtobuf = errors.New("it is no protobuf message")
 
-// parseMessage takes a message apart. body is part of b.
-func parseMessage(b []byte) (h player.Header, body []byte, err error) {
+// parseMessage takes a message apart. body and description are part of b.
+func parseMessage(b []byte) (h player.Header, body, description []byte, err error) {
 	for len(b) > 0 {
 		tag, n := binary.Uvarint(b)
 		if n <= 0 {
-			return h, nil, errProtobuf
+			return h, nil, nil, errProtobuf
 		}
 		b = b[n:]
 		var v uint64
@@ -86,25 +96,25 @@ func parseMessage(b []byte) (h player.Header, body []byte, err error) {
 		switch tag & 7 {
 		case wireVarint:
 			if v, n = binary.Uvarint(b); n <= 0 {
-				return h, nil, errProtobuf
+				return h, nil, nil, errProtobuf
 			}
 		case wireFixed8:
 			if n = 8; len(b) < n {
-				return h, nil, errProtobuf
+				return h, nil, nil, errProtobuf
 			}
 			v = binary.LittleEndian.Uint64(b)
 		case wireFixed4:
 			if n = 4; len(b) < n {
-				return h, nil, errProtobuf
+				return h, nil, nil, errProtobuf
 			}
 		case wireBytes:
 			size, m := binary.Uvarint(b)
 			if m <= 0 || size > uint64(len(b)-m) {
-				return h, nil, errProtobuf
+				return h, nil, nil, errProtobuf
 			}
 			text, n = b[m:m+int(size)], m+int(size)
 		default:
-			return h, nil, errProtobuf
+			return h, nil, nil, errProtobuf
 		}
 		b = b[n:]
 		switch tag {
@@ -126,16 +136,19 @@ func parseMessage(b []byte) (h player.Header, body []byte, err error) {
 			h.Seq = uint32(v)
 		case fieldBody<<3 | wireBytes:
 			body = text
+		case fieldDescription<<3 | wireBytes:
+			description = text
 		}
 	}
 	h.Size = uint32(len(body))
-	return h, body, nil
+	return h, body, description, nil
 }
 
 // descriptor is the schema of the message: a protobuf FileDescriptorSet.
 func descriptor() []byte {
 	const (
 		typeDouble = 1
+		typeString = 9
 		typeBytes  = 12
 		typeUint32 = 13
 	)
@@ -150,7 +163,7 @@ func descriptor() []byte {
 		typ  byte
 	}{
 		{"time", typeDouble}, {"host", typeUint32}, {"port", typeUint32}, {"interface", typeUint32}, {"index", typeUint32},
-		{"type", typeUint32}, {"subtype", typeUint32}, {"seq", typeUint32}, {"body", typeBytes},
+		{"type", typeUint32}, {"subtype", typeUint32}, {"seq", typeUint32}, {"body", typeBytes}, {"description", typeString},
 	} {
 		field := text(nil, 1, f.name)
 		field = number(number(number(field, 3, byte(i+1)), 4, 1), 5, f.typ) // number, optional, type

@@ -22,6 +22,12 @@ type Survey struct {
 	Messages, Problems uint64    // DATA messages; places that gave no record
 	Lost               uint64    // messages that the recorder told it missed
 	Backwards          uint64    // messages older than the one before of the same device
+
+	// FirstProblem is the first error among Problems, or else the first warning.
+	FirstProblem *problem.Problem
+	// Usable and Undescribed divide the devices that have messages. Undescribed
+	// are sonars and rangers with no geometry or configuration for any scan.
+	Usable, Undescribed []*player.Device
 }
 
 // Robot is a robot of a run.
@@ -55,7 +61,7 @@ func (f *File) Survey(ctx context.Context, progress func(offset int64)) (*Survey
 		return nil, err
 	}
 	defer r.Close()
-	s := &surveyor{robots: map[string]*Robot{}, last: map[place]float64{}}
+	s := &surveyor{robots: map[string]*Robot{}, last: map[place]*sender{}}
 	for n := 0; ; n++ {
 		if n%surveyEvery == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -67,6 +73,9 @@ func (f *File) Survey(ctx context.Context, progress func(offset int64)) (*Survey
 			return s.end(), nil
 		case errors.As(err, &p):
 			s.out.Problems++
+			if first := s.out.FirstProblem; first == nil || first.Warning && !p.Warning {
+				s.out.FirstProblem = p
+			}
 		case err != nil:
 			return nil, err
 		default:
@@ -94,7 +103,7 @@ func (f *File) Begins() ([]*player.Device, error) {
 		return nil, err
 	}
 	defer r.Close()
-	s := &surveyor{robots: map[string]*Robot{}, last: map[place]float64{}}
+	s := &surveyor{robots: map[string]*Robot{}, last: map[place]*sender{}}
 	for range begins {
 		rec, err := r.Next()
 		if err != nil && !errors.As(err, new(*problem.Problem)) {
@@ -114,7 +123,7 @@ func (f *File) Begins() ([]*player.Device, error) {
 type surveyor struct {
 	out    Survey
 	robots map[string]*Robot
-	last   map[place]float64
+	last   map[place]*sender
 }
 
 func (s *surveyor) robot(rec *Record) *Robot {
@@ -164,10 +173,33 @@ func (s *surveyor) message(rec *Record) {
 		s.out.LastLog = at
 	}
 	key := place{rec.Robot, rec.Device.Addr}
-	if before, ok := s.last[key]; ok && t < before {
+	d := s.last[key]
+	if d == nil {
+		d = &sender{}
+		s.last[key] = d
+	} else if t < d.time {
 		s.out.Backwards++
 	}
-	s.last[key] = t
+	d.time, d.usable = t, d.usable || described(rec)
+}
+
+// sender is a device that has messages.
+type sender struct {
+	time   float64 // s, of the latest
+	usable bool
+}
+
+// described reports whether a message has the geometry and configuration that
+// it needs, or may bring them itself.
+func described(rec *Record) bool {
+	switch d := rec.Device; {
+	case iface.Describes(d.Interf, rec.Header.Subtype):
+	case d.Interf == player.InterfaceSonar:
+		return d.Geometry != nil
+	case d.Interf == player.InterfaceRanger:
+		return d.Geometry != nil && d.Config != nil
+	}
+	return true
 }
 
 // answered notes an answer.
@@ -224,5 +256,16 @@ func (s *surveyor) end() *Survey {
 		}
 		return 1
 	})
+	for _, r := range s.out.Robots {
+		for _, d := range r.Devices {
+			switch sent := s.last[place{r.Name, d.Addr}]; {
+			case sent == nil:
+			case sent.usable:
+				s.out.Usable = append(s.out.Usable, d)
+			default:
+				s.out.Undescribed = append(s.out.Undescribed, d)
+			}
+		}
+	}
 	return &s.out
 }

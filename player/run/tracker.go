@@ -18,6 +18,7 @@ type tracker struct {
 type robot struct {
 	name, world, player string
 	up                  bool
+	namedHost           bool // its log has a name in the host column
 }
 
 // tracked is a device that messages are of.
@@ -27,20 +28,28 @@ type tracked struct {
 	// told: an event told its geometry or configuration, with all their digits;
 	// what a log's lines tell is the same, rounded.
 	toldGeometry, toldConfig bool
+	// description is the repeated description of an MCAP file that was applied last.
+	description string
 }
 
 func newTracker() tracker {
 	return tracker{devices: map[place]*tracked{}, robots: map[string]*robot{}}
 }
 
+// robotNamed returns a robot, which it adds if it is new.
+func (t *tracker) robotNamed(name string) *robot {
+	r := t.robots[name]
+	if r == nil {
+		r = &robot{name: name}
+		t.robots[name] = r
+	}
+	return r
+}
+
 // event takes an event. where returns the place that messages of a device will
 // come from.
 func (t *tracker) event(rec *Record, where func(*player.Device) place) {
-	r := t.robots[rec.Robot]
-	if r == nil {
-		r = &robot{name: rec.Robot}
-		t.robots[rec.Robot] = r
-	}
+	r := t.robotNamed(rec.Robot)
 	r.world, r.player = rec.World, rec.Player
 	switch rec.Kind {
 	case Up:
