@@ -198,6 +198,8 @@ type conn struct {
 	remote string
 	grant  attach.Grant // set by Hello, in the connection's goroutine
 	loads  loads        // of that goroutine too
+
+	warnings warnings
 }
 
 // New makes a node. Attach gives it its robots, Run runs it.
@@ -550,6 +552,7 @@ func (n *Node) step(now overlay.Instant, it *item) {
 		n.compiled[s] = it.compiled[i]
 	}
 	n.take(now, it.in)
+	n.noteWarnings(it)
 }
 
 // take has the state machine take an input in.
@@ -623,7 +626,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.Send:
 		if c := n.conn(o.Conn); c != nil {
-			c.out.Send(n.termed(o.Message))
+			c.out.Send(c.warnings.add(n.termed(o.Message)))
 		}
 	case *overlay.Heartbeat:
 		o.Message.Term = n.term

@@ -63,6 +63,7 @@ func TestPage(t *testing.T) {
 		"a robot's panel":                testPanel,
 		"completion":                     testCompletion,
 		"a draft":                        testDraft,
+		"warnings":                       testWarnings,
 		"a draft looks back":             testLookBack,
 		"the time line":                  testTimeLine,
 		"zones":                          testZones,

@@ -12,6 +12,7 @@ export class Composer {
   #box = byId("condition");
   #marks = byId("condition-marks");
   #error = byId("condition-error");
+  #warning = h("p", { id: "condition-warning", class: "problem warning", role: "status", hidden: true });
   #fields = new OptionFields();
   #editing = null; // a Watch
   #busy = false;
@@ -24,6 +25,7 @@ export class Composer {
     this.#draft = draft;
     this.#words = words;
     this.#connected = connected;
+    this.#form.querySelector(".actions").after(this.#warning); // below the button, so that the button does not move
     new Completion(this.#box, (before) => offersIn(before, { words, robots }), () => this.#edited());
     new Completion(byId("opt-robots"), (before) => offerRobots(before, { robots }), () => this.#edited());
     draft.on("change", () => this.#tried());
@@ -104,6 +106,8 @@ export class Composer {
     const { matching, firings, running } = this.#draft;
     const said = !running ? "" : matching.known === 0 ? text.draft.nobody : `${text.draft.matching(matching)}; ${text.draft.fired(firings)}`;
     setText(byId("draft"), said);
+    setText(this.#warning, this.#draft.warning);
+    this.#warning.hidden = !this.#draft.warning;
   }
 
   async #submit() {

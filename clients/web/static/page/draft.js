@@ -58,6 +58,11 @@ export class Draft extends Emitter {
     if (wanted) ask();
   }
 
+  /** @returns {string} the broker's warning about the current draft, or "" */
+  get warning() {
+    return this.running && this.#spec && this.#live[0]?.spec.condition === this.#spec.condition ? this.#live[0].warning : "";
+  }
+
   /** How many robots match now, and of how many that is known. */
   get matching() {
     let now = 0;

@@ -1,0 +1,67 @@
+package node
+
+import (
+	"maps"
+	"strings"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// warnings holds a connection's subscriptions that have warnings, by id. It
+// belongs to the broker's goroutine. Warnings are not stored or replicated,
+// because a client lists its subscriptions again in every hello.
+type warnings map[string]*subscribe.Subscription
+
+// noteWarnings updates a connection's warnings after the state machine has
+// processed an input.
+func (n *Node) noteWarnings(it *item) {
+	switch in := it.in.(type) {
+	case *overlay.Hello:
+		for i, sub := range in.Subscriptions {
+			n.noteWarning(in.Conn, sub, it.compiled[i])
+		}
+	case *overlay.Subscribe:
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0])
+	case *overlay.Update:
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0])
+	case *overlay.Unsubscribe:
+		if c := n.conn(in.Conn); c != nil {
+			delete(c.warnings, in.ID)
+		}
+	}
+}
+
+func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription) {
+	c := n.conn(from)
+	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
+		return // refused
+	}
+	if len(program.Warnings()) == 0 {
+		delete(c.warnings, sub.ID)
+		return
+	}
+	if c.warnings == nil {
+		c.warnings = warnings{}
+	}
+	c.warnings[sub.ID] = program
+	if len(c.warnings)%maxSpare == 0 { // drop subscriptions that the broker has ended
+		maps.DeleteFunc(c.warnings, func(id string, _ *subscribe.Subscription) bool {
+			_, ok := n.broker.Subscription(from, id)
+			return !ok
+		})
+	}
+}
+
+// add appends a subscription's warnings to its subscribed message, and returns
+// other messages unchanged.
+func (w warnings) add(message any) any {
+	if m, ok := message.(*protocol.Subscribed); ok && w[m.ID] != nil {
+		if m.Warning != "" {
+			m.Warning += "; "
+		}
+		m.Warning += strings.Join(w[m.ID].Warnings(), "; ")
+	}
+	return message
+}
