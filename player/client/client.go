@@ -23,6 +23,8 @@ type Client struct {
 	demand  map[uint32]int // how often Open was called for a device, less Close
 	opening []*waiter      // calls of Open that wait
 	running atomic.Bool
+
+	starting []Opening // guarded by mu
 }
 
 // New makes a client; Run starts it.

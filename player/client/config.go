@@ -35,6 +35,9 @@ type Config struct {
 
 	ConnectTimeout time.Duration // for connecting and for the banner; default 5 s
 	RequestTimeout time.Duration // for the answer to a request, and for a write; default 5 s
+	// OpenTimeout is how long a device may take to open. Real Player answers
+	// nothing else meanwhile. Default 60 s.
+	OpenTimeout time.Duration
 	// SetupTimeout is how long Up waits for slow devices and for geometry;
 	// what comes later is told by Changed. Default 2 s.
 	SetupTimeout time.Duration
@@ -162,6 +165,7 @@ func (c Config) withDefaults() (Config, error) {
 	}{
 		{"ConnectTimeout", &c.ConnectTimeout, 5 * time.Second},
 		{"RequestTimeout", &c.RequestTimeout, 5 * time.Second},
+		{"OpenTimeout", &c.OpenTimeout, 60 * time.Second},
 		{"SetupTimeout", &c.SetupTimeout, 2 * time.Second},
 		{"Idle", &c.Idle, 5 * time.Second},
 		{"BackoffMin", &c.BackoffMin, 250 * time.Millisecond},

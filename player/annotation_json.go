@@ -1,0 +1,67 @@
+package player
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// annotationJSON is the JSON form of an Annotation.
+type annotationJSON struct {
+	Simulated  bool      `json:"simulated,omitempty"`
+	Silent     bool      `json:"silent,omitempty"`
+	MinRange   *float64  `json:"min_range,omitempty"`
+	Mount      []float64 `json:"mount,omitempty"`
+	Base       bool      `json:"base,omitempty"`
+	Source     string    `json:"source,omitempty"`
+	Pinned     bool      `json:"pinned,omitempty"`
+	Pending    bool      `json:"pending,omitempty"`
+	Correction []float64 `json:"correction,omitempty"`
+}
+
+// MarshalJSON returns an object with the fields that are set. The mount is
+// [x, y, z, roll, pitch, yaw] and the correction [x, y, yaw], in m and rad.
+func (a Annotation) MarshalJSON() ([]byte, error) {
+	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending}
+	if a.HasMinRange {
+		j.MinRange = &a.MinRange
+	}
+	if m := a.Mount; a.HasMount {
+		j.Mount = []float64{m.X, m.Y, m.Z, m.Roll, m.Pitch, m.Yaw}
+	}
+	if a.Source != SourceOdometry {
+		j.Source = a.Source.String()
+	}
+	if c := a.Correction; c != (Transform{}) {
+		j.Correction = []float64{c.X, c.Y, c.Yaw}
+	}
+	return json.Marshal(j)
+}
+
+// UnmarshalJSON reads the form that MarshalJSON writes. It ignores unknown keys.
+func (a *Annotation) UnmarshalJSON(text []byte) error {
+	var j annotationJSON
+	if err := json.Unmarshal(text, &j); err != nil {
+		return fmt.Errorf("annotation: %w", err)
+	}
+	source, known := ParsePoseSource(j.Source)
+	switch {
+	case j.Source != "" && !known:
+		return fmt.Errorf("annotation: source is %q, expected one of %s", j.Source, strings.Join(sourceNames, ", "))
+	case j.Mount != nil && len(j.Mount) != 6:
+		return fmt.Errorf("annotation: mount has %d numbers, expected [x, y, z, roll, pitch, yaw]", len(j.Mount))
+	case j.Correction != nil && len(j.Correction) != 3:
+		return fmt.Errorf("annotation: correction has %d numbers, expected [x, y, yaw]", len(j.Correction))
+	}
+	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending}
+	if j.MinRange != nil {
+		a.HasMinRange, a.MinRange = true, *j.MinRange
+	}
+	if m := j.Mount; m != nil {
+		a.HasMount, a.Mount = true, Pose{m[0], m[1], m[2], m[3], m[4], m[5]}
+	}
+	if c := j.Correction; c != nil {
+		a.Correction = Transform{c[0], c[1], c[2]}
+	}
+	return nil
+}

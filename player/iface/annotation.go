@@ -1,0 +1,83 @@
+package iface
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+
+	"callboard/player"
+)
+
+// SubtypeAnnotation is the subtype of a message that carries a device's
+// player.Annotation. It is Callboard's extension: no interface of Player uses
+// the subtype, and Lookup does not know it.
+const SubtypeAnnotation uint8 = 240
+
+// The body is XDR: version, flags and source as 32-bit integers, then doubles.
+const (
+	annotationVersion = 1
+	annotationHead    = 3 * 4
+	annotationNumbers = 10
+	annotationSize    = annotationHead + 8*annotationNumbers
+)
+
+// annotationFields returns the flags, lowest bit first, and the numbers in wire order.
+func annotationFields(a *player.Annotation) ([7]*bool, [annotationNumbers]*float64) {
+	m, c := &a.Mount, &a.Correction
+	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending},
+		[...]*float64{&a.MinRange, &m.X, &m.Y, &m.Z, &m.Roll, &m.Pitch, &m.Yaw, &c.X, &c.Y, &c.Yaw}
+}
+
+// IsAnnotation reports whether h is the header of an annotation.
+func IsAnnotation(h player.Header) bool {
+	return h.Type == player.Ack && h.Subtype == SubtypeAnnotation
+}
+
+// AppendAnnotation appends a whole message to dst: an Ack of subtype
+// SubtypeAnnotation with the address, time and sequence number of h.
+func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
+	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
+	flags, numbers := annotationFields(&a)
+	var bits uint32
+	for i, set := range flags {
+		if *set {
+			bits |= 1 << i
+		}
+	}
+	dst = binary.BigEndian.AppendUint32(h.Append(dst), annotationVersion)
+	dst = binary.BigEndian.AppendUint32(dst, bits)
+	dst = binary.BigEndian.AppendUint32(dst, uint32(a.Source))
+	for _, n := range numbers {
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
+	}
+	return dst
+}
+
+// ParseAnnotation decodes the body of an annotation. It ignores unknown flags and
+// trailing bytes, so that fields can be added without a new version.
+func ParseAnnotation(body []byte) (player.Annotation, error) {
+	var a player.Annotation
+	if len(body) < annotationSize {
+		return a, fmt.Errorf("annotation has %d bytes, expected at least %d", len(body), annotationSize)
+	}
+	if version := binary.BigEndian.Uint32(body); version != annotationVersion {
+		return a, fmt.Errorf("annotation has version %d, expected %d", version, annotationVersion)
+	}
+	bits, source := binary.BigEndian.Uint32(body[4:]), binary.BigEndian.Uint32(body[8:])
+	if source > uint32(player.SourceOrigin) {
+		return a, fmt.Errorf("annotation has pose source %d, expected 0 to %d", source, player.SourceOrigin)
+	}
+	a.Source = player.PoseSource(source)
+	flags, numbers := annotationFields(&a)
+	for i, set := range flags {
+		*set = bits&(1<<i) != 0
+	}
+	for i, n := range numbers {
+		*n = math.Float64frombits(binary.BigEndian.Uint64(body[annotationHead+8*i:]))
+		if math.IsNaN(*n) || math.IsInf(*n, 0) {
+			return player.Annotation{}, errors.New("annotation contains NaN or infinity, expected finite numbers")
+		}
+	}
+	return a, nil
+}
