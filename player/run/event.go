@@ -37,6 +37,8 @@ type device struct {
 	Driver   string    `json:"driver,omitempty"`
 	Geometry *geometry `json:"geometry,omitempty"`
 	Config   []number  `json:"config,omitempty"` // of a ranger: min_angle max_angle angular_res min_range max_range range_res frequency
+
+	Annotation *annotation `json:"annotation,omitempty"`
 }
 
 type geometry struct {
@@ -92,7 +94,7 @@ func sizeOf(n []number) (player.Size, error) {
 }
 
 func describe(d *player.Device) device {
-	out := device{Host: d.Host, Port: d.Addr.Robot, Name: d.Addr.String(), Driver: d.Driver}
+	out := device{Host: d.Host, Port: d.Addr.Robot, Name: d.Addr.String(), Driver: d.Driver, Annotation: annotationOf(d.Annotation)}
 	if g := d.Geometry; g != nil {
 		out.Geometry = &geometry{Pose: poseNumbers(g.Pose), Size: sizeNumbers(g.Size)}
 		for _, e := range g.Elements {
@@ -119,6 +121,9 @@ func (d *device) known(robot, world string) (*player.Device, error) {
 	addr.Host, addr.Robot = d.Host, d.Port
 	out := &player.Device{Addr: addr, Robot: robot, World: world, Driver: d.Driver}
 	if out.Geometry, err = d.Geometry.known(); err != nil {
+		return nil, err
+	}
+	if out.Annotation, err = d.Annotation.known(); err != nil {
 		return nil, err
 	}
 	switch c := d.Config; len(c) {

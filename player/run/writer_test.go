@@ -192,6 +192,8 @@ func full(v reflect.Value, n *int) {
 		}
 	case reflect.Float32, reflect.Float64:
 		v.SetFloat([]float64{float64(*n) + 0.1, math.NaN(), math.Inf(-1), -1 / 3.0 * float64(*n)}[*n%4])
+	case reflect.Bool:
+		v.SetBool(true)
 	case reflect.String:
 		v.SetString(fmt.Sprintf("text %d", *n))
 	case reflect.Uint8:
@@ -209,6 +211,10 @@ func fullDevice(t *testing.T) *player.Device {
 	full(reflect.ValueOf(d).Elem(), &n)
 	d.Addr = player.Addr{Host: 0x0100007f, Robot: 6665, Interf: player.InterfaceRanger, Index: 3}
 	d.Robot, d.World = "r 0", "the cave"
+	a := &d.Annotation // its numbers are finite
+	a.Source, a.MinRange = player.SourceLocalize, 1.0/30
+	a.Mount = player.Pose{X: 0.1, Y: math.Copysign(0, -1), Z: 0.3, Roll: math.Pi, Pitch: 1e-300, Yaw: -1.0 / 3}
+	a.Correction = player.Transform{X: math.E, Y: -4, Yaw: math.Pi / 2}
 	return d
 }
 
