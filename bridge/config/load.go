@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"callboard/player/problem"
@@ -32,9 +33,9 @@ func Load(path string, override func(*Config)) (*Config, problem.List) {
 	if path == "" {
 		return finish(Default(), nil, override)
 	}
-	text, err := regular.ReadNamed(path, maxFile)
+	text, err := regular.ReadNamedText(path, maxFile)
 	if err != nil {
-		return finish(Default(), problem.List{{Place: problem.Place{File: path}, Message: problem.OfFile(err) + "; expected a TOML file"}}, override)
+		return finish(Default(), problem.List{{Place: problem.Place{File: path}, Message: problem.Expecting(problem.OfFile(err), "a TOML file")}}, override)
 	}
 	return Parse(path, string(text), override)
 }
@@ -128,6 +129,9 @@ func syntaxProblem(name string, err error) problem.Problem {
 		}
 	}
 	p.Message = strings.TrimSuffix(p.Message, ".") + "; expected TOML 1.0"
+	if strings.Contains(p.Message, "invalid escape") || strings.Contains(p.Message, "hexadecimal digits after") {
+		p.Message += " (write a path with forward slashes)"
+	}
 	return p
 }
 
@@ -296,14 +300,19 @@ func (r *reader) token(t *table) Token {
 	if k.SecretFile != "" {
 		k.Secret = r.secret(join(t.path, "secret_file"), k.SecretFile, "the secret")
 	}
+	if strings.ContainsFunc(k.Secret, func(c rune) bool { return c == utf8.RuneError || !unicode.IsPrint(c) }) {
+		p := r.source.problem(join(t.path, "secret_file"), k.SecretFile+" has several lines or unprintable characters, which count as part of the token; expected one line of text")
+		p.Warning = true
+		r.problems = append(r.problems, p)
+	}
 	return k
 }
 
 // secret reads a secret from its file; "" if it cannot be had.
 func (r *reader) secret(key, file, what string) string {
-	text, err := regular.Read(file, maxSecret)
+	text, err := regular.ReadText(file, maxSecret)
 	if err != nil {
-		r.problem(key, "%s; expected a file that holds %s", problem.OfNamedFile(file, err), what)
+		r.problem(key, "%s", problem.Expecting(problem.OfNamedFile(file, err), "a file that holds "+what))
 		return ""
 	}
 	secret := strings.TrimSpace(string(text))

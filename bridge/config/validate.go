@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -133,10 +132,10 @@ func (k *checks) tls() {
 
 // certificatesProblem returns what is wrong with a file of certificates to trust.
 func certificatesProblem(path string) string {
-	text, err := regular.Read(path, regular.MaxPEM)
+	text, err := regular.ReadText(path, regular.MaxPEM)
 	switch {
 	case err != nil:
-		return problem.OfNamedFile(path, err) + "; expected a PEM file"
+		return problem.Expecting(problem.OfNamedFile(path, err), "a PEM file")
 	case !x509.NewCertPool().AppendCertsFromPEM(text):
 		return fmt.Sprintf("%s holds no certificate; expected a PEM file", path)
 	}
@@ -462,8 +461,8 @@ func element(key string, i int) string { return key + "[" + strconv.Itoa(i) + "]
 
 // exists returns what is wrong with a file that is to be read.
 func exists(path string) string {
-	if info, err := os.Stat(path); err != nil {
-		return problem.OfNamedFile(path, err) + "; expected a file"
+	if info, err := regular.Stat(path); err != nil {
+		return problem.Expecting(problem.OfNamedFile(path, err), "a file")
 	} else if info.IsDir() {
 		return fmt.Sprintf("%s is a directory; expected a file", path)
 	}

@@ -76,23 +76,6 @@ func unreached(err error) bool {
 		errors.As(err, &network) && network.Op != "remote error" // which is an alert of TLS
 }
 
-// credentials say who this client is, and whom it trusts.
-func credentials(c config.NATS) (all []nats.Option) {
-	if c.CredentialsFile != "" {
-		all = append(all, nats.UserCredentials(c.CredentialsFile))
-	}
-	if c.User != "" {
-		all = append(all, nats.UserInfo(c.User, c.Password))
-	}
-	if c.TLS.CAFile != "" {
-		all = append(all, nats.RootCAs(c.TLS.CAFile))
-	}
-	if c.TLS.CertFile != "" {
-		all = append(all, nats.ClientCert(c.TLS.CertFile, c.TLS.KeyFile))
-	}
-	return all
-}
-
 // Passes reports whether an error is one that passes: servers that cannot answer yet,
 // as those of a cluster that has no leader.
 func Passes(err error) bool {

@@ -28,7 +28,7 @@ func LoadTLS(cert, key, authorities string) (*TLS, error) {
 	if err != nil {
 		return nil, fmt.Errorf("certificate %s with key %s for links: %w", cert, key, err)
 	}
-	pem, err := regular.Read(authorities, regular.MaxPEM)
+	pem, err := regular.ReadText(authorities, regular.MaxPEM)
 	if err != nil {
 		return nil, fmt.Errorf("authorities for links: %w", err)
 	}

@@ -178,8 +178,8 @@ func plural(n int, word string) string {
 
 // file checks one file by its kind, known from its name's ending.
 func (k *checker) file(name string) {
-	ending := filepath.Ext(name)
-	if strings.HasSuffix(name, ".log.gz") {
+	ending := strings.ToLower(filepath.Ext(name))
+	if strings.HasSuffix(strings.ToLower(name), ".log.gz") {
 		ending = ".log"
 	}
 	switch ending {
@@ -240,7 +240,7 @@ func openFile(name string) ([]byte, error) {
 // problems makes an error of what is wrong, and prints the warnings.
 func (p *program) problems(all problem.List) error {
 	for i, one := range all {
-		if strings.HasPrefix(one.Message, problem.OfFile(fs.ErrNotExist)) && one.Line == 0 {
+		if strings.HasPrefix(one.Message, problem.OfFile(fs.ErrNotExist)) && one.Line == 0 && !strings.HasSuffix(one.Message, "?") {
 			all[i].Message += meantFile(one.File)
 		}
 	}

@@ -2,11 +2,11 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"callboard/player/playercfg"
 	"callboard/player/problem"
+	"callboard/player/regular"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 )
@@ -38,6 +38,11 @@ func (k *checker) playerConfiguration(name string) {
 	}
 }
 
+// noWorldfile returns the message for a Player configuration whose world is missing.
+func noWorldfile(file string, err error) string {
+	return problem.Expecting("there is no worldfile "+file+problem.Suggestion(err), "the name of a world, relative to the configuration")
+}
+
 // summarised is the number of robots or devices that a summary lists.
 const summarised = 20
 
@@ -48,8 +53,8 @@ func (k *checker) models(f *playercfg.File) {
 	if !ok {
 		return
 	}
-	if _, err := os.Stat(file); err != nil {
-		k.tell(problem.Problem{Place: pos, Message: fmt.Sprintf("there is no worldfile %s; expected the name of a world, relative to the configuration", file)})
+	if _, err := regular.Stat(file); err != nil {
+		k.tell(problem.Problem{Place: pos, Message: noWorldfile(file, err)})
 		return
 	}
 	w, problems := worldfile.Load(openFile, file)

@@ -45,7 +45,7 @@ func connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
 		}
 	}
 	if file := c.String("token-file"); file != "" {
-		token, err := regular.ReadNamed(file, regular.MaxPEM)
+		token, err := regular.ReadNamedText(file, regular.MaxPEM)
 		if err != nil {
 			return config, fmt.Errorf("reading the token: %w", err)
 		}
@@ -54,13 +54,9 @@ func connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
 		}
 	}
 	if file := c.String("ca"); file != "" {
-		pem, err := regular.ReadNamed(file, regular.MaxPEM)
+		roots, err := regular.CertPool(file)
 		if err != nil {
 			return config, fmt.Errorf("reading the certificates: %w", err)
-		}
-		roots := x509.NewCertPool()
-		if !roots.AppendCertsFromPEM(pem) {
-			return config, fmt.Errorf("reading the certificates: %s holds no PEM certificate", file)
 		}
 		config.TLS = &tls.Config{RootCAs: roots}
 	}

@@ -139,7 +139,7 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 		}
 		player := config.Player{CFG: answer}
 		var err error
-		if filepath.Ext(answer) != ".cfg" {
+		if !strings.EqualFold(filepath.Ext(answer), ".cfg") {
 			player, err = config.ParsePlayer(answer)
 		} else if _, wrong := os.Stat(answer); wrong != nil {
 			err = fileError(answer, wrong)

@@ -5,7 +5,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"strings"
 
 	"callboard/bridge/config"
@@ -34,7 +33,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 		to.Servers = []string{nats.DefaultURL}
 	}
 	if file := c.String("nats-credentials"); file != "" {
-		if _, err := os.Stat(file); err != nil {
+		if _, err := regular.Stat(file); err != nil {
 			return fmt.Errorf("reading the NATS credentials: %w", err)
 		}
 		to.CredentialsFile = file
@@ -44,7 +43,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 		if file == "" {
 			return usagef("--nats-user %s without --nats-password-file; expected both", user)
 		}
-		password, err := regular.ReadNamed(file, regular.MaxPEM)
+		password, err := regular.ReadNamedText(file, regular.MaxPEM)
 		if err != nil {
 			return fmt.Errorf("reading the NATS password: %w", err)
 		}

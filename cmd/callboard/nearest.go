@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"callboard/player/problem"
+	"callboard/player/regular"
 )
 
 // nearest returns the name that word was perhaps meant to be, "" if none is
@@ -28,15 +29,17 @@ func nearest(word string, names []string) string {
 // noFile returns what is wrong with a file whose name the message has already, and
 // which one was perhaps meant.
 func noFile(name string, err error) string {
-	text := problem.OfFile(err)
 	if errors.Is(err, fs.ErrNotExist) {
-		text += meantFile(name)
+		return problem.OfFile(fs.ErrNotExist) + meantFile(name)
 	}
-	return text
+	return problem.OfFile(err)
 }
 
 // meantFile returns "; did you mean …?" if there is such a file.
 func meantFile(name string) string {
+	if _, err := regular.Stat(name); problem.Suggestion(err) != "" {
+		return problem.Suggestion(err)
+	}
 	if near := nearFile(name); near != "" {
 		return "; did you mean " + near + "?"
 	}

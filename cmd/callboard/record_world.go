@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"callboard/player/playercfg"
+	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
@@ -23,6 +24,11 @@ type collected struct {
 // open reads a file and keeps it. What is not there may be bundled.
 func (c *collected) open(name string) ([]byte, error) {
 	data, err := openFile(name)
+	if misnamed, ok := errors.AsType[*problem.MisnamedError](err); ok {
+		// Store it under the name that the world uses, where a replay looks for it.
+		data, err = openFile(misnamed.Actual)
+		name = strings.ReplaceAll(name, `\`, "/")
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		if bundled, missing := worlds.Open(name); missing == nil {
 			data, err = bundled, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"callboard/sim"
@@ -120,7 +121,7 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 		return nil, nil, err
 	case len(args) == 1 && robots > 0:
 		return nil, nil, usagef("FILE and --robots contradict each other; give either")
-	case len(args) == 1 && filepath.Ext(args[0]) == ".cfg":
+	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		return p.loadPlayerPlan(args[0], c.String("listen"))
 	case len(args) == 1:
 		file, err = p.loadWorld(openFile, args[0])

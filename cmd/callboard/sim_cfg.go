@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strconv"
 
 	"callboard/player"
 	"callboard/player/playercfg"
+	"callboard/player/regular"
 	"callboard/player/server"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -35,8 +35,8 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 	if !ok {
 		return nil, nil, fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
 	}
-	if _, err := os.Stat(file); err != nil {
-		return nil, nil, fmt.Errorf("%s: there is no worldfile %s; expected the name of a world, relative to the configuration", pos, file)
+	if _, err := regular.Stat(file); err != nil {
+		return nil, nil, fmt.Errorf("%s: %s", pos, noWorldfile(file, err))
 	}
 	world, err := p.loadWorld(openFile, file)
 	if err != nil {

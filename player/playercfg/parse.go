@@ -70,6 +70,10 @@ func (p *parser) include(name string, s *Section, pos problem.Place, depth int) 
 	}
 	p.files = append(p.files, name)
 	l := lexer.Player(name, string(text))
+	if encoding := l.Encoding(); encoding != "" {
+		p.errorf(problem.Place{File: name, Line: 1, Column: 1}, "the file is in %s, which Player cannot read; expected UTF-8 without a byte order mark", encoding)
+		return
+	}
 	p.body(&l, s, depth, true)
 }
 

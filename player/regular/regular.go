@@ -20,7 +20,7 @@ const MaxPEM = 4 << 20
 // Open opens a regular file to be read. It does not wait for anything, and does
 // not touch what is none.
 func Open(name string) (*os.File, error) {
-	info, err := os.Stat(name)
+	info, err := Stat(name)
 	if err != nil {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: errors.Unwrap(err)}
 	}
@@ -56,7 +56,7 @@ func Read(name string, most int64) ([]byte, error) {
 func ReadNamed(name string, most int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, err
+		return nil, explain(err)
 	}
 	defer f.Close()
 	return read(f, most)
@@ -64,11 +64,11 @@ func ReadNamed(name string, most int64) ([]byte, error) {
 
 // KeyPair reads a certificate and its key, in PEM.
 func KeyPair(cert, key string) (tls.Certificate, error) {
-	c, err := Read(cert, MaxPEM)
+	c, err := ReadText(cert, MaxPEM)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	k, err := Read(key, MaxPEM)
+	k, err := ReadText(key, MaxPEM)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

@@ -43,6 +43,9 @@ func (in *interpreter) body(m *Model, e *Entity, box bool) []Block {
 	if box && !picture && !blocks {
 		shapes = []shape{{points: []Point{{-0.5, -0.5}, {0.5, -0.5}, {0.5, 0.5}, {-0.5, 0.5}}, high: 1}}
 	}
+	if picture && len(shapes) > 0 && m.Size.Z == 0 && in.flag(e, "obstacle_return", true) {
+		in.Warnf(e.Get("bitmap").Pos, "%s has height 0, so sensors above the floor do not see its walls; expected a height in size [x y z], such as 0.8", m.Name)
+	}
 	out := scale(shapes, m.Size)
 	if picture {
 		// Stage does it again and again while it loads. The last bit counts: the

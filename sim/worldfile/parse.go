@@ -148,6 +148,9 @@ func (r *reader) read(passing ...lexer.Kind) (lexer.Token, bool) {
 	case t.Unclosed():
 		r.broken = true
 		return t, r.fail(t.Pos, "the string has no end; expected \" on the same line")
+	case t.Kind == lexer.Wrong && r.lex.Encoding() == "UTF-16":
+		r.broken = true
+		return t, r.fail(t.Pos, "the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark")
 	case t.Kind == lexer.Wrong:
 		r.broken = true
 		return t, r.fail(t.Pos, "%s cannot stand here; expected a word, a number, a string, a bracket or a comment", character(t.Text))
@@ -307,7 +310,7 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 	if len(r.stack) > maxInclude {
 		return "", "", r.fail(word.Pos, "includes nest deeper than %d", maxInclude)
 	}
-	file, text, err := r.find(t.Text)
+	file, text, err := r.find(t.Text, t.Pos)
 	if err != nil {
 		return "", "", r.fail(t.Pos, "cannot include %q: %v", t.Text, err)
 	}
@@ -361,20 +364,19 @@ func (r *reader) includeInto(word lexer.Token, e *raw, depth int) bool {
 
 // find reads an included file: as named, relative to the world file's folder,
 // by its base name there, or from the built-in library.
-func (p *parser) find(name string) (file, text string, err error) {
-	var first error
-	for _, try := range candidates(p.top, name) {
-		if text, ok := p.texts[try]; ok {
-			return try, text, nil
+func (p *parser) find(name string, at problem.Place) (file, text string, err error) {
+	file, err = locate(p.top, name, at, &p.List, func(try string) error {
+		if _, ok := p.texts[try]; ok {
+			return nil
 		}
 		data, err := p.open(try)
 		if err == nil {
 			p.texts[try], p.files = string(data), append(p.files, try)
-			return try, string(data), nil
 		}
-		if first == nil {
-			first = err
-		}
+		return err
+	})
+	if err == nil {
+		return file, p.texts[file], nil
 	}
 	if text, ok := library(path.Base(strings.ReplaceAll(name, `\`, "/"))); ok {
 		file = "(built in) " + path.Base(name)
@@ -383,19 +385,5 @@ func (p *parser) find(name string) (file, text string, err error) {
 		}
 		return file, text, nil
 	}
-	return "", "", first
-}
-
-// candidates returns the names under which a file that the world mentions may be
-// found, best first.
-func candidates(top, name string) []string {
-	folder := path.Dir(top)
-	if path.IsAbs(name) {
-		return []string{name, path.Join(folder, path.Base(name))}
-	}
-	list := []string{path.Join(folder, name)}
-	if base := path.Join(folder, path.Base(name)); base != list[0] {
-		list = append(list, base)
-	}
-	return list
+	return "", "", err
 }

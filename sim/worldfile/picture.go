@@ -46,7 +46,7 @@ func (in *interpreter) bitmap(m *Model, e *Entity) []shape {
 	}
 	pic := in.pictures[name]
 	if pic == nil {
-		pic = in.readPicture(name)
+		pic = in.readPicture(name, p.Pos)
 		in.pictures[name] = pic
 		in.world.Bitmaps = append(in.world.Bitmaps, pic.info)
 	}
@@ -66,23 +66,16 @@ func (in *interpreter) bitmap(m *Model, e *Entity) []shape {
 }
 
 // readPicture finds and reads a picture.
-func (in *interpreter) readPicture(name string) *picture {
+func (in *interpreter) readPicture(name string, at problem.Place) *picture {
 	pic := &picture{info: Bitmap{File: name, MinX: -1, MinY: -1, MaxX: -1, MaxY: -1}}
 	var data []byte
-	var first error
-	for _, try := range candidates(in.file.Name, name) {
-		b, err := in.open(try)
-		if err == nil {
-			data = b
-			break
-		}
-		if first == nil {
-			first = err
-		}
-	}
-	if data == nil {
+	_, err := locate(in.file.Name, name, at, &in.List, func(try string) (err error) {
+		data, err = in.open(try)
+		return err
+	})
+	if err != nil {
 		pic.info.Missing = true
-		pic.failed = problem.OfFile(first)
+		pic.failed = problem.OfFile(err)
 		return pic
 	}
 	mask, err := decodeMask(data)

@@ -81,6 +81,12 @@ func Stage(file, text string) Lexer { return Lexer{text: text, file: file, line:
 // Offset returns how many bytes have been read.
 func (l *Lexer) Offset() int { return l.at }
 
+// Encoding names the file's encoding, as problem.DecodeText does.
+func (l *Lexer) Encoding() string {
+	_, encoding := problem.DecodeText([]byte(l.text))
+	return encoding
+}
+
 // Rest returns what has not been read.
 func (l *Lexer) Rest() string { return l.text[l.at:] }
 
