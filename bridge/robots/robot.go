@@ -194,10 +194,11 @@ func (r *robot) describe() Robot {
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
 	}
 	for i, d := range r.devices {
-		out.Devices[i] = Device{
-			Interface: d.Interf.String(), Index: int(d.Index), Driver: d.Driver, Geometry: newGeometry(d.Geometry),
-			Silent: r.silent[d.Addr.String()],
-		}
+		out.Devices[i] = newDevice(d, r.devices)
+		out.Devices[i].Silent = r.silent[d.Addr.String()]
+	}
+	if base := player.Base(r.devices); base != nil {
+		out.Base, out.PoseSource = base.Addr.String(), base.Annotation.Source.String()
 	}
 	if server := r.session.server; server.Gateway != nil {
 		out.Gateway, out.Number = server.Gateway(r.name)

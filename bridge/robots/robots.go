@@ -203,6 +203,14 @@ type Device struct {
 	Silent float64 `json:"silent,omitempty"`
 	// Geometry is where it sits on its robot, once that is known.
 	Geometry *Geometry `json:"geometry,omitempty"`
+	// Annotation is the resolved annotation, without the correction, which can
+	// change with every reading.
+	Annotation player.Annotation `json:"annotation,omitzero"`
+	// Mount is the device's effective pose on its robot, once that is known.
+	Mount *[6]float64 `json:"mount,omitempty"`
+	// ElementMounts are the poses of its elements on the robot. The pointer keeps
+	// Device comparable.
+	ElementMounts *[][6]float64 `json:"element_mounts,omitempty"`
 }
 
 // Geometry is a device's place and size on its robot. Poses are x, y, z, roll,
@@ -218,13 +226,10 @@ func newGeometry(g *player.Geometry) *Geometry {
 	if g == nil {
 		return nil
 	}
-	pose := func(p player.Pose) [6]float64 {
-		return [6]float64{finite(p.X), finite(p.Y), finite(p.Z), finite(p.Roll), finite(p.Pitch), finite(p.Yaw)}
-	}
 	size := func(s player.Size) [3]float64 { return [3]float64{finite(s.L), finite(s.W), finite(s.H)} }
-	out := &Geometry{Pose: pose(g.Pose), Size: size(g.Size)}
+	out := &Geometry{Pose: listedPose(g.Pose), Size: size(g.Size)}
 	for _, e := range g.Elements {
-		out.Elements = append(out.Elements, pose(e))
+		out.Elements = append(out.Elements, listedPose(e))
 	}
 	for _, s := range g.ElementSizes {
 		out.ElementSizes = append(out.ElementSizes, size(s))
@@ -278,6 +283,9 @@ type Robot struct {
 	Silences  uint64            `json:"silences"`          // how often one of its devices fell silent
 	Skipped   map[string]uint64 `json:"skipped,omitempty"` // messages that gave no reading, by reason
 	Error     string            `json:"error,omitempty"`   // why it is away
+
+	Base       string `json:"base,omitempty"`        // its base, such as "position2d:0"
+	PoseSource string `json:"pose_source,omitempty"` // as in pose.source; "" without a base
 }
 
 // List describes all robots, by name.

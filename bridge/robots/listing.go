@@ -1,0 +1,41 @@
+package robots
+
+import "callboard/player"
+
+// newDevice describes one of a robot's devices for lists.
+func newDevice(d *player.Device, robot []*player.Device) Device {
+	out := Device{
+		Interface: d.Interf.String(), Index: int(d.Index), Driver: d.Driver, Geometry: newGeometry(d.Geometry),
+		Annotation: d.Resolved(robot),
+	}
+	out.Annotation.Correction, out.Annotation.Pending = player.Transform{}, false
+	if d.Geometry != nil || d.Annotation.HasMount {
+		mount := listedPose(d.Mount())
+		out.Mount = &mount
+	}
+	if mounts := d.ElementMounts(); len(mounts) > 0 {
+		listed := make([][6]float64, len(mounts))
+		for i, m := range mounts {
+			listed[i] = listedPose(m)
+		}
+		out.ElementMounts = &listed
+	}
+	return out
+}
+
+func listedPose(p player.Pose) [6]float64 {
+	return [6]float64{finite(p.X), finite(p.Y), finite(p.Z), finite(p.Roll), finite(p.Pitch), finite(p.Yaw)}
+}
+
+// Device returns the listed device as a player.Device, or nil if its interface
+// is unknown. Robot, World, Config and the correction are not set.
+func (d Device) Device() *player.Device {
+	interf, ok := player.ParseInterface(d.Interface)
+	if !ok {
+		return nil
+	}
+	return &player.Device{
+		Addr:   player.Addr{Interf: interf, Index: uint16(d.Index)},
+		Driver: d.Driver, Geometry: d.Geometry.Geometry(), Annotation: d.Annotation,
+	}
+}
