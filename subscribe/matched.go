@@ -65,7 +65,7 @@ func (s *Session) emit(a *view.Arrival) {
 		}
 		whole = whole || f.entry.sub.whole()
 		messages = messages || f.entry.sub.Spec.Messages
-		matches = append(matches, s.content(f))
+		matches = append(matches, s.content(f, a))
 	}
 	m.Matches = slices.Grow(one.key[:0], keys)
 	for i := 0; i < len(s.found); {
@@ -89,13 +89,14 @@ func (s *Session) emit(a *view.Arrival) {
 // about equally long: its last one says how much room to make, and what stays
 // of it is little, for readings may wait long in inboxes.
 func (s *Session) encode(a *view.Arrival) []byte {
-	length := s.lengths[a.Device]
+	id := deviceID{a.Device.Interf, a.Device.Index}
+	length := s.lengths[id]
 	b := protocol.Seal(view.AppendText(make([]byte, 0, length+length/32), a.View))
 	if cap(b)-len(b) > len(b)/8 {
 		b = slices.Clone(b)
 	}
 	if len(b) != length {
-		s.lengths[a.Device] = len(b)
+		s.lengths[id] = len(b)
 	}
 	return b
 }
@@ -104,7 +105,7 @@ func (s *Session) encode(a *view.Arrival) []byte {
 var isTrue, isFalse = true, false
 
 // content is what a match sends.
-func (s *Session) content(f found) Match {
+func (s *Session) content(f found, a *view.Arrival) Match {
 	spec := &f.entry.sub.Spec
 	m := Match{ID: spec.ID, Latest: spec.Keep == protocol.KeepLatest}
 	if trigger(spec) == protocol.TriggerChange {
@@ -117,13 +118,13 @@ func (s *Session) content(f found) Match {
 	case spec.Messages:
 		m.Values = protocol.NoValues
 	case len(f.entry.sub.selected) > 0:
-		m.Values = s.values(f.entry)
+		m.Values = s.values(f.entry, a)
 	}
 	return m
 }
 
 // values evaluates what a subscription selects.
-func (s *Session) values(e *entry) []byte {
+func (s *Session) values(e *entry, a *view.Arrival) []byte {
 	b := append(s.buffer[:0], '{')
 	for i, sel := range e.sub.selected {
 		if i > 0 {
@@ -131,10 +132,17 @@ func (s *Session) values(e *entry) []byte {
 		}
 		b = view.AppendString(b, sel.name)
 		b = append(b, ':')
+		rebased := s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
+		if rebased {
+			s.env.Take(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
+		}
 		var err error
 		if b, err = sel.program.AppendValue(b, &s.machine, &s.env); err != nil {
 			s.counts.failures++
 			s.failed(e, "select "+sel.name+": "+err.Error())
+		}
+		if rebased {
+			s.env.Take(a)
 		}
 	}
 	s.buffer = append(b, '}')

@@ -180,6 +180,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 	}
 	for _, e := range gone {
 		m.place(&s, e, false)
+		s.countBased(e.sub, -1)
 		m.release(&s, e)
 	}
 	for _, e := range put {
@@ -190,6 +191,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 			m.intern(&s, sel.program, false)
 		}
 		m.place(&s, e, true)
+		s.countBased(e.sub, 1)
 		if asks(e) {
 			s.messages = append(slices.Clip(s.messages), e)
 		}

@@ -16,8 +16,9 @@ type state struct {
 	watched view.Kinds // kinds of readings that it sees all of
 	reading uint64     // that it saw last
 
-	holds bool    // the condition held at the last reading
-	since float64 // s, from when on
+	verdicts verdicts
+	holds    bool    // some verdict was true at the last reading
+	since    float64 // s, from when on
 
 	risen   bool // for rising: it is true, and was told or is pending
 	pending bool // for rising: not told yet
@@ -33,11 +34,12 @@ type state struct {
 // step takes a reading's time and what the condition gave, and says whether
 // to notify, and with which state.
 func (st *state) step(s *protocol.Subscription, time float64, truth bool) (notify, held bool) {
-	if truth && !st.holds {
+	holds := truth || len(st.verdicts) > 0
+	if holds && !st.holds {
 		st.since = time
 	}
-	st.holds = truth
-	held = truth && (s.For <= 0 || time-st.since >= s.For-slack)
+	st.holds = holds
+	held = holds && (s.For <= 0 || time-st.since >= s.For-slack)
 
 	switch trigger(s) {
 	case protocol.TriggerRising:
@@ -50,7 +52,7 @@ func (st *state) step(s *protocol.Subscription, time float64, truth bool) (notif
 	case protocol.TriggerChange:
 		notify = !st.told || st.was != held
 	default:
-		notify = held
+		notify = held && truth
 	}
 	if !notify {
 		return false, held

@@ -51,7 +51,9 @@ type Session struct {
 	upTo     uint64                 // scopes up to this number have been looked at
 	indexes  [allKinds][]*kindIndex // of it, for the robot, by kind
 
-	reading    uint64          // numbers readings
+	reading    uint64          // numbers readings, and the passes of each
+	pass       int             // see base.go
+	unplaced   bool            // the pass's position has no pose yet
 	results    table[result]   // of programs, for this reading
 	seen       table[struct{}] // groups that were visited, in this index
 	states     map[*entry]*state
@@ -62,10 +64,11 @@ type Session struct {
 	candidates []candidate // to be evaluated
 	found      []found     // others that match
 	buffer     []byte
-	lengths    map[*player.Device]int // of their last reading, encoded
+	lengths    map[deviceID]int // of their last reading, encoded
 
 	devices atomic.Pointer[[]player.Addr]
 	have    atomic.Uint32 // view.Kinds that have a reading
+	source  atomic.Uint32 // the player.PoseSource plus 1; 0: none
 	counts  counts
 }
 
@@ -84,7 +87,7 @@ type found struct {
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, states: map[*entry]*state{}, told: map[*group]bool{}, lengths: map[*player.Device]int{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, states: map[*entry]*state{}, told: map[*group]bool{}, lengths: map[deviceID]int{}, snapshot: &snapshot{}}
 	s.robot = view.NewRobot(s.test)
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
@@ -107,13 +110,16 @@ func (s *Session) Up(devices []*player.Device) {
 }
 
 // Changed takes what was learned of a device since: its geometry, its
-// configuration, or that it exists.
+// configuration, its annotation, or that it exists.
 func (s *Session) Changed(d *player.Device) {
 	s.begin()
 	defer s.end()
-	clear(s.lengths)
+	old := s.robot.Device(d.Addr)
 	s.robot.Changed(d)
 	s.know(d.Addr)
+	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
+		s.retract(d)
+	}
 }
 
 func (s *Session) know(a player.Addr) {
@@ -131,6 +137,7 @@ func (s *Session) Arrive(r player.Reading) {
 	s.robot.Arrive(r)
 	if s.robot.Devices() != len(*s.devices.Load()) {
 		s.know(r.Device.Addr)
+		s.retract(r.Device)
 	}
 }
 
@@ -179,6 +186,7 @@ func (s *Session) begin() {
 
 func (s *Session) end() {
 	s.have.Store(uint32(s.robot.Have()))
+	s.publishSource()
 	s.count()
 }
 

@@ -34,6 +34,7 @@ type Policy struct {
 	Was      bool        // for it: which
 	Notified bool        // there was a notification
 	At       float64     // s, when
+	Verdicts string      // the devices whose verdict is true, as interface code and index: "6:0 6:1"
 }
 
 // Policies returns the states of all policies that have one, by key and id. The
@@ -47,7 +48,7 @@ func (s *Session) Policies() (all []Policy, version uint64) {
 		}
 		p := Policy{
 			Key: e.key, ID: e.sub.Spec.ID, Holds: st.holds, Since: st.since, Risen: st.risen, Pending: st.pending,
-			Told: st.told, Was: st.was, Notified: st.notified, At: st.at,
+			Told: st.told, Was: st.was, Notified: st.notified, At: st.at, Verdicts: st.verdicts.String(),
 		}
 		if st.dev != nil {
 			p.Device = st.dev.Addr
@@ -76,7 +77,7 @@ func (s *Session) SetPolicies(all []Policy) {
 		}
 		st := &state{
 			holds: p.Holds, since: p.Since, risen: p.Risen, pending: p.Pending, told: p.Told, was: p.Was,
-			notified: p.Notified, at: p.At, dev: s.robot.Device(p.Device),
+			notified: p.Notified, at: p.At, dev: s.robot.Device(p.Device), verdicts: p.verdicts(),
 		}
 		if st.dev == nil && st.leave(&e.sub.Spec) {
 			continue // there is no reading of it to end the state with

@@ -25,7 +25,9 @@ type snapshot struct {
 	ended   uint64              // entries that have ended so far
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
-	seed     maphash.Seed
+	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
+	useBase, selectBase int
+	seed                maphash.Seed
 }
 
 // namedBucket is what is installed for one robot by its name.

@@ -30,16 +30,12 @@ func (s *Session) test(a *view.Arrival) {
 
 // find finds all that a reading matches: sure and found.
 func (s *Session) find(a *view.Arrival) {
-	s.env.Take(a)
-	s.reading++
-	s.results.begin()
 	s.sure, s.found = s.sure[:0], s.found[:0]
-	for _, k := range [...]int{int(a.Kind), everyKind} {
-		for _, r := range s.indexes[k] {
-			s.look(r, a)
-		}
-		s.watchers(k, a)
+	if s.robot.Positions() > 1 && s.snapshot.useBase > 0 {
+		s.findInPasses(a)
+		return
 	}
+	s.findIn(onlyPass, a)
 }
 
 // look finds what is in an index by the values of the reading, then evaluates
@@ -97,6 +93,9 @@ func (s *Session) passes(c *candidate, a *view.Arrival) bool {
 
 // group tests a reading against all entries with one condition.
 func (s *Session) group(g *group, a *view.Arrival) {
+	if s.pass != onlyPass && g.program.program.UsesBase() == (s.pass == plainPass) {
+		return
+	}
 	r := s.evaluate(g.program)
 	if r.failed && !s.told[g] {
 		s.told[g] = true
@@ -106,7 +105,7 @@ func (s *Session) group(g *group, a *view.Arrival) {
 		return
 	}
 	match := func(e *entry) {
-		if e.sub.wantsDevice(a.Interface, a.Name) {
+		if s.tests(e.sub, a) {
 			s.match(e, a)
 		}
 	}
@@ -145,6 +144,9 @@ func (s *Session) match(e *entry, a *view.Arrival) {
 // step applies a subscription's policy to a reading.
 func (s *Session) step(e *entry, st *state, a *view.Arrival, truth bool) {
 	st.dev, st.reading = a.Device, s.reading
+	if e.sub.stateful() {
+		s.judge(e.sub, st, a, truth)
+	}
 	if notify, held := st.step(&e.sub.Spec, a.Time, truth); notify {
 		s.found = append(s.found, found{e.key, e, held})
 	}

@@ -65,7 +65,7 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 	for _, w := range list {
 		st := w.state
 		if !s.over(w.entry) {
-			if st.reading != s.reading && w.entry.sub.wantsDevice(a.Interface, a.Name) {
+			if st.reading != s.reading && s.tests(w.entry.sub, a) {
 				s.step(w.entry, st, a, s.evaluate(w.entry.program).truth)
 			}
 			if !st.settled(&w.entry.sub.Spec) {

@@ -63,6 +63,7 @@ func (d *device) late(now overlay.Instant, m *Message) bool {
 type message struct {
 	number uint64
 	of     *device
+	known  *player.Device // when the message arrived: its correction belongs to the message
 	Message
 }
 
@@ -160,7 +161,7 @@ func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
 	d, below := r.know(k), r.floors.below(nameOf(k.Addr), m.Time)
 	if r.floors.until != 0 { // it has begun anew
 		if r.passOver(now); !below || r.done {
-			r.test(d, &m)
+			r.test(d, k, &m)
 		}
 		return
 	}
@@ -169,7 +170,7 @@ func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
 	}
 	m.Body = slices.Clone(m.Body)
 	r.arrived++
-	passed := d.ring.Put(now, m.Time, Hash(m.Subtype, m.Body), &message{r.arrived, d, m})
+	passed := d.ring.Put(now, m.Time, Hash(m.Subtype, m.Body), &message{r.arrived, d, k, m})
 	switch {
 	case r.passing:
 		r.goOn(passed)
@@ -309,12 +310,12 @@ func (r *Robot) all() (all []*player.Device) {
 
 func (r *Robot) testAll(all []*message) {
 	for _, m := range all {
-		r.test(m.of, &m.Message)
+		r.test(m.of, m.known, &m.Message)
 	}
 }
 
 // test tests a message, as far as the session's matches are told.
-func (r *Robot) test(d *device, m *Message) {
+func (r *Robot) test(d *device, known *player.Device, m *Message) {
 	if d.known == nil {
 		return // it is of an earlier session of this side
 	}
@@ -322,7 +323,7 @@ func (r *Robot) test(d *device, m *Message) {
 	if err != nil {
 		return // no side can read it
 	}
-	r.session.Arrive(player.Reading{Device: d.known, Subtype: m.Subtype, Time: m.Time, Payload: payload})
+	r.session.Arrive(player.Reading{Device: known, Subtype: m.Subtype, Time: m.Time, Payload: payload})
 	r.trail.Tested(address(d.known.Addr), r.session.Version(), m.Subtype, m.Time, m.Body)
 }
 
@@ -384,7 +385,7 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 	r.session.Up(r.all())
 	r.trail.Anew(true)
 	for _, f := range feed {
-		r.test(f.of, f.m)
+		r.test(f.of, f.of.known, f.m)
 	}
 	if !s.Held {
 		r.session.Flush()

@@ -264,6 +264,7 @@ func checkSector(c *checker, k call) (Type, *Error) {
 
 // position notes that a function reads the robot's position.
 func (c *checker) position() {
+	c.base = true
 	c.named |= view.KindPosition.Set()
 	c.needs |= view.KindPosition.Set()
 }
@@ -281,6 +282,7 @@ func checkInside(c *checker, k call) (Type, *Error) {
 		return Type{}, err
 	}
 	c.position()
+	c.named |= view.KindPose.Set()
 	name, ok := k.args[0].(*ast.StringNode)
 	if !ok {
 		return Type{}, c.wrong(k.args[0], "`inside` takes the name of a zone in quotes")

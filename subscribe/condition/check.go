@@ -12,6 +12,7 @@ import (
 // evaluated (the parser shares parts of chained comparisons) and stops at
 // MaxNodes, so that no tree takes long.
 type checker struct {
+	base     bool // a function reads the base
 	compiler *Compiler
 	place    placer
 	types    map[node]Type

@@ -60,7 +60,7 @@ func (b *builder) inside(n *ast.CallNode) boolFunc {
 		return nil
 	}
 	z := b.compiler.zones[name.Value]
-	return func(e *Env) bool { return z.has(e.Position.X, e.Position.Y) }
+	return func(e *Env) bool { return z.holds(e.Position) }
 }
 
 // each builds a list and a predicate of its elements.

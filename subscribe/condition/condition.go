@@ -98,6 +98,8 @@ type Program struct {
 	expr   *exprProgram
 
 	warnings []Warning
+
+	base, world bool // see UsesBase and UsesWorldFrame
 }
 
 // Text returns the expression's text.
@@ -106,6 +108,13 @@ func (p *Program) Text() string { return p.text }
 // Named returns the kinds of readings that test the condition: those that it
 // names, also under prev or by a function. None means every reading.
 func (p *Program) Named() view.Kinds { return p.named }
+
+// UsesBase reports whether the expression uses pose, inside or distance. Its
+// position is then that of the robot's base.
+func (p *Program) UsesBase() bool { return p.base }
+
+// UsesWorldFrame reports whether the expression uses pose or inside.
+func (p *Program) UsesWorldFrame() bool { return p.world }
 
 // Cost is what evaluating it takes, in about one step of an interpreter.
 func (p *Program) Cost() int { return p.cost }
@@ -141,6 +150,10 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	warnings := k.lint(tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
 	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings}
+	if p.world = k.named.Has(view.KindPose.Set()); p.world { // a pose arrives with a position
+		p.named = k.named&^view.KindPose.Set() | view.KindPosition.Set()
+	}
+	p.base = k.base || p.world
 	b := builder{compiler: c, types: k.types}
 	if condition {
 		if !b.condition(p, tree.Node) {

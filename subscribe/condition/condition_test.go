@@ -61,9 +61,9 @@ func TestValues(t *testing.T) {
 		"position.x": "1", "position.y": "0.5", "position.yaw": "1.5707963267948966", "position.vx": "0.3", "position.vy": "0.4",
 		"position.vyaw": "0.1", "position.speed": "0.5", "position.stall": "true", "position.time": "9.5", "position.index": "0",
 		"prev.laser.min": "8", "prev.position.x": "0.75", "prev.sonar.ranges": "[5]",
-		"bumper.any": "true", "bumper.bumpers": "[2,1.5]", "prev.bumper.bumpers[1]": "1.5", "wifi.essid": `"word"`, "wifi.essids": `["e004","lab"]`,
+		"bumper.any": "true", "bumper.bumpers": "[1,1.5]", "prev.bumper.bumpers[1]": "1.5", "wifi.essid": `"word"`, "wifi.essids": `["e004","lab"]`,
 		"len(wifi.macs)": "2", `"lab" in wifi.essids`: "true", `wifi.essid in wifi.essids`: "false", `any(rfid.tags, # startsWith "e0")`: "true", "rfid.tags[0]": `"e004"`,
-		`filter(rfid.tags, # == "lab")`: `["lab"]`, "1.5 in fiducial.ids": "true", "7 not in fiducial.ids": "true", "imu.x in [1, 2]": "false", "1 in fiducial.ids": "true",
+		`filter(rfid.tags, # == "lab")`: `["lab"]`, "1.5 in fiducial.ids": "true", "7 not in fiducial.ids": "true", "imu.x in [1, 2]": "false", "0 in fiducial.ids": "true",
 		`wifi.essid contains "or" ? 1 : 2`: "1", `upper(speech_recognition.text) == "WORD"`: "true", "position.z": "0",
 
 		"prev.position": `{"x":0.75,"y":0.5,"yaw":0,"vx":0,"vy":0,"vyaw":0,"speed":0,"stall":false,"time":9,"index":0}`,

@@ -21,8 +21,8 @@ type Function struct {
 func functionTable() []Function {
 	return []Function{
 		{"sector", "laser, from, to", "the nearest range between two bearings in degrees, counter-clockwise; max_range if there is none. Takes laser, sonar, prev.laser or prev.sonar", checkSector},
-		{"distance", "x, y", "the distance from the robot's position to a point, in m", checkDistance},
-		{"inside", `"zone"`, "true if the robot is in a zone defined in the broker's configuration", checkInside},
+		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", checkDistance},
+		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", checkInside},
 		{"deg", "a", "converts degrees to radians", numbersTo(1, Float)},
 		{"angle_diff", "a, b", "a - b in radians, wrapped to between -pi and pi", numbersTo(2, Float)},
 		{"sqrt", "a", "the square root; NaN if a is negative", numbersTo(1, Float)},

@@ -3,6 +3,8 @@ package condition
 import (
 	"fmt"
 	"math"
+
+	"callboard/subscribe/view"
 )
 
 // zone is a polygon, in m.
@@ -22,6 +24,12 @@ func newZone(points [][2]float64) (zone, error) {
 }
 
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
+
+// holds reports whether a robot's pose in the world frame is in the zone.
+func (z zone) holds(p *view.Position) bool {
+	at, known := p.World()
+	return known && z.has(at.X, at.Y)
+}
 
 // has reports whether a point is in the zone or on its border. Where the border
 // crosses itself, what is inside an odd number of times is inside.

@@ -40,6 +40,9 @@ type Config struct {
 	Also []view.Kind
 	// Spans says that Sink.Span is to be told how long conditions held.
 	Spans bool
+	// Annotate returns a recorded device with the configuration applied. It may be
+	// called from several goroutines. Default: devices stay as recorded.
+	Annotate func(*player.Device) *player.Device
 }
 
 // Keys of the matcher: what is asked, and what tells when it holds.
@@ -137,6 +140,9 @@ func (q *Query) choose() {
 		for _, code := range k.Interfaces() {
 			q.choices[code] = Whole
 		}
+	}
+	if q.choices[player.InterfacePosition2D] == Whole { // a position's pose may come from the localizer
+		q.choices[player.InterfaceLocalize] = Whole
 	}
 }
 

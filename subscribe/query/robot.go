@@ -28,15 +28,16 @@ type Sink struct {
 
 // Robot is the state of one robot of a run.
 type Robot struct {
-	query   *Query
-	sink    Sink
-	name    string
-	wanted  bool
-	session *subscribe.Session
-	up      bool
-	devices []*player.Device // of the session
-	notify  protocol.Notify
-	matched []protocol.Matched
+	query     *Query
+	sink      Sink
+	name      string
+	wanted    bool
+	session   *subscribe.Session
+	up        bool
+	devices   []*player.Device                  // of the session
+	annotated map[player.Addr][2]*player.Device // the latest as recorded, and with Config.Annotate applied
+	notify    protocol.Notify
+	matched   []protocol.Matched
 
 	latest float64 // s, of the newest message
 	peak   float64 // s, of the newest before time ran back last
@@ -47,7 +48,7 @@ type Robot struct {
 // NewRobot makes the state of a robot of which nothing has come yet.
 func (q *Query) NewRobot(name string, sink Sink) *Robot {
 	return &Robot{query: q, sink: sink, name: name, wanted: q.WantsRobot(name), latest: never, peak: never,
-		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs))}
+		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 }
 
 // Up begins a session with these devices. continued: it is the one that is up
@@ -69,7 +70,23 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	}
 	r.up = true
 	r.devices = slices.Clone(devices)
-	r.session.Up(devices)
+	for i, d := range devices {
+		r.devices[i] = r.annotate(d)
+	}
+	r.session.Up(r.devices)
+}
+
+// annotate applies Config.Annotate, once for each version of a device.
+func (r *Robot) annotate(d *player.Device) *player.Device {
+	if r.query.config.Annotate == nil {
+		return d
+	}
+	pair := r.annotated[d.Addr]
+	if pair[0] != d {
+		pair = [2]*player.Device{d, r.query.config.Annotate(d)}
+		r.annotated[d.Addr] = pair
+	}
+	return pair[1]
 }
 
 // covers reports whether all of the session's devices are among some.
@@ -101,7 +118,7 @@ func (r *Robot) Known(d *player.Device) {
 		if !has(r.devices, d) {
 			r.devices = append(r.devices, d)
 		}
-		r.session.Changed(d)
+		r.session.Changed(r.annotate(d))
 	}
 }
 
@@ -109,6 +126,7 @@ func (r *Robot) Known(d *player.Device) {
 func (r *Robot) Arrive(m player.Reading) {
 	if r.up && r.query.inside(m.Time) {
 		r.clock(m.Time)
+		m.Device = r.annotate(m.Device)
 		r.session.Arrive(m)
 	}
 }
@@ -117,7 +135,7 @@ func (r *Robot) Arrive(m player.Reading) {
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 	if r.up && r.query.inside(time) {
 		r.clock(time)
-		r.session.Pass(d, subtype, time)
+		r.session.Pass(r.annotate(d), subtype, time)
 	}
 }
 

@@ -38,6 +38,13 @@ type device struct {
 	time    float64 // s, of its latest reading
 	hasTime bool
 
+	// Derived from all of the above by resolve.
+	minRange float64 // m
+	axes     axes
+	elements []player.Pose // of a ring; each yaw is a bearing in the robot's axes
+
+	localizer localizer // of a position device
+
 	// messages are those that what is in the spare view, or the latest, came of,
 	// as Player sends them; kept if anybody wants them.
 	messages []byte
@@ -55,6 +62,25 @@ func (v *device) learn(d *player.Device) {
 	if d.Config != nil {
 		v.config = d.Config
 	}
+}
+
+// resolve derives how the device's ranges are read. robot lists all devices.
+func (v *device) resolve(robot []*player.Device) {
+	d := *v.dev
+	d.Geometry, d.Config = v.geom, v.config
+	d.Annotation = d.Resolved(robot)
+	v.minRange, v.elements = d.MinRange(), d.ElementMounts()
+	v.axes.yaw, v.axes.upsideDown = d.Mount().Heading()
+	for i, e := range v.elements {
+		v.elements[i].Yaw, _ = e.Heading()
+	}
+}
+
+// corrects reports whether d differs from what is known by its correction at most.
+func (v *device) corrects(d *player.Device) bool {
+	known := *v.dev
+	known.Annotation.Correction = d.Annotation.Correction
+	return known == *d
 }
 
 // role says what the device stands for on a robot that has a laser device, a
@@ -112,6 +138,9 @@ func (v *device) keep(m player.Reading, first bool) {
 		for _, a := range iface.Answers(v.dev.Interf, nil, v.config) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending) {
+			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
+		}
 	}
 	h := header(player.Data, m.Subtype)
 	if m.Body == nil {
@@ -145,6 +174,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	}
 	switch view := v.spare.(type) {
 	case *Laser:
+		view.minRange, view.axes = v.minRange, v.axes
 		switch p := m.Payload.(type) {
 		case *iface.LaserData:
 			view.readLaser(p)
@@ -162,11 +192,11 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	case *Sonar:
 		switch p := m.Payload.(type) {
 		case *iface.SonarData:
-			view.readSonar(p.Ranges, v.geom.Elements)
+			view.readSonar(p.Ranges, v.elements)
 		case *iface.RangerDataRange:
-			view.readRanger(p.Ranges, v.geom.Elements, v.config)
+			view.readRanger(p.Ranges, v.elements, v.config)
 		case *iface.RangerDataRangestamped:
-			view.readRanger(p.Data.Ranges, v.geom.Elements, v.config)
+			view.readRanger(p.Data.Ranges, v.elements, v.config)
 		default:
 			return false, BadPayload
 		}

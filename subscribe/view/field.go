@@ -110,6 +110,9 @@ func AppendText(dst []byte, v View) []byte {
 		}
 		dst = f.append(append(dst, f.key...), view)
 	}
+	if p, ok := v.(*Position); ok {
+		dst = p.appendPose(dst)
+	}
 	return append(dst, '}')
 }
 

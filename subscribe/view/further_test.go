@@ -105,8 +105,12 @@ func TestFurther(t *testing.T) {
 			got := ""
 			r := NewRobot(func(a *Arrival) {
 				got = jsonOf(a.View)
-				kinds |= a.Kind.Set()
-				if a.Have != a.Kind.Set() || a.HavePrev != 0 || a.Now.Of(a.Kind) != a.View {
+				have := a.Kind.Set()
+				if a.Kind == KindPosition {
+					have |= KindPose.Set()
+				}
+				kinds |= have
+				if a.Have != have || a.HavePrev != 0 || a.Now.Of(a.Kind) != a.View {
 					t.Errorf("arrived %+v", a)
 				}
 			})

@@ -45,6 +45,7 @@ const (
 	KindSpeechRecognition
 	KindBlinkenlight
 	KindCoopobject
+	KindPose
 	NumKinds = iota
 )
 
@@ -105,6 +106,8 @@ var kindTable = [NumKinds]kindOf{
 		player.InterfaceBlinkenlight),
 	KindCoopobject: describe("coopobject", "a cooperating object's health, position, sensors, alarms and whom it heard, each\nmessage by itself; what is none of these gives no reading", func(s *State) **Coopobject { return &s.Coopobject },
 		player.InterfaceCoopobject),
+	KindPose: describe("pose", "the robot's base in the world frame: odometry with a correction applied", func(s *State) **Pose { return &s.Pose },
+		player.InterfacePosition2D, player.InterfacePosition3D),
 }
 
 // kindOf says what a kind is.
@@ -209,6 +212,7 @@ type State struct {
 	SpeechRecognition *SpeechRecognition `expr:"speech_recognition"`
 	Blinkenlight      *Blinkenlight      `expr:"blinkenlight"`
 	Coopobject        *Coopobject        `expr:"coopobject"`
+	Pose              *Pose              `expr:"pose"`
 }
 
 // Of returns the view of a kind, nil if there is none.

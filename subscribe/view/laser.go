@@ -2,30 +2,53 @@ package view
 
 import (
 	"math"
+	"slices"
 
 	"callboard/player"
 	"callboard/player/iface"
 )
 
 // Laser is a scan: of a laser, or of a ranger with one element. Ranges that
-// are not finite or at or above the maximum are MaxRange.
+// are invalid or at or above the maximum are MaxRange.
 type Laser struct {
-	Ranges      []float64 `expr:"ranges" unit:"m" doc:"the ranges; what is not finite or beyond the maximum is max_range"`
+	Ranges      []float64 `expr:"ranges" unit:"m" doc:"the ranges; one that is invalid or beyond the maximum is max_range"`
 	Intensities []float64 `expr:"intensities" doc:"the intensities, if the device gives any"`
 	Count       int       `expr:"count" doc:"how many ranges"`
 	Min         float64   `expr:"min" unit:"m" doc:"the nearest range; max_range for an empty scan"`
 	Max         float64   `expr:"max" unit:"m" doc:"the farthest range; max_range for an empty scan"`
-	Bearing     float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest; 0 for an empty scan"`
+	Bearing     float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest range in the sensor's frame; 0 for an empty scan"`
 	AngleMin    float64   `expr:"angle_min" unit:"rad" doc:"the bearing of the first range"`
 	AngleMax    float64   `expr:"angle_max" unit:"rad" doc:"the bearing of the last range"`
 	Resolution  float64   `expr:"resolution" unit:"rad" doc:"from one bearing to the next"`
 	MaxRange    float64   `expr:"max_range" unit:"m" doc:"the maximum of the device"`
-	Front       float64   `expr:"front" unit:"m" doc:"the nearest within ±30°"`
-	Left        float64   `expr:"left" unit:"m" doc:"the nearest from 30° to 90°"`
-	Right       float64   `expr:"right" unit:"m" doc:"the nearest from -90° to -30°"`
+	Front       float64   `expr:"front" unit:"m" doc:"the nearest range within ±30° of the robot's heading"`
+	Left        float64   `expr:"left" unit:"m" doc:"the nearest range from 30° to 90°, in the robot's axes"`
+	Right       float64   `expr:"right" unit:"m" doc:"the nearest range from -90° to -30°, in the robot's axes"`
+	Direction   float64   `expr:"direction" unit:"rad" doc:"the bearing of the nearest range in the robot's axes; 0 for an empty scan"`
+	Invalid     int       `expr:"invalid" doc:"how many ranges were NaN, negative or below the device's minimum"`
 	Stamp
 
-	angles []float64 // rad, of each range, when they are not at equal steps
+	angles   []float64 // rad, of each range, when they are not at equal steps
+	minRange float64   // m
+	axes     axes
+}
+
+// limits returns the limits that the scan's ranges were cleaned with.
+func (l *Laser) limits() player.RangeLimits {
+	return player.RangeLimits{Min: l.minRange, Max: l.MaxRange}
+}
+
+// takeRanges cleans the measured ranges and counts the invalid ones.
+func takeRanges[T float32 | float64](l *Laser, measured []T) {
+	limits, invalid := l.limits(), 0
+	ranges := slices.Grow(l.Ranges[:0], len(measured))[:len(measured)]
+	for i, r := range measured {
+		distance, valid := limits.Clean(float64(r))
+		if ranges[i] = distance; !valid {
+			invalid++
+		}
+	}
+	l.Ranges, l.Invalid = ranges, invalid
 }
 
 // bearing returns the bearing of range i in rad.
@@ -76,10 +99,8 @@ func (l *Laser) readAngles(d *iface.LaserDataScanangle) {
 }
 
 func (l *Laser) takeFloat32(ranges []float32, intensities []uint8) {
-	l.Ranges, l.Intensities = l.Ranges[:0], l.Intensities[:0]
-	for _, r := range ranges {
-		l.Ranges = append(l.Ranges, clip(float64(r), l.MaxRange))
-	}
+	takeRanges(l, ranges)
+	l.Intensities = l.Intensities[:0]
 	for _, i := range intensities {
 		l.Intensities = append(l.Intensities, float64(i))
 	}
@@ -89,10 +110,8 @@ func (l *Laser) takeFloat32(ranges []float32, intensities []uint8) {
 // maximum come from its configuration.
 func (l *Laser) readRanger(ranges []float64, c *player.RangerConfig) {
 	l.AngleMin, l.AngleMax, l.MaxRange = c.MinAngle, c.MaxAngle, maximum(c.MaxRange)
-	l.angles, l.Ranges, l.Intensities = l.angles[:0], l.Ranges[:0], l.Intensities[:0]
-	for _, r := range ranges {
-		l.Ranges = append(l.Ranges, clip(r, l.MaxRange))
-	}
+	l.angles, l.Intensities = l.angles[:0], l.Intensities[:0]
+	takeRanges(l, ranges)
 	l.derive()
 }
 
@@ -104,9 +123,10 @@ func (l *Laser) derive() {
 		l.Resolution = (l.AngleMax - l.AngleMin) / float64(l.Count-1)
 	}
 	nearest, min, max := extremes(l.Ranges, l.MaxRange)
-	l.Min, l.Max, l.Bearing = min, max, 0
+	l.Min, l.Max, l.Bearing, l.Direction = min, max, 0, 0
 	if nearest >= 0 {
 		l.Bearing = l.bearing(nearest)
+		l.Direction = l.axes.direction(l.Bearing)
 	}
 	l.Front, l.Left, l.Right = l.Sector(-30, 30), l.Sector(30, 90), l.Sector(-90, -30)
 }
@@ -129,20 +149,23 @@ func extremes(ranges []float64, none float64) (nearest int, min, max float64) {
 	return nearest, min, max
 }
 
-// Sector returns the nearest range between two bearings in degrees,
-// counter-clockwise, both included; MaxRange if there is none.
+// Sector returns the nearest range between two bearings in degrees, in the robot's
+// axes, counter-clockwise, both included; MaxRange if there is none.
 func (l *Laser) Sector(from, to float64) float64 {
 	s, ok := newSector(from, to)
 	if !ok {
 		return l.MaxRange
 	}
+	if s = l.axes.sensor(s); l.axes.yaw == 0 && len(l.angles) == 0 {
+		s.edge = edge
+	}
 	near := l.MaxRange
 	if len(l.angles) == 0 && l.Resolution > 0 && math.Abs(l.AngleMin) <= turn && math.Abs(l.AngleMax) <= turn {
 		for shift := -2 * turn; shift <= 2*turn; shift += turn {
-			if s.from+shift > l.AngleMax+l.Resolution+edge || s.from+s.width+shift < l.AngleMin-edge {
+			if s.from+shift > l.AngleMax+l.Resolution+s.edge || s.from+s.width+shift < l.AngleMin-s.edge {
 				continue
 			}
-			first, last := l.within(s.from+shift, s.from+s.width+shift)
+			first, last := l.within(s.from+shift-s.edge, s.from+s.width+shift+s.edge)
 			for _, r := range l.Ranges[first:last] {
 				if r < near {
 					near = r
@@ -162,8 +185,8 @@ func (l *Laser) Sector(from, to float64) float64 {
 // within returns the ranges whose bearings are from…to rad, first to last
 // (excluded), for a scan at equal positive steps.
 func (l *Laser) within(from, to float64) (first, last int) {
-	a := math.Ceil((from - edge - l.AngleMin) / l.Resolution)
-	b := math.Floor((to+edge-l.AngleMin)/l.Resolution) + 1
+	a := math.Ceil((from - l.AngleMin) / l.Resolution)
+	b := math.Floor((to-l.AngleMin)/l.Resolution) + 1
 	n := float64(l.Count)
 	a, b = min(max(a, 0), n), min(max(b, 0), n)
 	if !(a < b) {

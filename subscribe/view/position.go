@@ -28,6 +28,10 @@ type Position struct {
 	Stamp
 
 	spatial bool // of a position3d
+
+	pose      Pose
+	corrected bool // pose differs from X, Y and Yaw
+	pending   bool // pose is not known
 }
 
 // read takes the state of a position2d or position3d.

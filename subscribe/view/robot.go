@@ -29,8 +29,10 @@ type Arrival struct {
 	Back bool
 	// Messages are those that the reading came of, as Player sends them, header
 	// and body, if the Robot keeps them. Before those of a ranger stands the
-	// answer that told its configuration.
+	// answer that told its configuration; before a corrected position, its annotation.
 	Messages []byte
+
+	secondary bool // the device is not the base
 }
 
 // Robot is the state of one robot: its devices, which ranger stands for a
@@ -45,7 +47,9 @@ type Robot struct {
 	held    []*device           // with a held scan, in the order of arrival
 	have    Kinds               // kinds that have given a reading
 	skipped [NumReasons]uint64  // messages that gave no reading
+	base    int                 // in byKind[KindPosition]
 	arrival Arrival
+	rebased Arrival
 	keeps   bool // the messages that readings came of
 }
 
@@ -71,12 +75,42 @@ func (r *Robot) Up(devices []*player.Device) {
 
 // Changed takes what was learned of a device since.
 func (r *Robot) Changed(d *player.Device) {
-	if v := r.devices[address{d.Interf, d.Index}]; v != nil {
+	r.know(d)
+}
+
+// know returns the state of a device, updated with what d says.
+func (r *Robot) know(d *player.Device) *device {
+	v := r.devices[address{d.Interf, d.Index}]
+	switch {
+	case v == nil:
+		v = r.add(d)
+		r.assign()
+	case v.dev == d:
+	case v.corrects(d): // drifting odometry does this with every reading
+		v.dev = d
+	default:
 		v.learn(d)
-	} else {
-		r.add(d)
+		r.assign()
 	}
-	r.assign()
+	return v
+}
+
+// Reports reports whether a device is a source of readings at present.
+func (r *Robot) Reports(a player.Addr) bool {
+	v := r.devices[address{a.Interf, a.Index}]
+	return v != nil && v.usable && !v.dev.Annotation.Silent
+}
+
+// Standing returns the device whose reading stands for a kind in an arrival, with
+// the names of its interface and address. It returns nil if there is none.
+func (r *Robot) Standing(a *Arrival, k Kind) (d *player.Device, interf, name string) {
+	standing := a.Now.Of(k)
+	for _, v := range r.byKind[k] {
+		if standing != nil && v.latest == standing {
+			return v.dev, v.interf, v.name
+		}
+	}
+	return nil, "", ""
 }
 
 // Down ends the session: what is held is given, and nothing stands any more.
@@ -131,7 +165,9 @@ func (r *Robot) add(d *player.Device) *device {
 // assign assigns all devices their roles anew.
 func (r *Robot) assign() {
 	hasLaser, hasSonar := false, false
-	for _, v := range r.sorted {
+	all := make([]*player.Device, len(r.sorted))
+	for i, v := range r.sorted {
+		all[i] = v.dev
 		hasLaser = hasLaser || v.dev.Interf == player.InterfaceLaser
 		hasSonar = hasSonar || v.dev.Interf == player.InterfaceSonar
 	}
@@ -141,6 +177,7 @@ func (r *Robot) assign() {
 	for _, v := range r.sorted {
 		kind, usable, why := v.role(hasLaser, hasSonar)
 		v.assign(kind, usable, why)
+		v.resolve(all)
 		if usable {
 			r.byKind[kind] = append(r.byKind[kind], v)
 		}
@@ -155,19 +192,13 @@ func (r *Robot) assign() {
 			}
 		}
 	}
+	base := player.Base(all)
+	r.base = slices.IndexFunc(r.byKind[KindPosition], func(v *device) bool { return v.dev == base })
 }
 
 // Arrive takes one message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
-	v := r.devices[address{m.Device.Interf, m.Device.Index}]
-	switch {
-	case v == nil:
-		v = r.add(m.Device)
-		r.assign()
-	case v.dev != m.Device:
-		v.learn(m.Device)
-		r.assign()
-	}
+	v := r.know(m.Device)
 	r.releaseBefore(v, m)
 	if v.learnStamped(m.Payload) {
 		r.assign()
@@ -199,6 +230,7 @@ func (r *Robot) fill(v *device, m player.Reading) (ok bool, why Reason) {
 		return ok, why
 	}
 	v.spare.stamp(m.Time, int(v.dev.Index))
+	r.locate(v)
 	if r.keeps {
 		v.keep(m, true)
 	}
@@ -254,6 +286,11 @@ func (r *Robot) arrive(v *device) *Arrival {
 			from = pick(r.byKind[k], v.dev.Index)
 		}
 		if from == nil {
+			continue
+		}
+		if k == KindPosition {
+			a.Have, a.HavePrev = a.Now.setPosition(from.latest, a.Have), a.Prev.setPosition(from.previous, a.HavePrev)
+			a.secondary = v != r.byKind[k][r.base]
 			continue
 		}
 		a.Now.set(k, from.latest)

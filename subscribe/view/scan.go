@@ -167,7 +167,7 @@ func (v *device) sameRanges(payload any) bool {
 		return false
 	}
 	for i, r := range ranges {
-		if clip(float64(r), l.MaxRange) != l.Ranges[i] {
+		if distance, _ := l.limits().Clean(float64(r)); distance != l.Ranges[i] {
 			return false
 		}
 	}

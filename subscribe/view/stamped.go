@@ -31,7 +31,7 @@ func (v *device) learnRangerGeom(g *iface.RangerGeom) bool {
 
 // learnElements takes a geometry with these elements, unless it is known.
 func (v *device) learnElements(g player.Geometry, poses []iface.Pose3D) bool {
-	if v.geom != nil && slices.EqualFunc(v.geom.Elements, poses, func(a player.Pose, b iface.Pose3D) bool { return a == b.Pose() }) {
+	if v.geom != nil && v.geom.Pose == g.Pose && slices.EqualFunc(v.geom.Elements, poses, func(a player.Pose, b iface.Pose3D) bool { return a == b.Pose() }) {
 		return false
 	}
 	for _, p := range poses {

@@ -35,10 +35,11 @@ func scanOf(ranges ...float32) *iface.LaserData {
 
 func TestLaser(t *testing.T) {
 	var l Laser
-	l.readLaser(&iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Resolution: 99, MaxRange: 8, Ranges: []float32{3, 0.3, float32(nan), 9, 8, float32(inf), float32(-inf)}, Intensity: []uint8{1, 255}})
+	l.readLaser(&iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Resolution: 99, MaxRange: 8, Ranges: []float32{3, 0.3, float32(nan), 9, 8, float32(inf), -1}, Intensity: []uint8{1, 255}})
 	want := Laser{
 		Ranges: []float64{3, float64(float32(0.3)), 8, 8, 8, 8, 8}, Intensities: []float64{1, 255}, Count: 7, Min: float64(float32(0.3)), Max: 8,
 		Bearing: -1, AngleMin: -1.5, AngleMax: 1.5, Resolution: 0.5, MaxRange: 8, Front: 8, Left: 8, Right: float64(float32(0.3)),
+		Direction: -1, Invalid: 2,
 	}
 	if diff := cmp.Diff(want, l, cmpopts.IgnoreUnexported(Laser{}), cmpopts.EquateEmpty()); diff != "" {
 		t.Error(diff)
@@ -61,7 +62,7 @@ func TestLaser(t *testing.T) {
 		t.Errorf("angles: %+v", l)
 	}
 	l.readRanger([]float64{5.5, 0.3, nan}, &player.RangerConfig{MinAngle: -2, MaxAngle: 2, AngularRes: 99, MaxRange: 5})
-	want = Laser{Ranges: []float64{5, 0.3, 5}, Count: 3, Min: 0.3, Max: 5, Bearing: 0, AngleMin: -2, AngleMax: 2, Resolution: 2, MaxRange: 5, Front: 0.3, Left: 5, Right: 5}
+	want = Laser{Ranges: []float64{5, 0.3, 5}, Count: 3, Min: 0.3, Max: 5, Bearing: 0, AngleMin: -2, AngleMax: 2, Resolution: 2, MaxRange: 5, Front: 0.3, Left: 5, Right: 5, Invalid: 1}
 	if diff := cmp.Diff(want, l, cmpopts.IgnoreUnexported(Laser{}), cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("ranger: %s", diff)
 	}
@@ -153,7 +154,7 @@ func jsonOf(v View) string { return string(protocol.JSON(protocol.Seal(AppendTex
 
 func TestJSON(t *testing.T) {
 	l := Laser{Ranges: []float64{0.5, inf}, Count: 2, Min: 1e-7, Max: nan, Bearing: math.Copysign(0, -1), MaxRange: 1e21, Stamp: Stamp{Time: 1e15, Index: 3}}
-	want := `{"ranges":[0.5,null],"intensities":[],"count":2,"min":1e-07,"max":null,"bearing":-0,"angle_min":0,"angle_max":0,"resolution":0,"max_range":1e+21,"front":0,"left":0,"right":0,"time":1000000000000000,"index":3}`
+	want := `{"ranges":[0.5,null],"intensities":[],"count":2,"min":1e-07,"max":null,"bearing":-0,"angle_min":0,"angle_max":0,"resolution":0,"max_range":1e+21,"front":0,"left":0,"right":0,"direction":0,"invalid":0,"time":1000000000000000,"index":3}`
 	if diff := cmp.Diff(want, jsonOf(&l)); diff != "" {
 		t.Error(diff)
 	}

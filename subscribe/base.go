@@ -1,0 +1,101 @@
+package subscribe
+
+import (
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// A condition that uses pose, inside or distance sees one position device, the
+// base, and each subscription can select its own. Values are shared between all
+// conditions, so a robot with several position devices tests a reading in passes:
+// one for the conditions that need no base, then one for each base in use.
+
+// Values of Session.pass besides the number of a position device.
+const (
+	onlyPass  = -1
+	plainPass = -2
+)
+
+// findInPasses tests a reading of a robot with several position devices.
+func (s *Session) findInPasses(a *view.Arrival) {
+	s.findIn(plainPass, a)
+	for base := range s.robot.Positions() {
+		if s.snapshot.selectBase == 0 && base != s.robot.Base(nil) {
+			continue
+		}
+		if b := s.robot.Rebase(a, base); a.Kind != view.KindPosition || b.IsBase() {
+			s.findIn(base, b)
+		}
+	}
+	s.env.Take(a)
+}
+
+// findIn runs one pass.
+func (s *Session) findIn(pass int, a *view.Arrival) {
+	s.env.Take(a)
+	s.reading++
+	s.results.begin()
+	s.pass, s.unplaced = pass, false
+	if p := a.Now.Position; p != nil {
+		_, placed := p.World()
+		s.unplaced = !placed
+	}
+	before := len(s.sure)
+	for _, k := range [...]int{int(a.Kind), everyKind} {
+		for _, r := range s.indexes[k] {
+			s.look(r, a)
+		}
+		s.watchers(k, a)
+	}
+	if pass != onlyPass || s.unplaced {
+		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
+		s.sure = s.sure[:before+len(kept)]
+	}
+}
+
+// tests reports whether the current pass tests a subscription on a reading. A
+// robot whose correction is pending is neither inside nor outside any zone.
+func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
+	switch {
+	case !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame():
+		return false
+	case s.pass == onlyPass:
+		return true
+	case !sub.program.UsesBase():
+		return s.pass == plainPass
+	}
+	return s.pass == s.robot.Base(sub.wantsDevice)
+}
+
+// countBased adds n to the snapshot's counts that a subscription belongs to.
+func (s *snapshot) countBased(sub *Subscription, n int) {
+	if sub.program.UsesBase() {
+		s.useBase += n
+		if len(sub.Spec.Devices) > 0 {
+			s.selectBase += n
+		}
+	}
+}
+
+// UsesWorldFrame reports whether the condition uses pose or inside.
+func (s *Subscription) UsesWorldFrame() bool { return s.program.UsesWorldFrame() }
+
+// PoseSource returns where the correction of the robot's pose comes from. It
+// reports false if the robot has no position device. Safe for concurrent use.
+func (s *Session) PoseSource() (player.PoseSource, bool) {
+	n := s.source.Load()
+	return player.PoseSource(max(n, 1) - 1), n > 0
+}
+
+// publishSource updates what PoseSource returns.
+func (s *Session) publishSource() {
+	var n uint32
+	if source, ok := s.robot.PoseSource(); ok {
+		n = uint32(source) + 1
+	}
+	if s.source.Load() != n {
+		s.source.Store(n)
+	}
+}

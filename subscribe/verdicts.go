@@ -1,0 +1,91 @@
+package subscribe
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// verdicts lists the devices of a robot whose latest verdict is true. The
+// robot's state is true while the list is not empty.
+type verdicts []deviceID
+
+// deviceID identifies a device of a robot.
+type deviceID struct {
+	interf player.Interface
+	index  uint16
+}
+
+// set stores the verdict of a device.
+func (v *verdicts) set(d *player.Device, truth bool) {
+	id := deviceID{d.Interf, d.Index}
+	switch i := slices.Index(*v, id); {
+	case truth && i < 0:
+		*v = append(*v, id)
+	case !truth && i >= 0:
+		*v = slices.Delete(*v, i, i+1)
+	}
+}
+
+// String returns the list in the form of Policy.Verdicts.
+func (v verdicts) String() string {
+	words := make([]string, len(v))
+	for i, id := range v {
+		words[i] = fmt.Sprintf("%d:%d", id.interf, id.index)
+	}
+	return strings.Join(words, " ")
+}
+
+// verdicts returns the list that a policy holds.
+func (p *Policy) verdicts() (v verdicts) {
+	for word := range strings.FieldsSeq(p.Verdicts) {
+		var id deviceID
+		if _, err := fmt.Sscanf(word, "%d:%d", &id.interf, &id.index); err == nil {
+			v = append(v, id)
+		}
+	}
+	if p.Holds && len(v) == 0 {
+		v = verdicts{{p.Device.Interf, p.Device.Index}}
+	}
+	return v
+}
+
+// judge stores the result of a test as the verdict of every selected device whose
+// reading took part. So `laser.min < 1 && position.speed > 0` ends when the robot
+// stops, and does not wait for the next scan.
+func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth bool) {
+	st.verdicts.set(a.Device, truth)
+	for left := sub.Kinds() & a.Have &^ a.Kind.Set(); left != 0; left &= left - 1 {
+		if d, interf, name := s.robot.Standing(a, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
+			st.verdicts.set(d, truth && !d.Annotation.Silent && sub.wantsDevice(interf, name))
+		}
+	}
+}
+
+// retract makes the verdicts of devices that are away false, and reports the
+// states that end with them.
+func (s *Session) retract(d *player.Device) {
+	gone := func(id deviceID) bool { return !s.robot.Reports(player.Addr{Interf: id.interf, Index: id.index}) }
+	last := s.robot.Last(d.Addr)
+	s.found = s.found[:0]
+	for e, st := range s.states { // emit sorts
+		if st.verdicts = slices.DeleteFunc(st.verdicts, gone); !st.holds || len(st.verdicts) > 0 {
+			continue
+		}
+		if last == nil || !d.Annotation.Silent { // another device replaces it: its reading decides
+			continue
+		}
+		if !s.over(e) && st.leave(&e.sub.Spec) {
+			s.found = append(s.found, found{e.key, e, false})
+		}
+		st.holds, st.risen, st.pending, st.was = false, false, false, false
+	}
+	if len(s.found) > 0 {
+		s.env.Take(last)
+		s.emit(last)
+	}
+}
