@@ -28,7 +28,11 @@ var corrections = map[string]string{
 	"48° < gps.latitude && imu.tilt > 2,5°":  "48 < gps.latitude && imu.tilt > deg(2.5)",
 	"let PI = 3; // AND\nlaser.min ≥ PI":     "let PI = 3; laser.min >= PI",
 	"(laser.ranges | count(# < 1m)) > 2":     "(laser.ranges | count(# < 1)) > 2",
+	"“laser.min < 1”":                        "laser.min < 1",
+	"'laser.min < 1'":                        "laser.min < 1",
+	"index<1AND imu.yaw > 0.5π":              "index<1 and imu.yaw > 0.5 * pi",
 
+	"battery < 20%":        "power.percent",
 	"battery < 20":         "power.percent",
 	"battery.voltage < 11": "power.volts",
 	"lidar.front < 1":      "laser.front",

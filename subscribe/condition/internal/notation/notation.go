@@ -130,6 +130,12 @@ func (c *corrector) spelling() {
 			// The = of a let, a local, or a pipe.
 		case right != "" && right != t.text:
 			c.replace(i, 1, right, "write `"+right+"` instead of `"+t.text+"`")
+			if i > 0 && (right == "and" || right == "or") {
+				c.tokens[i].spaced = true
+			}
+		case len(c.tokens) == 1 && len(t.text) > head && strings.ContainsRune(curlyQuotes+`"'`, last):
+			// A shell passes curly quotes on, and cmd.exe single quotes.
+			c.replace(i, 1, t.text[head:len(t.text)-tail], "remove the quotes around the condition")
 		case unicode.Is(unicode.Cf, first):
 			c.replace(i, 1, "", "remove the invisible character")
 		case len(t.text) > head && strings.ContainsAny(string(first)+string(last), curlyQuotes):

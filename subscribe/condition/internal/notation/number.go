@@ -93,7 +93,9 @@ func (c *corrector) units() {
 		if next := c.text(i + n); startsOperand(next) || unit == "%" && (next == "-" || next == "+") {
 			continue // a remainder, or a missing operator
 		}
-		if text := c.convert(i, value, unit); text != "" {
+		if unit == "pi" {
+			c.replace(i, 2, t.text+" * pi", "multiplication needs `*`")
+		} else if text := c.convert(i, value, unit); text != "" {
 			c.replace(i, n, text, "numbers take no unit")
 		}
 	}
