@@ -20,5 +20,6 @@ func testWarnings(t *testing.T, chromium context.Context) {
 	p.shot("warning")
 	p.write("laser.min < 0,8m AND position.yaw > 30deg")
 	p.until(`document.querySelector("#condition-error").textContent.includes("laser.min < 0.8 and position.yaw > deg(30)") && ` + warning + ` === ""`)
+	p.until(`document.querySelector(".completion:not([hidden]) li") === null`)
 	p.shot("correction")
 }

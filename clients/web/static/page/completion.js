@@ -99,6 +99,7 @@ export function offersIn(before, { words, robots }) {
   const open = /^(?:[^"']|"[^"]*"|'[^']*')*["'][^"']*$/.test(before);
   const word = /(?:[\p{L}_][\p{L}\p{N}_.]*)$/u.exec(before)?.[0];
   if (open || !word) return null;
+  if (/\d\s*$/.test(before.slice(0, -word.length))) return null; // a unit, as in 30deg: the list would cover the error
   const prev = word.startsWith("prev.") ? "prev." : "";
   return offer(words.names, word.slice(prev.length), before.length - word.length + prev.length);
 }
