@@ -1,12 +1,16 @@
 package mcap
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 )
 
 // maxKnown is how many bytes the schemas and channels of a file may take.
 const maxKnown = 64 << 20
+
+// errNoSchema ends the error for a channel whose schema is missing.
+var errNoSchema = errors.New("of which the file has not told")
 
 // known is the schemas and channels that a file has told of.
 type known struct {
@@ -47,7 +51,7 @@ func (k *known) addChannel(c *Channel, size int) error {
 		return nil
 	}
 	if c.SchemaID != 0 && k.schemas[c.SchemaID] == nil {
-		return fmt.Errorf("channel %q has schema %d, of which the file has not told", c.Topic, c.SchemaID)
+		return fmt.Errorf("channel %q has schema %d, %w", c.Topic, c.SchemaID, errNoSchema)
 	}
 	if k.size += size; k.size > maxKnown {
 		return fmt.Errorf("the schemas and channels take more than %d bytes", maxKnown)

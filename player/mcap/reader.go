@@ -38,6 +38,8 @@ type Reader struct {
 	crc      uint32 // of what was read
 	done     bool
 	began    int64 // of the record or chunk that the last message stands in
+
+	inSummary bool // past the data, where a channel may come without its schema
 }
 
 // NewReader makes a Reader and reads the file's first bytes.
@@ -233,7 +235,7 @@ func (r *Reader) take(op Opcode, crc uint32) (given bool, err error) {
 		}
 		return true, nil
 	case opSchema, opChannel:
-		if err := know(&r.known, op, &c); err != nil {
+		if err := know(&r.known, op, &c); err != nil && !(r.inSummary && errors.Is(err, errNoSchema)) {
 			return false, r.problem(err.Error())
 		}
 	case opChunk:
@@ -251,6 +253,7 @@ func (r *Reader) take(op Opcode, crc uint32) (given bool, err error) {
 		}
 		return false, r.config.Metadata(m)
 	case opDataEnd:
+		r.inSummary = true
 		if want := c.u32("its CRC"); c.fault == "" && want != 0 && want != crc {
 			return false, r.problem(fmt.Sprintf("the CRC of all data is %08x, expected %08x", crc, want))
 		}

@@ -71,7 +71,9 @@ func (s *Summary) parse(b []byte, start uint64) error {
 		at += recordHead + n
 		switch op {
 		case opSchema, opChannel:
-			if err := know(&s.known, op, &c); err != nil {
+			if err := know(&s.known, op, &c); errors.Is(err, errNoSchema) {
+				return fmt.Errorf("mcap: %s: %w with schemas", s.name, ErrNoSummary)
+			} else if err != nil {
 				return s.problem(place, err.Error())
 			}
 		case opStatistics:

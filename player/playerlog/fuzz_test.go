@@ -42,6 +42,7 @@ func FuzzReader(f *testing.F) {
 		_ = file.Close()
 	}
 	f.Add([]byte("## File version 0.3.0 \r\n\n1 0 1 wsn 0 1 1 1 2 3 1 2 3 4 5 6 7 8 9 10\n1 0 1 rfid 0 1 1 0001 0001 FF\n"))
+	f.Add([]byte("\ufeff1,000 lab 1 sonar 00 1,000 1 0 0 0 1 0,5\r2.000 10.0.0.1 1 laser 00 2.000 -1 1 2 1 0.5 0\r"))
 	f.Add([]byte("1 0 1 actarray 0 1 1 1 1 2 3 4 5 1\n1 0 1 ranger 0 1 4 1 1 1 0 0 0 0 0 0 1 1 1 0 0 1 2 3 4 5 6 7\n1 0 1 laser 0 1 3 1 8 1 1 2 3\n"))
 	f.Add([]byte("1 0 1 localize 0 4 2 1 2 3 4 1 1 2 3 4\n1 0 1 fiducial 0 4 1 1 2 3 4 5 6 7 8 9 10 11\n\x1f\x8b"))
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -38,7 +38,7 @@ type device struct {
 	Geometry *geometry `json:"geometry,omitempty"`
 	Config   []number  `json:"config,omitempty"` // of a ranger: min_angle max_angle angular_res min_range max_range range_res frequency
 
-	Annotation *annotation `json:"annotation,omitempty"`
+	Annotation player.Annotation `json:"annotation,omitzero"`
 }
 
 type geometry struct {
@@ -94,7 +94,7 @@ func sizeOf(n []number) (player.Size, error) {
 }
 
 func describe(d *player.Device) device {
-	out := device{Host: d.Host, Port: d.Addr.Robot, Name: d.Addr.String(), Driver: d.Driver, Annotation: annotationOf(d.Annotation)}
+	out := device{Host: d.Host, Port: d.Addr.Robot, Name: d.Addr.String(), Driver: d.Driver, Annotation: d.Annotation}
 	if g := d.Geometry; g != nil {
 		out.Geometry = &geometry{Pose: poseNumbers(g.Pose), Size: sizeNumbers(g.Size)}
 		for _, e := range g.Elements {
@@ -119,11 +119,8 @@ func (d *device) known(robot, world string) (*player.Device, error) {
 		return nil, err
 	}
 	addr.Host, addr.Robot = d.Host, d.Port
-	out := &player.Device{Addr: addr, Robot: robot, World: world, Driver: d.Driver}
+	out := &player.Device{Addr: addr, Robot: robot, World: world, Driver: d.Driver, Annotation: d.Annotation}
 	if out.Geometry, err = d.Geometry.known(); err != nil {
-		return nil, err
-	}
-	if out.Annotation, err = d.Annotation.known(); err != nil {
 		return nil, err
 	}
 	switch c := d.Config; len(c) {
