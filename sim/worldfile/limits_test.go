@@ -80,6 +80,7 @@ func TestMessages(t *testing.T) {
 		{"model (\n pose [ 0 0 0 0 ]\n", `a.world:1:7: this ( of "model" is never closed; expected )`},
 		{"model ( ) )", `a.world:1:11: ")" closes nothing; expected a type, a property, define or include`},
 		{"model ( size [ ] )", `a.world:1:9: size has 0 values; expected [x y z]`},
+		{"\xFF\xFEm\x00o\x00", `a.world:1:1: the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark`},
 		{"\xEF\xBB\xBFmodel ( )", `a.world:1:1: a byte order mark cannot stand here; expected a word, a number, a string, a bracket or a comment`},
 		{"model ( sensor ( ) )", `a.world:1:9: sensor cannot stand in a model; expected it in a ranger`},
 		{"model ( obstacle_retrun 1 )", `a.world:1:9: warning: "obstacle_retrun" is not a property of model and has no effect; did you mean "obstacle_return"?`},

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"math"
+
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -29,7 +31,11 @@ func (a *Actarray) read(m player.Reading, _ View) bool {
 	for i := range d.Actuators {
 		o := &d.Actuators[i]
 		a.Positions, a.Speeds = append(a.Positions, float64(o.Position)), append(a.Speeds, float64(o.Speed))
-		a.Accelerations, a.Currents = append(a.Accelerations, float64(o.Acceleration)), append(a.Currents, float64(o.Current))
+		acceleration, current := float64(o.Acceleration), float64(o.Current)
+		if acceleration == -1 && current == -1 { // p2os measures neither
+			acceleration, current = math.NaN(), math.NaN()
+		}
+		a.Accelerations, a.Currents = append(a.Accelerations, acceleration), append(a.Currents, current)
 		a.States = append(a.States, float64(o.State))
 		a.Moving = a.Moving || o.State == iface.ActarrayActstateMoving
 		a.Stalled = a.Stalled || o.State == iface.ActarrayActstateStalled

@@ -47,14 +47,18 @@ func (b *Blobfinder) read(m player.Reading, _ View) bool {
 			b.Largest = i
 		}
 		b.IDs, b.Colors, b.Areas = append(b.IDs, float64(o.ID)), append(b.Colors, float64(o.Color)), append(b.Areas, float64(o.Area))
-		b.Xs, b.Ys, b.Ranges = append(b.Xs, float64(o.X)), append(b.Ys, float64(o.Y)), append(b.Ranges, float64(o.Range))
+		distance := float64(o.Range)
+		if distance == 0 && !m.Device.Simulated() { // cmvision, acts and other camera drivers measure no range
+			distance = math.NaN()
+		}
+		b.Xs, b.Ys, b.Ranges = append(b.Xs, float64(o.X)), append(b.Ys, float64(o.Y)), append(b.Ranges, distance)
 	}
 	nan := math.NaN()
 	b.ID, b.Color, b.Area, b.X, b.Y, b.Left, b.Right, b.Top, b.Bottom, b.Range = -1, -1, 0, nan, nan, nan, nan, nan, nan, nan
 	if b.Largest >= 0 {
 		o := &d.Blobs[b.Largest]
 		b.ID, b.Color, b.Area, b.X, b.Y = int(o.ID), int(o.Color), float64(o.Area), float64(o.X), float64(o.Y)
-		b.Left, b.Right, b.Top, b.Bottom, b.Range = float64(o.Left), float64(o.Right), float64(o.Top), float64(o.Bottom), float64(o.Range)
+		b.Left, b.Right, b.Top, b.Bottom, b.Range = float64(o.Left), float64(o.Right), float64(o.Top), float64(o.Bottom), b.Ranges[b.Largest]
 	}
 	return true
 }

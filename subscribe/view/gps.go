@@ -1,11 +1,14 @@
 package view
 
 import (
+	"math"
+
 	"callboard/player"
 	"callboard/player/iface"
 )
 
 // GPS is a fix, in degrees and m where Player sends 1e-7 degrees and mm.
+// Without a fix, the position, the motion and their errors are NaN.
 type GPS struct {
 	Latitude  float64 `expr:"latitude" unit:"deg" doc:"north of the equator is positive"`
 	Longitude float64 `expr:"longitude" unit:"deg" doc:"east of Greenwich is positive"`
@@ -30,12 +33,22 @@ func (g *GPS) read(m player.Reading, _ View) bool {
 	if !ok {
 		return false
 	}
+	nan := math.NaN()
 	*g = GPS{
-		Latitude: float64(d.Latitude) / 1e7, Longitude: float64(d.Longitude) / 1e7, Altitude: float64(d.Altitude) / 1e3,
-		Fix: d.Quality != 0, Quality: int(d.Quality), NumSats: int(d.NumSats),
-		Speed: d.Speed, Course: d.Course, UTME: d.UTME, UTMN: d.UTMN,
-		HDOP: float64(d.HDOP) / 10, VDOP: float64(d.VDOP) / 10, ErrHorz: d.ErrHorz, ErrVert: d.ErrVert,
-		UTC: float64(d.TimeSec) + float64(d.TimeUsec)/1e6,
+		Fix: d.HasFix(), Quality: int(d.Quality), NumSats: int(d.NumSats),
+		Speed: nan, Course: nan, UTME: nan, UTMN: nan, HDOP: nan, VDOP: nan, ErrHorz: nan, ErrVert: nan,
+		UTC: measured(float64(d.TimeSec)+float64(d.TimeUsec)/1e6, 0),
+	}
+	g.Latitude, g.Longitude, g.Altitude = d.Coordinates()
+	if !g.Fix {
+		return true
+	}
+	g.Speed, g.Course = d.Speed, d.Course
+	// garminnmea and gbxgarminacfr leave 0 in the fields that they have not received.
+	g.HDOP, g.VDOP = measured(float64(d.HDOP)/10, 0), measured(float64(d.VDOP)/10, 0)
+	g.ErrHorz, g.ErrVert = measured(d.ErrHorz, 0), measured(d.ErrVert, 0)
+	if d.UTME != 0 || d.UTMN != 0 {
+		g.UTME, g.UTMN = d.UTME, d.UTMN
 	}
 	return true
 }

@@ -84,7 +84,8 @@ func (u *IMU) read(m player.Reading, last View) bool {
 }
 
 func (u *IMU) readPose(p *iface.Pose3D) {
-	u.X, u.Y, u.Z, u.Roll, u.Pitch, u.Yaw = p.Px, p.Py, p.Pz, p.Proll, p.Ppitch, p.Pyaw
+	u.X, u.Y, u.Z = measuredVector(p.Px, p.Py, p.Pz) // xsensmt has no position
+	u.Roll, u.Pitch, u.Yaw = p.Proll, p.Ppitch, p.Pyaw
 }
 
 func (u *IMU) readCalib(d *iface.IMUDataCalib) {

@@ -7,7 +7,7 @@ import (
 	"callboard/player/iface"
 )
 
-// IR is what infrared sensors measure. A range that is not finite is +Inf.
+// IR is what infrared sensors measure. An invalid range is +Inf.
 type IR struct {
 	Ranges   []float64 `expr:"ranges" unit:"m" doc:"the ranges, one for each sensor"`
 	Voltages []float64 `expr:"voltages" unit:"V" doc:"the voltages, one for each sensor"`
@@ -24,8 +24,10 @@ func (v *IR) read(m player.Reading, _ View) bool {
 		return false
 	}
 	v.Ranges, v.Voltages = v.Ranges[:0], v.Voltages[:0]
+	limits := m.Device.RingLimits()
 	for _, r := range d.Ranges {
-		v.Ranges = append(v.Ranges, clip(float64(r), math.Inf(1)))
+		distance, _ := limits.Clean(float64(r))
+		v.Ranges = append(v.Ranges, distance)
 	}
 	for _, u := range d.Voltages {
 		v.Voltages = append(v.Voltages, float64(u))

@@ -32,7 +32,6 @@ func (l *Limb) read(m player.Reading, _ View) bool {
 	}
 	*l = Limb{
 		X: d.Position.Px, Y: d.Position.Py, Z: d.Position.Pz,
-		ApproachX: d.Approach.Px, ApproachY: d.Approach.Py, ApproachZ: d.Approach.Pz,
 		OrientationX: d.Orientation.Px, OrientationY: d.Orientation.Py, OrientationZ: d.Orientation.Pz,
 		State:      int(d.State),
 		Idle:       d.State == iface.LimbStateIdle,
@@ -41,5 +40,7 @@ func (l *Limb) read(m player.Reading, _ View) bool {
 		OutOfReach: d.State == iface.LimbStateOOR,
 		Collision:  d.State == iface.LimbStateColl,
 	}
+	// eedhcontroller does not compute the approach vector.
+	l.ApproachX, l.ApproachY, l.ApproachZ = measuredVector(d.Approach.Px, d.Approach.Py, d.Approach.Pz)
 	return true
 }

@@ -37,5 +37,14 @@ func (p *Planner) read(m player.Reading, _ View) bool {
 		WaypointX: d.Waypoint.Px, WaypointY: d.Waypoint.Py, WaypointYaw: d.Waypoint.Pa,
 		WaypointIdx: int(d.WaypointIdx), WaypointsCount: int(d.WaypointsCount),
 	}
+	nan := math.NaN()
+	// wavefront sends zeros while it follows no path, and vfh always sends a count of -1.
+	if int32(d.WaypointsCount) <= 0 {
+		p.WaypointX, p.WaypointY, p.WaypointYaw, p.WaypointIdx, p.WaypointsCount = nan, nan, nan, -1, 0
+	}
+	// The goal is zero until the planner receives one.
+	if !p.Valid && d.Goal == (iface.Pose2D{}) {
+		p.GoalX, p.GoalY, p.GoalYaw, p.GoalDistance = nan, nan, nan, nan
+	}
 	return true
 }

@@ -1,8 +1,6 @@
 package view
 
 import (
-	"math"
-
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -23,15 +21,8 @@ func (p *Power) read(m player.Reading, _ View) bool {
 	if !ok {
 		return false
 	}
-	told := func(mask uint32, v float32) float64 {
-		if d.Valid&mask == 0 {
-			return math.NaN()
-		}
-		return float64(v)
-	}
 	p.Valid, p.Charging = int(d.Valid), 0
-	p.Percent, p.Volts = told(iface.PowerMaskPercent, d.Percent), told(iface.PowerMaskVolts, d.Volts)
-	p.Watts, p.Joules = told(iface.PowerMaskWatts, d.Watts), told(iface.PowerMaskJoules, d.Joules)
+	p.Volts, p.Watts, p.Joules, p.Percent = d.Measured()
 	if d.Valid&iface.PowerMaskCharging != 0 {
 		p.Charging = int(d.Charging)
 	}

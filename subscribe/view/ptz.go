@@ -21,9 +21,7 @@ func (p *PTZ) read(m player.Reading, _ View) bool {
 	if !ok {
 		return false
 	}
-	*p = PTZ{
-		Pan: float64(d.Pan), Tilt: float64(d.Tilt), Zoom: float64(d.Zoom),
-		PanSpeed: float64(d.PanSpeed), TiltSpeed: float64(d.TiltSpeed), Status: int(d.Status),
-	}
+	*p = PTZ{Pan: float64(d.Pan), Tilt: float64(d.Tilt), Status: int(d.Status)}
+	p.Zoom, p.PanSpeed, p.TiltSpeed = d.Measured()
 	return true
 }

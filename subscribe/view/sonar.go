@@ -7,7 +7,7 @@ import (
 )
 
 // Sonar is a ring's ranges: of a sonar, or of a ranger with several elements.
-// Ranges that are not finite or at or above the maximum are MaxRange; a sonar
+// Ranges that are invalid or at or above the maximum are MaxRange; a sonar
 // has no maximum.
 type Sonar struct {
 	Ranges  []float64 `expr:"ranges" unit:"m" doc:"the ranges, one for each element"`
@@ -18,6 +18,7 @@ type Sonar struct {
 	Bearing float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest element"`
 	Stamp
 
+	minRange float64       // m; see player.Device.RingLimits
 	maxRange float64       // m; +Inf if there is none
 	elements []player.Pose // shared, of the device's geometry
 }
@@ -26,7 +27,7 @@ type Sonar struct {
 func (s *Sonar) readSonar(ranges []float32, elements []player.Pose) {
 	s.elements, s.maxRange, s.Ranges = elements, math.Inf(1), s.Ranges[:0]
 	for _, r := range ranges {
-		s.Ranges = append(s.Ranges, clip(float64(r), s.maxRange))
+		s.Ranges = append(s.Ranges, s.clean(float64(r)))
 	}
 	s.derive()
 }
@@ -35,9 +36,15 @@ func (s *Sonar) readSonar(ranges []float32, elements []player.Pose) {
 func (s *Sonar) readRanger(ranges []float64, elements []player.Pose, c *player.RangerConfig) {
 	s.elements, s.maxRange, s.Ranges = elements, maximum(c.MaxRange), s.Ranges[:0]
 	for _, r := range ranges {
-		s.Ranges = append(s.Ranges, clip(r, s.maxRange))
+		s.Ranges = append(s.Ranges, s.clean(r))
 	}
 	s.derive()
+}
+
+// clean returns the distance that a measured range stands for.
+func (s *Sonar) clean(r float64) float64 {
+	distance, _ := player.RangeLimits{Min: s.minRange, Max: s.maxRange}.Clean(r)
+	return distance
 }
 
 func (s *Sonar) derive() {

@@ -47,8 +47,8 @@ func (w *Wifi) read(m player.Reading, _ View) bool {
 	best := -1
 	for i := range d.Links {
 		l := &d.Links[i]
-		w.Quals, w.Levels = append(w.Quals, float64(l.Qual)), append(w.Levels, float64(decibel(l.Level)))
-		w.Noises, w.Freqs = append(w.Noises, float64(decibel(l.Noise))), append(w.Freqs, float64(l.Freq))
+		w.Quals, w.Levels = append(w.Quals, float64(l.Qual)), append(w.Levels, signalLevel(l.Level, d.QualType))
+		w.Noises, w.Freqs = append(w.Noises, signalLevel(l.Noise, d.QualType)), append(w.Freqs, measured(float64(l.Freq), 0))
 		w.ESSIDs, w.MACs, w.IPs = append(w.ESSIDs, iface.GoString(l.ESSID)), append(w.MACs, iface.GoString(l.MAC)), append(w.IPs, iface.GoString(l.IP))
 		if best < 0 || l.Qual > d.Links[best].Qual {
 			best = i
@@ -59,6 +59,20 @@ func (w *Wifi) read(m player.Reading, _ View) bool {
 		w.Qual, w.Level, w.Noise, w.Freq, w.ESSID = w.Quals[best], w.Levels[best], w.Noises[best], w.Freqs[best], w.ESSIDs[best]
 	}
 	return true
+}
+
+// signalLevel returns a link's signal or noise level, or NaN if the card does not
+// measure it. linuxwifi drops the sign: it sends the kernel's dBm as 8 bits, where
+// 0 is unknown, or those of /proc/net/wireless as 16 bits, where -256 is unknown.
+func signalLevel(raw, unit uint32) float64 {
+	level := decibel(raw)
+	switch {
+	case raw >= 0xff00 && raw <= 0xffff:
+		level -= 0x10000
+	case unit == iface.WifiQualDBm && (raw == 0 || raw >= 64 && raw <= 0xff):
+		level -= 0x100
+	}
+	return measured(float64(level), -256)
 }
 
 // decibel reads a level: those in dBm are mostly negative, although Player

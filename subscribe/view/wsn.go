@@ -29,18 +29,27 @@ func (w *WSN) read(m player.Reading, _ View) bool {
 		return false
 	}
 	p := &d.DataPacket
+	// mica2, phidgetAcc, rcore_xbridge and accel_calib send -1 for a missing sensor.
 	*w = WSN{
 		NodeID: int(d.NodeID), NodeType: int(d.NodeType), NodeParentID: int(d.NodeParentID),
-		Light:       float64(p.Light),
-		Mic:         float64(p.Mic),
+		Light:       measured(p.Light, -1),
+		Mic:         measured(p.Mic, -1),
 		AccelX:      float64(p.AccelX),
 		AccelY:      float64(p.AccelY),
 		AccelZ:      float64(p.AccelZ),
-		MagnX:       float64(p.MagnX),
-		MagnY:       float64(p.MagnY),
-		MagnZ:       float64(p.MagnZ),
+		MagnX:       measured(p.MagnX, -1),
+		MagnY:       measured(p.MagnY, -1),
+		MagnZ:       measured(p.MagnZ, -1),
 		Temperature: float64(p.Temperature),
-		Battery:     float64(p.Battery),
+		Battery:     measured(p.Battery, -1),
+	}
+	// -1 °C and -1 g can be real. The boards without a thermometer have no battery
+	// sensor either, and only mica2's boards, which measure light, lack the z axis.
+	if p.Battery == -1 {
+		w.Temperature = measured(p.Temperature, -1)
+	}
+	if p.Light != -1 {
+		w.AccelZ = measured(p.AccelZ, -1)
 	}
 	return true
 }

@@ -51,12 +51,7 @@ func writeBattery(e *Encoder, r *Reading) bool {
 	if p == nil {
 		return false
 	}
-	has := func(mask uint32, v float64) float32 {
-		if p.Valid&mask == 0 {
-			return float32(math.NaN())
-		}
-		return float32(v)
-	}
+	volts, watts, _, percent := p.Measured()
 	unknown := float32(math.NaN())
 	status := uint8(0)
 	if p.Valid&iface.PowerMaskCharging != 0 {
@@ -70,13 +65,13 @@ func writeBattery(e *Encoder, r *Reading) bool {
 		}
 	}
 	r.header(e, FrameBase)
-	e.Float32("voltage", has(iface.PowerMaskVolts, float64(p.Volts)))
+	e.Float32("voltage", float32(volts))
 	e.Float32("temperature", unknown)
-	e.Float32("current", has(iface.PowerMaskVolts, 1)*has(iface.PowerMaskWatts, -float64(p.Watts)/float64(p.Volts)))
+	e.Float32("current", float32(-watts/volts))
 	e.Float32("charge", unknown)
 	e.Float32("capacity", unknown)
 	e.Float32("design_capacity", unknown)
-	e.Float32("percentage", has(iface.PowerMaskPercent, float64(p.Percent)/100))
+	e.Float32("percentage", float32(percent/100))
 	e.Uint8("power_supply_status", status)
 	e.Uint8("power_supply_health", 0)
 	e.Uint8("power_supply_technology", 0)
@@ -101,7 +96,11 @@ func writeFix(e *Encoder, r *Reading) bool {
 	default:
 		status = 0
 	}
-	h, v := finite(p.ErrHorz), finite(p.ErrVert)
+	latitude, longitude, altitude := p.Coordinates()
+	var h, v float64
+	if p.HasFix() {
+		h, v = finite(p.ErrHorz), finite(p.ErrVert)
+	}
 	known := uint8(0)
 	if h > 0 || v > 0 {
 		known = 2
@@ -111,9 +110,9 @@ func writeFix(e *Encoder, r *Reading) bool {
 	e.Int8("status", status)
 	e.Uint16("service", 1)
 	e.End()
-	e.Float64("latitude", float64(p.Latitude)/1e7)
-	e.Float64("longitude", float64(p.Longitude)/1e7)
-	e.Float64("altitude", float64(p.Altitude)/1e3)
+	e.Float64("latitude", latitude)
+	e.Float64("longitude", longitude)
+	e.Float64("altitude", altitude)
 	e.Float64s("position_covariance", []float64{h * h, 0, 0, 0, h * h, 0, 0, 0, v * v}, true)
 	e.Uint8("position_covariance_type", known)
 	return true
@@ -218,8 +217,9 @@ func writeJoints(e *Encoder, r *Reading) bool {
 	}
 	switch p := r.last().(type) {
 	case *iface.PTZData:
-		add("pan", p.Pan, p.PanSpeed)
-		add("tilt", p.Tilt, p.TiltSpeed)
+		_, panSpeed, tiltSpeed := p.Measured()
+		add("pan", p.Pan, float32(panSpeed))
+		add("tilt", p.Tilt, float32(tiltSpeed))
 	case *iface.Position1DData:
 		add("joint_0", p.Pos, p.Vel)
 	case *iface.ActarrayData:
