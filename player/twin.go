@@ -18,8 +18,11 @@ func TwinDriver(of Addr) string { return twinPrefix + of.String() }
 // false: it is no twin.
 func TwinOf(driver string) (Addr, bool) {
 	of, ok := strings.CutPrefix(driver, twinPrefix)
+	if !ok {
+		return Addr{}, false
+	}
 	name, digits, _ := strings.Cut(of, ":")
 	interf, known := ParseInterface(name)
 	index, err := strconv.ParseUint(digits, 10, 16)
-	return Addr{Interf: interf, Index: uint16(index)}, ok && known && err == nil
+	return Addr{Interf: interf, Index: uint16(index)}, known && err == nil
 }
