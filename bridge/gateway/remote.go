@@ -67,6 +67,16 @@ func (r *remote) Listed(devices []client.Device) {
 			r.routes[from] = append(r.routes[from], route{robot, local})
 		}
 	}
+	for _, d := range devices {
+		r.Annotated(d.Addr, d.Annotation)
+	}
+}
+
+// Annotated passes an annotation on to the clients that want it.
+func (r *remote) Annotated(dev player.Addr, a player.Annotation) {
+	for _, to := range r.routes[deviceOf(dev)] {
+		server.Annotate(to.robot.pub, to.addr, a)
+	}
 }
 
 // ownersOf are the robots that have a device: the first whose patterns match. A

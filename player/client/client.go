@@ -25,6 +25,7 @@ type Client struct {
 	running atomic.Bool
 
 	starting []Opening // guarded by mu
+	timedOut bool      // the last session ended because the server was silent; belongs to Run
 }
 
 // New makes a client; Run starts it.
@@ -90,6 +91,7 @@ func (c *Client) once(ctx context.Context) (time.Duration, error) {
 	c.counters.connects.Add(1)
 	s := newSession(c, conn)
 	err = s.run(ctx)
+	c.timedOut = s.timedOut || c.timedOut && s.upAt.IsZero()
 	c.setSession(s, nil)
 	if err != nil {
 		err = fmt.Errorf("client: session with %s: %w", c.cfg.Address, err)
@@ -109,6 +111,7 @@ func (c *Client) setSession(from, to *session) {
 		c.session = to
 	}
 	if c.session == nil {
+		c.starting = nil
 		c.settle(func(*waiter) bool { return true }, ErrAway)
 	}
 }

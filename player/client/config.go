@@ -106,8 +106,8 @@ type Handler interface {
 	// Up reports that the session stands: its devices in the server's order,
 	// with their geometry as far as it is known.
 	Up(devices []Device)
-	// Changed reports that a device's geometry or configuration was learned or
-	// has changed, or that a device was opened after Up.
+	// Changed reports that a device's geometry, configuration or annotation was
+	// learned or has changed, or that a device was opened after Up.
 	Changed(d Device)
 	// Message hands over a DATA message of an opened device. payload is a
 	// pointer to the message's struct in package iface, or an *iface.Raw if the

@@ -24,11 +24,14 @@ func (s *session) data(h player.Header, body []byte) error {
 		if err := s.up(time.Now()); err != nil { // too much to wait any longer
 			return err
 		}
-		return s.deliver(h, body)
+		return s.handle(h, body)
 	}
 	if len(s.early)+len(body) > maxEarly {
 		s.count.stray.Add(1) // nothing is open yet: whose could it be?
 		return nil
+	}
+	if d := s.byID[id(h.Addr)]; d != nil {
+		d.hasEarly = true
 	}
 	s.early = append(h.Append(s.early), body...)
 	return nil
@@ -46,6 +49,7 @@ func (s *session) deliver(h player.Header, body []byte) error {
 		d.opened()
 		s.changed(d)
 	}
+	s.endOpening(d)
 	s.findOverflow(d, h)
 	s.hear(d, h)
 	if s.cfg.Relay != nil {

@@ -114,6 +114,9 @@ func (s *session) overdue(d *device, now time.Time) bool {
 	if !d.rhythm.known() || now.Sub(d.heard) < maxSilence || s.heard.Sub(d.heard) < maxSilence {
 		return false
 	}
+	if now.Sub(s.slowOpenAt) < maxSilence { // the whole server was blocked
+		return false
+	}
 	alone, others := true, false
 	for _, o := range s.devices {
 		if o == d || o.state != opened || o.heard.IsZero() {

@@ -66,6 +66,10 @@ type session struct {
 	mail     atomic.Bool // what is to be open has changed
 	heard    time.Time   // when the newest DATA came
 	closedAt time.Time   // when a device was last closed for good; zero: looked after
+
+	slowOpenAt   time.Time // when a slow open was last answered
+	timedOut     bool      // the server's silence has ended this session
+	afterTimeout bool      // it ended the previous one
 }
 
 func newSession(c *Client, conn net.Conn) *session {
@@ -76,6 +80,8 @@ func newSession(c *Client, conn net.Conn) *session {
 		loan:    loan{recalled: make(chan struct{}, 1)},
 		byID:    map[uint32]*device{},
 		warned:  map[uint64]bool{},
+
+		afterTimeout: c.timedOut,
 	}
 }
 
@@ -280,13 +286,18 @@ func (s *session) watch(now time.Time) error {
 		s.due(s.lastRead.Add(s.cfg.Idle))
 		return nil
 	}
-	if end := s.cfg.Idle + s.cfg.RequestTimeout; silent >= end {
+	end, blocking := s.silenceDeadline()
+	if !now.Before(end) {
+		s.timedOut = true
+		if blocking != nil {
+			return s.openTimeoutError(blocking, silent)
+		}
 		if n := s.in.partial(); n > 0 {
 			return fmt.Errorf("the server stopped %d bytes into a message and was silent for %v", n, silent.Round(time.Millisecond))
 		}
 		return fmt.Errorf("the server was silent for %v and did not answer a request", silent.Round(time.Millisecond))
 	}
-	s.due(s.lastRead.Add(s.cfg.Idle + s.cfg.RequestTimeout))
+	s.due(end)
 	if s.probing {
 		return nil
 	}
@@ -327,6 +338,9 @@ func (s *session) handle(h player.Header, body []byte) error {
 	case player.Data:
 		return s.data(h, body)
 	case player.Ack, player.Nack:
+		if iface.IsAnnotation(h) && s.wantsAnnotations() {
+			return s.annotation(h, body)
+		}
 		return s.answer(h, body)
 	case player.Synch:
 		return s.synch(h, body)
@@ -344,8 +358,15 @@ func (s *session) answer(h player.Header, body []byte) error {
 		}
 		return nil
 	}
+	d := s.byID[id(h.Addr)]
+	if d != nil && d.state == opened {
+		s.endOpening(d)
+	}
 	x := s.pending.take(id(h.Addr), h.Subtype)
 	if x == nil {
+		if d != nil && d.awaits(h.Subtype) { // a slow driver has answered between two attempts
+			s.overhear(h, body)
+		}
 		s.count.unsolicited.Add(1)
 		return nil
 	}

@@ -21,6 +21,15 @@ type device struct {
 	wanted    bool    // by Config.Open; else it is opened only on demand
 	undecided bool    // it will be wanted unless it is a twin
 	slots     []slot  // by subtype of DATA
+
+	askedAt  time.Time // when the request to open it was last sent
+	starting bool      // Client.Opening lists it
+	hasEarly bool      // some of its readings came before Up
+}
+
+// awaits reports whether the session still needs the device's answer to a request.
+func (d *device) awaits(subtype uint8) bool {
+	return slices.ContainsFunc(d.tasks, func(t *task) bool { return t.addr == d.Addr && t.subtype == subtype && !t.done })
 }
 
 type deviceState uint8
@@ -220,7 +229,12 @@ func (s *session) try(now time.Time, t *task) error {
 		switch t.subtype {
 		case player.PlayerDev:
 			t.device.state = max(t.device.state, opening)
-			req = &iface.DeviceReq{Addr: t.device.Addr, Access: player.AccessOpen}
+			s.beginOpening(t.device, now)
+			open := &iface.DeviceReq{Addr: t.device.Addr, Access: player.AccessOpen}
+			if s.wantsAnnotations() {
+				open.DriverName = iface.WantAnnotations
+			}
+			req = open
 		case player.PlayerDriverinfo:
 			req = &iface.DeviceDriverinfo{Addr: t.device.Addr}
 		}
@@ -262,6 +276,7 @@ func (s *session) tried(t *task, a answer) error {
 // apply takes the answer to a task, or says why it is of no use.
 func (s *session) apply(t *task, a answer) error {
 	if t.addr.Interf == player.InterfacePlayer && t.subtype == player.PlayerDev {
+		defer s.openAnswered(t.device, time.Now())
 		return s.openAnswer(t.device, a)
 	}
 	if err := a.failed(); err != nil {
@@ -368,7 +383,7 @@ func (s *session) up(now time.Time) error {
 		}
 		from := s.earlyAt + player.HeaderSize
 		s.earlyAt = from + int(h.Size)
-		if err := s.deliver(h, s.early[from:s.earlyAt]); err != nil {
+		if err := s.handle(h, s.early[from:s.earlyAt]); err != nil {
 			return err
 		}
 	}

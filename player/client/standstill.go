@@ -22,7 +22,9 @@ func (s *session) attend(now time.Time) {
 	past(&s.lastRead)
 	past(&s.heard)
 	past(&s.closedAt)
+	past(&s.slowOpenAt)
 	for _, d := range s.devices {
+		past(&d.askedAt)
 		past(&d.heard)
 		past(&d.revived)
 		past(&d.rhythm.since)

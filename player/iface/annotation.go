@@ -14,6 +14,10 @@ import (
 // the subtype, and Lookup does not know it.
 const SubtypeAnnotation uint8 = 240
 
+// WantAnnotations, as the DriverName of the DeviceReq that opens a device, asks
+// for its annotations. Other servers ignore that field in a request.
+const WantAnnotations = "callboard:annotations\x00"
+
 // The body is XDR: version, flags and source as 32-bit integers, then doubles.
 const (
 	annotationVersion = 1

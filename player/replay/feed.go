@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"math"
+	"reflect"
 	"slices"
 
 	"callboard/player"
@@ -26,8 +27,10 @@ type event struct {
 	time     float64 // s, the message's own
 	device   *device
 	subtype  uint8
-	answer   any // a geometry or configuration that is known from here on; no message
+	answer   any // a geometry, configuration or annotation that is known from here on; no message
 	from, to int // of the body, in the batch's bytes
+
+	annotation *player.Annotation // applies to the message
 }
 
 // batch is a part of the recording.
@@ -49,6 +52,9 @@ type feed struct {
 	back    chan *batch // to be filled again
 	cancel  context.CancelFunc
 	done    chan struct{}
+
+	recorded map[*device]recorded
+	started  bool // a message has been added
 }
 
 // source is one of the runs.
@@ -67,7 +73,7 @@ type source struct {
 const toldFaults = 10
 
 func newFeed(ctx context.Context, r *Replay, seek float64) (*feed, error) {
-	f := &feed{replay: r, seek: seek, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
+	f := &feed{replay: r, seek: seek, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
 	for i, s := range r.cfg.Sources {
 		reader, err := s.File.Reader(run.Options{Bodies: true})
 		if err != nil {
@@ -231,6 +237,11 @@ func (f *feed) learn(b *batch, s *source, d *player.Device) {
 	if to == nil {
 		return
 	}
+	old := f.recorded[to].device
+	f.annotate(b, to, d)
+	if old != nil && old.Annotation != d.Annotation && reflect.DeepEqual(old.Geometry, d.Geometry) && reflect.DeepEqual(old.Config, d.Config) {
+		return // an event would split the messages of one moment
+	}
 	for _, a := range iface.Answers(d.Interf, d.Geometry, d.Config) {
 		b.events = append(b.events, event{device: to, subtype: a.Subtype, answer: a.Payload})
 	}
@@ -263,8 +274,15 @@ func (f *feed) encode(b *batch, s *source, rec *run.Record) {
 		return
 	}
 	b.bytes = body
+	if f.recorded[to].device != rec.Device {
+		f.annotate(b, to, rec.Device)
+	}
+	if !f.started {
+		f.start(b)
+	}
 	b.events = append(b.events, event{
 		line: s.line, time: rec.Header.Timestamp, device: to, subtype: rec.Header.Subtype, from: from, to: len(body),
+		annotation: f.recorded[to].annotation,
 	})
 }
 

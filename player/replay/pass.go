@@ -163,5 +163,6 @@ func (p *pass) send(port *Port, e *event) {
 			slog.Any("robots", port.Robots), slog.Uint64("missed", port.missed))
 		port.missed = 0
 	}
+	server.Annotate(port.pub, e.device.addr, *e.annotation)
 	port.pub.PublishBody(e.device.addr, e.subtype, e.time, p.batch.bytes[e.from:e.to])
 }

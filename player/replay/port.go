@@ -60,6 +60,9 @@ type device struct {
 	port *Port
 	addr player.Addr
 
+	robot []*player.Device  // all recorded devices of its robot
+	first player.Annotation // see firstAnnotation
+
 	mu      sync.Mutex
 	answers map[uint8]any // by subtype of the request; the payloads are not changed
 }
@@ -134,6 +137,9 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 	for _, d := range robot.Devices {
 		if err := known.port.add(place{source, robot.Name, key{d.Interf, d.Index}}, name, d); err != nil {
 			return err
+		}
+		if one := known.port.byKey[key{d.Interf, d.Index}]; one.robot == nil {
+			one.robot, one.first = robot.Devices, firstAnnotation(d, robot)
 		}
 	}
 	for _, answer := range robot.Answers {
@@ -230,7 +236,12 @@ func (p *Port) setClock(t float64) {
 func (p *Port) Devices() []server.DeviceInfo { return p.infos }
 
 // Attach takes the way to publish.
-func (p *Port) Attach(pub server.Publisher) { p.pub = pub }
+func (p *Port) Attach(pub server.Publisher) {
+	p.pub = pub
+	for _, d := range p.byKey {
+		server.Annotate(pub, d.addr, d.first)
+	}
+}
 
 // Open begins the replay, if it is the first.
 func (p *Port) Open(player.Addr) error {
@@ -279,8 +290,12 @@ func (p *Port) answer(a player.Addr, subtype uint8) any {
 	return d.answers[subtype]
 }
 
-// learn takes an answer that was recorded.
+// learn takes an answer or annotation that was recorded.
 func (d *device) learn(subtype uint8, payload any) {
+	if a, ok := payload.(*player.Annotation); ok {
+		server.Annotate(d.port.pub, d.addr, *a)
+		return
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.answers[subtype] = payload

@@ -60,7 +60,7 @@ func newConn(s *Server, nc *listener.Conn) *conn {
 		direct:  newDirect(nc.Conn),
 		writing: true, // the banner
 	}
-	c.q = queue{limit: s.cfg.QueueLength, maxBytes: s.cfg.QueueBytes}
+	c.q = queue{limit: s.cfg.QueueLength, maxBytes: s.cfg.QueueBytes, annotations: sentAnnotations{}}
 	c.wake.L = &c.mu
 	c.capacity.L = &c.mu
 	return c

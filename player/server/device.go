@@ -20,6 +20,8 @@ type device struct {
 	// be opened, and stays only for those who have it open.
 	withdrawn atomic.Bool
 
+	annotation atomic.Pointer[annotation] // nil until Annotate sets one
+
 	mu   sync.Mutex // held while it is opened and closed
 	subs atomic.Pointer[[]*subscription]
 }
@@ -29,6 +31,8 @@ type subscription struct {
 	conn  *conn
 	dev   *device
 	opens int // how often the client has opened it; guarded by conn.mu
+
+	annotated bool // the client wants annotations
 }
 
 // devices are the devices of a server at one time; immutable.

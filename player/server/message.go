@@ -31,6 +31,9 @@ type message struct {
 	raw  []byte // header and body
 	sig  signature
 	refs atomic.Int32
+
+	annotation   *annotation // applies to this message; may be nil
+	isAnnotation bool        // raw is that annotation
 }
 
 // messages wait for their next use. Those with a buffer above smallBuffer wait
@@ -52,6 +55,7 @@ func newMessage(h player.Header) *message {
 func (m *message) begin(h player.Header) *message {
 	m.sig = signatureOf(h)
 	m.raw = h.Append(m.raw[:0])
+	m.annotation, m.isAnnotation = nil, false
 	m.refs.Store(1)
 	return m
 }

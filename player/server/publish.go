@@ -54,6 +54,7 @@ func (p publisher) PublishBody(dev player.Addr, subtype uint8, time float64, bod
 // deliver puts m into the queues of all that have its device open.
 func (s *Server) deliver(subs []*subscription, m *message) {
 	s.counters.published.Add(1)
+	m.annotation = subs[0].dev.annotation.Load()
 	for _, sub := range subs {
 		sub.conn.deliver(sub, m)
 	}

@@ -32,6 +32,8 @@ type queue struct {
 	pull, requested, delivered bool
 
 	dropped uint32 // readings since the last SYNCH
+
+	annotations sentAnnotations
 }
 
 // fates count what became of the copies of a message that was pushed.
@@ -213,7 +215,7 @@ func (q *queue) take(dst []*message, max int, mayEnd bool) []*message {
 			break
 		}
 		size += len(m.raw)
-		dst = append(dst, m)
+		dst = append(q.annotations.appendBefore(dst, m), m)
 		q.pop(m)
 	}
 	return dst

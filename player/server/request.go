@@ -140,7 +140,7 @@ func (c *conn) dev(h player.Header, req iface.DeviceReq) {
 	answer := &iface.DeviceReq{Addr: dev.addr, Access: req.Access, DriverName: iface.CString(dev.driverName())}
 	switch req.Access {
 	case player.AccessOpen:
-		if err := c.open(dev, h, answer); err != nil {
+		if err := c.open(dev, h, answer, req.DriverName == iface.WantAnnotations); err != nil {
 			c.log.Debug("driver refuses a device", slog.String("device", dev.addr.String()), slog.Any("error", err))
 			answer.Access = player.AccessError
 			c.reply(h, player.Nack, answer)
@@ -159,7 +159,7 @@ func (c *conn) dev(h player.Header, req iface.DeviceReq) {
 // open opens dev once more and acknowledges it. The acknowledgement stands
 // before all readings of the device that this open brings, including those
 // that the driver publishes while it is opened.
-func (c *conn) open(dev *device, h player.Header, answer *iface.DeviceReq) error {
+func (c *conn) open(dev *device, h player.Header, answer *iface.DeviceReq, annotated bool) error {
 	ack := c.encodeReply(h, player.Ack, answer)
 	defer ack.release()
 	key := deviceKey(dev.addr.Interf, dev.addr.Index)
@@ -172,7 +172,7 @@ func (c *conn) open(dev *device, h player.Header, answer *iface.DeviceReq) error
 		return nil
 	}
 
-	sub := &subscription{conn: c, dev: dev, opens: 1}
+	sub := &subscription{conn: c, dev: dev, opens: 1, annotated: annotated}
 	c.mu.Lock()
 	c.opening = sub
 	c.mu.Unlock()
@@ -197,6 +197,9 @@ func (c *conn) open(dev *device, h player.Header, answer *iface.DeviceReq) error
 	c.opening, c.held = nil, nil
 	if err == nil {
 		c.subs[key] = sub
+		if annotated { // the client gets the current one before the acknowledgement
+			c.q.annotations[key], ack.annotation = nil, dev.annotation.Load()
+		}
 		c.push(ack, 1)
 	} else {
 		sub.opens = 0
@@ -239,7 +242,9 @@ func (c *conn) end(sub *subscription) {
 	defer dev.mu.Unlock()
 	c.mu.Lock()
 	sub.opens = 0
-	dropped := c.q.drop(deviceKey(dev.addr.Interf, dev.addr.Index))
+	key := deviceKey(dev.addr.Interf, dev.addr.Index)
+	delete(c.q.annotations, key)
+	dropped := c.q.drop(key)
 	c.measure()
 	c.signal()
 	c.mu.Unlock()

@@ -12,7 +12,8 @@ func pose2D(p sim.Pose) iface.Pose2D { return iface.Pose2D{Px: p.X, Py: p.Y, Pa:
 // positionEndpoint serves a robot's base as position2d.
 type positionEndpoint struct {
 	*binding
-	state iface.Position2DData
+	state      iface.Position2DData
+	correction player.Transform
 }
 
 // publish sends the reported pose, the velocity as commanded after its bounds,
@@ -23,6 +24,7 @@ func (e *positionEndpoint) publish(now float64) {
 	if p.Stalled() {
 		e.state.Stall = 1
 	}
+	e.correct()
 	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
 }
 

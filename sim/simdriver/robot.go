@@ -218,6 +218,9 @@ func (d *devices) Attach(pub server.Publisher) {
 		if b.model == nil {
 			continue
 		}
+		if position, ok := b.endpoint.(*positionEndpoint); ok {
+			position.announce()
+		}
 		d.simulation.mail.attach(func() {
 			i := b.model.Index()
 			d.simulation.served[i] = append(d.simulation.served[i], b)

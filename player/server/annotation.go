@@ -1,0 +1,79 @@
+package server
+
+import (
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+// annotation is one immutable version of a device's annotation. Each reading
+// points to the version that applies to it, and the queue sends that version when
+// it sends the reading. Dropping or replacing readings cannot separate the two.
+type annotation struct {
+	addr  player.Addr
+	value player.Annotation
+}
+
+// Annotate sets the annotation for the readings of dev that are published from
+// now on. Only clients that opened dev with iface.WantAnnotations receive it: a new
+// correction with the next reading, any other change at once. Calls for one device
+// must not overlap. With a Publisher that is not a Server's it does nothing.
+func Annotate(pub Publisher, dev player.Addr, a player.Annotation) {
+	p, ok := pub.(publisher)
+	if !ok {
+		return
+	}
+	d := p.s.device(dev)
+	if d == nil {
+		return
+	}
+	var old player.Annotation
+	if current := d.annotation.Load(); current != nil {
+		old = current.value
+	}
+	if old == a {
+		return
+	}
+	next := &annotation{d.addr, a}
+	d.annotation.Store(next)
+	if old.Correction = a.Correction; old == a {
+		return
+	}
+	m := next.message()
+	defer m.release()
+	for _, sub := range d.subscribers() {
+		if sub.annotated {
+			sub.conn.deliver(sub, m)
+		}
+	}
+}
+
+// message encodes the annotation; the caller holds the result. It is queued as a
+// reading, because no client waits for it and the queue must stay bounded.
+func (a *annotation) message() *message {
+	h := player.Header{Addr: a.addr, Type: player.Data, Subtype: iface.SubtypeAnnotation}
+	m := newMessage(h)
+	m.raw = iface.AppendAnnotation(m.raw[:0], h, a.value)
+	m.annotation, m.isAnnotation = a, true
+	return m
+}
+
+// sentAnnotations holds the version that a client received last, for each device
+// whose annotations it wants.
+type sentAnnotations map[uint32]*annotation
+
+// appendBefore appends the annotation that the client needs before m, if any.
+func (s sentAnnotations) appendBefore(dst []*message, m *message) []*message {
+	a := m.annotation
+	if a == nil {
+		return dst
+	}
+	key := deviceKey(a.addr.Interf, a.addr.Index)
+	if sent, wanted := s[key]; !wanted || sent == a {
+		return dst
+	}
+	s[key] = a
+	if m.isAnnotation {
+		return dst
+	}
+	return append(dst, a.message())
+}
