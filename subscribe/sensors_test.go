@@ -167,7 +167,8 @@ func TestRingMountedBackward(t *testing.T) {
 	d.Config = &player.RangerConfig{MaxRange: 5}
 	p := newProbe(t, []*player.Device{d}, selecting("true", "sector(sonar, -30, 30), sector(sonar, 150, -150)"))
 	p.send(d, 1, &iface.RangerDataRange{Ranges: []float64{1, 2}})
-	p.expect("a ranger:0 1 5 1")
+	p.send(d, 2, &iface.RangerDataRange{Ranges: []float64{0, 2}}) // an element that has not fired
+	p.expect("a ranger:0 1 5 1", "a ranger:0 2 5 5")
 }
 
 func TestTwoLasers(t *testing.T) {

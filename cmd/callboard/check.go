@@ -179,8 +179,8 @@ func plural(n int, word string) string {
 // file checks one file by its kind, known from its name's ending.
 func (k *checker) file(name string) {
 	ending := strings.ToLower(filepath.Ext(name))
-	if strings.HasSuffix(strings.ToLower(name), ".log.gz") {
-		ending = ".log"
+	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
+		ending = ".log" // that check reads both formats as a stream
 	}
 	switch ending {
 	case ".cfg":

@@ -36,7 +36,7 @@ type WorldFile struct {
 // File is the name of the world file, "" if there is none.
 func (w *World) File() string {
 	for _, f := range w.Files {
-		if strings.HasSuffix(f.Name, ".world") {
+		if strings.EqualFold(path.Ext(f.Name), ".world") {
 			return f.Name
 		}
 	}
@@ -125,7 +125,10 @@ func (w *World) WriteZip(to io.Writer, at time.Time) error {
 // WorldName is the name of the archive with the world of a log: lab.world.zip
 // for lab.log, and for lab-2.log of a recording that was begun as lab.log.
 func WorldName(log string) string {
-	name := strings.TrimSuffix(log, ".gz")
+	name := log
+	if ending := path.Ext(log); strings.EqualFold(ending, ".gz") {
+		name = strings.TrimSuffix(log, ending)
+	}
 	return strings.TrimSuffix(name, path.Ext(name)) + ".world.zip"
 }
 
@@ -187,7 +190,7 @@ func zippedWorld(name string) (*World, error) {
 var errTooLarge = fmt.Errorf("its files have more than %d bytes", maxWorld)
 
 // attachedWorld collects the world's attachments of an MCAP file: by the index,
-// or up to the first message, before which they stand.
+// or by reading up to the first message after them.
 func (f *File) attachedWorld() (*World, error) {
 	w := &World{}
 	left := maxWorld
@@ -216,7 +219,7 @@ func (f *File) attachedWorld() (*World, error) {
 				return nil, err
 			}
 		}
-	} else if err := f.streamAttachments(add); err != nil {
+	} else if err := f.streamAttachments(add, w); err != nil {
 		return nil, err
 	}
 	if len(w.Files) == 0 {
@@ -225,7 +228,7 @@ func (f *File) attachedWorld() (*World, error) {
 	return w, nil
 }
 
-func (f *File) streamAttachments(add func(*mcap.Attachment) error) error {
+func (f *File) streamAttachments(add func(*mcap.Attachment) error, w *World) error {
 	in, err := f.stream()
 	if err != nil {
 		return err
@@ -235,7 +238,9 @@ func (f *File) streamAttachments(add func(*mcap.Attachment) error) error {
 		return err
 	}
 	defer r.Close()
-	_, err = r.Next()
+	for err == nil && len(w.Files) == 0 { // other tools write attachments last
+		_, err = r.Next()
+	}
 	if p := (*problem.Problem)(nil); err == io.EOF || errors.As(err, &p) {
 		return nil
 	}

@@ -70,6 +70,9 @@ func (v *device) resolve(robot []*player.Device) {
 	d.Geometry, d.Config = v.geom, v.config
 	d.Annotation = d.Resolved(robot)
 	v.minRange, v.elements = d.MinRange(), d.ElementMounts()
+	if v.kind == KindSonar {
+		v.minRange = d.RingLimits().Min
+	}
 	v.axes.yaw, v.axes.upsideDown = d.Mount().Heading()
 	for i, e := range v.elements {
 		v.elements[i].Yaw, _ = e.Heading()
@@ -190,6 +193,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 			return false, BadPayload
 		}
 	case *Sonar:
+		view.minRange = v.minRange
 		switch p := m.Payload.(type) {
 		case *iface.SonarData:
 			view.readSonar(p.Ranges, v.elements)

@@ -68,14 +68,6 @@ func maximum(m float64) float64 {
 	return math.Inf(1)
 }
 
-// clip returns a range as conditions see it.
-func clip(r, max float64) float64 {
-	if r >= max || math.IsNaN(r) || math.IsInf(r, 0) {
-		return max
-	}
-	return r
-}
-
 // readLaser takes a laser's scan.
 func (l *Laser) readLaser(d *iface.LaserData) {
 	l.AngleMin, l.AngleMax, l.MaxRange = float64(d.MinAngle), float64(d.MaxAngle), maximum(float64(d.MaxRange))
