@@ -16,6 +16,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/robots"
+	"callboard/player"
 	"callboard/clients/web"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -452,6 +453,15 @@ func (b *broker) list(what string) any {
 			devices = append(devices,
 				map[string]any{"interface": "laser", "index": 0, "driver": "fake", "geometry": scanner},
 				map[string]any{"interface": "sonar", "index": 0, "driver": "fake", "geometry": ring})
+			for i, g := range []robots.Geometry{body, scanner, ring} {
+				d := player.Device{Geometry: g.Geometry()}
+				six := func(p player.Pose) [6]float64 { return [6]float64{p.X, p.Y, p.Z, p.Roll, p.Pitch, p.Yaw} }
+				var elements [][6]float64
+				for _, e := range d.ElementMounts() {
+					elements = append(elements, six(e))
+				}
+				devices[i]["mount"], devices[i]["element_mounts"] = six(d.Mount()), elements
+			}
 		}
 		out = append(out, map[string]any{"robot": r.name, "source": source, "world": "hall", "state": r.state, "since": 1.7e9, "devices": devices})
 	}

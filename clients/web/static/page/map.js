@@ -5,7 +5,6 @@ import { text } from "./text.js";
 import { Camera } from "./camera.js";
 import { Gestures } from "./gestures.js";
 import { Box } from "./floorplan.js";
-import { compose } from "./mount.js";
 import { leastOfMany, outline, traceOutline } from "./outline.js";
 import * as paint from "./paint.js";
 import { paintCrowd, paintCrowdMatches } from "./crowd.js";
@@ -395,7 +394,7 @@ export class WorldMap extends Emitter {
     if (senses.sonar) {
       for (const [device, sonar] of robot.sonars) {
         const mount = robot.mounts.get(device);
-        if (mount && paint.fresh(sonar, now)) paint.paintSonar(c, camera, theme, ratio, sonar, compose(place(sonar), mount), mount.elements);
+        if (mount && paint.fresh(sonar, now)) paint.paintSonar(c, camera, theme, ratio, sonar, place(sonar), mount.elements);
       }
     }
     if (senses.scans) {
@@ -411,7 +410,7 @@ export class WorldMap extends Emitter {
     const colour = theme.colour(ghost.colour);
     if (ghost.scan) paint.paintScan(c, camera, theme, ratio, ghost.scan, robot.scannerAt(ghost.scan.device, ghost.pose), { fill: "transparent", hit: colour });
     const mount = ghost.sonar && robot.mounts.get(ghost.sonar.device);
-    if (mount) paint.paintSonar(c, camera, theme, ratio, ghost.sonar, compose(ghost.pose, mount), mount.elements);
+    if (mount) paint.paintSonar(c, camera, theme, ratio, ghost.sonar, ghost.pose, mount.elements);
     traceOutline(c, outline(camera, robot.body, ghost.pose), ratio);
     c.strokeStyle = colour;
     c.lineWidth = 2;

@@ -94,7 +94,8 @@ export class Notices {
     for (const { watch, state } of matches) if (state !== false && !watch.flood) robot.matched(watch.id, watch.colour, now);
     this.#map.draw();
     const pose = robot.poseAt(notification.time);
-    this.#add({ kind: "notification", at: Date.now(), robot: notification.robot, time: notification.time, notification, matches, pose });
+    const mount = robot.mounts.get(`${notification.interface}:${notification.index}`);
+    this.#add({ kind: "notification", at: Date.now(), robot: notification.robot, time: notification.time, notification, matches, pose, mount });
   }
 
   /** A gap scrolls away with the list, so its count stands above. */

@@ -75,6 +75,7 @@ export function paintScan(c, camera, theme, ratio, scan, pose, colours = { fill:
   camera.apply(c, ratio);
   c.translate(pose.x, pose.y);
   c.rotate(pose.yaw);
+  if (pose.upsideDown) c.scale(1, -1);
   c.beginPath();
   c.moveTo(0, 0);
   for (let i = 0; i < ranges.length; i++) {
@@ -95,7 +96,7 @@ export function paintScan(c, camera, theme, ratio, scan, pose, colours = { fill:
   }
 }
 
-/** Sonar beams, 15° wide each, from each element of a ring that is at pose. */
+/** Sonar beams, 15° wide each, from each element of a ring on a robot that is at pose. */
 export function paintSonar(c, camera, theme, ratio, sonar, pose, elements) {
   const half = (7.5 * Math.PI) / 180;
   camera.apply(c, ratio);

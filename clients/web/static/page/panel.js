@@ -26,7 +26,7 @@ class DeviceView {
       h("table", {}, h("caption", { class: "unseen" }, name), this.table));
   }
 
-  describe(device, silent, now, { theme, words }) {
+  describe(device, silent, now, { theme, words }, mount) {
     const age = device?.reading ? (now - device.at) / 1000 : null;
     setText(this.rate, device ? rate(device.meter.rate()) : "");
     setText(this.age, silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age) : "");
@@ -38,10 +38,11 @@ class DeviceView {
       const series = device.series.get(field);
       if (series) this.#plot(row, series, now, theme, (v) => withUnit(words, device.interface, field, v), field);
     }
+    if (this.#rows.has("pose") && !("pose" in device.reading)) setText(this.#rows.get("pose").text, text.robot.uncorrected);
     const scan = device.reading.angle_min !== undefined && device.reading.ranges?.length;
     if (scan && now - this.#drawn > polarPeriod) {
       this.#drawn = now;
-      this.drawing.replaceChildren(polar(device.reading));
+      this.drawing.replaceChildren(polar(device.reading, mount));
     }
   }
 
@@ -122,6 +123,7 @@ export class RobotPanel {
     const names = text.robot.facts;
     const facts = [];
     if (robot.world) facts.push([names.world, robot.world]);
+    if (robot.poseSource) facts.push([names.pose, robot.poseSource]);
     if (robot.source) facts.push([names.source, robot.source]);
     if (robot.since) facts.push([robot.away ? names.awaySince : names.since, clock(robot.since * 1000)]);
     if (robot.error) facts.push([names.because, robot.error]);
@@ -145,7 +147,7 @@ export class RobotPanel {
         this.#shown.set(name, view);
         byId("sensors").append(view.item);
       }
-      view.describe(this.#sensors.devices.get(name), Boolean(listed.get(name)?.silent), now, this.#look);
+      view.describe(this.#sensors.devices.get(name), Boolean(listed.get(name)?.silent), now, this.#look, robot.mounts.get(name));
     }
     for (const [name, view] of this.#shown) {
       if (names.has(name)) continue;

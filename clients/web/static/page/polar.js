@@ -4,7 +4,12 @@ import { text } from "./text.js";
 const ns = "http://www.w3.org/2000/svg";
 const size = 180;
 
-export function polar(reading) {
+/**
+ * @param {object} reading a scan
+ * @param {{yaw: number, upsideDown: boolean}} [mount] turns the scan into the robot's axes
+ * @returns {SVGElement}
+ */
+export function polar(reading, mount = { yaw: 0, upsideDown: false }) {
   const { ranges, angle_min: first, max_range: limit } = reading;
   const step = reading.resolution ?? ((reading.angle_max ?? 0) - first) / Math.max(1, ranges.length - 1);
   const finite = ranges.filter((r) => Number.isFinite(r));
@@ -14,7 +19,7 @@ export function polar(reading) {
   const ring = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50].find((r) => most / r <= 4) ?? 100;
   for (let r = ring; r <= most; r += ring) svg.append(make("circle", { class: "ring", r: r * scale }));
   const place = (r, i) => {
-    const a = first + i * step;
+    const a = mount.yaw + (mount.upsideDown ? -1 : 1) * (first + i * step);
     return [-r * scale * Math.sin(a), -r * scale * Math.cos(a)].map((v) => v.toFixed(1));
   };
   const seen = ranges.flatMap((r, i) => (Number.isFinite(r) ? [place(r, i)] : []));

@@ -42,7 +42,9 @@ export class Robot {
   lost = 0; // readings that did not reach the broker
   error = ""; // why it is away
   overflowAt = 0; // ms, when it was told of last
-  position = null; // the latest reading
+  position = null; // the latest reading of its base, with x, y and yaw in the world frame
+  base = ""; // "position2d:0"; empty until the broker lists it
+  poseSource = ""; // as conditions see pose.source
   poses = []; // {time, x, y, yaw}, oldest first
   trail = new Trail();
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
@@ -68,12 +70,12 @@ export class Robot {
 
   /** Takes the devices of a list, and where they sit; what is as before costs nothing. */
   equipped(devices, since) {
-    const alike = (d, e) => ["interface", "index", "driver", "silent"].every((key) => d[key] === e[key]) && Boolean(d.geometry) === Boolean(e.geometry);
+    const alike = (d, e) => ["interface", "index", "driver", "silent"].every((key) => d[key] === e[key]) && Boolean(d.geometry) === Boolean(e.geometry) && String(d.mount) === String(e.mount);
     if (since === this.#equippedAt && devices.length === this.devices.length && devices.every((d, i) => alike(d, this.devices[i]))) return;
     this.devices = devices;
     this.#equippedAt = since;
     for (const d of devices) {
-      const mount = Mount.of(d.geometry);
+      const mount = Mount.of(d);
       if (mount) this.mounts.set(`${d.interface}:${d.index}`, mount);
     }
   }
@@ -81,18 +83,20 @@ export class Robot {
   /** Where a scanner is when the robot is at a pose; there too if its place on the robot is not known. */
   scannerAt(device, pose) {
     const mount = this.mounts.get(device);
-    return mount ? compose(pose, mount.scanner) : pose;
+    return mount ? compose(pose, mount) : pose;
   }
 
-  /** Whether a position device is the one to show: position2d before 3d, the lowest index. */
+  /** Whether a position device is the base. Until the broker names one, the first by name stands in. */
   standsOn(device) {
-    if (this.#mover === null || device < this.#mover) this.#mover = device;
+    if (this.base) this.#mover = this.base;
+    else if (this.#mover === null || device < this.#mover) this.#mover = device;
     return device === this.#mover;
   }
 
   /** A position reading has come, at now (ms). */
   moved(reading, time, now) {
-    const { x, y, yaw } = reading;
+    if (reading.pose === null) return; // its place in the world is not known yet
+    const { x, y, yaw } = reading.pose ?? reading;
     if (![x, y, yaw].every(Number.isFinite)) return;
     const last = this.poses[this.poses.length - 1];
     if (last?.time === time) return; // two subscriptions had it
@@ -104,7 +108,8 @@ export class Robot {
     Object.assign(this.#from, jumped ? { x, y, yaw } : this.pose(now));
     if (last) this.#period += Math.max(0.2, 1 / Math.max(1, this.poses.length)) * (Math.min(longestGlide, Math.max(20, now - this.#arrived)) - this.#period);
     this.#arrived = now;
-    this.position = Object.assign(jumped ? {} : this.position, reading);
+    this.position = Object.assign(jumped ? {} : this.position, reading, { x, y, yaw, pose: undefined });
+    if (reading.pose) this.poseSource = reading.pose.source;
     this.poses.push(Object.assign(this.poses.length === history ? this.poses.shift() : {}, { time, x, y, yaw }));
     this.trail.add(x, y);
   }
@@ -221,6 +226,7 @@ export class Robots extends Emitter {
       names.add(o.robot);
       const robot = this.know(o.robot);
       Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
+      Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "" });
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }
     for (const name of this.#robots.keys()) if (!names.has(name)) this.#forget(name);

@@ -80,13 +80,13 @@ export class Simulation {
     await this.#look();
   }
 
-  /** Puts a robot at a place of the map. The map shows odometry, whose frame need not be the world's. */
+  /** Puts a robot at a place of the map. Unless the pose comes from the simulation, the map's frame may differ from the simulator's. */
   #put({ robot, x, y }) {
     const shown = { ...robot.position };
     const [dx, dy] = [x - shown.x, y - shown.y];
     return this.#try(async () => {
       const is = await this.#command(robot, "get_pose");
-      const [same, turn] = [Math.hypot(is.x - shown.x, is.y - shown.y) < 1, is.yaw - shown.yaw];
+      const [same, turn] = [robot.poseSource === "simulation" || Math.hypot(is.x - shown.x, is.y - shown.y) < 1, is.yaw - shown.yaw];
       const to = same ? [x, y] : [is.x + dx * Math.cos(turn) - dy * Math.sin(turn), is.y + dx * Math.sin(turn) + dy * Math.cos(turn)];
       await this.#command(robot, "set_pose", ...to, is.yaw);
       if (this.#paused) robot.put(x, y, performance.now()); // no reading says so

@@ -60,7 +60,7 @@ export function summary(reading) {
     return text.slip.nearest(reading);
   }
   if (Number.isFinite(reading.x) && Number.isFinite(reading.y) && reading.speed !== undefined) {
-    return text.slip.pose(reading);
+    return text.slip.pose({ ...reading, ...reading.pose });
   }
   return values(Object.fromEntries(Object.entries(reading).filter(([k, v]) => !Array.isArray(v) && k !== "time" && k !== "index").slice(0, 4)));
 }
@@ -69,14 +69,14 @@ function values(object) {
   return Object.entries(object).map(([name, v]) => `${name} ${value(v)}`).join(" · ");
 }
 
-function details({ notification: n, matches, at }, words) {
+function details({ notification: n, matches, at, mount }, words) {
   const rows = [];
   for (const { watch, values: selected } of matches) {
     rows.push(h("p", { class: "because" }, h("span", { class: "dot", "data-colour": watch.colour }), h("code", {}, watch.spec.condition)));
     if (selected) rows.push(table(selected, (_, v) => value(v)));
   }
   if (n.reading) {
-    if (n.reading.angle_min !== undefined && n.reading.ranges?.length) rows.push(polar(n.reading));
+    if (n.reading.angle_min !== undefined && n.reading.ranges?.length) rows.push(polar(n.reading, mount));
     rows.push(table(n.reading, (name, v) => withUnit(words, n.interface, name, v)));
   }
   rows.push(h("p", { class: "hint" }, text.slip.about(n, clock(at))));

@@ -98,7 +98,7 @@ export const text = {
     arrived: (time) => `arrived ${time}`,
     true: "became true",
     false: "became false",
-    nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.bearing)}` : ""}`,
+    nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.direction ?? r.bearing)}` : ""}`,
     pose: (r) => `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,
     about: (n, time) => `source ${n.source}, number ${n.seq}${n.skipped ? `, ${n.skipped} passed over before it` : ""}; arrived ${time}`,
   },
@@ -112,7 +112,8 @@ export const text = {
     forbidden: "This token may not send commands.",
   },
   robot: {
-    facts: { world: "World", since: "Since", awaySince: "Away since", because: "Because", lost: "Lost", source: "Source" },
+    facts: { world: "World", since: "Since", awaySince: "Away since", because: "Because", lost: "Lost", source: "Source", pose: "Pose source" },
+    uncorrected: "same as odometry",
     lost: (n) => plural(n, "reading"),
     noReading: "no reading yet",
     noPosition: "no position",

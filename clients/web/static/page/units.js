@@ -2,7 +2,7 @@
  * Values of readings with their units, which the broker tells. Angles are in
  * degrees wherever the page shows them; conditions and JSON have rad.
  */
-import { fixed, value } from "./format.js";
+import { degrees, fixed, value } from "./format.js";
 
 const toDegrees = 180 / Math.PI;
 const shown = { rad: ["°", toDegrees, 1], "rad/s": ["°/s", toDegrees, 1], "rad/s²": ["°/s²", toDegrees, 1], deg: ["°", 1, 6], m: ["m", 1, 2], "m/s": ["m/s", 1, 2], s: ["s", 1, 2], "%": ["%", 1, 1] };
@@ -16,6 +16,7 @@ function unitOf(words, interf, name) {
 
 /** A field's value as text, with its unit. */
 export function withUnit(words, interf, name, v) {
+  if (name === "pose" && v?.source) return `${fixed(v.x, 2)}, ${fixed(v.y, 2)} m · ${degrees(v.yaw)}`;
   const { unit, factor, digits } = unitOf(words, interf, name);
   const gap = unit === "" || unit.startsWith("°") ? "" : " ";
   if (Array.isArray(v)) {
