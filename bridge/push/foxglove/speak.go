@@ -160,7 +160,7 @@ func (c *client) truth(to attach.Messages, robot string) {
 	}
 	for _, sub := range c.subs {
 		if t := sub.channel.topic; t != nil && t.Use == rosgraph.Truth && t.Robot.Name == robot {
-			r := ros.Reading{Prefix: c.member.Frames(robot), Time: p.Time}
+			r := ros.Reading{Prefix: c.member.Frames(robot), Frame: p.Frame, Time: p.Time}
 			data(to, sub.id, ros.StampOf(p.Time).Nanoseconds(), ros.AppendTruth(nil, ros.ROS1, &r, p.At, p.Velocity))
 		}
 	}

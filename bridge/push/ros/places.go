@@ -15,6 +15,12 @@ const (
 	FrameLaser     = "base_laser_link"
 )
 
+// FrameMap is the world frame. It has no prefix.
+const FrameMap = "map"
+
+// mapHeader writes the header of a message in the world frame.
+func (r *Reading) mapHeader(e *Encoder) { (&Reading{Time: r.Time}).header(e, FrameMap) }
+
 // Position returns where the reading says that the robot is, by its odometry,
 // and how fast it goes, in its own frame; false: it does not say.
 func (r *Reading) Position() (at, velocity player.Pose, ok bool) {
@@ -30,6 +36,7 @@ func (r *Reading) Position() (at, velocity player.Pose, ok bool) {
 func writeOdometry(e *Encoder, r *Reading) bool {
 	at, velocity, ok := r.Position()
 	if ok {
+		r.header(e, FrameOdom)
 		writeTwist(e, r, FrameFootprint, at, velocity)
 	}
 	return ok
@@ -38,9 +45,8 @@ func writeOdometry(e *Encoder, r *Reading) bool {
 // none is a covariance of which nothing is known.
 var none [36]float64
 
-// writeTwist writes an Odometry.
+// writeTwist writes an Odometry after its header.
 func writeTwist(e *Encoder, r *Reading, child string, at, v player.Pose) {
-	r.header(e, FrameOdom)
 	if child != "" {
 		child = r.Prefix + child
 	}
@@ -58,9 +64,15 @@ func writeTwist(e *Encoder, r *Reading, child string, at, v player.Pose) {
 	e.End()
 }
 
-// AppendTruth appends the Odometry of where a simulation has a robot.
+// AppendTruth appends the Odometry of where a simulation has a robot. Its frame is
+// the map if r.Frame is FrameMap, and otherwise odometry, as in stage_ros.
 func AppendTruth(b []byte, f Format, r *Reading, at, velocity player.Pose) []byte {
 	e := Begin(b, f)
+	if r.Frame == FrameMap {
+		r.mapHeader(&e)
+	} else {
+		r.header(&e, FrameOdom)
+	}
 	writeTwist(&e, r, "", at, velocity)
 	return e.Bytes()
 }
@@ -102,11 +114,7 @@ func writeLocalized(e *Encoder, r *Reading) bool {
 			covariance[at] = best.Cov[i]
 		}
 	}
-	e.Begin("header")
-	e.Uint32("seq", r.seq())
-	e.Time("stamp", StampOf(r.Time))
-	e.String("frame_id", "map")
-	e.End()
+	r.mapHeader(e)
 	e.Begin("pose")
 	pose(e, "pose", flat(best.Mean))
 	e.Float64s("covariance", covariance[:], true)
@@ -117,9 +125,8 @@ func writeLocalized(e *Encoder, r *Reading) bool {
 // Base returns where a frame is, on the ground, in which something is at inner and
 // which itself stands so that this is at.
 func Base(at, inner player.Pose) player.Pose {
-	yaw := Turn(at.Yaw - inner.Yaw)
-	sin, cos := math.Sincos(yaw)
-	return player.Pose{X: at.X - inner.X*cos + inner.Y*sin, Y: at.Y - inner.X*sin - inner.Y*cos, Yaw: yaw}
+	c := player.Correction(player.Transform{X: at.X, Y: at.Y, Yaw: at.Yaw}, player.Transform{X: inner.X, Y: inner.Y, Yaw: inner.Yaw})
+	return player.Pose{X: c.X, Y: c.Y, Yaw: c.Yaw}
 }
 
 // Turn returns an angle from −π to π.

@@ -16,16 +16,20 @@ type Reading struct {
 	Geometry *player.Geometry // of the device; nil: not known
 	Time     float64          // s, Player's
 	Object   []byte           // the reading as JSON; for topics that have it in a String
+	// Device gives the mount and the minimum range. If it is nil, only Geometry is used.
+	Device *player.Device
 
-	payloads []any // of its messages, in their order
-	known    map[uint32]any
-	ranges   []float64 // room
-	encoder  Encoder   // kept, so that none is allocated
+	annotation player.Annotation
+	annotated  bool
+	payloads   []any // of its messages, in their order
+	known      map[uint32]any
+	ranges     []float64 // room
+	encoder    Encoder   // kept, so that none is allocated
 }
 
 // Decode takes the messages that the reading came of, as Player sends them.
 func (r *Reading) Decode(messages []byte) error {
-	r.payloads = r.payloads[:0]
+	r.payloads, r.annotation, r.annotated = r.payloads[:0], player.Annotation{}, false
 	for len(messages) > 0 {
 		h, err := player.ParseHeader(messages)
 		if err != nil {
@@ -45,7 +49,12 @@ func (r *Reading) Decode(messages []byte) error {
 
 // payload decodes a message's body into the struct that the last one of its kind
 // was decoded into, unless this reading has that already.
-func (r *Reading) payload(h player.Header, body []byte) error {
+func (r *Reading) payload(h player.Header, body []byte) (err error) {
+	if h.Type == player.Ack && h.Subtype == iface.SubtypeAnnotation {
+		r.annotation, err = iface.ParseAnnotation(body)
+		r.annotated = err == nil
+		return err
+	}
 	m, ok := iface.Lookup(h.Interf, h.Type, h.Subtype)
 	if !ok || m.Empty() {
 		return nil
@@ -69,6 +78,18 @@ func (r *Reading) payload(h player.Header, body []byte) error {
 	}
 	r.payloads = append(r.payloads, into)
 	return nil
+}
+
+// Annotation returns the annotation that came with the messages, if any. A
+// position without one needs no correction.
+func (r *Reading) Annotation() (player.Annotation, bool) { return r.annotation, r.annotated }
+
+// device returns what is known about the reading's device.
+func (r *Reading) device() player.Device {
+	if r.Device == nil {
+		return player.Device{Geometry: r.Geometry}
+	}
+	return *r.Device
 }
 
 // payloadOf returns the reading's last payload of a kind, nil if it has none.

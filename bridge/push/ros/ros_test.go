@@ -210,7 +210,7 @@ func TestScan(t *testing.T) {
 		}
 		text, _ := scan.Append(nil, JSON, r)
 		const want = `{"header":{"seq":12500,"stamp":{"secs":12,"nsecs":500000000},"frame_id":"r0/base_laser_link"},` +
-			`"angle_min":-1,"angle_max":1,"angle_increment":0.5,"time_increment":0,"scan_time":0,"range_min":0,"range_max":8,` +
+			`"angle_min":-1,"angle_max":1,"angle_increment":0.5,"time_increment":0,"scan_time":0,"range_min":0.02,"range_max":8,` +
 			`"ranges":[1.5,8,8,8,8],"intensities":[1,2,3,4,5]}`
 		if string(text) != want {
 			t.Errorf("got  %s\nwant %s", text, want)
@@ -218,10 +218,31 @@ func TestScan(t *testing.T) {
 	}
 }
 
+func TestInvalidRangesAreNoObstacles(t *testing.T) {
+	for _, tt := range []struct {
+		declared   float64
+		annotation player.Annotation
+		want       string
+	}{
+		{0, player.Annotation{}, `"range_min":0.02,"range_max":5,"ranges":[5,5,0.05,5,0.02,5,1]`},
+		{0.1, player.Annotation{}, `"range_min":0.1,"range_max":5,"ranges":[5,5,5,5,0.1,5,1]`},
+		{0.1, player.Annotation{Simulated: true}, `"range_min":0,"range_max":5,"ranges":[0,0.007,0.05,5,0,5,1]`},
+		{0.1, player.Annotation{HasMinRange: true, MinRange: 2}, `"range_min":2,"range_max":5,"ranges":[5,5,5,5,2,5,5]`},
+	} {
+		d := device(player.InterfaceRanger, player.Pose{})
+		d.Annotation = tt.annotation
+		r := reading(t, d, &iface.RangerConfig{MinRange: tt.declared, MaxRange: 5}, &iface.RangerDataRange{Ranges: []float64{0, 0.007, 0.05, -1, -inf, nan, 1}})
+		r.Device = d
+		if text, _ := scan.Append(nil, JSON, r); !strings.Contains(string(text), tt.want) {
+			t.Errorf("got  %s\nwant %s", text, tt.want)
+		}
+	}
+}
+
 // TestRing: points are in the robot's frame, and what is beyond the maximum is none.
 func TestRing(t *testing.T) {
-	d := device(player.InterfaceRanger, player.Pose{}, player.Pose{X: 0.5, Yaw: math.Pi})
-	r := reading(t, d, &iface.RangerConfig{MaxRange: 5}, &iface.RangerDataRange{Ranges: []float64{2, 5, 1}})
+	d := device(player.InterfaceRanger, player.Pose{}, player.Pose{X: 0.5, Yaw: math.Pi}, player.Pose{})
+	r := reading(t, d, &iface.RangerConfig{MaxRange: 5}, &iface.RangerDataRange{Ranges: []float64{2, 5, -1, 1}})
 	var got []float64
 	r.ring(func(x, y, z, _ float64) { got = append(got, x, y, z) })
 	if want := []float64{1, 2, 0}; !slices.EqualFunc(got, want, func(a, b float64) bool { return math.Abs(a-b) < 1e-9 }) {

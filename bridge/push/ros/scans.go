@@ -4,11 +4,13 @@ import (
 	"encoding/binary"
 	"math"
 
+	"callboard/player"
 	"callboard/player/iface"
 )
 
-// writeScan writes a scan. What is not finite, or at the maximum or beyond, is the
-// maximum, as stage_ros has it.
+// writeScan writes a scan with the ranges that conditions see. An invalid range
+// becomes range_max, which means "no echo" as in stage_ros. NaN would be null in
+// JSON, which JavaScript compares as 0.
 func writeScan(e *Encoder, r *Reading) bool {
 	from, to, least, most, ok := r.scan()
 	if !ok {
@@ -61,24 +63,27 @@ func (r *Reading) scan() (from, to, least, most float64, ok bool) {
 		}
 		from, to, least, most = c.MinAngle, c.MaxAngle, c.MinRange, c.MaxRange
 	}
-	return from, to, finite(least), r.clip(most), true
+	d := r.device()
+	d.Config = &player.RangerConfig{MinRange: least}
+	least = d.MinRange()
+	return from, to, least, r.clean(least, most), true
 }
 
-// clip makes ranges that are none the maximum, which it returns: that of the scan
-// if the device has none.
-func (r *Reading) clip(most float64) float64 {
+// clean applies the scanner's limits and returns the maximum. For a device without
+// one, that is the longest range of the scan, or 0 if none is valid, so that
+// clients discard them all.
+func (r *Reading) clean(least, most float64) float64 {
 	if !(most > 0) || math.IsInf(most, 0) {
 		most = 0
 		for _, v := range r.ranges {
-			if !math.IsInf(v, 0) && v > most {
+			if !math.IsInf(v, 0) && v > most && v >= least {
 				most = v
 			}
 		}
 	}
+	limits := player.RangeLimits{Min: least, Max: most}
 	for i, v := range r.ranges {
-		if math.IsNaN(v) || math.IsInf(v, 0) || v > most {
-			r.ranges[i] = most
-		}
+		r.ranges[i], _ = limits.Clean(v)
 	}
 	return most
 }
@@ -137,7 +142,6 @@ func (r *Reading) ring(yield func(x, y, z, distance float64)) bool {
 	if r.Geometry == nil {
 		return false
 	}
-	most := math.Inf(1)
 	if p := payloadOf[iface.SonarData](r); p != nil {
 		r.ranges = r.ranges[:0]
 		for _, v := range p.Ranges {
@@ -146,19 +150,16 @@ func (r *Reading) ring(yield func(x, y, z, distance float64)) bool {
 	} else if !r.rangerRanges() {
 		return false
 	}
-	if c := r.rangerConfig(); c != nil && c.MaxRange > 0 {
-		most = c.MaxRange
+	d := r.device()
+	if c := r.rangerConfig(); c != nil {
+		d.Interf, d.Config = player.InterfaceRanger, &player.RangerConfig{MinRange: c.MinRange, MaxRange: c.MaxRange}
 	}
-	at := r.Geometry.Pose
-	sin, cos := math.Sincos(finite(at.Yaw))
-	for i, v := range r.ranges {
-		if i >= len(r.Geometry.Elements) || math.IsNaN(v) || math.IsInf(v, 0) || v >= most {
-			continue
+	limits, elements := d.RingLimits(), d.ElementMounts()
+	for i, v := range r.ranges[:min(len(r.ranges), len(elements))] {
+		if v, _ = limits.Clean(v); v < limits.Max {
+			hit := elements[i].Compose(player.Pose{X: v})
+			yield(hit.X, hit.Y, hit.Z, v)
 		}
-		element := r.Geometry.Elements[i]
-		s, c := math.Sincos(finite(element.Yaw))
-		x, y := finite(element.X)+v*c, finite(element.Y)+v*s
-		yield(finite(at.X)+x*cos-y*sin, finite(at.Y)+x*sin+y*cos, finite(at.Z)+finite(element.Z), v)
 	}
 	return true
 }

@@ -233,7 +233,7 @@ func (c *client) truth(to attach.Messages, robot string) {
 			continue
 		}
 		f := s.compression.format()
-		r := ros.Reading{Prefix: c.member.Frames(robot), Time: p.Time}
+		r := ros.Reading{Prefix: c.member.Frames(robot), Frame: p.Frame, Time: p.Time}
 		c.say(to, s, f, ros.AppendTruth(nil, f, &r, p.At, p.Velocity))
 	}
 }

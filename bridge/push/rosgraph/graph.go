@@ -211,7 +211,7 @@ func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	}
 	for i := range list {
 		r := &list[i] // without what changes all the time
-		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices}
+		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices, PoseSource: r.PoseSource}
 	}
 	return slices.DeleteFunc(list, func(r robots.Robot) bool { return r.Robot == "" }), nil
 }

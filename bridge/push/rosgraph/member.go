@@ -19,7 +19,8 @@ type Member struct {
 	Grant attach.Grant
 	graph *Graph
 
-	wheels wheels
+	wheels      wheels
+	corrections corrections
 
 	clock float64 // s: what /clock has said last
 
@@ -31,10 +32,9 @@ type Member struct {
 	reading  ros.Reading
 	decoded  bool
 	failed   bool
-	clocked  bool                   // it is known whether it
-	ticks    bool                   // sets the clock
-	moved    map[string]player.Pose // by robot: its odometry, if it is localized
-	places   []ros.Transform        // room
+	clocked  bool            // it is known whether it
+	ticks    bool            // sets the clock
+	places   []ros.Transform // room
 }
 
 // Join makes a client a member. Its Conn has taken its Hello.
@@ -162,6 +162,7 @@ func (m *Member) decode() bool {
 	m.decoded = true
 	n, r := m.notify, &m.reading
 	r.Prefix, r.Frame, r.Geometry, r.Time, r.Object = m.robot.Frames, m.device.Frame, m.device.Geometry, n.Time, n.Reading
+	r.Device = m.device.known
 	if protocol.IsCBOR(r.Object) {
 		r.Object = protocol.JSON(r.Object)
 	}
@@ -207,9 +208,8 @@ func (m *Member) Transforms(f ros.Format) []byte {
 	if m.device == nil {
 		return nil
 	}
-	own := m.robot.Localized() // it takes what the member has seen before
 	key := sharedKey{transforms, f}
-	if b, ok := m.graph.shared.get(key, m.snapshot, m.notify.Messages); ok && !own {
+	if b, ok := m.graph.shared.get(key, m.snapshot, m.notify.Messages); ok {
 		return b
 	}
 	all := m.Places()
@@ -217,9 +217,7 @@ func (m *Member) Transforms(f ros.Format) []byte {
 		return nil
 	}
 	b := ros.AppendTransforms(nil, f, m.notify.Time, all)
-	if !own {
-		m.graph.shared.put(key, m.snapshot, m.notify.Messages, b)
-	}
+	m.graph.shared.put(key, m.snapshot, m.notify.Messages, b)
 	return b
 }
 
@@ -244,27 +242,19 @@ const setBack = 5
 // Places returns where the notification says that the robot's frames are. It is
 // valid until the next call.
 func (m *Member) Places() []ros.Transform {
-	if m.device == nil || !m.decode() {
+	if m.device == nil || m.device != m.robot.base || !m.decode() {
 		return nil
 	}
 	m.places = m.places[:0]
 	r := m.robot
-	if best := m.reading.Localized(); best != nil {
-		at := player.Pose{X: best.Mean.Px, Y: best.Mean.Py, Yaw: best.Mean.Pa}
-		m.places = append(m.places, ros.Transform{Parent: mapFrame, Child: r.Frames + ros.FrameOdom, Pose: ros.Base(at, m.moved[r.Name])})
-		return m.places
-	}
 	at, _, ok := m.reading.Position()
 	if !ok {
 		return nil
 	}
-	if r.Localized() {
-		if m.moved == nil {
-			m.moved = map[string]player.Pose{}
-		}
-		m.moved[r.Name] = at
-	} else { // conditions, too, take odometry for the place on the map
-		m.places = append(m.places, ros.Transform{Parent: mapFrame, Child: r.Frames + ros.FrameOdom})
+	// An older broker lists no pose source and does not apply a localizer.
+	if a, sent := m.reading.Annotation(); !a.Pending && (sent || r.poseSource != "" || !r.Localized()) {
+		c := a.Correction
+		m.places = append(m.places, ros.Transform{Parent: mapFrame, Child: r.Frames + ros.FrameOdom, Pose: player.Pose{X: c.X, Y: c.Y, Yaw: c.Yaw}})
 	}
 	m.places = append(m.places,
 		ros.Transform{Parent: r.Frames + ros.FrameOdom, Child: r.Frames + ros.FrameFootprint, Pose: at},
@@ -273,9 +263,8 @@ func (m *Member) Places() []ros.Transform {
 		if d.Frame == ros.FrameBase {
 			continue
 		}
-		var on player.Pose
+		on := d.known.Mount()
 		if d.Geometry != nil {
-			on = d.Geometry.Pose
 			on.Z += r.top()
 		}
 		m.places = append(m.places, ros.Transform{Parent: r.Frames + ros.FrameBase, Child: r.Frames + d.Frame, Pose: on})

@@ -84,7 +84,7 @@ func draw(source []byte) (*floorplan.Grid, error) {
 }
 
 // mapFrame is the frame of all maps.
-const mapFrame = "map"
+const mapFrame = ros.FrameMap
 
 // Message returns the map as a message, made once. It must not be changed.
 func (p *Plan) Message(f ros.Format, use Use) []byte {

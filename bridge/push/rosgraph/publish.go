@@ -47,20 +47,36 @@ func (m *Member) Abandon(ctx context.Context, t *Topic) {
 }
 
 // goTo sends a robot to a goal: by its planner, or else its base goes there by
-// itself, straight, as Player's bases do.
+// itself, straight, as Player's bases do. A planner takes goals in the map frame
+// and a base in odometry. A goal that names no frame is passed on unchanged.
 func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done attach.Answer) error {
-	name, frames := "goal", []string{mapFrame}
-	if !t.Robot.has(player.InterfacePlanner) {
-		name, frames = "goto", []string{t.Robot.Frames + ros.FrameOdom}
-	}
-	if !t.Robot.Localized() { // its odometry is its place on the map
-		frames = []string{mapFrame, t.Robot.Frames + ros.FrameOdom}
-	}
-	x, y, yaw, err := place(message, message.At("pose"), frames)
+	r := t.Robot
+	odom := r.Frames + ros.FrameOdom
+	x, y, yaw, err := place(message, message.At("pose"), []string{mapFrame, odom})
 	if err != nil {
 		return err
 	}
-	if err := m.Conn.Command(ctx, protocol.Command{Robot: t.Robot.Name, Name: name, Args: []any{x, y, yaw}}, done); err != nil {
+	goal, command, foreign := player.Transform{X: x, Y: y, Yaw: yaw}, protocol.Command{Robot: r.Name, Name: "goal"}, odom
+	if !r.has(player.InterfacePlanner) {
+		// Commands go to the first position2d device, but the frames are those of the base.
+		driven := r.Devices[slices.IndexFunc(r.Devices, func(d *Device) bool { return d.known.Interf == player.InterfacePosition2D })]
+		if driven != r.base && frameOf(message) != "" {
+			return refused("the base of robot %q, %s, takes no goals; leave frame_id empty for a goal in the odometry of %s", r.Name, r.base.known.Addr, driven.known.Addr)
+		}
+		command.Name, foreign = "goto", mapFrame
+	}
+	if frameOf(message) == foreign && m.Conn.Grant().Command { // Conn.Command refuses other clients
+		correction, err := m.correction(ctx, r)
+		if err != nil {
+			return refused("cannot transform a goal for robot %q from frame %s: %v", r.Name, foreign, err)
+		}
+		if foreign == mapFrame {
+			correction = correction.Inverse()
+		}
+		goal = correction.Apply(goal)
+	}
+	command.Args = []any{goal.X, goal.Y, goal.Yaw}
+	if err := m.Conn.Command(ctx, command, done); err != nil {
 		return err
 	}
 	m.graph.driven(t.Robot.Name, m, false)
@@ -86,7 +102,7 @@ func (m *Member) estimate(ctx context.Context, t *Topic, message ros.Message, do
 // place returns where a pose is on the plane, if the message is in one of the frames,
 // or in none that it names.
 func place(message ros.Message, at any, frames []string) (x, y, yaw float64, err error) {
-	frame := strings.TrimPrefix(message.Text("header", "frame_id"), "/")
+	frame := frameOf(message)
 	if frame != "" && !slices.Contains(frames, frame) {
 		return 0, 0, 0, refused("a pose in frame %.64q; expected %s", frame, strings.Join(frames, " or "))
 	}
@@ -102,6 +118,11 @@ func place(message ros.Message, at any, frames []string) (x, y, yaw float64, err
 		return 0, 0, 0, refused("a pose with the orientation %v, %v, %v, %v; expected a quaternion of length 1", qx, qy, qz, qw)
 	}
 	return x, y, math.Atan2(2*(qw*qz+qx*qy), 1-2*(qy*qy+qz*qz)), nil
+}
+
+// frameOf returns the frame that a message's header names.
+func frameOf(message ros.Message) string {
+	return strings.TrimPrefix(message.Text("header", "frame_id"), "/")
 }
 
 func refused(format string, args ...any) error {

@@ -14,9 +14,16 @@ import (
 // topic, or why it is not.
 func published(t *testing.T, devices, topic, text string) string {
 	t.Helper()
+	return publishedAt(t, position(t, player.Annotation{}), devices, topic, text)
+}
+
+// publishedAt is published for a robot whose base sends messages, or is silent if
+// they are nil.
+func publishedAt(t *testing.T, messages []byte, devices, topic, text string) string {
+	t.Helper()
 	s := build(known{robots: listed(t, `[{"robot":"r0","state":"up","devices":[`+devices+`]},{"robot":"r1","state":"up","devices":[]}]`), numbers: map[string]int{"r1": 1}})
-	broker := &commanded{}
-	m := &Member{Conn: &driver{broker: broker}, graph: New(Config{Broker: broker})}
+	broker := &positioned{messages: messages}
+	m := &Member{Conn: &driver{broker: &broker.commanded}, graph: New(Config{Broker: broker})}
 	to := s.Find(topic, everything)
 	if to == nil {
 		return "no topic"
@@ -25,6 +32,11 @@ func published(t *testing.T, devices, topic, text string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer func() {
+		if broker.out != nil {
+			t.Error("a connection was left open")
+		}
+	}()
 	if err := m.Publish(t.Context(), to, message, ignored); err != nil {
 		return err.Error()
 	}
@@ -45,9 +57,9 @@ func TestGoals(t *testing.T) {
 		{base, "/r0/goal_pose", goal("r0/base_link"), `a pose in frame "r0/base_link"; expected map or r0/odom`},
 		{base + "," + planner, "/r0/goal_pose", goal("map"), "r0 goal [1 2 3.141592653589793]"},
 		{planner, "/r0/goal_pose", goal("map"), "r0 goal [1 2 3.141592653589793]"},
-		{base + "," + localizer, "/r0/goal_pose", goal("map"), `a pose in frame "map"; expected r0/odom`},
+		{base + "," + localizer, "/r0/goal_pose", goal("map"), "its localizer has not reported"},
 		{base + "," + localizer, "/r0/goal_pose", goal("r0/odom"), "r0 goto [1 2 3.141592653589793]"},
-		{base + "," + localizer + "," + planner, "/r0/goal_pose", goal("r0/odom"), "expected map"},
+		{base + "," + localizer + "," + planner, "/r0/goal_pose", goal("r0/odom"), "its localizer has not reported"},
 		{base + "," + localizer + "," + planner, "/r0/goal_pose", goal("map"), "r0 goal [1 2 3.141592653589793]"},
 		{base, "/r0/goal_pose", `{"pose":{"position":{"x":1}}}`, "expected a quaternion of length 1"},
 		{localizer, "/r0/goal_pose", goal("map"), "no topic"},

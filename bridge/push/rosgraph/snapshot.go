@@ -56,7 +56,9 @@ type Robot struct {
 	// Start is where the simulation had it at first; nil: it is in none.
 	Start *player.Pose
 
-	byDevice map[address]*Device
+	byDevice   map[address]*Device
+	base       *Device // nil if it has no position device
+	poseSource string  // as listed; "" from an older broker
 }
 
 type address struct {
@@ -73,6 +75,8 @@ type Device struct {
 	Geometry  *player.Geometry
 	Frame     string
 	Topics    []*Topic
+
+	known *player.Device
 }
 
 // Device returns a device of the robot, nil if it has none such.
@@ -88,7 +92,7 @@ func (r *Robot) Localized() bool { return r.has(player.InterfaceLocalize) }
 // top of it, where stage_ros has them, too. What is drawn of them is then not in the
 // plane of the map, which would hide it.
 func (r *Robot) top() float64 {
-	base := r.Device(player.InterfacePosition2D.String(), 0)
+	base := r.base
 	if r.Start == nil || base == nil || base.Geometry == nil {
 		return 0
 	}
@@ -137,7 +141,7 @@ func build(k known) *Snapshot {
 	segments := map[string]bool{}
 	for i := range list {
 		one := &list[i]
-		r := &Robot{Name: one.Robot, World: one.World, Number: k.numbers[one.Robot], Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/"}
+		r := &Robot{Name: one.Robot, World: one.World, Number: k.numbers[one.Robot], Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/", poseSource: one.PoseSource}
 		r.Segment = segment(one.Robot, segments)
 		if len(list) > 1 {
 			r.Prefix, r.Frames = "/"+r.Segment+"/", r.Segment+"/"
@@ -186,17 +190,21 @@ func (r *Robot) addDevices(list []robots.Device, before *Snapshot) {
 		if _, twin := player.TwinOf(d.Driver); !ok || twin {
 			continue
 		}
-		r.Devices = append(r.Devices, &Device{Interface: interf.String(), Index: d.Index, Geometry: d.Geometry.Geometry(), Frame: ros.FrameBase})
+		r.Devices = append(r.Devices, &Device{Interface: interf.String(), Index: d.Index, Geometry: d.Geometry.Geometry(), Frame: ros.FrameBase, known: d.Device()})
 	}
 	if old := before.robot(r.Name); len(list) == 0 && old != nil {
 		for _, d := range old.Devices {
-			r.Devices = append(r.Devices, &Device{Interface: d.Interface, Index: d.Index, Geometry: d.Geometry, Frame: ros.FrameBase})
+			r.Devices = append(r.Devices, &Device{Interface: d.Interface, Index: d.Index, Geometry: d.Geometry, Frame: ros.FrameBase, known: d.known})
 		}
 	}
 	slices.SortStableFunc(r.Devices, func(a, b *Device) int { return cmp.Compare(a.Index, b.Index) })
 	r.byDevice = make(map[address]*Device, len(r.Devices))
-	for _, d := range r.Devices {
-		r.byDevice[address{d.Interface, d.Index}] = d
+	all := make([]*player.Device, len(r.Devices))
+	for i, d := range r.Devices {
+		r.byDevice[address{d.Interface, d.Index}], all[i] = d, d.known
+	}
+	if i := slices.Index(all, player.Base(all)); i >= 0 {
+		r.base = r.Devices[i]
 	}
 }
 
@@ -361,9 +369,9 @@ func (s *Snapshot) named(name string) (*Robot, string) {
 func (s *Snapshot) same() string {
 	var b strings.Builder
 	for _, r := range s.Robots {
-		fmt.Fprintf(&b, "%q %q %v %v;", r.Name, r.World, r.Up, r.Start != nil)
+		fmt.Fprintf(&b, "%q %q %v %v %q;", r.Name, r.World, r.Up, r.Start != nil, r.poseSource)
 		for _, d := range r.Devices {
-			fmt.Fprintf(&b, "%s:%d %v;", d.Interface, d.Index, d.Geometry)
+			fmt.Fprintf(&b, "%s:%d %v %v;", d.Interface, d.Index, d.Geometry, d.known.Annotation)
 		}
 	}
 	for _, t := range s.Topics {

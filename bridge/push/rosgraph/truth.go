@@ -20,6 +20,7 @@ type truth struct {
 	asking   bool
 	time     float64 // s, Player's: of the odometry that came last
 	asked    bool    // some came meanwhile
+	frame    string  // of the next Pose
 	last     *Pose
 }
 
@@ -34,6 +35,7 @@ type watching struct {
 type Pose struct {
 	Time         float64 // s, Player's
 	At, Velocity player.Pose
+	Frame        string // ros.FrameMap, or "" while the odometry frame coincides with the map
 }
 
 // Moved tells a Speaker that there is a new Pose, which Member.Truth returns.
@@ -93,7 +95,7 @@ func (m *Member) WatchTruth(robot string, on bool) {
 // AskTruth asks where the robot is at the time of the notification. It does not
 // wait.
 func (m *Member) AskTruth() {
-	if m.robot == nil || m.notify.Interface == player.InterfaceLocalize.String() {
+	if m.device == nil || m.device != m.robot.base || !m.decode() {
 		return
 	}
 	g, robot := m.graph, m.notify.Robot
@@ -103,7 +105,10 @@ func (m *Member) AskTruth() {
 	if t == nil || len(t.watchers) == 0 || g.closed || t.last != nil && t.last.Time == m.notify.Time || t.asking && t.time == m.notify.Time {
 		return
 	}
-	t.time, t.asked = m.notify.Time, true
+	t.time, t.asked, t.frame = m.notify.Time, true, ""
+	if a, _ := m.reading.Annotation(); a.Pending || a.Correction != (player.Transform{}) {
+		t.frame = mapFrame
+	}
 	if !t.asking {
 		t.asking = true
 		g.running.Add(1)
@@ -122,11 +127,11 @@ func (g *Graph) askTruth(robot string, t *truth) {
 			return
 		}
 		t.asked = false
-		time := t.time
+		time, frame := t.time, t.frame
 		g.mu.Unlock()
 		at, err := g.pose(g.context, robot)
 		if err == nil {
-			g.tellTruth(t, robot, &Pose{Time: time, At: at})
+			g.tellTruth(t, robot, &Pose{Time: time, At: at, Frame: frame})
 		}
 	}
 }

@@ -1,0 +1,113 @@
+package rosgraph
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/push/ros"
+	"callboard/player"
+	"callboard/subscribe/protocol"
+)
+
+const (
+	// correctionTimeout bounds the wait for a reading of a robot's base. The
+	// client's later messages wait too, so a goal never overtakes a stop.
+	correctionTimeout = 1500 * time.Millisecond
+	// correctionReuse is how long results are reused after a wait. Goals that
+	// queued up meanwhile then drain at once, instead of waiting a reading each.
+	correctionReuse = 50 * time.Millisecond
+)
+
+// corrections holds the results of a member's latest waits.
+type corrections struct {
+	byRobot map[string]correctionResult
+	expires time.Time
+}
+
+type correctionResult struct {
+	transform player.Transform
+	err       error
+}
+
+// correction returns the current transform from a robot's odometry to the map.
+func (m *Member) correction(ctx context.Context, r *Robot) (player.Transform, error) {
+	c := &m.corrections
+	if time.Now().After(c.expires) {
+		c.byRobot = map[string]correctionResult{}
+	}
+	result, ok := c.byRobot[r.Name]
+	if !ok {
+		result.transform, result.err = m.graph.awaitCorrection(ctx, r)
+		c.byRobot[r.Name], c.expires = result, time.Now().Add(correctionReuse)
+	}
+	return result.transform, result.err
+}
+
+// awaitCorrection takes the correction from the next reading of a robot's base.
+// It uses its own connection, because the client may not be allowed to subscribe.
+func (g *Graph) awaitCorrection(ctx context.Context, r *Robot) (player.Transform, error) {
+	if r.base == nil {
+		return player.Transform{}, errors.New("it has no position device")
+	}
+	ctx, cancel := context.WithTimeout(ctx, correctionTimeout)
+	defer cancel()
+	broker, next := g.config.Broker, make(nextReading, 1)
+	conn := broker.Connect(next, "ROS goal")
+	defer broker.Disconnect(conn, attach.Ending{Closed: true, Goodbye: true})
+	if err := broker.Hello(ctx, conn, protocol.Hello{}, everything); err != nil {
+		return player.Transform{}, err
+	}
+	if err := broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
+		ID: "correction", Condition: "true", Messages: true,
+		Robots: []string{r.Name}, Devices: []string{address{r.base.Interface, r.base.Index}.String()},
+	}}); err != nil {
+		return player.Transform{}, err
+	}
+	select {
+	case messages := <-next:
+		return r.correctionIn(messages)
+	case <-ctx.Done():
+		return player.Transform{}, fmt.Errorf("it reported no position within %v", correctionTimeout)
+	}
+}
+
+// correctionIn returns the correction in the messages of a reading of the base,
+// or an error if it is not safe to drive by.
+func (r *Robot) correctionIn(messages []byte) (player.Transform, error) {
+	var reading ros.Reading
+	if err := reading.Decode(messages); err != nil {
+		return player.Transform{}, err
+	}
+	a, sent := reading.Annotation()
+	if !sent {
+		a.Source, _ = player.ParsePoseSource(r.poseSource)
+		a.Pinned = r.base.known.Annotation.Pinned
+	}
+	switch {
+	case a.Pending:
+		return player.Transform{}, fmt.Errorf("its pose source (%s) has not answered yet", a.Source)
+	case r.Localized() && !a.Pinned && a.Source < player.SourceLocalize:
+		return player.Transform{}, errors.New("its localizer has not reported a pose yet")
+	}
+	return a.Correction, nil
+}
+
+// nextReading is an attach.Outbox that keeps the messages of the first
+// notification and discards everything else.
+type nextReading chan []byte
+
+func (c nextReading) Notify(n protocol.Notify, _ time.Time) {
+	select {
+	case c <- slices.Clone(n.Messages):
+	default:
+	}
+}
+
+func (c nextReading) NotifySoon(n protocol.Notify, decoded time.Time) { c.Notify(n, decoded) }
+func (nextReading) Flush()                                            {}
+func (nextReading) Send(any)                                          {}
+func (nextReading) Close(protocol.Code, string)                       {}
