@@ -14,7 +14,7 @@ type Drawing struct {
 	Topic  string // behind that of the device: /scan
 	Schema string // foxglove.LaserScan; Schema(…) tells it
 	// Shared is the topic of all robots' messages, instead of Topic. Of a
-	// robot's devices only the first one that has a shared drawing tells it.
+	// robot's devices only the base writes to it.
 	Shared string
 
 	draw func(b []byte, c *Context, payload any) []byte
@@ -35,8 +35,7 @@ func (d *Drawing) Append(b []byte, c *Context, payload any) ([]byte, bool) {
 	return b, len(b) > from
 }
 
-// world is the frame that robots' positions are in: that of their odometry,
-// which conditions take as the world's, too.
+// world is the frame of pose in conditions: odometry with its correction applied.
 const world = "world"
 
 // drawingsOf makes a drawing of a function for one struct.

@@ -43,6 +43,39 @@ const (
 	mount = `,"pose":{"position":{"x":0.1,"y":0,"z":0},"orientation":{"x":0,"y":0,"z":1,"w":6.123234e-17}}`
 )
 
+func TestWorldFrame(t *testing.T) {
+	start := player.Transform{X: 3, Y: 4, Yaw: math.Pi / 2}
+	for annotation, want := range map[player.Annotation]string{
+		{Source: player.SourceOrigin, Correction: start}: `{"x":3,"y":5,"z":0}`,
+		{Source: player.SourceWorld, Correction: start}:  `{"x":8,"y":0,"z":0}`, // the localizer takes precedence
+		{Source: player.SourceSimulation, Pending: true}: "",
+	} {
+		base, compass, localizer := device(player.InterfacePosition2D), device(player.InterfacePosition2D), device(player.InterfaceLocalize)
+		base.Annotation, compass.Index = annotation, 1
+		var r foxglove.Robot
+		r.Know(base)
+		r.Know(localizer)
+		if _, isBase := r.Observe(compass, 1, &iface.Position2DData{}); isBase {
+			t.Error("the compass is the base")
+		}
+		r.Observe(base, 1, &iface.Position2DData{})
+		r.Observe(localizer, 1, &iface.LocalizeData{Hypoths: []iface.LocalizeHypoth{{Mean: iface.Pose2D{Px: 7}}}})
+		moved := &iface.Position2DData{Pos: iface.Pose2D{Px: 1}}
+		d, isBase := r.Observe(base, 2, moved)
+		for _, schema := range []string{"foxglove.FrameTransform", "foxglove.PoseInFrame"} {
+			if got := drawn(t, d, iface.DataPosition2DState, moved)[schema]; !isBase || !strings.Contains(got, want) || want == "" && got != "" {
+				t.Errorf("%v: %s is %s (base: %v), want %s", annotation.Source, schema, got, isBase, want)
+			}
+		}
+	}
+}
+
+func TestNoFixIsNotDrawn(t *testing.T) {
+	if got := drawn(t, device(player.InterfaceGPS), iface.DataGPSState, &iface.GPSData{})["foxglove.LocationFix"]; got != "" {
+		t.Errorf("got %s, want nothing", got)
+	}
+}
+
 func TestDrawings(t *testing.T) {
 	one := device(player.InterfaceRanger)
 	one.Geometry.Elements = one.Geometry.Elements[:1]
@@ -53,19 +86,19 @@ func TestDrawings(t *testing.T) {
 		payload any
 		want    map[string]string
 	}{
-		{"laser", device(player.InterfaceLaser), iface.DataLaserScan, &iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Ranges: []float32{1.25, 0.00007, float32(math.Inf(1)), float32(math.NaN()), -2.1}, Intensity: []uint8{1, 2, 3, 4, 50}}, map[string]string{
-			"foxglove.LaserScan": head + mount + `,"start_angle":-1.5,"end_angle":1.5,"ranges":[1.25,0.0001,1e999,1e999,-2.1],"intensities":[1,2,3,4,50]}`,
+		{"laser", device(player.InterfaceLaser), iface.DataLaserScan, &iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Ranges: []float32{1.25, 0.10007, 0.007, float32(math.Inf(1)), float32(math.NaN()), -2.1}, Intensity: []uint8{1, 2, 0, 3, 4, 50}}, map[string]string{
+			"foxglove.LaserScan": head + mount + `,"start_angle":-1.5,"end_angle":1.5,"ranges":[1.25,0.1001,1e999,1e999,1e999,1e999],"intensities":[1,2,0,3,4,50]}`,
 		}},
 		{"laser with too few intensities", device(player.InterfaceLaser), iface.DataLaserScan, &iface.LaserData{Ranges: []float32{1, 2}, Intensity: []uint8{1}}, map[string]string{
 			"foxglove.LaserScan": head + mount + `,"start_angle":0,"end_angle":0,"ranges":[1,2],"intensities":[]}`,
 		}},
 		{"scanner", one, iface.DataRangerRange, &iface.RangerDataRange{Ranges: []float64{1, 8}}, map[string]string{
-			"foxglove.LaserScan": head + mount + `,"start_angle":-1.5,"end_angle":1.25,"ranges":[1,8],"intensities":[]}`,
+			"foxglove.LaserScan": head + strings.Replace(mount, "0.1", "-0.1", 1) + `,"start_angle":-1.5,"end_angle":1.25,"ranges":[1,8],"intensities":[]}`,
 		}},
 		{"scanner whose configuration is not known", &player.Device{Addr: one.Addr}, iface.DataRangerRange, &iface.RangerDataRange{Ranges: []float64{1, 8}}, map[string]string{}},
 		{"ring", device(player.InterfaceRanger), iface.DataRangerRange, &iface.RangerDataRange{Ranges: []float64{1, 2}}, map[string]string{
 			"foxglove.SceneUpdate": `{"deletions":[],"entities":[` + head + `,"id":"r\"0 ranger:0","lifetime":{"sec":0,"nsec":0},"frame_locked":true,"metadata":[],"arrows":[],"spheres":[],"cylinders":[],"triangles":[],"models":[],"cubes":[],"texts":[],"lines":[{"type":2` +
-				mount + `,"thickness":0.01,"scale_invariant":false,"points":[{"x":0.2,"y":0,"z":0},{"x":1.2,"y":0,"z":0},{"x":0,"y":0,"z":0},{"x":0,"y":2,"z":0}],"color":{"r":0.2,"g":0.6,"b":1,"a":0.8},"colors":[],"indices":[]}]}]}`,
+				`,"pose":{"position":{"x":0,"y":0,"z":0},"orientation":{"x":0,"y":0,"z":0,"w":1}},"thickness":0.01,"scale_invariant":false,"points":[{"x":-0.1,"y":0,"z":0},{"x":-1.1,"y":0,"z":0},{"x":0.1,"y":0,"z":0},{"x":0.1,"y":-2,"z":0}],"color":{"r":0.2,"g":0.6,"b":1,"a":0.8},"colors":[],"indices":[]}]}]}`,
 		}},
 		{"position", device(player.InterfacePosition2D), iface.DataPosition2DState, &iface.Position2DData{Pos: iface.Pose2D{Px: 1, Py: -2.5, Pa: math.Pi / 2}, Vel: iface.Pose2D{Px: 0.1}, Stall: 1}, map[string]string{
 			"foxglove.PoseInFrame":    stamp + `,"frame_id":"world","pose":{"position":{"x":1,"y":-2.5,"z":0},"orientation":{"x":0,"y":0,"z":0.70710678,"w":0.70710678}}}`,
@@ -75,7 +108,7 @@ func TestDrawings(t *testing.T) {
 		{"power", device(player.InterfacePower), iface.DataPowerState, &iface.PowerData{Valid: 1, Volts: 12.3, Watts: float32(math.NaN())}, map[string]string{
 			"player.PowerData": stamp + `,"valid":1,"volts":12.3,"percent":0,"joules":0,"watts":1e999,"charging":0}`,
 		}},
-		{"gps", device(player.InterfaceGPS), iface.DataGPSState, &iface.GPSData{Latitude: 525000000, Longitude: -1, Altitude: 1500, ErrHorz: 2}, map[string]string{
+		{"gps", device(player.InterfaceGPS), iface.DataGPSState, &iface.GPSData{Quality: 1, Latitude: 525000000, Longitude: -1, Altitude: 1500, ErrHorz: 2}, map[string]string{
 			"foxglove.LocationFix": head + `,"latitude":52.5,"longitude":-1e-07,"altitude":1.5,"position_covariance":[4,0,0,0,4,0,0,0,0],"position_covariance_type":2}`,
 		}},
 		{"picture", device(player.InterfaceCamera), iface.DataCameraState, &iface.CameraData{Width: 2, Height: 1, Format: iface.CameraFormatMono8, Image: []byte{1, 2}}, map[string]string{
@@ -210,14 +243,19 @@ func fits(value any, schema map[string]any) string {
 // Lengths are within half of a tenth of a millimetre.
 func TestRounding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		r := rapid.Float64Range(-1000, 1000).Draw(t, "range")
-		text := drawn(nopTB{}, device(player.InterfaceLaser), iface.DataLaserScan, &iface.LaserData{Ranges: []float32{float32(r)}})["foxglove.LaserScan"]
-		var got struct{ Ranges []float64 }
+		r := rapid.Float64Range(-1000, 1000).Draw(t, "length")
+		d := device(player.InterfaceLaser)
+		d.Annotation.Simulated, d.Geometry.Pose.X = true, r
+		text := drawn(nopTB{}, d, iface.DataLaserScan, &iface.LaserData{Ranges: []float32{float32(math.Abs(r))}})["foxglove.LaserScan"]
+		var got struct {
+			Ranges []float64
+			Pose   struct{ Position struct{ X float64 } }
+		}
 		if err := json.Unmarshal([]byte(text), &got); err != nil {
 			t.Fatal(err)
 		}
-		if math.Abs(got.Ranges[0]-float64(float32(r))) > 0.5000001e-4 {
-			t.Fatalf("%v became %v", r, got.Ranges[0])
+		if math.Abs(got.Ranges[0]-float64(float32(math.Abs(r)))) > 0.5000001e-4 || math.Abs(got.Pose.Position.X-r) > 0.5000001e-4 {
+			t.Fatalf("%v became %v", r, got)
 		}
 	})
 }

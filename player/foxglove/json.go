@@ -127,8 +127,8 @@ func finite(v float64) float64 {
 
 // mount is where the device sits on its robot.
 func (c *Context) mount() player.Pose {
-	if c.Device != nil && c.Device.Geometry != nil {
-		return c.Device.Geometry.Pose
+	if c.Device != nil {
+		return c.Device.Mount()
 	}
 	return player.Pose{}
 }

@@ -15,7 +15,31 @@ func appendPoseInFrame(b []byte, c *Context, frame string, p player.Pose) []byte
 	return append(b, '}')
 }
 
-func appendTransform(b []byte, c *Context, p player.Pose) []byte {
+// corrected returns an odometry pose in the world frame, and whether that is known.
+func (c *Context) corrected(p player.Pose) (player.Pose, bool) {
+	if c.Device == nil {
+		return p, true
+	}
+	at := c.Device.Annotation.Correction.Apply(planar(p))
+	p.X, p.Y, p.Yaw = at.X, at.Y, at.Yaw
+	return p, !c.Device.Annotation.Pending
+}
+
+func planar(p player.Pose) player.Transform { return player.Transform{X: p.X, Y: p.Y, Yaw: p.Yaw} }
+
+func appendWorldPose(b []byte, c *Context, odometry player.Pose) []byte {
+	p, known := c.corrected(odometry)
+	if !known {
+		return b
+	}
+	return appendPoseInFrame(b, c, world, p)
+}
+
+func appendTransform(b []byte, c *Context, odometry player.Pose) []byte {
+	p, known := c.corrected(odometry)
+	if !known {
+		return b
+	}
 	b = appendTime(append(b, `{"timestamp":`...), c.Time)
 	b = append(b, `,"parent_frame_id":"`+world+`"`...)
 	b = appendText(append(b, `,"child_frame_id":`...), c.Robot)
@@ -25,7 +49,7 @@ func appendTransform(b []byte, c *Context, p player.Pose) []byte {
 }
 
 func pose2D(b []byte, c *Context, p *iface.Position2DData) []byte {
-	return appendPoseInFrame(b, c, world, pose2(p.Pos))
+	return appendWorldPose(b, c, pose2(p.Pos))
 }
 
 func transform2D(b []byte, c *Context, p *iface.Position2DData) []byte {
@@ -33,7 +57,7 @@ func transform2D(b []byte, c *Context, p *iface.Position2DData) []byte {
 }
 
 func pose3D(b []byte, c *Context, p *iface.Position3DData) []byte {
-	return appendPoseInFrame(b, c, world, p.Pos.Pose())
+	return appendWorldPose(b, c, p.Pos.Pose())
 }
 
 func transform3D(b []byte, c *Context, p *iface.Position3DData) []byte {
@@ -45,16 +69,24 @@ func localized(b []byte, c *Context, p *iface.LocalizeData) []byte {
 	if len(p.Hypoths) == 0 {
 		return b
 	}
+	return appendPoseInFrame(b, c, world, likeliest(p))
+}
+
+// likeliest returns the best of one or more hypotheses.
+func likeliest(p *iface.LocalizeData) player.Pose {
 	best := 0
 	for i := range p.Hypoths {
 		if p.Hypoths[i].Alpha > p.Hypoths[best].Alpha {
 			best = i
 		}
 	}
-	return appendPoseInFrame(b, c, world, pose2(p.Hypoths[best].Mean))
+	return pose2(p.Hypoths[best].Mean)
 }
 
 func locationFix(b []byte, c *Context, p *iface.GPSData) []byte {
+	if !p.HasFix() {
+		return b
+	}
 	b = appendHead(b, c, c.Robot)
 	b = appendExact(append(b, `,"latitude":`...), float64(p.Latitude)/1e7)
 	b = appendExact(append(b, `,"longitude":`...), float64(p.Longitude)/1e7)

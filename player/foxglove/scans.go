@@ -1,20 +1,24 @@
 package foxglove
 
 import (
+	"cmp"
 	"math"
 
 	"callboard/player"
 	"callboard/player/iface"
 )
 
-// appendRanges appends numbers, rounded.
-func appendRanges[T float32 | float64](b []byte, name string, values []T) []byte {
-	b = append(b, name...)
+// appendRanges appends a scan's ranges, rounded. An invalid range becomes
+// infinity, which viewers do not draw.
+func appendRanges[T float32 | float64](b []byte, c *Context, values []T) []byte {
+	limits := player.RangeLimits{Min: cmp.Or(c.Device, &player.Device{}).MinRange(), Max: math.Inf(1)}
+	b = append(b, `,"ranges":[`...)
 	for i, v := range values {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = appendNumber(b, float64(v))
+		distance, _ := limits.Clean(float64(v))
+		b = appendNumber(b, distance)
 	}
 	return append(b, ']')
 }
@@ -29,7 +33,7 @@ func appendScanHead(b []byte, c *Context, from, to float64) []byte {
 
 func laserScan(b []byte, c *Context, p *iface.LaserData) []byte {
 	b = appendScanHead(b, c, float64(p.MinAngle), float64(p.MaxAngle))
-	b = appendRanges(b, `,"ranges":[`, p.Ranges)
+	b = appendRanges(b, c, p.Ranges)
 	b = append(b, `,"intensities":[`...)
 	if len(p.Intensity) == len(p.Ranges) { // Foxglove wants as many as ranges, or none
 		for i, v := range p.Intensity {
@@ -53,7 +57,7 @@ func rangerScan(b []byte, c *Context, p *iface.RangerDataRange) []byte {
 		return b
 	}
 	b = appendScanHead(b, c, d.Config.MinAngle, d.Config.MaxAngle)
-	b = appendRanges(b, `,"ranges":[`, p.Ranges)
+	b = appendRanges(b, c, p.Ranges)
 	return append(b, `,"intensities":[]}`...)
 }
 
@@ -67,7 +71,7 @@ func rangerRays(b []byte, c *Context, p *iface.RangerDataRange) []byte {
 	if d == nil || d.Geometry == nil || len(d.Geometry.Elements) < 2 {
 		return b
 	}
-	return appendRays(b, c, d.Geometry, p.Ranges)
+	return appendRays(b, c, p.Ranges)
 }
 
 func stampedRays(b []byte, c *Context, p *iface.RangerDataRangestamped) []byte {
@@ -83,28 +87,28 @@ func sonarRays(b []byte, c *Context, p *iface.SonarData) []byte {
 	for i, v := range p.Ranges {
 		ranges[i] = float64(v)
 	}
-	return appendRays(b, c, d.Geometry, ranges)
+	return appendRays(b, c, ranges)
 }
 
 // appendRays draws a line from each element as far as its range.
-func appendRays(b []byte, c *Context, g *player.Geometry, ranges []float64) []byte {
+func appendRays(b []byte, c *Context, ranges []float64) []byte {
 	b = appendEntity(b, c, c.Device.Addr.String())
 	b = append(b, `"cubes":[],"texts":[],"lines":[{"type":2,"pose":`...)
-	b = appendPose(b, g.Pose)
+	b = appendPose(b, player.Pose{})
 	b = append(b, `,"thickness":0.01,"scale_invariant":false,"points":[`...)
-	n := 0
+	n, elements := 0, c.Device.ElementMounts()
+	limits := c.Device.RingLimits()
 	for i, v := range ranges {
-		if i >= len(g.Elements) || math.IsNaN(v) || math.IsInf(v, 0) {
+		v, valid := limits.Clean(v)
+		if !valid || i >= len(elements) || math.IsInf(v, 0) {
 			continue
 		}
 		if n++; n > 1 {
 			b = append(b, ',')
 		}
-		e := g.Elements[i]
-		x, y, z := finite(e.X), finite(e.Y), finite(e.Z)
-		b = append(appendVector(b, x, y, z), ',')
-		sin, cos := math.Sincos(finite(e.Yaw))
-		b = appendVector(b, x+v*cos, y+v*sin, z)
+		from, to := elements[i], elements[i].Compose(player.Pose{X: v})
+		b = append(appendVector(b, from.X, from.Y, from.Z), ',')
+		b = appendVector(b, to.X, to.Y, to.Z)
 	}
 	return append(b, `],"color":{"r":0.2,"g":0.6,"b":1,"a":0.8},"colors":[],"indices":[]}]}]}`...)
 }
@@ -122,10 +126,8 @@ func appendEntity(b []byte, c *Context, id string) []byte {
 // their numbers.
 func marks(b []byte, c *Context, p *iface.FiducialData) []byte {
 	on := c.mount()
-	sin, cos := math.Sincos(finite(on.Yaw))
 	at := func(f *iface.FiducialItem) player.Pose {
-		x, y := finite(f.Pose.Px), finite(f.Pose.Py)
-		return player.Pose{X: finite(on.X) + x*cos - y*sin, Y: finite(on.Y) + x*sin + y*cos, Z: finite(on.Z) + finite(f.Pose.Pz), Yaw: finite(on.Yaw) + finite(f.Pose.Pyaw)}
+		return on.Compose(player.Pose{X: finite(f.Pose.Px), Y: finite(f.Pose.Py), Z: finite(f.Pose.Pz), Yaw: finite(f.Pose.Pyaw)})
 	}
 	b = appendEntity(b, c, c.Device.Addr.String())
 	b = append(b, `"lines":[],"cubes":[`...)
