@@ -51,6 +51,8 @@ func TestReadings(t *testing.T) {
 
 const made = "Made of the views of conditions by go test ./clients/conformance -run TestReadings -rewrite."
 
+const poseDoc = "in the world frame; absent if equal to x, y and yaw; null while unknown"
+
 // typeName returns "GPS" of gps and "Laser" of laser.
 func typeName(k view.Kind) string {
 	switch name := k.String(); name {
@@ -156,18 +158,35 @@ func jsReadings() string {
 		for _, f := range k.Fields() {
 			fmt.Fprintf(&b, "  /** %s */\n  %s: %s;\n", doc(f), f.Name, types(f, "number | null", "number", "boolean", "string", "(number | null)[]", "string[]"))
 		}
+		if k == view.KindPosition {
+			fmt.Fprintf(&b, "  /** %s */\n  pose?: Pose | null;\n", poseDoc)
+		}
 		b.WriteString("}\n")
 	}
+	b.WriteString("\n/** A place in the world frame, in m and rad. */\nexport interface Pose {\n  x: number;\n  y: number;\n  yaw: number;\n  source: string;\n}\n")
 	return b.String()
 }
 
 func pythonReadings() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\"\"\"Readings, as types for the dictionaries that Notification.reading has.\n\n%s\nNumbers that are not finite are None.\n\"\"\"\n\nfrom __future__ import annotations\n\nfrom typing import TypedDict\n", made)
+	b.WriteString(`
+
+class Pose(TypedDict):
+    """A place in the world frame, in m and rad."""
+
+    x: float
+    y: float
+    yaw: float
+    source: str
+`)
 	for _, k := range common {
 		fmt.Fprintf(&b, "\n\nclass %s(TypedDict, total=False):\n    \"\"\"%s. Interfaces: %s.\"\"\"\n\n", typeName(k), sentence(k), strings.Join(interfaces(k), ", "))
 		for _, f := range k.Fields() {
 			fmt.Fprintf(&b, "    %s: %s  # %s\n", f.Name, types(f, "float | None", "int", "bool", "str", "list[float | None]", "list[str]"), doc(f))
+		}
+		if k == view.KindPosition {
+			fmt.Fprintf(&b, "    pose: Pose | None  # %s\n", poseDoc)
 		}
 	}
 	return b.String()

@@ -34,7 +34,7 @@ func TestReadingTypes(t *testing.T) {
 	nan := math.NaN()
 	want := Laser{
 		Ranges: Floats{1, nan, 0.5}, Count: 3, Min: 0.5, AngleMin: -1, Index: 2,
-		Max: nan, Bearing: nan, AngleMax: nan, Resolution: nan, MaxRange: nan, Front: nan, Left: nan, Right: nan, Time: nan,
+		Max: nan, Bearing: nan, AngleMax: nan, Resolution: nan, MaxRange: nan, Front: nan, Left: nan, Right: nan, Direction: nan, Time: nan,
 	}
 	if diff := cmp.Diff(want, got, cmpopts.EquateNaNs()); !ok || diff != "" {
 		t.Errorf("%t %s", ok, diff)

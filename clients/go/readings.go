@@ -4,19 +4,21 @@ package callboard
 
 // Laser is a reading: scans: of lasers, and of rangers with one element.
 type Laser struct {
-	Ranges      Floats  `json:"ranges"`      // m; the ranges; what is not finite or beyond the maximum is max_range
+	Ranges      Floats  `json:"ranges"`      // m; the ranges; one that is invalid or beyond the maximum is max_range
 	Intensities Floats  `json:"intensities"` // the intensities, if the device gives any
 	Count       int     `json:"count"`       // how many ranges
 	Min         float64 `json:"min"`         // m; the nearest range; max_range for an empty scan
 	Max         float64 `json:"max"`         // m; the farthest range; max_range for an empty scan
-	Bearing     float64 `json:"bearing"`     // rad; the bearing of the nearest; 0 for an empty scan
+	Bearing     float64 `json:"bearing"`     // rad; the bearing of the nearest range in the sensor's frame; 0 for an empty scan
 	AngleMin    float64 `json:"angle_min"`   // rad; the bearing of the first range
 	AngleMax    float64 `json:"angle_max"`   // rad; the bearing of the last range
 	Resolution  float64 `json:"resolution"`  // rad; from one bearing to the next
 	MaxRange    float64 `json:"max_range"`   // m; the maximum of the device
-	Front       float64 `json:"front"`       // m; the nearest within ±30°
-	Left        float64 `json:"left"`        // m; the nearest from 30° to 90°
-	Right       float64 `json:"right"`       // m; the nearest from -90° to -30°
+	Front       float64 `json:"front"`       // m; the nearest range within ±30° of the robot's heading
+	Left        float64 `json:"left"`        // m; the nearest range from 30° to 90°, in the robot's axes
+	Right       float64 `json:"right"`       // m; the nearest range from -90° to -30°, in the robot's axes
+	Direction   float64 `json:"direction"`   // rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan
+	Invalid     int     `json:"invalid"`     // how many ranges were NaN, negative or below the device's minimum
 	Time        float64 `json:"time"`        // s; the time of the reading
 	Index       int     `json:"index"`       // the index of the device
 }

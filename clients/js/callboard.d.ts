@@ -1,6 +1,6 @@
 /** The JavaScript client library of Callboard: see callboard.js for an example. */
 
-export type { Laser, Sonar, Position, Bumper, Fiducial, Power, GPS, IMU, Blobfinder, Gripper, Localize } from "./readings.js";
+export type { Laser, Sonar, Position, Pose, Bumper, Fiducial, Power, GPS, IMU, Blobfinder, Gripper, Localize } from "./readings.js";
 
 /** What a subscription asks for. What is left out has its default. */
 export interface Spec {

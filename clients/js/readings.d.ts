@@ -2,7 +2,7 @@
 
 /** Scans: of lasers, and of rangers with one element. Interfaces: laser, ranger. */
 export interface Laser {
-  /** m; the ranges; what is not finite or beyond the maximum is max_range */
+  /** m; the ranges; one that is invalid or beyond the maximum is max_range */
   ranges: (number | null)[];
   /** the intensities, if the device gives any */
   intensities: (number | null)[];
@@ -12,7 +12,7 @@ export interface Laser {
   min: number | null;
   /** m; the farthest range; max_range for an empty scan */
   max: number | null;
-  /** rad; the bearing of the nearest; 0 for an empty scan */
+  /** rad; the bearing of the nearest range in the sensor's frame; 0 for an empty scan */
   bearing: number | null;
   /** rad; the bearing of the first range */
   angle_min: number | null;
@@ -22,12 +22,16 @@ export interface Laser {
   resolution: number | null;
   /** m; the maximum of the device */
   max_range: number | null;
-  /** m; the nearest within ±30° */
+  /** m; the nearest range within ±30° of the robot's heading */
   front: number | null;
-  /** m; the nearest from 30° to 90° */
+  /** m; the nearest range from 30° to 90°, in the robot's axes */
   left: number | null;
-  /** m; the nearest from -90° to -30° */
+  /** m; the nearest range from -90° to -30°, in the robot's axes */
   right: number | null;
+  /** rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan */
+  direction: number | null;
+  /** how many ranges were NaN, negative or below the device's minimum */
+  invalid: number;
   /** s; the time of the reading */
   time: number | null;
   /** the index of the device */
@@ -88,6 +92,8 @@ export interface Position {
   time: number | null;
   /** the index of the device */
   index: number;
+  /** in the world frame; absent if equal to x, y and yaw; null while unknown */
+  pose?: Pose | null;
 }
 
 /** What touches. Interfaces: bumper. */
@@ -374,4 +380,12 @@ export interface Localize {
   time: number | null;
   /** the index of the device */
   index: number;
+}
+
+/** A place in the world frame, in m and rad. */
+export interface Pose {
+  x: number;
+  y: number;
+  yaw: number;
+  source: string;
 }

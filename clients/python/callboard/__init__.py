@@ -38,7 +38,7 @@ from .events import (
     Stayed,
     Subscribed,
 )
-from .readings import GPS, IMU, Blobfinder, Bumper, Fiducial, Gripper, Laser, Localize, Position, Power, Sonar
+from .readings import GPS, IMU, Blobfinder, Bumper, Fiducial, Gripper, Laser, Localize, Pose, Position, Power, Sonar
 from .roster import Broker, broker_url
 from .serve import Server, Task
 
@@ -63,6 +63,7 @@ __all__ = [
     "Match",
     "Notification",
     "Place",
+    "Pose",
     "Position",
     "Power",
     "Resubscribed",

@@ -9,22 +9,33 @@ from __future__ import annotations
 from typing import TypedDict
 
 
+class Pose(TypedDict):
+    """A place in the world frame, in m and rad."""
+
+    x: float
+    y: float
+    yaw: float
+    source: str
+
+
 class Laser(TypedDict, total=False):
     """Scans: of lasers, and of rangers with one element. Interfaces: laser, ranger."""
 
-    ranges: list[float | None]  # m; the ranges; what is not finite or beyond the maximum is max_range
+    ranges: list[float | None]  # m; the ranges; one that is invalid or beyond the maximum is max_range
     intensities: list[float | None]  # the intensities, if the device gives any
     count: int  # how many ranges
     min: float | None  # m; the nearest range; max_range for an empty scan
     max: float | None  # m; the farthest range; max_range for an empty scan
-    bearing: float | None  # rad; the bearing of the nearest; 0 for an empty scan
+    bearing: float | None  # rad; the bearing of the nearest range in the sensor's frame; 0 for an empty scan
     angle_min: float | None  # rad; the bearing of the first range
     angle_max: float | None  # rad; the bearing of the last range
     resolution: float | None  # rad; from one bearing to the next
     max_range: float | None  # m; the maximum of the device
-    front: float | None  # m; the nearest within ±30°
-    left: float | None  # m; the nearest from 30° to 90°
-    right: float | None  # m; the nearest from -90° to -30°
+    front: float | None  # m; the nearest range within ±30° of the robot's heading
+    left: float | None  # m; the nearest range from 30° to 90°, in the robot's axes
+    right: float | None  # m; the nearest range from -90° to -30°, in the robot's axes
+    direction: float | None  # rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan
+    invalid: int  # how many ranges were NaN, negative or below the device's minimum
     time: float | None  # s; the time of the reading
     index: int  # the index of the device
 
@@ -61,6 +72,7 @@ class Position(TypedDict, total=False):
     vpitch: float | None  # rad/s; speed of pitching
     time: float | None  # s; the time of the reading
     index: int  # the index of the device
+    pose: Pose | None  # in the world frame; absent if equal to x, y and yaw; null while unknown
 
 
 class Bumper(TypedDict, total=False):
