@@ -67,6 +67,7 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 	}
 	if !selected {
 		fields = append(fields, n.values(e.Reading, shownValues)...)
+		fields = append(fields, n.corrections(e.Reading)...)
 	}
 	if n.width == nil {
 		return strings.Join(fields, " ")
@@ -109,7 +110,7 @@ const shownValues = 6
 var dull = []string{"time", "index", "angle_min", "angle_max", "resolution", "max_range", "vx", "vy"}
 
 // dullOfRanges are dull values of readings that are ranges before all.
-var dullOfRanges = []string{"count", "max"}
+var dullOfRanges = []string{"count", "max", "invalid", "direction"}
 
 // values lists an object's values as name=value, in their order: all of them,
 // or the first most numbers, words and truths that are not dull.
@@ -129,6 +130,35 @@ func (n *notificationPrinter) values(object []byte, most int) []string {
 			name = strconv.Quote(name)
 		}
 		fields = append(fields, n.dim(name+"=")+short(value))
+	}
+	return fields
+}
+
+// corrections lists the values of a reading that are shown only when they add
+// something: the direction of a turned scanner, invalid ranges, and a pose that
+// differs from odometry.
+func (n *notificationPrinter) corrections(reading []byte) (fields []string) {
+	var r struct {
+		Bearing, Invalid float64
+		Direction        *float64
+		Pose             *struct{ X, Y, Yaw float64 }
+	}
+	if json.Unmarshal(reading, &r) != nil {
+		return nil
+	}
+	add := func(name string, v float64) { fields = append(fields, n.dim(name+"=")+shortNumber(v)) }
+	if bytes.HasPrefix(reading, []byte(`{"ranges":`)) {
+		if r.Direction != nil && shortNumber(*r.Direction) != shortNumber(r.Bearing) {
+			add("direction", *r.Direction)
+		}
+		if r.Invalid > 0 {
+			add("invalid", r.Invalid)
+		}
+	}
+	if r.Pose != nil {
+		add("pose.x", r.Pose.X)
+		add("pose.y", r.Pose.Y)
+		add("pose.yaw", r.Pose.Yaw)
 	}
 	return fields
 }

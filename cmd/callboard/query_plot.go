@@ -122,9 +122,10 @@ func (d *drawing) sink(name string) query.Sink {
 	return query.Sink{
 		Span: func(condition int, from, to float64) { r.spans[condition].add(from, to) },
 		Observe: func(a *view.Arrival, holds func(int) bool) {
-			if a.Kind == view.KindPosition {
-				p := a.Now.Position
-				r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
+			if a.IsBase() {
+				if p, known := a.Now.Position.World(); known {
+					r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
+				}
 			}
 			if len(d.values) == 0 {
 				return
