@@ -255,6 +255,7 @@ func (b *life) servers() []robots.Server {
 
 func (b *life) server(p config.Player) robots.Server {
 	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
+	s.Settings, s.OpenTimeout = b.config.Config.Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
 	if p.Simulation != nil {
 		s.Simulation = &robots.Simulation{Address: p.Simulation.Address, Index: p.Simulation.Index}
 	}

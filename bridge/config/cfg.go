@@ -70,6 +70,7 @@ func readCFG(p Player) ([]Player, problem.List) {
 		simulation = &Simulation{net.JoinHostPort(localhost, strconv.Itoa(a.Port)), a.Index}
 	}
 	known := subscribe.Interfaces()
+	models := stageModels(file)
 	var players []Player
 	byPort := map[int]int{} // index in players
 	for _, r := range file.Robots() {
@@ -86,9 +87,40 @@ func readCFG(p Player) ([]Player, problem.List) {
 		if !ok {
 			at = len(players)
 			byPort[r.Port] = at
-			players = append(players, Player{Address: r.Address(localhost), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation})
+			players = append(players, Player{Address: r.Address(localhost), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout})
 		}
 		players[at].Robots[r.Name] = devices
+		if model := baseModel(r, models); model != "" && model != r.Name {
+			if players[at].Settings == nil {
+				players[at].Settings = map[string]Robot{}
+			}
+			players[at].Settings[r.Name] = Robot{Model: model}
+		}
 	}
 	return players, problems
+}
+
+// stageModels returns the model behind each position device that Stage provides.
+func stageModels(file *playercfg.File) map[playercfg.Address]string {
+	models := map[playercfg.Address]string{}
+	for _, d := range file.Drivers {
+		for _, a := range d.Provides {
+			if d.Name == "stage" && a.Interface == "position2d" {
+				models[a] = d.Text("model", 0, "")
+			}
+		}
+	}
+	return models
+}
+
+// baseModel returns the model behind a robot's Stage position device with the
+// lowest index, or "".
+func baseModel(r playercfg.Robot, models map[playercfg.Address]string) (model string) {
+	var lowest uint16
+	for _, a := range r.Devices {
+		if models[a] != "" && (model == "" || a.Index < lowest) {
+			model, lowest = models[a], a.Index
+		}
+	}
+	return model
 }

@@ -10,6 +10,7 @@ type Config struct {
 	TLS        TLS
 	Limits     Limits
 	Players    []Player
+	Robots     map[string]Robot // the [robot.NAME] tables
 	Neighbours []Neighbour
 	Registry   Registry
 	Beacon     Beacon
@@ -82,6 +83,11 @@ type Player struct {
 	// Simulation is the device by which the robots' simulation is asked and told,
 	// as the CFG says; nil: it says none.
 	Simulation *Simulation `json:"simulation,omitempty"`
+	// OpenTimeout is how long a device may take to open, in s; 0 means 60 s.
+	OpenTimeout float64 `json:"open_timeout,omitempty"`
+	// Settings are those of its robots, by name. Config.Settings adds the
+	// [robot.NAME] tables.
+	Settings map[string]Robot `json:"settings,omitempty"`
 }
 
 // Simulation is a simulation device of a Player server.

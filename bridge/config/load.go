@@ -68,6 +68,9 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 	if problems.Err() == nil {
 		problems = append(problems, c.expand()...)
 	}
+	if problems.Err() == nil {
+		problems = append(problems, c.unusedRobots()...)
+	}
 	slices.SortStableFunc(problems, func(a, b problem.Problem) int {
 		if a.Line != b.Line {
 			return a.Line - b.Line
@@ -166,6 +169,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("subscription_bytes", &c.Limits.SubscriptionBytes)
 	})
 	t.each("player", func(t *table) { c.Players = append(c.Players, r.player(t)) })
+	t.sub("robot", func(t *table) { c.Robots = byName(t, (*table).robot) })
 	t.each("neighbour", func(t *table) {
 		var n Neighbour
 		t.text("id", &n.ID)
@@ -248,6 +252,8 @@ func (r *reader) player(t *table) Player {
 			p.Robots[name] = devices
 		}
 	})
+	t.number("open_timeout", &p.OpenTimeout)
+	t.singleRobot(&p)
 	return p
 }
 

@@ -48,6 +48,7 @@ func (p Player) Names() []string {
 }
 
 func (k *checks) player(key string, p Player) {
+	k.playerSettings(key, p)
 	if p.CFG != "" {
 		k.say(key+".cfg", exists(p.CFG))
 		for _, other := range []struct {

@@ -32,6 +32,7 @@ func (c *Config) Validate() problem.List {
 	k.tls()
 	k.limits()
 	k.players()
+	k.robotTables()
 	k.neighbours()
 	k.beacon()
 	k.adhoc()

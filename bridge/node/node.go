@@ -626,7 +626,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.Send:
 		if c := n.conn(o.Conn); c != nil {
-			c.out.Send(c.warnings.add(n.termed(o.Message)))
+			c.out.Send(c.warnings.add(n.termed(o.Message), n.robots))
 		}
 	case *overlay.Heartbeat:
 		o.Message.Term = n.term

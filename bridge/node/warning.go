@@ -2,14 +2,16 @@ package node
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
-// warnings holds a connection's subscriptions that have warnings, by id. It
+// warnings holds a connection's subscriptions that may have warnings, by id. It
 // belongs to the broker's goroutine. Warnings are not stored or replicated,
 // because a client lists its subscriptions again in every hello.
 type warnings map[string]*subscribe.Subscription
@@ -38,7 +40,7 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}
-	if len(program.Warnings()) == 0 {
+	if len(program.Warnings()) == 0 && !program.UsesWorldFrame() {
 		delete(c.warnings, sub.ID)
 		return
 	}
@@ -56,12 +58,10 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 
 // add appends a subscription's warnings to its subscribed message, and returns
 // other messages unchanged.
-func (w warnings) add(message any) any {
+func (w warnings) add(message any, local *robots.Robots) any {
 	if m, ok := message.(*protocol.Subscribed); ok && w[m.ID] != nil {
-		if m.Warning != "" {
-			m.Warning += "; "
-		}
-		m.Warning += strings.Join(w[m.ID].Warnings(), "; ")
+		all := slices.Concat([]string{m.Warning}, w[m.ID].Warnings(), []string{local.OdometryWarning(w[m.ID])})
+		m.Warning = strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 	}
 	return message
 }

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"callboard/bridge/internal/annotate"
 	"callboard/player"
 	"callboard/player/run"
 )
@@ -84,6 +85,7 @@ type Recorder struct {
 	log     *slog.Logger
 	disk    *disk
 	sources []*source
+	polls   annotate.Budget
 
 	answered  chan struct{} // closed when a first Player server has answered
 	answering sync.Once
@@ -151,6 +153,9 @@ func New(c Config) (*Recorder, error) {
 		}
 		r.sources = append(r.sources, one)
 	}
+	if err := r.findSimulations(); err != nil {
+		return nil, err
+	}
 	if err := r.begin(); err != nil {
 		return nil, err
 	}
@@ -192,7 +197,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 	go func() { defer close(disk); r.disk.run() }()
 	group, running := errgroup.WithContext(ctx)
 	for _, s := range r.sources {
-		group.Go(func() error { return s.client.Run(running) })
+		group.Go(func() error { return s.annotator.Run(running) })
 	}
 	if source := r.config.Source; source != nil {
 		group.Go(func() error {

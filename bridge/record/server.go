@@ -7,7 +7,10 @@ import (
 	"net"
 	"path"
 	"slices"
+	"time"
 
+	"callboard/bridge/config"
+	"callboard/bridge/internal/annotate"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -22,6 +25,12 @@ type Server struct {
 	Robots  map[string][]string
 	World   string   // the world they are in, "" if not known
 	Devices []string // patterns of those to record, as laser or ranger:*; none: all that have data
+	// Settings are those of its robots, by name; default: none.
+	Settings map[string]config.Robot
+	// Simulation has the robots' true poses if the server itself does not; default: none.
+	Simulation *config.Simulation
+	// OpenTimeout is how long a device may take to open; default 60 s.
+	OpenTimeout time.Duration
 	// Dial connects; nil is TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -29,21 +38,25 @@ type Server struct {
 // source is the session with one Player server. Its methods but those for
 // configuration are the client's handler.
 type source struct {
-	recorder *Recorder
-	server   Server
-	client   *client.Client
-	devices  map[player.Addr]*player.Device // by interface and index
-	robots   []string                       // that are up
-	told     bool                           // that the server does not answer
+	recorder  *Recorder
+	server    Server
+	annotator *annotate.Annotator
+	devices   map[player.Addr]*player.Device // by interface and index
+	robots    []string                       // that are up
+	told      bool                           // that the server does not answer
+
+	simulation     *client.Client // of server.Simulation; nil: none
+	simulationOnly bool           // nothing of this server is recorded
 }
 
 func newSource(r *Recorder, s Server) (*source, error) {
 	o := &source{recorder: r, server: s}
-	var err error
-	o.client, err = client.New(client.Config{
+	connection := client.Config{
 		Address: s.Address, Dial: s.Dial, Handler: o, Logger: r.log.With("player", s.Address),
-		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named,
-	})
+		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named, Group: o.owner, OpenTimeout: s.OpenTimeout,
+	}
+	var err error
+	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls})
 	if err != nil {
 		return nil, fmt.Errorf("record: Player server %s: %w", s.Address, err)
 	}
@@ -94,14 +107,23 @@ func (o *source) put(rec run.Record) {
 }
 
 func (o *source) describe(d client.Device) *player.Device {
+	var robot string
+	if old := o.devices[key(d.Addr)]; old != nil {
+		robot = old.Robot // owner is too slow for a correction at every step
+	} else {
+		robot = o.owner(d.Addr)
+	}
 	return &player.Device{
-		Addr: d.Addr, Robot: o.owner(d.Addr), World: o.server.World, Driver: d.Driver, Geometry: d.Geometry, Config: d.Config,
+		Addr: d.Addr, Robot: robot, World: o.server.World, Driver: d.Driver, Geometry: d.Geometry, Config: d.Config, Annotation: d.Annotation,
 	}
 }
 
 // Up takes the devices of a session that begins.
 func (o *source) Up(devices []client.Device) {
 	o.told = false
+	if o.simulationOnly {
+		return
+	}
 	o.recorder.answering.Do(func() { close(o.recorder.answered) })
 	o.devices = make(map[player.Addr]*player.Device, len(devices))
 	byRobot := map[string][]*player.Device{}

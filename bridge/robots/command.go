@@ -25,6 +25,7 @@ type command struct {
 	most     int
 	request  bool                      // answered by Player; else it is sent and that is all
 	moves    bool                      // the base: it replaces a velocity that has an end
+	places   bool                      // sets the true pose or the odometry, which outdates the correction
 	property bool                      // of a simulation, which may not have it
 	valid    func(args []float64) bool // nil: all numbers are
 	build    func(robot string, args []float64) (subtype uint8, body, answer any)
@@ -77,17 +78,17 @@ var table = append([]command{
 		},
 	},
 	{
-		name: "set_odometry", aliases: []string{"odometry"}, args: "X Y YAW in m and rad", interf: player.InterfacePosition2D, least: 3, most: 3, request: true,
+		name: "set_odometry", places: true, aliases: []string{"odometry"}, args: "X Y YAW in m and rad", interf: player.InterfacePosition2D, least: 3, most: 3, request: true,
 		build: func(_ string, a []float64) (uint8, any, any) {
 			return iface.ReqPosition2DSetOdom, &iface.Position2DSetOdomReq{Pose: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
 		},
 	},
 	{
-		name: "reset_odometry", args: "no arguments", interf: player.InterfacePosition2D, request: true,
+		name: "reset_odometry", places: true, args: "no arguments", interf: player.InterfacePosition2D, request: true,
 		build: func(string, []float64) (uint8, any, any) { return iface.ReqPosition2DResetOdom, nil, nil },
 	},
 	{
-		name: "set_pose", aliases: []string{"pose"}, args: "X Y YAW in m and rad, in a simulation", interf: player.InterfaceSimulation, least: 3, most: 3, request: true,
+		name: "set_pose", places: true, aliases: []string{"pose"}, args: "X Y YAW in m and rad, in a simulation", interf: player.InterfaceSimulation, least: 3, most: 3, request: true,
 		build: func(robot string, a []float64) (uint8, any, any) {
 			return iface.ReqSimulationSetPose2D, &iface.SimulationPose2DReq{Name: iface.CString(robot), Pose: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
 		},

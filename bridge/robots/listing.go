@@ -1,6 +1,10 @@
 package robots
 
-import "callboard/player"
+import (
+	"time"
+
+	"callboard/player"
+)
 
 // newDevice describes one of a robot's devices for lists.
 func newDevice(d *player.Device, robot []*player.Device) Device {
@@ -38,4 +42,20 @@ func (d Device) Device() *player.Device {
 		Addr:   player.Addr{Interf: interf, Index: uint16(d.Index)},
 		Driver: d.Driver, Geometry: d.Geometry.Geometry(), Annotation: d.Annotation,
 	}
+}
+
+// Opening is a device that its Player server is still opening.
+type Opening struct {
+	Device string  `json:"device"` // such as "laser:0"
+	Since  float64 `json:"since"`  // s, Unix
+}
+
+// opening lists the session's devices that are being opened, by robot.
+func (s *session) opening() map[*robot][]Opening {
+	all := map[*robot][]Opening{}
+	for _, o := range s.client.Opening() {
+		r := s.robotOf(o.Addr)
+		all[r] = append(all[r], Opening{o.Addr.String(), s.now() - time.Since(o.Since).Seconds()})
+	}
+	return all
 }

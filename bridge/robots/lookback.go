@@ -36,6 +36,7 @@ type entry struct {
 	body    []byte
 	subtype uint8
 	down    bool
+	silent  bool // not a message: the device has fallen silent
 }
 
 // add keeps a copy of an entry, and lets go of what is too old or too much.
@@ -138,6 +139,9 @@ func replay(ctx context.Context, s *subscribe.Session, entries []entry) (rest []
 		if known[e.device.Addr] != e.device {
 			known[e.device.Addr] = e.device
 			s.Changed(e.device)
+		}
+		if e.silent {
+			continue
 		}
 		var payload any = &iface.Raw{}
 		if form, ok := iface.Lookup(e.device.Interf, player.Data, e.subtype); ok {

@@ -1,9 +1,11 @@
 package robots
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"callboard/player"
 	"callboard/subscribe/protocol"
 )
 
@@ -103,8 +105,15 @@ func (q *commands) carryOut(t *task) (any, error) {
 		return nil, fail(protocol.Unavailable, "%s: the Player server %s is not connected; the command %s waited %v and was dropped",
 			q.robot.name, session.server.Address, t.command.name, t.ttl)
 	}
+	if t.command.places {
+		defer q.robot.session.annotator.Moved(q.robot.name)
+	}
 	if !t.command.moves {
-		return perform(t.ctx, session, q.robot.name, index, t.command, t.args)
+		name := q.robot.name
+		if t.command.interf == player.InterfaceSimulation {
+			name = cmp.Or(q.robot.session.server.Settings[name].Model, name)
+		}
+		return perform(t.ctx, session, name, index, t.command, t.args)
 	}
 	if !t.until.IsZero() && !time.Now().Before(t.until) {
 		return nil, fail(protocol.Unavailable, "%s: the velocity's time was over before it could be sent", q.robot.name)

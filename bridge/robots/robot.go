@@ -142,6 +142,7 @@ func (r *robot) learned(d *player.Device) {
 	r.mu.Lock()
 	r.devices = slices.Clone(r.devices)
 	i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Interf == d.Interf && old.Index == d.Index })
+	news := i < 0 || d.Config != r.devices[i].Config // bounds come of it
 	if i < 0 {
 		r.devices = append(r.devices, d)
 	} else {
@@ -149,7 +150,7 @@ func (r *robot) learned(d *player.Device) {
 	}
 	devices := r.devices
 	r.mu.Unlock()
-	if i < 0 || d.Config != nil { // bounds come of it
+	if news {
 		r.tell(Event{Devices: addresses(devices), Bounds: r.bounds.of(devices)})
 	}
 }
@@ -198,7 +199,11 @@ func (r *robot) describe() Robot {
 		out.Devices[i].Silent = r.silent[d.Addr.String()]
 	}
 	if base := player.Base(r.devices); base != nil {
-		out.Base, out.PoseSource = base.Addr.String(), base.Annotation.Source.String()
+		source, ok := r.matching.PoseSource() // it knows about localizers
+		if !ok {
+			source = base.Annotation.Source
+		}
+		out.Base, out.PoseSource = base.Addr.String(), source.String()
 	}
 	if server := r.session.server; server.Gateway != nil {
 		out.Gateway, out.Number = server.Gateway(r.name)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"math"
 	"net"
 	"sync"
@@ -14,6 +15,8 @@ import (
 	"time"
 
 	"callboard/bridge/clock"
+	"callboard/bridge/config"
+	"callboard/bridge/internal/annotate"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
@@ -35,6 +38,10 @@ type Server struct {
 	// Simulation is where the robots' simulation is, unless their own Player
 	// server has it; nil: that is not known.
 	Simulation *Simulation
+	// Settings are those of its robots, by name; default: none.
+	Settings map[string]config.Robot
+	// OpenTimeout is how long a device may take to open; default 60 s.
+	OpenTimeout time.Duration
 	// Dial connects; nil is TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Relay takes what the server sends as it comes, beside the matching; nil:
@@ -112,6 +119,7 @@ type Robots struct {
 	config  Config
 	roster  atomic.Pointer[roster]
 	grids   grids
+	polls   annotate.Budget
 	poller  *client.Poller // nil: there is none
 	log     *slog.Logger
 	comings *lograte.Log // of robots
@@ -284,16 +292,22 @@ type Robot struct {
 	Skipped   map[string]uint64 `json:"skipped,omitempty"` // messages that gave no reading, by reason
 	Error     string            `json:"error,omitempty"`   // why it is away
 
-	Base       string `json:"base,omitempty"`        // its base, such as "position2d:0"
-	PoseSource string `json:"pose_source,omitempty"` // as in pose.source; "" without a base
+	Base       string    `json:"base,omitempty"`        // its base, such as "position2d:0"
+	PoseSource string    `json:"pose_source,omitempty"` // as in pose.source; "" without a base
+	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
 }
 
 // List describes all robots, by name.
 func (r *Robots) List() []Robot {
 	all := r.now()
 	out := make([]Robot, len(all.names))
+	opening := map[*robot][]Opening{}
+	for _, s := range all.sessions {
+		maps.Copy(opening, s.opening())
+	}
 	for i, name := range all.names {
 		out[i] = all.byName[name].describe()
+		out[i].Opening = opening[all.byName[name]]
 	}
 	return out
 }

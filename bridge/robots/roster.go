@@ -141,7 +141,7 @@ func (s *session) start() {
 	connected, disconnect := context.WithCancel(context.Background())
 	serving, cancel := context.WithCancel(connected)
 	var running sync.WaitGroup
-	running.Go(func() { _ = s.client.Run(connected) }) // its error is the context's
+	running.Go(func() { _ = s.annotator.Run(connected) }) // its error is the context's
 	running.Go(func() { s.fetchPlans(serving) })
 	for _, one := range s.robots {
 		running.Go(func() { one.queue.run(serving) })

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/annotate"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
@@ -29,6 +30,8 @@ type session struct {
 	devices map[device]*opened
 	stop    func()        // of one that was started
 	ending  chan struct{} // closed by it
+
+	annotator *annotate.Annotator // between the client and the session
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body
@@ -68,8 +71,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		s.robots = append(s.robots, newRobot(s, name, server.Robots[name]))
 	}
 	s.index()
-	var err error
-	s.client, err = client.New(client.Config{
+	connection := client.Config{
 		Address: server.Address,
 		Dial:    server.Dial,
 		Open:    func(a player.Addr) bool { return s.robotOf(a) != nil || a.Interf == player.InterfaceMap },
@@ -88,10 +90,15 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Room:    owner.config.Room,
 		Poller:  owner.poller,
 		Logger:  owner.log.With("player", server.Address),
-	})
+
+		OpenTimeout: server.OpenTimeout,
+	}
+	var err error
+	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls})
 	if err != nil {
 		return nil, fmt.Errorf("robots: Player server %s: %w", server.Address, err)
 	}
+	s.client = s.annotator.Client()
 	if server.Attach != nil {
 		server.Attach(s.client)
 	}
@@ -194,7 +201,7 @@ func (s *session) wantPlan() {
 func (s *session) describe(r *robot, d client.Device) *player.Device {
 	return &player.Device{
 		Addr: d.Addr, Robot: r.name, World: s.server.World, Driver: d.Driver,
-		Geometry: d.Geometry, Config: d.Config,
+		Geometry: d.Geometry, Config: d.Config, Annotation: d.Annotation,
 	}
 }
 
@@ -205,12 +212,19 @@ func (s *session) Changed(d client.Device) {
 	if d.Interf == player.InterfaceMap {
 		s.wantPlan()
 	}
-	r := s.robotOf(d.Addr)
-	if r == nil {
-		return
+	o := s.devices[device{d.Interf, d.Index}]
+	if o == nil {
+		if o = (&opened{robot: s.robotOf(d.Addr)}); o.robot == nil {
+			return
+		}
+		s.devices[device{d.Interf, d.Index}] = o
 	}
-	known := s.describe(r, d)
-	s.devices[device{d.Interf, d.Index}] = &opened{r, known}
+	r, known := o.robot, s.describe(o.robot, d)
+	o.known = known
+	if d.Annotation.Silent { // no reading follows that would carry the change
+		s.decoded = time.Now()
+		r.past.add(entry{at: s.decoded, device: known, silent: true})
+	}
 	if r.isUp() {
 		r.changed(known)
 		r.learned(known)

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"callboard/player"
+	"callboard/player/client"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,6 +27,14 @@ func (all *roster) findSimulation(s *session) (err error) {
 	}
 	all.sessions = append(all.sessions, s.simulation)
 	return nil
+}
+
+// simulationDevice returns the simulation that the configuration names, or a nil client.
+func (s *session) simulationDevice() (*client.Client, uint16) {
+	if s.simulation == nil {
+		return nil, 0
+	}
+	return s.simulation.client, s.server.Simulation.Index
 }
 
 // simulation returns the session and the index of the simulation that the robot

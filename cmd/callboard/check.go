@@ -190,8 +190,9 @@ func (k *checker) file(name string) {
 	case ".mcap":
 		k.mcapFile(name)
 	case ".world", ".inc":
-		_, problems := worldfile.Load(openFile, name)
+		w, problems := worldfile.Load(openFile, name)
 		k.tell(problems...)
+		k.odometry(name, w)
 	case ".toml":
 		_, problems := config.Load(name, nil)
 		k.tell(problems...)

@@ -64,4 +64,5 @@ func (k *checker) models(f *playercfg.File) {
 	}
 	_, planned := simdriver.NewPlan(f, w)
 	k.tell(planned...)
+	k.odometry(f.Name, w)
 }

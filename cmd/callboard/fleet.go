@@ -30,7 +30,8 @@ func (p *program) fleet() command {
 		name: "add", summary: "put Player servers into the fleet", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
 		about: `Puts Player servers into the fleet, which is made if there is none. NAME is the
 robot's. A server that is there already is replaced. Every broker of the fleet
-must be able to reach the address.`,
+must be able to reach the address. The [robot.NAME] tables of --config are stored
+with the robots; a broker's own tables take precedence.`,
 		examples: []string{
 			"callboard fleet add r0=lab:6665 r1=lab:6666 --name lab",
 			"callboard fleet add --player-cfg worlds/cave.cfg --host lab --config callboard.toml",
@@ -41,6 +42,7 @@ must be able to reach the address.`,
 			&cli.StringFlag{Name: "host", Usage: "`HOST` on which the Player configurations run (default localhost)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
 			repeated("device", "`PATTERN` of the devices to open, as laser or ranger:0 (repeat; default all)"),
+			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "`TIME` that a device may take to open (default 60)"},
 			&cli.IntFlag{Name: "replicas", Usage: "`N` NATS servers that keep the fleet, 1 to 5, if it is made", Value: 1},
 		},
 	}, {
@@ -186,6 +188,7 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 		return nil, usagef("[NAME=]HOST:PORT missing; expected Player servers, or --player-cfg")
 	}
 	for i := range players {
+		players[i].OpenTimeout = c.Generic("open-timeout").(*flagValue[time.Duration]).v.Seconds()
 		if players[i].World = c.String("world"); len(textsOf(c, "device")) > 0 {
 			players[i].Devices = textsOf(c, "device")
 		}
@@ -194,6 +197,9 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 	if err != nil {
 		return nil, err
 	}
+	file, _ := config.Load(c.String("config"), nil) // fleetOf reports its problems
+	settings.Robots = file.Robots
+	addStartPoses(settings, "")
 	moveTo := func(address *string) {
 		_, port, _ := net.SplitHostPort(*address)
 		*address = net.JoinHostPort(c.String("host"), port)

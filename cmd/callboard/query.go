@@ -56,8 +56,8 @@ help conditions explains conditions.`,
 			&cli.BoolFlag{Name: "csv", Usage: "print comma-separated values under a heading"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition held, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "`FILE.png` or FILE.svg to draw"},
-			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in (default what was recorded with the run)"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` whose zones and limits hold"},
+			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in, and for the start poses of robots whose\nrecording has only odometry (default what was recorded with the run)"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and settings of robots"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
@@ -73,9 +73,6 @@ help conditions explains conditions.`,
 			}
 			if q.csv && q.summary {
 				return usagef("--csv and --summary at the same time, expected one of them")
-			}
-			if q.world != "" && q.plot == "" {
-				return usagef("--world without --plot: it is only drawn")
 			}
 			if err := q.ask(c, args[len(args)-1], minInterval, hold); err != nil {
 				return err
@@ -112,6 +109,7 @@ type querier struct {
 	from, to           replay.Point
 
 	settingsOf *config.Config
+	robots     *recordedRobots
 	asked      []protocol.Subscription
 	names      []string // that are selected, in order
 	sources    []search.Source
@@ -158,14 +156,15 @@ func momentOf(p replay.Point, first float64) *float64 {
 	return &p.Seconds
 }
 
-// settings takes zones and limits of a configuration.
-func (q *querier) settings(file string) error {
+// settings takes zones, limits and robots of a configuration.
+func (q *querier) settings(file string) (err error) {
 	settings, problems := config.Load(file, nil)
 	if err := problems.Err(); err != nil && file != "" {
 		return &problemsError{lines: problems.Lines(false)}
 	}
 	q.settingsOf = settings
-	return nil
+	q.robots, err = newRecordedRobots(settings, q.world)
+	return err
 }
 
 func (q *querier) run(ctx context.Context, files []string) error {
@@ -237,6 +236,7 @@ func (q *querier) open(ctx context.Context, files []string) error {
 		}
 		source := search.Source{File: f}
 		q.sources = append(q.sources, source)
+		q.robots.add(f)
 		if name == "" {
 			continue
 		}
@@ -251,6 +251,7 @@ func (q *querier) open(ctx context.Context, files []string) error {
 			}
 			return name
 		}
+		q.robots.rename(survey.Robots, q.sources[len(q.sources)-1].Name)
 	}
 	return nil
 }
@@ -294,7 +295,7 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 func (q *querier) compile(first float64) (*queryOutput, error) {
 	c := query.Config{
 		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
-		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "",
+		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
 	}
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition}

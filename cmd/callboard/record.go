@@ -44,6 +44,7 @@ quarter of a second. Prints a line for each file that is complete.`,
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeat); NAME is the robot's (default port-PORT)"),
 			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to record (repeat), named as\ntheir Stage models"),
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record and settings of robots"},
 		}, recordBrokerFlags(), []cli.Flag{
 			repeated("device", "`PATTERN` of devices to record, as laser or ranger:0 (repeat; default all that send data)"),
 			&cli.StringFlag{Name: "world", Usage: "world `FILE` to keep with the run (default that of --player-cfg)"},
@@ -72,10 +73,11 @@ quarter of a second. Prints a line for each file that is complete.`,
 				Duration: duration.v, RotateTime: rotateTime.v, RotateSize: rotateSize.v,
 				Closed: p.recorded, Answer: timeout.v,
 			}
-			if err := p.recordFrom(ctx, c, &r, devices); err != nil {
+			worldFile, err := p.recordFrom(ctx, c, &r, devices)
+			if err != nil {
 				return err
 			}
-			world, err := p.recordedWorld(c.String("world"), textsOf(c, "player-cfg"))
+			world, err := p.recordedWorld(cmp.Or(c.String("world"), worldFile), textsOf(c, "player-cfg"))
 			if err != nil {
 				return err
 			}
@@ -96,30 +98,39 @@ quarter of a second. Prints a line for each file that is complete.`,
 	}
 }
 
-// recordFrom fills in where the recording comes from.
-func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) error {
+// recordFrom fills in where the recording comes from. It returns the first world
+// file that a Player configuration names, or "".
+func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) (worldFile string, err error) {
 	players, err := playerFlags(c)
-	if err != nil {
-		return err
-	}
 	switch {
+	case err != nil:
+		return "", err
 	case len(players) > 0 && c.IsSet("broker"):
-		return usagef("--player and --broker contradict each other; give either")
+		return "", usagef("--player and --broker contradict each other; give either")
+	case c.IsSet("config") && c.IsSet("broker"):
+		return "", usagef("--config and --broker contradict each other: the broker's own configuration applies")
 	case c.IsSet("broker"):
-		return p.recordBroker(ctx, c, r, devices)
-	case len(players) == 0:
-		return usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
+		return "", p.recordBroker(ctx, c, r, devices)
 	}
 	settings, err := p.configuration(c, func(s *config.Config) { s.Players = append(s.Players, players...) })
 	if err != nil {
-		return err
+		return "", err
 	}
+	if len(settings.Players) == 0 {
+		return "", usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
+	}
+	addStartPoses(settings, c.String("world"))
 	for _, player := range settings.Players {
+		if len(devices) > 0 {
+			player.Devices = devices
+		}
+		worldFile = cmp.Or(worldFile, player.WorldFile)
 		r.Servers = append(r.Servers, record.Server{
-			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: devices,
+			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: player.Devices,
+			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
 		})
 	}
-	return nil
+	return worldFile, nil
 }
 
 // addresses lists where Player servers are.

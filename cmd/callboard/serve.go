@@ -44,7 +44,7 @@ and --player-cfg add to it.`,
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for programs and the page; port 0 takes a free one (default 127.0.0.1:8800)"},
 			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeat); NAME is the robot's (default port-PORT)"),
 			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to read (repeat), named as\ntheir Stage models"),
-			&cli.StringFlag{Name: "world", Usage: "`FILE.world` that the robots of --player are in, for the floor plan on the page\n(default that of a .cfg, or what the Player servers have as a map)"},
+			&cli.StringFlag{Name: "world", Usage: "`FILE.world` that the robots of --player are in, for the floor plan and start poses\n(default that of a .cfg, or what the Player servers have as a map)"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` where Player programs find the first robot, the others from there up\n(default none; without HOST on 127.0.0.1; port 0 takes free ones)"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for what must outlive a crash (default $XDG_STATE_HOME/callboard/ID)"},
 		}, logFlags("info")),
@@ -86,6 +86,7 @@ and --player-cfg add to it.`,
 			if err != nil {
 				return err
 			}
+			addStartPoses(settings, c.String("world"))
 			plans.read(settings.Players, logger)
 			bridge.TuneCollector(settings.Limits.Memory)
 			var b *bridge.Bridge

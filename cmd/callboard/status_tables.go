@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/player"
 	"callboard/subscribe/protocol"
 )
 
@@ -173,7 +174,15 @@ func robotTable(robots []node.Robot, now time.Time) table {
 			}
 			devices = append(devices, name)
 		}
+		for _, o := range r.Opening {
+			devices = append(devices, o.Device+" (opening for "+ago(now, o.Since)+")")
+		}
 		about := strings.Join(devices, " ")
+		if r.PoseSource == player.SourceOdometry.String() {
+			about += " (pose: odometry only)"
+		} else if r.PoseSource != "" {
+			about += " (pose: " + r.PoseSource + ")"
+		}
 		gateway := dash(r.Gateway)
 		if r.Gateway != "" && shared[r.Broker+" "+r.Gateway] > 1 {
 			gateway += " index " + strconv.Itoa(r.Number)
@@ -184,7 +193,7 @@ func robotTable(robots []node.Robot, now time.Time) table {
 			state, about = "refused", r.Error
 		case r.Warning != "":
 			about += " (" + r.Warning + ")"
-		case r.State == protocol.RobotAway && r.Error != "":
+		case r.State == protocol.RobotAway && r.Error != "" && len(r.Opening) == 0:
 			about = r.Error
 		}
 		t.add(r.Robot.Robot, state, ago(now, r.Since), r.Broker, r.Player, gateway, dash(r.World),

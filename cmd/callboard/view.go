@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/player/replay"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
@@ -36,6 +37,7 @@ address; what the broker keeps is temporary.`,
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` of the page and for programs; port 0 takes a free one"},
 		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "once", Usage: "do not begin again at the end"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and settings of robots"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
@@ -44,6 +46,10 @@ address; what the broker keeps is temporary.`,
 			}
 			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)
 			defer closeRuns(sources)
+			if err != nil {
+				return err
+			}
+			robots, err := p.viewedRobots(c.String("config"), sources)
 			if err != nil {
 				return err
 			}
@@ -56,14 +62,15 @@ address; what the broker keeps is temporary.`,
 			if err != nil {
 				return err
 			}
-			settings, err := p.configuration(c, func(s *config.Config) {
+			settings, err := p.load("", func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = servers.players("")
+				robots.configure(s)
 			})
 			if err != nil {
 				return errors.Join(err, servers.close())
 			}
-			page := &viewed{replay: r, sources: sources, settings: settings}
+			page := &viewed{replay: r, sources: sources, settings: settings, robots: robots}
 			b, err := bridge.New(bridge.Config{
 				Config: settings, Page: web.FS(), World: runPlans(sources), Extra: map[string]func() any{"replay": page.state}, Actions: page.actions(), Stop: ctx.Done(), Logger: logger,
 			})
@@ -84,4 +91,21 @@ address; what the broker keeps is temporary.`,
 			return group.Wait()
 		},
 	}
+}
+
+// viewedRobots reads the robots' settings from a configuration file, which may be "".
+func (p *program) viewedRobots(file string, sources []replay.Source) (*recordedRobots, error) {
+	settings, problems := config.Load(file, nil)
+	if problems.Err() != nil && file != "" {
+		return nil, &problemsError{lines: problems.Lines(false)}
+	}
+	robots, err := newRecordedRobots(settings, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range sources {
+		robots.add(s.File)
+		robots.rename(s.Survey.Robots, s.RobotName)
+	}
+	return robots, nil
 }

@@ -26,6 +26,7 @@ type viewed struct {
 	replay   *replay.Replay
 	sources  []replay.Source
 	settings *config.Config
+	robots   *recordedRobots
 }
 
 // viewState is how a replay goes. Times are in s, since the beginning of the run.
@@ -96,7 +97,7 @@ func (v *viewed) found(ctx context.Context, body []byte) (any, error) {
 		return nil, err
 	}
 	asked.ID = queryID
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: v.settings.Zones, ConditionLength: v.settings.Limits.ConditionLength, Bare: true})
+	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: v.settings.Zones, ConditionLength: v.settings.Limits.ConditionLength, Bare: true, Annotate: v.robots.annotate})
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}

@@ -61,7 +61,7 @@ func TestViewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &viewed{replay: r, sources: []replay.Source{source}, settings: config.Default()}
+	v := &viewed{replay: r, sources: []replay.Source{source}, settings: config.Default(), robots: &recordedRobots{settings: config.Default()}}
 	ask := func(name, body string) (string, error) {
 		answer, err := v.actions()[name](t.Context(), []byte(body))
 		if err != nil {

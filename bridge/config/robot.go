@@ -1,0 +1,131 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+
+	"callboard/player"
+)
+
+// Robot holds the settings of one robot: a [robot.NAME] table, or the same keys
+// in its [[player]]. The zero value changes nothing.
+type Robot struct {
+	Origin     []float64         `json:"origin,omitempty"`      // x, y, yaw of the odometry frame in the world, in m and rad
+	Base       string            `json:"base,omitempty"`        // such as "position2d:1"; default: the position device with the lowest index
+	PoseSource string            `json:"pose_source,omitempty"` // a name of player.PoseSource; default: the first that is available
+	Model      string            `json:"model,omitempty"`       // its model in Stage and in the world file; default: the robot's name
+	Devices    map[string]Device `json:"device,omitempty"`      // by address ("ranger:0") or by interface ("ranger")
+	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
+}
+
+// Device holds the settings of one device.
+type Device struct {
+	MinRange *float64  `json:"min_range,omitempty"` // m; shorter ranges are invalid
+	Mount    []float64 `json:"mount,omitempty"`     // x, y, yaw or x, y, z, roll, pitch, yaw, in m and rad
+}
+
+// Start is what a world file says about a robot's odometry.
+type Start struct {
+	Origin [3]float64 `json:"origin"`        // x, y, yaw of the odometry frame in the world, in m and rad
+	GPS    bool       `json:"gps,omitempty"` // the odometry is the true pose, so Origin is zero
+}
+
+// Robot returns the settings of a robot, wherever the configuration has them.
+func (c *Config) Robot(name string) Robot {
+	for _, p := range c.Players {
+		if r, ok := p.Settings[name]; ok {
+			return r.with(c.Robots[name])
+		}
+	}
+	return c.Robots[name]
+}
+
+// Settings returns the settings of all robots of a Player server, which need not
+// be one of c.Players. Keys in [robot.NAME] take precedence over the server's.
+func (c *Config) Settings(p Player) map[string]Robot {
+	all := map[string]Robot{}
+	for _, name := range p.Names() {
+		all[name] = p.Settings[name].with(c.Robots[name])
+	}
+	return all
+}
+
+// with returns r with the keys that are set in over replaced.
+func (r Robot) with(over Robot) Robot {
+	if over.Origin != nil {
+		r.Origin = over.Origin
+	}
+	r.Base, r.PoseSource = cmp.Or(over.Base, r.Base), cmp.Or(over.PoseSource, r.PoseSource)
+	r.Model, r.Start = cmp.Or(over.Model, r.Model), cmp.Or(over.Start, r.Start)
+	if len(over.Devices) > 0 {
+		devices := maps.Clone(over.Devices)
+		for name, d := range r.Devices {
+			devices[name] = d.with(devices[name])
+		}
+		r.Devices = devices
+	}
+	return r
+}
+
+func (d Device) with(over Device) Device {
+	d.MinRange = cmp.Or(over.MinRange, d.MinRange)
+	if over.Mount != nil {
+		d.Mount = over.Mount
+	}
+	return d
+}
+
+// Annotate applies the settings to a, which is what a server, a simulator or a
+// recording says about one of the robot's devices.
+func (r Robot) Annotate(device player.Addr, a player.Annotation) player.Annotation {
+	if len(r.Devices) > 0 {
+		a = r.Devices[device.Interf.String()].with(r.Devices[device.String()]).annotate(a)
+	}
+	if !isPosition(device.Interf) {
+		return a
+	}
+	if r.Base != "" {
+		a.Base = r.Base == device.String()
+	}
+	return r.correct(a)
+}
+
+func isPosition(i player.Interface) bool {
+	return i == player.InterfacePosition2D || i == player.InterfacePosition3D
+}
+
+func (d Device) annotate(a player.Annotation) player.Annotation {
+	if d.MinRange != nil {
+		a.HasMinRange, a.MinRange = true, *d.MinRange
+	}
+	switch m := d.Mount; len(m) {
+	case 3:
+		a.HasMount, a.Mount = true, player.Pose{X: m[0], Y: m[1], Yaw: m[2]}
+	case 6:
+		a.HasMount, a.Mount = true, player.Pose{X: m[0], Y: m[1], Z: m[2], Roll: m[3], Pitch: m[4], Yaw: m[5]}
+	}
+	return a
+}
+
+// correct chooses the correction. A configured source that is not available is
+// ignored, so that pose.source always names the source in use.
+func (r Robot) correct(a player.Annotation) player.Annotation {
+	want, pinned := player.ParsePoseSource(r.PoseSource)
+	use := func(source player.PoseSource, t [3]float64) {
+		a.Source, a.Pinned, a.Pending = source, pinned && source == want, false
+		a.Correction = player.Transform{X: t[0], Y: t[1], Yaw: t[2]}
+	}
+	switch {
+	case pinned && want == player.SourceWorld && r.Start != nil:
+		use(want, r.Start.Origin)
+	case pinned && want == a.Source && want != player.SourceOrigin:
+		a.Pinned = true
+	case pinned && (want == player.SourceOdometry || want == player.SourceLocalize):
+		use(want, [3]float64{}) // a localizer's correction is derived from its readings
+	case len(r.Origin) == 3:
+		use(player.SourceOrigin, [3]float64(r.Origin))
+	case r.Start != nil && a.Source == player.SourceOdometry && !a.Pinned:
+		use(player.SourceWorld, r.Start.Origin)
+	}
+	return a
+}

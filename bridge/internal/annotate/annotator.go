@@ -1,0 +1,219 @@
+// Package annotate adds Callboard's knowledge to the devices of a Player server.
+// Brokers and recorders both read through it, so a recording has the annotations
+// of the live run. See DESIGN.md.
+package annotate
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"callboard/bridge/config"
+	"callboard/player"
+	"callboard/player/client"
+)
+
+// Config is what an Annotator needs.
+type Config struct {
+	// Client configures the connection. Its Handler receives annotated devices. Its
+	// Group is required, and returns the name of a device's robot or "".
+	Client client.Config
+	Robots map[string]config.Robot // settings by name; default: none
+	// Simulation returns the simulation device to use if the server has none, or a
+	// nil client. Required.
+	Simulation func() (*client.Client, uint16)
+	Budget     *Budget // shared by all servers of a broker or recorder; required
+}
+
+// Annotator stands between a client and its handler. Unless they are atomic, its
+// fields belong to the handler's calls.
+type Annotator struct {
+	client.Handler // the next one
+
+	config   Config
+	client   *client.Client
+	log      *slog.Logger
+	ctx      context.Context // of Run
+	requests sync.WaitGroup
+	moves    sync.Map // robot name → *atomic.Bool, set by Moved
+
+	session
+}
+
+// session is the state that ends with a connection.
+type session struct {
+	devices    map[player.Addr]*device // by interface and index
+	robots     map[string]*robot
+	listed     []player.Addr
+	simulation simulation
+	simulated  bool          // the server's converters convert a simulator's devices
+	probe      chan struct{} // closed if an unopened device is a simulator's; nil: not asked
+}
+
+type robot struct {
+	name     string
+	settings config.Robot
+	devices  []*device
+}
+
+type device struct {
+	client.Device // as the client reported it
+	robot         *robot
+	reported      player.Annotation // to the next handler
+	silent        bool
+	decided       bool  // whether to poll, at the first reading
+	exact         bool  // its odometry is the simulator's true pose
+	poll          *poll // nil: not polled
+}
+
+// New returns an Annotator with its client; Run connects.
+func New(c Config) (*Annotator, error) {
+	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
+	c.Client.Handler, c.Client.Silent, c.Client.Annotations = a, a.silent, true
+	var err error
+	if a.client, err = client.New(c.Client); err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// Client returns the client, for requests and commands.
+func (a *Annotator) Client() *client.Client { return a.client }
+
+// Run runs the client until ctx ends, and returns its error.
+func (a *Annotator) Run(ctx context.Context) error {
+	a.ctx = ctx
+	defer a.requests.Wait()
+	return a.client.Run(ctx)
+}
+
+// Moved reports that a robot's true pose or odometry has been set. It is safe for
+// concurrent use.
+func (a *Annotator) Moved(robot string) {
+	if moved, ok := a.moves.Load(robot); ok {
+		moved.(*atomic.Bool).Store(true)
+	}
+}
+
+func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
+
+// Up implements client.Handler.
+func (a *Annotator) Up(devices []client.Device) {
+	a.session = session{devices: make(map[player.Addr]*device, len(devices)), robots: map[string]*robot{}}
+	a.listed, _ = a.client.Devices() // the session exists during Up
+	a.simulation = a.findSimulation()
+	a.simulated = a.simulation.client != nil || slices.ContainsFunc(devices, simulated)
+	annotated := make([]client.Device, len(devices))
+	for i, d := range devices {
+		annotated[i] = a.annotate(a.store(d))
+	}
+	a.warnUnused()
+	a.Handler.Up(annotated)
+}
+
+// Changed implements client.Handler.
+func (a *Annotator) Changed(d client.Device) {
+	a.Handler.Changed(a.annotate(a.store(d)))
+	if !a.simulated && simulated(d) {
+		a.markSimulated()
+	}
+}
+
+// Message implements client.Handler. It reports a new correction before the
+// reading that it applies to.
+func (a *Annotator) Message(h player.Header, payload any) {
+	if a.probe != nil && !a.simulated {
+		select {
+		case <-a.probe:
+			a.markSimulated()
+		default:
+		}
+	}
+	if h.Interf == player.InterfacePosition2D {
+		a.position(h, payload)
+	}
+	a.Handler.Message(h, payload)
+}
+
+// Down implements client.Handler.
+func (a *Annotator) Down(err error) {
+	for _, d := range a.devices {
+		a.stopPolling(d)
+	}
+	a.session = session{}
+	a.Handler.Down(err)
+}
+
+func (a *Annotator) silent(addr player.Addr, silent bool) {
+	if d := a.devices[key(addr)]; d != nil {
+		d.silent = silent
+		a.refresh(d)
+	}
+	if next := a.config.Client.Silent; next != nil {
+		next(addr, silent)
+	}
+}
+
+// store keeps what the client reports about a device.
+func (a *Annotator) store(from client.Device) *device {
+	d := a.devices[key(from.Addr)]
+	if d == nil {
+		name := a.config.Client.Group(from.Addr)
+		if a.robots[name] == nil {
+			a.robots[name] = &robot{name: name, settings: a.config.Robots[name]}
+		}
+		d = &device{robot: a.robots[name]}
+		a.devices[key(from.Addr)], d.robot.devices = d, append(d.robot.devices, d)
+	}
+	d.Device = from
+	if d.Annotation.Source >= player.SourceSimulation {
+		a.stopPolling(d)
+	}
+	if !a.simulated && a.probe == nil && player.Converts(d.Driver) {
+		a.probeDrivers()
+	}
+	return d
+}
+
+// annotate merges everything that is known about a device, and notes the result
+// as reported.
+func (a *Annotator) annotate(d *device) client.Device {
+	out := d.Device
+	n := &out.Annotation
+	n.Silent = n.Silent || d.silent
+	n.Simulated = n.Simulated || a.simulated && player.Converts(d.Driver)
+	switch p := d.poll; {
+	case d.exact:
+		n.Source, n.Correction = player.SourceSimulation, player.Transform{}
+	case p != nil && (p.known || !p.overdue):
+		n.Source, n.Correction, n.Pending = player.SourceSimulation, p.correction, !p.known
+	}
+	*n = d.robot.settings.Annotate(d.Addr, *n)
+	d.reported = *n
+	return out
+}
+
+// refresh reports a device if its annotation has changed.
+func (a *Annotator) refresh(d *device) {
+	before := d.reported
+	if now := a.annotate(d); now.Annotation != before {
+		a.Handler.Changed(now)
+	}
+}
+
+// warnUnused logs settings for devices that their robot does not read.
+func (a *Annotator) warnUnused() {
+	for name, settings := range a.config.Robots {
+		for _, device := range append(slices.Sorted(maps.Keys(settings.Devices)), settings.Base) {
+			if device != "" && !slices.ContainsFunc(a.listed, func(l player.Addr) bool {
+				return (l.String() == device || l.Interf.String() == device) && a.config.Client.Group(l) == name
+			}) {
+				a.log.Warn("the configuration names a device that the robot does not have", "robot", name, "device", device)
+			}
+		}
+	}
+}

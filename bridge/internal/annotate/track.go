@@ -1,0 +1,103 @@
+package annotate
+
+import (
+	"math"
+	"slices"
+
+	"callboard/player"
+)
+
+const (
+	maxSamples = 512  // odometry readings kept for an answer that is in flight
+	sameTime   = 1e-7 // s; Stage counts whole microseconds
+	samePose   = 1e-9 // m and rad
+	jumpSlack  = 0.02 // m and rad that a step may exceed what its speed explains
+)
+
+// sample is a pose at a simulated time in s: odometry, or the true pose.
+type sample struct {
+	time        float64
+	pose        player.Transform
+	speed, turn float64 // absolute, m/s and rad/s
+	stall       bool
+}
+
+// track derives a robot's correction from its odometry and occasional true poses.
+// It has no clock.
+type track struct {
+	samples    []sample // without a jump, oldest first
+	truth      *sample  // waits for the first odometry after its time
+	known      bool
+	correction player.Transform
+}
+
+// jumps reports whether the odometry was set between the last sample and s.
+func (t *track) jumps(s sample) bool {
+	if len(t.samples) == 0 {
+		return false
+	}
+	last := t.samples[len(t.samples)-1]
+	dt := s.time - last.time
+	distance, angle := apart(last.pose, s.pose)
+	return dt < 0 || distance > 2*dt*max(last.speed, s.speed)+jumpSlack || angle > 2*dt*max(last.turn, s.turn)+jumpSlack
+}
+
+// add takes the next odometry and updates the correction for it.
+func (t *track) add(s sample) {
+	if len(t.samples) == maxSamples {
+		t.samples = slices.Delete(t.samples, 0, maxSamples/2)
+	}
+	t.samples = append(t.samples, s)
+	t.correction = t.held(t.correction, len(t.samples)-1)
+	if t.truth != nil && s.time > t.truth.time+sameTime {
+		t.pair(*t.truth)
+		t.truth = nil
+	}
+}
+
+// pair computes the correction from a true pose that is older than the last sample.
+func (t *track) pair(truth sample) {
+	next := slices.IndexFunc(t.samples, func(s sample) bool { return s.time > truth.time+sameTime })
+	if next == 0 {
+		return // the odometry of that time is gone
+	}
+	before, after := t.samples[next-1], t.samples[next]
+	var c player.Transform
+	// Stage's gps localization reports the true pose one step late.
+	if !same(after.pose, truth.pose) && !same(before.pose, truth.pose) {
+		c = player.Correction(truth.pose, between(before, after, truth.time))
+	}
+	for i := next; i < len(t.samples); i++ {
+		c = t.held(c, i)
+	}
+	if c.Finite() && !(t.known && same(c, t.correction)) {
+		t.known, t.correction = true, c
+	}
+}
+
+// held returns the correction for sample i, given the one for the sample before.
+// Stage keeps integrating the odometry of a stalled robot, which does not move.
+func (t *track) held(c player.Transform, i int) player.Transform {
+	if i == 0 || !t.samples[i].stall || c == (player.Transform{}) || t.samples[i].pose == t.samples[i-1].pose {
+		return c
+	}
+	if held := player.Correction(c.Apply(t.samples[i-1].pose), t.samples[i].pose); held.Finite() {
+		return held
+	}
+	return c
+}
+
+// between interpolates the pose at a time from a to b.
+func between(a, b sample, time float64) player.Transform {
+	f, p, q := (time-a.time)/(b.time-a.time), a.pose, b.pose
+	return player.Transform{X: p.X + f*(q.X-p.X), Y: p.Y + f*(q.Y-p.Y), Yaw: p.Yaw + f*math.Remainder(q.Yaw-p.Yaw, 2*math.Pi)}
+}
+
+func apart(a, b player.Transform) (distance, angle float64) {
+	return math.Hypot(a.X-b.X, a.Y-b.Y), math.Abs(math.Remainder(a.Yaw-b.Yaw, 2*math.Pi))
+}
+
+func same(a, b player.Transform) bool {
+	distance, angle := apart(a, b)
+	return distance < samePose && angle < samePose
+}
