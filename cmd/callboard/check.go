@@ -220,14 +220,24 @@ func (k *checker) conditions(file string, texts []string) error {
 		if len(texts) > 1 {
 			name = fmt.Sprintf("condition[%d]", i+1)
 		}
-		if _, wrong := compiler.Condition(text); wrong != nil {
-			k.tell(problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
-			if !k.json {
-				fmt.Fprint(k.p.stdout, strings.TrimPrefix(caret(text, protocol.Position{Line: wrong.Line, Column: wrong.Column})+"\n", "\n"))
-			}
+		compiled, wrong := compiler.Condition(text)
+		if wrong != nil {
+			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
+			continue
+		}
+		for _, w := range compiled.Warnings() {
+			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: w.Line, Column: w.Column}, Warning: true, Message: w.Message})
 		}
 	}
 	return nil
+}
+
+// pointAt prints a problem in a condition, with a caret under its position.
+func (k *checker) pointAt(text string, p problem.Problem) {
+	k.tell(p)
+	if !k.json {
+		fmt.Fprint(k.p.stdout, strings.TrimPrefix(caret(text, protocol.Position{Line: p.Line, Column: p.Column})+"\n", "\n"))
+	}
 }
 
 // maxFile bounds a file that is read whole, in bytes.
