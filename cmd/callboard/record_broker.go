@@ -85,6 +85,7 @@ type brokerRobot struct {
 	name, world, player string
 	port                uint32 // in the recording: a broker does not tell the server's
 	devices             map[string]*player.Device
+	heard               map[string]bool // devices that have sent a reading
 	up                  bool
 	state               string // as listed last
 	since               float64
@@ -134,12 +135,9 @@ func (b *brokerSource) list(ctx context.Context) error {
 		r := b.robot(one.Robot)
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
 		for _, d := range one.Devices {
-			addr, ok := player.ParseInterface(d.Interface)
-			if !ok {
-				continue
+			if known := d.Device(); known != nil {
+				b.listed(r, known)
 			}
-			known := r.device(addr, d.Index)
-			known.Driver, known.World, known.Geometry = d.Driver, one.World, d.Geometry.Geometry()
 		}
 	}
 	return nil
@@ -148,7 +146,7 @@ func (b *brokerSource) list(ctx context.Context) error {
 func (b *brokerSource) robot(name string) *brokerRobot {
 	r := b.robots[name]
 	if r == nil {
-		r = &brokerRobot{name: name, port: player.DefaultPort + b.ports, devices: map[string]*player.Device{}}
+		r = &brokerRobot{name: name, port: player.DefaultPort + b.ports, devices: map[string]*player.Device{}, heard: map[string]bool{}}
 		b.ports++
 		b.robots[name] = r
 	}
@@ -170,6 +168,9 @@ func (r *brokerRobot) device(i player.Interface, index int) *player.Device {
 func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
 	case *callboard.Notification:
+		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
+			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
+		}
 		return b.notification(e)
 	case *callboard.Robot:
 		return b.state(ctx, e)
@@ -204,6 +205,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
 	})
 	r.up = true
+	clear(r.heard)
 	b.tell(r, up)
 }
 
@@ -219,6 +221,13 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 	}
 	messages, err := player.SplitMessages(n.Messages)
 	object := []byte(n.Reading)
+	if len(messages) > 0 && !slices.ContainsFunc(messages, func(m player.Message) bool { return iface.IsAnnotation(m.Header) }) {
+		// The broker omits the annotation when the correction is the identity.
+		d := r.device(messages[0].Interf, int(messages[0].Index))
+		a := d.Annotation
+		a.Silent, a.Pending, a.Correction = false, false, player.Transform{}
+		b.annotate(r, d, a)
+	}
 	for _, m := range messages {
 		if err = b.message(r, &m, object); err != nil {
 			break
@@ -233,9 +242,16 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 	return nil
 }
 
-// message takes a message of a device, or an answer that told its configuration.
+// message takes a message of a device, its annotation, or an answer that told its configuration.
 func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte) error {
 	d := r.device(m.Interf, int(m.Index))
+	if iface.IsAnnotation(m.Header) {
+		a, err := iface.ParseAnnotation(m.Body)
+		if err == nil {
+			b.annotate(r, d, a)
+		}
+		return err
+	}
 	var payload any = &iface.Raw{Body: m.Body}
 	if known, ok := iface.Lookup(m.Interf, m.Type, m.Subtype); ok {
 		payload = known.New()
@@ -251,8 +267,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 	}
 	next := *d
 	if iface.Learn(payload, &next.Geometry, &next.Config) {
-		r.devices[d.Addr.String()] = &next
-		b.tell(r, run.Record{Kind: run.Known, Device: &next})
+		b.update(r, &next)
 	}
 	return nil
 }
@@ -267,10 +282,15 @@ func (b *brokerSource) warn(i player.Interface, message string, about ...any) {
 
 // state takes what became of a robot.
 func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
+	r := b.robot(e.Robot.Robot)
 	if e.Device != "" { // the robot goes on
+		if d := r.devices[e.Device]; d != nil {
+			a := d.Annotation
+			a.Silent = e.State == protocol.RobotAway
+			b.annotate(r, d, a)
+		}
 		return nil
 	}
-	r := b.robot(e.Robot.Robot)
 	switch e.State {
 	case protocol.RobotUp:
 		if r.up && e.Since < r.since+1e-3 { // the list has told it

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"reflect"
 	"strconv"
 	"time"
 
@@ -24,6 +25,8 @@ type LogWriter struct {
 	given   map[string]server // what a Player server got instead of its own
 	pending []pendingLine     // geometry, to be written with the time of the next message
 	time    float64           // of the message that was written last
+
+	described map[player.Addr]player.Device // as of the latest event
 }
 
 // pendingLine is a geometry or configuration to be written.
@@ -60,7 +63,7 @@ func (l *lineBuffer) flush() error {
 
 // NewLogWriter makes a LogWriter and writes the log's head.
 func NewLogWriter(w io.Writer) (*LogWriter, error) {
-	l := &LogWriter{out: lineBuffer{w: w}, servers: map[server]string{}, given: map[string]server{}}
+	l := &LogWriter{out: lineBuffer{w: w}, servers: map[server]string{}, given: map[string]server{}, described: map[player.Addr]player.Device{}}
 	var err error
 	l.lines, err = playerlog.NewWriter(playerlog.WriterConfig{W: &l.out})
 	return l, err
@@ -117,6 +120,11 @@ func (l *LogWriter) event(rec *Record) error {
 		}
 		a := l.addr(rec.Player, d.Addr)
 		e.Device[i].Host, e.Device[i].Port = a.Host, a.Robot
+		old := l.described[a]
+		l.described[a] = *d
+		if rec.Kind == Known && old.Annotation != d.Annotation && reflect.DeepEqual(old.Geometry, d.Geometry) && reflect.DeepEqual(old.Config, d.Config) {
+			continue // only the annotation has changed, which can happen at every reading
+		}
 		for _, answer := range iface.Answers(d.Interf, d.Geometry, d.Config) {
 			if playerlog.Holds(d.Interf, player.Ack, answer.Subtype) {
 				l.pending = append(l.pending, pendingLine{a, answer})

@@ -1,0 +1,85 @@
+package iface_test
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"math"
+	"strings"
+	"testing"
+
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+var fullAnnotation = player.Annotation{
+	Simulated: true, Silent: true, HasMinRange: true, MinRange: 0.1,
+	HasMount: true, Mount: player.Pose{X: 1, Y: 2, Z: 3, Roll: 4, Pitch: 5, Yaw: 6},
+	Base: true, Source: player.SourceOrigin, Pinned: true, Pending: true, Correction: player.Transform{X: 7, Y: 8, Yaw: math.Pi},
+}
+
+func annotationBody(a player.Annotation) []byte {
+	return iface.AppendAnnotation(nil, player.Header{}, a)[player.HeaderSize:]
+}
+
+func TestAnnotationRoundTrip(t *testing.T) {
+	for _, want := range []player.Annotation{{}, {HasMinRange: true}, {HasMount: true}, fullAnnotation} {
+		if got, err := iface.ParseAnnotation(annotationBody(want)); got != want || err != nil {
+			t.Errorf("wire: got %+v, %v, want %+v", got, err, want)
+		}
+		var got player.Annotation
+		text, _ := json.Marshal(want)
+		if err := json.Unmarshal(text, &got); got != want || err != nil {
+			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
+		}
+	}
+}
+
+func TestAnnotationLayout(t *testing.T) {
+	a := player.Annotation{Simulated: true, Base: true, Source: player.SourceSimulation, Correction: player.Transform{Yaw: 2}}
+	want := "00000001" + "00000011" + "00000003" + strings.Repeat("0", 9*16) + "4000000000000000"
+	if got := hex.EncodeToString(annotationBody(a)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if got, _ := json.Marshal(a); string(got) != `{"simulated":true,"base":true,"source":"simulation","correction":[0,0,2]}` {
+		t.Errorf("JSON is %s", got)
+	}
+	for _, m := range iface.Messages() {
+		if m.Subtype == iface.SubtypeAnnotation {
+			t.Errorf("%s has the subtype of annotations", m)
+		}
+	}
+}
+
+func TestBadAnnotations(t *testing.T) {
+	for want, body := range map[string][]byte{
+		"91 bytes":  annotationBody(fullAnnotation)[:91],
+		"version 0": make([]byte, 92),
+		"source 9":  annotationBody(player.Annotation{Source: 9}),
+		"NaN":       annotationBody(player.Annotation{MinRange: math.NaN()}),
+		"infinity":  annotationBody(player.Annotation{Correction: player.Transform{Yaw: math.Inf(-1)}}),
+	} {
+		if _, err := iface.ParseAnnotation(body); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+	for _, text := range []string{`{"mount":[]}`, `{"correction":[1,2]}`, `{"source":"gps"}`, `{"min_range":1e999}`} {
+		if json.Unmarshal([]byte(text), new(player.Annotation)) == nil {
+			t.Errorf("%s was accepted", text)
+		}
+	}
+}
+
+func FuzzAnnotation(f *testing.F) {
+	text, _ := json.Marshal(fullAnnotation)
+	f.Add(text)
+	f.Add(annotationBody(fullAnnotation))
+	f.Fuzz(func(t *testing.T, input []byte) {
+		a, err := iface.ParseAnnotation(input)
+		if err != nil && json.Unmarshal(input, &a) != nil {
+			return
+		}
+		if again, err := iface.ParseAnnotation(annotationBody(a)); again != a || err != nil {
+			t.Errorf("%+v became %+v, %v", a, again, err)
+		}
+	})
+}
