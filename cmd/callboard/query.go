@@ -316,6 +316,11 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	if q.query, err = query.New(c); err != nil {
 		return nil, q.wrong(err)
 	}
+	for i := range c.Subscriptions {
+		for _, warning := range q.query.Warnings(i) {
+			fmt.Fprintf(q.p.stderr, "warning: %s\n", warning)
+		}
+	}
 	if out.kind == printCSV {
 		if len(q.names) == 0 {
 			if err := q.selectAll(&c, out); err != nil {

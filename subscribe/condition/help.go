@@ -150,7 +150,12 @@ of an interface that it names, or on every reading if it names none. Each device
 is tested separately. Any other interface in the condition refers to the latest
 reading of the robot's device with the same index, or else the lowest index.
 The condition is false until every interface that it names has a reading.
-prev holds the previous readings, as in prev.position.x.
+prev holds the previous readings, as in prev.position.x. For triggers, a robot's
+state is true while the latest result of any of its devices is true.
+
+position and distance are in the odometry frame; pose and inside are in the world
+frame. A condition that uses pose, inside or distance sees one position device,
+the base: the one with the lowest index, unless configured or selected.
 
 Numbers take no unit. Lengths are in metres, angles in radians and times in
 seconds, unless stated otherwise. Write deg(30) for 30 degrees, except in sector,
