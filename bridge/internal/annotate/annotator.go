@@ -36,6 +36,7 @@ type Annotator struct {
 
 	config   Config
 	client   *client.Client
+	gateway  client.AnnotationRelay // nil without one
 	log      *slog.Logger
 	ctx      context.Context // of Run
 	requests sync.WaitGroup
@@ -74,6 +75,9 @@ type device struct {
 func New(c Config) (*Annotator, error) {
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations = a, a.silent, true
+	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
+		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}
+	}
 	var err error
 	if a.client, err = client.New(c.Client); err != nil {
 		return nil, err
@@ -133,7 +137,7 @@ func (a *Annotator) Message(h player.Header, payload any) {
 		default:
 		}
 	}
-	if h.Interf == player.InterfacePosition2D {
+	if h.Interf == player.InterfacePosition2D && a.gateway == nil { // otherwise relay.Data has done it
 		a.position(h, payload)
 	}
 	a.Handler.Message(h, payload)
@@ -194,6 +198,9 @@ func (a *Annotator) annotate(d *device) client.Device {
 	}
 	*n = d.robot.settings.Annotate(d.Addr, *n)
 	d.reported = *n
+	if a.gateway != nil {
+		a.gateway.Annotated(d.Addr, *n)
+	}
 	return out
 }
 

@@ -1,0 +1,43 @@
+package annotate
+
+import (
+	"callboard/player"
+	"callboard/player/client"
+	"callboard/player/iface"
+)
+
+// relay stands between the client and the gateway, so that a chained broker gets
+// the same annotations as this one. Devices that only the gateway has open keep
+// the server's annotations.
+type relay struct {
+	client.AnnotationRelay // the gateway
+
+	annotator *Annotator
+	state     iface.Position2DData
+}
+
+// Listed implements client.Relay.
+func (r *relay) Listed(devices []client.Device) {
+	for i := range devices {
+		if d := r.annotator.devices[key(devices[i].Addr)]; d != nil {
+			devices[i].Annotation = d.reported
+		}
+	}
+	r.AnnotationRelay.Listed(devices)
+}
+
+// Annotated implements client.AnnotationRelay.
+func (r *relay) Annotated(addr player.Addr, a player.Annotation) {
+	if r.annotator.devices[key(addr)] == nil {
+		r.AnnotationRelay.Annotated(addr, a)
+	}
+}
+
+// Data implements client.Relay. The gateway gets a reading before the handler
+// does, so the correction is updated here.
+func (r *relay) Data(h player.Header, body []byte) {
+	if h.Interf == player.InterfacePosition2D && h.Subtype == iface.DataPosition2DState && iface.Decode(body, &r.state) == nil {
+		r.annotator.position(h, &r.state)
+	}
+	r.AnnotationRelay.Data(h, body)
+}
