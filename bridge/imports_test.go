@@ -100,7 +100,7 @@ var siblings = map[string]map[string]string{
 	},
 	"subscribe": {
 		".":         "condition protocol view",
-		"condition": "protocol view",
+		"condition": "condition/internal/notation protocol view",
 		"query":     ". condition protocol view",
 		"protocol":  "protocol/cbor",
 		"view":      "protocol",

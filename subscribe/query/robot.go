@@ -83,7 +83,9 @@ func (r *Robot) annotate(d *player.Device) *player.Device {
 	}
 	pair := r.annotated[d.Addr]
 	if pair[0] != d {
-		pair = [2]*player.Device{d, r.query.config.Annotate(d)}
+		named := *d
+		named.Robot = r.name // it may have been renamed
+		pair = [2]*player.Device{d, r.query.config.Annotate(&named)}
 		r.annotated[d.Addr] = pair
 	}
 	return pair[1]
