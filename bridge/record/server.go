@@ -139,7 +139,7 @@ func (o *source) Up(devices []client.Device) {
 		}
 		byRobot[known.Robot] = append(byRobot[known.Robot], known)
 	}
-	if len(o.devices) == 0 && len(o.client.Opening()) == 0 {
+	if len(o.devices) == 0 && len(o.annotator.Client().Opening()) == 0 {
 		o.recorder.log.Warn("the Player server has no device to record", "player", o.server.Address)
 	}
 	for _, robot := range o.robots {

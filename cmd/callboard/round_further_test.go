@@ -32,6 +32,7 @@ import (
 // value with three decimals is near to.
 var choirAsks = map[view.Kind]string{
 	view.KindLaser: "laser.min < 2.0004", view.KindSonar: "sonar.min < 2.0004", view.KindPosition: "position.x > 1.0004",
+	view.KindPose:   "pose.x > 1.0004",
 	view.KindBumper: "bumper.pressed > 1", view.KindFiducial: "fiducial.range < 9.0004", view.KindPower: "power.volts > 1.0004",
 	view.KindGPS: "gps.latitude > 0.00000035", view.KindIMU: "imu.yaw > 1.0004", view.KindBlobfinder: "blobfinder.area > 3",
 	view.KindGripper: "gripper.beams > 3", view.KindLocalize: "localize.x > 1.0004", view.KindIR: "ir.min < 1.0004",
