@@ -16,8 +16,8 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/robots"
-	"callboard/player"
 	"callboard/clients/web"
+	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )

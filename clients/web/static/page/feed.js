@@ -36,6 +36,7 @@ export class Feed {
   #near = new Set(); // names that are subscribed to as in view
   #live = new Map(); // kind → {text: wanted, applied: text, done: promise of the subscription}
   #changed;
+  #basesOnly = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
   constructor({ client, robots, layers, inView, changed }) {
@@ -57,6 +58,7 @@ export class Feed {
   /** Brings the subscriptions to what is shown. */
   adjust() {
     this.#look();
+    this.#basesOnly = basesOnly(this.#robots.all);
     const near = this.#near.size ? [...this.#near].map(exactly) : []; // all: no list
     const parted = !near.length && this.#robots.size > swarm;
     this.#want("position", parted ? null : near);
@@ -80,7 +82,8 @@ export class Feed {
 
   #want(kind, robots) {
     const count = robots?.length || this.#robots.size;
-    const wanted = robots && { min_interval: kinds[kind].intervals.find(([most]) => count <= most)[1], robots };
+    const condition = kinds[kind].condition.replaceAll("position.", this.#basesOnly ? "pose." : "position.");
+    const wanted = robots && { condition, min_interval: kinds[kind].intervals.find(([most]) => count <= most)[1], robots };
     const text = JSON.stringify(wanted);
     const live = this.#live.get(kind) ?? { text: "null", done: Promise.resolve(null) };
     if (live.text === text) return;
@@ -109,7 +112,7 @@ export class Feed {
       return subscription;
     }
     live.applied = live.text;
-    const spec = { id: `page.${kind}`, condition: kinds[kind].condition, keep: "latest", ...wanted };
+    const spec = { id: `page.${kind}`, keep: "latest", ...wanted };
     return this.#client.subscribe(spec, { notify: (n) => this.#arrived(kind, n) });
   }
 
@@ -126,6 +129,17 @@ export class Feed {
     }
     this.#changed();
   }
+}
+
+/**
+ * Reports whether to subscribe to `pose`, which only bases trigger. `min_interval` counts per robot, so a second position
+ * device could take all of the base's turns. Older brokers list no base and do not know `pose`.
+ * @param {import("./robots.js").Robot[]} robots
+ * @returns {boolean}
+ */
+function basesOnly(robots) {
+  const positions = (r) => r.devices.reduce((n, d) => n + (d.interface === "position2d" || d.interface === "position3d"), 0);
+  return robots.some((r) => positions(r) > 1) && robots.every((r) => r.base || !positions(r));
 }
 
 /** A pattern that matches this name only. */
