@@ -100,7 +100,7 @@ func (g *guide) run(ctx context.Context, first int) error {
 
 func (g *guide) subscribe(ctx context.Context) error {
 	for _, s := range []callboard.Subscription{
-		{ID: subPose, Condition: `pose.source != ""`, Robots: []string{g.robot}, Select: map[string]string{"x": "pose.x", "y": "pose.y", "yaw": "pose.yaw"}},
+		{ID: subPose, Condition: "pose.time >= 0", Robots: []string{g.robot}, Select: map[string]string{"x": "pose.x", "y": "pose.y", "yaw": "pose.yaw"}},
 		{ID: subFront, Condition: "laser.count > 0", Robots: []string{g.robot}, Select: map[string]string{"front": "laser.front"}},
 		{ID: subNear, Condition: "laser.min < 0.7", Trigger: protocol.TriggerRising, Select: map[string]string{"min": "laser.min"}},
 	} {
