@@ -122,9 +122,7 @@ func (d *drawing) sink(name string) query.Sink {
 	return query.Sink{
 		Span: func(condition int, from, to float64) { r.spans[condition].add(from, to) },
 		Observe: func(a *view.Arrival, holds func(int) bool) {
-			arrived := a.Kind.Set()
 			if a.IsBase() {
-				arrived |= view.KindPose.Set()
 				if p, known := a.Now.Position.World(); known {
 					r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
 				}
@@ -135,7 +133,7 @@ func (d *drawing) sink(name string) query.Sink {
 			env.Take(a)
 			for i := range d.values {
 				p := d.values[i].program
-				if p.Named() != 0 && p.Named()&arrived == 0 {
+				if p.Named() != 0 && !p.Named().Has(a.Kind.Set()) {
 					continue
 				}
 				var err error
