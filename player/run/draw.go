@@ -10,8 +10,10 @@ import (
 type drawnChannel struct {
 	drawing *foxglove.Drawing
 	stream  *stream // nil until there is something to draw
-	foreign bool    // another device of the robot tells what is shared
 }
+
+// drawnRobots holds the drawing state of each robot, by name.
+type drawnRobots map[string]*foxglove.Robot
 
 // drawKind are the drawings of one kind of message of a device.
 type drawKind struct {
@@ -22,10 +24,15 @@ type drawKind struct {
 // draw writes what of a message can be drawn.
 func (w *MCAPWriter) draw(rec *Record, c *deviceChannels, log, published uint64) error {
 	kind := c.kind(rec.Header.Interf, rec.Header.Subtype)
-	context := foxglove.Context{Time: log, Robot: rec.Robot, Device: rec.Device}
+	device := rec.Device
+	if device == nil {
+		device = &player.Device{Addr: rec.Header.Addr}
+	}
+	device, isBase := w.drawnRobot(rec).Observe(device, rec.Header.Timestamp, rec.Payload)
+	context := foxglove.Context{Time: log, Robot: rec.Robot, Device: device}
 	for i := range kind.drawings {
 		d := &kind.drawings[i]
-		if d.foreign {
+		if d.drawing.Shared != "" && !isBase {
 			continue
 		}
 		var something bool
@@ -36,15 +43,29 @@ func (w *MCAPWriter) draw(rec *Record, c *deviceChannels, log, published uint64)
 			if err := w.openDrawing(rec, d); err != nil {
 				return err
 			}
-			if d.foreign {
-				continue
-			}
 		}
 		if err := w.put(d.stream, log, published, w.json); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// drawnRobot returns the drawing state of a record's robot, updated with the
+// record's devices. A new session resets it.
+func (w *MCAPWriter) drawnRobot(rec *Record) *foxglove.Robot {
+	r := w.robots[rec.Robot]
+	if r == nil || rec.Kind == Up && !rec.Continued {
+		r = &foxglove.Robot{}
+		w.robots[rec.Robot] = r
+	}
+	for _, d := range rec.Devices {
+		r.Know(d)
+	}
+	if rec.Kind == Known && rec.Device != nil {
+		r.Know(rec.Device)
+	}
+	return r
 }
 
 // kind returns the drawings of a kind of message.
@@ -70,12 +91,6 @@ func (w *MCAPWriter) openDrawing(rec *Record, d *drawnChannel) error {
 	}
 	name := topic(rec) + d.drawing.Topic
 	if d.drawing.Shared != "" {
-		owner := mcapPlace(rec.Robot, rec.Header.Addr)
-		if first, taken := w.sharing[rec.Robot]; taken && first != owner {
-			d.foreign = true
-			return nil
-		}
-		w.sharing[rec.Robot] = owner
 		name = d.drawing.Shared
 		if d.stream = w.shared[name]; d.stream != nil {
 			return nil

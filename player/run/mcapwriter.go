@@ -45,7 +45,7 @@ type MCAPWriter struct {
 	channels map[place]*deviceChannels
 	schemas  map[string]uint16  // of what is drawn, by name
 	shared   map[string]*stream // topics of all robots
-	sharing  map[string]place   // the device of a robot that tells what is shared
+	robots   drawnRobots
 	buf      []byte
 	json     []byte
 
@@ -78,7 +78,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, sharing: map[string]place{}, descriptions: map[place][]byte{}}
+	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, robots: drawnRobots{}, descriptions: map[place][]byte{}}
 	if err := c.World.attach(out, c.Now()); err != nil {
 		return nil, err
 	}
@@ -110,6 +110,7 @@ func (w *MCAPWriter) Write(rec *Record) error {
 		log = uint64(max(0, rec.Logged.UnixNano()))
 	}
 	if rec.Kind != Data {
+		w.drawnRobot(rec)
 		text, err := eventOf(rec).text()
 		if err != nil {
 			return fmt.Errorf("run: %w", err)

@@ -43,7 +43,7 @@ type device struct {
 	axes     axes
 	elements []player.Pose // of a ring; each yaw is a bearing in the robot's axes
 
-	localizer localizer // of a position device
+	localizer player.Localizer // of a position device
 
 	// messages are those that what is in the spare view, or the latest, came of,
 	// as Player sends them; kept if anybody wants them.

@@ -104,8 +104,5 @@ func (r *Robot) PoseSource() (player.PoseSource, bool) {
 		return 0, false
 	}
 	v := r.byKind[KindPosition][r.base]
-	if v.localized() {
-		return player.SourceLocalize, true
-	}
-	return v.dev.Annotation.Source, true
+	return v.annotation().Source, true
 }
