@@ -69,22 +69,18 @@ func runs(t *testing.T, l library, example string, args ...string) *program {
 	return begin(t, cmd)
 }
 
-// readme starts the program that the README shows for a library.
+// readme starts the program that the manual shows for a library.
 func readme(t *testing.T, l library, broker string) *program {
 	t.Helper()
-	text, err := os.ReadFile("../../README.md")
+	text, err := os.ReadFile("../../docs/client-libraries.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := regexp.MustCompile("(?s)```" + l.name + "\n(.*?)```").FindSubmatch(text)
 	if m == nil {
-		t.Fatalf("the README has no program in %s", l.name)
+		t.Fatalf("the manual has no program in %s", l.name)
 	}
-	library, err := filepath.Abs("../js/callboard.js")
-	if err != nil {
-		t.Fatal(err)
-	}
-	program := strings.NewReplacer("ws://127.0.0.1:8800/ws", broker, "./callboard.js", library).Replace(string(m[1]))
+	program := strings.ReplaceAll(string(m[1]), "ws://127.0.0.1:8800/ws", broker)
 	file := filepath.Join(t.TempDir(), "program."+map[string]string{"go": "go", "js": "mjs", "python": "py"}[l.name])
 	if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
@@ -94,6 +90,9 @@ func readme(t *testing.T, l library, broker string) *program {
 	case "go":
 		cmd = built(t, file)
 	case "js":
+		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "callboard"), os.DirFS("../js")); err != nil {
+			t.Fatal(err)
+		}
 		cmd, err = nodeCommand(file)
 	case "python":
 		if cmd, err = pythonCommand(file); err == nil {

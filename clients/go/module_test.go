@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestUsedByAnotherModule does what the README shows: another module uses the client
+// TestUsedByAnotherModule does what the manual shows: another module uses the client
 // by replace. Of other modules it downloads what the client imports, and no other.
 func TestUsedByAnotherModule(t *testing.T) {
 	if testing.Short() {
@@ -35,16 +35,16 @@ func TestUsedByAnotherModule(t *testing.T) {
 	slices.Sort(want)
 	want = slices.Compact(want)
 
-	text, err := os.ReadFile("../../README.md")
+	text, err := os.ReadFile("../../docs/client-libraries.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var steps [][]string // as the README has them
+	var steps [][]string // as the manual has them
 	for _, m := range regexp.MustCompile(`(?m)^go (mod .*|get .*)$`).FindAllStringSubmatch(string(text), -1) {
 		steps = append(steps, strings.Fields(strings.ReplaceAll(m[1], "../callboard", here)))
 	}
 	if len(steps) == 0 {
-		t.Fatal("the README does not say how another module uses the client")
+		t.Fatal("the manual does not say how another module uses the client")
 	}
 
 	dir, cache := t.TempDir(), t.TempDir()
@@ -54,7 +54,7 @@ func TestUsedByAnotherModule(t *testing.T) {
 	}
 	program := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(text)
 	if program == nil {
-		t.Fatal("the README shows no program")
+		t.Fatal("the manual shows no program")
 	}
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), program[1], 0o600); err != nil {
 		t.Fatal(err)

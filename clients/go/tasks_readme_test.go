@@ -14,7 +14,7 @@ import (
 	callboard "callboard/clients/go"
 )
 
-// TestReadmeTasks runs what the README shows of tasks: two robots that ask for a dock,
+// TestReadmeTasks runs what the manual shows of tasks: two robots that ask for a dock,
 // and a camera that three programs share.
 func TestReadmeTasks(t *testing.T) {
 	url := startBroker(t)
@@ -70,7 +70,7 @@ func TestReadmeTasks(t *testing.T) {
 
 // TestReadmeShowsThat: what stands there is what TestReadmeTasks runs, to the letter.
 func TestReadmeShowsThat(t *testing.T) {
-	readme, err := os.ReadFile("../../README.md")
+	readme, err := os.ReadFile("../../docs/tasks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,6 +89,6 @@ func TestReadmeShowsThat(t *testing.T) {
 		}
 	}
 	if text := "`client.ServeMany(\"pictures\", 2, take)`"; shown != 2 || !strings.Contains(string(readme), text) {
-		t.Errorf("the README has %d snippets of tasks, expected 2, and %s", shown, text)
+		t.Errorf("the manual has %d snippets of tasks, expected 2, and %s", shown, text)
 	}
 }

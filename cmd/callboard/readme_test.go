@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,83 +23,54 @@ import (
 // /etc/hosts, of its own: there the README's ports are free and its hosts known.
 const insideReadme = "CALLBOARD_INSIDE_README"
 
-// aside is what the README takes for granted where a block begins with a line:
-// what runs in another terminal, and files.
-var aside = map[string][]string{
-	"build/callboard watch 'laser.min < 1'": {"make demo"},
-	"build/callboard serve --player r0=localhost:6665": {
-		"build/callboard sim worlds/cave.cfg", "build/callboard sim worlds/cave.world --listen lab:6665",
-	},
-	"go run ./clients/go/examples/near": {
-		"build/callboard sim worlds/cave.cfg", "build/callboard serve --player-cfg worlds/cave.cfg",
-	},
-	"build/callboard record -o run.log": {
-		"build/callboard sim worlds/cave.cfg --speed 30", "build/callboard sim worlds/cave.world --listen lab:6665",
-		"build/callboard serve --player-cfg worlds/cave.cfg",
-	},
-	"build/callboard view run.mcap":                   {"cp run.log monday.log; cp run.log tuesday.log"},
-	"build/callboard query run.log":                   {"cp run.mcap monday.mcap; cp run.mcap tuesday.mcap"},
-	"build/callboard serve --player localhost:6665 &": {"build/callboard sim worlds/cave.cfg"},
-	"go tool nats-server":                             {"build/callboard sim worlds/cave.cfg", "build/callboard serve --player-cfg worlds/cave.cfg"},
-}
-
 // notified is a line of a notification.
 const notified = `^\S+ \w+:\d+ \d`
-
-// prints is what a command of the README prints before it is stopped, or when it
-// ends; of others something.
-var prints = map[string][]string{
-	"build/callboard watch":                          {notified},
-	"build/callboard query testdata":                 {notified},
-	"build/callboard watch 'laser.min < 7'":          {`^r0 `, `^r1 `, `^r2 `}, // so send has a robot to command
-	"build/callboard check --condition 'lasr.min":    {"did you mean `laser`"},
-	"build/callboard fleet list":                     {`r2\tcave\tb[12]\tclaimed`},
-	"build/callboard relay":                          {`near is subscribed: 3 robots`},
-	"build/callboard record -o run.log":              {},
-	"build/callboard record -o run.mcap":             {},
-	"build/callboard record -o fleet.mcap":           {},
-	"build/callboard serve --player r0=127.0.0.1:70": {`msg="robot up" robot=r0`},
-	"build/callboard status --broker":                {`^robot r2 state=up .* broker=b5`},
-	"go run ./clients/go/examples/near":              {`r0 stopped`},
-	"node --experimental-websocket clients/js":       {`r0 stopped`},
-	"PYTHONPATH=clients/python python3 clients/pyth": {`r0 stopped`},
-}
 
 // records is how many bytes a recording is to have: run.log has minutes of readings
 // then, some of which the README leaves out.
 var records = map[string]int64{"run.log": 8 << 20, "run.mcap": 1 << 17, "fleet.mcap": 1 << 18}
 
-// TestReadme runs every command of the README and of the operators' page as it is written,
-// in a folder that looks like a checkout.
+// TestReadme runs the shell examples of the README and the manual as written.
+// See docs/writing-examples.md.
 func TestReadme(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short")
 	}
-	if os.Getenv(insideReadme) == "" {
-		apart(t)
-		return
-	}
-	r := newReader(t)
-	for _, page := range []string{"README.md", "bridge/engine/OPERATING.md"} {
-		text, err := os.ReadFile("../../" + page)
-		if err != nil {
-			t.Fatal(err)
+	for _, page := range manualPages(t) {
+		blocks := manualBlocks(t, page, "sh")
+		if len(blocks) == 0 {
+			continue
 		}
-		for _, block := range commandBlocks(t, string(text)) {
-			first, _, _ := strings.Cut(block, "\n")
-			t.Run(first, func(t *testing.T) { r.runBlock(t, block) })
-		}
+		t.Run(filepath.Base(page), func(t *testing.T) {
+			if os.Getenv(insideReadme) == "" {
+				t.Parallel()
+				apart(t, page)
+				return
+			}
+			r := newReader(t)
+			for _, b := range blocks {
+				if b.has("checkout") || b.has("empty-folder") {
+					r = newReader(t)
+				}
+				if b.has("checkout") {
+					r.checkout(t)
+				}
+				t.Run("line "+strconv.Itoa(b.line), func(t *testing.T) { r.runBlock(t, b) })
+			}
+		})
 	}
 }
 
-// apart runs the test again where it has a network of its own.
-func apart(t *testing.T) {
+// apart runs a page's test again in its own network namespace.
+func apart(t *testing.T, page string) {
 	hosts := filepath.Join(t.TempDir(), "hosts")
 	if err := os.WriteFile(hosts, []byte("127.0.0.1 localhost\n127.0.1.1 lab\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput(); err != nil { // it needs a network
-		t.Fatalf("building nats-server: %v\n%s", err, out)
+	if strings.Contains(readMarkdown(t, page), "go tool nats-server") {
+		if out, err := exec.CommandContext(t.Context(), "go", "tool", "-n", "nats-server").CombinedOutput(); err != nil { // it needs a network
+			t.Fatalf("building nats-server: %v\n%s", err, out)
+		}
 	}
 	args := []string{"--net", "--mount"}
 	if os.Getuid() != 0 {
@@ -108,7 +80,7 @@ func apart(t *testing.T) {
 		t.Skipf("this machine has no network namespace for us: %v %s", err, out)
 	}
 	const enter = `mount --bind "$HOSTS" /etc/hosts && ip link set lo up && exec "$0" "$@"`
-	cmd := exec.CommandContext(t.Context(), "unshare", append(args, "--", "sh", "-c", enter, os.Args[0], "-test.run=^TestReadme$", "-test.v")...)
+	cmd := exec.CommandContext(t.Context(), "unshare", append(args, "--", "sh", "-c", enter, os.Args[0], "-test.run=^TestReadme$/^"+regexp.QuoteMeta(filepath.Base(page))+"$", "-test.v")...)
 	cmd.Env = append(os.Environ(), insideReadme+"=1", "HOSTS="+hosts)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.CombinedOutput()
@@ -118,37 +90,29 @@ func apart(t *testing.T) {
 	}
 }
 
-// commandBlocks returns the README's blocks of shell commands, and the commands that
-// stand between its words.
-func commandBlocks(t *testing.T, text string) (blocks []string) {
-	t.Helper()
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$|`((?:source|build/callboard) [^`]*)`").FindAllStringSubmatch(text, -1) {
-		switch {
-		case m[3] != "":
-			blocks = append(blocks, strings.ReplaceAll(m[3], "\n", " "))
-		case m[1] == "sh":
-			blocks = append(blocks, strings.TrimSuffix(m[2], "\n"))
-		case regexp.MustCompile(`(?m)^(build/callboard|make|go run|go tool) `).MatchString(m[2]):
-			t.Errorf("commands in a block that is not marked as sh:\n%s", m[2])
-		}
-	}
-	if len(blocks) == 0 {
-		t.Fatal("the README has no commands")
-	}
-	return blocks
-}
-
 // reader is somebody who types what the README says.
 type reader struct {
 	folder string
 	env    []string
-	replay *typed // that is running; nil: none
 }
 
-// newReader makes the folder: what a checkout has, and a program that is built.
+// newReader returns a reader in an empty folder, with callboard on the PATH.
 func newReader(t *testing.T) *reader {
 	t.Helper()
-	r := &reader{folder: t.TempDir()}
+	program, err := exec.LookPath("callboard")
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Dir(program) + ":/usr/bin:" + os.Getenv("PATH") // Debian's Python has Debian's websockets
+	return &reader{
+		folder: t.TempDir(),
+		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PATH="+path),
+	}
+}
+
+// checkout makes the folder look like a checkout after make build.
+func (r *reader) checkout(t *testing.T) {
+	t.Helper()
 	here, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -173,15 +137,12 @@ func newReader(t *testing.T) *reader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.env = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(r.folder, "state"), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1",
-		"PATH=/usr/bin"+string(filepath.ListSeparator)+os.Getenv("PATH")) // Debian's Python has Debian's websockets
 	before := names(t, here)
 	t.Cleanup(func() {
 		if after := names(t, here); !slices.Equal(before, after) {
 			t.Errorf("the checkout has been littered: %q, before %q", after, before)
 		}
 	})
-	return r
 }
 
 // names lists the files of the folders that commands name.
@@ -197,33 +158,38 @@ func names(t *testing.T, top string) (all []string) {
 	return all
 }
 
-// of returns what a table says of a command, by how it begins.
-func of[T any](table map[string]T, command string) (v T, found bool) {
-	longest := -1
-	for prefix, value := range table {
-		if strings.HasPrefix(command, prefix) && len(prefix) > longest {
-			longest, v, found = len(prefix), value, true
+// expected returns the patterns that a command's output must match.
+func (b manualBlock) expected(t *testing.T, command string) (patterns []string) {
+	for _, directive := range b.directives["expect"] {
+		text, pattern, ok := strings.Cut(directive, " => ")
+		if !ok || !strings.Contains(b.text, text) {
+			t.Fatalf("expect: %s: applies to no command", directive)
+		}
+		if strings.Contains(command, text) {
+			patterns = append(patterns, pattern)
 		}
 	}
-	return v, found
+	if patterns == nil && strings.Contains(command, "callboard watch") {
+		return []string{notified}
+	}
+	return patterns
 }
 
 // runBlock types the commands of a block, one after the other.
-func (r *reader) runBlock(t *testing.T, block string) {
-	beside, _ := of(aside, block)
-	for _, command := range beside {
+func (r *reader) runBlock(t *testing.T, b manualBlock) {
+	for _, command := range b.directives["given"] {
 		r.begin(t, command).stays()
 	}
-	defer r.endReplay()
 	began, commands := time.Now(), 0
 	defer func() { t.Logf("%s, %.1f s", plural(commands, "command"), time.Since(began).Seconds()) }()
 	command := ""
-	for line := range strings.Lines(block) {
+	for line := range strings.Lines(b.text) {
 		command += line
-		if exec.Command("bash", "-n", "-c", command).Run() != nil {
+		// An unfinished here-document is only a warning.
+		if out, err := exec.Command("bash", "-n", "-c", command).CombinedOutput(); err != nil || len(out) > 0 || strings.HasSuffix(line, "\\\n") {
 			continue // it goes on in the next line
 		}
-		r.runCommand(t, strings.TrimSpace(command))
+		r.runCommand(t, b, strings.TrimSpace(command))
 		commands++
 		command = ""
 	}
@@ -232,18 +198,16 @@ func (r *reader) runBlock(t *testing.T, block string) {
 	}
 }
 
-// goesOn matches commands that go on until they are stopped.
-var goesOn = regexp.MustCompile(`^(make demo|build/callboard (demo|serve|sim|replay|view|watch|relay|record))\b`)
+var backgroundJob = regexp.MustCompile(`& *(done)?$`)
 
-// endReplay ends the replay that is running.
-func (r *reader) endReplay() {
-	if r.replay != nil {
-		r.replay.stop()
-		r.replay = nil
-	}
+// goesOn reports whether the test has to interrupt a command: it has no
+// count, and no duration of a few seconds.
+func goesOn(command string) bool {
+	return regexp.MustCompile(`^(make demo|(build/)?callboard (demo|serve|sim|replay|view|watch|relay|record))\b`).MatchString(command) &&
+		!regexp.MustCompile(`--count |--duration \ds`).MatchString(command)
 }
 
-func (r *reader) runCommand(t *testing.T, command string) {
+func (r *reader) runCommand(t *testing.T, b manualBlock, command string) {
 	for word, there := range map[string]string{"node ": "command -v node", "python3 ": "python3 -c 'import websockets'"} {
 		look := exec.Command("bash", "-c", there)
 		look.Env = r.env
@@ -252,31 +216,22 @@ func (r *reader) runCommand(t *testing.T, command string) {
 			return
 		}
 	}
-	if strings.HasPrefix(command, "build/callboard replay") {
-		r.endReplay()
-	}
 	c := r.begin(t, command)
-	wanted, given := of(prints, command)
+	wanted := b.expected(t, command)
 	switch {
-	case regexp.MustCompile(`& *(done)?$`).MatchString(command):
-		c.stays()
-		return
-	case goesOn.MatchString(command):
+	case backgroundJob.MatchString(command):
+		c.stays(wanted...)
+	case goesOn(command):
 		if output := regexp.MustCompile(`-o (\S+)`).FindStringSubmatch(command); output != nil {
 			c.grows(filepath.Join(r.folder, output[1]), records[output[1]])
-		}
-		if !given {
+		} else if wanted == nil {
 			wanted = []string{"."}
 		}
 		c.says(wanted...)
-		if strings.HasPrefix(command, "build/callboard replay") {
-			r.replay = c // the next command may be a broker that reads it
-			return
-		}
 		c.stop()
 	default:
 		c.says(wanted...)
-		c.ends(!strings.Contains(command, "lasr"))
+		c.ends(!b.has("fails"))
 	}
 }
 
@@ -293,7 +248,7 @@ type typed struct {
 func (r *reader) begin(t *testing.T, command string) *typed {
 	t.Helper()
 	script := command
-	if strings.Contains(command, "&") {
+	if backgroundJob.MatchString(command) {
 		script += "\nwait" // as a terminal goes on
 	}
 	c := &typed{t: t, command: command, cmd: exec.Command("bash", "-c", script), lines: make(chan string, 1<<16), ended: make(chan struct{})}
@@ -325,11 +280,14 @@ func (r *reader) begin(t *testing.T, command string) *typed {
 
 // stays waits until it serves, and lets it run until the block ends; what does not
 // serve has ended.
-func (c *typed) stays() {
+func (c *typed) stays(patterns ...string) {
 	c.t.Helper()
-	if goesOn.MatchString(c.command) {
-		c.says(`^(http|player)://`)
-	} else if !strings.Contains(c.command, "&") {
+	if goesOn(c.command) {
+		c.says(append(patterns, `^(http|player)://`)...)
+		return
+	}
+	c.says(patterns...)
+	if !backgroundJob.MatchString(c.command) {
 		c.ends(true)
 	}
 }
