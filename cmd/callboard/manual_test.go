@@ -1,7 +1,11 @@
 package main
 
 import (
+	"cmp"
+	"crypto/x509"
+	"encoding/pem"
 	"io/fs"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
@@ -78,6 +82,21 @@ func manualBlocks(t *testing.T, page, language string) (blocks []manualBlock) {
 	return blocks
 }
 
+// exampleKeyPair returns httptest's certificate and key as PEM, by file extension.
+func exampleKeyPair(t *testing.T) map[string]string {
+	t.Helper()
+	server := httptest.NewTLSServer(nil)
+	defer server.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return map[string]string{
+		".crt": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})),
+		".key": string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})),
+	}
+}
+
 // TestManualSnippets passes every configuration and condition to callboard check.
 func TestManualSnippets(t *testing.T) {
 	dir := t.TempDir()
@@ -90,6 +109,7 @@ func TestManualSnippets(t *testing.T) {
 		}
 	}
 	write("zones.toml", "[zones]\ndock = [[0, 0], [2, 0], [2, 1]]\n")
+	pems := exampleKeyPair(t)
 	secretFile := regexp.MustCompile(`"(\w+\.(?:key|crt|token|creds))"`)
 	for _, page := range manualPages(t) {
 		check := func(b manualBlock, args ...string) {
@@ -101,7 +121,7 @@ func TestManualSnippets(t *testing.T) {
 		}
 		for _, b := range manualBlocks(t, page, "toml") {
 			for _, m := range secretFile.FindAllStringSubmatch(b.text, -1) {
-				write(m[1], "a-secret-for-the-examples")
+				write(m[1], cmp.Or(pems[filepath.Ext(m[1])], "a-secret-for-the-examples"))
 			}
 			write("example.toml", b.text)
 			check(b, "example.toml")
