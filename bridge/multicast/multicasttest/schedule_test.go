@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/soaktest"
 	"callboard/bridge/multicast"
 )
 
@@ -17,7 +18,8 @@ func TestSchedules(t *testing.T) {
 	for kind := range Kinds {
 		t.Run(kind.String(), func(t *testing.T) {
 			var sum Counts
-			for seed := range uint64(seeds) {
+			first := soaktest.FirstSeed(t)
+			for seed := first; seed < first+uint64(seeds); seed++ {
 				n, err := Schedule(kind, seed)
 				if err != nil {
 					t.Fatalf("seed %d: %v", seed, err)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"testing"
 
+	"callboard/bridge/internal/soaktest"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -223,7 +224,7 @@ func (f *fleet) run() {
 // commands find it, whatever the broker before says or does not say. With CALLBOARD_SEED it
 // shows the steps of one schedule.
 func TestFleet(t *testing.T) {
-	from, count, log := uint64(0), uint64(known), (func(string, ...any))(nil)
+	from, count, log := soaktest.FirstSeed(t), uint64(known), (func(string, ...any))(nil)
 	if n, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64); err == nil {
 		count = n
 	}

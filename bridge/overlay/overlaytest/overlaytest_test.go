@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"callboard/bridge/internal/soaktest"
 )
 
 // TestMain lets garbage grow: schedules make much of it, and keep little. And
@@ -86,12 +88,7 @@ func TestSchedules(t *testing.T) {
 			plan.goOn(t, soak)
 			plan.most = 0
 		}
-		if text := os.Getenv("CALLBOARD_SOAK_FROM"); text != "" {
-			var err error
-			if plan.from, err = strconv.ParseUint(text, 10, 64); err != nil {
-				t.Fatalf("CALLBOARD_SOAK_FROM: %v", err)
-			}
-		}
+		plan.from = soaktest.FirstSeed(t)
 	}
 	for _, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"callboard/bridge/internal/soaktest"
 )
 
 var taskKinds = []struct {
@@ -35,11 +37,12 @@ func TestTasks(t *testing.T) {
 			count = 60
 		}
 	}
+	first := soaktest.FirstSeed(t)
 	for k, kind := range taskKinds {
 		t.Run(kind.name, func(t *testing.T) {
 			t.Parallel()
 			marks, began := map[string]int{}, time.Now()
-			for seed := uint64(0); seed < count || seed < heldTasks && time.Since(began) < length; seed++ {
+			for seed := first; seed < first+count || seed < heldTasks && time.Since(began) < length; seed++ {
 				r, err := RunTasks(Seed(seed), kind.TaskConfig)
 				if err != nil {
 					t.Fatalf("seed %d: %v\nCALLBOARD_TASKS=%d CALLBOARD_SEED=%d go test ./bridge/overlay/overlaytest -run TestTaskSeed -v", seed, err, k, seed)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"callboard/bridge/internal/soaktest"
 	"callboard/bridge/overlay/overlaytest"
 )
 
@@ -47,7 +48,8 @@ func TestSchedules(t *testing.T) {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
 			reached := map[string]int{}
-			for seed := range count {
+			first := soaktest.FirstSeed(t)
+			for seed := first; seed < first+count; seed++ {
 				marks, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness})
 				if err != nil {
 					t.Fatalf("seed %d: %v\n(CALLBOARD_KIND=%d CALLBOARD_SEED=%d go test -run TestSeed -v shows its steps)", seed, err, i, seed)

@@ -1,0 +1,19 @@
+// Package soaktest lets make soak choose the seeds of random schedules.
+package soaktest
+
+import (
+	"cmp"
+	"os"
+	"strconv"
+	"testing"
+)
+
+// FirstSeed returns the seed of a test's first schedule: CALLBOARD_SOAK_FROM, or 0.
+func FirstSeed(t testing.TB) uint64 {
+	t.Helper()
+	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("CALLBOARD_SOAK_FROM"), "0"), 10, 64)
+	if err != nil {
+		t.Fatalf("CALLBOARD_SOAK_FROM: %v", err)
+	}
+	return seed
+}
