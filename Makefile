@@ -1,10 +1,13 @@
-# The front door. `make` alone lists the targets.
+# `make` alone lists the targets.
 # Everything is pure Go: no C compiler is needed.
 export CGO_ENABLED = 0
+# Builds, linters, tests and the go commands that tests start use the same flags, so each
+# package is compiled once. Targets that build a release turn -buildvcs back on.
+export GOFLAGS := $(strip -buildvcs=false -trimpath $(filter-out -buildvcs=false -trimpath,$(shell $(or $(GO),go) env GOFLAGS)))
 
-GO      ?= go
+export GO ?= go
 FUZZTIME ?= 30s
-SOAK     ?= 1000000
+SOAK_TIME ?= 45m
 SEEDS_FOR ?= 60s
 SEED     ?= 1
 BIN     := build/callboard
@@ -15,12 +18,12 @@ PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin
 DEB_ARCH ?= $(shell dpkg --print-architecture 2>/dev/null)
 DEB      ?= build/callboard_$(DEB_ARCH).deb
 
-.PHONY: help demo quick build binaries deb test bench fuzz soak lint setup
+.PHONY: help demo quick build binaries deb check test bench fuzz soak lint setup
 
 help: ## list the targets
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 16
 
-demo: ## robots, a broker and a page in one process
+demo: ## run simulated robots, a broker and the web UI in one process
 	@[ -x $(BIN) ] && [ -z "$$(find $(SOURCES) -newer $(BIN) -print -quit)" ] || $(MAKE) --no-print-directory quick
 	@exec $(BIN) demo
 
@@ -45,25 +48,36 @@ binaries: ## build/callboard-OS-ARCH, static, for each platform
 deb: build ## build/callboard_ARCH.deb, for DEB_ARCH (amd64, arm64, armhf)
 	@cmd/callboard/debian/build $(BIN) $(DEB_ARCH) $(DEB)
 
-# Packages with properties (rapid) draw from SEED here, so that a change is judged by
-# itself and not by chance; go test alone draws anew each time, and make soak draws more.
-PROPERTIES = $(shell $(GO) list -f '{{$$p := .ImportPath}}{{range .Imports}}{{if eq . "pgregory.net/rapid"}}{{$$p}} {{end}}{{end}}{{range .TestImports}}{{if eq . "pgregory.net/rapid"}}{{$$p}}{{end}}{{end}}{{range .XTestImports}}{{if eq . "pgregory.net/rapid"}} {{$$p}}{{end}}{{end}}' ./...)
+# Property tests use a fixed seed here, so that a failure is caused by the change under test.
+# Go's test cache does not see RAPID_SEED, so another seed must bypass it.
+GO_TEST = RAPID_SEED=$(SEED) $(GO) test -vet=off -timeout 20m $(if $(filter-out 1,$(SEED)),-count 1)
 
-test: setup lint build ## everything CI runs: sets up a fresh machine, checks, tests
-	$(GO) test -timeout 20m $(filter-out $(PROPERTIES),$(shell $(GO) list ./...))
-	CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) $(GO) test -timeout 20m $(PROPERTIES) -args -rapid.seed=$(SEED)
+# These packages take longest and mostly wait for processes, timers or a browser. They start
+# first, and the others use the CPU meanwhile.
+END_TO_END := cmd/callboard clients/web clients/conformance cmd/callboard/bench bridge
+SCHEDULES  := bridge/overlay/overlaytest bridge/multicast/multicasttest bridge/standby/standbytest
+TEST_JOBS  ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 
-setup: ## what the tests need beyond Go (apt): a browser; node and Python for the client libraries, node for the official MCAP reader
+check: lint ## inner loop: linters and short tests, without the end-to-end and schedule packages
+	@$(GO_TEST) -short -p $(TEST_JOBS) $(filter-out $(addprefix callboard/,$(END_TO_END) $(SCHEDULES)),$(shell $(GO) list ./...))
+
+test: setup build lint ## everything CI runs: install the tools, lint, run all tests
+	@# Build nats-server now, or each package that needs it would compile it at the same time.
+	$(GO) tool -n nats-server >/dev/null
+	CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) $(GO_TEST) -p $(TEST_JOBS) $(addprefix ./,$(firstword $(SCHEDULES)) $(END_TO_END)) ./...
+
+setup: ## install Chromium, Node.js and Python for the tests (apt)
 	@.ci/setup chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy
 
-lint: ## gofmt and go vet
+lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
-	$(GO) vet ./...
+	GOGC=400 $(GO) vet ./...
+	@GOGC=200 .ci/lint/run
 
 build/nats-server: go.mod
 	$(GO) build -o $@ github.com/nats-io/nats-server/v2
 
-bench: build build/nats-server ## benchmarks beside the code, then the binary's own
+bench: build build/nats-server ## Go benchmarks, then callboard bench
 	@.ci/setup mosquitto g++ libnorm-dev
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(BIN) bench match
@@ -84,20 +98,6 @@ fuzz: ## every fuzz target for FUZZTIME each
 		done; \
 	done
 
-soak: build build/nats-server ## the long runs: a network of processes for 5 minutes, also on a lossy segment, huge worlds, a log of 5 GB, SOAK schedules of each kind, more of the properties
-	CALLBOARD_SOAK_NETWORK=5m $(GO) test -timeout 30m -count 1 -v -run TestNetworkSoak ./cmd/callboard
+soak: build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (45m)
 	@.ci/setup iproute2 nftables
-	CALLBOARD_SOAK_NETWORK=5m CALLBOARD_SOAK_SEGMENT=lo .ci/lossy 2 $(GO) test -timeout 30m -count 1 -v -run TestNetworkSoak ./cmd/callboard
-	CALLBOARD_LOG_MB=5000 $(GO) test -timeout 30m -run '^$$' -bench Plain -benchtime 1x ./bridge/search
-	CALLBOARD_HUGE=1 $(GO) test -timeout 30m -count 1 -v -run TestHuge ./sim/...
-	CALLBOARD_SOAK=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run 'TestSchedules|TestTasks$$|TestFleet$$' ./bridge/overlay/overlaytest
-	CALLBOARD_SOAK_TASKS=$(SOAK) $(GO) test -timeout 0 -count 1 -v -run TestTaskSoak ./cmd/callboard
-	for seed in 1 2 3 4 5 6 7 8 9 10; do CALLBOARD_SEED=$$seed $(GO) test -timeout 30m -count 1 -v -run 'TestKills|TestAlike' ./clients/conformance || exit 1; done
-	CALLBOARD_SOAK=$$(( $(SOAK) / 100 )) $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/multicast/multicasttest
-	CALLBOARD_DELIVERIES=30000000 $(GO) test -timeout 0 -count 1 -v -run TestNothingIsLost ./bridge/multicast/multicasttest
-	CALLBOARD_SOAK=100000 $(GO) test -timeout 0 -count 1 -v -run TestSchedules ./bridge/standby/standbytest
-	$(BIN) bench standby --cases faults --duration 15m
-	$(BIN) bench standby --cases faults --duration 15m --witness=false
-	$(BIN) bench engine --cases takeover,nats --kills 100
-	$(GO) test -timeout 0 -count 1 ./bridge/overlay -run 'TestBroker$$' -args -rapid.checks=100000
-	$(GO) test -timeout 0 -count 1 $(filter-out %/overlaytest %/cmd/callboard,$(PROPERTIES)) -args -rapid.checks=2000
+	@BIN=$(BIN) SOAK_TIME=$(SOAK_TIME) .ci/soak
