@@ -50,7 +50,7 @@ func TestUsedByAnotherModule(t *testing.T) {
 	dir, cache := t.TempDir(), t.TempDir()
 	env := []string{
 		"GOMODCACHE=" + cache, "GOPROXY=file://" + filepath.ToSlash(goes(here, nil, "env", "GOMODCACHE")) + "/cache/download",
-		"GOSUMDB=off", "GOFLAGS=-modcacherw", "GOWORK=off",
+		"GOSUMDB=off", "GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
 	}
 	program := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(text)
 	if program == nil {
