@@ -174,20 +174,20 @@ func serveDriver(t *testing.T, d server.Driver) (address string) {
 	return listener.Addr().String()
 }
 
-// TestNotFinite: NaN and infinities in a scan count as the maximum, and what
-// goes out is JSON.
+// TestNotFinite: NaN and +Inf in a scan count as the maximum range and -Inf as
+// the minimum, so the notification is valid JSON.
 func TestNotFinite(t *testing.T) {
 	l := &lasers{}
 	b := startWith(t, bridge.Config{}, config.Player{Address: serveDriver(t, l), Robot: "r0"})
 	c := attach(t, b)
 	until(t, "r0 is up", func() bool { return robotsNow(t, b)["r0"].State == protocol.RobotUp })
-	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "laser.min >= 2 and laser.max == 8"})
+	subscribe(t, c, protocol.Subscription{ID: "a", Condition: "(laser.min >= 2 or laser.min < 0.03) and laser.max == 8"})
 	nan, inf := float32(math.NaN()), float32(math.Inf(1))
 	l.scan(1, 1, 2, 3)
 	l.scan(2, nan, 2, inf, -inf, 9)
 	l.scan(3, nan, nan, nan)
 	got := collect(t, c, 2)
-	want := [][]float64{{8, 2, 8, 8, 8}, {8, 8, 8}}
+	want := [][]float64{{8, 2, 8, 0.02, 8}, {8, 8, 8}}
 	for i, r := range got {
 		if fmt.Sprint(r.Values) != fmt.Sprint(want[i]) {
 			t.Errorf("scan %v came as %v, expected %v", r.Time, r.Values, want[i])
