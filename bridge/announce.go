@@ -21,7 +21,7 @@ func (b *life) newBeacon() error {
 		return nil
 	}
 	if u, err := url.Parse(b.WebSocketURL()); err != nil || isUnspecified(u.Hostname()) {
-		b.config.Logger.Info("the broker is not announced by beacons: no address to tell; expected broker.url", "listen", c.Broker.Listen)
+		b.config.Logger.Info("beacons are disabled: the broker has no address to announce; expected broker.url", "listen", c.Broker.Listen)
 		return nil
 	}
 	network := beacon.Network{Interfaces: beaconInterfaces(c)}

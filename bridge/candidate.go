@@ -45,9 +45,9 @@ func (p *candidate) why() string {
 	case now.Error != "":
 		return "this process cannot use the broker's store: " + now.Error
 	case now.Holder != "" && now.Holder != p.WebSocketURL():
-		return "this process only follows; the broker is at " + now.Holder
+		return "this process is a follower; the broker is at " + now.Holder
 	}
-	return "this process waits for the broker's lease"
+	return "this process is waiting for the broker's lease"
 }
 
 // Replace implements stream.Follower.
@@ -74,7 +74,7 @@ func (p *candidate) run(ctx context.Context) error {
 				err = p.serve(running, term)
 			}
 			if errors.Is(err, stream.ErrSteppedDown) {
-				p.config.Logger.Error("this process is not the broker any more; it follows until it can be again", "why", err)
+				p.config.Logger.Error("this process is no longer the broker; it is now a follower", "why", err)
 			} else if running.Err() == nil {
 				return err
 			}

@@ -133,7 +133,7 @@ func (f *finder) run(ctx context.Context) error {
 			return err
 		case h := <-heard:
 			if err := f.machine.Hear(f.now(), h.data, h.from); err != nil {
-				f.log.Info("a beacon does not count", "from", h.from, "reason", err)
+				f.log.Info("beacon ignored", "from", h.from, "reason", err)
 			}
 		case <-timer.C:
 			f.machine.Tick(f.now())
@@ -218,8 +218,8 @@ func (b *life) measureFinder(to *metric.Set) {
 	if b.finder == nil {
 		return
 	}
-	beacons := metric.NewFamily("callboard_adhoc_beacons_total", "Beacons and keepalives of brokers that move: sent, taken, or why not.", "outcome")
-	near := metric.NewFamily("callboard_adhoc_neighbours", "Brokers whose beacons are heard, and that hear this one's.")
+	beacons := metric.NewFamily("callboard_adhoc_beacons_total", "Ad hoc beacons and keepalives, by result: sent, accepted, or the reason for rejection.", "outcome")
+	near := metric.NewFamily("callboard_adhoc_neighbours", "Brokers that exchange beacons with this broker in both directions.")
 	to.Add(func(scrape *metric.Scrape) {
 		s := b.finder.stats.Load()
 		for _, one := range []struct {

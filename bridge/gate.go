@@ -192,7 +192,7 @@ func (g *gate) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant a
 	g.mu.Unlock()
 	if g.side != nil {
 		if begun.Newer(m.Term) {
-			return g.refuse(c, fmt.Sprintf("term %d is above all that this side knows; the other is at %s", m.Term, g.side.otherURL()))
+			return g.refuse(c, fmt.Sprintf("term %d is newer than any that this side knows; the other is at %s", m.Term, g.side.otherURL()))
 		}
 		g.side.pair.OuterLives()
 	}
@@ -217,7 +217,7 @@ func (g *gate) of(conn uint64) (*node.Node, uint64, error) {
 	if c := g.conns[conn]; c != nil && c.node != nil {
 		return c.node, c.conn, nil
 	}
-	return nil, 0, unavailable("the connection is only for being told which side of the pair is active")
+	return nil, 0, unavailable("this connection only reports which side of the pair is active")
 }
 
 // Subscribe implements attach.Broker, as do those that follow.

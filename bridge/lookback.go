@@ -21,7 +21,7 @@ const (
 func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) (any, error) {
 	l, c := b.life.Load(), b.config.Config
 	if l == nil {
-		return nil, errors.New("this broker reads no robots now")
+		return nil, errors.New("this broker is not reading any robots")
 	}
 	l.robots.KeepPast(int(min(maxPast, c.Limits.Memory/16)))
 	if len(body) == 0 {

@@ -65,7 +65,7 @@ token = [
 		}
 	}
 	for _, tt := range [][3]string{
-		{"driver", scans + "}", "the token is not for subscriptions"},
+		{"driver", scans + "}", "the token does not allow subscriptions"},
 		{"all", scans, "not JSON"},
 		{"all", `{"op":"hello"}`, "expected subscribe"},
 		{"all", `{"op":"subscribe","id":"a","condition":"lazer.min < 1"}`, "bad_condition"},

@@ -10,9 +10,9 @@ import (
 // The quick build of make demo links nothing of NATS.
 
 func (b *Bridge) newCandidate() error {
-	return errors.New("[store] is not in the quick build of make demo; make build makes the whole one")
+	return errors.New("[store] is not in the quick build of make demo; run make build for the full binary")
 }
 
 func (b *life) newMember() (func(context.Context) error, error) {
-	return nil, errors.New("[fleet] is not in the quick build of make demo; make build makes the whole one")
+	return nil, errors.New("[fleet] is not in the quick build of make demo; run make build for the full binary")
 }

@@ -128,12 +128,12 @@ func TestRosbridgeServiceMistakes(t *testing.T) {
 		op   string
 		want string
 	}{
-		{all, `{"op":"advertise_service","id":"x","service":"/rosapi/topics","type":"rosapi/Topics"}`, "is there already"},
+		{all, `{"op":"advertise_service","id":"x","service":"/rosapi/topics","type":"rosapi/Topics"}`, "already exists"},
 		{all, `{"op":"advertise_service","id":"x","service":"/","type":"std_srvs/Empty"}`, "a name of 0 bytes"},
 		{all, `{"op":"advertise_service","id":"x","service":"/a"}`, "type: missing"},
 		{docks, `{"op":"advertise_service","id":"x","service":"/pictures","type":"std_srvs/Empty"}`, "does not allow queue"},
 		{looks, `{"op":"advertise_service","id":"x","service":"/docks","type":"std_srvs/Empty"}`, "does not allow"},
-		{all, `{"op":"service_response","id":7,"service":"/docks","result":true}`, "expected a text"},
+		{all, `{"op":"service_response","id":7,"service":"/docks","result":true}`, "expected a string"},
 	} {
 		tt.p.say(tt.op)
 		tt.p.hearsText(`"status"`, `"error"`, tt.want)

@@ -231,7 +231,7 @@ func TestRosbridgeConditions(t *testing.T) {
 		{`{"op":"subscribe","id":"x","topic":"/r0/base_scan","condition":"laser.mim < 1"}`, "did you mean `min`"},
 		{`{"op":"subscribe","id":"x","topic":"/callboard/condition/x"}`, "needs a condition"},
 		{`{"op":"subscribe","id":"x","topic":"/tf","condition":"laser.min < 1"}`, "has no readings"},
-		{`{"op":"subscribe","id":"x","topic":"/r0/odom","condition":"true","select":{"x":"position.x"}}`, "select go with topics"},
+		{`{"op":"subscribe","id":"x","topic":"/r0/odom","condition":"true","select":{"x":"position.x"}}`, "select apply only to topics"},
 		{`{"op":"subscribe","id":"x","topic":"/r0/odom","condition":"true","trigger":"sometimes"}`, "sometimes"},
 		{`{"op":"subscribe","id":"x","topic":"/r0/odom","condition":5}`, "condition: 5"},
 		{`{"op":"subscribe","id":"x","topic":"/r0/odom?every=2"}`, "option every"},

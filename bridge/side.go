@@ -81,7 +81,7 @@ func (b *Bridge) newSide() error {
 	}
 	s.next.node.Restore(restored.Records)
 	s.at = b.store.Position().Number
-	b.metrics.Func("callboard_standby_robots_unaligned", "Robots of a standby that would begin anew if it took over now.", func() float64 { return float64(s.behind.Load()) })
+	b.metrics.Func("callboard_standby_robots_unaligned", "Robots whose state would be reset if this standby took over now.", func() float64 { return float64(s.behind.Load()) })
 	return b.newPush(s.gate)
 }
 
@@ -95,7 +95,7 @@ func (s *side) witness(id string) (func(context.Context) (pair.Messages, error),
 	cfg := link.Config{Self: overlay.BrokerID(c.Broker.ID), Transport: transport, Registry: overlay.Mode(c.Registry.Mode)}
 	i := slices.IndexFunc(c.Neighbours, func(n config.Neighbour) bool { return n.ID == id })
 	if i < 0 {
-		return nil, fmt.Errorf("the witness %q is no neighbour", id)
+		return nil, fmt.Errorf("the witness %q is not a neighbour", id)
 	}
 	to := neighbours(c.Neighbours)[i]
 	return func(ctx context.Context) (pair.Messages, error) {
@@ -158,7 +158,7 @@ func (s *side) Hangs() bool {
 }
 
 func (s *side) shutGate() {
-	s.gate.shut("this side of the pair is not active any more; the other is at " + s.otherURL())
+	s.gate.shut("this side of the pair is no longer active; the other is at " + s.otherURL())
 }
 
 // run runs the side until ctx ends. One that is active then leaves first, if the
@@ -349,7 +349,7 @@ func (s *side) move(ctx context.Context) {
 				err = virtual.Hold(ctx, virtual.Config{Address: address, Interface: c.Interface}, t, 10*t)
 			}
 			if err != nil {
-				s.log.Error("this side is active and has not the address by which it is to be found", "address", c.Address, "error", err)
+				s.log.Error("this side is active but could not acquire the virtual address", "address", c.Address, "error", err)
 			}
 		})
 	}

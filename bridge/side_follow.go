@@ -32,7 +32,7 @@ func (s *side) follow(b standby.Batch) {
 	}
 	items, err := shadow.Parse(b.Beside)
 	if err != nil {
-		s.log.Error("what the active side tells of its robots makes no sense", "error", err)
+		s.log.Error("invalid robot state from the active side", "error", err)
 	}
 	from := 0 // the robots' items go together, up to a change of sets
 	for i, item := range items {

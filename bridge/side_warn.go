@@ -32,7 +32,7 @@ func (s *side) warn(ctx context.Context) {
 		if time.Since(counted) >= warnAfter {
 			// It is asked whenever a beat is late at all; a second time, little is left to a verdict.
 			if n := now.Stats.AskedAgain - asked; n > 1 && inStep(now) {
-				s.log.Warn("the other side is often late, so a takeover may come that is not needed; look at the lines and the load, or make standby.heartbeat longer", "times_a_minute", n)
+				s.log.Warn("the other side is often late, which may cause an unnecessary takeover; check the network and the load, or increase standby.heartbeat", "times_a_minute", n)
 			}
 			counted, asked = time.Now(), now.Stats.AskedAgain
 		}
@@ -44,11 +44,11 @@ func (s *side) warn(ctx context.Context) {
 		}
 		if time.Since(stepped) > warnAfter && !toldStep {
 			toldStep = true
-			s.log.Warn("the pair is not in step: if this machine is lost now, the other cannot go on, or not without a gap", "stands", now.Stands.String(), "active", now.Active, "other_heard", now.Other)
+			s.log.Warn("the pair is not in sync: if this machine fails now, the other cannot take over, or only with a gap", "stands", now.Stands.String(), "active", now.Active, "other_heard", now.Other)
 		}
 		if time.Since(answered) > warnAfter && !toldWitness {
 			toldWitness = true
-			s.log.Warn("the witness does not answer: if a side is lost now, the other cannot go on", "witness", s.config.Config.Standby.Witness)
+			s.log.Warn("the witness does not answer: if one side fails now, the other cannot continue", "witness", s.config.Config.Standby.Witness)
 		}
 	}
 }

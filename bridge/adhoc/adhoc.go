@@ -196,7 +196,7 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 		return err
 	case known && number <= o.last:
 		f.stats.Replayed++
-		return errors.New("its number has been heard")
+		return errors.New("its sequence number was already seen")
 	case c == nil && !known: // only a beacon says who it is
 		return nil
 	case c == nil:
@@ -204,13 +204,13 @@ func (f *Finder) hear(now overlay.Instant, data []byte, host string) error {
 		return nil
 	case c.brokerID() == f.cfg.Self:
 		f.stats.OwnID++
-		return fmt.Errorf("broker %q has this one's id", c.ID)
+		return fmt.Errorf("broker %q has the same id as this broker", c.ID)
 	case slices.ContainsFunc(f.others, func(other *other) bool { return other.id == c.brokerID() && other.boot != boot && !f.gone(other, now) }):
 		f.stats.TakenID++
 		return fmt.Errorf("there is another broker %q", c.ID)
 	case !known && len(f.others) >= maxHeard:
 		f.stats.Crowded++
-		return errors.New("more brokers are heard than are kept in mind")
+		return errors.New("too many brokers to track")
 	case !known:
 		o.first, o.last = number, number-1
 		f.others = slices.Insert(f.others, at, o)

@@ -67,9 +67,9 @@ func must[T any](value T, err error) T {
 
 // Reasons for which a datagram is not taken.
 var (
-	errNoBeacon = errors.New("it is no beacon")
-	errForeign  = errors.New("it is another network's")
-	errForged   = errors.New("it is not sealed with the network's key")
+	errNoBeacon = errors.New("it is not a beacon")
+	errForeign  = errors.New("it belongs to another network")
+	errForged   = errors.New("it is not authenticated with the network's key")
 )
 
 // seal is what beacons of a network are sealed with. Each life of a broker has a key

@@ -10,7 +10,7 @@ import (
 var mutants = []mutanttest.Mutant{
 	{Rule: "H1: a fifth of a period", In: "New", From: "cfg.Heartbeat / beatsInPeriod /", To: "cfg.Heartbeat /"},
 	{Rule: "H1: heard in both directions", In: "Finder.judge", From: " && o.there > 0", To: ""},
-	{Rule: "H1: who hears no more is no neighbour", In: "Finder.judge", From: "(f.gone(o, now) || o.there == 0)", To: "f.gone(o, now)"},
+	{Rule: "H1: who hears no more is not a neighbour", In: "Finder.judge", From: "(f.gone(o, now) || o.there == 0)", To: "f.gone(o, now)"},
 	{Rule: "H1: a beacon lists whom its sender has heard", In: "Finder.Tick", From: ", Heard: f.list(now)}", To: "}"},
 	{Rule: "H1: lately", In: "Finder.list", From: " && !f.gone(o, now) && len(all)", To: " && len(all)"},
 	{Rule: "H1: neighbours first", In: "Finder.list", From: "[]bool{true, false}", To: "[]bool{false, true}"},

@@ -92,10 +92,10 @@ func Decode(data []byte) (Beacon, error) {
 		return Beacon{}, fmt.Errorf("a beacon of %d bytes; expected up to %d", len(data), maxBeacon)
 	}
 	if err := decoding.Unmarshal(data, &c); err != nil {
-		return Beacon{}, fmt.Errorf("no beacon: %w", err)
+		return Beacon{}, fmt.Errorf("not a beacon: %w", err)
 	}
 	if c.Version == 0 {
-		return Beacon{}, errors.New("no beacon: it has no version")
+		return Beacon{}, errors.New("not a beacon: it has no version")
 	}
 	if c.Version > Version {
 		return Beacon{}, fmt.Errorf("a beacon of version %d; expected up to %d", c.Version, Version)

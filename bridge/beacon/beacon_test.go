@@ -156,7 +156,7 @@ func TestWithoutMulticast(t *testing.T) {
 		}
 	})
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		if strings.Contains(log.String(), "cannot announce") && strings.Contains(log.String(), "cannot hear") {
+		if strings.Contains(log.String(), "cannot announce") && strings.Contains(log.String(), "cannot receive beacons") {
 			break
 		}
 		<-time.After(time.Millisecond)
@@ -197,7 +197,7 @@ func TestWrongConfigurations(t *testing.T) {
 		{func(c *Config) { c.URL = "http://b1" }, `beacons of broker "b1": the URL "http://b1"; expected ws://host:port/… or wss://host:port/…`},
 		{func(c *Config) { c.URL = "ws://b1/" + strings.Repeat("x", 1024) }, `beacons of broker "b1": a beacon of 1076 bytes; expected up to 1024`},
 		{func(c *Config) { c.Heartbeat = time.Hour }, `beacons of broker "b1": a heartbeat of 1h0m0s; expected up to 1m0s`},
-		{func(c *Config) { c.Network.Group = netip.MustParseAddrPort("10.0.0.1:5") }, `beacons of broker "b1": the group 10.0.0.1:5; expected an IPv4 multicast address and a port, as 239.255.67.66:8802`},
+		{func(c *Config) { c.Network.Group = netip.MustParseAddrPort("10.0.0.1:5") }, `beacons of broker "b1": the group 10.0.0.1:5; expected an IPv4 multicast address and a port, such as 239.255.67.66:8802`},
 	} {
 		cfg := good
 		tt.change(&cfg)
@@ -227,16 +227,16 @@ func TestDecode(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{nil, "no beacon: EOF"},
-		{[]byte("hello"), "no beacon: "},
-		{encode(map[string]any{"broker": "b1"}), "no beacon: it has no version"},
+		{nil, "not a beacon: EOF"},
+		{[]byte("hello"), "not a beacon: "},
+		{encode(map[string]any{"broker": "b1"}), "not a beacon: it has no version"},
 		{encode(content{2, "b1", "ws://b1/ws", 1}), "a beacon of version 2; expected up to 1"},
 		{encode(content{1, "", "ws://b1/ws", 1}), "a broker's id of 0 bytes; expected 1 to 256"},
 		{encode(content{1, "b1", "ws:///ws", 1}), `the URL "ws:///ws"; expected`},
 		{encode(content{1, "b1", "ws://b1/ws", 1 << 63}), "a heartbeat of 2m0s; expected up to 1m0s"},
 		{encode(content{1, "b1", "ws://b1/ws", 0}), "a heartbeat of 0s"},
 		{make([]byte, 1025), "a beacon of 1025 bytes; expected up to 1024"},
-		{append(bytes.Clone(later), 0), "no beacon: "},
+		{append(bytes.Clone(later), 0), "not a beacon: "},
 	} {
 		if _, err := Decode(tt.data); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
 			t.Errorf("% x: %v; expected %s", tt.data, err, tt.want)

@@ -28,7 +28,7 @@ func (n *Network) complete() error {
 		n.Group = DefaultGroup
 	}
 	if !n.Group.Addr().Is4() || !n.Group.Addr().IsMulticast() || n.Group.Port() == 0 {
-		return fmt.Errorf("the group %v; expected an IPv4 multicast address and a port, as %v", n.Group, DefaultGroup)
+		return fmt.Errorf("the group %v; expected an IPv4 multicast address and a port, such as %v", n.Group, DefaultGroup)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (cfg *ListenConfig) receive(ctx context.Context, most int, take func(data [
 		}
 		if err.Error() != problem {
 			problem = err.Error()
-			cfg.Logger.Info("cannot hear brokers on the network", "group", cfg.Network.Group.String(), "error", err)
+			cfg.Logger.Info("cannot receive beacons on the network", "group", cfg.Network.Group.String(), "error", err)
 		}
 		timer := time.NewTimer(rescan)
 		select {

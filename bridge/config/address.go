@@ -36,7 +36,7 @@ func ParsePlayer(text string) (Player, error) {
 func addressProblem(address string, listen bool) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return fmt.Sprintf("%q is no address; expected HOST:PORT", address)
+		return fmt.Sprintf("%q is not an address; expected HOST:PORT", address)
 	}
 	lowest := 1
 	if listen {
@@ -51,7 +51,7 @@ func addressProblem(address string, listen bool) string {
 	if strings.ContainsFunc(host, func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r) || strings.ContainsRune("/\\@=?#*,;\"'", r)
 	}) {
-		return fmt.Sprintf("%q is no address; expected HOST:PORT", address)
+		return fmt.Sprintf("%q is not an address; expected HOST:PORT", address)
 	}
 	return ""
 }
@@ -65,9 +65,9 @@ func nameProblem(name string) string {
 	case len(name) > maxName:
 		return fmt.Sprintf("has %d bytes; expected at most %d", len(name), maxName)
 	case strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) || unicode.IsSpace(r) }):
-		return fmt.Sprintf("%q has blanks or control characters; expected a name without", name)
+		return fmt.Sprintf("%q has spaces or control characters; expected a name without them", name)
 	case strings.ContainsAny(name, `*?[\/`):
-		return fmt.Sprintf(`%q has a character that means something in patterns; expected a name without * ? [ \ /`, name)
+		return fmt.Sprintf(`%q contains a pattern character; expected a name without * ? [ \ /`, name)
 	}
 	return ""
 }
@@ -81,7 +81,7 @@ func idProblem(id string) string {
 	case len(id) > maxName:
 		return fmt.Sprintf("has %d bytes; expected at most %d", len(id), maxName)
 	case strings.HasPrefix(id, ".") || strings.ContainsFunc(id, func(r rune) bool { return !isBare(r) && r != '.' }):
-		return fmt.Sprintf("%q is no id; expected letters, digits, dashes, underscores, dots inside", id)
+		return fmt.Sprintf("%q is not a valid id; expected letters, digits, dashes, underscores, dots inside", id)
 	}
 	return ""
 }
@@ -92,7 +92,7 @@ func patternProblem(pattern string) string {
 		return "is empty; expected a robot's name or a pattern such as r*"
 	}
 	if _, err := path.Match(pattern, ""); err != nil {
-		return fmt.Sprintf("%q is no pattern; expected one of path.Match, such as r* or r[0-9]", pattern)
+		return fmt.Sprintf("%q is not a valid pattern; expected one of path.Match, such as r* or r[0-9]", pattern)
 	}
 	return ""
 }
@@ -101,7 +101,7 @@ func patternProblem(pattern string) string {
 // interface alone, or a pattern over either.
 func deviceProblem(device string) string {
 	if _, err := path.Match(device, ""); err != nil {
-		return fmt.Sprintf("%q is no pattern; expected one of path.Match, such as * or ranger:*", device)
+		return fmt.Sprintf("%q is not a valid pattern; expected one of path.Match, such as * or ranger:*", device)
 	}
 	if strings.ContainsAny(device, `*?[\`) {
 		return ""
@@ -109,9 +109,9 @@ func deviceProblem(device string) string {
 	interf, index, hasIndex := strings.Cut(device, ":")
 	if _, ok := player.ParseInterface(interf); !ok {
 		if near := problem.Nearest(interf, interfaceNames()); near != "" {
-			return fmt.Sprintf("%q is no device: Player has no interface %q; expected perhaps %s", device, interf, near)
+			return fmt.Sprintf("%q is not a device: Player has no interface %q; expected perhaps %s", device, interf, near)
 		}
-		return fmt.Sprintf("%q is no device; expected interface:index, such as laser:0", device)
+		return fmt.Sprintf("%q is not a device; expected interface:index, such as laser:0", device)
 	}
 	if _, err := strconv.ParseUint(index, 10, 16); hasIndex && err != nil {
 		return fmt.Sprintf("%q has no index; expected interface:index, such as %s:0", device, interf)

@@ -35,7 +35,7 @@ func (c *Config) expand() problem.List {
 		for _, one := range players {
 			for _, name := range one.Names() {
 				if taken[name] {
-					problems = append(problems, c.source.problem(key, "robot "+strconv.Quote(name)+" of "+p.CFG+" is there twice; expected a name of its own"))
+					problems = append(problems, c.source.problem(key, "robot "+strconv.Quote(name)+" of "+p.CFG+" is defined twice; expected a unique name"))
 				}
 				taken[name] = true
 			}

@@ -245,7 +245,7 @@ devices = "laser:0"
 3:1: broker.lisen: unknown key; expected perhaps listen
 4:1: broker.heartbeat: is the string "1"; expected a number
 7:1: player[0].adress: unknown key; expected perhaps address
-9:1: player[1].address: "localhost" is no address; expected HOST:PORT
+9:1: player[1].address: "localhost" is not an address; expected HOST:PORT
 10:1: player[1].devices: is the string "laser:0"; expected an array of strings, such as ["r*"]
 11:1: nonsense: unknown key; expected one of adhoc, beacon, broker, fleet, gateway, limits, neighbour, player, queue, registry, robot, segment, standby, store, tls, token or zones`},
 		{"syntax", "[broker]\nid = \n", `2:6: broker.id: expected value but found '\n' instead; expected TOML 1.0`},
@@ -257,18 +257,18 @@ devices = "laser:0"
 		{"nested key", "[a.b]\n" + strings.Repeat("c.", 30) + "d = 1\n", `2:1: nested too deep; expected at most 32 levels`},
 		{"nested inline table", "x = { " + strings.Repeat("c.", 31) + "d = 1 }\n", `1:7: nested too deep; expected at most 32 levels`},
 		{"long key", "[broker]\n" + strings.Repeat("k", 1000) + " = 1\n", `2:1: a key that is too long; expected at most 1000 bytes together with the tables around it`},
-		{"id", "broker.id = \"a/b\"", `1:1: broker.id: "a/b" is no id; expected letters, digits, dashes, underscores, dots inside`},
+		{"id", "broker.id = \"a/b\"", `1:1: broker.id: "a/b" is not a valid id; expected letters, digits, dashes, underscores, dots inside`},
 		{"empty", "[broker]\nid = \"\"", `2:1: broker.id: is empty; expected a value, or leave the key out`},
-		{"open to the world", "[broker]\nlisten = \":8800\"", `2:1: broker.listen: ":8800" can be reached from other machines, and without tokens everyone may do everything; expected a loopback address, a [[token]], or insecure = true`},
+		{"open to the world", "[broker]\nlisten = \":8800\"", `2:1: broker.listen: ":8800" can be reached from other machines, and without tokens everyone has full access; expected a loopback address, a [[token]], or insecure = true`},
 		{"insecure", "[broker]\nlisten = \":8800\"\ninsecure = true", ``},
 		{"open with tokens", "[broker]\nlisten = \":8800\"\n[[token]]\nname = \"a\"\nsecret_file = \"lab.token\"", ``},
 		{"port", "[broker]\nlisten = \"127.0.0.1:88000\"", `2:1: broker.listen: "127.0.0.1:88000" has no port number; expected 0 to 65535`},
-		{"url", "[broker]\nurl = \"http://x/ws\"", `2:1: broker.url: "http://x/ws" is no WebSocket address; expected ws://HOST/ws or wss://HOST/ws`},
+		{"url", "[broker]\nurl = \"http://x/ws\"", `2:1: broker.url: "http://x/ws" is not a WebSocket address; expected ws://HOST/ws or wss://HOST/ws`},
 		{"heartbeat", "[broker]\nheartbeat = nan", `2:1: broker.heartbeat: is NaN; expected 0.01 to 3600 s`},
-		{"cert alone", "[tls]\ncert = \"b1.crt\"", `2:1: tls.cert: stands without its key; expected tls.key too`},
-		{"key alone", "[tls]\nkey = \"b1.key\"", `2:1: tls.key: stands without its certificate; expected tls.cert too`},
+		{"cert alone", "[tls]\ncert = \"b1.crt\"", `2:1: tls.cert: is set without its key; expected tls.key too`},
+		{"key alone", "[tls]\nkey = \"b1.key\"", `2:1: tls.key: is set without its certificate; expected tls.cert too`},
 		{"no certificate", "[tls]\ncert = \"lab.token\"\nkey = \"b1.key\"", `2:1: tls.cert: cannot be used with its key: tls: failed to find any PEM data in certificate input; expected PEM files that belong together`},
-		{"client_ca alone", "[tls]\nclient_ca = \"lab.token\"", `2:1: tls.client_ca: stands without a certificate of this broker; expected tls.cert and tls.key, since both sides of a link show theirs
+		{"client_ca alone", "[tls]\nclient_ca = \"lab.token\"", `2:1: tls.client_ca: is set without a certificate for this broker; expected tls.cert and tls.key, since both ends of a link present a certificate
 2:1: tls.client_ca: DIR/lab.token holds no certificate; expected a PEM file`},
 		{"limits", "[limits]\ncondition_length = 0\nclient_subscriptions = 1.5\ninbox = { count = 0, bytes = 10, seconds = -1, size = 1 }", `2:1: limits.condition_length: is 0; expected 1 to 1048576 characters
 3:1: limits.client_subscriptions: is the float 1.5; expected an integer
@@ -284,62 +284,62 @@ devices = "laser:0"
 		{"queues", "[[queue]]\ncount = 0\n[[queue]]\nname = \"a\"\nbytes = \"1MB\"\n[[queue]]\nname = \"a\"\ntries = 5000\nlimit = 1", `1:1: queue[0].name: is missing; expected a name
 2:1: queue[0].count: is 0; expected 1 to 10000000 tasks
 5:1: queue[1].bytes: is the string "1MB"; expected an integer
-7:1: queue[2].name: "a" is used twice; expected a name of its own (the other is queue[1])
+7:1: queue[2].name: "a" is used twice; expected a unique name (the other is queue[1])
 8:1: queue[2].tries: is 5000; expected 1 to 1000 times
 9:1: queue[2].limit: unknown key; expected one of bytes, count, name or tries`},
 		{"segments", "[[segment]]\ngroup = \"10.0.0.1:5\"\nrate = \"200\"\ndatagram = 100\n[[segment]]\ninterface = \"eth0\"\nrate = \"1kbit\"\n[[segment]]\ninterface = \"eth1\"\nspeed = 1", `1:1: segment[0].interface: is missing; expected a network interface's name, such as "eth0"
-2:1: segment[0].group: "10.0.0.1:5" is no IPv4 multicast address with a port; expected one such as 239.255.67.66:8803
+2:1: segment[0].group: "10.0.0.1:5" is not an IPv4 multicast address with a port; expected one such as 239.255.67.66:8803
 3:1: segment[0].rate: is the string "200"; expected bits per second, as "200Mbit"
 4:1: segment[0].datagram: is 100; expected 512 to 8900 bytes
 7:1: segment[1].rate: is 1000 bits per second; expected 1Mbit to 100Gbit
-8:1: segment[2].group: "239.255.67.66:8803" is another segment's; expected a group for each (the other is segment[1])
+8:1: segment[2].group: "239.255.67.66:8803" is used by another segment; expected a group for each (the other is segment[1])
 10:1: segment[2].speed: unknown key; expected one of datagram, group, interface or rate`},
 		{"standby", "[standby]\nside = \"C\"\ninner = [\"10.1.0.1:8805\"]\naddress = \"10.0.0.100\"\nwitness = \"b7\"\nheartbeat = 2\ntake_over_after = 0.1\nspare = 1", `1:1: standby.outer: is missing; expected HOST:PORT where programs reach the other side
-2:1: standby.side: "C" is no side of a pair; expected "A" at one broker and "B" at the other
-3:1: standby.inner: has 1 addresses; expected two HOST:PORT on the line between the sides: this side's own, and the other's
-4:1: standby.address: "10.0.0.100" is no address with the bits of its network; expected one such as 10.0.0.100/24
-5:1: standby.witness: "b7" is no [[neighbour]] with an address; expected the id of one, on a third machine
+2:1: standby.side: "C" is not a side of a pair; expected "A" at one broker and "B" at the other
+3:1: standby.inner: has 1 addresses; expected two HOST:PORT on the replication link: this side's own, and the other's
+4:1: standby.address: "10.0.0.100" is not an address with a prefix length; expected one such as 10.0.0.100/24
+5:1: standby.witness: "b7" is not a [[neighbour]] with an address; expected the id of one, on a third machine
 6:1: standby.heartbeat: is 2; expected 0.001 to 1 s
-7:1: standby.take_over_after: is 0.1; expected 40 s (20 heartbeats) or more, or nothing: then a side that may lack something waits for the other
+7:1: standby.take_over_after: is 0.1; expected 40 s (20 heartbeats) or more, or no value, so that a side that may lack data waits for the other
 8:1: standby.spare: unknown key; expected one of address, heartbeat, inner, interface, on_active, outer, reference, side, take_over_after or witness`},
 		{"standby without a side", "[standby]\nouter = \"10.0.0.2:8800\"", `1:1: standby: names no side; expected side = "A" at one broker of the pair and "B" at the other`},
-		{"standby both ways", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\naddress = \"10.0.0.100/24\"\ninterface = \"eth0\"\non_active = [\"x\"]", `7:1: standby.on_active: contradicts standby.address; expected either`},
+		{"standby both ways", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\naddress = \"10.0.0.100/24\"\ninterface = \"eth0\"\non_active = [\"x\"]", `7:1: standby.on_active: conflicts with standby.address; expected only one of them`},
 		{"standby twice the same", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.1:8805\"]\nouter = \"nowhere\"\ninterface = \"eth0\"\nheartbeat = 0.1\ntake_over_after = 60", `3:1: standby.inner: "10.1.0.1:8805" is this side's own address and the other's; expected two
-4:1: standby.outer: "nowhere" is no address; expected HOST:PORT
-5:1: standby.interface: stands without an address for it; expected standby.address too`},
+4:1: standby.outer: "nowhere" is not an address; expected HOST:PORT
+5:1: standby.interface: is set without an address; expected standby.address too`},
 		{"standby as it should be", "[standby]\nside = \"B\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\non_active = [\"x\", \"y\"]", ``},
-		{"fleet, empty", "[fleet]", `1:1: fleet.name: "" is no name of a fleet; expected up to 200 letters, digits, - and _
+		{"fleet, empty", "[fleet]", `1:1: fleet.name: "" is not a valid fleet name; expected up to 200 letters, digits, - and _
 1:1: fleet: names no server; expected nats = ["nats://HOST:PORT"], here or in [store]`},
-		{"fleet with the store's servers", "[fleet]\nname = \"a.b\"\nreplicas = 7\n[store]\nnats = [\"a\"]", `2:1: fleet.name: "a.b" is no name of a fleet; expected up to 200 letters, digits, - and _
+		{"fleet with the store's servers", "[fleet]\nname = \"a.b\"\nreplicas = 7\n[store]\nnats = [\"a\"]", `2:1: fleet.name: "a.b" is not a valid fleet name; expected up to 200 letters, digits, - and _
 3:1: fleet.replicas: is 7; expected 1 to 5 servers
-5:9: store.nats[0]: "a" is no address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT`},
+5:9: store.nats[0]: "a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT`},
 		{"store, empty", "[store]", `1:1: store: names no server; expected nats = ["nats://HOST:PORT"]`},
-		{"store", "[broker]\nid = \"b.1\"\n[store]\nnats = [\"nats://a:4222\", \"a:4222\", \"nats://u:p@a\", \"http://a\"]\nuser = \"me\"\nstream = \"a.b\"\nreplicas = 6\nlease = 0.1\ncredentials_file = \"none.creds\"\ntls = { ca_file = \"lab.token\", cert_file = \"b1.crt\" }\nspare = 1", `4:26: store.nats[1]: "a:4222" is no address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
-4:36: store.nats[2]: names a user, and this file can be read by more than may know a password; expected the keys user and password_file, or credentials_file
-4:52: store.nats[3]: "http://a" is no address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
-5:1: store.user: contradicts store.credentials_file; expected either
-5:1: store.user: stands without its password; expected store.password_file too
-6:1: store.stream: "a.b" is no name of a stream; expected up to 200 letters, digits, - and _
+		{"store", "[broker]\nid = \"b.1\"\n[store]\nnats = [\"nats://a:4222\", \"a:4222\", \"nats://u:p@a\", \"http://a\"]\nuser = \"me\"\nstream = \"a.b\"\nreplicas = 6\nlease = 0.1\ncredentials_file = \"none.creds\"\ntls = { ca_file = \"lab.token\", cert_file = \"b1.crt\" }\nspare = 1", `4:26: store.nats[1]: "a:4222" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
+4:36: store.nats[2]: contains a user name, but credentials do not belong in this file; expected the keys user and password_file, or credentials_file
+4:52: store.nats[3]: "http://a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
+5:1: store.user: contradicts store.credentials_file; expected only one of them
+5:1: store.user: is set without its password; expected store.password_file too
+6:1: store.stream: "a.b" is not a valid stream name; expected up to 200 letters, digits, - and _
 7:1: store.replicas: is 6; expected 1 to 5 servers
 8:1: store.lease: is 0.1; expected 0.5 to 3600 s
 9:1: store.credentials_file: DIR/none.creds: no such file; expected a file
 10:9: store.tls.ca_file: DIR/lab.token holds no certificate; expected a PEM file
-10:32: store.tls.cert_file: stands without its key; expected store.tls.key_file too
+10:32: store.tls.cert_file: is set without its key; expected store.tls.key_file too
 11:1: store.spare: unknown key; expected one of credentials_file, lease, nats, password_file, replicas, stream, tls or user`},
-		{"store of a pair", "[store]\nnats = [\"nats://a\", \"nats://b\"]\npassword_file = \"lab.token\"\n[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"", `1:1: warning: store.replicas: is 1 though 2 servers are named: what is on one of them is lost with it; expected 3
-1:1: store: contradicts [standby]: a pair keeps its own copy; expected either
-3:1: store.password_file: stands without its user; expected store.user too`},
-		{"adhoc, empty", "[adhoc]\n", `registry.mode: is "one", but with [adhoc] any broker may be out of reach; expected "every"
-broker.links: is missing, but with [adhoc] neighbours connect that find this broker; expected HOST:PORT to listen on
+		{"store of a pair", "[store]\nnats = [\"nats://a\", \"nats://b\"]\npassword_file = \"lab.token\"\n[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"", `1:1: warning: store.replicas: is 1 though 2 servers are listed, so losing one server can lose data; expected 3
+1:1: store: conflicts with [standby]: a pair keeps its own copy; expected only one of them
+3:1: store.password_file: is set without its user; expected store.user too`},
+		{"adhoc, empty", "[adhoc]\n", `registry.mode: is "one", but with [adhoc] any broker may be unreachable; expected "every"
+broker.links: is missing, but with [adhoc] neighbours discover this broker and connect to it; expected HOST:PORT to listen on
 1:1: adhoc.network: is missing; expected the network's name, the same for all its brokers
-1:1: adhoc.key_file: is missing; expected a file that holds the network's key: beacons are sealed with it, links authenticated`},
-		{"adhoc", "[broker]\nlinks = \"0.0.0.0:8801\"\n[registry]\nmode = \"every\"\n[adhoc]\nnetwork = \"a\\nb\"\ngroup = \"10.0.0.1:5\"\ninterfaces = [\"\"]\nkey_file = \"short.key\"\npower = 3", `6:1: adhoc.network: "a\nb" is no name; expected up to 128 bytes without control characters
-7:1: adhoc.group: "10.0.0.1:5" is no IPv4 multicast address with a port; expected one such as 239.255.67.66:8804
+1:1: adhoc.key_file: is missing; expected a file that holds the network's key, which authenticates beacons and links`},
+		{"adhoc", "[broker]\nlinks = \"0.0.0.0:8801\"\n[registry]\nmode = \"every\"\n[adhoc]\nnetwork = \"a\\nb\"\ngroup = \"10.0.0.1:5\"\ninterfaces = [\"\"]\nkey_file = \"short.key\"\npower = 3", `6:1: adhoc.network: "a\nb" is not a valid name; expected up to 128 bytes without control characters
+7:1: adhoc.group: "10.0.0.1:5" is not an IPv4 multicast address with a port; expected one such as 239.255.67.66:8804
 8:15: adhoc.interfaces[0]: is empty; expected a network interface's name, such as "eth0"
 9:1: adhoc.key_file: holds a key of 5 bytes; expected 16 or more
 10:1: adhoc.power: unknown key; expected one of group, interfaces, key_file or network`},
 		{"adhoc, groups", "[broker]\nlinks = \":8801\"\n[registry]\nmode = \"every\"\n[adhoc]\nnetwork = \"field\"\nkey_file = \"none.key\"\ngroup = \"239.1.1.1:5\"\n[[segment]]\ninterface = \"eth0\"\ngroup = \"239.1.1.1:5\"", `7:1: adhoc.key_file: DIR/none.key: no such file; expected a file that holds the network's key
-8:1: adhoc.group: "239.1.1.1:5" is also segment[0].group; expected a group of its own`},
+8:1: adhoc.group: "239.1.1.1:5" is also segment[0].group; expected a separate group`},
 		{"a size that is none", "[limits]\nmemory = -1\ndisk = 1.5", `2:1: limits.memory: is -1; expected bytes, as "2GB"
 3:1: limits.disk: is the float 1.5; expected bytes, as "2GB" or "512MiB"`},
 		{"limits as a value", "limits = 3", `1:1: limits: is the integer 3; expected a table`},
@@ -350,14 +350,14 @@ broker.links: is missing, but with [adhoc] neighbours connect that find this bro
 address = "localhost:6665"
 robot = "r0"
 devices = ["laser"]
-robots = { r1 = ["laser:0"] }`, `3:1: player[0].robot: contradicts robots; expected either
-4:1: player[0].devices: contradicts robots, which says it for each; expected either`},
+robots = { r1 = ["laser:0"] }`, `3:1: player[0].robot: conflicts with robots; expected only one of them
+4:1: player[0].devices: conflicts with robots, which sets it for each robot; expected only one of them`},
 		{"robots", `[[player]]
 address = "localhost:6665"
 robots = { r1 = ["laser:0"], r2 = ["laser:0", "lazer:0", "laser:x", "[", 3], r3 = [], "" = ["laser:1"] }`, `3:36: player[0].robots.r2[0]: device "laser:0" belongs to r1 already; expected one robot for each
-3:47: player[0].robots.r2[1]: "lazer:0" is no device: Player has no interface "lazer"; expected perhaps laser
+3:47: player[0].robots.r2[1]: "lazer:0" is not a device: Player has no interface "lazer"; expected perhaps laser
 3:58: player[0].robots.r2[2]: "laser:x" has no index; expected interface:index, such as laser:0
-3:69: player[0].robots.r2[3]: "[" is no pattern; expected one of path.Match, such as * or ranger:*
+3:69: player[0].robots.r2[3]: "[" is not a valid pattern; expected one of path.Match, such as * or ranger:*
 3:74: player[0].robots.r2[4]: is the integer 3; expected a string
 3:78: player[0].robots.r3: is empty; expected at least one, or leave the key out
 3:87: player[0].robots."": is empty; expected a name`},
@@ -372,11 +372,11 @@ address = "localhost:6665"
 devices = [
   "laser:0", # the good one
   "lazer:0", "laser:x",
-  "[", "", "blob*", "laser", "nosuchthing:0"]`, `5:3: player[0].devices[1]: "lazer:0" is no device: Player has no interface "lazer"; expected perhaps laser
+  "[", "", "blob*", "laser", "nosuchthing:0"]`, `5:3: player[0].devices[1]: "lazer:0" is not a device: Player has no interface "lazer"; expected perhaps laser
 5:14: player[0].devices[2]: "laser:x" has no index; expected interface:index, such as laser:0
-6:3: player[0].devices[3]: "[" is no pattern; expected one of path.Match, such as * or ranger:*
-6:8: player[0].devices[4]: "" is no device; expected interface:index, such as laser:0
-6:30: player[0].devices[7]: "nosuchthing:0" is no device; expected interface:index, such as laser:0`},
+6:3: player[0].devices[3]: "[" is not a valid pattern; expected one of path.Match, such as * or ranger:*
+6:8: player[0].devices[4]: "" is not a device; expected interface:index, such as laser:0
+6:30: player[0].devices[7]: "nosuchthing:0" is not a device; expected interface:index, such as laser:0`},
 		{"robot twice", `[[player]]
 address = "localhost:6665"
 [[player]]
@@ -384,12 +384,12 @@ address = "localhost:6666"
 robot = "port-6665"
 [[player]]
 address = "localhost:6667"
-robots = { a = ["*:0"], port-6665 = ["*:1"] }`, `5:1: player[1].robot: robot "port-6665" is there twice; expected a name of its own (the other is player[0].robot in line 1)
-8:25: player[2].robots.port-6665: robot "port-6665" is there twice; expected a name of its own (the other is player[0].robot in line 1)`},
-		{"robot's name", "[[player]]\naddress = \"localhost:6665\"\nrobot = \"r*\"\n[[player]]\naddress = \"localhost:6666\"\nrobot = \"r 1\"", `3:1: player[0].robot: "r*" has a character that means something in patterns; expected a name without * ? [ \ /
-6:1: player[1].robot: "r 1" has blanks or control characters; expected a name without`},
+robots = { a = ["*:0"], port-6665 = ["*:1"] }`, `5:1: player[1].robot: robot "port-6665" is defined twice; expected a unique name (the other is player[0].robot in line 1)
+8:25: player[2].robots.port-6665: robot "port-6665" is defined twice; expected a unique name (the other is player[0].robot in line 1)`},
+		{"robot's name", "[[player]]\naddress = \"localhost:6665\"\nrobot = \"r*\"\n[[player]]\naddress = \"localhost:6666\"\nrobot = \"r 1\"", `3:1: player[0].robot: "r*" contains a pattern character; expected a name without * ? [ \ /
+6:1: player[1].robot: "r 1" has spaces or control characters; expected a name without them`},
 		{"cfg and more", "[[player]]\ncfg = \"nosuch.cfg\"\naddress = \"localhost:6665\"", `2:1: player[0].cfg: DIR/nosuch.cfg: no such file; expected a file
-3:1: player[0].address: contradicts cfg, which says it for all its robots; expected either`},
+3:1: player[0].address: conflicts with cfg, which sets it for all its robots; expected only one of them`},
 		{"neighbours", `broker = { id = "b5", links = "127.0.0.1:1" }
 [[neighbour]]
 id = "b5"
@@ -400,43 +400,43 @@ address = "localhost:1"
 [[neighbour]]
 id = "b6"`, `3:1: neighbour[0].id: "b5" is this broker itself; expected another broker's id
 8:1: neighbour[2].address: is missing; expected HOST:PORT of the neighbour's links
-9:1: neighbour[2].id: "b6" is a neighbour twice; expected once (the other is neighbour[1])`},
+9:1: neighbour[2].id: "b6" is listed as a neighbour twice; expected once (the other is neighbour[1])`},
 		{"neighbour cannot dial", "[broker]\nid = \"b5\"\n[[neighbour]]\nid = \"b4\"\naddress = \"h:0\"", `4:1: neighbour[0].id: "b4" is lower than "b5" and so dials this broker, which does not listen for it; expected broker.links
 5:1: neighbour[0].address: "h:0" has no port number; expected 1 to 65535`},
-		{"links for everyone", "[broker]\nlinks = \"0.0.0.0:8801\"", `2:1: broker.links: "0.0.0.0:8801" can be reached from other machines, and nothing proves who connects: any program could be a neighbour, get readings and drive robots; expected tls.client_ca, a loopback address, or insecure = true`},
+		{"links for everyone", "[broker]\nlinks = \"0.0.0.0:8801\"", `2:1: broker.links: "0.0.0.0:8801" can be reached from other machines, and links are not authenticated: any program could be a neighbour, get readings and drive robots; expected tls.client_ca, a loopback address, or insecure = true`},
 		{"links for everyone, on purpose", "[broker]\nlinks = \"0.0.0.0:8801\"\ninsecure = true", ``},
-		{"a neighbour that could be anybody", "[broker]\nid = \"b1\"\n[[neighbour]]\nid = \"b2\"\naddress = \"10.0.0.2:8801\"", `5:1: neighbour[0].address: "10.0.0.2:8801" is on another machine, and nothing proves who answers there; expected tls.client_ca, a loopback address, or insecure = true`},
+		{"a neighbour that could be anybody", "[broker]\nid = \"b1\"\n[[neighbour]]\nid = \"b2\"\naddress = \"10.0.0.2:8801\"", `5:1: neighbour[0].address: "10.0.0.2:8801" is on another machine, and the link is not authenticated; expected tls.client_ca, a loopback address, or insecure = true`},
 		{"a neighbour that dials", "[broker]\nid = \"b3\"\nlinks = \"127.0.0.1:8801\"\n[[neighbour]]\nid = \"b2\"\naddress = \"10.0.0.2:8801\"", ``},
 		{"origins", `broker = { origins = ["https://lab.example.org", "http://localhost:3000", "HTTPS://[::1]:8443", "https://Lab.example.org"] }`, ``},
-		{"a token's name", "[[token]]\nname = \"a\\u0000b\"\nsecret_file = \"lab.token\"", `2:1: token[0].name: "a\x00b" is no name for a token: clients and their sessions belong to it; expected up to 128 bytes of text without control characters`},
+		{"a token's name", "[[token]]\nname = \"a\\u0000b\"\nsecret_file = \"lab.token\"", `2:1: token[0].name: "a\x00b" is not a valid token name: clients and their sessions belong to it; expected up to 128 bytes of text without control characters`},
 		{"no origins", "[broker]\norigins = []", `2:1: broker.origins: is empty; expected at least one, or leave the key out`},
-		{"wrong origins", "[broker]\norigins = [\"https://lab.example.org/\", \"*\", \"https://*.example.org\", \"lab.example.org\", \"null\", \"https://u@h\", \"ws://h\", \"https://\"]", `2:12: broker.origins[0]: "https://lab.example.org/" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:40: broker.origins[1]: "*" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:45: broker.origins[2]: "https://*.example.org" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:70: broker.origins[3]: "lab.example.org" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:89: broker.origins[4]: "null" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:97: broker.origins[5]: "https://u@h" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:112: broker.origins[6]: "ws://h" is no origin of a page; expected https://HOST, https://HOST:PORT or file://
-2:122: broker.origins[7]: "https://" is no origin of a page; expected https://HOST, https://HOST:PORT or file://`},
+		{"wrong origins", "[broker]\norigins = [\"https://lab.example.org/\", \"*\", \"https://*.example.org\", \"lab.example.org\", \"null\", \"https://u@h\", \"ws://h\", \"https://\"]", `2:12: broker.origins[0]: "https://lab.example.org/" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:40: broker.origins[1]: "*" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:45: broker.origins[2]: "https://*.example.org" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:70: broker.origins[3]: "lab.example.org" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:89: broker.origins[4]: "null" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:97: broker.origins[5]: "https://u@h" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:112: broker.origins[6]: "ws://h" is not a web origin; expected https://HOST, https://HOST:PORT or file://
+2:122: broker.origins[7]: "https://" is not a web origin; expected https://HOST, https://HOST:PORT or file://`},
 		{"registry", "[broker]\nid = \"b5\"\n[registry]\nbroker = \"b1\"", `4:1: registry.broker: "b1" is unknown: this broker has no neighbour to reach it by; expected "b5" or a [[neighbour]]`},
 		{"registry at every broker", "[registry]\nmode = \"every\"", ``},
-		{"registry at every broker and at one", "[registry]\nmode = \"every\"\nbroker = \"b1\"", `3:1: registry.broker: contradicts registry.mode = "every", with which each broker holds the registry; expected either`},
-		{"mode", "[registry]\nmode = \"all\"", `2:1: registry.mode: "all" is no mode of the registry; expected "one" (one broker holds it) or "every" (each broker does)`},
+		{"registry at every broker and at one", "[registry]\nmode = \"every\"\nbroker = \"b1\"", `3:1: registry.broker: conflicts with registry.mode = "every", with which each broker holds the registry; expected only one of them`},
+		{"mode", "[registry]\nmode = \"all\"", `2:1: registry.mode: "all" is not a mode of the registry; expected "one" (one broker holds it) or "every" (each broker does)`},
 		{"mode of another type", "[registry]\nmode = 1", `2:1: registry.mode: is the integer 1; expected a string`},
-		{"gateway in the way", "[broker]\nlisten = \"127.0.0.1:7001\"\n[gateway]\nlisten = \"127.0.0.1:7000\"\n[[player]]\naddress = \"a:1\"\n[[player]]\naddress = \"b:1\"", `4:1: gateway.listen: takes the ports 7000 to 7001, one for each robot, and 7001 is broker.listen; expected ports of its own`},
+		{"gateway in the way", "[broker]\nlisten = \"127.0.0.1:7001\"\n[gateway]\nlisten = \"127.0.0.1:7000\"\n[[player]]\naddress = \"a:1\"\n[[player]]\naddress = \"b:1\"", `4:1: gateway.listen: uses ports 7000 to 7001, one for each robot, and 7001 is broker.listen; expected ports that do not overlap`},
 		{"gateway too high", "[gateway]\nlisten = \"127.0.0.1:65535\"\n[[player]]\naddress = \"a:1\"\n[[player]]\naddress = \"b:1\"", `2:1: gateway.listen: "127.0.0.1:65535" leaves 1 ports for 2 robots; expected a lower port`},
-		{"gateway for all", "[gateway]\nlisten = \"0.0.0.0:7000\"", `2:1: warning: gateway.listen: "0.0.0.0:7000" can be reached from other machines, and Player's protocol knows no tokens: everyone may drive the robots; expected a loopback address`},
-		{"one port", "[broker]\nlisten = \"127.0.0.1:7000\"\n[gateway]\nlisten = \"127.0.0.1:7000\"", `4:1: gateway.listen: "127.0.0.1:7000" is also broker.listen; expected a port of its own`},
+		{"gateway for all", "[gateway]\nlisten = \"0.0.0.0:7000\"", `2:1: warning: gateway.listen: "0.0.0.0:7000" can be reached from other machines, and Player's protocol has no authentication: anyone can drive the robots; expected a loopback address`},
+		{"one port", "[broker]\nlisten = \"127.0.0.1:7000\"\n[gateway]\nlisten = \"127.0.0.1:7000\"", `4:1: gateway.listen: "127.0.0.1:7000" is also broker.listen; expected a separate port`},
 		{"zones", `[zones]
 line = [[0, 0], [1, 1]]
 flat = [[0, 0], [1, 1], [2, 2]]
 "my dock" = [[0, 0], [1], ["a", 2], [inf, 0], 5]
 odd = 3`, `2:1: zones.line: has 2 points; expected a polygon of 3 or more
 3:1: zones.flat: encloses nothing; expected a polygon with an area
-4:22: zones."my dock"[1]: is no point; expected [x, y] in m
-4:27: zones."my dock"[2]: is no point; expected two finite numbers, in m
-4:37: zones."my dock"[3]: is no point; expected two finite numbers, in m
-4:47: zones."my dock"[4]: is no point; expected [x, y] in m
+4:22: zones."my dock"[1]: is not a point; expected [x, y] in m
+4:27: zones."my dock"[2]: is not a point; expected two finite numbers, in m
+4:37: zones."my dock"[3]: is not a point; expected two finite numbers, in m
+4:47: zones."my dock"[4]: is not a point; expected [x, y] in m
 5:1: zones.odd: is the integer 3; expected an array of points in m, such as [[0, 0], [2, 0], [2, 1]]`},
 		{"tokens", `[[token]]
 [[token]]
@@ -456,10 +456,10 @@ name = "c"
 secret_file = "nosuch.token"`, `1:1: token[0].name: is missing; expected a name
 1:1: token[0].secret_file: is missing; expected a file that holds the secret
 5:1: token[1].robots: is empty; expected at least one, or leave the key out
-6:8: token[1].may[0]: "everything" is nothing that a token may; expected one of subscribe, command, serve, request
-8:1: token[2].name: "a" is used twice; expected a name of its own (the other is token[1])
-9:1: token[2].secret_file: holds the same secret as that of token[1]; expected one of its own
-10:11: token[2].robots[0]: "[" is no pattern; expected one of path.Match, such as r* or r[0-9]
+6:8: token[1].may[0]: "everything" is not a token permission; expected one of subscribe, command, serve, request
+8:1: token[2].name: "a" is used twice; expected a unique name (the other is token[1])
+9:1: token[2].secret_file: holds the same secret as token[1]; expected a unique secret
+10:11: token[2].robots[0]: "[" is not a valid pattern; expected one of path.Match, such as r* or r[0-9]
 13:1: token[3].secret_file: DIR/blank.token is empty; expected a file that holds the secret
 16:1: token[4].secret_file: DIR/nosuch.token: no such file; expected a file that holds the secret`},
 	}
@@ -494,8 +494,8 @@ func TestFlagsOverride(t *testing.T) {
 		c.Broker.Listen = "0.0.0.0:1"
 		c.Players = append(c.Players, Player{Address: "localhost:6665"}, Player{Address: "localhost:6665"})
 	})
-	want := `broker.listen: "0.0.0.0:1" can be reached from other machines, and without tokens everyone may do everything; expected a loopback address, a [[token]], or insecure = true
-player[1].robot: robot "port-6665" is there twice; expected a name of its own (the other is player[0].robot)`
+	want := `broker.listen: "0.0.0.0:1" can be reached from other machines, and without tokens everyone has full access; expected a loopback address, a [[token]], or insecure = true
+player[1].robot: robot "port-6665" is defined twice; expected a unique name (the other is player[0].robot)`
 	var lines []string
 	for _, p := range problems {
 		lines = append(lines, p.Error())
@@ -527,13 +527,13 @@ func TestParsePlayer(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"":                  `player "": "" is no address; expected HOST:PORT, as in r0=localhost:6665`,
-		"localhost":         `player "localhost": "localhost" is no address; expected HOST:PORT, as in r0=localhost:6665`,
+		"":                  `player "": "" is not an address; expected HOST:PORT, as in r0=localhost:6665`,
+		"localhost":         `player "localhost": "localhost" is not an address; expected HOST:PORT, as in r0=localhost:6665`,
 		"localhost:0":       `player "localhost:0": "localhost:0" has no port number; expected 1 to 65535, as in r0=localhost:6665`,
 		"=localhost:6665":   `player "=localhost:6665": the robot's name is empty; expected a name`,
-		"r*=localhost:6665": `player "r*=localhost:6665": the robot's name "r*" has a character that means something in patterns; expected a name without * ? [ \ /`,
+		"r*=localhost:6665": `player "r*=localhost:6665": the robot's name "r*" contains a pattern character; expected a name without * ? [ \ /`,
 		":6665":             `player ":6665": ":6665" has no host; expected HOST:PORT, as in r0=localhost:6665`,
-		"a b:1":             `player "a b:1": "a b:1" is no address; expected HOST:PORT, as in r0=localhost:6665`,
+		"a b:1":             `player "a b:1": "a b:1" is not an address; expected HOST:PORT, as in r0=localhost:6665`,
 		"a:+1":              `player "a:+1": "a:+1" has no port number; expected 1 to 65535, as in r0=localhost:6665`,
 	} {
 		if _, err := ParsePlayer(text); err == nil || err.Error() != want {

@@ -44,7 +44,7 @@ func (k *checks) fleet() {
 		k.within("fleet.replicas", f.Replicas, 1, maxReplicas, "servers")
 	}
 	if k.c.Standby.Side != "" {
-		k.say("fleet", "contradicts [standby]: both sides of a pair read the same robots; expected either")
+		k.say("fleet", "conflicts with [standby]: both sides of a pair read the same robots; expected only one of them")
 	}
 	if k.c.Gateway.Listen != "" {
 		k.warn("fleet", "its robots have no port at the gateway, since they move; expected [[player]] for robots that Player programs use")
@@ -57,7 +57,7 @@ func (k *checks) fleet() {
 // FleetNameProblem returns what is wrong with the name of a fleet; "" if nothing is.
 func FleetNameProblem(name string) string {
 	if !isBucketName(name) {
-		return fmt.Sprintf("%q is no name of a fleet; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
+		return fmt.Sprintf("%q is not a valid fleet name; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
 	}
 	return ""
 }

@@ -280,14 +280,14 @@ func (r *reader) polygon(path string, v any) ([][2]float64, bool) {
 		at := path + "[" + strconv.Itoa(i) + "]"
 		point, isPoint := asList(e)
 		if !isPoint || len(point) != 2 {
-			r.problem(at, "is no point; expected [x, y] in m")
+			r.problem(at, "is not a point; expected [x, y] in m")
 			ok = false
 			continue
 		}
 		x, isX := asFloat(point[0])
 		y, isY := asFloat(point[1])
 		if !isX || !isY || math.IsNaN(x+y) || math.IsInf(x+y, 0) {
-			r.problem(at, "is no point; expected two finite numbers, in m")
+			r.problem(at, "is not a point; expected two finite numbers, in m")
 			ok = false
 			continue
 		}

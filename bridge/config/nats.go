@@ -55,14 +55,14 @@ func (k *checks) nats(name string, n NATS) {
 	if n.CredentialsFile != "" {
 		k.say(name+".credentials_file", exists(n.CredentialsFile))
 		if n.User != "" {
-			k.say(name+".user", fmt.Sprintf("contradicts %s.credentials_file; expected either", name))
+			k.say(name+".user", fmt.Sprintf("conflicts with %s.credentials_file; expected only one of them", name))
 		}
 	}
 	switch {
 	case n.User != "" && n.PasswordFile == "" && n.Password == "":
-		k.say(name+".user", fmt.Sprintf("stands without its password; expected %s.password_file too", name))
+		k.say(name+".user", fmt.Sprintf("is set without its password; expected %s.password_file too", name))
 	case n.User == "" && n.PasswordFile != "":
-		k.say(name+".password_file", fmt.Sprintf("stands without its user; expected %s.user too", name))
+		k.say(name+".password_file", fmt.Sprintf("is set without its user; expected %s.user too", name))
 	}
 	t := n.TLS
 	if t.CAFile != "" {
@@ -70,9 +70,9 @@ func (k *checks) nats(name string, n NATS) {
 	}
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
-		k.say(name+".tls.cert_file", fmt.Sprintf("stands without its key; expected %s.tls.key_file too", name))
+		k.say(name+".tls.cert_file", fmt.Sprintf("is set without its key; expected %s.tls.key_file too", name))
 	case t.CertFile == "" && t.KeyFile != "":
-		k.say(name+".tls.key_file", fmt.Sprintf("stands without its certificate; expected %s.tls.cert_file too", name))
+		k.say(name+".tls.key_file", fmt.Sprintf("is set without its certificate; expected %s.tls.cert_file too", name))
 	case t.CertFile != "":
 		if _, err := regular.KeyPair(t.CertFile, t.KeyFile); err != nil {
 			k.say(name+".tls.cert_file", fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
@@ -85,9 +85,9 @@ func natsProblem(text string) string {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Hostname() == "" || !slices.Contains(natsSchemes, u.Scheme) || strings.Trim(u.Path, "/") != "":
-		return fmt.Sprintf("%q is no address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT", problem.Short(text))
+		return fmt.Sprintf("%q is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT", problem.Short(text))
 	case u.User != nil:
-		return "names a user, and this file can be read by more than may know a password; expected the keys user and password_file, or credentials_file"
+		return "contains a user name, but credentials do not belong in this file; expected the keys user and password_file, or credentials_file"
 	}
 	return ""
 }

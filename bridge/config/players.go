@@ -19,7 +19,7 @@ func (k *checks) players() {
 				at = join(key+".robots", name)
 			}
 			if other, twice := robots[name]; twice {
-				k.say(at, fmt.Sprintf("robot %q is there twice; expected a name of its own (the other is %s)", name, k.named(other)))
+				k.say(at, fmt.Sprintf("robot %q is defined twice; expected a unique name (the other is %s)", name, k.named(other)))
 				continue
 			}
 			robots[name] = at
@@ -56,7 +56,7 @@ func (k *checks) player(key string, p Player) {
 			given bool
 		}{{"address", p.Address != ""}, {"robot", p.Robot != ""}, {"robots", p.Robots != nil}, {"devices", p.Devices != nil}} {
 			if other.given {
-				k.say(key+"."+other.name, "contradicts cfg, which says it for all its robots; expected either")
+				k.say(key+"."+other.name, "conflicts with cfg, which sets it for all its robots; expected only one of them")
 			}
 		}
 		return
@@ -74,10 +74,10 @@ func (k *checks) player(key string, p Player) {
 		return
 	}
 	if p.Robot != "" {
-		k.say(key+".robot", "contradicts robots; expected either")
+		k.say(key+".robot", "conflicts with robots; expected only one of them")
 	}
 	if p.Devices != nil {
-		k.say(key+".devices", "contradicts robots, which says it for each; expected either")
+		k.say(key+".devices", "conflicts with robots, which sets it for each robot; expected only one of them")
 	}
 	k.robots(key+".robots", p.Robots)
 }

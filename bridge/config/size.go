@@ -20,7 +20,7 @@ func ParseSize(text string) (int64, error) {
 	unit, known := sizeUnits[strings.ToLower(strings.TrimSpace(text[len(number):]))]
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if !known || err != nil || !(n*unit >= 1 && n*unit < 1e18) {
-		return 0, errors.New("expected bytes, as 100MB, 1.5GB or 512KiB")
+		return 0, errors.New("expected bytes, such as 100MB, 1.5GB or 512KiB")
 	}
 	return int64(n * unit), nil
 }
@@ -34,7 +34,7 @@ func ParseRate(text string) (float64, error) {
 	unit, known := rateUnits[strings.ToLower(strings.TrimSpace(text[len(number):]))]
 	n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
 	if !known || err != nil || !(n*unit > 0 && n*unit < 1e18) {
-		return 0, errors.New("expected bits per second, as 200Mbit or 1Gbit")
+		return 0, errors.New("expected bits per second, such as 200Mbit or 1Gbit")
 	}
 	return n * unit, nil
 }

@@ -19,10 +19,10 @@ func (k *checks) standby() {
 		return
 	}
 	if s.Side != SideA && s.Side != SideB {
-		k.say("standby.side", fmt.Sprintf("%q is no side of a pair; expected %q at one broker and %q at the other", s.Side, SideA, SideB))
+		k.say("standby.side", fmt.Sprintf("%q is not a side of a pair; expected %q at one broker and %q at the other", s.Side, SideA, SideB))
 	}
 	if len(s.Inner) != 2 {
-		k.say("standby.inner", fmt.Sprintf("has %d addresses; expected two HOST:PORT on the line between the sides: this side's own, and the other's", len(s.Inner)))
+		k.say("standby.inner", fmt.Sprintf("has %d addresses; expected two HOST:PORT on the replication link: this side's own, and the other's", len(s.Inner)))
 	} else {
 		k.each("standby.inner", s.Inner, func(address string) string { return addressProblem(address, false) })
 		if s.Inner[0] == s.Inner[1] {
@@ -36,11 +36,11 @@ func (k *checks) standby() {
 	}
 	k.virtual(s)
 	if s.Witness != "" && !slices.ContainsFunc(k.c.Neighbours, func(n Neighbour) bool { return n.ID == s.Witness && n.Address != "" }) {
-		k.say("standby.witness", fmt.Sprintf("%q is no [[neighbour]] with an address; expected the id of one, on a third machine", s.Witness))
+		k.say("standby.witness", fmt.Sprintf("%q is not a [[neighbour]] with an address; expected the id of one, on a third machine", s.Witness))
 	}
 	switch {
 	case s.Reference != "" && s.Witness != "":
-		k.say("standby.reference", "is of no use beside standby.witness, which tells the same; expected either")
+		k.say("standby.reference", "is redundant with standby.witness; expected only one of them")
 	case s.Reference != "":
 		k.say("standby.reference", addressProblem(s.Reference, false))
 	}
@@ -48,7 +48,7 @@ func (k *checks) standby() {
 		k.say("standby.heartbeat", fmt.Sprintf("is %v; expected %v to %v s", s.Heartbeat, minT, maxT))
 	}
 	if after := s.TakeOverAfter; after != 0 && !(after >= takeOverHeartbeats*s.Heartbeat && after <= maxTakeOver) {
-		k.say("standby.take_over_after", fmt.Sprintf("is %v; expected %v s (%d heartbeats) or more, or nothing: then a side that may lack something waits for the other", after, takeOverHeartbeats*s.Heartbeat, takeOverHeartbeats))
+		k.say("standby.take_over_after", fmt.Sprintf("is %v; expected %v s (%d heartbeats) or more, or no value, so that a side that may lack data waits for the other", after, takeOverHeartbeats*s.Heartbeat, takeOverHeartbeats))
 	}
 }
 
@@ -58,16 +58,16 @@ func (k *checks) virtual(s Standby) {
 	case s.OnActive != nil && (len(s.OnActive) == 0 || s.OnActive[0] == ""):
 		k.say("standby.on_active", "is empty; expected a command and its arguments, such as [\"/usr/local/bin/move-address\", \"b1\"]")
 	case s.OnActive != nil && s.Address != "":
-		k.say("standby.on_active", "contradicts standby.address; expected either")
+		k.say("standby.on_active", "conflicts with standby.address; expected only one of them")
 	}
 	switch {
 	case s.Address == "" && s.Interface != "":
-		k.say("standby.interface", "stands without an address for it; expected standby.address too")
+		k.say("standby.interface", "is set without an address; expected standby.address too")
 	case s.Address == "":
 	case !isPrefix(s.Address):
-		k.say("standby.address", fmt.Sprintf("%q is no address with the bits of its network; expected one such as 10.0.0.100/24", s.Address))
+		k.say("standby.address", fmt.Sprintf("%q is not an address with a prefix length; expected one such as 10.0.0.100/24", s.Address))
 	case s.Interface == "":
-		k.say("standby.address", "stands without the network interface that is to have it; expected standby.interface, such as \"eth0\"")
+		k.say("standby.address", "is set without a network interface; expected standby.interface, such as \"eth0\"")
 	}
 }
 

@@ -36,20 +36,20 @@ func (k *checks) store() {
 	k.say("store.stream", streamProblem(s.Stream))
 	k.within("store.replicas", s.Replicas, 1, maxReplicas, "servers")
 	if n := len(s.Servers); s.Replicas == 1 && n > 1 {
-		k.warn("store.replicas", fmt.Sprintf("is 1 though %d servers are named: what is on one of them is lost with it; expected 3", n))
+		k.warn("store.replicas", fmt.Sprintf("is 1 though %d servers are listed, so losing one server can lose data; expected 3", n))
 	}
 	if !(s.Lease >= minLease && s.Lease <= maxLease) {
 		k.say("store.lease", fmt.Sprintf("is %v; expected %v to %v s", s.Lease, minLease, maxLease))
 	}
 	if k.c.Standby.Side != "" {
-		k.say("store", "contradicts [standby]: a pair keeps its own copy; expected either")
+		k.say("store", "conflicts with [standby]: a pair keeps its own copy; expected only one of them")
 	}
 }
 
 // streamProblem returns what is wrong with the name of a stream of JetStream.
 func streamProblem(name string) string {
 	if !isBucketName(name) {
-		return fmt.Sprintf("%q is no name of a stream; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
+		return fmt.Sprintf("%q is not a valid stream name; expected up to %d letters, digits, - and _", problem.Short(name), maxStreamName)
 	}
 	return ""
 }

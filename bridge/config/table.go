@@ -22,7 +22,7 @@ func (r *reader) problem(key, format string, args ...any) {
 	case n < maxProblems:
 		r.problems = append(r.problems, r.source.problem(key, fmt.Sprintf(format, args...)))
 	case n == maxProblems:
-		r.problems = append(r.problems, r.source.problem(key, fmt.Sprintf("one of more problems than are shown; expected fewer than %d", maxProblems)))
+		r.problems = append(r.problems, r.source.problem(key, fmt.Sprintf("too many problems to show; expected fewer than %d", maxProblems)))
 	}
 }
 
@@ -92,19 +92,19 @@ func (t *table) size(key string, into *int64) {
 	switch v := v.(type) {
 	case int64:
 		if v < 1 {
-			t.r.problem(path, "is %d; expected bytes, as \"2GB\"", v)
+			t.r.problem(path, "is %d; expected bytes, such as \"2GB\"", v)
 			return
 		}
 		*into = v
 	case string:
 		n, err := ParseSize(v)
 		if err != nil {
-			t.wrong(path, v, "bytes, as \"2GB\" or \"512MiB\"")
+			t.wrong(path, v, "bytes, such as \"2GB\" or \"512MiB\"")
 			return
 		}
 		*into = n
 	default:
-		t.wrong(path, v, "bytes, as \"2GB\" or \"512MiB\"")
+		t.wrong(path, v, "bytes, such as \"2GB\" or \"512MiB\"")
 	}
 }
 
@@ -119,7 +119,7 @@ func (t *table) rate(key string, into *float64) {
 		*into = rate
 		return
 	}
-	t.wrong(path, v, "bits per second, as \"200Mbit\"")
+	t.wrong(path, v, "bits per second, such as \"200Mbit\"")
 }
 
 func (t *table) boolean(key string, into *bool) {

@@ -66,7 +66,7 @@ func (k *checks) broker() {
 	if what := addressProblem(b.Listen, true); what != "" {
 		k.say("broker.listen", what)
 	} else if host, _, _ := net.SplitHostPort(b.Listen); !isLoopback(host) && len(k.c.Tokens) == 0 && !b.Insecure {
-		k.say("broker.listen", fmt.Sprintf("%q can be reached from other machines, and without tokens everyone may do everything; expected a loopback address, a [[token]], or insecure = true", b.Listen))
+		k.say("broker.listen", fmt.Sprintf("%q can be reached from other machines, and without tokens everyone has full access; expected a loopback address, a [[token]], or insecure = true", b.Listen))
 	}
 	if b.URL != "" {
 		k.url(b.URL)
@@ -75,7 +75,7 @@ func (k *checks) broker() {
 		if what := addressProblem(b.Links, true); what != "" {
 			k.say("broker.links", what)
 		} else if host, _, _ := net.SplitHostPort(b.Links); !isLoopback(host) && k.c.TLS.ClientCA == "" && k.c.Adhoc == nil && !b.Insecure {
-			k.say("broker.links", fmt.Sprintf("%q can be reached from other machines, and nothing proves who connects: any program could be a neighbour, get readings and drive robots; expected tls.client_ca, a loopback address, or insecure = true", b.Links))
+			k.say("broker.links", fmt.Sprintf("%q can be reached from other machines, and links are not authenticated: any program could be a neighbour, get readings and drive robots; expected tls.client_ca, a loopback address, or insecure = true", b.Links))
 		}
 	}
 	if b.Data == "" {
@@ -92,7 +92,7 @@ func (k *checks) broker() {
 func (k *checks) url(text string) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "ws" && u.Scheme != "wss" {
-		k.say("broker.url", fmt.Sprintf("%q is no WebSocket address; expected ws://HOST/ws or wss://HOST/ws", text))
+		k.say("broker.url", fmt.Sprintf("%q is not a WebSocket address; expected ws://HOST/ws or wss://HOST/ws", text))
 	} else if u.Scheme == "ws" && k.c.TLS.Cert != "" {
 		k.warn("broker.url", "is not encrypted though a certificate is given; expected wss://")
 	}
@@ -107,16 +107,16 @@ func originProblem(text string) string {
 	if err == nil && strings.EqualFold(u.Scheme+"://"+u.Host, text) && (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != "" && !strings.Contains(u.Host, "*") {
 		return ""
 	}
-	return fmt.Sprintf("%q is no origin of a page; expected https://HOST, https://HOST:PORT or file://", text)
+	return fmt.Sprintf("%q is not a web origin; expected https://HOST, https://HOST:PORT or file://", text)
 }
 
 func (k *checks) tls() {
 	t := k.c.TLS
 	switch {
 	case t.Cert != "" && t.Key == "":
-		k.say("tls.cert", "stands without its key; expected tls.key too")
+		k.say("tls.cert", "is set without its key; expected tls.key too")
 	case t.Cert == "" && t.Key != "":
-		k.say("tls.key", "stands without its certificate; expected tls.cert too")
+		k.say("tls.key", "is set without its certificate; expected tls.cert too")
 	case t.Cert != "":
 		if _, err := regular.KeyPair(t.Cert, t.Key); err != nil {
 			k.say("tls.cert", fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
@@ -126,7 +126,7 @@ func (k *checks) tls() {
 		return
 	}
 	if t.Cert == "" {
-		k.say("tls.client_ca", "stands without a certificate of this broker; expected tls.cert and tls.key, since both sides of a link show theirs")
+		k.say("tls.client_ca", "is set without a certificate for this broker; expected tls.cert and tls.key, since both ends of a link present a certificate")
 	}
 	k.say("tls.client_ca", certificatesProblem(t.ClientCA))
 }
@@ -179,7 +179,7 @@ func (k *checks) neighbours() {
 		} else if n.ID == own {
 			k.say(id, fmt.Sprintf("%q is this broker itself; expected another broker's id", n.ID))
 		} else if other, twice := at[n.ID]; twice {
-			k.say(id, fmt.Sprintf("%q is a neighbour twice; expected once (the other is %s)", n.ID, other))
+			k.say(id, fmt.Sprintf("%q is listed as a neighbour twice; expected once (the other is %s)", n.ID, other))
 		} else {
 			at[n.ID] = key
 			if n.ID < own && k.c.Broker.Links == "" {
@@ -204,10 +204,10 @@ func (k *checks) registry() {
 	own, registry := k.c.Broker.ID, k.c.Registry.Broker
 	switch mode := k.c.Registry.Mode; {
 	case mode != RegistryOne && mode != RegistryEvery:
-		k.say("registry.mode", fmt.Sprintf("%q is no mode of the registry; expected %q (one broker holds it) or %q (each broker does)", mode, RegistryOne, RegistryEvery))
+		k.say("registry.mode", fmt.Sprintf("%q is not a mode of the registry; expected %q (one broker holds it) or %q (each broker does)", mode, RegistryOne, RegistryEvery))
 		return
 	case mode == RegistryEvery && registry != "":
-		k.say("registry.broker", fmt.Sprintf("contradicts registry.mode = %q, with which each broker holds the registry; expected either", RegistryEvery))
+		k.say("registry.broker", fmt.Sprintf("conflicts with registry.mode = %q, with which each broker holds the registry; expected only one of them", RegistryEvery))
 		return
 	case mode == RegistryEvery, registry == own:
 		return
@@ -224,7 +224,7 @@ func (k *checks) registry() {
 func (k *checks) proven(key string, n Neighbour) {
 	host, _, err := net.SplitHostPort(n.Address)
 	if err == nil && n.ID > k.c.Broker.ID && !isLoopback(host) && k.c.TLS.ClientCA == "" && k.c.Adhoc == nil && !k.c.Broker.Insecure {
-		k.say(key, fmt.Sprintf("%q is on another machine, and nothing proves who answers there; expected tls.client_ca, a loopback address, or insecure = true", n.Address))
+		k.say(key, fmt.Sprintf("%q is on another machine, and the link is not authenticated; expected tls.client_ca, a loopback address, or insecure = true", n.Address))
 	}
 }
 
@@ -232,7 +232,7 @@ func (k *checks) beacon() {
 	b := k.c.Beacon
 	if b.Group != "" {
 		if !isGroup(b.Group) {
-			k.say("beacon.group", fmt.Sprintf("%q is no IPv4 multicast address with a port; expected one such as 239.255.67.66:8802", b.Group))
+			k.say("beacon.group", fmt.Sprintf("%q is not an IPv4 multicast address with a port; expected one such as 239.255.67.66:8802", b.Group))
 		}
 	}
 	if b.Interfaces != nil {
@@ -256,29 +256,29 @@ func (k *checks) adhoc() {
 	case a.Network == "":
 		k.say("adhoc.network", "is missing; expected the network's name, the same for all its brokers")
 	case len(a.Network) > maxNetwork || strings.ContainsFunc(a.Network, unicode.IsControl):
-		k.say("adhoc.network", fmt.Sprintf("%q is no name; expected up to %d bytes without control characters", problem.Short(a.Network), maxNetwork))
+		k.say("adhoc.network", fmt.Sprintf("%q is not a valid name; expected up to %d bytes without control characters", problem.Short(a.Network), maxNetwork))
 	}
 	if !isGroup(a.Group) {
-		k.say("adhoc.group", fmt.Sprintf("%q is no IPv4 multicast address with a port; expected one such as %s", a.Group, DefaultAdhocGroup))
+		k.say("adhoc.group", fmt.Sprintf("%q is not an IPv4 multicast address with a port; expected one such as %s", a.Group, DefaultAdhocGroup))
 	} else if a.Group == k.c.Beacon.Group {
-		k.say("adhoc.group", fmt.Sprintf("%q is also beacon.group; expected a group of its own", a.Group))
+		k.say("adhoc.group", fmt.Sprintf("%q is also beacon.group; expected a separate group", a.Group))
 	} else if at := slices.IndexFunc(k.c.Segments, func(s Segment) bool { return s.Group == a.Group }); at >= 0 {
-		k.say("adhoc.group", fmt.Sprintf("%q is also %s.group; expected a group of its own", a.Group, element("segment", at)))
+		k.say("adhoc.group", fmt.Sprintf("%q is also %s.group; expected a separate group", a.Group, element("segment", at)))
 	}
 	if a.Interfaces != nil {
 		k.each("adhoc.interfaces", a.Interfaces, interfaceProblem)
 	}
 	switch {
 	case a.KeyFile == "" && len(a.Key) == 0:
-		k.say("adhoc.key_file", "is missing; expected a file that holds the network's key: beacons are sealed with it, links authenticated")
+		k.say("adhoc.key_file", "is missing; expected a file that holds the network's key, which authenticates beacons and links")
 	case len(a.Key) > 0 && len(a.Key) < minKey:
 		k.say("adhoc.key_file", fmt.Sprintf("holds a key of %d bytes; expected %d or more", len(a.Key), minKey))
 	}
 	if k.c.Registry.Mode == RegistryOne {
-		k.say("registry.mode", fmt.Sprintf("is %q, but with [adhoc] any broker may be out of reach; expected %q", RegistryOne, RegistryEvery))
+		k.say("registry.mode", fmt.Sprintf("is %q, but with [adhoc] any broker may be unreachable; expected %q", RegistryOne, RegistryEvery))
 	}
 	if k.c.Broker.Links == "" {
-		k.say("broker.links", "is missing, but with [adhoc] neighbours connect that find this broker; expected HOST:PORT to listen on")
+		k.say("broker.links", "is missing, but with [adhoc] neighbours discover this broker and connect to it; expected HOST:PORT to listen on")
 	}
 }
 
@@ -290,9 +290,9 @@ func (k *checks) segments() {
 			k.say(key+".interface", "is missing; expected a network interface's name, such as \"eth0\"")
 		}
 		if !isGroup(s.Group) {
-			k.say(key+".group", fmt.Sprintf("%q is no IPv4 multicast address with a port; expected one such as %s", s.Group, DefaultGroup))
+			k.say(key+".group", fmt.Sprintf("%q is not an IPv4 multicast address with a port; expected one such as %s", s.Group, DefaultGroup))
 		} else if other, twice := at[s.Group]; twice {
-			k.say(key+".group", fmt.Sprintf("%q is another segment's; expected a group for each (the other is %s)", s.Group, other))
+			k.say(key+".group", fmt.Sprintf("%q is used by another segment; expected a group for each (the other is %s)", s.Group, other))
 		} else {
 			at[s.Group] = key
 		}
@@ -322,7 +322,7 @@ func (k *checks) ports() {
 			continue
 		}
 		if other, twice := taken[p[1]]; twice {
-			k.say(p[0], fmt.Sprintf("%q is also %s; expected a port of its own", p[1], other))
+			k.say(p[0], fmt.Sprintf("%q is also %s; expected a separate port", p[1], other))
 		}
 		taken[p[1]] = p[0]
 	}
@@ -337,7 +337,7 @@ func (k *checks) gateway(address string) {
 	}
 	host, text, _ := net.SplitHostPort(address)
 	if host != "" && !isLoopback(host) {
-		k.warn("gateway.listen", fmt.Sprintf("%q can be reached from other machines, and Player's protocol knows no tokens: everyone may drive the robots; expected a loopback address", address))
+		k.warn("gateway.listen", fmt.Sprintf("%q can be reached from other machines, and Player's protocol has no authentication: anyone can drive the robots; expected a loopback address", address))
 	}
 	robots := 0
 	for _, p := range k.c.Players {
@@ -354,7 +354,7 @@ func (k *checks) gateway(address string) {
 	for _, other := range []struct{ key, address string }{{"broker.listen", k.c.Broker.Listen}, {"broker.links", k.c.Broker.Links}} {
 		_, port, err := net.SplitHostPort(other.address)
 		if n, _ := strconv.Atoi(port); err == nil && n > first && n <= last {
-			k.say("gateway.listen", fmt.Sprintf("takes the ports %d to %d, one for each robot, and %d is %s; expected ports of its own", first, last, n, other.key))
+			k.say("gateway.listen", fmt.Sprintf("uses ports %d to %d, one for each robot, and %d is %s; expected ports that do not overlap", first, last, n, other.key))
 		}
 	}
 }
@@ -395,15 +395,15 @@ func (k *checks) tokens() {
 		if t.Name == "" {
 			k.say(key+".name", "is missing; expected a name")
 		} else if len(t.Name) > maxTokenName || !utf8.ValidString(t.Name) || strings.ContainsFunc(t.Name, unicode.IsControl) {
-			k.say(key+".name", fmt.Sprintf("%q is no name for a token: clients and their sessions belong to it; expected up to %d bytes of text without control characters", problem.Short(t.Name), maxTokenName))
+			k.say(key+".name", fmt.Sprintf("%q is not a valid token name: clients and their sessions belong to it; expected up to %d bytes of text without control characters", problem.Short(t.Name), maxTokenName))
 		} else if other, twice := names[t.Name]; twice {
-			k.say(key+".name", fmt.Sprintf("%q is used twice; expected a name of its own (the other is %s)", t.Name, other))
+			k.say(key+".name", fmt.Sprintf("%q is used twice; expected a unique name (the other is %s)", t.Name, other))
 		}
 		names[t.Name] = key
 		if t.Secret == "" && t.SecretFile == "" {
 			k.say(key+".secret_file", "is missing; expected a file that holds the secret")
 		} else if other, twice := secrets[t.Secret]; twice && t.Secret != "" {
-			k.say(key+".secret_file", fmt.Sprintf("holds the same secret as that of %s; expected one of its own", other))
+			k.say(key+".secret_file", fmt.Sprintf("holds the same secret as %s; expected a unique secret", other))
 		}
 		secrets[t.Secret] = key
 		k.each(key+".robots", t.Robots, patternProblem)
@@ -411,7 +411,7 @@ func (k *checks) tokens() {
 			if slices.Contains(mays, may) {
 				return ""
 			}
-			return fmt.Sprintf("%q is nothing that a token may; expected one of %s", may, strings.Join(mays, ", "))
+			return fmt.Sprintf("%q is not a token permission; expected one of %s", may, strings.Join(mays, ", "))
 		})
 		k.each(key+".queues", t.Queues, patternProblem)
 	}
@@ -437,9 +437,9 @@ func (k *checks) queues() {
 		case q.Name == "":
 			k.say(key+".name", "is missing; expected a name")
 		case utf8.RuneCountInString(q.Name) > maxQueueName || !utf8.ValidString(q.Name) || strings.ContainsFunc(q.Name, unicode.IsControl):
-			k.say(key+".name", fmt.Sprintf("%q is no name for a queue; expected up to %d characters of text without control characters", problem.Short(q.Name), maxQueueName))
+			k.say(key+".name", fmt.Sprintf("%q is not a valid queue name; expected up to %d characters of text without control characters", problem.Short(q.Name), maxQueueName))
 		case twice:
-			k.say(key+".name", fmt.Sprintf("%q is used twice; expected a name of its own (the other is %s)", q.Name, other))
+			k.say(key+".name", fmt.Sprintf("%q is used twice; expected a unique name (the other is %s)", q.Name, other))
 		}
 		names[q.Name] = key
 		k.within(key+".count", q.Count, 1, 10_000_000, "tasks")

@@ -47,8 +47,8 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 		nats.Name(o.Name), nats.MaxReconnects(-1), nats.ReconnectBufSize(-1), nats.IgnoreAuthErrorAbort(),
 		nats.Timeout(connectWait), nats.PingInterval(pingEach), nats.MaxPingsOutstanding(1),
 		nats.NoCallbacksAfterClientClose(), nats.FlusherTimeout(connectWait), nats.ReconnectWait(redialEach), nats.ReconnectJitter(redialEach, redialEach),
-		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { o.Logger.Warn("connection with NATS lost", "error", err) }),
-		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("connected with NATS again", "url", c.ConnectedUrlRedacted()) }),
+		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { o.Logger.Warn("connection to NATS lost", "error", err) }),
+		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("reconnected to NATS", "url", c.ConnectedUrlRedacted()) }),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { o.Logger.Warn("NATS", "error", err) }),
 	}
 	options = append(append(options, credentials(c)...), o.More...)

@@ -37,7 +37,7 @@ func Open(conn *nats.Conn, options ...jetstream.JetStreamOpt) (jetstream.JetStre
 }
 
 // ErrBehind says that the server which has answered may lack what others have. It passes.
-var ErrBehind = errors.New("the server that answers is behind")
+var ErrBehind = errors.New("the responding server is out of date")
 
 // Look asks a stream's leader how the stream stands. The answer is in CachedInfo.
 func Look(ctx context.Context, js jetstream.JetStream, name string) (jetstream.Stream, error) {

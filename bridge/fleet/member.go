@@ -86,10 +86,10 @@ func New(c Config) *Member {
 	m := &Member{
 		config: c, log: c.Logger.With("fleet", c.Fleet.Name), own: map[string]bool{}, board: newBoard(), reads: map[string]Share{},
 		up:      c.Metrics.Gauge(p+"up", "1 while the fleet's bucket can be written."),
-		brokers: c.Metrics.Gauge(p+"brokers", "Brokers of the fleet that live."),
+		brokers: c.Metrics.Gauge(p+"brokers", "Live brokers in the fleet."),
 		servers: c.Metrics.Gauge(p+"servers", "Player servers of the fleet that this broker reads."),
-		added:   c.Metrics.Counter(p+"added_total", "Player servers that it has begun to read."),
-		removed: c.Metrics.Counter(p+"removed_total", "Player servers that it has given up or lost."),
+		added:   c.Metrics.Counter(p+"added_total", "Player servers that this broker has started to read."),
+		removed: c.Metrics.Counter(p+"removed_total", "Player servers that this broker has released or lost."),
 	}
 	for _, player := range c.Own {
 		for _, word := range append(player.Names(), player.Address) {
@@ -142,7 +142,7 @@ func (m *Member) open(ctx context.Context, conn *nats.Conn) (err error) {
 func (m *Member) trouble(err error) {
 	switch {
 	case err != nil && !m.failing:
-		m.log.Warn("the fleet's bucket cannot be used; this broker reads on what it has", "error", err)
+		m.log.Warn("the fleet's bucket cannot be used; this broker keeps its current Player servers", "error", err)
 	case err == nil && m.failing:
 		m.log.Info("the fleet's bucket can be used again")
 	}
@@ -265,7 +265,7 @@ func (m *Member) read(changes map[string]claim) {
 	}
 	m.config.Reader.Remove(remove)
 	if err := m.config.Reader.Add(add); err != nil {
-		m.log.Error("Player servers of the fleet cannot be read; take them out with callboard fleet remove", "error", err)
+		m.log.Error("Player servers of the fleet cannot be read; remove them with callboard fleet remove", "error", err)
 	}
 	m.added.Add(len(add))
 	m.removed.Add(len(remove))

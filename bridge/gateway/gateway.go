@@ -165,7 +165,7 @@ func (g *Gateway) listen(c *Config, i int, group []*robot) error {
 func listen(address string, i int) (net.Listener, error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, fmt.Errorf("gateway: %q is no address; expected HOST:PORT", address)
+		return nil, fmt.Errorf("gateway: %q is not an address; expected HOST:PORT", address)
 	}
 	number, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {

@@ -478,7 +478,7 @@ func TestNewRefuses(t *testing.T) {
 	defer l.Close()
 	players := []gateway.Player{one("a", "x:1"), one("b", "x:2")}
 	for listen, want := range map[string]string{
-		"nonsense":            `"nonsense" is no address; expected HOST:PORT`,
+		"nonsense":            `"nonsense" is not an address; expected HOST:PORT`,
 		"127.0.0.1:x":         "has no port number",
 		"127.0.0.1:65535":     "not enough ports",
 		l.Addr().String():     "port " + l.Addr().String() + " is taken",
@@ -492,7 +492,7 @@ func TestNewRefuses(t *testing.T) {
 		}
 	}
 	players[0].Robots[0].Devices = []string{"[laser"}
-	if _, err := gateway.New(gateway.Config{Listen: "127.0.0.1:0", Players: players}); err == nil || !strings.Contains(err.Error(), "no pattern") {
+	if _, err := gateway.New(gateway.Config{Listen: "127.0.0.1:0", Players: players}); err == nil || !strings.Contains(err.Error(), "not a valid pattern") {
 		t.Errorf("a bad pattern: %v", err)
 	}
 }

@@ -12,8 +12,8 @@ func family(name, help string, labels ...string) *metric.Family {
 }
 
 var (
-	refusedAtOnce = metric.NewFamily("callboard_gateway_refused_total", "Connections refused since all that there may be are in use.")
-	gaveWay       = metric.NewFamily("callboard_gateway_gave_way_total", "Connections of programs without a device that were closed for new ones.")
+	refusedAtOnce = metric.NewFamily("callboard_gateway_refused_total", "Connections refused because the connection limit was reached.")
+	gaveWay       = metric.NewFamily("callboard_gateway_gave_way_total", "Connections with no open device that were evicted for new ones.")
 
 	programs = family("clients", "Player programs that are connected.")
 
@@ -21,15 +21,15 @@ var (
 		family *metric.Family
 		value  func(server.Stats) uint64
 	}{
-		{family("connections_total", "Connections taken."), func(s server.Stats) uint64 { return s.Accepted }},
+		{family("connections_total", "Connections accepted."), func(s server.Stats) uint64 { return s.Accepted }},
 		{family("received_messages_total", "Messages from programs."), func(s server.Stats) uint64 { return s.MessagesIn }},
 		{family("received_bytes_total", "Bytes from programs."), func(s server.Stats) uint64 { return s.BytesIn }},
 		{family("sent_messages_total", "Messages to programs."), func(s server.Stats) uint64 { return s.MessagesOut }},
 		{family("sent_bytes_total", "Bytes to programs."), func(s server.Stats) uint64 { return s.BytesOut }},
-		{family("passed_readings_total", "Readings of devices that a program has open, each once."), func(s server.Stats) uint64 { return s.Published }},
+		{family("passed_readings_total", "Readings of devices that a program has open, each counted once."), func(s server.Stats) uint64 { return s.Published }},
 	}
 
-	dropped     = family("dropped_total", "Messages that were not passed on, by reason.", "reason")
+	dropped     = family("dropped_total", "Messages that were not forwarded, by reason.", "reason")
 	dropReasons = []struct {
 		reason string
 		value  func(server.Stats) uint64
@@ -46,8 +46,8 @@ var (
 		{"late_answer", func(s server.Stats) uint64 { return s.LateAnswers }},
 	}
 
-	stalled    = family("stalled_total", "Programs disconnected since they took nothing.")
-	unanswered = family("requests_unanswered_total", "Requests refused since the robot did not answer in time.")
+	stalled    = family("stalled_total", "Programs disconnected because they stopped reading.")
+	unanswered = family("requests_unanswered_total", "Requests refused because the robot did not answer in time.")
 	refused    = family("requests_refused_total", "Requests refused at once, by reason.", "reason")
 	lost       = family("commands_dropped_total", "Commands dropped, by reason.", "reason")
 	notOpened  = family("opens_refused_total", "Devices that could not be opened.")

@@ -156,7 +156,7 @@ func (r *robot) claims(a player.Addr) bool {
 func checkPatterns(r Robot) error {
 	for _, p := range r.Devices {
 		if _, err := path.Match(p, ""); err != nil {
-			return fmt.Errorf("gateway: robot %s: %q is no pattern: %w", r.Name, p, err)
+			return fmt.Errorf("gateway: robot %s: %q is not a valid pattern: %w", r.Name, p, err)
 		}
 	}
 	return nil

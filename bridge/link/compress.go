@@ -69,7 +69,7 @@ func newInflater(limit int) *inflater {
 // the next call.
 func (f *inflater) inflate(content []byte) ([]byte, error) {
 	if len(content) < 4 {
-		return nil, errors.New("it ends before its length")
+		return nil, errors.New("the data is shorter than its declared length")
 	}
 	n := binary.BigEndian.Uint32(content)
 	if uint64(n) > uint64(f.limit) {
@@ -85,7 +85,7 @@ func (f *inflater) inflate(content []byte) ([]byte, error) {
 		return nil, err
 	}
 	if len(f.rest.b) > leftOver {
-		return nil, fmt.Errorf("%d bytes behind a frame's end", len(f.rest.b))
+		return nil, fmt.Errorf("%d bytes after a frame's end", len(f.rest.b))
 	}
 	return f.plain, nil
 }

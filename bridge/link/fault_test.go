@@ -118,20 +118,20 @@ func TestRefusedConnections(t *testing.T) {
 		told   string // in the refusal; "": the connection is closed
 		logged string
 	}{
-		{"a web browser", [][]byte{[]byte("GET / HTTP/1.1\r\nHost: b2\r\n\r\n")}, "", "begins no piece that is expected here"},
+		{"a web browser", [][]byte{[]byte("GET / HTTP/1.1\r\nHost: b2\r\n\r\n")}, "", "is not an expected message header"},
 		{"garbage", [][]byte{{0, 0, 0, 3, pieceHello, 0xff, 0xff, 0xff}}, "its hello cannot be read", "cannot be read"},
 		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt" version 2; expected "callboard.link" version 2`, "mqtt"},
 		{"another version", [][]byte{helloPiece(func(h *hello) { h.Version = 1 })}, "version 1; expected", "version 1"},
-		{"another format", [][]byte{helloPiece(func(h *hello) { h.Format = 5 })}, "it is of another release: its messages have the format 0000000000000005", "another release"},
-		{"an unknown broker", [][]byte{helloPiece(func(h *hello) { h.ID = "b9" })}, `broker "b9" is no neighbour of broker "b2"`, "no neighbour"},
+		{"another format", [][]byte{helloPiece(func(h *hello) { h.Format = 5 })}, "it runs another release: its messages have the format 0000000000000005", "another release"},
+		{"an unknown broker", [][]byte{helloPiece(func(h *hello) { h.ID = "b9" })}, `broker "b9" is not a neighbour of broker "b2"`, "not a neighbour"},
 		{"no id", [][]byte{helloPiece(func(h *hello) { h.ID = "" })}, "an id of 0 bytes", "an id of"},
 		{"the wrong broker", [][]byte{helloPiece(func(h *hello) { h.To = "b7" })}, `it wants broker "b7"; this is "b2"`, "b7"},
 		{"another mode of the registry", [][]byte{helloPiece(func(h *hello) { h.Registry = "every" })}, `broker "b1" has registry.mode = "every", and broker "b2" has "one"`, "expected one mode in a whole network"},
 		{"the higher id", [][]byte{helloPiece(func(h *hello) { h.ID = "b3" })}, `broker "b3" waits to be dialed`, "waits to be dialed"},
-		{"tiny frames", [][]byte{helloPiece(func(h *hello) { h.MaxFrame = 10 })}, "it takes frames of up to 10 bytes", "10 bytes"},
+		{"tiny frames", [][]byte{helloPiece(func(h *hello) { h.MaxFrame = 10 })}, "it accepts frames of up to 10 bytes", "10 bytes"},
 		{"no heartbeat", [][]byte{helloPiece(func(h *hello) { h.Heartbeat = 1 << 60 })}, "its heartbeat is", "heartbeat"},
 		{"a long hello", [][]byte{piece(pieceHello, make([]byte, maxHello+1))}, "", "with 4097 bytes; expected up to 4096"},
-		{"a frame first", [][]byte{framePiece(t, head(1))}, "", "begins no piece"},
+		{"a frame first", [][]byte{framePiece(t, head(1))}, "", "is not an expected message header"},
 		{"silence", nil, "", "handshake"},
 		{"no begin", [][]byte{helloPiece(nil)}, "", "handshake"},
 		{"refusal", [][]byte{helloPiece(nil), textPiece(pieceRefuse, "I\ndo not")}, "", `it refuses: I do not`},
@@ -254,14 +254,14 @@ func TestSessionsThatFail(t *testing.T) {
 	}{
 		{"closed", nil, true, "EOF", ""},
 		{"cut in a head", big[:3], true, "unexpected EOF", ""},
-		{"cut in a frame", big[:len(big)/2], true, "in a piece of", ""},
-		{"silent", nil, false, "nothing came for 3s", "nothing came for 3s"},
-		{"silent in a frame", big[:len(big)/2], false, "nothing came for 3s", "nothing came"},
+		{"cut in a frame", big[:len(big)/2], true, "in a message of", ""},
+		{"silent", nil, false, "nothing received for 3s", "nothing received for 3s"},
+		{"silent in a frame", big[:len(big)/2], false, "nothing received for 3s", "nothing received"},
 		{"no CBOR", piece(pieceFrame, []byte("garbage")), false, "frame of 7 bytes: byte 0: 0x67; expected an array", "expected an array"},
-		{"an unknown key", piece(pieceFrame, []byte{0x81, 0x82, 0x02, 0x82, 0x05, 0x01}), false, "key number 5 was not told", "was not told"},
+		{"an unknown key", piece(pieceFrame, []byte{0x81, 0x82, 0x02, 0x82, 0x05, 0x01}), false, "key number 5 was not defined", "was not defined"},
 		{"too long", []byte{0x7f, 0xff, 0xff, 0xff, pieceFrame}, false, "with 2147483647 bytes; expected up to 134217728", "expected up to"},
-		{"not agreed", notCompressed, false, "begins no piece that is expected here", "begins no piece"},
-		{"hello again", helloPiece(nil), false, "begins no piece that is expected here", "begins no piece"},
+		{"not agreed", notCompressed, false, "is not an expected message header", "is not an expected message header"},
+		{"hello again", helloPiece(nil), false, "is not an expected message header", "is not an expected message header"},
 		{"a long heartbeat", piece(pieceHeartbeat, []byte{1}), false, "with 1 bytes; expected up to 0", "expected up to 0"},
 		{"bye", textPiece(pieceBye, "going"), false, "it ended the session: going", ""},
 	} {
@@ -374,7 +374,7 @@ func TestASlowReader(t *testing.T) {
 		}
 		b2.expect(t, "down")
 		st := b2.Status()[0]
-		if !strings.Contains(st.Problem, "more waits to be sent than may") || sent < 50 || sent > 200 {
+		if !strings.Contains(st.Problem, "the send queue is full") || sent < 50 || sent > 200 {
 			t.Errorf("%q after %d", st.Problem, sent)
 		}
 		if st.Dropped == 0 || st.Dropped+st.Sent.Messages != uint64(sent) {
@@ -518,7 +518,7 @@ func TestANewConnectionTakesOver(t *testing.T) {
 		second.write(helloPiece(func(h *hello) { h.Attempt = 6 }))
 		second.expect(pieceHello, "")
 		second.write(beginning)
-		first.expect(pieceBye, "the neighbour has connected anew")
+		first.expect(pieceBye, "the neighbour has reconnected")
 		if down := b2.expect(t, "down"); down.session != up.session {
 			t.Errorf("session %d ended; expected %d", down.session, up.session)
 		}

@@ -110,11 +110,11 @@ func decodeHello(content []byte) (hello, error) {
 	case h.Protocol != Protocol || h.Version != Version:
 		return h, refuse("it speaks %.64q version %d; expected %q version %d", h.Protocol, h.Version, Protocol, Version)
 	case h.Format != frame.Format():
-		return h, refuse("it is of another release: its messages have the format %016x; expected %016x", h.Format, frame.Format())
+		return h, refuse("it runs another release: its messages have the format %016x; expected %016x", h.Format, frame.Format())
 	case checkID(overlay.BrokerID(h.ID)) != nil:
 		return h, refuse("%v", checkID(overlay.BrokerID(h.ID)))
 	case h.MaxFrame < minMaxFrame:
-		return h, refuse("it takes frames of up to %d bytes; expected %d at least", h.MaxFrame, minMaxFrame)
+		return h, refuse("it accepts frames of up to %d bytes; expected at least %d", h.MaxFrame, minMaxFrame)
 	case h.Heartbeat == 0 || h.Heartbeat > uint64(maxHeartbeat.Microseconds()):
 		return h, refuse("its heartbeat is %d µs; expected up to %v", h.Heartbeat, maxHeartbeat)
 	}
@@ -158,7 +158,7 @@ func (o *opening) expect(kind byte) ([]byte, error) {
 		return nil, fmt.Errorf("handshake: %w", err)
 	}
 	if got == pieceRefuse {
-		return nil, fmt.Errorf("it refuses: %s", printable(content))
+		return nil, fmt.Errorf("the peer refused: %s", printable(content))
 	}
 	return content, nil
 }
@@ -223,9 +223,9 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 	}
 	switch {
 	case p == nil:
-		err = refuse("broker %q is no neighbour of broker %q", h.ID, l.cfg.Self)
+		err = refuse("broker %q is not a neighbour of broker %q", h.ID, l.cfg.Self)
 	case h.Side != "" && l.cfg.Votes == nil:
-		err = refuse("broker %q is no witness: it keeps nothing, or is one of a pair itself", l.cfg.Self)
+		err = refuse("broker %q cannot be a witness: it has no storage, or is part of a pair itself", l.cfg.Self)
 	case h.Side != "":
 		err = o.checkPeer(l, h, n)
 	case p.dials():

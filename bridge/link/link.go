@@ -145,7 +145,7 @@ func (l *Links) Run(ctx context.Context) error {
 	l.mu.Lock()
 	if l.running != nil {
 		l.mu.Unlock()
-		return fmt.Errorf("links of broker %q: Run was called before", l.cfg.Self)
+		return fmt.Errorf("links of broker %q: Run was already called", l.cfg.Self)
 	}
 	l.running = ctx
 	l.begin(l.neighbours.Load())

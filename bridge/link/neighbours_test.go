@@ -38,7 +38,7 @@ func TestNeighboursComeAndGo(t *testing.T) {
 		b1.set(t, n2)
 		b3.set(t, n2)
 		synctest.Wait()
-		if got := b1.Status()[0].Problem; got != `it refuses: broker "b1" is no neighbour of broker "b2"` {
+		if got := b1.Status()[0].Problem; got != `it refuses: broker "b1" is not a neighbour of broker "b2"` {
 			t.Errorf("b2 has no neighbours; b1 says %q", got)
 		}
 		b2.set(t, n1, n3)
@@ -68,7 +68,7 @@ func TestNeighboursComeAndGo(t *testing.T) {
 			if len(gives.Status()) != len(left) {
 				t.Errorf("%+v; expected only the neighbours that are left", gives.Status())
 			}
-			if got := is.Status()[0].Problem; got != "it ended the session: the broker gives up the link with this neighbour" {
+			if got := is.Status()[0].Problem; got != "it ended the session: the broker is closing the link to this neighbour" {
 				t.Errorf("round %d: the other side says %q", round, got)
 			}
 			<-time.After(20 * time.Second)
@@ -154,7 +154,7 @@ func TestWhoComesBackWaits(t *testing.T) {
 			t.Errorf("%d calls while the handler was busy", n)
 		}
 		close(h.release)
-		s.expect(pieceBye, "gives up the link")
+		s.expect(pieceBye, "is closing the link")
 		down, up := h.expect(t, "down"), h.expect(t, "up")
 		if up.session <= down.session {
 			t.Errorf("session %d after %d", up.session, down.session)
@@ -304,7 +304,7 @@ func TestGivenUpWithinItsHandshake(t *testing.T) {
 			s.expect(pieceHello, "b2")
 			b2.set(t)
 			s.write(beginning)
-			s.expect(pieceBye, "gives up the link")
+			s.expect(pieceBye, "is closing the link")
 			if len(b2.all) > 0 {
 				t.Errorf("%+v", b2.all)
 			}

@@ -170,7 +170,7 @@ func (g *segment) run(ctx context.Context) error {
 			g.send()
 		case <-minutes.C:
 			if st := g.stats(); st.Refused() > refused {
-				g.log.Warn("datagrams were refused on the segment: forged, replayed, or of nobody known", "datagrams", st.Refused()-refused)
+				g.log.Warn("datagrams were refused on the segment: forged, replayed, or from an unknown sender", "datagrams", st.Refused()-refused)
 				refused = st.Refused()
 			}
 		case <-alarm.Rings():

@@ -229,7 +229,7 @@ func (w *seriesWriter) append(g *segment) {
 		start := len(w.plain)
 		var err error
 		if w.plain, err = m.session.encoder.Append(w.plain, m.messages, w.shared...); err == nil && len(w.plain)-start > m.session.maxFrame {
-			err = fmt.Errorf("a frame of %d bytes where the neighbour takes up to %d", len(w.plain)-start, m.session.maxFrame)
+			err = fmt.Errorf("a frame of %d bytes exceeds the neighbour's limit of %d", len(w.plain)-start, m.session.maxFrame)
 		}
 		if err != nil {
 			m.session.end(err)

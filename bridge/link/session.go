@@ -21,10 +21,10 @@ import (
 
 // Why sessions end, beside what the network says.
 var (
-	errStopping = errors.New("the broker stops")
-	errGivenUp  = errors.New("the broker gives up the link with this neighbour")
-	errReplaced = errors.New("the neighbour has connected anew")
-	errFull     = errors.New("more waits to be sent than may")
+	errStopping = errors.New("the broker is stopping")
+	errGivenUp  = errors.New("the broker is closing the link to this neighbour")
+	errReplaced = errors.New("the neighbour has reconnected")
+	errFull     = errors.New("the send queue is full")
 	errStalled  = errors.New("nothing could be sent")
 )
 
@@ -319,7 +319,7 @@ func keep(b []byte) []byte {
 
 func (s *session) explain(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("nothing came for %v: %w", s.conn.deadline, err)
+		return fmt.Errorf("nothing received for %v: %w", s.conn.deadline, err)
 	}
 	return err
 }
@@ -432,7 +432,7 @@ func (w *writer) frame(messages []overlay.Message) error {
 // enough.
 func (w *writer) end(start int) error {
 	if n := len(w.out) - start - pieceHead; n > w.maxFrame {
-		return fmt.Errorf("a frame of %d bytes where the neighbour takes up to %d", n, w.maxFrame)
+		return fmt.Errorf("a frame of %d bytes exceeds the neighbour's limit of %d", n, w.maxFrame)
 	}
 	endPiece(w.out, start)
 	if len(w.out) >= batch {

@@ -137,9 +137,9 @@ func (g *segment) status(s *session) *SegmentStatus {
 	case p.Member:
 		st.Multicast = true
 	case p.Proving:
-		st.Why = "nothing is heard of it on the segment"
+		st.Why = "nothing is received from it on the segment"
 	case p.Offered && p.Why == 0:
-		st.Why = "it has not heard the stream yet"
+		st.Why = "it has not received the stream yet"
 	case p.Offered:
 		st.Why = p.Why.String() + ", and may join again"
 	default:

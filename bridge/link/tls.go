@@ -51,7 +51,7 @@ func (t *TLS) config() *tls.Config {
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if len(state.PeerCertificates) == 0 {
-				return errors.New("the other side shows no certificate")
+				return errors.New("the other side presented no certificate")
 			}
 			others := x509.NewCertPool()
 			for _, c := range state.PeerCertificates[1:] {

@@ -172,7 +172,7 @@ func busyNeighbour(t *testing.T, n network) {
 	for end := time.Now().Add(time.Minute); st.Dropped+st.Sent.Messages < sent && time.Now().Before(end); st = b1.Status()[0] {
 		runtime.Gosched() // a segment counts what waits there when it comes to it
 	}
-	if !strings.Contains(st.Problem, "more waits to be sent than may") || st.Dropped+st.Sent.Messages != sent {
+	if !strings.Contains(st.Problem, "the send queue is full") || st.Dropped+st.Sent.Messages != sent {
 		t.Errorf("%q; %d dropped and %d on their way of %d", st.Problem, st.Dropped, st.Sent.Messages, sent)
 	}
 	release()
@@ -197,7 +197,7 @@ func oneSideEnds(t *testing.T, n network, dialing bool) {
 	if !dialing {
 		return // the other dials again, and has another problem by now
 	}
-	if st := other.Status()[0]; st.Up || st.Problem != "it ended the session: the broker stops" {
+	if st := other.Status()[0]; st.Up || st.Problem != "it ended the session: the broker is stopping" {
 		t.Errorf("%+v", st)
 	}
 }
@@ -225,7 +225,7 @@ func silentNeighbour(t *testing.T, n network) {
 	s.expect(pieceHello, "b2")
 	s.write(beginning)
 	b2.expect(t, "up")
-	s.expect(pieceBye, "nothing came for 60ms")
+	s.expect(pieceBye, "nothing received for 60ms")
 	b2.expect(t, "down")
 	if _, _, err := s.read(); err == nil {
 		t.Error("the connection was not closed")

@@ -70,14 +70,14 @@ func readPiece(r *bufio.Reader, buf []byte, limit func(kind byte) int) (kind byt
 	length := binary.BigEndian.Uint32(head[:])
 	most := limit(kind)
 	if most < 0 {
-		return 0, buf, fmt.Errorf("it sent % x, which begins no piece that is expected here", head)
+		return 0, buf, fmt.Errorf("it sent % x, which is not an expected message header", head)
 	}
 	if uint64(length) > uint64(most) {
-		return 0, buf, fmt.Errorf("it sent a piece of kind %d with %d bytes; expected up to %d", kind, length, most)
+		return 0, buf, fmt.Errorf("it sent a message of kind %d with %d bytes; expected up to %d", kind, length, most)
 	}
 	content, err = readContent(r, buf[:0], int(length))
 	if err != nil {
-		err = fmt.Errorf("in a piece of %d bytes: %w", length, err)
+		err = fmt.Errorf("in a message of %d bytes: %w", length, err)
 	}
 	return kind, content, err
 }

@@ -210,7 +210,7 @@ func (s *Set) Handler(sees func(*http.Request) func(label, value string) bool) h
 		case places <- struct{}{}:
 			defer func() { <-places }()
 		default:
-			http.Error(w, fmt.Sprintf("%d others are asking; try again later", maxScrapes), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf("%d other requests are in progress; try again later", maxScrapes), http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")

@@ -43,7 +43,7 @@ func (a *assembler) take(fragments []byte, whole func(frame []byte) error) error
 		case first && a.open:
 			return errors.New("a series begins in the middle of another")
 		case !first && !a.open && a.begun:
-			return errors.New("a series goes on that has not begun")
+			return errors.New("a series continues without a start")
 		case !first && !a.open:
 			continue
 		case len(a.frames)-a.from+n > MaxSeries:

@@ -93,7 +93,7 @@ func checkFragments(fragments []byte) error {
 	}
 	for at := 0; at < len(fragments); {
 		if len(fragments)-at < fragmentHead {
-			return fmt.Errorf("byte %d of the fragments: a fragment's head is cut", at)
+			return fmt.Errorf("byte %d of the fragments: a fragment's header is truncated", at)
 		}
 		n := int(binary.BigEndian.Uint16(fragments[at:]) & fragmentLength)
 		if n == 0 || n > len(fragments)-at-fragmentHead {
@@ -125,7 +125,7 @@ func readNACK(into []span, content []byte) ([]span, error) {
 	for at := 0; at < len(content); at += rangeSize {
 		s := span{binary.BigEndian.Uint64(content[at:]), binary.BigEndian.Uint16(content[at+8:])}
 		if s.from == 0 || s.many == 0 || s.end() < s.from || s.from <= end && end > 0 {
-			return nil, fmt.Errorf("a NACK of %d numbers from %d on, behind those up to %d", s.many, s.from, end)
+			return nil, fmt.Errorf("a NACK of %d numbers from %d on, after those up to %d", s.many, s.from, end)
 		}
 		into, end = append(into, s), s.end()
 	}

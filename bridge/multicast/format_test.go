@@ -95,11 +95,11 @@ func TestWrongContents(t *testing.T) {
 		want string
 	}{
 		{data(""), "data without a fragment"},
-		{data("c0"), "byte 0 of the fragments: a fragment's head is cut"},
+		{data("c0"), "byte 0 of the fragments: a fragment's header is truncated"},
 		{data("c000"), "byte 0 of the fragments: a fragment of 0 bytes where 0 are left"},
 		{data("c00201"), "byte 0 of the fragments: a fragment of 2 bytes where 1 are left"},
 		{data("c00101c00201"), "byte 3 of the fragments: a fragment of 2 bytes where 1 are left"},
-		{data("c0010180"), "byte 3 of the fragments: a fragment's head is cut"},
+		{data("c0010180"), "byte 3 of the fragments: a fragment's header is truncated"},
 		{heartbeat(beat("00")), "a content of 13 bytes; expected 14 at least"},
 		{heartbeat(beat("000000")), "a heartbeat of 15 bytes; expected 14"},
 		{heartbeat(beat("4100")), "a turn of width 65; expected up to 64"},
@@ -109,10 +109,10 @@ func TestWrongContents(t *testing.T) {
 		{nack(""), "a NACK of 0 bytes; expected 1 to 100 ranges of 10"},
 		{nack("00"), "a NACK of 1 bytes; expected 1 to 100 ranges of 10"},
 		{nack(strings.Repeat("00", 1010)), "a NACK of 1010 bytes; expected 1 to 100 ranges of 10"},
-		{nack("00000000000000050000"), "a NACK of 0 numbers from 5 on, behind those up to 0"},
-		{nack("00000000000000000001"), "a NACK of 1 numbers from 0 on, behind those up to 0"},
-		{nack("ffffffffffffffff0002"), "a NACK of 2 numbers from 18446744073709551615 on, behind those up to 0"},
-		{nack("00000000000000050002" + "00000000000000070001"), "a NACK of 1 numbers from 7 on, behind those up to 7"},
+		{nack("00000000000000050000"), "a NACK of 0 numbers from 5 on, after those up to 0"},
+		{nack("00000000000000000001"), "a NACK of 1 numbers from 0 on, after those up to 0"},
+		{nack("ffffffffffffffff0002"), "a NACK of 2 numbers from 18446744073709551615 on, after those up to 0"},
+		{nack("00000000000000050002" + "00000000000000070001"), "a NACK of 1 numbers from 7 on, after those up to 7"},
 		{stat(make([]byte, 15)), "a status of 15 bytes; expected 16"},
 	} {
 		if tt.err == nil || tt.err.Error() != tt.want {
@@ -226,9 +226,9 @@ func TestSeries(t *testing.T) {
 		{nil, "a series of 0 bytes; expected 4 at least"},
 		{[]byte{0, 1, 0, 0}, "a series of 4 bytes with 1 readings and 0 sections"},
 		{[]byte{0, 1, 0, 0, 0, 0, 0, 1}, "reading 0 of a series takes 1 bytes where 0 are left"},
-		{swapped.Append(nil), "section 1 of a series is rank 3's, behind rank 3's"},
+		{swapped.Append(nil), "section 1 of a series is rank 3's, after rank 3's"},
 		{b[:len(b)-1], "section 2 of a series takes 6 bytes where 5 are left"},
-		{append(bytes.Clone(b), 0), "1 bytes behind the last section of a series"},
+		{append(bytes.Clone(b), 0), "1 bytes after the last section of a series"},
 	} {
 		if _, _, _, err := ReadSeries(nil, tt.b, 3); err == nil || err.Error() != tt.want {
 			t.Errorf("%v; expected %s", err, tt.want)
@@ -346,7 +346,7 @@ func TestMerge(t *testing.T) {
 	if err := m.Add(3, 0, 60, nil); err != nil {
 		t.Error(err)
 	}
-	if err := m.Add(4, 0, 41, nil); err == nil || err.Error() != "more waits for frame 1 than may: 60 bytes and 41 more" {
+	if err := m.Add(4, 0, 41, nil); err == nil || err.Error() != "too much data is waiting for frame 1 than may: 60 bytes and 41 more" {
 		t.Error(err)
 	}
 }

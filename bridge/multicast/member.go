@@ -229,7 +229,7 @@ func (m *Member) start(s *Start) error {
 // off takes that the membership is over.
 func (m *Member) off(o *Off) error {
 	if m.phase == phaseOff {
-		return fmt.Errorf("it turns off a member that is none")
+		return fmt.Errorf("it removes a member that has not joined")
 	}
 	if m.phase == phaseStarted || m.phase == phaseLeaving {
 		m.out.put(&Complete{m.cfg.Session, o.Pair})

@@ -26,13 +26,13 @@ func (m *Merge[T]) Add(number uint32, frame T, weight int, hand func(T)) error {
 		m.hand(hand)
 		return nil
 	case ahead >= 1<<31:
-		return fmt.Errorf("frame %d comes again; expected %d", number, m.next+1)
+		return fmt.Errorf("frame %d is duplicated; expected %d", number, m.next+1)
 	}
 	if _, twice := m.waiting[number]; twice {
-		return fmt.Errorf("frame %d comes again, and waits for %d", number, m.next+1)
+		return fmt.Errorf("frame %d is duplicated, and waits for %d", number, m.next+1)
 	}
 	if m.weight+weight > m.Limit {
-		return fmt.Errorf("more waits for frame %d than may: %d bytes and %d more", m.next+1, m.weight, weight)
+		return fmt.Errorf("too much data is waiting for frame %d: %d bytes and %d more", m.next+1, m.weight, weight)
 	}
 	if m.waiting == nil {
 		m.waiting = map[uint32]weighed[T]{}

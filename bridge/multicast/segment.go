@@ -213,7 +213,7 @@ func (g *Segment) offered(f *following, offer *Offer, in *Told) {
 	case len(g.streams) >= maxStreams && f.member == nil:
 		return
 	case f.member != nil && (f.member.phase == phaseStarted || f.member.phase == phaseLeaving):
-		g.out = append(g.out, &End{f.session, fmt.Errorf("it offers another stream while the one before goes on")})
+		g.out = append(g.out, &End{f.session, fmt.Errorf("it offers another stream while the previous one is active")})
 		return
 	}
 	g.forget(f)

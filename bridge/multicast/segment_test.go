@@ -175,11 +175,11 @@ func TestHostile(t *testing.T) {
 			s := Series{Sections: []Section{{Rank: 1}, {Rank: 1}}}
 			b := s.Append(nil)
 			return &Received{Datagram: seal(Head{Kind: KindData, Packet: 1 << 40}, data(beat{number: 1}, append([]byte{0xc0, byte(len(b))}, b...)...))}
-		}, "section 1 of a series is rank 1's, behind rank 1's"},
+		}, "section 1 of a series is rank 1's, after rank 1's"},
 		{"a series that goes on without a beginning", 1, func(l *lab) Input {
 			l.say(10)
 			return &Received{Datagram: seal(Head{Kind: KindData, Packet: 1 << 40}, data(beat{number: 2}, 0x40, 1, 1))}
-		}, "a series goes on that has not begun"},
+		}, "a series continues without a start"},
 		{"a series that begins in another", 1, func(l *lab) Input {
 			l.step(1, &Received{Datagram: seal(Head{Kind: KindData, Packet: 1 << 40}, data(beat{number: 1}, 0x80, 1, 1))})
 			return &Received{Datagram: seal(Head{Kind: KindData, Packet: 1<<40 + 1}, data(beat{number: 2}, 0xc0, 1, 1))}
@@ -202,7 +202,7 @@ func TestHostile(t *testing.T) {
 			o := *each()[0].(*Offer)
 			o.Stream.ID = StreamID{9}
 			return &Told{1000, &o}
-		}, "it offers another stream while the one before goes on"},
+		}, "it offers another stream while the previous one is active"},
 		{"forged", 1, func(l *lab) Input {
 			d := seal(Head{Kind: KindData, Packet: 1 << 40}, data(beat{number: 9, held: 9}, 0xc0, 1, 1))
 			d[20]++

@@ -90,7 +90,7 @@ func ReadSeries(into [][]byte, b []byte, rank uint16) (section Section, readings
 		h := heads[sectionHead*i:]
 		of, n := binary.BigEndian.Uint16(h), binary.BigEndian.Uint32(h[6:])
 		if int(of) <= last {
-			return section, nil, false, fmt.Errorf("section %d of a series is rank %d's, behind rank %d's", i, of, last)
+			return section, nil, false, fmt.Errorf("section %d of a series is rank %d's, after rank %d's", i, of, last)
 		}
 		if uint64(n) > uint64(len(rest)) {
 			return section, nil, false, fmt.Errorf("section %d of a series takes %d bytes where %d are left", i, n, len(rest))
@@ -101,7 +101,7 @@ func ReadSeries(into [][]byte, b []byte, rank uint16) (section Section, readings
 		last, rest = int(of), rest[n:]
 	}
 	if len(rest) > 0 {
-		return section, nil, false, fmt.Errorf("%d bytes behind the last section of a series", len(rest))
+		return section, nil, false, fmt.Errorf("%d bytes after the last section of a series", len(rest))
 	}
 	return section, readings, found, nil
 }

@@ -26,23 +26,23 @@ func gauge(name, help string, value func(*overlay.Stats) float64) figure {
 
 var (
 	overlayFigures = []figure{
-		counter("readings", "Readings that matched somebody.", func(s *overlay.Stats) uint64 { return s.Readings }),
-		counter("notifications_given", "Sequence numbers given.", func(s *overlay.Stats) uint64 { return s.Given }),
-		counter("notifications_sent", "Notifications sent, those sent again included.", func(s *overlay.Stats) uint64 { return s.Notified }),
-		counter("gaps", "Gaps that clients were told of.", func(s *overlay.Stats) uint64 { return s.Gaps }),
-		counter("passed", "Notifications passed over on purpose.", func(s *overlay.Stats) uint64 { return s.Passed }),
-		counter("conflated", "Subscriptions that a newer reading replaced the older for.", func(s *overlay.Stats) uint64 { return s.Conflated }),
+		counter("readings", "Readings that matched at least one subscription.", func(s *overlay.Stats) uint64 { return s.Readings }),
+		counter("notifications_given", "Sequence numbers assigned.", func(s *overlay.Stats) uint64 { return s.Given }),
+		counter("notifications_sent", "Notifications sent, including retransmissions.", func(s *overlay.Stats) uint64 { return s.Notified }),
+		counter("gaps", "Gaps reported to clients.", func(s *overlay.Stats) uint64 { return s.Gaps }),
+		counter("passed", "Notifications skipped intentionally.", func(s *overlay.Stats) uint64 { return s.Passed }),
+		counter("conflated", "Times that a newer reading replaced an older one for a subscription.", func(s *overlay.Stats) uint64 { return s.Conflated }),
 		counter("stray", "Matches whose subscriptions had ended.", func(s *overlay.Stats) uint64 { return s.Stray }),
-		counter("run_failures", "Conditions that failed while they ran.", func(s *overlay.Stats) uint64 { return s.RunFailures }),
-		counter("sessions_forgotten", "Sessions whose client did not come back.", func(s *overlay.Stats) uint64 { return s.Forgotten }),
-		counter("fetches", "Hand-overs begun here, of one key each.", func(s *overlay.Stats) uint64 { return s.Fetches }),
-		counter("renewals", "Keys subscribed anew, all the way to their source: a lost way, or a gap that stayed.", func(s *overlay.Stats) uint64 { return s.Renewals }),
-		counter("improved", "Keys subscribed along a better path: their way up had been dearer than it for some time, or was doubtful.", func(s *overlay.Stats) uint64 { return s.Improved }),
-		counter("salvaged", "Notifications that were sent on by another path, since their link was overdue.", func(s *overlay.Stats) uint64 { return s.Salvaged }),
+		counter("run_failures", "Conditions that failed during evaluation.", func(s *overlay.Stats) uint64 { return s.RunFailures }),
+		counter("sessions_forgotten", "Sessions that expired before their client reconnected.", func(s *overlay.Stats) uint64 { return s.Forgotten }),
+		counter("fetches", "Handovers started at this broker, one per key.", func(s *overlay.Stats) uint64 { return s.Fetches }),
+		counter("renewals", "Keys resubscribed at their source after a lost route or a persistent gap.", func(s *overlay.Stats) uint64 { return s.Renewals }),
+		counter("improved", "Keys moved to a better route because their upstream route was more expensive or unreliable.", func(s *overlay.Stats) uint64 { return s.Improved }),
+		counter("salvaged", "Notifications resent over another route because their link stalled.", func(s *overlay.Stats) uint64 { return s.Salvaged }),
 		counter("resent", "Notifications that this source broker sent again.", func(s *overlay.Stats) uint64 { return s.Resent }),
-		counter("expired", "Routes that nobody refreshed.", func(s *overlay.Stats) uint64 { return s.Expired }),
-		counter("uncounted", "Messages and records that were not taken: they had numbers that nobody can have counted to.", func(s *overlay.Stats) uint64 { return s.Uncounted }),
-		counter("stores_behind", "Keys that ended since somebody knew of higher numbers: this broker's store had gone back.", func(s *overlay.Stats) uint64 { return s.Behind }),
+		counter("expired", "Routes that expired without a refresh.", func(s *overlay.Stats) uint64 { return s.Expired }),
+		counter("uncounted", "Messages and records rejected for implausibly large numbers.", func(s *overlay.Stats) uint64 { return s.Uncounted }),
+		counter("stores_behind", "Keys ended because a peer had seen higher sequence numbers than this broker's store.", func(s *overlay.Stats) uint64 { return s.Behind }),
 		counter("subscribes", "Subscribe messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Subscribe }),
 		counter("replays", "Replay messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Replay }),
 		counter("fetch_messages", "Fetch messages to neighbours.", func(s *overlay.Stats) uint64 { return s.Messages.Fetch }),
@@ -52,12 +52,12 @@ var (
 		gauge("subscriptions", "Subscriptions.", func(s *overlay.Stats) float64 { return float64(s.Subscriptions) }),
 		gauge("waiting", "Notifications that are not acknowledged.", func(s *overlay.Stats) float64 { return float64(s.Waiting) }),
 		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *overlay.Stats) float64 { return float64(s.HeldBytes) }),
-		gauge("memory_bytes", "Memory of inboxes, sessions, sets and connections, about.", func(s *overlay.Stats) float64 { return float64(s.Memory) }),
-		gauge("memory_limit_bytes", "What limits.memory allows.", func(s *overlay.Stats) float64 { return float64(s.MemoryLimit) }),
-		gauge("disk_bytes", "What of it is stored, about.", func(s *overlay.Stats) float64 { return float64(s.Disk) }),
-		gauge("disk_limit_bytes", "What limits.disk allows.", func(s *overlay.Stats) float64 { return float64(s.DiskLimit) }),
+		gauge("memory_bytes", "Memory of inboxes, sessions, sets and connections (approximate).", func(s *overlay.Stats) float64 { return float64(s.Memory) }),
+		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *overlay.Stats) float64 { return float64(s.MemoryLimit) }),
+		gauge("disk_bytes", "Bytes of client state in the store (approximate).", func(s *overlay.Stats) float64 { return float64(s.Disk) }),
+		gauge("disk_limit_bytes", "Value of limits.disk.", func(s *overlay.Stats) float64 { return float64(s.DiskLimit) }),
 	}
-	overlayGaveWay = metric.NewFamily("callboard_overlay_gave_way_total", "Inboxes that gave up what waited in them, by the limit of the broker that asked for it.", "limit")
+	overlayGaveWay = metric.NewFamily("callboard_overlay_gave_way_total", "Inboxes whose notifications were evicted, by the broker limit that was reached.", "limit")
 	overlayRefused = metric.NewFamily("callboard_overlay_refused_total", "Clients and subscriptions that were refused, by the limit of the broker that they would have exceeded.", "limit")
 	overlayLost    = metric.NewFamily("callboard_overlay_lost_total", "Notifications that became a gap, by reason.", "reason")
 )
@@ -65,7 +65,7 @@ var (
 // measure adds the metrics of the node and of its state machine.
 func (n *Node) measure(to *metric.Set) {
 	n.dropped = to.Counter("callboard_node_readings_dropped_total", "Matched readings dropped because the broker's queue was full.")
-	to.Func("callboard_node_queue_length", "Inputs that wait for the broker's goroutine.", func() float64 { return float64(n.queue.length()) })
+	to.Func("callboard_node_queue_length", "Inputs queued for the broker's event loop.", func() float64 { return float64(n.queue.length()) })
 	families := append([]*metric.Family{overlayLost, overlayGaveWay, overlayRefused}, taskFamilies...)
 	for _, f := range overlayFigures {
 		families = append(families, f.family)

@@ -34,7 +34,7 @@ type question struct {
 func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string, q question) (json.RawMessage, error) {
 	body, err := json.Marshal(q)
 	if err != nil {
-		return nil, fmt.Errorf("wording a question to another broker: %w", err)
+		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
 	}
 	until := n.instant() + overlay.Instant(answerTime/time.Microsecond)
 	if deadline, ok := ctx.Deadline(); ok {
@@ -68,7 +68,7 @@ func (n *Node) answered(a *overlay.Answered) {
 func (n *Node) asked(a *overlay.Asked) {
 	if n.answering.Add(1) > maxAnswering {
 		n.answering.Add(-1)
-		n.queue.must(item{in: &overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.config.Overlay.ID) + " is asked too much"}})
+		n.queue.must(item{in: &overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.config.Overlay.ID) + " has too many pending requests"}})
 		return
 	}
 	n.running.Go(func() {
@@ -98,10 +98,10 @@ func (n *Node) refused(r *overlay.RobotRefused) {
 	case r.Refused:
 		n.log.Error("robot refused: another broker reads one of the same name; give one of them another name", "robot", r.Robot, "broker", r.Holder)
 	case r.Rival != "":
-		n.log.Warn("another broker reads a robot of the same name, and was refused it", "robot", r.Robot, "broker", r.Rival)
+		n.log.Warn("another broker's robot was refused because a robot here has the same name", "robot", r.Robot, "broker", r.Rival)
 	default:
 		n.names.Delete(r.Robot)
-		n.log.Info("robot in force: no other broker has its name now", "robot", r.Robot)
+		n.log.Info("robot accepted: no other broker has its name now", "robot", r.Robot)
 	}
 }
 
@@ -124,7 +124,7 @@ func (n *Node) reads(robot string) bool {
 func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "the question of another broker: " + err.Error()}
+		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "request from another broker: " + err.Error()}
 	}
 	if q.Command != nil {
 		result, err := n.command(ctx, *q.Command)
@@ -158,7 +158,7 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 		}
 		return body, nil
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
-		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v; the command may have been carried out", m.Robot, wait)}
+		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v; the command may have been executed", m.Robot, wait)}
 	}
 	return nil, err
 }

@@ -329,7 +329,7 @@ func (n *Node) Run(ctx context.Context) error {
 			n.busySince.Store(int64(n.instant()))
 			if err := n.storeSays(); err != nil {
 				n.end()
-				return fmt.Errorf("the store keeps nothing more of this broker: %w", err)
+				return fmt.Errorf("the store no longer accepts this broker's writes: %w", err)
 			}
 			continue
 		case <-record:
@@ -638,7 +638,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 	case *overlay.RobotRefused:
 		n.refused(o)
 	case *overlay.QueueDoubled:
-		n.log.Warn("another broker declares the same queue; take it out of one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)
+		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)
 	case *overlay.Asked:
 		n.asked(o)
 	case *overlay.Answered:

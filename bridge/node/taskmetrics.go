@@ -9,15 +9,15 @@ import (
 const maxQueueLabels = 200
 
 var (
-	queueWaiting  = metric.NewFamily("callboard_tasks_waiting", "Tasks that wait in a queue that lives at this broker.", "queue")
-	queueInHand   = metric.NewFamily("callboard_tasks_in_hand", "Tasks of the queue that servers have.", "queue")
+	queueWaiting  = metric.NewFamily("callboard_tasks_waiting", "Tasks waiting in a queue hosted by this broker.", "queue")
+	queueInHand   = metric.NewFamily("callboard_tasks_in_hand", "Tasks of the queue that are assigned to servers.", "queue")
 	queueOldest   = metric.NewFamily("callboard_tasks_oldest_seconds", "How long the next task of the queue has waited.", "queue")
 	queueServers  = metric.NewFamily("callboard_tasks_servers", "Servers of the queue.", "queue")
 	queueAccepted = metric.NewFamily("callboard_tasks_accepted_total", "Tasks accepted for the queue.", "queue")
-	tasksEnded    = metric.NewFamily("callboard_tasks_ended_total", "Tasks that have ended here, by how.", "outcome")
-	tasksAgain    = metric.NewFamily("callboard_tasks_again_total", "Tasks that came back from servers that went away.")
-	tasksBytes    = metric.NewFamily("callboard_tasks_bytes", "Memory of tasks and answers that live here, about.")
-	tasksAwaiting = metric.NewFamily("callboard_tasks_awaited", "Answers that clients which hang on this broker wait for.")
+	tasksEnded    = metric.NewFamily("callboard_tasks_ended_total", "Tasks that ended at this broker, by outcome.", "outcome")
+	tasksAgain    = metric.NewFamily("callboard_tasks_again_total", "Tasks requeued after their server disconnected.")
+	tasksBytes    = metric.NewFamily("callboard_tasks_bytes", "Memory of tasks and answers hosted by this broker (approximate).")
+	tasksAwaiting = metric.NewFamily("callboard_tasks_awaited", "Answers awaited by clients connected to this broker.")
 )
 
 var taskFamilies = []*metric.Family{queueWaiting, queueInHand, queueOldest, queueServers, queueAccepted, tasksEnded, tasksAgain, tasksBytes, tasksAwaiting}

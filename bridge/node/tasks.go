@@ -36,7 +36,7 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 		bare.Key = ""
 		body, err := json.Marshal(&bare)
 		if err != nil {
-			return fmt.Errorf("wording a command: %w", err)
+			return fmt.Errorf("encoding a command: %w", err)
 		}
 		in = &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: key, Body: body, TTL: lifetime(m.TTL)}
 	case *protocol.Cancel:

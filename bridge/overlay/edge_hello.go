@@ -29,7 +29,7 @@ type resumed struct {
 // hello with anything wrong in it changes nothing and is the connection's end.
 func (b *edge) hello(h *Hello) {
 	if b.conns[h.Conn] != nil {
-		b.fail(h.Conn, "", protocol.BadMessage, "hello was said already on this connection")
+		b.fail(h.Conn, "", protocol.BadMessage, "hello was already sent on this connection")
 		return
 	}
 	birth, nums, refusal := b.readHello(h)
@@ -102,16 +102,16 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 			return bad("%s", wrong)
 		}
 	} else if h.Session != "" {
-		return bad("a session can be resumed by a client with an id only; expected client beside session")
+		return bad("only a client with an id can resume a session; expected client together with session")
 	}
 	if h.Attachment != nil && *h.Attachment > b.highest() {
 		return bad("attachment is %d; expected a number up to %d (2⁵² above the present time in µs)", *h.Attachment, b.highest())
 	}
 	if h.Window != nil && *h.Window < 1 {
-		return bad("window is %d; expected a number from 1 on", *h.Window)
+		return bad("window is %d; expected 1 or more", *h.Window)
 	}
 	if len(h.Session) > maxWord {
-		return bad("session is too long; expected the word from welcome")
+		return bad("session is too long; expected the identifier from welcome")
 	}
 	if h.Session != "" {
 		var err error
@@ -119,10 +119,10 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 			return bad("%v", err)
 		}
 		if max(birth.Attachment, birth.Revision) > b.highest() {
-			return bad("session %q is none that a broker gave; expected the word from welcome", clip(h.Session))
+			return bad("session %q was not issued by a broker; expected the identifier from welcome", clip(h.Session))
 		}
 	} else if len(h.Num) > 0 {
-		return bad("num belongs to a session; expected session beside it")
+		return bad("num requires a session; expected session together with num")
 	}
 	if h.Away != nil && (len(*h.Away) > maxAway || slices.ContainsFunc(*h.Away, func(name string) bool { return len(name) > maxWord })) {
 		return bad("away lists %d robots; expected up to %d, of names up to %d bytes", len(*h.Away), maxAway, maxWord)
@@ -140,13 +140,13 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 		num := h.Num[word]
 		source, stamp, err := ParseSourceWord(word)
 		if err == nil && (len(word) > maxWord || uint64(stamp) > b.highest()) {
-			err = fmt.Errorf("source %q is none that a broker gave", clip(word))
+			err = fmt.Errorf("source %q was not issued by a broker", clip(word))
 		}
 		if err != nil {
 			return bad("num: %v", err)
 		}
 		if num > b.highest() {
-			return bad("num: %d of source %q is none that a broker gave; expected the seq of its last notification", num, clip(word))
+			return bad("num: %d of source %q was not issued by a broker; expected the seq of its last notification", num, clip(word))
 		}
 		nums = append(nums, resumed{source, stamp, num, h.Foreign && source == b.cfg.ID})
 	}
@@ -191,7 +191,7 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 		return nil
 	}
 	if b.sessions[clientWord(h.Owner, h.Client)] == nil && len(b.sessions) >= b.cfg.Clients {
-		return b.tooMuch(LimitClients, fmt.Sprintf("this broker keeps %d clients, which is the limit; come back later, attach to another broker, or raise limits.clients", len(b.sessions)))
+		return b.tooMuch(LimitClients, fmt.Sprintf("this broker keeps %d clients, which is the limit; try again later, attach to another broker, or raise limits.clients", len(b.sessions)))
 	}
 	if known && h.Attachment != nil && *h.Attachment <= newest {
 		return &protocol.Error{Code: protocol.Conflict, Attachment: &newest,

@@ -262,11 +262,11 @@ func (b *edge) tellSubscribed(s *session, p pending) {
 	}
 	if p.away && !p.hello { // G3
 		message.Sources = []string{}
-		message.Warning = "the registry is out of reach: robots of other brokers are found when it is back"
+		message.Warning = "the registry is unreachable: robots of other brokers are found when it is back"
 	} else if source := s.unaware(sub); source != "" && !p.hello {
-		message.Warning = fmt.Sprintf("%s has not heard of it yet: if this broker ends or stays cut off before it has, its state there is told only when it changes", source)
+		message.Warning = fmt.Sprintf("%s has not received the subscription yet: if this broker stops or stays disconnected until then, its state there is reported only when it changes", source)
 	} else if (p.missing || !b.networked) && !b.source.canMatch(sub) {
-		message.Warning = "nobody has registered a robot that this can match"
+		message.Warning = "no registered robot can match this subscription"
 	}
 	b.send(s.conn.id, message)
 	if p.fresh {

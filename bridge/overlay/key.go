@@ -81,7 +81,7 @@ func ParseSession(word string) (Session, error) {
 			return s, nil
 		}
 	}
-	return Session{}, fmt.Errorf("session %q is none that a broker gave; expected the word from welcome", clip(word))
+	return Session{}, fmt.Errorf("session %q was not issued by a broker; expected the identifier from welcome", clip(word))
 }
 
 // Key is what a route, a sequence and an inbox belong to: a client's session
@@ -121,7 +121,7 @@ func ParseSourceWord(word string) (BrokerID, Stamp, error) {
 			return BrokerID(word[:dot]), Stamp(stamp), nil
 		}
 	}
-	return "", 0, fmt.Errorf("source %q is none that a broker gave; expected the word from a notify, gap or subscribed", clip(word))
+	return "", 0, fmt.Errorf("source %q was not issued by a broker; expected the identifier from a notify, gap or subscribed", clip(word))
 }
 
 // clip shortens what a client sent, for messages about it.

@@ -30,7 +30,7 @@ func newCalls() calls {
 func (b *network) ask(in *Ask) {
 	c := &waitingCall{to: in.To, body: in.Body, until: in.Until}
 	if len(b.calls.waiting) >= maxCalls {
-		b.put(&Answered{Call: in.Call, Code: protocol.Overloaded, Message: "too many questions to other brokers wait for an answer"})
+		b.put(&Answered{Call: in.Call, Code: protocol.Overloaded, Message: "too many requests to other brokers are pending"})
 		return
 	}
 	if c.to == "" {
@@ -61,9 +61,9 @@ func (b *network) unreachable(number uint64, c *waitingCall) {
 	delete(b.calls.waiting, number)
 	answer := &Answered{Call: number, Code: protocol.Unavailable}
 	if c.passesOn {
-		answer.Message = "the registry at broker " + string(c.to) + " is out of reach, and which broker reads the robot is not known here"
+		answer.Message = "the registry at broker " + string(c.to) + " is unreachable, and the robot's broker is unknown"
 	} else {
-		answer.From, answer.Message = c.to, "broker "+string(c.to)+" is out of reach"
+		answer.From, answer.Message = c.to, "broker "+string(c.to)+" is unreachable"
 	}
 	b.put(answer)
 }
@@ -80,7 +80,7 @@ func (b *network) onCall(from BrokerID, m *Call) {
 			b.route(from, &CallAnswer{Number: m.Number, Code: protocol.NotFound, Message: noRobot(m.Robot)})
 			return
 		case !b.reaches(at):
-			b.route(from, &CallAnswer{Number: m.Number, Code: protocol.Unavailable, Message: "broker " + string(at) + ", which reads the robot, is out of reach"})
+			b.route(from, &CallAnswer{Number: m.Number, Code: protocol.Unavailable, Message: "broker " + string(at) + ", which reads the robot, is unreachable"})
 			return
 		case at != b.cfg.ID:
 			on := *m

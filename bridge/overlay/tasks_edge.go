@@ -192,7 +192,7 @@ func (e *taskEdge) request(in *RequestTask) {
 		e.refuse(p, in, key, protocol.Overloaded, fmt.Sprintf("%d tasks of this connection wait for their answers or acknowledgements; expected fewer at a time", len(p.waits)))
 		return
 	case e.bytes > e.cfg.Memory/8:
-		e.refuse(p, in, key, protocol.Overloaded, "requests that no queue has taken yet take all the memory that they may")
+		e.refuse(p, in, key, protocol.Overloaded, "requests that no queue has taken yet have reached their memory limit")
 		return
 	}
 	if w != nil {
@@ -354,7 +354,7 @@ func (e *taskEdge) cancel(in *CancelTask) {
 		}
 	case w.replied:
 	case w.home == "" && w.request != nil && w.request.Robot == "": // nobody was asked yet
-		e.reply(p, w, &outcome{code: protocol.Cancelled, message: "it was cancelled before any broker had it"})
+		e.reply(p, w, &outcome{code: protocol.Cancelled, message: "it was cancelled before any broker received it"})
 	default:
 		w.cancelled = true
 		if w.home != "" {

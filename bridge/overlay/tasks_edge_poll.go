@@ -79,15 +79,15 @@ func (e *taskEdge) giveUp(p *taskClient) {
 				delete(p.waits, key) // its home has forgotten it
 			}
 		case w.lacking != nil && w.home == "" && e.now-w.began >= 2*period && e.nobodyHas(w):
-			e.reply(p, w, &outcome{code: protocol.Unavailable, message: "no broker knows this task: its answer was not kept for longer, or the broker that had it has lost it"})
+			e.reply(p, w, &outcome{code: protocol.Unavailable, message: "no broker knows this task: its answer has expired, or the broker that had it has lost it"})
 		case w.request != nil && w.home == "" && w.robot == "" && e.now-w.began >= 2*period && e.directory.where(w.request.Queue) == "" && e.directory.settled():
 			e.reply(p, w, &outcome{code: protocol.Unavailable, message: noQueue(w.request.Queue)})
 		case e.now > w.until+2*period:
 			home := w.home
 			w.home = "" // it needs no acknowledgement
-			message := "the broker where the queue lives cannot be reached"
+			message := "the broker that hosts the queue cannot be reached"
 			if home != "" {
-				message = "broker " + string(home) + ", where the queue lives, does not answer; the task may have been done"
+				message = "broker " + string(home) + ", which hosts the queue, does not answer; the task may have been done"
 			}
 			e.reply(p, w, &outcome{code: protocol.Unavailable, message: message})
 		}
@@ -171,10 +171,10 @@ func (e *taskEdge) onPolled(from BrokerID, m *TaskPolled) {
 		case w.home != from:
 		case w.request != nil && w.cancelled:
 			w.home = ""
-			e.reply(p, w, &outcome{code: protocol.Cancelled, message: "it was cancelled before any broker had it"})
+			e.reply(p, w, &outcome{code: protocol.Cancelled, message: "it was cancelled before any broker received it"})
 		case w.request == nil:
 			w.home = ""
-			e.reply(p, w, &outcome{code: protocol.Unavailable, message: "broker " + string(from) + ", where the queue lived, has lost the task; it may have been done"})
+			e.reply(p, w, &outcome{code: protocol.Unavailable, message: "broker " + string(from) + ", which hosted the queue, has lost the task; it may have been done"})
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (e *taskEdge) serve(in *Serve) {
 		e.fail(in.Conn, in.ID, protocol.Overloaded, "this connection serves %d queues, which is the limit", len(p.serves))
 		return
 	case e.directory.where(in.Queue) == "" && len(e.home.queues) >= maxQueues:
-		e.fail(in.Conn, in.ID, protocol.Overloaded, "%d queues live at this broker, which is the limit", len(e.home.queues))
+		e.fail(in.Conn, in.ID, protocol.Overloaded, "this broker hosts %d queues, which is the limit", len(e.home.queues))
 		return
 	}
 	p.serves[in.ID] = &TaskServe{ID: in.ID, Queue: in.Queue, AtOnce: uint64(max(1, min(in.AtOnce, maxAtOnce)))}
@@ -34,7 +34,7 @@ func (e *taskEdge) unserve(in *Unserve) {
 		return
 	}
 	if p.serves[in.ID] == nil {
-		e.send(in.Conn, &protocol.Reply{Op: protocol.OpReply, ID: in.ID, Error: &protocol.ErrorInfo{Code: protocol.NotFound, Message: "nothing is served by the id \"" + clip(in.ID) + "\""}})
+		e.send(in.Conn, &protocol.Reply{Op: protocol.OpReply, ID: in.ID, Error: &protocol.ErrorInfo{Code: protocol.NotFound, Message: "no queue is served with the id \"" + clip(in.ID) + "\""}})
 		return
 	}
 	delete(p.serves, in.ID)
@@ -139,7 +139,7 @@ func (e *taskEdge) done(in *DoneTask) {
 	case e.dones[doneName(p.client, in.Task)] != nil:
 		return // it said so already
 	case e.bytes > e.cfg.Memory/8:
-		e.fail(in.Conn, "", protocol.Overloaded, "answers that no queue has taken yet take all the memory that they may; say done again later")
+		e.fail(in.Conn, "", protocol.Overloaded, "answers that no queue has taken yet have reached their memory limit; send done again later")
 		return
 	}
 	d := &pendingDone{home: home, since: e.now, message: &TaskDone{Client: p.client, Task: number, Body: in.Body, Failed: in.Failed, Message: in.Message}}
@@ -174,7 +174,7 @@ func (e *taskEdge) progress(in *ProgressTask) {
 	}
 	t := p.hands[in.Task]
 	if t == nil {
-		e.fail(in.Conn, "", protocol.NotFound, "no task %q is in hand here", clip(in.Task))
+		e.fail(in.Conn, "", protocol.NotFound, "no task %q is in progress here", clip(in.Task))
 		return
 	}
 	e.network.route(t.home, &TaskProgress{Client: p.client, Task: t.number, Body: in.Body})

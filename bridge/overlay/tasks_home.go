@@ -149,7 +149,7 @@ func (h *taskHome) isReader(from BrokerID, m *TaskRequest) bool {
 		refuse(protocol.NotFound, noRobot(m.Robot))
 	case !h.network.reaches(at) && m.Age > 0: // it may have been carried out: no refusal is true
 	case !h.network.reaches(at):
-		refuse(protocol.Unavailable, "broker "+string(at)+", which reads the robot, is out of reach")
+		refuse(protocol.Unavailable, "broker "+string(at)+", which reads the robot, is unreachable")
 	default:
 		on := *m
 		on.Registry = false
@@ -162,10 +162,10 @@ func (h *taskHome) isReader(from BrokerID, m *TaskRequest) bool {
 func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 	size := int64(len(m.Body) + taskOverhead)
 	if h.bytes+size > h.cfg.Memory/4 {
-		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " take all the memory that they may"}
+		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " have reached their memory limit"}
 	}
 	if m.Robot != "" && h.source.cameWithin(m.Robot, m.Age) {
-		return nil, &outcome{code: protocol.Unknown, message: "the robot has moved to another broker meanwhile; the one before may have carried the command out"}
+		return nil, &outcome{code: protocol.Unknown, message: "the robot has moved to another broker; the previous broker may have executed the command"}
 	}
 	q := h.queues[m.Queue]
 	if m.Robot != "" {
@@ -175,7 +175,7 @@ func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 	case q == nil || q.over:
 		return nil, &outcome{code: protocol.Unavailable, message: noQueue(m.Queue)}
 	case q.stored() && h.disk+size > h.cfg.Disk/4:
-		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " take all the disk that they may"}
+		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " have reached their disk limit"}
 	case q.waiting >= q.limits.Count:
 		return nil, &outcome{code: protocol.Overloaded, message: fmt.Sprintf("%d tasks wait in the queue %q, which is its limit", q.waiting, clip(q.name))}
 	case q.bytes+len(m.Body) > q.limits.Bytes:
@@ -185,7 +185,7 @@ func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 }
 
 func noQueue(name string) string {
-	return fmt.Sprintf("nobody serves the queue %q, and no broker declares it", clip(name))
+	return fmt.Sprintf("the queue %q has no server, and no broker declares it", clip(name))
 }
 
 // add puts a task into the lists of the home, but not into its queue.
@@ -316,7 +316,7 @@ func (h *taskHome) onCancel(m *TaskCancel) {
 func (h *taskHome) cancel(t *task) {
 	switch {
 	case t.waits:
-		h.finish(t, outcome{code: protocol.Cancelled, message: "it was cancelled before anybody had it in hand"})
+		h.finish(t, outcome{code: protocol.Cancelled, message: "it was cancelled before a server started it"})
 	case t.holder != nil && !t.cancelled:
 		h.network.route(t.holder.at.edge, &TaskStop{Client: t.holder.client, Attachment: t.holder.at.attachment, Task: t.number})
 	}
@@ -363,9 +363,9 @@ func (h *taskHome) expire() {
 			}
 		case t.queue.running == t: // the runtime ends it
 		default:
-			why := "nobody had it done in time"
+			why := "no server finished it in time"
 			if t.waits {
-				why = "nobody had it in hand in time"
+				why = "no server started it in time"
 			}
 			q := t.queue
 			h.finish(t, outcome{code: protocol.Expired, message: why})

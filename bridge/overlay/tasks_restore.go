@@ -83,11 +83,11 @@ func (h *taskHome) startTask(t *task) {
 	h.timers.push(t.until, t)
 	switch {
 	case robot != "" && t.heldBy != "":
-		h.finish(t, outcome{code: protocol.Unknown, message: "the broker was stopped while the command was being carried out; it may have been"})
+		h.finish(t, outcome{code: protocol.Unknown, message: "the broker was stopped during the command; it may have been executed"})
 	case robot != "":
 		t.queue.push(t)
 	case h.queues[name] == nil:
-		h.finish(t, outcome{code: protocol.Unavailable, message: "broker " + string(h.cfg.ID) + " does not declare the queue any more"})
+		h.finish(t, outcome{code: protocol.Unavailable, message: "broker " + string(h.cfg.ID) + " no longer declares the queue"})
 	case t.heldBy != "":
 		s := h.holders[t.heldBy]
 		if s == nil {

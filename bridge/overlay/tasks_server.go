@@ -158,9 +158,9 @@ func (h *taskHome) handBack(t *task) {
 	switch {
 	case t.answer != nil:
 	case t.cancelled:
-		h.finish(t, outcome{code: protocol.Cancelled, message: "it was cancelled, and who had it in hand has gone"})
+		h.finish(t, outcome{code: protocol.Cancelled, message: "it was cancelled, and its server has disconnected"})
 	case t.tries > q.limits.Tries:
-		h.finish(t, outcome{code: protocol.Unavailable, message: fmt.Sprintf("%d servers had it in hand, and none answered", t.tries)})
+		h.finish(t, outcome{code: protocol.Unavailable, message: fmt.Sprintf("%d servers received it, and none answered", t.tries)})
 	case q.over:
 		h.finish(t, outcome{code: protocol.Unavailable, message: noQueue(q.name)})
 	default:
@@ -390,7 +390,7 @@ func (h *taskHome) tidy(q *taskQueue) {
 			delete(h.queues, q.name)
 		}
 	case !q.declared && len(q.servers) == 0:
-		h.end(q, "its last server has gone")
+		h.end(q, "its last server has disconnected")
 	}
 }
 
@@ -435,7 +435,7 @@ func (h *taskHome) yield(other *heardQueues) {
 		}
 		theirs, ours := &queuePlace{other.message.Broker, ad.Declared, ad.Since}, &queuePlace{h.cfg.ID, false, q.since}
 		if theirs.before(ours) {
-			h.end(q, "it lives at broker "+string(other.message.Broker))
+			h.end(q, "it is hosted by broker "+string(other.message.Broker))
 		}
 	}
 }

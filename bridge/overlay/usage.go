@@ -120,7 +120,7 @@ func (b *step) hasRoomFor(more usage) *protocol.Error {
 	if more.fixed() <= 0 || b.usage.fixed()+more.fixed() <= b.cfg.Memory/2 {
 		return nil
 	}
-	return b.tooMuch(LimitMemory, "the memory that this broker has for clients and their subscriptions is used up; end some, come back later, attach to another broker, or raise limits.memory there")
+	return b.tooMuch(LimitMemory, "this broker's memory for clients and subscriptions is used up; unsubscribe, try again later, attach to another broker, or raise limits.memory")
 }
 
 // setFits returns why a client's set cannot become so large, nil if it can.
@@ -128,7 +128,7 @@ func (b *step) setFits(size int) *protocol.Error {
 	if size <= b.cfg.SetBytes {
 		return nil
 	}
-	return b.tooMuch(LimitSubscriptionBytes, "the client's subscriptions would come to "+strconv.Itoa(size)+" bytes, and the limit is "+strconv.Itoa(b.cfg.SetBytes)+"; name robots by patterns, end some, or raise limits.subscription_bytes")
+	return b.tooMuch(LimitSubscriptionBytes, "the client's subscriptions would total "+strconv.Itoa(size)+" bytes, and the limit is "+strconv.Itoa(b.cfg.SetBytes)+"; select robots by pattern, unsubscribe, or raise limits.subscription_bytes")
 }
 
 // over returns the limit that is exceeded by more than keeping so many bytes

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrStopped says why nothing more of a broker is kept.
-var ErrStopped = errors.New("this side of the pair is not active any more")
+var ErrStopped = errors.New("this side of the pair is no longer active")
 
 // Begun is the time in which a side is active. For its broker it is the store
 // (node.Store, node.Terms).

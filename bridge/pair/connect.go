@@ -54,7 +54,7 @@ func (p *Pair) accepted(ctx context.Context, conn net.Conn, r *bufio.Reader, whi
 		p.log.Warn("the other side is refused", "error", err)
 	}
 	if err != nil {
-		p.log.Debug("a connection of the other side came to nothing", "line", name(which), "remote", conn.RemoteAddr(), "error", err)
+		p.log.Debug("a connection from the other side failed", "line", name(which), "remote", conn.RemoteAddr(), "error", err)
 		return
 	}
 	if p.cfg.Side == standby.A {
@@ -68,7 +68,7 @@ func (p *Pair) accepted(ctx context.Context, conn net.Conn, r *bufio.Reader, whi
 func (p *Pair) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h, is := w.(http.Hijacker)
 	if !is || r.Header.Get("Upgrade") != upgrade || p.cfg.Side != standby.B {
-		http.Error(w, "this is for the other side of the pair", http.StatusBadRequest)
+		http.Error(w, "this endpoint is for the other side of the pair", http.StatusBadRequest)
 		return
 	}
 	conn, buffered, err := h.Hijack()
@@ -162,7 +162,7 @@ func (p *Pair) ended(ctx context.Context, l *line, err error) {
 	if ctx.Err() != nil || errors.Is(err, net.ErrClosed) || errors.As(err, &late) && late.Timeout() || l.which != standby.Inner {
 		return
 	}
-	p.log.Debug("a line has ended", "line", name(l.which), "error", err)
+	p.log.Debug("a connection to the other side has ended", "line", name(l.which), "error", err)
 	for try := range 5 {
 		switch alive, dead := p.probe(ctx); {
 		case dead:

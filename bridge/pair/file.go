@@ -31,7 +31,7 @@ func openState(dir string) (*stateFile, error) {
 	s := &stateFile{file: f, sync: syncData}
 	if err := s.read(); err != nil {
 		f.Close()
-		return nil, fmt.Errorf("%s: %w; what this side has given its voice to is not known any more: if the other side has all, delete the whole directory, and this side gets it anew", path, err)
+		return nil, fmt.Errorf("%s: %w; this side's votes are lost: if the other side has all data, delete the whole directory to resynchronize this side", path, err)
 	}
 	return s, nil
 }

@@ -52,7 +52,7 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 	if which == standby.Inner {
 		own.Key, own.Outer = key, p.cfg.OtherOuter
 	} else if key == nil {
-		return nil, errors.New("the key of the pair has not come over the inner line yet")
+		return nil, errors.New("the pair's key has not arrived over the replication link yet")
 	}
 	if _, err := conn.Write(own.frame()); err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func (l *line) prove() error {
 	}
 	kind, _, err := l.frame(0)
 	if err == nil && kind != kindHello {
-		err = errors.New("it does not prove that it is the other side")
+		err = errors.New("it failed to authenticate as the other side")
 	}
 	return err
 }
@@ -106,7 +106,7 @@ func (l *line) frame(most int) (kind byte, content []byte, err error) {
 		return 0, nil, err
 	}
 	if !hmac.Equal(seal, l.checking.of(appendFrame(nil, kind, content))) {
-		return 0, nil, errors.New("it is not sealed with the pair's key")
+		return 0, nil, errors.New("it is not authenticated with the pair's key")
 	}
 	return kind, content, nil
 }
@@ -228,7 +228,7 @@ func (l *line) read() error {
 				p.wanted(string(content))
 			}
 		default:
-			return fmt.Errorf("it says something of kind %d; expected up to %d", kind, kindWant)
+			return fmt.Errorf("it sent a message of kind %d; expected up to %d", kind, kindWant)
 		}
 	}
 }

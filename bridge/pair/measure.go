@@ -11,18 +11,18 @@ var families = struct {
 	term, stands, active, lag, lagBytes, silence, asked, stoodStill, terms, voices, snapshots, other, outer, witness *metric.Family
 }{
 	metric.NewFamily("callboard_standby_term", "The newest term of the pair that this side knows."),
-	metric.NewFamily("callboard_standby_stands", "1 for how this side stands in the term: both, alone, in or out.", "stands"),
+	metric.NewFamily("callboard_standby_stands", "1 for this side's state in the term: both, alone, in or out.", "stands"),
 	metric.NewFamily("callboard_standby_active", "1 if this side is active."),
 	metric.NewFamily("callboard_standby_lag_batches", "Batches whose outputs wait for the standby."),
-	metric.NewFamily("callboard_standby_lag_bytes", "Bytes of these batches."),
-	metric.NewFamily("callboard_standby_silence_seconds", "The longest silence of the other side in step that has ended, by line.", "line"),
-	metric.NewFamily("callboard_standby_asked_total", "Times that the other side was silent for a heartbeat and was asked."),
-	metric.NewFamily("callboard_standby_stood_still_total", "Times that this process stood still."),
-	metric.NewFamily("callboard_standby_terms_total", "Terms that this side has begun, by the way.", "way"),
+	metric.NewFamily("callboard_standby_lag_bytes", "Bytes of batches whose outputs wait for the standby."),
+	metric.NewFamily("callboard_standby_silence_seconds", "Longest completed silence of the other side while in sync, by line.", "line"),
+	metric.NewFamily("callboard_standby_asked_total", "Times that the other side was silent for a heartbeat and was probed."),
+	metric.NewFamily("callboard_standby_stood_still_total", "Times that this process stalled."),
+	metric.NewFamily("callboard_standby_terms_total", "Terms that this side has started, by how they started.", "way"),
 	metric.NewFamily("callboard_standby_voices_total", "Claims of the other side, by the answer.", "answer"),
-	metric.NewFamily("callboard_standby_snapshots_total", "Times that the other side was to be sent all."),
-	metric.NewFamily("callboard_standby_other_up", "1 if the other side is heard."),
-	metric.NewFamily("callboard_standby_outer_up", "1 if somebody answers on this side's outer line."),
+	metric.NewFamily("callboard_standby_snapshots_total", "Times that the other side needed a full resynchronization."),
+	metric.NewFamily("callboard_standby_other_up", "1 if the other side is reachable."),
+	metric.NewFamily("callboard_standby_outer_up", "1 if a host answers on this side's client network."),
 	metric.NewFamily("callboard_standby_witness_up", "1 if the witness answers and knows the pair."),
 }
 
@@ -31,8 +31,8 @@ var bounds = []float64{50e-6, 75e-6, 100e-6, 125e-6, 150e-6, 175e-6, 200e-6, 250
 
 // measure adds what a side counts.
 func (p *Pair) measure(to *metric.Set) {
-	p.acks.took = to.Histogram("callboard_standby_ack_seconds", "From the storing of a batch until the standby has acknowledged it.", bounds)
-	p.holds.took = to.Histogram("callboard_standby_held_seconds", "From the storing of a batch until its outputs may go.", bounds)
+	p.acks.took = to.Histogram("callboard_standby_ack_seconds", "Time from storing a batch until the standby acknowledges it.", bounds)
+	p.holds.took = to.Histogram("callboard_standby_held_seconds", "Time from storing a batch until its outputs are released.", bounds)
 	f := &families
 	to.Add(func(give *metric.Scrape) {
 		now, _ := p.Status()

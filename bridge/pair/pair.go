@@ -244,7 +244,7 @@ func (p *Pair) step(in standby.Input) {
 		p.m.Step(now, &standby.Switch{Cancel: true})
 	}
 	if p.m.Stats().BySilence > silences {
-		p.log.Warn("this side goes on because the other is silent; if that one lives, two are active until a line is back. A witness rules that out", "term", p.m.Term)
+		p.log.Warn("this side is active because the other is silent; if the other is still running, both are active until they reconnect. A witness prevents this", "term", p.m.Term)
 	}
 	p.outs = append(p.outs, p.m.Outputs()...)
 	p.carryOut()
@@ -299,7 +299,7 @@ func (p *Pair) save(state standby.State) {
 	switch {
 	case p.failed:
 	case err != nil:
-		p.fail(fmt.Errorf("pair: how this side stands cannot be stored: %w", err))
+		p.fail(fmt.Errorf("pair: cannot store this side's state: %w", err))
 	default:
 		p.carryOut()
 	}
@@ -346,7 +346,7 @@ func (p *Pair) do(o standby.Output) error {
 	case *standby.Begin:
 		p.log.Info("this side is active", "term", o.Term, "store_lost", o.StoreLost)
 		if o.StoreLost && p.cfg.Store.Position().Number > 0 {
-			p.log.Warn("no side at hand has all that was promised: sequences end by a gap", "term", o.Term)
+			p.log.Warn("no available side has all acknowledged data: sequences end with a gap", "term", o.Term)
 		}
 		p.begun = newBegun(p, o)
 		p.cfg.Role.Begin(p.begun)
@@ -354,7 +354,7 @@ func (p *Pair) do(o standby.Output) error {
 		p.begun.announce(o)
 		p.acks.batch = 0
 	case *standby.Stop:
-		p.log.Info("this side is not active any more", "term", p.m.Term)
+		p.log.Info("this side is no longer active", "term", p.m.Term)
 		p.stop()
 	}
 	return nil
@@ -385,7 +385,7 @@ func (p *Pair) replace(o *standby.Replace) error {
 		with.Terms = append(with.Terms, uint64(t))
 	}
 	if err := p.cfg.Store.Replace(with); err != nil {
-		return fmt.Errorf("pair: what the other side has cannot be stored: %w", err)
+		return fmt.Errorf("pair: cannot store the other side's data: %w", err)
 	}
 	p.cfg.Role.Replace(with)
 	return nil
@@ -462,9 +462,9 @@ func (p *Pair) Switch() error {
 	defer p.mu.Unlock()
 	switch {
 	case !p.m.Active():
-		return errors.New("this side is not active; expected the other one to be asked")
+		return errors.New("this side is not active; send the request to the other side")
 	case p.m.Stands != standby.Both:
-		return errors.New("the standby is not in step; expected it to be, so that nothing is lost")
+		return errors.New("the standby is not in sync; wait until it is, so that nothing is lost")
 	}
 	p.step(&standby.Switch{})
 	return nil
@@ -479,9 +479,9 @@ func (p *Pair) Lose() error {
 	case p.m.Active():
 		return errors.New("this side is active already")
 	case p.m.Hears():
-		return errors.New("the other side is heard: they come to terms by themselves")
+		return errors.New("the other side is reachable: the pair chooses the active side automatically")
 	}
-	p.log.Warn("an operator has this side go on though it may lack something", "term", p.m.Term)
+	p.log.Warn("an operator forced this side to take over, though it may lack data", "term", p.m.Term)
 	p.step(&standby.Lose{})
 	return nil
 }

@@ -88,7 +88,7 @@ func (p *Pair) watch() {
 	defer p.mu.Unlock()
 	hung := p.begun != nil && p.m.Stands == standby.Both && p.cfg.Role.Hangs()
 	if hung && !p.hung {
-		p.log.Error("this side's broker hangs, so the other side is to take over; if it stays so, restart this one")
+		p.log.Error("this side's broker hangs, so the other side should take over; if this persists, restart this side")
 	}
 	p.hung = hung
 }

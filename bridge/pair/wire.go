@@ -68,7 +68,7 @@ func (v versions) reads(other versions) bool {
 }
 
 // errMisfit is the cause of a refusal that only an operator can end.
-var errMisfit = errors.New("the other side does not fit")
+var errMisfit = errors.New("the other side is incompatible")
 
 func newNonce() ([]byte, error) {
 	b := make([]byte, 16)
@@ -130,7 +130,7 @@ func readHello(r *bufio.Reader) (*hello, error) {
 	}
 	h := &hello{}
 	if kind != kindHello || json.Unmarshal(content, h) != nil {
-		return nil, errors.New("it does not say hello")
+		return nil, errors.New("it did not send hello")
 	}
 	return h, nil
 }

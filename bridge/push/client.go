@@ -15,7 +15,7 @@ import (
 func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 	s.said(protocol.OpHello)
 	if s.hello.Load() && !s.listens {
-		s.fail(badMessage("hello for the second time; expected it once a connection"))
+		s.fail(badMessage("duplicate hello; expected one per connection"))
 		return
 	}
 	grant := s.grant
@@ -36,7 +36,7 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 	if !s.place.Keep() {
 		s.server.metrics.refused.Of("full").Inc()
 		s.fail(&protocol.Problem{Code: protocol.Overloaded, Message: noRoom})
-		s.outbox.Close(protocol.Overloaded, "no more connections are taken now")
+		s.outbox.Close(protocol.Overloaded, "the connection limit is reached")
 		return
 	}
 	s.hello.Store(false) // one that has only listened begins anew
@@ -80,7 +80,7 @@ func (s *session) unknownToken(given bool) {
 	s.server.metrics.refused.Of("token").Inc()
 	problem := &protocol.Problem{Code: protocol.Unauthorized, Message: "no token; expected one in hello or as Authorization: Bearer"}
 	if given {
-		problem.Message = "the token is not known"
+		problem.Message = "the token is unknown"
 		s.server.log.Warn("client with an unknown token", "remote", s.remoteAddr)
 	}
 	s.fail(problem)
@@ -178,7 +178,7 @@ func (s *session) Command(ctx context.Context, m protocol.Command, answer attach
 	}
 	grant := *s.grant
 	if !grant.Allows(m.Robot) {
-		return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow to command robot %q", m.Robot[:min(len(m.Robot), 64)])}
+		return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow commands to robot %q", m.Robot[:min(len(m.Robot), 64)])}
 	}
 	if m.OfWorld() && !grant.AllRobots() {
 		return &protocol.Problem{Code: protocol.Forbidden, Message: m.Name + " acts on all robots of a simulation, and the token allows only some"}
@@ -215,7 +215,7 @@ func (s *session) later(ctx context.Context, lane string, answer attach.Answer, 
 		}
 	})
 	if !ok {
-		return &protocol.Problem{Code: protocol.Overloaded, Message: fmt.Sprintf("%d commands and lists of this client wait already; expected fewer at a time", maxPending)}
+		return &protocol.Problem{Code: protocol.Overloaded, Message: fmt.Sprintf("%d commands and lists of this client are already pending; expected fewer at a time", maxPending)}
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (s *Server) handler() http.Handler {
 	for name, give := range s.config.Extra {
 		api(name, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !grantOf(r).AllRobots() {
-				refuse(w, http.StatusForbidden, protocol.Forbidden, "the token is not for all robots")
+				refuse(w, http.StatusForbidden, protocol.Forbidden, "the token does not allow all robots")
 				return
 			}
 			answerJSON(w, http.StatusOK, append(protocol.AppendJSON(nil, give()), '\n'))
@@ -85,7 +85,7 @@ func (s *Server) action(allows func(*attach.Grant) bool, what string, do func(co
 		case !s.mayUse(r):
 			s.refuseOrigin(w, r)
 		case !allows(&grant):
-			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token is not for "+what)
+			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token does not allow "+what)
 		default:
 			body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxAction))
 			if err != nil {
@@ -309,7 +309,7 @@ func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 		subprotocol, ok := dialect.Choose(websocket.Subprotocols(r))
 		if !ok {
 			s.metrics.refused.Of("handshake").Inc()
-			refuse(w, http.StatusBadRequest, protocol.BadMessage, "none of the subprotocols is spoken here")
+			refuse(w, http.StatusBadRequest, protocol.BadMessage, "none of the requested subprotocols is supported")
 			return
 		}
 		conn := connOf(r)

@@ -161,7 +161,7 @@ func TestTokensOverWebSocket(t *testing.T) {
 	s := start(t, Config{Tokens: labTokens})
 	for say, want := range map[string]string{
 		`{"op":"hello"}`:                 `{"op":"error","code":"unauthorized","message":"no token; expected one in hello or as Authorization: Bearer"}`,
-		`{"op":"hello","token":"wrong"}`: `{"op":"error","code":"unauthorized","message":"the token is not known"}`,
+		`{"op":"hello","token":"wrong"}`: `{"op":"error","code":"unauthorized","message":"the token is unknown"}`,
 	} {
 		c := s.dial(t, nil, nil)
 		c.send(say)
@@ -182,7 +182,7 @@ func TestTokensOverWebSocket(t *testing.T) {
 	c.send(`{"op":"command","id":"a","robot":"r0","name":"pause"}`)
 	c.expect(`{"op":"reply","id":"a","ok":false,"error":{"code":"forbidden","message":"pause acts on all robots of a simulation, and the token allows only some"}}`)
 	c.send(`{"op":"command","id":"a","robot":"x0","name":"stop"}`)
-	c.expect(`{"op":"reply","id":"a","ok":false,"error":{"code":"forbidden","message":"the token does not allow to command robot \"x0\""}}`)
+	c.expect(`{"op":"reply","id":"a","ok":false,"error":{"code":"forbidden","message":"the token does not allow commands to robot \"x0\""}}`)
 	c.send(`{"op":"command","id":"a","robot":"r0","name":"stop"}`)
 	c.expect(`{"op":"reply","id":"a","ok":true,"result":{"args":null,"did":"stop"}}`)
 

@@ -83,7 +83,7 @@ func (s *session) message(ctx context.Context, kind int, r io.Reader) error {
 		s.tooLarge(in.limit)
 		return nil
 	case errors.Is(err, errNoRoom):
-		s.fail(&protocol.Problem{Code: protocol.Overloaded, Message: "too many large messages come at a time; try again later"})
+		s.fail(&protocol.Problem{Code: protocol.Overloaded, Message: "too many large messages at a time; try again later"})
 		s.outbox.Close(protocol.Overloaded, "too many large messages at a time")
 		return nil
 	case err != nil:
@@ -111,7 +111,7 @@ func (s *session) message(ctx context.Context, kind int, r io.Reader) error {
 }
 
 func (s *session) tooLarge(limit int) {
-	text := fmt.Sprintf("a message may have %d bytes", limit)
+	text := fmt.Sprintf("a message may have at most %d bytes", limit)
 	if limit < protocol.MaxMessage {
 		text += " before the token is known"
 	}
@@ -119,7 +119,7 @@ func (s *session) tooLarge(limit int) {
 }
 
 func (s *session) notUTF8() {
-	s.outbox.finish(ending{status: websocket.CloseInvalidFramePayloadData, text: "a text that is not UTF-8", reason: "utf8"})
+	s.outbox.finish(ending{status: websocket.CloseInvalidFramePayloadData, text: "a text frame that is not UTF-8", reason: "utf8"})
 }
 
 // messages are the buffers that messages of clients are read into. A message that does not

@@ -30,7 +30,7 @@ func newMetrics(to *metric.Set) *metrics {
 	}
 	return &metrics{
 		sessions:      to.Gauge("callboard_push_sessions", "WebSocket connections that are open."),
-		received:      counters("messages_received_total", "Messages of clients, by op (bad: not decodable).", "op"),
+		received:      counters("messages_received_total", "Messages from clients, by op (bad: not decodable).", "op"),
 		sent:          counters("messages_sent_total", "Messages to clients other than notifications, by op.", "op"),
 		notifications: counter("notifications_total", "Notifications written to WebSockets."),
 		receivedBytes: counter("received_bytes_total", "Bytes of clients' messages."),
@@ -38,9 +38,9 @@ func newMetrics(to *metric.Set) *metrics {
 		stalls:        counter("write_stalls_total", "Writes that took longer than 1 s."),
 		closed:        counters("closed_total", "WebSocket connections that ended, by reason.", "reason"),
 		refused:       counters("refused_total", "Requests that were refused, by reason.", "reason"),
-		problems:      counters("errors_total", "Errors that clients were told, by code.", "code"),
+		problems:      counters("errors_total", "Errors sent to clients, by code.", "code"),
 		delivery: to.Histogram("callboard_push_delivery_seconds",
-			"From the decoding of a reading to its notification's write to the WebSocket.", deliveryBuckets),
+			"Time from decoding a reading to writing its notification to the WebSocket.", deliveryBuckets),
 	}
 }
 

@@ -36,8 +36,8 @@ func (s *Server) refuseOrigin(w http.ResponseWriter, r *http.Request) {
 	const maxLogged = 200 // bytes
 	origin := r.Header.Get("Origin")
 	s.metrics.refused.Of("origin").Inc()
-	s.log.Warn("a page of another origin was refused; to let it in, add that to broker.origins", "origin", origin[:min(len(origin), maxLogged)], "remote", r.RemoteAddr)
-	refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own page, one of broker.origins, or none")
+	s.log.Warn("a page from another origin was refused; to allow it, add the origin to broker.origins", "origin", origin[:min(len(origin), maxLogged)], "remote", r.RemoteAddr)
+	refuse(w, http.StatusForbidden, protocol.Forbidden, "foreign origin; expected the broker's own web UI, one of broker.origins, or none")
 }
 
 // peer reports whether a request comes from the page of another broker of the network.

@@ -16,7 +16,7 @@ import (
 // clients as there may be, keep an operator from /healthz or the page.
 
 // noRoom is what a client is told that could not be kept.
-const noRoom = "no more connections are taken now, in all or from this address; try again later"
+const noRoom = "the connection limit is reached, in total or for this address; try again later"
 
 type connKey struct{}
 
@@ -54,6 +54,6 @@ func (s *Server) measureConnections(to *metric.Set) {
 		to.Func("callboard_push_connections"+name, help, func() float64 { return value(s.limit.Stats()) })
 	}
 	add("", "Connections that are open, those of HTTP requests included.", func(s listener.Stats) float64 { return float64(s.Open) })
-	add("_gave_way_total", "Connections without a whole request or a hello that were closed for new ones.", func(s listener.Stats) float64 { return float64(s.GaveWay) })
-	add("_refused_total", "New connections that were closed at once, since none was silent.", func(s listener.Stats) float64 { return float64(s.Refused) })
+	add("_gave_way_total", "Connections without a complete request or hello that were evicted for new ones.", func(s listener.Stats) float64 { return float64(s.GaveWay) })
+	add("_refused_total", "New connections closed immediately because no idle connection could be evicted.", func(s listener.Stats) float64 { return float64(s.Refused) })
 }

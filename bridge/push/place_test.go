@@ -189,7 +189,7 @@ func TestLittleMemory(t *testing.T) {
 	s := start(t, Config{Memory: 1 << 20})
 	c := s.dial(t, nil, nil)
 	_ = c.WriteMessage(websocket.TextMessage, []byte(`{"op":"hello"`+strings.Repeat(" ", minLarge)+`}`))
-	c.expect(`{"op":"error","code":"overloaded","message":"too many large messages come at a time; try again later"}`)
+	c.expect(`{"op":"error","code":"overloaded","message":"too many large messages at a time; try again later"}`)
 	c.closed(websocket.CloseTryAgainLater)
 	s.allGivenBack(t)
 }
@@ -219,6 +219,6 @@ func TestPace(t *testing.T) {
 	if _, err := c.NetConn().Write([]byte{0x81, 0xfe, size >> 8, 0, 0, 0, 0, 0, '{'}); err != nil {
 		t.Fatal(err)
 	}
-	c.expect(`{"op":"error","code":"bad_message","message":"a message came too slowly; expected it within 1s, or 16384 bytes a second"}`)
+	c.expect(`{"op":"error","code":"bad_message","message":"a message arrived too slowly; expected it within 1s, or 16384 bytes a second"}`)
 	c.closed(1008)
 }

@@ -175,7 +175,7 @@ func (s *session) end() {
 	end := s.outbox.ended()
 	s.server.metrics.closed.Of(end.reason).Inc()
 	if s.hello.Load() {
-		s.server.log.Info("client gone", append(s.identity(), "reason", end.reason)...)
+		s.server.log.Info("client disconnected", append(s.identity(), "reason", end.reason)...)
 	}
 	s.server.config.Broker.Disconnect(s.conn, attach.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
 	s.server.metrics.sessions.Dec()
@@ -257,16 +257,16 @@ func (s *session) readFailed(err error) {
 		s.goodbye = closed.Code == websocket.CloseNormalClosure && closed.Text == protocol.Goodbye
 		s.outbox.finish(ending{status: echo(closed.Code), reason: byClient})
 	case isTimeout(err) && s.inMessage:
-		why := fmt.Sprintf("a message came too slowly; expected it within %v, or %d bytes a second", s.messageGrace(), minPace)
+		why := fmt.Sprintf("a message arrived too slowly; expected it within %v, or %d bytes a second", s.messageGrace(), minPace)
 		s.fail(badMessage("%s", why))
 		s.outbox.finish(ending{status: closeStatus(protocol.BadMessage), text: why, reason: "slow"})
 		s.linger()
 	case isTimeout(err) && !s.hello.Load():
-		s.fail(badMessage("no hello came within %v; expected it first", s.server.config.HelloTimeout))
+		s.fail(badMessage("no hello received within %v; expected it first", s.server.config.HelloTimeout))
 		s.outbox.finish(ending{status: closeStatus(protocol.BadMessage), text: "no hello", reason: "no_hello"})
 		s.linger()
 	case isTimeout(err):
-		s.outbox.finish(ending{status: 1001, text: "nothing was heard of the client", reason: "silent"})
+		s.outbox.finish(ending{status: 1001, text: "nothing was received from the client", reason: "silent"})
 	case isLost(err):
 		s.outbox.finish(ending{reason: "lost"})
 		s.raw.Close()

@@ -64,7 +64,7 @@ func TestTranscript(t *testing.T) {
 		{`{"op":"command","id":"d","robot":"r0","interface":"position2d","index":0,"name":"velocity","args":[0.5,null,"<"],"ttl":2}`, ``,
 			`{"op":"reply","id":"d","ok":true,"result":{"args":[0.5,null,"<"],"did":"velocity"}}`},
 		{`{"op":"list","id":"e","what":"robots"}`, ``, `{"op":"reply","id":"e","ok":true,"result":[{"token":"","what":"robots"}]}`},
-		{`{"op":"hello"}`, ``, `{"op":"error","code":"bad_message","message":"hello for the second time; expected it once a connection"}`},
+		{`{"op":"hello"}`, ``, `{"op":"error","code":"bad_message","message":"duplicate hello; expected one per connection"}`},
 	} {
 		c.send(step.say)
 		if step.told != "" {
@@ -124,7 +124,7 @@ func TestGarbage(t *testing.T) {
 	tests := []struct{ say, message string }{
 		{``, "not JSON: it ends too early"},
 		{`{"op":`, "not JSON: it ends too early"},
-		{`{"op":"ack"} {}`, "behind the object"},
+		{`{"op":"ack"} {}`, "after the object"},
 		{deep, "expected an object"},
 		{`{"a":` + deep, "exceeded max depth"},
 		{`null`, "expected an object"},
@@ -200,7 +200,7 @@ func TestHelloThatTheBrokerRefuses(t *testing.T) {
 func TestNoHello(t *testing.T) {
 	s := start(t, Config{HelloTimeout: 50 * time.Millisecond})
 	c := s.dial(t, nil, nil)
-	c.expect(`{"op":"error","code":"bad_message","message":"no hello came within 50ms; expected it first"}`)
+	c.expect(`{"op":"error","code":"bad_message","message":"no hello received within 50ms; expected it first"}`)
 	c.closed(1008)
 	// Garbage gives no more time, nor do pings.
 	c = s.dial(t, nil, nil)

@@ -150,7 +150,7 @@ func (d *disk) run() {
 		}
 		err = fmt.Errorf("writing %s failed after %d bytes, which can be read: %w", j.part.name, j.part.written, err)
 		if cut := j.part.file.Truncate(j.part.written); cut != nil {
-			err = fmt.Errorf("%w (and cutting it behind its last whole record: %w)", err, cut)
+			err = fmt.Errorf("%w (and truncating it after its last complete record: %w)", err, cut)
 		}
 		d.done(j, err)
 	}

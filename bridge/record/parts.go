@@ -49,7 +49,7 @@ func (r *Recorder) create() (string, File, error) {
 		case err == nil:
 			return name, file, nil
 		case errors.Is(err, fs.ErrExist) && r.parts == 1:
-			return "", nil, fmt.Errorf("%s is there already; remove it or name another file", name)
+			return "", nil, fmt.Errorf("%s already exists; remove it or name another file", name)
 		case errors.Is(err, fs.ErrExist):
 			continue
 		default:

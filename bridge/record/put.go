@@ -79,7 +79,7 @@ func (r *Recorder) write(rec *run.Record) error {
 		r.status.Unwritable++
 		if !r.told[not.Header.Interf] {
 			r.told[not.Header.Interf] = true
-			r.log.Warn("the file cannot hold a message; such are left out", "robot", rec.Robot, "message", not.Header.String(), "why", not.Why)
+			r.log.Warn("the file cannot hold a message; such messages are skipped", "robot", rec.Robot, "message", not.Header.String(), "why", not.Why)
 		}
 		return nil
 	case err != nil:
@@ -89,7 +89,7 @@ func (r *Recorder) write(rec *run.Record) error {
 		r.status.Messages++
 		r.part.messages.Add(1)
 		if !r.isMCAP() && r.clock.jumps(rec) {
-			r.log.Warn("the Player servers' clocks differ: Player's readlog would wait for the difference between lines; record them into files of their own, or into .mcap",
+			r.log.Warn("the Player servers' clocks differ: Player's readlog would wait for the difference between lines; record them into separate files, or into .mcap",
 				"player", rec.Player, "time", rec.Header.Timestamp, "other", r.clock.other)
 		}
 	}

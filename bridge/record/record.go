@@ -271,7 +271,7 @@ func (r *Recorder) discard(disk <-chan struct{}) error {
 }
 
 // errEnough ends a recording whose source has no more.
-var errEnough = errors.New("record: the source has no more")
+var errEnough = errors.New("record: the source has ended")
 
 // finish completes the file and waits for the disk.
 func (r *Recorder) finish(disk <-chan struct{}) error {

@@ -207,7 +207,7 @@ func TestTheFirstFileMustNotBeThere(t *testing.T) {
 		t.Fatal(err)
 	}
 	source := func(context.Context, func(*run.Record)) error { return nil }
-	if _, err := record.New(record.Config{Output: name, Source: source}); err == nil || !strings.Contains(err.Error(), "is there already") {
+	if _, err := record.New(record.Config{Output: name, Source: source}); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Error(err)
 	}
 	if _, err := record.New(record.Config{Output: "a.txt", Source: source}); err == nil || !strings.Contains(err.Error(), "expected .log for a Player log or .mcap") {

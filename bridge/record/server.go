@@ -193,7 +193,7 @@ func (o *source) Down(err error) {
 		o.put(run.Record{Kind: run.Down, Robot: robot})
 	}
 	if !o.told {
-		o.recorder.log.Warn("the Player server does not answer; it is tried again and again", "player", o.server.Address, "err", err)
+		o.recorder.log.Warn("the Player server does not answer; retrying", "player", o.server.Address, "err", err)
 	}
 	o.told = true
 	o.devices, o.robots = nil, nil

@@ -48,7 +48,7 @@ var table = append([]command{
 		},
 	},
 	{
-		name: "goto", args: "X Y YAW in m and rad, of odometry", interf: player.InterfacePosition2D, least: 3, most: 3, moves: true,
+		name: "goto", args: "X Y YAW in m and rad, in the odometry frame", interf: player.InterfacePosition2D, least: 3, most: 3, moves: true,
 		build: func(_ string, a []float64) (uint8, any, any) {
 			return iface.CmdPosition2DPos, &iface.Position2DCmdPos{Pos: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}, State: 1}, nil
 		},
@@ -148,7 +148,7 @@ func lookup(c protocol.Command) (*command, []float64, error) {
 		args, err := numbers(known, c.Args)
 		return known, args, err
 	}
-	return nil, nil, fail(protocol.BadMessage, "unknown command %q; known are %s", c.Name, strings.Join(CommandNames(), ", "))
+	return nil, nil, fail(protocol.BadMessage, "unknown command %q; expected one of %s", c.Name, strings.Join(CommandNames(), ", "))
 }
 
 // numbers reads arguments: finite numbers, or for switches on, off, true, false.

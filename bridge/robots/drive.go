@@ -94,7 +94,7 @@ func (d *drive) stop(h *hold) {
 		return
 	}
 	if !h.failed {
-		d.robot.session.owner.log.Warn("a robot whose velocity's time is over was not stopped", "robot", d.robot.name, "error", err)
+		d.robot.session.owner.log.Warn("could not stop a robot after its velocity command expired", "robot", d.robot.name, "error", err)
 	}
 	if h.failed = true; !d.ended {
 		h.timer.Reset(stopAgain)
@@ -118,5 +118,5 @@ func (d *drive) end() {
 }
 
 func errEnding(robot string) error {
-	return fail(protocol.Unavailable, "%s: the broker that reads it is ending, or gives it up", robot)
+	return fail(protocol.Unavailable, "%s: the broker that reads it is stopping or releasing it", robot)
 }

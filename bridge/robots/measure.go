@@ -15,19 +15,19 @@ var (
 	robotUp       = family("up", "1 while the robot's session is up.", "robot")
 	robotReadings = family("readings_total", "Readings tested.", "robot")
 	robotMatched  = family("readings_matched_total", "Readings that some subscription matched.", "robot")
-	robotFailures = family("condition_failures_total", "Conditions that failed while they ran.", "robot")
-	robotSilences = family("device_silences_total", "Devices that fell silent while others of the robot went on.", "robot")
-	robotSilent   = family("devices_silent", "Devices that are silent while others of the robot go on.", "robot")
+	robotFailures = family("condition_failures_total", "Conditions that failed during evaluation.", "robot")
+	robotSilences = family("device_silences_total", "Times that a device fell silent while the robot's other devices kept sending.", "robot")
+	robotSilent   = family("devices_silent", "Devices that are silent while the robot's other devices keep sending.", "robot")
 	robotSkipped  = family("messages_skipped_total", "Messages that gave no reading, by reason.", "robot", "reason")
 
 	playerFigures = []struct {
 		family *metric.Family
 		value  func(client.Counters) uint64
 	}{
-		{family("player_connects_total", "Sessions begun with the Player server.", "player"), func(c client.Counters) uint64 { return c.Connects }},
+		{family("player_connects_total", "Sessions started with the Player server.", "player"), func(c client.Counters) uint64 { return c.Connects }},
 		{family("player_bytes_total", "Bytes received.", "player"), func(c client.Counters) uint64 { return c.Bytes }},
 		{family("player_messages_total", "Messages received.", "player"), func(c client.Counters) uint64 { return c.Messages }},
-		{family("player_lost_total", "Readings that the server dropped, as far as it told.", "player"), func(c client.Counters) uint64 { return c.Lost }},
+		{family("player_lost_total", "Readings that the Player server reported as dropped.", "player"), func(c client.Counters) uint64 { return c.Lost }},
 		{family("player_undecodable_total", "Messages whose body could not be decoded.", "player"), func(c client.Counters) uint64 { return c.Undecodable }},
 		{family("player_timeouts_total", "Requests that were not answered.", "player"), func(c client.Counters) uint64 { return c.Timeouts }},
 	}

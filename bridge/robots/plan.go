@@ -45,7 +45,7 @@ func (s *session) keepPlan(plan *floorplan.Plan) {
 	}
 	text, err := planJSON(name, plan)
 	if err != nil {
-		s.owner.log.Warn("a Player server's floor plan cannot be told", slog.String("player", s.server.Address), slog.Any("error", err))
+		s.owner.log.Warn("cannot get a Player server's floor plan", slog.String("player", s.server.Address), slog.Any("error", err))
 		return
 	}
 	s.owner.grids.keep(name, plan.Grid)

@@ -61,7 +61,7 @@ func (q *commands) do(ctx context.Context, c *command, args []float64, index *in
 	select {
 	case q.waiting <- t:
 	default:
-		return nil, fail(protocol.Overloaded, "%d commands wait for %s already", commandQueue, q.robot.name)
+		return nil, fail(protocol.Overloaded, "%d commands are already waiting for %s", commandQueue, q.robot.name)
 	}
 	select {
 	case a := <-t.done:
@@ -116,7 +116,7 @@ func (q *commands) carryOut(t *task) (any, error) {
 		return perform(t.ctx, session, name, index, t.command, t.args)
 	}
 	if !t.until.IsZero() && !time.Now().Before(t.until) {
-		return nil, fail(protocol.Unavailable, "%s: the velocity's time was over before it could be sent", q.robot.name)
+		return nil, fail(protocol.Unavailable, "%s: the velocity command expired before it could be sent", q.robot.name)
 	}
 	return nil, q.robot.drive.send(t.ctx, session, index, t.command, t.args, t.until)
 }
@@ -128,5 +128,5 @@ func (q *commands) expired(t *task) error {
 	if q.robot.state != protocol.RobotUp {
 		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", q.robot.name, t.command.name, t.ttl)
 	}
-	return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been carried out", q.robot.name, t.command.name, t.ttl)
+	return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", q.robot.name, t.command.name, t.ttl)
 }

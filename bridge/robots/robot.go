@@ -105,7 +105,7 @@ func (r *robot) away(err error) {
 	case changed:
 		comings.Info("robot away", "robot", r.name, "player", player, "error", err)
 	case news:
-		comings.Warn("robot out of reach", "robot", r.name, "player", player, "error", err)
+		comings.Warn("robot unreachable", "robot", r.name, "player", player, "error", err)
 	}
 	if changed {
 		r.tell(Event{State: protocol.RobotAway})

@@ -294,7 +294,7 @@ func TestSeveralRobots(t *testing.T) {
 		t.Errorf("r2's stop came as %q", told)
 	}
 	for _, l := range r.List() {
-		if l.Robot == "r3" && (l.State != protocol.RobotAway || !strings.Contains(l.Error, "has no device of it")) {
+		if l.Robot == "r3" && (l.State != protocol.RobotAway || !strings.Contains(l.Error, "has no device of this robot")) {
 			t.Errorf("r3 has no device there, but the list tells %+v", l)
 		}
 	}

@@ -180,7 +180,7 @@ func (s *session) Up(devices []client.Device) {
 	}
 	for _, r := range s.robots {
 		if len(byRobot[r]) == 0 {
-			r.away(fmt.Errorf("the Player server %s has no device of it, or has opened none yet", s.server.Address))
+			r.away(fmt.Errorf("the Player server %s has no device of this robot, or has opened none yet", s.server.Address))
 			continue
 		}
 		r.begin(byRobot[r])

@@ -43,7 +43,7 @@ func (cfg *Config) complete() error {
 		return errors.New("a segment without an interface")
 	}
 	if !cfg.Group.Addr().Is4() || !cfg.Group.Addr().IsMulticast() || cfg.Group.Port() == 0 {
-		return fmt.Errorf("the group %v; expected an IPv4 multicast address and a port, as 239.255.67.66:8803", cfg.Group)
+		return fmt.Errorf("the group %v; expected an IPv4 multicast address and a port, such as 239.255.67.66:8803", cfg.Group)
 	}
 	return nil
 }

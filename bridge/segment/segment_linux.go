@@ -97,7 +97,7 @@ func open(cfg Config) (_ *Segment, err error) {
 		return nil, fmt.Errorf("sending to the group: %w", err)
 	}
 	if s.group.window < maxWindow {
-		cfg.Logger.Warn("the segment's socket has a small buffer, so less is on its way at a time; expected more of net.core.rmem_max",
+		cfg.Logger.Warn("the segment's socket has a small buffer, which limits the data in flight; increase net.core.rmem_max",
 			"segment", cfg.Group.String(), "interface", cfg.Interface, "datagrams", s.group.window, "expected", maxWindow, "rmem_max", bufferWanted)
 	}
 	return s, nil

@@ -177,7 +177,7 @@ func TestWrongSegments(t *testing.T) {
 		want string
 	}{
 		{Config{Group: group}, "a segment without an interface"},
-		{Config{Interface: "lo", Group: netip.MustParseAddrPort("10.0.0.1:5")}, "the group 10.0.0.1:5; expected an IPv4 multicast address and a port, as 239.255.67.66:8803"},
+		{Config{Interface: "lo", Group: netip.MustParseAddrPort("10.0.0.1:5")}, "the group 10.0.0.1:5; expected an IPv4 multicast address and a port, such as 239.255.67.66:8803"},
 		{Config{Interface: "none0", Group: group}, "segment 239.255.67.67:5000 on none0: there is no network interface of that name"},
 		{Config{Interface: "lo", Group: group, Datagram: 100_000}, "datagrams of 100000 bytes do not fit its MTU"},
 	} {

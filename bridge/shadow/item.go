@@ -178,7 +178,7 @@ func uvarintLen(v uint64) int {
 	return n
 }
 
-var errShort = errors.New("it ends too soon")
+var errShort = errors.New("the data is truncated")
 
 // Parse reads items. They do not refer to b.
 func Parse(b []byte) (all []Item, err error) {

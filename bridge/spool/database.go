@@ -60,7 +60,7 @@ func (s *Store) openDatabase() error {
 	if err := os.Rename(path, aside); err != nil {
 		return errors.Join(damage, err)
 	}
-	s.cfg.Logger.Error("the store was damaged; a new one begins", "moved", aside, "error", damage)
+	s.cfg.Logger.Error("the store was damaged; starting a new one", "moved", aside, "error", damage)
 	s.index, s.batch, s.terms, s.restored = newIndex(), 0, nil, Restored{}
 	if err := s.readDatabase(path); err != nil {
 		return err

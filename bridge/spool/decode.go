@@ -13,7 +13,7 @@ import (
 )
 
 // errShort says that bytes end in the middle of a record, or make no record.
-var errShort = errors.New("it ends in the middle")
+var errShort = errors.New("the data is truncated")
 
 // decoder reads what the append functions wrote. After its first error it
 // returns zero values. What it returns does not refer to the bytes read.

@@ -62,7 +62,7 @@ func checkPages(path string) (found, half bool, err error) {
 	case err != nil || info.Size() == 0 && info.Mode().IsRegular():
 		return false, false, err
 	case !info.Mode().IsRegular():
-		return false, false, fmt.Errorf("%s is no regular file; move it away", path)
+		return false, false, fmt.Errorf("%s is not a regular file; move it away", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -107,7 +107,7 @@ func findMeta(f *os.File, length int64) (newest boltMeta, half bool, err error) 
 		return newest, half, nil
 	}
 	if half {
-		return boltMeta{}, true, damaged("neither of its meta pages is whole")
+		return boltMeta{}, true, damaged("neither of its meta pages is intact")
 	}
 	return newest, true, nil
 }
@@ -149,7 +149,7 @@ func (p *pages) claim(first, n uint64) (ok bool) {
 // read claims a page with those that continue it, and reads them into buffer.
 func (p *pages) read(id uint64, buffer []byte) (page, grown []byte, err error) {
 	if !p.claim(id, 1) {
-		return nil, buffer, damaged("page %d is not in it, or is used twice", id)
+		return nil, buffer, damaged("page %d is outside the file, or is used twice", id)
 	}
 	if len(buffer) < p.size {
 		buffer = make([]byte, p.size)
@@ -165,7 +165,7 @@ func (p *pages) read(id uint64, buffer []byte) (page, grown []byte, err error) {
 		return buffer[:p.size], buffer, nil
 	}
 	if !p.claim(id+1, more) {
-		return nil, buffer, damaged("page %d goes on in pages that are not in it, or are used twice", id)
+		return nil, buffer, damaged("page %d overflows into pages that are outside the file, or are used twice", id)
 	}
 	length := int(more+1) * p.size
 	if len(buffer) < length {
@@ -188,11 +188,11 @@ func (p *pages) freelist(id uint64) error {
 		count, ids = binary.NativeEndian.Uint64(ids), ids[8:]
 	}
 	if binary.NativeEndian.Uint16(page[8:]) != flagFreelist || count > uint64(len(ids)/8) {
-		return damaged("page %d is no list of free pages", id)
+		return damaged("page %d is not a list of free pages", id)
 	}
 	for i := range count {
 		if free := binary.NativeEndian.Uint64(ids[8*i:]); !p.claim(free, 1) {
-			return damaged("page %d is free, and not in it or in use", free)
+			return damaged("page %d is listed as free, but is outside the file or in use", free)
 		}
 	}
 	return nil
@@ -259,7 +259,7 @@ func (p *pages) elements(page []byte, id uint64, level int, root bool, from, to 
 			}
 			err = p.tree(n.Uint64(e[8:]), level+1, root, key, below)
 		case root != (n.Uint32(e) == 1): // buckets are in the root, and only there
-			err = damaged("page %d: element %d is not of its kind", id, i)
+			err = damaged("page %d: element %d has the wrong type", id, i)
 		case root:
 			err = p.bucket(value, id, level)
 		}

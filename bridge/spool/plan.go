@@ -167,7 +167,7 @@ func (s *Store) guarded(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("spool.db is damaged: %v; what it still has is read when the broker starts again", p)
+			err = fmt.Errorf("spool.db is damaged: %v; the remaining data is read when the broker restarts", p)
 			s.unusable = err
 		}
 	}()

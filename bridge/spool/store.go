@@ -35,7 +35,7 @@ type Config struct {
 
 // ErrStopped says that Open was stopped before it had read everything. The
 // store is as it was.
-var ErrStopped = errors.New("stopped while reading what an earlier life has left")
+var ErrStopped = errors.New("stopped while restoring the stored state")
 
 // stopped returns ErrStopped once the store's opening is to end.
 func (s *Store) stopped() error {
@@ -139,7 +139,7 @@ func (s *Store) open() (err error) {
 	}
 	switch {
 	case known && left.Incomplete:
-		s.lose("what was last stored could not be written")
+		s.lose("the last records could not be written")
 	case known && !left.Clean && (left.Boot != s.boot || s.boot == ""):
 		s.lose("the machine stopped without closing it")
 	case known && !s.found:
@@ -166,7 +166,7 @@ func (s *Store) open() (err error) {
 func (s *Store) lose(why string) {
 	if !s.restored.Lost {
 		s.restored.Lost, s.restored.Why = true, why
-		s.cfg.Logger.Warn("the store may have lost its end: sequences begin anew", "directory", s.cfg.Dir, "why", why)
+		s.cfg.Logger.Warn("the store may have lost its latest records: sequences restart", "directory", s.cfg.Dir, "why", why)
 	}
 }
 
@@ -184,7 +184,7 @@ func (s *Store) openMarker() (left marker, known bool, err error) {
 }
 
 func versionError(version int) error {
-	return fmt.Errorf("its format is version %d, and this program reads versions %d to %d; start the program that wrote it, or move the directory away (what waits in it for absent clients is then lost)",
+	return fmt.Errorf("its format is version %d, and this program reads versions %d to %d; start the program that wrote it, or move the directory away (notifications stored for absent clients are then lost)",
 		version, OldestVersion, FormatVersion)
 }
 
@@ -329,7 +329,7 @@ func (s *Store) Changed() <-chan struct{} { return nil }
 // fail says that the disk does not take what it should.
 func (s *Store) fail(err error) {
 	if s.err == nil {
-		s.cfg.Logger.Error("the store cannot write; delivery goes on", "directory", s.cfg.Dir, "error", err)
+		s.cfg.Logger.Error("the store cannot write; delivery continues", "directory", s.cfg.Dir, "error", err)
 	}
 	s.err = err
 }

@@ -295,7 +295,7 @@ func TestLost(t *testing.T) {
 			for range 2 { // what was lost stays lost while nothing is appended
 				s = reopen()
 				got := s.restored
-				if got.Lost != (test.lost != "") || !strings.Contains(got.Why, test.lost) && got.Why != "what was last stored could not be written" {
+				if got.Lost != (test.lost != "") || !strings.Contains(got.Why, test.lost) && got.Why != "the last records could not be written" {
 					t.Fatalf("lost %t %q, want %q", got.Lost, got.Why, test.lost)
 				}
 				s.closeFiles()

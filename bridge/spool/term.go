@@ -66,7 +66,7 @@ func parseTerms(b []byte) (all []uint64, err error) {
 	for len(d.b) > 0 {
 		t := last + d.uvarint()
 		if d.err == nil && t <= last {
-			d.fail(errors.New("its terms do not grow"))
+			d.fail(errors.New("its terms do not increase"))
 		}
 		all, last = append(all, t), t
 	}

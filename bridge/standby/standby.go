@@ -122,7 +122,7 @@ func New(cfg Config, left Left, now overlay.Instant) (*Machine, error) {
 	case cfg.Side > B:
 		return nil, fmt.Errorf("standby: side %d; expected A or B", cfg.Side)
 	case cfg.Life == 0:
-		return nil, errors.New("standby: a side needs the number of its life")
+		return nil, errors.New("standby: a side needs an incarnation number")
 	case cfg.Heartbeat < 0 || cfg.TakeOverAfter < 0 || cfg.MaxBatches < 0 || cfg.MaxBytes < 0 || cfg.Burst < 0 || cfg.Again < 0:
 		return nil, errors.New("standby: a negative time or size")
 	}

@@ -112,7 +112,7 @@ func (s *Stream) catchUp(ctx context.Context, f Follower) error {
 	}
 	err := s.read(ctx)
 	if errors.Is(err, errWentBack) {
-		s.log.Error("the stream has lost its end, or is another one: sequences begin anew", "had", s.at.sequence)
+		s.log.Error("the stream has lost its latest messages, or was replaced: sequences restart", "had", s.at.sequence)
 		s.at, s.cached, s.lost = position{}, false, true
 		err = s.read(ctx)
 	}

@@ -37,7 +37,7 @@ func (h header) with(body []byte) []byte {
 
 func parse(message []byte) (h header, body []byte, err error) {
 	if len(message) < headerSize || kind(message[1]) < kindBegin || kind(message[1]) > kindBatch {
-		return h, nil, fmt.Errorf("it is not a broker's; expected a stream that nobody else writes to")
+		return h, nil, fmt.Errorf("it was not written by a broker; expected a stream with no other writers")
 	}
 	if v := message[0]; v < spool.OldestVersion || v > spool.FormatVersion {
 		return h, nil, fmt.Errorf("its format is version %d, and this program reads versions %d to %d; expected the program that wrote it, or a newer one",

@@ -70,7 +70,7 @@ func (s *Stream) loadSnapshot(ctx context.Context) error {
 	defer cancel()
 	object, err := s.snapshots.GetBytes(ctx, strconv.FormatUint(first, 10))
 	if errors.Is(err, jetstream.ErrObjectNotFound) {
-		return fmt.Errorf("the stream goes on from snapshot %d, which the object store %s lacks; restore both from one backup, or delete the stream to go on with a gap", first, s.snapshotsName())
+		return fmt.Errorf("the stream continues from snapshot %d, which the object store %s lacks; restore both from one backup, or delete the stream to continue with a gap", first, s.snapshotsName())
 	}
 	if err == nil {
 		err = s.applySnapshot(first, object)
@@ -112,7 +112,7 @@ func (t *Term) compact(ctx context.Context) {
 			continue
 		}
 		if err := t.snapshot(ctx, stream, objects, purgeAfter); err != nil && ctx.Err() == nil {
-			s.log.Warn("no snapshot could be made; the stream grows", "bytes", size, "error", err)
+			s.log.Warn("cannot create a snapshot; the stream keeps growing", "bytes", size, "error", err)
 		}
 	}
 }

@@ -61,15 +61,15 @@ func (s *Stream) measure(to *metric.Set) {
 	const p = "callboard_store_"
 	s.counts = counts{
 		terms:       to.Counter(p+"terms_total", "Times that this process became the broker."),
-		steppedDown: to.Counter(p+"stepped_down_total", "Times that it stepped down."),
-		messages:    to.Counter(p+"messages_total", "Messages that it wrote to the stream."),
-		bytes:       to.Counter(p+"written_bytes_total", "Bytes of those messages."),
+		steppedDown: to.Counter(p+"stepped_down_total", "Times that this process stepped down."),
+		messages:    to.Counter(p+"messages_total", "Messages written to the stream."),
+		bytes:       to.Counter(p+"written_bytes_total", "Bytes written to the stream."),
 		retries:     to.Counter(p+"retries_total", "Times that a message was not acknowledged."),
-		snapshots:   to.Counter(p+"snapshots_total", "Snapshots that it made."),
+		snapshots:   to.Counter(p+"snapshots_total", "Snapshots created."),
 		ack:         to.Histogram(p+"ack_seconds", "Time from writing a message to its acknowledgement.", []float64{.00025, .0005, .001, .0025, .005, .01, .025, .1, .25, 1}),
 	}
 	to.Func(p+"active", "1 if this process is the broker.", func() float64 { return metric.Bool(s.Status().Active) })
-	to.Func(p+"up", "1 unless the stream cannot be read or written now.", func() float64 { return metric.Bool(s.Status().Error == "") })
-	to.Func(p+"sequence", "The stream's last message that this process has.", func() float64 { return float64(s.Status().Sequence) })
+	to.Func(p+"up", "1 if the stream can be read and written.", func() float64 { return metric.Bool(s.Status().Error == "") })
+	to.Func(p+"sequence", "Sequence number of the last stream message that this process has.", func() float64 { return float64(s.Status().Sequence) })
 	to.Func(p+"stream_bytes", "Size of the stream.", func() float64 { return float64(s.Status().Bytes) })
 }

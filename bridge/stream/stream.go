@@ -142,18 +142,18 @@ func (s *Stream) openStream(ctx context.Context) error {
 	case has.Metadata[ownerKey] != "" && has.Metadata[ownerKey] != s.config.Broker:
 		return fmt.Errorf("it is the store of broker %s; expected another store.stream for %s", has.Metadata[ownerKey], s.config.Broker)
 	case !slices.Equal(has.Subjects, []string{s.subject}) || !has.AllowDirect:
-		return fmt.Errorf("it is there for something else; expected the one subject %s and allow_direct, or another store.stream", s.subject)
+		return fmt.Errorf("it is used for something else; expected the one subject %s and allow_direct, or another store.stream", s.subject)
 	case has.Retention != jetstream.LimitsPolicy || has.MaxAge > 0 || has.MaxMsgsPerSubject > 0 || has.Discard == jetstream.DiscardOld && (has.MaxMsgs > 0 || has.MaxBytes > 0):
 		return errors.New("it drops old messages by itself; expected retention limits, discard new and no max_age")
 	case has.Replicas != c.Replicas:
-		s.log.Warn("the stream has other replicas than store.replicas says; nats stream edit changes them", "has", has.Replicas, "configured", c.Replicas)
+		s.log.Warn("the stream's replica count differs from store.replicas; change it with nats stream edit", "has", has.Replicas, "configured", c.Replicas)
 	}
 	return nil
 }
 
 // Why reading cannot go on from where it has come to.
 var (
-	errPurged   = errors.New("the stream is purged beyond what was read of it")
+	errPurged   = errors.New("the stream was purged beyond the last message read")
 	errWentBack = errors.New("the stream has lost messages that it had")
 )
 
@@ -175,7 +175,7 @@ func (s *Stream) read(ctx context.Context) error {
 		before := s.at.sequence
 		// From the last one that was read: it shows whether this is the same stream.
 		if _, err := engine.Read(ctx, s.js, s.config.Store.Stream, max(before, 1), s.readOne); err != nil {
-			return fmt.Errorf("reading behind message %d: %w", s.at.sequence, err)
+			return fmt.Errorf("reading after message %d: %w", s.at.sequence, err)
 		}
 		if s.at.sequence > before {
 			continue

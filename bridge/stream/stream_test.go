@@ -360,10 +360,10 @@ func TestWrongStream(t *testing.T) {
 		check(t, err)
 	}
 	for want, change := range map[string]func(*Config){
-		"it is the store of broker b1":   func(c *Config) { c.Broker = "b2" },
-		"it is there for something else": func(c *Config) { c.Store.Stream = "orders" },
-		"it drops old messages":          func(c *Config) { c.Store.Stream = "aging" },
-		"expected no more replicas":      func(c *Config) { c.Store.Stream, c.Store.Replicas = "three", 3 },
+		"it is the store of broker b1":  func(c *Config) { c.Broker = "b2" },
+		"it is used for something else": func(c *Config) { c.Store.Stream = "orders" },
+		"it drops old messages":         func(c *Config) { c.Store.Stream = "aging" },
+		"expected no more replicas":     func(c *Config) { c.Store.Stream, c.Store.Replicas = "three", 3 },
 	} {
 		c := p.config
 		c.Metrics = nil

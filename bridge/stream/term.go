@@ -157,7 +157,7 @@ func (t *Term) Run(ctx context.Context) error {
 	switch {
 	case errors.Is(err, errEnded):
 		if err := s.lease.pass(lasting, holder{}); err != nil {
-			s.log.Warn("the lease was not freed; the next process waits until it has run out", "error", err)
+			s.log.Warn("the lease was not released; the next process waits until it expires", "error", err)
 		}
 		return nil
 	case errors.Is(err, ErrSteppedDown):

@@ -10,5 +10,5 @@ import (
 
 // Hold is not done here.
 func Hold(context.Context, Config, ...time.Duration) error {
-	return errors.New("a virtual address is moved on Linux only; expected standby.on_active, with a command that does")
+	return errors.New("virtual addresses are supported on Linux only; expected standby.on_active, with a command that moves the address")
 }

@@ -64,7 +64,7 @@ func (v *Votes) now() overlay.Instant { return overlay.Instant(v.cfg.Clock.Micro
 func (v *Votes) Serve(pair overlay.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) {
 	log := v.cfg.Logger.With("pair", string(pair), "side", side)
 	err := v.serve(pair, side, takeOverAfter, m)
-	log.Info("a side of a pair has gone from its witness", "error", err)
+	log.Info("a side of a pair has disconnected from its witness", "error", err)
 }
 
 func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Duration, m *link.Vote) error {
@@ -78,7 +78,7 @@ func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Dur
 	}
 	w, err := v.of(pair, takeOverAfter)
 	if err != nil {
-		v.cfg.Logger.Error("no voice for a pair", "pair", string(pair), "error", err)
+		v.cfg.Logger.Error("cannot vote for a pair", "pair", string(pair), "error", err)
 		return err
 	}
 	for {
@@ -92,7 +92,7 @@ func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Dur
 		}
 		answer, err := w.answer(v.now(), from, asked)
 		if err != nil {
-			v.cfg.Logger.Error("a voice for a pair cannot be stored, and is not given", "pair", string(pair), "error", err)
+			v.cfg.Logger.Error("a vote for a pair cannot be stored, and is not granted", "pair", string(pair), "error", err)
 			return err
 		}
 		if answer == nil {
@@ -144,7 +144,7 @@ func open(path string) (*voter, error) {
 	}
 	if w.stored, err = format.ParseVote(b); err != nil {
 		f.Close()
-		return nil, fmt.Errorf("%s: %w; delete it while both sides of the pair are in step", path, err)
+		return nil, fmt.Errorf("%s: %w; delete it while both sides of the pair are in sync", path, err)
 	}
 	return w, nil
 }

@@ -16,7 +16,7 @@ var ErrTimeout = errors.New("client: the Player server did not answer in time")
 
 // ErrBusy is the error of a request or command while too much waits to be
 // written, because the server does not read.
-var ErrBusy = errors.New("client: the Player server does not read, too much waits to be sent")
+var ErrBusy = errors.New("client: the Player server is not reading, and the send queue is full")
 
 // ErrUnanswered is the error of a request of which the device has too many to
 // answer, those included that were given up, since it may do so yet; or the

@@ -130,7 +130,7 @@ func permit(addr player.Addr, subtype uint8, req any) error {
 		return fmt.Errorf("%w: CAPABILITIES crashes the real server", ErrForbidden)
 	}
 	if p, ok := req.(*iface.SimulationPropertyReq); ok && iface.GoString(p.Prop) == "time" {
-		return fmt.Errorf("%w: property \"time\" spoils memory of real Stage", ErrForbidden)
+		return fmt.Errorf("%w: property \"time\" corrupts memory in real Stage", ErrForbidden)
 	}
 	return nil
 }

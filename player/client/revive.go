@@ -54,7 +54,7 @@ func (s *session) hear(d *device, h player.Header) {
 		}
 		d.rhythm.newest = time.Time{}
 		d.silent = false
-		s.log.Info("device is heard again", "device", d.Addr.String(), "after", gap.Round(time.Millisecond))
+		s.log.Info("device is sending again", "device", d.Addr.String(), "after", gap.Round(time.Millisecond))
 		s.tellSilent(d)
 	case !d.heard.IsZero() && 2*gap > d.rhythm.maxSilence():
 		d.rhythm.longest = max(d.rhythm.longest, gap)
@@ -87,13 +87,13 @@ func (s *session) revive(now time.Time) error {
 		case d.silent && now.Sub(d.revived) >= d.pause:
 			d.pause = min(2*d.pause, maxRevivePause)
 		case !d.silent && s.overdue(d, now):
-			s.log.Warn("device has fallen silent, it is opened again", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
+			s.log.Warn("device has fallen silent; reopening it", "device", d.Addr.String(), "for", now.Sub(d.heard).Round(time.Millisecond))
 			d.silent, d.pause = true, d.rhythm.maxSilence()
 			s.count.silences.Add(1)
 			s.tellSilent(d)
 		// What was on its way when the close came is no sign of life.
 		case !closed.IsZero() && closed.Sub(d.heard) <= livelyWithin && now.Sub(d.heard) >= silentFor:
-			s.log.Info("device has fallen silent since another was closed, it is opened again", "device", d.Addr.String())
+			s.log.Info("device has fallen silent since another was closed; reopening it", "device", d.Addr.String())
 		default:
 			continue
 		}

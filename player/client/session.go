@@ -354,7 +354,7 @@ func (s *session) answer(h player.Header, body []byte) error {
 	if h.Interf == player.InterfacePlayer && h.Subtype == player.PlayerData && s.dataAcks > 0 {
 		s.dataAcks--
 		if h.Type == player.Nack {
-			return errors.New("the server refuses to be asked for data (NACK), expected that it can be pulled")
+			return errors.New("the server refused a data request (NACK), expected support for pull mode")
 		}
 		return nil
 	}

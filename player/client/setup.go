@@ -244,7 +244,7 @@ func (s *session) try(now time.Time, t *task) error {
 
 // errLostStep is in the error that ends a session whose answers do not belong
 // to its requests.
-var errLostStep = errors.New("answers are out of step")
+var errLostStep = errors.New("answers are out of sync")
 
 // tried takes a task's answer. What is refused, unanswered or of no use is
 // tried again later.
@@ -265,7 +265,7 @@ func (s *session) tried(t *task, a answer) error {
 	case err != nil:
 		pause := t.pause.next()
 		t.due = now.Add(pause)
-		s.warn(id(t.device.Addr), t.addr.Interf, t.subtype, "device does not answer as expected, it is asked again",
+		s.warn(id(t.device.Addr), t.addr.Interf, t.subtype, "device does not answer as expected; retrying",
 			"device", t.device.Addr.String(), "request", t.subtype, "pause", pause, "err", err)
 	default:
 		t.done = true
@@ -293,7 +293,7 @@ func (s *session) apply(t *task, a answer) error {
 	}
 	if info, ok := payload.(*iface.DeviceDriverinfo); ok {
 		if id(info.Addr) != id(t.device.Addr) {
-			return fmt.Errorf("the driver of %s was told instead", info.Addr)
+			return fmt.Errorf("the driver of %s was reported instead", info.Addr)
 		}
 		t.device.Driver = iface.GoString(info.DriverName)
 		s.unlisted = true

@@ -68,7 +68,7 @@ func find(ctx context.Context, r Requester) (player.Addr, error) {
 func (p *Plan) fetchGrid(ctx context.Context, r Requester, addr player.Addr) error {
 	g := &grid{}
 	if err := r.Request(ctx, addr, iface.ReqMapGetInfo, nil, &g.info); err != nil {
-		return fmt.Errorf("floorplan: asking what %s covers: %w", addr, err)
+		return fmt.Errorf("floorplan: requesting the extent of %s: %w", addr, err)
 	}
 	width, height := int(g.info.Width), int(g.info.Height)
 	if n := uint64(g.info.Width) * uint64(g.info.Height); n > maxCells || !(g.info.Scale > 0) {

@@ -10,7 +10,7 @@ import (
 const maxKnown = 64 << 20
 
 // errNoSchema ends the error for a channel whose schema is missing.
-var errNoSchema = errors.New("of which the file has not told")
+var errNoSchema = errors.New("which the file has not defined")
 
 // known is the schemas and channels that a file has told of.
 type known struct {

@@ -119,7 +119,7 @@ func (r *Reader) record() (given bool, err error) {
 	before := r.crc
 	if n, err := io.ReadFull(r.in, head[:]); err != nil {
 		if n == 0 && err == io.EOF {
-			return false, r.cut("the file has no end, as when its writer was stopped")
+			return false, r.cut("the file has no footer (the writer may have been interrupted)")
 		}
 		return false, r.failed(err)
 	}
@@ -159,7 +159,7 @@ var errCut = errors.New("the file ends")
 
 func (r *Reader) cutOr(err error, op Opcode) error {
 	if errors.Is(err, errCut) {
-		return r.cut(fmt.Sprintf("the file ends within a %s, as when its writer was stopped", op))
+		return r.cut(fmt.Sprintf("the file ends within a %s (the writer may have been interrupted)", op))
 	}
 	return err
 }
@@ -167,7 +167,7 @@ func (r *Reader) cutOr(err error, op Opcode) error {
 // failed reports an error of the input, which the end is within a record.
 func (r *Reader) failed(err error) error {
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		return r.cut("the file ends within a record, as when its writer was stopped")
+		return r.cut("the file ends within a record (the writer may have been interrupted)")
 	}
 	return fmt.Errorf("mcap: reading %s at byte %d: %w", r.config.Name, r.at, err)
 }
@@ -231,7 +231,7 @@ func (r *Reader) take(op Opcode, crc uint32) (given bool, err error) {
 			return false, r.problem("in a message " + c.fault)
 		}
 		if r.known.channels[r.message.ChannelID] == nil {
-			return false, r.problem(fmt.Sprintf("a message of channel %d, of which the file has not told", r.message.ChannelID))
+			return false, r.problem(fmt.Sprintf("a message of channel %d, which the file has not defined", r.message.ChannelID))
 		}
 		return true, nil
 	case opSchema, opChannel:
@@ -279,7 +279,7 @@ func (r *Reader) open(c *cursor) error {
 
 // salvage takes what is there of a chunk within which the file ends.
 func (r *Reader) salvage() error {
-	end := r.cut("the file ends within a chunk, as when its writer was stopped")
+	end := r.cut("the file ends within a chunk (the writer may have been interrupted)")
 	c := cursor{b: r.content}
 	p := packed{start: c.u64("its start"), end: c.u64("its end"), size: c.u64("its size"), crc: c.u32("its CRC"), compression: c.text("its compression")}
 	c.u64("its records")
@@ -309,7 +309,7 @@ func (r *Reader) end() error {
 		if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
 			return r.failed(err)
 		}
-		p := r.problem(fmt.Sprintf("behind the footer is %q, expected %q", magic[:n], Magic))
+		p := r.problem(fmt.Sprintf("the footer is followed by %q, expected %q", magic[:n], Magic))
 		p.Warning, p.Ends = err != nil, err != nil
 		return p
 	}

@@ -38,7 +38,7 @@ func (r *records) next(m *Message) (bool, *problem.Problem) {
 				return false, r.problem("in a message " + c.fault)
 			}
 			if r.known.channels[m.ChannelID] == nil {
-				return false, r.problem(fmt.Sprintf("a message of channel %d, of which the file has not told", m.ChannelID))
+				return false, r.problem(fmt.Sprintf("a message of channel %d, which the file has not defined", m.ChannelID))
 			}
 			return true, nil
 		case opSchema, opChannel:

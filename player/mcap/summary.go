@@ -53,7 +53,7 @@ func ReadSummary(r io.ReaderAt, size int64, name string) (*Summary, error) {
 		return nil, err
 	}
 	if got := crc32.ChecksumIEEE(b[:len(b)-4]); crc != 0 && got != crc {
-		return nil, s.problem(start, fmt.Sprintf("the index' CRC is %08x, expected %08x", got, crc))
+		return nil, s.problem(start, fmt.Sprintf("the index CRC is %08x, expected %08x", got, crc))
 	}
 	return s, s.parse(b[:at-start], start)
 }

@@ -74,7 +74,7 @@ func (u *unpacker) zstd(p *packed) ([]byte, error) {
 		return nil, err
 	}
 	if h.HasFCS && h.FrameContentSize > p.size {
-		return nil, fmt.Errorf("its head tells %d bytes, expected %d", h.FrameContentSize, p.size)
+		return nil, fmt.Errorf("its header declares %d bytes, expected %d", h.FrameContentSize, p.size)
 	}
 	if u.decoder == nil {
 		var err error
@@ -97,7 +97,7 @@ func (u *unpacker) lz4(p *packed) ([]byte, error) {
 		return nil, err
 	}
 	if more, err := in.Read(make([]byte, 1)); more > 0 || err != io.EOF {
-		return nil, errors.Join(fmt.Errorf("it goes on after %d bytes", n), err)
+		return nil, errors.Join(fmt.Errorf("it continues after %d bytes", n), err)
 	}
 	return u.buf[:n], nil
 }

@@ -32,7 +32,7 @@ func TestLZ4(t *testing.T) {
 		size    int
 		want    string
 	}{
-		{frame.Bytes(), len(content) - 1, "it goes on after 199999 bytes"},
+		{frame.Bytes(), len(content) - 1, "it continues after 199999 bytes"},
 		{frame.Bytes(), len(content) + 1, "unpacks to 200000 bytes, expected 200001"},
 		{frame.Bytes()[:frame.Len()/2], len(content), "unpack"},
 		{nil, 1, "unpacks to 0 bytes, expected 1"},

@@ -84,7 +84,7 @@ func NewWriter(c WriterConfig) (*Writer, error) {
 	w.buf = appendRecord(w.buf, opHeader, func(b []byte) []byte {
 		return appendText(appendText(b, c.Profile), c.Library)
 	})
-	if err := w.flushBuf("the head"); err != nil {
+	if err := w.flushBuf("the header"); err != nil {
 		return nil, err
 	}
 	return w, nil
@@ -122,7 +122,7 @@ func (w *Writer) AddChannel(c Channel) (uint16, error) {
 	case len(w.channels) > math.MaxUint16:
 		return 0, fmt.Errorf("mcap: channel %q is one too many, expected at most %d", c.Topic, math.MaxUint16+1)
 	case int(c.SchemaID) > len(w.schemas):
-		return 0, fmt.Errorf("mcap: channel %q has schema %d, of which there is none", c.Topic, c.SchemaID)
+		return 0, fmt.Errorf("mcap: channel %q has schema %d, which does not exist", c.Topic, c.SchemaID)
 	case c.Group < 0 || c.Group >= groups:
 		return 0, fmt.Errorf("mcap: channel %q is in group %d, expected 0 to %d", c.Topic, c.Group, groups-1)
 	}
@@ -139,7 +139,7 @@ func (w *Writer) Write(m Message) error {
 	case w.err != nil:
 		return w.err
 	case int(m.ChannelID) >= len(w.channels):
-		return fmt.Errorf("mcap: a message of channel %d, of which there is none", m.ChannelID)
+		return fmt.Errorf("mcap: a message of channel %d, which does not exist", m.ChannelID)
 	case int64(len(m.Data))+int64(w.size) > math.MaxUint32:
 		return fmt.Errorf("mcap: a message of %d bytes on %q is too long", len(m.Data), w.channels[m.ChannelID].Topic)
 	}

@@ -67,7 +67,7 @@ func parseAddress(text string, port int) (a Address, odd string, err error) {
 		return a, "", fmt.Errorf("device address %q has index %d; expected 0 to 65535", text, n)
 	}
 	if a.Index = uint16(n); index == "" || strings.Trim(index, "0123456789") != "" {
-		odd = fmt.Sprintf("index %q of device address %q is no number; Player takes %d", index, text, n)
+		odd = fmt.Sprintf("index %q of device address %q is not a number; Player uses %d", index, text, n)
 	}
 	if p := part(3); p != "" {
 		a.Port, err = strconv.Atoi(p)
@@ -81,7 +81,7 @@ func parseAddress(text string, port int) (a Address, odd string, err error) {
 		odd = fmt.Sprintf("device address %q has %d parts; Player ignores those left of the fifth", text, len(parts))
 	}
 	if len(parts) == 4 && parts[0] != "" && parts[1] == "" {
-		odd = fmt.Sprintf("Player takes %q of device address %q for a host; expected %s:::%s if it is a key", parts[0], text, parts[0],
+		odd = fmt.Sprintf("Player reads %q of device address %q as a host; expected %s:::%s if it is a key", parts[0], text, parts[0],
 			strings.Join(parts[2:], ":"))
 	}
 	return a, odd, nil

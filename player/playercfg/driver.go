@@ -42,7 +42,7 @@ func (f *File) interpret(r *reporter) {
 		provided = provided || len(d.Provides) > 0
 	}
 	if !provided {
-		r.errorf(problem.Place{File: f.Name, Line: 1, Column: 1}, "no driver provides a device; expected at least one: Player ends without")
+		r.errorf(problem.Place{File: f.Name, Line: 1, Column: 1}, "no driver provides a device; expected at least one: Player exits otherwise")
 	}
 }
 
@@ -74,7 +74,7 @@ func (f *File) addDriver(r *reporter, s *Section) {
 	d.Requires = f.addresses(r, s, "requires")
 	for _, a := range d.Provides {
 		if !a.Local() {
-			r.warnf(a.Pos, "%s is provided on host %q; Player takes every device that is provided for its own", a, problem.Short(a.Host))
+			r.warnf(a.Pos, "%s is provided on host %q; Player treats every provided device as local", a, problem.Short(a.Host))
 		}
 	}
 	if d.Name == "stage" {

@@ -64,7 +64,7 @@ func (f *File) units(r *reporter) {
 			continue
 		}
 		if v := u.Values[0]; !strings.Contains(unit.known, " "+v.Text+" ") {
-			r.warnf(v.Pos, "%s is %q; expected %s; Player takes %s", unit.name, problem.Short(v.Text), unit.expected, unit.taken)
+			r.warnf(v.Pos, "%s is %q; expected %s; Player uses %s", unit.name, problem.Short(v.Text), unit.expected, unit.taken)
 		}
 	}
 }

@@ -87,7 +87,7 @@ unit_length "cm"
 // expected.
 func TestMeaning(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
-		{"", `dir/x.cfg:1:1: no driver provides a device; expected at least one: Player ends without`},
+		{"", `dir/x.cfg:1:1: no driver provides a device; expected at least one: Player exits otherwise`},
 		{"driver ( provides \"laser:0\" )\n", `dir/x.cfg:1:1: driver without a name; expected name "…"`},
 		{"driver ( name \"a\" provides [\"laser:0\" \"lazer:1\"] )\n",
 			`dir/x.cfg:1:39: unknown interface "lazer" in device address "lazer:1"; expected "laser"`},
@@ -97,9 +97,9 @@ func TestMeaning(t *testing.T) {
 		{"driver ( name \"a\" provides [\"laser:0\"\n\"6665:laser:0\"] )\n", `dir/x.cfg:2:1: laser:0 on port 6665 is provided twice, also in line 1; expected another index or port`},
 		{"driver ( name \"a\" provides \"laser:0\" )\n robot ( )\n", `dir/x.cfg:2:2: warning: no driver reads a section "robot" here; expected driver or interface`},
 		{"driver ( name \"a\" provides \"laser:0\" alwayson yes )\n", `dir/x.cfg:1:47: warning: alwayson is "yes", which Player reads as 0; expected 1 or 0`},
-		{"driver ( name \"a\" provides \"laser:x\" )\n", `dir/x.cfg:1:28: warning: index "x" of device address "laser:x" is no number; Player takes 0`},
+		{"driver ( name \"a\" provides \"laser:x\" )\n", `dir/x.cfg:1:28: warning: index "x" of device address "laser:x" is not a number; Player uses 0`},
 		{"driver ( name \"a\" provides \"laser:1\" requires \"odometry::position2d:0\" )\n",
-			`warning: Player takes "odometry" of device address "odometry::position2d:0" for a host; expected odometry:::position2d:0 if it is a key`},
+			`warning: Player takes "odometry" of device address "odometry::position2d:0" as a host; expected odometry:::position2d:0 if it is a key`},
 		{"driver ( name \"a\" provides \"h:1:laser:1\" )\n", `warning: laser:1 is provided on host "h"`},
 		{"driver ( name \"stage\" provides \"simulation:0\" )\n", `dir/x.cfg:1:1: the stage driver that provides simulation has no worldfile; expected worldfile "….world"`},
 		{"driver ( name \"stage\" provides \"laser:0\" )\n", `dir/x.cfg:1:1: this stage driver has no model; expected model "…", the name of a model in the world`},

@@ -61,7 +61,7 @@ func TestLimits(t *testing.T) {
 		{"values", "a [" + strings.Repeat("1 ", 2_000_000) + "]\n", "more than 1048576 options"},
 		{"includes", strings.Repeat("include \"empty\"\n", 2000), "more than 1000 files are included"},
 		{"size", strings.Repeat("#", 17<<20), "has 17825792 bytes, expected at most 16777216"},
-		{"problems", strings.Repeat(";\n", 1000), "cannot stand here"},
+		{"problems", strings.Repeat(";\n", 1000), "is not allowed here"},
 	} {
 		_, problems := playercfg.Load(playercfg.Config{Name: "x", Open: files{"x": test.text, "empty": ""}.open})
 		err := problems.First()

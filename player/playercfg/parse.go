@@ -106,7 +106,7 @@ func (p *parser) body(l *lexer.Lexer, s *Section, depth int, top bool) {
 		case lexer.Word:
 			p.item(l, s, t, depth)
 		default:
-			p.wrong(l, t, "cannot stand here; expected an option's name, a section or \")\"")
+			p.wrong(l, t, "is not allowed here; expected an option's name, a section or \")\"")
 		}
 	}
 }
@@ -136,7 +136,7 @@ func (p *parser) item(l *lexer.Lexer, s *Section, word lexer.Token, depth int) {
 			if t := l.Skip(lexer.Space); t.Kind == lexer.String {
 				p.file.Plugins = append(p.file.Plugins, Value{t.Text, String, t.Pos})
 			} else {
-				p.wrong(l, t, "is no plug-in; expected its name in quotes")
+				p.wrong(l, t, "is not a plug-in; expected its name in quotes")
 			}
 			return
 		}
@@ -145,7 +145,7 @@ func (p *parser) item(l *lexer.Lexer, s *Section, word lexer.Token, depth int) {
 		p.errorf(word.Pos, "the word %q has %d bytes; expected at most %d", problem.Short(word.Text), len(word.Text), maxString)
 	}
 	if strings.HasSuffix(word.Text, "[") && l.Rest() != "" && !lexer.IsBlank(l.Rest()[0]) {
-		p.errorf(word.Pos, "%q reads as one word; expected a blank before \"[\"", problem.Short(word.Text))
+		p.errorf(word.Pos, "%q reads as one word; expected a space before \"[\"", problem.Short(word.Text))
 		l.SkipLine()
 		return
 	}
@@ -175,16 +175,16 @@ func (p *parser) item(l *lexer.Lexer, s *Section, word lexer.Token, depth int) {
 func (p *parser) noValue(l *lexer.Lexer, word, t lexer.Token) {
 	switch {
 	case t.Kind == lexer.Close: // it still closes the section
-		p.errorf(t.Pos, "%s is no value for %q; expected one on the same line, or \"(\" of a section", t, problem.Short(word.Text))
+		p.errorf(t.Pos, "%s is not a value for %q; expected one on the same line, or \"(\" of a section", t, problem.Short(word.Text))
 		return
 	case lexer.IsBool(t.Text) && t.Kind == lexer.Word:
-		p.errorf(t.Pos, "%s at the very end of the file is not recognised; expected a line end behind it", t)
+		p.errorf(t.Pos, "%s at the very end of the file is not recognised; expected a newline after it", t)
 	case t.Kind == lexer.Word:
-		p.errorf(t.Pos, "%s is no value for %q; expected a number, a string in quotes, yes, no, true, false or \"[\"", t, problem.Short(word.Text))
+		p.errorf(t.Pos, "%s is not a value for %q; expected a number, a string in quotes, yes, no, true, false or \"[\"", t, problem.Short(word.Text))
 	case t.Kind == lexer.Line || t.Kind == lexer.Comment || t.Kind == lexer.End:
 		p.errorf(word.Pos, "%q has no value; expected one on the same line, or \"(\" of a section", problem.Short(word.Text))
 	default:
-		p.wrong(l, t, fmt.Sprintf("is no value for %q; expected a number, a string in quotes, yes, no, true, false or \"[\"", problem.Short(word.Text)))
+		p.wrong(l, t, fmt.Sprintf("is not a value for %q; expected a number, a string in quotes, yes, no, true, false or \"[\"", problem.Short(word.Text)))
 	}
 	l.SkipLine()
 }
@@ -204,7 +204,7 @@ func (p *parser) field(l *lexer.Lexer, s *Section, word, t lexer.Token) {
 		return
 	}
 	if before := s.set(word.Text, word.Pos, values, p.inside > 0); before.Line > 0 {
-		p.warnf(word.Pos, "%q is also given in line %d; the later one counts", problem.Short(word.Text), before.Line)
+		p.warnf(word.Pos, "%q is also given in line %d; the later one is used", problem.Short(word.Text), before.Line)
 	}
 }
 
@@ -228,12 +228,12 @@ func (p *parser) value(l *lexer.Lexer, t lexer.Token) Value {
 // number warns of numbers that Player reads as something else.
 func (p *parser) number(l *lexer.Lexer, t lexer.Token) {
 	if l.Rest() != "" && lexer.IsLetter(l.Rest()[0]) {
-		p.errorf(t.Pos, "%q goes on with a letter; expected digits only: no exponents, no hexadecimal numbers, strings in quotes", problem.Short(t.Text))
+		p.errorf(t.Pos, "%q is followed by a letter; expected digits only: no exponents, no hexadecimal numbers, strings in quotes", problem.Short(t.Text))
 		l.SkipWord()
 		return
 	}
 	if v, whole := lexer.Float(t.Text); !whole {
-		p.warnf(t.Pos, "%q is no number; Player reads it as %v", problem.Short(t.Text), v)
+		p.warnf(t.Pos, "%q is not a number; Player reads it as %v", problem.Short(t.Text), v)
 	}
 }
 
@@ -255,16 +255,16 @@ func (p *parser) tuple(l *lexer.Lexer, open lexer.Token) ([]Value, bool) {
 			p.errorf(t.Pos, "the tuple of line %d is not closed; expected \"]\"", open.Pos.Line)
 			return nil, false
 		case lexer.Comment:
-			p.errorf(t.Pos, "a comment cannot stand in a tuple; expected numbers, strings and \"]\"")
+			p.errorf(t.Pos, "a comment is not allowed in a tuple; expected numbers, strings and \"]\"")
 			continue
 		case lexer.Word, lexer.Bool:
-			p.errorf(t.Pos, "%s cannot stand in a tuple; expected numbers, strings in quotes and \"]\"", t)
+			p.errorf(t.Pos, "%s is not allowed in a tuple; expected numbers, strings in quotes and \"]\"", t)
 			if strings.HasSuffix(t.Text, "]") {
 				return nil, false
 			}
 			continue
 		}
-		p.wrong(l, t, "cannot stand in a tuple; expected numbers, strings and \"]\"")
+		p.wrong(l, t, "is not allowed in a tuple; expected numbers, strings and \"]\"")
 		return nil, false
 	}
 }
@@ -301,7 +301,7 @@ func (p *parser) expand(m *macro, s *Section, pos problem.Place, depth int) {
 func (p *parser) includeFile(l *lexer.Lexer, s *Section, depth int) {
 	t := l.Skip(lexer.Space)
 	if t.Kind != lexer.String {
-		p.wrong(l, t, "is no file; expected its name in quotes, on the same line")
+		p.wrong(l, t, "is not a file name; expected its name in quotes, on the same line")
 		return
 	}
 	p.include(beside(p.file.Name, t.Text), s, t.Pos, depth+1)
@@ -311,16 +311,16 @@ func (p *parser) includeFile(l *lexer.Lexer, s *Section, depth int) {
 func (p *parser) define(l *lexer.Lexer, word lexer.Token) {
 	name := l.Skip(lexer.Space, lexer.Line, lexer.Comment)
 	if name.Kind != lexer.Word {
-		p.wrong(l, name, "is no name of a macro; expected define NAME SECTION (")
+		p.wrong(l, name, "is not a valid macro name; expected define NAME SECTION (")
 		return
 	}
 	typ := l.Skip(lexer.Space, lexer.Line, lexer.Comment)
 	if typ.Kind != lexer.Word {
-		p.wrong(l, typ, "is no type of a section; expected define NAME SECTION (")
+		p.wrong(l, typ, "is not a section type; expected define NAME SECTION (")
 		return
 	}
 	if open := l.Skip(lexer.Space, lexer.Line, lexer.Comment); open.Kind != lexer.Open {
-		p.wrong(l, open, "begins no section; expected \"(\"")
+		p.wrong(l, open, "does not start a section; expected \"(\"")
 		return
 	}
 	p.macros[name.Text] = &macro{typ: typ.Text, body: *l, pos: name.Pos}

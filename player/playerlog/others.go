@@ -240,6 +240,6 @@ func (l *text) hex(b *[]uint8) {
 		*b = (*b)[:n]
 	}
 	if _, err := hex.Decode(*b, token); err != nil {
-		l.fail(at, "%q are no hexadecimal digits, two for each byte", short(token))
+		l.fail(at, "%q are not hexadecimal digits, two for each byte", short(token))
 	}
 }

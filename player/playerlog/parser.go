@@ -116,7 +116,7 @@ func (r *parser) prefix(line *Line) (message bool, err error) {
 		return false, r.problem(l.bady, false, l.bad+"; a line is time host robot interface index type subtype …")
 	}
 	if !known {
-		return false, r.problem(at, true, fmt.Sprintf("interface %q is not known; expected one of Player's", short(name)))
+		return false, r.problem(at, true, fmt.Sprintf("interface %q is unknown; expected one of Player's", short(name)))
 	}
 	l.read = 0
 	return true, nil
@@ -128,7 +128,7 @@ func (r *parser) payload(line *Line) {
 	l := &r.text
 	from := l.at
 	if token, _ := l.token(); len(token) == 0 {
-		l.tolerate(from, "a %s without payload, as Player writes what it cannot format", line.Header)
+		l.tolerate(from, "a %s without payload, which Player writes for messages it cannot format", line.Header)
 		return
 	}
 	l.at = from

@@ -173,12 +173,12 @@ func (r *Reader) end() error {
 // tear makes a problem that of a line that the log ends within.
 func tear(p *problem.Problem) {
 	p.Warning = true
-	p.Message += "; the log ends within this line, as when its writer was stopped"
+	p.Message += "; the log ends within this line (the writer may have been interrupted)"
 }
 
 // tornHere is the problem of a compressed log whose end is missing.
 func (r *parser) tornHere() *problem.Problem {
-	p := r.problem(0, true, "the compressed log ends early, as when its writer was stopped; expected its checksum")
+	p := r.problem(0, true, "the compressed log ends early (the writer may have been interrupted); expected its checksum")
 	p.Ends = true
 	return p
 }

@@ -59,7 +59,7 @@ func TestLines(t *testing.T) {
 		want       []string
 	}{
 		{"comments", "# a\n## b\n## File version 0.3.0 \n#\n", nil},
-		{"no comment", "#a b\n", []string{`x.log:1:1: "#a" is no number; expected a number as value 1` + prefixed}},
+		{"no comment", "#a b\n", []string{`x.log:1:1: "#a" is not a number; expected a number as value 1` + prefixed}},
 		{"blank", "\n  \n", []string{
 			"x.log:1:1: warning: the line is empty; expected a message: time host robot interface index type subtype …",
 			"x.log:2:1: warning: the line is empty; expected a message: time host robot interface index type subtype …"}},
@@ -67,7 +67,7 @@ func TestLines(t *testing.T) {
 		{"CRLF, tabs", "12.5\t0  6665 position2d 0 1 1 1 2 3 4 5 6 1 \r\n",
 			[]string{"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}"}},
 		{"prefix only", p2d + "\n", []string{"1: DATA 1 of position2d:0 at 12.5",
-			"x.log:1:29: warning: a DATA 1 of position2d:0 without payload, as Player writes what it cannot format"}},
+			"x.log:1:29: warning: a DATA 1 of position2d:0 without payload, which Player writes for messages it cannot format"}},
 		{"too few", p2d + "1 2\n", []string{"x.log:1:33: the line ends; expected a number as value 3, in a DATA 1 of position2d:0"}},
 		{"too many", p2d + "1 2 3 4 5 6 1 8 9\n", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}",
@@ -75,15 +75,15 @@ func TestLines(t *testing.T) {
 		{"prefixes of numbers", p2d + "1m 2 3 4 5 6 0x\n", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:0}",
 			`x.log:1:30: warning: "1m" is read as 1; expected a number as value 1`}},
-		{"no number", p2d + "1 ü b\n", []string{`x.log:1:32: "ü" is no number; expected a number as value 2, in a DATA 1 of position2d:0`}},
-		{"unknown interface", "1 0 6665 hall 0 1 1 5\n", []string{`x.log:1:10: warning: interface "hall" is not known; expected one of Player's`}},
+		{"no number", p2d + "1 ü b\n", []string{`x.log:1:32: "ü" is not a number; expected a number as value 2, in a DATA 1 of position2d:0`}},
+		{"unknown interface", "1 0 6665 hall 0 1 1 5\n", []string{`x.log:1:10: warning: interface "hall" is unknown; expected one of Player's`}},
 		{"unknown message", "1 0 6665 laser 0 1 9 5\n", []string{"1: DATA 9 of laser:0 at 1", "x.log:1:21: warning: no log format is known for a DATA 9 of laser:0"}},
 		{"count above values", "1 0 6665 sonar 0 1 1 3 1 2\n", []string{"x.log:1:23: 2 values follow; expected 3 for 3 elements, in a DATA 1 of sonar:0"}},
 		{"hostile count", "1 0 6665 sonar 0 1 1 4294967295 1 2\n", []string{"x.log:1:32: 2 values follow; expected 4294967295 for 4294967295 elements, in a DATA 1 of sonar:0"}},
 		{"negative count", "1 0 6665 sonar 0 1 1 -1 1 2\n", []string{"x.log:1:24: 2 values follow; expected 4294967295 for 4294967295 elements, in a DATA 1 of sonar:0"}},
 		{"cut off", p2d + "1 2 3 4 5 6 1\n" + p2d + "1 2", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}",
-			"x.log:2:33: warning: the line ends; expected a number as value 3, in a DATA 1 of position2d:0; the log ends within this line, as when its writer was stopped"}},
+			"x.log:2:33: warning: the line ends; expected a number as value 3, in a DATA 1 of position2d:0; the log ends within this line (the writer may have been interrupted)"}},
 		{"no end of line", "1 0 6665 sonar 0 1 1 1 2.5", []string{"1: DATA 1 of sonar:0 at 1 &{Ranges:[2.5]}"}},
 		{"time", "inf 0 6665 sonar 0 1 1 1 2.5\n", []string{"x.log:1:1: time +Inf; expected seconds" + prefixed}},
 		{"gps of 14", "1 0 1 gps 0 1 1 1234567890.654 47.3712345 -8.5123456 -12.3450000 465123.250 5246789.500 1.300 2.700 1.750 2.250 2 9 1.25 2.5\n",
@@ -103,7 +103,7 @@ func TestLines(t *testing.T) {
 		{"joystick", "1 0 1 joystick 0 1 1 -1 +2 +3 4 5 6 1F\n", []string{"1: DATA 1 of joystick:0 at 1 &{Pos:[-1 2 3 0 0 0 0 0] Scale:[4 5 6 0 0 0 0 0] Buttons:31 AxesCount:3}"}},
 		{"camera", "1 0 1 camera 0 1 1 1 1 24 5 0 3 0A0b0C\n", []string{"1: DATA 1 of camera:0 at 1 &{Width:1 Height:1 BPP:24 Format:5 Fdiv:1 Compression:0 Image:[10 11 12]}"}},
 		{"camera, wrong count", "1 0 1 camera 0 1 1 1 1 24 5 0 4 0A0B0C\n", []string{"x.log:1:32: an image of 3 bytes; expected the 4 announced, in a DATA 1 of camera:0"}},
-		{"camera, no hex", "1 0 1 camera 0 1 1 1 1 24 5 0 4 0A0\n", []string{`x.log:1:33: "0A0" are no hexadecimal digits, two for each byte, in a DATA 1 of camera:0`}},
+		{"camera, no hex", "1 0 1 camera 0 1 1 1 1 24 5 0 4 0A0\n", []string{`x.log:1:33: "0A0" are not hexadecimal digits, two for each byte, in a DATA 1 of camera:0`}},
 		{"stamped ranger as Player writes it", "1 0 1 ranger 0 1 2 0002 1.000 2.000 0 -1.0000 1.0000 0.4000 0.0200 4.0000 0.0010 12.5000 \n",
 			[]string{"1: DATA 2 of ranger:0 at 1 &{Data:{Ranges:[1 2]} HaveGeom:0 Geom:{Pose:{Px:0 Py:0 Pz:0 Proll:0 Ppitch:0 Pyaw:0} Size:{Sw:0 Sl:0 Sh:0} ElementPoses:[] ElementSizes:[]} HaveConfig:1 Config:{MinAngle:-1 MaxAngle:1 AngularRes:0.4 MinRange:0.02 MaxRange:4 RangeRes:0.001 Frequency:12.5}}"}},
 		{"nan", "1 0 1 aio 0 1 1 0003 nan -inf 1e2 \n", []string{"1: DATA 1 of aio:0 at 1 &{Voltages:[NaN -Inf 100]}"}},
@@ -215,7 +215,7 @@ func TestNumbers(t *testing.T) {
 	} {
 		got := told(t, "1 0 1 imu 0 1 1 0 0 0 0 0 "+token+"\n")
 		if token == "--1" {
-			if len(got) != 1 || !strings.Contains(got[0], "is no number") {
+			if len(got) != 1 || !strings.Contains(got[0], "is not a number") {
 				t.Errorf("%s: %v", token, got)
 			}
 			continue

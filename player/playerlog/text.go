@@ -157,7 +157,7 @@ func (l *text) float32(v *float32, f form) {
 // takes those.
 func (l *text) notWhole(token []byte, n, at int, what string) {
 	if n == 0 {
-		l.fail(at, "%q is no number; expected %s as value %d", short(token), what, l.read)
+		l.fail(at, "%q is not a number; expected %s as value %d", short(token), what, l.read)
 		return
 	}
 	if rest := token[n:]; bytes.ContainsAny(token, ",;'\u00a0") && bytes.ContainsAny(rest, "0123456789") { // dropping digits would give a wrong value

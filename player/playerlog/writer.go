@@ -39,7 +39,7 @@ func NewWriter(c WriterConfig) (*Writer, error) {
 	w := &Writer{w: c.W}
 	if !c.Bare {
 		if _, err := io.WriteString(c.W, head); err != nil {
-			return nil, fmt.Errorf("playerlog: writing the head: %w", err)
+			return nil, fmt.Errorf("playerlog: writing the header: %w", err)
 		}
 	}
 	return w, nil
@@ -96,11 +96,11 @@ func (w *Writer) Write(h player.Header, payload any) error {
 	w.prefix(h)
 	layout.do(&w.line, payload)
 	if n := prefixTokens + w.line.made; n > MaxTokens {
-		return &Unwritable{h, fmt.Sprintf("its line would have %d tokens, Player's reader takes %d", n, MaxTokens)}
+		return &Unwritable{h, fmt.Sprintf("its line would have %d tokens, Player's reader accepts %d", n, MaxTokens)}
 	}
 	w.line.out = append(w.line.out, '\n')
 	if len(w.line.out) > MaxLine {
-		return &Unwritable{h, fmt.Sprintf("its line would have %d bytes, Player's reader takes %d", len(w.line.out), MaxLine)}
+		return &Unwritable{h, fmt.Sprintf("its line would have %d bytes, Player's reader accepts %d", len(w.line.out), MaxLine)}
 	}
 	if _, err := w.w.Write(w.line.out); err != nil {
 		return fmt.Errorf("playerlog: writing a %s: %w", h, err)
@@ -146,11 +146,11 @@ func excess(payload any) string {
 		}
 	case *iface.DIOData:
 		if p.Count >= 32 {
-			return fmt.Sprintf("Player's programs hang with %d bits, they take 31", p.Count)
+			return fmt.Sprintf("Player's programs hang with %d bits, the limit is 31", p.Count)
 		}
 	case *iface.CameraData:
 		if len(p.Image) == 0 {
-			return "Player's reader wants an image"
+			return "Player's reader requires an image"
 		}
 	case *iface.RFIDData:
 		for _, t := range p.Tags {

@@ -86,7 +86,7 @@ func TestUnwritable(t *testing.T) {
 		{header(player.InterfacePosition3D, player.Ack, 1), &iface.Position3DGeom{}, "an answer that nobody asked for"},
 		{header(player.InterfaceWifi, player.Data, 1), &iface.WifiData{Links: make([]iface.WifiLink, 1)}, "corrupts its memory with links"},
 		{header(player.InterfaceDIO, player.Data, 1), &iface.DIOData{Count: 32}, "hang with 32 bits"},
-		{header(player.InterfaceCamera, player.Data, 1), &iface.CameraData{}, "wants an image"},
+		{header(player.InterfaceCamera, player.Data, 1), &iface.CameraData{}, "requires an image"},
 		{header(player.InterfaceRFID, player.Data, 1), &iface.RFIDData{Tags: make([]iface.RFIDTag, 1)}, "a tag without number"},
 		{header(player.InterfaceLaser, player.Data, 1), &iface.LaserData{Ranges: make([]float32, 2042)}, "would have 4097 tokens"},
 		{header(player.InterfaceRanger, player.Data, 1), &iface.RangerDataRange{Ranges: make([]float64, 4089)}, "would have 4097 tokens"},

@@ -88,7 +88,7 @@ func read(f *os.File, most int64) ([]byte, error) {
 
 // check refuses what is no regular file.
 func check(name string, info fs.FileInfo) error {
-	kind := "no regular file"
+	kind := "not a regular file"
 	switch m := info.Mode(); {
 	case m.IsRegular():
 		return nil

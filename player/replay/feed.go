@@ -135,7 +135,7 @@ func (f *feed) fill(ctx context.Context) {
 	f.hand(ctx, b)
 	for _, s := range f.sources {
 		if s.faults > toldFaults {
-			f.replay.log.Warn("a recorded run has further faults", slog.String("file", s.name), slog.Uint64("faults", s.faults-toldFaults))
+			f.replay.log.Warn("a recorded run has more errors", slog.String("file", s.name), slog.Uint64("faults", s.faults-toldFaults))
 		}
 	}
 }
@@ -185,7 +185,7 @@ func (f *feed) advance(ctx context.Context, s *source) {
 			s.fault(f.replay.log, problem)
 		default:
 			if err != io.EOF {
-				f.replay.log.Error("a recorded run cannot be read further; the others go on", slog.String("file", s.name), slog.Any("error", err))
+				f.replay.log.Error("a recorded run cannot be read further; the others continue", slog.String("file", s.name), slog.Any("error", err))
 			}
 			return
 		}
@@ -196,13 +196,13 @@ func (f *feed) advance(ctx context.Context, s *source) {
 func (s *source) fault(log *slog.Logger, p *problem.Problem) {
 	switch {
 	case p.Ends:
-		log.Warn("a recorded run ends early; what was written before is replayed", slog.Any("error", p))
+		log.Warn("a recorded run ends early; replaying the readable part", slog.Any("error", p))
 		return
 	case p.Warning:
 		return
 	}
 	if s.faults++; s.faults <= toldFaults {
-		log.Warn("a message of a recorded run is left out", slog.Any("error", p))
+		log.Warn("a message of a recorded run is skipped", slog.Any("error", p))
 	}
 }
 
@@ -267,7 +267,7 @@ func (f *feed) encode(b *batch, s *source, rec *run.Record) {
 	from := len(b.bytes)
 	body, err := iface.Append(b.bytes, rec.Payload)
 	if err == nil && len(body)-from > player.MaxBody {
-		err = errors.New("it is larger than a message may be")
+		err = errors.New("it exceeds the maximum message size")
 	}
 	if err != nil {
 		s.fault(f.replay.log, &problem.Problem{Place: problem.Place{File: s.name, Line: rec.Line}, Binary: rec.Line == 0, Offset: rec.Offset, Message: err.Error()})

@@ -195,7 +195,7 @@ func (p *Port) add(at place, robot string, d *player.Device) error {
 		p.infos = append(p.infos, server.DeviceInfo{Interf: d.Interf, Index: d.Index, Driver: driverName})
 		p.of[robot] = append(p.of[robot], one.addr.String())
 	} else if !has(p.of[robot], one.addr.String()) {
-		return fmt.Errorf("device %s of robot %s is one of another robot on the Player server at port %d, too; expected that a device belongs to one robot",
+		return fmt.Errorf("device %s of robot %s also belongs to another robot on the Player server at port %d; expected one robot for each device",
 			one.addr, robot, p.Recorded)
 	}
 	for _, answer := range iface.Answers(d.Interf, d.Geometry, d.Config) {

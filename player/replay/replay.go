@@ -230,7 +230,7 @@ func (r *Replay) Run(ctx context.Context) error {
 	r.ran = true
 	r.mu.Unlock()
 	if again {
-		return errors.New("replay: Run was called before")
+		return errors.New("replay: Run was already called")
 	}
 	for ctx.Err() == nil {
 		p, err := r.newPass(ctx)

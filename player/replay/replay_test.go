@@ -58,7 +58,7 @@ func TestReplayOfOddTimes(t *testing.T) {
 		"runs back":         {[]float64{100, 101, 40, 41, 43}, []float64{0, 1, 1, 2, 4}, ""},
 		"a little disorder": {[]float64{100, 100.2, 100.1, 100.3}, []float64{0, 0.2, 0.2, 0.3}, ""},
 		"a gap":             {[]float64{0, 1, 601, 602}, []float64{0, 1, 601, 602}, ""},
-		"the clock is set":  {[]float64{5, 6, 1795985319, 1795985320}, []float64{0, 1, 1, 2}, "the replay goes on at once"},
+		"the clock is set":  {[]float64{5, 6, 1795985319, 1795985320}, []float64{0, 1, 1, 2}, "skipping ahead"},
 		"and set back":      {[]float64{1795985319, 1795985320, 6, 8}, []float64{0, 1, 1, 3}, ""},
 		"negative":          {[]float64{-2, -1, 0, 1}, []float64{0, 1, 2, 3}, ""},
 		"all at once":       {[]float64{7, 7, 7}, []float64{0, 0, 0}, ""},
@@ -135,7 +135,7 @@ func TestReplayAtMaxSpeedLosesNothing(t *testing.T) {
 		if got := len(fast.all()); got >= n {
 			t.Errorf("the fast client got all %d messages while the slow one took none", got)
 		}
-		if !strings.Contains(g.log.String(), "the replay waits for clients that do not read") {
+		if !strings.Contains(g.log.String(), "the replay is waiting for clients that do not read") {
 			t.Errorf("told %q, expected that clients are waited for", g.log)
 		}
 		close(hold)
@@ -448,7 +448,7 @@ func TestReplayOfBrokenRuns(t *testing.T) {
 			b := g.read(1, nil)
 			passes(10 * time.Second)
 			b.expect(0, 1, 2, 3, 4)
-			if !strings.Contains(g.log.String(), "a recorded run ends early; what was written before is replayed") {
+			if !strings.Contains(g.log.String(), "a recorded run ends early; replaying the readable part") {
 				t.Errorf("told %q", g.log)
 			}
 		})

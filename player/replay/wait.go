@@ -138,7 +138,7 @@ func (p *pass) passGap(now time.Time, line float64) {
 	}
 	p.pacer.start(now, line)
 	if gap > 0 {
-		p.replay.log.Warn("nothing was recorded for long, or a clock was set; the replay goes on at once",
+		p.replay.log.Warn("the recording has a long pause or a clock jump; skipping ahead",
 			slog.Duration("gap", seconds(gap).Round(time.Second)), slog.Duration("at", seconds(p.line-p.feed.first)))
 	}
 }
@@ -170,7 +170,7 @@ func (p *pass) held(port *Port, now time.Time) {
 		p.tell = now.Add(patience)
 	case now.After(p.tell):
 		p.tell = now.Add(time.Minute)
-		p.replay.log.Warn("the replay waits for clients that do not read", slog.Any("clients", server.Crowded(port.pub)), slog.Any("robots", port.Robots))
+		p.replay.log.Warn("the replay is waiting for clients that do not read", slog.Any("clients", server.Crowded(port.pub)), slog.Any("robots", port.Robots))
 	}
 }
 
@@ -185,7 +185,7 @@ func (p *pass) rest() {
 	r.mu.Lock()
 	r.state.ended, r.playing = true, false
 	r.mu.Unlock()
-	r.log.Info("the replay is at its end", slog.Uint64("messages", r.Progress().Messages))
+	r.log.Info("the replay has finished", slog.Uint64("messages", r.Progress().Messages))
 	for p.ctx.Err() == nil {
 		r.mu.Lock()
 		again := r.state.rewind || r.state.opened == 0

@@ -65,7 +65,7 @@ func (n number) MarshalJSON() ([]byte, error) {
 func (n *number) UnmarshalJSON(b []byte) error {
 	v, err := strconv.ParseFloat(strings.Trim(string(b), `"`), 64)
 	if err != nil {
-		return fmt.Errorf("%s is no number", b)
+		return fmt.Errorf("%s is not a number", b)
 	}
 	*n = number(v)
 	return nil
@@ -177,7 +177,7 @@ func addressOf(name string) (player.Addr, error) {
 		}
 	}
 	if !found || !known || err != nil {
-		return player.Addr{}, fmt.Errorf("%q is no device, expected interface:index", name)
+		return player.Addr{}, fmt.Errorf("%q is not a device, expected interface:index", name)
 	}
 	return player.Addr{Interf: code, Index: uint16(n)}, nil
 }

@@ -96,7 +96,7 @@ func parseRemark(text []byte) (*Record, error) {
 	if errors.Is(err, ErrVersion) {
 		return nil, err
 	} else if err != nil {
-		return nil, fmt.Errorf("%w; expected what callboard record writes behind ## callboard", err)
+		return nil, fmt.Errorf("%w; expected what callboard record writes after ## callboard", err)
 	}
 	return rec, nil
 }

@@ -138,7 +138,7 @@ func TestLog(t *testing.T) {
 			"down r0 in cave",
 			"up r0 in cave dio:3 sonar:0/g aio:0",
 			"data r0 in cave aio:0 DATA 1 at 2 &{Voltages:[7]}",
-			"x.log:9:4: an event without robot; expected what callboard record writes behind ## callboard",
+			"x.log:9:4: an event without robot; expected what callboard record writes after ## callboard",
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -75,7 +75,7 @@ func (l *LogWriter) Write(rec *Record) error {
 		return l.event(rec)
 	}
 	if rec.Payload == nil && rec.Object != nil {
-		return &Unwritable{rec.Header, "what a broker tells of this interface cannot be made a Player message"}
+		return &Unwritable{rec.Header, "a broker's readings of this interface cannot be converted to Player messages"}
 	}
 	h := rec.Header
 	h.Addr = l.addr(rec.Player, h.Addr)
@@ -137,7 +137,7 @@ func (l *LogWriter) event(rec *Record) error {
 	}
 	const before = "## " + eventMark
 	if len(before)+len(text) >= playerlog.MaxLine {
-		return &Unwritable{rec.Header, fmt.Sprintf("what is to be told of %s has %d bytes", rec.Robot, len(text))}
+		return &Unwritable{rec.Header, fmt.Sprintf("the metadata of %s has %d bytes", rec.Robot, len(text))}
 	}
 	_, err = l.out.Write(append(append([]byte(before), text...), '\n'))
 	return l.told(err)

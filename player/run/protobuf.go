@@ -81,7 +81,7 @@ func appendDescription(b, text []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
 
-var errProtobuf = errors.New("it is no protobuf message")
+var errProtobuf = errors.New("it is not a protobuf message")
 
 // parseMessage takes a message apart. body and description are part of b.
 func parseMessage(b []byte) (h player.Header, body, description []byte, err error) {

@@ -90,7 +90,7 @@ func (c *conn) serve() {
 	<-written
 	c.nc.Close()
 	c.finish()
-	c.log.Debug("Player client gone", slog.Any("cause", err))
+	c.log.Debug("Player client disconnected", slog.Any("cause", err))
 }
 
 // abort ends the connection from another goroutine.

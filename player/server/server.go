@@ -168,7 +168,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.ran = true
 	s.mu.Unlock()
 	if again {
-		return errors.New("server: Run was called before")
+		return errors.New("server: Run was already called")
 	}
 	group, inner := errgroup.WithContext(ctx)
 	for _, d := range s.cfg.Drivers {

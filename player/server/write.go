@@ -82,7 +82,7 @@ func (c *conn) take(rest []byte, batch []*message) ([]byte, []*message) {
 func (c *conn) failed(err error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		c.server.counters.stalled.Add(1)
-		c.log.Warn("Player client takes nothing, disconnected", slog.Duration("for", c.server.cfg.WriteTimeout))
+		c.log.Warn("Player client is not reading, disconnected", slog.Duration("for", c.server.cfg.WriteTimeout))
 		c.abort()
 		return
 	}

@@ -152,7 +152,7 @@ func (p *Plan) addStruct(t reflect.Type, base uintptr, prefix string, inside []r
 		}
 		slot, counted := slots[f.Name]
 		if tags[i].before != "" && !counted {
-			return fmt.Errorf("xdr: %v.%s: its count is to stand before %s, which does not come before it", t, f.Name, tags[i].before)
+			return fmt.Errorf("xdr: %v.%s: its count must precede %s, which does not come before it", t, f.Name, tags[i].before)
 		}
 		if err := p.addField(f.Type, base+f.Offset, prefix+f.Name, tags[i].max, slot, counted, inside); err != nil {
 			return err

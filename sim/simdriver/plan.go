@@ -90,7 +90,7 @@ func (p *planner) stage(d *playercfg.Driver) {
 		service, served := services[interf]
 		switch {
 		case interf == player.InterfaceCamera:
-			p.Warnf(a.Pos, "%s is not simulated and not served: no pictures are drawn here", a)
+			p.Warnf(a.Pos, "%s is not simulated and not served: the simulator does not render images", a)
 		case !served:
 			p.Warnf(a.Pos, "%s is not simulated and not served, nor is it by Stage 4", a)
 		case interf == player.InterfaceSimulation:
@@ -106,7 +106,7 @@ func (p *planner) stage(d *playercfg.Driver) {
 		default:
 			m := p.first(base, interf)
 			if m == nil {
-				p.Errorf(a.Pos, "%s: %s has no %s left; expected a model of that type on it that no device before has taken", a, base.Name, typeOf(interf))
+				p.Errorf(a.Pos, "%s: %s has no %s left; expected a model of that type on it that no earlier device uses", a, base.Name, typeOf(interf))
 				continue
 			}
 			p.taken[m] = true

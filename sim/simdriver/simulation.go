@@ -154,7 +154,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 	s.running = true
 	s.mu.Unlock()
 	if started {
-		return fmt.Errorf("simdriver: Run was called before")
+		return fmt.Errorf("simdriver: Run was already called")
 	}
 	defer close(s.ended)
 	defer s.mail.close()

@@ -74,7 +74,7 @@ func (in *interpreter) block(e *Entity) (shape, bool) {
 		return shape{}, false
 	}
 	if n < 2 {
-		in.Warnf(e.Pos, "a block of %d points has no outline, and nothing meets it; expected 2 or more", n)
+		in.Warnf(e.Pos, "a block of %d points has no outline, and nothing collides with it; expected 2 or more", n)
 	}
 	// An index without entry is (0, 0), as in Stage; more of them than there are
 	// properties would only make memory of nothing.

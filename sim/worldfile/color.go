@@ -77,6 +77,6 @@ func (in *interpreter) namedColor(p *Property, name string) (color.NRGBA, bool) 
 	if in.told["colour "+name] {
 		return red, false
 	}
-	in.once("colour "+name, p.Pos, "colour %q is unknown; expected a name of the X11 list, red is taken%s", problem.Short(name), didYouMean(name, slices.Sorted(maps.Keys(in.colorNames()))))
+	in.once("colour "+name, p.Pos, "colour %q is unknown; expected a name of the X11 list; using red%s", problem.Short(name), didYouMean(name, slices.Sorted(maps.Keys(in.colorNames()))))
 	return red, false
 }

@@ -44,10 +44,10 @@ func (g *Gripper) Opening() (closed, lift float64) {
 
 func (in *interpreter) gripper(e *Entity) *Gripper {
 	g := &Gripper{PaddleSize: Size{0.66, 0.1, 0.4}, AutoSnatch: in.flag(e, "autosnatch", false)}
-	if p := in.tuple(e, "paddle_size", 3, "[length width height] as parts of the size"); p != nil {
+	if p := in.tuple(e, "paddle_size", 3, "[length width height] as fractions of the size"); p != nil {
 		s := Size{in.value(p, 0), in.value(p, 1), in.value(p, 2)}
 		if s.X < 0 || s.X > 1 || s.Y < 0 || s.Y > 1 || s.Z < 0 || s.Z > 1 {
-			in.Errorf(p.Pos, "paddle_size is %v %v %v; expected parts of the gripper's size, each 0 to 1", s.X, s.Y, s.Z)
+			in.Errorf(p.Pos, "paddle_size is %v %v %v; expected fractions of the gripper's size, each 0 to 1", s.X, s.Y, s.Z)
 		} else {
 			g.PaddleSize = s
 		}

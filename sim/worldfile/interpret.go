@@ -59,14 +59,14 @@ func (in *interpreter) settings(e *Entity) {
 	case "mm":
 		in.length = 0.001
 	default:
-		in.Warnf(e.Get("unit_length").Pos, "unit_length %q is unknown; expected \"m\", \"cm\" or \"mm\", m is taken", problem.Short(in.text(e, "unit_length", "")))
+		in.Warnf(e.Get("unit_length").Pos, "unit_length %q is unknown; expected \"m\", \"cm\" or \"mm\"; using m", problem.Short(in.text(e, "unit_length", "")))
 	}
 	switch in.text(e, "unit_angle", "degrees") {
 	case "degrees":
 	case "radians":
 		in.angle = 1
 	default:
-		in.Warnf(e.Get("unit_angle").Pos, "unit_angle %q is unknown; expected \"degrees\" or \"radians\", degrees are taken", problem.Short(in.text(e, "unit_angle", "")))
+		in.Warnf(e.Get("unit_angle").Pos, "unit_angle %q is unknown; expected \"degrees\" or \"radians\"; using degrees", problem.Short(in.text(e, "unit_angle", "")))
 	}
 	w := &World{File: in.file.Name, Dialect: in.dialect, Speed: 1}
 	in.world = w
@@ -111,7 +111,7 @@ func (in *interpreter) speed(e *Entity, interval time.Duration) float64 {
 	if speed > 0 {
 		return speed
 	}
-	in.Warnf(asked.Pos, "%s %s means as fast as possible in Stage's window; expected a multiple of real time, 1 is taken: ask for more when the world is run (--speed max)",
+	in.Warnf(asked.Pos, "%s %s means as fast as possible in Stage's window; expected a multiple of real time; using 1: set a higher speed on the command line (--speed max)",
 		asked.Name, problem.Short(strings.Join(asked.Values, " ")))
 	return 1
 }
@@ -129,7 +129,7 @@ func (in *interpreter) text(e *Entity, name, otherwise string) string {
 func (in *interpreter) value(p *Property, i int) float64 {
 	v, whole := lexer.Float(p.Values[i])
 	if !whole {
-		in.Warnf(p.Pos, "%q in %s is no number; it counts as %v, as in Stage", problem.Short(p.Values[i]), p.Name, v)
+		in.Warnf(p.Pos, "%q in %s is not a number; it counts as %v, as in Stage", problem.Short(p.Values[i]), p.Name, v)
 	}
 	if math.Abs(v) > 1e12 || math.IsInf(v, 0) {
 		in.Errorf(p.Pos, "%s of %s is too large", problem.Short(p.Values[i]), p.Name)
@@ -216,10 +216,10 @@ func (in *interpreter) pose(e *Entity, name string, otherwise Pose) Pose {
 	case n >= 4:
 		out = Pose{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2), in.value(p, 3) * in.angle}
 	case n == 3:
-		in.once("pose3", p.Pos, "%s has 3 values, as in Stage 2: x, y and heading are taken; Stage 4 expects [x y z heading]", name)
+		in.once("pose3", p.Pos, "%s has 3 values, as in Stage 2: using x, y and heading; Stage 4 expects [x y z heading]", name)
 		out = Pose{in.metres(p, 0), in.metres(p, 1), 0, in.value(p, 2) * in.angle}
 	case n == 2:
-		in.once("pose2", p.Pos, "%s has 2 values: x and y are taken; expected [x y z heading]", name)
+		in.once("pose2", p.Pos, "%s has 2 values: using x and y; expected [x y z heading]", name)
 		out.X, out.Y = in.metres(p, 0), in.metres(p, 1)
 	default:
 		in.Errorf(p.Pos, "%s has %d values; expected [x y z heading]", name, n)
@@ -239,7 +239,7 @@ func (in *interpreter) size(e *Entity, name string, otherwise Size) Size {
 	case n >= 3:
 		out = Size{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2)}
 	case n == 2:
-		in.once("size2", p.Pos, "%s has 2 values, as in Stage 2: x and y are taken; Stage 4 expects [x y z]", name)
+		in.once("size2", p.Pos, "%s has 2 values, as in Stage 2: using x and y; Stage 4 expects [x y z]", name)
 		out.X, out.Y = in.metres(p, 0), in.metres(p, 1)
 	default:
 		in.Errorf(p.Pos, "%s has %d values; expected [x y z]", name, n)

@@ -53,7 +53,7 @@ func (in *interpreter) unread(e *Entity, known map[string]bool) {
 		}
 		switch {
 		case oldNames[base]:
-			in.once("old "+base, p.Pos, "%q has no effect: it is of Stage 3 or older", problem.Short(p.Name))
+			in.once("old "+base, p.Pos, "%q has no effect: it is from Stage 3 or older", problem.Short(p.Name))
 		case indexed && (base == "spose" || base == "ssize" || base == "sview" || base == "polygon" || base == "point" || base == "line" || base == "bpose" || base == "blength"):
 			in.once("old "+base, p.Pos, "%q has no effect here", problem.Short(p.Name))
 		default:

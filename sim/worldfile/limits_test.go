@@ -73,22 +73,22 @@ func TestMessages(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"model ( color red )", `a.world:1:15: "color" is followed by the word "red"; expected a number, a "string" or [ ] as its value, or ( for a model`},
 		{"modle ( )", `a.world:1:1: unknown model type "modle"; expected a type or a macro defined before; did you mean "model"?`},
-		{"model\n(\n  size [1 2 3,]\n)", `a.world:3:14: ',' cannot stand here; expected a word, a number, a string, a bracket or a comment`},
+		{"model\n(\n  size [1 2 3,]\n)", `a.world:3:14: ',' is not allowed here; expected a word, a number, a string, a bracket or a comment`},
 		{"model ( size\n[1 2 3] )", `a.world:1:9: the value of "size" is on another line; expected it on the same line`},
-		{"# é\nmodel ( name \"é\" size[1 2 3] )", `a.world:2:18: "size[1" is taken for one word; expected a blank after "size"`},
+		{"# é\nmodel ( name \"é\" size[1 2 3] )", `a.world:2:18: "size[1" is treated as one word; expected a space after "size"`},
 		{"model ( name \"x )", `a.world:1:14: the string has no end; expected " on the same line`},
 		{"model (\n pose [ 0 0 0 0 ]\n", `a.world:1:7: this ( of "model" is never closed; expected )`},
 		{"model ( ) )", `a.world:1:11: ")" closes nothing; expected a type, a property, define or include`},
 		{"model ( size [ ] )", `a.world:1:9: size has 0 values; expected [x y z]`},
 		{"\xFF\xFEm\x00o\x00", `a.world:1:1: the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark`},
-		{"\xEF\xBB\xBFmodel ( )", `a.world:1:1: a byte order mark cannot stand here; expected a word, a number, a string, a bracket or a comment`},
-		{"model ( sensor ( ) )", `a.world:1:9: sensor cannot stand in a model; expected it in a ranger`},
+		{"\xEF\xBB\xBFmodel ( )", `a.world:1:1: a byte order mark is not allowed here; expected a word, a number, a string, a bracket or a comment`},
+		{"model ( sensor ( ) )", `a.world:1:9: sensor is not allowed in a model; expected it in a ranger`},
 		{"model ( obstacle_retrun 1 )", `a.world:1:9: warning: "obstacle_retrun" is not a property of model and has no effect; did you mean "obstacle_return"?`},
-		{"model ( color \"lightbleu\" )", `a.world:1:9: warning: colour "lightbleu" is unknown; expected a name of the X11 list, red is taken; did you mean "LightBlue"?`},
+		{"model ( color \"lightbleu\" )", `a.world:1:9: warning: colour "lightbleu" is unknown; expected a name of the X11 list; using red; did you mean "LightBlue"?`},
 		{"position ( drive \"tank\" )", `a.world:1:12: warning: drive "tank" is unknown; expected "diff", "omni" or "car", diff is taken`},
 		{"model ( bitmap \"no.png\" )", `a.world:1:9: warning: bitmap "no.png": no such file; model:1 has no body`},
 		{"include \"no.inc\"", `a.world:1:9: cannot include "no.inc": open no.inc: file does not exist`},
-		{"define a model ( )\ndefine a position ( )", `a.world:2:8: warning: "a" is defined already at a.world:1:1; the first definition counts`},
+		{"define a model ( )\ndefine a position ( )", `a.world:2:8: warning: "a" is defined already at a.world:1:1; the first definition is used`},
 	} {
 		_, problems := Load(files(map[string]string{"a.world": c.text}), "a.world")
 		if len(problems) == 0 || !strings.HasPrefix(problems[0].Error(), c.want) {
@@ -155,10 +155,10 @@ func TestPictures(t *testing.T) {
 		{"paletted.png", encoded(paletted), 3, ""},
 		{"white.pgm", "P2 2 1 255 255 255", 0, "no solid pixel"},
 		{"cut.pgm", pgm[:len(pgm)-1], 0, "ends before its 3 x 2 pixels"},
-		{"head.pgm", "P5 3", 0, "faulty head"},
+		{"head.pgm", "P5 3", 0, "invalid header"},
 		{"big.pgm", "P5 100000 100000 255\n", 0, "has 100000 x 100000 pixels; expected at most"},
-		{"big.png", head, 0, "is no picture of a known format"},
-		{"text.png", "hello", 0, "is no picture of a known format"},
+		{"big.png", head, 0, "is not a picture of a known format"},
+		{"text.png", "hello", 0, "is not a picture of a known format"},
 	} {
 		w, problems := Load(files(map[string]string{"a.world": "model ( bitmap \"" + c.name + "\" )", c.name: c.data}), "a.world")
 		if w == nil {

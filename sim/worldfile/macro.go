@@ -35,7 +35,7 @@ func (r *reader) define(word lexer.Token) bool {
 		r.faulty = append(r.faulty, m)
 	}
 	if first, taken := r.macros[m.name]; taken {
-		r.Warnf(m.at, "%q is defined already at %s; the first definition counts", problem.Short(m.name), first.pos)
+		r.Warnf(m.at, "%q is defined already at %s; the first definition is used", problem.Short(m.name), first.pos)
 		return true
 	}
 	r.macros[m.name] = m

@@ -99,9 +99,9 @@ func (in *interpreter) model(e *Entity, parent *Model, counts map[string]int) *M
 		typ = modelType{color: red, old: true, inert: true}
 	}
 	if typ.old {
-		in.once("type "+e.Type, e.Pos, "type %q is not one of Stage 4: %s", e.Type, oldMeaning(e.Type, typ))
+		in.once("type "+e.Type, e.Pos, "type %q does not exist in Stage 4: %s", e.Type, oldMeaning(e.Type, typ))
 	} else if typ.inert && !typ.silent {
-		in.once("type "+e.Type, e.Pos, "type %q is not simulated: what body it has stands, and it gives no data", e.Type)
+		in.once("type "+e.Type, e.Pos, "type %q is not simulated: its body is static, and it produces no data", e.Type)
 	}
 	m := &Model{Pos: e.Pos, Type: e.Type, Parent: parent}
 	in.nameOf(m, e, counts)
@@ -128,7 +128,7 @@ func (in *interpreter) part(m *Model, c *Entity) bool {
 		return true
 	case "sensor":
 		if m.Type != "ranger" && m.Type != "sonar" {
-			in.Errorf(c.Pos, "sensor cannot stand in a %s; expected it in a ranger", m.Type)
+			in.Errorf(c.Pos, "sensor is not allowed in a %s; expected it in a ranger", m.Type)
 		}
 		return true
 	}
@@ -138,16 +138,16 @@ func (in *interpreter) part(m *Model, c *Entity) bool {
 func oldMeaning(name string, t modelType) string {
 	switch name {
 	case "laser":
-		return "it is taken for a ranger with one sensor"
+		return "it is treated as a ranger with one sensor"
 	case "sonar":
-		return "it is taken for a ranger"
+		return "it is treated as a ranger"
 	case "fiducialfinder":
-		return "it is taken for a fiducial"
+		return "it is treated as a fiducial"
 	}
 	if t.inert {
 		return "it is kept without data"
 	}
-	return "it is taken for a model"
+	return "it is treated as a model"
 }
 
 // typeNames returns the names of Stage 4's types.
@@ -165,7 +165,7 @@ func typeNames() []string {
 func (in *interpreter) unknownType(e *Entity, hint string) {
 	switch {
 	case e.Type == "block" || e.Type == "sensor":
-		in.Errorf(e.Pos, "%s stands outside a model", e.Type)
+		in.Errorf(e.Pos, "%s is outside a model", e.Type)
 	case e.Word != e.Type:
 		in.Errorf(e.Pos, "unknown model type %q, which %q is defined from%s", problem.Short(e.Type), problem.Short(e.Word), hint)
 	default:
@@ -239,7 +239,7 @@ func (in *interpreter) rangerReturn(e *Entity) float64 {
 	if p == nil || len(p.Values) == 0 {
 		return 1
 	}
-	in.once("laser_return", p.Pos, "laser_return is of Stage 3 or older: 0 is taken for ranger_return -1, 1 for 0, 2 for 1")
+	in.once("laser_return", p.Pos, "laser_return is from Stage 3 or older: 0 is treated as ranger_return -1, 1 as 0, 2 as 1")
 	switch n := in.integer(e, "laser_return", 1); {
 	case n <= 0:
 		return -1
@@ -303,7 +303,7 @@ func (in *interpreter) special(m *Model, e *Entity) {
 		}
 	case "actuator":
 		m.Actuator = in.actuator(m, e)
-		in.once("type actuator", e.Pos, "an actuator stands where it starts: as in Stage 4, no command moves it")
+		in.once("type actuator", e.Pos, "an actuator stays where it starts: as in Stage 4, no command moves it")
 	}
 }
 
@@ -321,7 +321,7 @@ func (in *interpreter) position(e *Entity) *Position {
 	case "car":
 		p.Drive = Car
 	default:
-		in.Warnf(e.Get("drive").Pos, "drive %q is unknown; expected \"diff\", \"omni\" or \"car\", diff is taken", problem.Short(drive))
+		in.Warnf(e.Get("drive").Pos, "drive %q is unknown; expected \"diff\", \"omni\" or \"car\"; using diff", problem.Short(drive))
 	}
 	if p.Wheelbase <= 0 {
 		in.Errorf(e.Get("wheelbase").Pos, "wheelbase is %v m; expected more than 0", p.Wheelbase)
@@ -332,7 +332,7 @@ func (in *interpreter) position(e *Entity) *Position {
 	case "odom":
 		p.Odometry = true
 	default:
-		in.Warnf(e.Get("localization").Pos, "localization %q is unknown; expected \"gps\" or \"odom\", gps is taken", problem.Short(l))
+		in.Warnf(e.Get("localization").Pos, "localization %q is unknown; expected \"gps\" or \"odom\"; using gps", problem.Short(l))
 	}
 	if e.Get("localization_origin") != nil {
 		o := in.pose(e, "localization_origin", Pose{})
@@ -353,7 +353,7 @@ func (in *interpreter) odomError(e *Entity) *Pose {
 	case n >= 4:
 		return &Pose{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2), in.value(p, 3) * in.angle}
 	case n == 3:
-		in.once("odom3", p.Pos, "odom_error has 3 values, as in Stage 2: x, y and heading are taken; Stage 4 expects [x y z heading]")
+		in.once("odom3", p.Pos, "odom_error has 3 values, as in Stage 2: using x, y and heading; Stage 4 expects [x y z heading]")
 		return &Pose{X: in.metres(p, 0), Y: in.metres(p, 1), A: in.value(p, 2) * in.angle}
 	default:
 		in.Errorf(p.Pos, "odom_error has %d values; expected [x y z heading]", n)

@@ -114,7 +114,7 @@ func (p *parser) splice(name, text string, into *Entity) bool {
 		case t.Kind == lexer.Close:
 			return p.fail(t.Pos, "\")\" closes nothing; expected a type, a property, define or include")
 		default:
-			return p.fail(t.Pos, "%s cannot stand here; expected a type, a property, define or include", t)
+			return p.fail(t.Pos, "%s is not allowed here; expected a type, a property, define or include", t)
 		}
 	}
 }
@@ -147,13 +147,13 @@ func (r *reader) read(passing ...lexer.Kind) (lexer.Token, bool) {
 	switch {
 	case t.Unclosed():
 		r.broken = true
-		return t, r.fail(t.Pos, "the string has no end; expected \" on the same line")
+		return t, r.fail(t.Pos, "the string is not closed; expected \" on the same line")
 	case t.Kind == lexer.Wrong && r.lex.Encoding() == "UTF-16":
 		r.broken = true
 		return t, r.fail(t.Pos, "the file is in UTF-16, which Stage cannot read; expected UTF-8 without a byte order mark")
 	case t.Kind == lexer.Wrong:
 		r.broken = true
-		return t, r.fail(t.Pos, "%s cannot stand here; expected a word, a number, a string, a bracket or a comment", character(t.Text))
+		return t, r.fail(t.Pos, "%s is not allowed here; expected a word, a number, a string, a bracket or a comment", character(t.Text))
 	}
 	return t, true
 }
@@ -192,7 +192,7 @@ func (r *reader) item(word lexer.Token, body *raw, depth int) bool {
 		return r.entity(word, t, body, depth)
 	case lexer.Number, lexer.String, lexer.Tuple:
 		if direct == lexer.Comment {
-			return r.fail(word.Pos, "a comment stands between %q and its value; expected the value first", problem.Short(word.Text))
+			return r.fail(word.Pos, "a comment is between %q and its value; expected the value first", problem.Short(word.Text))
 		}
 		return r.fail(word.Pos, "the value of %q is on another line; expected it on the same line", problem.Short(word.Text))
 	case lexer.Word:
@@ -225,7 +225,7 @@ func (r *reader) value(t lexer.Token) ([]string, bool) {
 		case lexer.Line:
 			return nil, r.fail(t.Pos, "[ is not closed on its line; expected numbers, strings and ]")
 		default:
-			return nil, r.fail(v.Pos, "%s cannot stand within [ ]; expected numbers and strings, with blanks between them", v)
+			return nil, r.fail(v.Pos, "%s is not allowed within [ ]; expected numbers and strings, with spaces between them", v)
 		}
 	}
 }
@@ -261,7 +261,7 @@ func (r *reader) body(e *raw, opened lexer.Token, depth int) bool {
 				return false
 			}
 		case t.Kind == lexer.Word && t.Text == "define":
-			return r.fail(t.Pos, "define cannot stand within a model; expected it at the top level")
+			return r.fail(t.Pos, "define is not allowed within a model; expected it at the top level")
 		case t.Kind == lexer.Word:
 			if !r.item(t, e, depth+1) {
 				return false
@@ -278,10 +278,10 @@ func (r *reader) stray(t lexer.Token, e *raw) bool {
 	if n := len(e.properties); n > 0 && t.Kind == lexer.Number {
 		last := e.properties[n-1]
 		if name, _, ok := strings.Cut(last.Name, "["); ok && !strings.Contains(last.Name, "]") {
-			return r.fail(last.Pos, "%q is taken for one word; expected a blank after %q", problem.Short(last.Name), problem.Short(name))
+			return r.fail(last.Pos, "%q is treated as one word; expected a space after %q", problem.Short(last.Name), problem.Short(name))
 		}
 	}
-	return r.fail(t.Pos, "%s cannot stand within %q; expected a property, a child or )", t, problem.Short(e.word))
+	return r.fail(t.Pos, "%s is not allowed within %q; expected a property, a child or )", t, problem.Short(e.word))
 }
 
 // include reads the rest of an include's line and returns the file's text.
@@ -292,7 +292,7 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 		return "", "", false
 	}
 	if t.Kind == lexer.String {
-		return "", "", r.fail(t.Pos, "include is followed by %s at once; expected a blank between them", t)
+		return "", "", r.fail(t.Pos, "include is directly followed by %s; expected a space between them", t)
 	}
 	if t.Kind == lexer.Space {
 		if t, ok = r.read(); !ok {
@@ -320,10 +320,10 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 		}
 	}
 	if r.bytes += len(text); r.bytes > maxText {
-		return "", "", r.fail(t.Pos, "the included files come to more than %d MiB", maxText>>20)
+		return "", "", r.fail(t.Pos, "the included files total more than %d MiB", maxText>>20)
 	}
 	if strings.IndexByte(r.lex.Rest(), '\n') < 0 {
-		r.Warnf(word.Pos, "no line follows this include, for which real Stage waits for ever; expected a line end behind it")
+		r.Warnf(word.Pos, "no line follows this include, which makes real Stage hang; expected a newline after it")
 	}
 	return file, text, true
 }
@@ -358,7 +358,7 @@ func (r *reader) includeInto(word lexer.Token, e *raw, depth int) bool {
 		case t.Kind == lexer.Word && t.Text != "define":
 			return inner.item(t, e, depth+1)
 		}
-		return r.fail(t.Pos, "%s cannot stand in a file that is included within %q; expected properties and children", t, problem.Short(e.word))
+		return r.fail(t.Pos, "%s is not allowed in a file that is included within %q; expected properties and children", t, problem.Short(e.word))
 	})
 }
 

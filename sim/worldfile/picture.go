@@ -118,7 +118,7 @@ func decodeMask(data []byte) (*mask, error) {
 	}
 	cfg, format, err := image.DecodeConfig(bytes.NewReader(data))
 	if err != nil {
-		return nil, fmt.Errorf("is no picture of a known format; expected PNG, JPEG, GIF, BMP or PNM")
+		return nil, fmt.Errorf("is not a picture of a known format; expected PNG, JPEG, GIF, BMP or PNM")
 	}
 	if cfg.Width <= 0 || cfg.Height <= 0 || cfg.Width > maxPixels/cfg.Height {
 		return nil, fmt.Errorf("has %d x %d pixels; expected at most %d", cfg.Width, cfg.Height, maxPixels)

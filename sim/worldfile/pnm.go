@@ -19,7 +19,7 @@ func decodePNM(data []byte) (m *mask, ok bool, err error) {
 		most = p.number()
 	}
 	if p.bad || width <= 0 || height <= 0 || most <= 0 || most > 65535 {
-		return nil, true, fmt.Errorf("is a PNM picture with a faulty head; expected P%c, width, height and maximum", variant)
+		return nil, true, fmt.Errorf("is a PNM picture with an invalid header; expected P%c, width, height and maximum", variant)
 	}
 	if width > maxPixels/height {
 		return nil, true, fmt.Errorf("has %d x %d pixels; expected at most %d", width, height, maxPixels)

@@ -40,7 +40,7 @@ func (in *interpreter) sensor(e *Entity) Sensor {
 		s.MinRange, s.MaxRange = in.metres(p, 0), in.metres(p, 1)
 	}
 	if p := e.Get("view"); p != nil {
-		in.once("view", p.Pos, "view in a sensor is of Stage 3: it has no effect; expected range and fov")
+		in.once("view", p.Pos, "view in a sensor is from Stage 3: it has no effect; expected range and fov")
 	}
 	if p := in.tuple(e, "noise", 3, "[constant proportional angular]"); p != nil {
 		s.NoiseConst, s.NoiseProp, s.NoiseAngular = in.metres(p, 0), in.value(p, 1), in.value(p, 2)*in.angle
@@ -95,7 +95,7 @@ func (in *interpreter) numbered(e *Entity) []Sensor {
 		return nil
 	}
 	if p := e.Get("scount"); p != nil {
-		in.once("scount", p.Pos, "scount is of Stage 3 or older: its %d sensors are taken, Stage 4 sees none", n)
+		in.once("scount", p.Pos, "scount is from Stage 3 or older: its %d sensors are used, Stage 4 sees none", n)
 	}
 	s := Sensor{
 		Size:     in.oldSize(e),

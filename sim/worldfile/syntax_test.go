@@ -131,14 +131,14 @@ func TestMacrosLikeStage(t *testing.T) {
 		{"define a model ( color red )\nmodel ( )", `a.world:1:24: warning: "color" is followed by the word "red"; expected a number, a "string" or [ ] as its value, or ( for a model; Stage does not see it, as nothing uses "a"`},
 		{"define a model ( color red )\na ( )", `a.world:1:24: "color" is followed by the word "red"; expected a number, a "string" or [ ] as its value, or ( for a model`},
 		{"define a model ( color red )\ndefine b a ( )\nmodel ( b ( ) )", `a.world:1:24: "color" is followed by the word "red"; expected a number, a "string" or [ ] as its value, or ( for a model`},
-		{"define a model ( define b model ( ) )", `a.world:1:18: warning: define cannot stand within a model; expected it at the top level; Stage does not see it, as nothing uses "a"`},
+		{"define a model ( define b model ( ) )", `a.world:1:18: warning: define is not allowed within a model; expected it at the top level; Stage does not see it, as nothing uses "a"`},
 		{"define a model ( size\n[1 2 3] ( ) ) model ( )", `a.world:1:18: warning: the value of "size" is on another line; expected it on the same line; Stage does not see it, as nothing uses "a"`},
-		{"define a model ( )\ndefine a model ( 5 )\na ( )", `a.world:2:8: warning: "a" is defined already at a.world:1:1; the first definition counts` + "\n" +
-			`a.world:2:18: warning: "5" cannot stand within "model"; expected a property, a child or ); Stage does not see it, as nothing uses "a"`},
+		{"define a model ( )\ndefine a model ( 5 )\na ( )", `a.world:2:8: warning: "a" is defined already at a.world:1:1; the first definition is used` + "\n" +
+			`a.world:2:18: warning: "5" is not allowed within "model"; expected a property, a child or ); Stage does not see it, as nothing uses "a"`},
 		{"define a a ( )", ``},
 		{"define a nosuchtype ( )", ``},
 		// What cannot be cut into tokens, and what is missing, counts everywhere.
-		{"define a model ( size [1,2,3] )", `a.world:1:25: ',' cannot stand here; expected a word, a number, a string, a bracket or a comment`},
+		{"define a model ( size [1,2,3] )", `a.world:1:25: ',' is not allowed here; expected a word, a number, a string, a bracket or a comment`},
 		{"define a model ( name \"x )", `a.world:1:23: the string has no end; expected " on the same line`},
 		{"define a model ( model ( )", `a.world:1:16: this ( of "model" is never closed; expected )`},
 		{"define a model (\ninclude \"no.inc\"\n)", `a.world:2:9: cannot include "no.inc": open no.inc: file does not exist`},
@@ -152,11 +152,11 @@ func TestMacrosLikeStage(t *testing.T) {
 		{"define ( )", `a.world:1:8: define is followed by "("; expected define NAME TYPE (`},
 		{"define a", `a.world:1:9: define a is followed by the end of the file; expected define NAME TYPE (`},
 		// An include needs a blank; a tuple may be left open at the very end.
-		{"include\"good.inc\"\n", `a.world:1:8: include is followed by the string "good.inc" at once; expected a blank between them`},
+		{"include\"good.inc\"\n", `a.world:1:8: include is followed by the string "good.inc"; expected a space between them`},
 		{"include\t\"good.inc\"\n", ``},
 		{"include # c\n\"good.inc\"\n", `a.world:1:9: include is followed by a comment; expected a file's name in "…" on the same line`},
-		{"model ( )\ninclude \"good.inc\" # the end", `a.world:2:1: warning: no line follows this include, for which real Stage waits for ever; expected a line end behind it`},
-		{"define a model (\rinclude \"good.inc\"\r)\r", `a.world:2:1: warning: no line follows this include, for which real Stage waits for ever; expected a line end behind it`},
+		{"model ( )\ninclude \"good.inc\" # the end", `a.world:2:1: warning: no line follows this include, which makes real Stage hang; expected a newline after it`},
+		{"define a model (\rinclude \"good.inc\"\r)\r", `a.world:2:1: warning: no line follows this include, which makes real Stage hang; expected a newline after it`},
 		{"include good\n", `a.world:1:9: include is followed by the word "good"; expected a file's name in "…" on the same line`},
 		{"model ( ) name [ \"x\"", `a.world:1:16: warning: [ is not closed before the end of the file; expected ]`},
 	} {

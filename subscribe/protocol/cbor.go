@@ -98,7 +98,7 @@ func appendFromCBOR(dst, b []byte, words bool) ([]byte, error) {
 
 func (r *cborReader) wrong(what string) {
 	if r.err == nil {
-		r.err = fmt.Errorf("not CBOR as expected: %s, at byte %d; expected one map", what, r.at)
+		r.err = fmt.Errorf("invalid CBOR: %s, at byte %d; expected one map", what, r.at)
 	}
 }
 
@@ -113,7 +113,7 @@ func (r *cborReader) float(f float64) {
 // head reads an item's first byte and its number.
 func (r *cborReader) head() (major, info byte, n uint64) {
 	if r.at >= len(r.b) {
-		r.wrong("it ends too early")
+		r.wrong("the data is truncated")
 		return 0, 0, 0
 	}
 	first := r.b[r.at]
@@ -128,7 +128,7 @@ func (r *cborReader) head() (major, info byte, n uint64) {
 		return 0, 0, 0
 	}
 	if len(r.b)-r.at < size {
-		r.wrong("it ends too early")
+		r.wrong("the data is truncated")
 		return 0, 0, 0
 	}
 	for _, c := range r.b[r.at : r.at+size] {
@@ -181,13 +181,13 @@ func (r *cborReader) integer(major, info byte, n uint64) {
 func (r *cborReader) text(info byte, n uint64) string {
 	if info != cbor.Indefinite {
 		if uint64(len(r.b)-r.at) < n {
-			r.wrong("it ends too early")
+			r.wrong("the data is truncated")
 			return ""
 		}
 		s := string(r.b[r.at : r.at+int(n)])
 		r.at += int(n)
 		if !utf8.ValidString(s) {
-			r.wrong("a text that is not UTF-8")
+			r.wrong("a text frame that is not UTF-8")
 		}
 		return s
 	}
@@ -195,7 +195,7 @@ func (r *cborReader) text(info byte, n uint64) string {
 	for !r.broke() && r.err == nil {
 		major, info, n := r.head()
 		if major != cbor.Text || info == cbor.Indefinite {
-			r.wrong("a piece of a text that is none")
+			r.wrong("a string chunk of the wrong type")
 			break
 		}
 		all.WriteString(r.text(info, n))
@@ -243,7 +243,7 @@ func (r *cborReader) object(info byte, n uint64, depth int) {
 		}
 		major, info, n := r.head()
 		if major != cbor.Text {
-			r.wrong("a key that is no text")
+			r.wrong("a key that is not a string")
 			return
 		}
 		r.out = append(AppendText(r.out, r.text(info, n)), ':')

@@ -163,7 +163,7 @@ func required(field, value string) *Invalid {
 	if value != "" {
 		return nil
 	}
-	return &Invalid{Code: BadMessage, Field: field, Message: "missing or empty; expected text"}
+	return &Invalid{Code: BadMessage, Field: field, Message: "missing or empty; expected a string"}
 }
 
 // object is a JSON object whose values are not decoded yet: they are parts of its text.
@@ -237,7 +237,7 @@ func (o *object) read(data []byte) *Invalid {
 }
 
 func (o *object) twice(key string) *Invalid {
-	return &Invalid{Code: BadMessage, Field: o.field(key), Message: "stands there twice"}
+	return &Invalid{Code: BadMessage, Field: o.field(key), Message: "appears twice"}
 }
 
 // readWrong says what is wrong with a text that is not JSON, or has something behind it.
@@ -270,7 +270,7 @@ func readWrong(data []byte, path string) *Invalid {
 	if _, err := d.Token(); err != nil {
 		return o.syntax(err)
 	}
-	return &Invalid{Code: BadMessage, Field: path, Message: "something stands behind the object"}
+	return &Invalid{Code: BadMessage, Field: path, Message: "unexpected data after the object"}
 }
 
 // syntax words what encoding/json says of a text that is no JSON.

@@ -147,7 +147,7 @@ func texts(to *[]string) setter {
 			return nil
 		}
 		*to = []string{}
-		return list(field, raw, "a list of texts", func(field string, raw json.RawMessage) *Invalid {
+		return list(field, raw, "a list of strings", func(field string, raw json.RawMessage) *Invalid {
 			var s string
 			problem := text(&s)(field, raw)
 			*to = append(*to, s)

@@ -154,7 +154,7 @@ func validQueue(name string) *Invalid {
 func plainText(field, s string) *Invalid {
 	for _, r := range s {
 		if r < ' ' || r == 0x7f {
-			return &Invalid{Code: BadMessage, Field: field, Message: "it has control characters; expected text without"}
+			return &Invalid{Code: BadMessage, Field: field, Message: "it has control characters; expected a string without them"}
 		}
 	}
 	return nil
@@ -166,7 +166,7 @@ func validKey(key string) *Invalid {
 	case len(key) > MaxID:
 		return &Invalid{Code: BadMessage, Field: "key", Message: fmt.Sprintf("%d bytes; the limit is %d", len(key), MaxID)}
 	case key != "" && key[0] == '~':
-		return &Invalid{Code: BadMessage, Field: "key", Message: "it begins with ~, as the words for tasks do; expected another first character"}
+		return &Invalid{Code: BadMessage, Field: "key", Message: "it begins with ~, which is reserved for task identifiers; expected another first character"}
 	}
 	return plainText("key", key)
 }
@@ -211,7 +211,7 @@ func (m *Done) check() *Invalid {
 		}
 	}
 	if given > 1 {
-		return &Invalid{Code: BadMessage, Message: "body, error and progress contradict each other; expected one of them"}
+		return &Invalid{Code: BadMessage, Message: "body, error and progress are mutually exclusive; expected one of them"}
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func firstInvalid(all ...*Invalid) *Invalid {
 func validID(id string) *Invalid {
 	switch {
 	case id == "":
-		return &Invalid{Code: BadMessage, Field: "id", Message: "missing or empty; expected text"}
+		return &Invalid{Code: BadMessage, Field: "id", Message: "missing or empty; expected a string"}
 	case len(id) > MaxID:
 		return &Invalid{Code: BadMessage, Field: "id", Message: fmt.Sprintf("%d bytes; the limit is %d", len(id), MaxID)}
 	}
@@ -108,7 +108,7 @@ func validPatterns(field string, patterns []string) *Invalid {
 		if _, err := path.Match(p, ""); p == "" {
 			wrong = "empty; expected a name or pattern"
 		} else if err != nil {
-			wrong = fmt.Sprintf("%q is no pattern; expected a name, or one with *, ? or [a-z]", p)
+			wrong = fmt.Sprintf("%q is not a valid pattern; expected a name, or one with *, ? or [a-z]", p)
 		}
 		if wrong != "" {
 			return &Invalid{Code: BadMessage, Field: fmt.Sprintf("%s[%d]", field, n), Message: wrong}
@@ -150,7 +150,7 @@ func validSelect(sel map[string]string) *Invalid {
 
 func validMessages(s *Subscription) *Invalid {
 	if s.Messages && len(s.Select) > 0 {
-		return &Invalid{Code: BadMessage, Field: "messages", Message: "it contradicts select; expected one of both"}
+		return &Invalid{Code: BadMessage, Field: "messages", Message: "it conflicts with select; expected only one of them"}
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func New(c Config) (*Query, error) {
 	}
 	q := &Query{config: c, matcher: m, ids: map[string]int{}}
 	if len(c.Subscriptions) == 0 {
-		return nil, fmt.Errorf("query: nothing is asked, expected Config.Subscriptions")
+		return nil, fmt.Errorf("query: no conditions given, expected Config.Subscriptions")
 	}
 	var watch []*subscribe.Subscription
 	for i, spec := range c.Subscriptions {

@@ -209,7 +209,7 @@ func TestRefused(t *testing.T) {
 		index int // of the problem; -1: it is none of a condition
 		want  string
 	}{
-		{"nothing", nil, -1, "nothing is asked"},
+		{"nothing", nil, -1, "no conditions given"},
 		{"twice", []protocol.Subscription{far("a"), far("a")}, -1, `two conditions are named "a"`},
 		{"condition", []protocol.Subscription{far("a"), {ID: "b", Condition: "laser.mn < 1"}}, 1, "did you mean `min`"},
 		{"trigger", []protocol.Subscription{{ID: "b", Condition: "true", Trigger: "falling"}}, 0, "falling"},

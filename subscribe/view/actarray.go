@@ -9,15 +9,15 @@ import (
 
 // Actarray is what the actuators of an array do.
 type Actarray struct {
-	Moving        bool      `expr:"moving" doc:"some actuator moves"`
-	Stalled       bool      `expr:"stalled" doc:"some actuator is stalled"`
+	Moving        bool      `expr:"moving" doc:"at least one actuator moves"`
+	Stalled       bool      `expr:"stalled" doc:"at least one actuator is stalled"`
 	MotorState    int       `expr:"motor_state" doc:"1: the motors are on"`
-	Count         int       `expr:"count" doc:"how many actuators"`
-	Positions     []float64 `expr:"positions" unit:"m or rad" doc:"the position of each"`
-	Speeds        []float64 `expr:"speeds" unit:"m/s or rad/s" doc:"the speed of each"`
-	Accelerations []float64 `expr:"accelerations" unit:"m/s² or rad/s²" doc:"the acceleration of each"`
-	Currents      []float64 `expr:"currents" unit:"A" doc:"the current of each"`
-	States        []float64 `expr:"states" doc:"of each, 1: idle, 2: moving, 4: braked, 8: stalled"`
+	Count         int       `expr:"count" doc:"number of actuators"`
+	Positions     []float64 `expr:"positions" unit:"m or rad" doc:"the position of each actuator"`
+	Speeds        []float64 `expr:"speeds" unit:"m/s or rad/s" doc:"the speed of each actuator"`
+	Accelerations []float64 `expr:"accelerations" unit:"m/s² or rad/s²" doc:"the acceleration of each actuator"`
+	Currents      []float64 `expr:"currents" unit:"A" doc:"the current of each actuator"`
+	States        []float64 `expr:"states" doc:"the state of each actuator, 1: idle, 2: moving, 4: braked, 8: stalled"`
 	Stamp
 }
 

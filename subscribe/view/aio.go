@@ -10,9 +10,9 @@ import (
 // AIO is analog inputs.
 type AIO struct {
 	Voltages []float64 `expr:"voltages" unit:"V" doc:"the voltages, one for each input"`
-	Count    int       `expr:"count" doc:"how many inputs"`
-	Min      float64   `expr:"min" unit:"V" doc:"the least voltage; no number if there is no input"`
-	Max      float64   `expr:"max" unit:"V" doc:"the greatest voltage; no number if there is no input"`
+	Count    int       `expr:"count" doc:"number of inputs"`
+	Min      float64   `expr:"min" unit:"V" doc:"the lowest voltage; NaN if there is no input"`
+	Max      float64   `expr:"max" unit:"V" doc:"the highest voltage; NaN if there is no input"`
 	Stamp
 }
 

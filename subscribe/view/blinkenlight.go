@@ -7,9 +7,9 @@ import (
 
 // Blinkenlight is what a light does.
 type Blinkenlight struct {
-	Enable    bool    `expr:"enable" doc:"it is on"`
-	Period    float64 `expr:"period" unit:"s" doc:"of flashing; 0: steady"`
-	DutyCycle float64 `expr:"duty_cycle" doc:"which part of the period it is on, 0 to 1"`
+	Enable    bool    `expr:"enable" doc:"the light is on"`
+	Period    float64 `expr:"period" unit:"s" doc:"the flashing period; 0: steady"`
+	DutyCycle float64 `expr:"duty_cycle" doc:"the fraction of the period that the light is on, 0 to 1"`
 	Red       int     `expr:"red" doc:"0 to 255"`
 	Green     int     `expr:"green" doc:"0 to 255"`
 	Blue      int     `expr:"blue" doc:"0 to 255"`

@@ -10,26 +10,26 @@ import (
 // Blobfinder is the patches of colour in one image, and of the largest one all
 // that the finder tells.
 type Blobfinder struct {
-	Count   int       `expr:"count" doc:"how many patches"`
-	ID      int       `expr:"id" doc:"of the largest, the number of its colour, from the driver; -1 if there is none"`
-	Color   int       `expr:"color" doc:"of the largest, its colour, 0xRRGGBB; -1 if there is none"`
-	Area    float64   `expr:"area" unit:"px" doc:"of the largest, its area; 0 if there is none"`
-	X       float64   `expr:"x" unit:"px" doc:"of the largest, its centre; no number if there is none, as what follows"`
-	Y       float64   `expr:"y" unit:"px" doc:"of the largest, its centre"`
-	Left    float64   `expr:"left" unit:"px" doc:"of the largest, its border"`
-	Right   float64   `expr:"right" unit:"px" doc:"of the largest, its border"`
-	Top     float64   `expr:"top" unit:"px" doc:"of the largest, its border"`
-	Bottom  float64   `expr:"bottom" unit:"px" doc:"of the largest, its border"`
-	Range   float64   `expr:"range" unit:"m" doc:"of the largest, how far it is, if the driver knows"`
-	Largest int       `expr:"largest" doc:"which one of the lists is the largest, from 0; -1 if there is none"`
-	Width   int       `expr:"width" unit:"px" doc:"of the image"`
-	Height  int       `expr:"height" unit:"px" doc:"of the image"`
-	IDs     []float64 `expr:"ids" doc:"the number of the colour of each"`
-	Colors  []float64 `expr:"colors" doc:"the colour of each, 0xRRGGBB"`
-	Areas   []float64 `expr:"areas" unit:"px" doc:"the area of each"`
-	Xs      []float64 `expr:"xs" unit:"px" doc:"the centre of each"`
-	Ys      []float64 `expr:"ys" unit:"px" doc:"the centre of each"`
-	Ranges  []float64 `expr:"ranges" unit:"m" doc:"how far each is"`
+	Count   int       `expr:"count" doc:"number of blobs"`
+	ID      int       `expr:"id" doc:"the largest blob's colour id, from the driver; -1 if there is none"`
+	Color   int       `expr:"color" doc:"the largest blob's colour, 0xRRGGBB; -1 if there is none"`
+	Area    float64   `expr:"area" unit:"px" doc:"the largest blob's area; 0 if there is none"`
+	X       float64   `expr:"x" unit:"px" doc:"the largest blob's centre; centre, edges and range are NaN if there is none"`
+	Y       float64   `expr:"y" unit:"px" doc:"the largest blob's centre"`
+	Left    float64   `expr:"left" unit:"px" doc:"the largest blob's edge"`
+	Right   float64   `expr:"right" unit:"px" doc:"the largest blob's edge"`
+	Top     float64   `expr:"top" unit:"px" doc:"the largest blob's edge"`
+	Bottom  float64   `expr:"bottom" unit:"px" doc:"the largest blob's edge"`
+	Range   float64   `expr:"range" unit:"m" doc:"the distance to the largest blob, if the driver reports it"`
+	Largest int       `expr:"largest" doc:"the index of the largest blob, from 0; -1 if there is none"`
+	Width   int       `expr:"width" unit:"px" doc:"the image size"`
+	Height  int       `expr:"height" unit:"px" doc:"the image size"`
+	IDs     []float64 `expr:"ids" doc:"the colour id of each blob"`
+	Colors  []float64 `expr:"colors" doc:"the colour of each blob, 0xRRGGBB"`
+	Areas   []float64 `expr:"areas" unit:"px" doc:"the area of each blob"`
+	Xs      []float64 `expr:"xs" unit:"px" doc:"the centre of each blob"`
+	Ys      []float64 `expr:"ys" unit:"px" doc:"the centre of each blob"`
+	Ranges  []float64 `expr:"ranges" unit:"m" doc:"the distance to each detection"`
 	Stamp
 }
 

@@ -7,11 +7,11 @@ import (
 
 // Bumper is what touches the robot.
 type Bumper struct {
-	Any     bool      `expr:"any" doc:"some bumper is pressed"`
-	Pressed int       `expr:"pressed" doc:"how many are pressed"`
-	First   int       `expr:"first" doc:"the number of the first that is pressed, from 0; -1 if there is none"`
-	Count   int       `expr:"count" doc:"how many bumpers"`
-	Bumpers []float64 `expr:"bumpers" doc:"what each says: 0 is free; what else is the driver's, as 1 or a corner's number"`
+	Any     bool      `expr:"any" doc:"at least one bumper is pressed"`
+	Pressed int       `expr:"pressed" doc:"number of pressed bumpers"`
+	First   int       `expr:"first" doc:"the index of the first pressed bumper, from 0; -1 if there is none"`
+	Count   int       `expr:"count" doc:"number of bumpers"`
+	Bumpers []float64 `expr:"bumpers" doc:"the state of each bumper: 0 is released; other values depend on the driver"`
 	Stamp
 }
 

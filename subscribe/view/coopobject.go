@@ -11,19 +11,19 @@ import (
 // sensors or alarms, or how strongly it heard another. What is none of these
 // gives no reading.
 type Coopobject struct {
-	Message  int       `expr:"message" doc:"1: health, 2: whom it heard, 3: sensors, 4: alarm, 8: position"`
-	ID       int       `expr:"id" doc:"which object"`
-	ParentID int       `expr:"parent_id" doc:"which object it reports to"`
+	Message  int       `expr:"message" doc:"1: health, 2: signal strength, 3: sensors, 4: alarm, 8: position"`
+	ID       int       `expr:"id" doc:"the object's id"`
+	ParentID int       `expr:"parent_id" doc:"the parent object's id"`
 	Origin   int       `expr:"origin" doc:"0: static base, 1: mobile base, 2: mote, 3: robot"`
-	Alarm    bool      `expr:"alarm" doc:"its sensors gave an alarm"`
-	RSSI     float64   `expr:"rssi" doc:"how strongly it heard another; no number in other messages"`
-	SenderID int       `expr:"sender_id" doc:"whom it heard; -1 in other messages"`
-	X        float64   `expr:"x" unit:"m" doc:"place; no number in messages without one, as the next two"`
-	Y        float64   `expr:"y" unit:"m" doc:"place"`
-	Z        float64   `expr:"z" unit:"m" doc:"place"`
-	Status   int       `expr:"status" doc:"of its position; -1 in other messages"`
-	Types    []float64 `expr:"types" doc:"of each sensor, 0: temperature, 1: humidity … as Player numbers them"`
-	Values   []float64 `expr:"values" doc:"of each sensor, raw"`
+	Alarm    bool      `expr:"alarm" doc:"the sensors raised an alarm"`
+	RSSI     float64   `expr:"rssi" doc:"the received signal strength; NaN in other messages"`
+	SenderID int       `expr:"sender_id" doc:"the id of the signal's sender; -1 in other messages"`
+	X        float64   `expr:"x" unit:"m" doc:"position; x, y and z are NaN in messages without one"`
+	Y        float64   `expr:"y" unit:"m" doc:"position"`
+	Z        float64   `expr:"z" unit:"m" doc:"position"`
+	Status   int       `expr:"status" doc:"the position status; -1 in other messages"`
+	Types    []float64 `expr:"types" doc:"the type of each sensor, in Player's numbering: 0: temperature, 1: humidity …"`
+	Values   []float64 `expr:"values" doc:"the raw value of each sensor"`
 	Stamp
 }
 

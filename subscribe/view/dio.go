@@ -8,9 +8,9 @@ import (
 // DIO is digital inputs.
 type DIO struct {
 	Values []float64 `expr:"values" doc:"the inputs, each 0 or 1"`
-	On     int       `expr:"on" doc:"how many are 1"`
-	Count  int       `expr:"count" doc:"how many inputs"`
-	Bits   int       `expr:"bits" doc:"the inputs as bits, the lowest the first"`
+	On     int       `expr:"on" doc:"number of inputs that are 1"`
+	Count  int       `expr:"count" doc:"number of inputs"`
+	Bits   int       `expr:"bits" doc:"the inputs as bits; bit 0 is the first input"`
 	Stamp
 }
 

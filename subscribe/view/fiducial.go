@@ -10,23 +10,23 @@ import (
 // Fiducial is the marks that a finder sees, in its frame, and of the nearest
 // one all that it tells.
 type Fiducial struct {
-	Count    int       `expr:"count" doc:"how many marks"`
-	ID       int       `expr:"id" doc:"the nearest one's number; -1 if there is none, or it is not identified"`
-	Range    float64   `expr:"range" unit:"m" doc:"how far the nearest is; without end if there is none"`
-	Bearing  float64   `expr:"bearing" unit:"rad" doc:"where the nearest is; no number if there is none, as what follows"`
-	X        float64   `expr:"x" unit:"m" doc:"the nearest one's place"`
-	Y        float64   `expr:"y" unit:"m" doc:"the nearest one's place"`
-	Z        float64   `expr:"z" unit:"m" doc:"the nearest one's place"`
-	Roll     float64   `expr:"roll" unit:"rad" doc:"the nearest one's attitude"`
-	Pitch    float64   `expr:"pitch" unit:"rad" doc:"the nearest one's attitude"`
-	Yaw      float64   `expr:"yaw" unit:"rad" doc:"the nearest one's heading"`
-	Nearest  int       `expr:"nearest" doc:"which one of the lists is nearest, from 0; -1 if there is none"`
-	IDs      []float64 `expr:"ids" doc:"the number of each"`
-	Ranges   []float64 `expr:"ranges" unit:"m" doc:"how far each is"`
-	Bearings []float64 `expr:"bearings" unit:"rad" doc:"where each is"`
-	Xs       []float64 `expr:"xs" unit:"m" doc:"the place of each"`
-	Ys       []float64 `expr:"ys" unit:"m" doc:"the place of each"`
-	Yaws     []float64 `expr:"yaws" unit:"rad" doc:"the heading of each"`
+	Count    int       `expr:"count" doc:"number of fiducials"`
+	ID       int       `expr:"id" doc:"the nearest fiducial's id; -1 if there is none, or it is not identified"`
+	Range    float64   `expr:"range" unit:"m" doc:"the distance to the nearest fiducial; infinity if there is none"`
+	Bearing  float64   `expr:"bearing" unit:"rad" doc:"the nearest fiducial's bearing; bearing and pose are NaN if there is none"`
+	X        float64   `expr:"x" unit:"m" doc:"the nearest fiducial's position"`
+	Y        float64   `expr:"y" unit:"m" doc:"the nearest fiducial's position"`
+	Z        float64   `expr:"z" unit:"m" doc:"the nearest fiducial's position"`
+	Roll     float64   `expr:"roll" unit:"rad" doc:"the nearest fiducial's attitude"`
+	Pitch    float64   `expr:"pitch" unit:"rad" doc:"the nearest fiducial's attitude"`
+	Yaw      float64   `expr:"yaw" unit:"rad" doc:"the nearest fiducial's heading"`
+	Nearest  int       `expr:"nearest" doc:"the index of the nearest fiducial, from 0; -1 if there is none"`
+	IDs      []float64 `expr:"ids" doc:"the id of each fiducial"`
+	Ranges   []float64 `expr:"ranges" unit:"m" doc:"the distance to each detection"`
+	Bearings []float64 `expr:"bearings" unit:"rad" doc:"the bearing of each fiducial"`
+	Xs       []float64 `expr:"xs" unit:"m" doc:"the position of each fiducial"`
+	Ys       []float64 `expr:"ys" unit:"m" doc:"the position of each fiducial"`
+	Yaws     []float64 `expr:"yaws" unit:"rad" doc:"the heading of each fiducial"`
 	Stamp
 }
 

@@ -12,14 +12,14 @@ import (
 type GPS struct {
 	Latitude  float64 `expr:"latitude" unit:"deg" doc:"north of the equator is positive"`
 	Longitude float64 `expr:"longitude" unit:"deg" doc:"east of Greenwich is positive"`
-	Altitude  float64 `expr:"altitude" unit:"m" doc:"above the ellipsoid or the sea, as the device has it"`
-	Fix       bool    `expr:"fix" doc:"the device knows where it is"`
+	Altitude  float64 `expr:"altitude" unit:"m" doc:"height above the ellipsoid or sea level, depending on the device"`
+	Fix       bool    `expr:"fix" doc:"the device has a fix"`
 	Quality   int     `expr:"quality" doc:"0: no fix, 1: GPS, 2: differential GPS"`
-	NumSats   int     `expr:"num_sats" doc:"how many satellites"`
-	Speed     float64 `expr:"speed" unit:"m/s" doc:"over ground"`
-	Course    float64 `expr:"course" unit:"rad" doc:"over ground"`
-	UTME      float64 `expr:"utm_e" unit:"m" doc:"place on the UTM grid"`
-	UTMN      float64 `expr:"utm_n" unit:"m" doc:"place on the UTM grid"`
+	NumSats   int     `expr:"num_sats" doc:"number of satellites"`
+	Speed     float64 `expr:"speed" unit:"m/s" doc:"measured over ground"`
+	Course    float64 `expr:"course" unit:"rad" doc:"measured over ground"`
+	UTME      float64 `expr:"utm_e" unit:"m" doc:"position on the UTM grid"`
+	UTMN      float64 `expr:"utm_n" unit:"m" doc:"position on the UTM grid"`
 	HDOP      float64 `expr:"hdop" doc:"horizontal dilution of precision"`
 	VDOP      float64 `expr:"vdop" doc:"vertical dilution of precision"`
 	ErrHorz   float64 `expr:"err_horz" unit:"m" doc:"horizontal error"`

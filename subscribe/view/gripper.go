@@ -9,14 +9,14 @@ import (
 
 // Gripper is what a gripper does and feels.
 type Gripper struct {
-	Open   bool `expr:"open" doc:"it is open"`
-	Closed bool `expr:"closed" doc:"it is closed"`
-	Moving bool `expr:"moving" doc:"it opens or closes"`
-	Error  bool `expr:"error" doc:"it has failed"`
+	Open   bool `expr:"open" doc:"the gripper is open"`
+	Closed bool `expr:"closed" doc:"the gripper is closed"`
+	Moving bool `expr:"moving" doc:"the gripper is opening or closing"`
+	Error  bool `expr:"error" doc:"the gripper has failed"`
 	State  int  `expr:"state" doc:"1: open, 2: closed, 3: moving, 4: error"`
-	Broken int  `expr:"broken" doc:"how many light barriers something breaks"`
-	Beams  int  `expr:"beams" doc:"the light barriers as bits, 1: broken"`
-	Stored int  `expr:"stored" doc:"how many objects it stores"`
+	Broken int  `expr:"broken" doc:"number of broken light beams"`
+	Beams  int  `expr:"beams" doc:"the light beams as bits, 1: broken"`
+	Stored int  `expr:"stored" doc:"number of stored objects"`
 	Stamp
 }
 

@@ -9,14 +9,14 @@ import (
 
 // Health is the state of the computer on the robot.
 type Health struct {
-	CPUIdle     float64 `expr:"cpu_idle" unit:"%" doc:"of the processor, idle"`
-	CPUSystem   float64 `expr:"cpu_system" unit:"%" doc:"of the processor, for the system"`
-	CPUUser     float64 `expr:"cpu_user" unit:"%" doc:"of the processor, for programs"`
-	MemPercent  float64 `expr:"mem_percent" unit:"%" doc:"memory that is used; no number if there is none"`
+	CPUIdle     float64 `expr:"cpu_idle" unit:"%" doc:"idle CPU time"`
+	CPUSystem   float64 `expr:"cpu_system" unit:"%" doc:"system CPU time"`
+	CPUUser     float64 `expr:"cpu_user" unit:"%" doc:"user CPU time"`
+	MemPercent  float64 `expr:"mem_percent" unit:"%" doc:"memory that is used; NaN if there is none"`
 	MemTotal    float64 `expr:"mem_total" doc:"memory, in the unit of the driver (bytes or KiB)"`
 	MemUsed     float64 `expr:"mem_used" doc:"memory, in the unit of the driver (bytes or KiB)"`
 	MemFree     float64 `expr:"mem_free" doc:"memory, in the unit of the driver (bytes or KiB)"`
-	SwapPercent float64 `expr:"swap_percent" unit:"%" doc:"swap space that is used; no number if there is none"`
+	SwapPercent float64 `expr:"swap_percent" unit:"%" doc:"swap space that is used; NaN if there is none"`
 	SwapTotal   float64 `expr:"swap_total" doc:"swap space, in the unit of the driver (bytes or KiB)"`
 	SwapUsed    float64 `expr:"swap_used" doc:"swap space, in the unit of the driver (bytes or KiB)"`
 	SwapFree    float64 `expr:"swap_free" doc:"swap space, in the unit of the driver (bytes or KiB)"`

@@ -14,26 +14,26 @@ type IMU struct {
 	Roll       float64 `expr:"roll" unit:"rad" doc:"attitude"`
 	Pitch      float64 `expr:"pitch" unit:"rad" doc:"attitude"`
 	Yaw        float64 `expr:"yaw" unit:"rad" doc:"heading"`
-	Tilt       float64 `expr:"tilt" unit:"rad" doc:"how far its upward axis leans from the vertical"`
-	Accel      float64 `expr:"accel" unit:"m/s²" doc:"acceleration in any direction"`
+	Tilt       float64 `expr:"tilt" unit:"rad" doc:"the angle between the unit's z axis and the vertical"`
+	Accel      float64 `expr:"accel" unit:"m/s²" doc:"magnitude of the acceleration"`
 	AccelX     float64 `expr:"accel_x" unit:"m/s²" doc:"acceleration"`
 	AccelY     float64 `expr:"accel_y" unit:"m/s²" doc:"acceleration"`
 	AccelZ     float64 `expr:"accel_z" unit:"m/s²" doc:"acceleration"`
-	GyroX      float64 `expr:"gyro_x" unit:"rad/s" doc:"speed of turning about x"`
-	GyroY      float64 `expr:"gyro_y" unit:"rad/s" doc:"speed of turning about y"`
-	GyroZ      float64 `expr:"gyro_z" unit:"rad/s" doc:"speed of turning about z"`
+	GyroX      float64 `expr:"gyro_x" unit:"rad/s" doc:"angular velocity about x"`
+	GyroY      float64 `expr:"gyro_y" unit:"rad/s" doc:"angular velocity about y"`
+	GyroZ      float64 `expr:"gyro_z" unit:"rad/s" doc:"angular velocity about z"`
 	MagnX      float64 `expr:"magn_x" doc:"magnetic field"`
 	MagnY      float64 `expr:"magn_y" doc:"magnetic field"`
 	MagnZ      float64 `expr:"magn_z" doc:"magnetic field"`
-	X          float64 `expr:"x" unit:"m" doc:"place"`
-	Y          float64 `expr:"y" unit:"m" doc:"place"`
-	Z          float64 `expr:"z" unit:"m" doc:"place"`
+	X          float64 `expr:"x" unit:"m" doc:"position"`
+	Y          float64 `expr:"y" unit:"m" doc:"position"`
+	Z          float64 `expr:"z" unit:"m" doc:"position"`
 	VX         float64 `expr:"vx" unit:"m/s" doc:"speed"`
 	VY         float64 `expr:"vy" unit:"m/s" doc:"speed"`
 	VZ         float64 `expr:"vz" unit:"m/s" doc:"speed"`
-	AccelRoll  float64 `expr:"accel_roll" unit:"rad/s²" doc:"acceleration of turning"`
-	AccelPitch float64 `expr:"accel_pitch" unit:"rad/s²" doc:"acceleration of turning"`
-	AccelYaw   float64 `expr:"accel_yaw" unit:"rad/s²" doc:"acceleration of turning"`
+	AccelRoll  float64 `expr:"accel_roll" unit:"rad/s²" doc:"angular acceleration"`
+	AccelPitch float64 `expr:"accel_pitch" unit:"rad/s²" doc:"angular acceleration"`
+	AccelYaw   float64 `expr:"accel_yaw" unit:"rad/s²" doc:"angular acceleration"`
 	Q0         float64 `expr:"q0" doc:"attitude as a quaternion, the real part"`
 	Q1         float64 `expr:"q1" doc:"attitude as a quaternion"`
 	Q2         float64 `expr:"q2" doc:"attitude as a quaternion"`

@@ -9,16 +9,16 @@ import (
 
 // Joystick is a joystick's axes and buttons.
 type Joystick struct {
-	X       float64   `expr:"x" doc:"the first axis, -1 to 1; no number if there is none, as the next two"`
+	X       float64   `expr:"x" doc:"the first axis, -1 to 1; a missing axis is NaN"`
 	Y       float64   `expr:"y" doc:"the second axis"`
 	Yaw     float64   `expr:"yaw" doc:"the third axis"`
-	Pressed int       `expr:"pressed" doc:"how many buttons are down"`
+	Pressed int       `expr:"pressed" doc:"number of pressed buttons"`
 	Buttons int       `expr:"buttons" doc:"the buttons as bits"`
-	Down    []float64 `expr:"down" doc:"the numbers of the buttons that are down, from 0"`
-	Count   int       `expr:"axes_count" doc:"how many axes"`
+	Down    []float64 `expr:"down" doc:"the indexes of the pressed buttons, from 0"`
+	Count   int       `expr:"axes_count" doc:"number of axes"`
 	Axes    []float64 `expr:"axes" doc:"the axes, each -1 to 1"`
-	Pos     []float64 `expr:"pos" doc:"the axes as the device counts"`
-	Scale   []float64 `expr:"scale" doc:"the greatest pos of each axis"`
+	Pos     []float64 `expr:"pos" doc:"the raw axis values"`
+	Scale   []float64 `expr:"scale" doc:"the maximum pos of each axis"`
 	Stamp
 }
 

@@ -13,19 +13,19 @@ import (
 type Laser struct {
 	Ranges      []float64 `expr:"ranges" unit:"m" doc:"the ranges; one that is invalid or beyond the maximum is max_range"`
 	Intensities []float64 `expr:"intensities" doc:"the intensities, if the device gives any"`
-	Count       int       `expr:"count" doc:"how many ranges"`
+	Count       int       `expr:"count" doc:"number of ranges"`
 	Min         float64   `expr:"min" unit:"m" doc:"the nearest range; max_range for an empty scan"`
 	Max         float64   `expr:"max" unit:"m" doc:"the farthest range; max_range for an empty scan"`
 	Bearing     float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest range in the sensor's frame; 0 for an empty scan"`
 	AngleMin    float64   `expr:"angle_min" unit:"rad" doc:"the bearing of the first range"`
 	AngleMax    float64   `expr:"angle_max" unit:"rad" doc:"the bearing of the last range"`
-	Resolution  float64   `expr:"resolution" unit:"rad" doc:"from one bearing to the next"`
-	MaxRange    float64   `expr:"max_range" unit:"m" doc:"the maximum of the device"`
+	Resolution  float64   `expr:"resolution" unit:"rad" doc:"the angle between consecutive ranges"`
+	MaxRange    float64   `expr:"max_range" unit:"m" doc:"the device's maximum range"`
 	Front       float64   `expr:"front" unit:"m" doc:"the nearest range within ±30° of the robot's heading"`
 	Left        float64   `expr:"left" unit:"m" doc:"the nearest range from 30° to 90°, in the robot's axes"`
 	Right       float64   `expr:"right" unit:"m" doc:"the nearest range from -90° to -30°, in the robot's axes"`
 	Direction   float64   `expr:"direction" unit:"rad" doc:"the bearing of the nearest range in the robot's axes; 0 for an empty scan"`
-	Invalid     int       `expr:"invalid" doc:"how many ranges were NaN, negative or below the device's minimum"`
+	Invalid     int       `expr:"invalid" doc:"number of ranges that were NaN, negative or below the device's minimum"`
 	Stamp
 
 	angles   []float64 // rad, of each range, when they are not at equal steps

@@ -7,21 +7,21 @@ import (
 
 // Limb is where the end of an arm is and where it points.
 type Limb struct {
-	X            float64 `expr:"x" unit:"m" doc:"where the end is"`
-	Y            float64 `expr:"y" unit:"m" doc:"where the end is"`
-	Z            float64 `expr:"z" unit:"m" doc:"where the end is"`
-	ApproachX    float64 `expr:"approach_x" doc:"where it points, as a vector"`
-	ApproachY    float64 `expr:"approach_y" doc:"where it points, as a vector"`
-	ApproachZ    float64 `expr:"approach_z" doc:"where it points, as a vector"`
-	OrientationX float64 `expr:"orientation_x" doc:"across that, as a vector"`
-	OrientationY float64 `expr:"orientation_y" doc:"across that, as a vector"`
-	OrientationZ float64 `expr:"orientation_z" doc:"across that, as a vector"`
-	State        int     `expr:"state" doc:"1: idle, 2: braked, 3: moving, 4: out of reach, 5: collision"`
-	Idle         bool    `expr:"idle" doc:"it is idle"`
-	Braked       bool    `expr:"braked" doc:"its brakes are on"`
-	Moving       bool    `expr:"moving" doc:"it moves"`
-	OutOfReach   bool    `expr:"out_of_reach" doc:"the target is out of reach"`
-	Collision    bool    `expr:"collision" doc:"a collision has stopped it"`
+	X            float64 `expr:"x" unit:"m" doc:"the end effector's position"`
+	Y            float64 `expr:"y" unit:"m" doc:"the end effector's position"`
+	Z            float64 `expr:"z" unit:"m" doc:"the end effector's position"`
+	ApproachX    float64 `expr:"approach_x" doc:"the approach vector"`
+	ApproachY    float64 `expr:"approach_y" doc:"the approach vector"`
+	ApproachZ    float64 `expr:"approach_z" doc:"the approach vector"`
+	OrientationX float64 `expr:"orientation_x" doc:"the orientation vector, perpendicular to the approach vector"`
+	OrientationY float64 `expr:"orientation_y" doc:"the orientation vector, perpendicular to the approach vector"`
+	OrientationZ float64 `expr:"orientation_z" doc:"the orientation vector, perpendicular to the approach vector"`
+	State        int     `expr:"state" doc:"1: idle, 2: braked, 3: moving, 4: unreachable, 5: collision"`
+	Idle         bool    `expr:"idle" doc:"the limb is idle"`
+	Braked       bool    `expr:"braked" doc:"the brakes are on"`
+	Moving       bool    `expr:"moving" doc:"the limb is moving"`
+	OutOfReach   bool    `expr:"out_of_reach" doc:"the target is unreachable"`
+	Collision    bool    `expr:"collision" doc:"a collision has stopped the limb"`
 	Stamp
 }
 

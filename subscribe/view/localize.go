@@ -10,19 +10,19 @@ import (
 // Localize is the poses that the robot may have on a map, and the likeliest
 // one.
 type Localize struct {
-	Count        int       `expr:"count" doc:"how many poses"`
-	X            float64   `expr:"x" unit:"m" doc:"of the likeliest; no number if there is none, as the next four"`
-	Y            float64   `expr:"y" unit:"m" doc:"of the likeliest"`
-	Yaw          float64   `expr:"yaw" unit:"rad" doc:"of the likeliest"`
-	Alpha        float64   `expr:"alpha" doc:"its weight"`
-	Spread       float64   `expr:"spread" unit:"m" doc:"how far off it may be, as a standard deviation"`
-	PendingCount int       `expr:"pending_count" doc:"observations that are not used yet"`
-	PendingTime  float64   `expr:"pending_time" unit:"s" doc:"of the last observation that is used"`
-	Cov          []float64 `expr:"cov" doc:"the likeliest one's covariance: xx, yy, aa, xy, ya, xa"`
-	Xs           []float64 `expr:"xs" unit:"m" doc:"of each"`
-	Ys           []float64 `expr:"ys" unit:"m" doc:"of each"`
-	Yaws         []float64 `expr:"yaws" unit:"rad" doc:"of each"`
-	Alphas       []float64 `expr:"alphas" doc:"the weight of each"`
+	Count        int       `expr:"count" doc:"number of hypotheses"`
+	X            float64   `expr:"x" unit:"m" doc:"the best hypothesis's pose; its values are NaN if there is none"`
+	Y            float64   `expr:"y" unit:"m" doc:"the best hypothesis's pose"`
+	Yaw          float64   `expr:"yaw" unit:"rad" doc:"the best hypothesis's pose"`
+	Alpha        float64   `expr:"alpha" doc:"the best hypothesis's weight"`
+	Spread       float64   `expr:"spread" unit:"m" doc:"the best hypothesis's uncertainty, as a standard deviation"`
+	PendingCount int       `expr:"pending_count" doc:"number of unprocessed observations"`
+	PendingTime  float64   `expr:"pending_time" unit:"s" doc:"the time of the last processed observation"`
+	Cov          []float64 `expr:"cov" doc:"the best hypothesis's covariance: xx, yy, aa, xy, ya, xa"`
+	Xs           []float64 `expr:"xs" unit:"m" doc:"the pose of each hypothesis"`
+	Ys           []float64 `expr:"ys" unit:"m" doc:"the pose of each hypothesis"`
+	Yaws         []float64 `expr:"yaws" unit:"rad" doc:"the pose of each hypothesis"`
+	Alphas       []float64 `expr:"alphas" doc:"the weight of each hypothesis"`
 	Stamp
 }
 

@@ -11,18 +11,18 @@ import (
 type Planner struct {
 	Valid          bool    `expr:"valid" doc:"there is a plan"`
 	Done           bool    `expr:"done" doc:"the goal is reached"`
-	GoalDistance   float64 `expr:"goal_distance" unit:"m" doc:"from the robot to the goal, straight"`
-	X              float64 `expr:"x" unit:"m" doc:"where the robot is"`
-	Y              float64 `expr:"y" unit:"m" doc:"where the robot is"`
-	Yaw            float64 `expr:"yaw" unit:"rad" doc:"where the robot is"`
-	GoalX          float64 `expr:"goal_x" unit:"m" doc:"where it shall go"`
-	GoalY          float64 `expr:"goal_y" unit:"m" doc:"where it shall go"`
-	GoalYaw        float64 `expr:"goal_yaw" unit:"rad" doc:"where it shall go"`
-	WaypointX      float64 `expr:"waypoint_x" unit:"m" doc:"where it goes now"`
-	WaypointY      float64 `expr:"waypoint_y" unit:"m" doc:"where it goes now"`
-	WaypointYaw    float64 `expr:"waypoint_yaw" unit:"rad" doc:"where it goes now"`
-	WaypointIdx    int     `expr:"waypoint_idx" doc:"which waypoint that is, from 0; -1 without a plan"`
-	WaypointsCount int     `expr:"waypoints_count" doc:"how many waypoints the plan has"`
+	GoalDistance   float64 `expr:"goal_distance" unit:"m" doc:"the straight-line distance from the robot to the goal"`
+	X              float64 `expr:"x" unit:"m" doc:"the robot's pose"`
+	Y              float64 `expr:"y" unit:"m" doc:"the robot's pose"`
+	Yaw            float64 `expr:"yaw" unit:"rad" doc:"the robot's pose"`
+	GoalX          float64 `expr:"goal_x" unit:"m" doc:"the goal pose"`
+	GoalY          float64 `expr:"goal_y" unit:"m" doc:"the goal pose"`
+	GoalYaw        float64 `expr:"goal_yaw" unit:"rad" doc:"the goal pose"`
+	WaypointX      float64 `expr:"waypoint_x" unit:"m" doc:"the current waypoint"`
+	WaypointY      float64 `expr:"waypoint_y" unit:"m" doc:"the current waypoint"`
+	WaypointYaw    float64 `expr:"waypoint_yaw" unit:"rad" doc:"the current waypoint"`
+	WaypointIdx    int     `expr:"waypoint_idx" doc:"the index of the current waypoint, from 0; -1 without a plan"`
+	WaypointsCount int     `expr:"waypoints_count" doc:"number of waypoints in the plan"`
 	Stamp
 }
 

@@ -14,17 +14,17 @@ type Position struct {
 	X      float64 `expr:"x" unit:"m" doc:"position"`
 	Y      float64 `expr:"y" unit:"m" doc:"position"`
 	Yaw    float64 `expr:"yaw" unit:"rad" doc:"heading"`
-	VX     float64 `expr:"vx" unit:"m/s" doc:"speed forward"`
+	VX     float64 `expr:"vx" unit:"m/s" doc:"forward speed"`
 	VY     float64 `expr:"vy" unit:"m/s" doc:"speed to the left"`
-	VYaw   float64 `expr:"vyaw" unit:"rad/s" doc:"speed of turning"`
-	Speed  float64 `expr:"speed" unit:"m/s" doc:"speed in any direction"`
+	VYaw   float64 `expr:"vyaw" unit:"rad/s" doc:"angular velocity"`
+	Speed  float64 `expr:"speed" unit:"m/s" doc:"magnitude of the velocity"`
 	Stall  bool    `expr:"stall" doc:"the motors are stalled"`
-	Z      float64 `expr:"z" unit:"m" doc:"height, of a position3d; 0 of a position2d, as the next five" when:"spatial"`
-	Roll   float64 `expr:"roll" unit:"rad" doc:"how far it leans to the right" when:"spatial"`
-	Pitch  float64 `expr:"pitch" unit:"rad" doc:"how far it leans forward" when:"spatial"`
-	VZ     float64 `expr:"vz" unit:"m/s" doc:"speed upward" when:"spatial"`
-	VRoll  float64 `expr:"vroll" unit:"rad/s" doc:"speed of rolling" when:"spatial"`
-	VPitch float64 `expr:"vpitch" unit:"rad/s" doc:"speed of pitching" when:"spatial"`
+	Z      float64 `expr:"z" unit:"m" doc:"height; this and the next five attributes are 0 for a position2d" when:"spatial"`
+	Roll   float64 `expr:"roll" unit:"rad" doc:"tilt to the right" when:"spatial"`
+	Pitch  float64 `expr:"pitch" unit:"rad" doc:"forward tilt" when:"spatial"`
+	VZ     float64 `expr:"vz" unit:"m/s" doc:"upward speed" when:"spatial"`
+	VRoll  float64 `expr:"vroll" unit:"rad/s" doc:"roll rate" when:"spatial"`
+	VPitch float64 `expr:"vpitch" unit:"rad/s" doc:"pitch rate" when:"spatial"`
 	Stamp
 
 	spatial bool // of a position3d

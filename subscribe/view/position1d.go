@@ -10,13 +10,13 @@ type Position1D struct {
 	Pos          float64 `expr:"pos" unit:"m or rad" doc:"position"`
 	Vel          float64 `expr:"vel" unit:"m/s or rad/s" doc:"speed"`
 	Stall        bool    `expr:"stall" doc:"the motor is stalled"`
-	LimitMin     bool    `expr:"limit_min" doc:"it is at its lower limit"`
-	LimitCen     bool    `expr:"limit_cen" doc:"it is at its centre"`
-	LimitMax     bool    `expr:"limit_max" doc:"it is at its upper limit"`
-	OC           bool    `expr:"oc" doc:"the motor draws too much"`
-	TrajComplete bool    `expr:"traj_complete" doc:"it has arrived"`
+	LimitMin     bool    `expr:"limit_min" doc:"the joint is at its lower limit"`
+	LimitCen     bool    `expr:"limit_cen" doc:"the joint is at its centre"`
+	LimitMax     bool    `expr:"limit_max" doc:"the joint is at its upper limit"`
+	OC           bool    `expr:"oc" doc:"the motor draws too much current"`
+	TrajComplete bool    `expr:"traj_complete" doc:"the trajectory is complete"`
 	Enabled      bool    `expr:"enabled" doc:"the motor is on"`
-	Status       int     `expr:"status" doc:"the last six as bits"`
+	Status       int     `expr:"status" doc:"the previous six attributes as bits"`
 	Stamp
 }
 

@@ -7,12 +7,12 @@ import (
 
 // Power is a battery. What a driver does not tell is NaN, and for Charging 0.
 type Power struct {
-	Percent  float64 `expr:"percent" unit:"%" doc:"how full it is"`
-	Volts    float64 `expr:"volts" unit:"V" doc:"its voltage"`
-	Watts    float64 `expr:"watts" unit:"W" doc:"what is drawn"`
-	Joules   float64 `expr:"joules" unit:"J" doc:"what it holds"`
-	Charging int     `expr:"charging" doc:"1: it is charged, -1: it gives, 0: neither"`
-	Valid    int     `expr:"valid" doc:"what the driver tells: 1 volts + 2 watts + 4 joules + 8 percent + 16 charging"`
+	Percent  float64 `expr:"percent" unit:"%" doc:"the charge level"`
+	Volts    float64 `expr:"volts" unit:"V" doc:"the battery voltage"`
+	Watts    float64 `expr:"watts" unit:"W" doc:"the power draw"`
+	Joules   float64 `expr:"joules" unit:"J" doc:"the stored energy"`
+	Charging int     `expr:"charging" doc:"1: charging, -1: discharging, 0: neither"`
+	Valid    int     `expr:"valid" doc:"the reported values, as bits: 1 volts + 2 watts + 4 joules + 8 percent + 16 charging"`
 	Stamp
 }
 

@@ -7,12 +7,12 @@ import (
 
 // PTZ is where a camera head looks.
 type PTZ struct {
-	Pan       float64 `expr:"pan" unit:"rad" doc:"where it looks, to the left"`
-	Tilt      float64 `expr:"tilt" unit:"rad" doc:"where it looks, upward"`
-	Zoom      float64 `expr:"zoom" unit:"rad" doc:"its field of view"`
-	PanSpeed  float64 `expr:"panspeed" unit:"rad/s" doc:"how fast it pans"`
-	TiltSpeed float64 `expr:"tiltspeed" unit:"rad/s" doc:"how fast it tilts"`
-	Status    int     `expr:"status" doc:"the driver's"`
+	Pan       float64 `expr:"pan" unit:"rad" doc:"the pan angle, positive to the left"`
+	Tilt      float64 `expr:"tilt" unit:"rad" doc:"the tilt angle, positive upward"`
+	Zoom      float64 `expr:"zoom" unit:"rad" doc:"the field of view"`
+	PanSpeed  float64 `expr:"panspeed" unit:"rad/s" doc:"the pan speed"`
+	TiltSpeed float64 `expr:"tiltspeed" unit:"rad/s" doc:"the tilt speed"`
+	Status    int     `expr:"status" doc:"a driver-specific value"`
 	Stamp
 }
 

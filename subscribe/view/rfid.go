@@ -9,9 +9,9 @@ import (
 
 // RFID is the radio tags in reach.
 type RFID struct {
-	Count int       `expr:"count" doc:"how many tags"`
-	Tags  []string  `expr:"tags" doc:"the number of each in hexadecimal digits, as \"e0040100\""`
-	Types []float64 `expr:"types" doc:"the type of each, the driver's"`
+	Count int       `expr:"count" doc:"number of tags"`
+	Tags  []string  `expr:"tags" doc:"the id of each tag in hexadecimal, such as \"e0040100\""`
+	Types []float64 `expr:"types" doc:"the driver-specific type of each tag"`
 	Stamp
 
 	hex [2 * maxTag]byte

@@ -11,10 +11,10 @@ import (
 // has no maximum.
 type Sonar struct {
 	Ranges  []float64 `expr:"ranges" unit:"m" doc:"the ranges, one for each element"`
-	Count   int       `expr:"count" doc:"how many ranges"`
+	Count   int       `expr:"count" doc:"number of ranges"`
 	Min     float64   `expr:"min" unit:"m" doc:"the nearest range"`
 	Max     float64   `expr:"max" unit:"m" doc:"the farthest range"`
-	Nearest int       `expr:"nearest" doc:"the number of the nearest element, from 0; -1 if there is none"`
+	Nearest int       `expr:"nearest" doc:"the index of the nearest element, from 0; -1 if there is none"`
 	Bearing float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest element"`
 	Stamp
 

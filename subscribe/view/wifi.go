@@ -10,27 +10,27 @@ import (
 // Wifi is the radio stations that are heard, the strongest link, and the own
 // interface.
 type Wifi struct {
-	Count      int       `expr:"count" doc:"how many stations"`
-	Qual       float64   `expr:"qual" doc:"the quality of the best link; no number if there is none, as the next three"`
+	Count      int       `expr:"count" doc:"number of stations"`
+	Qual       float64   `expr:"qual" doc:"the best link's quality; its numeric values are NaN if there is none"`
 	Level      float64   `expr:"level" doc:"the best link's signal"`
 	Noise      float64   `expr:"noise" doc:"the best link's noise"`
 	Freq       float64   `expr:"freq" unit:"MHz" doc:"the best link's frequency"`
 	ESSID      string    `expr:"essid" doc:"the best link's network"`
-	Throughput int       `expr:"throughput" doc:"of the own interface, in the unit of the driver"`
-	Bitrate    int       `expr:"bitrate" doc:"of the own interface, in the unit of the driver"`
+	Throughput int       `expr:"throughput" doc:"the local interface's rate, in the driver's unit"`
+	Bitrate    int       `expr:"bitrate" doc:"the local interface's rate, in the driver's unit"`
 	Mode       int       `expr:"mode" doc:"1: auto, 2: ad hoc, 3: managed, 4: master, 5: repeater, 6: secondary"`
-	QualType   int       `expr:"qual_type" doc:"the unit of levels and noises, 1: dBm, 2: relative to the greatest, 3: unknown"`
-	MaxQual    int       `expr:"maxqual" doc:"the greatest quality"`
-	MaxLevel   int       `expr:"maxlevel" doc:"the greatest level"`
-	MaxNoise   int       `expr:"maxnoise" doc:"the greatest noise"`
+	QualType   int       `expr:"qual_type" doc:"the unit of signal and noise, 1: dBm, 2: relative to the maximum, 3: unknown"`
+	MaxQual    int       `expr:"maxqual" doc:"the maximum quality"`
+	MaxLevel   int       `expr:"maxlevel" doc:"the maximum level"`
+	MaxNoise   int       `expr:"maxnoise" doc:"the maximum noise"`
 	AP         string    `expr:"ap" doc:"the access point"`
-	Quals      []float64 `expr:"quals" doc:"the quality of each"`
-	Levels     []float64 `expr:"levels" doc:"the signal of each"`
-	Noises     []float64 `expr:"noises" doc:"the noise of each"`
-	Freqs      []float64 `expr:"freqs" unit:"MHz" doc:"the frequency of each"`
-	ESSIDs     []string  `expr:"essids" doc:"the network of each"`
-	MACs       []string  `expr:"macs" doc:"the hardware address of each"`
-	IPs        []string  `expr:"ips" doc:"the IP address of each"`
+	Quals      []float64 `expr:"quals" doc:"the quality of each link"`
+	Levels     []float64 `expr:"levels" doc:"the signal of each link"`
+	Noises     []float64 `expr:"noises" doc:"the noise of each link"`
+	Freqs      []float64 `expr:"freqs" unit:"MHz" doc:"the frequency of each link"`
+	ESSIDs     []string  `expr:"essids" doc:"the network of each link"`
+	MACs       []string  `expr:"macs" doc:"the hardware address of each link"`
+	IPs        []string  `expr:"ips" doc:"the IP address of each link"`
 	Stamp
 }
 

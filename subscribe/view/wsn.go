@@ -7,9 +7,9 @@ import (
 
 // WSN is a packet of a node of a sensor network.
 type WSN struct {
-	NodeID       int     `expr:"node_id" doc:"which node"`
-	NodeType     int     `expr:"node_type" doc:"what kind of node"`
-	NodeParentID int     `expr:"node_parent_id" doc:"which node it reports to"`
+	NodeID       int     `expr:"node_id" doc:"the node's id"`
+	NodeType     int     `expr:"node_type" doc:"the node's type"`
+	NodeParentID int     `expr:"node_parent_id" doc:"the parent node's id"`
 	Light        float64 `expr:"light" doc:"light"`
 	Mic          float64 `expr:"mic" doc:"loudness"`
 	AccelX       float64 `expr:"accel_x" doc:"acceleration"`
@@ -19,7 +19,7 @@ type WSN struct {
 	MagnY        float64 `expr:"magn_y" doc:"magnetic field"`
 	MagnZ        float64 `expr:"magn_z" doc:"magnetic field"`
 	Temperature  float64 `expr:"temperature" doc:"temperature"`
-	Battery      float64 `expr:"battery" doc:"voltage of its battery"`
+	Battery      float64 `expr:"battery" doc:"the battery voltage"`
 	Stamp
 }
 

@@ -143,7 +143,7 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 		p.track, p.outdated = track{samples: p.samples[:0]}, true
 	}
 	if refused := p.receive(); refused {
-		a.log.Info("the simulation has no such model, so the robot's true pose is not known", "robot", d.robot.name, "model", d.robot.model())
+		a.log.Info("the simulation has no such model, so the robot's true pose is unknown", "robot", d.robot.name, "model", d.robot.model())
 		a.stopPolling(d)
 		return
 	}

@@ -53,7 +53,7 @@ func (in *input) fail(format string, args ...any) {
 // peek returns the next byte without taking it.
 func (in *input) peek() byte {
 	if in.at == len(in.data) {
-		in.fail("it ends too early")
+		in.fail("the data is truncated")
 		return 0
 	}
 	return in.data[in.at]
@@ -88,7 +88,7 @@ func (in *input) head(major byte, what string) uint64 {
 		n = n<<8 | uint64(b)
 	}
 	if least := [...]uint64{24, 1 << 8, 1 << 16, 1 << 32}[short-24]; n < least {
-		in.fail("%d is written too long", n)
+		in.fail("%d is not in its shortest encoding", n)
 		return 0
 	}
 	in.at += 1 + size

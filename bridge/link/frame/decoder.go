@@ -75,7 +75,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 		}
 	}
 	if d.err == nil && d.rest() > 0 {
-		d.fail("%d bytes behind the last message", d.rest())
+		d.fail("%d bytes after the last message", d.rest())
 	}
 	d.data, d.shared, d.spare = nil, nil, nil
 	if d.err != nil {
@@ -109,7 +109,7 @@ func (d *Decoder) length(least, size int) int {
 func (d *Decoder) text() string {
 	raw := d.raw(cbor.Text, "text")
 	if !utf8.Valid(raw) {
-		d.fail("the text before is not UTF-8")
+		d.fail("the preceding string is not UTF-8")
 		return ""
 	}
 	d.charge(len(raw))
@@ -134,7 +134,7 @@ func (d *Decoder) name() string {
 		n := d.head(cbor.Uint, "the number of a name")
 		name, ok := d.texts.get(n)
 		if !ok {
-			d.fail("name number %d was not told", n)
+			d.fail("name number %d was not defined", n)
 		}
 		return name
 	case cbor.Array:
@@ -174,7 +174,7 @@ func (d *Decoder) key(k *overlay.Key) {
 		n := d.head(cbor.Uint, "the number of a key")
 		known, ok := d.keys.get(n)
 		if !ok {
-			d.fail("key number %d was not told", n)
+			d.fail("key number %d was not defined", n)
 		}
 		*k = known
 		return
@@ -195,7 +195,7 @@ func (d *Decoder) epoch() overlay.Epoch {
 		n := d.head(cbor.Uint, "the number of an epoch")
 		known, ok := d.epochs.get(n)
 		if !ok {
-			d.fail("epoch number %d was not told", n)
+			d.fail("epoch number %d was not defined", n)
 		}
 		return known
 	}
@@ -217,7 +217,7 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 	if d.peek()&0xe0 == cbor.Uint {
 		n := d.head(cbor.Uint, "the number of a path")
 		if n >= uint64(len(d.paths)) {
-			d.fail("path number %d of the frame was not told", n)
+			d.fail("path number %d of the frame was not defined", n)
 			return
 		}
 		known := d.paths[n]
@@ -248,7 +248,7 @@ func (d *Decoder) reading() *overlay.Reading {
 	}
 	n := d.head(cbor.Uint, "the number of a reading")
 	if n >= uint64(len(d.readings)) {
-		d.fail("reading number %d of the frame was not told", n)
+		d.fail("reading number %d of the frame was not defined", n)
 		return nil
 	}
 	if d.readings[n] == nil {
@@ -263,7 +263,7 @@ func (d *Decoder) sharedReading(data []byte) *overlay.Reading {
 	d.input = input{data: data}
 	r := d.readingFields()
 	if d.err == nil && d.rest() > 0 {
-		d.fail("%d bytes behind a shared reading", d.rest())
+		d.fail("%d bytes after a shared reading", d.rest())
 	}
 	err := d.err
 	d.input = frame
@@ -289,7 +289,7 @@ func (d *Decoder) textMap() map[string]string {
 	for i := 0; i < n && d.err == nil; i += 2 {
 		name := d.text()
 		if i > 0 && name <= last {
-			d.fail("a map's name %q stands behind %q", name, last)
+			d.fail("map key %q is out of order after %q", name, last)
 		}
 		m[name] = d.text()
 		last = name

@@ -254,15 +254,15 @@ func TestSharedReadings(t *testing.T) {
 		beside []byte
 		want   string
 	}{
-		{nil, "a shared reading: byte 0: it ends too early"},
+		{nil, "a shared reading: byte 0: the data is truncated"},
 		{beside[:len(beside)-1], "a shared reading: "},
-		{append(bytes.Clone(beside), 0), "1 bytes behind a shared reading"},
+		{append(bytes.Clone(beside), 0), "1 bytes after a shared reading"},
 	} {
 		if _, err := NewDecoder().Decode(data, tt.beside); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%v; expected %s", err, tt.want)
 		}
 	}
-	if _, err := NewDecoder().Decode(data); err == nil || !strings.Contains(err.Error(), "reading number 0 of the frame was not told") {
+	if _, err := NewDecoder().Decode(data); err == nil || !strings.Contains(err.Error(), "reading number 0 of the frame was not defined") {
 		t.Error(err)
 	}
 }
@@ -320,18 +320,18 @@ func TestWrongFrames(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{"empty", nil, "it ends too early"},
-		{"cut", head[:len(head)-1], "it ends too early"},
-		{"more behind", append(slices.Clone(head), 0), "1 bytes behind the last message"},
+		{"empty", nil, "the data is truncated"},
+		{"cut", head[:len(head)-1], "the data is truncated"},
+		{"more behind", append(slices.Clone(head), 0), "1 bytes after the last message"},
 		{"no array", []byte{0x01}, "0x01; expected an array"},
 		{"too many messages", []byte{0x9b, 0, 0, 0, 1, 0, 0, 0, 0}, "an array of 4294967296 items where 0 bytes are left"},
 		{"indefinite", []byte{0x9f, 0xff}, "of a definite length"},
-		{"written too long", []byte{0x98, 0x01, 0x00}, "1 is written too long"},
+		{"written too long", []byte{0x98, 0x01, 0x00}, "1 is not in its shortest encoding"},
 		{"unknown message", []byte{0x81, 0x82, 0x18, 99, 0x80}, "99; expected up to 14"},
 		{"too few fields", []byte{0x81, 0x82, 0x02, 0x81, 0x00}, "HeadMessage of 1 fields; expected 2"},
-		{"unknown key", []byte{0x81, 0x82, 0x02, 0x82, 0x00, 0x01}, "key number 0 was not told"},
+		{"unknown key", []byte{0x81, 0x82, 0x02, 0x82, 0x00, 0x01}, "key number 0 was not defined"},
 		{"a key's number far off", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0x05, 0x60, 0x84, 0, 0, 0x60, 0, 0x60, 0, 0x01}, "a key gets the number 5; expected up to 0"},
-		{"an unknown epoch", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0, 0x60, 0x07, 0x60, 0, 0x01}, "epoch number 7 was not told"},
+		{"an unknown epoch", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0, 0x60, 0x07, 0x60, 0, 0x01}, "epoch number 7 was not defined"},
 		{"an epoch's number far off", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0, 0x60, 0x84, 3, 0, 0x60, 0, 0x60, 0, 0x01}, "an epoch gets the number 3; expected up to 0"},
 		{"no reading", good(&overlay.NotifyMessage{}), "a notification without a reading"},
 		{"no subscription", noSubscription(good), "a Subscription is missing"},

@@ -62,7 +62,7 @@ func (d *Decoder) costs() *overlay.LinkState {
 	broker := overlay.BrokerID(d.name())
 	s, known := d.states[broker]
 	if !known {
-		d.fail("costs of the links of %.200q, which were not told", broker)
+		d.fail("link costs of %.200q, which were not defined", broker)
 	}
 	d.charge(int(unsafe.Sizeof(s)) + len(s.Neighbours)*int(unsafe.Sizeof(broker)))
 	s.Broker, s.Number = broker, s.Number+d.uint(math.MaxUint64-s.Number)

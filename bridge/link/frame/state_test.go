@@ -38,7 +38,7 @@ func TestCostsOnly(t *testing.T) {
 			t.Errorf("state %d (%v), -want +got:\n%s", i, err, diff)
 		}
 	}
-	if _, err := d.Decode([]byte("\x81\x83\x62b7\x01\xf6")); err == nil || !strings.Contains(err.Error(), `"b7", which were not told`) {
+	if _, err := d.Decode([]byte("\x81\x83\x62b7\x01\xf6")); err == nil || !strings.Contains(err.Error(), `"b7", which were not defined`) {
 		t.Errorf("costs of an unknown broker: %v", err)
 	}
 }

@@ -546,7 +546,7 @@ func (p *client) take(m any) {
 		}
 		p.session, p.attachment = m.Session, max(p.attachment, m.Attachment) // it may come behind the next hello
 	case *protocol.Subscribed:
-		if m.Warning != "" && strings.Contains(m.Warning, "out of reach") {
+		if m.Warning != "" && strings.Contains(m.Warning, "unreachable") {
 			p.c.marks["warned"]++
 		}
 		for _, word := range m.Sources {

@@ -48,7 +48,7 @@ var taskMutants = []mutanttest.Mutant{
 	{Rule: "that a command is about to be carried out is stored", In: "taskHome.pumpCommands",
 		From: "		h.record(&TaskHeldRecord{Number: t.number, Server: string(h.cfg.ID)})\n", To: ""},
 	{Rule: "a passing queue ends with its last server", In: "taskHome.tidy",
-		From: "		h.end(q, \"its last server has gone\")\n", To: ""},
+		From: "		h.end(q, \"its last server has disconnected\")\n", To: ""},
 	{Rule: "a passing queue yields to a declared one", In: "taskHome.yield",
 		From: "		if theirs.before(ours) {\n", To: "		if theirs.before(ours) && q.since < 0 {\n",
 		Survives: "haste only: its servers' edges go to the other home, and it ends with its last server"},

@@ -69,7 +69,7 @@ func (c *client) text(ctx context.Context, b []byte) error {
 	}
 	var m asking
 	if err := json.Unmarshal(b, &m); err != nil {
-		return fmt.Errorf("The message is not understood: %w", err)
+		return fmt.Errorf("Invalid message: %w", err)
 	}
 	switch m.Op {
 	case "subscribe":

@@ -159,7 +159,7 @@ func (c *client) call(ctx context.Context, call *call, b []byte) {
 	case many:
 		call.fail("Too many calls at a time; expected at most 32")
 	case call.encoding != "json" && (call.encoding != "ros1" || s.served == nil):
-		call.fail("The encoding of a call is json, or of a ROS service ros1")
+		call.fail("A call must be encoded as json, or as ros1 for a ROS service")
 	case s.name == subscribeTopic:
 		if refused, err := c.subscribeCondition(ctx, b, call); err != nil {
 			call.object(refused)

@@ -18,7 +18,7 @@ func (t *Type) FromROS1(b []byte) (Message, error) {
 	case r.failed:
 		return nil, fmt.Errorf("%s: %w", t.Name, errShort)
 	case len(r.b) > 0:
-		return nil, fmt.Errorf("%s: %d bytes more than it has", t.Name, len(r.b))
+		return nil, fmt.Errorf("%s: %d trailing bytes", t.Name, len(r.b))
 	}
 	return m, nil
 }

@@ -221,7 +221,7 @@ func (r *jsonReader) value(kind string, v any, at string) (any, error) {
 		case string:
 			return s, nil
 		}
-		return nil, wrong(at, "a text", v)
+		return nil, wrong(at, "a string", v)
 	case "time", "duration":
 		return r.time(v, at)
 	case "float32", "float64":

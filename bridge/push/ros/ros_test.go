@@ -267,7 +267,7 @@ func TestFromJSON(t *testing.T) {
 		{"std_msgs/Int32", `{"data":2147483648}`, "data: 2147483648; expected a whole number (int32)"},
 		{"std_msgs/UInt8", `{"data":-1}`, "data: -1; expected a whole number (uint8)"},
 		{"std_msgs/Bool", `{"data":1}`, "data: 1; expected true or false"},
-		{"std_msgs/String", `{"data":1}`, "data: 1; expected a text"},
+		{"std_msgs/String", `{"data":1}`, "data: 1; expected a string"},
 		{"std_msgs/UInt8MultiArray", `{"data":"AQI="}`, ""},
 		{"std_msgs/UInt8MultiArray", `{"data":[1,2]}`, ""},
 		{"std_msgs/UInt8MultiArray", `{"data":[1,256]}`, "data[1]: 256; expected a whole number (uint8)"},

@@ -157,7 +157,7 @@ func (c *client) do(ctx context.Context, m message) error {
 	case "unadvertise_action", "action_feedback", "action_result", "cancel_action_goal":
 		return nil // of what was refused before
 	case "advertise_action", "send_action_goal":
-		return wrong("%s: programs serve others by services here; expected advertise_service or call_service", op)
+		return wrong("%s: not supported, use services instead; expected advertise_service or call_service", op)
 	}
 	return wrong("unknown op %q; expected subscribe, unsubscribe, advertise, unadvertise, publish, call_service, advertise_service, unadvertise_service, service_response, fragment, auth or set_level", short(m["op"]))
 }
@@ -186,7 +186,7 @@ func (c *client) fragment(ctx context.Context, m message) error {
 	}
 	var num, total float64
 	if json.Unmarshal(m["num"], &num) != nil || json.Unmarshal(m["total"], &total) != nil {
-		return wrong("num or total is no number; expected whole ones")
+		return wrong("num or total is not a number; expected integers")
 	}
 	whole, err := c.fragments.add(string(m.id()), int(num), int(total), data, time.Now())
 	if whole == nil {
@@ -197,7 +197,7 @@ func (c *client) fragment(ctx context.Context, m message) error {
 		return err
 	}
 	if op, _ := inner.text("op"); op == "fragment" {
-		return wrong("a fragment in fragments; expected another message")
+		return wrong("nested fragments; expected another message")
 	}
 	if err := c.do(ctx, inner); err != nil && ctx.Err() == nil {
 		c.status(inner.id(), levelError, err)

@@ -35,7 +35,7 @@ func notObject(text []byte, err error) string {
 	if err != nil && !json.Valid(text) {
 		return "the message is not JSON: " + err.Error()
 	}
-	return "the message is no object"
+	return "the message is not an object"
 }
 
 // given reports whether a field is there and not null.
@@ -56,7 +56,7 @@ func (m message) id() json.RawMessage {
 func (m message) text(name string) (string, error) {
 	var s string
 	if m.given(name) && json.Unmarshal(m[name], &s) != nil {
-		return "", wrong("%s: %s; expected a text", name, short(m[name]))
+		return "", wrong("%s: %s; expected a string", name, short(m[name]))
 	}
 	return s, nil
 }
@@ -65,7 +65,7 @@ func (m message) text(name string) (string, error) {
 func (m message) needs(name string) (string, error) {
 	s, err := m.text(name)
 	if err == nil && s == "" {
-		err = wrong("%s: missing; expected a text", name)
+		err = wrong("%s: missing; expected a string", name)
 	}
 	return s, err
 }

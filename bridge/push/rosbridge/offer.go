@@ -107,7 +107,7 @@ func (c *client) advertiseService(ctx context.Context, m message) error {
 	case o.queue == "" || len(o.queue) > protocol.MaxQueue || len(kind) > maxText:
 		return wrong("service: a name of %d bytes, of a type of %d; expected 1 to %d, and at most %d", len(o.queue), len(kind), protocol.MaxQueue, maxText)
 	case c.services(false)["/"+o.queue].kind != "":
-		return wrong("service: %s is there already, and no program's", name)
+		return wrong("service: %s already exists as a built-in service", name)
 	case old != nil:
 		t.mu.Lock()
 		old.name = name
@@ -231,7 +231,7 @@ func (c *client) refuse(ctx context.Context) {
 	c.tasks.refused = nil
 	c.tasks.mu.Unlock()
 	for _, word := range refused {
-		_ = c.conn.Task(ctx, &protocol.Done{Op: protocol.OpDone, Task: word, Error: &protocol.TaskError{Message: "the service is offered no more"}})
+		_ = c.conn.Task(ctx, &protocol.Done{Op: protocol.OpDone, Task: word, Error: &protocol.TaskError{Message: "the service is no longer advertised"}})
 	}
 }
 
@@ -253,7 +253,7 @@ func (c *client) callProgram(ctx context.Context, call *call, queue string) erro
 	t.mu.Lock()
 	if len(t.calls) >= maxCalls {
 		t.mu.Unlock()
-		return wrong("%d calls are under way; expected fewer", maxCalls)
+		return wrong("%d calls are in flight; expected fewer", maxCalls)
 	}
 	r.ID = c.number("call:")
 	t.calls[r.ID] = call

@@ -31,7 +31,7 @@ func (c *client) advertise(m message) error {
 	}
 	kind := ros.Lookup(word)
 	if kind == nil {
-		return wrong("type: %q is not known; expected one of ROS's common messages", word[:min(len(word), maxName)])
+		return wrong("type: %q is unknown; expected one of ROS's common messages", word[:min(len(word), maxName)])
 	}
 	if t := c.member.Find(topic); t != nil && !t.Takes(kind) {
 		return wrong("type: %q; topic %s is %s", word, topic, t.Type)
@@ -97,7 +97,7 @@ func (c *client) publish(ctx context.Context, m message) error {
 	}
 	t := c.member.Find(topic)
 	if t == nil || !t.Taken() {
-		return wrong("topic %s: nothing here takes what is published on it; expected a robot's cmd_vel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
+		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
 	}
 	kind := ros.Lookup(t.Type)
 	if a := c.advertised[topic]; a != nil {

@@ -215,7 +215,7 @@ func response(service string) *ros.Type {
 
 func details(name string, t *ros.Type) (any, error) {
 	if t == nil {
-		return nil, wrong("type %q is not known; expected one that rosapi lists", name[:min(len(name), maxName)])
+		return nil, wrong("type %q is unknown; expected one that rosapi lists", name[:min(len(name), maxName)])
 	}
 	return object{"typedefs": t.Details()}, nil
 }

@@ -53,7 +53,7 @@ func (c *client) read(m message) (a asking, err error) {
 	}
 	if inName.Given() {
 		if a.options.Given() {
-			return a, wrong("options in the topic's name, and beside it; expected them in one place")
+			return a, wrong("options are both in the topic name and in the message; expected them in one place")
 		}
 		a.options = inName
 	}
@@ -77,7 +77,7 @@ func (c *client) read(m message) (a asking, err error) {
 	}
 	known := false
 	if a.compression, known = compressions[word]; !known {
-		c.status(m.id(), levelWarning, wrong("compression: %q; expected none, png, cbor or cbor-raw: it is none", word))
+		c.status(m.id(), levelWarning, wrong("compression: %q; expected none, png, cbor or cbor-raw; using none", word))
 	}
 	return a, nil
 }
@@ -90,7 +90,7 @@ func options(m message) (o rosgraph.Options, err error) {
 	} {
 		if m.given(name) {
 			if err := json.Unmarshal(m[name], into); err != nil {
-				return o, wrong("%s: %s; expected what callboard.v1 has there", name, short(m[name]))
+				return o, wrong("%s: %s; expected the same type as in callboard.v1", name, short(m[name]))
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func (c *client) watch(t *rosgraph.Topic, on bool) {
 // checkType checks the type that a client expects on a topic.
 func checkType(a *asking, topic *rosgraph.Topic, named bool) error {
 	if a.kind != "" && ros.Lookup(a.kind) == nil {
-		return wrong("type: %q is not known; expected one that rosapi lists", short(json.RawMessage(a.kind)))
+		return wrong("type: %q is unknown; expected one that rosapi lists", short(json.RawMessage(a.kind)))
 	}
 	is := ""
 	switch {
@@ -178,7 +178,7 @@ func checkType(a *asking, topic *rosgraph.Topic, named bool) error {
 	case topic != nil:
 		is = topic.Type
 	case a.kind == "":
-		return wrong("topic %s is not there, and no type is given: expected one, or a topic that rosapi lists", a.name)
+		return wrong("topic %s does not exist, and no type is given: expected one, or a topic that rosapi lists", a.name)
 	}
 	if a.kind != "" && is != "" && ros.Lookup(a.kind) != ros.Lookup(is) {
 		return wrong("type: %q; topic %s is %s", a.kind, a.name, is)
@@ -201,7 +201,7 @@ func wants(s *stream, topic *rosgraph.Topic, a *asking) (protocol.Subscription, 
 	case a.options.Given() && !readings:
 		return asked, false, wrong("topic %s has no readings; expected a condition on one that has, or on %sNAME", s.bare, conditionTopics)
 	case len(asked.Robots) > 0 || len(asked.Devices) > 0 || len(asked.Select) > 0:
-		return asked, false, wrong("robots, devices and select go with topics %sNAME; expected a topic's readings whole", conditionTopics)
+		return asked, false, wrong("robots, devices and select apply only to topics %sNAME; other topics deliver whole readings", conditionTopics)
 	case topic != nil && (topic.Use == rosgraph.Log || topic.Use == rosgraph.Events):
 		return protocol.Subscription{Condition: "false", Keep: protocol.KeepLatest}, true, nil // it never matches: it says whose robots' states are wanted
 	case topic != nil:

@@ -148,6 +148,6 @@ func (g *Graph) stop(robot string, grant attach.Grant) {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()
 	if _, err := g.config.Broker.Command(ctx, grant, protocol.Command{Robot: robot, Name: "stop", TTL: stopTime.Seconds()}); err != nil {
-		g.log.Info("a robot whose driver has gone was not stopped at once", slog.String("robot", robot), slog.Any("error", err))
+		g.log.Info("a robot could not be stopped immediately after its controlling client left", slog.String("robot", robot), slog.Any("error", err))
 	}
 }

@@ -281,7 +281,7 @@ func (g *Graph) findPlans(ctx context.Context, list []robots.Robot) {
 		}
 		plan, err := newPlan(r.World, source, cells, g.started)
 		if err != nil {
-			g.log.Warn("a floor plan is no map", slog.String("world", r.World), slog.Any("error", err))
+			g.log.Warn("cannot convert a floor plan to a map", slog.String("world", r.World), slog.Any("error", err))
 			continue
 		}
 		g.plans[r.World] = plan

@@ -64,7 +64,7 @@ func ParseSeconds(text string) (Seconds, error) {
 	}
 	v, err := strconv.ParseFloat(number, 64)
 	if v *= scale; err != nil || !(v >= 0 && v < 1e9) {
-		return 0, fmt.Errorf("%q is no time; expected seconds, as 0.5 or 0.5s", text)
+		return 0, fmt.Errorf("%q is not a time; expected seconds, such as 0.5 or 0.5s", text)
 	}
 	return Seconds(v), nil
 }

@@ -84,7 +84,7 @@ func open[T any](kind byte, what string, b []byte, code func(*coder, *T)) (v T, 
 	}
 	code(c, &v)
 	if c.err == nil && len(c.b) > 0 {
-		c.err = fmt.Errorf("%d bytes too much", len(c.b))
+		c.err = fmt.Errorf("%d bytes too many", len(c.b))
 	}
 	if c.err != nil {
 		return v, fmt.Errorf("standby: %s cannot be read: %w", what, c.err)

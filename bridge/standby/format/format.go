@@ -54,10 +54,10 @@ func Parse(b []byte) (standby.Message, error) {
 	c := &coder{b: b[1:], reading: true}
 	c.message(message)
 	if c.err == nil && len(c.b) > 0 {
-		c.err = fmt.Errorf("%d bytes too much", len(c.b))
+		c.err = fmt.Errorf("%d bytes too many", len(c.b))
 	}
 	if c.err != nil {
-		return nil, fmt.Errorf("standby: a %T makes no sense: %w", message, c.err)
+		return nil, fmt.Errorf("standby: a %T is invalid: %w", message, c.err)
 	}
 	return message, nil
 }
@@ -190,7 +190,7 @@ func (c *coder) fail(err error) {
 	c.b = nil
 }
 
-var errShort = errors.New("it ends too soon")
+var errShort = errors.New("the data is truncated")
 
 func (c *coder) number(all ...*uint64) {
 	for _, n := range all {

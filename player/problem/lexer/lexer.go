@@ -48,7 +48,7 @@ func (t Token) String() string {
 	case Comment:
 		return "a comment"
 	case Space:
-		return "a blank"
+		return "a space"
 	case String:
 		return fmt.Sprintf("the string %q", problem.Short(t.Text))
 	case Word, Bool:
