@@ -23,10 +23,10 @@ const (
 )
 
 // errDoubtful ends a connection whose answers need not hold.
-var errDoubtful = errors.New("another broker may have taken this client, and not answered; hello is said again")
+var errDoubtful = errors.New("another broker may have accepted this client without replying; resending hello")
 
 // errUntold ends a connection whose broker does not know all sources.
-var errUntold = errors.New("a source came while hello was under way; hello is said again")
+var errUntold = errors.New("a new source appeared while hello was in flight; resending hello")
 
 // errReplaced ends a connection that another one has replaced.
 var errReplaced = errors.New("another connection has replaced this one")

@@ -11,11 +11,11 @@ import (
 )
 
 // errFull ends a connection whose notifications are not taken.
-var errFull = errors.New("callboard: the program does not take its events; the session is resumed later")
+var errFull = errors.New("callboard: the application is not reading its events; the session will resume later")
 
 // errRenumbered says that the attachment's number has grown: the same broker
 // will take the next hello.
-var errRenumbered = errors.New("the attachment's number was too low")
+var errRenumbered = errors.New("the attachment number was too low")
 
 // attend reads a connection until it ends; welcomed is called once.
 func (c *Client) attend(conn *connection, tried uint64, welcomed func()) error {
@@ -27,7 +27,7 @@ func (c *Client) attend(conn *connection, tried uint64, welcomed func()) error {
 		}
 		op, err := operation(text)
 		if err != nil {
-			return fmt.Errorf("broker %s sent what is no message: %w", conn.url, err)
+			return fmt.Errorf("broker %s sent an invalid message: %w", conn.url, err)
 		}
 		switch {
 		case taken:
@@ -210,7 +210,7 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 	case protocol.OpHeartbeat:
 		err = c.takeHeartbeat(conn, text)
 	case protocol.OpWelcome:
-		err = errors.New("a second welcome")
+		err = errors.New("duplicate welcome")
 	default:
 		// A newer broker may know more than this library.
 		_, err = c.takeTasks(conn, op, text)
@@ -244,7 +244,7 @@ func (c *Client) takeSeen(conn *connection, versions protocol.Versions) {
 // taken none may: they would stand for it. mu is held.
 func (c *Client) roomForVersions(conn *connection, versions protocol.Versions) bool {
 	if len(c.robots.come.seen)+len(versions) > maxSources {
-		conn.failed = fmt.Errorf("broker %s: versions of more than %d brokers", conn.url, maxSources)
+		conn.failed = fmt.Errorf("broker %s: sent versions for more than %d brokers", conn.url, maxSources)
 	}
 	return conn.failed == nil
 }
@@ -358,7 +358,7 @@ func (c *Client) takeGap(conn *connection, text []byte) error {
 // after the resume. mu is held.
 func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, before sequence, fault string, fresh bool, it item) error {
 	if fault != "" {
-		c.log.Error("sequence broken", "source", source, "reason", fault)
+		c.log.Error("notification out of sequence", "source", source, "reason", fault)
 		if err := c.push(item{event: &Fault{Source: source, Reason: fault}}); err != nil {
 			s.given = before.given
 			return err

@@ -179,7 +179,7 @@ func (c *Client) Run(ctx context.Context) error {
 	c.started = true
 	c.mu.Unlock()
 	if started {
-		return errors.New("callboard: the client runs already, or has run")
+		return errors.New("callboard: the client has already been started")
 	}
 	c.run(ctx, nil)
 	return c.Err()

@@ -131,7 +131,7 @@ func TestHeartbeatsMissing(t *testing.T) {
 		}
 		began := time.Now()
 		d := next[*Detached](r)
-		if waited := time.Since(began); waited != 3*time.Second || !strings.Contains(d.Err.Error(), "silent for 3s") {
+		if waited := time.Since(began); waited != 3*time.Second || !strings.Contains(d.Err.Error(), "has sent nothing for 3s") {
 			t.Errorf("after %s: %v", waited, d.Err)
 		}
 		f.accept().welcome("one")

@@ -115,10 +115,10 @@ func (c Config) defaulted() (Config, error) {
 	}
 	c.Brokers = urls
 	if c.Handle != nil && c.HandleMany != nil {
-		return c, errors.New("callboard: both Handle and HandleMany, expected one")
+		return c, errors.New("callboard: both Handle and HandleMany are set, expected only one")
 	}
 	if c.Anonymous && (c.Client != "" || c.Resume != nil) {
-		return c, errors.New("callboard: an anonymous client has neither an id nor a state to resume")
+		return c, errors.New("callboard: an anonymous client cannot have an id or a state to resume")
 	}
 	positive(&c.ConnectTimeout, 10*time.Second)
 	positive(&c.BackoffMin, 100*time.Millisecond)
@@ -166,7 +166,7 @@ func BrokerURL(text string) (string, error) {
 		return "", fmt.Errorf("callboard: broker %q: scheme %q, expected ws or wss", text, u.Scheme)
 	}
 	if u.Hostname() == "" {
-		return "", fmt.Errorf("callboard: broker %q names no host, expected ws://HOST:PORT/ws", text)
+		return "", fmt.Errorf("callboard: broker %q has no host, expected ws://HOST:PORT/ws", text)
 	}
 	if u.Path == "" || u.Path == "/" {
 		u.Path = "/ws"

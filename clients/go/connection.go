@@ -97,7 +97,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	}
 	if got := socket.Subprotocol(); got != c.subprotocol() {
 		socket.Close()
-		return nil, fmt.Errorf("broker %s: it speaks subprotocol %q, expected %s: is this a Callboard broker?", url, got, c.subprotocol())
+		return nil, fmt.Errorf("broker %s: the server uses subprotocol %q, expected %s: is this a Callboard broker?", url, got, c.subprotocol())
 	}
 	socket.SetReadLimit(maxIncoming)
 	n := newConnection(url, socket, c.config.ConnectTimeout)
@@ -324,7 +324,7 @@ func (n *connection) read() ([]byte, error) {
 		case errors.As(err, &closed):
 			return nil, &lostError{fmt.Sprintf("broker %s closed the connection: %s", n.url, closeText(closed)), err}
 		case errors.As(err, &timeout) && timeout.Timeout():
-			return nil, &lostError{fmt.Sprintf("broker %s has been silent for %s", n.url, n.silence), errSilent}
+			return nil, &lostError{fmt.Sprintf("broker %s has sent nothing for %s", n.url, n.silence), errSilent}
 		}
 		return nil, fmt.Errorf("broker %s: %w", n.url, err)
 	}
@@ -383,7 +383,7 @@ func closeText(e *websocket.CloseError) string {
 	case websocket.CloseGoingAway:
 		return "it is shutting down"
 	case websocket.CloseAbnormalClosure:
-		return "without a word"
+		return "no close frame received"
 	}
 	return fmt.Sprintf("code %d", e.Code)
 }

@@ -107,7 +107,7 @@ func TestDialFails(t *testing.T) {
 		answering(http.StatusNotFound):      "HTTP 404 Not Found because",
 		answering(http.StatusForbidden):     "HTTP 403 Forbidden because",
 		"ftp://x":                           "expected ws or wss",
-		"ws://":                             "names no host",
+		"ws://":                             "has no host",
 		"ws://%zz":                          "invalid URL",
 		nobody + "/a/path?q=1&token=secret": "refused",
 	} {

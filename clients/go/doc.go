@@ -1,6 +1,5 @@
-// Package callboard is the Go client library of Callboard: it subscribes to
-// conditions over robots' sensor readings and delivers what matches, in order
-// and once.
+// Package callboard is the Go client library for Callboard. It subscribes to
+// conditions on robot sensor readings and delivers each match once, in order.
 //
 //	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{"ws://127.0.0.1:8800/ws"}})
 //	…
@@ -18,15 +17,16 @@
 //		}
 //	}
 //
-// It roams by itself: a broker that is lost is followed by the next one of
-// Config.Brokers, of those that the brokers name, or of those heard
-// (Config.Heard). Move hands over to a broker on purpose, Config.Choose when
-// it knows of a better one, both before the connection in use is let go:
+// When a connection is lost, the client fails over to another broker: one from
+// Config.Brokers, one advertised by the brokers, or one found by discovery
+// (Config.Heard). Call Move to switch brokers explicitly, or set Config.Choose
+// to select a better one automatically. Both open the new connection before
+// closing the current one:
 //
 //	err = client.Move(ctx, "ws://10.0.0.2:8800/ws")
 //
-// The library says hello, acknowledges, watches the broker's heartbeats, comes
-// back after a lost connection where it was, and checks every sequence number:
-// a notification arrives once, in order of its source, or a Gap says what
-// could not be kept. The design is in DESIGN.md beside this file.
+// The library handles the handshake, acknowledgements and heartbeats, and
+// resumes the session after reconnecting. It checks every sequence number:
+// notifications from each source arrive once and in order, and a Gap reports
+// any that were lost. See DESIGN.md for the design.
 package callboard

@@ -15,7 +15,7 @@ var ErrClosed = errors.New("callboard: the client is closed")
 
 // ErrLost answers a command whose connection was lost before its answer came:
 // whether it was carried out is not known.
-var ErrLost = errors.New("callboard: the connection was lost before the answer came")
+var ErrLost = errors.New("callboard: the connection was lost before the reply arrived")
 
 // ErrOvertaken answers a Move that another Move has replaced before it ended.
 var ErrOvertaken = errors.New("callboard: another move has replaced this one")

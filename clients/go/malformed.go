@@ -36,7 +36,7 @@ func checkNotify(n *protocol.Notify) error {
 	}
 	for i := range n.Subscriptions {
 		if n.Subscriptions[i].ID == "" {
-			return fmt.Errorf("subscriptions[%d] has no id; expected text", i)
+			return fmt.Errorf("subscriptions[%d] has no id; expected a string", i)
 		}
 	}
 	return nil
@@ -44,7 +44,7 @@ func checkNotify(n *protocol.Notify) error {
 
 func checkReply(r *reply) error {
 	if r.ID == "" && r.Key == "" || r.OK == nil { // a broker may not know the id of a task any more
-		return errors.New("no id and no key, or no ok; expected text, and true or false")
+		return errors.New("no id and no key, or no ok; expected a string, and true or false")
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func checkGap(g *protocol.Gap) error {
 	case g.From == 0 || g.From > maxNumber:
 		return fmt.Errorf("from is %d or missing; expected a number from 1 to %d", g.From, uint64(maxNumber))
 	case g.To != nil && (*g.To < g.From || *g.To > maxNumber):
-		return fmt.Errorf("to is %d; expected a number from from, which is %d, to %d", *g.To, g.From, uint64(maxNumber))
+		return fmt.Errorf("to is %d; expected a number between from (%d) and %d", *g.To, g.From, uint64(maxNumber))
 	}
 	return nil
 }
@@ -64,9 +64,9 @@ func checkGap(g *protocol.Gap) error {
 func checkWelcome(w *protocol.Welcome) error {
 	switch {
 	case w.Session == "":
-		return errors.New("no session; expected text")
+		return errors.New("no session; expected a string")
 	case w.Broker == "":
-		return errors.New("no broker; expected text")
+		return errors.New("no broker; expected a string")
 	case !(w.Heartbeat > 0 && w.Heartbeat <= maxHeartbeat):
 		return fmt.Errorf("heartbeat is %v; expected seconds up to %d", w.Heartbeat, maxHeartbeat)
 	}
@@ -85,7 +85,7 @@ func checkTerm(term uint64) error {
 
 func checkTask(m *protocol.Task) error {
 	if m.ID == "" || m.Task == "" {
-		return errors.New("no task, or no id; expected text")
+		return errors.New("no task, or no id; expected a string")
 	}
 	return nil
 }
@@ -107,14 +107,14 @@ func checkAttachment(a *uint64) error {
 
 func checkError(e *protocol.Error) error {
 	if e.Code == "" {
-		return errors.New("no code; expected text")
+		return errors.New("no code; expected a string")
 	}
 	return checkAttachment(e.Attachment)
 }
 
 func checkSubscribed(s *protocol.Subscribed) error {
 	if s.ID == "" {
-		return errors.New("no id; expected text")
+		return errors.New("no id; expected a string")
 	}
 	for _, source := range s.Sources {
 		if source == "" {
@@ -129,7 +129,7 @@ func checkSubscribed(s *protocol.Subscribed) error {
 
 func checkRobot(r *protocol.Robot) error {
 	if r.Robot == "" || r.State == "" {
-		return fmt.Errorf("robot is %q and state %q; expected text", r.Robot, r.State)
+		return fmt.Errorf("robot is %q and state %q; expected a string", r.Robot, r.State)
 	}
 	if r.Lost != nil && *r.Lost > maxNumber {
 		return fmt.Errorf("lost is %d; expected a number from 0 to %d", *r.Lost, uint64(maxNumber))
@@ -153,6 +153,6 @@ const maxIndex = 1<<16 - 1
 const maxHeartbeat = 3600
 
 var (
-	errNoOp     = errors.New("no op; expected text")
-	errNoSource = errors.New("no source; expected text")
+	errNoOp     = errors.New("no op; expected a string")
+	errNoSource = errors.New("no source; expected a string")
 )

@@ -63,7 +63,7 @@ func (c *Client) request(ctx context.Context, message func(id string) any) (json
 		c.mu.Lock()
 		c.finishRequest(id, answer{err: ctx.Err()})
 		c.mu.Unlock()
-		return nil, fmt.Errorf("callboard: waiting for the broker's answer: %w", ctx.Err())
+		return nil, fmt.Errorf("callboard: waiting for the broker's reply: %w", ctx.Err())
 	}
 }
 
@@ -167,7 +167,7 @@ func checkSize(message any) error {
 
 func checkLength(text []byte) error {
 	if len(text) > protocol.MaxMessage {
-		return fmt.Errorf("callboard: a message of %d bytes, the limit is %d", len(text), protocol.MaxMessage)
+		return fmt.Errorf("callboard: the message is %d bytes, the limit is %d", len(text), protocol.MaxMessage)
 	}
 	return nil
 }

@@ -188,7 +188,7 @@ func (r *roamer) failed(a *attempt, err error) error {
 		if r.first != nil {
 			r.first(err)
 		}
-		r.c.log.Warn("no broker takes this client, trying again", "wait", r.backoff, "error", err)
+		r.c.log.Warn("no broker accepted this client, retrying", "wait", r.backoff, "error", err)
 		r.wait()
 		r.reconsider() // one may have come into reach meanwhile
 	}
@@ -262,7 +262,7 @@ func (r *roamer) choose(current string, known []Broker) (urls []string) {
 	for _, text := range r.c.config.Choose(current, append([]Broker(nil), known...)) {
 		url, err := BrokerURL(text)
 		if err != nil {
-			r.c.log.Error("Choose gave what is no broker", "error", err)
+			r.c.log.Error("Choose returned an invalid broker URL", "error", err)
 			continue
 		}
 		urls = append(urls, url)

@@ -24,7 +24,7 @@ type sequence struct {
 func (s *sequence) notify(wire *uint64, seq, skipped uint64) (fresh bool, passed uint64, fault string) {
 	switch {
 	case seq <= *wire:
-		return false, 0, fmt.Sprintf("notification %d came again, the last one was %d", seq, *wire)
+		return false, 0, fmt.Sprintf("notification %d is a duplicate, the last one was %d", seq, *wire)
 	case skipped >= seq || seq-skipped != *wire+1:
 		fault = fmt.Sprintf("notification %d (skipped %d) follows %d, expected %d", seq, skipped, *wire, *wire+1+skipped)
 	}

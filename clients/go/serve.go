@@ -34,7 +34,7 @@ type TaskHandler func(ctx context.Context, t *Task) (any, error)
 func (t *Task) Progress(progress any) error {
 	text, err := json.Marshal(progress)
 	if err != nil {
-		return fmt.Errorf("callboard: the progress of a task: %w", err)
+		return fmt.Errorf("callboard: encoding task progress: %w", err)
 	}
 	m := protocol.Done{Op: protocol.OpDone, Task: t.Name, Progress: text}
 	if err := checkSize(m); err != nil {
@@ -71,10 +71,10 @@ func (c *Client) Serve(queue string, handle TaskHandler) (*Server, error) {
 // ServeMany is Serve with up to so many tasks in hand at a time, at most 1,000.
 func (c *Client) ServeMany(queue string, atOnce int, handle TaskHandler) (*Server, error) {
 	if atOnce < 1 || atOnce > protocol.MaxAtOnce {
-		return nil, fmt.Errorf("callboard: %d tasks at once; expected 1 to %d", atOnce, protocol.MaxAtOnce)
+		return nil, fmt.Errorf("callboard: %d concurrent tasks; expected 1 to %d", atOnce, protocol.MaxAtOnce)
 	}
 	if queue == "" || handle == nil {
-		return nil, errors.New("callboard: to serve takes the name of a queue and a handler")
+		return nil, errors.New("callboard: serving requires a queue name and a handler")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,11 +192,11 @@ func (t *Task) do() (text []byte) {
 	result, err := t.server.handle(&t.ctx, t)
 	if err == nil {
 		if d.Body, err = encodeBody(result); err != nil {
-			err = fmt.Errorf("the answer cannot be encoded: %w", err)
+			err = fmt.Errorf("the task result cannot be encoded: %w", err)
 		} else {
 			text = protocol.AppendMessage(roomFor(d), d)
 			if err = checkLength(text); err != nil {
-				err = fmt.Errorf("the answer is too long: %w", err)
+				err = fmt.Errorf("the task result is too long: %w", err)
 			}
 		}
 	}

@@ -37,7 +37,7 @@ const sideRest = 10 * time.Millisecond
 
 // errOldTerm ends a connection with a side that does not know yet that it has been
 // replaced.
-var errOldTerm = errors.New("it is the side of a pair of brokers that was active before")
+var errOldTerm = errors.New("this broker is no longer the active side of its pair")
 
 // meetSides takes what a welcome says of a pair. mu is held.
 func (c *Client) meetSides(conn *connection, w *protocol.Welcome) error {
@@ -128,7 +128,7 @@ func (c *Client) listenAt(ctx context.Context, others []string) {
 			wait = c.config.BackoffMin
 		}
 		if ctx.Err() == nil {
-			c.log.Debug("the other side of the pair is not listened to", "url", others[0], "error", err)
+			c.log.Debug("cannot monitor the other side of the pair", "url", others[0], "error", err)
 		}
 		deadline.Pause(ctx, wait)
 	}
@@ -191,7 +191,7 @@ func (c *Client) awaitActive(conn *connection) error {
 		newer := m.Term >= c.terms[conn.url]
 		c.mu.Unlock()
 		if newer {
-			c.log.Info("the other side of the pair is active now", "url", conn.url, "term", m.Term)
+			c.log.Info("the other side of the pair is now active", "url", conn.url, "term", m.Term)
 			return nil
 		}
 	}

@@ -232,7 +232,7 @@ func (c *Client) settle(take func()) error {
 		return nil
 	}
 	if len(c.held) >= maxHeld {
-		return errors.New("too many answers")
+		return errors.New("too many replies")
 	}
 	c.held = append(c.held, take)
 	return nil
@@ -321,7 +321,7 @@ func checkID(id string) error {
 		return errors.New("callboard: a subscription needs an id")
 	}
 	if strings.HasPrefix(id, requestPrefix) {
-		return fmt.Errorf("callboard: subscription id %q: ids that begin with %q are the library's own", id, requestPrefix)
+		return fmt.Errorf("callboard: subscription id %q: ids that start with %q are reserved for the library", id, requestPrefix)
 	}
 	return nil
 }

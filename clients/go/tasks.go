@@ -120,7 +120,7 @@ func (a *asked) release() {
 func (c *Client) Request(ctx context.Context, r Request) (json.RawMessage, error) {
 	body, err := encodeBody(r.Body)
 	if err != nil {
-		return nil, fmt.Errorf("callboard: the body of a task: %w", err)
+		return nil, fmt.Errorf("callboard: encoding the task body: %w", err)
 	}
 	return c.ask(ctx, &asked{key: r.Key, queue: r.Queue, body: body, onAccepted: r.Accepted, onProgress: r.Progress}, r.TTL)
 }
@@ -147,7 +147,7 @@ func (c *Client) ask(ctx context.Context, a *asked, ttl time.Duration) (json.Raw
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.giveUpTask(a)
-		return nil, fmt.Errorf("callboard: waiting for the answer to a task: %w", ctx.Err())
+		return nil, fmt.Errorf("callboard: waiting for the task result: %w", ctx.Err())
 	}
 }
 
@@ -168,7 +168,7 @@ func (c *Client) begins(a *asked, ttl time.Duration) error {
 	case c.ended:
 		return c.closedError()
 	case c.asked[a.key] != nil:
-		return &Error{Code: protocol.Conflict, Message: fmt.Sprintf("the answer to the task %q is awaited already", a.key)}
+		return &Error{Code: protocol.Conflict, Message: fmt.Sprintf("already waiting for the result of task %q", a.key)}
 	}
 	if c.asked[a.key] = a; a.chosen {
 		c.askedByID[a.id] = a
@@ -219,7 +219,7 @@ func (c *Client) giveUpOverdue() {
 			continue
 		}
 		c.giveUpTask(a)
-		a.answer <- answer{err: &Error{ID: a.id, Code: protocol.Unavailable, Message: "no broker has answered in time; the task may have been done"}}
+		a.answer <- answer{err: &Error{ID: a.id, Code: protocol.Unavailable, Message: "no broker replied in time; the task may have run"}}
 	}
 }
 

@@ -1,7 +1,6 @@
 /**
- * The JavaScript client library of Callboard, for browsers and Node: it
- * subscribes to conditions over robots' sensor readings, and gives what matches,
- * in order and once.
+ * The JavaScript client library for Callboard, for browsers and Node. Subscribe
+ * to conditions on robot sensor readings and receive each match once, in order.
  *
  *     import { Client } from "./callboard.js";
  *
@@ -11,9 +10,9 @@
  *       if (event.type === "notification") console.log(event.robot, event.time, event.reading.min);
  *     }
  *
- * It says hello, acknowledges, watches the broker's heartbeats, and comes back
- * after a lost connection where it was, at the next broker if need be. Types and
- * what each part does are in callboard.d.ts, the design in DESIGN.md.
+ * The library handles the handshake, acknowledgements and heartbeats. After a
+ * lost connection it resumes the session, on another broker if necessary. See
+ * callboard.d.ts for the API and DESIGN.md for the design.
  */
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
@@ -43,8 +42,8 @@ export class Client extends Emitter {
     const given = Object.fromEntries(Object.entries(config).filter(([, v]) => v !== undefined));
     const whole = { ...defaults, WebSocket: globalThis.WebSocket, ...given };
     if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given");
-    if (whole.anonymous && (whole.client || whole.store || whole.resume)) throw new TypeError("callboard: an anonymous client has neither an id nor a store");
-    if (!whole.WebSocket) throw new TypeError("callboard: there is no WebSocket here: use Node 22 or later, node --experimental-websocket, or config.WebSocket");
+    if (whole.anonymous && (whole.client || whole.store || whole.resume)) throw new TypeError("callboard: an anonymous client cannot have an id or a store");
+    if (!whole.WebSocket) throw new TypeError("callboard: WebSocket is not available: use Node 22 or later, node --experimental-websocket, or config.WebSocket");
     whole.brokers = whole.brokers.map(brokerURL);
     this.#session = new Session(whole);
     this.#roster = new Roster(whole);
@@ -93,7 +92,7 @@ export class Client extends Emitter {
   }
 
   async *events() {
-    if (this.#reader) throw new TypeError("callboard: the events have a reader already");
+    if (this.#reader) throw new TypeError("callboard: the event stream already has a reader");
     const reader = { waiting: null, next: null, ended: this.#ended };
     this.#reader = reader;
     this.#queue.open();

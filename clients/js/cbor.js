@@ -72,7 +72,7 @@ class Reader {
     const first = this.#view.getUint8(this.at++);
     const [major, info] = [first >> 5, first & 31];
     if (info < 24 || info === indefinite) return { major, info, n: info };
-    if (info > 27) throw new RangeError("a reserved length");
+    if (info > 27) throw new RangeError("reserved length encoding");
     const size = 1 << (info - 24);
     const { at } = this;
     this.at += size;
@@ -81,10 +81,10 @@ class Reader {
   }
 
   item(depth) {
-    if (depth > maxDepth) throw new RangeError("nested too deep");
+    if (depth > maxDepth) throw new RangeError("nested too deeply");
     const at = this.at;
     const { major, info, n } = this.#head();
-    if (info === indefinite && ![3, 4, 5].includes(major)) throw new RangeError("a value without a length");
+    if (info === indefinite && ![3, 4, 5].includes(major)) throw new RangeError("indefinite length is not allowed for this type");
     switch (major) {
       case 0: return n;
       case 1: return -1 - n;
@@ -94,12 +94,12 @@ class Reader {
       case 6: return this.item(depth + 1); // a tag
       case 7: return this.#simple(info, n, at);
     }
-    throw new RangeError("a byte string");
+    throw new RangeError("byte strings are not supported");
   }
 
   #key() {
     const { major, info, n } = this.#head();
-    if (major !== 3) throw new RangeError("a key that is no text");
+    if (major !== 3) throw new RangeError("map key is not a string");
     return this.#text(info, n);
   }
 
@@ -107,11 +107,11 @@ class Reader {
     if (info === indefinite) {
       return [...this.#list(info, n, () => {
         const piece = this.#head();
-        if (piece.major !== 3 || piece.info === indefinite) throw new RangeError("a piece of a text that is none");
+        if (piece.major !== 3 || piece.info === indefinite) throw new RangeError("invalid string chunk");
         return this.#text(piece.info, piece.n);
       })].join("");
     }
-    if (n > this.#bytes.length - this.at) throw new RangeError("it ends too early");
+    if (n > this.#bytes.length - this.at) throw new RangeError("unexpected end of data");
     this.at += n;
     return utf8.decode(this.#bytes.subarray(this.at - n, this.at));
   }
@@ -131,7 +131,7 @@ class Reader {
       case 26: return this.#view.getFloat32(at + 1);
       case 27: return this.#view.getFloat64(at + 1);
     }
-    throw new RangeError("a value that JSON does not have");
+    throw new RangeError("value has no JSON equivalent");
   }
 }
 

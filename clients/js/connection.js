@@ -26,7 +26,7 @@ export class Connection {
     this.#socket = socket;
     socket.onopen = () => {
       if (socket.protocol === subprotocol) return opened(this);
-      this.end(unavailable(`it speaks "${socket.protocol}", expected ${subprotocol}: is this a Callboard broker?`));
+      this.end(unavailable(`the server uses subprotocol "${socket.protocol}", expected ${subprotocol}: is this a Callboard broker?`));
     };
     socket.onmessage = ({ data }) => {
       this.heard = performance.now();
@@ -42,7 +42,7 @@ export class Connection {
   }
 
   /** Says goodbye; what comes after it is not heard. Closing handshakes with a dead peer take minutes: nobody waits for them. */
-  close(error = unavailable("it was given up"), reason = "") {
+  close(error = unavailable("the client closed the connection"), reason = "") {
     if (this.over) return;
     this.over = error;
     this.#socket.onopen = this.#socket.onmessage = this.#socket.onclose = null;
@@ -100,7 +100,7 @@ export function race(urls, dial, signal, timeout) {
       clearTimeout(next);
       if (started < urls.length) next = after(stagger, start);
       let connection = null;
-      const over = after(timeout, () => connection?.end(unavailable(`no answer within ${timeout / 1000} s`)));
+      const over = after(timeout, () => connection?.end(unavailable(`no response within ${timeout / 1000} s`)));
       const ended = (error) => {
         clearTimeout(over);
         running.delete(connection);

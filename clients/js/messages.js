@@ -28,84 +28,84 @@ const failure = (v) => absent(v) || (object(v) && string(v.code) && string(v.mes
 /** op → [field, what it has to be, whether it is]. What is wrong elsewhere is the program's. */
 const fields = {
   welcome: [
-    ["broker", "text", text],
-    ["session", "text", text],
-    ["client", "text", string],
-    ["attachment", "a number from 0", counter],
+    ["broker", "a string", text],
+    ["session", "a string", text],
+    ["client", "a string", string],
+    ["attachment", "a non-negative integer", counter],
     ["heartbeat", `seconds up to ${maxHeartbeat}`, (v) => typeof v === "number" && v > 0 && v <= maxHeartbeat],
     ["window", "a number", integer],
     ["brokers", "a list of objects with id and url", (v) => list(v, (b) => object(b) && string(b.id) && string(b.url))],
-    ["term", "a number from 0", maybeWhole],
+    ["term", "a non-negative integer", maybeWhole],
     ["sides", "a list of objects with url", (v) => list(v, (s) => object(s) && string(s.url))],
   ],
   heartbeat: [
-    ["broker", "text", string],
+    ["broker", "a string", string],
     ["time", "a number", number],
-    ["term", "a number from 0", maybeWhole],
+    ["term", "a non-negative integer", maybeWhole],
   ],
   notify: [
-    ["source", "text", text],
-    ["seq", "a number from 1", (v) => whole(v, 1)],
+    ["source", "a string", text],
+    ["seq", "a positive integer", (v) => whole(v, 1)],
     ["skipped", "a number below seq", (v, m) => absent(v) || (whole(v, 0) && v < m.seq)],
-    ["robot", "text", string],
-    ["interface", "text", string],
+    ["robot", "a string", string],
+    ["interface", "a string", string],
     ["index", "a number from 0 to 65535", (v) => maybeWhole(v) && (v ?? 0) < 1 << 16],
     ["time", "a number", number],
     ["subscriptions", "a list of objects with id", (v) => list(v, (s) => object(s) && text(s.id) && truth(s.state))],
   ],
   gap: [
-    ["source", "text", text],
-    ["from", "a number from 1", (v) => whole(v, 1)],
-    ["to", "a number not below from", (v, m) => absent(v) || whole(v, m.from)],
-    ["why", "text", string],
-    ["next", "text", string],
+    ["source", "a string", text],
+    ["from", "a positive integer", (v) => whole(v, 1)],
+    ["to", "a number greater than or equal to from", (v, m) => absent(v) || whole(v, m.from)],
+    ["why", "a string", string],
+    ["next", "a string", string],
   ],
   subscribed: [
-    ["id", "text", text],
-    ["sources", "a list of texts", (v) => list(v, text)],
-    ["robots", "a number from 0", maybeWhole],
-    ["warning", "text", string],
+    ["id", "a string", text],
+    ["sources", "a list of strings", (v) => list(v, text)],
+    ["robots", "a non-negative integer", maybeWhole],
+    ["warning", "a string", string],
   ],
   robot: [
-    ["robot", "text", text],
-    ["device", "text", string],
-    ["source", "text", string],
-    ["state", "text", text],
-    ["lost", "a number from 0", maybeWhole],
+    ["robot", "a string", text],
+    ["device", "a string", string],
+    ["source", "a string", string],
+    ["state", "a string", text],
+    ["lost", "a non-negative integer", maybeWhole],
     ["since", "a number", number],
-    ["seen", "an object of numbers from 1", versions],
+    ["seen", "an object of positive integers", versions],
   ],
-  seen: [["seen", "an object of numbers from 1", versions]],
+  seen: [["seen", "an object of positive integers", versions]],
   reply: [
-    ["id", "text, of what has no key", (v, m) => string(v) && (text(v) || text(m.key))],
-    ["key", "text", string],
+    ["id", "a string when key is absent", (v, m) => string(v) && (text(v) || text(m.key))],
+    ["key", "a string", string],
     ["ok", "true or false", (v) => typeof v === "boolean"],
     ["error", "an object with code and message", failure],
   ],
   accepted: [
-    ["id", "text", string],
-    ["key", "text", string],
-    ["ahead", "a number from 0", maybeWhole],
+    ["id", "a string", string],
+    ["key", "a string", string],
+    ["ahead", "a non-negative integer", maybeWhole],
   ],
   task: [
-    ["id", "text", text],
-    ["task", "text", text],
-    ["queue", "text", string],
-    ["from", "text", string],
+    ["id", "a string", text],
+    ["task", "a string", text],
+    ["queue", "a string", string],
+    ["from", "a string", string],
     ["left", "a number", number],
     ["again", "true or false", truth],
   ],
-  cancelled: [["task", "text", string]],
+  cancelled: [["task", "a string", string]],
   progress: [
-    ["id", "text", string],
-    ["key", "text", string],
+    ["id", "a string", string],
+    ["key", "a string", string],
   ],
   error: [
-    ["id", "text", string],
-    ["code", "text", text],
-    ["message", "text", string],
-    ["position", "a place", place],
-    ["attachment", "a number from 0", (v) => absent(v) || counter(v)],
+    ["id", "a string", string],
+    ["code", "a string", text],
+    ["message", "a string", string],
+    ["position", "a position", place],
+    ["attachment", "a non-negative integer", (v) => absent(v) || counter(v)],
   ],
 };
 
@@ -114,7 +114,7 @@ const fields = {
  * @returns {{message?: object, wrong?: string}} wrong: what is malformed, and what was expected
  */
 export function read(data, cbor) {
-  if ((typeof data === "string") === cbor) return { wrong: cbor ? "text, expected CBOR" : "a binary message, expected text" };
+  if ((typeof data === "string") === cbor) return { wrong: cbor ? "a text message, expected CBOR" : "a binary message, expected text" };
   let message;
   try {
     message = cbor ? decode(data) : JSON.parse(data);
@@ -140,10 +140,10 @@ export function isState(state) {
 /** Refuses what the broker would close the connection for. @returns {number} bytes */
 export function checkSize(message) {
   const size = new TextEncoder().encode(JSON.stringify(message)).length;
-  if (size > maxMessage) throw new CallboardError({ code: "bad_message", message: `a message of ${size} bytes, the limit is ${maxMessage}` });
+  if (size > maxMessage) throw new CallboardError({ code: "bad_message", message: `the message is ${size} bytes, the limit is ${maxMessage}` });
   return size;
 }
 
 function shown(value) {
-  return value === undefined ? "left out" : JSON.stringify(value).slice(0, 40);
+  return value === undefined ? "missing" : JSON.stringify(value).slice(0, 40);
 }

@@ -42,7 +42,7 @@ export class Requests {
     this.#attached = false;
     for (const r of this.#sent.values()) {
       if (r.message.op === "list") this.#waiting.push(r); // asking twice does no harm
-      else r.reject(new CallboardError({ code: "lost", message: "the connection was lost before the answer came" }));
+      else r.reject(new CallboardError({ code: "lost", message: "the connection was lost before the reply arrived" }));
     }
     this.#sent.clear();
   }

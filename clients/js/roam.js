@@ -204,7 +204,7 @@ export class Roamer {
     return new Promise((resolve) => {
       const timeout = this.#config.connectTimeout;
       const timer = setTimeout(() => connection.end(unavailable(`no welcome within ${timeout / 1000} s`)), timeout);
-      const abort = () => connection.end(unavailable("it was given up"));
+      const abort = () => connection.end(unavailable("the client closed the connection"));
       const settle = (error) => {
         clearTimeout(timer);
         signal.removeEventListener("abort", abort);
@@ -257,7 +257,7 @@ export class Roamer {
       }
       this.#spared = false;
       if (now - connection.heard <= limit) return;
-      const error = unavailable(`nothing heard for ${Math.round((now - connection.heard) / 100) / 10} s`);
+      const error = unavailable(`no message received for ${Math.round((now - connection.heard) / 100) / 10} s`);
       error.said = true; // it is not expected to be there
       connection.end(error);
     }, Math.min(look, limit / 4));
@@ -302,7 +302,7 @@ export class Roamer {
   /** No broker of an attempt took this client. */
   #failed(a, trial) {
     this.#attempt = null;
-    const error = trial.fatal ?? trial.errors[0] ?? unavailable("it was given up");
+    const error = trial.fatal ?? trial.errors[0] ?? unavailable("the client closed the connection");
     a.move?.reject(a.overtaken ? overtaken(a.move) : error);
     if (error.code === "taken_over") return this.#end(error);
     if (a.move || a.choice) {

@@ -67,7 +67,7 @@ export function brokerURL(text) {
   try {
     url = new URL(/^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : `ws://${text}`);
   } catch {
-    throw wrong("no address");
+    throw wrong("invalid URL");
   }
   const scheme = { "ws:": "ws:", "wss:": "wss:", "http:": "ws:", "https:": "wss:" }[url.protocol];
   if (!scheme) throw wrong(`scheme "${url.protocol}"`);

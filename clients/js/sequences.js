@@ -48,7 +48,7 @@ export class Sequences {
   notify(source, seq, skipped) {
     const s = this.of(source);
     const wire = this.#wire.get(source) ?? 0;
-    if (seq <= wire) return { s, fresh: false, skipped, fault: `notification ${seq} came again, the last one was ${wire}` };
+    if (seq <= wire) return { s, fresh: false, skipped, fault: `notification ${seq} is a duplicate, the last one was ${wire}` };
     const fault = seq === wire + 1 + skipped ? "" : `notification ${seq} (skipped ${skipped}) follows ${wire}, expected ${wire + 1 + skipped}`;
     this.#wire.set(source, seq);
     if (seq <= s.given) return { s, fresh: false, skipped, fault };

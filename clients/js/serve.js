@@ -24,7 +24,7 @@ export class Task {
     this.from = from ?? "";
     this.body = body ?? null;
     this.again = again ?? false;
-    this.#timer = after(left ?? 0, () => this.end(new CallboardError({ code: "expired", message: "the task's time is over" })));
+    this.#timer = after(left ?? 0, () => this.end(new CallboardError({ code: "expired", message: "the task timed out" })));
   }
 
   get signal() { return this.#abort.signal; }
@@ -117,8 +117,8 @@ export class Servers {
   }
 
   serve(queue, handler, { atOnce = 1 } = {}) {
-    if (typeof queue !== "string" || queue === "" || typeof handler !== "function") throw new TypeError("callboard: to serve takes the name of a queue and a handler");
-    if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > maxAtOnce) throw new TypeError(`callboard: ${atOnce} tasks at once; expected 1 to ${maxAtOnce}`);
+    if (typeof queue !== "string" || queue === "" || typeof handler !== "function") throw new TypeError("callboard: serving requires a queue name and a handler");
+    if (!Number.isInteger(atOnce) || atOnce < 1 || atOnce > maxAtOnce) throw new TypeError(`callboard: ${atOnce} concurrent tasks; expected 1 to ${maxAtOnce}`);
     const s = new Server(this, prefix + ++this.#counter, queue, atOnce, handler);
     this.#all.set(s.id, s);
     if (this.#greeted) this.#send(s.message());
@@ -169,7 +169,7 @@ export class Servers {
 
   detached() {
     this.#greeted = false;
-    if (!this.#lasting) this.#letGo(new CallboardError({ code: "lost", message: "the connection was lost: others do the task" }));
+    if (!this.#lasting) this.#letGo(new CallboardError({ code: "lost", message: "the connection was lost: the task will be reassigned" }));
   }
 
   #letGo(error) {

@@ -193,7 +193,7 @@ export class Session {
   async subscribe(spec, handlers) {
     const id = spec.id;
     if (typeof id !== "string" || id === "" || id.startsWith(requestPrefix)) {
-      throw new CallboardError({ code: "bad_message", message: `subscription id ${JSON.stringify(id)}: expected text that does not begin with ${requestPrefix}` });
+      throw new CallboardError({ code: "bad_message", message: `subscription id ${JSON.stringify(id)}: expected a string that does not start with ${requestPrefix}` });
     }
     checkSize({ op: "subscribe", ...spec });
     while (this.subscriptions.get(id)?.ending) await this.subscriptions.get(id).done;
@@ -218,7 +218,7 @@ export class Session {
   /** Takes what the broker sends. */
   receive(data) {
     const { message: m, wrong } = read(data, this.#config.cbor);
-    const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker broke the protocol: ${why}` }));
+    const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker violated the protocol: ${why}` }));
     if (wrong) return broken(wrong);
     if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
     if (!this.attached) {
@@ -240,7 +240,7 @@ export class Session {
       case "task": return void this.servers.task(m);
       case "cancelled": return this.servers.cancelled(m);
       case "heartbeat": return this.terms.now(m.term);
-      case "welcome": return broken("a second welcome");
+      case "welcome": return broken("duplicate welcome");
     } // what else a newer broker may say
   }
 
@@ -288,7 +288,7 @@ export class Session {
   /** Adds an event; without room for it the connection goes, and comes back later on. */
   #push(item) {
     if (this.#queue.push(item)) return true;
-    this.#connection.end(unavailable("the program does not take its events; the session is resumed later"));
+    this.#connection.end(unavailable("the application is not reading its events; the session will resume later"));
     return false;
   }
 

@@ -21,7 +21,7 @@ export class Terms {
 
   /** Takes a welcome that came from url. It returns what is wrong: the side may not know yet that it has been replaced. */
   welcome(url, { term, sides }) {
-    if (term && term < this.of(url)) return `term ${term} after ${this.of(url)}: it is the side of a pair of brokers that was active before`;
+    if (term && term < this.of(url)) return `term ${term} after ${this.of(url)}: this broker is no longer the active side of its pair`;
     this.#here = [url, ...sideURLs(sides)];
     this.now(term);
     return "";
@@ -95,7 +95,7 @@ export class Listener {
   async #listen(url, signal) {
     const { connection } = await race([url], this.#dial, signal, this.#config.connectTimeout);
     if (!connection) return;
-    const stop = () => connection.end(unavailable("it was given up"));
+    const stop = () => connection.end(unavailable("the client closed the connection"));
     signal.addEventListener("abort", stop);
     await new Promise((resolve) => {
       connection.ended = resolve;
@@ -110,10 +110,10 @@ export class Listener {
 
   #saysActive(connection, data) {
     const { message: m, wrong } = read(data, this.#config.cbor);
-    if (wrong) return connection.end(unavailable(`the broker broke the protocol: ${wrong}`));
+    if (wrong) return connection.end(unavailable(`the broker violated the protocol: ${wrong}`));
     this.listening = true;
     if (m.op !== "active") return false;
-    if (!Number.isSafeInteger(m.term)) return connection.end(unavailable("the broker broke the protocol: active without a term"));
+    if (!Number.isSafeInteger(m.term)) return connection.end(unavailable("the broker violated the protocol: active without a term"));
     return m.term >= this.#newest(connection.url);
   }
 }

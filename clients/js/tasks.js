@@ -26,12 +26,12 @@ export class Tasks {
   async ask(message, { ttl = defaultTTL, signal, accepted, progress } = {}) {
     signal?.throwIfAborted();
     const key = message.key || randomKey();
-    if (this.#asked.has(key)) throw new CallboardError({ code: "conflict", message: `the answer to the task "${key}" is awaited already` });
+    if (this.#asked.has(key)) throw new CallboardError({ code: "conflict", message: `already waiting for the result of task "${key}"` });
     const id = prefix + ++this.#counter;
     const a = { id, key, message: { ...message, id, key, ttl }, deadline: performance.now() + ttl * 1000, known: false, accepted, progress };
     checkSize(a.message);
     const answer = new Promise((resolve, reject) => Object.assign(a, { resolve, reject }));
-    const late = after(ttl + grace, () => this.#giveUp(a, unavailable("no broker has answered in time; the task may have been done")));
+    const late = after(ttl + grace, () => this.#giveUp(a, unavailable("no broker replied in time; the task may have run")));
     const abort = () => this.#giveUp(a, signal.reason);
     signal?.addEventListener("abort", abort);
     this.#asked.set(key, a);
@@ -81,7 +81,7 @@ export class Tasks {
   }
 
   detached() {
-    if (!this.#lasting && this.#open) this.end(new CallboardError({ code: "lost", message: "the connection was lost before the answer came" }));
+    if (!this.#lasting && this.#open) this.end(new CallboardError({ code: "lost", message: "the connection was lost before the reply arrived" }));
     this.#open = false;
   }
 

@@ -48,15 +48,15 @@ func testFleet(t *testing.T, chromium context.Context) {
 	p.until(cells + `("links", "link b2 b1").at(-1) === "TCP: it is on no segment of ours" && ` + cells + `("links", "link b1 b2").at(-1).startsWith("multicast for ")`)
 	p.until(cells + `("links", "link b2 b3")[1] === "down: connection refused"`)
 	p.until(cells + `("brokers", "b1").join("|") === "b1|ws://b1:8800/ws|1/1|1/2|3|7|1,234|2.5 MB/4.0 GB|this one, holds the registry"`)
-	p.until(`document.querySelector("#fleet-islands").textContent === "2 islands that do not reach each other: b1 b2 | b3"`)
+	p.until(`document.querySelector("#fleet-islands").textContent === "2 islands that cannot reach each other: b1 b2 | b3"`)
 	p.until(cells + `("subscriptions", "r1-guide b1 ").slice(0, 3).join("|") === "r1-guide|b1|attached"`)
 	rows := value[[]string](p, `[...document.querySelectorAll("#fleet-subscriptions tbody tr")].map((r) => r.className + ": " + [...r.querySelectorAll("td")].slice(0, 3).map((c) => c.textContent).join("|"))`)
 	want := []string{
 		"client: r1-guide|b1|attached",
-		"below: laser.min < 0.4|near|rising · 2 robots matched at first",
-		"below failed: position.stall|stuck|r* · failed: counts as false",
-		"client: without id, 10.0.0.7:5555|b1|attached",
-		"below: position.time >= 0|page.position|latest · 0 robots matched at first",
+		"below: laser.min < 0.4|near|rising · 2 robots matched initially",
+		"below failed: position.stall|stuck|r* · evaluation failed: treated as false",
+		"client: anonymous, 10.0.0.7:5555|b1|attached",
+		"below: position.time >= 0|page.position|latest · 0 robots matched initially",
 	}
 	if diff := cmp.Diff(want, rows); diff != "" {
 		t.Errorf("subscriptions (-want +got):\n%s", diff)
@@ -88,7 +88,7 @@ func testPair(t *testing.T, chromium context.Context) {
 	p := open(t, chromium, b.server.URL)
 	b.attached()
 	p.click("#tab-fleet")
-	p.until(`document.querySelector("#fleet-pair").textContent === "Side A of a pair, active in term 3 (both); the other side is in step; witness b7 answers; 2 batches wait for the standby"`)
+	p.until(`document.querySelector("#fleet-pair").textContent === "Side A of a pair, active in term 3 (both); the other side is in sync; witness b7 reachable; 2 batches waiting for the standby"`)
 	b.do(func() { b.standby.(object)["heard"] = false })
-	p.until(`document.querySelector("#fleet-pair").textContent.includes("the other side is silent")`)
+	p.until(`document.querySelector("#fleet-pair").textContent.includes("the other side is not responding")`)
 }

@@ -61,7 +61,7 @@ func leave(t *testing.T, chromium context.Context, token string) {
 	p.until(`callboard.notifications.total > 10`)
 	session := value[string](p, `callboard.client.session`)
 	brokers[0].Kill()
-	p.until(`document.querySelector("#connection-text").textContent === "Connected to b2; b1, which this page is from, is gone"`)
+	p.until(`document.querySelector("#connection-text").textContent === "Connected to b2; b1, which served this web UI, is unreachable"`)
 	p.goesOn("at the other broker", session, value[int](p, `callboard.notifications.total`))
 	p.shot("left")
 }

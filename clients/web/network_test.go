@@ -96,7 +96,7 @@ func testRoam(t *testing.T, chromium context.Context) {
 		all[2] = object{"id": "b3", "url": "ws://b3:8800/ws", "links": []string{}, "here": false, "error": "out of reach"}
 		b.brokers = all
 	})
-	p.until(`document.querySelector("#network-count").textContent === "3 brokers, 2 gone" && callboard.network.links.every((l) => !l.up)`)
+	p.until(`document.querySelector("#network-count").textContent === "3 brokers, 2 unreachable" && callboard.network.links.every((l) => !l.up)`)
 	p.until(`callboard.network.clients[0].broker === "b1"`)
 	p.click(`#network-details summary`)
 	p.click(`#brokers [data-broker="b1"] button`)
@@ -133,14 +133,14 @@ func testField(t *testing.T, chromium context.Context) {
 	p := open(t, chromium, b.server.URL)
 	b.attached()
 	p.until(`callboard.network.tally?.carriers && callboard.network.links.length === 1 && !document.querySelector("#layer-network-label").hidden`)
-	p.until(`document.querySelector("#tally-times").textContent === "2 islands; 1 wait: r1 for r3 12 s"`)
+	p.until(`document.querySelector("#tally-times").textContent === "2 islands; 1 wait: r1 waiting for r3 (12 s)"`)
 	p.seen("c0", -1.5, 2) // the link
 	ring := 15 / value[float64](p, "callboard.map.scale")
 	p.seen("c2", 3-ring, -2)
 	p.shot("islands")
 
 	tell(object{"b1": 0, "b2": 0, "b3": 0}, []object{{"a": "b1", "b": "b2", "cost": 1}, {"a": "b2", "b": "b3", "cost": 1}}, object{"meetings": []object{{"ago": 3.2, "with": []string{"b3"}}}})
-	p.until(`document.querySelector("#tally-times").textContent === "1 island; nobody waits; b3 met others 3 s ago"`)
+	p.until(`document.querySelector("#tally-times").textContent === "1 island; no robots waiting; b3 joined other brokers 3 s ago"`)
 	p.seen("c0", 3-ring, -2)
 	p.seen("c0", 1.5, 0)
 }

@@ -219,7 +219,7 @@ func testViewer(t *testing.T, chromium context.Context) {
 		t.Errorf("%d notifications from a broker that sends none", n)
 	}
 	b.do(func() { b.one().deaf = false; b.lose(b.viewer()); b.refusing = true })
-	p.until(`callboard.viewing === "waiting" && callboard.connection === "attached" && document.querySelector("#connection-text").textContent === "Connected to fake; the map stands still"`)
+	p.until(`callboard.viewing === "waiting" && callboard.connection === "attached" && document.querySelector("#connection-text").textContent === "Connected to fake; the map is not updating"`)
 	b.refuse(false)
 	b.attached()
 	var before float64
@@ -376,7 +376,7 @@ func testResume(t *testing.T, chromium context.Context) {
 
 	b.refuse(true)
 	b.cut()
-	p.until(`callboard.connection === "waiting" && document.querySelector("#connection-text").textContent.startsWith("Broker gone since") && document.body.classList.contains("detached")`)
+	p.until(`callboard.connection === "waiting" && document.querySelector("#connection-text").textContent.startsWith("Broker unreachable since") && document.body.classList.contains("detached")`)
 	p.shot("gone")
 	b.step() // matches while the page is away
 	b.step()
@@ -445,7 +445,7 @@ func testTakenOver(t *testing.T, chromium context.Context) {
 		s.takeover(nil)
 		s.conn, s.attachment = nil, s.attachment+1
 	})
-	p.until(`callboard.connection === "taken-over" && document.querySelector("#connection-action").textContent === "Take it back"`)
+	p.until(`callboard.connection === "taken-over" && document.querySelector("#connection-action").textContent === "Use this window"`)
 	p.click("#connection-action")
 	p.until(`callboard.connection === "attached" && callboard.client.attachment === 3`)
 	// Another has taken over while the connection was lost: that is told, too, and the next number is above its.
@@ -474,9 +474,9 @@ func testGapsAndStates(t *testing.T, chromium context.Context) {
 		b.robots[2].state = protocol.RobotAway
 		b.tell(protocol.Robot{Op: protocol.OpRobot, Robot: "r2", Source: source, State: protocol.RobotAway, Since: 1.7e9})
 	})
-	p.until(`document.querySelector("#notices .gap")?.textContent.startsWith("7 notifications could not be kept: the inbox was full")`)
+	p.until(`document.querySelector("#notices .gap")?.textContent.startsWith("7 notifications lost: the inbox was full")`)
 	p.until(`document.querySelector("#notices-lost:not([hidden])")?.textContent === "7 lost"`)
-	p.until(`[...document.querySelectorAll("#notices .away .what")].map((e) => e.textContent).join("; ") === "r2 is away; r1: 12 readings lost before the broker"`)
+	p.until(`[...document.querySelectorAll("#notices .away .what")].map((e) => e.textContent).join("; ") === "r2 is away; r1: 12 readings lost before reaching the broker"`)
 	p.until(`document.querySelector('#robots li[data-robot="r2"]').dataset.state === "away" && document.querySelector('#robots li[data-robot="r1"]').dataset.state === "overflow"`)
 	b.wait("the gap's acknowledgement", func() bool { return b.one().acked == b.one().seq })
 	b.do(func() {
@@ -503,14 +503,14 @@ func testGapsAndStates(t *testing.T, chromium context.Context) {
 	// A jump in the numbers is a fault that is told.
 	b.do(func() { b.one().seq += 3 })
 	b.step()
-	p.until(`[...document.querySelectorAll("#notices .gap")].some((e) => e.textContent.includes("broke the protocol"))`)
+	p.until(`[...document.querySelectorAll("#notices .gap")].some((e) => e.textContent.includes("violated the protocol"))`)
 	// However many there are, the list does not fill with them.
 	for range 5 {
 		b.do(func() { b.one().seq += 3 })
 		b.step()
 	}
 	b.wait("acknowledgements", func() bool { return b.one().acked == b.one().seq })
-	if n := value[int](p, `[...document.querySelectorAll("#notices .gap")].filter((e) => e.textContent.includes("broke the protocol")).length`); n > 2 {
+	if n := value[int](p, `[...document.querySelectorAll("#notices .gap")].filter((e) => e.textContent.includes("violated the protocol")).length`); n > 2 {
 		t.Errorf("%d faults in the list, want them counted", n)
 	}
 	// A robot that the broker no longer lists goes.
@@ -547,7 +547,7 @@ func testDrive(t *testing.T, chromium context.Context) {
 	})
 	p.until(`document.querySelector("#drive-answer").textContent === "stopped"`)
 	p.click("#drive-stop")
-	p.until(`document.querySelector("#drive-answer").textContent === "This token may not send commands." && document.querySelector("#drive-forward").disabled`)
+	p.until(`document.querySelector("#drive-answer").textContent === "This token is not allowed to send commands." && document.querySelector("#drive-forward").disabled`)
 	b.do(func() {
 		if len(b.commands) != 1 || b.commands[0].Name != "stop" {
 			t.Errorf("commands %+v, want one stop", b.commands)

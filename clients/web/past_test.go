@@ -87,7 +87,7 @@ func testZones(t *testing.T, chromium context.Context) {
 	}
 	p.seen("accent", corners[1][0], corners[1][1])
 	p.click("#zone-copy")
-	p.until(`["copied", "selected; copy it with your keys"].includes(document.querySelector("#zone-said").textContent)`)
+	p.until(`["copied", "selected; press Ctrl+C or ⌘C to copy"].includes(document.querySelector("#zone-said").textContent)`)
 	p.shot("zone")
 	p.click("#zone-discard")
 	p.until(`callboard.zones.drawn === null && document.querySelector("#zone").hidden`)

@@ -81,7 +81,7 @@ func testReplayBar(t *testing.T, chromium context.Context) {
 	asked("the speed", func(r *replaying) bool { return r.Speed == 4 })
 
 	p.subscribe(b, "laser.min < 1", 1)
-	p.until(`callboard.replay.found.join() === "1" && document.querySelector("#replay-found").textContent === "laser.min < 1: 1,234 notifications in the run"`)
+	p.until(`callboard.replay.found.join() === "1" && document.querySelector("#replay-found").textContent === "laser.min < 1: 1,234 notifications in the recording"`)
 	b.do(func() {
 		if want := []map[string]any{{"condition": "laser.min < 1"}}; !cmp.Equal(b.searched, want) {
 			t.Errorf("searched for %v, want %v", b.searched, want)

@@ -80,7 +80,7 @@ func testDraft(t *testing.T, chromium context.Context) {
 	for range 4 {
 		b.step()
 	}
-	p.until(`/^1 of 3 robots match now; would have fired 4 times in \d+ s$/.test(document.querySelector("#draft").textContent)`)
+	p.until(`/^1 of 3 robots matching now; would have fired 4 times in \d+ s$/.test(document.querySelector("#draft").textContent)`)
 	p.shot("draft")
 	b.do(func() {
 		if n := len(b.viewer().subs); n != 3 {
@@ -105,6 +105,6 @@ func testLookBack(t *testing.T, chromium context.Context) {
 		ws.onmessage = ({ data }) => { const m = JSON.parse(data); if (m.op === "notify" && ++seen === 20) { ws.close(); done(m.time); } };
 	})`)
 	p.write(fmt.Sprintf(`robot == "r0" and position.x > -1e9 and abs(time - %g) < 0.001`, then))
-	p.until(`/^0 of . robots? match now; would have fired once in /.test(document.querySelector("#draft").textContent)`)
+	p.until(`/^0 of . robots? matching now; would have fired once in /.test(document.querySelector("#draft").textContent)`)
 	p.shot("lookback")
 }

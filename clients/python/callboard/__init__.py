@@ -1,7 +1,7 @@
-"""The Python client library of Callboard.
+"""The Python client library for Callboard.
 
-It subscribes to conditions over robots' sensor readings, and gives what
-matches, in order and once::
+Subscribe to conditions on robot sensor readings and receive each match once,
+in order::
 
     import asyncio
     import callboard
@@ -15,9 +15,9 @@ matches, in order and once::
 
     asyncio.run(main())
 
-It says hello, acknowledges, watches the broker's heartbeats, and comes back
-after a lost connection where it was, at the next broker if need be. Scripts
-without asyncio have callboard.blocking. The design is in DESIGN.md beside.
+The library handles the handshake, acknowledgements and heartbeats. After a
+lost connection it resumes the session, on another broker if necessary. Use
+callboard.blocking in scripts without asyncio. See DESIGN.md for the design.
 """
 
 from .client import Client

@@ -42,7 +42,7 @@ def _append(out: bytearray, v: Any) -> None:
             _append(out, str(key))
             _append(out, one)
     else:
-        raise TypeError(f"callboard: {type(v).__name__} has no place in a message")
+        raise TypeError(f"callboard: {type(v).__name__} cannot be encoded in a message")
 
 
 def _head(out: bytearray, major: int, n: int) -> None:
@@ -62,7 +62,7 @@ def decode(data: bytes) -> Any:
     try:
         value = reader.item(0)
     except IndexError:
-        raise ValueError("it ends too early") from None
+        raise ValueError("unexpected end of data") from None
     if reader.at != len(data):
         raise ValueError("more than one item")
     return value
@@ -75,7 +75,7 @@ class _Reader:
 
     def _take(self, size: int) -> bytes:
         if size > len(self.data) - self.at:
-            raise ValueError("it ends too early")
+            raise ValueError("unexpected end of data")
         self.at += size
         return self.data[self.at - size : self.at]
 
@@ -86,15 +86,15 @@ class _Reader:
         if info < 24 or info == _INDEFINITE:
             return major, info, info
         if info > 27:
-            raise ValueError("a reserved length")
+            raise ValueError("reserved length encoding")
         return major, info, int.from_bytes(self._take(1 << info - 24), "big")
 
     def item(self, depth: int) -> Any:
         if depth > MAX_DEPTH:
-            raise ValueError("nested too deep")
+            raise ValueError("nested too deeply")
         major, info, n = self._head()
         if info == _INDEFINITE and major not in (3, 4, 5):
-            raise ValueError("a value without a length")
+            raise ValueError("indefinite length is not allowed for this type")
         if major == 0:
             return n
         if major == 1:
@@ -109,12 +109,12 @@ class _Reader:
             return self.item(depth + 1)
         if major == 7:
             return self._simple(info, n)
-        raise ValueError("a byte string")
+        raise ValueError("byte strings are not supported")
 
     def _key(self) -> str:
         major, info, n = self._head()
         if major != 3:
-            raise ValueError("a key that is no text")
+            raise ValueError("map key is not a string")
         return self._text(info, n)
 
     def _text(self, info: int, n: int) -> str:
@@ -125,7 +125,7 @@ class _Reader:
     def _piece(self) -> str:
         major, info, n = self._head()
         if major != 3 or info == _INDEFINITE:
-            raise ValueError("a piece of a text that is none")
+            raise ValueError("invalid string chunk")
         return self._text(info, n)
 
     def _list(self, info: int, n: int, next: Callable[[], Any]) -> Iterator[Any]:
@@ -143,4 +143,4 @@ class _Reader:
             return None
         if info in (25, 26, 27):
             return float(struct.unpack({25: ">e", 26: ">f", 27: ">d"}[info], n.to_bytes(1 << info - 24, "big"))[0])
-        raise ValueError("a value that JSON does not have")
+        raise ValueError("value has no JSON equivalent")

@@ -84,7 +84,7 @@ class Client:
         if not brokers:
             raise ValueError("callboard: no broker URL given")
         if anonymous and (client or resume):
-            raise ValueError("callboard: an anonymous client has neither an id nor a state to resume")
+            raise ValueError("callboard: an anonymous client cannot have an id or a state to resume")
         config = _Config(
             [broker_url(b) for b in brokers], client, anonymous, token, resume, choose, ssl, compression, cbor, connect_timeout, backoff, ack_count, ack_bytes, ack_delay
         )
@@ -113,7 +113,7 @@ class Client:
 
     def _start(self) -> Roamer:
         if self._roamer:
-            raise RuntimeError("callboard: the client runs already, or has run")
+            raise RuntimeError("callboard: the client has already been started")
         self._roamer = Roamer(self._config, self._session, self._queue, self._ended)
         self._roamer.start()
         return self._roamer

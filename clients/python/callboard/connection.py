@@ -75,8 +75,8 @@ class Connection:
         except OSError as broken:
             error = unavailable(str(broken))
         except Exception as fault:  # of this library, or of what it was given
-            log.exception("a message of %s could not be taken", self.url)
-            error = unavailable(f"a message could not be taken: {fault!r}")
+            log.exception("cannot process a message from %s", self.url)
+            error = unavailable(f"cannot process a message: {fault!r}")
         self.end(error)
 
     async def _write(self) -> None:
@@ -102,7 +102,7 @@ class Connection:
         """Closes it behind what waits to be sent; what comes after that is not heard. Nobody waits for it but gone."""
         if self.over is None:
             self._reason = reason
-            self.over = error or unavailable("it was given up")
+            self.over = error or unavailable("the client closed the connection")
             self.received = lambda _: None
             self._wake.set()
 
@@ -121,7 +121,7 @@ def _close_error(closed: ConnectionClosed) -> CallboardError:
     frame = getattr(closed, "rcvd", None)
     if frame is None:
         return unavailable("the connection was lost")
-    error = unavailable(frame.reason or ("the broker shut down" if frame.code == 1001 else f"the connection was closed with {frame.code}"))
+    error = unavailable(frame.reason or ("the broker shut down" if frame.code == 1001 else f"the connection was closed with code {frame.code}"))
     error.said = True
     return error
 
@@ -154,7 +154,7 @@ async def dial(url: str, *, token: str, context: ssl.SSLContext | None, timeout:
     try:
         socket = await connect(url, **options)
     except (asyncio.TimeoutError, TimeoutError):
-        raise unavailable(f"broker {url}: no answer within {timeout:g} s") from None
+        raise unavailable(f"broker {url}: no response within {timeout:g} s") from None
     except Exception as error:  # whatever the package calls it
         status = getattr(error, "status_code", None) or getattr(getattr(error, "response", None), "status_code", None)
         refused = CallboardError({401: "unauthorized", 403: "forbidden"}.get(status or 0, "unavailable"), f"broker {url}: {error}")
@@ -163,7 +163,7 @@ async def dial(url: str, *, token: str, context: ssl.SSLContext | None, timeout:
     encode = _cbor if is_cbor else _json
     if socket.subprotocol != subprotocol:
         await socket.close()
-        raise unavailable(f'broker {url}: it speaks "{socket.subprotocol or ""}", expected {subprotocol}: is this a Callboard broker?')
+        raise unavailable(f'broker {url}: the server uses subprotocol "{socket.subprotocol or ""}", expected {subprotocol}: is this a Callboard broker?')
     return Connection(url, socket, max(loop.time() - began, 1e-6), encode)
 
 

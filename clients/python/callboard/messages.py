@@ -92,84 +92,84 @@ Check = Callable[[Any], bool]
 # By op: field, what it has to be, whether it is. What is wrong elsewhere is the program's.
 _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
     "welcome": [
-        ("broker", "text", _text),
-        ("session", "text", _text),
-        ("client", "text", _string),
-        ("attachment", "a number from 0", counter),
+        ("broker", "a string", _text),
+        ("session", "a string", _text),
+        ("client", "a string", _string),
+        ("attachment", "a non-negative integer", counter),
         ("heartbeat", f"seconds up to {MAX_HEARTBEAT}", lambda v: _number(v) and 0 < v <= MAX_HEARTBEAT),
         ("window", "a number", _integer),
         ("brokers", "a list of objects with id and url", lambda v: _list(v, _broker)),
-        ("term", "a number from 0", _maybe_whole),
+        ("term", "a non-negative integer", _maybe_whole),
         ("sides", "a list of objects with url", lambda v: _list(v, _side)),
     ],
     "heartbeat": [
-        ("broker", "text", _string),
+        ("broker", "a string", _string),
         ("time", "a number", _maybe_number),
-        ("term", "a number from 0", _maybe_whole),
+        ("term", "a non-negative integer", _maybe_whole),
     ],
     "notify": [
-        ("source", "text", _text),
-        ("seq", "a number from 1", _from_one),
-        ("skipped", "a number from 0", _maybe_whole),
-        ("robot", "text", _string),
-        ("interface", "text", _string),
+        ("source", "a string", _text),
+        ("seq", "a positive integer", _from_one),
+        ("skipped", "a non-negative integer", _maybe_whole),
+        ("robot", "a string", _string),
+        ("interface", "a string", _string),
         ("index", "a number from 0 to 65535", lambda v: v is None or (whole(v, 0) and v < 1 << 16)),
         ("time", "a number", _maybe_number),
         ("subscriptions", "a list of objects with id", lambda v: _list(v, _match)),
     ],
     "gap": [
-        ("source", "text", _text),
-        ("from", "a number from 1", _from_one),
-        ("to", "a number from 1", lambda v: v is None or _from_one(v)),
-        ("why", "text", _string),
-        ("next", "text", _string),
+        ("source", "a string", _text),
+        ("from", "a positive integer", _from_one),
+        ("to", "a positive integer", lambda v: v is None or _from_one(v)),
+        ("why", "a string", _string),
+        ("next", "a string", _string),
     ],
     "subscribed": [
-        ("id", "text", _text),
-        ("sources", "a list of texts", lambda v: _list(v, _text)),
-        ("robots", "a number from 0", _maybe_whole),
-        ("warning", "text", _string),
+        ("id", "a string", _text),
+        ("sources", "a list of strings", lambda v: _list(v, _text)),
+        ("robots", "a non-negative integer", _maybe_whole),
+        ("warning", "a string", _string),
     ],
     "robot": [
-        ("robot", "text", _text),
-        ("device", "text", _string),
-        ("source", "text", _string),
-        ("state", "text", _text),
-        ("lost", "a number from 0", _maybe_whole),
+        ("robot", "a string", _text),
+        ("device", "a string", _string),
+        ("source", "a string", _string),
+        ("state", "a string", _text),
+        ("lost", "a non-negative integer", _maybe_whole),
         ("since", "a number", _maybe_number),
-        ("seen", "an object of numbers from 1", _versions),
+        ("seen", "an object of positive integers", _versions),
     ],
-    "seen": [("seen", "an object of numbers from 1", _versions)],
+    "seen": [("seen", "an object of positive integers", _versions)],
     "reply": [
-        ("id", "text", _string),
-        ("key", "text", _string),
+        ("id", "a string", _string),
+        ("key", "a string", _string),
         ("ok", "true or false", lambda v: isinstance(v, bool)),
         ("error", "an object with code and message", _failure),
     ],
     "accepted": [
-        ("id", "text", _string),
-        ("key", "text", _string),
-        ("ahead", "a number from 0", _maybe_whole),
+        ("id", "a string", _string),
+        ("key", "a string", _string),
+        ("ahead", "a non-negative integer", _maybe_whole),
     ],
     "task": [
-        ("id", "text", _text),
-        ("task", "text", _text),
-        ("queue", "text", _string),
-        ("from", "text", _string),
+        ("id", "a string", _text),
+        ("task", "a string", _text),
+        ("queue", "a string", _string),
+        ("from", "a string", _string),
         ("left", "a number", _maybe_number),
         ("again", "true or false", _truth),
     ],
-    "cancelled": [("task", "text", _string)],
+    "cancelled": [("task", "a string", _string)],
     "progress": [
-        ("id", "text", _string),
-        ("key", "text", _string),
+        ("id", "a string", _string),
+        ("key", "a string", _string),
     ],
     "error": [
-        ("id", "text", _string),
-        ("code", "text", _text),
-        ("message", "text", _string),
-        ("position", "a place", _place),
-        ("attachment", "a number from 0", lambda v: v is None or counter(v)),
+        ("id", "a string", _string),
+        ("code", "a string", _text),
+        ("message", "a string", _string),
+        ("position", "a position", _place),
+        ("attachment", "a non-negative integer", lambda v: v is None or counter(v)),
     ],
 }
 
@@ -179,11 +179,11 @@ def _decode(data: str | bytes, is_cbor: bool) -> Any:
         return json.loads(data, parse_constant=_constant)
     if isinstance(data, bytes) and is_cbor:
         return cbor.decode(data)
-    raise malformed("text, expected CBOR" if is_cbor else "a binary message, expected text")
+    raise malformed("a text message, expected CBOR" if is_cbor else "a binary message, expected text")
 
 
 def _constant(name: str) -> Any:
-    raise ValueError(f"{name} is no JSON")
+    raise ValueError(f"{name} is not valid JSON")
 
 
 def read(data: str | bytes, is_cbor: bool) -> Message:
@@ -200,14 +200,14 @@ def read(data: str | bytes, is_cbor: bool) -> Message:
     if m["op"] == "notify" and (m.get("skipped") or 0) >= m["seq"]:
         raise _wrong(m, "skipped", "a number below seq")
     if m["op"] == "gap" and m.get("to") is not None and m["to"] < m["from"]:
-        raise _wrong(m, "to", "a number not below from")
+        raise _wrong(m, "to", "a number greater than or equal to from")
     if m["op"] == "reply" and not m.get("id") and not m.get("key"):
-        raise _wrong(m, "id", "text, of what has no key")
+        raise _wrong(m, "id", "a string when key is absent")
     return m
 
 
 def _wrong(m: Message, name: str, expected: str) -> CallboardError:
-    shown = json.dumps(m[name])[:40] if name in m else "left out"
+    shown = json.dumps(m[name])[:40] if name in m else "missing"
     return malformed(f"{m['op']} with {name} {shown}, expected {expected}")
 
 
@@ -215,9 +215,9 @@ def check_size(message: Message) -> int:
     """Refuses what the broker would close the connection for. Returns bytes."""
     size = len(json.dumps(message))
     if size > MAX_MESSAGE:
-        raise CallboardError("bad_message", f"a message of {size} bytes, the limit is {MAX_MESSAGE}")
+        raise CallboardError("bad_message", f"the message is {size} bytes, the limit is {MAX_MESSAGE}")
     return size
 
 
 def malformed(what: str) -> CallboardError:
-    return CallboardError("bad_message", f"the broker broke the protocol: {what}")
+    return CallboardError("bad_message", f"the broker violated the protocol: {what}")

@@ -63,7 +63,7 @@ class Requests:
             if r.message["op"] == "list":
                 self._waiting.append(r)  # asking twice does no harm
             else:
-                r.fail(CallboardError("lost", "the connection was lost before the answer came"))
+                r.fail(CallboardError("lost", "the connection was lost before the reply arrived"))
 
     def end(self, error: CallboardError) -> None:
         """Answers all that wait."""

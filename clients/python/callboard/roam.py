@@ -146,7 +146,7 @@ class Roamer:
 
     def _cancel(self, a: Attempt) -> None:
         if a.connection:
-            a.connection.end(unavailable("it was given up"))
+            a.connection.end(unavailable("the client closed the connection"))
         elif a.task:
             a.task.cancel()
 
@@ -292,7 +292,7 @@ class Roamer:
         now = self._loop.time()
         silence = now - connection.heard
         if silence > limit and now - due < limit / 2:
-            error = unavailable(f"nothing heard for {silence:.1f} s")
+            error = unavailable(f"no message received for {silence:.1f} s")
             error.said = True
             connection.end(error)
             return
@@ -342,7 +342,7 @@ class Roamer:
     def _failed(self, a: Attempt) -> None:
         """No broker of an attempt took this client."""
         self._attempt = None
-        error = a.fatal or (a.errors[0] if a.errors else unavailable("it was given up"))
+        error = a.fatal or (a.errors[0] if a.errors else unavailable("the client closed the connection"))
         if a.move:
             a.move.refuse(a.move.overtaken() if a.overtaken else error)
         if error.code == "taken_over":
@@ -363,7 +363,7 @@ class Roamer:
         elif self.first and not self.first.done():
             self.first.set_exception(error)
         elif self._running:
-            log.warning("no broker takes this client, trying again: %s", error)
+            log.warning("no broker accepted this client, retrying: %s", error)
             self._wait()
 
     def _end(self, error: CallboardError) -> None:

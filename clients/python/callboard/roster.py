@@ -95,5 +95,5 @@ def broker_url(text: str) -> str:
     if not scheme:
         raise CallboardError("bad_message", f'broker "{text}": scheme "{parts.scheme}", expected ws or wss')
     if not parts.hostname:
-        raise CallboardError("bad_message", f'broker "{text}" names no host, expected ws://HOST:PORT/ws')
+        raise CallboardError("bad_message", f'broker "{text}" has no host, expected ws://HOST:PORT/ws')
     return urlunsplit((scheme, parts.netloc, parts.path if parts.path not in ("", "/") else "/ws", parts.query, ""))

@@ -61,7 +61,7 @@ class Sequences:
         """Takes a notification's numbers: whether it is news, how many were passed over since the last one given, what breaks the protocol."""
         s, wire = self.of(source), self._wire.get(source, 0)
         if seq <= wire:
-            return False, skipped, f"notification {seq} came again, the last one was {wire}"
+            return False, skipped, f"notification {seq} is a duplicate, the last one was {wire}"
         fault = "" if seq == wire + 1 + skipped else f"notification {seq} (skipped {skipped}) follows {wire}, expected {wire + 1 + skipped}"
         self._wire[source] = seq
         if seq <= s.given:

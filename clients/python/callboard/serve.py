@@ -48,7 +48,7 @@ class Task:
     def begin(self, handler: Handler, done: Callable[[Message, int], None]) -> None:
         loop = asyncio.get_running_loop()
         self._work = loop.create_task(self._do(handler))
-        timer = loop.call_later(self.left, self.end, "the task's time is over")
+        timer = loop.call_later(self.left, self.end, "the task timed out")
 
         def ended(work: asyncio.Task[Any]) -> None:
             timer.cancel()
@@ -140,9 +140,9 @@ class Servers:
 
     def serve(self, queue: str, handler: Handler, at_once: int) -> Server:
         if not queue or not callable(handler):
-            raise ValueError("callboard: to serve takes the name of a queue and a handler")
+            raise ValueError("callboard: serving requires a queue name and a handler")
         if not 1 <= at_once <= MAX_AT_ONCE:
-            raise ValueError(f"callboard: {at_once} tasks at once; expected 1 to {MAX_AT_ONCE}")
+            raise ValueError(f"callboard: {at_once} concurrent tasks; expected 1 to {MAX_AT_ONCE}")
         self._counter += 1
         id = f"{PREFIX}{self._counter}"
         s = self._all[id] = Server(self, id, queue, at_once, handler)
@@ -175,7 +175,7 @@ class Servers:
     def detached(self) -> None:
         self._greeted = False
         if not self._lasting:
-            self._let_go("the connection was lost: others do the task")
+            self._let_go("the connection was lost: the task will be reassigned")
 
     def _let_go(self, why: str) -> None:
         hands, self._hands = self._hands, {}

@@ -162,7 +162,7 @@ class Session:
     async def subscribe(self, spec: dict[str, Any]) -> Subscribed:
         id = spec["id"]
         if not isinstance(id, str) or not id or id.startswith(REQUEST_PREFIX):
-            raise CallboardError("bad_message", f"subscription id {id!r}: expected text that does not begin with {REQUEST_PREFIX}")
+            raise CallboardError("bad_message", f"subscription id {id!r}: expected a string that does not start with {REQUEST_PREFIX}")
         check_size(spec)
         while (s := self.subscriptions.get(id)) and s.change:
             await asyncio.wait([s.change.answer])
@@ -252,7 +252,7 @@ class Session:
             connection.end(error)
 
     def _again(self, m: Message, size: int) -> None:
-        raise malformed("a second welcome")
+        raise malformed("duplicate welcome")
 
     def _taken(self, m: Message) -> None:
         assert self._connection
@@ -281,7 +281,7 @@ class Session:
     def _push(self, item: Item) -> None:
         """Adds an event; without room for it the connection goes, and comes back later on."""
         if not self._queue.push(item):
-            raise unavailable("the program does not take its events; the session is resumed later")
+            raise unavailable("the application is not reading its events; the session will resume later")
 
     def _subscribed(self, m: Message, size: int) -> None:
         for source in m.get("sources") or []:

@@ -48,7 +48,7 @@ class Terms:
         """Takes a welcome that came from url. A side that may not know yet that it has been replaced is an error."""
         term = int(m.get("term") or 0)
         if 0 < term < self.of(url):
-            raise unavailable(f"term {term} after {self.of(url)}: it is the side of a pair of brokers that was active before")
+            raise unavailable(f"term {term} after {self.of(url)}: this broker is no longer the active side of its pair")
         self._here = [url, *side_urls(m)]
         self.now(term)
 
@@ -103,7 +103,7 @@ class Listener:
             try:
                 await self._listen(url)
             except CallboardError as error:
-                log.debug("the other side of the pair, %s, is not listened to: %s", url, error)
+                log.debug("cannot monitor the other side of the pair, %s: %s", url, error)
             if loop.time() - began > 2 * wait:
                 wait = least
             await asyncio.sleep(wait)
@@ -118,7 +118,7 @@ class Listener:
             connection.close()
             raise
         else:
-            log.info("the other side of the pair is active now: %s", url)
+            log.info("the other side of the pair is now active: %s", url)
             await self._go(connection)
         finally:
             if self._url == url:

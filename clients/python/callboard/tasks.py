@@ -54,7 +54,7 @@ class Tasks:
         ttl = ttl or TTL
         key = message.get("key") or secrets.token_hex(12)
         if key in self._asked:
-            raise CallboardError("conflict", f'the answer to the task "{key}" is awaited already')
+            raise CallboardError("conflict", f'already waiting for the result of task "{key}"')
         self._counter += 1
         message = {**message, "id": f"{PREFIX}{self._counter}", "key": key, "ttl": ttl}
         check_size(message)
@@ -66,7 +66,7 @@ class Tasks:
             async with asyncio.timeout(ttl + GRACE):
                 return await a.answer
         except TimeoutError:
-            raise unavailable("no broker has answered in time; the task may have been done") from None
+            raise unavailable("no broker replied in time; the task may have run") from None
         finally:
             self._give_up(a)
 
@@ -109,7 +109,7 @@ class Tasks:
 
     def detached(self) -> None:
         if not self._lasting and self._open:
-            self.end(CallboardError("lost", "the connection was lost before the answer came"))
+            self.end(CallboardError("lost", "the connection was lost before the reply arrived"))
         self._open = False
 
     def end(self, error: CallboardError) -> None:

@@ -85,7 +85,7 @@ async function start() {
       plans.refresh();
       layers.note(feed.crowded ? text.map.crowded : "");
     } catch (error) {
-      if (viewer.status.name === "attached") console.warn("callboard: list of robots:", error.message);
+      if (viewer.status.name === "attached") console.warn("callboard: cannot list robots:", error.message);
     }
   });
   watchNetwork(viewer, network, layers);
@@ -93,7 +93,7 @@ async function start() {
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
   viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === brokers[0]));
   viewer.on("robot", (m) => { robots.told(m); list(); });
-  viewer.on("failure", (f) => console.warn("callboard: the map's connection:", f.message));
+  viewer.on("failure", (f) => console.warn("callboard: map connection failed:", f.message));
   client.on("status", (s) => { if (s.name === "attached") viewer.connect(); }); // the broker is there: no need to wait
   let looked = Date.now();
   setInterval(() => {
@@ -140,7 +140,7 @@ async function watchNetwork(viewer, network, layers) {
       try {
         await look();
       } catch (error) {
-        if (viewer.status.name === "attached" && network.size > 1) console.warn("callboard: list of brokers:", error.message);
+        if (viewer.status.name === "attached" && network.size > 1) console.warn("callboard: cannot list brokers:", error.message);
       }
     }
     const crowd = Math.max(1, network.size / 12); // a large network is asked less often

@@ -1,7 +1,7 @@
 /** The element with an id; the markup has it, or this page is broken. */
 export function byId(id) {
   const element = document.getElementById(id);
-  if (!element) throw new Error(`the page has no element "${id}"`);
+  if (!element) throw new Error(`the web UI has no element "${id}"`);
   return element;
 }
 

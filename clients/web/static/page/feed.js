@@ -90,7 +90,7 @@ export class Feed {
     this.#live.set(kind, live);
     live.text = text;
     live.done = live.done.then((subscription) => this.#change(kind, subscription, live)).catch((error) => {
-      console.warn(`callboard: the page's ${kind} subscription:`, error.message);
+      console.warn(`callboard: ${kind} subscription failed:`, error.message);
       live.text = live.applied = "null"; // asked for again when what is shown changes
       return null;
     });

@@ -9,7 +9,7 @@ import { api } from "./api.js";
 export class FloorPlan {
   /** @param {object} plan as served; throws a TypeError if it is no floor plan */
   constructor(plan) {
-    if (!Array.isArray(plan?.outlines)) throw new TypeError("no floor plan: outlines are missing");
+    if (!Array.isArray(plan?.outlines)) throw new TypeError("invalid floor plan: outlines are missing");
     this.name = plan.name ?? "";
     this.layers = []; // {colour: {grey, css, light}, walls: Path2D, lines: Path2D}
     const byColour = new Map();
@@ -94,7 +94,7 @@ export class FloorPlans {
       const answer = await api(`worlds/${encodeURIComponent(name)}`);
       this.#plans.set(name, answer.ok ? new FloorPlan(await answer.json()) : null);
     } catch (error) {
-      console.warn(`callboard: floor plan of ${name}:`, error.message);
+      console.warn(`callboard: cannot load the floor plan of ${name}:`, error.message);
       this.#plans.set(name, null);
     }
     this.#changed();

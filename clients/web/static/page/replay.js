@@ -1,7 +1,6 @@
 import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
 import { byId, h, setText, throttled } from "./dom.js";
-import { count } from "./format.js";
 import { text } from "./text.js";
 
 const period = 500; // ms between looks at how it goes
@@ -167,7 +166,7 @@ export class Replay extends Emitter {
     });
     c.fillStyle = this.#theme.ink;
     c.fillRect(this.#state.at * scale, 0, 1, rows.length * rowHeight);
-    setText(byId("replay-found"), rows.map(([watch, f]) => `${watch.spec.condition}: ${f.searching ? text.replay.searching : f.error ?? text.replay.found(count(f.notifications), f.marks.length, f.more)}`).join("; "));
+    setText(byId("replay-found"), rows.map(([watch, f]) => `${watch.spec.condition}: ${f.searching ? text.replay.searching : f.error ?? text.replay.found(f.notifications, f.marks.length, f.more)}`).join("; "));
     canvas.setAttribute("aria-label", byId("replay-found").textContent || text.replay.none);
   }
 }

@@ -55,7 +55,7 @@ export class Sensors extends Emitter {
     this.#watched = watched;
     const step = this.#subscription.then((s) => this.#change(s));
     this.#subscription = step.catch((error) => {
-      console.warn("callboard: the panel's subscription:", error.message);
+      console.warn("callboard: robot panel subscription failed:", error.message);
       this.#applied = null;
       return null;
     });

@@ -21,7 +21,7 @@ export class Words extends Emitter {
       Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [] });
       this.emit("change");
     } catch (error) {
-      console.warn("callboard: words of conditions:", error.message);
+      console.warn("callboard: cannot load condition names and functions:", error.message);
     }
   }
 
