@@ -163,7 +163,7 @@ func TestText(t *testing.T) {
 	literal := regexp.MustCompile("\"([^\"\\n]*)\"|`([^`\\n]*)`")
 	value := regexp.MustCompile(`\$\{[^}]*\}`)
 	words := regexp.MustCompile(`\p{L}{2,} \p{L}{2,}|^\p{Lu}\p{Ll}{2,}`)
-	known := regexp.MustCompile(`^callboard: |^the web UI has no element |^invalid floor plan|^(?:Enter|Escape|Backspace|Arrow\w+)$|^M\$|^(?:client away|below failed|slip event|state is)|^position\.`)
+	known := regexp.MustCompile(`^callboard: |^the web UI has no element |^invalid floor plan|^(?:Enter|Escape|Backspace|Arrow\w+)$|^M\$|^(?:client away|below failed|problem warning|slip event|state is)|^position\.`)
 	for name, body := range read(t) {
 		if !strings.HasPrefix(name, "page/") || name == "page/text.js" {
 			continue
