@@ -23,10 +23,10 @@ func (p *program) bench() command {
 		subs = append(subs, p.workload(w))
 	}
 	return command{
-		name: "bench", summary: "reproducible benchmarks", args: "NAME",
-		about: `Runs a benchmark and prints its figures: a table for people, or with --json an
-object a line with bench, case, metric, value and unit. Each has flags of its
-own; callboard bench NAME --help tells them.
+		name: "bench", summary: "run reproducible benchmarks", args: "NAME",
+		about: `Runs a benchmark and prints a table of results. With --json, it prints one object
+per line with bench, case, metric, value and unit. Run callboard bench NAME --help
+for the flags of a benchmark.
 ` + list.String(),
 		examples: []string{
 			"callboard bench match",
@@ -49,7 +49,7 @@ own; callboard bench NAME --help tells them.
 
 // workload makes a subcommand of bench.
 func (p *program) workload(w bench.Workload) command {
-	flags := []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print an object a line"}}
+	flags := []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line"}}
 	values := map[string]func(*cli.Context) any{}
 	for _, parameter := range w.Parameters {
 		f, value := parameterFlag(parameter)
@@ -92,7 +92,7 @@ func parameterFlag(parameter bench.Parameter) (cli.Flag, func(*cli.Context) any)
 	case string:
 		return &cli.StringFlag{Name: name, Usage: usage, Value: standard}, func(c *cli.Context) any { return c.String(name) }
 	}
-	panic(fmt.Sprintf("parameter %s: no flag is of type %T", name, parameter.Default))
+	panic(fmt.Sprintf("parameter %s: unsupported flag type %T", name, parameter.Default))
 }
 
 // runWorkload runs a workload and prints its figures.

@@ -22,11 +22,11 @@ import (
 
 func (p *program) check() command {
 	return command{
-		name: "check", summary: "are these files and conditions right?", args: "FILE…",
-		about: `Checks worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
-recordings (.mcap), Callboard configurations (.toml), and conditions. Each problem is a line:
-file:line:column, what is wrong and what is expected. What real Player and Stage
-tolerate, or write wrong themselves, is a warning. Ends with 1 only for errors.`,
+		name: "check", summary: "validate files and conditions", args: "FILE…",
+		about: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
+recordings (.mcap), Callboard configurations (.toml) and conditions. Prints each
+problem with its file:line:column. Mistakes that Player and Stage tolerate or
+produce themselves are warnings. Exits with status 1 only if there are errors.`,
 		examples: []string{
 			"callboard check callboard.toml",
 			"callboard check worlds/cave.world",
@@ -35,9 +35,9 @@ tolerate, or write wrong themselves, is a warning. Ends with 1 only for errors.`
 			"callboard check --json worlds/cave.cfg",
 		},
 		flags: []cli.Flag{
-			repeated("condition", "a condition's `TEXT` to check (repeat)"),
-			&cli.BoolFlag{Name: "json", Usage: "print an object a line: file, line, column, severity, message; at last the sums"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` whose zones and limits hold for --condition"},
+			repeated("condition", "condition `TEXT` to check (repeatable)"),
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` whose zones and limits apply to --condition"},
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), textsOf(c, "condition")
@@ -201,7 +201,7 @@ func (k *checker) file(name string) {
 			k.wrong(name, noFile(name, err))
 			return
 		}
-		k.wrong(name, "cannot check it: unknown kind of file; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (.mcap), or a Callboard configuration (.toml)")
+		k.wrong(name, "unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (.mcap), or a Callboard configuration (.toml)")
 	}
 }
 

@@ -38,7 +38,7 @@ func (k *checker) log(name string) {
 	}
 	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: remark})
 	if err != nil {
-		k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read it: %v; expected a Player log, as text or gzip", err)})
+		k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read the file: %v; expected a Player log, as text or gzip", err)})
 		return
 	}
 	s := &survey{k: k, repeated: map[string]int{}, devices: map[string]*logged{}}
@@ -152,7 +152,7 @@ func (s *survey) end(name string, r *playerlog.Reader) {
 		return
 	}
 	if s.lines == 0 {
-		s.k.tell(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Warning: true, Message: "it holds no messages"})
+		s.k.tell(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Warning: true, Message: "the log contains no messages"})
 	}
 	writer := ""
 	if _, version := r.Version(); version != "" {

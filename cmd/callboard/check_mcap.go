@@ -49,7 +49,7 @@ func (k *checker) mcapFile(name string) {
 	switch {
 	case c.objects:
 	case c.events || c.messages == 0 && !c.cut:
-		k.tell(problem.Problem{Place: problem.Place{File: name}, Message: "it holds no messages of devices; " + keepPlayerTopics})
+		k.tell(problem.Problem{Place: problem.Place{File: name}, Message: "the file contains no device messages; " + keepPlayerTopics})
 	default:
 		k.more(name, "no Player messages: %s", keepPlayerTopics)
 	}
@@ -104,7 +104,7 @@ func (c *container) read(file *os.File) {
 			return
 		case errors.As(err, &p) && p.Ends:
 			c.cut = true
-			p.Message += "; what was written before is whole"
+			p.Message += "; the earlier data is intact"
 			p.Warning = true
 			c.problem(*p)
 		case errors.As(err, &p):
@@ -136,7 +136,7 @@ func (c *container) message(r *mcap.Reader, m *mcap.Message) {
 	c.messages++
 	if n.json && !json.Valid(m.Data) {
 		offset, _ := r.Offset()
-		c.problem(c.at(offset, "message %d on %s is no JSON, expected what its channel announces", n.messages, n.topic))
+		c.problem(c.at(offset, "message %d on %s is not JSON, although its channel declares JSON", n.messages, n.topic))
 	}
 }
 
@@ -149,13 +149,13 @@ func (c *container) index(file *os.File) {
 	s, err := mcap.ReadSummary(file, info.Size(), c.name)
 	switch {
 	case errors.Is(err, mcap.ErrNoSummary):
-		p := c.at(info.Size(), "the file has no index; it is read from its beginning")
+		p := c.at(info.Size(), "the file has no index; it is read sequentially")
 		p.Warning = true
 		c.problem(p)
 	case err != nil:
 		c.problem(faultOf(c.name, info.Size(), err))
 	case s.Statistics != nil && s.Statistics.Messages != c.messages:
-		c.problem(c.at(info.Size(), "the index tells %d messages, expected the %d that are there", s.Statistics.Messages, c.messages))
+		c.problem(c.at(info.Size(), "the index lists %d messages, but the file contains %d", s.Statistics.Messages, c.messages))
 	}
 }
 

@@ -40,7 +40,7 @@ func (k *checker) playerConfiguration(name string) {
 
 // noWorldfile returns the message for a Player configuration whose world is missing.
 func noWorldfile(file string, err error) string {
-	return problem.Expecting("there is no worldfile "+file+problem.Suggestion(err), "the name of a world, relative to the configuration")
+	return problem.Expecting("cannot find worldfile "+file+problem.Suggestion(err), "the name of a world, relative to the configuration")
 }
 
 // summarised is the number of robots or devices that a summary lists.
@@ -59,7 +59,7 @@ func (k *checker) models(f *playercfg.File) {
 	}
 	w, problems := worldfile.Load(openFile, file)
 	if w == nil {
-		k.tell(problem.Problem{Place: pos, Message: fmt.Sprintf("the worldfile has errors, the first of them %v; expected a world that loads", problems.First())})
+		k.tell(problem.Problem{Place: pos, Message: fmt.Sprintf("the worldfile has errors, starting with %v; expected a world that loads", problems.First())})
 		return
 	}
 	_, planned := simdriver.NewPlan(f, w)

@@ -67,15 +67,14 @@ complete -c callboard -f -a '(__callboard_complete)'
 func (p *program) completion() command {
 	shells := slices.Sorted(maps.Keys(completions))
 	return command{
-		name: "completion", summary: "print a script that completes commands in bash, zsh or fish", args: "bash|zsh|fish",
-		about: `Prints a script for a shell, which then completes commands, flags, some flags'
-values, and files. Install it where your shell looks for such scripts, or have
-it read by the shell as it starts:
+		name: "completion", summary: "print a completion script for bash, zsh or fish", args: "bash|zsh|fish",
+		about: `Prints a shell script that completes commands, flags, some flag values and file
+names. Install it in your shell's completion directory, or load it at startup:
   bash  source <(callboard completion bash)       in ~/.bashrc
-  zsh   source <(callboard completion zsh)        in ~/.zshrc, behind compinit
+  zsh   source <(callboard completion zsh)        in ~/.zshrc, after compinit
   fish  callboard completion fish | source        in ~/.config/fish/config.fish
-The script asks callboard what may stand for the last of some words, which
-are given behind --.`,
+The script passes the command line after --, and callboard prints the
+completions for the last word.`,
 		examples: []string{
 			"callboard completion bash > ~/.local/share/bash-completion/completions/callboard",
 			"callboard completion fish > ~/.config/fish/completions/callboard.fish",
@@ -172,7 +171,7 @@ func completeFlag(flags []cli.Flag, word string) string {
 		_, usage := usageOf(f)
 		offer(&b, dashed(f.Names()[0]), word, usage)
 	}
-	offer(&b, "--help", word, "show what the command does")
+	offer(&b, "--help", word, "show help for the command")
 	return b.String()
 }
 

@@ -27,8 +27,8 @@ const defaultBroker = "ws://127.0.0.1:8800/ws"
 // connectFlags are those of every command that attaches to a broker.
 func connectFlags() []cli.Flag {
 	return []cli.Flag{
-		repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat it to name others to try when one is lost (default "+defaultBroker+")"),
-		&cli.StringFlag{Name: "token-file", Usage: "`FILE` that holds the token that the broker asks for"},
+		repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default "+defaultBroker+")"),
+		&cli.StringFlag{Name: "token-file", Usage: "`FILE` containing the access token for the broker"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the certificates to trust for wss:// (PEM; default the system's)"},
 	}
 }
@@ -79,8 +79,8 @@ const hearTime = 1500 * time.Millisecond
 // beaconFlags say where brokers are heard that announce themselves.
 func beaconFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "beacon-group", Usage: "multicast `ADDRESS:PORT` that brokers announce themselves at", Value: beacon.DefaultGroup.String()},
-		repeated("beacon-interface", "network interface by `NAME` to hear them on (repeat; default the loopback only)"),
+		&cli.StringFlag{Name: "beacon-group", Usage: "multicast `ADDRESS:PORT` for broker discovery", Value: beacon.DefaultGroup.String()},
+		repeated("beacon-interface", "`NAME` of a network interface for broker discovery (repeatable; default loopback only)"),
 	}
 }
 
@@ -88,7 +88,7 @@ func beaconFlags() []cli.Flag {
 func hearing(c *cli.Context, logger *slog.Logger) (beacon.ListenConfig, error) {
 	group, err := netip.ParseAddrPort(c.String("beacon-group"))
 	if err != nil || !group.Addr().Is4() || !group.Addr().IsMulticast() || group.Port() == 0 {
-		return beacon.ListenConfig{}, usagef("--beacon-group %q, expected an IPv4 multicast address and a port, as %s", c.String("beacon-group"), beacon.DefaultGroup)
+		return beacon.ListenConfig{}, usagef("--beacon-group %q, expected an IPv4 multicast address and a port, such as %s", c.String("beacon-group"), beacon.DefaultGroup)
 	}
 	interfaces := textsOf(c, "beacon-interface")
 	if len(interfaces) == 0 {
@@ -142,17 +142,17 @@ func explainDial(config callboard.Config, err error) error {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("no broker answers at %s: is one running? `callboard demo` starts one with robots, `callboard serve` one for yours", strings.Join(config.Brokers, ", "))
 	case errors.As(err, &refused) && refused.Code == protocol.Unauthorized && config.Token == "":
-		return fmt.Errorf("%w; name the file that holds the token with --token-file", err)
+		return fmt.Errorf("%w; specify the token file with --token-file", err)
 	case errors.As(err, new(*net.DNSError)):
-		return fmt.Errorf("%w; is the host's name right?", err)
+		return fmt.Errorf("%w; check the host name", err)
 	case strings.Contains(err.Error(), "to an HTTPS server"): // as net/http answers
-		return fmt.Errorf("%w; the broker speaks TLS: wss:// instead of ws://", err)
+		return fmt.Errorf("%w; the broker uses TLS: use wss:// instead of ws://", err)
 	case strings.Contains(err.Error(), `malformed HTTP status code "v.`): // Player's banner
 		return fmt.Errorf("%s is a Player server, not a broker: `callboard serve --player HOST:PORT` starts a broker that reads it, on port 8800", strings.Join(config.Brokers, " or "))
 	case errors.As(err, new(tls.RecordHeaderError)):
-		return fmt.Errorf("%w; the broker does not speak TLS: ws:// instead of wss://", err)
+		return fmt.Errorf("%w; the broker does not use TLS: use ws:// instead of wss://", err)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return fmt.Errorf("%w; name the certificate to trust with --ca", err)
+		return fmt.Errorf("%w; specify the certificate to trust with --ca", err)
 	}
 	return err
 }

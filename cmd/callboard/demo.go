@@ -33,33 +33,32 @@ const (
 func (p *program) demo() command {
 	robots, brokers, every := count(), count(), seconds()
 	return command{
-		name: "demo", summary: "the whole thing in one process: robots, a broker, the page",
-		about: `Simulates robots that drive about in a bundled world, serves them with Player's
-protocol on loopback, reads them with a broker, and shows all on a page. Prints
-the page's address and a line that watches the robots from another terminal.
-Taken ports are replaced by free ones. What it keeps is temporary.
+		name: "demo", summary: "run simulated robots, a broker and the web UI in one process",
+		about: `Simulates robots in a bundled world, serves them over the Player protocol on
+loopback, and connects a broker to them. Prints the address of the web UI and a
+watch command to try in another terminal. If a port is in use, the demo picks a
+free one. All data is temporary.
 
-With --brokers each of several linked brokers reads a share of the robots. With
---roam each covers a part of the floor too, and each robot has a program: it
-steers its robot by what the robot sees, over the network, and as the robot
-comes into the next broker's coverage the program hands over to that one. A
-running count tells how many notifications the programs got, how many were lost
-or came twice, and how long hand-overs took; it ends with 1 if any was.
+With --brokers, several linked brokers share the robots. With --roam, each broker
+also covers part of the floor. A client steers each robot from its sensor readings
+and hands over to the next broker when the robot enters that broker's coverage.
+The demo reports hand-over times and counts delivered, lost and duplicated
+notifications. It exits with status 1 if any were lost or duplicated.
 
-With --segment all brokers are neighbours on one segment, the loopback (Linux), and a
-program at each subscribes to all scans. A scan goes to the other brokers once, by
-multicast. The page's brokers and callboard status say so for each link.
+With --segment (Linux only), all brokers share one network segment, the loopback,
+and a client at each broker subscribes to all scans. Each scan is sent once, by
+multicast. The web UI and callboard status show which links use multicast.
 
-With --adhoc each robot carries a broker, which reads it, and a program there that
-subscribes to all other robots. Brokers find each other by beacons, which reach as
-far as --range, the less often the farther; with --sight walls stop them. Links
-come and go as the robots wander. What is for a robot in another island waits until
-the islands meet; the page shows who waits for whom.
+With --adhoc, each robot carries a broker and a client that subscribes to all other
+robots. Brokers discover each other with beacons. Beacon loss grows with distance
+up to --range, and with --sight walls block beacons. Links form and break as the
+robots move. Notifications for another network partition are queued until the
+partitions reconnect. The web UI shows these queues.
 
-With --standby the broker has two sides, each a process of its own, and a third one
-is their witness. The active side is killed each --every, the other goes on, and a
-line tells what programs saw: how long until each had the next reading, and how many
-were lost or came twice. It ends with 1 if any was.`,
+With --standby, an active broker, a standby and a witness run as three processes.
+The demo kills the active side at the interval set by --every, and the standby takes
+over. It prints each failover time and the number of lost and duplicated readings,
+and exits with status 1 if there were any.`,
 		examples: []string{
 			"callboard demo",
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
@@ -71,18 +70,18 @@ were lost or came twice. It ends with 1 if any was.`,
 		},
 		flags: slices.Concat([]cli.Flag{
 			configFlag(),
-			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for the page and programs, the next ports for further brokers (default " + defaultListen + ")"},
-			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "a bundled world with `N` robots"},
-			&cli.StringFlag{Name: "world", Usage: "world `FILE` to take instead, in real time and without end, whatever it says"},
-			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "`N` brokers that are linked with each other (default 1, with --roam 6, with --segment 4)"},
-			&cli.StringFlag{Name: "registry", Usage: "where the brokers have their registry, a `MODE`: one (of them, the default), or every"},
-			&cli.BoolFlag{Name: "roam", Usage: "robots' programs hand over between brokers as their robots drive through the\nbrokers' coverage"},
-			&cli.BoolFlag{Name: "segment", Usage: "the brokers multicast what several of them want"},
-			&cli.BoolFlag{Name: "adhoc", Usage: "each robot carries a broker; they find each other by beacons"},
-			&cli.Float64Flag{Name: "range", Usage: "how far beacons and links reach, in `METRES`", Value: adhocRange},
-			&cli.BoolFlag{Name: "sight", Usage: "and only where no wall is between"},
-			&cli.BoolFlag{Name: "standby", Usage: "the broker has two sides; the active one is killed again and again"},
-			&cli.GenericFlag{Name: "every", Value: every, Usage: "kill it each `TIME` (default 10 s)"},
+			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + defaultListen + ")"},
+			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
+			&cli.StringFlag{Name: "world", Usage: "world `FILE` to simulate in real time, ignoring its speed and time limit"},
+			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
+			&cli.StringFlag{Name: "registry", Usage: "registry `MODE`: one (at one broker, the default) or every (at every broker)"},
+			&cli.BoolFlag{Name: "roam", Usage: "hand clients over between brokers as their robots move"},
+			&cli.BoolFlag{Name: "segment", Usage: "use multicast for readings that several brokers need"},
+			&cli.BoolFlag{Name: "adhoc", Usage: "run a broker on each robot, with discovery by beacons"},
+			&cli.Float64Flag{Name: "range", Usage: "range of beacons and links, in `METRES`", Value: adhocRange},
+			&cli.BoolFlag{Name: "sight", Usage: "require line of sight for beacons and links"},
+			&cli.BoolFlag{Name: "standby", Usage: "run an active/standby pair and repeatedly kill the active side"},
+			&cli.GenericFlag{Name: "every", Value: every, Usage: "`TIME` between kills with --standby (default 10 s)"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			if _, err := arguments(c, 0, 0, ""); err != nil {
@@ -139,17 +138,17 @@ func (d *demo) check() (err error) {
 	}
 	switch {
 	case d.c.String("world") != "" && d.robots > 0:
-		return usagef("--world and --robots contradict each other; give either")
+		return usagef("--world and --robots cannot be combined")
 	case d.brokers > maxBrokers:
 		return usagef("--brokers %d: the demo runs %d at most", d.brokers, maxBrokers)
 	case d.registry != "" && d.registry != config.RegistryOne && d.registry != config.RegistryEvery:
 		return usagef("--registry %s: expected %s or %s", d.registry, config.RegistryOne, config.RegistryEvery)
 	case d.registry != "" && d.brokers < 2:
-		return usagef("--registry is of several brokers; give --brokers 2 or more")
+		return usagef("--registry requires --brokers 2 or more")
 	case d.roam && d.brokers < 2:
-		return usagef("--roam needs more than one broker to roam among; give --brokers 2 or more")
+		return usagef("--roam requires --brokers 2 or more")
 	case d.roam && d.robots > worlds.MaxPatrols():
-		return usagef("--robots %d: there is room for %d on the patrol of --roam", d.robots, worlds.MaxPatrols())
+		return usagef("--robots %d: --roam supports at most %d robots", d.robots, worlds.MaxPatrols())
 	}
 	return nil
 }
@@ -276,13 +275,13 @@ func (d *demo) announce(n *cluster, s *simulation) {
 		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
 			plural(robots, "robot"), plural(len(n.brokers), "broker"), s.file.Name)
 	case d.adhoc:
-		p.say(p.stderr, "%s wander about in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
+		p.say(p.stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
 			plural(robots, "robot"), s.file.Name, d.c.Float64("range"))
 	case len(n.brokers) > 1:
-		p.say(p.stderr, "%s drive about in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
+		p.say(p.stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
 			plural(robots, "robot"), s.file.Name, plural(len(n.brokers), "broker"))
 	default:
-		p.say(p.stderr, "%s drive about in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
+		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
 	}
 	fmt.Fprintln(p.stdout, watch)
 }

@@ -31,9 +31,9 @@ const (
 func (d *demo) checkAdhoc() error {
 	switch {
 	case !d.adhoc:
-		return usagef("--range and --sight are of --adhoc; give that, too")
+		return usagef("--range and --sight require --adhoc")
 	case d.roam || d.brokers > 0 || d.registry != "":
-		return usagef("--adhoc contradicts --roam, --brokers and --registry: each robot carries a broker, and each broker has the registry")
+		return usagef("--adhoc cannot be combined with --roam, --brokers or --registry: each robot carries a broker, and each broker has the registry")
 	case !(d.c.Float64("range") > 0):
 		return usagef("--range %g: expected more than 0 m", d.c.Float64("range"))
 	case d.robots == 1 || d.robots > maxBrokers:

@@ -21,9 +21,9 @@ func (d *demo) checkSegment() error {
 	}
 	switch {
 	case d.roam || d.adhoc || d.standby:
-		return usagef("--segment contradicts --roam, --adhoc and --standby; give one of them")
+		return usagef("--segment cannot be combined with --roam, --adhoc or --standby")
 	case d.brokers < 3:
-		return usagef("--brokers %d: multicast is for what several neighbours want; expected 3 or more with --segment", d.brokers)
+		return usagef("--brokers %d: expected 3 or more with --segment, because multicast needs several receivers", d.brokers)
 	}
 	return nil
 }

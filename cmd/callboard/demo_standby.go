@@ -24,11 +24,11 @@ const (
 func (d *demo) checkStandby() error {
 	switch {
 	case !d.standby && d.c.IsSet("every"):
-		return usagef("--every is of --standby; give that, too")
+		return usagef("--every requires --standby")
 	case d.standby && (d.roam || d.adhoc || d.brokers > 0 || d.registry != "" || d.c.IsSet("listen") || d.c.IsSet("config")):
-		return usagef("--standby contradicts --listen, --config, --brokers, --roam and --adhoc: it makes a broker of two sides by itself")
+		return usagef("--standby cannot be combined with --listen, --config, --brokers, --roam or --adhoc: it configures its own pair of brokers")
 	case d.standby && d.killEach() < 5*time.Second:
-		return usagef("--every %v: expected 5 s or more, so that the side that was killed is back", d.killEach())
+		return usagef("--every %v: expected 5 s or more, so that the killed side has time to restart", d.killEach())
 	}
 	return nil
 }
@@ -81,8 +81,8 @@ func (d *demo) pair(ctx context.Context, s *simulation, data string) error {
 		fmt.Fprintln(p.stdout, side.HTTP())
 	}
 	s.ports.print(p)
-	p.say(p.stderr, "The two sides of a broker read %s in %s. The active one is killed each %v; %d programs count what they get.", plural(len(s.driver.Robots()), "robot"), s.file.Name, d.killEach(), len(programs))
-	p.say(p.stderr, "See how they stand, from another terminal:")
+	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.driver.Robots()), "robot"), s.file.Name, d.killEach(), len(programs))
+	p.say(p.stderr, "Check the pair's status from another terminal:")
 	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", p.commandName(), t.Sides[0].URL(), t.Sides[1].URL())
 	return d.takeOvers(ctx, t, programs)
 }
@@ -132,7 +132,7 @@ func (d *demo) takeOvers(ctx context.Context, t *twins.Twins, programs []*twins.
 			killed.Format(time.TimeOnly), lost.Name, other.Name, len(programs), longest.Round(100*time.Microsecond),
 			now.Readings-before.Readings, now.Lost-before.Lost, now.Doubled-before.Doubled, now.Declared-before.Declared)
 		if now.Bad() > 0 {
-			return fmt.Errorf("programs have lost %d readings and got %d twice, in %d; expected none", now.Lost, now.Doubled, now.Readings)
+			return fmt.Errorf("clients saw %d lost and %d duplicated readings out of %d; expected none", now.Lost, now.Doubled, now.Readings)
 		}
 		if err := lost.Start(); err != nil {
 			return err

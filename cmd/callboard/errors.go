@@ -53,7 +53,7 @@ func (e *problemsError) Error() string {
 }
 
 // errLeftOut is how a quick build refuses what only the whole one has.
-var errLeftOut = errors.New("not in the quick build of make demo; make build makes the whole one")
+var errLeftOut = errors.New("not in the quick build of make demo; run make build for the full binary")
 
 // errQuiet ends a command with 1 when all has been said.
 var errQuiet = errors.New("failed")

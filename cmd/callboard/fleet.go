@@ -24,12 +24,12 @@ import (
 
 func (p *program) fleet() command {
 	asJSON := func() []cli.Flag {
-		return []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print an object a line, one for each Player server"}}
+		return []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per Player server"}}
 	}
 	all := []command{{
-		name: "add", summary: "put Player servers into the fleet", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
-		about: `Puts Player servers into the fleet, which is made if there is none. NAME is the
-robot's. A server that is there already is replaced. Every broker of the fleet
+		name: "add", summary: "add Player servers to the fleet", args: "[NAME=]HOST:PORT…", run: p.fleetAdd,
+		about: `Adds Player servers to the fleet, creating the fleet if necessary. NAME is the robot
+name. An existing entry for the server is replaced. Every broker of the fleet
 must be able to reach the address. The [robot.NAME] tables of --config are stored
 with the robots; a broker's own tables take precedence.`,
 		examples: []string{
@@ -37,46 +37,46 @@ with the robots; a broker's own tables take precedence.`,
 			"callboard fleet add --player-cfg worlds/cave.cfg --host lab --config callboard.toml",
 		},
 		flags: []cli.Flag{
-			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as serve takes it (repeat)"),
-			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to add (repeat)"),
+			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
+			repeated("player-cfg", "add the robots in the Player configuration `FILE.cfg` (repeatable)"),
 			&cli.StringFlag{Name: "host", Usage: "`HOST` on which the Player configurations run (default localhost)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
-			repeated("device", "`PATTERN` of the devices to open, as laser or ranger:0 (repeat; default all)"),
-			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "`TIME` that a device may take to open (default 60)"},
-			&cli.IntFlag{Name: "replicas", Usage: "`N` NATS servers that keep the fleet, 1 to 5, if it is made", Value: 1},
+			repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
+			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "maximum `TIME` to wait for a device to open (default 60)"},
+			&cli.IntFlag{Name: "replicas", Usage: "create a new fleet with `N` NATS replicas, 1 to 5", Value: 1},
 		},
 	}, {
-		name: "remove", summary: "take Player servers out of it", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
-		about: `Takes Player servers out of the fleet, by address or by the name of their one
-robot. Programs are told that the robots are away.`,
+		name: "remove", summary: "remove Player servers from the fleet", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
+		about: `Removes Player servers from the fleet. Specify each by its address, or by robot name
+if it has only one robot. Clients are notified that the robots are away.`,
 		examples: []string{"callboard fleet remove r0 lab:6666 --name lab"},
 	}, {
-		name: "list", summary: "which broker reads which Player server", run: p.fleetList, flags: asJSON(),
-		about: `Lists the fleet's Player servers. One is claimed by a broker, is waiting for one,
-or is configured: a broker's own configuration lists it, so it never moves.`,
+		name: "list", summary: "list Player servers and the brokers that read them", run: p.fleetList, flags: asJSON(),
+		about: `Lists the fleet's Player servers. Each is claimed by a broker, waiting for a broker,
+or configured (listed in a broker's own configuration, so it never moves).`,
 		examples: []string{"callboard fleet list --name lab", "callboard fleet list --config callboard.toml --json"},
 	}, {
-		name: "watch", summary: "the same, then each change", run: p.fleetWatch, flags: asJSON(),
+		name: "watch", summary: "list Player servers, then print each change", run: p.fleetWatch, flags: asJSON(),
 		about: `Prints a line for each Player server, then another whenever one is added, removed,
-or goes to another broker.`,
+or moved to another broker.`,
 		examples: []string{"callboard fleet watch --name lab"},
 	}}
 	for i := range all {
 		all[i].parent = "fleet"
 		all[i].flags = slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the fleet"},
-			&cli.StringFlag{Name: "config", Usage: "a broker's configuration `FILE`, whose [fleet] has the name and says where NATS is"},
+			&cli.StringFlag{Name: "config", Usage: "broker configuration `FILE` with the fleet name and NATS address in [fleet]"},
 		}, all[i].flags, natsFlags(), logFlags("error"))
 	}
 	return command{
-		name: "fleet", summary: "Player servers that brokers share out among themselves", args: "add|remove|list|watch",
-		about: `Brokers with the same [fleet] in their configuration share the Player servers that
-a bucket of NATS lists: each is read by one of them. When a broker dies or comes,
-as few as possible move.`,
+		name: "fleet", summary: "manage Player servers shared among brokers", args: "add|remove|list|watch",
+		about: `Brokers with the same [fleet] configuration share the Player servers listed in a NATS
+bucket. One broker reads each server. When a broker fails or joins, as few servers
+as possible are reassigned.`,
 		examples: []string{"callboard fleet add r0=lab:6665 --name lab", "callboard fleet list --name lab"},
 		run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {
-				return usagef("add, remove, list or watch missing; expected one of them")
+				return usagef("missing subcommand; expected add, remove, list or watch")
 			}
 			return usagef("%q is unknown; expected add, remove, list or watch", c.Args().First())
 		},
@@ -93,7 +93,7 @@ func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 			return f, err
 		}
 		if settings.Fleet == nil {
-			return f, fmt.Errorf("%s has no [fleet]; expected one, or --name instead", file)
+			return f, fmt.Errorf("%s has no [fleet] section; add one or use --name", file)
 		}
 		f = *settings.Fleet
 	}
@@ -102,7 +102,7 @@ func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 	}
 	switch f.Name = cmp.Or(c.String("name"), f.Name); {
 	case f.Name == "":
-		return f, usagef("which fleet? expected --name NAME, or --config FILE")
+		return f, usagef("missing fleet name; expected --name NAME or --config FILE")
 	case config.FleetNameProblem(f.Name) != "":
 		return f, usagef("--name %s", config.FleetNameProblem(f.Name))
 	case f.Replicas < 1 || f.Replicas > 5:
@@ -135,7 +135,7 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 		},
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("no NATS server answers at %s; start one (nats-server --jetstream), or say with --nats where it is", f.NATS)
+		return fmt.Errorf("no NATS server answers at %s; start one (nats-server --jetstream), or set its address with --nats", f.NATS)
 	} else if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 		bucket, err := fleet.Open(ctx, conn, f.Name)
 		if errors.Is(err, fleet.ErrNoFleet) {
 			if !create {
-				return fmt.Errorf("there is no fleet %s at %s; callboard fleet add makes it", f.Name, f.NATS)
+				return fmt.Errorf("there is no fleet %s at %s; callboard fleet add creates it", f.Name, f.NATS)
 			}
 			bucket, err = fleet.Create(ctx, conn, f.Name, f.Replicas)
 		}
@@ -266,9 +266,9 @@ func namedServers(all []fleet.Server, words []string) (named []fleet.Server, err
 		s, known := by[word]
 		switch {
 		case !known:
-			return nil, fmt.Errorf("the fleet has no robot or Player server %q; callboard fleet list shows what it has", word)
+			return nil, fmt.Errorf("the fleet has no robot or Player server %q; callboard fleet list shows its members", word)
 		case word != s.Address && len(s.Robots) > 1:
-			return nil, fmt.Errorf("%s is one of %d robots of a Player server; expected %s, which takes all of them out", word, len(s.Robots), s.Address)
+			return nil, fmt.Errorf("%s is one of %d robots of a Player server; expected %s, which removes all of them", word, len(s.Robots), s.Address)
 		}
 		named = append(named, s)
 	}
@@ -299,7 +299,7 @@ func (p *program) fleetList(ctx context.Context, c *cli.Context) error {
 			shares = append(shares, fmt.Sprintf("%s %d", id, robots[id]))
 		}
 		if shares == nil {
-			fmt.Fprintln(p.stderr, "callboard fleet: no broker of this fleet runs; start one with [fleet] in its configuration")
+			fmt.Fprintln(p.stderr, "callboard fleet: no broker of this fleet is running; start one with [fleet] in its configuration")
 		} else if p.terminal(p.stdout) {
 			fmt.Fprintln(p.stdout, "\n"+p.wrapped("robots by broker: "+strings.Join(shares, ", ")))
 		}

@@ -75,7 +75,7 @@ func (f *floorPlans) read(players []config.Player, logger *slog.Logger) {
 			err = f.add(one.World, file)
 		}
 		if err != nil {
-			logger.Warn("the world that a Player configuration names cannot be shown", slog.String("file", one.WorldFile), slog.Any("error", err))
+			logger.Warn("cannot display the world of a Player configuration", slog.String("file", one.WorldFile), slog.Any("error", err))
 			f.by[one.World] = nil
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // appHelp is the text of callboard --help.
 func appHelp(commands []command) string {
 	var b strings.Builder
-	b.WriteString(`callboard - conditions on robots' sensor readings, and what matches them, pushed
+	b.WriteString(`callboard - subscribe to conditions on robot sensor readings
 
 Usage: callboard COMMAND [ARGUMENT…] [FLAG…]
 
@@ -24,9 +24,9 @@ Commands:
 		fmt.Fprintf(&b, "  %-10s %s\n", c.name, c.summary)
 	}
 	b.WriteString(`
-Flags may stand anywhere; -- ends them. Times are seconds (20, 0.5) or have a
-unit (20s). Logs and errors go to stderr, results to stdout; the exit code is 0,
-1 (it failed) or 2 (wrong use).
+Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit
+(20s). Results go to stdout, and logs and errors to stderr. The exit status is
+0 (success), 1 (failure) or 2 (usage error).
 
 Examples:
   callboard demo
@@ -52,7 +52,7 @@ func (c command) help() string {
 		for _, f := range c.flags {
 			b.WriteString(flagHelp(f))
 		}
-		b.WriteString("  --help, -h            show this\n")
+		b.WriteString("  --help, -h            show this help\n")
 	}
 	b.WriteString("\nExamples:\n")
 	for _, e := range c.examples {
@@ -121,10 +121,10 @@ func template(text string) string {
 // help is the command of that name.
 func (p *program) help() command {
 	return command{
-		name: "help", summary: "help on a command, or on conditions; the man page", args: "[COMMAND|conditions [PART]]",
-		about: `Shows what a command does, or the language of conditions with examples; of it
-only a PART: that of an interface (laser, position), or reading, functions,
-operators or examples. --man prints all of it as a man page.`,
+		name: "help", summary: "show help for a command or the condition language", args: "[COMMAND|conditions [PART]]",
+		about: `Shows help for a command or for the condition language. PART selects one section:
+an interface (such as laser or position), reading, functions, operators or
+examples. --man prints all help as a man page.`,
 		examples: []string{
 			"callboard help watch",
 			"callboard help conditions",
@@ -148,7 +148,7 @@ operators or examples. --man prints all of it as a man page.`,
 			}
 			if c.Bool("man") {
 				if len(args) > 0 {
-					return usagef("--man is of all commands; argument %q is left over", args[0])
+					return usagef("--man covers all commands; unexpected argument %q", args[0])
 				}
 				return p.manPage()
 			}
@@ -186,7 +186,7 @@ func (p *program) helpOn(args []string) (string, error) {
 	case found.name == "":
 		return "", usagef("no help on %q%s", name, suggest("", name, p.helpTopics()))
 	case len(rest) > 0:
-		return "", usagef("argument %q is left over", rest[0])
+		return "", usagef("unexpected argument %q", rest[0])
 	}
 	return found.help(), nil
 }

@@ -19,11 +19,11 @@ import (
 
 func (p *program) initCommand() command {
 	return command{
-		name: "init", summary: "write a broker's configuration, by asking or from Player servers", args: "[FILE.toml]",
-		about: `Writes a commented configuration for callboard serve --config, callboard.toml
-unless FILE names another. --player asks a running Player server what it has:
-robots get names, and for each device there is the name that conditions know it
-by. Without --player and --player-cfg it asks whoever sits in front.`,
+		name: "init", summary: "create a broker configuration file", args: "[FILE.toml]",
+		about: `Writes a commented configuration for callboard serve --config to FILE (default
+callboard.toml). With --player, it queries a running Player server, names its robots,
+and lists the name to use for each device in conditions. Without --player or
+--player-cfg, it prompts for the settings.`,
 		examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
@@ -31,11 +31,11 @@ by. Without --player and --player-cfg it asks whoever sits in front.`,
 			"callboard init --player-cfg worlds/cave.cfg",
 		},
 		flags: []cli.Flag{
-			repeated("player", "a running Player server to ask, `[NAME=]HOST:PORT` (repeat)"),
-			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to read (repeat)"),
-			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for programs and the page; with a token if others reach it"},
-			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` where Player programs find the robots (default none)"},
-			&cli.BoolFlag{Name: "force", Usage: "write over a file that is there"},
+			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
+			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable)"),
+			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
+			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
+			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, err := arguments(c, 0, 1, "")
@@ -47,7 +47,7 @@ by. Without --player and --player-cfg it asks whoever sits in front.`,
 				file = args[0]
 			}
 			if _, err := os.Stat(file); err == nil && !c.Bool("force") {
-				return fmt.Errorf("%s: there is such a file; expected a new one, or --force to write over it", file)
+				return fmt.Errorf("%s: file already exists; choose another name, or use --force to overwrite it", file)
 			}
 			players, err := playerFlags(c)
 			if err != nil {
@@ -133,7 +133,7 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 		return standard
 	}
 	for ctx.Err() == nil {
-		answer := ask("A Player server to read, [NAME=]HOST:PORT, or a Player configuration, FILE.cfg (empty: no more)", "")
+		answer := ask("A Player server to read, [NAME=]HOST:PORT, or a Player configuration, FILE.cfg (leave empty to finish)", "")
 		if answer == "" {
 			break
 		}
@@ -155,8 +155,8 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 			fmt.Fprintln(p.stderr, "  "+note)
 		}
 	}
-	l.listen = ask("Where programs and the page find the broker, HOST:PORT", l.listen)
-	l.gateway = ask("Where Player programs find the robots, HOST:PORT (empty: nowhere)", l.gateway)
+	l.listen = ask("Listen address for clients and the web UI, HOST:PORT", l.listen)
+	l.gateway = ask("Gateway address for Player programs, HOST:PORT (leave empty for none)", l.gateway)
 	return errors.Join(ctx.Err(), in.Err())
 }
 
@@ -165,16 +165,16 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 func (l *plan) text(token string) string {
 	const column = 35 // of comments
 	var b strings.Builder
-	fmt.Fprintf(&b, `# A broker's configuration: callboard serve --config %[1]s
-# callboard check %[1]s says what is wrong with it.
+	fmt.Fprintf(&b, `# Broker configuration. Run it with: callboard serve --config %[1]s
+# Validate it with: callboard check %[1]s
 
 [broker]
-# id = "b1"                         # its name in a network; default: the host's name
-%-[2]*[3]s # the page, and ws://%[4]s/ws for programs
-data = "callboard-data"             # what must outlive a crash; beside this file
+# id = "b1"                         # name in a broker network; default: the host name
+%-[2]*[3]s # the web UI, and ws://%[4]s/ws for clients
+data = "callboard-data"             # durable state; relative to this file
 `, filepath.Base(l.file), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
 	if len(l.servers) == 0 {
-		b.WriteString("\n# [[player]]                        # a Player server to read; repeat\n# address = \"localhost:6665\"\n# robot = \"r0\"\n")
+		b.WriteString("\n# [[player]]                        # a Player server to read; one table per server\n# address = \"localhost:6665\"\n# robot = \"r0\"\n")
 	}
 	for _, s := range l.servers {
 		b.WriteString("\n[[player]]\n")
@@ -186,9 +186,9 @@ data = "callboard-data"             # what must outlive a crash; beside this fil
 			fmt.Fprintf(&b, "cfg = %q\n", filepath.ToSlash(player.CFG))
 		case player.Robots == nil:
 			fmt.Fprintf(&b, "address = %q\nrobot = %q\n", player.Address, player.Robot)
-			b.WriteString("# devices = [\"*\"]                   # which to open; default all that conditions know\n")
+			b.WriteString("# devices = [\"*\"]                   # devices to open; default: all that conditions support\n")
 		default:
-			fmt.Fprintf(&b, "address = %q\n\n[player.robots]                     # several behind one server: is each device its robot's?\n", player.Address)
+			fmt.Fprintf(&b, "address = %q\n\n[player.robots]                     # several robots share this server: check the devices of each\n", player.Address)
 			for _, name := range player.Names() {
 				fmt.Fprintf(&b, "%s = [\"%s\"]\n", name, strings.Join(player.Robots[name], `", "`))
 			}
@@ -198,10 +198,10 @@ data = "callboard-data"             # what must outlive a crash; beside this fil
 	if l.gateway == "" {
 		comment, l.gateway = "# ", "127.0.0.1:7000"
 	}
-	fmt.Fprintf(&b, "\n%[1]s[gateway]                         # Player programs find the robots here, a port for each from here up\n%[1]slisten = %[2]q\n", comment, l.gateway)
-	b.WriteString("\n# [zones]                           # polygons, m: inside(\"dock\") in conditions\n# dock = [[0, 0], [2, 0], [2, 1], [0, 1]]\n")
+	fmt.Fprintf(&b, "\n%[1]s[gateway]                         # for Player programs: one port per robot, starting at this one\n%[1]slisten = %[2]q\n", comment, l.gateway)
+	b.WriteString("\n# [zones]                           # polygons in metres: inside(\"dock\") in conditions\n# dock = [[0, 0], [2, 0], [2, 1], [0, 1]]\n")
 	if token != "" {
-		fmt.Fprintf(&b, "\n[[token]]                           # others reach the broker: who has this token may do everything\nname = \"everyone\"\nsecret_file = %q\n", filepath.Base(token))
+		fmt.Fprintf(&b, "\n[[token]]                           # the broker accepts remote clients; this token grants full access\nname = \"everyone\"\nsecret_file = %q\n", filepath.Base(token))
 	}
 	return b.String()
 }

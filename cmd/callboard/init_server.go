@@ -55,13 +55,13 @@ func askServer(ctx context.Context, address string) ([]client.Device, error) {
 	case l.devices != nil && len(l.devices) > 0:
 		return l.devices, nil
 	case l.devices != nil:
-		return nil, fmt.Errorf("the Player server at %s has no device that conditions know; is it the port of the robot? (a Stage simulation may have one for itself)", address)
+		return nil, fmt.Errorf("the Player server at %s has no device that conditions support; check that this is the robot's port (Stage may use a separate port for the simulation)", address)
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case l.err != nil:
 		err = l.err
 	case errors.Is(asking.Err(), context.DeadlineExceeded):
-		err = errors.New("it does not say what it has")
+		err = errors.New("the server did not list its devices")
 	}
 	return nil, explainServer(address, err)
 }
@@ -70,9 +70,9 @@ func askServer(ctx context.Context, address string) ([]client.Device, error) {
 func explainServer(address string, err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("no Player server answers at %s: is one running there, and is it that port? (callboard sim FILE.world, or player FILE.cfg)", address)
+		return fmt.Errorf("no Player server answers at %s: check the port and that the server is running (callboard sim FILE.world, or player FILE.cfg)", address)
 	case err == nil:
-		return fmt.Errorf("asking %s: it closed the connection", address)
+		return fmt.Errorf("querying %s: the server closed the connection", address)
 	}
 	return fmt.Errorf("asking %s: %w", address, err)
 }
@@ -113,7 +113,7 @@ func deviceNote(d client.Device) string {
 			return k.String() + " in conditions"
 		}
 	}
-	return "not in conditions"
+	return "not available in conditions"
 }
 
 // robotsOf guesses which devices of a server are of one robot: as many robots as it

@@ -51,7 +51,7 @@ func (p *program) stopped(signals <-chan os.Signal) {
 		case <-signals: // a second one
 			return
 		case <-late:
-			fmt.Fprintln(os.Stderr, "callboard: it did not stop in time")
+			fmt.Fprintln(os.Stderr, "callboard: shutdown timed out")
 			return
 		case <-look.C:
 			if p.reading.Load() {

@@ -14,19 +14,19 @@ func (p *program) manPage() error {
 	var m manWriter
 	m.line(`.TH CALLBOARD 1 "" "callboard ` + roff(version()) + `" "Callboard"`)
 	m.section("NAME")
-	m.text("callboard - conditions on robots' sensor readings, and what matches them, pushed")
+	m.text("callboard - subscribe to conditions on robot sensor readings")
 	m.section("SYNOPSIS")
 	m.text("callboard COMMAND [ARGUMENT…] [FLAG…]")
 	m.section("DESCRIPTION")
-	m.text(`Callboard stands between Player/Stage robots and the programs that act on them: it reads Player servers,
-tests every reading against the conditions that programs have subscribed to, and pushes what matches over WebSocket.
-Flags may stand anywhere; -- ends them. Times are seconds (20, 0.5) or have a unit (20s).`)
+	m.text(`Callboard connects Player/Stage robots to client programs. It reads Player servers,
+tests every reading against the conditions that programs have subscribed to, and pushes the matches over WebSocket.
+Flags can appear anywhere before --. Times are in seconds (20, 0.5) or have a unit (20s).`)
 	m.section("COMMANDS")
 	m.commands(p.commands())
 	m.section("CONDITIONS")
 	m.verbatim(condition.Help())
 	m.section("EXIT STATUS")
-	m.text("0, 1 (it failed) or 2 (wrong use). Logs and errors go to stderr, results to stdout.")
+	m.text("0 (success), 1 (failure) or 2 (usage error). Logs and errors go to stderr, results to stdout.")
 	_, err := fmt.Fprint(p.stdout, m.String())
 	return err
 }

@@ -17,10 +17,10 @@ import (
 // natsFlags say how NATS is reached.
 func natsFlags() []cli.Flag {
 	return []cli.Flag{
-		repeated("nats", "`URL` of a NATS server (repeat to name others of its cluster; default "+nats.DefaultURL+")"),
+		repeated("nats", "`URL` of a NATS server (repeat for other cluster members; default "+nats.DefaultURL+")"),
 		&cli.StringFlag{Name: "nats-credentials", Usage: "`FILE` with NATS credentials (.creds)"},
-		&cli.StringFlag{Name: "nats-user", Usage: "`NAME` of the user for NATS"},
-		&cli.StringFlag{Name: "nats-password-file", Usage: "`FILE` that holds that user's password"},
+		&cli.StringFlag{Name: "nats-user", Usage: "NATS user `NAME`"},
+		&cli.StringFlag{Name: "nats-password-file", Usage: "`FILE` containing the NATS password"},
 		&cli.StringFlag{Name: "nats-ca", Usage: "`FILE` with the certificates to trust for tls:// (PEM; default the system's)"},
 	}
 }
@@ -41,7 +41,7 @@ func natsOf(c *cli.Context, to *config.NATS) error {
 	if user := c.String("nats-user"); user != "" {
 		file := c.String("nats-password-file")
 		if file == "" {
-			return usagef("--nats-user %s without --nats-password-file; expected both", user)
+			return usagef("--nats-user %s requires --nats-password-file", user)
 		}
 		password, err := regular.ReadNamedText(file, regular.MaxPEM)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 
 // errUnread is that nobody reads stdout any more, as in watch … | head -1. It
 // ends a command without an error.
-var errUnread = errors.New("nobody reads stdout any more")
+var errUnread = errors.New("stdout was closed")
 
 // output is stdout. A write to a pipe without a reader returns errUnread.
 type output struct{ file *os.File }

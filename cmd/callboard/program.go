@@ -71,11 +71,11 @@ func (p *program) commands() []command {
 func (p *program) app() *cli.App {
 	app := &cli.App{
 		Name:                      "callboard",
-		Usage:                     "conditions on robots' sensor readings, and what matches them, pushed",
+		Usage:                     "subscribe to conditions on robot sensor readings",
 		HideHelpCommand:           true,
 		HideVersion:               true,
 		DisableSliceFlagSeparator: true,
-		Flags:                     []cli.Flag{cli.HelpFlag, &cli.BoolFlag{Name: "version", Usage: "print the version and end"}},
+		Flags:                     []cli.Flag{cli.HelpFlag, &cli.BoolFlag{Name: "version", Usage: "print the version and exit"}},
 		Writer:                    p.stdout,
 		ErrWriter:                 p.stderr,
 		ExitErrHandler:            func(*cli.Context, error) {},
@@ -156,7 +156,7 @@ func (p *program) report(err error) {
 // hint says where the right use is told.
 func (p *program) hint(err error) {
 	if name, ok := commandOf(err); ok {
-		fmt.Fprintf(p.stderr, "callboard %s --help tells how it is used\n", name)
+		fmt.Fprintf(p.stderr, "Run callboard %s --help for usage.\n", name)
 	}
 }
 
@@ -173,7 +173,7 @@ func commandOf(err error) (string, bool) {
 func logFlags(level string) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "`FORMAT` of the log on stderr: text or json"},
-		&cli.StringFlag{Name: "log-level", Value: level, Usage: "least `LEVEL` that is logged: debug, info, warn or error"},
+		&cli.StringFlag{Name: "log-level", Value: level, Usage: "minimum log `LEVEL`: debug, info, warn or error"},
 	}
 }
 
@@ -255,7 +255,7 @@ func arguments(c *cli.Context, least, most int, what string) ([]string, error) {
 	case len(args) < least:
 		return nil, usagef("%s missing", what)
 	case most >= 0 && len(args) > most:
-		return nil, usagef("argument %q is left over", args[most])
+		return nil, usagef("unexpected argument %q", args[most])
 	}
 	return args, nil
 }

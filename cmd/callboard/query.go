@@ -27,18 +27,20 @@ const queryID = "query"
 func (p *program) query() command {
 	minInterval, hold, from, to := seconds(), seconds(), point(), point()
 	return command{
-		name: "query", summary: "conditions over recorded runs", args: "FILE… CONDITION",
-		about: `Tests a condition over recorded runs (Player logs, also gzipped, and MCAP), with
-the options of watch, and prints what a live run would have notified: a line for
-each reading that matches, in the order of the recording, the same on any number
-of processors. Several files are one time line, merged by the readings' times;
-NAME=FILE gives the robot of a file another name (several: NAME- before theirs).
-What is wrong in a file is told on stderr, and the search goes on.
---csv without --select has the values of the interfaces that the condition names;
-of those that did not just arrive, the latest. --summary tells how often and how
-long it held. --plot draws a picture: when it held, the selected values, and the
-robots' paths in their world. With --from what comes before it is read, too. callboard
-help conditions explains conditions.`,
+		name: "query", summary: "search recordings with a condition", args: "FILE… CONDITION",
+		about: `Evaluates a condition over recordings (Player logs, gzipped logs or MCAP) and prints
+the notifications that watch would have printed live with the same options. Results
+are in recording order, regardless of the number of CPUs. Problems in a file are
+reported on stderr, and the search continues.
+
+Multiple files are merged by timestamp. NAME=FILE renames the robot in a file, or
+adds the prefix NAME- if the file has several robots. Data before --from is still read.
+
+Without --select, --csv prints the latest values of each interface in the condition.
+--summary reports how often and how long the condition was true. --plot draws a
+timeline of matches, the selected values and the robots' paths.
+
+Run callboard help conditions for the condition language.`,
 		examples: []string{
 			"callboard query run.log 'laser.min < 0.5'",
 			"callboard query run.log 'laser.min < 0.5' --trigger rising --for 0.3 --summary",
@@ -47,17 +49,17 @@ help conditions explains conditions.`,
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
 		},
 		flags: slices.Concat([]cli.Flag{
-			repeated("condition", "another condition's `TEXT`, or NAME=TEXT (repeat)"),
+			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
 		}, optionFlags(minInterval, hold), []cli.Flag{
-			&cli.StringFlag{Name: "keep", Usage: "taken as watch takes it (all or latest): here nothing waits, and both give the same"},
-			&cli.GenericFlag{Name: "from", Value: from, Usage: "begin at this `TIME` of the run, or @T: when its clock shows T"},
-			&cli.GenericFlag{Name: "to", Value: to, Usage: "end at this `TIME` of the run, or @T"},
-			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary an object a line"},
-			&cli.BoolFlag{Name: "csv", Usage: "print comma-separated values under a heading"},
-			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition held, by robot"},
-			&cli.StringFlag{Name: "plot", Usage: "`FILE.png` or FILE.svg to draw"},
-			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in, and for the start poses of robots whose\nrecording has only odometry (default what was recorded with the run)"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and settings of robots"},
+			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
+			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
+			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
+			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary one JSON object per line"},
+			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
+			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
+			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
+			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in, and for the start poses of robots whose\nrecording has only odometry (default the recorded world)"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
@@ -69,10 +71,10 @@ help conditions explains conditions.`,
 				return fmt.Errorf("--plot is %w", errLeftOut)
 			}
 			if q.json && q.csv {
-				return usagef("--json and --csv at the same time, expected one of them")
+				return usagef("--json and --csv cannot be combined")
 			}
 			if q.csv && q.summary {
-				return usagef("--csv and --summary at the same time, expected one of them")
+				return usagef("--csv and --summary cannot be combined")
 			}
 			if err := q.ask(c, args[len(args)-1], minInterval, hold); err != nil {
 				return err
@@ -203,7 +205,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		return err
 	}
 	if from := momentOf(q.from, first); from != nil && *from > result.Last {
-		return fmt.Errorf("--from is past the end of the run, which takes %.3f s", result.Last-first)
+		return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s", result.Last-first)
 	}
 	q.tell(result)
 	if err := q.answerable(ctx, result); err != nil {
@@ -232,7 +234,7 @@ func (q *querier) open(ctx context.Context, files []string) error {
 		f.Until(ctx)
 		if name == "" && q.has(path) {
 			f.Close()
-			return usagef("%s is given twice: its readings would count twice; NAME=FILE makes another robot of it", path)
+			return usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
 		}
 		source := search.Source{File: f}
 		q.sources = append(q.sources, source)

@@ -188,9 +188,9 @@ func timeAxis(p *plot.Plot, first, last float64) (from float64) {
 
 // timeline draws when the conditions held.
 func (d *drawing) timeline(first, last float64) panel {
-	title := "when it held: " + cut(d.texts[0], 90)
+	title := "when true: " + cut(d.texts[0], 90)
 	if len(d.conditions) > 1 {
-		title = "when conditions held"
+		title = "when conditions were true"
 		if len(d.conditions) <= 3 {
 			for i, name := range d.conditions {
 				title += fmt.Sprintf("%s %s: %s", map[bool]string{true: ":", false: ","}[i == 0], name, cut(d.texts[i], 40))
@@ -297,7 +297,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 	}
 	p.Y.Label.Text = v.unit
 	if p.Y.Min > p.Y.Max {
-		p.Title.Text += " (no number)"
+		p.Title.Text += " (not numeric)"
 		p.Y.Min, p.Y.Max = 0, 1
 	}
 	for _, t := range d.thresholds(v) {
@@ -326,7 +326,7 @@ func line(dots []dot, from float64, ink color.NRGBA) *plotter.Line {
 
 // paths draws where the robots were, and where the conditions held.
 func (d *drawing) paths() panel {
-	p := newPlot("paths, and the places where it held")
+	p := newPlot("paths and match locations")
 	p.X.Label.Text, p.Y.Label.Text = "x, m", "y, m"
 	for _, w := range d.walls {
 		points := make(plotter.XYs, 0, len(w.Points)+1)
@@ -362,7 +362,7 @@ func (d *drawing) paths() panel {
 	}
 	for c, name := range d.conditions {
 		if len(d.conditions) == 1 {
-			name = "it held"
+			name = "match"
 		}
 		legend.Add(cut(name, 20), sample{conditionInk(c)})
 	}

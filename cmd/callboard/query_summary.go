@@ -98,7 +98,7 @@ func (q *querier) tell(r *search.Result) {
 		fmt.Fprintf(q.p.stderr, "callboard query: "+format+"\n", values...)
 	}
 	for _, f := range r.Failures {
-		note("condition %s failed while it ran, and counted as false: %s", f.ID, f.Message)
+		note("condition %s failed during evaluation and was treated as false: %s", f.ID, f.Message)
 	}
 	switch {
 	case r.Lost > 0:
@@ -111,7 +111,7 @@ func (q *querier) tell(r *search.Result) {
 		tested += robot.Readings
 		for _, why := range slices.Sorted(maps.Keys(robot.Skipped)) {
 			if why == "no_geometry" || why == "no_configuration" {
-				note("%s: %s gave no reading: the device's %s was never recorded before", robot.Robot, plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
+				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
 			}
 		}
 	}
@@ -121,9 +121,9 @@ func (q *querier) tell(r *search.Result) {
 		}
 	}
 	if tested == 0 {
-		note("no reading tests the condition; it asks for %s of %s; %s", strings.Join(q.reads(), ", "), robotsAsked(q.asked), q.there())
+		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), robotsAsked(q.asked), q.there())
 	} else if patterns := q.asked[0].Devices; r.Notifications == 0 && !q.anyDevice(patterns) {
-		note("--device %s names none of the devices; %s", strings.Join(patterns, ", "), q.there())
+		note("--device %s matches no device; %s", strings.Join(patterns, ", "), q.there())
 	}
 }
 
@@ -159,7 +159,7 @@ func (q *querier) there() string {
 			robots, devices = append(robots, name), append(devices, d.Addr.String())
 		}
 	}
-	return fmt.Sprintf("there are %s with %s", listed(robots), listed(devices))
+	return fmt.Sprintf("found %s with %s", listed(robots), listed(devices))
 }
 
 // maxListed is how many names are listed.

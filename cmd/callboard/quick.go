@@ -14,21 +14,21 @@ import (
 // plots, whose packages nothing else needs. It takes half the time.
 const quick = true
 
-func (p *program) bench() command { return leftOut("bench", "NAME", "reproducible benchmarks") }
+func (p *program) bench() command { return leftOut("bench", "NAME", "run reproducible benchmarks") }
 
 func (p *program) relay() command {
-	return leftOut("relay", "CONDITION", "bring notifications into NATS")
+	return leftOut("relay", "CONDITION", "publish notifications to NATS")
 }
 
 func (p *program) fleet() command {
-	return leftOut("fleet", "add|remove|list|watch", "Player servers that brokers share")
+	return leftOut("fleet", "add|remove|list|watch", "manage Player servers shared among brokers")
 }
 
 // leftOut is a command that this build lacks.
 func leftOut(name, args, summary string) command {
 	return command{
 		name: name, summary: summary + " (not in this quick build)", args: args,
-		about:    "This command is not in the quick build of make demo. make build makes the whole one.",
+		about:    "This command is not in the quick build of make demo. Run make build for the full binary.",
 		examples: []string{"make build"},
 		run:      func(context.Context, *cli.Context) error { return errLeftOut },
 	}

@@ -21,19 +21,18 @@ func (p *program) record() command {
 	duration, rotateTime, rotateSize, timeout := seconds(), seconds(), byteCount(), seconds()
 	timeout.v, timeout.text = 5*time.Second, "5"
 	return command{
-		name: "record", summary: "record what Player servers or a broker send",
-		about: `Records what Player servers (--player, --player-cfg) or a broker (--broker) send:
-into a Player log (.log), which real readlog replays, or into MCAP (.mcap), which
-keeps every reading to the bit and which Foxglove and Lichtblick draw. Give -o.
-Robots' names, the devices with their geometry, and losses are kept in both. A
-log has three decimals; conditions may see that, in MCAP they do not.
+		name: "record", summary: "record data from Player servers or a broker",
+		about: `Records Player servers (--player, --player-cfg) or a broker (--broker) to the file
+given by -o. A Player log (.log) can be replayed by Player's readlog driver. It rounds
+values to three decimals, which can affect conditions. MCAP (.mcap) stores exact values
+and opens in Foxglove and Lichtblick. Both store robot names, device geometry and losses.
 
-The world goes with the run: from the Player configuration, or named by --world.
-It is in the MCAP file; beside lab.log it is lab.world.zip.
+The world from the Player configuration or --world is saved too: inside an MCAP
+file, or as lab.world.zip next to lab.log.
 
-With --rotate-size or --rotate-time the recording goes on in lab-2.log, lab-3.log
-and so on, of which each can be read by itself. A crash takes at most the last
-quarter of a second. Prints a line for each file that is complete.`,
+With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
+so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
+prints a line for each completed file.`,
 		examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
 			"callboard record -o lab.mcap --player-cfg worlds/cave.cfg --duration 10m",
@@ -42,17 +41,17 @@ quarter of a second. Prints a line for each file that is complete.`,
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
-			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeat); NAME is the robot's (default port-PORT)"),
-			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to record (repeat), named as\ntheir Stage models"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record and settings of robots"},
+			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
+			repeated("player-cfg", "record the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record and robot settings"},
 		}, recordBrokerFlags(), []cli.Flag{
-			repeated("device", "`PATTERN` of devices to record, as laser or ranger:0 (repeat; default all that send data)"),
-			&cli.StringFlag{Name: "world", Usage: "world `FILE` to keep with the run (default that of --player-cfg)"},
-			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "end with 1 if no Player server answers within this `TIME`"},
-			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "end after this `TIME`"},
-			&cli.GenericFlag{Name: "rotate-size", Value: rotateSize, Usage: "begin a new file after this `SIZE`, as 100MB"},
-			&cli.GenericFlag{Name: "rotate-time", Value: rotateTime, Usage: "begin a new file after this `TIME`"},
-			&cli.BoolFlag{Name: "plain", Usage: "MCAP without the messages that are only there to be drawn"},
+			repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
+			&cli.StringFlag{Name: "world", Usage: "world `FILE` to save with the recording (default that of --player-cfg)"},
+			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit with status 1 if no Player server answers within this `TIME`"},
+			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "exit after this `TIME`"},
+			&cli.GenericFlag{Name: "rotate-size", Value: rotateSize, Usage: "start a new file after this `SIZE`, such as 100MB"},
+			&cli.GenericFlag{Name: "rotate-time", Value: rotateTime, Usage: "start a new file after this `TIME`"},
+			&cli.BoolFlag{Name: "plain", Usage: "omit visualization messages from MCAP"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			_, logger, err := p.begin(c, 0, 0, "")
@@ -60,12 +59,12 @@ quarter of a second. Prints a line for each file that is complete.`,
 				return err
 			}
 			if c.String("o") == "" {
-				return usagef("-o FILE missing, expected the file to write, as lab.log or lab.mcap")
+				return usagef("-o FILE missing, expected the file to write, such as lab.log or lab.mcap")
 			}
 			devices := textsOf(c, "device")
 			for _, pattern := range devices {
 				if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-					return usagef("--device %q is no pattern, expected a name in which * and ? stand for any", pattern)
+					return usagef("--device %q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
 				}
 			}
 			r := record.Config{
@@ -106,9 +105,9 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 	case err != nil:
 		return "", err
 	case len(players) > 0 && c.IsSet("broker"):
-		return "", usagef("--player and --broker contradict each other; give either")
+		return "", usagef("--player and --broker cannot be combined")
 	case c.IsSet("config") && c.IsSet("broker"):
-		return "", usagef("--config and --broker contradict each other: the broker's own configuration applies")
+		return "", usagef("--config and --broker cannot be combined: the broker's own configuration applies")
 	case c.IsSet("broker"):
 		return "", p.recordBroker(ctx, c, r, devices)
 	}
@@ -156,8 +155,8 @@ func (p *program) sumUp(s record.Status) {
 		what string
 	}{
 		{s.Dropped, "were dropped: the disk was too slow"},
-		{s.Unwritable, "were left out: a Player log cannot hold them (an .mcap file can)"},
-		{s.Lost, "were lost before they came"},
+		{s.Unwritable, "were skipped: a Player log cannot hold them (an .mcap file can)"},
+		{s.Lost, "were lost before they reached the recorder"},
 	} {
 		if missing.n > 0 {
 			fmt.Fprintf(p.stderr, "callboard record: %s %s\n", plural(int(missing.n), "message"), missing.what)

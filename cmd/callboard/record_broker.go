@@ -26,8 +26,8 @@ import (
 // recordBrokerFlags are those of a recording from a broker.
 func recordBrokerFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
-		repeated("broker", "`URL` of a broker whose robots to record, ws://HOST:PORT/ws (repeat to name\nothers to try when it is lost)"),
-		repeated("robot", "`PATTERN` of robots' names, with --broker (repeat; default all)"),
+		repeated("broker", "`URL` of a broker to record, ws://HOST:PORT/ws (repeat to add fallback brokers)"),
+		repeated("robot", "`PATTERN` of robot names, with --broker (repeatable; default all)"),
 	}, connectFlags()[1:])
 }
 
@@ -175,7 +175,7 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	case *callboard.Robot:
 		return b.state(ctx, e)
 	case *callboard.Gap:
-		b.log.Warn("the broker could not keep readings", "source", e.Source, "why", e.Why)
+		b.log.Warn("the broker dropped readings", "source", e.Source, "why", e.Why)
 		for _, r := range b.robots {
 			if r.up {
 				b.tell(r, run.Record{Kind: run.Lost})
@@ -237,7 +237,7 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 		}
 	}
 	if err != nil {
-		b.warn(i, "a message is left out; more of this interface are not told", "robot", r.name, "err", err)
+		b.warn(i, "skipped a message; further skips for this interface are not logged", "robot", r.name, "err", err)
 	}
 	return nil
 }

@@ -98,11 +98,11 @@ func askPlan(ctx context.Context, config callboard.Config, broker, world string)
 	case http.StatusNotFound:
 		return nil, nil
 	default:
-		return nil, fmt.Errorf("the broker answers %s", answer.Status)
+		return nil, fmt.Errorf("the broker returned %s", answer.Status)
 	}
 	plan, err := io.ReadAll(io.LimitReader(answer.Body, maxPlan+1))
 	if err == nil && len(plan) > maxPlan {
-		err = fmt.Errorf("it has more than %d MB", maxPlan>>20)
+		err = fmt.Errorf("larger than %d MB", maxPlan>>20)
 	}
 	return plan, err
 }

@@ -56,7 +56,7 @@ func collectWorld(file string, cfgs []string) (*run.World, error) {
 	for _, name := range cfgs {
 		cfg, _ := playercfg.Load(playercfg.Config{Name: name, Open: c.open})
 		if cfg == nil {
-			return nil, fmt.Errorf("%s cannot be read; callboard check %s tells why", name, name)
+			return nil, fmt.Errorf("cannot read %s; run callboard check %s for details", name, name)
 		}
 		first = append(first, name)
 		if world, _, ok := cfg.Worldfile(); ok && file == "" {

@@ -16,11 +16,11 @@ import (
 func noMessages(f *run.File, s *run.Survey) error {
 	switch {
 	case s.FirstProblem != nil:
-		return fmt.Errorf("%s holds no messages that can be read: %v", f.Name(), s.FirstProblem)
+		return fmt.Errorf("%s contains no readable messages: %v", f.Name(), s.FirstProblem)
 	case f.Format() == run.MCAP:
-		return fmt.Errorf("%s holds no messages of devices; %s", f.Name(), keepPlayerTopics)
+		return fmt.Errorf("%s contains no device messages; %s", f.Name(), keepPlayerTopics)
 	}
-	return fmt.Errorf("%s holds no messages; expected a Player log or an MCAP file that callboard recorded", f.Name())
+	return fmt.Errorf("%s contains no messages; expected a Player log or an MCAP file that callboard recorded", f.Name())
 }
 
 const keepPlayerTopics = "query, replay and view need messages on the topics that end in /player"

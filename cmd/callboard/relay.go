@@ -19,35 +19,35 @@ import (
 func (p *program) relay() command {
 	minInterval, hold := seconds(), seconds()
 	return command{
-		name: "relay", summary: "bring notifications into NATS, and commands from there", args: "[ID=]CONDITION…",
-		about: `Subscribes to conditions, and publishes what they notify to a stream of NATS
-JetStream: once each and in order, also if the broker, NATS or this program is
-killed. The broker keeps what comes meanwhile (inbox), for a --client whose name
-lasts. --subject says where it goes: {robot}, {id} (of the subscription; default
-relay), {interface}, {index}, {source} and {client} stand for what the notification
-says. The body is the notification as watch --json prints it; headers have
-Callboard-Source, -Seq, -Robot, -Time and -Subscription. Of Callboard-Kind gap and
-robot are messages about what was lost, and about robots that come and go.
+		name: "relay", summary: "publish notifications to NATS and accept commands from it", args: "[ID=]CONDITION…",
+		about: `Subscribes to conditions and publishes the notifications to a NATS JetStream stream,
+once each and in order, even if the broker, NATS or the relay is killed. During an
+outage, the broker queues notifications in the inbox of the durable --client ID.
 
-It also answers requests to callboard.command.ROBOT, as a command for that robot
-('velocity 0.5 0 0', or the command object of the protocol), and to
-callboard.request.QUEUE, as a task of that queue. A token may only do what it may.
+--subject can contain {robot}, {id} (the subscription ID, default relay), {interface},
+{index}, {source} and {client}. The body has the format of watch --json. The headers
+are Callboard-Source, -Seq, -Robot, -Time and -Subscription. Messages with
+Callboard-Kind gap report losses, and those with robot report a robot's state.
 
-The stream is made if it is missing. Only one relay may write it.`,
+The relay forwards requests on callboard.command.ROBOT as commands
+('velocity 0.5 0 0' or a protocol command object), and requests on
+callboard.request.QUEUE as tasks. The permissions of the relay's token apply.
+
+The relay creates the stream if necessary. Only one relay may write to a stream.`,
 		examples: []string{
 			"callboard relay 'laser.min < 1' --nats nats://127.0.0.1:4222 --subject 'alarms.{robot}.{id}' --client alarms",
 			"callboard relay near='laser.min < 1' low='power.percent < 20' --trigger change --client dashboard",
 			"callboard relay true --min-interval 1 --select x=position.x --select y=position.y --client poses --subject 'poses.{robot}' --replicas 3",
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "client", Usage: "lasting `ID` of this relay; needed"},
+			&cli.StringFlag{Name: "client", Usage: "durable client `ID` of this relay (required)"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
-			&cli.StringFlag{Name: "keep", Usage: "`WHAT` the broker keeps while NATS or this program is away: all, or latest (per robot and device) (default all)"},
-			&cli.StringFlag{Name: "subject", Usage: "`TEMPLATE` of the subjects that notifications go to", Value: "callboard.notify.{client}.{robot}"},
+			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while NATS or the relay is down: all, or latest (per robot and device) (default all)"},
+			&cli.StringFlag{Name: "subject", Usage: "subject `TEMPLATE` for notifications", Value: "callboard.notify.{client}.{robot}"},
 			&cli.StringFlag{Name: "stream", Usage: "`NAME` of the stream (default callboard-relay-CLIENT)"},
-			&cli.IntFlag{Name: "replicas", Usage: "`N` servers that keep the stream, 1 to 5, if it is made", Value: 1},
-			&cli.StringFlag{Name: "prefix", Usage: "`WORD` that subjects of commands and requests begin with", Value: "callboard"},
-			&cli.BoolFlag{Name: "no-commands", Usage: "take neither commands nor requests"},
+			&cli.IntFlag{Name: "replicas", Usage: "create a new stream with `N` replicas, 1 to 5", Value: 1},
+			&cli.StringFlag{Name: "prefix", Usage: "subject `PREFIX` for commands and requests", Value: "callboard"},
+			&cli.BoolFlag{Name: "no-commands", Usage: "do not accept commands or requests"},
 		}, natsFlags(), logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, client, err := p.attaching(c, 1, -1, "CONDITION")
@@ -55,7 +55,7 @@ The stream is made if it is missing. Only one relay may write it.`,
 				return err
 			}
 			if client.Client = c.String("client"); client.Client == "" {
-				return usagef("no --client: the broker keeps what comes while this program is away by that name; expected a lasting one, as --client alarms")
+				return usagef("--client is required: the broker queues notifications under this ID while the relay is down; use a durable ID, such as --client alarms")
 			}
 			relayed := relay.Config{
 				Client: client, Stream: c.String("stream"), Replicas: c.Int("replicas"),
@@ -95,7 +95,7 @@ func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 		config.Stream = "callboard-relay-" + config.Client.Client
 	}
 	if strings.ContainsAny(config.Stream, " \t.*>/\\") {
-		return usagef("--stream %q, expected a name without blanks, dots, *, > and slashes", config.Stream)
+		return usagef("--stream %q, expected a name without spaces, dots, *, > and slashes", config.Stream)
 	}
 	if config.Replicas < 1 || config.Replicas > 5 {
 		return usagef("--replicas %d, expected 1 to 5", config.Replicas)
@@ -108,7 +108,7 @@ func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 	case c.Bool("no-commands"):
 		config.Prefix = ""
 	case err != nil || prefix.Filter() != config.Prefix:
-		return usagef("--prefix %q, expected a word of a subject, as callboard", config.Prefix)
+		return usagef("--prefix %q, expected one subject token, such as callboard", config.Prefix)
 	}
 	return natsOf(c, &config.NATS)
 }

@@ -27,16 +27,18 @@ import (
 func (p *program) replay() command {
 	play := newPlayback()
 	return command{
-		name: "replay", summary: "a recorded run as Player servers", args: "FILE…",
-		about: `Serves recorded runs (Player logs, also gzipped, and MCAP) with Player's protocol
-as Player's own reader of logs does: a port for each Player server of the
-recording, with its number unless --listen says another, and the geometry that
-was recorded. It begins when the first device is opened, and goes on serving
-after the end; when all are closed and one is opened again it begins anew.
-Clients play, pause and rewind it by the device log:0 of any port. Several files
-are one time line. NAME=FILE gives the robot of a file another name (several:
-NAME- before theirs). Prints a line for each port once it serves there. With --from
-what comes before it is read, too, so that a late part of a large file begins later.`,
+		name: "replay", summary: "serve a recording as Player servers", args: "FILE…",
+		about: `Serves recordings (Player logs, gzipped logs or MCAP) over the Player protocol, like
+Player's readlog driver. Each recorded server keeps its geometry and, unless --listen
+is set, its port. The command prints a line for each port when it is ready.
+
+Playback starts when a client opens the first device. The servers stay up after the
+end. Playback restarts when all devices are closed and one is reopened. Clients can
+play, pause and rewind through the device log:0 on any port.
+
+Multiple files share one timeline. NAME=FILE renames the robot in a file, or adds the
+prefix NAME- if the file has several robots. Data before --from is still read, so
+starting late in a large file takes longer.`,
 		examples: []string{
 			"callboard replay run.log",
 			"callboard replay run.log --listen 127.0.0.1:0 --speed max",
@@ -44,9 +46,9 @@ what comes before it is read, too, so that a late part of a large file begins la
 			"callboard replay a=monday.log b=tuesday.log.gz --listen 127.0.0.1:6665",
 		},
 		flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 takes free ones (default 127.0.0.1\nand the ports of the recording)"},
+			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 picks free ones (default 127.0.0.1\nand the ports of the recording)"},
 		}, play.flags(), []cli.Flag{
-			&cli.BoolFlag{Name: "loop", Usage: "begin again at the end"},
+			&cli.BoolFlag{Name: "loop", Usage: "restart at the end of the recording"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
@@ -80,9 +82,9 @@ func newPlayback() playback { return playback{speed(), point(), point()} }
 
 func (b playback) flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.GenericFlag{Name: "speed", Value: b.pace, Usage: "`X` times the recording's, or max: as fast as the slowest client takes it (default 1)"},
-		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "begin at this `TIME` of the run, or @T: when its clock shows T"},
-		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "end at this `TIME` of the run, or @T"},
+		&cli.GenericFlag{Name: "speed", Value: b.pace, Usage: "play at `X` times the recorded speed, or max to match the slowest client (default 1)"},
+		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
+		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
 	}
 }
 
@@ -124,7 +126,7 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 
 // objectsOnly words that the messages of a device cannot be served.
 func objectsOnly(topic string) string {
-	return fmt.Sprintf("the readings on %s are only there as a broker told them: they can be looked at, but neither replayed nor queried", topic)
+	return fmt.Sprintf("the readings on %s are stored only as broker notifications: they can be inspected, but not replayed or queried", topic)
 }
 
 func closeRuns(sources []replay.Source) {
@@ -161,7 +163,7 @@ func (p *program) survey(ctx context.Context, file *run.File) (*run.Survey, erro
 		begun := time.Now()
 		tell = func(offset int64) {
 			if time.Since(begun) > time.Second {
-				fmt.Fprintf(p.stderr, "\r\x1b[Klooking at %s: %s", file.Name(), megabytes(offset))
+				fmt.Fprintf(p.stderr, "\r\x1b[Kscanning %s: %s", file.Name(), megabytes(offset))
 			}
 		}
 		defer fmt.Fprint(p.stderr, "\r\x1b[K")
@@ -210,7 +212,7 @@ func samePorts(r *replay.Replay) error {
 	seen := map[uint32]*replay.Port{}
 	for _, p := range r.Ports() {
 		if other := seen[p.Recorded]; other != nil {
-			return fmt.Errorf("%s and %s were recorded from Player servers with the same port, %d; give them others with --listen HOST:PORT (from there up; port 0 takes free ones)",
+			return fmt.Errorf("%s and %s were recorded from Player servers with the same port, %d; assign new ports with --listen HOST:PORT (consecutive ports; port 0 picks free ones)",
 				strings.Join(other.Robots, " "), strings.Join(p.Robots, " "), p.Recorded)
 		}
 		seen[p.Recorded] = p
@@ -225,7 +227,7 @@ func listenRecorded(listen string, i int, recorded uint32) (net.Listener, error)
 		return listenNext(listen, i, false)
 	}
 	if recorded == 0 || recorded > math.MaxUint16 {
-		return nil, fmt.Errorf("the recording has %d for a port; choose one with --listen HOST:PORT", recorded)
+		return nil, fmt.Errorf("the recording has the invalid port %d; choose one with --listen HOST:PORT", recorded)
 	}
 	return listenNext(net.JoinHostPort("127.0.0.1", strconv.FormatUint(uint64(recorded), 10)), 0, false)
 }
@@ -276,10 +278,10 @@ func (p *program) replayProgress(r *replay.Replay, s playerServers) (stop func()
 // replayLine is how a replay goes, in one line.
 func replayLine(at replay.Progress, pace float64, clients int) string {
 	where := fmt.Sprintf("%s of %s", at.At.Round(100*time.Millisecond), at.Length.Round(100*time.Millisecond))
-	how := "waits for a client to open a device"
+	how := "waiting for a client to open a device"
 	switch {
 	case at.Ended:
-		how = "at its end"
+		how = "finished"
 	case at.Started && !at.Playing:
 		how = "paused"
 	case at.Started:

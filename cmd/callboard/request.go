@@ -19,17 +19,17 @@ import (
 
 // clientFlag names the client, for commands about tasks.
 func clientFlag() cli.Flag {
-	return &cli.StringFlag{Name: "client", Usage: "lasting `ID` of this client (default a random one)"}
+	return &cli.StringFlag{Name: "client", Usage: "durable `ID` of this client (default a random one)"}
 }
 
 func (p *program) request() command {
 	ttl := seconds()
 	return command{
-		name: "request", summary: "have a program that serves a queue do a task, and print its answer", args: "QUEUE [BODY]",
-		about: `Asks for a task, waits for its answer and prints it. BODY is JSON, or else text;
-"-" reads it from standard input. An answer that is text is printed as such, any
-other as JSON. Interrupted, it cancels the task. It ends with 1 if the task ended
-by an error: the server's own, expired, cancelled, unavailable, overloaded.`,
+		name: "request", summary: "submit a task to a queue and print the result", args: "QUEUE [BODY]",
+		about: `Submits a task, waits for the result and prints it. BODY is parsed as JSON if possible,
+and is otherwise a string; "-" reads it from stdin. A string result is printed as
+plain text, and any other result as JSON. Ctrl-C cancels the task. Exits with status 1
+if the task fails: a worker error, expired, cancelled, unavailable or overloaded.`,
 		examples: []string{
 			`callboard request docks '{"robot": "r2"}' --ttl 5m`,
 			"callboard request pictures front --progress",
@@ -37,14 +37,14 @@ by an error: the server's own, expired, cancelled, unavailable, overloaded.`,
 			"callboard request docks r2 --client shift-7 --key r2-evening",
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
-			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "`TIME` that the task may wait and take (default 10s, at most a day) "},
-			&cli.StringFlag{Name: "key", Usage: "lasting `NAME` of this task: with the same --client, the same key is the same task, and it is not done twice"},
+			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` for the task, including queueing (default 10s, at most a day) "},
+			&cli.StringFlag{Name: "key", Usage: "idempotency key: a task with the same `NAME` and --client is not run twice"},
 			clientFlag(),
-			&cli.BoolFlag{Name: "progress", Usage: "print on standard error how the task comes on"},
-			&cli.BoolFlag{Name: "json", Usage: "print the answer as JSON, also if it is text"},
+			&cli.BoolFlag{Name: "progress", Usage: "print task progress on stderr"},
+			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON, even if it is a string"},
 		}, logFlags("error")),
 		run: func(ctx context.Context, c *cli.Context) error {
-			args, config, err := p.attaching(c, 1, 2, "QUEUE and perhaps BODY")
+			args, config, err := p.attaching(c, 1, 2, "QUEUE (and optional BODY)")
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ by an error: the server's own, expired, cancelled, unavailable, overloaded.`,
 				return usagef("--ttl %v, expected a day at most", ttl.v)
 			}
 			if r.Key != "" && c.String("client") == "" {
-				return usagef("--key %q without --client: the key is the client's; expected both", r.Key)
+				return usagef("--key %q requires --client, because keys are scoped to a client", r.Key)
 			}
 			if len(args) > 1 {
 				if r.Body, err = p.taskBody(args[1]); err != nil {

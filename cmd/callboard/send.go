@@ -24,8 +24,8 @@ const answerTime = 10 * time.Second
 func (p *program) send() command {
 	ttl, index := seconds(), index()
 	return command{
-		name: "send", summary: "send a command to a robot and print its answer", args: "ROBOT COMMAND [ARGUMENT…]",
-		about: `Sends a command to a robot that a broker reads, and prints what it answers.
+		name: "send", summary: "send a command to a robot and print the result", args: "ROBOT COMMAND [ARGUMENT…]",
+		about: `Sends a command to a robot through a broker and prints the result.
 Velocities are in m/s and rad/s, poses in m and rad. Commands:
 ` + indent(strings.Join(robots.CommandNames(), "\n"), "  "),
 		examples: []string{
@@ -36,8 +36,8 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Usage: "`NAME` of the device's interface (default the command's own)"},
-			&cli.GenericFlag{Name: "index", Value: index, Usage: "`N` of the device "},
-			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "`TIME` that the command may wait for the robot "},
+			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` "},
+			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` to wait for the robot "},
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON"},
 		}, logFlags("error")),
 		words: func(before []string) []string {
@@ -91,7 +91,7 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	result, err := client.Command(waiting, command)
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
-			return fmt.Errorf("no answer to %s within %s: whether it was carried out is not known", command.Name, answerTime)
+			return fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, answerTime)
 		}
 		return explainCommand(err)
 	}

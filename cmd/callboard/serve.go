@@ -24,12 +24,11 @@ func configFlag() cli.Flag {
 
 func (p *program) serve() command {
 	return command{
-		name: "serve", summary: "a broker: reads Player servers, serves programs and the page",
-		about: `Reads the Player servers that the configuration and --player name, and serves
-programs at ws://…/ws, the page at /, and /metrics, /healthz, /readyz and /api.
-With --gateway unmodified Player programs can attach to it and use its robots.
-Prints its addresses once it serves. Flags go before what the file says; --player
-and --player-cfg add to it.`,
+		name: "serve", summary: "run a broker for Player servers, clients and the web UI",
+		about: `Connects to the Player servers given by the configuration and --player. Serves clients
+at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api. With --gateway,
+unmodified Player programs can use the robots too. Prints its addresses when ready.
+Flags override the configuration file; --player and --player-cfg add to it.`,
 		examples: []string{
 			"callboard serve --player r0=localhost:6665",
 			"callboard serve --listen 127.0.0.1:0 --player r0=lab:6665 --player r1=lab:6666",
@@ -40,13 +39,13 @@ and --player-cfg add to it.`,
 		},
 		flags: slices.Concat([]cli.Flag{
 			configFlag(),
-			&cli.StringFlag{Name: "id", Usage: "`ID` of this broker in the network (default the host's name)"},
-			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for programs and the page; port 0 takes a free one (default 127.0.0.1:8800)"},
-			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeat); NAME is the robot's (default port-PORT)"),
-			repeated("player-cfg", "a Player configuration `FILE.cfg` whose robots to read (repeat), named as\ntheir Stage models"),
-			&cli.StringFlag{Name: "world", Usage: "`FILE.world` that the robots of --player are in, for the floor plan and start poses\n(default that of a .cfg, or what the Player servers have as a map)"},
-			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` where Player programs find the first robot, the others from there up\n(default none; without HOST on 127.0.0.1; port 0 takes free ones)"},
-			&cli.StringFlag{Name: "data", Usage: "`DIR` for what must outlive a crash (default $XDG_STATE_HOME/callboard/ID)"},
+			&cli.StringFlag{Name: "id", Usage: "`ID` of this broker in the network (default the host name)"},
+			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
+			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
+			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			&cli.StringFlag{Name: "world", Usage: "`FILE.world` that the robots of --player are in, for the floor plan and start poses\n(default that of a .cfg, or the map from the Player servers)"},
+			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs; robots use consecutive ports\n(default none; HOST defaults to 127.0.0.1; port 0 picks free ones)"},
+			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
 		}, logFlags("info")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			_, logger, err := p.begin(c, 0, 0, "")
@@ -102,10 +101,10 @@ and --player-cfg add to it.`,
 			case err != nil:
 				return err
 			case len(settings.Players) == 0 && settings.Fleet == nil:
-				logger.Warn("no Player server to read; name one with --player NAME=HOST:PORT, or in the configuration")
+				logger.Warn("no Player server to read; add one with --player NAME=HOST:PORT, or in the configuration")
 			}
 			if quick {
-				logger.Warn("this is the quick build of make demo, which is slow; make build makes the whole one")
+				logger.Warn("this is the quick build of make demo, which is slow; run make build for the full binary")
 			}
 			fmt.Fprintln(p.stdout, b.URL())
 			return b.Run(ctx)

@@ -17,26 +17,21 @@ import (
 func (p *program) sim() command {
 	pace, duration, robots := speed(), seconds(), count()
 	return command{
-		name: "sim", summary: "the simulator as Player servers", args: "FILE.world|FILE.cfg",
-		about: `Simulates a Stage world and serves its robots with Player's protocol. Of a
-.world alone each position model at the top level has a port of its own, from
---listen upwards (above 256 robots: as many on one as it can serve, by index).
-A Player configuration (.cfg) says itself which devices are on which ports, as
-with Player's own server and Stage's plug-in; what cannot be served is told.
-Prints a line for each port once it serves there. Without FILE, --robots N takes
-a bundled world with a swarm.
+		name: "sim", summary: "simulate a Stage world and serve it as Player servers", args: "FILE.world|FILE.cfg",
+		about: `Simulates a Stage world and serves its robots over the Player protocol. With a .world
+file, each top-level position model gets its own port, starting at --listen. Above 256
+robots, they share ports and differ by device index. A Player configuration (.cfg)
+assigns devices to ports as it does in Player/Stage; unsupported devices are reported.
+Without FILE, --robots N uses a bundled swarm world. The command prints a line for
+each port when it is ready.
 
-Without a configuration each ranger is there a second time for programs that know
-no rangers: as laser if it has one sensor, as sonar if it has several. Whoever
-reads all devices of a robot leaves those out: brokers and record read the ranger.
+Without a .cfg, each ranger is also served as a laser (one sensor) or sonar (several
+sensors) for programs that do not support rangers. Brokers and record skip these
+aliases when they open all devices. Every port also has map:0, the floor plan, and
+simulation:0, which lets programs get and set poses, pause, reset and single-step.
 
-With --wander robots drive about by themselves, away from walls and each other, by
-what they see. One that a client commands is left to it until it has had no
-command for 10 s.
-
-Every port without a configuration has simulation:0, by which programs get and
-set poses, pause, reset, and make a paused world go on by steps, and map:0, the
-floor plan.`,
+With --wander, robots drive autonomously and use their sensors to avoid obstacles.
+A robot that receives a command stops wandering until 10 s after the last command.`,
 		examples: []string{
 			"callboard sim worlds/cave.world",
 			"callboard sim worlds/cave.world --speed max --duration 1m",
@@ -46,14 +41,14 @@ floor plan.`,
 			"callboard sim worlds/cave.world --shot cave.png",
 		},
 		flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 takes free ones"},
-			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "`X` times real time, or max (default what the world says, else 1)"},
-			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "a bundled world with `N` robots"},
-			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "end after this `TIME`, simulated; 0: never (default what the world says, else never)"},
-			&cli.BoolFlag{Name: "wander", Usage: "robots that no client commands drive about by themselves"},
-			&cli.BoolFlag{Name: "paused", Usage: "begin with a pause, which a client of simulation:0 ends"},
-			&cli.Uint64Flag{Name: "seed", Usage: "`NUMBER` that all randomness comes from"},
-			&cli.StringFlag{Name: "shot", Usage: "write a picture of the world to `FILE.png`, and end"},
+			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 picks free ones"},
+			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "run at `X` times real time, or max (default the world's setting, or 1)"},
+			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
+			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "stop after this simulated `TIME`; 0 for no limit (default the world's setting, or 0)"},
+			&cli.BoolFlag{Name: "wander", Usage: "let robots wander while no client commands them"},
+			&cli.BoolFlag{Name: "paused", Usage: "start paused; a client can resume through simulation:0"},
+			&cli.Uint64Flag{Name: "seed", Usage: "random seed, a `NUMBER`"},
+			&cli.StringFlag{Name: "shot", Usage: "write a picture of the world to `FILE.png` and exit"},
 		}, logFlags("info")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			logger, err := p.logger(c)
@@ -83,7 +78,7 @@ floor plan.`,
 			s.ports.print(p)
 			err = p.simulate(ctx, s)
 			if err == nil && ctx.Err() == nil && !duration.set {
-				logger.Info("the simulation is over: quit_time of its world has come; --duration 0 goes on without end", "world", file.File, "simulated", s.lasts)
+				logger.Info("the simulation reached the world's quit_time; use --duration 0 to run indefinitely", "world", file.File, "simulated", s.lasts)
 			}
 			return err
 		},
@@ -120,7 +115,7 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 	case err != nil:
 		return nil, nil, err
 	case len(args) == 1 && robots > 0:
-		return nil, nil, usagef("FILE and --robots contradict each other; give either")
+		return nil, nil, usagef("FILE and --robots cannot be combined")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		return p.loadPlayerPlan(args[0], c.String("listen"))
 	case len(args) == 1:

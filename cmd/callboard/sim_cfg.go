@@ -47,7 +47,7 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 		return nil, nil, err
 	}
 	if len(plan.Ports) == 0 {
-		return nil, nil, fmt.Errorf("%s: nothing of the simulated world is served; expected a driver \"stage\" that provides a device", name)
+		return nil, nil, fmt.Errorf("%s: no simulated device is served; expected a driver \"stage\" that provides a device", name)
 	}
 	return world, &playerPlan{plan, f.Robots()}, nil
 }

@@ -196,7 +196,7 @@ func listenNext(address string, i int, other bool) (net.Listener, error) {
 // listenError names the address that cannot be listened on.
 func listenError(address string, err error) error {
 	if errors.Is(err, errInUse) {
-		return fmt.Errorf("port %s is taken; choose another with --listen, or 0 for a free one", address)
+		return fmt.Errorf("port %s is in use; choose another with --listen, or 0 for a free one", address)
 	}
 	return fmt.Errorf("cannot listen on %s: %w", address, err)
 }

@@ -35,31 +35,31 @@ func (p *program) standby() command {
 		}
 	}
 	all := []command{
-		sub("status", "how the sides stand", `Asks each --broker, which are the sides of a pair, how it stands: whether it is
-active, the term, and whether the pair is in step, so that one may be lost.`,
-			[]cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print an object a line, one for each side"}},
+		sub("status", "show the state of each side", `Shows the role and term of each side given by --broker, and whether the pair is in
+sync (printed as "in step"). A pair that is in sync can survive the loss of one side.`,
+			[]cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print one JSON object per side"}},
 			[]string{"callboard standby status", "callboard standby status --broker ws://10.0.0.1:8800/ws --broker ws://10.0.0.2:8800/ws"},
 			p.standbyStatus),
-		sub("switch", "have the other side go on", `Has the active side, which is one of --broker, stop, so that the other goes on:
-before work on its machine, say. Programs go on there and lose nothing. It takes
-that the pair is in step.`,
+		sub("switch", "switch over to the standby", `Makes the active side hand over to the standby, for example before maintenance.
+Clients resume on the other side without loss. The pair must be in sync, and
+--broker must include the active side.`,
 			nil, []string{"callboard standby switch --broker ws://10.0.0.1:8800/ws --broker ws://10.0.0.2:8800/ws"}, p.standbySwitch),
-		sub("take-over", "have a side go on that may lack something", `Has --broker, a side that is not active, become so though it may lack something
-that programs were told: when the other machine is lost for good, and
-standby.take_over_after is not set. Programs are told of a gap. If the other side
-is active and cannot be heard, two are active then.`,
-			[]cli.Flag{&cli.BoolFlag{Name: "lose", Usage: "yes: what only the other side has is lost"}},
+		sub("take-over", "force a standby to take over, with possible data loss", `Forces the side given by --broker to become active, even if it lacks data that
+clients have received. Use it when the other machine is permanently lost and
+standby.take_over_after is not set. Clients are notified of a gap. If the other side
+is unreachable but still active, both sides will be active.`,
+			[]cli.Flag{&cli.BoolFlag{Name: "lose", Usage: "accept the loss of data that only the other side has"}},
 			[]string{"callboard standby take-over --lose --broker ws://10.0.0.2:8800/ws"}, p.standbyTakeOver),
 	}
 	return command{
-		name: "standby", summary: "the sides of a pair of brokers: how they stand, and which is active",
+		name: "standby", summary: "inspect or switch an active/standby pair",
 		args: "status|switch|take-over",
-		about: `A broker may be two machines, of which one takes over when the other is lost
-([standby] in the configuration).`,
+		about: `A broker can run as a pair of machines, called sides. The standby takes over when the
+active side fails. Configure this with [standby]; see docs/high-availability.md.`,
 		examples: []string{"callboard standby status", "callboard standby switch"},
 		run: func(_ context.Context, c *cli.Context) error {
 			if c.NArg() == 0 {
-				return usagef("status, switch or take-over missing; expected one of them")
+				return usagef("missing subcommand; expected status, switch or take-over")
 			}
 			return usagef("%q is unknown; expected status, switch or take-over", c.Args().First())
 		},
@@ -103,7 +103,7 @@ func sideCall(ctx context.Context, config callboard.Config, broker, method, path
 	}
 	var refused protocol.ErrorInfo
 	if answer.StatusCode == http.StatusNotFound || answer.StatusCode == http.StatusMethodNotAllowed {
-		return nil, fmt.Errorf("broker %s is no side of a pair; expected one with [standby]", broker)
+		return nil, fmt.Errorf("broker %s is not part of a pair; expected one with [standby]", broker)
 	}
 	if json.Unmarshal(text, &refused) != nil || refused.Message == "" {
 		refused.Message = answer.Status
@@ -198,15 +198,15 @@ func cmpError(failed error, otherwise string) error {
 
 func (p *program) standbyTakeOver(ctx context.Context, c *cli.Context, config callboard.Config) error {
 	if !c.Bool("lose") {
-		return usagef("--lose missing: what only the other side has is lost; expected it, if that is so")
+		return usagef("--lose is required to accept the loss of data that only the other side has")
 	}
 	if len(config.Brokers) != 1 {
-		return usagef("%d brokers; expected one --broker, the side that is to go on", len(config.Brokers))
+		return usagef("%d brokers; expected one --broker, the side that should take over", len(config.Brokers))
 	}
 	if _, err := sideCall(ctx, config, config.Brokers[0], http.MethodPost, "/take-over"); err != nil {
 		return err
 	}
-	return p.awaitStanding(ctx, config, config.Brokers[0], "it is not active; with a witness it takes its voice", func(s bridge.Standing) bool { return s.Active })
+	return p.awaitStanding(ctx, config, config.Brokers[0], "the side did not become active; if there is a witness, its vote is required", func(s bridge.Standing) bool { return s.Active })
 }
 
 // awaitStanding waits until a side stands so.

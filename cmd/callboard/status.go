@@ -22,10 +22,10 @@ import (
 func (p *program) status() command {
 	period := seconds()
 	return command{
-		name: "status", summary: "brokers, links, robots, queues, clients, subscriptions",
-		about: `Asks a running broker what it and those that it reaches know, and prints it:
-brokers and the links between them, robots and who reads them, queues of tasks,
-clients and where they hang, what waits for them, and what they subscribed to.`,
+		name: "status", summary: "show brokers, links, robots, queues, clients and subscriptions",
+		about: `Shows the state of a running broker and all brokers reachable from it: links, robots,
+task queues, clients, pending notifications and subscriptions. Each robot and client
+is listed with the broker that it is connected to.`,
 		examples: []string{
 			"callboard status",
 			"callboard status --robot 'r1*'",
@@ -33,10 +33,10 @@ clients and where they hang, what waits for them, and what they subscribed to.`,
 			"callboard status --broker ws://127.0.0.1:8800/ws --json",
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "robot", Usage: "only robots that match the `PATTERN`, and subscriptions that ask for one of them"},
-			&cli.BoolFlag{Name: "routes", Usage: "the ways that notifications take from broker to broker, too"},
-			&cli.BoolFlag{Name: "watch", Usage: "again and again, on a terminal in place, until q or Ctrl-C"},
-			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` from one to the next (default 1s)"},
+			&cli.StringFlag{Name: "robot", Usage: "show only robots that match `PATTERN`, and their subscriptions"},
+			&cli.BoolFlag{Name: "routes", Usage: "also show notification routes between brokers"},
+			&cli.BoolFlag{Name: "watch", Usage: "refresh continuously until q or Ctrl-C"},
+			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
 			&cli.BoolFlag{Name: "json", Usage: "print one object: brokers, robots, subscriptions"},
 		}, logFlags("error")),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -46,7 +46,7 @@ clients and where they hang, what waits for them, and what they subscribed to.`,
 			}
 			pattern := c.String("robot")
 			if _, err := path.Match(pattern, ""); err != nil {
-				return usagef("--robot: %q is no pattern; expected a name, with * for any characters and ? for one", pattern)
+				return usagef("--robot: %q is not a valid pattern; expected a name, with * for any characters and ? for one", pattern)
 			}
 			print := func(p *program, l lists, _ time.Time) error {
 				if err := l.keep(pattern); err != nil {
@@ -239,7 +239,7 @@ func (p *program) printParts(parts []part, s sums, show shown) {
 	}
 	if len(left) > 0 {
 		slices.Sort(left)
-		text := "No room for " + strings.ToLower(strings.Join(slices.Compact(left), ", ")) + "; a wider terminal or --json shows all."
+		text := "No room for " + strings.ToLower(strings.Join(slices.Compact(left), ", ")) + "; use a wider terminal or --json to see everything."
 		fmt.Fprintf(p.stdout, "\n%s\n", style.dim(p.wrapped(text)))
 	}
 }

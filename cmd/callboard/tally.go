@@ -272,7 +272,7 @@ func (p *program) summary(n *cluster) error {
 		fmt.Fprintln(p.stdout, t.line("total"))
 	}
 	if t.Lost > 0 || t.Doubled > 0 {
-		return fmt.Errorf("%d notifications were lost and %d came twice; expected none", t.Lost, t.Doubled)
+		return fmt.Errorf("%d notifications were lost and %d were duplicated; expected none", t.Lost, t.Doubled)
 	}
 	return nil
 }

@@ -15,21 +15,20 @@ import (
 func (p *program) top() command {
 	period, most := seconds(), count()
 	return command{
-		name: "top", summary: "robots, rates, subscriptions and lag of a running broker, live",
-		about: `Shows what happens at a broker and those that it reaches, every second: how many
-readings each robot sends and how many of them match, the busiest first; how many
-notifications each client gets and how far it is behind; and subscriptions. On a
-terminal in place, as wide and high as that is, until q or Ctrl-C; else a line for
-each thing, or with --json an object each time.`,
+		name: "top", summary: "show live rates, subscriptions and client lag",
+		about: `Shows the activity of a broker and all brokers reachable from it, every second:
+readings and matches per robot (busiest first), notifications and lag per client, and
+subscriptions. On a terminal, the display refreshes in place until q or Ctrl-C.
+Otherwise it prints one line per item, or with --json one object per update.`,
 		examples: []string{
 			"callboard top",
 			"callboard top --broker ws://b1:8800/ws --interval 5",
 			"callboard top --count 2 --json",
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
-			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` from one to the next (default 1s)"},
-			&cli.GenericFlag{Name: "count", Value: most, Usage: "end after `N` times"},
-			&cli.BoolFlag{Name: "json", Usage: "print an object a line: robots, clients, subscriptions"},
+			&cli.GenericFlag{Name: "interval", Value: period, Usage: "`TIME` between updates (default 1s)"},
+			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` updates"},
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: robots, clients, subscriptions"},
 		}, logFlags("error")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			_, config, err := p.attaching(c, 0, 0, "")

@@ -72,7 +72,7 @@ func count() *flagValue[int] {
 	return &flagValue[int]{parse: func(text string) (int, error) {
 		n, err := strconv.Atoi(strings.ReplaceAll(text, "_", ""))
 		if err != nil || n < 1 {
-			return 0, errors.New("expected a whole number from 1")
+			return 0, errors.New("expected a positive integer")
 		}
 		return n, nil
 	}}
@@ -118,13 +118,13 @@ func point() *flagValue[replay.Point] {
 		if clock, found := strings.CutPrefix(text, "@"); found {
 			t, err := strconv.ParseFloat(clock, 64)
 			if err != nil || math.IsNaN(t) || math.IsInf(t, 0) {
-				return replay.Point{}, errors.New("expected a time of the run's clock in seconds behind @ (@1795985319.161)")
+				return replay.Point{}, errors.New("expected a timestamp in seconds after @ (@1795985319.161)")
 			}
 			return replay.Point{Set: true, Absolute: true, Seconds: t}, nil
 		}
 		d, err := parseSeconds(text)
 		if err != nil {
-			return replay.Point{}, fmt.Errorf("%w, or what the run's clock showed (@1795985319.161)", err)
+			return replay.Point{}, fmt.Errorf("%w, or a timestamp (@1795985319.161)", err)
 		}
 		return replay.Point{Set: true, Seconds: d.Seconds()}, nil
 	}}

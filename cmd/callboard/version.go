@@ -11,8 +11,8 @@ import (
 
 func (p *program) versionCommand() command {
 	return command{
-		name: "version", summary: "print the version and end",
-		about:    `Prints the version, which names the commit, and that of Go, as --version does.`,
+		name: "version", summary: "print the version and exit",
+		about:    `Prints the Callboard version, its commit and the Go version. Same as --version.`,
 		examples: []string{"callboard version"},
 		run: func(ctx context.Context, c *cli.Context) error {
 			if _, err := arguments(c, 0, 0, ""); err != nil {

@@ -20,24 +20,24 @@ import (
 func (p *program) view() command {
 	play := newPlayback()
 	return command{
-		name: "view", summary: "recorded runs on the page, with one command", args: "FILE…",
-		about: `Replays recorded runs (Player logs, also gzipped, and MCAP) to a broker of its own,
-and serves the page, with the floor plan where the recording has its world: replay
-and serve in one. Conditions and programs see the robots as live ones. It begins
-at once, and again at the end unless --once is given. On the page it is paused and
-played, at any speed and from any place; what conditions find in the whole run stands
-on its slider. NAME=FILE gives the robot of a file another name. Prints the page's
-address; what the broker keeps is temporary.`,
+		name: "view", summary: "view recordings in the web UI", args: "FILE…",
+		about: `Replays recordings (Player logs, gzipped logs or MCAP) into a temporary broker and
+prints the address of its web UI. Conditions and clients see the robots as if they
+were live. The floor plan is shown if the recording includes its world.
+
+Playback starts immediately and loops unless --once is set. In the web UI you can
+pause, seek and change the speed. The timeline marks the matches in the whole
+recording. NAME=FILE renames the robot in a file.`,
 		examples: []string{
 			"callboard view run.mcap",
 			"callboard view a=monday.log b=tuesday.log --speed 4",
 			"callboard view run.mcap --from 20 --to 1m30s --once",
 		},
 		flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` of the page and for programs; port 0 takes a free one"},
+			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
-			&cli.BoolFlag{Name: "once", Usage: "do not begin again at the end"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and settings of robots"},
+			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and robot settings"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")

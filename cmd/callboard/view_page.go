@@ -70,7 +70,7 @@ func (v *viewed) control(_ context.Context, body []byte) (any, error) {
 	}
 	switch before := v.replay.Progress(); {
 	case want.At != nil && !(*want.At >= 0):
-		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "at: expected s since the beginning of the run"}
+		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "at: expected seconds since the start of the recording"}
 	case want.At != nil:
 		v.replay.Seek(time.Duration(min(*want.At, before.Length.Seconds()) * float64(time.Second)))
 	case want.Playing != nil && *want.Playing && before.Ended:

@@ -26,15 +26,16 @@ func (p *program) watch() command {
 	minInterval, hold, timeout, most := seconds(), seconds(), seconds(), count()
 	return command{
 		name: "watch", summary: "subscribe to a condition and print its notifications", args: "CONDITION",
-		about: `Prints a line for each reading that matches the condition: the robot, the
-device, the reading's time in s, and its main values, or what --select asks
-for. What happens besides (a robot that goes away, notifications that could not
-be kept, a lost broker) is told on stderr. After a lost broker it goes on at
-the next one that it knows of, by --broker or from the brokers themselves, or
-waits; nothing is missed meanwhile, and nothing comes twice. It also waits for
-a broker that does not run yet. Without --broker, and if none is at the usual
-place, it takes one that announces itself on the loopback, or on
---beacon-interface. callboard help conditions explains conditions.`,
+		about: `Prints a line for each reading that matches the condition: the robot, the device,
+the time in seconds, and the main values or those chosen with --select. Other events,
+such as a disconnected robot or lost notifications, are reported on stderr.
+
+If the connection fails, watch resumes at another broker (from --broker or learned
+from the network) or waits, without missing or duplicating notifications. It also
+waits for a broker that has not started yet. Without --broker, it tries the default
+address, then brokers that announce themselves on loopback or --beacon-interface.
+
+Run callboard help conditions for the condition language.`,
 		examples: []string{
 			"callboard watch 'laser.min < 1'",
 			"callboard watch 'position.speed > 0.2 && sonar.min < 0.5' --robot 'r*' --trigger rising",
@@ -43,12 +44,12 @@ place, it takes one that announces itself on the loopback, or on
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
 		},
 		flags: slices.Concat(connectFlags(), beaconFlags(), []cli.Flag{
-			&cli.StringFlag{Name: "client", Usage: "`ID` of this program for the broker (default a random one)"},
+			&cli.StringFlag{Name: "client", Usage: "client `ID` (default a random one)"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
-			&cli.StringFlag{Name: "keep", Usage: "`WHAT` to keep while this program is slow or away: all, or latest (per robot and device) (default all)"},
+			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
-			&cli.GenericFlag{Name: "count", Value: most, Usage: "end after `N` notifications"},
-			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "end after `TIME`; with 1 if --count was not reached, or no broker"},
+			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` notifications"},
+			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
 		}, logFlags("error")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, config, err := p.attaching(c, 1, 1, "CONDITION")
@@ -80,12 +81,12 @@ place, it takes one that announces itself on the loopback, or on
 // optionFlags are the options of a subscription.
 func optionFlags(minInterval, hold *flagValue[time.Duration]) []cli.Flag {
 	return []cli.Flag{
-		repeated("robot", "`PATTERN` of robots' names, as r* (repeat; default all)"),
-		repeated("device", "`PATTERN` of devices, as laser or ranger:0 (repeat; default all)"),
+		repeated("robot", "`PATTERN` of robot names, such as r* (repeatable; default all)"),
+		repeated("device", "`PATTERN` of devices, such as laser or ranger:0 (repeatable; default all)"),
 		&cli.StringFlag{Name: "trigger", Usage: "`WHEN` to notify: every matching reading, rising (it becomes true), or change (of its state) (default every)"},
-		&cli.GenericFlag{Name: "min-interval", Value: minInterval, Usage: "least `TIME` between notifications of a robot"},
-		&cli.GenericFlag{Name: "for", Value: hold, Usage: "`TIME` that the condition must have held"},
-		repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeat)"),
+		&cli.GenericFlag{Name: "min-interval", Value: minInterval, Usage: "minimum `TIME` between notifications per robot"},
+		&cli.GenericFlag{Name: "for", Value: hold, Usage: "`TIME` for which the condition must stay true"},
+		repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeatable)"),
 	}
 }
 
@@ -102,7 +103,7 @@ func subscription(c *cli.Context, condition string, minInterval, hold time.Durat
 	}
 	for _, pattern := range slices.Concat(s.Robots, s.Devices) {
 		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
-			return s, usagef("%q is no pattern, expected a name in which * and ? stand for any", pattern)
+			return s, usagef("%q is not a valid pattern, expected a name with optional * and ? wildcards", pattern)
 		}
 	}
 	if !slices.Contains([]string{"", protocol.TriggerEvery, protocol.TriggerRising, protocol.TriggerChange}, s.Trigger) {
@@ -117,7 +118,7 @@ func subscription(c *cli.Context, condition string, minInterval, hold time.Durat
 			return s, usagef("--select %q has no expression, expected EXPR or NAME=EXPR", text)
 		}
 		if _, twice := s.Select[name]; twice {
-			return s, usagef("--select %q comes twice; give one of them another name: NAME=EXPR", name)
+			return s, usagef("--select %q is given twice; rename one with NAME=EXPR", name)
 		}
 		if s.Select == nil {
 			s.Select = map[string]string{}
@@ -191,7 +192,7 @@ func (w *watcher) run(ctx context.Context) error {
 		if w.most == 0 {
 			return nil
 		}
-		return fmt.Errorf("%d of %d notifications came within %s", w.printed, w.most, w.timeout)
+		return fmt.Errorf("%d of %d notifications arrived within %s", w.printed, w.most, w.timeout)
 	case errors.Is(cause, context.Canceled) && ctx.Err() != nil:
 		return nil // asked to stop
 	}
@@ -222,7 +223,7 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 			if url := hear(ctx, w.where); url != "" {
 				config.Brokers = []string{url}
 				if client, err = callboard.Dial(ctx, config); err == nil {
-					w.note("no broker at %s; heard one at %s", defaultBroker, url)
+					w.note("no broker at %s; discovered one at %s", defaultBroker, url)
 				}
 			}
 		}
@@ -296,7 +297,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			w.note("the sequence of source %s ended: %s", e.Source, e.Why)
 			return
 		}
-		w.note("%d notifications are lost: %s", *e.To-e.From+1, e.Why)
+		w.note("%d notifications were lost: %s", *e.To-e.From+1, e.Why)
 	case *callboard.Robot:
 		e.Seen = nil // the library's business
 		w.note("%s", robotState(e))
@@ -307,11 +308,11 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			end(w.failure)
 		}
 	case *callboard.Fault:
-		w.note("the broker broke the protocol: %s", e)
+		w.note("the broker violated the protocol: %s", e)
 	case *callboard.Detached:
 		w.note("connection lost, trying again: %v", e.Err)
 	case *callboard.Stayed:
-		w.note("%s does not take this program: %v", e.URL, e.Err)
+		w.note("%s rejected this client: %v", e.URL, e.Err)
 	case *callboard.Attached:
 		if w.broker != "" {
 			w.note("%s", attachment(e, w.broker))

@@ -29,15 +29,15 @@ const maxComplaint = 1000
 func (p *program) work() command {
 	return command{
 		name: "work", summary: "serve a queue: run a command for each task", args: "QUEUE -- COMMAND [ARGUMENT…]",
-		about: `Serves a queue: for each task that others request the command is run, with the body
-on its standard input (text as such, anything else as JSON). What it prints is the
-answer: JSON, or else text without its last newline. An exit status other than 0 is
-an error; the last of what it wrote to standard error says which. A task that is
-cancelled or whose time is over ends the command (SIGTERM).
+		about: `Runs COMMAND for each task in a queue, with the task body on stdin (a string as plain
+text, any other value as JSON). The command's output is the result: JSON if it parses,
+otherwise a string without the final newline. A non-zero exit status fails the task,
+with the end of stderr as the error. If the task is cancelled or expires, the command
+receives SIGTERM.
 
-The command finds in its environment CALLBOARD_TASK (a lasting word),
-CALLBOARD_QUEUE, CALLBOARD_FROM (the client that asked), CALLBOARD_AGAIN (1 if
-somebody had the task in hand before) and CALLBOARD_LEFT (s).`,
+The environment contains CALLBOARD_TASK (a durable task ID), CALLBOARD_QUEUE,
+CALLBOARD_FROM (the requesting client), CALLBOARD_AGAIN (1 if the task was delivered
+before) and CALLBOARD_LEFT (seconds remaining).`,
 		examples: []string{
 			"callboard work echo -- cat",
 			"callboard work pictures --at-once 2 -- ./take-picture.sh --size 640",
@@ -45,7 +45,7 @@ somebody had the task in hand before) and CALLBOARD_LEFT (s).`,
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.IntFlag{Name: "at-once", Usage: "run up to `N` commands at a time, at most 1000", Value: 1},
-			&cli.IntFlag{Name: "count", Usage: "end after `N` tasks (default: go on)"},
+			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks (default no limit)"},
 			clientFlag(),
 		}, logFlags("info")),
 		run: func(ctx context.Context, c *cli.Context) error {

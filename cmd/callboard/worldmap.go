@@ -37,7 +37,7 @@ func runMaps(sources []replay.Source, logger *slog.Logger) []*floorplan.Driver {
 	for i, s := range sources {
 		m, err := runMap(s.File, s.Survey)
 		if err != nil {
-			logger.Warn("the world that was recorded with a run cannot be shown", slog.String("file", s.File.Name()), slog.Any("error", err))
+			logger.Warn("cannot display the recorded world", slog.String("file", s.File.Name()), slog.Any("error", err))
 			continue
 		}
 		maps[i] = m

@@ -15,40 +15,37 @@ import (
 func adhoc() Workload {
 	return Workload{
 		Name:    "adhoc",
-		Summary: "brokers that all move: what arrives, when, and what it costs",
-		About: `Measures networks without a configured link, in simulated time: robots wander
-(random waypoint), each with a broker that reads it and a program there that
-subscribes to other robots. The brokers' real rules run, and their beacons; a
-beacon arrives the less often the farther it has to go, and a frame takes as many
-sendings. Beside them are flooding, which sends every reading over every link, and an
-oracle, which knows all links at any time. Figures:
+		Summary: "delivery, latency and overhead in a network of moving brokers",
+		About: `Measures ad hoc networks in simulated time, using the real routing and beacon code.
+Robots move between random waypoints. Each carries a broker and a client that subscribes
+to other robots. Beacon loss and retransmissions grow with distance. The baselines are
+flooding (every reading on every link) and an oracle that always knows all links.
 
-  live     delay of readings, and what they take on the oracle's path. Those count for
-           which some path existed from two periods (heartbeats) before they were
-           given until the oracle has brought them
-  steady   of those, the ones whose oracle's path had been the same for two periods
-  stretch  what routes cost against the oracle's paths
-  control  bytes of all but readings, beacons included, against what flooding spends
+  live     latency of readings, compared with the oracle. A reading counts if a path
+           existed from two heartbeats before it until the oracle delivered it
+  steady   the subset whose oracle path had been unchanged for two heartbeats
+  stretch  route cost relative to the oracle's paths
+  control  bytes of control traffic, including beacons, relative to flooding
 
-In the end all robots meet. A loss, a double, or disorder is an error; what nobody
-could reach for longer than it is kept is declared as a gap. The cases of 100 brokers
-take longest: with links of 3 s, minutes each.`,
+All robots meet at the end. A lost, duplicated or reordered notification is an error.
+Notifications that expire during a partition are reported as gaps. Cases with 100
+brokers and a link lifetime of 3 s take minutes each.`,
 		Examples: []string{
 			"callboard bench adhoc",
 			"callboard bench adhoc --brokers 100 --degree 8 --life 10 --json",
 			"callboard bench adhoc --notifications 10000000",
 		},
 		Parameters: []Parameter{
-			{"brokers", "`N` of them (default 20, 50 and 100)", 0},
-			{"degree", "brokers in range of one on average, a `NUMBER` (default 2, 4 and 8)", 0.0},
-			{"life", "of a link on average, in `SECONDS` (default 3, 15 and 60)", time.Duration(0)},
-			{"heartbeat", "of the brokers, in `SECONDS` (default a 25th of a link's life, within 0.2 to 1)", time.Duration(0)},
-			{"wants", "`N` of robots that each program subscribes to", 4},
-			{"rate", "readings a second of each robot, in `HZ`", 10.0},
-			{"bytes", "of a reading on a link, a `NUMBER`", 1167},
-			{"delay", "of one sending over a link, in `SECONDS`", 5 * time.Millisecond},
-			{"notifications", "`N` of them in all cases together", 270000},
-			{"seed", "of the moves, a `NUMBER`", 1},
+			{"brokers", "number `N` of brokers (default 20, 50 and 100)", 0},
+			{"degree", "average `NUMBER` of neighbours per broker (default 2, 4 and 8)", 0.0},
+			{"life", "average link lifetime, in `SECONDS` (default 3, 15 and 60)", time.Duration(0)},
+			{"heartbeat", "heartbeat interval, in `SECONDS` (default 1/25 of the link lifetime, from 0.2 to 1)", time.Duration(0)},
+			{"wants", "number `N` of robots that each program subscribes to", 4},
+			{"rate", "reading rate per robot, in `HZ`", 10.0},
+			{"bytes", "`NUMBER` of bytes per reading on a link", 1167},
+			{"delay", "delay of one transmission, in `SECONDS`", 5 * time.Millisecond},
+			{"notifications", "number `N` of notifications across all cases", 270000},
+			{"seed", "random seed for movement, a `NUMBER`", 1},
 		},
 		Run: runAdhoc,
 	}
@@ -64,7 +61,7 @@ func runAdhoc(ctx context.Context, v Values, report func(Result)) error {
 		return fmt.Errorf("--brokers is %d, expected 2 to 500", v.Int("brokers"))
 	}
 	if v.Float("rate") <= 0 || v.Float("degree") < 0 || v.Duration("life") < 0 || v.Duration("heartbeat") < 0 || v.Duration("delay") <= 0 {
-		return fmt.Errorf("--rate, --degree, --life, --heartbeat and --delay have to be more than 0")
+		return fmt.Errorf("--rate, --degree, --life, --heartbeat and --delay must be positive")
 	}
 	if h := v.Duration("heartbeat"); h > 0 && h < 10*time.Millisecond {
 		return fmt.Errorf("--heartbeat is %v, expected at least 10ms", h)

@@ -20,28 +20,28 @@ func engine() Workload {
 	return Workload{
 		Name:    "engine",
 		Summary: "brokers on NATS JetStream: latency, throughput, takeovers, a fleet",
-		About: `Brokers and NATS servers run as processes of their own on this machine. It needs
-nats-server 2.11 or later, beside this program or in PATH. The cases:
+		About: `Runs brokers and NATS servers as separate local processes. Requires nats-server 2.11
+or later, next to this binary or in PATH. Cases:
 
-  latency     from a robot's reading to a program with an id: with the local store,
-              and with a stream on one server (R1) and on three (R3), in turn
-  throughput  notifications a second through the same three, and who spends the
-              processor's time; for one program and for ten
-  takeover    kill -9 of the broker, until a program gets readings of another process
-  nats        kill -9 of one of three NATS servers, the stream's leader or another
-  fleet       a broker of five dies and comes again, until the robots are shared anew
+  latency     from a reading to a durable client, with the local store and with
+              a stream on one server (R1) or three (R3)
+  throughput  notifications per second and CPU time for the same three stores,
+              with one client and with ten
+  takeover    from kill -9 of the broker until another process delivers readings
+  nats        kill -9 of one of three NATS servers, the stream leader or a follower
+  fleet       time to reassign robots when one of five brokers fails and rejoins
 
-Two programs check what they get; one is away at each kill. A reading is lost if
-one got it and the other did not. Those that no broker has read are "unread";
-programs are told that their robot was away.`,
+Two clients verify delivery; one is disconnected during each kill. A reading is lost
+if only one client received it. Readings that no broker read count as "unread", and
+clients are notified that the robot was away.`,
 		Examples: []string{"callboard bench engine", "callboard bench engine --cases takeover,nats --kills 100"},
 		Parameters: []Parameter{
 			{"cases", "`LIST` of latency, throughput, takeover, nats, fleet", "latency,throughput,takeover,nats,fleet"},
-			{"duration", "`TIME` that latency and throughput are measured for each store", 5 * time.Second},
-			{"beams", "`N` ranges of a scan", 180},
-			{"kills", "`N` of each case that kills", 4},
-			{"lease", "`TIME` of the brokers' lease", 3 * time.Second},
-			{"robots", "`N` of the fleet", 1000},
+			{"duration", "`TIME` to measure latency and throughput for each store", 5 * time.Second},
+			{"beams", "number `N` of ranges per scan", 180},
+			{"kills", "number `N` of kills per case", 4},
+			{"lease", "broker lease `TIME`", 3 * time.Second},
+			{"robots", "number `N` of robots in the fleet", 1000},
 		},
 		Run: runEngine,
 	}
@@ -66,11 +66,11 @@ func runEngine(ctx context.Context, v Values, report func(Result)) error {
 		return fmt.Errorf("--cases has %q; expected latency, throughput, takeover, nats or fleet", names[i])
 	}
 	if v.Int("kills") < 1 || v.Int("robots") < fleetBrokers || v.Duration("duration") <= 0 {
-		return fmt.Errorf("expected a --duration, one of --kills or more, and %d --robots or more", fleetBrokers)
+		return fmt.Errorf("expected a positive --duration, --kills of at least 1, and --robots of at least %d", fleetBrokers)
 	}
 	program := findNATS()
 	if program == "" {
-		return errors.New("there is no nats-server beside this program or in PATH; in a checkout make build/nats-server builds one")
+		return errors.New("nats-server was not found next to this binary or in PATH; in a checkout, run make build/nats-server")
 	}
 	for _, name := range names {
 		dir, err := os.MkdirTemp("", "callboard-bench-")

@@ -54,7 +54,7 @@ func (e *engineRun) latency(ctx context.Context) error {
 			case at := <-came:
 				delays[i] = append(delays[i], at.Sub(sent))
 			case <-time.After(time.Minute):
-				return fmt.Errorf("%s: a reading does not come", engineStores[i].name)
+				return fmt.Errorf("%s: a reading did not arrive", engineStores[i].name)
 			case <-ctx.Done():
 				return ctx.Err()
 			}

@@ -23,27 +23,25 @@ const sources = 3
 func first() Workload {
 	return Workload{
 		Name:    "first",
-		Summary: "from a subscribe to the first event that matches",
-		About: `Measures how long it takes from a subscribe to the first notification that it
-brings. Three robots of three kinds (a laser, a sonar, a position) hang on three
-brokers of their own, in a row with a fourth: processes of their own (callboard
-serve), links over TCP, programs on WebSockets. To the fourth n programs for each
-robot attach, subscribe, and leave when all have had their first notification; and
-again; for n from 1 on. They subscribe in turn; in further cases all at once, so
-that each waits for the others' work, too.
+		Summary: "time from subscribing to the first notification",
+		About: `Measures the time from subscribing to the first notification. Four broker processes
+form a chain over TCP. Three of them each read one robot (laser, sonar or position).
+For each robot, n WebSocket clients connect to the fourth broker, subscribe, and
+disconnect once all have been notified. This repeats for n from 1 to --most, with
+clients subscribing sequentially and then concurrently.
 
-It does so with the registry at one broker, at the other end of the row, and at
-every broker. The robots give readings so often that hardly any time is waiting
-for the next one; a program asks for the first that matches only (rising).`,
+The registry is either at the far end of the chain or at every broker. The reading
+rate is high, so the wait for the next reading is negligible. Clients use the
+rising trigger.`,
 		Examples: []string{
 			"callboard bench first",
 			"callboard bench first --most 3 --samples 3000 --json",
 		},
 		Parameters: []Parameter{
 			{"only", "`MODE` of the registry to measure: one or every (default both)", ""},
-			{"most", "programs for each robot, up to `N`", 10},
-			{"samples", "`N` of times that are measured for each number of programs, at least", 600},
-			{"rate", "readings a second of each robot, in `HZ`", 1000.0},
+			{"most", "use up to `N` clients per robot", 10},
+			{"samples", "take at least `N` samples for each number of clients", 600},
+			{"rate", "reading rate per robot, in `HZ`", 1000.0},
 		},
 		Run: func(ctx context.Context, v Values, report func(Result)) error { return runFirst(ctx, v, nil, report) },
 	}

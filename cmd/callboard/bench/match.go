@@ -18,34 +18,31 @@ import (
 func match() Workload {
 	return Workload{
 		Name:    "match",
-		Summary: "a reading against many subscriptions, beside what else could test it",
-		About: `Tests laser scans of some robots, with their positions, against many
-subscriptions, each a client's. What is measured, in one run, is
-what it takes to find all subscriptions that a reading matches:
+		Summary: "matching speed with many subscriptions, compared with simpler methods",
+		About: `Measures the time to find all subscriptions that match a laser scan and its robot's
+position. Each subscription belongs to a client. Methods:
 
-  indexed      the matcher
-  scan         plain expr, every condition, one reused machine (over at most
-               100,000 subscriptions, and those that compile in 8 s; more are
-               reckoned from these)
-  robot-hash   the same, but only conditions that ask for this robot, or for none
-  floor        a bare map from robot to an array sorted by the threshold on
-               laser.min, of which each match is visited
+  indexed      Callboard's matcher
+  scan         plain expr on every condition, with one reused VM (extrapolated
+               beyond 100,000 subscriptions or 8 s of compilation)
+  robot-hash   like scan, but skips conditions that name another robot
+  floor        lower bound: a map from robot to an array sorted by the laser.min
+               threshold, visiting each match
 
-and of the matcher the live heap for each subscription, and what it takes to
-install or to remove one more, without compiling it.
+It also reports the matcher's live heap per subscription and the time to add or
+remove a subscription, excluding compilation. Workloads:
 
   two predicates   robot == "r7" && laser.min < 1.5
-  mixed            three to eight predicates, with or and not; each tenth without
-                   a robot
-  zipf             two predicates, of which few texts have most subscriptions
-  residue          two predicates, but 10 % that no index knows`,
+  mixed            three to eight predicates with "or" and "not"; 10 % name no robot
+  zipf             two predicates; most subscriptions share a few conditions
+  residue          two predicates; 10 % cannot be indexed`,
 		Examples: []string{
 			"callboard bench match",
 			`callboard bench match --subscriptions 100000 --workload "two predicates" --selectivity 0.001 --json`,
 		},
 		Parameters: []Parameter{
-			{"subscriptions", "`N` of subscriptions (default 1000, 10000, 100000 and 1000000 in turn)", 0},
-			{"workload", "`W`: two predicates, mixed, zipf or residue", "two predicates"},
+			{"subscriptions", "number `N` of subscriptions (default 1000, 10000, 100000 and 1000000 in turn)", 0},
+			{"workload", "workload `NAME`: two predicates, mixed, zipf or residue", "two predicates"},
 			{"selectivity", "the `SHARE` of the subscriptions that a reading matches, from 0.00001 to 0.1", 0.001},
 		},
 		Run: runMatch,

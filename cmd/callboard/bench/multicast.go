@@ -15,25 +15,24 @@ import (
 func multicast() Workload {
 	return Workload{
 		Name:    "multicast",
-		Summary: "multicast between brokers of a segment; beside UDP, TCP and NORM",
-		About: `Measures how brokers of a segment multicast to each other and repair what is lost.
-The network has 1 Gbit/s and takes 200 ± 100 µs each way, in order. Loss is of each
-receiver alone, or of all at once. Delays are from message to delivery, repairs
-included. A loss, a double, or disorder of Callboard's is an error. Parts:
+		Summary: "multicast between brokers of a segment, compared with UDP, TCP and NORM",
+		About: `Measures multicast and loss repair between brokers on one segment. The network has
+1 Gbit/s and a one-way delay of 200 ± 100 µs, and preserves order. Packet loss affects
+one receiver or all of them. Latency includes repairs. It is an error if Callboard
+loses, duplicates or reorders a message. Parts:
 
-  simulated    the rules in virtual time: the real code seals, sends, asks and merges
-  slowed       a process for each machine, in a network namespace of its own, and an
-               emulator between them. Network, rate (1,000/s) and timers are slowed
-               down, and delays divided by as much, so that a busy machine counts
-               little. TCP's timers are not slowed, which flatters it
+  simulated    the real protocol code in virtual time
+  slowed       one process and network namespace per machine, joined by an emulator.
+               The network, rate (1,000/s) and timers are slowed, and results are
+               scaled back, to reduce noise. TCP's timers are not, which favours TCP
   live         the same in real time, and with a member that stalls
-  saturated    as fast as the processors allow, on a loopback
+  saturated    maximum throughput on loopback
 
-The last three have a broker's links beside plain UDP multicast, a TCP connection to
-each member, and NORM. Callboard's message is a reading in a notification, with a frame
-for each member; the others' is bare. So "stream" is its multicast alone, sealed, with bare
-messages. They take Linux and root (or unshare --map-root-user), NORM also g++
-and libnorm-dev; what cannot be run is left out. All parts take some 15 minutes.`,
+The last three compare broker links with plain UDP multicast, one TCP connection per
+member, and NORM. Callboard sends full notifications with a frame per member; the others
+send bare payloads. "stream" is Callboard's authenticated multicast with bare payloads.
+These parts require Linux and root (or unshare --map-root-user); NORM also requires g++
+and libnorm-dev. Unavailable parts are skipped. A full run takes about 15 minutes.`,
 		Examples: []string{
 			"callboard bench multicast",
 			"callboard bench multicast --only saturated",
@@ -41,11 +40,11 @@ and libnorm-dev; what cannot be run is left out. All parts take some 15 minutes.
 		},
 		Parameters: []Parameter{
 			{"only", "`PART` to measure: simulated, slowed, live or saturated (default all)", ""},
-			{"deliveries", "`N` of deliveries in each simulated case", 100000},
-			{"bytes", "of a simulated message, a `NUMBER`", 256},
-			{"messages", "`N` of them in each slowed case; other cases grow with it", 2000},
-			{"slow", "`FACTOR` by which the part slowed is slowed down", 50},
-			{"seed", "of the losses, a `NUMBER`", 1},
+			{"deliveries", "number `N` of deliveries in each simulated case", 100000},
+			{"bytes", "`NUMBER` of bytes per simulated message", 256},
+			{"messages", "number `N` of messages per slowed case; other cases scale with it", 2000},
+			{"slow", "slowdown `FACTOR` for the slowed part", 50},
+			{"seed", "random seed for packet loss, a `NUMBER`", 1},
 		},
 		Run: runMulticast,
 	}
@@ -75,7 +74,7 @@ func runMulticast(ctx context.Context, v Values, report func(Result)) error {
 	}
 	err := multicastOnLAN(ctx, v, report, "slowed", "live", "saturated")
 	if errors.Is(err, lan.ErrUnavailable) {
-		fmt.Fprintln(os.Stderr, "left out:", err)
+		fmt.Fprintln(os.Stderr, "skipped:", err)
 		return nil
 	}
 	return err

@@ -81,7 +81,7 @@ func lanSystems(ctx context.Context, dir string) (all []lanSystem, err error) {
 	}
 	norm, err := lan.BuildNORM(ctx, dir)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "left out:", err)
+		fmt.Fprintln(os.Stderr, "skipped:", err)
 		return all, nil
 	}
 	return append(all, lanSystem{lan.NORM, []string{norm}}), nil
@@ -105,7 +105,7 @@ func measureLAN(ctx context.Context, systems []lanSystem, loads []lan.Load, repo
 				measuring.Go(func() error {
 					f, err := lan.Measure(ctx, s.System, load, s.command...)
 					if all := load.Members * load.Messages; err == nil && (s.System == lan.Callboard || s.System == lan.Stream) && (f.Delivered != all || f.Disordered > 0) {
-						err = fmt.Errorf("%s: %d of %d delivered, %d twice or out of order", lanCase(load), f.Delivered, all, f.Disordered)
+						err = fmt.Errorf("%s: %d of %d delivered, %d duplicated or out of order", lanCase(load), f.Delivered, all, f.Disordered)
 					}
 					figures[i] = append(figures[i], f)
 					return err

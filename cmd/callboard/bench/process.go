@@ -31,7 +31,7 @@ func startProgram(args ...string) (line string, process *exec.Cmd, err error) {
 		return "", nil, fmt.Errorf("starting callboard %s: %w", args[0], err)
 	}
 	if line, err = bufio.NewReader(out).ReadString('\n'); err != nil {
-		return "", nil, errors.Join(fmt.Errorf("callboard %s told no address: %w", args[0], err), terminate(process))
+		return "", nil, errors.Join(fmt.Errorf("callboard %s printed no address: %w", args[0], err), terminate(process))
 	}
 	return strings.TrimSpace(line), process, nil
 }

@@ -14,24 +14,18 @@ import (
 func push() Workload {
 	return Workload{
 		Name:    "push",
-		Summary: "a whole broker: robots, matching, WebSockets; beside mosquitto",
-		About: `Measures a whole broker, from the robots' Player protocol to real WebSockets on
-loopback:
+		Summary: "end-to-end broker load and latency, compared with mosquitto",
+		About: `Measures a broker end to end, from the Player protocol to WebSockets on loopback:
 
-  robots     many robots at once, in this process, over pipes in memory, 10 % of
-             the readings matching: does the broker keep up, and the processor
-             time. A control run with the same robots and readers that only skip
-             the readings tells what the robots cost; it is taken off
-  latency    from the Player server's write to the arrival of the WebSocket frame at
-             its subscriber's socket, as the kernel stamps it, and to when that
-             subscriber has read it ("read"): all subscribers share this machine's
-             processors, and wait for them. The broker is a process of its own
-             (callboard serve), robots are on TCP. Beside it, with the same messages
-             at the same rate and in turn with them, so that noise meets all: from
-             the write of a PUBLISH on TCP to the same over WebSocket through
-             mosquitto (QoS 0, TCP_NODELAY); and once more with subscribers on
-             MQTT's own TCP, which is less work for mosquitto. All after 6 s to warm
-             up. Without mosquitto in PATH or /usr/sbin only the broker is measured`,
+  robots     throughput and CPU time with many in-process robots on in-memory pipes.
+             10 % of the readings match. A control run measures the CPU time of the
+             robots, which is subtracted
+  latency    from the Player server's write to the kernel timestamp at the subscriber's
+             socket, and to when the subscriber reads the frame ("read", which includes
+             waiting for a CPU). The broker is a separate process, and robots use TCP.
+             Runs alternate with mosquitto (QoS 0, TCP_NODELAY) at the same rate with
+             the same messages, to subscribers on WebSocket and on plain TCP. Warm-up
+             takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin`,
 		Examples: []string{
 			"callboard bench push",
 			"callboard bench push --only latency --latency-time 30s --json",
@@ -39,14 +33,14 @@ loopback:
 		},
 		Parameters: []Parameter{
 			{"only", "`PART` to measure: robots or latency (default both)", ""},
-			{"beams", "`N` of ranges of a scan", 181},
-			{"robots", "`N` of robots at once", 1000},
-			{"rate", "readings a second of each robot, in `HZ`", 10.0},
+			{"beams", "number `N` of ranges per scan", 181},
+			{"robots", "number `N` of concurrent robots", 1000},
+			{"rate", "reading rate per robot, in `HZ`", 10.0},
 			{"robots-time", "how long all robots send, in `SECONDS`", 8 * time.Second},
-			{"latency-robots", "`N` of robots for the latency", 10},
-			{"latency-subscribers", "`N` of subscribers that each get all readings", 10},
+			{"latency-robots", "number `N` of robots in the latency part", 10},
+			{"latency-subscribers", "number `N` of subscribers that each get all readings", 10},
 			{"latency-time", "how long the latency is measured, in `SECONDS`", 15 * time.Second},
-			{"lasting", "subscribers of the latency have ids: what they get is stored and acknowledged", false},
+			{"lasting", "use durable subscribers in the latency part, with storage and acknowledgements", false},
 		},
 		Run: runPush,
 	}

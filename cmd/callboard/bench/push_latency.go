@@ -202,7 +202,7 @@ func await(ctx context.Context, all []*measured, each int) error {
 			select {
 			case <-time.After(10 * time.Millisecond):
 			case <-ctx.Done():
-				return fmt.Errorf("%d of %d messages came: %w", s.count(), each, ctx.Err())
+				return fmt.Errorf("%d of %d messages arrived: %w", s.count(), each, ctx.Err())
 			}
 		}
 	}

@@ -11,25 +11,20 @@ import (
 func roam() Workload {
 	return Workload{
 		Name:    "roam",
-		Summary: "programs that roam among brokers: what hand-overs cost",
-		About: `Measures what happens when programs move from broker to broker along a row, while
-the broker at its one end gives readings:
+		Summary: "cost of client hand-overs between brokers",
+		About: `Measures clients that move along a chain of brokers with a source at one end:
 
-  simulator  the brokers' rules in a simulated network where only links take time:
-             messages between brokers (each is one hop) against the least that
-             there can be (a replay of more than 64 KiB crosses as several, of
-             which the least has one), their bytes, how much waits at a broker,
-             and how long hand-overs take; for several shares of programs that
-             move within a second, lengths of the moves, and absences
-  processes  the same with brokers in processes of their own (callboard serve),
-             links over TCP that are slow on purpose, robots on TCP, and programs
-             on WebSockets: from Move to the first notification at the new broker
-             that is news, and to the first reading that was given after Move
-             (then all before it has come: the replay is through)
+  simulator  a simulated network in which only links add delay. Reports single-hop
+             messages relative to the optimum, bytes, queue sizes and hand-over times,
+             for several move rates, distances and absences. A replay above 64 KiB
+             needs several messages, but counts as one in the optimum
+  processes  broker processes with delayed TCP links, TCP robots and WebSocket clients.
+             Reports the time from Move to the first new notification, and to the first
+             reading produced after Move, which marks the end of the replay
 
-The bar for a hand-over is 3 round trips of the path: from the new broker to the
-old one over the junction, or to the source if that is longer. A loss, a double,
-or disorder is an error.`,
+The target for a hand-over is 3 round trips from the new broker to the old one via
+the junction, or to the source if that path is longer. A lost, duplicated or
+reordered notification is an error.`,
 		Examples: []string{
 			"callboard bench roam",
 			"callboard bench roam --only simulator --simulated 10000000 --json",
@@ -37,13 +32,13 @@ or disorder is an error.`,
 		},
 		Parameters: []Parameter{
 			{"only", "`PART` to measure: simulator or processes (default both)", ""},
-			{"brokers", "`N` of brokers in a row", 6},
-			{"programs", "`N` of programs that roam", 10},
-			{"delay", "that a link takes each way, in `SECONDS`", 10 * time.Millisecond},
-			{"rate", "readings a second of the source, in `HZ`", 100.0},
-			{"simulated", "`N` of notifications in the simulator, of all cases together", 400000},
-			{"notifications", "`N` of notifications through processes, of all cases together", 70000},
-			{"seed", "of the moves, a `NUMBER`", 1},
+			{"brokers", "number `N` of brokers in the chain", 6},
+			{"programs", "number `N` of programs that roam", 10},
+			{"delay", "one-way link delay, in `SECONDS`", 10 * time.Millisecond},
+			{"rate", "reading rate of the source, in `HZ`", 100.0},
+			{"simulated", "number `N` of notifications in the simulator, across all cases", 400000},
+			{"notifications", "number `N` of notifications through processes, across all cases", 70000},
+			{"seed", "random seed for movement, a `NUMBER`", 1},
 		},
 		Run: runRoam,
 	}

@@ -288,7 +288,7 @@ func (r *roamers) judge(ctx context.Context, stop func(), report func(Result)) e
 		report(one)
 	}
 	if wrong := v.Counts.Missing + v.BeforeAll + v.Counts.Doubled + v.Counts.Disordered + v.Counts.Faults; wrong > 0 {
-		err = errors.Join(err, fmt.Errorf("%d notifications were lost, doubled, out of order or otherwise wrong: %s", wrong, strings.Join(v.Faults, "; ")))
+		err = errors.Join(err, fmt.Errorf("%d notifications were lost, duplicated, out of order or otherwise wrong: %s", wrong, strings.Join(v.Faults, "; ")))
 	}
 	return err
 }

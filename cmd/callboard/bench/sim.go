@@ -18,41 +18,37 @@ import (
 func simulation() Workload {
 	return Workload{
 		Name:    "sim",
-		Summary: "the simulator: wandering robots with scanners; beside real Stage",
-		About: `Steps a world of wandering robots with a scanner each, on a square grid with
-walls around, as fast as it goes, each number of robots in a process of its own.
-They wander as real Stage's controller has them.
+		Summary: "simulator speed, compared with Stage",
+		About: `Simulates a walled grid of robots with one scanner each, as fast as possible. The robots
+behave like Stage's wander controller. Each robot count runs in a separate process.
 
-  simulated time      simulated seconds per second of wall time, and of processor
-                      time: the same on an idle machine, and on a busy one the
-                      second is the one to trust
-  threads               that simulate. Real Stage senses in one, as its world files
-                      have it, and moves robots in another
-  time of a step      per robot: how the cost grows with their number
-  robots in reach     the others within range and field of a scan, on the average:
-                      in a small crowd most look at walls, and a scan costs what
-                      there is to see
-  peak memory         of the whole process, its world included
+  simulated time      simulated seconds per second of wall time and of CPU time.
+                      On a busy machine, use the CPU figure
+  threads             simulation threads. Stage uses one for sensing and one for motion
+  time of a step      cost of one step per robot
+  robots in reach     average number of other robots within a scan's range and field
+                      of view, which affects the cost of a scan
+  peak memory         memory of the whole process, including the world
 
-With real Stage's program in PATH or given, it runs the same world, without a
-window; its start is taken off. Both take --turns turns, a part of --time each,
-and what is reported is the median. 10,000 robots, which take it hours, it is
-spared unless --robots asks for them.`,
+If Stage is in PATH or given by --stage, it runs the same world headless, and its startup
+time is subtracted. The simulators alternate for --turns rounds within --time, and the
+median is reported. Stage needs hours for 10,000 robots, so it skips that case unless
+--robots requests it.`,
 		Examples: []string{
 			"callboard bench sim",
 			"callboard bench sim --robots 100 --samples 16 --json",
 			"callboard bench sim --stage /opt/stage/bin/stage",
 		},
 		Parameters: []Parameter{
-			{"robots", "`N` of robots; 0: 1, 10, 100, 1,000 and 10,000", 0},
-			{"samples", "`N` of samples of each scan, over 180 degrees", 180},
-			{"spacing", "`METRES` from robot to robot", 2.0},
-			{"resolution", "`METRES` of the world's grid, to which ranges and contacts are true", 0.02},
-			{"interval", "`SECONDS` of a step", 100 * time.Millisecond},
-			{"time", "`SECONDS` of a processor that each number of robots is measured for", 5 * time.Second},
-			{"turns", "`N` of turns that are taken with real Stage", 5},
-			{"seed", "`NUMBER` that the wandering comes from", 1},
-			{"stage", "`PATH` of real Stage's program (default the one in PATH)", ""},
+			{"robots", "number `N` of robots; 0: 1, 10, 100, 1,000 and 10,000", 0},
+			{"samples", "number `N` of samples of each scan, over 180 degrees", 180},
+			{"spacing", "distance between robots, in `METRES`", 2.0},
+			{"resolution", "grid resolution for ranges and collisions, in `METRES`", 0.02},
+			{"interval", "length of a step, in `SECONDS`", 100 * time.Millisecond},
+			{"time", "CPU time to measure each robot count, in `SECONDS`", 5 * time.Second},
+			{"turns", "number `N` of rounds when alternating with Stage", 5},
+			{"seed", "random seed for wandering, a `NUMBER`", 1},
+			{"stage", "`PATH` of the Stage binary (default the one in PATH)", ""},
 		},
 		Run: runSimulation,
 	}

@@ -43,46 +43,46 @@ var standbyCases = []standbyCase{
 func standby() Workload {
 	return Workload{
 		Name:    "standby",
-		Summary: "a pair of brokers that loses its active side",
-		About: `Runs the two sides of a broker and a witness as processes, with a robot that sends all
-the time and subscribers that check each reading, and loses the active side. The gap
-is from the loss, or the order, until the last of the subscribers has a reading from the
-other side; the silence is from its last reading before. Nothing may be lost or come
-twice, undeclared: that is an error at the end.
+		Summary: "failover of an active/standby pair",
+		About: `Runs an active broker, a standby and a witness as processes, then fails the active side.
+A robot sends continuously, and subscribers verify each reading. The gap is the time from
+the failure or switch command until every subscriber has a reading from the other side.
+The silence is measured from the last reading before it. An unreported loss or a
+duplicate is an error.
 
-  latency   from a robot to a subscriber, of a pair and of one broker, beside which
-            another reads the robot as a standby does. What the pair adds is told in inner
-            round trips (a batch and its acknowledgement), and in bare pings
-  kill      the active process is killed, as by kill -9, in the middle of sending
-  switch    it is told to have the other go on
-  join      a standby without data joins while an inbox is full: time, longest silence
+  latency   robot to subscriber, for a pair and for a single broker (with a second broker
+            reading the robot, as a standby does). The overhead is given in replication
+            ("inner") round trips and in pings
+  kill      kill -9 of the active process while it is sending
+  switch    planned switchover
+  join      an empty standby joins while an inbox is full: duration and longest silence
 
-With one of these all run in network namespaces, which takes root on Linux and iproute2.
-Subscribers and witness then have the same high priority as the sides.
+If any case below is selected, all cases run in network namespaces, which requires Linux,
+root and iproute2. Subscribers and the witness then get the brokers' high priority.
 
-  unplug    both lines of the active are cut
-  inner     the line between the two is cut: the longest silence at a subscriber
-  one-way   that line carries nothing to the standby
-  address   unplug, for programs that know only the virtual address; keepalived beside
-            it, if that is installed
-  calm      each side in turn is stopped for less than T/2: none is to take over
-  faults    kills, freezes, power cuts, full disks and cut lines, of one side and of both`,
+  unplug    both links of the active side are cut
+  inner     the replication link is cut: longest silence at a subscriber
+  one-way   the replication link drops all traffic to the standby
+  address   unplug, for clients that use only the virtual address; compared with
+            keepalived if it is installed
+  calm      each side is paused for less than T/2, which must not cause a failover
+  faults    kills, freezes, power cuts, full disks and cut links on one or both sides`,
 		Examples: []string{
 			"callboard bench standby --cases kill,switch,unplug --runs 100",
 			"callboard bench standby --cases join --state 1000",
 			"callboard bench standby --cases calm --busy --duration 1h",
 		},
 		Parameters: []Parameter{
-			{"cases", "`LIST` of what is measured", "latency,kill,switch"},
-			{"runs", "`N` of losses in each case", 10},
-			{"duration", "`TIME` of calm and of faults", time.Minute},
-			{"subscribers", "`N` that get every reading", 4},
-			{"rate", "readings a second, a `NUMBER`", 500},
-			{"heartbeat", "`TIME` T between the sides", 10 * time.Millisecond},
-			{"witness", "false: without one", true},
-			{"busy", "processes of other sessions keep all processors busy", false},
-			{"state", "of an absent client that is joined with, in `MB`", 100},
-			{"seed", "`N` for the order and length of faults", 1},
+			{"cases", "comma-separated `LIST` of cases", "latency,kill,switch"},
+			{"runs", "number `N` of failovers per case", 10},
+			{"duration", "`TIME` to run the calm and faults cases", time.Minute},
+			{"subscribers", "number `N` of subscribers, each receiving every reading", 4},
+			{"rate", "`NUMBER` of readings per second", 500},
+			{"heartbeat", "`TIME` between heartbeats of the pair (T)", 10 * time.Millisecond},
+			{"witness", "run a witness; set to false to disable it", true},
+			{"busy", "keep all CPUs busy with background processes", false},
+			{"state", "inbox size in the join case, in `MB`", 100},
+			{"seed", "random seed `N` for the order and duration of faults", 1},
 		},
 		Run: runStandby,
 	}
@@ -154,7 +154,7 @@ func losses(f fault) func(*pairRig, context.Context, Values) error {
 
 // errOutOfStep says that the pair had fallen out of step just before the loss, as it does on a
 // machine that stands still. Then the standby must not take over.
-var errOutOfStep = errors.New("the pair was not in step")
+var errOutOfStep = errors.New("the pair was not in sync")
 
 // lose does so once, and mends it.
 func (r *pairRig) lose(ctx context.Context, f fault) (gap, silence time.Duration, err error) {

@@ -37,7 +37,7 @@ func within(ctx context.Context) (inside bool, err error) {
 		return false, err
 	}
 	if err := exec.CommandContext(ctx, "unshare", "--net", "--mount", "sh", "-c", script, "true").Run(); err != nil {
-		return false, fmt.Errorf("no network of its own, which takes root on Linux, unshare and ip: %w", err)
+		return false, fmt.Errorf("cannot create a network namespace, which requires root on Linux, unshare and ip: %w", err)
 	}
 	c := exec.CommandContext(ctx, "unshare", append([]string{"--net", "--mount", "sh", "-c", script, program}, os.Args[1:]...)...)
 	c.Env, c.Stdout, c.Stderr = append(os.Environ(), insideLines+"=1"), os.Stdout, os.Stderr

@@ -192,7 +192,7 @@ func (r *pairRig) settle(ctx context.Context) error {
 		}
 	}
 	if c := r.counts(); c.Bad() > 0 {
-		return fmt.Errorf("%d lost, %d doubled, %d faults in %d readings; expected none", c.Lost, c.Doubled, c.Faults, c.Readings)
+		return fmt.Errorf("%d lost, %d duplicated, %d faults in %d readings; expected none", c.Lost, c.Doubled, c.Faults, c.Readings)
 	}
 	return nil
 }

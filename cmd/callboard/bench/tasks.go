@@ -19,43 +19,38 @@ import (
 func tasks() Workload {
 	return Workload{
 		Name:    "tasks",
-		Summary: "requests between programs; beside NATS and plain sockets",
-		About: `Measures requests and their answers between two programs of this process, through a
-broker of its own process, in turn with others that do the same:
+		Summary: "requests between programs, compared with NATS and plain sockets",
+		About: `Measures requests and replies between two clients in this process. The broker is a
+separate process. Systems:
 
-  declared      callboard serve, a queue that it declares: tasks and answers are stored
-  passing       callboard serve, a queue that lives as long as its server
-  JetStream     nats-server: a stream in files whose retention is a work queue, and a
-                consumer that acknowledges each task. Answers go by NATS itself and
-                are not stored
-  NATS          nats-server: request and reply, nothing is stored
-  sockets       no broker: one TCP connection, frames with a length and a number
+  declared      callboard serve with a declared queue: tasks and results are stored
+  passing       callboard serve with a queue that exists only as long as its worker
+  JetStream     nats-server with a file-backed work queue and an acknowledgement per
+                task. Replies use core NATS and are not stored
+  NATS          nats-server request/reply, without storage
+  sockets       no broker: numbered, length-prefixed frames on one TCP connection
 
-Each request is text of so many bytes, and its answer the same. A server has up to
-1,000 tasks in hand. The libraries are those of Go (clients/go, nats.go), as programs
-use them: each request is a goroutine that waits for its answer. Parts:
+A worker echoes each request and has up to 1,000 tasks in flight. Clients use the Go
+libraries (clients/go, nats.go) with one goroutine per request. Parts:
 
-  callers       100 to 5,000 requests at once of 256 bytes
-  bodies        1,000 requests at once of 256 bytes to 10 kB
-  crowd         50,000 requests at once of 256 bytes
-  large         20 requests at once of 1 MiB, less 4 KiB for what is around them
-  order         1,000 requests over one connection, none waiting for another's answer,
-                by the protocols' own messages: does the server get them in order?
-  hang          four servers that answer at once, with and without one more that
-                never answers: what becomes of the others' tasks?
+  callers       100 to 5,000 concurrent requests of 256 bytes
+  bodies        1,000 concurrent requests of 256 bytes to 10 kB
+  crowd         50,000 concurrent requests of 256 bytes
+  large         20 concurrent requests of 1 MiB, less 4 KiB for the envelope
+  order         delivery order of 1,000 raw requests pipelined on one connection
+  hang          four responsive workers, with and without a fifth that never replies
 
-Each system has each case so many times, in turn with the others and in another order
-each time. Figures are of its median turn. nats-server is looked for beside this
-program and in PATH (make bench builds it); without it Callboard and sockets are
-measured alone`,
+The systems run in a different order in each round, and the median round is reported.
+NATS is skipped unless nats-server is next to this binary or in PATH (make bench
+builds it).`,
 		Examples: []string{
 			"callboard bench tasks",
 			"callboard bench tasks --only callers --rounds 5 --json",
 		},
 		Parameters: []Parameter{
 			{"only", "`PART` to measure: callers, bodies, crowd, large, order or hang (default all)", ""},
-			{"rounds", "`N` of turns that each system has in each case; in crowd and hang a third", 21},
-			{"crowd", "`N` of requests at once in the part crowd", 50_000},
+			{"rounds", "number `N` of rounds per system and case; crowd and hang run a third as many", 21},
+			{"crowd", "number `N` of concurrent requests in the crowd part", 50_000},
 		},
 		Run: func(ctx context.Context, v Values, report func(Result)) error {
 			return measureTasks(ctx, v, servingTasks, report)

@@ -15,7 +15,7 @@ import (
 const bucket = "callboard-relay"
 
 // errFollowed ends a relay in whose place another one goes on.
-var errFollowed = errors.New("another relay goes on with this --client")
+var errFollowed = errors.New("another relay has taken over this --client")
 
 // keeper keeps a memory.
 type keeper struct {
@@ -28,7 +28,7 @@ type keeper struct {
 func openKeeper(ctx context.Context, js jetstream.JetStream, client string, replicas int) (*keeper, *memory, error) {
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
-	kv, err := engine.Bucket(ctx, js, jetstream.KeyValueConfig{Bucket: bucket, Replicas: replicas, Description: "how far each callboard relay has come"})
+	kv, err := engine.Bucket(ctx, js, jetstream.KeyValueConfig{Bucket: bucket, Replicas: replicas, Description: "checkpoints of callboard relays"})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -43,7 +43,7 @@ func openKeeper(ctx context.Context, js jetstream.JetStream, client string, repl
 	k.revision = entry.Revision()
 	m := &memory{}
 	if err := json.Unmarshal(entry.Value(), m); err != nil {
-		return nil, nil, fmt.Errorf("bucket %s, key %s: %w; what it says is not of this relay: delete it, or take another --client", bucket, k.key, err)
+		return nil, nil, fmt.Errorf("bucket %s, key %s: %w; the entry does not belong to this relay: delete it, or use another --client", bucket, k.key, err)
 	}
 	return k, m, nil
 }

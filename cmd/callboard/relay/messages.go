@@ -59,8 +59,8 @@ func (r *relay) notification(all []*nats.Msg, n *callboard.Notification) []*nats
 			m.Header.Set(jetstream.MsgIDHeader, m.Header.Get(jetstream.MsgIDHeader)+"/"+token(id))
 		}
 		if size, limit := len(m.Data), r.maxBody(); size > limit {
-			r.Logger.Error("a notification is too large for the NATS server; it goes without its body", "source", n.Source, "seq", n.Seq, "bytes", size, "most", limit)
-			m.Header.Set(headerError, fmt.Sprintf("the notification has %d bytes, the NATS server takes %d", size, limit))
+			r.Logger.Error("a notification is too large for the NATS server; publishing it without its body", "source", n.Source, "seq", n.Seq, "bytes", size, "most", limit)
+			m.Header.Set(headerError, fmt.Sprintf("the notification has %d bytes, the NATS server's limit is %d", size, limit))
 			m.Data = nil
 		}
 		all = append(all, m)

@@ -196,7 +196,7 @@ func (r *relay) say(event callboard.Event) {
 			r.Note("%s", e.Warning)
 		}
 	case *callboard.Gap:
-		r.Logger.Warn("notifications are lost", "source", e.Source, "from", e.From, "to", e.To, "why", e.Why)
+		r.Logger.Warn("notifications were lost", "source", e.Source, "from", e.From, "to", e.To, "why", e.Why)
 	case *callboard.Failure:
 		r.Logger.Warn("the broker reports an error", "error", e.Error.Error())
 		if e.Ended {
@@ -204,7 +204,7 @@ func (r *relay) say(event callboard.Event) {
 			r.end(&failed)
 		}
 	case *callboard.Fault:
-		r.Logger.Error("the broker broke the protocol", "error", e)
+		r.Logger.Error("the broker violated the protocol", "error", e)
 	}
 }
 
@@ -294,7 +294,7 @@ func (r *relay) failed(err error) bool {
 func (r *relay) complain(err error) {
 	if !r.down {
 		r.down = true
-		r.Note("NATS does not take what comes, trying again: %v", err)
+		r.Note("cannot publish to NATS, retrying: %v", err)
 	}
 }
 
@@ -302,7 +302,7 @@ func (r *relay) complain(err error) {
 func (r *relay) up() {
 	if r.down {
 		r.down = false
-		r.Note("NATS takes what comes again")
+		r.Note("publishing to NATS has resumed")
 	}
 }
 
@@ -311,6 +311,6 @@ func (r *relay) closing() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if err := r.keeper.keep(ctx, r.memory); err != nil {
-		r.Logger.Warn("how far the relay came is not kept; the next one reads it from the stream", "error", err)
+		r.Logger.Warn("cannot save the checkpoint; the next relay will recover it from the stream", "error", err)
 	}
 }

@@ -43,12 +43,12 @@ func serve(ctx context.Context, r *relay, client *callboard.Client) (stop func()
 	ctx, cancel := context.WithCancel(ctx)
 	s := &service{ctx: ctx, client: client, prefix: r.Prefix, places: make(chan struct{}, maxAtOnce)}
 	all, err := micro.AddService(r.conn, micro.Config{
-		Name: "callboard-relay", Version: "1.0.0", Description: "commands for robots, and tasks of queues, of a Callboard broker",
+		Name: "callboard-relay", Version: "1.0.0", Description: "robot commands and task requests for a Callboard broker",
 		Metadata: map[string]string{"client": r.Client.Client},
 	})
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("taking commands from NATS: %w", err)
+		return nil, fmt.Errorf("subscribing to commands from NATS: %w", err)
 	}
 	stop = func() {
 		_ = all.Stop()
@@ -64,7 +64,7 @@ func serve(ctx context.Context, r *relay, client *callboard.Client) (stop func()
 	}
 	if err != nil {
 		stop()
-		return nil, fmt.Errorf("taking commands from NATS at %s.>: %w", r.Prefix, err)
+		return nil, fmt.Errorf("subscribing to commands from NATS at %s.>: %w", r.Prefix, err)
 	}
 	return stop, nil
 }
@@ -75,7 +75,7 @@ func (s *service) beside(name string, do func(context.Context, micro.Request, st
 		select {
 		case s.places <- struct{}{}:
 		default:
-			_ = q.Error(string(protocol.Overloaded), fmt.Sprintf("the relay has %d under way", maxAtOnce), nil)
+			_ = q.Error(string(protocol.Overloaded), fmt.Sprintf("the relay has %d requests in flight", maxAtOnce), nil)
 			return
 		}
 		s.working.Go(func() {
@@ -110,12 +110,12 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string) (j
 		d := json.NewDecoder(bytes.NewReader(body))
 		d.DisallowUnknownFields()
 		if err := d.Decode(&command); err != nil {
-			return nil, errBody(`the command: %v; expected as {"name":"velocity","args":[0.5,0,0]}`, err)
+			return nil, errBody(`invalid command: %v; expected an object such as {"name":"velocity","args":[0.5,0,0]}`, err)
 		}
 	} else {
 		words := strings.Fields(string(body))
 		if len(words) == 0 {
-			return nil, errBody("an empty command, expected as: velocity 0.5 0 0")
+			return nil, errBody("empty command; example: velocity 0.5 0 0")
 		}
 		command.Name = words[0]
 		for _, text := range words[1:] {
@@ -127,10 +127,10 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string) (j
 		}
 	}
 	if command.Robot != "" && command.Robot != robot {
-		return nil, errBody("a command for %q at the subject of %q", command.Robot, robot)
+		return nil, errBody("a command for %q was sent to the subject of %q", command.Robot, robot)
 	}
 	if !(command.TTL >= 0 && command.TTL <= protocol.MaxTTL) {
-		return nil, errBody("ttl %g, expected s, up to %d", command.TTL, protocol.MaxTTL)
+		return nil, errBody("ttl %g, expected seconds, up to %d", command.TTL, protocol.MaxTTL)
 	}
 	command.Robot = robot
 	if command.Key == "" {
@@ -153,7 +153,7 @@ func (s *service) request(ctx context.Context, q micro.Request, queue string) (j
 	if text := q.Headers().Get(headerTTL); text != "" {
 		ttl, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(ttl > 0 && ttl <= protocol.MaxTTL) {
-			return nil, errBody("%s: %q, expected s, up to %d", headerTTL, text, protocol.MaxTTL)
+			return nil, errBody("%s: %q, expected seconds, up to %d", headerTTL, text, protocol.MaxTTL)
 		}
 		r.TTL = time.Duration(ttl * float64(time.Second))
 	}

@@ -38,7 +38,7 @@ func openStream(ctx context.Context, js jetstream.JetStream, name, filter string
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		found, err = js.CreateStream(ctx, jetstream.StreamConfig{
 			Name: name, Subjects: []string{filter}, Replicas: replicas,
-			Description: "notifications of Callboard: callboard relay writes it alone",
+			Description: "Callboard notifications; written only by callboard relay",
 		})
 	}
 	if err != nil {
@@ -46,7 +46,7 @@ func openStream(ctx context.Context, js jetstream.JetStream, name, filter string
 	}
 	config := found.CachedInfo().Config
 	if !slices.ContainsFunc(config.Subjects, func(subject string) bool { return covers(subject, filter) }) {
-		return nil, fmt.Errorf("stream %s is there, but takes %s; expected %s among them (another --stream, or another --subject)", name, strings.Join(config.Subjects, ", "), filter)
+		return nil, fmt.Errorf("stream %s already exists with subjects %s; expected %s among them (use another --stream, or another --subject)", name, strings.Join(config.Subjects, ", "), filter)
 	}
 	return s, nil
 }
@@ -83,7 +83,7 @@ func (s *stream) put(ctx context.Context, messages []*nats.Msg) (kept int, err e
 		select {
 		case ok := <-ack.Ok():
 			if ok.Sequence != expected { // it was there already
-				return kept, fmt.Errorf("message %d of the stream is there as %d", expected, ok.Sequence)
+				return kept, fmt.Errorf("stream message %d was stored with sequence number %d", expected, ok.Sequence)
 			}
 			kept++
 			s.last = expected
@@ -105,7 +105,7 @@ func (s *stream) read(ctx context.Context, take func(sequence uint64, h nats.Hea
 	}
 	end := found.CachedInfo().State.LastSeq
 	if end < s.last {
-		return fmt.Errorf("stream %s ends at %d, but had %d: an older state of it is there now, or another one; the relay cannot know what is missing (another --stream, or --client)", s.name, end, s.last)
+		return fmt.Errorf("stream %s ends at %d, but previously reached %d: it was rolled back or replaced, and the relay cannot determine what is missing (use another --stream, or --client)", s.name, end, s.last)
 	}
 	for s.last = max(s.last+1, found.CachedInfo().State.FirstSeq) - 1; s.last < end; {
 		asking, cancel := context.WithTimeout(ctx, askWait)
@@ -118,7 +118,7 @@ func (s *stream) read(ctx context.Context, take func(sequence uint64, h nats.Hea
 			err = engine.ErrBehind
 		}
 		if err != nil {
-			return fmt.Errorf("reading stream %s behind %d: %w", s.name, s.last, err)
+			return fmt.Errorf("reading stream %s after %d: %w", s.name, s.last, err)
 		}
 		take(m.Sequence, m.Header)
 		s.last = m.Sequence

@@ -48,7 +48,7 @@ func ParseTemplate(text string) (*Template, error) {
 		}
 		switch {
 		case token == "" || strings.ContainsAny(token, " \t\r\n*>}"):
-			return nil, fmt.Errorf("subject %q: its part %d is empty, or has a blank, * or >; expected words between dots, as alarms.{robot}", text, i+1)
+			return nil, fmt.Errorf("subject %q: token %d is empty or contains a space, * or >; expected dot-separated tokens, such as alarms.{robot}", text, i+1)
 		case strings.Contains(token, "{"):
 			filter.WriteByte('*')
 		default:
@@ -56,7 +56,7 @@ func ParseTemplate(text string) (*Template, error) {
 		}
 	}
 	if t.filter = filter.String(); strings.HasPrefix(text, "$") {
-		return nil, fmt.Errorf("subject %q begins with $, which is NATS's own", text)
+		return nil, fmt.Errorf("subject %q begins with $, which is reserved by NATS", text)
 	}
 	return t, nil
 }

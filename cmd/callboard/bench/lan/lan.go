@@ -64,4 +64,4 @@ type Wire struct {
 }
 
 // ErrUnavailable says that this process cannot make network namespaces.
-var ErrUnavailable = errors.New("no network namespaces here: they take Linux, /dev/net/tun, and root or unshare --map-root-user")
+var ErrUnavailable = errors.New("network namespaces are unavailable: they require Linux, /dev/net/tun, and root or unshare --map-root-user")

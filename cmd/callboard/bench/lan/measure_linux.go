@@ -157,7 +157,7 @@ func await(ctx context.Context, peers []*process, timeout time.Duration) error {
 		select {
 		case _, said := <-p.said:
 			if !said {
-				return cmp.Or(ctx.Err(), errors.New("a peer has ended"))
+				return cmp.Or(ctx.Err(), errors.New("a peer has exited"))
 			}
 		case <-ctx.Done():
 			return ctx.Err()

@@ -19,7 +19,7 @@ func BuildNORM(ctx context.Context, dir string) (string, error) {
 	c.Stdin = strings.NewReader(normPeer)
 	if out, err := c.CombinedOutput(); err != nil {
 		first, _, _ := strings.Cut(string(out), "\n")
-		return "", fmt.Errorf("NORM takes g++ and libnorm-dev: %w %s", err, first)
+		return "", fmt.Errorf("NORM requires g++ and libnorm-dev: %w %s", err, first)
 	}
 	return path, nil
 }

@@ -80,7 +80,7 @@ func (b *Broker) try() error {
 	line, err := lines.ReadString('\n')
 	if err != nil {
 		b.reap()
-		return fmt.Errorf("network: %s does not serve: %s", b.Name, <-last)
+		return fmt.Errorf("network: %s is not serving: %s", b.Name, <-last)
 	}
 	b.listen = strings.TrimPrefix(strings.TrimSpace(line), "http://")
 	return nil
@@ -188,7 +188,7 @@ func (b *Broker) Ready(ctx context.Context) error {
 	}
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("network: %s is not ready; it says %s", b.Name, text)
+		return fmt.Errorf("network: %s is not ready; output: %s", b.Name, text)
 	}
 	return nil
 }

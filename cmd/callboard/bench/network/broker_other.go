@@ -4,7 +4,7 @@ package network
 
 import "errors"
 
-var errNoSignals = errors.New("network: this system cannot stop a process for a while")
+var errNoSignals = errors.New("network: this system cannot suspend a process")
 
 // Pause is not possible here.
 func (b *Broker) Pause() error { return errNoSignals }

@@ -16,7 +16,7 @@ func (b *Broker) Continue() error { return b.signal(syscall.SIGCONT) }
 
 func (b *Broker) signal(s os.Signal) error {
 	if b.process == nil {
-		return errors.New("network: " + b.Name + " does not run")
+		return errors.New("network: " + b.Name + " is not running")
 	}
 	return b.process.Process.Signal(s)
 }

@@ -67,7 +67,7 @@ func (c *Counts) Add(d Counts) {
 }
 
 // errAway is what a program's connections end with while it is out of reach.
-var errAway = errors.New("network: the program is out of reach of all brokers")
+var errAway = errors.New("network: the client cannot reach any broker")
 
 // NewProgram starts a program at a broker, subscribed to all readings of the
 // robots. events, if there is one, is told each event as it comes.
@@ -195,7 +195,7 @@ func (p *Program) handle(e callboard.Event) {
 		if e.Resumed {
 			p.counts.Moves++
 		} else if e.Attachment > 1 && len(p.numbers) > 0 {
-			p.fault("its session %s is another than before", e.Session)
+			p.fault("its session changed to %s", e.Session)
 		}
 	case *callboard.Fault:
 		p.fault("%s", e.Error())
@@ -215,7 +215,7 @@ func (p *Program) state(e *callboard.Robot) {
 	switch before := p.states[name]; {
 	case e.State == protocol.RobotAway && before == protocol.RobotAway,
 		e.State == protocol.RobotUp && before != protocol.RobotAway:
-		p.fault("%s is told to be %s, but was told to be %q before", name, e.State, before)
+		p.fault("%s was reported as %s, but previously as %q", name, e.State, before)
 	case e.State == protocol.RobotAway || e.State == protocol.RobotUp:
 		p.states[name] = e.State
 	}
@@ -246,12 +246,12 @@ func (p *Program) notified(e *callboard.Notification) {
 		p.fault("%s #%d (skipped %d) after #%d", e.Source, e.Seq, e.Skipped, p.numbers[e.Source])
 	}
 	if e.Skipped > 0 {
-		p.fault("%s #%d skips %d, but nothing is passed over on purpose", e.Source, e.Seq, e.Skipped)
+		p.fault("%s #%d skips %d, but no skips are expected", e.Source, e.Seq, e.Skipped)
 	}
 	p.numbers[e.Source] = e.Seq
 	robot, err := strconv.Atoi(strings.TrimPrefix(e.Robot, "r"))
 	if err != nil || !slices.Contains(p.Robots, robot) {
-		p.fault("a reading of %q came, which it has not asked for", e.Robot)
+		p.fault("received a reading from %q without subscribing to it", e.Robot)
 		return
 	}
 	n, last := int(e.Time), p.last[robot]
@@ -260,11 +260,11 @@ func (p *Program) notified(e *callboard.Notification) {
 		p.missing[robot] = append(p.missing[robot], span{1, n - 1})
 	case n == last:
 		p.counts.Doubled++
-		p.tell("reading %d of %s came twice: now as %s #%d", n, e.Robot, e.Source, e.Seq)
+		p.tell("reading %d of %s was duplicated: now as %s #%d", n, e.Robot, e.Source, e.Seq)
 		return
 	case n < last:
 		p.counts.Disordered++
-		p.tell("reading %d of %s came after %d, as %s #%d", n, e.Robot, last, e.Source, e.Seq)
+		p.tell("reading %d of %s came after %d, such as %s #%d", n, e.Robot, last, e.Source, e.Seq)
 		return
 	case n > last+1:
 		p.missing[robot] = append(p.missing[robot], span{last + 1, n - 1})

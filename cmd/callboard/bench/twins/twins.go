@@ -199,7 +199,7 @@ func (s *Side) Start() error {
 	go func() { last <- s.drain(said) }()
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
 		_ = s.Kill() // it has ended, or is of no use
-		return fmt.Errorf("twins: side %s does not serve: %s", s.Name, <-last)
+		return fmt.Errorf("twins: side %s is not serving: %s", s.Name, <-last)
 	}
 	return nil
 }
@@ -220,7 +220,7 @@ func (s *Side) supervise() error {
 	select {
 	case last := <-s.last:
 		if !strings.Contains(last, syscall.EFBIG.Error()) {
-			return fmt.Errorf("twins: side %s has ended: %s", s.Name, last)
+			return fmt.Errorf("twins: side %s has exited: %s", s.Name, last)
 		}
 		_ = s.Kill() // it has ended
 		return s.Start()
@@ -294,7 +294,7 @@ func (s *Side) Switch() error {
 // Whole waits until the pair is in step, its standby follows all robots, and its witness
 // would vote. It returns which side is active.
 func (t *Twins) Whole(ctx context.Context) (active int, err error) {
-	err = benchtest.Until(ctx, "the pair is in step", func() (bool, error) {
+	err = benchtest.Until(ctx, "the pair is in sync", func() (bool, error) {
 		var all [2]bridge.Standing
 		for i := range all {
 			var err error
