@@ -57,7 +57,7 @@ func TestWatchHearsABroker(t *testing.T) {
 	if err := w.run(ctx); err != nil {
 		t.Fatalf("%v; %s", err, notes.String())
 	}
-	if !strings.HasPrefix(out.String(), "r0 ") || !strings.Contains(notes.String(), "heard one at "+b.WebSocketURL()) {
+	if !strings.HasPrefix(out.String(), "r0 ") || !strings.Contains(notes.String(), "discovered one at "+b.WebSocketURL()) {
 		t.Errorf("printed %q and %q", out.String(), notes.String())
 	}
 }

@@ -297,7 +297,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 	}
 	p.Y.Label.Text = v.unit
 	if p.Y.Min > p.Y.Max {
-		p.Title.Text += " (not numeric)"
+		p.Title.Text += " (no numeric values)"
 		p.Y.Min, p.Y.Max = 0, 1
 	}
 	for _, t := range d.thresholds(v) {

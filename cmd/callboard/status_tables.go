@@ -30,7 +30,7 @@ func brokerTable(brokers []node.Broker) table {
 			notes = append(notes, "registry")
 		}
 		if b.GaveWay > 0 {
-			notes = append(notes, "inboxes evicted")
+			notes = append(notes, "inboxes gave way")
 		}
 		t.add(b.ID, b.URL, strconv.Itoa(b.Robots), strconv.Itoa(b.Up), strconv.Itoa(b.Clients), strconv.Itoa(b.Attached),
 			strconv.Itoa(b.Subscriptions), strconv.Itoa(b.RouteCount), strconv.Itoa(b.Waiting), strconv.FormatUint(b.Lost, 10), share(b.Memory, b.MemoryLimit), share(b.Disk, b.DiskLimit), linked, dash(strings.Join(notes, ",")))

@@ -39,7 +39,7 @@ func robotHints(robots []node.Robot, condition string) (lines []string) {
 			devices = append(devices, d.Interface+":"+strconv.Itoa(d.Index))
 			rangers = rangers || d.Interface == player.InterfaceRanger.String()
 		}
-		has := cmp.Or(strings.Join(devices, " "), "nothing")
+		has := cmp.Or(strings.Join(devices, " "), "no devices")
 		alike[has] = append(alike[has], r.Robot.Robot)
 	}
 	for has, names := range alike {
