@@ -15,7 +15,7 @@ import (
 func multicast() Workload {
 	return Workload{
 		Name:    "multicast",
-		Summary: "multicast between brokers of a segment, compared with UDP, TCP and NORM",
+		Summary: "multicast between brokers, compared with UDP, TCP and NORM",
 		About: `Measures multicast and loss repair between brokers on one segment. The network has
 1 Gbit/s and a one-way delay of 200 ± 100 µs, and preserves order. Packet loss affects
 one receiver or all of them. Latency includes repairs. It is an error if Callboard
