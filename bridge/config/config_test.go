@@ -276,7 +276,7 @@ devices = "laser:0"
 4:22: limits.inbox.bytes: is 10; expected 1024 to 1099511627776 bytes
 4:34: limits.inbox.seconds: is -1; expected more than 0 s
 4:48: limits.inbox.size: unknown key; expected one of bytes, count or seconds`},
-		{"limits of the broker", "[limits]\nmemory = \"2 cows\"\ndisk = \"1MB\"\nclients = 0\nconnections = \"many\"\nsubscription_bytes = 1", `2:1: limits.memory: is the string "2 cows"; expected bytes, as "2GB" or "512MiB"
+		{"limits of the broker", "[limits]\nmemory = \"2 cows\"\ndisk = \"1MB\"\nclients = 0\nconnections = \"many\"\nsubscription_bytes = 1", `2:1: limits.memory: is the string "2 cows"; expected bytes, such as "2GB" or "512MiB"
 3:1: limits.disk: is 1000000; expected 16777216 to 1125899906842624 bytes
 4:1: limits.clients: is 0; expected 1 to 10000000 clients
 5:1: limits.connections: is the string "many"; expected an integer
@@ -289,7 +289,7 @@ devices = "laser:0"
 9:1: queue[2].limit: unknown key; expected one of bytes, count, name or tries`},
 		{"segments", "[[segment]]\ngroup = \"10.0.0.1:5\"\nrate = \"200\"\ndatagram = 100\n[[segment]]\ninterface = \"eth0\"\nrate = \"1kbit\"\n[[segment]]\ninterface = \"eth1\"\nspeed = 1", `1:1: segment[0].interface: is missing; expected a network interface's name, such as "eth0"
 2:1: segment[0].group: "10.0.0.1:5" is not an IPv4 multicast address with a port; expected one such as 239.255.67.66:8803
-3:1: segment[0].rate: is the string "200"; expected bits per second, as "200Mbit"
+3:1: segment[0].rate: is the string "200"; expected bits per second, such as "200Mbit"
 4:1: segment[0].datagram: is 100; expected 512 to 8900 bytes
 7:1: segment[1].rate: is 1000 bits per second; expected 1Mbit to 100Gbit
 8:1: segment[2].group: "239.255.67.66:8803" is used by another segment; expected a group for each (the other is segment[1])
@@ -317,7 +317,7 @@ devices = "laser:0"
 		{"store", "[broker]\nid = \"b.1\"\n[store]\nnats = [\"nats://a:4222\", \"a:4222\", \"nats://u:p@a\", \"http://a\"]\nuser = \"me\"\nstream = \"a.b\"\nreplicas = 6\nlease = 0.1\ncredentials_file = \"none.creds\"\ntls = { ca_file = \"lab.token\", cert_file = \"b1.crt\" }\nspare = 1", `4:26: store.nats[1]: "a:4222" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
 4:36: store.nats[2]: contains a user name, but credentials do not belong in this file; expected the keys user and password_file, or credentials_file
 4:52: store.nats[3]: "http://a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
-5:1: store.user: contradicts store.credentials_file; expected only one of them
+5:1: store.user: conflicts with store.credentials_file; expected only one of them
 5:1: store.user: is set without its password; expected store.password_file too
 6:1: store.stream: "a.b" is not a valid stream name; expected up to 200 letters, digits, - and _
 7:1: store.replicas: is 6; expected 1 to 5 servers
@@ -340,8 +340,8 @@ broker.links: is missing, but with [adhoc] neighbours discover this broker and c
 10:1: adhoc.power: unknown key; expected one of group, interfaces, key_file or network`},
 		{"adhoc, groups", "[broker]\nlinks = \":8801\"\n[registry]\nmode = \"every\"\n[adhoc]\nnetwork = \"field\"\nkey_file = \"none.key\"\ngroup = \"239.1.1.1:5\"\n[[segment]]\ninterface = \"eth0\"\ngroup = \"239.1.1.1:5\"", `7:1: adhoc.key_file: DIR/none.key: no such file; expected a file that holds the network's key
 8:1: adhoc.group: "239.1.1.1:5" is also segment[0].group; expected a separate group`},
-		{"a size that is none", "[limits]\nmemory = -1\ndisk = 1.5", `2:1: limits.memory: is -1; expected bytes, as "2GB"
-3:1: limits.disk: is the float 1.5; expected bytes, as "2GB" or "512MiB"`},
+		{"a size that is none", "[limits]\nmemory = -1\ndisk = 1.5", `2:1: limits.memory: is -1; expected bytes, such as "2GB"
+3:1: limits.disk: is the float 1.5; expected bytes, such as "2GB" or "512MiB"`},
 		{"limits as a value", "limits = 3", `1:1: limits: is the integer 3; expected a table`},
 		{"player as a table", "[player]\naddress = \"a:1\"", `1:1: player: is a table; expected an array of tables: [[player]]`},
 		{"player as numbers", "player = [1]", `1:11: player[0]: is the integer 1; expected a table: [[player]]`},

@@ -181,7 +181,7 @@ func TestWrongAnswers(t *testing.T) {
 		{"another version", "version 7; expected", helloPiece(func(h *hello) { h.Version = 7 })},
 		{"another mode of the registry", `broker "b2" has registry.mode = "every", and broker "b1" has "one"; expected one mode in a whole network`, helloPiece(func(h *hello) { h.ID, h.To, h.Registry = "b2", "b1", "every" })},
 		{"refused", "it refuses: who are you", textPiece(pieceRefuse, "who are you")},
-		{"cut", "handshake: in a piece of", helloPiece(nil)[:20]},
+		{"cut", "handshake: in a message of", helloPiece(nil)[:20]},
 	} {
 		bubble(t, tt.name, func(t *testing.T) {
 			var memory memoryNet

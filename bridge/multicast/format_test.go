@@ -346,7 +346,7 @@ func TestMerge(t *testing.T) {
 	if err := m.Add(3, 0, 60, nil); err != nil {
 		t.Error(err)
 	}
-	if err := m.Add(4, 0, 41, nil); err == nil || err.Error() != "too much data is waiting for frame 1 than may: 60 bytes and 41 more" {
+	if err := m.Add(4, 0, 41, nil); err == nil || err.Error() != "too much data is waiting for frame 1: 60 bytes and 41 more" {
 		t.Error(err)
 	}
 }

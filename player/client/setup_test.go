@@ -240,7 +240,7 @@ func TestAnswersOutOfStep(t *testing.T) {
 		}
 	}
 	one(t, client.Config{}, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
-		if err := r.events.lastDown(); err == nil || !strings.Contains(err.Error(), "out of step: opening laser:0 was answered for position2d:0") {
+		if err := r.events.lastDown(); err == nil || !strings.Contains(err.Error(), "out of sync: opening laser:0 was answered for position2d:0") {
 			t.Errorf("ended with %v", err)
 		}
 	})

@@ -99,7 +99,7 @@ func TestMeaning(t *testing.T) {
 		{"driver ( name \"a\" provides \"laser:0\" alwayson yes )\n", `dir/x.cfg:1:47: warning: alwayson is "yes", which Player reads as 0; expected 1 or 0`},
 		{"driver ( name \"a\" provides \"laser:x\" )\n", `dir/x.cfg:1:28: warning: index "x" of device address "laser:x" is not a number; Player uses 0`},
 		{"driver ( name \"a\" provides \"laser:1\" requires \"odometry::position2d:0\" )\n",
-			`warning: Player takes "odometry" of device address "odometry::position2d:0" as a host; expected odometry:::position2d:0 if it is a key`},
+			`warning: Player reads "odometry" of device address "odometry::position2d:0" as a host; expected odometry:::position2d:0 if it is a key`},
 		{"driver ( name \"a\" provides \"h:1:laser:1\" )\n", `warning: laser:1 is provided on host "h"`},
 		{"driver ( name \"stage\" provides \"simulation:0\" )\n", `dir/x.cfg:1:1: the stage driver that provides simulation has no worldfile; expected worldfile "….world"`},
 		{"driver ( name \"stage\" provides \"laser:0\" )\n", `dir/x.cfg:1:1: this stage driver has no model; expected model "…", the name of a model in the world`},

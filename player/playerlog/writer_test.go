@@ -90,7 +90,7 @@ func TestUnwritable(t *testing.T) {
 		{header(player.InterfaceRFID, player.Data, 1), &iface.RFIDData{Tags: make([]iface.RFIDTag, 1)}, "a tag without number"},
 		{header(player.InterfaceLaser, player.Data, 1), &iface.LaserData{Ranges: make([]float32, 2042)}, "would have 4097 tokens"},
 		{header(player.InterfaceRanger, player.Data, 1), &iface.RangerDataRange{Ranges: make([]float64, 4089)}, "would have 4097 tokens"},
-		{header(player.InterfaceCamera, player.Data, 1), &iface.CameraData{Image: make([]uint8, 4194304)}, "bytes, Player's reader takes 8388606"},
+		{header(player.InterfaceCamera, player.Data, 1), &iface.CameraData{Image: make([]uint8, 4194304)}, "bytes, Player's reader accepts 8388606"},
 		{odd, &iface.SonarData{}, "its time is NaN"},
 	} {
 		got, err := written(t, test.h, test.payload)

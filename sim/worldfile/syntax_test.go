@@ -139,7 +139,7 @@ func TestMacrosLikeStage(t *testing.T) {
 		{"define a nosuchtype ( )", ``},
 		// What cannot be cut into tokens, and what is missing, counts everywhere.
 		{"define a model ( size [1,2,3] )", `a.world:1:25: ',' is not allowed here; expected a word, a number, a string, a bracket or a comment`},
-		{"define a model ( name \"x )", `a.world:1:23: the string has no end; expected " on the same line`},
+		{"define a model ( name \"x )", `a.world:1:23: the string is not closed; expected " on the same line`},
 		{"define a model ( model ( )", `a.world:1:16: this ( of "model" is never closed; expected )`},
 		{"define a model (\ninclude \"no.inc\"\n)", `a.world:2:9: cannot include "no.inc": open no.inc: file does not exist`},
 		{"define a model (\ninclude \"good.inc\" ( )\n)\na ( )", ``},
@@ -152,7 +152,7 @@ func TestMacrosLikeStage(t *testing.T) {
 		{"define ( )", `a.world:1:8: define is followed by "("; expected define NAME TYPE (`},
 		{"define a", `a.world:1:9: define a is followed by the end of the file; expected define NAME TYPE (`},
 		// An include needs a blank; a tuple may be left open at the very end.
-		{"include\"good.inc\"\n", `a.world:1:8: include is followed by the string "good.inc"; expected a space between them`},
+		{"include\"good.inc\"\n", `a.world:1:8: include is directly followed by the string "good.inc"; expected a space between them`},
 		{"include\t\"good.inc\"\n", ``},
 		{"include # c\n\"good.inc\"\n", `a.world:1:9: include is followed by a comment; expected a file's name in "…" on the same line`},
 		{"model ( )\ninclude \"good.inc\" # the end", `a.world:2:1: warning: no line follows this include, which makes real Stage hang; expected a newline after it`},
