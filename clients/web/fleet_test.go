@@ -47,7 +47,7 @@ func testFleet(t *testing.T, chromium context.Context) {
 	p.until(cells + `("queues", "queue b1 docks").slice(0, 8).join("|") === "docks|b1|declared|3|1 min|2|4, 1 away|2.5/s"`)
 	p.until(cells + `("links", "link b2 b1").at(-1) === "TCP: it is on no segment of ours" && ` + cells + `("links", "link b1 b2").at(-1).startsWith("multicast for ")`)
 	p.until(cells + `("links", "link b2 b3")[1] === "down: connection refused"`)
-	p.until(cells + `("brokers", "b1").join("|") === "b1|ws://b1:8800/ws|1/1|1/2|3|7|1,234|2.5 MB/4.0 GB|this one, holds the registry"`)
+	p.until(cells + `("brokers", "b1").join("|") === "b1|ws://b1:8800/ws|1/1|1/2|3|7|1,234|2.5 MB/4.0 GB|this broker, holds the registry"`)
 	p.until(`document.querySelector("#fleet-islands").textContent === "2 islands that cannot reach each other: b1 b2 | b3"`)
 	p.until(cells + `("subscriptions", "r1-guide b1 ").slice(0, 3).join("|") === "r1-guide|b1|attached"`)
 	rows := value[[]string](p, `[...document.querySelectorAll("#fleet-subscriptions tbody tr")].map((r) => r.className + ": " + [...r.querySelectorAll("td")].slice(0, 3).map((c) => c.textContent).join("|"))`)
