@@ -1,12 +1,12 @@
 /** Made of the views of conditions by go test ./clients/conformance -run TestReadings -rewrite. Numbers that are not finite are null. */
 
-/** Scans: of lasers, and of rangers with one element. Interfaces: laser, ranger. */
+/** Scans from lasers, and from rangers with one element. Interfaces: laser, ranger. */
 export interface Laser {
   /** m; the ranges; one that is invalid or beyond the maximum is max_range */
   ranges: (number | null)[];
   /** the intensities, if the device gives any */
   intensities: (number | null)[];
-  /** how many ranges */
+  /** number of ranges */
   count: number;
   /** m; the nearest range; max_range for an empty scan */
   min: number | null;
@@ -18,9 +18,9 @@ export interface Laser {
   angle_min: number | null;
   /** rad; the bearing of the last range */
   angle_max: number | null;
-  /** rad; from one bearing to the next */
+  /** rad; the angle between consecutive ranges */
   resolution: number | null;
-  /** m; the maximum of the device */
+  /** m; the device's maximum range */
   max_range: number | null;
   /** m; the nearest range within ±30° of the robot's heading */
   front: number | null;
@@ -30,7 +30,7 @@ export interface Laser {
   right: number | null;
   /** rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan */
   direction: number | null;
-  /** how many ranges were NaN, negative or below the device's minimum */
+  /** number of ranges that were NaN, negative or below the device's minimum */
   invalid: number;
   /** s; the time of the reading */
   time: number | null;
@@ -38,17 +38,17 @@ export interface Laser {
   index: number;
 }
 
-/** Rings of ranges: of sonars, and of rangers with several elements. Interfaces: sonar, ranger. */
+/** Ranges from sonars, and from rangers with several elements. Interfaces: sonar, ranger. */
 export interface Sonar {
   /** m; the ranges, one for each element */
   ranges: (number | null)[];
-  /** how many ranges */
+  /** number of ranges */
   count: number;
   /** m; the nearest range */
   min: number | null;
   /** m; the farthest range */
   max: number | null;
-  /** the number of the nearest element, from 0; -1 if there is none */
+  /** the index of the nearest element, from 0; -1 if there is none */
   nearest: number;
   /** rad; the bearing of the nearest element */
   bearing: number | null;
@@ -58,7 +58,7 @@ export interface Sonar {
   index: number;
 }
 
-/** Odometry: where the robot believes to be, and how fast it goes. Interfaces: position2d, position3d. */
+/** Odometry: the robot's estimated position and velocity. Interfaces: position2d, position3d. */
 export interface Position {
   /** m; position */
   x: number | null;
@@ -66,27 +66,27 @@ export interface Position {
   y: number | null;
   /** rad; heading */
   yaw: number | null;
-  /** m/s; speed forward */
+  /** m/s; forward speed */
   vx: number | null;
   /** m/s; speed to the left */
   vy: number | null;
-  /** rad/s; speed of turning */
+  /** rad/s; angular velocity */
   vyaw: number | null;
-  /** m/s; speed in any direction */
+  /** m/s; magnitude of the velocity */
   speed: number | null;
   /** the motors are stalled */
   stall: boolean;
-  /** m; height, of a position3d; 0 of a position2d, as the next five */
+  /** m; height; this and the next five attributes are 0 for a position2d */
   z: number | null;
-  /** rad; how far it leans to the right */
+  /** rad; tilt to the right */
   roll: number | null;
-  /** rad; how far it leans forward */
+  /** rad; forward tilt */
   pitch: number | null;
-  /** m/s; speed upward */
+  /** m/s; upward speed */
   vz: number | null;
-  /** rad/s; speed of rolling */
+  /** rad/s; roll rate */
   vroll: number | null;
-  /** rad/s; speed of pitching */
+  /** rad/s; pitch rate */
   vpitch: number | null;
   /** s; the time of the reading */
   time: number | null;
@@ -96,17 +96,17 @@ export interface Position {
   pose?: Pose | null;
 }
 
-/** What touches. Interfaces: bumper. */
+/** Contact sensors. Interfaces: bumper. */
 export interface Bumper {
-  /** some bumper is pressed */
+  /** at least one bumper is pressed */
   any: boolean;
-  /** how many are pressed */
+  /** number of pressed bumpers */
   pressed: number;
-  /** the number of the first that is pressed, from 0; -1 if there is none */
+  /** the index of the first pressed bumper, from 0; -1 if there is none */
   first: number;
-  /** how many bumpers */
+  /** number of bumpers */
   count: number;
-  /** what each says: 0 is free; what else is the driver's, as 1 or a corner's number */
+  /** the state of each bumper: 0 is released; other values depend on the driver */
   bumpers: (number | null)[];
   /** s; the time of the reading */
   time: number | null;
@@ -114,41 +114,41 @@ export interface Bumper {
   index: number;
 }
 
-/** Marks that are seen; bearings and places are from the finder. Interfaces: fiducial. */
+/** Detected fiducials; bearings and positions are in the sensor's frame. Interfaces: fiducial. */
 export interface Fiducial {
-  /** how many marks */
+  /** number of fiducials */
   count: number;
-  /** the nearest one's number; -1 if there is none, or it is not identified */
+  /** the nearest fiducial's id; -1 if there is none, or it is not identified */
   id: number;
-  /** m; how far the nearest is; without end if there is none */
+  /** m; the distance to the nearest fiducial; infinity if there is none */
   range: number | null;
-  /** rad; where the nearest is; no number if there is none, as what follows */
+  /** rad; the nearest fiducial's bearing; bearing and pose are NaN if there is none */
   bearing: number | null;
-  /** m; the nearest one's place */
+  /** m; the nearest fiducial's position */
   x: number | null;
-  /** m; the nearest one's place */
+  /** m; the nearest fiducial's position */
   y: number | null;
-  /** m; the nearest one's place */
+  /** m; the nearest fiducial's position */
   z: number | null;
-  /** rad; the nearest one's attitude */
+  /** rad; the nearest fiducial's attitude */
   roll: number | null;
-  /** rad; the nearest one's attitude */
+  /** rad; the nearest fiducial's attitude */
   pitch: number | null;
-  /** rad; the nearest one's heading */
+  /** rad; the nearest fiducial's heading */
   yaw: number | null;
-  /** which one of the lists is nearest, from 0; -1 if there is none */
+  /** the index of the nearest fiducial, from 0; -1 if there is none */
   nearest: number;
-  /** the number of each */
+  /** the id of each fiducial */
   ids: (number | null)[];
-  /** m; how far each is */
+  /** m; the distance to each detection */
   ranges: (number | null)[];
-  /** rad; where each is */
+  /** rad; the bearing of each fiducial */
   bearings: (number | null)[];
-  /** m; the place of each */
+  /** m; the position of each fiducial */
   xs: (number | null)[];
-  /** m; the place of each */
+  /** m; the position of each fiducial */
   ys: (number | null)[];
-  /** rad; the heading of each */
+  /** rad; the heading of each fiducial */
   yaws: (number | null)[];
   /** s; the time of the reading */
   time: number | null;
@@ -156,19 +156,19 @@ export interface Fiducial {
   index: number;
 }
 
-/** A battery; what it does not tell is no number. Interfaces: power. */
+/** A battery; unreported values are NaN. Interfaces: power. */
 export interface Power {
-  /** %; how full it is */
+  /** %; the charge level */
   percent: number | null;
-  /** V; its voltage */
+  /** V; the battery voltage */
   volts: number | null;
-  /** W; what is drawn */
+  /** W; the power draw */
   watts: number | null;
-  /** J; what it holds */
+  /** J; the stored energy */
   joules: number | null;
-  /** 1: it is charged, -1: it gives, 0: neither */
+  /** 1: charging, -1: discharging, 0: neither */
   charging: number;
-  /** what the driver tells: 1 volts + 2 watts + 4 joules + 8 percent + 16 charging */
+  /** the reported values, as bits: 1 volts + 2 watts + 4 joules + 8 percent + 16 charging */
   valid: number;
   /** s; the time of the reading */
   time: number | null;
@@ -176,27 +176,27 @@ export interface Power {
   index: number;
 }
 
-/** A fix. Interfaces: gps. */
+/** A GPS fix. Interfaces: gps. */
 export interface GPS {
   /** deg; north of the equator is positive */
   latitude: number | null;
   /** deg; east of Greenwich is positive */
   longitude: number | null;
-  /** m; above the ellipsoid or the sea, as the device has it */
+  /** m; height above the ellipsoid or sea level, depending on the device */
   altitude: number | null;
-  /** the device knows where it is */
+  /** the device has a fix */
   fix: boolean;
   /** 0: no fix, 1: GPS, 2: differential GPS */
   quality: number;
-  /** how many satellites */
+  /** number of satellites */
   num_sats: number;
-  /** m/s; over ground */
+  /** m/s; measured over ground */
   speed: number | null;
-  /** rad; over ground */
+  /** rad; measured over ground */
   course: number | null;
-  /** m; place on the UTM grid */
+  /** m; position on the UTM grid */
   utm_e: number | null;
-  /** m; place on the UTM grid */
+  /** m; position on the UTM grid */
   utm_n: number | null;
   /** horizontal dilution of precision */
   hdop: number | null;
@@ -214,7 +214,7 @@ export interface GPS {
   index: number;
 }
 
-/** An inertial unit. Each message is a reading; what it does not tell stands as the unit told it last, and is no number until it did. Interfaces: imu. */
+/** An inertial unit. Each message is a reading; values that it omits keep their last reported value, and are NaN until first reported. Interfaces: imu. */
 export interface IMU {
   /** rad; attitude */
   roll: number | null;
@@ -222,9 +222,9 @@ export interface IMU {
   pitch: number | null;
   /** rad; heading */
   yaw: number | null;
-  /** rad; how far its upward axis leans from the vertical */
+  /** rad; the angle between the unit's z axis and the vertical */
   tilt: number | null;
-  /** m/s²; acceleration in any direction */
+  /** m/s²; magnitude of the acceleration */
   accel: number | null;
   /** m/s²; acceleration */
   accel_x: number | null;
@@ -232,11 +232,11 @@ export interface IMU {
   accel_y: number | null;
   /** m/s²; acceleration */
   accel_z: number | null;
-  /** rad/s; speed of turning about x */
+  /** rad/s; angular velocity about x */
   gyro_x: number | null;
-  /** rad/s; speed of turning about y */
+  /** rad/s; angular velocity about y */
   gyro_y: number | null;
-  /** rad/s; speed of turning about z */
+  /** rad/s; angular velocity about z */
   gyro_z: number | null;
   /** magnetic field */
   magn_x: number | null;
@@ -244,11 +244,11 @@ export interface IMU {
   magn_y: number | null;
   /** magnetic field */
   magn_z: number | null;
-  /** m; place */
+  /** m; position */
   x: number | null;
-  /** m; place */
+  /** m; position */
   y: number | null;
-  /** m; place */
+  /** m; position */
   z: number | null;
   /** m/s; speed */
   vx: number | null;
@@ -256,11 +256,11 @@ export interface IMU {
   vy: number | null;
   /** m/s; speed */
   vz: number | null;
-  /** rad/s²; acceleration of turning */
+  /** rad/s²; angular acceleration */
   accel_roll: number | null;
-  /** rad/s²; acceleration of turning */
+  /** rad/s²; angular acceleration */
   accel_pitch: number | null;
-  /** rad/s²; acceleration of turning */
+  /** rad/s²; angular acceleration */
   accel_yaw: number | null;
   /** attitude as a quaternion, the real part */
   q0: number | null;
@@ -276,47 +276,47 @@ export interface IMU {
   index: number;
 }
 
-/** Patches of colour in an image. Interfaces: blobfinder. */
+/** Colour blobs in an image. Interfaces: blobfinder. */
 export interface Blobfinder {
-  /** how many patches */
+  /** number of blobs */
   count: number;
-  /** of the largest, the number of its colour, from the driver; -1 if there is none */
+  /** the largest blob's colour id, from the driver; -1 if there is none */
   id: number;
-  /** of the largest, its colour, 0xRRGGBB; -1 if there is none */
+  /** the largest blob's colour, 0xRRGGBB; -1 if there is none */
   color: number;
-  /** px; of the largest, its area; 0 if there is none */
+  /** px; the largest blob's area; 0 if there is none */
   area: number | null;
-  /** px; of the largest, its centre; no number if there is none, as what follows */
+  /** px; the largest blob's centre; centre, edges and range are NaN if there is none */
   x: number | null;
-  /** px; of the largest, its centre */
+  /** px; the largest blob's centre */
   y: number | null;
-  /** px; of the largest, its border */
+  /** px; the largest blob's edge */
   left: number | null;
-  /** px; of the largest, its border */
+  /** px; the largest blob's edge */
   right: number | null;
-  /** px; of the largest, its border */
+  /** px; the largest blob's edge */
   top: number | null;
-  /** px; of the largest, its border */
+  /** px; the largest blob's edge */
   bottom: number | null;
-  /** m; of the largest, how far it is, if the driver knows */
+  /** m; the distance to the largest blob, if the driver reports it */
   range: number | null;
-  /** which one of the lists is the largest, from 0; -1 if there is none */
+  /** the index of the largest blob, from 0; -1 if there is none */
   largest: number;
-  /** px; of the image */
+  /** px; the image size */
   width: number;
-  /** px; of the image */
+  /** px; the image size */
   height: number;
-  /** the number of the colour of each */
+  /** the colour id of each blob */
   ids: (number | null)[];
-  /** the colour of each, 0xRRGGBB */
+  /** the colour of each blob, 0xRRGGBB */
   colors: (number | null)[];
-  /** px; the area of each */
+  /** px; the area of each blob */
   areas: (number | null)[];
-  /** px; the centre of each */
+  /** px; the centre of each blob */
   xs: (number | null)[];
-  /** px; the centre of each */
+  /** px; the centre of each blob */
   ys: (number | null)[];
-  /** m; how far each is */
+  /** m; the distance to each detection */
   ranges: (number | null)[];
   /** s; the time of the reading */
   time: number | null;
@@ -326,21 +326,21 @@ export interface Blobfinder {
 
 /** A gripper. Interfaces: gripper. */
 export interface Gripper {
-  /** it is open */
+  /** the gripper is open */
   open: boolean;
-  /** it is closed */
+  /** the gripper is closed */
   closed: boolean;
-  /** it opens or closes */
+  /** the gripper is opening or closing */
   moving: boolean;
-  /** it has failed */
+  /** the gripper has failed */
   error: boolean;
   /** 1: open, 2: closed, 3: moving, 4: error */
   state: number;
-  /** how many light barriers something breaks */
+  /** number of broken light beams */
   broken: number;
-  /** the light barriers as bits, 1: broken */
+  /** the light beams as bits, 1: broken */
   beams: number;
-  /** how many objects it stores */
+  /** number of stored objects */
   stored: number;
   /** s; the time of the reading */
   time: number | null;
@@ -348,33 +348,33 @@ export interface Gripper {
   index: number;
 }
 
-/** Where the robot may be on a map. Interfaces: localize. */
+/** Hypotheses of the robot's pose on a map. Interfaces: localize. */
 export interface Localize {
-  /** how many poses */
+  /** number of hypotheses */
   count: number;
-  /** m; of the likeliest; no number if there is none, as the next four */
+  /** m; the best hypothesis's pose; its values are NaN if there is none */
   x: number | null;
-  /** m; of the likeliest */
+  /** m; the best hypothesis's pose */
   y: number | null;
-  /** rad; of the likeliest */
+  /** rad; the best hypothesis's pose */
   yaw: number | null;
-  /** its weight */
+  /** the best hypothesis's weight */
   alpha: number | null;
-  /** m; how far off it may be, as a standard deviation */
+  /** m; the best hypothesis's uncertainty, as a standard deviation */
   spread: number | null;
-  /** observations that are not used yet */
+  /** number of unprocessed observations */
   pending_count: number;
-  /** s; of the last observation that is used */
+  /** s; the time of the last processed observation */
   pending_time: number | null;
-  /** the likeliest one's covariance: xx, yy, aa, xy, ya, xa */
+  /** the best hypothesis's covariance: xx, yy, aa, xy, ya, xa */
   cov: (number | null)[];
-  /** m; of each */
+  /** m; the pose of each hypothesis */
   xs: (number | null)[];
-  /** m; of each */
+  /** m; the pose of each hypothesis */
   ys: (number | null)[];
-  /** rad; of each */
+  /** rad; the pose of each hypothesis */
   yaws: (number | null)[];
-  /** the weight of each */
+  /** the weight of each hypothesis */
   alphas: (number | null)[];
   /** s; the time of the reading */
   time: number | null;
