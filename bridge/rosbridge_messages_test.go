@@ -24,7 +24,7 @@ func TestRosbridgeErrors(t *testing.T) {
 		{`{"op":"subscribe","id":"e"}`, `topic: missing`},
 		{`{"op":"subscribe","id":"e","topic":5}`, `topic: 5; expected a string`},
 		{`{"op":"subscribe","id":"e","topic":"/nowhere"}`, `does not exist`},
-		{`{"op":"subscribe","id":"e","topic":"/odom","type":"no_such/Type"}`, `is not known`},
+		{`{"op":"subscribe","id":"e","topic":"/odom","type":"no_such/Type"}`, `is unknown`},
 		{`{"op":"subscribe","id":"e","topic":"/odom","type":"std_msgs/String"}`, `is nav_msgs/Odometry`},
 		{`{"op":"subscribe","id":"e","topic":"/odom","throttle_rate":"x"}`, `throttle_rate: "x"; expected a number`},
 		{`{"op":"advertise","id":"e","topic":"/cmd_vel","type":"std_msgs/String"}`, `is geometry_msgs/Twist`},
@@ -52,7 +52,7 @@ func TestRosbridgeErrors(t *testing.T) {
 		{`"service":"/no_such"`, `Service /no_such does not exist`},
 		{`"service":"motors","args":{"on":1}`, `on: unknown field`},
 		{`"service":"/rosapi/set_param","args":{"name":"a","value":"1"}`, `cannot be changed`},
-		{`"service":"/rosapi/message_details","args":{"type":"no_such/Type"}`, `is not known`},
+		{`"service":"/rosapi/message_details","args":{"type":"no_such/Type"}`, `is unknown`},
 	} {
 		p.say(`{"op":"call_service","id":7,` + tt.args + `}`)
 		m := p.hearsText("service_response")

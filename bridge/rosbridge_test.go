@@ -296,7 +296,7 @@ func TestRosbridgeRights(t *testing.T) {
 	}
 	bad := speak(t, b, "/rosbridge", nil)
 	bad.say(`{"op":"auth","mac":"none"}`)
-	bad.hearsText("status", "not known")
+	bad.hearsText("status", "token is unknown")
 	if _, _, err := bad.ReadMessage(); !websocket.IsCloseError(err, 4401) {
 		t.Errorf("a wrong token: %v", err)
 	}
