@@ -134,7 +134,7 @@ func TestRefusedConnections(t *testing.T) {
 		{"a frame first", [][]byte{framePiece(t, head(1))}, "", "is not an expected message header"},
 		{"silence", nil, "", "handshake"},
 		{"no begin", [][]byte{helloPiece(nil)}, "", "handshake"},
-		{"refusal", [][]byte{helloPiece(nil), textPiece(pieceRefuse, "I\ndo not")}, "", `it refuses: I do not`},
+		{"refusal", [][]byte{helloPiece(nil), textPiece(pieceRefuse, "I\ndo not")}, "", `the peer refused: I do not`},
 	} {
 		bubble(t, tt.name, func(t *testing.T) {
 			b2, memory := accepting(t, nil)
@@ -180,7 +180,7 @@ func TestWrongAnswers(t *testing.T) {
 		{"for another", `it wants broker "b5"; this is "b1"`, helloPiece(func(h *hello) { h.ID, h.To = "b2", "b5" })},
 		{"another version", "version 7; expected", helloPiece(func(h *hello) { h.Version = 7 })},
 		{"another mode of the registry", `broker "b2" has registry.mode = "every", and broker "b1" has "one"; expected one mode in a whole network`, helloPiece(func(h *hello) { h.ID, h.To, h.Registry = "b2", "b1", "every" })},
-		{"refused", "it refuses: who are you", textPiece(pieceRefuse, "who are you")},
+		{"refused", "the peer refused: who are you", textPiece(pieceRefuse, "who are you")},
 		{"cut", "handshake: in a message of", helloPiece(nil)[:20]},
 	} {
 		bubble(t, tt.name, func(t *testing.T) {

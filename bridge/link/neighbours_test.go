@@ -38,7 +38,7 @@ func TestNeighboursComeAndGo(t *testing.T) {
 		b1.set(t, n2)
 		b3.set(t, n2)
 		synctest.Wait()
-		if got := b1.Status()[0].Problem; got != `it refuses: broker "b1" is not a neighbour of broker "b2"` {
+		if got := b1.Status()[0].Problem; got != `the peer refused: broker "b1" is not a neighbour of broker "b2"` {
 			t.Errorf("b2 has no neighbours; b1 says %q", got)
 		}
 		b2.set(t, n1, n3)

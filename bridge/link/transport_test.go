@@ -307,7 +307,7 @@ func anotherBroker(t *testing.T, n network) {
 	b9 := start(t, calm(Config{Self: "b9", Neighbours: []Neighbour{{ID: "b1"}}, Listener: listener, Transport: n.of("b9")}))
 	b1 := start(t, calm(Config{Self: "b1", Neighbours: []Neighbour{{ID: "b2", Address: listener.Addr().String()}}, Transport: n.of("b1")}))
 	b9.awaitLog(t, `it wants broker \"b2\"; this is \"b9\"`)
-	b1.awaitLog(t, `it refuses: it wants broker \"b2\"; this is \"b9\"`)
+	b1.awaitLog(t, `the peer refused: it wants broker \"b2\"; this is \"b9\"`)
 	if len(b1.events)+len(b9.events) > 0 {
 		t.Error("there was a session")
 	}

@@ -201,7 +201,7 @@ func TestCommands(t *testing.T) {
 		{command: protocol.Command{Name: "velocity", Args: []any{1.0, 0.0, 0.0, 1.0, 0.0}}, fails: "bad_message: command velocity got 5 arguments"},
 		{command: protocol.Command{Name: "step", Args: []any{0.5}}, fails: "bad_message: command step got [0.5]; expected [N] up to 1000"},
 		{command: protocol.Command{Name: "speed", Args: []any{-1.0}}, fails: "bad_message: command speed got [-1]"},
-		{command: protocol.Command{Name: "fly"}, fails: `bad_message: unknown command "fly"; known are velocity`},
+		{command: protocol.Command{Name: "fly"}, fails: `bad_message: unknown command "fly"; expected one of velocity`},
 		{command: protocol.Command{Name: "stop", Interface: "laser"}, fails: "bad_message: command stop is for position2d, not for laser"},
 		{command: protocol.Command{Name: "stop", TTL: -1}, fails: "bad_message: ttl is -1"},
 		{command: protocol.Command{Name: "stop", Robot: "r9"}, fails: `not_found: no robot is named "r9" here`},
