@@ -113,11 +113,27 @@ func (n *naive) arrive(a *view.Arrival) {
 		}
 		st := n.states[p]
 		st.dev = a.Device
-		if notify, held := st.step(&s.Spec, a.Time, n.holds(p, a)); notify {
+		truth := n.holds(p, a)
+		for _, d := range indexDevices {
+			if d == a.Device || tookPart(d, p, a) && s.wantsDevice(d.Interf.String(), d.Addr.String()) {
+				st.verdicts.set(d, truth)
+			}
+		}
+		if notify, held := st.step(&s.Spec, a.Time, truth); notify {
 			found = append(found, matchText(p.key, s.Spec.ID, s.Spec.Trigger == "change", held))
 		}
 	}
 	n.emit(a.Interface, int(a.Device.Index), a.Time, found)
+}
+
+// tookPart reports whether the condition saw the device's latest reading.
+func tookPart(d *player.Device, p *plainSubscription, a *view.Arrival) bool {
+	for k := range view.Kind(view.NumKinds) {
+		if (p.named & a.Have).Has(k.Set()) && slices.Contains(k.Interfaces(), d.Interf) {
+			return k != view.KindLaser || a.Now.Laser.Index == int(d.Index)
+		}
+	}
+	return false
 }
 
 func (n *naive) down() {
