@@ -199,6 +199,9 @@ func (p *program) printStatus(l lists, show shown) error {
 		parts = []part{{"broker", "Brokers", brokerTable(n.brokers)}, {"link", "Links", linkTable(n.brokers, now)},
 			parts[0], {"queue", "Queues", queueTable(n.brokers)}, {"client", "Clients", clientTable(clients)}, parts[1]}
 	}
+	if poses := poseTable(n.robots); len(poses.rows) > 0 {
+		parts = append(parts, part{"pose", "Poses", poses})
+	}
 	if show.routes {
 		parts = append(parts, part{"route", "Routes", routeTable(n.brokers)})
 	}

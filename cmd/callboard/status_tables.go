@@ -178,11 +178,6 @@ func robotTable(robots []node.Robot, now time.Time) table {
 			devices = append(devices, o.Device+" (opening for "+ago(now, o.Since)+")")
 		}
 		about := strings.Join(devices, " ")
-		if r.PoseSource == player.SourceOdometry.String() {
-			about += " (pose: odometry only)"
-		} else if r.PoseSource != "" {
-			about += " (pose: " + r.PoseSource + ")"
-		}
 		gateway := dash(r.Gateway)
 		if r.Gateway != "" && shared[r.Broker+" "+r.Gateway] > 1 {
 			gateway += " index " + strconv.Itoa(r.Number)
@@ -198,6 +193,27 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		}
 		t.add(r.Robot.Robot, state, ago(now, r.Since), r.Broker, r.Player, gateway, dash(r.World),
 			strconv.FormatUint(r.Readings, 10), strconv.FormatUint(r.Matched, 10), strconv.FormatUint(r.Lost, 10), dash(about))
+	}
+	t.sort()
+	return t
+}
+
+// poseTable lists the robots by the source of their pose.
+func poseTable(robots []node.Robot) table {
+	names := map[string][]string{}
+	for _, r := range robots {
+		if r.PoseSource != "" {
+			names[r.PoseSource] = append(names[r.PoseSource], r.Robot.Robot)
+		}
+	}
+	t := table{headings: []string{"SOURCE", "FRAME", "ROBOTS"}}
+	for source, list := range names {
+		frame := "world"
+		if source == player.SourceOdometry.String() {
+			frame = "odometry only"
+		}
+		slices.SortFunc(list, natural)
+		t.add(source, frame, strings.Join(list, " "))
 	}
 	t.sort()
 	return t
