@@ -66,8 +66,8 @@ test: setup build lint ## everything CI runs: install the tools, lint, run all t
 	$(GO) tool -n nats-server >/dev/null
 	CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) $(GO_TEST) -p $(TEST_JOBS) $(addprefix ./,$(firstword $(SCHEDULES)) $(END_TO_END)) ./...
 
-setup: ## install Chromium, Node.js and Python for the tests (apt)
-	@.ci/setup chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy
+setup: ## install the programs that the tests need (apt)
+	@.ci/setup chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy lintian nginx promtool
 
 lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
