@@ -69,9 +69,10 @@ const (
 // machine reads it (127.0.0.1 is 0x0100007f) or 0; Robot is the TCP port.
 // Within one connection Interf and Index identify the device.
 type Addr struct {
-	Host, Robot uint32
-	Interf      Interface
-	Index       uint16
+	Host   uint32    `wire:"1"`
+	Robot  uint32    `wire:"2"`
+	Interf Interface `wire:"3"`
+	Index  uint16    `wire:"4"`
 }
 
 // String returns the address as Player's tools print it: interface:index.

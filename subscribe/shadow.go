@@ -23,18 +23,18 @@ func (s *Session) Blind() { s.blind = true }
 
 // Policy is the state of a subscription's policy, for one robot.
 type Policy struct {
-	Key      Key
-	ID       string
-	Device   player.Addr // that tested it last
-	Holds    bool        // the condition held at the last reading
-	Since    float64     // s, from when on
-	Risen    bool        // for the trigger "rising": it is true, and was told or is due
-	Pending  bool        // for it: not told yet
-	Told     bool        // for "change": a state was told
-	Was      bool        // for it: which
-	Notified bool        // there was a notification
-	At       float64     // s, when
-	Verdicts string      // the devices whose verdict is true, as interface code and index: "6:0 6:1"
+	Key      Key         `wire:"1"`
+	ID       string      `wire:"2"`
+	Device   player.Addr `wire:"3"`  // that tested it last
+	Holds    bool        `wire:"4"`  // the condition held at the last reading
+	Since    float64     `wire:"5"`  // s, from when on
+	Risen    bool        `wire:"6"`  // for the trigger "rising": it is true, and was told or is due
+	Pending  bool        `wire:"7"`  // for it: not told yet
+	Told     bool        `wire:"8"`  // for "change": a state was told
+	Was      bool        `wire:"9"`  // for it: which
+	Notified bool        `wire:"10"` // there was a notification
+	At       float64     `wire:"11"` // s, when
+	Verdicts string      `wire:"12"` // the devices whose verdict is true, as interface code and index: "6:0 6:1"
 }
 
 // Policies returns the states of all policies that have one, by key and id. The

@@ -67,7 +67,7 @@ func (s *stranger) expect(kind byte, content string) {
 }
 
 func helloPiece(change func(*hello)) []byte {
-	h := hello{Protocol: Protocol, Version: Version, Format: frame.Format(), ID: "b1", To: "b2", Attempt: 1, MaxFrame: 1 << 20, Heartbeat: 1_000_000}
+	h := hello{Protocol: Protocol, Version: spoken.Newest, ID: "b1", To: "b2", Attempt: 1, MaxFrame: 1 << 20, Heartbeat: 1_000_000}
 	if change != nil {
 		change(&h)
 	}
@@ -120,9 +120,9 @@ func TestRefusedConnections(t *testing.T) {
 	}{
 		{"a web browser", [][]byte{[]byte("GET / HTTP/1.1\r\nHost: b2\r\n\r\n")}, "", "is not an expected message header"},
 		{"garbage", [][]byte{{0, 0, 0, 3, pieceHello, 0xff, 0xff, 0xff}}, "its hello cannot be read", "cannot be read"},
-		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt" version 2; expected "callboard.link" version 2`, "mqtt"},
+		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt"; expected "callboard.link"`, "mqtt"},
 		{"another version", [][]byte{helloPiece(func(h *hello) { h.Version = 1 })}, "version 1; expected", "version 1"},
-		{"another format", [][]byte{helloPiece(func(h *hello) { h.Format = 5 })}, "it runs another release: its messages have the format 0000000000000005", "another release"},
+		{"release d7d26e3", [][]byte{helloPiece(func(h *hello) { h.Version = 2 })}, "it speaks protocol version 2; expected version", "upgrade the broker with the lower version"},
 		{"an unknown broker", [][]byte{helloPiece(func(h *hello) { h.ID = "b9" })}, `broker "b9" is not a neighbour of broker "b2"`, "not a neighbour"},
 		{"no id", [][]byte{helloPiece(func(h *hello) { h.ID = "" })}, "an id of 0 bytes", "an id of"},
 		{"the wrong broker", [][]byte{helloPiece(func(h *hello) { h.To = "b7" })}, `it wants broker "b7"; this is "b2"`, "b7"},

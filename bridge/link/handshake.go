@@ -18,11 +18,16 @@ import (
 	"callboard/bridge/overlay"
 )
 
-// Name and version of the protocol.
-const (
-	Protocol = "callboard.link"
-	Version  = 2
-)
+// Protocol is the name of the link protocol.
+const Protocol = "callboard.link"
+
+// Version is the last protocol version that had to be equal at both ends.
+//
+// Deprecated: Links negotiate a later version and refuse this one.
+const Version = 2
+
+// spoken is the range of protocol versions of this release. frame/DESIGN.md says when it changes.
+var spoken = frame.Versions{Oldest: 3, Newest: 3}
 
 const (
 	maxID        = 256
@@ -33,8 +38,8 @@ const (
 // fields are ignored.
 type hello struct {
 	Protocol  string `cbor:"protocol"`
-	Version   uint64 `cbor:"version"`
-	Format    uint64 `cbor:"format"`    // of the overlay's messages: frame.Format()
+	Version   uint64 `cbor:"version"`   // the newest that the sender speaks
+	Oldest    uint64 `cbor:"oldest"`    // the oldest that it speaks
 	ID        string `cbor:"id"`        // the sender
 	To        string `cbor:"to"`        // whom the sender takes the other side for
 	Attempt   uint64 `cbor:"attempt"`   // grows with each dial of the sender; 0 from the other side
@@ -50,6 +55,8 @@ type hello struct {
 
 	Side          string `cbor:"side,omitempty"`            // the sender is this side of a pair and wants a witness, no session
 	TakeOverAfter uint64 `cbor:"take_over_after,omitempty"` // of that pair, µs
+
+	agreed uint64 // the negotiated version, set by decodeHello
 }
 
 var (
@@ -86,7 +93,7 @@ func checkID(id overlay.BrokerID) error {
 
 func (l *Links) hello(to Neighbour, attempt, served uint64) []byte {
 	content, err := helloEncoding.Marshal(hello{
-		Protocol: Protocol, Version: Version, Format: frame.Format(), ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
+		Protocol: Protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
 		Term: l.term.Load(), Served: served,
@@ -106,11 +113,13 @@ func decodeHello(content []byte) (hello, error) {
 	if err := helloDecoding.Unmarshal(content, &h); err != nil {
 		return h, refuse("its hello cannot be read: %v", err)
 	}
+	var err error
+	h.agreed, err = spoken.Negotiate(frame.Versions{Oldest: h.Oldest, Newest: h.Version})
 	switch {
-	case h.Protocol != Protocol || h.Version != Version:
-		return h, refuse("it speaks %.64q version %d; expected %q version %d", h.Protocol, h.Version, Protocol, Version)
-	case h.Format != frame.Format():
-		return h, refuse("it runs another release: its messages have the format %016x; expected %016x", h.Format, frame.Format())
+	case h.Protocol != Protocol:
+		return h, refuse("it speaks %.64q; expected %q", h.Protocol, Protocol)
+	case err != nil:
+		return h, refuse("%v", err)
 	case checkID(overlay.BrokerID(h.ID)) != nil:
 		return h, refuse("%v", checkID(overlay.BrokerID(h.ID)))
 	case h.MaxFrame < minMaxFrame:

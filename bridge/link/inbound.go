@@ -161,6 +161,9 @@ func (s *session) hand(decoder *frame.Decoder, all []*arrival) error {
 		if err != nil {
 			return err
 		}
+		if decoder.Skipped() > 0 {
+			s.noteSkipped()
+		}
 		s.peer.received.count(len(messages), a.frame)
 		s.peer.links.cfg.Handler.Frame(s.peer.id, s.number, messages)
 		if a.number > 0 {

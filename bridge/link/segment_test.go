@@ -437,7 +437,7 @@ func TestWrongPiecesOnASegment(t *testing.T) {
 		{"a message without a segment", false, offer(func(*multicast.Offer) {}), "is not an expected message header"},
 		{"a short number", true, piece(pieceNumber, []byte{1}), "a frame's number of 1 bytes; expected 4"},
 		{"a frame again", true, append(piece(pieceNumber, []byte{0, 0, 0, 1}), first...), "frame 1 is duplicated; expected 2"},
-		{"no message", true, piece(pieceStream, []byte{9}), "a message of a stream of kind 9; expected 1 to 7"},
+		{"no message", true, piece(pieceStream, []byte{0}), "a message of a stream of kind 0; expected 1 to 7"},
 		{"another group", true, offer(func(o *multicast.Offer) { o.Group = netip.MustParseAddrPort("239.1.1.1:5") }), "it offers a stream to the group 239.1.1.1:5; expected 239.255.67.66:8803"},
 	} {
 		bubble(t, tt.name, func(t *testing.T) {

@@ -34,8 +34,10 @@ const byeTime = 200 * time.Millisecond
 // session is one life of a link: a connection with its two goroutines.
 type session struct {
 	number   uint64
-	attempt  uint64 // of the dialing side
-	served   uint64 // as the neighbour's hello says
+	attempt  uint64    // of the dialing side
+	served   uint64    // as the neighbour's hello says
+	version  uint64    // of the protocol, as negotiated
+	skipped  sync.Once // logs the first unknown message
 	peer     *peer
 	raw      net.Conn
 	conn     *idleTimeoutConn
@@ -79,7 +81,7 @@ func newSession(p *peer, n Neighbour, o *opening, h hello, attempt uint64) *sess
 	ended := make(chan struct{})
 	o.raw.SetDeadline(time.Time{})
 	s := &session{
-		attempt: attempt, served: h.Served, peer: p, raw: o.raw, r: o.r,
+		attempt: attempt, served: h.Served, version: h.agreed, peer: p, raw: o.raw, r: o.r,
 		conn:  &idleTimeoutConn{Conn: o.conn, deadline: max(cfg.Deadline, 3*beat), ended: ended},
 		since: time.Now(), beat: cfg.Heartbeat, maxFrame: int(min(h.MaxFrame, maxMaxFrame)),
 		compress: p.links.compresses(n) && h.Compress, ended: ended, wake: make(chan struct{}, 1),
@@ -243,7 +245,17 @@ func (s *session) limit(kind byte) int {
 			return multicast.MaxMessage
 		}
 	}
+	if kind >= pieceUnknown {
+		return s.peer.links.cfg.MaxFrame
+	}
 	return -1
+}
+
+// noteSkipped logs, once per session, that the neighbour sent an unknown message.
+func (s *session) noteSkipped() {
+	s.skipped.Do(func() {
+		s.peer.log.Info("skipping unknown messages from a neighbour of another release", "version", s.version)
+	})
 }
 
 // read takes what the neighbour sends to the handler, until something fails.
@@ -261,6 +273,11 @@ func (s *session) read() error {
 			return s.explain(err)
 		}
 		s.peer.received.bytes.Add(uint64(pieceHead + len(content)))
+		if kind >= pieceUnknown {
+			s.noteSkipped()
+			buf = keep(content)
+			continue
+		}
 		plain := content
 		switch kind {
 		case pieceHeartbeat:
@@ -302,6 +319,9 @@ func (s *session) read() error {
 		messages, err := decoder.Decode(plain)
 		if err != nil {
 			return err
+		}
+		if decoder.Skipped() > 0 {
+			s.noteSkipped()
 		}
 		s.peer.received.count(len(messages), len(plain))
 		buf = keep(content)

@@ -23,6 +23,7 @@ const (
 	pieceStream                // a message about a stream on a segment (package multicast)
 	pieceVote                  // between a side of a pair and its witness (package standby)
 	pieceTerm                  // in which a side of a pair sends what follows (8 bytes)
+	pieceUnknown               // this kind and higher ones are skipped after the handshake
 )
 
 const (

@@ -129,14 +129,14 @@ type RobotState struct {
 // Reading is one reading as it goes to clients, shared by all who get it and
 // never changed.
 type Reading struct {
-	Robot     string
-	Interface string   // Player's name: "laser", "ranger", …
-	Index     int      // of the device
-	Time      float64  // s, as Player gives it
-	JSON      []byte   // the reading as an object, which is JSON or CBOR (protocol.Seal); nil if nobody wants it
-	Messages  []byte   // what it came of: see protocol.Notify; nil if nobody wants them
-	Arrived   Instant  // when it was decoded, for measuring the way; 0: not known, or of an earlier life
-	Turn      Turn     // in which it was read; its source broker sets it
+	Robot     string   `wire:"1,name"`
+	Interface string   `wire:"2,name"` // Player's name: "laser", "ranger", …
+	Index     int      `wire:"3"`      // of the device
+	Time      float64  `wire:"4"`      // s, as Player gives it
+	JSON      []byte   `wire:"5"`      // the reading as an object, which is JSON or CBOR (protocol.Seal); nil if nobody wants it
+	Messages  []byte   `wire:"6"`      // what it came of: see protocol.Notify; nil if nobody wants them
+	Arrived   Instant  `wire:"7"`      // when it was decoded, for measuring the way; 0: not known, or of an earlier life
+	Turn      Turn     `wire:"8"`      // in which it was read; its source broker sets it
 	refs      int      // buffers that hold it
 	held      Instant  // since when any has
 	bare      *Reading // itself without messages, once it was needed

@@ -15,78 +15,79 @@ type Message interface{ message() }
 
 // SubscribeMessage asks for a key's notifications along a path (S1…S7).
 type SubscribeMessage struct {
-	Key     Key
-	Epoch   Epoch
-	Num     uint64     // the highest number that the client has processed
-	Known   uint64     // the highest number that the client or its edge knows of
-	Path    []BrokerID // from the receiver to the source broker
-	Hash    Hash       // of the set
-	Set     *SetChange // nil: the source has the set
-	Missing *Missing   // a renewal: all the way to the source, which sends these again
+	Key     Key        `wire:"1"`
+	Epoch   Epoch      `wire:"2"`
+	Num     uint64     `wire:"3"` // the highest number that the client has processed
+	Known   uint64     `wire:"4"` // the highest number that the client or its edge knows of
+	Path    []BrokerID `wire:"5"` // from the receiver to the source broker
+	Hash    Hash       `wire:"6"` // of the set
+	Set     *SetChange `wire:"7"` // nil: the source has the set
+	Missing *Missing   `wire:"8"` // a renewal: all the way to the source, which sends these again
 }
 
 // SetChange brings a set of subscriptions: whole, or as the change from
 // another.
 type SetChange struct {
-	Whole bool
-	From  Hash // unless Whole
-	Drop  []string
-	Put   []Member // that come or change; the whole set if Whole
+	Whole bool     `wire:"1"`
+	From  Hash     `wire:"2"` // unless Whole
+	Drop  []string `wire:"3"`
+	Put   []Member `wire:"4"` // that come or change; the whole set if Whole
 }
 
 // Member is a subscription of a set.
 type Member struct {
-	Subscription *Subscription
-	Since        Epoch // of one that is told at first what holds: when it began, if one of its id may have ended before
+	Subscription *Subscription `wire:"1"`
+	Since        Epoch         `wire:"2"` // of one that is told at first what holds: when it began, if one of its id may have ended before
 }
 
 // Missing names numbers that a renewal asks for again; From 0: none.
 type Missing struct {
-	From, To uint64 // To 0: all from From on
+	From uint64 `wire:"1"`
+	To   uint64 `wire:"2"` // To 0: all from From on
 }
 
 // RefreshMessage renews the leases of a key's route (L1) and acknowledges (A1).
 type RefreshMessage struct {
-	Key   Key
-	Epoch Epoch
-	Num   uint64
-	Known uint64 // as of a subscribe
+	Key   Key    `wire:"1"`
+	Epoch Epoch  `wire:"2"`
+	Num   uint64 `wire:"3"`
+	Known uint64 `wire:"4"` // as of a subscribe
 }
 
 // HeadMessage tells the last number given, before a silence (A2).
 type HeadMessage struct {
-	Key  Key
-	Last uint64
+	Key  Key    `wire:"1"`
+	Last uint64 `wire:"2"`
 }
 
 // UnsubscribeMessage ends a key for good (U1).
 type UnsubscribeMessage struct {
-	Key  Key
-	Path []BrokerID // from the receiver to the source broker, for where there is no route; may be empty
+	Key  Key        `wire:"1"`
+	Path []BrokerID `wire:"2"` // from the receiver to the source broker, for where there is no route; may be empty
 }
 
 // GoneMessage says that a key is over.
 type GoneMessage struct {
-	Key   Key
-	Stamp Stamp // the source's present one, if it has forgotten the key; 0: unsubscribed
+	Key   Key   `wire:"1"`
+	Stamp Stamp `wire:"2"` // the source's present one, if it has forgotten the key; 0: unsubscribed
 }
 
 // NotifyMessage is a reading with all keys that go on over this link.
 type NotifyMessage struct {
-	Reading *Reading // its JSON is nil if nobody wants it
-	Hits    []KeyHit
+	Reading *Reading `wire:"1"` // its JSON is nil if nobody wants it
+	Hits    []KeyHit `wire:"2"`
 }
 
 // KeyHit is what one key was given.
 type KeyHit struct {
-	Key Key
-	Seq uint64
+	Key Key    `wire:"1"`
+	Seq uint64 `wire:"2"`
 	// The epoch of the subscribe that brought the set by which it was tested;
 	// zero: not known.
-	Attachment uint64
-	Edge       BrokerID
-	Revision   uint64
-	Names      []protocol.Matched
+	Attachment uint64             `wire:"3,epoch"`
+	Edge       BrokerID           `wire:"3,epoch"`
+	Revision   uint64             `wire:"3,epoch"`
+	Names      []protocol.Matched `wire:"4"`
 }
 
 func newHit(k Key, seq uint64, set Epoch, names []protocol.Matched) KeyHit {
@@ -104,26 +105,26 @@ func (h *KeyHit) item(r *Reading) Item {
 // FetchID names a fetch: its broker and that broker's counter. The zero value
 // is none.
 type FetchID struct {
-	Broker BrokerID
-	Number uint64
+	Broker BrokerID `wire:"1"`
+	Number uint64   `wire:"2"`
 }
 
 // FetchMessage runs down an abandoned branch, takes its routes away and asks
 // for what the old edge holds (F1…F3).
 type FetchMessage struct {
-	Key   Key
-	Epoch Epoch
-	Num   uint64
-	ID    FetchID
+	Key   Key     `wire:"1"`
+	Epoch Epoch   `wire:"2"`
+	Num   uint64  `wire:"3"`
+	ID    FetchID `wire:"4"`
 }
 
 // ReplayMessage carries what the old edge held, or what the source sends again
 // (R1…R3, S6).
 type ReplayMessage struct {
-	Key   Key
-	Items []Item
-	Last  bool    // ends the fetch ID
-	ID    FetchID // if Last
+	Key   Key     `wire:"1"`
+	Items []Item  `wire:"2"`
+	Last  bool    `wire:"3"` // ends the fetch ID
+	ID    FetchID `wire:"4"` // if Last
 }
 
 // ItemKind is what an Item is.
@@ -138,12 +139,13 @@ const (
 
 // Item is a notification, or a range of numbers that has none.
 type Item struct {
-	Kind     ItemKind
-	From, To uint64
-	Why      Why                // of a gap
-	Reading  *Reading           // of a notification
-	Names    []protocol.Matched // of a notification
-	Set      Epoch              // of a notification, as KeyHit.Set
+	Kind    ItemKind           `wire:"1"`
+	From    uint64             `wire:"2"`
+	To      uint64             `wire:"3"`
+	Why     Why                `wire:"4"` // of a gap
+	Reading *Reading           `wire:"5"` // of a notification
+	Names   []protocol.Matched `wire:"6"` // of a notification
+	Set     Epoch              `wire:"7"` // of a notification, as KeyHit.Set
 }
 
 // size is about how many bytes the item holds.
@@ -157,32 +159,32 @@ func (it *Item) size() int {
 // EventMessage tells a client's edge something that is not numbered: a
 // condition that failed, or how many robots match.
 type EventMessage struct {
-	Key    Key
-	Error  *protocol.Error // ID is the subscription's
-	Counts []RobotCount
-	Set    Epoch // of the set that is counted for
+	Key    Key             `wire:"1"`
+	Error  *protocol.Error `wire:"2"` // ID is the subscription's
+	Counts []RobotCount    `wire:"3"`
+	Set    Epoch           `wire:"4"` // of the set that is counted for
 }
 
 // RobotCount tells how many robots of the source broker match a subscription.
 type RobotCount struct {
-	ID     string
-	Robots int
+	ID     string `wire:"1,name"`
+	Robots int    `wire:"2"`
 }
 
 // BrokenMessage says that the way up is lost (B2).
 type BrokenMessage struct {
-	Key  Key
-	Link *LinkState // of the broker that lost a link, if that is why
+	Key  Key        `wire:"1"`
+	Link *LinkState `wire:"2"` // of the broker that lost a link, if that is why
 }
 
 // LinkState is what a broker says of its links. It is flooded; the highest
 // number counts.
 type LinkState struct {
-	Broker     BrokerID
-	Number     uint64
-	Neighbours []BrokerID // whose links are up, sorted
-	URL        string     // where clients reach the broker; "": not told
-	Costs      []Cost     // of the links, in the order of Neighbours; none: each is CostOne
+	Broker     BrokerID   `wire:"1"`
+	Number     uint64     `wire:"2"`
+	Neighbours []BrokerID `wire:"3"` // whose links are up, sorted
+	URL        string     `wire:"4"` // where clients reach the broker; "": not told
+	Costs      []Cost     `wire:"5"` // of the links, in the order of Neighbours; none: each is CostOne
 }
 
 // Cost is what a link costs: how many sendings a message takes over it (H2), in
@@ -206,46 +208,47 @@ func (s *LinkState) costsRight() bool {
 // advertisement (D1) and which clients hang on it (D3). It is flooded, as a change
 // of what its neighbours have.
 type BulletinMessage struct {
-	Broker        BrokerID
-	Stamp         Stamp
-	From          uint64 // the version that it is the change from; 0: it is whole
-	Version       uint64
-	Age           Duration        // since when the broker has said so, if another one passes on the whole
-	Robots        []Advertisement // new or changed
-	Withdrawn     []string        // robots that are not advertised any more
-	StatesVersion uint64          // of the broker's robots' states, as in Robots
-	States        []Availability  // that have changed
-	Forgotten     []string        // robots and devices of which nothing is told any more
-	Clients       []ClientPlace   // that have attached
-	Left          []string        // clients whose session has ended
+	Broker        BrokerID        `wire:"1"`
+	Stamp         Stamp           `wire:"2"`
+	From          uint64          `wire:"3"` // the version that it is the change from; 0: it is whole
+	Version       uint64          `wire:"4"`
+	Age           Duration        `wire:"5"`  // since when the broker has said so, if another one passes on the whole
+	Robots        []Advertisement `wire:"6"`  // new or changed
+	Withdrawn     []string        `wire:"7"`  // robots that are not advertised any more
+	StatesVersion uint64          `wire:"8"`  // of the broker's robots' states, as in Robots
+	States        []Availability  `wire:"9"`  // that have changed
+	Forgotten     []string        `wire:"10"` // robots and devices of which nothing is told any more
+	Clients       []ClientPlace   `wire:"11"` // that have attached
+	Left          []string        `wire:"12"` // clients whose session has ended
 }
 
 // ClientPlace says that a client is attached to a broker, or was last.
 type ClientPlace struct {
-	Client     string
-	Attachment uint64
-	Began      Instant // to be kept by an edge
+	Client     string  `wire:"1"`
+	Attachment uint64  `wire:"2"`
+	Began      Instant `wire:"3"` // to be kept by an edge
 }
 
 // KnownMessage lists the versions of bulletins that a broker has: whoever has newer
 // ones sends them.
 type KnownMessage struct {
-	All     bool // those that are not listed are not known at all
-	Brokers []KnownBulletin
+	All     bool            `wire:"1"` // those that are not listed are not known at all
+	Brokers []KnownBulletin `wire:"2"`
 }
 
 // KnownBulletin is the version of a broker's bulletin that is known; 0: none.
 type KnownBulletin struct {
-	Broker  BrokerID
-	Version uint64
+	Broker  BrokerID `wire:"1"`
+	Version uint64   `wire:"2"`
 }
 
 // RoutedMessage goes hop by hop to a broker by the link states of those that
 // pass it: to and from the registry, and what brokers ask each other.
 type RoutedMessage struct {
-	From, To BrokerID
-	Hops     int // that it may still go
-	Body     RegistryMessage
+	From BrokerID        `wire:"1"`
+	To   BrokerID        `wire:"2"`
+	Hops int             `wire:"3"` // that it may still go
+	Body RegistryMessage `wire:"4"`
 }
 
 func (*SubscribeMessage) message() {}
@@ -286,105 +289,111 @@ type RegistryMessage interface{ registryMessage() }
 // Register tells the registry a source broker's stamp and robots. Once a
 // period without the robots: it lives.
 type Register struct {
-	Stamp    Stamp
-	Version  uint64 // of Robots
-	Whole    bool   // Robots are there
-	Robots   []Advertisement
-	Refusals uint64 // version of those that it has; 0: none
+	Stamp    Stamp           `wire:"1"`
+	Version  uint64          `wire:"2"` // of Robots
+	Whole    bool            `wire:"3"` // Robots are there
+	Robots   []Advertisement `wire:"4"`
+	Refusals uint64          `wire:"5"` // version of those that it has; 0: none
 }
 
 // Advertisement is what the registry knows of a robot.
 type Advertisement struct {
-	Robot   string
-	World   string
-	Devices []string // nil: not known yet
-	Bounds  []Bound
-	Refused bool    // the registry has given its name to another broker
-	Claimed Instant // since when the broker advertises it, of a bulletin
-	Turn    Turn
+	Robot   string   `wire:"1"`
+	World   string   `wire:"2"`
+	Devices []string `wire:"3"` // nil: not known yet
+	Bounds  []Bound  `wire:"4"`
+	Refused bool     `wire:"5"` // the registry has given its name to another broker
+	Claimed Instant  `wire:"6"` // since when the broker advertises it, of a bulletin
+	Turn    Turn     `wire:"7"`
 }
 
 // Refusals tells a broker which of its robots have the name of another
 // broker's: the registry sends it when it changes, and until a Register has its
 // version.
 type Refusals struct {
-	Version uint64
-	Refused []Refusal // that are not in force
-	Rivals  []Refusal // other brokers' that were refused for this one's sake
+	Version uint64    `wire:"1"`
+	Refused []Refusal `wire:"2"` // that are not in force
+	Rivals  []Refusal `wire:"3"` // other brokers' that were refused for this one's sake
 }
 
 // Refusal is a robot whose name another broker has too.
 type Refusal struct {
-	Robot  string
-	Broker BrokerID // the other; "": not known yet
+	Robot  string   `wire:"1"`
+	Broker BrokerID `wire:"2"` // the other; "": not known yet
 }
 
 // RegisterAgain asks a broker for all its robots: the registry lacks that version.
-type RegisterAgain struct{ Version uint64 }
+type RegisterAgain struct {
+	Version uint64 `wire:"1"`
+}
 
 // Lookup tells where clients are and asks for the source brokers that their
 // sets can match (G1). Once a period it lists all clients of the edge, without
 // wants where they are unchanged.
-type Lookup struct{ Clients []ClientLookup }
+type Lookup struct {
+	Clients []ClientLookup `wire:"1"`
+}
 
 // ClientLookup asks for one client.
 type ClientLookup struct {
-	Client     string
-	Session    Session
-	Attachment uint64
-	New        bool    // the session has just begun
-	Claims     bool    // it has the client id, as far as the edge knows
-	Began      Instant // to be kept by the edge
-	Hash       Hash    // of the set
-	Version    uint64  // of the answer that the edge had last
-	Whole      bool    // Wants are there
-	Wants      []Want
-	Ask        []string // subscriptions of which it is asked whether any robot can match them
+	Client     string   `wire:"1,name"`
+	Session    Session  `wire:"2"`
+	Attachment uint64   `wire:"3"`
+	New        bool     `wire:"4"` // the session has just begun
+	Claims     bool     `wire:"5"` // it has the client id, as far as the edge knows
+	Began      Instant  `wire:"6"` // to be kept by the edge
+	Hash       Hash     `wire:"7"` // of the set
+	Version    uint64   `wire:"8"` // of the answer that the edge had last
+	Whole      bool     `wire:"9"` // Wants are there
+	Wants      []Want   `wire:"10"`
+	Ask        []string `wire:"11"` // subscriptions of which it is asked whether any robot can match them
 }
 
 // Want is what the registry's test needs to know of a subscription.
 type Want struct {
-	ID       string
-	Robots   []string
-	Allowed  []string
-	Devices  []string
-	Needs    [][]string
-	Requires []Requirement
+	ID       string        `wire:"1"`
+	Robots   []string      `wire:"2"`
+	Allowed  []string      `wire:"3"`
+	Devices  []string      `wire:"4"`
+	Needs    [][]string    `wire:"5"`
+	Requires []Requirement `wire:"6"`
 }
 
 // Sources answers a Lookup. It lists the clients of whom there is news, all
 // those that were asked for with wants among them; and is sent unasked when a
 // source appears (6).
-type Sources struct{ Clients []ClientSources }
+type Sources struct {
+	Clients []ClientSources `wire:"1"`
+}
 
 // ClientSources are the source brokers of one client's set.
 type ClientSources struct {
-	Client    string
-	Session   Session
-	Hash      Hash           // that they are of
-	Version   uint64         // changes with them
-	Again     bool           // the registry lacks the wants of that hash
-	Forbidden bool           // its id is another token's client's
-	Claims    bool           // it has it
-	Newest    Epoch          // the newest attachment and edge known, if it is another (G2)
-	Sources   []SourceBroker // all that were ever named in this session
-	Missing   []string       // of those that were asked for: no registered robot can match them
+	Client    string         `wire:"1,name"`
+	Session   Session        `wire:"2"`
+	Hash      Hash           `wire:"3"`  // that they are of
+	Version   uint64         `wire:"4"`  // changes with them
+	Again     bool           `wire:"5"`  // the registry lacks the wants of that hash
+	Forbidden bool           `wire:"6"`  // its id is another token's client's
+	Claims    bool           `wire:"7"`  // it has it
+	Newest    Epoch          `wire:"8"`  // the newest attachment and edge known, if it is another (G2)
+	Sources   []SourceBroker `wire:"9"`  // all that were ever named in this session
+	Missing   []string       `wire:"10"` // of those that were asked for: no registered robot can match them
 }
 
 // SourceBroker is a source broker with its stamp.
 type SourceBroker struct {
-	Broker BrokerID
-	Stamp  Stamp
+	Broker BrokerID `wire:"1"`
+	Stamp  Stamp    `wire:"2"`
 }
 
 // Watch asks a source broker for its robots' availability: once a period, and
 // at once by an edge that knows nothing of them. That an answer comes shows
 // that the source broker is in reach. For a lease it tells of changes unasked.
 type Watch struct {
-	Version uint64
-	Again   []StateAgain // states to be given again
-	Asked   uint64       // numbers these: the answer tells it
-	Of      BrokerID     // for another broker than the source: what it knows of that one's robots that is newer
+	Version uint64       `wire:"1"`
+	Again   []StateAgain `wire:"2"` // states to be given again
+	Asked   uint64       `wire:"3"` // numbers these: the answer tells it
+	Of      BrokerID     `wire:"4"` // for another broker than the source: what it knows of that one's robots that is newer
 }
 
 // StateAgain asks for what is true of a robot, for a key's subscription to
@@ -393,135 +402,136 @@ type Watch struct {
 // true. With Since: for all that the subscription is told at first, if it has begun
 // after the source broker has heard of it.
 type StateAgain struct {
-	Key   Key
-	Robot string
-	ID    string
-	Seq   uint64
-	Since Epoch
+	Key   Key    `wire:"1"`
+	Robot string `wire:"2"`
+	ID    string `wire:"3"`
+	Seq   uint64 `wire:"4"`
+	Since Epoch  `wire:"5"`
 }
 
 // Robots answers a Watch, or tells of a change: all that has changed since a
 // version, maybe nothing.
 type Robots struct {
-	From, Version uint64
-	Whole         bool // Robots are all there are
-	Robots        []Availability
-	Asked         uint64   // of the Watch that it answers
-	Of            BrokerID // the source broker, if another one answers for it
+	From    uint64         `wire:"1"`
+	Version uint64         `wire:"2"`
+	Whole   bool           `wire:"3"` // Robots are all there are
+	Robots  []Availability `wire:"4"`
+	Asked   uint64         `wire:"5"` // of the Watch that it answers
+	Of      BrokerID       `wire:"6"` // the source broker, if another one answers for it
 }
 
 // Availability is what has become of a robot, as the broker that reads it sees
 // it. Versions count the changes of that broker's robots, across restarts too.
 type Availability struct {
-	Robot     string // or one of its devices, by protocol.AwayName
-	Up        bool
-	Since     Instant // of the state
-	Before    Instant // of the state before
-	Changed   uint64  // the version with which anything of this changed last
-	Gone      uint64  // with which it was last found to be away
-	Dropped   uint64  // with which readings of it were lost last; 0: never
-	Lost      uint64  // how many in all, as far as known
-	Uncounted bool    // the last time it was not known how many
-	Turn      Turn    // in which its broker reads the robot, or did last
-	Left      bool    // that broker, of a fleet, does not read it now: another may
+	Robot     string  `wire:"1"` // or one of its devices, by protocol.AwayName
+	Up        bool    `wire:"2"`
+	Since     Instant `wire:"3"`  // of the state
+	Before    Instant `wire:"4"`  // of the state before
+	Changed   uint64  `wire:"5"`  // the version with which anything of this changed last
+	Gone      uint64  `wire:"6"`  // with which it was last found to be away
+	Dropped   uint64  `wire:"7"`  // with which readings of it were lost last; 0: never
+	Lost      uint64  `wire:"8"`  // how many in all, as far as known
+	Uncounted bool    `wire:"9"`  // the last time it was not known how many
+	Turn      Turn    `wire:"10"` // in which its broker reads the robot, or did last
+	Left      bool    `wire:"11"` // that broker, of a fleet, does not read it now: another may
 }
 
 // Told hands over to a client's new edge what the client was told of robots.
 type Told struct {
-	Client     string
-	Session    Session
-	Attachment uint64 // under which it was told
-	Whole      bool   // of source brokers that are not in Seen it was told nothing
-	Seen       []SeenSource
-	Awaited    []SeenSource // that edge was waiting itself; since these it has told nothing
-	Away       []AwayRobot
-	States     []HeldState
-	Blind      bool           // there may have been others that it told to be false
-	Named      []SourceBroker // that the session has keys at, if the registry does not know
-	Begun      []Begun
+	Client     string         `wire:"1"`
+	Session    Session        `wire:"2"`
+	Attachment uint64         `wire:"3"` // under which it was told
+	Whole      bool           `wire:"4"` // of source brokers that are not in Seen it was told nothing
+	Seen       []SeenSource   `wire:"5"`
+	Awaited    []SeenSource   `wire:"6"` // that edge was waiting itself; since these it has told nothing
+	Away       []AwayRobot    `wire:"7"`
+	States     []HeldState    `wire:"8"`
+	Blind      bool           `wire:"9"`  // there may have been others that it told to be false
+	Named      []SourceBroker `wire:"10"` // that the session has keys at, if the registry does not know
+	Begun      []Begun        `wire:"11"`
 	// Ended is a set by which all subscriptions that Begun does not list had ended. It is
 	// zero if all source brokers have heard of that set: Begun then lists only the new ones.
-	Ended Epoch
+	Ended Epoch `wire:"12"`
 }
 
 // Begun is a subscription whose first notification tells what holds already, and
 // that has begun after another one of its id: its source brokers may not have heard
 // of that, and it may be alike.
 type Begun struct {
-	ID    string
-	Since Epoch // as in Member; zero: they have heard
+	ID    string `wire:"1"`
+	Since Epoch  `wire:"2"` // as in Member; zero: they have heard
 }
 
 // HeldState is a state of a subscription to changes that has come to a client as
 // true; Over, if it is not 0: and was told to be false in the source broker's
 // place, as this number of the source By.
 type HeldState struct {
-	ID      string
-	Source  BrokerID
-	Stamp   Stamp // of the key whose number Seq is
-	Seq     uint64
-	First   uint64 // if Seq was passed over as no news: the number that told it; else 0
-	Reading *Reading
-	Values  []byte
-	Over    uint64
-	By      string
+	ID      string   `wire:"1"`
+	Source  BrokerID `wire:"2"`
+	Stamp   Stamp    `wire:"3"` // of the key whose number Seq is
+	Seq     uint64   `wire:"4"`
+	First   uint64   `wire:"5"` // if Seq was passed over as no news: the number that told it; else 0
+	Reading *Reading `wire:"6"`
+	Values  []byte   `wire:"7"`
+	Over    uint64   `wire:"8"`
+	By      string   `wire:"9"`
 	// Outdated says that it is an earlier edge's word, and the client has had later numbers.
-	Outdated bool
+	Outdated bool `wire:"10"`
 }
 
 // Recall asks a source broker what a key was given as true, behind the number After.
 type Recall struct {
-	Key   Key
-	Epoch Epoch // of the session when it asked
-	After uint64
+	Key   Key    `wire:"1"`
+	Epoch Epoch  `wire:"2"` // of the session when it asked
+	After uint64 `wire:"3"`
 }
 
 // Recalled answers a Recall.
 type Recalled struct {
-	Asked  Recall
-	Hash   Hash   // of the key's set
-	Last   uint64 // number that the key was given
-	States []HeldState
-	More   bool // there are states behind these
+	Asked  Recall      `wire:"1"`
+	Hash   Hash        `wire:"2"` // of the key's set
+	Last   uint64      `wire:"3"` // number that the key was given
+	States []HeldState `wire:"4"`
+	More   bool        `wire:"5"` // there are states behind these
 }
 
 // Salvaged is an item of a key that goes to the key's edge by another path than its route: a
 // link of that is overdue (H8).
 type Salvaged struct {
-	Key  Key
-	Item Item
+	Key  Key  `wire:"1"`
+	Item Item `wire:"2"`
 }
 
 // SeenSource is a source broker, and the version of its robots up to which a
 // client was told what has become of them.
 type SeenSource struct {
-	Broker  BrokerID
-	Version uint64
-	At      uint64 // the attachment under which that was; 0: not known
+	Broker  BrokerID `wire:"1"`
+	Version uint64   `wire:"2"`
+	At      uint64   `wire:"3"` // the attachment under which that was; 0: not known
 }
 
 // AwayRobot is a robot that a client was told is away, and not yet that it is
 // back.
 type AwayRobot struct {
-	Robot  string
-	Broker BrokerID // that reads it
+	Robot  string   `wire:"1"`
+	Broker BrokerID `wire:"2"` // that reads it
 }
 
 // Call is a question to a broker.
 type Call struct {
-	Number   uint64 // of whoever asks
-	Robot    string // that it is about, if any
-	Registry bool   // for the registry, which passes it on to the broker that reads Robot
-	Left     Duration
-	Body     []byte
+	Number   uint64   `wire:"1"` // of whoever asks
+	Robot    string   `wire:"2"` // that it is about, if any
+	Registry bool     `wire:"3"` // for the registry, which passes it on to the broker that reads Robot
+	Left     Duration `wire:"4"`
+	Body     []byte   `wire:"5"`
 }
 
 // CallAnswer answers a Call: Body, or Code and Message of an error.
 type CallAnswer struct {
-	Number  uint64
-	Body    []byte
-	Code    protocol.Code
-	Message string
+	Number  uint64        `wire:"1"`
+	Body    []byte        `wire:"2"`
+	Code    protocol.Code `wire:"3"`
+	Message string        `wire:"4"`
 }
 
 func (*Call) registryMessage() {}

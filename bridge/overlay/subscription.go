@@ -13,17 +13,17 @@ import (
 // immutable once it has been handed to the overlay. Its condition has been
 // compiled by the runtime before; the program does not come here.
 type Subscription struct {
-	protocol.Subscription
+	protocol.Subscription `wire:"1"`
 	// Allowed are the robot patterns that the client's token grants; none
 	// means all. A robot must match one of them and one of Robots.
-	Allowed []string
+	Allowed []string `wire:"2"`
 	// Needs are the devices without which the condition is never true, for the
 	// registry's test of which robots can match: of each group one interface
 	// (Player's names: {{"laser", "ranger"}, {"position2d"}}). None: not known,
 	// so every robot can.
-	Needs [][]string
+	Needs [][]string `wire:"3"`
 	// Requires is what must hold of a robot's values and names too. None: not known.
-	Requires []Requirement
+	Requires []Requirement `wire:"4"`
 
 	sealed Hash // by Seal
 }
@@ -31,20 +31,25 @@ type Subscription struct {
 // Requirement is something without which a condition is never true: that a
 // value lies between Lo and Hi, or a text is one of Texts.
 type Requirement struct {
-	Name   string // of a value: "laser.min", "index"; of a text: "robot", "world", "interface"
-	Lo, Hi float64
-	Texts  []string // nil: it is a number
+	Name  string   `wire:"1"` // of a value: "laser.min", "index"; of a text: "robot", "world", "interface"
+	Lo    float64  `wire:"2"`
+	Hi    float64  `wire:"3"`
+	Texts []string `wire:"4"` // nil: it is a number
 }
 
 // Bound is what is known of a robot's value: it lies between Lo and Hi.
 type Bound struct {
-	Name   string
-	Lo, Hi float64
+	Name string  `wire:"1"`
+	Lo   float64 `wire:"2"`
+	Hi   float64 `wire:"3"`
 }
 
 // Hash names a set of subscriptions, or one. The hash of a set is the sum of
 // those of its members (mod 2¹²⁸), so that a change costs what has changed.
-type Hash struct{ Hi, Lo uint64 }
+type Hash struct {
+	Hi uint64 `wire:"1"`
+	Lo uint64 `wire:"2"`
+}
 
 // Seal computes the hash once for all, so that the broker's goroutine need not.
 // The subscription must not be changed any more.

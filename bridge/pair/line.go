@@ -28,7 +28,9 @@ type line struct {
 	sealing, checking *seals     // nil on the inner line
 	order             sync.Mutex // frames go in that of their seals
 
-	pieces []overlay.Record // of a snapshot that is coming
+	pieces  []overlay.Record // of a snapshot that is coming
+	version uint64           // of the protocol, as negotiated
+	skipped sync.Once        // logs the first unknown message
 }
 
 // Times of connections, in T, and at least.
@@ -43,7 +45,7 @@ func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, 
 // greet says hello, hears the other side's, and makes a line of a connection.
 func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line, error) {
 	_ = conn.SetDeadline(time.Now().Add(p.patience())) // a closed connection says so when read from
-	own := &hello{Protocol: protocol, Version: version, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords}
+	own := &hello{Protocol: protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords}
 	var err error
 	if own.Nonce, err = newNonce(); err != nil {
 		return nil, err
@@ -64,7 +66,7 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 	if err := h.check(own); err != nil {
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}
-	l := &line{pair: p, which: which, conn: conn, r: r}
+	l := &line{pair: p, which: which, conn: conn, r: r, version: h.agreed}
 	l.out.init(maxWaiting)
 	l.out.try = writeNow(conn)
 	l.out.begin()
@@ -216,6 +218,10 @@ func (l *line) read() error {
 			l.pieces = append(l.pieces, records...)
 		case kindMessage:
 			m, err := format.Parse(content)
+			if errors.Is(err, format.ErrUnknown) {
+				l.noteSkipped()
+				continue
+			}
 			if err != nil {
 				return err
 			}
@@ -227,10 +233,19 @@ func (l *line) read() error {
 			if l.which == standby.Inner {
 				p.wanted(string(content))
 			}
+		case 0, kindHello:
+			return fmt.Errorf("it sent a message of kind %d after the handshake", kind)
 		default:
-			return fmt.Errorf("it sent a message of kind %d; expected up to %d", kind, kindWant)
+			l.noteSkipped()
 		}
 	}
+}
+
+// noteSkipped logs, once per connection, that the other side sent an unknown message.
+func (l *line) noteSkipped() {
+	l.skipped.Do(func() {
+		l.pair.log.Info("skipping unknown messages from a side of another release", "line", name(l.which), "version", l.version)
+	})
 }
 
 // fromOther hands the rules a message of the other side.

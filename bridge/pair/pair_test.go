@@ -39,7 +39,7 @@ func TestSeals(t *testing.T) {
 
 // TestHello: who is not the other side of this pair is refused.
 func TestHello(t *testing.T) {
-	own := &hello{Protocol: protocol, Version: version, ID: "p", Side: "A", Records: ownRecords, Nonce: make([]byte, 16)}
+	own := &hello{Protocol: protocol, Version: spoken.Newest, ID: "p", Side: "A", Records: ownRecords, Nonce: make([]byte, 16)}
 	for name, change := range map[string]func(h *hello){
 		"":               func(h *hello) { h.Records.Newest++ }, // a later program
 		"it has stored":  func(h *hello) { h.Records.Writes++ },

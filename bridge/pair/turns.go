@@ -2,6 +2,7 @@ package pair
 
 import (
 	"context"
+	"errors"
 	"net"
 	"runtime"
 	"slices"
@@ -186,6 +187,9 @@ func (p *Pair) ask(ctx context.Context, m Messages) error {
 			return err
 		}
 		answer, err := format.Parse(b)
+		if errors.Is(err, format.ErrUnknown) {
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 
+	"callboard/bridge/link/frame"
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
 	"callboard/bridge/standby/format"
@@ -33,23 +34,24 @@ const (
 	readChunk = 64 << 10
 )
 
-// protocol and version are named in each hello. Who changes what is said on the
-// lines counts the version up.
-const (
-	protocol = "callboard.pair"
-	version  = 3
-)
+const protocol = "callboard.pair"
+
+// spoken is the range of protocol versions of this release. link/frame/DESIGN.md says when it changes.
+var spoken = frame.Versions{Oldest: 4, Newest: 4}
 
 // hello is the first that each side says on a connection.
 type hello struct {
 	Protocol string   `json:"protocol"`
-	Version  int      `json:"version"`
+	Version  uint64   `json:"version"` // the newest that the sender speaks
+	Oldest   uint64   `json:"oldest"`  // the oldest that it speaks
 	ID       string   `json:"id"`
 	Side     string   `json:"side"`
 	Records  versions `json:"records"`
 	Nonce    []byte   `json:"nonce"`
 	Key      []byte   `json:"key,omitempty"`   // of the pair, on the inner line
 	Outer    string   `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
+
+	agreed uint64 // the negotiated version, set by check
 }
 
 // versions are those of records that a side reads and writes (P4).
@@ -76,11 +78,16 @@ func newNonce() ([]byte, error) {
 	return b, err
 }
 
-// check reports what is wrong with the other side's hello.
-func (h *hello) check(own *hello) error {
+func (h *hello) speaks() frame.Versions { return frame.Versions{Oldest: h.Oldest, Newest: h.Version} }
+
+// check validates the other side's hello and negotiates the version.
+func (h *hello) check(own *hello) (err error) {
+	h.agreed, err = own.speaks().Negotiate(h.speaks())
 	switch {
-	case h.Protocol != protocol || h.Version != version:
-		return fmt.Errorf("it speaks %.64q version %d; expected %q version %d", h.Protocol, h.Version, protocol, version)
+	case h.Protocol != protocol:
+		return fmt.Errorf("it speaks %.64q; expected %q", h.Protocol, protocol)
+	case err != nil:
+		return err
 	case h.ID != own.ID:
 		return fmt.Errorf("it is a side of broker %.256q; expected %q", h.ID, own.ID)
 	case h.Side == own.Side:

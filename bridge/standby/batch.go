@@ -11,8 +11,8 @@ import (
 // stores, one batch an index; so two stores that have the same position have the
 // same batches up to there.
 type Position struct {
-	Index uint64
-	ID    Term
+	Index uint64 `wire:"1"`
+	ID    Term   `wire:"2"`
 }
 
 // Batch is what one step of the broker wants stored, perhaps nothing. A batch

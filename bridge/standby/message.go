@@ -9,29 +9,34 @@ type Message interface{ message() }
 // Beat says that a side lives, and how it stands. It goes over both lines every T,
 // and at once when anything in it changes but Index and ID.
 type Beat struct {
-	Life   uint64 // of the sender's process
-	Number uint64 // counts the beats of that life
-	Echo   Echo   // the newest beat that it has heard on this line
-	Status
+	Life   uint64 `wire:"1"` // of the sender's process
+	Number uint64 `wire:"2"` // counts the beats of that life
+	Echo   Echo   `wire:"3"` // the newest beat that it has heard on this line
+	Status `wire:"4"`
 }
 
 // Echo names a beat of whom it is sent to.
-type Echo struct{ Life, Number uint64 }
+type Echo struct {
+	Life   uint64 `wire:"1"`
+	Number uint64 `wire:"2"`
+}
 
 // Status is how a side stands.
 type Status struct {
-	Term   Term
-	Stands Stands
-	Active bool     // it has clients and links
-	Lost   bool     // its store has lost its end
-	Last   Position // of its store
-	Floor  Term
-	Warm   bool // its broker has all that its store has
-	Outer  bool // its outer line is well
+	Term   Term     `wire:"1"`
+	Stands Stands   `wire:"2"`
+	Active bool     `wire:"3"` // it has clients and links
+	Lost   bool     `wire:"4"` // its store has lost its end
+	Last   Position `wire:"5"` // of its store
+	Floor  Term     `wire:"6"`
+	Warm   bool     `wire:"7"` // its broker has all that its store has
+	Outer  bool     `wire:"8"` // its outer line is well
 }
 
 // Ask wants a Beat at once.
-type Ask struct{ Life uint64 }
+type Ask struct {
+	Life uint64 `wire:"1"`
+}
 
 // Batches are what the active has stored, for the standby: one after the other,
 // the first behind the batch that Before names.
@@ -43,9 +48,9 @@ type Batches struct {
 
 // Acked says up to where the standby has what the active has stored.
 type Acked struct {
-	Term   Term
-	Last   Position
-	Stands Stands
+	Term   Term     `wire:"1"`
+	Last   Position `wire:"2"`
+	Stands Stands   `wire:"3"`
 }
 
 // Snapshot takes the place of all that a side which is out has stored.
@@ -66,17 +71,19 @@ type Join struct {
 
 // Claim asks for a voice.
 type Claim struct {
-	Number  Term // the term that is to begin
-	Kind    Kind
-	Base    Term            // the newest term that the claimant knows
-	History []Term          // that its store leads through, the newest of them
-	Asked   overlay.Instant // by the claimant's clock
-	Shown   Term            // the newest claim to which the other side has given its voice
+	Number  Term            `wire:"1"` // the term that is to begin
+	Kind    Kind            `wire:"2"`
+	Base    Term            `wire:"3"` // the newest term that the claimant knows
+	History []Term          `wire:"4"` // that its store leads through, the newest of them
+	Asked   overlay.Instant `wire:"5"` // by the claimant's clock
+	Shown   Term            `wire:"6"` // the newest claim to which the other side has given its voice
 }
 
 // Intent tells the witness of a claim that follows unless the other side is heard first.
 // It has no answer (W6).
-type Intent struct{ Claim }
+type Intent struct {
+	Claim `wire:"1"`
+}
 
 // Kind is the way in which a term begins, or is to begin.
 type Kind uint8
@@ -107,26 +114,26 @@ func (k Kind) String() string {
 
 // Voice answers a claim. A side that refuses sends a Beat instead.
 type Voice struct {
-	Number Term
-	Given  bool
-	Newest Term            // that a witness knows
-	Asked  overlay.Instant // from the claim
+	Number Term            `wire:"1"`
+	Given  bool            `wire:"2"`
+	Newest Term            `wire:"3"` // that a witness knows
+	Asked  overlay.Instant `wire:"4"` // from the claim
 }
 
 // Renew tells the witness every T how a side stands.
 type Renew struct {
-	Term    Term
-	Stands  Stands
-	Active  bool
-	History []Term
-	Shown   Term
-	Sent    overlay.Instant // by the sender's clock
+	Term    Term            `wire:"1"`
+	Stands  Stands          `wire:"2"`
+	Active  bool            `wire:"3"`
+	History []Term          `wire:"4"`
+	Shown   Term            `wire:"5"`
+	Sent    overlay.Instant `wire:"6"` // by the sender's clock
 }
 
 // Lease answers a Renew.
 type Lease struct {
-	Sent   overlay.Instant // from the Renew
-	Newest Term            // that the witness knows; 0: it does not know the pair
+	Sent   overlay.Instant `wire:"1"` // from the Renew
+	Newest Term            `wire:"2"` // that the witness knows; 0: it does not know the pair
 }
 
 func (*Beat) message() {}

@@ -17,10 +17,10 @@ const (
 
 // Mark says up to which reading of a device the active has tested it (R5).
 type Mark struct {
-	Run    int64    // how often the device's time ran back
-	Time   float64  // of the reading, as Player gives it
-	Hashes []uint64 // of the readings of that time that were tested, the last one last
-	Fresh  bool     // it was made after the standby's session with the robot had begun, by long enough (R6)
+	Run    int64    `wire:"1"` // how often the device's time ran back
+	Time   float64  `wire:"2"` // of the reading, as Player gives it
+	Hashes []uint64 `wire:"3"` // of the readings of that time that were tested, the last one last
+	Fresh  bool     `wire:"-"` // it was made after the standby's session with the robot had begun, by long enough (R6)
 }
 
 // Marker makes the marks of a device of readings as they are tested.

@@ -87,6 +87,9 @@ func (v *Votes) serve(pair overlay.BrokerID, side string, takeOverAfter time.Dur
 			return err
 		}
 		asked, err := format.Parse(b)
+		if errors.Is(err, format.ErrUnknown) {
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -74,8 +74,8 @@ const (
 // Position is a place in a condition: line and column count from 1, columns
 // in characters.
 type Position struct {
-	Line   int `json:"line"`
-	Column int `json:"column"`
+	Line   int `json:"line" wire:"1"`
+	Column int `json:"column" wire:"2"`
 }
 
 // Triggers of a subscription.
@@ -93,18 +93,18 @@ const (
 
 // Subscription is what a program asks for. Zero values are the defaults.
 type Subscription struct {
-	ID          string            `json:"id"`
-	Condition   string            `json:"condition"`
-	Robots      []string          `json:"robots,omitempty"`       // names or path.Match patterns; none means all
-	Devices     []string          `json:"devices,omitempty"`      // "laser:0", "laser", or patterns of them; none means all
-	Trigger     string            `json:"trigger,omitempty"`      // TriggerEvery, TriggerRising, TriggerChange
-	MinInterval float64           `json:"min_interval,omitempty"` // s, of the readings' time, per robot
-	For         float64           `json:"for,omitempty"`          // s that the condition must hold
-	Select      map[string]string `json:"select,omitempty"`       // name to expression, sent instead of the reading
-	Keep        string            `json:"keep,omitempty"`         // KeepAll, KeepLatest
+	ID          string            `json:"id" wire:"1"`
+	Condition   string            `json:"condition" wire:"2"`
+	Robots      []string          `json:"robots,omitempty" wire:"3"`       // names or path.Match patterns; none means all
+	Devices     []string          `json:"devices,omitempty" wire:"4"`      // "laser:0", "laser", or patterns of them; none means all
+	Trigger     string            `json:"trigger,omitempty" wire:"5"`      // TriggerEvery, TriggerRising, TriggerChange
+	MinInterval float64           `json:"min_interval,omitempty" wire:"6"` // s, of the readings' time, per robot
+	For         float64           `json:"for,omitempty" wire:"7"`          // s that the condition must hold
+	Select      map[string]string `json:"select,omitempty" wire:"8"`       // name to expression, sent instead of the reading
+	Keep        string            `json:"keep,omitempty" wire:"9"`         // KeepAll, KeepLatest
 	// Messages asks for the messages that the reading came of, as Player sends
 	// them, instead of the reading.
-	Messages bool `json:"messages,omitempty"`
+	Messages bool `json:"messages,omitempty" wire:"10"`
 }
 
 // Hello is a client's first message.
@@ -250,9 +250,9 @@ type Subscribed struct {
 
 // Matched names a subscription inside a Notify.
 type Matched struct {
-	ID     string          `json:"id"`
-	State  *bool           `json:"state,omitempty"`  // for TriggerChange
-	Values json.RawMessage `json:"values,omitempty"` // for Select: an object; for Messages: an empty one
+	ID     string          `json:"id" wire:"1,name"`
+	State  *bool           `json:"state,omitempty" wire:"2"`  // for TriggerChange
+	Values json.RawMessage `json:"values,omitempty" wire:"3"` // for Select: an object; for Messages: an empty one
 }
 
 // NoValues are the Values of a subscription that asks for Messages.
@@ -384,10 +384,10 @@ type Heartbeat struct {
 
 // Error answers what could not be done, or tells of a fault later on.
 type Error struct {
-	Op         string    `json:"op"`
-	ID         string    `json:"id,omitempty"`
-	Code       Code      `json:"code"`
-	Message    string    `json:"message"`
-	Position   *Position `json:"position,omitempty"`
-	Attachment *uint64   `json:"attachment,omitempty"` // for Conflict: the newest
+	Op         string    `json:"op" wire:"1"`
+	ID         string    `json:"id,omitempty" wire:"2"`
+	Code       Code      `json:"code" wire:"3"`
+	Message    string    `json:"message" wire:"4"`
+	Position   *Position `json:"position,omitempty" wire:"5"`
+	Attachment *uint64   `json:"attachment,omitempty" wire:"6"` // for Conflict: the newest
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Of CBOR frames have integers, texts, bytes, arrays and simple values. Lengths are
-// definite, integers in their shortest form; there are no maps and no tags.
+// definite, integers in their shortest form; there are no maps. Tags mark definitions.
 
 func appendInt(b []byte, n int64) []byte {
 	if n < 0 {
@@ -61,6 +61,12 @@ func (in *input) peek() byte {
 
 // head takes the head of an item of the given major type.
 func (in *input) head(major byte, what string) uint64 {
+	if in.at < len(in.data) { // never after an error
+		if short := in.data[in.at] - major; short < 24 {
+			in.at++
+			return uint64(short)
+		}
+	}
 	first := in.peek()
 	if in.err != nil {
 		return 0
@@ -70,10 +76,6 @@ func (in *input) head(major byte, what string) uint64 {
 		return 0
 	}
 	short := uint64(first &^ cbor.Major)
-	if short < 24 {
-		in.at++
-		return short
-	}
 	size := 1 << (short - 24) // 1, 2, 4, 8
 	if short > 27 {
 		in.fail("0x%02x; expected %s of a definite length", first, what)

@@ -3,6 +3,7 @@ package frame
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"unicode/utf8"
 
 	"callboard/bridge/overlay"
@@ -19,11 +20,13 @@ const (
 
 // Decoder is the receiving end. It belongs to one goroutine.
 type Decoder struct {
-	texts  names[string]
-	epochs names[overlay.Epoch]
-	keys   names[overlay.Key]
-	states states
-	plain  [2]string // the last names that were written out: a shared reading has two
+	texts   names[string]
+	epochs  names[overlay.Epoch]
+	keys    names[overlay.Key]
+	states  states
+	plain   [2]string // the last names that were written out: a shared reading has two
+	skipped int
+	anyText bool // strings need not be UTF-8
 
 	// of the present frame
 	input
@@ -32,6 +35,8 @@ type Decoder struct {
 	readings []*overlay.Reading
 	paths    [][]overlay.BrokerID
 	spare    []oneHit
+	depth    int  // of the unknown data being skipped
+	unknown  bool // the current message, or its body, has an unknown type
 }
 
 // NewDecoder begins a session.
@@ -44,6 +49,7 @@ func NewDecoder() *Decoder {
 
 // Decode reads a frame, which may refer to the shared readings beside it. The
 // messages do not refer to data. After an error the session cannot go on.
+// Unknown fields and messages are skipped.
 func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, error) {
 	d.input = input{data: data}
 	d.budget = memoryBase + memoryFactor*len(data)
@@ -54,7 +60,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 		d.readings = append(d.readings, nil)
 	}
 	clear(d.paths)
-	d.paths = d.paths[:0]
+	d.paths, d.skipped = d.paths[:0], 0
 	all := make([]overlay.Message, d.length(messages.least, 16))
 	for i := range all {
 		if n := d.notify(len(all) - i); n != nil {
@@ -64,7 +70,10 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 		} else {
 			messages.decode(d, reflect.ValueOf(&all[i]).Elem())
 		}
-		if d.err == nil {
+		if d.unknown {
+			all[i], d.unknown = nil, false
+			d.skipped++
+		} else if d.err == nil {
 			d.check(all[i])
 			d.states.keep(all[i])
 		}
@@ -81,8 +90,14 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	if d.err != nil {
 		return nil, fmt.Errorf("frame of %d bytes: %w", len(data), d.err)
 	}
+	if d.skipped > 0 {
+		all = slices.DeleteFunc(all, func(m overlay.Message) bool { return m == nil })
+	}
 	return all, nil
 }
+
+// Skipped returns the number of messages of unknown types in the last frame.
+func (d *Decoder) Skipped() int { return d.skipped }
 
 // charge counts memory that is about to be taken.
 func (d *Decoder) charge(bytes int) {
@@ -108,7 +123,7 @@ func (d *Decoder) length(least, size int) int {
 
 func (d *Decoder) text() string {
 	raw := d.raw(cbor.Text, "text")
-	if !utf8.Valid(raw) {
+	if !d.anyText && !utf8.Valid(raw) {
 		d.fail("the preceding string is not UTF-8")
 		return ""
 	}
@@ -137,7 +152,8 @@ func (d *Decoder) name() string {
 			d.fail("name number %d was not defined", n)
 		}
 		return name
-	case cbor.Array:
+	case cbor.Tag:
+		d.tag(tagName, "a name")
 		d.array(2, "a name")
 		n := d.head(cbor.Uint, "the number of a name")
 		name := d.text()
@@ -179,6 +195,7 @@ func (d *Decoder) key(k *overlay.Key) {
 		*k = known
 		return
 	}
+	d.tag(tagKey, "a key")
 	d.array(5, "a key")
 	n := d.head(cbor.Uint, "the number of a key")
 	k.Client = d.name()
@@ -199,6 +216,7 @@ func (d *Decoder) epoch() overlay.Epoch {
 		}
 		return known
 	}
+	d.tag(tagEpoch, "an epoch")
 	d.array(4, "an epoch")
 	n := d.head(cbor.Uint, "the number of an epoch")
 	epoch := overlay.Epoch{Attachment: d.head(cbor.Uint, "an attachment")}
@@ -227,6 +245,7 @@ func (d *Decoder) path(p *[]overlay.BrokerID) {
 		}
 		return
 	}
+	d.tag(tagPath, "a path")
 	path := make([]overlay.BrokerID, d.length(1, 16))
 	for i := range path {
 		path[i] = overlay.BrokerID(d.name())
@@ -242,6 +261,7 @@ func (d *Decoder) reading() *overlay.Reading {
 		return nil
 	}
 	if d.peek()&0xe0 != cbor.Uint {
+		d.tag(tagReading, "a reading")
 		r := d.readingFields()
 		d.readings = append(d.readings, r)
 		return r

@@ -93,7 +93,7 @@ func (e *Encoder) name(s string) {
 		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, cbor.Array|2), cbor.Uint, uint64(n))
+	e.b = cbor.AppendHead(append(e.b, tagName, cbor.Array|2), cbor.Uint, uint64(n))
 	e.b = cbor.AppendText(e.b, s)
 }
 
@@ -104,7 +104,7 @@ func (e *Encoder) key(k *overlay.Key) {
 		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, cbor.Array|5), cbor.Uint, uint64(n))
+	e.b = cbor.AppendHead(append(e.b, tagKey, cbor.Array|5), cbor.Uint, uint64(n))
 	e.name(k.Client)
 	e.epoch(overlay.Epoch(k.Session))
 	e.name(string(k.Source))
@@ -118,7 +118,7 @@ func (e *Encoder) epoch(epoch overlay.Epoch) {
 		e.b = cbor.AppendHead(e.b, cbor.Uint, uint64(n))
 		return
 	}
-	e.b = cbor.AppendHead(append(e.b, cbor.Array|4), cbor.Uint, uint64(n))
+	e.b = cbor.AppendHead(append(e.b, tagEpoch, cbor.Array|4), cbor.Uint, uint64(n))
 	e.b = cbor.AppendHead(e.b, cbor.Uint, epoch.Attachment)
 	e.name(string(epoch.Edge))
 	e.b = cbor.AppendHead(e.b, cbor.Uint, epoch.Revision)
@@ -141,7 +141,7 @@ func (e *Encoder) path(p *[]overlay.BrokerID) {
 		}
 	}
 	e.paths = append(e.paths, path)
-	e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(path)))
+	e.b = cbor.AppendHead(append(e.b, tagPath), cbor.Array, uint64(len(path)))
 	for _, id := range path {
 		e.name(string(id))
 	}
@@ -158,6 +158,7 @@ func (e *Encoder) reading(r *overlay.Reading) {
 		return
 	}
 	e.readings[r] = len(e.readings)
+	e.b = append(e.b, tagReading)
 	e.readingFields(r)
 }
 

@@ -40,7 +40,7 @@ func roundTrip(t *rapid.T, e *Encoder, d *Decoder, sent []overlay.Message) []byt
 
 func TestEveryMessageComesAsItWent(t *testing.T) {
 	strict, err := cbor.DecOptions{
-		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, MaxNestedLevels: 32, MaxArrayElements: 1 << 20,
+		IndefLength: cbor.IndefLengthForbidden, MaxNestedLevels: 32, MaxArrayElements: 1 << 20,
 	}.DecMode()
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestEveryMessageComesAsItWent(t *testing.T) {
 // Every type that the overlay calls a message has its number here.
 func TestAllMessagesHaveANumber(t *testing.T) {
 	got := map[string][]string{}
-	for method, types := range map[string][]reflect.Type{"message": messageTypes, "registryMessage": registryTypes} {
+	for method, types := range map[string]Types{"message": messageTypes, "registryMessage": registryTypes} {
 		for _, t := range types {
 			got[method] = append(got[method], t.Name())
 		}
@@ -107,19 +107,6 @@ func TestAllMessagesHaveANumber(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the overlay's (-) and those that have a format (+): %s", diff)
-	}
-}
-
-func TestNumberedFieldsExist(t *testing.T) {
-	for typ, names := range numbered {
-		for _, name := range names {
-			if f, ok := typ.FieldByName(name); !ok || f.Type.Kind() != reflect.String {
-				t.Errorf("%v has no text %s", typ, name)
-			}
-		}
-	}
-	if !strings.Contains(messages.shape, "HeadMessage[Key key,Last uint64,]") {
-		t.Errorf("the format in words lacks what a head is: %s", messages.shape)
 	}
 }
 
@@ -161,19 +148,19 @@ func TestWhatWasNamedGoesByNumber(t *testing.T) {
 // An epoch is written as one, also where its fields stand by themselves.
 func TestEpochsByTheirFields(t *testing.T) {
 	type flat struct {
-		Before     bool
-		Attachment uint64
-		Edge       overlay.BrokerID
-		Revision   uint64
-		After      bool
+		Before     bool             `wire:"1"`
+		Attachment uint64           `wire:"2,epoch"`
+		Edge       overlay.BrokerID `wire:"2,epoch"`
+		Revision   uint64           `wire:"2,epoch"`
+		After      bool             `wire:"3"`
 	}
 	p := newPlans().of(reflect.TypeFor[flat]())
-	if p.shape != "flat[Before bool,epoch,After bool,]" {
-		t.Error(p.shape)
+	if got := strings.Join(p.schema(), ","); got != "1 bool Before,2 epoch Attachment,3 bool After" {
+		t.Error(got)
 	}
 	e, d := NewEncoder(), NewDecoder()
 	sent := flat{true, 1 << 40, "b1", 1 << 50, true}
-	for _, size := range []int{1 + 1 + 2 + 9 + 5 + 9 + 1, 1 + 1 + 1 + 1} {
+	for _, size := range []int{1 + 1 + 3 + 9 + 6 + 9 + 1, 1 + 1 + 1 + 1} {
 		e.b = nil
 		p.encode(e, reflect.ValueOf(&sent).Elem())
 		if len(e.b) != size {
@@ -327,12 +314,14 @@ func TestWrongFrames(t *testing.T) {
 		{"too many messages", []byte{0x9b, 0, 0, 0, 1, 0, 0, 0, 0}, "an array of 4294967296 items where 0 bytes are left"},
 		{"indefinite", []byte{0x9f, 0xff}, "of a definite length"},
 		{"written too long", []byte{0x98, 0x01, 0x00}, "1 is not in its shortest encoding"},
-		{"unknown message", []byte{0x81, 0x82, 0x18, 99, 0x80}, "99; expected up to 14"},
-		{"too few fields", []byte{0x81, 0x82, 0x02, 0x81, 0x00}, "HeadMessage of 1 fields; expected 2"},
+		{"a truncated unknown message", []byte{0x81, 0x82, 0x18, 99, 0x81}, "the data is truncated"},
+		{"deep unknown data", append([]byte{0x81, 0x82, 0x18, 99}, bytes.Repeat([]byte{0x81}, 99)...), "nested more than 24 deep"},
+		{"an unknown tag", []byte{0x81, 0x82, 0x18, 99, 0xcb, 0}, "0xcb; expected a number"},
+		{"no body", []byte{0x81, 0x82, 0x0b, 0x80}, "RoutedMessage lacks field 4"},
 		{"unknown key", []byte{0x81, 0x82, 0x02, 0x82, 0x00, 0x01}, "key number 0 was not defined"},
-		{"a key's number far off", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0x05, 0x60, 0x84, 0, 0, 0x60, 0, 0x60, 0, 0x01}, "a key gets the number 5; expected up to 0"},
-		{"an unknown epoch", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0, 0x60, 0x07, 0x60, 0, 0x01}, "epoch number 7 was not defined"},
-		{"an epoch's number far off", []byte{0x81, 0x82, 0x02, 0x82, 0x85, 0, 0x60, 0x84, 3, 0, 0x60, 0, 0x60, 0, 0x01}, "an epoch gets the number 3; expected up to 0"},
+		{"a key's number far off", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0x05, 0x60, tagEpoch, 0x84, 0, 0, 0x60, 0, 0x60, 0, 0x01}, "a key gets the number 5; expected up to 0"},
+		{"an unknown epoch", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0, 0x60, 0x07, 0x60, 0, 0x01}, "epoch number 7 was not defined"},
+		{"an epoch's number far off", []byte{0x81, 0x82, 0x02, 0x82, tagKey, 0x85, 0, 0x60, tagEpoch, 0x84, 3, 0, 0x60, 0, 0x60, 0, 0x01}, "an epoch gets the number 3; expected up to 0"},
 		{"no reading", good(&overlay.NotifyMessage{}), "a notification without a reading"},
 		{"no subscription", noSubscription(good), "a Subscription is missing"},
 		{"an item of no kind", good(&overlay.ReplayMessage{Items: []overlay.Item{{}}}), "an item of kind 0"},

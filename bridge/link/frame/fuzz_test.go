@@ -15,6 +15,7 @@ import (
 // panics, memory is bounded by what came, and what is accepted is CBOR and
 // says the same when written again.
 func FuzzDecode(f *testing.F) {
+	f.Add([]byte("\x81\x82\x18\xc8\x81\xc6\x82\x00\x61a"), []byte("\x81\x82\x02\x83\xf7\x01\xca\x81\x00"))
 	short := notify(2, 5)
 	short.Reading.JSON = []byte("{}")
 	for _, all := range [][]overlay.Message{{short}, move(2)} {
@@ -34,7 +35,7 @@ func FuzzDecode(f *testing.F) {
 		f.Add(first, second)
 	}
 	strict, err := cbor.DecOptions{
-		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, MaxNestedLevels: 32, MaxArrayElements: 1 << 20,
+		IndefLength: cbor.IndefLengthForbidden, MaxNestedLevels: 32 + maxDepth, MaxArrayElements: 1 << 20,
 	}.DecMode()
 	if err != nil {
 		f.Fatal(err)

@@ -33,7 +33,7 @@ func newGenerator(t *rapid.T) *generator {
 func (g *generator) pick(n int, what string) int { return rapid.IntRange(0, n-1).Draw(g.t, what) }
 
 func (g *generator) message() overlay.Message {
-	v := reflect.New(messageTypes[g.pick(len(messageTypes), "type")])
+	v := reflect.New(inOrder(messageTypes)[g.pick(len(messageTypes), "type")])
 	g.structure(v.Elem())
 	m := v.Interface().(overlay.Message)
 	g.mend(m)
@@ -71,7 +71,7 @@ func (g *generator) mend(m overlay.Message) {
 
 func (g *generator) structure(v reflect.Value) {
 	for i := range v.NumField() {
-		if v.Type().Field(i).IsExported() {
+		if f := v.Type().Field(i); f.IsExported() && f.Tag.Get("wire") != "-" {
 			g.value(v.Field(i))
 		}
 	}
@@ -83,7 +83,7 @@ func (g *generator) value(v reflect.Value) {
 		v.Set(reflect.ValueOf(g.keys[g.pick(len(g.keys), "key")]))
 		return
 	case reflect.TypeFor[overlay.RegistryMessage]():
-		body := reflect.New(registryTypes[g.pick(len(registryTypes), "body")])
+		body := reflect.New(inOrder(registryTypes)[g.pick(len(registryTypes), "body")])
 		g.structure(body.Elem())
 		v.Set(body)
 		return

@@ -33,8 +33,23 @@ func (d *Decoder) notify(left int) *overlay.NotifyMessage {
 	}
 	d.at += len(notifyHead)
 	d.charge(int(unsafe.Sizeof(overlay.NotifyMessage{})))
-	d.array(2, "NotifyMessage")
-	reading := d.reading()
+	fields := d.head(cbor.Array, "NotifyMessage")
+	var reading *overlay.Reading
+	if d.has(&fields) {
+		reading = d.reading()
+	}
+	var m *overlay.NotifyMessage
+	if d.has(&fields) {
+		m = d.withHits(reading, left)
+	} else {
+		m = &overlay.NotifyMessage{Reading: reading}
+	}
+	d.skip(fields)
+	return m
+}
+
+// withHits reads a notification's hits and allocates the message with them.
+func (d *Decoder) withHits(reading *overlay.Reading, left int) *overlay.NotifyMessage {
 	if d.peek() != cbor.Array|1 {
 		return &overlay.NotifyMessage{Reading: reading, Hits: list(d, (*Decoder).hit)}
 	}
@@ -54,8 +69,7 @@ func list[T any](d *Decoder, item func(*Decoder, *T)) (all []T) {
 	if d.null() {
 		return nil
 	}
-	const least = 4 // bytes of a struct of three fields
-	all = make([]T, d.length(least, int(unsafe.Sizeof(all[0]))))
+	all = make([]T, d.length(1, int(unsafe.Sizeof(all[0]))))
 	for i := 0; i < len(all) && d.err == nil; i++ {
 		item(d, &all[i])
 	}
@@ -63,29 +77,66 @@ func list[T any](d *Decoder, item func(*Decoder, *T)) (all []T) {
 }
 
 func (d *Decoder) hit(h *overlay.KeyHit) {
-	d.array(4, "KeyHit")
-	d.key(&h.Key)
-	h.Seq = d.uint(math.MaxUint64)
-	set := d.epoch()
-	h.Attachment, h.Edge, h.Revision = set.Attachment, set.Edge, set.Revision
-	h.Names = list(d, (*Decoder).matched)
+	left := d.head(cbor.Array, "KeyHit")
+	if d.has(&left) {
+		d.key(&h.Key)
+	}
+	if d.has(&left) {
+		h.Seq = d.head(cbor.Uint, "a whole number")
+	}
+	if d.has(&left) {
+		set := d.epoch()
+		h.Attachment, h.Edge, h.Revision = set.Attachment, set.Edge, set.Revision
+	}
+	if d.has(&left) {
+		h.Names = list(d, (*Decoder).matched)
+	}
+	d.skip(left)
 }
 
 func (d *Decoder) matched(m *protocol.Matched) {
-	d.array(3, "Matched")
-	if m.ID = d.name(); !d.null() {
+	left := d.head(cbor.Array, "Matched")
+	if d.has(&left) {
+		m.ID = d.name()
+	}
+	if d.has(&left) && !d.null() {
 		m.State = new(d.bool())
 	}
-	m.Values = d.bytes()
+	if d.has(&left) {
+		m.Values = d.bytes()
+	}
+	d.skip(left)
 }
 
 func (d *Decoder) readingFields() *overlay.Reading {
 	d.charge(int(unsafe.Sizeof(overlay.Reading{})))
-	d.array(8, "Reading")
-	return &overlay.Reading{
-		Robot: d.name(), Interface: d.name(), Index: int(d.int(bits.UintSize)), Time: d.float(), JSON: d.bytes(), Messages: d.bytes(),
-		Arrived: overlay.Instant(d.int(64)), Turn: overlay.Turn(d.uint(math.MaxUint64)),
+	r, left := new(overlay.Reading), d.head(cbor.Array, "Reading")
+	if d.has(&left) {
+		r.Robot = d.name()
 	}
+	if d.has(&left) {
+		r.Interface = d.name()
+	}
+	if d.has(&left) {
+		r.Index = int(d.int(bits.UintSize))
+	}
+	if d.has(&left) {
+		r.Time = d.float()
+	}
+	if d.has(&left) {
+		r.JSON = d.bytes()
+	}
+	if d.has(&left) {
+		r.Messages = d.bytes()
+	}
+	if d.has(&left) {
+		r.Arrived = overlay.Instant(d.int(64))
+	}
+	if d.has(&left) {
+		r.Turn = overlay.Turn(d.uint(math.MaxUint64))
+	}
+	d.skip(left)
+	return r
 }
 
 func (e *Encoder) notify(m *overlay.NotifyMessage) {

@@ -91,3 +91,71 @@ func open[T any](kind byte, what string, b []byte, code func(*coder, *T)) (v T, 
 	}
 	return v, nil
 }
+
+// coder writes fields, or reads them: which fields there are is said once for both.
+type coder struct {
+	b       []byte // what is written, or what is left to be read
+	reading bool
+	err     error
+}
+
+func (c *coder) fail(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+	c.b = nil
+}
+
+var errShort = errors.New("the data is truncated")
+
+func (c *coder) number(all ...*uint64) {
+	for _, n := range all {
+		if !c.reading {
+			c.b = binary.AppendUvarint(c.b, *n)
+			continue
+		}
+		v, length := binary.Uvarint(c.b)
+		if length <= 0 {
+			c.fail(errShort)
+			return
+		}
+		*n, c.b = v, c.b[length:]
+	}
+}
+
+func (c *coder) term(t *standby.Term) { c.number((*uint64)(t)) }
+
+func (c *coder) byte(v *byte) {
+	switch {
+	case !c.reading:
+		c.b = append(c.b, *v)
+	case len(c.b) == 0:
+		c.fail(errShort)
+	default:
+		*v, c.b = c.b[0], c.b[1:]
+	}
+}
+
+// flags are the bits of a byte.
+func (c *coder) flags(all ...*bool) {
+	var bits byte
+	for i, f := range all {
+		if *f {
+			bits |= 1 << i
+		}
+	}
+	c.byte(&bits)
+	for i, f := range all {
+		*f = bits&(1<<i) != 0
+	}
+	if bits>>len(all) != 0 {
+		c.fail(fmt.Errorf("flags %b; expected %d", bits, len(all)))
+	}
+}
+
+func (c *coder) stands(s *standby.Stands) {
+	c.byte((*byte)(s))
+	if err := checkStands(*s); err != nil {
+		c.fail(err)
+	}
+}

@@ -2,8 +2,9 @@ package format
 
 import (
 	"bytes"
-	"encoding/hex"
+	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,61 +12,65 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	"callboard/bridge/internal/wiretest"
 	"callboard/bridge/overlay"
 	"callboard/bridge/standby"
 	"callboard/subscribe/protocol"
 )
 
 // golden are messages as they are written: sides of two releases meet.
-var golden = []struct {
-	message standby.Message
-	text    string
-}{
-	{&standby.Beat{Life: 3, Number: 300, Echo: standby.Echo{Life: 2, Number: 7}, Status: standby.Status{
+var golden = []standby.Message{
+	&standby.Beat{Life: 3, Number: 300, Echo: standby.Echo{Life: 2, Number: 7}, Status: standby.Status{
 		Term: 5, Stands: standby.Both, Active: true, Last: standby.Position{Index: 12, ID: 5}, Floor: 6, Warm: true, Outer: true,
-	}}, "01 03 ac02 02 07 05 01 0d 0c 05 06"},
-	{&standby.Ask{Life: 3}, "02 03"},
-	{&standby.Batches{Term: 3, Before: standby.Position{Index: 4, ID: 1}, Batches: []standby.Batch{{ID: 1}, {ID: 3, Records: []overlay.Record{&overlay.AckedRecord{Handle: 9, Num: 2}}, Beside: []byte{7, 8}, Bytes: 5}}}, "03 03 04 01 02 00 00 00 02 03 090902 02 0708"},
-	{&standby.Acked{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Stands: standby.In}, "04 03 06 03 03"},
-	{&standby.Snapshot{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Terms: []standby.Term{1, 3}, Records: []overlay.Record{&overlay.StampRecord{Stamp: 7}}}, "05 03 06 03 02 01 02 02 0107"},
-	{&standby.Join{Term: 5, Before: standby.Position{Index: 6, ID: 3}, Batches: []standby.Batch{{ID: 5}}}, "06 05 06 03 01 02 00 00"},
-	{&standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{3, 5}, Asked: 1000, Shown: 4}, "07 06 01 05 02 03 02 e807 04"},
-	{&standby.Voice{Number: 6, Given: true, Newest: 5, Asked: 1000}, "08 06 01 05 e807"},
-	{&standby.Renew{Term: 5, Stands: standby.Alone, Active: true, History: []standby.Term{5}, Shown: 4, Sent: 1000}, "09 05 02 01 01 05 04 e807"},
-	{&standby.Lease{Sent: 1000, Newest: 5}, "0a e807 05"},
-	{&standby.Intent{Claim: standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{5}, Asked: 1000}}, "0b 06 01 05 01 05 e807 00"},
+	}},
+	&standby.Ask{Life: 3},
+	&standby.Batches{Term: 3, Before: standby.Position{Index: 4, ID: 1}, Batches: []standby.Batch{{ID: 1}, {ID: 3, Records: []overlay.Record{&overlay.AckedRecord{Handle: 9, Num: 2}}, Beside: []byte{7, 8}, Bytes: 5}}},
+	&standby.Acked{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Stands: standby.In},
+	&standby.Snapshot{Term: 3, Last: standby.Position{Index: 6, ID: 3}, Terms: []standby.Term{1, 3}, Records: []overlay.Record{&overlay.StampRecord{Stamp: 7}}},
+	&standby.Join{Term: 5, Before: standby.Position{Index: 6, ID: 3}, Batches: []standby.Batch{{ID: 5}}},
+	&standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{3, 5}, Asked: 1000, Shown: 4},
+	&standby.Voice{Number: 6, Given: true, Newest: 5, Asked: 1000},
+	&standby.Renew{Term: 5, Stands: standby.Alone, Active: true, History: []standby.Term{5}, Shown: 4, Sent: 1000},
+	&standby.Lease{Sent: 1000, Newest: 5},
+	&standby.Intent{Claim: standby.Claim{Number: 6, Kind: standby.TakeOver, Base: 5, History: []standby.Term{5}, Asked: 1000}},
 }
 
-func TestGolden(t *testing.T) {
+func TestWireIsPinned(t *testing.T) {
+	var current [][]byte
 	for _, g := range golden {
-		b, err := Append(nil, g.message)
+		want, err := Append(nil, g)
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, err := hex.DecodeString(strings.ReplaceAll(g.text, " ", ""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(b, want) {
-			t.Errorf("%T is written as %x; expected %x", g.message, b, want)
+		current = append(current, want)
+		if got, err := Parse(wiretest.WithField(want)); err != nil || !cmp.Equal(g, got) {
+			t.Errorf("%T with one more field: %+v, %v", g, got, err)
 		}
 		got, err := Parse(want)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(g.message, got); diff != "" {
-			t.Errorf("%T comes back otherwise (-written +read):\n%s", g.message, diff)
+		if diff := cmp.Diff(g, got); diff != "" {
+			t.Errorf("%T comes back otherwise (-written +read):\n%s", g, diff)
 		}
 		for n := range want {
 			if _, err := Parse(want[:n]); err == nil {
-				t.Errorf("%T is read of its first %d bytes", g.message, n)
+				t.Errorf("%T is read of its first %d bytes", g, n)
 			}
 		}
 		if _, err := Parse(append(want, 0)); err == nil {
-			t.Errorf("%T is read with a byte too much", g.message)
+			t.Errorf("%T is read with a byte too much", g)
 		}
 	}
-	if kinds := kindIntent; len(golden) != kinds {
+	wiretest.Schema(t, codec.Schema())
+	wiretest.Golden(t, current, func(b []byte) error {
+		if _, err := Parse(b); !errors.Is(err, ErrUnknown) { // a retired message is skipped
+			return err
+		}
+		return nil
+	})
+	isField := func(line string) bool { return strings.Contains(line, ".") }
+	if kinds := len(slices.DeleteFunc(codec.Schema(), isField)); len(golden) != kinds {
 		t.Errorf("%d messages; expected the %d that there are", len(golden), kinds)
 	}
 }
@@ -73,7 +78,7 @@ func TestGolden(t *testing.T) {
 // TestRoundTrip: what is written is read again.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		message := blank(byte(rapid.IntRange(kindBeat, kindIntent).Draw(t, "kind")))
+		message := reflect.New(reflect.TypeOf(rapid.SampledFrom(golden).Draw(t, "kind")).Elem()).Interface().(standby.Message)
 		fill(t, reflect.ValueOf(message).Elem())
 		b, err := Append(nil, message)
 		if err != nil {
@@ -170,7 +175,7 @@ func TestSmallFiles(t *testing.T) {
 // FuzzParse: whatever comes is read as what is written alike, or refused.
 func FuzzParse(f *testing.F) {
 	for _, g := range golden {
-		b, err := Append(nil, g.message)
+		b, err := Append(nil, g)
 		if err != nil {
 			f.Fatal(err)
 		}

@@ -1,0 +1,131 @@
+package frame
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol/cbor"
+)
+
+// maxField bounds field numbers, since each unused number below the highest costs a byte.
+const maxField = 255
+
+// field is a numbered part of a struct or union.
+type field struct {
+	*plan
+	number int
+	name   string // in Go, for errors
+	index  []int  // for reflect.Value.FieldByIndex
+}
+
+// structure returns the plan of a struct: an array with field number n at position n, counted from 1.
+func (p *plans) structure(t reflect.Type) *plan {
+	fields, name := p.fields(t, nil), t.Name()
+	slices.SortStableFunc(fields, func(a, b field) int { return a.number - b.number })
+	var slots []*field // nil for an unused number
+	for i, f := range fields {
+		if f.number == len(slots) {
+			panic(fmt.Sprintf("frame: %v: %s and %s both have the number %d", t, fields[i-1].name, f.name, f.number))
+		}
+		slots = append(slots, make([]*field, f.number-len(slots))...)
+		slots[f.number-1] = &fields[i]
+	}
+	return &plan{
+		encode: func(e *Encoder, v reflect.Value) {
+			e.b = cbor.AppendHead(e.b, cbor.Array, uint64(len(slots)))
+			for _, f := range slots {
+				if f == nil {
+					e.b = append(e.b, absent)
+				} else {
+					f.encode(e, v.FieldByIndex(f.index))
+				}
+			}
+		},
+		decode: func(d *Decoder, v reflect.Value) {
+			left := d.head(cbor.Array, name)
+			for _, f := range slots {
+				switch present := d.has(&left); {
+				case present && f != nil:
+					f.decode(d, v.FieldByIndex(f.index))
+				case present:
+					d.skip(1)
+				case f != nil && f.required:
+					d.fail("%s lacks field %d (%s)", name, f.number, f.name)
+				}
+			}
+			d.skip(left)
+		},
+		least: 1, shape: "struct", parts: fields,
+	}
+}
+
+// fields reads the wire tags of the struct at index path at. It panics on a missing or
+// invalid tag, so that no field is left out by accident.
+func (p *plans) fields(t reflect.Type, at []int) (all []field) {
+	for i := 0; i < t.NumField(); i++ {
+		f, index := t.Field(i), append(slices.Clone(at), i)
+		tag := f.Tag.Get("wire")
+		if tag == "" && f.Anonymous && f.Type.Kind() == reflect.Struct {
+			all = append(all, p.fields(f.Type, index)...)
+			continue
+		}
+		if tag == "-" || tag == "" && !f.IsExported() {
+			continue
+		}
+		digits, option, _ := strings.Cut(tag, ",")
+		number, err := strconv.Atoi(digits)
+		if err != nil || number < 1 || number > maxField || !f.IsExported() {
+			panic(fmt.Sprintf(`frame: %v.%s has the wire tag %q; expected an exported field with a number from 1 to %d, or "-"`, t, f.Name, tag, maxField))
+		}
+		next := field{number: number, name: f.Name, index: index}
+		switch {
+		case option == "":
+			next.plan = p.of(f.Type)
+		case option == "name" && f.Type.Kind() == reflect.String:
+			next.plan = namePlan()
+		case option == "epoch" && p.session && isEpoch(t, i):
+			next.plan, next.index = epochFields(i), at
+			i += 2
+		default:
+			panic(fmt.Sprintf("frame: %v.%s cannot have the wire option %q", t, f.Name, option))
+		}
+		all = append(all, next)
+	}
+	return all
+}
+
+// isEpoch reports whether three consecutive fields share a tag and have the types of an epoch's.
+func isEpoch(t reflect.Type, at int) bool {
+	epoch := reflect.TypeFor[overlay.Epoch]()
+	if at+epoch.NumField() > t.NumField() {
+		return false
+	}
+	for i := range epoch.NumField() {
+		if a, b := t.Field(at+i), epoch.Field(i); a.Tag.Get("wire") != t.Field(at).Tag.Get("wire") || a.Type != b.Type {
+			return false
+		}
+	}
+	return true
+}
+
+// epochFields is the plan of a struct's fields that make an epoch.
+func epochFields(at int) *plan {
+	return &plan{
+		encode: func(e *Encoder, v reflect.Value) {
+			e.epoch(overlay.Epoch{
+				Attachment: v.Field(at).Uint(), Edge: overlay.BrokerID(v.Field(at + 1).String()), Revision: v.Field(at + 2).Uint(),
+			})
+		},
+		decode: func(d *Decoder, v reflect.Value) {
+			epoch := d.epoch()
+			v.Field(at).SetUint(epoch.Attachment)
+			v.Field(at + 1).SetString(string(epoch.Edge))
+			v.Field(at + 2).SetUint(epoch.Revision)
+		},
+		least: 1, shape: "epoch",
+	}
+}
