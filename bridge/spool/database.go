@@ -146,8 +146,8 @@ func (s *Store) check(tx *bbolt.Tx) error {
 	if err != nil {
 		return &damagedError{err}
 	}
-	if overlay.BrokerID(broker) != s.cfg.Broker {
-		return fmt.Errorf("it is the store of broker %q, and this is %q; give this broker a directory of its own, or its old id", broker, s.cfg.Broker)
+	if err := s.checkBroker(broker); err != nil {
+		return err
 	}
 	if v < FormatVersion {
 		return errOlder
@@ -156,6 +156,13 @@ func (s *Store) check(tx *bbolt.Tx) error {
 		if tx.Bucket(name) == nil {
 			return &damagedError{fmt.Errorf("it has no %s", name)}
 		}
+	}
+	return nil
+}
+
+func (s *Store) checkBroker(broker []byte) error {
+	if overlay.BrokerID(broker) != s.cfg.Broker {
+		return fmt.Errorf("it is the store of broker %q, and this is %q; give this broker a directory of its own, or its old id", broker, s.cfg.Broker)
 	}
 	return nil
 }

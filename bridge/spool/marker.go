@@ -14,7 +14,8 @@ import (
 const FormatVersion = 8
 
 // OldestVersion is the first that this program reads: 5 has claims to robots' names
-// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings.
+// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings. Open also
+// migrates directories of format 2.
 const OldestVersion = 4
 
 // markerSize is the size of the marker file. It is written once and then
@@ -24,9 +25,21 @@ const markerSize = 4096
 // marker says how the store was left.
 type marker struct {
 	Version    int    `json:"version"`
-	Boot       string `json:"boot"`       // of the machine, when it was opened
-	Clean      bool   `json:"clean"`      // closed as it should be
-	Incomplete bool   `json:"incomplete"` // something could not be written
+	Boot       string `json:"boot"`             // of the machine, when it was opened
+	Clean      bool   `json:"clean"`            // closed as it should be
+	Incomplete bool   `json:"incomplete"`       // something could not be written
+	Origin     string `json:"origin,omitempty"` // see Store.Origin
+}
+
+// loss returns why the latest records may be missing in the given boot, or "".
+func (m marker) loss(boot string) string {
+	switch {
+	case m.Incomplete:
+		return "the last records could not be written"
+	case !m.Clean && (m.Boot != boot || boot == ""):
+		return "the machine stopped without closing it"
+	}
+	return ""
 }
 
 func (m marker) bytes() ([]byte, error) {
@@ -35,6 +48,9 @@ func (m marker) bytes() ([]byte, error) {
 		return nil, err
 	}
 	text = fmt.Appendf(text, "\n%08x\n", crc32.Checksum(text, castagnoli))
+	if len(text) > markerSize {
+		return nil, fmt.Errorf("the origin %.40q is too long", m.Origin)
+	}
 	return append(text, bytes.Repeat([]byte{'\n'}, markerSize-len(text))...), nil
 }
 

@@ -182,7 +182,7 @@ func (s *Store) complete(p *plan) error {
 		s.wakeUp() // writing failed since: once more
 		return nil
 	case s.incomplete && s.appended:
-		if err := (marker{Version: FormatVersion, Boot: s.boot}).write(s.marker, !s.cfg.noSync); err != nil {
+		if err := s.mark(marker{}, true); err != nil {
 			return err
 		}
 		s.incomplete = false

@@ -26,7 +26,7 @@ import (
 // TestMain runs a child's part when a test has started this binary as one.
 func TestMain(m *testing.M) {
 	if part, dir, ok := strings.Cut(os.Getenv("SPOOL_CHILD"), ":"); ok {
-		if err := map[string]func(string) error{"write": childWrites, "full": childFull}[part](dir); err != nil {
+		if err := map[string]func(string) error{"write": childWrites, "full": childFull, "migrate": childMigrates}[part](dir); err != nil {
 			fmt.Println("error:", err)
 			os.Exit(1)
 		}

@@ -30,6 +30,7 @@ type Config struct {
 	Stop     <-chan struct{}  // ends Open with ErrStopped, however much there is to read; nil: nothing does
 
 	boot   func() string // names the machine's present boot; nil: what the system says
+	step   func()        // called between the steps of a migration, for tests; may be nil
 	noSync bool          // for tests that would only wait for the disk
 }
 
@@ -85,6 +86,8 @@ type Store struct {
 	draft      draft
 	stats      Stats
 	restored   Restored
+	origin     string // see Origin
+	mirror     bool   // appended records come from origin
 
 	terms      []uint64 // that it leads through, if it is of a pair
 	termsDirty bool
@@ -130,18 +133,22 @@ func (s *Store) open() (err error) {
 	if s.lock, err = lockDir(s.path("lock"), s.cfg.Broker); err != nil {
 		return err
 	}
-	left, known, err := s.openMarker()
+	if err := s.migrate(); err != nil {
+		return err
+	}
+	left, known, err := s.readMarker()
 	if err != nil {
+		return err
+	}
+	if s.marker, err = os.OpenFile(s.path("marker"), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
 	if err := s.openDatabase(); err != nil {
 		return err
 	}
 	switch {
-	case known && left.Incomplete:
-		s.lose("the last records could not be written")
-	case known && !left.Clean && (left.Boot != s.boot || s.boot == ""):
-		s.lose("the machine stopped without closing it")
+	case known && left.loss(s.boot) != "":
+		s.lose(left.loss(s.boot))
 	case known && !s.found:
 		s.lose("spool.db is missing")
 	}
@@ -153,6 +160,9 @@ func (s *Store) open() (err error) {
 			s.lose(name + " is missing")
 		}
 	}
+	if s.origin = left.Origin; !used && !known {
+		s.origin = OriginLocal
+	}
 	if used && !known {
 		s.lose("its marker is missing or damaged")
 	}
@@ -160,7 +170,7 @@ func (s *Store) open() (err error) {
 		return err
 	}
 	s.incomplete = s.restored.Lost // until the broker has said how it goes on
-	return marker{Version: FormatVersion, Boot: s.boot, Incomplete: s.incomplete}.write(s.marker, !s.cfg.noSync)
+	return s.mark(marker{Incomplete: s.incomplete}, true)
 }
 
 func (s *Store) lose(why string) {
@@ -170,17 +180,20 @@ func (s *Store) lose(why string) {
 	}
 }
 
-// openMarker opens the marker file and returns how the store was left.
-func (s *Store) openMarker() (left marker, known bool, err error) {
+// readMarker returns how the store was left.
+func (s *Store) readMarker() (left marker, known bool, err error) {
 	text, err := readStart(s.path("marker"), markerSize)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return marker{}, false, err
 	}
-	if left, known = parseMarker(text); known && (left.Version < OldestVersion || left.Version > FormatVersion) {
-		return marker{}, false, versionError(left.Version)
-	}
-	s.marker, err = os.OpenFile(s.path("marker"), os.O_RDWR|os.O_CREATE, 0o600)
-	return left, known, err
+	left, known = parseMarker(text)
+	return left, known, nil
+}
+
+// mark writes m as the store's marker, with the current version, boot and origin.
+func (s *Store) mark(m marker, sync bool) error {
+	m.Version, m.Boot, m.Origin = FormatVersion, s.boot, s.origin
+	return m.write(s.marker, sync && !s.cfg.noSync)
 }
 
 func versionError(version int) error {
@@ -281,6 +294,11 @@ func (s *Store) AppendIn(term uint64, records []overlay.Record) (batch uint64) {
 }
 
 func (s *Store) append(term uint64, records []overlay.Record) (batch uint64) {
+	if !s.mirror {
+		if err := s.setOrigin(OriginLocal); err != nil {
+			s.lack(fmt.Errorf("spool: %w", err))
+		}
+	}
 	s.appended = true
 	s.batch++
 	d := &s.draft
@@ -343,7 +361,7 @@ func (s *Store) lack(err error) {
 		return
 	}
 	s.incomplete = true
-	if err := (marker{Version: FormatVersion, Boot: s.boot, Incomplete: true}).write(s.marker, false); err != nil {
+	if err := s.mark(marker{Incomplete: true}, false); err != nil {
 		s.err = errors.Join(s.err, err)
 	}
 }
@@ -419,7 +437,7 @@ func (s *Store) Close() error {
 		err = s.emptyTails()
 	}
 	if err == nil && !s.incomplete {
-		err = marker{Version: FormatVersion, Boot: s.boot, Clean: true}.write(s.marker, !s.cfg.noSync)
+		err = s.mark(marker{Clean: true}, true)
 	}
 	return errors.Join(err, s.closeFiles())
 }
