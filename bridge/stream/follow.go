@@ -29,7 +29,7 @@ type Follower interface {
 
 // Follow hands the stream to f until this process is the broker (E4): the lease is
 // free, is its own, or its holder has been silent for its length. f then has all that
-// was ever kept. NATS out of reach is waited for. An error is ctx's, or says what is
+// was ever kept. NATS out of reach is waited for. An error is ctx's, is ErrDiverged, or says what is
 // wrong with the configuration.
 func (s *Stream) Follow(ctx context.Context, f Follower) (*Term, error) {
 	if s.js == nil {
@@ -42,6 +42,12 @@ func (s *Stream) Follow(ctx context.Context, f Follower) (*Term, error) {
 	defer ticks.Stop()
 	for w := (watch{}); ; {
 		term, err := s.round(ctx, f, &w)
+		if errors.Is(err, ErrDiverged) {
+			for errors.Unwrap(err) != ErrDiverged { // the position in the stream is irrelevant
+				err = errors.Unwrap(err)
+			}
+			return nil, err
+		}
 		if ctx.Err() == nil && !engine.IsConflict(err) { // a conflict: another was quicker
 			s.trouble(err)
 		}

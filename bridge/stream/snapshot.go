@@ -21,7 +21,7 @@ import (
 // the stream's first message, so purging the stream is what puts it in force (E2).
 
 const (
-	minGrowth   = 16 << 20    // bytes of the stream below which no snapshot is made
+	minGrowth   = 16 << 20    // bytes of the stream below which no snapshot is made, unless NATS limits it
 	compactEach = time.Second // how often that is looked at
 	purgeAfter  = time.Second // lets followers read what a snapshot covers
 
@@ -98,23 +98,42 @@ func (s *Stream) applySnapshot(sequence uint64, object []byte) error {
 	return nil
 }
 
-// compact makes a snapshot whenever the stream has grown to twice the last one, until ctx
-// ends.
-func (t *Term) compact(ctx context.Context) {
-	for s := t.stream; deadline.Pause(ctx, compactEach); {
-		stream, objects, err := s.lookAtBoth(ctx)
-		if err != nil {
-			continue // the writer tells of NATS out of reach
-		}
-		size := stream.CachedInfo().State.Bytes
-		s.update(func(now *Status) { now.Bytes = size })
-		if size < max(minGrowth, 2*objects.CachedInfo().State.Bytes) {
+// compact creates snapshots until ctx ends. It ends the term if that fails while the
+// writer is waiting for room.
+func (t *Term) compact(ctx context.Context) error {
+	for t.pause(ctx, compactEach) {
+		err := t.compactIfDue(ctx)
+		if err == nil {
 			continue
 		}
-		if err := t.snapshot(ctx, stream, objects, purgeAfter); err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot create a snapshot; the stream keeps growing", "bytes", size, "error", err)
+		t.mu.Lock()
+		held := t.held
+		t.mu.Unlock()
+		if deadline.Pause(ctx, compactEach) && held {
+			return fmt.Errorf("%w: the stream is near its storage limit and cannot be compacted: %w; raise the limit in NATS to four times the broker's state", ErrSteppedDown, err)
 		}
 	}
+	return nil
+}
+
+// compactIfDue creates a snapshot if the stream has grown to twice the last one, or to
+// half its ceiling.
+func (t *Term) compactIfDue(ctx context.Context) error {
+	s := t.stream
+	stream, objects, err := t.measure(ctx)
+	if err != nil {
+		return err // the writer logs that NATS is unreachable
+	}
+	size := stream.CachedInfo().State.Bytes
+	if size < min(max(minGrowth, 2*objects.CachedInfo().State.Bytes), uint64(s.quota.ceiling/2)) {
+		return nil
+	}
+	if err = t.snapshot(ctx, stream, objects, purgeAfter); err == nil {
+		_, _, err = t.measure(ctx)
+	} else if ctx.Err() == nil {
+		s.log.Warn("cannot create a snapshot; the stream keeps growing", "bytes", size, "error", err)
+	}
+	return err
 }
 
 // snapshot makes one, and after some time purges what it takes the place of. objects was
@@ -138,7 +157,7 @@ func (t *Term) snapshot(ctx context.Context, stream, objects jetstream.Stream, a
 	if _, err := s.snapshots.Put(ctx, meta, io.MultiReader(object...)); err != nil {
 		return err
 	}
-	deadline.Pause(ctx, after)
+	t.pause(ctx, after)
 	if err := stream.Purge(ctx, jetstream.WithPurgeSequence(at.sequence)); err != nil {
 		return err
 	}

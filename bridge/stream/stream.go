@@ -47,6 +47,9 @@ type Stream struct {
 	lease     lease
 	opened    bool // the stream and its buckets were there at the last look
 
+	origin string // identifies the stream to the cache
+	quota  quota
+
 	at       position
 	cached   bool     // the cache is what the stream leads to; until the first batch it has what it had before
 	lost     bool     // the stream has lost its end, and no broker has gone on since
@@ -69,6 +72,7 @@ func New(c Config) *Stream {
 		config: c, log: c.Logger.With("stream", c.Store.Stream), subject: "callboard.store." + c.Store.Stream,
 		length: time.Duration(c.Store.Lease * float64(time.Second)),
 		lease:  lease{self: holder{Process: rand.Text(), URL: c.URL}},
+		quota:  quota{account: unlimited},
 		status: Status{Stream: c.Store.Stream},
 	}
 	s.measure(c.Metrics)
@@ -117,6 +121,11 @@ func (s *Stream) open(ctx context.Context) (err error) {
 	if err := s.openSnapshots(ctx); err != nil {
 		return fmt.Errorf("object store %s: %w", s.snapshotsName(), engine.Explain(err))
 	}
+	stream, objects, err := s.lookAtBoth(ctx)
+	if err != nil {
+		return err
+	}
+	s.quota.measure(ctx, s.js, stream.CachedInfo(), objects.CachedInfo())
 	s.opened = true
 	return nil
 }
@@ -132,8 +141,11 @@ func (s *Stream) openStream(ctx context.Context) error {
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		found, err = s.js.CreateStream(ctx, jetstream.StreamConfig{
 			Name: c.Stream, Subjects: []string{s.subject}, Replicas: c.Replicas, AllowDirect: true, Discard: jetstream.DiscardNew,
-			Description: "the store of a Callboard broker", Metadata: map[string]string{ownerKey: s.config.Broker},
+			Description: "the store of a Callboard broker", Metadata: map[string]string{ownerKey: s.config.Broker, idKey: rand.Text()},
 		})
+	}
+	if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // another process has just created it
+		found, err = s.js.Stream(ctx, c.Stream)
 	}
 	if err != nil {
 		return err
@@ -163,6 +175,7 @@ func (s *Stream) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.origin = s.config.Store.Stream + "/" + found.CachedInfo().Config.Metadata[idKey]
 	state := found.CachedInfo().State
 	s.update(func(now *Status) { now.Bytes = state.Bytes })
 	switch {
@@ -247,6 +260,9 @@ func (s *Stream) applyBatch(batch []byte, end position) error {
 
 // replaceCache has the cache begin anew with records.
 func (s *Stream) replaceCache(records []overlay.Record) error {
+	if err := s.claimCache(records); err != nil {
+		return err
+	}
 	s.follower = nil
 	err := s.config.Cache.Replace(&spool.Snapshot{Records: records})
 	s.cached = err == nil

@@ -43,9 +43,12 @@ type Term struct {
 	first   header
 	changed chan struct{} // has a token when Kept says something new
 	wake    chan struct{} // has one when there is something to write
+	crowded chan struct{} // has one when the writer needs a compaction
 
 	mu       sync.Mutex
 	open     []byte          // records that wait for the writer
+	sizes    []int           // bytes of each batch in open
+	sized    int             // their sum
 	awaited  []chan struct{} // closed when those are kept
 	appended uint64          // the last batch
 	kept     uint64
@@ -53,12 +56,18 @@ type Term struct {
 	refused  error
 	stalled  int // looks since the stream has taken anything of what waits
 	silent   int // looks since NATS has taken anything at all
+
+	enqueued int64 // bytes that the messages of this term need in the stream
+	stored   int64 // bytes of those that are stored
+	allowed  int64 // value of stored at which the stream reaches its ceiling
+	held     bool  // batches wait for a compaction
 }
 
 // newTerm returns a term that has begun with a message. Its first batch has seed before
 // the broker's own records. Nobody knows whether a seed is the newest state, so it is Lost.
 func newTerm(s *Stream, first header, seed []overlay.Record) *Term {
 	t := &Term{Lost: s.lost || len(seed) > 0, stream: s, first: first, changed: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
+	t.crowded, t.allowed = make(chan struct{}, 1), s.quota.ceiling-int64(s.Status().Bytes)
 	t.encode(seed)
 	return t
 }
@@ -70,6 +79,7 @@ func (t *Term) Append(records []overlay.Record) (batch uint64) {
 	if len(records) > 0 {
 		t.appended++
 		t.encode(records)
+		t.sizes, t.sized = append(t.sizes, len(t.open)-t.sized), len(t.open)
 		signal(t.wake)
 	}
 	return t.appended
@@ -94,6 +104,13 @@ func (t *Term) Kept() (batch uint64, refused error) {
 	return t.kept, t.refused
 }
 
+// unkept reports whether any batch has yet to reach the stream.
+func (t *Term) unkept() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.kept < t.appended
+}
+
 // Changed implements node.Store.
 func (t *Term) Changed() <-chan struct{} { return t.changed }
 
@@ -112,7 +129,7 @@ func signal(c chan struct{}) {
 }
 
 // flush writes a batch, an empty one if nothing waits, and waits until it is kept. So no
-// other term had begun when flush was called.
+// other term had begun when flush was called. Batches that wait for a compaction are left out.
 func (t *Term) flush(ctx context.Context) error {
 	kept := make(chan struct{})
 	t.mu.Lock()
@@ -136,13 +153,16 @@ func (t *Term) Run(ctx context.Context) error {
 	all.Go(func() error { return (&writer{Term: t, last: t.first}).run(running) })
 	all.Go(func() error { return t.renew(running) })
 	all.Go(func() error { return t.guard(running) })
-	all.Go(func() error { t.compact(running); return nil })
+	all.Go(func() error { return t.compact(running) })
 	all.Go(func() error {
 		select {
 		case <-ctx.Done():
 			ending, cancel := context.WithTimeout(running, endWait)
 			defer cancel()
-			_ = t.flush(ending) // what is not kept was not promised
+			// Batches that are not kept in time were never promised.
+			for t.flush(ending) == nil && t.unkept() {
+				deadline.Pause(ending, retryWait)
+			}
 		case <-running.Done():
 		}
 		return errEnded
@@ -188,7 +208,7 @@ func (t *Term) guard(ctx context.Context) error {
 	for deadline.Pause(ctx, t.stream.length/looks) {
 		t.mu.Lock()
 		t.silent++
-		if t.kept < t.appended {
+		if t.kept < t.appended && (!t.held || t.stored < t.enqueued) { // a compaction has its own timeout
 			t.stalled++
 		}
 		over := max(t.silent, t.stalled) >= looks

@@ -77,23 +77,25 @@ func (w *writer) send() (err error) {
 	return nil
 }
 
-// take makes messages of all that has been appended. Nothing goes before the broker's
+// take makes messages of the admitted batches. Nothing goes before the broker's
 // first records: after a loss they have the new stamp, without which a seed is not safe.
 func (w *writer) take() {
 	size := w.stream.bodySize()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.appended == 0 || w.appended == w.taken && w.awaited == nil {
+	batches, bytes := w.admitted()
+	if w.appended == 0 || batches == 0 && w.awaited == nil {
 		return
 	}
-	rest := w.open
+	rest := w.open[:bytes]
 	for ; len(rest) > size; rest = rest[size:] {
 		w.enqueue(kindPart, rest[:size])
 	}
 	m := w.enqueue(kindBatch, rest)
-	m.batch, m.awaited = w.appended, w.awaited
-	w.taken, w.awaited, w.open = w.appended, nil, w.open[:0]
-	if cap(w.open) > 4*maxBody {
+	w.taken += uint64(batches)
+	m.batch, m.awaited, w.awaited = w.taken, w.awaited, nil
+	w.open, w.sizes, w.sized = append(w.open[:0], w.open[bytes:]...), append(w.sizes[:0], w.sizes[batches:]...), w.sized-bytes
+	if len(w.open) == 0 && cap(w.open) > 4*maxBody {
 		w.open = nil
 	}
 }
@@ -107,6 +109,7 @@ func (w *writer) enqueue(k kind, body []byte) *message {
 	w.last.kind, w.last.index = k, w.last.index+1
 	m := &message{index: w.last.index, bytes: w.last.with(body)}
 	w.queue = append(w.queue, m)
+	w.enqueued += w.stream.storedSize(m)
 	return m
 }
 
@@ -148,6 +151,7 @@ func (w *writer) keep() {
 		if w.refused == nil {
 			w.kept = max(w.kept, m.batch)
 		}
+		w.stored += s.storedSize(m)
 		w.waiting, w.stalled, w.silent = w.waiting-(len(m.bytes)-headerSize), 0, 0
 		w.mu.Unlock()
 		signal(w.changed)
