@@ -14,7 +14,7 @@ type claim struct {
 
 // next returns the next number of this side above all that it knows, and others.
 func (m *Machine) next(above ...Term) Term {
-	n := max(m.Term, m.Floor)
+	n := max(m.Term, m.Floor, m.Last().ID) // the opening batch of a join can arrive without the Join
 	for _, t := range above {
 		n = max(n, t)
 	}

@@ -203,6 +203,9 @@ func (m *Machine) Step(now overlay.Instant, in Input) {
 	case *Switch:
 		m.active.leaves = m.active.on && !in.Cancel
 	}
+	if m.claim != nil && m.claim.number < m.Last().ID { // T8
+		m.claim = nil
+	}
 	m.release()
 	m.tellNews()
 }

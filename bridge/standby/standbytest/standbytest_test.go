@@ -137,3 +137,11 @@ func TestSeed(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// TestUnfinishedJoin runs a schedule in which both sides die during a join, and the standby
+// then makes a lost start.
+func TestUnfinishedJoin(t *testing.T) {
+	if _, err := Run(overlaytest.Seed(352625669919), Config{Faults: Many}); err != nil {
+		t.Fatal(err)
+	}
+}
