@@ -259,6 +259,9 @@ func (b *Bridge) ready() error {
 	if b.gate != nil && !b.gate.isOpen() {
 		return errors.New(b.gate.why())
 	}
+	if b.side != nil {
+		return errors.Join(b.store.Err(), b.side.addressReady())
+	}
 	return b.store.Err()
 }
 

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
-	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,7 +17,6 @@ import (
 	"callboard/bridge/pair"
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
-	"callboard/bridge/virtual"
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
@@ -44,6 +41,9 @@ type side struct {
 	cold   atomic.Int64   // calls of rebuild that are not done
 	behind atomic.Int64   // robots that do not follow the active, of a standby
 	moving sync.WaitGroup // what has the network find the active side
+
+	addressResult atomic.Pointer[error] // of the last attempt to hold the virtual address; nil: none since becoming active
+	commandResult atomic.Pointer[error] // of standby.on_active; nil unless it failed since becoming active
 }
 
 // newSide makes one side of a pair: not active, with what its store has.
@@ -82,6 +82,7 @@ func (b *Bridge) newSide() error {
 	s.next.node.Restore(restored.Records)
 	s.at = b.store.Position().Number
 	b.metrics.Func("callboard_standby_robots_unaligned", "Robots whose state would be reset if this standby took over now.", func() float64 { return float64(s.behind.Load()) })
+	s.monitorAddress()
 	return b.newPush(s.gate)
 }
 
@@ -310,6 +311,8 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	s.stop = func() error {
 		cancel()
 		s.moving.Wait()
+		s.addressResult.Store(nil)
+		s.commandResult.Store(nil)
 		err := <-ended
 		s.shutGate()
 		s.life.Store(nil)
@@ -337,31 +340,6 @@ func (s *side) end(ctx context.Context) error {
 	return s.renew(ctx, stored)
 }
 
-// move has the network find the active side, until ctx ends: by its address, or by
-// the configured command.
-func (s *side) move(ctx context.Context) {
-	c := s.config.Config.Standby
-	if c.Address != "" {
-		address, err := netip.ParsePrefix(c.Address)
-		t := seconds(c.Heartbeat)
-		s.moving.Go(func() {
-			if err == nil {
-				err = virtual.Hold(ctx, virtual.Config{Address: address, Interface: c.Interface}, t, 10*t)
-			}
-			if err != nil {
-				s.log.Error("this side is active but could not acquire the virtual address", "address", c.Address, "error", err)
-			}
-		})
-	}
-	if len(c.OnActive) > 0 {
-		s.moving.Go(func() {
-			if out, err := exec.CommandContext(ctx, c.OnActive[0], c.OnActive[1:]...).CombinedOutput(); err != nil && ctx.Err() == nil {
-				s.log.Error("standby.on_active has failed", "command", c.OnActive, "error", err, "output", string(out))
-			}
-		})
-	}
-}
-
 // Standing is how a side of a pair stands, at /api/standby.
 type Standing struct {
 	Side    string `json:"side"`
@@ -378,6 +356,9 @@ type Standing struct {
 	Claims  bool   `json:"claims"`           // it asks for the voices that it needs to go on
 	Witness string `json:"witness,omitempty"`
 	Answers bool   `json:"witness_answers,omitempty"`
+
+	// AddressError says why standby.address or standby.on_active failed, or would fail after a takeover.
+	AddressError string `json:"address_error,omitempty"`
 }
 
 func (s *side) standing() any {
@@ -386,7 +367,7 @@ func (s *side) standing() any {
 		Side: now.Side.String(), Active: now.Active, Term: uint64(now.Term), Stands: now.Stands.String(),
 		InStep: inStep(now) && s.cold.Load() == 0, Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
 		Behind: int(s.behind.Load()), Given: now.Given, Claims: now.Claims,
-		Witness: s.config.Config.Standby.Witness, Answers: now.Witness,
+		Witness: s.config.Config.Standby.Witness, Answers: now.Witness, AddressError: s.addressProblem(),
 	}
 }
 

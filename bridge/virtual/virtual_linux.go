@@ -25,6 +25,51 @@ const (
 // Hold gives the interface the address until ctx ends, and announces it: at once,
 // and after each of later.
 func Hold(ctx context.Context, c Config, later ...time.Duration) error {
+	return hold(ctx, c, func(error) {}, later)
+}
+
+// Keep is like Hold, but retries after a failure until ctx ends. It calls report with the
+// result of each attempt: nil once the address is assigned and announced.
+func Keep(ctx context.Context, c Config, report func(error), later ...time.Duration) {
+	for ctx.Err() == nil {
+		if err := hold(ctx, c, report, later); ctx.Err() == nil {
+			report(err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(renewal):
+		}
+	}
+}
+
+// Check reports a missing interface or permission that would make Hold fail.
+// It changes nothing and sends nothing.
+func Check(c Config) error {
+	link, err := netlink.LinkByName(c.Interface)
+	if err != nil {
+		return fmt.Errorf("interface %s: %w", c.Interface, err)
+	}
+	var sets [2]unix.CapUserData
+	err = unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	if err == nil && sets[0].Effective&(1<<unix.CAP_NET_ADMIN) == 0 {
+		return fmt.Errorf("address %s on %s: %w", c.Address, c.Interface, unix.EPERM)
+	}
+	if len(link.Attrs().HardwareAddr) != 6 {
+		return nil // only Ethernet needs announcements
+	}
+	family, kind, protocol := unix.AF_PACKET, unix.SOCK_DGRAM, 0
+	if c.Address.Addr().Is6() {
+		family, kind, protocol = unix.AF_INET6, unix.SOCK_RAW, unix.IPPROTO_ICMPV6
+	}
+	s, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC, protocol)
+	if err != nil {
+		return fmt.Errorf("announcing %s on %s: %w", c.Address.Addr(), c.Interface, err)
+	}
+	return unix.Close(s)
+}
+
+// hold calls announced after each announcement, and repeats a failed one at each renewal.
+func hold(ctx context.Context, c Config, announced func(error), later []time.Duration) error {
 	link, err := netlink.LinkByName(c.Interface)
 	if err != nil {
 		return fmt.Errorf("interface %s: %w", c.Interface, err)
@@ -40,8 +85,9 @@ func Hold(ctx context.Context, c Config, later ...time.Duration) error {
 	renew := time.NewTicker(renewal)
 	defer renew.Stop()
 	began := time.Now()
-	for failed := error(nil); ; {
-		failed = errors.Join(failed, announce(c.Address.Addr(), link.Attrs()))
+	for {
+		failed := announce(c.Address.Addr(), link.Attrs())
+		announced(failed)
 		next := time.NewTimer(time.Hour)
 		if len(later) > 0 {
 			next.Reset(later[0] - time.Since(began))
@@ -58,6 +104,7 @@ func Hold(ctx context.Context, c Config, later ...time.Duration) error {
 				if err := netlink.AddrReplace(link, address); err != nil {
 					return fmt.Errorf("address %s on %s: %w", c.Address, c.Interface, err)
 				}
+				again = failed != nil
 			case <-next.C:
 				again = true
 			}

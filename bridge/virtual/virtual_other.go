@@ -9,6 +9,12 @@ import (
 )
 
 // Hold is not done here.
-func Hold(context.Context, Config, ...time.Duration) error {
+func Hold(_ context.Context, c Config, _ ...time.Duration) error { return Check(c) }
+
+// Keep reports Check's error and returns.
+func Keep(_ context.Context, c Config, report func(error), _ ...time.Duration) { report(Check(c)) }
+
+// Check reports that this platform has no virtual addresses.
+func Check(Config) error {
 	return errors.New("virtual addresses are supported on Linux only; expected standby.on_active, with a command that moves the address")
 }
