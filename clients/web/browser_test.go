@@ -117,7 +117,7 @@ func (p *page) listen(event any) {
 		}
 	case *log.EventEntryAdded:
 		// A lost connection is the tests' doing.
-		if e.Entry.Level == log.EntryLevelError && !strings.Contains(e.Entry.Text, "WebSocket connection to") {
+		if e.Entry.Level == log.EntryLevelError && !strings.Contains(e.Entry.Text, "WebSocket connection to") && !strings.HasSuffix(e.Entry.URL, "?diagnose") {
 			p.problems = append(p.problems, e.Entry.Text)
 		}
 	}

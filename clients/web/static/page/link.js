@@ -1,3 +1,4 @@
+import { diagnose } from "./diagnosis.js";
 import { byId, setText, throttled } from "./dom.js";
 import { clock } from "./format.js";
 import { text } from "./text.js";
@@ -9,6 +10,7 @@ export class Link {
   #robots;
   #lostAt = 0; // ms, when what is shown was last true
   #once = false; // it was attached before
+  #cause = null; // {summary, advice}: why the last attempt failed, if known
   #home = null; // {id, url} of the broker that this page is from
 
   /** @param {{client: object, viewer: object, robots: object}} parts viewer: the Client that the map lives on */
@@ -17,6 +19,7 @@ export class Link {
     this.#viewer = viewer;
     this.#robots = robots;
     client.on("status", (s) => this.#state(s));
+    client.on("status", (s) => { if (s.name === "waiting") this.#diagnose(); });
     viewer.on("status", () => this.#state(client.status));
     robots.on("list", () => this.#overlay());
     robots.on("pose", throttled(200, () => this.#overlay()));
@@ -31,9 +34,17 @@ export class Link {
     for (const c of [this.#client, this.#viewer]) if (c.status.name === "waiting") c.connect();
   }
 
+  async #diagnose() {
+    const cause = await diagnose(this.#once);
+    if (this.#client.status.name === "attached") return;
+    this.#cause = cause;
+    this.#state(this.#client.status);
+  }
+
   #state(s) {
     if (s.name === "attached") {
       this.#once = true;
+      this.#cause = null;
       this.#lostAt = 0;
       this.#home ??= { id: s.broker, url: s.url };
     } else if (this.#once && !this.#lostAt) this.#lostAt = Date.now();
@@ -48,11 +59,11 @@ export class Link {
 
   #describe(s) {
     const left = Math.max(0, Math.ceil(((s.retryAt ?? 0) - Date.now()) / 1000));
-    const gone = this.#lostAt ? text.link.gone(clock(this.#lostAt)) : text.link.unreached;
+    const gone = this.#cause?.summary ?? (this.#lostAt ? text.link.gone(clock(this.#lostAt)) : text.link.unreached);
     const away = s.name === "attached" && this.#home.id !== s.broker;
     const texts = {
       closed: text.link.closed,
-      connecting: this.#lostAt ? text.link.again(gone, 0) : text.link.connecting,
+      connecting: this.#lostAt || this.#cause ? text.link.again(gone, 0) : text.link.connecting,
       attached: text.link.attached(s.broker, away ? this.#home.id : "", this.#blind),
       waiting: text.link.again(s.error?.code === "unauthorized" ? text.link.noToken(gone) : gone, left),
       "taken-over": text.link.takenOver,
@@ -67,7 +78,8 @@ export class Link {
 
   #overlay() {
     const robots = this.#robots.all;
-    const said = !this.#once ? text.map.waiting
+    const said = this.#cause ? this.#cause.advice
+      : !this.#once ? text.map.waiting
       : robots.length === 0 ? text.map.noRobots
       : robots.some((r) => r.placed) ? ""
       : text.map.noPosition;

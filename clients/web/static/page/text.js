@@ -13,6 +13,15 @@ export const text = {
     again: (what, seconds) => `${what}; retrying${seconds > 1 ? ` in ${seconds} s` : "…"}`,
     attached: (broker, home, blind) => `Connected to ${broker}${home ? `; ${home}, which served this web UI, is unreachable` : ""}${blind ? "; the map is not updating" : ""}`,
     noToken: (gone) => `${gone}, and the other brokers require a token`,
+    badOrigin: (origin) => ({
+      summary: "The broker refuses this origin (HTTP 403)",
+      advice: `Make the reverse proxy forward the Host header with its port, or add ${origin} to broker.origins.`,
+    }),
+    badHost: (host) => ({ summary: "The broker refuses this host name (HTTP 403)", advice: `Configure tokens, or use ${host} in broker.url.` }),
+    noWebSocket: {
+      summary: "The broker answers HTTP, but the WebSocket failed",
+      advice: "If there is a reverse proxy, make it forward the Upgrade and Connection headers.",
+    },
     takenOver: "Another window is using this session",
     refused: (why) => `Refused: ${why}`,
     actions: { waiting: "Retry now", "taken-over": "Use this window", refused: "Try again" },
