@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"callboard/bridge/tooltest"
 )
 
 // says runs a command at the top of the checkout and returns what it prints.
@@ -63,6 +65,9 @@ func TestInstall(t *testing.T) {
 	})
 	t.Run("static", func(t *testing.T) { testScratch(t, dir, program) })
 	t.Run("deb", func(t *testing.T) { testDebian(t, dir, program) })
+	t.Run("virtual address", func(t *testing.T) {
+		apartScript(t, program, "cd "+t.TempDir()+"\nTOP=$OLDPWD\n. \"$TOP\"/cmd/callboard/testdata/virtual-address.sh")
+	})
 }
 
 func sameBytes(t *testing.T, name string, want []byte) {
@@ -126,6 +131,15 @@ func testDebian(t *testing.T, dir, program string) {
 		t.Skip("this is no Debian")
 	}
 	says(t, nil, "make", "deb", "BIN="+program, "DEB="+filepath.Join(dir, "callboard.deb"))
+	t.Run("lintian", func(t *testing.T) {
+		t.Log(says(t, nil, tooltest.Find(t, "../..", "lintian"), "--fail-on", "error", filepath.Join(dir, "callboard.deb")))
+	})
+	t.Run("links", func(t *testing.T) {
+		root := t.TempDir()
+		says(t, nil, "dpkg-deb", "-x", filepath.Join(dir, "callboard.deb"), root)
+		says(t, nil, "diff", "-r", "docs", root+"/usr/share/doc/callboard/docs")
+		checkMarkdownLinks(t, root)
+	})
 	try := exec.Command("unshare", "--mount", "sh", "-c", overRoot)
 	try.Env = append(os.Environ(), "PROGRAM="+program)
 	if out, err := try.CombinedOutput(); err != nil {
@@ -143,6 +157,13 @@ unit=$at/usr/lib/systemd/system/callboard.service
 if inside test -x /usr/bin/systemd-analyze; then
 	inside systemd-analyze verify --man=no /usr/lib/systemd/system/callboard.service
 	inside systemd-analyze security --offline=true --threshold=20 /usr/lib/systemd/system/callboard.service >/dev/null
+	inside install -D -m 644 -t /etc/systemd/system/callboard.service.d /usr/share/callboard/standby-address.conf
+	merged=$(inside env SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no callboard.service 2>&1)
+	grep 'CapabilityBoundingSet: cap_net_admin cap_net_raw$' <<<"$merged"
+	grep 'AmbientCapabilities: cap_net_admin cap_net_raw$' <<<"$merged"
+	merged=$(inside systemd-analyze security --offline=true callboard.service)
+	grep 'may allocate packet sockets' <<<"$merged"
+	grep 'may allocate Internet sockets' <<<"$merged"
 fi
 user=$(sed -n 's/^User=//p' $unit)
 inside install -d -o "$user" -g "$user" -m 700 /var/lib/"$(sed -n 's/^StateDirectory=//p' $unit)"

@@ -151,10 +151,12 @@ func markdownAnchors(text string) (anchors []string) {
 }
 
 // TestManualLinks checks the relative links and anchors of every Markdown file.
-func TestManualLinks(t *testing.T) {
+func TestManualLinks(t *testing.T) { checkMarkdownLinks(t, "../..") }
+
+func checkMarkdownLinks(t *testing.T, root string) {
 	code := regexp.MustCompile("`[^`]*`")
 	link := regexp.MustCompile(`(?m)(?:\]\(|^\[[^]^]+\]: +)([^)\s]+)`)
-	err := filepath.WalkDir("../..", func(page string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(page string, e fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
