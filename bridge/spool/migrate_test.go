@@ -154,6 +154,19 @@ func TestMigrationReportsLoss(t *testing.T) {
 	}
 }
 
+// A loss that the migration detects is still reported after a kill at any step.
+func TestMigrationKilledKeepsLoss(t *testing.T) {
+	for step, killed := 1, true; killed; step++ {
+		c := killedFormat2(t)
+		must(t, os.Remove(filepath.Join(c.Dir, "marker")))
+		cmd, _ := child(t, "migrate", fmt.Sprint(step, ":", c.Dir))
+		killed = cmd.Wait() != nil && !cmd.ProcessState.Exited()
+		if _, last, lost := reopen(t, c); last != 12 || lost == "" {
+			t.Errorf("step %d: last reading %v, loss %q", step, last, lost)
+		}
+	}
+}
+
 func TestMigrationAfterRollback(t *testing.T) {
 	c := killedFormat2(t)
 	original := storeFiles(c.Dir)
