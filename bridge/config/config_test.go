@@ -315,7 +315,7 @@ devices = "laser:0"
 5:9: store.nats[0]: "a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT`},
 		{"store, empty", "[store]", `1:1: store: names no server; expected nats = ["nats://HOST:PORT"]`},
 		{"store", "[broker]\nid = \"b.1\"\n[store]\nnats = [\"nats://a:4222\", \"a:4222\", \"nats://u:p@a\", \"http://a\"]\nuser = \"me\"\nstream = \"a.b\"\nreplicas = 6\nlease = 0.1\ncredentials_file = \"none.creds\"\ntls = { ca_file = \"lab.token\", cert_file = \"b1.crt\" }\nspare = 1", `4:26: store.nats[1]: "a:4222" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
-4:36: store.nats[2]: contains a user name, but credentials do not belong in this file; expected the keys user and password_file, or credentials_file
+4:36: store.nats[2]: contains a user name, but credentials do not belong in this file; expected the keys user and password_file, token_file, or credentials_file
 4:52: store.nats[3]: "http://a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT
 5:1: store.user: conflicts with store.credentials_file; expected only one of them
 5:1: store.user: is set without its password; expected store.password_file too
@@ -325,7 +325,7 @@ devices = "laser:0"
 9:1: store.credentials_file: DIR/none.creds: no such file; expected a file
 10:9: store.tls.ca_file: DIR/lab.token holds no certificate; expected a PEM file
 10:32: store.tls.cert_file: is set without its key; expected store.tls.key_file too
-11:1: store.spare: unknown key; expected one of credentials_file, lease, nats, password_file, replicas, stream, tls or user`},
+11:1: store.spare: unknown key; expected one of credentials_file, domain, lease, max_bytes, nats, password_file, replicas, stream, tls, token_file or user`},
 		{"store of a pair", "[store]\nnats = [\"nats://a\", \"nats://b\"]\npassword_file = \"lab.token\"\n[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"", `1:1: warning: store.replicas: is 1 though 2 servers are listed, so losing one server can lose data; expected 3
 1:1: store: conflicts with [standby]: a pair keeps its own copy; expected only one of them
 3:1: store.password_file: is set without its user; expected store.user too`},

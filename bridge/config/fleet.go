@@ -20,6 +20,7 @@ func (r *reader) fleet(t *table, store *Store) *Fleet {
 	f := &Fleet{Replicas: 1}
 	if _, own := t.keys["nats"]; store != nil && !own {
 		f.NATS, f.Replicas = store.NATS, store.Replicas
+		f.MaxBytes = 0 // NATS reserves the whole limit, and a fleet needs far less than a store
 	}
 	r.nats(t, &f.NATS)
 	t.text("name", &f.Name)
@@ -34,7 +35,8 @@ func (k *checks) fleet() {
 	}
 	k.say("fleet.name", FleetNameProblem(f.Name))
 	switch {
-	case store != nil && reflect.DeepEqual(f.NATS, store.NATS): // what is wrong with it has been said
+	case store != nil && sameConnection(f.NATS, store.NATS): // what is wrong with it has been said
+		k.say("fleet.max_bytes", NATSMaxBytesProblem(f.MaxBytes))
 	case f.Servers == nil:
 		k.say("fleet", "names no server; expected nats = [\"nats://HOST:PORT\"], here or in [store]")
 	default:
@@ -52,6 +54,11 @@ func (k *checks) fleet() {
 	if len(k.c.Neighbours) > 0 && k.c.Registry.Mode == RegistryOne {
 		k.warn("fleet", fmt.Sprintf("programs do not find robots that move while broker %s is down; expected registry.mode = %q", k.c.Registry.Broker, RegistryEvery))
 	}
+}
+
+func sameConnection(a, b NATS) bool {
+	a.MaxBytes = b.MaxBytes
+	return reflect.DeepEqual(a, b)
 }
 
 // FleetNameProblem returns what is wrong with the name of a fleet; "" if nothing is.

@@ -20,6 +20,12 @@ func credentials(c config.NATS) (all []nats.Option) {
 	if c.User != "" {
 		all = append(all, nats.UserInfo(c.User, c.Password))
 	}
+	if c.Token != "" {
+		all = append(all, nats.Token(c.Token))
+	}
+	if c.TLS.HandshakeFirst {
+		all = append(all, nats.TLSHandshakeFirst())
+	}
 	var roots nats.RootCAsHandler
 	if c.TLS.CAFile != "" {
 		roots = func() (*x509.CertPool, error) { return regular.CertPool(c.TLS.CAFile) }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/url"
 	"strings"
 	"time"
 
@@ -48,16 +49,19 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 		nats.Timeout(connectWait), nats.PingInterval(pingEach), nats.MaxPingsOutstanding(1),
 		nats.NoCallbacksAfterClientClose(), nats.FlusherTimeout(connectWait), nats.ReconnectWait(redialEach), nats.ReconnectJitter(redialEach, redialEach),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) { o.Logger.Warn("connection to NATS lost", "error", err) }),
-		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("reconnected to NATS", "url", c.ConnectedUrlRedacted()) }),
+		nats.ReconnectHandler(func(c *nats.Conn) { o.Logger.Info("reconnected to NATS", "url", serverURL(c)) }),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { o.Logger.Warn("NATS", "error", err) }),
 	}
 	options = append(append(options, credentials(c)...), o.More...)
 	servers := strings.Join(c.Servers, ",")
 	for told := false; ; told = true {
 		conn, err := nats.Connect(servers, options...)
+		var invalid *url.Error
 		switch {
 		case err == nil:
 			return conn, nil
+		case errors.As(err, &invalid): // its text quotes the password
+			return nil, fmt.Errorf("NATS at %s: invalid URL; expected nats://HOST:PORT, with any credentials percent-encoded", c)
 		case !unreached(err):
 			return nil, fmt.Errorf("NATS at %s: %w", c, err)
 		case !told && o.Waits != nil:
@@ -67,6 +71,11 @@ func Connect(ctx context.Context, c config.NATS, o Options) (*nats.Conn, error) 
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// serverURL returns the connected server's URL without a password or token.
+func serverURL(conn *nats.Conn) string {
+	return config.NATS{Servers: []string{conn.ConnectedUrl()}}.String()
 }
 
 // unreached reports whether no server has answered, rather than one has refused.

@@ -28,10 +28,23 @@ const (
 
 // Open returns JetStream at a connection, or says that the server is too old for Read.
 func Open(conn *nats.Conn, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
+	return OpenDomain(conn, "", options...)
+}
+
+// OpenDomain is like Open for a JetStream domain; "" is that of the connected server.
+func OpenDomain(conn *nats.Conn, domain string, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
 	var major, minor int
 	version := conn.ConnectedServerVersion()
 	if n, _ := fmt.Sscanf(version, "%d.%d", &major, &minor); n == 2 && major == 2 && minor < 11 {
-		return nil, fmt.Errorf("the NATS server at %s is version %s; expected 2.11 or later", conn.ConnectedUrlRedacted(), version)
+		return nil, fmt.Errorf("the NATS server at %s is version %s; expected 2.11 or later", serverURL(conn), version)
+	}
+	return JetStream(conn, domain, options...)
+}
+
+// JetStream is OpenDomain without the version check, for callers that do not use Read.
+func JetStream(conn *nats.Conn, domain string, options ...jetstream.JetStreamOpt) (jetstream.JetStream, error) {
+	if domain != "" {
+		return jetstream.NewWithDomain(conn, domain, options...)
 	}
 	return jetstream.New(conn, options...)
 }
@@ -62,7 +75,8 @@ func Look(ctx context.Context, js jetstream.JetStream, name string) (jetstream.S
 func Read(ctx context.Context, js jetstream.JetStream, stream string, from uint64, take func(*jetstream.RawStreamMsg) error) (more bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readWait)
 	defer cancel()
-	all, err := jetstreamext.GetBatch(ctx, js, stream, maxReadMessages, jetstreamext.GetBatchSeq(from), jetstreamext.GetBatchMaxBytes(maxReadBytes))
+	// Without a subject, NATS 2.11.0 finds nothing if the message at from was deleted.
+	all, err := jetstreamext.GetBatch(ctx, js, stream, maxReadMessages, jetstreamext.GetBatchSeq(from), jetstreamext.GetBatchSubject(">"), jetstreamext.GetBatchMaxBytes(maxReadBytes))
 	if err != nil {
 		return false, err
 	}
@@ -87,13 +101,18 @@ func Read(ctx context.Context, js jetstream.JetStream, stream string, from uint6
 	return more, nil
 }
 
-// Bucket returns a key-value bucket, which is made if it is missing.
+// Bucket returns a key-value bucket, which is made if it is missing. If c has no size
+// limit and the account requires one, the limit is 1 MiB.
 func Bucket(ctx context.Context, js jetstream.JetStream, c jetstream.KeyValueConfig) (jetstream.KeyValue, error) {
 	ctx, cancel := context.WithTimeout(ctx, OpenWait)
 	defer cancel()
 	bucket, err := js.KeyValue(ctx, c.Bucket)
 	if errors.Is(err, jetstream.ErrBucketNotFound) {
 		bucket, err = js.CreateKeyValue(ctx, c)
+		if refusedWith(err, maxBytesRequired) {
+			c.MaxBytes = 1 << 20
+			bucket, err = js.CreateKeyValue(ctx, c)
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("bucket %s: %w", c.Bucket, Explain(err))
@@ -106,17 +125,30 @@ func Explain(err error) error {
 	var refused *jetstream.APIError
 	switch {
 	case errors.Is(err, nats.ErrNoResponders):
-		return fmt.Errorf("%w; expected servers that run with --jetstream", err)
+		return fmt.Errorf("%w; expected servers that run with --jetstream, or their JetStream domain when connecting through a leaf node", err)
+	case refusedWith(err, maxBytesRequired):
+		return fmt.Errorf("%w; set max_bytes", err)
+	case refusedWith(err, noStorage), refusedWith(err, maxBytesExceeded):
+		return fmt.Errorf("%w; lower max_bytes (--max-bytes), or raise the storage limit in NATS", err)
 	case errors.As(err, &refused) && (refused.ErrorCode == noPeers || refused.ErrorCode == noCluster):
 		return fmt.Errorf("%w; expected no more replicas than there are servers", err)
 	}
 	return err
 }
 
+func refusedWith(err error, code jetstream.ErrorCode) bool {
+	var refused *jetstream.APIError
+	return errors.As(err, &refused) && refused.ErrorCode == code
+}
+
 // Codes of errors that nats.go has no name for.
 const (
 	noPeers   jetstream.ErrorCode = 10005 // too few servers are up
 	noCluster jetstream.ErrorCode = 10074 // replicas, of a server that is alone
+
+	noStorage        jetstream.ErrorCode = 10047 // the size limit cannot be reserved
+	maxBytesRequired jetstream.ErrorCode = 10113
+	maxBytesExceeded jetstream.ErrorCode = 10122 // above the account's limit per stream
 )
 
 // Key returns a name as a part of a bucket's key: what cannot stand there goes as =XX.

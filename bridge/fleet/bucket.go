@@ -43,30 +43,40 @@ func bucketName(fleet string) string { return "callboard-fleet-" + fleet }
 
 // Open returns a fleet's bucket, or ErrNoFleet.
 func Open(ctx context.Context, conn *nats.Conn, name string) (*Bucket, error) {
-	js, err := engine.Open(conn)
+	return OpenConfigured(ctx, conn, config.Fleet{Name: name})
+}
+
+// OpenConfigured is like Open, in the fleet's JetStream domain.
+func OpenConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bucket, error) {
+	js, err := engine.OpenDomain(conn, c.Domain)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, engine.OpenWait)
 	defer cancel()
-	keys, err := js.KeyValue(ctx, bucketName(name))
+	keys, err := js.KeyValue(ctx, bucketName(c.Name))
 	switch {
 	case errors.Is(err, jetstream.ErrBucketNotFound):
 		return nil, ErrNoFleet
 	case err != nil:
-		return nil, fmt.Errorf("bucket %s: %w", bucketName(name), engine.Explain(err))
+		return nil, fmt.Errorf("bucket %s: %w", bucketName(c.Name), engine.Explain(err))
 	}
 	return &Bucket{js, keys}, nil
 }
 
 // Create returns a fleet's bucket, which is made on so many servers if it is missing.
 func Create(ctx context.Context, conn *nats.Conn, name string, replicas int) (*Bucket, error) {
-	js, err := engine.Open(conn)
+	return CreateConfigured(ctx, conn, config.Fleet{Name: name, Replicas: replicas})
+}
+
+// CreateConfigured is like Create, with the fleet's JetStream domain and size limit.
+func CreateConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bucket, error) {
+	js, err := engine.OpenDomain(conn, c.Domain)
 	if err != nil {
 		return nil, err
 	}
 	keys, err := engine.Bucket(ctx, js, jetstream.KeyValueConfig{
-		Bucket: bucketName(name), Replicas: replicas, Description: "Player servers that Callboard brokers share",
+		Bucket: bucketName(c.Name), Replicas: c.Replicas, MaxBytes: c.MaxBytes, Description: "Player servers that Callboard brokers share",
 		LimitMarkerTTL: time.Second, // without it keys cannot have a TTL
 	})
 	if err != nil {

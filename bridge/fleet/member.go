@@ -130,7 +130,7 @@ func (m *Member) Run(ctx context.Context) error {
 
 func (m *Member) open(ctx context.Context, conn *nats.Conn) (err error) {
 	for {
-		m.bucket, err = Create(ctx, conn, m.config.Fleet.Name, m.config.Fleet.Replicas)
+		m.bucket, err = CreateConfigured(ctx, conn, m.config.Fleet)
 		if !engine.Passes(err) || !deadline.Pause(ctx, beatEach) {
 			return err
 		}
