@@ -64,6 +64,9 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 		return nil, err
 	}
 	if err := h.check(own); err != nil {
+		if which == standby.Inner && h.ID == own.ID { // on the outer line, any client could send this hello
+			p.input(&standby.Incompatible{})
+		}
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}
 	l := &line{pair: p, which: which, conn: conn, r: r, version: h.agreed}

@@ -33,6 +33,10 @@ type FromWitness struct{ Message Message }
 // and its address refuses the next one (H2).
 type Dead struct{}
 
+// Incompatible reports that the other side is running but was refused, for example because of
+// its version. It may be active, so TakeOverAfter restarts.
+type Incompatible struct{}
+
 // OuterLives says that somebody has answered on this side's outer line: a client,
 // a neighbour, the reference. What the witness sends counts as well.
 type OuterLives struct{}
@@ -60,6 +64,8 @@ func (*FromOther) input() {}
 func (*FromWitness) input() {}
 
 func (*Dead) input() {}
+
+func (*Incompatible) input() {}
 
 func (*OuterLives) input() {}
 

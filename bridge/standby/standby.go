@@ -194,6 +194,8 @@ func (m *Machine) Step(now overlay.Instant, in Input) {
 		m.fromWitness(in.Message)
 	case *Dead:
 		m.dead = true
+	case *Incompatible:
+		m.quiet = m.now + overlay.Instant(m.cfg.Patience) // covers the pause between connection attempts
 	case *OuterLives:
 		m.outer = m.now
 	case *Append:
