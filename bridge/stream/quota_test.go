@@ -58,6 +58,14 @@ func (s *site) survivesBurst(t *testing.T) {
 
 func TestSmallAccount(t *testing.T) { limitedSite(t, "max_file: 10MB").survivesBurst(t) }
 
+func TestMaxBytes(t *testing.T) {
+	for _, limits := range []string{"max_file: 10MB, max_bytes_required: true", "max_file: 1GB, max_bytes_required: true"} {
+		s := limitedSite(t, limits)
+		s.maxBytes = 4 << 20
+		s.survivesBurst(t)
+	}
+}
+
 func TestStateExceedsAccount(t *testing.T) {
 	s := limitedSite(t, "max_file: 10MB")
 	p := s.process(t).takeOver(t)

@@ -39,7 +39,8 @@ func (s *Stream) openSnapshots(ctx context.Context) error {
 	found, err := s.js.ObjectStore(ctx, s.snapshotsName())
 	if errors.Is(err, jetstream.ErrBucketNotFound) {
 		found, err = s.js.CreateObjectStore(ctx, jetstream.ObjectStoreConfig{
-			Bucket: s.snapshotsName(), Replicas: s.config.Store.Replicas, Description: "snapshots of the Callboard broker " + s.config.Broker,
+			Bucket: s.snapshotsName(), Replicas: s.config.Store.Replicas, MaxBytes: s.config.Store.MaxBytes,
+			Description: "snapshots of the Callboard broker " + s.config.Broker,
 		})
 	}
 	s.snapshots = found

@@ -140,7 +140,7 @@ func (s *Stream) openStream(ctx context.Context) error {
 	found, err := s.js.Stream(ctx, c.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		found, err = s.js.CreateStream(ctx, jetstream.StreamConfig{
-			Name: c.Stream, Subjects: []string{s.subject}, Replicas: c.Replicas, AllowDirect: true, Discard: jetstream.DiscardNew,
+			Name: c.Stream, Subjects: []string{s.subject}, Replicas: c.Replicas, AllowDirect: true, Discard: jetstream.DiscardNew, MaxBytes: c.MaxBytes,
 			Description: "the store of a Callboard broker", Metadata: map[string]string{ownerKey: s.config.Broker, idKey: rand.Text()},
 		})
 	}
@@ -157,6 +157,8 @@ func (s *Stream) openStream(ctx context.Context) error {
 		return fmt.Errorf("it is used for something else; expected the one subject %s and allow_direct, or another store.stream", s.subject)
 	case has.Retention != jetstream.LimitsPolicy || has.MaxAge > 0 || has.MaxMsgsPerSubject > 0 || has.Discard == jetstream.DiscardOld && (has.MaxMsgs > 0 || has.MaxBytes > 0):
 		return errors.New("it drops old messages by itself; expected retention limits, discard new and no max_age")
+	case c.MaxBytes > 0 && has.MaxBytes != c.MaxBytes:
+		s.log.Warn("the stream's size limit differs from store.max_bytes; change it with nats stream edit", "has", has.MaxBytes, "configured", c.MaxBytes)
 	case has.Replicas != c.Replicas:
 		s.log.Warn("the stream's replica count differs from store.replicas; change it with nats stream edit", "has", has.Replicas, "configured", c.Replicas)
 	}

@@ -24,9 +24,10 @@ import (
 
 // site is a NATS server, and where processes have their data.
 type site struct {
-	ctx     context.Context
-	servers enginetest.Servers
-	dir     string
+	ctx      context.Context
+	servers  enginetest.Servers
+	dir      string
+	maxBytes int64 // store.max_bytes
 }
 
 func newSite(t *testing.T) *site {
@@ -73,7 +74,7 @@ func (s *site) start(t storetest.TB, stream string) *process {
 	check(t, err)
 	cache, err := spool.Open(spool.Config{Dir: dir, Broker: "b1"})
 	check(t, err)
-	store := config.Store{NATS: config.NATS{Servers: s.servers.URLs()}, Stream: stream, Replicas: 1, Lease: 3600}
+	store := config.Store{NATS: config.NATS{Servers: s.servers.URLs(), MaxBytes: s.maxBytes}, Stream: stream, Replicas: 1, Lease: 3600}
 	p := &process{Stream: New(Config{Store: store, Broker: "b1", URL: dir, Cache: cache}), ctx: s.ctx}
 	check(t, p.connect(s.ctx))
 	return p
