@@ -401,3 +401,19 @@ func FuzzMessages(f *testing.F) {
 		}
 	})
 }
+
+// TestDomain: the store uses the configured JetStream domain, not that of its server.
+func TestDomain(t *testing.T) {
+	file := t.TempDir() + "/nats.conf"
+	check(t, os.WriteFile(file, []byte("jetstream { domain: hub }\n"), 0o600))
+	s := &site{ctx: t.Context(), servers: enginetest.For(t, 1, "--config", file), dir: t.TempDir()}
+	p := s.process(t)
+	p.config.Store.Domain = "hub"
+	if p = p.restart(t).takeOver(t); p.js.Options().Domain != "hub" {
+		t.Errorf("the store uses domain %q", p.js.Options().Domain)
+	}
+	p.keep(t, "a")
+	p.compact(t)
+	p.keep(t, "b")
+	p.restart(t).takeOver(t).has(t, "a", "b")
+}
