@@ -128,12 +128,18 @@ func Explain(err error) error {
 		return fmt.Errorf("%w; expected servers that run with --jetstream, or their JetStream domain when connecting through a leaf node", err)
 	case refusedWith(err, maxBytesRequired):
 		return fmt.Errorf("%w; set max_bytes", err)
-	case refusedWith(err, noStorage), refusedWith(err, maxBytesExceeded):
+	case IsTooLarge(err):
 		return fmt.Errorf("%w; lower max_bytes (--max-bytes), or raise the storage limit in NATS", err)
 	case errors.As(err, &refused) && (refused.ErrorCode == noPeers || refused.ErrorCode == noCluster):
 		return fmt.Errorf("%w; expected no more replicas than there are servers", err)
 	}
 	return err
+}
+
+// IsTooLarge reports whether NATS refused a stream because it cannot reserve its size limit.
+func IsTooLarge(err error) bool {
+	return refusedWith(err, noStorage) || refusedWith(err, maxBytesExceeded) ||
+		refusedWith(err, noPeers) && strings.Contains(err.Error(), "insufficient storage")
 }
 
 func refusedWith(err error, code jetstream.ErrorCode) bool {

@@ -87,6 +87,15 @@ func CreateConfigured(ctx context.Context, conn *nats.Conn, c config.Fleet) (*Bu
 
 func (b *Bucket) subject(key string) string { return "$KV." + b.keys.Bucket() + "." + key }
 
+// writeSubject returns the subject that writes a key. $KV subjects cross a leaf
+// connection only under the domain's prefix.
+func (b *Bucket) writeSubject(key string) string {
+	if domain := b.js.Options().Domain; domain != "" {
+		return "$JS." + domain + ".API." + b.subject(key)
+	}
+	return b.subject(key)
+}
+
 // Read returns all that the bucket has.
 func (b *Bucket) Read(ctx context.Context) (*Board, error) {
 	asking, cancel := context.WithTimeout(ctx, engine.OpenWait)

@@ -154,7 +154,7 @@ func (m *Member) beat(ctx context.Context) {
 	id, told := m.config.Broker, false
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
-		ack, err := m.bucket.js.Publish(asking, m.bucket.subject(brokerKey+engine.Key(id)), []byte(id), jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
+		ack, err := m.bucket.js.Publish(asking, m.bucket.writeSubject(brokerKey+engine.Key(id)), []byte(id), jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
 		switch {

@@ -44,6 +44,7 @@ with the robots; a broker's own tables take precedence.`,
 			repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
 			&cli.GenericFlag{Name: "open-timeout", Value: seconds(), Usage: "maximum `TIME` to wait for a device to open (default 60)"},
 			&cli.IntFlag{Name: "replicas", Usage: "create a new fleet with `N` NATS replicas, 1 to 5", Value: 1},
+			&cli.StringFlag{Name: "max-bytes", Usage: "limit the bucket of a new fleet to `SIZE`, such as 10MB"},
 		},
 	}, {
 		name: "remove", summary: "remove Player servers from the fleet", args: "ROBOT|HOST:PORT…", run: p.fleetRemove,
@@ -141,12 +142,12 @@ func (p *program) withFleet(ctx context.Context, c *cli.Context, create bool, do
 	}
 	defer conn.Close()
 	for {
-		bucket, err := fleet.Open(ctx, conn, f.Name)
+		bucket, err := fleet.OpenConfigured(ctx, conn, f)
 		if errors.Is(err, fleet.ErrNoFleet) {
 			if !create {
 				return fmt.Errorf("there is no fleet %s at %s; callboard fleet add creates it", f.Name, f.NATS)
 			}
-			bucket, err = fleet.Create(ctx, conn, f.Name, f.Replicas)
+			bucket, err = fleet.CreateConfigured(ctx, conn, f)
 		}
 		if err == nil {
 			err = do(bucket)

@@ -46,6 +46,7 @@ The relay creates the stream if necessary. Only one relay may write to a stream.
 			&cli.StringFlag{Name: "subject", Usage: "subject `TEMPLATE` for notifications", Value: "callboard.notify.{client}.{robot}"},
 			&cli.StringFlag{Name: "stream", Usage: "`NAME` of the stream (default callboard-relay-CLIENT)"},
 			&cli.IntFlag{Name: "replicas", Usage: "create a new stream with `N` replicas, 1 to 5", Value: 1},
+			&cli.StringFlag{Name: "max-bytes", Usage: "limit a new stream to `SIZE`, dropping the oldest messages (default 1GiB, or less if NATS has little storage)"},
 			&cli.StringFlag{Name: "prefix", Usage: "subject `PREFIX` for commands and requests", Value: "callboard"},
 			&cli.BoolFlag{Name: "no-commands", Usage: "do not accept commands or requests"},
 		}, natsFlags(), logFlags("warn")),
@@ -109,6 +110,9 @@ func relayFlags(c *cli.Context, config *relay.Config) (err error) {
 		config.Prefix = ""
 	case err != nil || prefix.Filter() != config.Prefix:
 		return usagef("--prefix %q, expected one subject token, such as callboard", config.Prefix)
+	}
+	if captured := relay.Captured(config.Subject.Filter(), config.Prefix); captured != "" {
+		return usagef("--subject %q overlaps %s, where the relay accepts requests; use another --subject or --prefix, or --no-commands", c.String("subject"), captured)
 	}
 	return natsOf(c, &config.NATS)
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -25,8 +26,12 @@ import (
 )
 
 // Program builds nats-server, of the version that go.mod names, unless it is built, and
-// returns its path. Only where the go command is.
+// returns its path. Only where the go command is. CALLBOARD_TEST_NATS_SERVER names
+// another binary, to test with another version.
 func Program(ctx context.Context) (string, error) {
+	if program := os.Getenv("CALLBOARD_TEST_NATS_SERVER"); program != "" {
+		return program, nil
+	}
 	out, err := exec.CommandContext(ctx, "go", "tool", "-n", "nats-server").Output()
 	if err != nil {
 		var failed *exec.ExitError

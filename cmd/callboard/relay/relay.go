@@ -43,12 +43,13 @@ const keepEvery = 5000
 // relay is a relay that runs.
 type relay struct {
 	Config
-	conn   *nats.Conn
-	stream *stream
-	keeper *keeper
-	memory *memory
-	since  int      // messages since the memory was kept
-	begun  []string // subscriptions that people have been told of
+	conn       *nats.Conn
+	stream     *stream
+	keeper     *keeper
+	memory     *memory
+	since      int      // messages since the memory was kept
+	sinceBytes int64    // their size
+	begun      []string // subscriptions that people have been told of
 
 	life string // of this process, for names of what has no number
 	told int
@@ -125,11 +126,11 @@ func (r *relay) connect(ctx context.Context) (*nats.Conn, error) {
 
 // open finds out where the last relay of this client came to.
 func (r *relay) open(ctx context.Context) error {
-	js, err := jetstream.New(r.conn, jetstream.WithPublishAsyncMaxPending(1<<20), jetstream.WithPublishAsyncTimeout(ackWait)) // put bounds it
+	js, err := engine.JetStream(r.conn, r.NATS.Domain, jetstream.WithPublishAsyncMaxPending(1<<20), jetstream.WithPublishAsyncTimeout(ackWait)) // put bounds it
 	if err != nil {
 		return err
 	}
-	if r.stream, err = openStream(ctx, js, r.Stream, r.Subject.Filter(), r.Replicas); err != nil {
+	if r.stream, err = openStream(ctx, js, r.Config); err != nil {
 		return err
 	}
 	if r.keeper, r.memory, err = openKeeper(ctx, js, r.Client.Client, r.Replicas); err != nil {
@@ -220,11 +221,12 @@ func (r *relay) write(all []*nats.Msg) bool {
 		}
 		all = rest
 		if len(all) == 0 {
-			return r.since < keepEvery || r.keep()
+			return !r.checkpointDue() || r.keep()
 		}
 		kept, err := r.stream.put(r.ctx, all)
 		for _, m := range all[:kept] {
 			r.memory.learn(m.Header)
+			r.sinceBytes += int64(m.Size())
 		}
 		r.memory.Sequence = r.stream.last
 		r.since += kept
@@ -239,6 +241,12 @@ func (r *relay) write(all []*nats.Msg) bool {
 			return false
 		}
 	}
+}
+
+// checkpointDue reports whether to save a checkpoint. Recovery reads the messages after
+// the last one, so a small stream needs one before it drops them.
+func (r *relay) checkpointDue() bool {
+	return r.since >= keepEvery || r.stream.maxBytes > 0 && r.sinceBytes > r.stream.maxBytes/4
 }
 
 // reread finds out what of messages is in the stream after all, and returns the rest.
@@ -264,7 +272,7 @@ func (r *relay) keep() bool {
 	for {
 		err := r.keeper.keep(r.ctx, r.memory)
 		if err == nil {
-			r.since = 0
+			r.since, r.sinceBytes = 0, 0
 			r.up()
 			return true
 		}

@@ -24,31 +24,78 @@ const (
 // stream is what the relay writes, alone: each message names the last one that it
 // expects to be there, so that none comes twice or out of order.
 type stream struct {
-	js   jetstream.JetStream
-	name string
-	last uint64 // the last message that is known to be there
+	js       jetstream.JetStream
+	name     string
+	last     uint64 // the last message that is known to be there
+	maxBytes int64  // its size limit, if positive
 }
 
 // openStream makes the stream, unless there is one that takes the subjects.
-func openStream(ctx context.Context, js jetstream.JetStream, name, filter string, replicas int) (*stream, error) {
+func openStream(ctx context.Context, js jetstream.JetStream, c Config) (*stream, error) {
+	name, filter := c.Stream, c.Subject.Filter()
 	ctx, cancel := context.WithTimeout(ctx, askWait)
 	defer cancel()
 	s := &stream{js: js, name: name}
 	found, err := js.Stream(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		found, err = js.CreateStream(ctx, jetstream.StreamConfig{
-			Name: name, Subjects: []string{filter}, Replicas: replicas,
-			Description: "Callboard notifications; written only by callboard relay",
-		})
+		found, err = createStream(ctx, js, c)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("stream %s: %w", name, err)
+		return nil, fmt.Errorf("stream %s: %w", name, engine.Explain(err))
 	}
 	config := found.CachedInfo().Config
 	if !slices.ContainsFunc(config.Subjects, func(subject string) bool { return covers(subject, filter) }) {
 		return nil, fmt.Errorf("stream %s already exists with subjects %s; expected %s among them (use another --stream, or another --subject)", name, strings.Join(config.Subjects, ", "), filter)
 	}
+	if config.Retention != jetstream.LimitsPolicy {
+		return nil, fmt.Errorf("stream %s has %s retention, which deletes messages that the relay needs after a crash; expected limits retention (relay to another --stream and --subject, and make that stream a source of this one)", name, config.Retention)
+	}
+	for _, subject := range config.Subjects {
+		if captured := Captured(subject, c.Prefix); captured != "" {
+			return nil, fmt.Errorf("stream %s has the subject %s, which overlaps %s, where the relay accepts requests; use another --prefix, or --no-commands", name, subject, captured)
+		}
+	}
+	s.maxBytes = config.MaxBytes
 	return s, nil
+}
+
+// The range of a new stream's default size limit.
+const minDefaultBytes, maxDefaultBytes = 1 << 20, 1 << 30
+
+// createStream creates a bounded stream. NATS reserves the whole limit and does not
+// report a server's capacity, so the default shrinks until it is accepted.
+func createStream(ctx context.Context, js jetstream.JetStream, c Config) (jetstream.Stream, error) {
+	config := jetstream.StreamConfig{
+		Name: c.Stream, Subjects: []string{c.Subject.Filter()}, Replicas: c.Replicas, MaxBytes: c.NATS.MaxBytes,
+		Description: "Callboard notifications; written only by callboard relay",
+	}
+	if config.MaxBytes > 0 {
+		return js.CreateStream(ctx, config)
+	}
+	for config.MaxBytes = defaultMaxBytes(ctx, js, max(c.Replicas, 1)); ; config.MaxBytes /= 4 {
+		created, err := js.CreateStream(ctx, config)
+		if !engine.IsTooLarge(err) || config.MaxBytes <= minDefaultBytes {
+			return created, err
+		}
+	}
+}
+
+// defaultMaxBytes returns a limit that leaves most of the account to other streams.
+func defaultMaxBytes(ctx context.Context, js jetstream.JetStream, replicas int) int64 {
+	ctx, cancel := context.WithTimeout(ctx, engine.OpenWait)
+	defer cancel()
+	account, err := js.AccountInfo(ctx)
+	if err != nil { // the user may lack the permission
+		return maxDefaultBytes
+	}
+	storage := account.Limits.MaxStore
+	if tier, tiered := account.Tiers[fmt.Sprint("R", replicas)]; tiered {
+		storage = tier.Limits.MaxStore
+	}
+	if storage <= 0 {
+		return maxDefaultBytes
+	}
+	return min(max(storage/4/int64(replicas), minDefaultBytes), maxDefaultBytes)
 }
 
 // covers reports whether a subject with wildcards takes all that another takes.

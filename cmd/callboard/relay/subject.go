@@ -134,3 +134,29 @@ func word(token string) string {
 	}
 	return b.String()
 }
+
+// Captured returns the command or request subject under prefix that overlaps filter,
+// or "". A stream with such a filter would store commands and answer them itself, and
+// the relay would take its own notifications for commands.
+func Captured(filter, prefix string) string {
+	for _, subject := range []string{prefix + ".command.*", prefix + ".request.*"} {
+		if prefix != "" && overlaps(filter, subject) {
+			return subject
+		}
+	}
+	return ""
+}
+
+// overlaps reports whether any subject matches both filters.
+func overlaps(one, other string) bool {
+	a, b := strings.Split(one, "."), strings.Split(other, ".")
+	for i := range min(len(a), len(b)) {
+		switch {
+		case a[i] == ">" || b[i] == ">":
+			return true
+		case a[i] != b[i] && a[i] != "*" && b[i] != "*":
+			return false
+		}
+	}
+	return len(a) == len(b)
+}
