@@ -11,7 +11,7 @@ import (
 )
 
 // ErrDiverged is returned by Follow if following the stream would overwrite state that
-// only the data directory holds (E5).
+// only the data directory holds (E7).
 var ErrDiverged = errors.New("the data directory has diverged from the stream")
 
 // idKey names a random identifier in the stream's metadata. It distinguishes a stream from
