@@ -32,13 +32,17 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 	return sub, nil
 }
 
+// SetZones replaces the zones. Installed subscriptions keep their trigger state and use
+// the new polygons from the next reading on. Calls must not overlap with each other.
+func (m *Matcher) SetZones(zones map[string][][2]float64) error { return m.compiler.SetZones(zones) }
+
 // compile returns the program of a text.
 func (m *Matcher) compile(text string, truth bool) (*condition.Program, *protocol.Problem) {
-	if p := m.snapshot.Load().findText(text, truth); p != nil {
+	if p := m.snapshot.Load().findText(text, truth); p != nil && p.program.ZoneError() == nil {
 		return p.program, nil
 	}
 	recent := &m.recent[hash(m.seed, text)%maxRecent]
-	if c := recent.Load(); c != nil && c.truth == truth && c.program.Text() == text {
+	if c := recent.Load(); c != nil && c.truth == truth && c.program.Text() == text && c.program.ZoneError() == nil {
 		return c.program, nil
 	}
 	compile := m.compiler.Expression

@@ -293,13 +293,14 @@ func checkInside(c *checker, k call) (Type, *Error) {
 	if c.predicate {
 		return Type{}, c.costly(k.node, "`inside` is too expensive to use in a loop over a list")
 	}
-	_, ok = c.compiler.zones[name.Value]
-	if !ok {
-		if len(c.compiler.zoneNames) == 0 {
+	zones := c.compiler.zones.Load()
+	z := zones.byName[name.Value]
+	if z == nil || z.removed.Load() {
+		if len(zones.names) == 0 {
 			return Type{}, c.wrong(name, "unknown zone %s: this broker has no zones", quoted(name.Value))
 		}
-		return Type{}, c.wrong(name, "unknown zone %s%s", quoted(name.Value), didYouMean(name.Value, c.compiler.zoneNames))
+		return Type{}, c.wrong(name, "unknown zone %s%s", quoted(name.Value), didYouMean(name.Value, zones.names))
 	}
-
+	c.zones = append(c.zones, z)
 	return Bool, nil
 }

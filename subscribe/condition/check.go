@@ -26,6 +26,7 @@ type checker struct {
 	cost   int        // steps for each range
 
 	patterns int
+	zones    []*namedZone
 
 	element   Type  // of #, in a predicate
 	source    *node // the list that # ranges over

@@ -59,7 +59,7 @@ func (b *builder) inside(n *ast.CallNode) boolFunc {
 	if !ok {
 		return nil
 	}
-	z := b.compiler.zones[name.Value]
+	z := b.compiler.zones.Load().byName[name.Value]
 	return func(e *Env) bool { return z.holds(e.Position) }
 }
 

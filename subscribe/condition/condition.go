@@ -5,8 +5,8 @@ package condition
 
 import (
 	"fmt"
-	"sort"
 	"strconv"
+	"sync/atomic"
 
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -30,34 +30,25 @@ type Config struct {
 	Length int                     // characters that a text may have; default DefaultLength
 }
 
-// Compiler compiles conditions and selected expressions. It is immutable and
+// Compiler compiles conditions and selected expressions. It is
 // safe for concurrent use.
 type Compiler struct {
-	length    int
-	zones     map[string]zone
-	zoneNames []string     // sorted
-	names     *conf.Config // what the parser needs; it is only read
+	length int
+	zones  atomic.Pointer[zoneTable]
+	names  *conf.Config // what the parser needs; it is only read
 }
 
 // New makes a Compiler. A zone that is no polygon is an error.
 func New(c Config) (*Compiler, error) {
-	k := &Compiler{length: c.Length, zones: map[string]zone{}, names: parserConfig()}
+	k := &Compiler{length: c.Length, names: parserConfig()}
 	if k.length == 0 {
 		k.length = DefaultLength
 	}
 	if k.length < 0 || k.length > MaxLength {
 		return nil, fmt.Errorf("condition: length %d; expected 1 to %d characters", c.Length, MaxLength)
 	}
-	for name := range c.Zones {
-		k.zoneNames = append(k.zoneNames, name)
-	}
-	sort.Strings(k.zoneNames)
-	for _, name := range k.zoneNames {
-		z, err := newZone(c.Zones[name])
-		if err != nil {
-			return nil, fmt.Errorf("condition: zone %q: %w", name, err)
-		}
-		k.zones[name] = z
+	if err := k.SetZones(c.Zones); err != nil {
+		return nil, err
 	}
 	return k, nil
 }
@@ -98,6 +89,7 @@ type Program struct {
 	expr   *exprProgram
 
 	warnings []Warning
+	zones    []*namedZone // that inside() names
 
 	base, world bool // see UsesBase and UsesWorldFrame
 }
@@ -149,7 +141,7 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	}
 	warnings := k.lint(tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
-	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings}
+	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings, zones: k.zones}
 	if p.world = k.named.Has(view.KindPose.Set()); p.world { // a pose arrives with a position
 		p.named = k.named&^view.KindPose.Set() | view.KindPosition.Set()
 	}
@@ -182,6 +174,9 @@ func (p *Program) Test(m *Machine, e *Env, slots []uint32) (bool, error) {
 	if !p.Ready(e) {
 		return false, nil
 	}
+	if err := p.ZoneError(); err != nil {
+		return false, err
+	}
 	if end := p.verdict(e, slots); end != endRun {
 		return end == endTrue, nil
 	}
@@ -207,6 +202,9 @@ func (p *Program) Test(m *Machine, e *Env, slots []uint32) (bool, error) {
 func (p *Program) AppendValue(dst []byte, m *Machine, e *Env) ([]byte, error) {
 	if !p.Ready(e) {
 		return append(dst, "null"...), nil
+	}
+	if err := p.ZoneError(); err != nil {
+		return append(dst, "null"...), err
 	}
 	if p.append != nil {
 		return p.append(dst, e), nil

@@ -83,7 +83,7 @@ func exprDistance(args ...any) (any, error) {
 
 func (c *Compiler) exprInside(args ...any) (any, error) {
 	p := args[0].(*view.Position)
-	return c.zones[args[1].(string)].holds(p), nil
+	return c.zones.Load().byName[args[1].(string)].holds(p), nil
 }
 
 // toFloat takes integers and floats alike.
