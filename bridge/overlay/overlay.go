@@ -221,8 +221,8 @@ func (c *Config) complete() error {
 	return nil
 }
 
-// Step takes in what happened at the time now. Before Start only Restore has
-// an effect, after it Restore has none.
+// Step takes in what happened at the time now. Before Start only Restore and
+// Reconfigure have an effect, after it Restore has none.
 func (b *Broker) Step(now Instant, in Input) {
 	b.begin()
 	b.now = max(b.now, now)
@@ -232,6 +232,8 @@ func (b *Broker) Step(now Instant, in Input) {
 			b.restore(in.Records)
 		}
 		return
+	case *Reconfigure:
+		b.cfg.Queues, b.cfg.Neighbours = in.queues, in.neighbours
 	case *Start:
 		if !b.started {
 			b.start(in)

@@ -215,6 +215,8 @@ func (t *tasks) do(in Input) {
 		t.edge.progress(in)
 	case *AckTask:
 		t.edge.ack(in)
+	case *Reconfigure:
+		t.home.reconfigure()
 	case *Executed:
 		t.home.executed(in)
 	}

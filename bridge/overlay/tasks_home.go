@@ -18,12 +18,13 @@ type taskHome struct {
 	registry  tasksToRegistry
 	directory *queueDirectory
 
-	queues  map[string]*taskQueue
-	tasks   map[uint64]*task
-	byKey   map[keyDigest]*task
-	holders map[string]*taskHolder // by client
-	tombs   tombs
-	timers  taskTimers
+	queues   map[string]*taskQueue
+	tasks    map[uint64]*task
+	byKey    map[keyDigest]*task
+	holders  map[string]*taskHolder // by client
+	draining []*taskQueue
+	tombs    tombs
+	timers   taskTimers
 
 	last  uint64 // number that was given
 	bytes int64  // of bodies and answers
@@ -61,6 +62,7 @@ type task struct {
 	asker    binding // where its client hangs, as far as is known
 	accepted Instant
 
+	stored    bool // it has a TaskRecord
 	waits     bool // in its queue
 	tries     int  // how often it has come back
 	again     bool // somebody had it in hand before
@@ -119,20 +121,24 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 	h.last = max(h.last+1, uint64(max(h.now, 1)))
 	t := &task{
 		number: h.last, key: taskKey{m.Client, m.Key}, digest: key, id: m.ID, queue: q, body: m.Body, asker: asker, accepted: h.now,
-		until: h.now + Instant(max(m.Left, 0)), ttl: m.TTL,
+		until: h.now + Instant(max(m.Left, 0)), ttl: m.TTL, stored: q.stored(),
 	}
 	h.add(t)
-	if q.stored() {
-		h.record(&TaskRecord{
-			Number: t.number, Queue: q.recorded(), Robot: q.robot, Client: m.Client, Key: m.Key, ID: m.ID,
-			Edge: from, Attachment: m.Attachment, Until: t.until, TTL: t.ttl, Body: t.body,
-		})
+	if t.stored {
+		h.recordTask(t)
 	}
 	h.count.Accepted++
 	q.accepted++
 	h.accept(t, q.waiting)
 	q.push(t)
 	h.pump(q)
+}
+
+func (h *taskHome) recordTask(t *task) {
+	h.record(&TaskRecord{
+		Number: t.number, Queue: t.queue.recorded(), Robot: t.queue.robot, Client: t.key.client, Key: t.key.key, ID: t.id,
+		Edge: t.asker.edge, Attachment: t.asker.attachment, Until: t.until, TTL: t.ttl, Body: t.body,
+	})
 }
 
 // isReader passes a command on to the broker that reads its robot; it returns true if
@@ -172,7 +178,7 @@ func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 		q = h.commandQueue(m.Robot, m.Client)
 	}
 	switch {
-	case q == nil || q.over:
+	case q == nil || q.over || q.draining && len(q.servers) == 0:
 		return nil, &outcome{code: protocol.Unavailable, message: noQueue(m.Queue)}
 	case q.stored() && h.disk+size > h.cfg.Disk/4:
 		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " have reached their disk limit"}
@@ -198,7 +204,7 @@ func (h *taskHome) add(t *task) {
 // weigh counts bytes of a task.
 func (h *taskHome) weigh(t *task, bytes int) {
 	h.bytes += int64(bytes)
-	if t.queue.stored() {
+	if t.stored {
 		h.disk += int64(bytes)
 	}
 }
@@ -236,7 +242,7 @@ func (h *taskHome) finish(t *task, o outcome) {
 	h.countEnd(o.code)
 	t.queue.ended++
 	t.queue.lately.count(h.now)
-	if t.queue.stored() {
+	if t.stored {
 		h.record(&TaskAnsweredRecord{Number: t.number, Until: t.keep, Body: o.body, Code: o.code, Message: o.message})
 	}
 	if t.holder != nil {
@@ -272,7 +278,7 @@ func (h *taskHome) forget(t *task) {
 	delete(h.byKey, t.digest)
 	delete(h.tasks, t.number)
 	h.tombs.put(t.digest, h.lease())
-	if t.queue.stored() {
+	if t.stored {
 		h.record(&TaskEndedRecord{Number: t.number})
 	}
 	*t.answer = outcome{code: t.answer.code}
@@ -384,6 +390,7 @@ func (h *taskHome) due() Instant {
 // pass takes tasks back from servers that nobody has heard of for three periods.
 func (h *taskHome) pass() {
 	h.tombs.pass(h.now)
+	h.releaseDrained()
 	if len(h.holders) == 0 {
 		return
 	}

@@ -12,6 +12,7 @@ type taskQueue struct {
 	name     string
 	robot    string // of commands instead: those of one client for one robot
 	declared bool
+	draining bool // removed from the configuration, but declared until it is empty
 	since    Instant
 	over     bool // it has ended: what servers still have is taken
 	limits   QueueConfig

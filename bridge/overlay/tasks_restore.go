@@ -16,7 +16,7 @@ func (h *taskHome) restore(r Record) {
 		}
 		h.last = max(h.last, r.Number)
 		t := &task{
-			number: r.Number, key: taskKey{r.Client, r.Key}, digest: key, id: r.ID, body: r.Body, until: r.Until, ttl: r.TTL, asker: binding{r.Attachment, r.Edge},
+			number: r.Number, key: taskKey{r.Client, r.Key}, digest: key, id: r.ID, body: r.Body, until: r.Until, ttl: r.TTL, stored: true, asker: binding{r.Attachment, r.Edge},
 			queue: &taskQueue{name: r.Queue, robot: r.Robot, declared: r.Robot == ""}, // start finds the queue
 		}
 		h.tasks[t.number], h.byKey[key] = t, t
@@ -53,10 +53,7 @@ func (h *taskHome) restore(r Record) {
 func (h *taskHome) start() {
 	h.directory.running = h.now
 	for _, c := range h.cfg.Queues {
-		h.queues[c.Name] = &taskQueue{name: c.Name, declared: true, since: h.now, limits: c}
-	}
-	if len(h.cfg.Queues) > 0 {
-		h.directory.changed()
+		h.declare(c)
 	}
 	for _, number := range sortedKeys(h.tasks) {
 		h.startTask(h.tasks[number])
@@ -73,6 +70,9 @@ func (h *taskHome) startTask(t *task) {
 		t.queue = h.commandQueue(robot, t.key.client)
 	} else if q := h.queues[name]; q != nil {
 		t.queue = q
+	} else if t.answer == nil {
+		t.queue = h.declare(passingLimits(name))
+		h.drain(t.queue)
 	}
 	if t.answer != nil {
 		t.keep = min(t.keep, h.now+Instant(maxTTL)) // the clock may have been set otherwise
@@ -86,8 +86,6 @@ func (h *taskHome) startTask(t *task) {
 		h.finish(t, outcome{code: protocol.Unknown, message: "the broker was stopped during the command; it may have been executed"})
 	case robot != "":
 		t.queue.push(t)
-	case h.queues[name] == nil:
-		h.finish(t, outcome{code: protocol.Unavailable, message: "broker " + string(h.cfg.ID) + " no longer declares the queue"})
 	case t.heldBy != "":
 		s := h.holders[t.heldBy]
 		if s == nil {

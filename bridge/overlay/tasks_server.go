@@ -114,7 +114,7 @@ func (h *taskHome) assign(t *task, s *taskServer) {
 	if !slices.Contains(t.had, s.holder.client) {
 		t.had = append(t.had, s.holder.client)
 	}
-	if t.queue.stored() {
+	if t.stored {
 		h.record(&TaskHeldRecord{Number: t.number, Server: s.holder.client, Tries: uint64(t.tries)})
 	}
 	h.give(t)
@@ -166,7 +166,7 @@ func (h *taskHome) handBack(t *task) {
 	default:
 		h.count.Again++
 		q.pushBack(t)
-		if q.stored() {
+		if t.stored {
 			h.record(&TaskHeldRecord{Number: t.number, Tries: uint64(t.tries)})
 		}
 	}
@@ -373,8 +373,7 @@ func (h *taskHome) begin(name string) *taskQueue {
 	if len(h.queues) >= maxQueues {
 		return nil
 	}
-	q := &taskQueue{name: name, since: h.now, limits: QueueConfig{Name: name, Count: maxPassing}}
-	_ = q.limits.complete() // of a name that was checked
+	q := &taskQueue{name: name, since: h.now, limits: passingLimits(name)}
 	h.queues[name] = q
 	h.directory.changed()
 	return q
