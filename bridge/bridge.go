@@ -4,6 +4,7 @@ package bridge
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -66,7 +67,12 @@ type Config struct {
 type Bridge struct {
 	lookingBack sync.Mutex // so that it takes one processor at most
 
-	config   Config
+	reloading sync.Mutex               // held during a reload, and while parts are built from settings
+	newest    *life                    // serves, or will after a takeover; guarded by reloading
+	settings  atomic.Pointer[settings] // the source of all reloadable keys
+	reloads   reloadMetrics
+
+	config   Config // as at startup
 	clock    clock.Clock
 	listener net.Listener
 	store    *spool.Store
@@ -107,7 +113,12 @@ func New(c Config) (*Bridge, error) {
 
 func (b *Bridge) build() error {
 	c := b.config.Config
-	var err error
+	initial, err := newSettings(c, nil)
+	if err != nil {
+		return err
+	}
+	b.settings.Store(initial)
+	b.measureReloads()
 	if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
 		return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
 	}
@@ -157,18 +168,15 @@ func (b *Bridge) words() any {
 		condition.Words
 		Zones  map[string][][2]float64 `json:"zones"`
 		Extras []string                `json:"extras"` // that there are at /api
-	}{condition.Vocabulary(), b.config.Config.Zones, slices.Sorted(maps.Keys(b.config.Extra))}
+	}{condition.Vocabulary(), b.settings.Load().Zones, slices.Sorted(maps.Keys(b.config.Extra))}
 }
 
 func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
-	compiler, err := condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength})
-	if err != nil {
-		return err
-	}
+	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: compiler.JSONSchema, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: schema, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}
@@ -181,10 +189,12 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 		p.Actions["standby/switch"], p.Actions["standby/take-over"] = action(b.side.switchOver), action(b.side.pair.Lose)
 	}
 	if b.tls {
-		if p.TLS, err = push.LoadTLS(c.TLS.Cert, c.TLS.Key); err != nil {
-			return fmt.Errorf("cannot use the certificate %s with the key %s: %w", c.TLS.Cert, c.TLS.Key, err)
+		p.TLS = &tls.Config{
+			MinVersion:     tls.VersionTLS12,
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &b.settings.Load().certificate, nil },
 		}
 	}
+	var err error
 	b.push, err = push.New(p)
 	return err
 }

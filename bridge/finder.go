@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -56,13 +57,16 @@ type finder struct {
 	machine *adhoc.Finder
 	clock   clock.Clock
 	air     Air
-	fixed   []link.Neighbour // that are configured
 	links   *link.Links
 	handler *node.Neighbours
 	logger  *slog.Logger
 	log     *lograte.Log
 	stats   atomic.Pointer[adhoc.Stats]
 	near    atomic.Pointer[[]adhoc.Neighbour]
+
+	mu     sync.Mutex
+	fixed  []link.Neighbour  // that are configured
+	linked []adhoc.Neighbour // that were found
 }
 
 type heardBeacon struct {
@@ -71,7 +75,7 @@ type heardBeacon struct {
 }
 
 func (b *life) newFinder(handler *node.Neighbours) (*finder, error) {
-	c := b.config.Config
+	c := b.settings.Load()
 	var boot [8]byte
 	rand.Read(boot[:]) // never fails
 	address := c.Broker.Links
@@ -160,7 +164,18 @@ func (f *finder) run(ctx context.Context) error {
 
 func (f *finder) now() overlay.Instant { return overlay.Instant(f.clock.Micro()) }
 
+// setFixed replaces the configured neighbours.
+func (f *finder) setFixed(fixed []link.Neighbour) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.fixed = fixed
+	f.setCosts(*f.near.Load())
+	return f.link(f.linked)
+}
+
 func (f *finder) carryOut(o adhoc.Output) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	switch o := o.(type) {
 	case *adhoc.Send:
 		return f.air.Send(o.Datagram)
@@ -168,6 +183,7 @@ func (f *finder) carryOut(o adhoc.Output) error {
 		f.setCosts(o.Neighbours)
 	case *adhoc.Linked:
 		f.setCosts(o.Neighbours)
+		f.linked = slices.Clone(o.Neighbours)
 		return f.link(o.Neighbours)
 	}
 	return nil

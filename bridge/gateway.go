@@ -7,19 +7,12 @@ import (
 
 // newGateway makes the Player servers that programs attach to, if any.
 func (b *life) newGateway() error {
-	c := b.config.Config
+	c := b.settings.Load()
 	if c.Gateway.Listen == "" {
 		return nil
 	}
-	players := make([]gateway.Player, len(c.Players))
-	for i, p := range c.Players {
-		players[i].Address = p.Address
-		for _, name := range p.Names() {
-			players[i].Robots = append(players[i].Robots, gateway.Robot{Name: name, Devices: p.Robots[name]})
-		}
-	}
 	cfg := gateway.Config{
-		Listen: c.Gateway.Listen, Players: players, Broker: b.node,
+		Listen: c.Gateway.Listen, Players: c.gatewayPlayers(), Offsets: c.ports, Broker: b.node,
 		Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
 	}
 	if b.side != nil {
@@ -28,6 +21,17 @@ func (b *life) newGateway() error {
 	var err error
 	b.gateway, err = gateway.New(cfg)
 	return err
+}
+
+func (s *settings) gatewayPlayers() []gateway.Player {
+	players := make([]gateway.Player, len(s.Players))
+	for i, p := range s.Players {
+		players[i].Address = p.Address
+		for _, name := range p.Names() {
+			players[i].Robots = append(players[i].Robots, gateway.Robot{Name: name, Devices: p.Robots[name]})
+		}
+	}
+	return players
 }
 
 // GatewayPorts returns where Player programs find the robots.

@@ -39,31 +39,37 @@ type life struct {
 
 	gateway      *gateway.Gateway // nil: none
 	linkListener net.Listener     // nil: no broker connects here
-	links        *link.Links      // nil: a broker without neighbours
+	links        *link.Links      // nil until it is built
 	linksRest    time.Duration    // before they begin
 	finder       *finder          // nil: its neighbours are configured
 	segments     []*segment.Segment
 	beacon       *beacon.Sender              // nil: it is not announced
 	member       func(context.Context) error // has it read its share of a fleet; nil: of none
+	shares       map[string]share            // by address; guarded by reloading
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
 // is built.
 func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
+	b.reloading.Lock()
+	defer b.reloading.Unlock()
 	matcher, err := b.newMatcher()
 	if err != nil {
 		return nil, err
 	}
-	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher}
+	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, shares: map[string]share{}}
 	if b.side != nil {
 		l.recorder = shadow.NewRecorder()
 	}
-	l.node, err = l.newNode(records)
-	return l, err
+	if l.node, err = l.newNode(records); err != nil {
+		return nil, err
+	}
+	b.newest = l
+	return l, nil
 }
 
 func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
-	c := b.config.Config
+	c := b.settings.Load()
 	n := node.Config{
 		Clock: b.clock,
 		Overlay: overlay.Config{
@@ -100,6 +106,8 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 // build makes the rest of what the broker serves with. links is where other
 // brokers connect; nil: where the configuration says.
 func (b *life) build(links net.Listener) error {
+	b.reloading.Lock()
+	defer b.reloading.Unlock()
 	b.linkListener = links
 	if b.robots == nil {
 		if err := b.newRobots(); err != nil {
@@ -111,11 +119,7 @@ func (b *life) build(links net.Listener) error {
 	}
 	b.measureSegments(b.metrics)
 	b.measureFinder(b.metrics)
-	if b.links == nil {
-		b.node.Attach(b.robots, nil)
-	} else {
-		b.node.Attach(b.robots, b.links)
-	}
+	b.node.Attach(b.robots, b.links)
 	if b.config.Config.Fleet != nil {
 		var err error
 		if b.member, err = b.newMember(); err != nil {
@@ -146,6 +150,8 @@ func (b *life) newRobots() error {
 // read reads the robots of a side of a pair before it is active: when it becomes
 // so, its sessions with them stand. Its gateway relays to nobody meanwhile.
 func (b *life) read(ctx context.Context) error {
+	b.reloading.Lock()
+	defer b.reloading.Unlock()
 	if err := b.newRobots(); err != nil {
 		return err
 	}
@@ -193,12 +199,10 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 	if b.member != nil {
 		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.member) })
 	}
-	if b.links != nil {
-		part(func(ctx context.Context) error {
-			deadline.Pause(ctx, b.linksRest) // if ctx has ended, so does Run
-			return b.links.Run(ctx)
-		})
-	}
+	part(func(ctx context.Context) error {
+		deadline.Pause(ctx, b.linksRest) // if ctx has ended, so does Run
+		return b.links.Run(ctx)
+	})
 	if b.finder != nil {
 		part(b.finder.run)
 	}
@@ -240,7 +244,7 @@ func (b *life) close() error {
 
 // servers are the Player servers to read.
 func (b *life) servers() []robots.Server {
-	players := b.config.Config.Players
+	players := b.settings.Load().Players
 	out := make([]robots.Server, len(players))
 	for i, p := range players {
 		out[i] = b.server(p)
@@ -255,7 +259,7 @@ func (b *life) servers() []robots.Server {
 
 func (b *life) server(p config.Player) robots.Server {
 	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
-	s.Settings, s.OpenTimeout = b.config.Config.Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
+	s.Settings, s.OpenTimeout = b.settings.Load().Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
 	if p.Simulation != nil {
 		s.Simulation = &robots.Simulation{Address: p.Simulation.Address, Index: p.Simulation.Index}
 	}

@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -12,13 +13,11 @@ import (
 	"callboard/bridge/segment"
 )
 
-// newLinks makes the links with the configured neighbours; none if the broker is
-// to have no links.
+// newLinks makes the links. A broker without neighbours has them too, since a reload may add some.
 func (b *life) newLinks() error {
-	c := b.config.Config
-	if len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil {
-		return nil
-	}
+	c := b.settings.Load()
+	standalone := len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil
+	b.node.SetStandalone(standalone)
 	handler := b.node.Neighbours()
 	l := link.Config{
 		Self:       overlay.BrokerID(c.Broker.ID),
@@ -33,8 +32,10 @@ func (b *life) newLinks() error {
 		l.Votes = b.votes
 	}
 	var err error
-	if l.Segments, err = b.newSegments(); err != nil {
-		return err
+	if !standalone {
+		if l.Segments, err = b.newSegments(); err != nil {
+			return err
+		}
 	}
 	if l.Transport, err = b.transport(); err != nil {
 		return err
@@ -56,23 +57,21 @@ func (b *life) newLinks() error {
 	return err
 }
 
-// transport is how links are made: nil is TCP.
-func (b *Bridge) transport() (link.Transport, error) {
-	c := b.config.Config
-	var certificates *link.TLS
-	if c.TLS.ClientCA != "" {
-		var err error
-		if certificates, err = link.LoadTLS(c.TLS.Cert, c.TLS.Key, c.TLS.ClientCA); err != nil {
-			return nil, err
-		}
-	}
-	switch {
-	case c.Adhoc != nil:
-		return link.NewKeyed(c.Adhoc.Key, certificates)
-	case certificates != nil:
-		return certificates, nil
-	}
-	return nil, nil
+// transport returns how links are made.
+func (b *Bridge) transport() (link.Transport, error) { return currentTransport{bridge: b}, nil }
+
+// currentTransport secures each new link with the certificates that were loaded last.
+type currentTransport struct {
+	link.TCP
+	bridge *Bridge
+}
+
+func (t currentTransport) Secure(ctx context.Context, conn net.Conn, dialed bool) (net.Conn, error) {
+	return t.bridge.settings.Load().transport.Secure(ctx, conn, dialed)
+}
+
+func (t currentTransport) Verify(conn net.Conn, n link.Neighbour) error {
+	return t.bridge.settings.Load().transport.Verify(conn, n)
 }
 
 // newSegments joins the configured segments.

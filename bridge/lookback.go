@@ -53,6 +53,6 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 
 // newMatcher makes a matcher with this broker's zones and limits.
 func (b *Bridge) newMatcher() (*subscribe.Matcher, error) {
-	c := b.config.Config
+	c := b.settings.Load()
 	return subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength})
 }

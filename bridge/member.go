@@ -12,7 +12,7 @@ import (
 
 // newMember returns what has the broker read its share of a fleet.
 func (b *life) newMember() (func(context.Context) error, error) {
-	c := b.config.Config
+	c := b.settings.Load()
 	return fleet.New(fleet.Config{
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
 	}).Run, nil
@@ -22,12 +22,24 @@ func (b *life) newMember() (func(context.Context) error, error) {
 type shareReader struct{ *life }
 
 func (r shareReader) Add(shares []fleet.Share) error {
-	servers := make([]robots.Server, len(shares))
-	for i, s := range shares {
-		servers[i] = r.server(s.Player)
-		servers[i].Turn = overlay.Turn(s.Turn)
+	r.reloading.Lock()
+	defer r.reloading.Unlock()
+	var servers []robots.Server
+	for _, s := range shares {
+		one := share{s.Player, overlay.Turn(s.Turn)}
+		r.shares[s.Player.Address] = one
+		if !r.settings.Load().lists(s.Player) {
+			servers = append(servers, r.sharedServer(one))
+		}
 	}
 	return r.robots.Add(servers)
 }
 
-func (r shareReader) Remove(addresses []string) { r.robots.Remove(addresses) }
+func (r shareReader) Remove(addresses []string) {
+	r.reloading.Lock()
+	defer r.reloading.Unlock()
+	for _, address := range addresses {
+		delete(r.shares, address)
+	}
+	r.robots.Remove(addresses)
+}

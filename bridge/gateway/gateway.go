@@ -13,6 +13,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -54,6 +55,9 @@ type Config struct {
 	Metrics *metric.Set
 	// Logger takes what happens to connections. Default: discarded.
 	Logger *slog.Logger
+	// Offsets gives each robot's port, counted from Listen; see AssignPorts. Default: the
+	// order of Players.
+	Offsets map[string]int
 }
 
 // Player is one Player server that the broker reads.
@@ -80,17 +84,22 @@ type Port struct {
 type Gateway struct {
 	log     *slog.Logger
 	confirm func(context.Context) error
-	players []*remote
-	ports   []*port
+	config  Config
 	limit   *listener.Limit
-	robots  map[string]*robot // by name
-	stop    context.Context   // ended: devices are not waited for; set by Run
+	layout  atomic.Pointer[layout]
+	stop    context.Context // ended: devices are not waited for; set by Run
+
+	mu     sync.Mutex      // held while ports are started or stopped
+	group  *errgroup.Group // runs the ports; nil before Run
+	closed bool
 }
 
 // port is one Player server of the gateway.
 type port struct {
 	server   *server.Server
-	listener net.Listener
+	listener *lease
+	offset   int    // from the first port
+	stop     func() // ends the server and waits for it; nil until it runs
 	robots   []*robot
 	clock    atomic.Uint64 // of the newest message of its robots, in s (float64 bits)
 }
@@ -98,30 +107,13 @@ type port struct {
 // New listens; Run serves. Each Player server's session must be given its Relay
 // and be told to Attach before it runs. A Gateway that is not run must be closed.
 func New(c Config) (*Gateway, error) {
-	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: listener.New(c.Limits), robots: map[string]*robot{}, stop: context.Background()}
+	g := &Gateway{confirm: c.Confirm, log: c.Logger, limit: listener.New(c.Limits), config: c, stop: context.Background()}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
 	}
-	var all []*robot
-	for _, p := range c.Players {
-		r := &remote{gateway: g, address: p.Address, log: g.log.With("player", p.Address)}
-		for _, one := range p.Robots {
-			if err := checkPatterns(one); err != nil {
-				return nil, err
-			}
-			r.robots = append(r.robots, &robot{name: one.Name, patterns: one.Devices, remote: r})
-		}
-		all = append(all, r.robots...)
-		g.players = append(g.players, r)
-	}
-	groups := [][]*robot{all}
-	if len(all) <= maxPorts {
-		groups = slices.Collect(slices.Chunk(all, 1))
-	}
-	for i, group := range groups {
-		if err := g.listen(&c, i, group); err != nil {
-			return nil, errors.Join(err, g.Close())
-		}
+	g.layout.Store(&layout{})
+	if err := g.Reconfigure(c.Players, c.Offsets, nil); err != nil {
+		return nil, err
 	}
 	if c.Metrics != nil {
 		g.measure(c.Metrics)
@@ -129,20 +121,17 @@ func New(c Config) (*Gateway, error) {
 	return g, nil
 }
 
-// listen makes the i-th port.
-func (g *Gateway) listen(c *Config, i int, group []*robot) error {
-	socket, err := listen(c.Listen, i)
-	if err != nil {
-		return err
-	}
+// newPort makes the Player server for a group of robots.
+func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err error) {
+	c := &g.config
+	var socket net.Listener = on
 	if c.Shut != nil {
 		socket = door{socket, c.Shut}
 	}
-	p := &port{listener: socket, robots: group}
+	p := &port{listener: on, offset: offset, robots: group}
 	drivers := make([]server.Driver, len(group))
 	for n, r := range group {
 		r.port = p
-		g.robots[r.name] = r
 		r.numbering = numbering{robots: len(group), robot: n, board: c.Broker != nil}
 		drivers[n] = r
 	}
@@ -155,10 +144,9 @@ func (g *Gateway) listen(c *Config, i int, group []*robot) error {
 	}
 	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Limit: g.limit, Logger: g.log})
 	if err != nil {
-		return errors.Join(fmt.Errorf("gateway: %w", err), socket.Close())
+		return nil, fmt.Errorf("gateway: %w", err)
 	}
-	g.ports = append(g.ports, p)
-	return nil
+	return p, nil
 }
 
 // listen listens on the i-th port from an address on.
@@ -224,15 +212,16 @@ func (p *port) now() float64 {
 }
 
 // Relay is what the session with the i-th Player server is to be given.
-func (g *Gateway) Relay(i int) client.Relay { return g.players[i] }
+func (g *Gateway) Relay(i int) client.Relay { return g.layout.Load().players[i] }
 
 // Attach says which session the i-th Player server has.
-func (g *Gateway) Attach(i int, c *client.Client) { g.players[i].client = c }
+func (g *Gateway) Attach(i int, c *client.Client) { g.layout.Load().players[i].client = c }
 
 // Ports returns where the robots are served.
 func (g *Gateway) Ports() []Port {
-	out := make([]Port, len(g.ports))
-	for i, p := range g.ports {
+	ports := g.layout.Load().ports
+	out := make([]Port, len(ports))
+	for i, p := range ports {
 		out[i].Address = p.listener.Addr().String()
 		for _, r := range p.robots {
 			out[i].Robots = append(out[i].Robots, r.name)
@@ -244,7 +233,7 @@ func (g *Gateway) Ports() []Port {
 // Where returns the port that a robot is on, and as which of those that share it. A
 // robot that is not there is nowhere.
 func (g *Gateway) Where(robot string) (address string, index int) {
-	if r := g.robots[robot]; r != nil {
+	if r := g.layout.Load().robots[robot]; r != nil {
 		return r.port.listener.Addr().String(), slices.Index(r.port.robots, r)
 	}
 	return "", 0
@@ -253,7 +242,7 @@ func (g *Gateway) Where(robot string) (address string, index int) {
 // Index returns the index here of a device of a robot's Player server; false: it
 // is not served.
 func (g *Gateway) Index(robot string, there player.Addr) (int, bool) {
-	r := g.robots[robot]
+	r := g.layout.Load().robots[robot]
 	if r == nil {
 		return 0, false
 	}
@@ -263,11 +252,16 @@ func (g *Gateway) Index(robot string, there player.Addr) (int, bool) {
 // Run serves until ctx ends. It can be called once.
 func (g *Gateway) Run(ctx context.Context) error {
 	group, running := errgroup.WithContext(ctx)
-	g.stop = running
-	for _, p := range g.ports {
-		group.Go(func() error { return p.server.Run(running) })
+	g.mu.Lock()
+	g.stop, g.group = running, group
+	for _, p := range g.layout.Load().ports {
+		g.start(p)
 	}
-	group.Go(func() error { <-running.Done(); return nil }) // also without robots
+	g.mu.Unlock()
+	<-running.Done()
+	g.mu.Lock()
+	g.closed = true
+	g.mu.Unlock()
 	err := group.Wait()
 	if ctx.Err() != nil {
 		return nil
@@ -277,8 +271,11 @@ func (g *Gateway) Run(ctx context.Context) error {
 
 // Close lets go of the ports. Run does it by itself.
 func (g *Gateway) Close() error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.closed = true
 	var errs []error
-	for _, p := range g.ports {
+	for _, p := range g.layout.Load().ports {
 		if err := p.listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
 			errs = append(errs, err)
 		}

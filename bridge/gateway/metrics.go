@@ -68,7 +68,7 @@ func (g *Gateway) figures(to *metric.Scrape) {
 	connections := g.limit.Stats()
 	count(refusedAtOnce, connections.Refused)
 	count(gaveWay, connections.GaveWay)
-	for _, p := range g.ports {
+	for _, p := range g.layout.Load().ports {
 		name := "*"
 		if len(p.robots) == 1 {
 			name = p.robots[0].name

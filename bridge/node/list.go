@@ -166,7 +166,7 @@ func (n *Node) List(ctx context.Context, what string, grant attach.Grant) (any, 
 // RobotNews returns a channel that is ready when a robot has come, gone or changed; nil
 // if other brokers may have robots, too.
 func (n *Node) RobotNews() <-chan struct{} {
-	if n.links != nil {
+	if n.networked() {
 		return nil
 	}
 	return n.robotNews

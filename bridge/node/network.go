@@ -138,7 +138,7 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // reads it. What has no lifetime of its own waits for the other broker so
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
-	if n.links == nil || n.reads(m.Robot) {
+	if !n.networked() || n.reads(m.Robot) {
 		if err := n.Confirm(ctx); err != nil {
 			return nil, err
 		}
@@ -166,7 +166,7 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 // listElsewhere asks all brokers in reach for a list of theirs. Of those that
 // do not answer failed tells.
 func listElsewhere[T any](ctx context.Context, n *Node, what string, grant attach.Grant, failed func(overlay.BrokerID, error)) ([]T, error) {
-	if n.links == nil {
+	if !n.networked() {
 		return nil, nil
 	}
 	var others []overlay.BrokerID

@@ -137,16 +137,17 @@ type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
 	burstEnds atomic.Int64 // until then readings are left in the queue for Burst; 0: there is none
 
-	config    Config
-	log       *slog.Logger
-	queue     *queue[item]
-	jobs      *queue[*job]     // conditions to compile
-	installs  *queue[*install] // changes of the matcher to carry out
-	robots    *robots.Robots
-	links     Links         // nil: a broker without neighbours
-	robotNews chan struct{} // holds one
-	restored  chan struct{} // closed once an earlier life is back
-	rests     atomic.Bool   // it only restores, until Begin
+	config     Config
+	log        *slog.Logger
+	queue      *queue[item]
+	jobs       *queue[*job]     // conditions to compile
+	installs   *queue[*install] // changes of the matcher to carry out
+	robots     *robots.Robots
+	links      Links         // nil: a broker without neighbours
+	robotNews  chan struct{} // holds one
+	restored   chan struct{} // closed once an earlier life is back
+	standalone atomic.Bool   // see SetStandalone
+	rests      atomic.Bool   // it only restores, until Begin
 
 	// stepping is held by whoever has the state machine take something in or
 	// carries out what it says; all below is under it.

@@ -18,21 +18,26 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 		s.fail(badMessage("duplicate hello; expected one per connection"))
 		return
 	}
-	grant := s.grant
-	if m.Token != "" || grant == nil {
-		g, ok := s.server.tokens.grant(m.Token)
+	shown := s.credential.Load()
+	if m.Token != "" || shown == nil {
+		c, ok := s.server.authenticate(m.Token)
 		if !ok {
 			s.unknownToken(m.Token != "")
 			return
 		}
-		grant = &g
+		shown = &c
 	}
+	grant := &shown.grant
 	m.Token = ""
 	if !grant.Subscribe && len(m.Subscriptions) > 0 {
 		s.fail(&protocol.Problem{Code: protocol.Forbidden, Message: "the token does not allow subscribe; expected hello without subscriptions"})
 		return
 	}
 	s.grant = grant
+	s.credential.Store(shown)
+	if s.checkAccess(); s.revoked.Load() != nil {
+		return
+	}
 	if !s.place.Keep() {
 		s.server.metrics.refused.Of("full").Inc()
 		s.fail(&protocol.Problem{Code: protocol.Overloaded, Message: noRoom})
@@ -94,6 +99,9 @@ func (s *session) said(op string) { s.server.metrics.received.Of(op).Inc() }
 // hello comes first, and its token must allow it.
 func (s *session) may(op string, allows func(*attach.Grant) bool) error {
 	s.said(op)
+	if why := s.revoked.Load(); why != nil {
+		return &protocol.Problem{Code: why.Code, Message: why.Message}
+	}
 	if !s.hello.Load() {
 		return badMessage("%s before hello; expected hello first", op)
 	}
@@ -209,6 +217,9 @@ func (s *session) List(ctx context.Context, m protocol.List, answer attach.Answe
 // later runs a job in a lane and answers with what comes of it.
 func (s *session) later(ctx context.Context, lane string, answer attach.Answer, job func(context.Context) (any, error)) error {
 	ok := s.lanes.add(ctx, lane, func(ctx context.Context) {
+		if s.revoked.Load() != nil {
+			return
+		}
 		result, err := job(ctx)
 		if ctx.Err() == nil {
 			answer(result, err)

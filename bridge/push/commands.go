@@ -14,6 +14,7 @@ const maxPending = 64
 type lanes struct {
 	mu      sync.Mutex
 	waiting map[string][]func(context.Context) // a lane that runs has an entry
+	cancels map[string]context.CancelFunc      // of the lanes that run
 	pending int
 	running sync.WaitGroup
 }
@@ -28,10 +29,12 @@ func (l *lanes) add(ctx context.Context, lane string, job func(context.Context))
 	l.pending++
 	if l.waiting == nil {
 		l.waiting = map[string][]func(context.Context){}
+		l.cancels = map[string]context.CancelFunc{}
 	}
 	queue, runs := l.waiting[lane]
 	l.waiting[lane] = append(queue, job)
 	if !runs {
+		ctx, l.cancels[lane] = context.WithCancel(ctx)
 		l.running.Add(1)
 		go l.run(ctx, lane)
 	}
@@ -46,6 +49,8 @@ func (l *lanes) run(ctx context.Context, lane string) {
 		queue := l.waiting[lane]
 		if len(queue) == 0 {
 			delete(l.waiting, lane)
+			l.cancels[lane]()
+			delete(l.cancels, lane)
 			l.mu.Unlock()
 			return
 		}
@@ -61,3 +66,12 @@ func (l *lanes) run(ctx context.Context, lane string) {
 
 // wait waits for all jobs; only a job may add another now.
 func (l *lanes) wait() { l.running.Wait() }
+
+// cancel cancels the context of all pending jobs.
+func (l *lanes) cancel() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, cancel := range l.cancels {
+		cancel()
+	}
+}

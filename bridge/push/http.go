@@ -150,7 +150,7 @@ func page(files http.Handler) http.Handler {
 func (s *Server) ours(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-		if !s.tokens.required() && local != nil && isLoopbackAddr(local) && !s.isOurName(r.Host) {
+		if !s.access.Load().tokens.required() && local != nil && isLoopbackAddr(local) && !s.isOurName(r.Host) {
 			s.metrics.refused.Of("host").Inc()
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "unknown host name in the request; expected localhost or an address")
 			return
@@ -182,24 +182,18 @@ func (s *Server) isOurName(host string) bool {
 // token, or a password whatever the user's name (so that a browser can ask
 // for it); or in the address of a WebSocket, whose headers a page cannot set.
 // given is false if there is none at all.
-func (s *Server) shown(r *http.Request) (grant attach.Grant, ok, given bool) {
-	if !s.tokens.required() {
-		return everything, true, true
-	}
+func (s *Server) shown(r *http.Request) (c credential, ok, given bool) {
 	header, secret := r.Header.Get("Authorization"), ""
 	if header == "" && s.config.dialects[r.URL.Path] != nil {
 		secret = r.URL.Query().Get("token")
-	}
-	if header == "" && secret == "" {
-		return attach.Grant{}, false, false
 	}
 	if scheme, rest, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
 		secret = strings.TrimSpace(rest)
 	} else if _, password, basic := r.BasicAuth(); basic {
 		secret = password
 	}
-	grant, ok = s.tokens.grant(secret)
-	return grant, ok, true
+	c, ok = s.authenticate(secret)
+	return c, ok, ok || header != "" || secret != ""
 }
 
 // unauthorized asks for a token.
@@ -252,12 +246,12 @@ func (s *Server) figures(r *http.Request) func(label, value string) bool {
 // allowed lets requests with a token through.
 func (s *Server) allowed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		grant, ok, given := s.shown(r)
+		shown, ok, given := s.shown(r)
 		if !ok {
 			s.unauthorized(w, r, given)
 			return
 		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), grantKey{}, grant)))
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), grantKey{}, shown.grant)))
 	})
 }
 
@@ -297,11 +291,12 @@ func (s *Server) world(w http.ResponseWriter, r *http.Request) {
 // webSocket upgrades requests and serves the sessions.
 func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		origin := s.listedOrigin(r)
 		if !s.mayUse(r) && !s.peer(r) {
 			s.refuseOrigin(w, r)
 			return
 		}
-		grant, ok, given := s.shown(r)
+		shown, ok, given := s.shown(r)
 		if given && !ok {
 			s.unauthorized(w, r, true)
 			return
@@ -326,10 +321,12 @@ func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 			return // the library has answered
 		}
 		if given {
-			session.grant = &grant
+			session.grant = &shown.grant
+			session.credential.Store(&shown)
 		}
-		session.place = conn
+		session.place, session.origin = conn, origin
 		s.add(session)
+		session.checkAccess() // SetAccess may have run during the handshake
 		// The request ends here: what it holds would cost more than the session.
 		go session.serve(s.sessionContext, dialect)
 	})

@@ -59,7 +59,7 @@ func (s *Server) peer(r *http.Request) bool {
 
 // configured reports whether an origin is one of the configured ones.
 func (s *Server) configured(origin string) bool {
-	return slices.ContainsFunc(s.config.Origins, func(o string) bool { return plainOrigin(o) == plainOrigin(origin) })
+	return slices.ContainsFunc(s.access.Load().origins, func(o string) bool { return plainOrigin(o) == plainOrigin(origin) })
 }
 
 // plainOrigin writes an origin as browsers do: small, without the scheme's port.
@@ -76,7 +76,7 @@ func plainOrigin(origin string) string {
 // share lets a page of a configured origin read the answer; it reports whether
 // there is one.
 func (s *Server) share(w http.ResponseWriter, r *http.Request) bool {
-	if len(s.config.Origins) == 0 {
+	if len(s.access.Load().origins) == 0 {
 		return false
 	}
 	w.Header().Add("Vary", "Origin")

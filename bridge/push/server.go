@@ -99,11 +99,6 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Broker == nil || c.Listener == nil {
 		return c, errors.New("push: Broker and Listener must be given")
 	}
-	for i, t := range c.Tokens {
-		if t.Secret == "" {
-			return c, fmt.Errorf("push: token %d (%s) has no secret", i, t.Grant.Token)
-		}
-	}
 	positive := func(d *time.Duration, otherwise time.Duration) {
 		if *d <= 0 {
 			*d = otherwise
@@ -141,7 +136,7 @@ func (c Config) withDefaults() (Config, error) {
 // Server serves one broker's clients.
 type Server struct {
 	config       Config
-	tokens       *tokens
+	access       atomic.Pointer[Access]
 	metrics      *metrics
 	buffers      buffers
 	messages     messages
@@ -174,11 +169,16 @@ func New(c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	access, err := NewAccess(c.Tokens, c.Origins)
+	if err != nil {
+		return nil, err
+	}
 	s := &Server{
-		config: c, log: lograte.New(c.Logger), tokens: newTokens(c.Tokens), metrics: newMetrics(c.Metrics),
+		config: c, log: lograte.New(c.Logger), metrics: newMetrics(c.Metrics),
 		maxLarge: min(max(c.Memory/8, minLarge), maxLarge), decoded: semaphore.NewWeighted(maxDecoded), sessions: map[*session]struct{}{},
 		burst: burst{singly: c.Pair != nil},
 	}
+	s.access.Store(access)
 	if s.config.dialects == nil {
 		s.graph = rosgraph.New(rosgraph.Config{Broker: c.Broker, World: c.World, Grid: c.Grid, Logger: c.Logger})
 		s.config.dialects = map[string]attach.Dialect{

@@ -59,6 +59,10 @@ type session struct {
 	lastLarge  uint8          // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	remoteAddr string
+
+	credential atomic.Pointer[credential]       // nil until a token was shown
+	origin     string                           // the configured origin that admitted it, if any
+	revoked    atomic.Pointer[protocol.Problem] // why SetAccess closed it
 }
 
 // serve begins the session.

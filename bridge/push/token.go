@@ -17,6 +17,11 @@ type Token struct {
 // everything is the grant of a broker without tokens.
 var everything = attach.Grant{Subscribe: true, Command: true, Serve: true, Request: true}
 
+// digest is the hash of a secret that a client presented.
+type digest [sha256.Size]byte
+
+func digestOf(secret string) digest { return sha256.Sum256([]byte(strings.TrimSpace(secret))) }
+
 // tokens finds what a secret allows.
 type tokens struct {
 	hashes [][sha256.Size]byte
@@ -37,17 +42,17 @@ func (t *tokens) required() bool { return len(t.grants) > 0 }
 
 // grant returns what a secret allows. It takes as long whichever it is: equal
 // lengths are compared, all of them, in constant time.
-func (t *tokens) grant(secret string) (attach.Grant, bool) {
+func (t *tokens) grant(hash digest) (attach.Grant, bool) {
 	if !t.required() {
 		return everything, true
 	}
-	hash, found := sha256.Sum256([]byte(strings.TrimSpace(secret))), -1
+	found := -1
 	for i := range t.hashes {
 		if subtle.ConstantTimeCompare(hash[:], t.hashes[i][:]) == 1 {
 			found = i
 		}
 	}
-	if found < 0 || secret == "" {
+	if found < 0 {
 		return attach.Grant{}, false
 	}
 	return t.grants[found], true

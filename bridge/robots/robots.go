@@ -126,6 +126,8 @@ type Robots struct {
 
 	changing sync.Mutex // held while sessions are started or stopped
 	running  bool
+	tookOver bool                     // GoOn was called, so new robots have no active side to follow
+	trails   map[string]*shadow.Trail // by robot
 }
 
 // New checks the configuration; Run connects.
@@ -139,14 +141,15 @@ func New(c Config) (*Robots, error) {
 	if !c.Clock.Started() {
 		c.Clock = clock.New()
 	}
-	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger)}
+	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	if c.Burst != nil {
 		r.poller = client.NewPoller(c.Burst)
 	}
-	r.publish(&roster{byName: map[string]*robot{}})
-	if _, err := r.extend(c.Servers); err != nil {
+	all := &roster{byName: map[string]*robot{}}
+	if _, err := all.extend(r, c.Servers); err != nil {
 		return nil, err
 	}
+	r.publish(all)
 	if c.Metrics != nil {
 		r.measure(c.Metrics)
 	}

@@ -47,16 +47,16 @@ func (r *Robots) publish(all *roster) {
 }
 
 // extend adds the servers that can be added, and returns the sessions that are new.
-func (r *Robots) extend(servers []Server) (added []*session, err error) {
-	all := r.now().clone()
+func (all *roster) extend(r *Robots, servers []Server) (added []*session, err error) {
 	before := len(all.sessions)
 	for _, server := range servers {
 		err = errors.Join(err, all.add(r, server))
 	}
-	for _, s := range all.sessions[before:] {
-		err = errors.Join(err, all.findSimulation(s))
+	for _, s := range all.sessions {
+		if simulation := s.simulation.Load(); simulation == nil || !slices.Contains(all.sessions, simulation) {
+			err = errors.Join(err, all.findSimulation(s))
+		}
 	}
-	r.publish(all)
 	return all.sessions[before:], err
 }
 
@@ -84,10 +84,49 @@ func (r *Robots) Run(ctx context.Context) error {
 
 // Add begins to read servers of a fleet: each has a Turn. The error names those that are
 // left out.
-func (r *Robots) Add(servers []Server) error {
+func (r *Robots) Add(servers []Server) error { return r.Replace(nil, servers) }
+
+// Remove ends the reading of servers that were added, by their addresses. When it returns,
+// the sink has had the last of them.
+func (r *Robots) Remove(addresses []string) {
+	// Only added servers can cause an error.
+	_ = r.replace(func(s *session) bool { return s.server.Turn != 0 && slices.Contains(addresses, s.server.Address) }, nil)
+}
+
+// Replace ends the sessions that read any of the named robots, and then connects to
+// servers. A robot that is in both is away in between. The error names skipped servers.
+func (r *Robots) Replace(robots []string, servers []Server) error {
+	return r.replace(func(s *session) bool {
+		return slices.ContainsFunc(s.robots, func(one *robot) bool { return slices.Contains(robots, one.name) })
+	}, servers)
+}
+
+func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
-	added, err := r.extend(servers)
+	all := r.now().clone()
+	gone := all.remove(ends)
+	added, err := all.extend(r, servers)
+	gone = append(gone, all.remove(func(s *session) bool { // with a simulation in which no robot is left
+		return len(s.robots) == 0 && !slices.ContainsFunc(all.sessions, func(o *session) bool { return o.simulation.Load() == s })
+	})...)
+	if r.running {
+		stopAll(gone)
+	}
+	var removed []*robot
+	for _, s := range gone {
+		for _, one := range s.robots {
+			if next := all.byName[one.name]; next != nil && next.session.server.Turn == s.server.Turn {
+				next.silent = maps.Clone(one.silent) // so that these devices are reported as up again
+			} else {
+				removed = append(removed, one)
+			}
+		}
+	}
+	r.publish(all)
+	for _, one := range removed {
+		one.tell(Event{Removed: true})
+	}
 	for _, s := range added {
 		for _, one := range s.robots {
 			one.tell(Event{})
@@ -101,38 +140,21 @@ func (r *Robots) Add(servers []Server) error {
 	return err
 }
 
-// Remove ends the reading of servers that were added, by their addresses. When it returns,
-// the sink has had the last of them.
-func (r *Robots) Remove(addresses []string) {
-	r.changing.Lock()
-	defer r.changing.Unlock()
-	all := r.now().clone()
-	var gone []*session
-	take := func(goes func(*session) bool) {
-		var left []*session
-		for _, s := range all.sessions {
-			if goes(s) {
-				gone = append(gone, s)
-			} else {
-				left = append(left, s)
-			}
+// remove takes the matching sessions out and returns them.
+func (all *roster) remove(matches func(*session) bool) (gone []*session) {
+	var left []*session
+	for _, s := range all.sessions {
+		if !matches(s) {
+			left = append(left, s)
+			continue
 		}
-		all.sessions = left
-	}
-	take(func(s *session) bool { return s.server.Turn != 0 && slices.Contains(addresses, s.server.Address) })
-	take(func(s *session) bool { // with a simulation in which no robot is left
-		return len(s.robots) == 0 && !slices.ContainsFunc(all.sessions, func(o *session) bool { return o.simulation == s })
-	})
-	if r.running {
-		stopAll(gone)
-	}
-	for _, s := range gone {
+		gone = append(gone, s)
 		for _, one := range s.robots {
 			delete(all.byName, one.name)
-			one.tell(Event{Removed: true})
 		}
 	}
-	r.publish(all)
+	all.sessions = left
+	return gone
 }
 
 // start starts the session's goroutines. Before stop ends the connection, the robots stop

@@ -40,8 +40,8 @@ type session struct {
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing sync.Mutex
 
-	simulation *session    // with the Player server that server.Simulation names; nil: none is known
-	simulated  atomic.Bool // there is that one, or this server has a simulation
+	simulation atomic.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
+	simulated  atomic.Bool             // there is that one, or this server has a simulation
 
 	stands gate          // open while the session stands
 	upped  chan struct{} // holds one: a session has begun
@@ -169,7 +169,7 @@ func (s *session) Up(devices []client.Device) {
 	defer s.testing.Unlock()
 	s.devices = make(map[device]*opened, len(devices))
 	listed, _ := s.client.Devices() // none, if it has gone away again
-	s.simulated.Store(s.simulation != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
+	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	byRobot := map[*robot][]*player.Device{}
 	for _, d := range devices {
 		if r := s.robotOf(d.Addr); r != nil {
@@ -298,11 +298,11 @@ func newRobot(s *session, name string, patterns []string) *robot {
 	c := &s.owner.config
 	emit := func(m *subscribe.Matched) { c.Sink.Matched(name, m, s.decoded) }
 	if c.Recorder != nil {
-		r.trail = c.Recorder.Trail(name)
+		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }
 	}
 	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed})
-	if c.Shadow {
+	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}
 	return r

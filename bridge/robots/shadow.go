@@ -120,6 +120,15 @@ func (r *robot) instant() overlay.Instant {
 
 // What follows is for whoever leads a pair's side.
 
+// trail returns a robot's trail. It outlives a replaced session, so that the standby sees
+// an ordinary reconnect.
+func (r *Robots) trail(robot string) *shadow.Trail {
+	if r.trails[robot] == nil {
+		r.trails[robot] = r.config.Recorder.Trail(robot)
+	}
+	return r.trails[robot]
+}
+
 // Tell posts what the session with a robot has come to, for the standby (R8).
 func (r *Robots) Tell(robot string) {
 	one := r.now().byName[robot]
@@ -255,6 +264,9 @@ const roundAfter = 100 * time.Millisecond
 // sound are the robots that are as they were. missed: of all others readings were
 // missed.
 func (r *Robots) GoOn(sound []string, missed bool) {
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	r.tookOver = true
 	r.TellAgain()
 	goesOn := map[string]bool{}
 	for _, name := range sound {

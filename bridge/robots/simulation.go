@@ -17,24 +17,27 @@ func (all *roster) findSimulation(s *session) (err error) {
 	}
 	for _, other := range all.sessions {
 		if other.server.Address == at.Address && (other == s || other.server.Turn == 0) {
-			s.simulation = other
+			s.simulation.Store(other)
 			return nil
 		}
 	}
-	if s.simulation, err = newSession(s.owner, Server{Address: at.Address, Dial: s.server.Dial}); err != nil {
+	simulation, err := newSession(s.owner, Server{Address: at.Address, Dial: s.server.Dial})
+	if err != nil {
 		s.server.Simulation = nil
 		return err
 	}
-	all.sessions = append(all.sessions, s.simulation)
+	s.simulation.Store(simulation)
+	all.sessions = append(all.sessions, simulation)
 	return nil
 }
 
 // simulationDevice returns the simulation that the configuration names, or a nil client.
 func (s *session) simulationDevice() (*client.Client, uint16) {
-	if s.simulation == nil {
+	simulation := s.simulation.Load()
+	if simulation == nil {
 		return nil, 0
 	}
-	return s.simulation.client, s.server.Simulation.Index
+	return simulation.client, s.server.Simulation.Index
 }
 
 // simulation returns the session and the index of the simulation that the robot
@@ -52,7 +55,7 @@ func (r *robot) simulation(c *command, asked *int) (*session, int, error) {
 	case ok:
 		return own, index, nil
 	case at != nil && (asked == nil || *asked == int(at.Index)):
-		return own.simulation, int(at.Index), nil
+		return own.simulation.Load(), int(at.Index), nil
 	case asked != nil:
 		return nil, 0, fail(protocol.NotFound, "%s has no device %s:%d", r.name, c.interf, *asked)
 	}

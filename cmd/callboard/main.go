@@ -32,6 +32,9 @@ func execute() int {
 		select {
 		case <-signals:
 		case <-hangup:
+			if p.reloads.Load() {
+				<-signals
+			}
 		}
 		cancel()
 		p.stopped(signals)

@@ -22,6 +22,7 @@ type program struct {
 	getenv func(string) string
 
 	reading atomic.Bool // it only reads: it may end at once
+	reloads atomic.Bool // the command handles SIGHUP itself
 }
 
 // command is a subcommand: what urfave/cli needs, and what its help says.

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
+	"os/signal"
 	"slices"
+	"syscall"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -28,7 +31,8 @@ func (p *program) serve() command {
 		about: `Connects to the Player servers given by the configuration and --player. Serves clients
 at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api. With --gateway,
 unmodified Player programs can use the robots too. Prints its addresses when ready.
-Flags override the configuration file; --player and --player-cfg add to it.`,
+Flags override the configuration file; --player and --player-cfg add to it.
+SIGHUP reloads the configuration.`,
 		examples: []string{
 			"callboard serve --player r0=localhost:6665",
 			"callboard serve --listen 127.0.0.1:0 --player r0=lab:6665 --player r1=lab:6666",
@@ -52,45 +56,20 @@ Flags override the configuration file; --player and --player-cfg add to it.`,
 			if err != nil {
 				return err
 			}
-			players, err := playerFlags(c)
+			hangups := make(chan os.Signal, 1) // one that arrives during startup waits here
+			signal.Notify(hangups, syscall.SIGHUP)
+			defer signal.Stop(hangups)
+			p.reloads.Store(true)
+			settings, plans, err := p.serveConfiguration(c, logger)
 			if err != nil {
 				return err
 			}
-			plans := floorPlans{by: map[string][]byte{}}
-			if file := c.String("world"); file != "" {
-				world, err := p.loadWorld(openFile, file)
-				if err != nil {
-					return err
-				}
-				if err := plans.add(worldName(file), world); err != nil {
-					return err
-				}
-			}
-			settings, err := p.configuration(c, func(s *config.Config) {
-				if c.IsSet("data") {
-					s.Broker.Data = c.String("data")
-				}
-				if c.IsSet("gateway") {
-					s.Gateway.Listen = c.String("gateway")
-				}
-				s.Players = append(s.Players, players...)
-				if file := c.String("world"); file != "" {
-					for i := range s.Players {
-						if s.Players[i].World == "" && s.Players[i].CFG == "" {
-							s.Players[i].World = worldName(file)
-						}
-					}
-				}
-			})
-			if err != nil {
-				return err
-			}
-			addStartPoses(settings, c.String("world"))
-			plans.read(settings.Players, logger)
+			r := &reloader{program: p, flags: c, logger: logger}
+			r.plans.Store(plans)
 			bridge.TuneCollector(settings.Limits.Memory)
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: plans.of, Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), World: r.plan, Stop: ctx.Done(), Logger: logger,
 				Serves: func() { printGateway(p, b) },
 			})
 			switch {
@@ -107,9 +86,49 @@ Flags override the configuration file; --player and --player-cfg add to it.`,
 				logger.Warn("this is the quick build of make demo, which is slow; run make build for the full binary")
 			}
 			fmt.Fprintln(p.stdout, b.URL())
-			return b.Run(ctx)
+			return r.run(ctx, b, hangups)
 		},
 	}
+}
+
+// serveConfiguration reads the configuration and the worlds that serve's flags name.
+func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*config.Config, *floorPlans, error) {
+	players, err := playerFlags(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	plans := floorPlans{by: map[string][]byte{}}
+	if file := c.String("world"); file != "" {
+		world, err := p.loadWorld(openFile, file)
+		if err != nil {
+			return nil, nil, err
+		}
+		if err := plans.add(worldName(file), world); err != nil {
+			return nil, nil, err
+		}
+	}
+	settings, err := p.configuration(c, func(s *config.Config) {
+		if c.IsSet("data") {
+			s.Broker.Data = c.String("data")
+		}
+		if c.IsSet("gateway") {
+			s.Gateway.Listen = c.String("gateway")
+		}
+		s.Players = append(s.Players, players...)
+		if file := c.String("world"); file != "" {
+			for i := range s.Players {
+				if s.Players[i].World == "" && s.Players[i].CFG == "" {
+					s.Players[i].World = worldName(file)
+				}
+			}
+		}
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	addStartPoses(settings, c.String("world"))
+	plans.read(settings.Players, logger)
+	return settings, &plans, nil
 }
 
 // printGateway prints a line for each port where Player programs find robots.

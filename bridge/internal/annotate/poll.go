@@ -189,6 +189,9 @@ func (p *poll) due(now time.Time, budget *Budget) bool {
 // ask requests a model's true pose. Only GET_POSE3D has the time of the pose.
 func (a *Annotator) ask(model string) chan answer {
 	done, to := make(chan answer, 1), a.simulation
+	if to.client != a.client { // a reload may have replaced that connection
+		to.client, to.index = a.config.Simulation()
+	}
 	a.requests.Go(func() {
 		var got iface.SimulationPose3DReq
 		err := to.client.Request(a.ctx, player.Addr{Interf: player.InterfaceSimulation, Index: to.index},

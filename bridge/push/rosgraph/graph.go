@@ -113,6 +113,7 @@ func (g *Graph) Run(ctx context.Context) error {
 			return nil
 		case <-g.joined:
 		case <-news:
+			news = g.config.Broker.RobotNews() // nil once the broker has neighbours
 		case <-timer.C:
 			if news != nil {
 				rest = maxRest

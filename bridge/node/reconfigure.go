@@ -1,0 +1,25 @@
+package node
+
+import "callboard/bridge/overlay"
+
+// Reconfigure applies a change before any later client message. It may be called before Run.
+func (n *Node) Reconfigure(change *overlay.Reconfigure) {
+	n.stepping.Lock()
+	defer n.stepping.Unlock()
+	if n.started {
+		n.queue.must(item{in: change})
+	} else {
+		n.broker.Step(n.instant(), change)
+	}
+}
+
+// SetStandalone sets whether the node's links are unused, so that all robots are local.
+func (n *Node) SetStandalone(standalone bool) {
+	n.standalone.Store(standalone)
+	select {
+	case n.robotNews <- struct{}{}: // the receiver must call RobotNews again
+	default:
+	}
+}
+
+func (n *Node) networked() bool { return n.links != nil && !n.standalone.Load() }

@@ -1,0 +1,85 @@
+package bridge
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+
+	"callboard/bridge/config"
+	"callboard/bridge/gateway"
+	"callboard/bridge/link"
+	"callboard/bridge/overlay"
+	"callboard/bridge/push"
+	"callboard/player/regular"
+	"callboard/subscribe/condition"
+)
+
+// settings is an immutable configuration with everything that is derived from it.
+// Building it first lets a reload fail before it changes anything.
+type settings struct {
+	*config.Config
+	compiler    *condition.Compiler
+	access      *push.Access
+	queues      *overlay.Reconfigure
+	ports       map[string]int // each robot's offset from the gateway's first port
+	certificate tls.Certificate
+	expiry      time.Time // the earliest in the certificate's chain
+	linkTLS     *link.TLS // nil without tls.client_ca
+	transport   link.Transport
+}
+
+// newSettings prepares a configuration. Robots in ports keep their gateway port.
+func newSettings(c *config.Config, ports map[string]int) (s *settings, err error) {
+	s = &settings{Config: c, ports: gateway.AssignPorts(c.RobotNames(), ports), transport: link.TCP{}}
+	if s.compiler, err = condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength}); err != nil {
+		return nil, err
+	}
+	if s.access, err = push.NewAccess(tokens(c.Tokens), c.Broker.Origins); err != nil {
+		return nil, err
+	}
+	if s.queues, err = overlay.NewReconfigure(queues(c.Queues), len(c.Neighbours) > 0 || c.Adhoc != nil); err != nil {
+		return nil, err
+	}
+	if c.TLS.Cert != "" {
+		if err := s.loadCertificate(); err != nil {
+			return nil, fmt.Errorf("cannot use the certificate %s with the key %s: %w", c.TLS.Cert, c.TLS.Key, err)
+		}
+	}
+	if c.TLS.ClientCA != "" {
+		if s.linkTLS, err = link.LoadTLS(c.TLS.Cert, c.TLS.Key, c.TLS.ClientCA); err != nil {
+			return nil, err
+		}
+		s.transport = s.linkTLS
+	}
+	if c.Adhoc != nil {
+		s.transport, err = link.NewKeyed(c.Adhoc.Key, s.linkTLS)
+	}
+	return s, err
+}
+
+func (s *settings) loadCertificate() (err error) {
+	if s.certificate, err = regular.KeyPair(s.TLS.Cert, s.TLS.Key); err != nil {
+		return err
+	}
+	for _, der := range s.certificate.Certificate {
+		// KeyPair has parsed the leaf. The rest of the chain is for clients to judge.
+		if c, err := x509.ParseCertificate(der); err == nil && (s.expiry.IsZero() || c.NotAfter.Before(s.expiry)) {
+			s.expiry = c.NotAfter
+		}
+	}
+	return nil
+}
+
+// lists reports whether a Player server, or one of its robots, is configured.
+func (s *settings) lists(p config.Player) bool {
+	return slices.ContainsFunc(s.Players, func(own config.Player) bool { return own.Address == p.Address }) ||
+		slices.ContainsFunc(p.Names(), func(name string) bool { _, ok := s.ports[name]; return ok })
+}
+
+// resolve returns a Player server with the [robot.NAME] tables applied.
+func (s *settings) resolve(p config.Player) config.Player {
+	p.Settings = s.Settings(p)
+	return p
+}

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"reflect"
+	"strings"
+	"sync/atomic"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+
+	"github.com/urfave/cli/v2"
+)
+
+// reloader rereads the configuration of serve.
+type reloader struct {
+	program *program
+	flags   *cli.Context
+	logger  *slog.Logger
+	plans   atomic.Pointer[floorPlans]
+}
+
+func (r *reloader) plan(world string) ([]byte, bool) { return r.plans.Load().of(world) }
+
+// run runs the broker until ctx ends, and reloads it on each signal.
+func (r *reloader) run(ctx context.Context, b *bridge.Bridge, hangups <-chan os.Signal) error {
+	ended := make(chan error, 1)
+	go func() { ended <- b.Run(ctx) }()
+	for {
+		select {
+		case err := <-ended:
+			return err
+		case <-hangups:
+			r.reload(b)
+		}
+	}
+}
+
+func (r *reloader) reload(b *bridge.Bridge) {
+	ports := b.GatewayPorts()
+	var plans *floorPlans
+	restart, err := b.Reload(func() (settings *config.Config, err error) {
+		// A pipe would now read as an empty configuration, which has no tokens.
+		file := r.flags.String("config")
+		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+			return nil, fmt.Errorf("%s cannot be read again; expected a regular file", file)
+		}
+		settings, plans, err = r.program.serveConfiguration(r.flags, r.logger)
+		return settings, err
+	})
+	if err != nil {
+		r.logFailure(err)
+		return
+	}
+	r.plans.Store(plans)
+	if len(restart) > 0 {
+		r.logger.Warn("changed keys need a restart and were not applied", "keys", strings.Join(restart, ", "))
+	}
+	if !reflect.DeepEqual(ports, b.GatewayPorts()) {
+		printGateway(r.program, b)
+	}
+	r.logger.Info("configuration reloaded")
+}
+
+func (r *reloader) logFailure(err error) {
+	lines := []string{err.Error()}
+	if problems := (*problemsError)(nil); errors.As(err, &problems) {
+		lines = problems.lines
+	}
+	for _, line := range lines {
+		r.logger.Error("configuration error", "error", line)
+	}
+	r.logger.Error("reload failed; the previous configuration stays in effect")
+}
