@@ -6,8 +6,8 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"time"
 
+	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
@@ -24,7 +24,7 @@ func (b *Bridge) Reload(load func() (*config.Config, error)) (restart []string, 
 	if err == nil {
 		restart, err = b.reload(file)
 	}
-	b.reloads.record(restart, err)
+	b.reloads.record(b.clock, restart, err)
 	return restart, err
 }
 
@@ -106,17 +106,17 @@ func (b *Bridge) measureReloads() {
 		timestamp:  b.metrics.Gauge("callboard_config_last_reload_success_timestamp_seconds", "Unix time of the last successful reload, or of startup."),
 		restart:    b.metrics.Gauge("callboard_config_restart_required", "1 if the last successful reload skipped keys that need a restart."),
 	}
-	b.reloads.record(nil, nil)
+	b.reloads.record(b.clock, nil, nil)
 	if b.tls {
 		b.metrics.Func("callboard_tls_certificate_expiry_timestamp_seconds", "Unix time of the earliest expiry in the loaded tls.cert chain.",
 			func() float64 { return float64(b.settings.Load().expiry.Unix()) })
 	}
 }
 
-func (m reloadMetrics) record(restart []string, err error) {
+func (m reloadMetrics) record(now clock.Clock, restart []string, err error) {
 	m.successful.Set(metric.Bool(err == nil))
 	if err == nil {
-		m.timestamp.Set(float64(time.Now().UnixMicro()) / 1e6)
+		m.timestamp.Set(float64(now.Micro()) / 1e6)
 		m.restart.Set(metric.Bool(len(restart) > 0))
 	}
 }

@@ -124,7 +124,7 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 		until: h.now + Instant(max(m.Left, 0)), ttl: m.TTL, stored: q.stored(),
 	}
 	h.add(t)
-	if t.stored {
+	if q.stored() {
 		h.recordTask(t)
 	}
 	h.count.Accepted++
