@@ -110,7 +110,7 @@ var siblings = map[string]map[string]string{
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few lograte metric",
+	"bridge": "clock few internal/sender lograte metric",
 	"player": ". problem",
 }
 

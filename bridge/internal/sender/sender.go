@@ -1,0 +1,26 @@
+// Package sender identifies who sent a command, from the client's connection to
+// the owner of the robot's motion.
+package sender
+
+import "context"
+
+// Sender is the origin of a command. The zero value is an anonymous sender.
+type Sender struct {
+	ID   string `json:"id,omitempty"`   // of the connection, unique in the network
+	Name string `json:"name,omitempty"` // shown to users
+	// Tied marks a motion that must stop when the sender's connection ends.
+	Tied bool `json:"tied,omitempty"`
+	// Release marks a stop that ends only this sender's own tied motion.
+	Release bool `json:"release,omitempty"`
+}
+
+type key struct{}
+
+// With returns a context whose commands come from s.
+func With(ctx context.Context, s Sender) context.Context { return context.WithValue(ctx, key{}, s) }
+
+// From returns the sender of the commands of a context.
+func From(ctx context.Context) Sender {
+	s, _ := ctx.Value(key{}).(Sender)
+	return s
+}
