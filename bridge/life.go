@@ -46,6 +46,7 @@ type life struct {
 	beacon       *beacon.Sender              // nil: it is not announced
 	member       func(context.Context) error // has it read its share of a fleet; nil: of none
 	shares       map[string]share            // by address; guarded by reloading
+	setOwn       func([]config.Player)       // reports the configured servers to the fleet; nil without one
 }
 
 // newLife makes a broker that has restored records. It can restore more before it

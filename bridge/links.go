@@ -24,6 +24,7 @@ func (b *life) newLinks() error {
 		Neighbours: neighbours(c.Neighbours),
 		Heartbeat:  time.Duration(c.Broker.Heartbeat * float64(time.Second)),
 		Registry:   overlay.Mode(c.Registry.Mode),
+		Transport:  currentTransport{bridge: b.Bridge},
 		Handler:    handler,
 		Served:     handler.Served,
 		Logger:     b.config.Logger,
@@ -36,9 +37,6 @@ func (b *life) newLinks() error {
 		if l.Segments, err = b.newSegments(); err != nil {
 			return err
 		}
-	}
-	if l.Transport, err = b.transport(); err != nil {
-		return err
 	}
 	if b.linkListener == nil && c.Broker.Links != "" {
 		if b.linkListener, err = net.Listen("tcp", c.Broker.Links); err != nil {
@@ -56,9 +54,6 @@ func (b *life) newLinks() error {
 	}
 	return err
 }
-
-// transport returns how links are made.
-func (b *Bridge) transport() (link.Transport, error) { return currentTransport{bridge: b}, nil }
 
 // currentTransport secures each new link with the certificates that were loaded last.
 type currentTransport struct {

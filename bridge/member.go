@@ -13,9 +13,11 @@ import (
 // newMember returns what has the broker read its share of a fleet.
 func (b *life) newMember() (func(context.Context) error, error) {
 	c := b.settings.Load()
-	return fleet.New(fleet.Config{
+	member := fleet.New(fleet.Config{
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
-	}).Run, nil
+	})
+	b.setOwn = member.SetOwn
+	return member.Run, nil
 }
 
 // shareReader implements fleet.Reader.

@@ -42,6 +42,9 @@ func (b *life) reloadRobots(old, next *settings, kept map[int]int) error {
 	if b.robots == nil {
 		return nil
 	}
+	if b.setOwn != nil {
+		b.setOwn(next.Players)
+	}
 	var ended []string
 	var added []robots.Server
 	stays := map[int]bool{}

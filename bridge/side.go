@@ -89,17 +89,23 @@ func (b *Bridge) newSide() error {
 // witness returns how the witness is called.
 func (s *side) witness(id string) (func(context.Context) (pair.Messages, error), error) {
 	c := s.config.Config
-	transport, err := s.transport()
-	if err != nil {
+	cfg := link.Config{Self: overlay.BrokerID(c.Broker.ID), Transport: currentTransport{bridge: s.Bridge}, Registry: overlay.Mode(c.Registry.Mode)}
+	find := func() (link.Neighbour, error) { // a reload may change its address
+		all := s.settings.Load().Neighbours
+		i := slices.IndexFunc(all, func(n config.Neighbour) bool { return n.ID == id })
+		if i < 0 {
+			return link.Neighbour{}, fmt.Errorf("the witness %q is not a neighbour", id)
+		}
+		return neighbours(all)[i], nil
+	}
+	if _, err := find(); err != nil {
 		return nil, err
 	}
-	cfg := link.Config{Self: overlay.BrokerID(c.Broker.ID), Transport: transport, Registry: overlay.Mode(c.Registry.Mode)}
-	i := slices.IndexFunc(c.Neighbours, func(n config.Neighbour) bool { return n.ID == id })
-	if i < 0 {
-		return nil, fmt.Errorf("the witness %q is not a neighbour", id)
-	}
-	to := neighbours(c.Neighbours)[i]
 	return func(ctx context.Context) (pair.Messages, error) {
+		to, err := find()
+		if err != nil {
+			return nil, err
+		}
 		v, err := link.Call(ctx, cfg, to, c.Standby.Side, seconds(c.Standby.TakeOverAfter))
 		if err != nil {
 			return nil, err

@@ -62,6 +62,8 @@ type Member struct {
 	own    map[string]bool // addresses and robots' names of Config.Own
 	beaten atomic.Uint64   // revision of its last beat
 
+	nextOwn atomic.Pointer[map[string]bool] // replaces own; nil if that is current
+
 	bucket  *Bucket
 	board   *Board
 	written uint64 // revision of its last claim: an older board would have it claim too much
@@ -84,19 +86,27 @@ type settled struct {
 func New(c Config) *Member {
 	const p = "callboard_fleet_"
 	m := &Member{
-		config: c, log: c.Logger.With("fleet", c.Fleet.Name), own: map[string]bool{}, board: newBoard(), reads: map[string]Share{},
+		config: c, log: c.Logger.With("fleet", c.Fleet.Name), board: newBoard(), reads: map[string]Share{},
 		up:      c.Metrics.Gauge(p+"up", "1 while the fleet's bucket can be written."),
 		brokers: c.Metrics.Gauge(p+"brokers", "Live brokers in the fleet."),
 		servers: c.Metrics.Gauge(p+"servers", "Player servers of the fleet that this broker reads."),
 		added:   c.Metrics.Counter(p+"added_total", "Player servers that this broker has started to read."),
 		removed: c.Metrics.Counter(p+"removed_total", "Player servers that this broker has released or lost."),
 	}
-	for _, player := range c.Own {
-		for _, word := range append(player.Names(), player.Address) {
-			m.own[word] = true
+	m.SetOwn(c.Own)
+	m.own = *m.nextOwn.Swap(nil)
+	return m
+}
+
+// SetOwn replaces Config.Own from the next round on. It is safe for concurrent use.
+func (m *Member) SetOwn(players []config.Player) {
+	own := map[string]bool{}
+	for _, player := range players {
+		for _, name := range append(player.Names(), player.Address) {
+			own[name] = true
 		}
 	}
-	return m
+	m.nextOwn.Store(&own)
 }
 
 // Run has the broker read its share until ctx ends. While NATS is out of reach it reads
@@ -170,6 +180,9 @@ func (m *Member) beat(ctx context.Context) {
 // round reads what is new in the bucket, and does this broker's part of what follows.
 // It reports whether it has changed the bucket.
 func (m *Member) round(ctx context.Context) (wrote bool, err error) {
+	if own := m.nextOwn.Swap(nil); own != nil {
+		m.own, m.settled = *own, settled{}
+	}
 	beaten := m.beaten.Load()
 	if beaten < m.pulse.beaten { // another bucket, or an older state of it
 		m.board, m.pulse, m.settled, m.written = newBoard(), pulse{}, settled{}, 0

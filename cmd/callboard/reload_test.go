@@ -89,6 +89,7 @@ driver(name "stage" provides ["%[2]d:position2d:0"] model "r1")`, ports...))
 	c.subscribe("moved", "r1", "pose.y > 4")
 	c.state(1, "moved", false)
 	b.reload(players + "[robot.r0]\n" + farOrigin)
+	b.await(3, "robot up")
 	c.send(`{"op":"command","id":"move","robot":"r1","name":"set_pose","args":[3,5,0],"ttl":20}`)
 	c.await(1, `"id":"move","ok":true`)
 	c.state(1, "moved", true)
@@ -350,6 +351,23 @@ func TestReloadFleet(t *testing.T) {
 	c.state(1, "far", true)
 	b.reload(fleet + player)
 	c.state(2, "near", true)
+	b.shows("/metrics", "callboard_fleet_servers 0", true)
 	b.reload(fleet + "[robot.r0]\n" + farOrigin)
 	c.state(2, "far", true)
+}
+
+func TestReloadWitness(t *testing.T) {
+	r := newReloadRig(t)
+	links := r.address()
+	r.serve("w", r.address(), fmt.Sprintf("links = %q\n", links)+neighbourTable("b", r.address()))
+	listen, inner := [2]string{r.address(), r.address()}, [2]string{r.address(), r.address()}
+	var both [2]*reloadable
+	for i := range both {
+		standby := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.1\nwitness = \"w\"\n", 'A'+i, inner[i], inner[1-i], listen[1-i])
+		both[i] = r.serve("b", listen[i], standby+neighbourTable("w", r.address()))
+		both[i].reload(standby + neighbourTable("w", links))
+	}
+	for _, b := range both {
+		b.shows("/api/standby", `"witness_answers":true`, true)
+	}
 }
