@@ -1,0 +1,8 @@
+package robots
+
+import "callboard/subscribe/protocol"
+
+// Problem is the former name of [protocol.Problem].
+//
+// Deprecated: Use [protocol.Problem].
+type Problem = protocol.Problem
