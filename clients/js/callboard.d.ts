@@ -311,6 +311,12 @@ export class Client {
    */
   on<T extends Event["type"]>(type: T, handler: (event: Extract<Event, { type: T }>) => unknown): () => void;
   on(type: "status", handler: (status: Status) => void): () => void;
+  /** @deprecated Use "status". */
+  on(type: "state", handler: (status: Status) => void): () => void;
+  /** @deprecated Use "notification". */
+  on(type: "notify", handler: (event: Extract<Event, { type: "notification" }>) => unknown): () => void;
+  /** @deprecated Use "failure", which also reports the errors of subscriptions. */
+  on(type: "error", handler: (error: CallboardError) => unknown): () => void;
 
   /** All events, to one reader. An event is handled when the next one is asked for. It ends with close(), and throws what ended the client otherwise. */
   events(): AsyncGenerator<Event, void, void>;

@@ -87,7 +87,7 @@ export class Client extends Emitter {
   }
 
   on(name, handler) {
-    if (name !== "status") this.#queue.open();
+    if (name !== "status" && name !== "state") this.#queue.open();
     return super.on(name, handler);
   }
 
@@ -142,6 +142,7 @@ export class Client extends Emitter {
   #told(status) {
     this.#status = status;
     this.emit("status", status);
+    this.emit("state", status); // deprecated name
     if (!this.#reader) return;
     this.#reader.ended = this.#ended;
     this.#reader.waiting?.();
@@ -157,6 +158,9 @@ export class Client extends Emitter {
       }
     }
     later.push(...this.emit(event.type, event));
+    // Deprecated names. "error" excludes the errors of a subscription, which has its own handler.
+    if (event.type === "notification") later.push(...this.emit("notify", event));
+    if (event.type === "failure" && !event.ended && !this.#session.subscriptions.has(event.id)) later.push(...this.emit("error", event.error));
     if (this.#reader) later.push(new Promise((done) => {
       this.#reader.next = { event, done };
       this.#reader.waiting?.();
