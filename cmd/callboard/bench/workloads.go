@@ -2,5 +2,8 @@ package bench
 
 // Workloads lists all workloads, by name.
 func Workloads() []Workload {
-	return []Workload{adhoc(), engine(), first(), match(), multicast(), push(), roam(), simulation(), standby(), tasks()}
+	return []Workload{
+		adhoc(), engine(), first(), match(), mcapWorkload(), multicast(), playerServer(),
+		push(), queryBench(), replaying(), roam(), simulation(), standby(), tasks(),
+	}
 }
