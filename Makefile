@@ -18,7 +18,7 @@ PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin
 DEB_ARCH ?= $(shell dpkg --print-architecture 2>/dev/null)
 DEB      ?= build/callboard_$(DEB_ARCH).deb
 
-.PHONY: help demo quick build binaries deb check test bench fuzz soak lint setup
+.PHONY: help demo quick build binaries deb check compat test bench fuzz soak lint setup
 
 help: ## list the targets
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 16
@@ -61,6 +61,9 @@ TEST_JOBS  ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 check: lint ## inner loop: linters and short tests, without the end-to-end and schedule packages
 	@$(GO_TEST) -short -p $(TEST_JOBS) $(filter-out $(addprefix callboard/,$(END_TO_END) $(SCHEDULES)),$(shell $(GO) list ./...))
 
+compat: ## check for incompatible changes since the last release
+	@$(GO_TEST) ./cmd/callboard/internal/compat
+
 test: setup build lint ## everything CI runs: install the tools, lint, run all tests
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
 	$(GO) tool -n nats-server >/dev/null
@@ -81,6 +84,10 @@ bench: build build/nats-server ## Go benchmarks, then callboard bench
 	@.ci/setup mosquitto g++ libnorm-dev
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	$(BIN) bench match
+	$(BIN) bench mcap
+	$(BIN) bench player
+	$(BIN) bench query
+	$(BIN) bench replay
 	$(BIN) bench push
 	$(BIN) bench multicast
 	$(BIN) bench roam
@@ -99,5 +106,5 @@ fuzz: ## every fuzz target for FUZZTIME each
 	done
 
 soak: build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (45m)
-	@.ci/setup iproute2 nftables
+	@.ci/setup iproute2 nftables nodejs python3 python3-websockets
 	@BIN=$(BIN) SOAK_TIME=$(SOAK_TIME) .ci/soak
