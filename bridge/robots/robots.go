@@ -83,6 +83,17 @@ type Config struct {
 	// Burst calls read, in which Sink gets the readings that have arrived together; see
 	// client.Poller. Default: each server is read by itself.
 	Burst func(read func())
+	// Owe durably records whether a robot is owed a stop. A motion that must end
+	// with a stop starts only after Owe(true) has succeeded. Calls for one robot
+	// never overlap. Default: nothing is recorded.
+	Owe func(ctx context.Context, robot string, owed bool) error
+	// Owed returns what Owe last recorded, at any broker. It is called from the
+	// robot's own goroutine after Run, Add or Replace starts its session, or after
+	// GoOn on a standby. Default: false.
+	Owed func(robot string) bool
+	// Fence is called before each command, stop or forwarded message is sent. An
+	// error prevents the sending; automatic stops are retried. Default: no error.
+	Fence func(ctx context.Context) error
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -298,6 +309,15 @@ type Robot struct {
 	Base       string    `json:"base,omitempty"`        // its base, such as "position2d:0"
 	PoseSource string    `json:"pose_source,omitempty"` // as in pose.source; "" without a base
 	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
+	Driver     *Driver   `json:"driver,omitempty"`      // nil: nobody is driving it
+}
+
+// Driver describes the motion that a robot was last commanded to make.
+type Driver struct {
+	Name    string  `json:"name"`            // of the sender; "" if it is anonymous
+	Command string  `json:"command"`         // "velocity", "goto" or "goal"
+	Until   float64 `json:"until,omitempty"` // s, Unix; 0: it has no deadline
+	Tied    bool    `json:"tied,omitempty"`  // it stops when the sender disconnects
 }
 
 // List describes all robots, by name.
