@@ -267,6 +267,7 @@ var wallClock = map[string]string{
 	"bridge/link/link.go":                   "where the count of dials begins",
 	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
 	"bridge/node/list.go":                   "told: since when a link is up",
+	"bridge/reload.go":                      "a certificate's expiry, as a metric",
 	"bridge/spool/database.go":              "a file's name",
 	"player/client/request.go":              "the time that requests tell",
 	"player/run/mcapwriter.go":              "the time that a log tells",
