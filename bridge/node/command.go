@@ -13,6 +13,9 @@ type commands struct {
 	running int
 	drains  int           // calls of Drain that have not resumed
 	none    chan struct{} // closed when running comes to 0; nil: it is
+
+	order  order
+	clocks clocks
 }
 
 // begin counts one, unless none may begin.

@@ -20,13 +20,14 @@ const (
 	maxAnswering = 1024             // questions of other brokers that are answered at a time
 )
 
-// question is what brokers ask each other, in JSON: a command or a list.
+// question is what brokers ask each other, in JSON: a command, a list or the time.
 type question struct {
-	Command *protocol.Command `json:"command,omitempty"`
-	List    string            `json:"list,omitempty"`
-	Robots  []string          `json:"robots"`           // what the asker's token allows; null: all
-	Queues  []string          `json:"queues,omitempty"` // likewise
-	Token   string            `json:"token,omitempty"`
+	Command *envelope `json:"command,omitempty"`
+	Clock   string    `json:"clock,omitempty"` // a nonce for the clockAnswer
+	List    string    `json:"list,omitempty"`
+	Robots  []string  `json:"robots"`           // what the asker's token allows; null: all
+	Queues  []string  `json:"queues,omitempty"` // likewise
+	Token   string    `json:"token,omitempty"`
 }
 
 // askBroker has another broker answer a question, the one that reads the robot if
@@ -126,8 +127,11 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "request from another broker: " + err.Error()}
 	}
+	if q.Clock != "" {
+		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
+	}
 	if q.Command != nil {
-		result, err := n.command(ctx, *q.Command)
+		result, err := n.deliver(ctx, q.Command)
 		return protocol.Object(result), err
 	}
 	list, err := n.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
@@ -138,19 +142,26 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // reads it. What has no lifetime of its own waits for the other broker so
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+	e := n.wrap(ctx, m)
 	if !n.networked() || n.reads(m.Robot) {
 		if err := n.Confirm(ctx); err != nil {
 			return nil, err
 		}
-		return n.command(ctx, m)
+		return n.deliver(ctx, e)
+	}
+	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release {
+		if time.Since(e.Ticket.Issued) >= lifetime {
+			return nil, e.dropped(errExpired.Error())
+		}
+		e.deductWait()
 	}
 	wait := answerTime
 	if m.TTL > 0 {
-		wait = min(time.Duration(m.TTL*float64(time.Second)), time.Hour)
+		wait = time.Duration(min(e.TTL, longestTTL.Seconds()) * float64(time.Second))
 	}
 	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	body, err := n.askBroker(within, "", m.Robot, question{Command: &m, Robots: grant.Robots, Token: grant.Token})
+	body, err := n.askBroker(within, "", m.Robot, question{Command: e, Robots: grant.Robots, Token: grant.Token})
 	switch {
 	case err == nil && len(body) > 0 && string(body) != "null":
 		if !json.Valid(protocol.JSON(body)) {

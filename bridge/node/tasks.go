@@ -31,14 +31,13 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 		}
 		in = r
 	case *protocol.Command:
-		key := m.Key
-		bare := *m
-		bare.Key = ""
-		body, err := json.Marshal(&bare)
+		e := n.wrap(ctx, *m)
+		e.deductWait()
+		body, err := json.Marshal(e)
 		if err != nil {
 			return fmt.Errorf("encoding a command: %w", err)
 		}
-		in = &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: key, Body: body, TTL: lifetime(m.TTL)}
+		in = &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: body, TTL: lifetime(m.TTL), Age: lifetime(time.Since(e.Ticket.Issued).Seconds())}
 	case *protocol.Cancel:
 		in = &overlay.CancelTask{Conn: conn, Key: m.Key}
 	case *protocol.Done:
@@ -67,11 +66,11 @@ func (n *Node) execute(o *overlay.Execute) {
 		ctx, cancel := context.WithTimeout(n.asking, time.Duration(o.Left)*time.Microsecond)
 		defer cancel()
 		done := &overlay.Executed{Task: o.Task}
-		var m protocol.Command
-		err := json.Unmarshal(o.Body, &m)
+		var e envelope
+		err := json.Unmarshal(o.Body, &e)
 		if err == nil {
 			var result any
-			if result, err = n.command(ctx, m); err == nil {
+			if result, err = n.deliver(ctx, &e); err == nil {
 				done.Body = protocol.AppendJSON(nil, result)
 			}
 		}

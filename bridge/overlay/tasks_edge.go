@@ -3,6 +3,7 @@ package overlay
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"callboard/subscribe/protocol"
@@ -33,6 +34,7 @@ type taskClient struct {
 	client     string
 	attachment uint64
 	anonymous  bool
+	commands   uint64                 // requested so far
 	resumed    Instant                // when its hello went on with a session, at a broker of a fleet; else 0
 	waits      map[string]*taskWait   // by key
 	serves     map[string]*TaskServe  // by id
@@ -51,6 +53,7 @@ type taskInHand struct {
 type taskWait struct {
 	key, id   string
 	robot     string
+	number    uint64       // of a command, within its connection
 	request   *TaskRequest // until it is accepted
 	home      BrokerID     // "": not known
 	accepted  bool
@@ -203,12 +206,23 @@ func (e *taskEdge) request(in *RequestTask) {
 		key: key, id: in.ID, robot: in.Robot, began: e.now, until: e.now + Instant(ttl), ttl: ttl, asked: e.now, pause: Instant(e.cfg.Heartbeat),
 		request: &TaskRequest{Client: p.client, Attachment: p.attachment, Key: key, ID: in.ID, Queue: in.Queue, Robot: in.Robot, TTL: ttl, Body: in.Body},
 	}
-	if p.resumed != 0 && e.now < p.resumed+Instant(e.cfg.Heartbeat) { // it may have said it at its edge before
+	if p.resumed != 0 && e.now-Instant(in.Age) < p.resumed+Instant(e.cfg.Heartbeat) { // it may have said it at its edge before
 		w.sent = e.now - Instant(max(ttl, defaultTTL))
+	}
+	if in.Robot != "" {
+		p.commands++
+		w.number = p.commands
 	}
 	e.bytes += int64(len(in.Body))
 	p.waits[key] = w
 	e.sendRequest(p, w)
+}
+
+// sendingOrder lists the keys that a client waits for, commands in the order sent.
+func (p *taskClient) sendingOrder() []string {
+	keys := sortedKeys(p.waits)
+	slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(p.waits[a].number, p.waits[b].number) })
+	return keys
 }
 
 // refuse answers a request that nobody has taken.

@@ -24,7 +24,7 @@ func (e *taskEdge) endStep() {
 		for _, w := range p.waits { // each by itself; asked in order at the next period
 			w.pause = Instant(e.cfg.Heartbeat)
 		}
-		for _, key := range sortedKeys(p.waits) {
+		for _, key := range p.sendingOrder() {
 			if w := p.waits[key]; w.request != nil && w.home == "" {
 				e.sendRequest(p, w)
 			}
@@ -123,7 +123,7 @@ func (e *taskEdge) poll(p *taskClient, all bool) {
 			m.Cancelled = append(m.Cancelled, w.key)
 		}
 	}
-	for _, key := range sortedKeys(p.waits) {
+	for _, key := range p.sendingOrder() {
 		w := p.waits[key]
 		if w.replied || !all && e.now-w.asked < w.pause {
 			continue

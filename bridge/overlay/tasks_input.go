@@ -26,6 +26,7 @@ type RequestTask struct {
 	Key   string // "": the broker's
 	Body  []byte
 	TTL   Duration // 0: 10 s
+	Age   Duration // since the client issued it, if known
 }
 
 // CancelTask says that a client does not want a task done any more.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
 	"callboard/subscribe/protocol"
 )
 
@@ -45,6 +47,7 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 		return
 	}
 	s.hello.Store(false) // one that has only listened begins anew
+	s.tickets.reports.Store(m.Clock)
 	s.anonymous.Store(m.Client == "")
 	if err := s.server.config.Broker.Hello(ctx, s.conn, m, *grant); err != nil {
 		if ctx.Err() == nil {
@@ -158,6 +161,7 @@ func (s *session) Task(ctx context.Context, m any) error {
 		problem = s.mayUse(protocol.OpRequest, m.Queue, func(g *attach.Grant) bool { return g.Request })
 	case *protocol.Cancel:
 		problem = s.may(protocol.OpCancel, nil)
+		s.keyed.cancel(m.Key)
 	case *protocol.Done:
 		problem = s.may(protocol.OpDone, func(g *attach.Grant) bool { return g.Serve })
 	}
@@ -191,11 +195,14 @@ func (s *session) Command(ctx context.Context, m protocol.Command, answer attach
 	if m.OfWorld() && !grant.AllRobots() {
 		return &protocol.Problem{Code: protocol.Forbidden, Message: m.Name + " acts on all robots of a simulation, and the token allows only some"}
 	}
-	if m.Key != "" { // the broker that reads the robot keeps its clients' commands in order
-		return s.server.config.Broker.Task(ctx, s.conn, &m)
+	lane := "robot " + m.Robot
+	if m.Key != "" {
+		return s.keyedCommand(ctx, lane, m, answer)
 	}
-	return s.later(ctx, "robot "+m.Robot, answer, func(ctx context.Context) (any, error) {
-		return s.server.config.Broker.Command(ctx, grant, m)
+	from, ticket := s.sender(ctx), s.tickets.next(m)
+	return s.later(ctx, lane, answer, func(ctx context.Context) (any, error) {
+		s.keyed.await(ctx, m, ticket.Issued)
+		return s.server.config.Broker.Command(transit.With(sender.With(ctx, from), ticket), grant, m)
 	})
 }
 

@@ -41,6 +41,14 @@ func (l *lanes) add(ctx context.Context, lane string, job func(context.Context))
 	return true
 }
 
+// runs reports whether a lane has jobs.
+func (l *lanes) runs(lane string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, runs := l.waiting[lane]
+	return runs
+}
+
 // run works a lane off and ends when it is empty.
 func (l *lanes) run(ctx context.Context, lane string) {
 	defer l.running.Done()

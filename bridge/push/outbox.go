@@ -152,6 +152,12 @@ func (o *outbox) release(unwritten []item, rest []byte) {
 
 // Send implements attach.Outbox.
 func (o *outbox) Send(m any) {
+	switch m := m.(type) {
+	case *protocol.Welcome:
+		o.session.tickets.welcomed(m)
+	case *protocol.Reply:
+		o.session.keyed.answered(m.Key)
+	}
 	o.mu.Lock()
 	flooded := false
 	switch m := m.(type) {

@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,8 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/clock"
+	"callboard/bridge/internal/sender"
 	"callboard/player/deadline"
 	"callboard/player/listener"
 	"callboard/subscribe/protocol"
@@ -36,6 +39,8 @@ type session struct {
 	raw     *rawConn
 	outbox  *outbox
 	lanes   lanes
+	keyed   keyed
+	tickets tickets
 	ctx     context.Context // outlives the goroutines that read
 	cancel  context.CancelFunc
 	pings   *time.Timer
@@ -67,7 +72,8 @@ type session struct {
 
 // serve begins the session.
 func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
-	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.tickets.id, s.tickets.clock = rand.Text(), clock.New()
+	s.ctx, s.cancel = context.WithCancel(sender.With(ctx, sender.Sender{ID: s.tickets.id, Name: s.remoteAddr}))
 	s.server.metrics.sessions.Inc()
 	s.conn = s.server.config.Broker.Connect(s.outbox, s.remoteAddr)
 	s.speaker = dialect.Attach(s.ctx, s, s.ws.Subprotocol())

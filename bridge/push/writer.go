@@ -221,7 +221,7 @@ func (s *session) writeBatch(b batch) error {
 		}
 	}
 	if b.heartbeat != nil {
-		s.speaker.Send(buf, b.heartbeat)
+		s.speaker.Send(buf, s.tickets.withClock(b.heartbeat))
 		buf.join()
 		m.sent.Of(protocol.OpHeartbeat).Inc()
 	}
@@ -244,7 +244,7 @@ func (s *session) say(to *scratch, it *item) {
 			s.owed.welcomed(w)
 		}
 		s.carries(it.message)
-		s.speaker.Send(to, it.message)
+		s.speaker.Send(to, s.tickets.withClock(it.message))
 	} else {
 		s.speaker.Notify(to, &it.notify)
 	}

@@ -68,6 +68,7 @@ func (o *object) message() (any, *Invalid) {
 			"session": text(&m.Session), "num": counts(&m.Num), "subscriptions": subscriptions(&m.Subscriptions),
 			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
 			"seen": counts(&m.Seen), "tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
+			"clock": truth(&m.Clock),
 		})
 	case OpSubscribe:
 		m := &Subscribe{Op: op}
@@ -90,7 +91,7 @@ func (o *object) message() (any, *Invalid) {
 		m := &Command{Op: op}
 		return m, o.take(false, fields{
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
-			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key),
+			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
 		})
 	case OpList:
 		m := &List{Op: op}

@@ -138,6 +138,8 @@ type Hello struct {
 	// Tasks lists the keys whose answers the client still waits for, and the words
 	// of tasks that it has in hand.
 	Tasks []string `json:"tasks,omitempty"`
+	// Clock asks for the connection's clock in Welcome and Heartbeat.
+	Clock bool `json:"clock,omitempty"`
 }
 
 // Subscribe asks for notifications.
@@ -187,6 +189,9 @@ type Command struct {
 	Args      []any   `json:"args,omitempty"`
 	TTL       float64 `json:"ttl,omitempty"` // s that it may wait for the robot
 	Key       string  `json:"key,omitempty"` // lasting name, unique for the client: it is carried out once
+	// Issued is when the command was issued, in s by the connection's clock. TTL and a
+	// velocity's duration count from then. Client libraries set it. 0: on arrival.
+	Issued float64 `json:"issued,omitempty"`
 }
 
 // OfWorld reports whether the command acts on all robots of a simulation, whichever it names.
@@ -219,6 +224,8 @@ type Welcome struct {
 	// its sides are.
 	Term  uint64    `json:"term,omitempty"`
 	Sides []SideURL `json:"sides,omitempty"`
+	// Clock is the connection's clock in s, if Hello asked for it.
+	Clock float64 `json:"clock,omitempty"`
 }
 
 // SideURL is where one side of a pair of brokers serves clients.
@@ -380,6 +387,8 @@ type Heartbeat struct {
 	Broker string  `json:"broker"`
 	Time   float64 `json:"time"`           // s, Unix
 	Term   uint64  `json:"term,omitempty"` // of a pair, in which what follows is said
+	// Clock is the connection's clock in s, if Hello asked for it.
+	Clock float64 `json:"clock,omitempty"`
 }
 
 // Error answers what could not be done, or tells of a fault later on.

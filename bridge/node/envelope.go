@@ -1,0 +1,84 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
+	"callboard/subscribe/protocol"
+)
+
+// envelope is a command on its way to the robot's broker. Older brokers read and
+// write only the command's own fields.
+type envelope struct {
+	protocol.Command
+	Sender sender.Sender  `json:"sender,omitzero"`
+	Ticket transit.Ticket `json:"ticket,omitzero"`
+	Origin clockID        `json:"origin,omitzero"`
+	Time   time.Duration  `json:"time,omitempty"` // of issue, by the clock of Origin
+}
+
+// wrap puts a command into an envelope, with the sender and ticket of ctx.
+func (n *Node) wrap(ctx context.Context, m protocol.Command) *envelope {
+	m.Issued = 0 // meaningful only on the client's connection
+	e := &envelope{Command: m, Sender: sender.From(ctx), Ticket: transit.From(ctx), Origin: n.clockID()}
+	if e.Ticket.Issued.IsZero() {
+		e.Ticket.Issued = time.Now()
+	}
+	e.Time = n.clockAt(e.Ticket.Issued)
+	return e
+}
+
+// deductWait shortens the command by its wait so far, for a receiver that ignores
+// the issue time. Whole steps keep the ttl readable in error messages.
+func (e *envelope) deductWait() {
+	wait := time.Since(e.Ticket.Issued).Truncate(10 * time.Millisecond)
+	if e.Ticket.Cancelled {
+		e.TTL = time.Microsecond.Seconds()
+	}
+	e.Command, e.Time = e.After(wait), e.Time+wait
+}
+
+// deliver runs a command at a robot of this broker, unless it has expired or a later
+// command of its client has started.
+func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
+	if e.Ticket.Cancelled {
+		return nil, &protocol.Problem{Code: protocol.Cancelled, Message: "the command was cancelled before it started"}
+	}
+	ctx = sender.With(ctx, e.Sender)
+	m := e.Command
+	if !n.robots.Reads(m.Robot) {
+		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}
+	}
+	lifetime, limited := m.Lifetime()
+	limited = limited && !e.Sender.Release // a late release ends no one else's motion
+	var issued time.Time
+	if limited {
+		var err error
+		if issued, err = n.localTime(ctx, e.Origin, e.Time, lifetime); err != nil {
+			return nil, e.dropped("its age is unknown: " + err.Error())
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, issued.Add(lifetime))
+		defer cancel()
+	}
+	leave, err := n.commands.order.enter(ctx, m.Robot, e.Ticket.Position)
+	if err != nil {
+		return nil, e.dropped(err.Error())
+	}
+	defer leave()
+	if limited {
+		age := time.Since(issued)
+		if age >= lifetime {
+			return nil, e.dropped(errExpired.Error())
+		}
+		m.Args = m.After(age).Args // ctx enforces the ttl
+	}
+	return n.command(ctx, m)
+}
+
+func (e *envelope) dropped(why string) error {
+	return &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("%s: the command %.64q was dropped because %s", e.Robot, e.Name, why)}
+}

@@ -1,0 +1,130 @@
+package push
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
+	"callboard/subscribe/protocol"
+)
+
+// maxKeyed bounds the unanswered commands that are tracked. Others can be overtaken,
+// in which case the robot's broker drops them.
+const maxKeyed = 4096
+
+// keyed tracks a connection's commands with a key. Their replies bypass the lanes.
+type keyed struct {
+	mu      sync.Mutex
+	waiting map[string]bool         // by key, those in a lane; true: cancelled
+	sent    map[string]keyedCommand // by key, those at the broker
+}
+
+type keyedCommand struct {
+	robot    string
+	expires  time.Time
+	answered chan struct{}
+}
+
+// keyedCommand passes a command with a key to the broker, after the commands in its lane.
+func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Command, answer attach.Answer) error {
+	from, ticket := s.sender(ctx), s.tickets.next(m)
+	send := func(ctx context.Context) error {
+		ticket.Cancelled = s.keyed.leaveLane(m.Key)
+		s.keyed.add(m)
+		err := s.server.config.Broker.Task(transit.With(sender.With(ctx, from), ticket), s.conn, &m)
+		if err != nil {
+			s.keyed.answered(m.Key)
+		}
+		return err
+	}
+	if !s.lanes.runs(lane) {
+		return send(ctx)
+	}
+	s.keyed.enterLane(m.Key)
+	onlyErrors := func(_ any, err error) {
+		if err != nil {
+			answer(nil, err)
+		}
+	}
+	err := s.later(ctx, lane, onlyErrors, func(ctx context.Context) (any, error) { return nil, send(ctx) })
+	if err != nil {
+		s.keyed.leaveLane(m.Key)
+	}
+	return err
+}
+
+func (k *keyed) enterLane(key string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.waiting == nil {
+		k.waiting = map[string]bool{}
+	}
+	k.waiting[key] = false
+}
+
+func (k *keyed) leaveLane(key string) (cancelled bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	cancelled = k.waiting[key]
+	delete(k.waiting, key)
+	return cancelled
+}
+
+// cancel marks a command that the broker does not have yet.
+func (k *keyed) cancel(key string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, waits := k.waiting[key]; waits {
+		k.waiting[key] = true
+	}
+}
+
+func (k *keyed) add(m protocol.Command) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, again := k.sent[m.Key]; again || len(k.sent) >= maxKeyed {
+		return
+	}
+	if k.sent == nil {
+		k.sent = map[string]keyedCommand{}
+	}
+	ttl, _ := protocol.Command{Key: m.Key, TTL: m.TTL}.Lifetime() // of the task, whatever the command
+	k.sent[m.Key] = keyedCommand{m.Robot, time.Now().Add(ttl), make(chan struct{})}
+}
+
+func (k *keyed) answered(key string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if c, found := k.sent[key]; found {
+		close(c.answered)
+		delete(k.sent, key)
+	}
+}
+
+// await waits until the commands sent to m's robot are answered or have expired, or
+// until m itself has expired.
+func (k *keyed) await(ctx context.Context, m protocol.Command, issued time.Time) {
+	var earlier []keyedCommand
+	k.mu.Lock()
+	for _, c := range k.sent {
+		if c.robot == m.Robot {
+			earlier = append(earlier, c)
+		}
+	}
+	k.mu.Unlock()
+	lifetime, limited := m.Lifetime()
+	for _, c := range earlier {
+		wait := time.Until(c.expires)
+		if limited {
+			wait = min(wait, lifetime-time.Since(issued))
+		}
+		select {
+		case <-c.answered:
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/clock"
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
+	"callboard/subscribe/protocol"
+)
+
+// tickets records the sender, time and order of a connection's commands.
+type tickets struct {
+	id      string      // of the connection, unique in the network
+	clock   clock.Clock // in which the client states issue times
+	reports atomic.Bool // the client asked for the clock
+	session atomic.Pointer[transit.Position]
+	last    atomic.Uint64
+}
+
+// welcomed orders later commands after those of the session's earlier connections.
+func (t *tickets) welcomed(w *protocol.Welcome) {
+	if w.Client != "" {
+		t.session.Store(&transit.Position{Stream: w.Session + " " + w.Client, Attachment: w.Attachment})
+	}
+}
+
+// next returns the ticket of a command that has just been read.
+func (t *tickets) next(m protocol.Command) transit.Ticket {
+	p := transit.Position{Stream: t.id}
+	if session := t.session.Load(); session != nil {
+		p = *session
+	}
+	p.Connection, p.Number = t.id, t.last.Add(1)
+	issued := time.Now()
+	if micro := m.Issued * 1e6; micro != 0 && micro < float64(t.clock.MicroAt(issued)) {
+		issued = t.clock.Time(int64(max(micro, 0)))
+	}
+	return transit.Ticket{Issued: issued, Position: p}
+}
+
+// withClock adds the clock to a welcome or heartbeat, if the client asked for it.
+func (t *tickets) withClock(message any) any {
+	if !t.reports.Load() {
+		return message
+	}
+	switch m := message.(type) {
+	case *protocol.Welcome:
+		own := *m
+		own.Clock = float64(t.clock.Micro()) / 1e6
+		return &own
+	case *protocol.Heartbeat:
+		own := *m
+		own.Clock = float64(t.clock.Micro()) / 1e6
+		return &own
+	}
+	return message
+}
+
+// sender returns the sender of a command, keeping what the dialect put into ctx.
+func (s *session) sender(ctx context.Context) sender.Sender {
+	from := sender.From(ctx)
+	from.ID, from.Name = cmp.Or(from.ID, s.tickets.id), cmp.Or(s.client, from.Name, s.remoteAddr)
+	return from
+}
