@@ -87,7 +87,7 @@ func readCFG(p Player) ([]Player, problem.List) {
 		if !ok {
 			at = len(players)
 			byPort[r.Port] = at
-			players = append(players, Player{Address: r.Address(localhost), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout})
+			players = append(players, Player{Address: r.Address(localhost), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout, Driving: p.Driving})
 		}
 		players[at].Robots[r.Name] = devices
 		if model := baseModel(r, models); model != "" && model != r.Name {

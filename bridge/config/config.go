@@ -88,6 +88,7 @@ type Player struct {
 	// Settings are those of its robots, by name. Config.Settings adds the
 	// [robot.NAME] tables.
 	Settings map[string]Robot `json:"settings,omitempty"`
+	Driving                   // of all its robots
 }
 
 // Simulation is a simulation device of a Player server.

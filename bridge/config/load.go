@@ -253,6 +253,7 @@ func (r *reader) player(t *table) Player {
 		}
 	})
 	t.number("open_timeout", &p.OpenTimeout)
+	p.Driving = t.driving()
 	t.singleRobot(&p)
 	return p
 }

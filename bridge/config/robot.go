@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"callboard/player"
 )
@@ -16,6 +17,7 @@ type Robot struct {
 	Model      string            `json:"model,omitempty"`       // its model in Stage and in the world file; default: the robot's name
 	Devices    map[string]Device `json:"device,omitempty"`      // by address ("ranger:0") or by interface ("ranger")
 	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
+	Driving
 }
 
 // Device holds the settings of one device.
@@ -33,8 +35,8 @@ type Start struct {
 // Robot returns the settings of a robot, wherever the configuration has them.
 func (c *Config) Robot(name string) Robot {
 	for _, p := range c.Players {
-		if r, ok := p.Settings[name]; ok {
-			return r.with(c.Robots[name])
+		if r, ok := p.Settings[name]; ok || p.Driving != (Driving{}) && slices.Contains(p.Names(), name) {
+			return Robot{Driving: p.Driving}.with(r).with(c.Robots[name])
 		}
 	}
 	return c.Robots[name]
@@ -45,7 +47,7 @@ func (c *Config) Robot(name string) Robot {
 func (c *Config) Settings(p Player) map[string]Robot {
 	all := map[string]Robot{}
 	for _, name := range p.Names() {
-		all[name] = p.Settings[name].with(c.Robots[name])
+		all[name] = Robot{Driving: p.Driving}.with(p.Settings[name]).with(c.Robots[name])
 	}
 	return all
 }
@@ -57,6 +59,7 @@ func (r Robot) with(over Robot) Robot {
 	}
 	r.Base, r.PoseSource = cmp.Or(over.Base, r.Base), cmp.Or(over.PoseSource, r.PoseSource)
 	r.Model, r.Start = cmp.Or(over.Model, r.Model), cmp.Or(over.Start, r.Start)
+	r.Driving = r.Driving.with(over.Driving)
 	if len(over.Devices) > 0 {
 		devices := maps.Clone(over.Devices)
 		for name, d := range r.Devices {

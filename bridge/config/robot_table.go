@@ -19,7 +19,14 @@ const (
 )
 
 // robot reads the keys of a Robot.
-func (t *table) robot() (r Robot) {
+func (t *table) robot() Robot {
+	r := t.placement()
+	r.Driving = t.driving()
+	return r
+}
+
+// placement reads the keys that cannot be shared by several robots.
+func (t *table) placement() (r Robot) {
 	t.numbers("origin", &r.Origin)
 	t.text("base", &r.Base)
 	t.text("pose_source", &r.PoseSource)
@@ -49,7 +56,7 @@ func byName[T any](t *table, read func(*table) T) map[string]T {
 // singleRobot reads the robot keys of a [[player]], after its other keys.
 func (t *table) singleRobot(p *Player) {
 	first := len(t.known)
-	r := t.robot()
+	r := t.placement()
 	for _, key := range t.known[first:] {
 		switch {
 		case t.keys[key] == nil:
@@ -88,6 +95,7 @@ func (k *checks) robotTables() {
 }
 
 func (k *checks) playerSettings(key string, p Player) {
+	k.driving(key, p.Driving)
 	if t := p.OpenTimeout; !(t >= 0 && t <= maxOpenTimeout) {
 		k.say(key+".open_timeout", fmt.Sprintf("is %v; expected a positive time of at most %d s", t, maxOpenTimeout))
 	}
@@ -97,6 +105,7 @@ func (k *checks) playerSettings(key string, p Player) {
 }
 
 func (k *checks) robot(key, name string, r Robot) {
+	k.driving(key, r.Driving)
 	k.pose(key+".origin", r.Origin, "[x, y, yaw]", 3)
 	if a, indexed, _ := parseDevice(r.Base); r.Base != "" && !(indexed && isPosition(a.Interf)) {
 		k.say(key+".base", fmt.Sprintf("%q is not a position device; expected one such as \"position2d:1\"", problem.Short(r.Base)))

@@ -1,7 +1,6 @@
 package robots
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -24,7 +23,6 @@ type command struct {
 	least    int // arguments
 	most     int
 	request  bool                      // answered by Player; else it is sent and that is all
-	moves    bool                      // the base: it replaces a velocity that has an end
 	places   bool                      // sets the true pose or the odometry, which outdates the correction
 	property bool                      // of a simulation, which may not have it
 	valid    func(args []float64) bool // nil: all numbers are
@@ -35,20 +33,20 @@ type command struct {
 // table lists the commands in the order of messages.
 var table = append([]command{
 	{
-		name: "velocity", args: "VX [VY [VYAW [FOR]]] in m/s, rad/s and s", interf: player.InterfacePosition2D, least: 1, most: 4, moves: true,
+		name: "velocity", args: "VX [VY [VYAW [FOR]]] in m/s, rad/s and s", interf: player.InterfacePosition2D, least: 1, most: 4,
 		build: func(_ string, a []float64) (uint8, any, any) {
 			v := iface.Pose2D{Px: a[0], Py: at(a, 1), Pa: at(a, 2)}
 			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: v, State: 1}, nil
 		},
 	},
 	{
-		name: "stop", args: "no arguments", interf: player.InterfacePosition2D, moves: true,
+		name: "stop", args: "no arguments", interf: player.InterfacePosition2D,
 		build: func(string, []float64) (uint8, any, any) {
 			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{State: 1}, nil
 		},
 	},
 	{
-		name: "goto", args: "X Y YAW in m and rad, in the odometry frame", interf: player.InterfacePosition2D, least: 3, most: 3, moves: true,
+		name: "goto", args: "X Y YAW in m and rad, in the odometry frame", interf: player.InterfacePosition2D, least: 3, most: 3,
 		build: func(_ string, a []float64) (uint8, any, any) {
 			return iface.CmdPosition2DPos, &iface.Position2DCmdPos{Pos: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}, State: 1}, nil
 		},
@@ -104,9 +102,6 @@ var table = append([]command{
 		},
 	},
 }, properties...)
-
-// halting stops a robot.
-var halting = &table[slices.IndexFunc(table, func(c command) bool { return c.name == "stop" })]
 
 // lasts returns how long a velocity lasts (s); 0: until another one comes.
 func (c *command) lasts(args []float64) float64 {
@@ -190,22 +185,6 @@ func numbers(c *command, args []any) ([]float64, error) {
 
 func fail(code protocol.Code, format string, args ...any) error {
 	return &protocol.Problem{Code: code, Message: fmt.Sprintf(format, args...)}
-}
-
-// perform sends one command over a session and waits for its answer.
-func perform(ctx context.Context, s *session, robot string, index int, c *command, args []float64) (any, error) {
-	subtype, body, answer := c.build(robot, args)
-	addr := player.Addr{Interf: c.interf, Index: uint16(index)}
-	if !c.request {
-		return nil, translate(s.client.Send(ctx, addr, subtype, body), s, robot, c)
-	}
-	if err := s.client.Request(ctx, addr, subtype, body, answer); err != nil {
-		return nil, translate(err, s, robot, c)
-	}
-	if c.result != nil {
-		return c.result(answer), nil
-	}
-	return nil, nil
 }
 
 // translate words a session's error for the client that asked.

@@ -2,11 +2,21 @@ package robots
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
 
+	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
 	"callboard/player/client"
-	"callboard/subscribe/protocol"
+	"callboard/player/iface"
+)
+
+const (
+	forwardQueue    = 4 << 20 // bytes of forwarded messages that may wait for one robot
+	forwardOverhead = 1 << 10 // bytes counted for each in addition to its body
 )
 
 // Forward queues an encoded command or request for a robot, without blocking. h.Addr
@@ -19,13 +29,82 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 	if one == nil {
 		return client.ErrAway
 	}
-	return one.session.client.Pass(h, body, answer)
+	p := one.pilot
+	t := &task{size: forwardOverhead + len(body)}
+	c := &motion.Command{From: sender.From(ctx), Device: local(h.Addr), Expires: time.Now().Add(defaultTTL), Streamed: true, Payload: t}
+	body, err := p.inspect(c, h, body)
+	if err != nil {
+		err = fmt.Errorf("%w: %v", client.ErrForbidden, err)
+		r.comings.Warn("refused a message of a Player program", "robot", robot, "error", err)
+	}
+	t.send = func() error { return one.session.client.Pass(h, body, answer) }
+	t.done = func(err error) {
+		if err != nil && answer != nil {
+			answer(player.Header{}, nil, passError(err))
+		}
+	}
+	p.update(func(m *motion.Machine) {
+		switch {
+		case err != nil:
+		case p.ended || !one.session.client.Connected():
+			err = client.ErrAway
+		case p.forwarded >= forwardQueue:
+			err = client.ErrBusy
+		default:
+			p.forwarded += t.size
+			m.Submit(time.Now(), c)
+		}
+		if err != nil && c.Kind != motion.Other { // the program cannot know that its old motion continues
+			m.Release(c.From.ID, motion.Failure, c.Device)
+		}
+	})
+	return err
+}
+
+// inspect classifies a forwarded message, and returns a copy of its body within the limits.
+func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte, error) {
+	known, ok := iface.Lookup(h.Interf, h.Type, h.Subtype)
+	moves := h.Type == player.Command && movable(h.Interf) && (h.Interf != player.InterfacePlanner || h.Subtype == iface.CmdPlannerGoal)
+	powers := h.Type == player.Request && h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower
+	if !ok || !moves && !powers {
+		return slices.Clone(body), nil
+	}
+	decoded := known.New()
+	if err := known.Decode(body, decoded); err != nil {
+		return nil, err
+	}
+	kind, changed, err := p.limits.apply(decoded, true)
+	c.Kind, c.Payload.(*task).body = kind, decoded
+	if h.Interf == player.InterfacePlanner {
+		c.Base = p.robot.base()
+	}
+	if changed {
+		return iface.Append(nil, decoded)
+	}
+	return slices.Clone(body), err
+}
+
+// passError maps the machine's errors to those of client.Pass.
+func passError(err error) error {
+	switch {
+	case errors.Is(err, motion.ErrAway), errors.Is(err, motion.ErrEnded):
+		return client.ErrAway
+	case errors.Is(err, motion.ErrExpired), errors.Is(err, motion.ErrReplaced):
+		return client.ErrBusy
+	}
+	return err
 }
 
 // Release stops a robot's motions that are tied to the context's sender, without
 // blocking. With devices, it stops only those.
 func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Addr) {
-	from := sender.From(ctx)
-	from.Release = true
-	go r.Command(sender.With(context.Background(), from), protocol.Command{Robot: robot, Name: "stop"})
+	one := r.now().byName[robot]
+	if one == nil {
+		return
+	}
+	devices = slices.Clone(devices)
+	for i, a := range devices {
+		devices[i] = local(a)
+	}
+	one.pilot.update(func(m *motion.Machine) { m.Release(sender.From(ctx).ID, motion.Disconnect, devices...) })
 }

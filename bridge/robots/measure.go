@@ -1,6 +1,9 @@
 package robots
 
 import (
+	"maps"
+	"slices"
+
 	"callboard/bridge/metric"
 	"callboard/player/client"
 	"callboard/subscribe/protocol"
@@ -19,6 +22,7 @@ var (
 	robotSilences = family("device_silences_total", "Times that a device fell silent while the robot's other devices kept sending.", "robot")
 	robotSilent   = family("devices_silent", "Devices that are silent while the robot's other devices keep sending.", "robot")
 	robotSkipped  = family("messages_skipped_total", "Messages that gave no reading, by reason.", "robot", "reason")
+	robotStops    = family("automatic_stops_total", "Stops that the broker sent by itself, by reason.", "robot", "reason")
 
 	playerFigures = []struct {
 		family *metric.Family
@@ -35,7 +39,7 @@ var (
 
 // measure adds the metrics.
 func (r *Robots) measure(to *metric.Set) {
-	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped}
+	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped, robotStops}
 	for _, f := range playerFigures {
 		families = append(families, f.family)
 	}
@@ -65,6 +69,15 @@ func (r *Robots) figures(to *metric.Scrape) {
 		for _, reason := range sortedKeys(one.Skipped) {
 			count(robotSkipped, one.Skipped[reason], one.Robot, reason)
 		}
+	}
+	all := r.now()
+	for _, name := range all.names {
+		p := all.byName[name].pilot
+		p.mu.Lock()
+		for _, reason := range slices.Sorted(maps.Keys(p.stops)) {
+			count(robotStops, p.stops[reason], name, string(reason))
+		}
+		p.mu.Unlock()
 	}
 	seen := map[string]bool{} // two connections with one server count as one
 	for _, s := range r.now().sessions {

@@ -3,8 +3,11 @@ package robots
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -15,118 +18,135 @@ const (
 	longestTTL   = time.Hour
 )
 
-// commands is a robot's FIFO queue of commands: one consumer, an answer for
-// every command, a lifetime for those that wait.
-type commands struct {
+// call is a named command on its way to a robot.
+type call struct {
+	motion.Command
 	robot   *robot
-	waiting chan *task
-}
-
-// task is a command on its way.
-type task struct {
-	ctx     context.Context // the asker's, ends with its lifetime
-	command *command
-	args    []float64
+	ctx     context.Context // ends with the ttl
+	known   *command
 	index   *int
 	ttl     time.Duration
-	until   time.Time   // when the velocity ends that it is; zero: it does not
-	done    chan answer // holds one
+	session *session // set by route, under pilot.mu
 }
 
-type answer struct {
-	result any
-	err    error
-}
-
-func newCommands(r *robot) *commands {
-	return &commands{robot: r, waiting: make(chan *task, commandQueue)}
-}
-
-// do puts a command into the queue and waits for its answer. seconds is its
-// lifetime, 0 the default one.
-func (q *commands) do(ctx context.Context, c *command, args []float64, index *int, seconds float64) (any, error) {
-	ttl := defaultTTL
+// do queues a command and waits for its answer. seconds is its ttl; 0: the default.
+func (p *pilot) do(ctx context.Context, known *command, args []float64, index *int, seconds float64) (any, error) {
 	if !(seconds >= 0 && seconds <= longestTTL.Seconds()) {
 		return nil, fail(protocol.BadMessage, "ttl is %v; expected seconds from 0 to %v", seconds, longestTTL.Seconds())
 	}
-	if seconds > 0 {
-		ttl = time.Duration(seconds * float64(time.Second))
-	}
-	ctx, cancel := context.WithTimeout(ctx, ttl)
+	r := p.robot
+	c := &call{robot: r, known: known, index: index, ttl: cmp.Or(duration(seconds), defaultTTL)}
+	ctx, cancel := context.WithTimeout(ctx, c.ttl)
 	defer cancel()
-	t := &task{ctx: ctx, command: c, args: args, index: index, ttl: ttl, done: make(chan answer, 1)}
-	if lasts := c.lasts(args); lasts > 0 {
-		t.until = time.Now().Add(time.Duration(lasts * float64(time.Second)))
+	c.ctx, c.From, c.Awaited, c.Route = ctx, sender.From(ctx), known.request, c.route
+	c.Expires, _ = ctx.Deadline()
+	name := r.name
+	if known.interf == player.InterfaceSimulation {
+		name = cmp.Or(r.session.server.Settings[name].Model, name)
 	}
-	select {
-	case q.waiting <- t:
-	default:
-		return nil, fail(protocol.Overloaded, "%d commands are already waiting for %s", commandQueue, q.robot.name)
+	subtype, body, answer := known.build(name, args)
+	var err error
+	if c.Kind, _, err = p.limits.apply(body, c.From.Tied); err != nil {
+		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)
 	}
-	select {
-	case a := <-t.done:
-		return a.result, a.err
-	case <-q.robot.session.ending:
-		return nil, errEnding(q.robot.name)
-	case <-ctx.Done():
-		return nil, q.expired(t)
+	if lasts := known.lasts(args); lasts > 0 && c.Kind == motion.Velocity {
+		c.Until = time.Now().Add(duration(lasts))
 	}
-}
-
-// run carries commands out, one after the other, until ctx ends.
-func (q *commands) run(ctx context.Context) {
-	for {
-		select {
-		case t := <-q.waiting:
-			result, err := q.carryOut(t)
-			t.done <- answer{result, err}
-		case <-ctx.Done():
-			return
+	err = p.await(c, &task{body: body, send: func() error {
+		return translate(c.send(subtype, body, answer), c.session, name, known)
+	}})
+	if err == nil && !known.request && c.session.client.Native() {
+		// A step on another socket must not overtake a command that was answered.
+		if c.session.client.Sync(ctx) != nil {
+			err = p.expired(c)
 		}
 	}
-}
-
-func (q *commands) carryOut(t *task) (any, error) {
-	select {
-	case <-q.robot.present.passed():
-	case <-t.ctx.Done():
-		return nil, q.expired(t)
-	}
-	if t.ctx.Err() != nil { // both were so: what nobody waits for is not done
-		return nil, q.expired(t)
-	}
-	session, index, err := q.robot.target(t.command, t.index)
-	if err != nil {
+	if err != nil || known.result == nil {
 		return nil, err
 	}
-	select {
-	case <-session.stands.passed():
-	case <-t.ctx.Done():
-		return nil, fail(protocol.Unavailable, "%s: the Player server %s is not connected; the command %s waited %v and was dropped",
-			q.robot.name, session.server.Address, t.command.name, t.ttl)
-	}
-	if t.command.places {
-		defer q.robot.session.annotator.Moved(q.robot.name)
-	}
-	if !t.command.moves {
-		name := q.robot.name
-		if t.command.interf == player.InterfaceSimulation {
-			name = cmp.Or(q.robot.session.server.Settings[name].Model, name)
-		}
-		return perform(t.ctx, session, name, index, t.command, t.args)
-	}
-	if !t.until.IsZero() && !time.Now().Before(t.until) {
-		return nil, fail(protocol.Unavailable, "%s: the velocity command expired before it could be sent", q.robot.name)
-	}
-	return nil, q.robot.drive.send(t.ctx, session, index, t.command, t.args, t.until)
+	return known.result(answer), nil
 }
 
-// expired words what a lifetime's end means.
-func (q *commands) expired(t *task) error {
-	q.robot.mu.Lock()
-	defer q.robot.mu.Unlock()
-	if q.robot.state != protocol.RobotUp {
-		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", q.robot.name, t.command.name, t.ttl)
+// await submits a call and returns its outcome.
+func (p *pilot) await(c *call, t *task) (err error) {
+	done := make(chan error, 1)
+	c.Payload, t.done = t, func(err error) { done <- err }
+	room := commandQueue
+	if c.Kind == motion.Stop {
+		room *= 2 // other commands cannot crowd out a stop
 	}
-	return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", q.robot.name, t.command.name, t.ttl)
+	p.update(func(m *motion.Machine) {
+		switch p.named++; {
+		case p.ended:
+			done <- motion.ErrEnded
+		case p.named > room:
+			done <- fail(protocol.Overloaded, "%d commands are already waiting for %s", commandQueue, p.robot.name)
+		default:
+			m.Submit(time.Now(), &c.Command)
+		}
+	})
+	defer p.update(func(m *motion.Machine) {
+		p.named--
+		m.Cancel(&c.Command)
+	})
+	select {
+	case err = <-done:
+	case <-p.robot.session.ending:
+		err = motion.ErrEnded
+	case <-c.ctx.Done():
+		return p.expired(c)
+	}
+	var problem *protocol.Problem
+	switch deadline, _ := c.ctx.Deadline(); {
+	case err == nil || errors.As(err, &problem):
+		return err
+	case errors.Is(err, motion.ErrEnded):
+		return fail(protocol.Unavailable, "%s: the broker that reads it is stopping or releasing it", p.robot.name)
+	case !time.Now().Before(deadline):
+		return p.expired(c)
+	}
+	return fail(protocol.Unavailable, "%s: %s: %v", p.robot.name, c.known.name, err)
+}
+
+// route finds the call's device, once the robot is up.
+func (c *call) route() (ready bool, err error) {
+	if err := c.ctx.Err(); err != nil || !c.robot.isUp() {
+		return false, err
+	}
+	var index int
+	if c.session, index, err = c.robot.target(c.known, c.index); err != nil {
+		return false, err
+	}
+	c.Device = player.Addr{Interf: c.known.interf, Index: uint16(index)}
+	if c.known.interf == player.InterfacePlanner {
+		c.Base = c.robot.base()
+	}
+	return c.session.stands.isOpen(), nil
+}
+
+func (c *call) send(subtype uint8, body, answer any) error {
+	if c.known.places {
+		defer c.robot.session.annotator.Moved(c.robot.name)
+	}
+	if c.known.request {
+		return c.session.client.Request(c.ctx, c.Device, subtype, body, answer)
+	}
+	return c.session.client.Send(c.ctx, c.Device, subtype, body)
+}
+
+// expired explains the end of a call's ttl.
+func (p *pilot) expired(c *call) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch name := p.robot.name; {
+	case c.Started():
+		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
+	case !p.robot.isUp():
+		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+	case c.session != nil && !c.session.stands.isOpen():
+		return fail(protocol.Unavailable, "%s: the Player server %s is not connected; the command %s waited %v and was dropped",
+			name, c.session.server.Address, c.known.name, c.ttl)
+	default:
+		return fail(protocol.Unavailable, "%s: the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+	}
 }

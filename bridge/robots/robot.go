@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -24,8 +25,7 @@ type robot struct {
 	trail    *shadow.Trail        // nil: of no pair
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
-	queue    *commands
-	drive    drive
+	pilot    *pilot
 	bounds   bounds
 	past     past
 
@@ -39,7 +39,6 @@ type robot struct {
 	silent   map[string]float64
 	silences uint64
 	err      error
-	present  gate // open while the robot is up
 }
 
 // now is Unix time in s.
@@ -47,7 +46,6 @@ func (s *session) now() float64 { return float64(s.owner.config.Clock.Micro()) /
 
 func (r *robot) up(devices []*player.Device) {
 	r.mu.Lock()
-	r.present.open()
 	r.state, r.since, r.devices, r.err = protocol.RobotUp, r.session.now(), devices, nil
 	heard := sortedKeys(r.silent)
 	clear(r.silent)
@@ -95,7 +93,6 @@ func (r *robot) away(err error) {
 	changed := r.state == protocol.RobotUp
 	if changed {
 		r.state, r.since, r.devices = protocol.RobotAway, r.session.now(), nil
-		r.present.shut()
 	}
 	news := err != nil && (r.err == nil || r.err.Error() != err.Error())
 	r.err = err
@@ -162,13 +159,22 @@ func (r *robot) tell(e Event) {
 }
 
 // target returns the session and the index of the device that a command is for:
-// the index asked for, else the robot's lowest of that interface.
+// the index asked for, else the base, else the robot's lowest of that interface.
 func (r *robot) target(c *command, asked *int) (*session, int, error) {
 	if c.interf == player.InterfaceSimulation {
 		return r.simulation(c, asked)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if base := r.session.server.Settings[r.name].Base; asked == nil && strings.HasPrefix(base, c.interf.String()+":") {
+		// No other device stands in for a configured base that is missing.
+		if index, err := strconv.Atoi(base[len(c.interf.String())+1:]); err == nil {
+			asked = &index
+		}
+	}
+	if base := player.Base(r.devices); asked == nil && base != nil && base.Interf == c.interf {
+		return r.session, int(base.Index), nil
+	}
 	index, ok := pick(r.devices, func(d *player.Device) player.Addr { return d.Addr }, c.interf, asked)
 	switch {
 	case ok:
@@ -185,13 +191,13 @@ func (r *robot) deviceNames() string {
 }
 
 func (r *robot) describe() Robot {
-	stats := r.matching.Stats()
+	stats, driver := r.matching.Stats(), r.pilot.driver()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Robot{
 		Robot: r.name, World: r.session.worldName(), Player: r.session.server.Address,
-		Simulated: r.session.simulated.Load(),
-		State:     r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
+		Simulated: r.session.simulated.Load(), Driver: driver,
+		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
 	}
 	for i, d := range r.devices {

@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/sender"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
@@ -134,6 +135,7 @@ type Robots struct {
 	poller  *client.Poller // nil: there is none
 	log     *slog.Logger
 	comings *lograte.Log // of robots
+	active  gate         // open unless this is a standby
 
 	changing sync.Mutex // held while sessions are started or stopped
 	running  bool
@@ -153,6 +155,9 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
+	if !c.Shadow {
+		r.active.open()
+	}
 	if c.Burst != nil {
 		r.poller = client.NewPoller(c.Burst)
 	}
@@ -199,7 +204,7 @@ func (r *Robots) Count(sub *subscribe.Subscription) int {
 // Reads reports whether a robot is one of these.
 func (r *Robots) Reads(robot string) bool { return r.now().byName[robot] != nil }
 
-// Command carries one command to its robot, behind those that came before,
+// Command carries one command to its robot, after its sender's earlier ones,
 // and waits for the answer.
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	one := r.now().byName[c.Robot]
@@ -210,7 +215,11 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return one.queue.do(ctx, known, args, c.Index, c.TTL)
+	if sender.From(ctx).Release {
+		r.Release(ctx, c.Robot)
+		return nil, nil
+	}
+	return one.pilot.do(ctx, known, args, c.Index, c.TTL)
 }
 
 // Device is one device as lists show it.

@@ -7,6 +7,9 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
+
+	"callboard/bridge/internal/motion"
 )
 
 // roster is the sessions and robots that there are at one time. Once others can see it,
@@ -116,6 +119,9 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	var removed []*robot
 	for _, s := range gone {
 		for _, one := range s.robots {
+			if next := all.byName[one.name]; next != nil {
+				next.pilot.succeed(one.pilot)
+			}
 			if next := all.byName[one.name]; next != nil && next.session.server.Turn == s.server.Turn {
 				next.silent = maps.Clone(one.silent) // so that these devices are reported as up again
 			} else {
@@ -162,20 +168,22 @@ func (all *roster) remove(matches func(*session) bool) (gone []*session) {
 func (s *session) start() {
 	connected, disconnect := context.WithCancel(context.Background())
 	serving, cancel := context.WithCancel(connected)
-	var running sync.WaitGroup
+	piloting, abandon := context.WithCancel(connected)
+	var running, pilots sync.WaitGroup
 	running.Go(func() { _ = s.annotator.Run(connected) }) // its error is the context's
 	running.Go(func() { s.fetchPlans(serving) })
 	for _, one := range s.robots {
-		running.Go(func() { one.queue.run(serving) })
+		pilots.Go(func() { one.pilot.run(piloting) })
 	}
 	s.stop = func() {
 		cancel()
 		close(s.ending)
-		var stops sync.WaitGroup
 		for _, one := range s.robots {
-			stops.Go(one.drive.end)
+			one.pilot.update((*motion.Machine).End)
 		}
-		stops.Wait()
+		limit := time.AfterFunc(stopTime, abandon)
+		pilots.Wait()
+		limit.Stop()
 		disconnect()
 		running.Wait()
 	}

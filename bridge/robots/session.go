@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/motion"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/iface"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -187,6 +189,7 @@ func (s *session) Up(devices []client.Device) {
 		r.up(byRobot[r])
 	}
 	s.stands.open()
+	s.connectPilots(listed)
 	s.wantPlan()
 }
 
@@ -218,6 +221,7 @@ func (s *session) Changed(d client.Device) {
 			return
 		}
 		s.devices[device{d.Interf, d.Index}] = o
+		defer o.robot.pilot.opened(local(d.Addr))
 	}
 	r, known := o.robot, s.describe(o.robot, d)
 	o.known = known
@@ -245,6 +249,11 @@ func (s *session) Message(h player.Header, payload any) {
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
 	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
+	if state, ok := payload.(*iface.Position2DData); ok {
+		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
+			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)
+		}
+	}
 }
 
 // silent notes that a device has fallen silent, or is heard again.
@@ -287,6 +296,7 @@ func (s *session) Down(err error) {
 	s.devices = nil
 	s.stands.shut()
 	for _, r := range s.robots {
+		r.pilot.update((*motion.Machine).Disconnected)
 		r.end()
 		r.away(err)
 	}
@@ -294,7 +304,7 @@ func (s *session) Down(err error) {
 
 func newRobot(s *session, name string, patterns []string) *robot {
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
-	r.queue, r.drive.robot = newCommands(r), r
+	r.pilot = newPilot(r)
 	c := &s.owner.config
 	emit := func(m *subscribe.Matched) { c.Sink.Matched(name, m, s.decoded) }
 	if c.Recorder != nil {

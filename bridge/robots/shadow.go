@@ -267,6 +267,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	r.changing.Lock()
 	defer r.changing.Unlock()
 	r.tookOver = true
+	r.active.open()
 	r.TellAgain()
 	goesOn := map[string]bool{}
 	for _, name := range sound {

@@ -101,6 +101,12 @@ func (g *gate) shut() {
 	}
 }
 
+func (g *gate) isOpen() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.opened
+}
+
 // passed returns a channel that is closed once the gate is open.
 func (g *gate) passed() <-chan struct{} {
 	g.mu.Lock()

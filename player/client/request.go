@@ -39,6 +39,9 @@ func (c *Client) request(ctx context.Context, addr player.Addr, subtype uint8, r
 	if err != nil {
 		return err
 	}
+	if err := expired(ctx); err != nil {
+		return err
+	}
 	x := &exchange{id: id(addr), subtype: subtype, done: make(chan answer, 1)}
 	if err := s.ask(x, addr, req); err != nil {
 		return err
@@ -101,7 +104,7 @@ func (c *Client) send(ctx context.Context, addr player.Addr, subtype uint8, cmd 
 		return err
 	}
 	written := make(chan error, 1)
-	if err := s.out.send(msg, false, written); err != nil {
+	if err := s.out.command(ctx, msg, written); err != nil {
 		return err
 	}
 	c.counters.commands.Add(1)

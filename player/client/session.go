@@ -115,6 +115,7 @@ func (s *session) run(ctx context.Context) error {
 	if e := s.out.failure(); e != nil {
 		err = fmt.Errorf("write: %w", e)
 	}
+	discardUnsent(s.out.socket)
 	_ = s.conn.Close() // so that the writer, if it is stuck, ends
 	s.out.finish(0)
 	return err
@@ -313,7 +314,7 @@ func (s *session) ask(x *exchange, addr player.Addr, req any) error {
 		return err
 	}
 	x.sent = msg[player.HeaderSize:]
-	err = s.pending.add(x, func() error { return s.out.send(msg, x.fn != nil, nil) })
+	err = s.pending.add(x, func() error { return s.out.send(msg, x.fn != nil) })
 	if err == nil {
 		s.count.requests.Add(1)
 	}
@@ -412,5 +413,5 @@ func (s *session) synch(h player.Header, body []byte) error {
 func (s *session) pullRound() error {
 	s.pulling = true
 	s.dataAcks++
-	return s.out.send(s.pull, true, nil)
+	return s.out.send(s.pull, true)
 }

@@ -1,9 +1,11 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +22,7 @@ const maxQueued = 1 << 20
 // does not read.
 type writer struct {
 	conn    net.Conn
+	socket  net.Conn      // the connection that conn wraps
 	timeout time.Duration // for one write
 	wake    chan struct{}
 	done    chan struct{} // closed when run has ended
@@ -27,17 +30,17 @@ type writer struct {
 	mu      sync.Mutex
 	queue   []byte       // what waits
 	waiters []chan error // told when what waits now is written
+	spans   []span       // of the commands in queue
 	closing bool
 	err     error
 }
 
 func newWriter(conn net.Conn, timeout time.Duration) *writer {
-	return &writer{conn: deadline.New(conn), timeout: timeout, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	return &writer{conn: deadline.New(conn), socket: conn, timeout: timeout, wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
-// send queues whole messages. written, if not nil, has room for one error and
-// gets it once they are with the kernel. Only own messages go beyond the limit.
-func (w *writer) send(b []byte, own bool, written chan error) error {
+// send queues whole messages. Only own messages go beyond the limit.
+func (w *writer) send(b []byte, own bool) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if own && w.err != nil {
@@ -47,11 +50,57 @@ func (w *writer) send(b []byte, own bool, written chan error) error {
 		return err
 	}
 	w.queue = append(w.queue, b...)
-	if written != nil {
-		w.waiters = append(w.waiters, written)
-	}
 	w.signal()
 	return nil
+}
+
+// span locates a queued command that is not written once its context has ended.
+type span struct {
+	ctx      context.Context
+	from, to int
+	written  chan error
+}
+
+// command queues a command. written has room for one error, and gets it once the
+// command is with the kernel or is dropped.
+func (w *writer) command(ctx context.Context, b []byte, written chan error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.capacity(len(b), false); err != nil {
+		return err
+	}
+	w.spans = append(w.spans, span{ctx, len(w.queue), len(w.queue) + len(b), written})
+	w.queue, w.waiters = append(w.queue, b...), append(w.waiters, written)
+	w.signal()
+	return nil
+}
+
+// dropExpired removes the commands whose context has ended. w.mu is held.
+func (w *writer) dropExpired() {
+	for _, s := range slices.Backward(w.spans) {
+		if err := expired(s.ctx); err != nil {
+			w.queue = slices.Delete(w.queue, s.from, s.to)
+			w.waiters = slices.DeleteFunc(w.waiters, func(c chan error) bool { return c == s.written })
+			s.written <- err
+		}
+	}
+	w.spans = nil
+}
+
+// expired is ctx.Err, but does not depend on a timer, which fires late after a stall.
+func expired(ctx context.Context) error {
+	if at, ok := ctx.Deadline(); ok && !time.Now().Before(at) {
+		return context.DeadlineExceeded
+	}
+	return ctx.Err()
+}
+
+// discardUnsent makes Close drop the bytes that the kernel still holds. Old commands
+// could otherwise reach the robot after those of the next connection.
+func discardUnsent(conn net.Conn) {
+	if tcp, ok := conn.(interface{ SetLinger(int) error }); ok {
+		_ = tcp.SetLinger(0) // fails only if it is closed already
+	}
 }
 
 // pass queues a message that is not the session's own.
@@ -93,6 +142,7 @@ func (w *writer) run() {
 	var waiters []chan error
 	for range w.wake {
 		w.mu.Lock()
+		w.dropExpired()
 		buf, w.queue = w.queue, buf[:0]
 		waiters, w.waiters = w.waiters, waiters[:0]
 		closing := w.closing
@@ -131,6 +181,7 @@ func (w *writer) fail(err error) {
 		c <- err
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
+		discardUnsent(w.socket)
 		_ = w.conn.Close()
 	}
 }

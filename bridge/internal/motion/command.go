@@ -1,0 +1,99 @@
+package motion
+
+import (
+	"errors"
+	"time"
+
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+)
+
+// Kind is the effect of a command on a device's motion.
+type Kind uint8
+
+// The kinds of command.
+const (
+	Other Kind = iota // leaves the motion unchanged
+	Stop
+	Velocity
+	Goal
+)
+
+// Command is a message for the robot. Its times are on the clock passed to Next.
+type Command struct {
+	From     sender.Sender
+	Kind     Kind
+	Device   player.Addr
+	Base     player.Addr // the device that a planner's goal drives; zero otherwise
+	Expires  time.Time   // it never starts at or after this time
+	Until    time.Time   // end of the motion; zero: none
+	Awaited  bool        // the sender's later commands wait until Sent is called
+	Streamed bool        // its sender expects no reply, and it does not survive a disconnect
+	// Route, if set, fills in Device and Base and reports whether the device is
+	// reachable. An error rejects the command. It must not block.
+	Route   func() (bool, error)
+	Payload any // for the caller
+
+	started  bool
+	released bool // its sender left while it was queued
+	timeout  bool // Until comes from the command timeout
+}
+
+// Started reports whether the command may have reached the robot.
+func (c *Command) Started() bool { return c.started }
+
+func (c *Command) moves() bool { return c.Kind == Velocity || c.Kind == Goal }
+
+// bounded reports whether c is a motion that must end with a stop.
+func (c *Command) bounded() bool { return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero()) }
+
+// Reason is the cause of an automatic stop.
+type Reason string
+
+// The reasons, as metrics label them.
+const (
+	Deadline   Reason = "deadline"
+	Timeout    Reason = "command_timeout"
+	Disconnect Reason = "disconnect"
+	Reconnect  Reason = "reconnect"
+	Takeover   Reason = "takeover"
+	Shutdown   Reason = "shutdown"
+	BeforeGoal Reason = "goal"
+	Failure    Reason = "failure"
+)
+
+// Errors with which the machine rejects a command.
+var (
+	ErrExpired   = errors.New("it expired before it could be sent")
+	ErrReplaced  = errors.New("a newer command replaced it before it could be sent")
+	ErrAway      = errors.New("the connection to the Player server was lost")
+	ErrEnded     = errors.New("the broker is releasing the robot")
+	ErrUnsettled = errors.New("it was sent, but the stop for an earlier command may still end it")
+)
+
+// Op is an operation that the machine asks its caller to perform.
+type Op uint8
+
+// The operations. The caller finishes Fence, Halt, and Send of a command that is not
+// Awaited, before it calls Next again. The others may run in the background.
+const (
+	Wait    Op = iota // until At, if set, or the next event
+	Reply             // answer Command with Err
+	Fence             // check that this broker is in charge, then call Fenced
+	Send              // write Command, then call Sent
+	Halt              // write a stop for Device, then call Halted
+	Confirm           // make a round trip to the Player server, then call Confirmed
+	Record            // store Owed durably, then call Recorded
+	Exit              // the machine has ended
+)
+
+// Action is an operation with its arguments.
+type Action struct {
+	Op      Op
+	Command *Command
+	Err     error
+	Device  player.Addr
+	Reason  Reason
+	Owed    bool
+	At      time.Time
+}

@@ -1,0 +1,247 @@
+// Package motion decides what is sent to one robot and when the robot must be
+// stopped. It has no clock, socket or goroutine. See DESIGN.md.
+package motion
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"callboard/player"
+)
+
+const (
+	retry       = 50 * time.Millisecond  // between attempts to stop
+	settleRetry = 500 * time.Millisecond // between attempts to confirm, or to clear the record
+	idle        = 3 * time.Second        // the record outlasts the last stop by this time
+	backlog     = 256                    // queue length from which streamed velocities replace each other
+)
+
+// record is what the machine knows about the durable record that a stop is owed.
+type record uint8
+
+const (
+	cleared record = iota
+	set
+	unknown
+)
+
+// device is the state of one device that can move.
+type device struct {
+	addr    player.Addr
+	motion  *Command // nil: none is known
+	due     Reason   // of the stop to send now; "": none
+	halted  Reason   // of the last message, if that was an automatic stop
+	neutral bool     // the last message on this connection was a stop or a goal
+	exposed bool     // a bounded motion may be running: its end is not confirmed
+	covered bool     // the confirmation in flight follows the last message
+}
+
+// Machine owns the motion of one robot. The zero value is disconnected and owes no stop.
+// It is not safe for concurrent use.
+type Machine struct {
+	// CommandTimeout is the duration of a velocity that has none; 0: unlimited.
+	CommandTimeout time.Duration
+
+	queue   []*Command
+	awaited []*Command // sent and not yet answered
+	held    *Command   // an unbounded motion whose reply waits for the record to be cleared
+	replies []Action
+	devices []*device
+	listed  []player.Addr // of the current connection
+
+	connected, inherited, ending bool
+	recording, confirming        bool
+	record                       record
+
+	haltAt, settleAt, clearAt time.Time // earliest next attempts
+}
+
+func (m *Machine) device(a player.Addr) *device {
+	for _, d := range m.devices {
+		if d.addr == a {
+			return d
+		}
+	}
+	d := &device{addr: a}
+	m.devices = append(m.devices, d)
+	return d
+}
+
+// Inherit reports that an earlier owner left a stop owed. All devices get one.
+func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
+
+// Connected reports a new connection, with the robot's devices that can move.
+func (m *Machine) Connected(devices []player.Addr) {
+	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
+}
+
+// Opened reports a device that opened late, and so may have missed its stop.
+func (m *Machine) Opened(a player.Addr) {
+	d := m.device(a)
+	d.due = cmp.Or(d.due, d.halted)
+}
+
+// Disconnected reports the end of the connection. Unconfirmed messages may be lost.
+func (m *Machine) Disconnected() {
+	m.connected = false
+	for _, d := range m.devices {
+		d.doubt(Reconnect)
+	}
+	m.answerHeld(ErrUnsettled)
+	m.reject(ErrAway, func(c *Command) bool { return c.Streamed })
+}
+
+// doubt notes that the last message may not have arrived.
+func (d *device) doubt(why Reason) {
+	d.neutral, d.covered, d.halted = false, false, ""
+	if d.exposed {
+		d.due = cmp.Or(d.due, why)
+	}
+}
+
+// Submit queues a command. Each command gets exactly one Reply.
+func (m *Machine) Submit(now time.Time, c *Command) {
+	if c.Kind == Velocity && c.Until.IsZero() && m.CommandTimeout > 0 {
+		c.Until, c.timeout = now.Add(m.CommandTimeout), true
+	}
+	c.Expires = earlier(c.Expires, c.Until)
+	if len(m.queue) >= backlog && c.Streamed && (c.Kind == Velocity || c.Kind == Stop) {
+		m.reject(ErrReplaced, func(o *Command) bool { return o.Kind == Velocity && o.From == c.From && o.Device == c.Device })
+	}
+	m.queue = append(m.queue, c)
+}
+
+// Cancel rejects a command if it is still queued.
+func (m *Machine) Cancel(c *Command) { m.reject(ErrExpired, func(o *Command) bool { return o == c }) }
+
+// Release ends the motions tied to a sender, on the given devices or else on all.
+func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
+	owns := func(c *Command) bool {
+		return c != nil && c.From.Tied && c.From.ID == id && (len(devices) == 0 || slices.Contains(devices, c.Device))
+	}
+	for _, d := range m.devices {
+		if owns(d.motion) {
+			d.due = cmp.Or(d.due, why)
+		}
+	}
+	for _, c := range m.queue {
+		c.released = c.released || owns(c)
+	}
+}
+
+// End stops all bounded motions and rejects further commands.
+func (m *Machine) End() {
+	m.ending, m.clearAt, m.settleAt = true, time.Time{}, time.Time{}
+	m.answerHeld(ErrUnsettled)
+	for _, d := range m.devices {
+		if d.motion.bounded() {
+			d.due = cmp.Or(d.due, Shutdown)
+		}
+	}
+}
+
+// Sent reports the outcome of a Send.
+func (m *Machine) Sent(c *Command, err error) {
+	m.awaited = slices.DeleteFunc(m.awaited, func(o *Command) bool { return o == c })
+	if err != nil && c.Kind != Other {
+		m.device(c.Device).doubt(Failure)
+	}
+	if err == nil && c.moves() && m.record != cleared && !m.bounded() {
+		m.held, m.clearAt = c, time.Time{}
+		return
+	}
+	m.reply(c, err)
+}
+
+// Halted reports the outcome of a Halt.
+func (m *Machine) Halted(now time.Time, a Action, err error) {
+	if err != nil {
+		m.device(a.Device).doubt(a.Reason)
+		m.haltAt = now.Add(retry)
+	}
+}
+
+// Confirmed reports whether the server has read everything sent before the Confirm.
+func (m *Machine) Confirmed(now time.Time, err error) {
+	m.confirming = false
+	if err != nil {
+		m.settleAt = now.Add(settleRetry)
+		return
+	}
+	for _, d := range m.devices {
+		d.exposed = d.exposed && !d.covered
+	}
+}
+
+// Recorded reports the outcome of a Record.
+func (m *Machine) Recorded(now time.Time, owed bool, err error) {
+	m.recording = false
+	switch {
+	case err == nil && owed:
+		m.record = set
+	case err == nil:
+		m.record = cleared
+		m.answerHeld(nil)
+	case owed:
+		m.reject(fmt.Errorf("its stop could not be recorded: %w", err), (*Command).bounded)
+	default:
+		m.settleAt = now.Add(settleRetry)
+	}
+}
+
+// Owes reports whether the next owner must stop the robot.
+func (m *Machine) Owes() bool {
+	return m.inherited || slices.ContainsFunc(m.devices, func(d *device) bool { return d.exposed })
+}
+
+func (m *Machine) bounded() bool {
+	return slices.ContainsFunc(m.devices, func(d *device) bool { return d.motion.bounded() })
+}
+
+// Driving returns a current motion, a velocity if there is one, or nil.
+func (m *Machine) Driving() (c *Command) {
+	for _, d := range m.devices {
+		if d.motion != nil && (c == nil || c.Kind != Velocity) {
+			c = d.motion
+		}
+	}
+	return c
+}
+
+func (m *Machine) reply(c *Command, err error) {
+	m.replies = append(m.replies, Action{Op: Reply, Command: c, Err: err})
+}
+
+func (m *Machine) answerHeld(err error) {
+	if m.held != nil {
+		m.reply(m.held, err)
+		m.held = nil
+	}
+}
+
+// reject removes matching commands from the queue. A tied sender does not learn that its
+// stop failed, so its motion gets an automatic stop instead.
+func (m *Machine) reject(err error, matches func(*Command) bool) {
+	m.queue = slices.DeleteFunc(m.queue, func(c *Command) bool {
+		if !matches(c) {
+			return false
+		}
+		for _, d := range m.devices {
+			if c.Kind == Stop && c.From.Tied && d.addr == c.Device && d.motion != nil && d.motion.From == c.From {
+				d.due = cmp.Or(d.due, Failure)
+			}
+		}
+		m.reply(c, err)
+		return true
+	})
+}
+
+// earlier returns the earlier of two times, where zero means never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,270 @@
+package robots
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/motion"
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+const (
+	stopTime  = time.Second     // limit for writing a stop, and for a session's last stops
+	storeTime = 2 * time.Second // limit for a call of Fence or Owe
+)
+
+// pilot runs a robot's motion.Machine. All commands reach the robot through it.
+type pilot struct {
+	robot     *robot
+	limits    limits
+	wake      chan struct{}  // holds one
+	running   sync.WaitGroup // background operations
+	watch     standstill
+	motorsOff atomic.Bool // a client switched the motors off
+	wantPower atomic.Bool // the base was opened, and motor_power is configured
+
+	// These belong to run.
+	disabled map[player.Addr]bool // planners that an automatic stop disabled
+	failing  bool                 // the last stop failed
+
+	mu        sync.Mutex // taken before robot.mu
+	machine   motion.Machine
+	ended     bool
+	named     int // commands that have no reply yet
+	forwarded int // size of the forwarded messages in the queue
+	stops     map[motion.Reason]uint64
+}
+
+func newPilot(r *robot) *pilot {
+	settings := r.session.server.Settings[r.name]
+	return &pilot{
+		robot: r, limits: limits{settings.MaxSpeed, settings.MaxTurnRate}, wake: make(chan struct{}, 1),
+		machine:  motion.Machine{CommandTimeout: duration(settings.CommandTimeout)},
+		disabled: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
+	}
+}
+
+// duration rounds a positive time up to 1 ns, because zero means unlimited.
+func duration(seconds float64) time.Duration {
+	if seconds <= 0 {
+		return 0
+	}
+	return max(time.Duration(seconds*float64(time.Second)), 1)
+}
+
+// succeed takes over from the ended pilot of a replaced session.
+func (p *pilot) succeed(old *pilot) {
+	old.mu.Lock()
+	defer old.mu.Unlock()
+	if old.machine.Owes() {
+		p.machine.Inherit()
+	}
+	p.disabled = old.disabled
+	p.motorsOff.Store(old.motorsOff.Load())
+}
+
+// update passes an event to the machine.
+func (p *pilot) update(event func(*motion.Machine)) {
+	p.mu.Lock()
+	event(&p.machine)
+	p.mu.Unlock()
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
+
+// run performs the machine's actions until it exits or ctx ends.
+func (p *pilot) run(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer p.finish()
+	defer cancel()
+	s := p.robot.session
+	select {
+	case <-s.owner.active.passed():
+	case <-s.ending:
+		return
+	}
+	if owed := s.owner.config.Owed; owed != nil && owed(p.robot.name) {
+		p.update((*motion.Machine).Inherit)
+	}
+	for ctx.Err() == nil {
+		if p.wantPower.Swap(false) {
+			p.running.Go(func() { p.powerOn(ctx) })
+		}
+		a := p.next(ctx)
+		if a.Op == motion.Exit {
+			return
+		}
+		p.perform(ctx, a)
+	}
+}
+
+// finish answers the remaining commands.
+func (p *pilot) finish() {
+	p.running.Wait()
+	p.update(func(m *motion.Machine) {
+		p.ended = true
+		m.End()
+		m.Disconnected()
+	})
+	for a := p.next(context.Background()); a.Op == motion.Reply; a = p.next(context.Background()) {
+		p.reply(a)
+	}
+}
+
+func (p *pilot) next(ctx context.Context) motion.Action {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	a := p.machine.Next(time.Now())
+	for a.Op == motion.Fence {
+		p.mu.Unlock()
+		err := p.fence(ctx)
+		p.mu.Lock()
+		a = p.machine.Fenced(time.Now(), err)
+	}
+	return a
+}
+
+func (p *pilot) fence(ctx context.Context) error {
+	fence := p.robot.session.owner.config.Fence
+	if fence == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	return cmp.Or(fence(ctx), ctx.Err())
+}
+
+func (p *pilot) perform(ctx context.Context, a motion.Action) {
+	switch a.Op {
+	case motion.Wait:
+		var due <-chan time.Time
+		if !a.At.IsZero() {
+			due = time.After(time.Until(a.At))
+		}
+		select {
+		case <-due:
+		case <-p.wake:
+		case <-ctx.Done():
+		}
+	case motion.Reply:
+		p.reply(a)
+	case motion.Send:
+		if a.Command.Awaited {
+			p.running.Go(func() { p.send(a.Command) })
+		} else {
+			p.send(a.Command)
+		}
+	case motion.Halt:
+		p.halt(ctx, a)
+	case motion.Confirm:
+		p.running.Go(func() {
+			err := p.robot.session.client.Sync(ctx)
+			p.update(func(m *motion.Machine) { m.Confirmed(time.Now(), err) })
+		})
+	case motion.Record:
+		p.running.Go(func() { p.record(ctx, a.Owed) })
+	}
+}
+
+// task is the payload of a motion.Command.
+type task struct {
+	body any // decoded, if it concerns motion or motor power
+	size int // counted against forwardQueue; 0 for a named command
+	send func() error
+	done func(error)
+}
+
+func (p *pilot) reply(a motion.Action) {
+	t := a.Command.Payload.(*task)
+	p.mu.Lock()
+	p.forwarded -= t.size
+	p.mu.Unlock()
+	t.done(a.Err)
+}
+
+func (p *pilot) send(c *motion.Command) {
+	t := c.Payload.(*task)
+	if power, ok := t.body.(*iface.Position2DPowerConfig); ok && c.From != configured {
+		p.motorsOff.Store(power.State == 0)
+	}
+	err := t.send()
+	if err == nil && c.Kind != motion.Other {
+		p.watch.expect(c.Device, t.body)
+		if p.disabled[c.Device] {
+			err = p.enablePlanner(c.Device, 1)
+		}
+	}
+	p.update(func(m *motion.Machine) { m.Sent(c, err) })
+}
+
+func (p *pilot) halt(ctx context.Context, a motion.Action) {
+	ctx, cancel := context.WithTimeout(ctx, stopTime)
+	defer cancel()
+	var err error
+	if subtype, body := zeroVelocity(a.Device.Interf); body != nil {
+		err = p.robot.session.client.Send(ctx, a.Device, subtype, body)
+	} else {
+		err = p.enablePlanner(a.Device, 0)
+	}
+	if err != nil && !p.failing {
+		p.robot.session.owner.log.Warn("could not stop a robot; retrying", "robot", p.robot.name, "reason", a.Reason, "error", err)
+	}
+	p.failing = err != nil
+	p.watch.expect(a.Device, nil)
+	p.update(func(m *motion.Machine) {
+		m.Halted(time.Now(), a, err)
+		if err == nil {
+			p.stops[a.Reason]++
+		}
+	})
+}
+
+// enablePlanner switches a planner on (1) or off (0). Player cannot cancel a goal otherwise.
+func (p *pilot) enablePlanner(a player.Addr, state uint8) error {
+	body, err := iface.Append(nil, &iface.PlannerEnableReq{State: state})
+	if err != nil {
+		return err
+	}
+	h := player.Header{Addr: a, Type: player.Request, Subtype: iface.ReqPlannerEnable}
+	if err := p.robot.session.client.Pass(h, body, func(player.Header, []byte, error) {}); err != nil {
+		return err
+	}
+	p.disabled[a] = state == 0
+	return nil
+}
+
+func (p *pilot) record(ctx context.Context, owed bool) {
+	var err error
+	if owe := p.robot.session.owner.config.Owe; owe != nil {
+		ctx, cancel := context.WithTimeout(ctx, storeTime)
+		defer cancel()
+		err = owe(ctx, p.robot.name, owed)
+	}
+	p.update(func(m *motion.Machine) { m.Recorded(time.Now(), owed, err) })
+}
+
+// driver describes the current motion, or returns nil.
+func (p *pilot) driver() *Driver {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c := p.machine.Driving()
+	if c == nil {
+		return nil
+	}
+	d := &Driver{Name: c.From.Name, Command: "velocity", Tied: c.From.Tied}
+	if c.Device.Interf == player.InterfacePlanner {
+		d.Command = "goal"
+	} else if c.Kind == motion.Goal {
+		d.Command = "goto"
+	}
+	if !c.Until.IsZero() {
+		d.Until = p.robot.session.now() + time.Until(c.Until).Seconds()
+	}
+	return d
+}
