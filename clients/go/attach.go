@@ -90,7 +90,7 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 	if c.conn == nil && a.move == nil && !a.choice && !c.lost.IsZero() {
 		conn.began = c.lost
 	}
-	hello := protocol.Hello{Op: protocol.OpHello, Client: c.config.Client, Token: c.config.Token, Term: c.terms[conn.url]}
+	hello := protocol.Hello{Op: protocol.OpHello, Client: c.config.Client, Token: c.config.Token, Term: c.terms[conn.url], Clock: true}
 	tried = c.attachment
 	if tried > 0 && !c.config.Anonymous {
 		c.attachment++
@@ -189,7 +189,6 @@ func (c *Client) replace(conn *connection) (moved bool) {
 	c.conn, c.next, c.held, c.owed, c.last = conn, nil, nil, nil, conn.url
 	conn.welcomed, conn.attended = true, time.Now()
 	if old == nil {
-		close(c.attached)
 		return false
 	}
 	if c.retired != nil {
@@ -226,7 +225,6 @@ func (c *Client) end(conn *connection, err error) {
 		return
 	}
 	c.conn, c.held, c.lost = nil, nil, time.Now()
-	c.attached = make(chan struct{})
 	for _, e := range c.entries {
 		if e.op != nil {
 			e.op.current = false

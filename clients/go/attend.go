@@ -108,6 +108,8 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 		}
 		c.sayUnaccepted(conn)
 	}
+	conn.clock.observe(w.Clock, time.Now())
+	c.sendWaiting(conn)
 	if attached.Resumed {
 		attached.Handover = c.takeOver(conn, moved, conn.attended)
 	} else {

@@ -29,15 +29,14 @@ type Client struct {
 	delivered chan struct{} // closed when the program gets no more events
 
 	mu         sync.Mutex
-	conn       *connection   // in use, which means welcome; nil while detached
-	attached   chan struct{} // closed while there is conn
-	next       *connection   // has said hello and waits for its welcome; nil without
-	retired    *connection   // was replaced, waits for answers; nil without
-	held       []func()      // what conn has answered since next said hello, in case next fails
-	owed       *Detached     // conn was lost since next said hello
-	lost       time.Time     // when conn was last lost
-	last       string        // URL of the last broker that took this client
-	leaving    bool          // the end: no more welcomes
+	conn       *connection // in use, which means welcome; nil while detached
+	next       *connection // has said hello and waits for its welcome; nil without
+	retired    *connection // was replaced, waits for answers; nil without
+	held       []func()    // what conn has answered since next said hello, in case next fails
+	owed       *Detached   // conn was lost since next said hello
+	lost       time.Time   // when conn was last lost
+	last       string      // URL of the last broker that took this client
+	leaving    bool        // the end: no more welcomes
 	session    string
 	attachment uint64      // highest known
 	fresh      bool        // no hello has been answered by a welcome yet
@@ -107,7 +106,6 @@ func New(config Config) (*Client, error) {
 		servers:   map[string]*Server{},
 		cancels:   map[string]time.Time{},
 		hands:     map[string]*Task{},
-		attached:  make(chan struct{}),
 		delivered: make(chan struct{}),
 		done:      make(chan struct{}),
 	}

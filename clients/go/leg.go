@@ -19,6 +19,10 @@ type leg struct {
 	failed     error             // why it is to end
 	linger     *time.Timer       // ends it although requests wait, once it is replaced
 
+	clock    brokerClock
+	ready    bool     // for commands
+	deferred []*asked // commands with a key, until then
+
 	began  time.Time        // when the hand-over to it began
 	from   string           // URL of the broker before
 	relays map[string]relay // by source, what is to be handed over still

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"callboard/subscribe/protocol"
 )
@@ -16,16 +17,20 @@ const requestPrefix = "~"
 
 // request is a command or list that waits for its reply.
 type request struct {
-	conn   *connection
-	answer chan answer // cap 1
+	id      string
+	number  uint64
+	issued  time.Time
+	message any
+	conn    *connection // nil: it waits for a broker
+	answer  chan answer // cap 1
 }
 
 // Command sends a command to a robot and returns the result (JSON, may be
-// empty). It waits for a broker; a connection that is lost before the answer
+// empty). It waits for a broker until its TTL ends. A connection that is lost before the answer
 // is ErrLost, since a command is never sent twice; unless it has a Key: then it is
 // carried out once, over as many connections as it takes.
 func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage, error) {
-	command.Op = protocol.OpCommand
+	command.Op, command.Issued = protocol.OpCommand, 0
 	if command.Key != "" {
 		return c.commandOnce(ctx, command)
 	}
@@ -51,49 +56,75 @@ func (c *Client) List(ctx context.Context, what string) (json.RawMessage, error)
 
 // request sends a message once attached and waits for its reply.
 func (c *Client) request(ctx context.Context, message func(id string) any) (json.RawMessage, error) {
-	r := &request{answer: make(chan answer, 1)}
-	id, err := c.sendRequest(ctx, r, message)
-	if err != nil {
+	r := &request{number: c.lastID.Add(1), issued: time.Now(), answer: make(chan answer, 1)}
+	r.id = requestPrefix + strconv.FormatUint(r.number, 10)
+	r.message = message(r.id)
+	if err := c.addRequest(r); err != nil {
 		return nil, err
 	}
-	select {
-	case a := <-r.answer:
-		return a.result, a.err
-	case <-ctx.Done():
-		c.mu.Lock()
-		c.finishRequest(id, answer{err: ctx.Err()})
-		c.mu.Unlock()
-		return nil, fmt.Errorf("callboard: waiting for the broker's reply: %w", ctx.Err())
+	var expires <-chan time.Time
+	if lifetime, limited := r.lifetime(); limited {
+		expires = time.After(lifetime)
+	}
+	for {
+		select {
+		case a := <-r.answer:
+			return a.result, a.err
+		case <-expires:
+			c.mu.Lock()
+			if r.conn == nil {
+				c.finishRequest(r.id, answer{err: errExpired(r.id)})
+			}
+			c.mu.Unlock()
+		case <-ctx.Done():
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			c.finishRequest(r.id, answer{err: ctx.Err()})
+			if r.conn == nil {
+				return nil, fmt.Errorf("callboard: waiting for a broker: %w", ctx.Err())
+			}
+			return nil, fmt.Errorf("callboard: waiting for the broker's reply: %w", ctx.Err())
+		}
 	}
 }
 
-func (c *Client) sendRequest(ctx context.Context, r *request, message func(id string) any) (string, error) {
-	for {
-		c.mu.Lock()
-		if c.ended {
-			defer c.mu.Unlock()
-			return "", c.closedError()
-		}
-		if c.conn != nil {
-			defer c.mu.Unlock()
-			id := requestPrefix + strconv.FormatUint(c.lastID.Add(1), 10)
-			m := message(id)
-			if err := checkSize(m); err != nil {
-				return "", err
-			}
-			r.conn = c.conn
-			c.requests[id] = r
-			c.conn.requests++
-			return id, c.conn.send(m)
-		}
-		attached := c.attached
-		c.mu.Unlock()
-		select {
-		case <-attached:
-		case <-c.done:
-		case <-ctx.Done():
-			return "", fmt.Errorf("callboard: waiting for a broker: %w", ctx.Err())
-		}
+func (r *request) lifetime() (lifetime time.Duration, limited bool) {
+	if command, is := r.message.(Command); is {
+		return command.Lifetime()
+	}
+	return 0, false
+}
+
+// addRequest sends a request, or leaves it for sendWaiting.
+func (c *Client) addRequest(r *request) error {
+	if err := checkSize(r.message); err != nil {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ended {
+		return c.closedError()
+	}
+	if c.requests[r.id] = r; c.conn != nil {
+		c.sendRequest(r, 0)
+	}
+	return nil
+}
+
+// sendRequest sends a request after its wait for a broker. mu is held.
+func (c *Client) sendRequest(r *request, wait time.Duration) {
+	if lifetime, limited := r.lifetime(); limited && wait > lifetime {
+		c.finishRequest(r.id, answer{err: errExpired(r.id)})
+		return
+	}
+	m := r.message
+	if command, is := m.(Command); is {
+		m = c.conn.clock.date(command, r.issued, wait)
+	}
+	r.conn = c.conn
+	c.conn.requests++
+	if err := c.conn.send(m); err != nil {
+		c.finishRequest(r.id, answer{err: err})
 	}
 }
 
@@ -142,6 +173,9 @@ func (c *Client) finishRequest(id string, a answer) bool {
 	}
 	delete(c.requests, id)
 	r.answer <- a
+	if r.conn == nil {
+		return true
+	}
 	if r.conn.requests--; r.conn.requests == 0 && c.conn != r.conn {
 		r.conn.finish()
 	}

@@ -29,7 +29,7 @@ func TestMove(t *testing.T) {
 		b := n["b"].accept()
 		hello := expect[protocol.Hello](b, protocol.OpHello)
 		want := protocol.Hello{
-			Op: protocol.OpHello, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
+			Op: protocol.OpHello, Clock: true, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
 			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{}, Away: &[]string{},
 		}
 		if diff := cmp.Diff(want, hello); diff != "" {

@@ -75,7 +75,11 @@ func (c *Client) takeHeartbeat(conn *connection, text []byte) error {
 	if err := decode(text, &h, func(*protocol.Heartbeat) error { return checkTerm(h.Term) }); err != nil {
 		return err
 	}
-	return c.locked(conn, func() error { c.inTerm(conn, h.Term); return nil })
+	return c.locked(conn, func() error {
+		conn.clock.observe(h.Clock, time.Now())
+		c.inTerm(conn, h.Term)
+		return nil
+	})
 }
 
 // watch keeps a connection with each side of a pair that the client does not hang

@@ -45,6 +45,8 @@ type Request struct {
 type asked struct {
 	key, id  string
 	chosen   bool // the key is the program's
+	number   uint64
+	issued   time.Time
 	deadline time.Time
 	accepted bool
 	queue    string
@@ -63,12 +65,6 @@ type asked struct {
 // append appends the message that asks for it.
 func (a *asked) append(dst []byte) []byte {
 	left := max(time.Until(a.deadline).Truncate(time.Microsecond), time.Microsecond).Seconds()
-	if a.command != nil {
-		command := *a.command
-		command.ID, command.TTL = a.id, left
-		text, _ := encode(command) // check has seen that it can be
-		return append(dst, text...)
-	}
 	return protocol.AppendMessage(dst, &protocol.Request{ID: a.id, Queue: a.queue, Body: a.body, TTL: &left, Key: a.key})
 }
 
@@ -76,10 +72,11 @@ func (a *asked) append(dst []byte) []byte {
 func (a *asked) check() error {
 	const around, escaped = 128, 6 // bytes beside body and texts; of a byte of those, at most
 	if a.command != nil {
-		if _, err := encode(*a.command); err != nil {
-			return err
-		}
-	} else if len(a.body)+escaped*(len(a.queue)+len(a.key))+around <= protocol.MaxMessage {
+		command := *a.command
+		command.ID, command.TTL, command.Issued = a.id, math.MaxFloat64, math.MaxFloat64 // the longest numbers
+		return checkSize(command)
+	}
+	if len(a.body)+escaped*(len(a.queue)+len(a.key))+around <= protocol.MaxMessage {
 		return nil
 	}
 	const longerTTL = 8 // bytes that it may have when it is written
@@ -88,7 +85,11 @@ func (a *asked) check() error {
 
 // sendOn has a connection ask for it.
 func (a *asked) sendOn(conn *connection) {
-	if conn != nil {
+	switch {
+	case conn == nil:
+	case a.command != nil:
+		a.sendCommand(conn, 0)
+	default:
 		a.mu.Lock()
 		a.queued++
 		a.mu.Unlock()
@@ -154,8 +155,9 @@ func (c *Client) ask(ctx context.Context, a *asked, ttl time.Duration) (json.Raw
 // begins notes that a task is asked for, and says so to the broker if there is one.
 func (c *Client) begins(a *asked, ttl time.Duration) error {
 	var digits [20]byte
-	number := strconv.AppendUint(digits[:0], c.lastID.Add(1), 10)
-	a.id, a.deadline, a.answer = taskPrefix+string(number), time.Now().Add(ttl), make(chan answer, 1)
+	a.number, a.issued = c.lastID.Add(1), time.Now()
+	number := strconv.AppendUint(digits[:0], a.number, 10)
+	a.id, a.deadline, a.answer = taskPrefix+string(number), a.issued.Add(ttl), make(chan answer, 1)
 	if a.chosen = a.key != ""; !a.chosen {
 		a.key = c.keyPrefix + string(number)
 	}

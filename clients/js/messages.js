@@ -28,6 +28,7 @@ const failure = (v) => absent(v) || (object(v) && string(v.code) && string(v.mes
 /** op → [field, what it has to be, whether it is]. What is wrong elsewhere is the program's. */
 const fields = {
   welcome: [
+    ["clock", "a number", number],
     ["broker", "a string", text],
     ["session", "a string", text],
     ["client", "a string", string],
@@ -39,6 +40,7 @@ const fields = {
     ["sides", "a list of objects with url", (v) => list(v, (s) => object(s) && string(s.url))],
   ],
   heartbeat: [
+    ["clock", "a number", number],
     ["broker", "a string", string],
     ["time", "a number", number],
     ["term", "a non-negative integer", maybeWhole],

@@ -1,21 +1,23 @@
-import { CallboardError } from "./errors.js";
+import { remaining } from "./commands.js";
+import { CallboardError, unavailable } from "./errors.js";
+import { after } from "./tasks.js";
 
 export const requestPrefix = "~"; // of the ids of commands and lists, which share those of subscriptions
 
 /** Commands and lists, and their answers. */
 export class Requests {
-  #send;
+  #commands;
   #attached = false;
   #sent = new Map(); // id → {message, resolve, reject, done}
   #waiting = []; // for a broker
   #counter = 0;
 
-  constructor(send) { this.#send = send; }
+  constructor(commands) { this.#commands = commands; }
 
   /** Sends a message once attached, and resolves with its reply. */
   ask(message, signal) {
     const id = requestPrefix + ++this.#counter;
-    const r = { message: { ...message, id } };
+    const r = { message: { ...message, id }, ticket: this.#commands.ticket() };
     const answer = new Promise((resolve, reject) => Object.assign(r, { resolve, reject }));
     r.done = answer.catch(() => {});
     signal?.addEventListener("abort", () => {
@@ -24,18 +26,36 @@ export class Requests {
       r.reject(signal.reason);
     });
     if (this.#attached) this.#ask(r);
-    else this.#waiting.push(r);
+    else this.#wait(r);
     return answer;
+  }
+
+  #wait(r) {
+    this.#waiting.push(r);
+    const left = remaining(r.message, r.ticket);
+    if (left === Infinity) return;
+    const timer = after(Math.max(left, 0), () => {
+      if (this.#waiting.includes(r)) this.#expire(r);
+    });
+    r.done.then(() => clearTimeout(timer));
+  }
+
+  #expire(r) {
+    this.#waiting = this.#waiting.filter((w) => w !== r);
+    r.reject(unavailable("the command expired while waiting for a broker and was dropped"));
   }
 
   #ask(r) {
     this.#sent.set(r.message.id, r);
-    this.#send(r.message);
+    this.#commands.send(r.message, r.ticket);
   }
 
   attached() {
     this.#attached = true;
-    for (const r of this.#waiting.splice(0)) this.#ask(r);
+    for (const r of this.#waiting.splice(0)) {
+      if (remaining(r.message, r.ticket) <= 0) this.#expire(r);
+      else this.#ask(r);
+    }
   }
 
   detached() {

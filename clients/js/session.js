@@ -1,4 +1,5 @@
 import { Acknowledger } from "./acks.js";
+import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { checkSize, isState, read } from "./messages.js";
 import { Requests, requestPrefix } from "./requests.js";
@@ -36,12 +37,13 @@ export class Session {
   #random = false; // nobody comes back to the client id
   #sequences = new Sequences();
   #stored = new Map(); // id → spec, that a stored session has and nobody has asked for yet
-  #requests = new Requests((m) => this.send(m));
+  #commands = new Commands((m) => this.send(m));
+  #requests = new Requests(this.#commands);
   #acks;
 
   constructor(config) {
     this.#config = config;
-    this.tasks = new Tasks((m) => this.send(m), !config.anonymous);
+    this.tasks = new Tasks((m) => this.send(m), !config.anonymous, this.#commands);
     this.servers = new Servers((m) => this.send(m), !config.anonymous);
     this.#acks = new Acknowledger({ config, sequences: this.#sequences, send: (acks) => this.#acknowledge(acks) });
     const left = config.resume ?? config.store?.load() ?? null;
@@ -111,7 +113,7 @@ export class Session {
     const tasks = this.#identity.client ? [...this.tasks.words(), ...this.servers.words()] : [];
     const term = this.terms.of(url);
     return {
-      op: "hello", ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
+      op: "hello", clock: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
       ...(subscriptions.length > 0 && { subscriptions }), ...(tasks.length > 0 && { tasks }),
     };
   }
@@ -239,7 +241,9 @@ export class Session {
       case "progress": return this.tasks.progressed(m);
       case "task": return void this.servers.task(m);
       case "cancelled": return this.servers.cancelled(m);
-      case "heartbeat": return this.terms.now(m.term);
+      case "heartbeat":
+        this.#commands.observe(m.clock);
+        return this.terms.now(m.term);
       case "welcome": return broken("duplicate welcome");
     } // what else a newer broker may say
   }
@@ -261,9 +265,11 @@ export class Session {
     this.welcome = m;
     this.attached = true;
     for (const s of [...this.subscriptions.values()]) s.welcomed();
+    this.#commands.attached(m.clock, () => {
+      this.#requests.attached();
+      this.tasks.attached();
+    });
     this.#tell({ type: "attached", url: this.#connection.url, broker: m.broker, session: m.session, attachment: m.attachment, resumed });
-    this.#requests.attached();
-    this.tasks.attached();
     if (this.#identity.client) this.#acks.flush(false);
     this.save();
     this.#welcomed(resumed);

@@ -11,13 +11,16 @@ const maxTimer = 2 ** 31 - 1; // ms
 /** Tasks that are asked for, and commands with a key. Their answers find the client wherever it hangs on. */
 export class Tasks {
   #send;
+  #commands;
+  #attached = false; // commands wait for the welcome, which has the clock
   #lasting; // the client has an id; without one it is another client on each connection
   #open = false; // hello was said; without an id: and answered
   #asked = new Map(); // key → {id, key, message, deadline, known, accepted, progress, resolve, reject}
   #cancelled = new Map(); // key → ms, until when its cancelling is said behind each hello
   #counter = 0;
 
-  constructor(send, lasting) {
+  constructor(send, lasting, commands) {
+    this.#commands = commands;
     this.#send = send;
     this.#lasting = lasting;
   }
@@ -29,6 +32,7 @@ export class Tasks {
     if (this.#asked.has(key)) throw new CallboardError({ code: "conflict", message: `already waiting for the result of task "${key}"` });
     const id = prefix + ++this.#counter;
     const a = { id, key, message: { ...message, id, key, ttl }, deadline: performance.now() + ttl * 1000, known: false, accepted, progress };
+    if (message.op === "command") a.ticket = this.#commands.ticket();
     checkSize(a.message);
     const answer = new Promise((resolve, reject) => Object.assign(a, { resolve, reject }));
     const late = after(ttl + grace, () => this.#giveUp(a, unavailable("no broker replied in time; the task may have run")));
@@ -47,7 +51,9 @@ export class Tasks {
 
   #say(a) {
     const left = (a.deadline - performance.now()) / 1000;
-    if (left > 0) this.#send({ ...a.message, ttl: left });
+    if (!(left > 0)) return;
+    if (!a.ticket) this.#send({ ...a.message, ttl: left });
+    else if (this.#attached) this.#commands.send(a.message, a.ticket);
   }
 
   /** Nobody waits for the answer any more. A connection may be lost before the broker has heard of it. */
@@ -69,6 +75,8 @@ export class Tasks {
 
   attached() {
     if (!this.#lasting) this.#begin();
+    this.#attached = true;
+    for (const a of this.#asked.values()) if (a.ticket && !a.known) this.#say(a);
   }
 
   #begin() {
@@ -82,7 +90,7 @@ export class Tasks {
 
   detached() {
     if (!this.#lasting && this.#open) this.end(new CallboardError({ code: "lost", message: "the connection was lost before the reply arrived" }));
-    this.#open = false;
+    this.#open = this.#attached = false;
   }
 
   /** Answers all that wait. */

@@ -92,6 +92,7 @@ Check = Callable[[Any], bool]
 # By op: field, what it has to be, whether it is. What is wrong elsewhere is the program's.
 _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
     "welcome": [
+        ("clock", "a number", _maybe_number),
         ("broker", "a string", _text),
         ("session", "a string", _text),
         ("client", "a string", _string),
@@ -103,6 +104,7 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("sides", "a list of objects with url", lambda v: _list(v, _side)),
     ],
     "heartbeat": [
+        ("clock", "a number", _maybe_number),
         ("broker", "a string", _string),
         ("time", "a number", _maybe_number),
         ("term", "a non-negative integer", _maybe_whole),

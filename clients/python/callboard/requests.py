@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from dataclasses import dataclass
-from typing import Any, Callable
+from typing import Any
 
-from .errors import CallboardError
+from .commands import Commands, Ticket, remaining
+from .errors import CallboardError, unavailable
 from .messages import Message
 
 REQUEST_PREFIX = "~"  # of the ids of commands and lists, which share those of subscriptions
@@ -16,6 +18,7 @@ REQUEST_PREFIX = "~"  # of the ids of commands and lists, which share those of s
 class Request:
     message: Message
     answer: asyncio.Future[Any]
+    ticket: Ticket
 
     def fail(self, error: CallboardError) -> None:
         if not self.answer.done():
@@ -23,8 +26,8 @@ class Request:
 
 
 class Requests:
-    def __init__(self, send: Callable[[Message], None]) -> None:
-        self._send = send
+    def __init__(self, commands: Commands) -> None:
+        self._commands = commands
         self._attached = False
         self._sent: dict[str, Request] = {}
         self._waiting: list[Request] = []  # for a broker
@@ -34,27 +37,39 @@ class Requests:
         """Sends a message once attached, and returns its reply's result."""
         self._counter += 1
         id = f"{REQUEST_PREFIX}{self._counter}"
-        r = Request({**message, "id": id}, asyncio.get_running_loop().create_future())
+        r = Request({**message, "id": id}, asyncio.get_running_loop().create_future(), self._commands.ticket())
+        timer = None
         if self._attached:
             self._ask(r)
         else:
+            if (left := remaining(r.message, r.ticket)) < math.inf:
+                timer = asyncio.get_running_loop().call_later(left, self._expire, r)
             self._waiting.append(r)
         try:
             return await r.answer
         finally:
+            if timer:
+                timer.cancel()
             self._sent.pop(id, None)
             if r in self._waiting:
                 self._waiting.remove(r)
 
+    def _expire(self, r: Request) -> None:
+        if r.message["id"] not in self._sent:
+            r.fail(unavailable("the command expired while waiting for a broker and was dropped"))
+
     def _ask(self, r: Request) -> None:
         self._sent[r.message["id"]] = r
-        self._send(r.message)
+        self._commands.send(r.message, r.ticket)
 
     def attached(self) -> None:
         self._attached = True
         waiting, self._waiting = self._waiting, []
         for r in waiting:
-            self._ask(r)
+            if remaining(r.message, r.ticket) <= 0:
+                self._expire(r)
+            elif not r.answer.done():
+                self._ask(r)
 
     def detached(self) -> None:
         self._attached = False

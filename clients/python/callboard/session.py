@@ -8,6 +8,7 @@ import secrets
 from typing import Any, Callable
 
 from .acks import Acknowledger
+from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
 from .events import Attached, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Subscribed
@@ -38,8 +39,9 @@ class Session:
         self._welcomed: Callable[[], None] = lambda: None
         self._robots = Robots(config.resume or State())
         self._sequences = Sequences()
-        self._requests = Requests(self.send)
-        self.tasks = Tasks(self.send, not config.anonymous)
+        self._commands = Commands(self.send)
+        self._requests = Requests(self._commands)
+        self.tasks = Tasks(self.send, not config.anonymous, self._commands)
         self.servers = Servers(self.send, not config.anonymous)
         self.terms = Terms()
         self._acks = Acknowledger(config, self._sequences, self.send)
@@ -89,7 +91,7 @@ class Session:
     def hello(self, connection: Connection, welcomed: Callable[[], None]) -> None:
         """Says hello; welcomed is called once the broker has taken this client."""
         self._connection, self._welcomed = connection, welcomed
-        message: Message = {"op": "hello", **self._identity.hello()}
+        message: Message = {"op": "hello", "clock": True, **self._identity.hello()}
         if self._identity.session:
             message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._robots.come.away)}
         if self.client:
@@ -244,12 +246,16 @@ class Session:
                 "progress": lambda m, _: self.tasks.progressed(m),
                 "task": lambda m, _: self.servers.task(m),
                 "cancelled": lambda m, _: self.servers.cancelled(m),
-                "heartbeat": lambda m, _: self.terms.now(int(m.get("term") or 0)),
+                "heartbeat": self._heartbeat,
             }
             if take := takes.get(m["op"]):  # what else a newer broker may say is nothing
                 take(m, len(data))
         except CallboardError as error:
             connection.end(error)
+
+    def _heartbeat(self, m: Message, size: int) -> None:
+        self._commands.observe(m.get("clock"))
+        self.terms.now(int(m.get("term") or 0))
 
     def _again(self, m: Message, size: int) -> None:
         raise malformed("duplicate welcome")
@@ -268,8 +274,9 @@ class Session:
             if s.ending and s.change and not s.change.sent:  # hello did not list it
                 self._forget(s)
         self._tell(Attached(self._connection.url, m["broker"], m["session"], int(m["attachment"]), resumed))
-        self._requests.attached()
-        self.tasks.attached()
+        with self._commands.attaching(m.get("clock")):
+            self._requests.attached()
+            self.tasks.attached()
         if self.client:
             self._acks.flush(False)
         self._welcomed()

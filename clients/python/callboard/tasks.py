@@ -8,6 +8,7 @@ import secrets
 from dataclasses import dataclass
 from typing import Any, Callable
 
+from .commands import Commands, Ticket
 from .errors import CallboardError, unavailable
 from .messages import Message, check_size
 
@@ -29,6 +30,7 @@ class Asked:
     accepted: Callable[[int], Any] | None
     progress: Callable[[Any], Any] | None
     known: bool = False  # it was accepted
+    ticket: Ticket | None = None  # of a command
 
     @property
     def key(self) -> str:
@@ -38,7 +40,9 @@ class Asked:
 class Tasks:
     """Their answers find the client wherever it hangs on."""
 
-    def __init__(self, send: Callable[[Message], None], lasting: bool) -> None:
+    def __init__(self, send: Callable[[Message], None], lasting: bool, commands: Commands) -> None:
+        self._commands = commands
+        self._attached = False  # commands wait for the welcome, which has the clock
         self._send = send
         self._lasting = lasting  # the client has an id; without one it is another client on each connection
         self._open = False  # hello was said; without an id: and answered
@@ -59,6 +63,8 @@ class Tasks:
         message = {**message, "id": f"{PREFIX}{self._counter}", "key": key, "ttl": ttl}
         check_size(message)
         a = self._asked[key] = Asked(message, loop.time() + ttl, loop.create_future(), accepted, progress)
+        if message["op"] == "command":
+            a.ticket = self._commands.ticket()
         self._cancelled.pop(key, None)
         if self._open:
             self._say(a)
@@ -72,8 +78,10 @@ class Tasks:
 
     def _say(self, a: Asked) -> None:
         left = a.deadline - asyncio.get_running_loop().time()
-        if left > 0:
+        if left > 0 and not a.ticket:
             self._send({**a.message, "ttl": left})
+        elif left > 0 and a.ticket and self._attached:
+            self._commands.send(a.message, a.ticket)
 
     def _give_up(self, a: Asked) -> None:
         """Nobody waits for the answer any more. A connection may be lost before the broker has heard of it."""
@@ -96,6 +104,10 @@ class Tasks:
     def attached(self) -> None:
         if not self._lasting:
             self._begin()
+        self._attached = True
+        for a in self._asked.values():
+            if a.ticket and not a.known:
+                self._say(a)
 
     def _begin(self) -> None:
         self._open = True
@@ -110,7 +122,7 @@ class Tasks:
     def detached(self) -> None:
         if not self._lasting and self._open:
             self.end(CallboardError("lost", "the connection was lost before the reply arrived"))
-        self._open = False
+        self._open = self._attached = False
 
     def end(self, error: CallboardError) -> None:
         """Answers all that wait."""

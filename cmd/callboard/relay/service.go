@@ -35,6 +35,7 @@ type service struct {
 	client  *callboard.Client
 	prefix  string
 	places  chan struct{} // one for each that is under way
+	turns   turns
 	working sync.WaitGroup
 }
 
@@ -55,8 +56,11 @@ func serve(ctx context.Context, r *relay, client *callboard.Client) (stop func()
 		cancel()
 		s.working.Wait()
 	}
-	for name, do := range map[string]func(context.Context, micro.Request, string) (json.RawMessage, error){
-		"command": s.command, "request": s.request,
+	for name, do := range map[string]func(micro.Request, string) job{
+		"command": s.queueCommand,
+		"request": func(q micro.Request, queue string) job {
+			return func() (json.RawMessage, error) { return s.request(s.ctx, q, queue) }
+		},
 	} {
 		if err == nil {
 			err = all.AddEndpoint(name, s.beside(name, do), micro.WithEndpointSubject(r.Prefix+"."+name+".*"))
@@ -69,8 +73,24 @@ func serve(ctx context.Context, r *relay, client *callboard.Client) (stop func()
 	return stop, nil
 }
 
+// job produces the answer to a message from NATS.
+type job func() (json.RawMessage, error)
+
+// queueCommand puts a command after those that arrived earlier for its robot.
+func (s *service) queueCommand(q micro.Request, robot string) job {
+	arrived, inTurn := time.Now(), s.turns.take(robot)
+	return func() (answer json.RawMessage, err error) {
+		inTurn(func() {
+			if err = s.ctx.Err(); err == nil {
+				answer, err = s.command(s.ctx, q, robot, time.Since(arrived).Truncate(time.Millisecond))
+			}
+		})
+		return answer, err
+	}
+}
+
 // beside answers each beside the others. What is named is the last word of its subject.
-func (s *service) beside(name string, do func(context.Context, micro.Request, string) (json.RawMessage, error)) micro.HandlerFunc {
+func (s *service) beside(name string, prepare func(micro.Request, string) job) micro.HandlerFunc {
 	return func(q micro.Request) {
 		select {
 		case s.places <- struct{}{}:
@@ -78,9 +98,10 @@ func (s *service) beside(name string, do func(context.Context, micro.Request, st
 			_ = q.Error(string(protocol.Overloaded), fmt.Sprintf("the relay has %d requests in flight", maxAtOnce), nil)
 			return
 		}
+		do := prepare(q, word(strings.TrimPrefix(q.Subject(), s.prefix+"."+name+".")))
 		s.working.Go(func() {
 			defer func() { <-s.places }()
-			answer, err := do(s.ctx, q, word(strings.TrimPrefix(q.Subject(), s.prefix+"."+name+".")))
+			answer, err := do()
 			var failed *callboard.Error
 			switch {
 			case err == nil && len(answer) == 0:
@@ -104,7 +125,7 @@ func errBody(format string, words ...any) error {
 
 // command has a robot do what the body says: the protocol's command object, or words
 // as `callboard send` takes them.
-func (s *service) command(ctx context.Context, q micro.Request, robot string) (json.RawMessage, error) {
+func (s *service) command(ctx context.Context, q micro.Request, robot string, waited time.Duration) (json.RawMessage, error) {
 	command := callboard.Command{}
 	if body := bytes.TrimSpace(q.Data()); bytes.HasPrefix(body, []byte("{")) {
 		d := json.NewDecoder(bytes.NewReader(body))
@@ -136,6 +157,11 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string) (j
 	if command.Key == "" {
 		command.Key = q.Headers().Get(headerKey)
 	}
+	// With a key, the broker may hold the answer to an earlier attempt.
+	if lifetime, limited := command.Lifetime(); limited && waited >= lifetime && command.Key == "" {
+		return nil, &callboard.Error{Code: protocol.Unavailable, Message: "the command expired while waiting for earlier ones and was dropped"}
+	}
+	command = command.After(waited)
 	ctx, cancel := context.WithTimeout(ctx, maxWait+time.Duration(command.TTL*float64(time.Second)))
 	defer cancel()
 	return s.client.Command(ctx, command)
