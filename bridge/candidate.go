@@ -92,6 +92,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 	defer stop()
 	var store errgroup.Group
 	store.Go(func() error { return term.Run(storing) })
+	l.tenure = term
 	l.node.Begin(term, term.Lost, nil)
 	err := l.build(nil)
 	if err != nil {

@@ -33,7 +33,7 @@ func startProcess(t testing.TB, configuration string) *benchtest.Process {
 	return p
 }
 
-func freeAddress(t *testing.T) string {
+func freeAddress(t testing.TB) string {
 	t.Helper()
 	address, err := benchtest.FreeAddress()
 	if err != nil {

@@ -47,6 +47,9 @@ type life struct {
 	member       func(context.Context) error // has it read its share of a fleet; nil: of none
 	shares       map[string]share            // by address; guarded by reloading
 	setOwn       func([]config.Player)       // reports the configured servers to the fleet; nil without one
+
+	tenure tenure                        // of a pair's side or a store's process; otherwise nil
+	claims func(robot string) fleetClaim // nil without a fleet
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
@@ -139,6 +142,7 @@ func (b *life) newRobots() error {
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
+		Owe: b.owe, Owed: b.owed, Fence: func(ctx context.Context) error { return b.fence(ctx, "", true) },
 	}
 	if b.side == nil { // a pair's readings wait for the other side: nothing is written in a burst
 		c.Burst = b.node.Burst

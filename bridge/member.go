@@ -17,6 +17,12 @@ func (b *life) newMember() (func(context.Context) error, error) {
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
 	})
 	b.setOwn = member.SetOwn
+	b.claims = func(robot string) fleetClaim {
+		if h := member.Holding(robot); h != nil && !b.settings.Load().lists(h.Player) {
+			return h
+		}
+		return nil
+	}
 	return member.Run, nil
 }
 

@@ -26,7 +26,7 @@ import (
 // twins are a pair of brokers as processes, with a witness or none, and one robot
 // that both read.
 type twins struct {
-	t        *testing.T
+	t        testing.TB
 	files    [2]string
 	sides    [2]*benchtest.Process
 	listens  [2]string
@@ -38,7 +38,12 @@ type twins struct {
 // newTwins starts a pair and its witness, and waits until it is in step.
 func newTwins(t *testing.T, witness bool) *twins {
 	t.Helper()
-	robot := simtest.Wander(t, 5, "r0")[0]
+	return newTwinsAt(t, witness, simtest.Wander(t, 5, "r0")[0])
+}
+
+// newTwinsAt is newTwins for the Player server at an address.
+func newTwinsAt(t testing.TB, witness bool, robot string) *twins {
+	t.Helper()
 	dir := t.TempDir()
 	w := &twins{t: t, robot: robot, listens: [2]string{freeAddress(t), freeAddress(t)}}
 	w.gateways = [2]string{freeAddress(t), freeAddress(t)}

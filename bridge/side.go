@@ -290,6 +290,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 		l.sound = l.robots.Sound()
 	}
 	l.missed = s.term != 0
+	l.tenure = b
 	l.node.Begin(b, b.StoreLost, l.sound)
 	if err := l.build(nil); err != nil {
 		return errors.Join(fmt.Errorf("this side has become active and cannot serve: %w", err), l.close())

@@ -64,6 +64,11 @@ type Member struct {
 
 	nextOwn atomic.Pointer[map[string]bool] // replaces own; nil if that is current
 
+	holdings  sync.Map                 // robot → *Holding
+	steady    atomic.Pointer[sentBeat] // the last beat that closely followed another
+	confirmed atomic.Pointer[sentBeat] // the last of those at which the holdings were checked
+	checked   uint64                   // board.edited at that check
+
 	bucket  *Bucket
 	board   *Board
 	written uint64 // revision of its last claim: an older board would have it claim too much
@@ -162,13 +167,19 @@ func (m *Member) trouble(err error) {
 // beat shows that the broker lives, until ctx ends.
 func (m *Member) beat(ctx context.Context) {
 	id, told := m.config.Broker, false
+	var previous time.Time
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
+		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
 		ack, err := m.bucket.js.Publish(asking, m.bucket.writeSubject(brokerKey+engine.Key(id)), []byte(id), jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
 		switch {
 		case err == nil:
+			if time.Since(previous) < claimLease { // after a lapse, a peer's claim may be in flight
+				m.steady.Store(&sentBeat{ack.Sequence, sent})
+			}
+			previous = sent
 			m.beaten.Store(ack.Sequence)
 		case !told && !engine.Passes(err) && ctx.Err() == nil:
 			told = true
@@ -183,13 +194,14 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	if own := m.nextOwn.Swap(nil); own != nil {
 		m.own, m.settled = *own, settled{}
 	}
-	beaten := m.beaten.Load()
+	beaten, steady := m.beaten.Load(), m.steady.Load()
 	if beaten < m.pulse.beaten { // another bucket, or an older state of it
 		m.board, m.pulse, m.settled, m.written = newBoard(), pulse{}, settled{}, 0
 	}
 	if err := m.bucket.update(ctx, m.board); err != nil {
 		return false, err
 	}
+	m.checkHoldings(steady)
 	if m.pulse.take(m.board, beaten); m.pulse.beats < joinAfter || m.board.revision < m.written {
 		return false, nil
 	}
@@ -211,10 +223,11 @@ func (m *Member) changes(brokers []string) map[string]claim {
 	self, changes := m.config.Broker, map[string]claim{}
 	take := func(key string, configured bool) {
 		c := m.board.claims[key]
-		changes[key] = claim{self, max(c.Turn+1, uint64(m.config.Clock.Micro())), configured, c.revision}
+		changes[key] = claim{self, max(c.Turn+1, uint64(m.config.Clock.Micro())), configured, c.Owed, c.revision}
 	}
 	giveUp := func(key string) {
-		changes[key] = claim{Turn: m.board.claims[key].Turn, revision: m.board.claims[key].revision}
+		c := m.board.claims[key]
+		changes[key] = claim{Turn: c.Turn, Owed: c.Owed, revision: c.revision}
 	}
 	var lots []lot
 	for key, p := range m.board.players {
@@ -277,6 +290,7 @@ func (m *Member) read(changes map[string]claim) {
 		return
 	}
 	m.config.Reader.Remove(remove)
+	m.updateHoldings(remove, add)
 	if err := m.config.Reader.Add(add); err != nil {
 		m.log.Error("Player servers of the fleet cannot be read; remove them with callboard fleet remove", "error", err)
 	}

@@ -185,6 +185,8 @@ type Node struct {
 	asking    context.Context // of those: until Run ends
 	running   sync.WaitGroup  // those that are being answered
 
+	owed sync.Map // robot → bool: whether it is owed a stop; absent if it never was
+
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
@@ -259,6 +261,7 @@ func (n *Node) store(s Store) {
 func (n *Node) Restore(records []overlay.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
+	n.restoreOwed(records)
 	for some := range slices.Chunk(records, chunk) {
 		n.broker.Step(n.instant(), &overlay.Restore{Records: some})
 	}
@@ -488,12 +491,16 @@ func (n *Node) begin(ctx context.Context) bool {
 		}
 		n.take(now, &overlay.Restore{Records: some})
 	}
+	n.restoreOwed(n.config.Restore)
 	n.config.Restore = nil
 	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
 		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World})
 	}
 	n.carryOut()
+	if n.config.Lost {
+		n.assumeOwed()
+	}
 	for h := range n.followed.sets() { // of the active, which has not come to end them
 		if n.tested[h] == nil {
 			n.uninstall(h)

@@ -80,6 +80,9 @@ func (b *Broker) restore(records []Record) {
 				delete(*t, r.ID)
 			}
 		case *ToldRecord:
+			if r.Source == stopsSource {
+				continue
+			}
 			if r.Client == "" {
 				b.edge.roster(r.Source).kept.take(r)
 			} else if s := b.edge.sessions[r.Client]; s != nil {

@@ -25,6 +25,10 @@ type Begun struct {
 	kept  uint64
 	full  bool
 	terms []announced // by index
+
+	deposed bool
+	probe   probe // the latest
+	probing bool  // it is in flight
 }
 
 // announced is a term of which connections are to be told with what a batch puts
@@ -56,6 +60,11 @@ func (b *Begun) AppendBeside(records []overlay.Record, beside []byte) (batch uin
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return b.appendLocked(own, beside, bytes)
+}
+
+func (b *Begun) appendLocked(own []overlay.Record, beside []byte, bytes int) uint64 {
+	p := b.pair
 	if b.ended || p.stops() {
 		return p.m.Last().Index + 1 // which is never kept here
 	}
@@ -152,6 +161,7 @@ func (b *Begun) end() {
 }
 
 func (b *Begun) signal() {
+	b.settleProbe()
 	select {
 	case b.changed <- struct{}{}:
 	default:

@@ -355,6 +355,9 @@ func (p *Pair) do(o standby.Output) error {
 		p.acks.batch = 0
 	case *standby.Stop:
 		p.log.Info("this side is no longer active", "term", p.m.Term)
+		if p.begun != nil {
+			p.begun.deposed = true
+		}
 		p.stop()
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"callboard/bridge/engine"
 
@@ -27,6 +28,7 @@ type lease struct {
 	self     holder
 	holder   holder // as of
 	revision uint64
+	written  time.Time // when this process began its last successful write
 }
 
 // look reads the lease. A server that is behind may answer with an earlier revision.
@@ -52,6 +54,7 @@ func (l *lease) give(ctx context.Context, to holder) (err error) {
 	defer cancel()
 	value, _ := json.Marshal(to) // texts
 	var revision uint64
+	began := time.Now()
 	if l.revision == 0 {
 		revision, err = l.bucket.Create(ctx, leaseKey, value)
 	} else {
@@ -60,7 +63,7 @@ func (l *lease) give(ctx context.Context, to holder) (err error) {
 	if err != nil {
 		return fmt.Errorf("writing the lease: %w", err)
 	}
-	l.holder, l.revision = to, revision
+	l.holder, l.revision, l.written = to, revision, began
 	return nil
 }
 

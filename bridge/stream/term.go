@@ -44,6 +44,7 @@ type Term struct {
 	changed chan struct{} // has a token when Kept says something new
 	wake    chan struct{} // has one when there is something to write
 	crowded chan struct{} // has one when the writer needs a compaction
+	lapsed  chan struct{} // has one when Confirm waits for a renewal
 
 	mu       sync.Mutex
 	open     []byte          // records that wait for the writer
@@ -54,8 +55,9 @@ type Term struct {
 	kept     uint64
 	waiting  int // bytes of records that are not kept
 	refused  error
-	stalled  int // looks since the stream has taken anything of what waits
-	silent   int // looks since NATS has taken anything at all
+	renewed  time.Time // when the last renewal of the lease was sent
+	stalled  int       // looks since the stream has taken anything of what waits
+	silent   int       // looks since NATS has taken anything at all
 
 	enqueued int64 // bytes that the messages of this term need in the stream
 	stored   int64 // bytes of those that are stored
@@ -68,6 +70,7 @@ type Term struct {
 func newTerm(s *Stream, first header, seed []overlay.Record) *Term {
 	t := &Term{Lost: s.lost || len(seed) > 0, stream: s, first: first, changed: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
 	t.crowded, t.allowed = make(chan struct{}, 1), s.quota.ceiling-int64(s.Status().Bytes)
+	t.lapsed, t.renewed = make(chan struct{}, 1), s.lease.written
 	t.encode(seed)
 	return t
 }
@@ -188,13 +191,13 @@ func (t *Term) Run(ctx context.Context) error {
 
 // renew renews the lease until ctx ends.
 func (t *Term) renew(ctx context.Context) error {
-	for l := &t.stream.lease; deadline.Pause(ctx, t.stream.length/renewals); {
+	for l := &t.stream.lease; t.awaitRenewal(ctx); {
 		switch err := l.pass(ctx, l.self); {
 		case errors.Is(err, ErrFollowed):
 			return err
 		case err == nil:
 			t.mu.Lock()
-			t.silent = 0
+			t.silent, t.renewed = 0, l.written
 			t.mu.Unlock()
 		}
 	}

@@ -1,0 +1,166 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+const allDeployments = "restart pair store fleet"
+
+func eachSuccession(t *testing.T, deployments string, test func(s *succession)) {
+	t.Parallel()
+	for name := range strings.FieldsSeq(deployments) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(newSuccession(t, name))
+		})
+	}
+}
+
+// A stream of commands is recorded once, and the successor stops the robot.
+func TestOwedStopAfterKill(t *testing.T) {
+	eachSuccession(t, allDeployments, func(s *succession) {
+		c := s.connect(s.active)
+		s.drive(c, 0.4, 600)
+		const commands = 200
+		written := s.written()
+		for range commands {
+			s.must(s.velocity(c, 0.5, 600))
+		}
+		if now := s.written(); now != written {
+			s.Errorf("%d commands moved the store from %v to %v", commands, written, now)
+		}
+		s.awaitSpeed(0.5)
+		s.active.Kill()
+		s.next()
+		s.awaitSpeed(0)
+	})
+}
+
+func TestOwedStopOfCmdVel(t *testing.T) {
+	eachSuccession(t, "pair", func(s *succession) {
+		s.connect(s.active)
+		ws, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/rosbridge", nil)
+		s.must(err)
+		defer ws.Close()
+		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"publish","topic":"/r0/cmd_vel","msg":{"linear":{"x":0.5}}}`)))
+		s.until("the velocity arrives", func() bool { return slices.Contains(s.speeds(), 0.5) })
+		s.active.Kill()
+		first := s.robot.commands()[0]
+		s.until("the successor stops the robot", func() bool { return s.awaitSpeed(0).from != first.from })
+	})
+}
+
+// The suspended broker wakes up with an expired deadline and a command in its socket.
+func TestOwedStopAfterSuspension(t *testing.T) {
+	eachSuccession(t, "pair store", func(s *succession) {
+		c := s.connect(s.active)
+		ws, _, err := (&websocket.Dialer{Subprotocols: []string{"callboard.v1"}}).Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/ws", nil)
+		s.must(err)
+		defer ws.Close()
+		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"hello"}`)))
+		_, _, err = ws.ReadMessage()
+		s.must(err)
+		first := s.drive(c, 0.5, 1.5)
+		s.must(s.active.Signal(syscall.SIGSTOP))
+		next := s.next()
+		s.awaitSpeed(0)
+		s.drive(s.connect(next), 0.2)
+		s.must(ws.WriteMessage(websocket.TextMessage, []byte(`{"op":"command","id":"late","robot":"r0","name":"velocity","args":[0.9,0,0]}`)))
+		s.until("the deadline has passed", func() bool { return time.Since(first.at).Seconds() > 1.5 })
+		s.must(s.active.Signal(syscall.SIGCONT))
+		s.until("the deposed broker disconnects", func() bool {
+			s.robot.mu.Lock()
+			defer s.robot.mu.Unlock()
+			return slices.Contains(s.robot.left, first.from)
+		})
+		s.wantSpeeds(0.5, 0, 0.2)
+	})
+}
+
+func TestOwedNothingForUntimedVelocity(t *testing.T) {
+	eachSuccession(t, allDeployments, func(s *succession) {
+		c := s.connect(s.active)
+		s.drive(c, 0.5, 600)
+		written := s.written()
+		s.drive(c, 0.3)
+		s.until("the owed stop is cleared", func() bool { return s.written() > written })
+		s.active.Kill()
+		s.drive(s.connect(s.next()), 0.2)
+		s.wantSpeeds(0.5, 0.3, 0.2)
+	})
+}
+
+// Without NATS there is no successor, so the broker must send the stop itself.
+func TestOwedStopWithoutNATS(t *testing.T) {
+	eachSuccession(t, "store fleet", func(s *succession) {
+		c := s.connect(s.active)
+		s.drive(c, 0.5, 1.5)
+		s.nats[0].Kill()
+		s.awaitSpeed(0)
+		s.wantSpeeds(0.5, 0)
+	})
+}
+
+func TestOwedStopWhenLastSideExits(t *testing.T) {
+	eachSuccession(t, "pair", func(s *succession) {
+		s.active.Kill()
+		s.drive(s.connect(s.next()), 0.5, 600)
+		s.next().End()
+		s.awaitSpeed(0)
+	})
+}
+
+// A store that may have lost its last records cannot rule out an owed stop.
+func TestOwedStopAfterDataLoss(t *testing.T) {
+	eachSuccession(t, "restart", func(s *succession) {
+		c := s.connect(s.active)
+		s.drive(c, 0.5, 600)
+		written := s.written()
+		s.drive(c, 0.3)
+		s.until("the owed stop is cleared", func() bool { return s.written() > written })
+		s.active.End()
+		s.must(os.Remove(filepath.Join(s.data, "marker")))
+		s.next()
+		s.awaitSpeed(0)
+	})
+}
+
+// BenchmarkOwedStop measures how late a stop reaches the robot: after its deadline, and
+// after the successor of a killed broker opens the base. A standby has it open already,
+// so its time counts from the kill. The target is 100 ms.
+func BenchmarkOwedStop(b *testing.B) {
+	for name := range strings.FieldsSeq(allDeployments) {
+		b.Run(name, func(b *testing.B) {
+			var deadline, takeover time.Duration
+			for b.Loop() {
+				s := newSuccession(b, name)
+				c := s.connect(s.active)
+				due := s.drive(c, 0.5, 0.2).at.Add(200 * time.Millisecond)
+				deadline = max(deadline, s.awaitSpeed(0).at.Sub(due))
+				s.drive(c, 0.5, 600)
+				killed := time.Now()
+				s.active.Kill()
+				next := s.next()
+				stopped := s.awaitSpeed(0).at
+				s.robot.mu.Lock()
+				takeover = max(takeover, min(stopped.Sub(killed), stopped.Sub(s.robot.opened)))
+				s.robot.mu.Unlock()
+				c.Close()
+				next.Kill()
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(deadline.Seconds()*1e3, "max-deadline-ms")
+			b.ReportMetric(takeover.Seconds()*1e3, "max-takeover-ms")
+		})
+	}
+}
