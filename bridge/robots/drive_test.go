@@ -33,7 +33,7 @@ type driven struct {
 func inBubble(t *testing.T, f func(d *driven)) { inBubbleWith(t, &base{}, f) }
 
 // inBubbleWith is inBubble with a base.
-func inBubbleWith(t *testing.T, b *base, f func(d *driven)) {
+func inBubbleWith(t *testing.T, b *base, f func(d *driven), changes ...func(*robots.Config)) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &driven{t: t, base: b, conns: make(chan net.Conn, 10)}
 		d.pipe = serve(t, d.base)
@@ -47,7 +47,11 @@ func inBubbleWith(t *testing.T, b *base, f func(d *driven)) {
 			return c, err
 		}
 		out := &sink{events: make(chan robots.Event, 100)}
-		if d.Robots, err = robots.New(robots.Config{Servers: []robots.Server{{Address: "base:1", Robot: "r0", Dial: dial}}, Matcher: matcher, Sink: out}); err != nil {
+		c := robots.Config{Servers: []robots.Server{{Address: "base:1", Robot: "r0", Dial: dial}}, Matcher: matcher, Sink: out}
+		for _, change := range changes {
+			change(&c)
+		}
+		if d.Robots, err = robots.New(c); err != nil {
 			t.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(context.Background())

@@ -76,6 +76,21 @@ func (p *pilot) opened(a player.Addr) {
 	p.update(func(m *motion.Machine) { m.Opened(a) })
 }
 
+// drain waits until the drivers have handled the last commands. Player discards a
+// driver's queue when its last client leaves, and a request is answered in queue order.
+func (p *pilot) drain(ctx context.Context) {
+	geometry := map[player.Interface]uint8{
+		player.InterfacePosition1D: iface.ReqPosition1DGetGeom,
+		player.InterfacePosition2D: iface.ReqPosition2DGetGeom,
+		player.InterfacePosition3D: iface.ReqPosition3DGetGeom,
+	}
+	for a := range p.driven {
+		if subtype, ok := geometry[a.Interf]; ok && p.fence(ctx) == nil {
+			_ = p.robot.session.client.Request(ctx, a, subtype, nil, nil) // a refusal serves as well
+		}
+	}
+}
+
 // powerOn enables the motors as configured, unless a client has switched them off.
 func (p *pilot) powerOn(ctx context.Context) {
 	const attempts = 3

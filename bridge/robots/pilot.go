@@ -29,6 +29,7 @@ type pilot struct {
 
 	// These belong to run.
 	disabled map[player.Addr]bool // planners that an automatic stop disabled
+	driven   map[player.Addr]bool // devices that were sent a motion or a stop
 	failing  bool                 // the last stop failed
 
 	mu        sync.Mutex // taken before robot.mu
@@ -43,8 +44,8 @@ func newPilot(r *robot) *pilot {
 	settings := r.session.server.Settings[r.name]
 	return &pilot{
 		robot: r, limits: limits{settings.MaxSpeed, settings.MaxTurnRate}, wake: make(chan struct{}, 1),
-		machine:  motion.Machine{CommandTimeout: duration(settings.CommandTimeout)},
-		disabled: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
+		machine: motion.Machine{CommandTimeout: duration(settings.CommandTimeout)},
+		driven:  map[player.Addr]bool{}, disabled: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
 	}
 }
 
@@ -98,6 +99,7 @@ func (p *pilot) run(ctx context.Context) {
 		}
 		a := p.next(ctx)
 		if a.Op == motion.Exit {
+			p.drain(ctx)
 			return
 		}
 		p.perform(ctx, a)
@@ -195,6 +197,7 @@ func (p *pilot) send(c *motion.Command) {
 	}
 	err := t.send()
 	if err == nil && c.Kind != motion.Other {
+		p.driven[c.Device] = true
 		p.watch.expect(c.Device, t.body)
 		if p.disabled[c.Device] {
 			err = p.enablePlanner(c.Device, 1)
@@ -215,7 +218,7 @@ func (p *pilot) halt(ctx context.Context, a motion.Action) {
 	if err != nil && !p.failing {
 		p.robot.session.owner.log.Warn("could not stop a robot; retrying", "robot", p.robot.name, "reason", a.Reason, "error", err)
 	}
-	p.failing = err != nil
+	p.failing, p.driven[a.Device] = err != nil, true
 	p.watch.expect(a.Device, nil)
 	p.update(func(m *motion.Machine) {
 		m.Halted(time.Now(), a, err)

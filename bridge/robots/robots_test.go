@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,6 +33,8 @@ type base struct {
 	told []string
 	hold chan struct{}       // if set, requests are answered when it is closed
 	has  []server.DeviceInfo // instead
+	lag  atomic.Int64        // ns before a request is refused
+	pub  server.Publisher
 }
 
 func (b *base) Devices() []server.DeviceInfo {
@@ -44,9 +47,9 @@ func (b *base) Devices() []server.DeviceInfo {
 		{Interf: player.InterfaceSimulation, Driver: "base"},
 	}
 }
-func (b *base) Attach(server.Publisher) {}
-func (b *base) Open(player.Addr) error  { return nil }
-func (b *base) Close(player.Addr)       {}
+func (b *base) Attach(p server.Publisher) { b.pub = p }
+func (b *base) Open(player.Addr) error    { return nil }
+func (b *base) Close(player.Addr)         {}
 
 func (b *base) Handle(c *server.Call) {
 	switch p := c.Payload.(type) {
@@ -54,6 +57,9 @@ func (b *base) Handle(c *server.Call) {
 		b.note(c, fmt.Sprint(p.Vel, p.State))
 	case *iface.Position2DCmdPos:
 		b.note(c, fmt.Sprint(p.Pos, p.State))
+	case *iface.PlannerEnableReq:
+		b.note(c, fmt.Sprint(p.State))
+		c.Ack(nil)
 	case *iface.PlannerCmd:
 		b.note(c, fmt.Sprint(p.Goal))
 	case *iface.LocalizeSetPose:
@@ -76,6 +82,10 @@ func (b *base) Handle(c *server.Call) {
 		}
 		c.Ack(p)
 	default:
+		if lag := b.lag.Load(); lag > 0 {
+			time.AfterFunc(time.Duration(lag), func() { c.Nack(nil) })
+			return
+		}
 		c.Nack(nil)
 	}
 }

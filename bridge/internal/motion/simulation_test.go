@@ -1,0 +1,69 @@
+package motion
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/soaktest"
+)
+
+const schedules = 1000
+
+// TestSimulation checks the rules of DESIGN.md under random commands and faults.
+func TestSimulation(t *testing.T) {
+	first, stops := soaktest.FirstSeed(t), map[Reason]int{}
+	for seed := first; seed < first+schedules; seed++ {
+		w := simulate(seed, mutant{})
+		if len(w.broken) > 0 {
+			t.Fatalf("seed %d breaks rules: %v", seed, w.broken)
+		}
+		for reason, n := range w.stops {
+			stops[reason] += n
+		}
+	}
+	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure} {
+		if stops[reason] == 0 {
+			t.Errorf("no schedule had a stop for %s", reason)
+		}
+	}
+}
+
+// mutant is a defect that the simulation must detect.
+type mutant struct {
+	corrupt  func(*Machine) // before each decision
+	unfenced bool
+}
+
+func TestMutantsAreCaught(t *testing.T) {
+	for _, tt := range []struct {
+		rule, name string
+		corrupt    func(*Machine)
+	}{
+		{"1", "reorders the queue", func(m *Machine) { slices.Reverse(m.queue) }},
+		{"2", "extends the ttl", func(m *Machine) {
+			for _, c := range m.queue {
+				c.Expires = c.Expires.Add(time.Millisecond)
+			}
+		}},
+		{"3", "ignores the record", func(m *Machine) { m.inherited = false }},
+		{"3", "trusts an unconfirmed stop", func(m *Machine) { d := m.device(wheels); d.exposed = d.motion.bounded() }},
+		{"4", "keeps the stop of a replaced motion", func(m *Machine) {
+			if d := m.device(wheels); d.motion != nil && d.unconfirmed() {
+				d.due = Deadline
+			}
+		}},
+		{"4", "answers before the record is cleared", func(m *Machine) { m.answerHeld(nil) }},
+		{"5", "sends no zero velocity", func(m *Machine) { m.device(wheels).neutral = true }},
+		{"7", "ignores the fence", nil},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			for seed := range uint64(schedules) {
+				if simulate(seed, mutant{tt.corrupt, tt.corrupt == nil}).broken[tt.rule] != "" {
+					return
+				}
+			}
+			t.Errorf("no schedule breaks rule %s", tt.rule)
+		})
+	}
+}
