@@ -1,7 +1,10 @@
 package bridge
 
 import (
+	"context"
+
 	"callboard/bridge/gateway"
+	"callboard/player"
 	"callboard/player/listener"
 )
 
@@ -12,7 +15,7 @@ func (b *life) newGateway() error {
 		return nil
 	}
 	cfg := gateway.Config{
-		Listen: c.Gateway.Listen, Players: c.gatewayPlayers(), Offsets: c.ports, Broker: b.node,
+		Listen: c.Gateway.Listen, Players: c.gatewayPlayers(), Offsets: c.ports, Broker: b.node, Owner: gatewayOwner{b},
 		Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
 	}
 	if b.side != nil {
@@ -21,6 +24,17 @@ func (b *life) newGateway() error {
 	var err error
 	b.gateway, err = gateway.New(cfg)
 	return err
+}
+
+// gatewayOwner connects the gateway to the robots, which are created after it.
+type gatewayOwner struct{ life *life }
+
+func (o gatewayOwner) Forward(ctx context.Context, robot string, h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
+	return o.life.robots.Forward(ctx, robot, h, body, answer)
+}
+
+func (o gatewayOwner) Release(ctx context.Context, robot string, devices ...player.Addr) {
+	o.life.robots.Release(ctx, robot, devices...)
 }
 
 func (s *settings) gatewayPlayers() []gateway.Player {

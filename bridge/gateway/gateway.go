@@ -58,6 +58,9 @@ type Config struct {
 	// Offsets gives each robot's port, counted from Listen; see AssignPorts. Default: the
 	// order of Players.
 	Offsets map[string]int
+	// Owner takes the commands and requests of programs, and stops a robot when its
+	// program leaves. Default: messages go directly to the session, and no stop is sent.
+	Owner Owner
 }
 
 // Player is one Player server that the broker reads.

@@ -40,6 +40,8 @@ type robot struct {
 	mu   sync.Mutex
 	open map[device]player.Addr // devices that are open, with the Player server's address
 
+	origins sync.Map // server.Client → *origin
+
 	counters counters
 }
 
@@ -171,13 +173,13 @@ func (r *robot) Handle(c *server.Call) {
 		r.ask(c, h)
 		return
 	}
-	if err := r.pass(h, c.Body, nil); err != nil {
+	if err := r.pass(c, h, nil); err != nil {
 		r.counters.failed(&r.counters.commands, err)
 	}
 }
 
 func (r *robot) ask(c *server.Call, h player.Header) {
-	err := r.pass(h, c.Body, func(h player.Header, body []byte, err error) {
+	err := r.pass(c, h, func(h player.Header, body []byte, err error) {
 		if err != nil {
 			r.counters.failed(&r.counters.requests, err)
 			c.Nack(nil)
@@ -192,7 +194,7 @@ func (r *robot) ask(c *server.Call, h player.Header) {
 }
 
 // pass sends a message to the robot, once that is confirmed.
-func (r *robot) pass(h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
+func (r *robot) pass(c *server.Call, h player.Header, answer func(player.Header, []byte, error)) error {
 	if g := r.remote.gateway; g.confirm != nil {
 		ctx, cancel := context.WithTimeout(g.stop, patience)
 		defer cancel()
@@ -200,7 +202,15 @@ func (r *robot) pass(h player.Header, body []byte, answer func(player.Header, []
 			return err
 		}
 	}
-	return r.remote.client.Pass(h, body, answer)
+	owner := r.remote.gateway.config.Owner
+	if owner == nil {
+		return r.remote.client.Pass(h, c.Body, answer)
+	}
+	from := r.origin(c.Client())
+	if answer == nil {
+		answer = from.dropped
+	}
+	return owner.Forward(from.ctx, r.name, h, c.Body, answer)
 }
 
 // failures are counted by reason.

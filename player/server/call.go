@@ -37,6 +37,9 @@ type Client struct{ conn *conn }
 // Client returns who has sent the call.
 func (c *Call) Client() Client { return Client{c.conn} }
 
+// Address returns the client's network address.
+func (c Client) Address() string { return c.conn.nc.RemoteAddr().String() }
+
 // Publish is Publisher.Publish for one client alone: other clients that have dev
 // open get nothing. It reports whether the client has it open.
 func (c Client) Publish(dev player.Addr, subtype uint8, time float64, payload any) bool {

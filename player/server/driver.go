@@ -58,6 +58,13 @@ type Leaver interface {
 	Left(dev player.Addr, client Client)
 }
 
+// Disconnecter is a Driver that is notified when any client's connection ends, even if
+// the client had no device open. Disconnected is called after the client's last Handle
+// and before its devices are closed. It must not block.
+type Disconnecter interface {
+	Disconnected(client Client)
+}
+
 // Capable is a Driver that knows what it handles. The server then answers
 // CAPABILITIES requests from it; those to other drivers go to Handle.
 type Capable interface {

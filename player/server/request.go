@@ -260,6 +260,11 @@ func (c *conn) end(sub *subscription) {
 
 // leave closes all that the client has open.
 func (c *conn) leave() {
+	for _, driver := range c.server.cfg.Drivers {
+		if d, ok := driver.(Disconnecter); ok {
+			d.Disconnected(Client{c})
+		}
+	}
 	for key, sub := range c.subs {
 		delete(c.subs, key)
 		c.end(sub)
