@@ -24,6 +24,7 @@ type Annotation struct {
 	Pinned     bool       // Source was configured, so a localizer does not replace it
 	Pending    bool       // Source has not answered yet, so the robot has no pose
 	Correction Transform  // the pose of the odometry frame in the world frame
+	Ordinal    uint32     // its place among the position models of the world file, from 1; 0: unknown
 }
 
 // PoseSource names where the correction of a robot's odometry comes from. A

@@ -17,12 +17,13 @@ type annotationJSON struct {
 	Pinned     bool      `json:"pinned,omitempty"`
 	Pending    bool      `json:"pending,omitempty"`
 	Correction []float64 `json:"correction,omitempty"`
+	Ordinal    uint32    `json:"ordinal,omitempty"`
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
 // [x, y, z, roll, pitch, yaw] and the correction [x, y, yaw], in m and rad.
 func (a Annotation) MarshalJSON() ([]byte, error) {
-	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending}
+	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	if a.HasMinRange {
 		j.MinRange = &a.MinRange
 	}
@@ -53,7 +54,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	case j.Correction != nil && len(j.Correction) != 3:
 		return fmt.Errorf("annotation: correction has %d numbers, expected [x, y, yaw]", len(j.Correction))
 	}
-	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending}
+	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	if j.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *j.MinRange
 	}

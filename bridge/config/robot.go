@@ -30,6 +30,8 @@ type Device struct {
 type Start struct {
 	Origin [3]float64 `json:"origin"`        // x, y, yaw of the odometry frame in the world, in m and rad
 	GPS    bool       `json:"gps,omitempty"` // the odometry is the true pose, so Origin is zero
+	// Ordinal is the place of the model among the position models of the file, from 1.
+	Ordinal uint32 `json:"ordinal,omitempty"`
 }
 
 // Robot returns the settings of a robot, wherever the configuration has them.
@@ -89,6 +91,9 @@ func (r Robot) Annotate(device player.Addr, a player.Annotation) player.Annotati
 	}
 	if r.Base != "" {
 		a.Base = r.Base == device.String()
+	}
+	if r.Start != nil {
+		a.Ordinal = cmp.Or(a.Ordinal, r.Start.Ordinal)
 	}
 	return r.correct(a)
 }

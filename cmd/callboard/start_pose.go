@@ -17,9 +17,12 @@ func startPosesOf(w *worldfile.World) startPoses {
 		return nil
 	}
 	all := startPoses{}
+	var ordinal uint32
 	for _, m := range w.All() {
 		if m.Position != nil {
 			all[m.Name] = startOf(m)
+			ordinal++
+			all[m.Name].Ordinal = ordinal
 			all[m.Auto] = cmp.Or(all[m.Auto], all[m.Name])
 		}
 	}

@@ -19,6 +19,7 @@ const SubtypeAnnotation uint8 = 240
 const WantAnnotations = "callboard:annotations\x00"
 
 // The body is XDR: version, flags and source as 32-bit integers, then doubles.
+// The ordinal follows as a 32-bit integer if it is known.
 const (
 	annotationVersion = 1
 	annotationHead    = 3 * 4
@@ -42,6 +43,9 @@ func IsAnnotation(h player.Header) bool {
 // SubtypeAnnotation with the address, time and sequence number of h.
 func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
+	if a.Ordinal != 0 {
+		h.Size += 4
+	}
 	flags, numbers := annotationFields(&a)
 	var bits uint32
 	for i, set := range flags {
@@ -54,6 +58,9 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(a.Source))
 	for _, n := range numbers {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
+	}
+	if a.Ordinal != 0 {
+		dst = binary.BigEndian.AppendUint32(dst, a.Ordinal)
 	}
 	return dst
 }
@@ -82,6 +89,9 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 		if math.IsNaN(*n) || math.IsInf(*n, 0) {
 			return player.Annotation{}, errors.New("annotation contains NaN or infinity, expected finite numbers")
 		}
+	}
+	if rest := body[annotationSize:]; len(rest) >= 4 {
+		a.Ordinal = binary.BigEndian.Uint32(rest)
 	}
 	return a, nil
 }

@@ -17,7 +17,7 @@ func transform(p sim.Pose) player.Transform { return player.Transform{X: p.X, Y:
 // announce sets the device's first annotation. The correction of odometry is
 // pending until the goroutine that owns the world has calculated it.
 func (e *positionEndpoint) announce() {
-	server.Annotate(e.pub, e.addr, player.Annotation{Source: player.SourceSimulation, Pending: e.model.Spec().Position.Odometry})
+	server.Annotate(e.pub, e.addr, player.Annotation{Source: player.SourceSimulation, Pending: e.model.Spec().Position.Odometry, Ordinal: e.simulation.ordinals[e.model]})
 	e.simulation.mail.attach(e.correct)
 }
 
@@ -33,7 +33,7 @@ func (e *positionEndpoint) correct() {
 	if off > roundingError || math.IsNaN(off) {
 		e.correction = player.Correction(truth, odometry)
 	}
-	a := player.Annotation{Source: player.SourceSimulation, Correction: e.correction}
+	a := player.Annotation{Source: player.SourceSimulation, Correction: e.correction, Ordinal: e.simulation.ordinals[e.model]}
 	if !e.correction.Finite() { // a client has set the odometry to a huge value
 		a.Pending, a.Correction = true, player.Transform{}
 	}

@@ -58,6 +58,8 @@ type Simulation struct {
 	models map[*worldfile.Model]*sim.Model
 	most   map[player.Interface]int // models that any robot has for an interface
 
+	ordinals map[*sim.Model]uint32 // of position models; see player.Annotation
+
 	// What follows belongs to Run.
 	world     *sim.World
 	served    [][]*binding // by model index
@@ -112,8 +114,12 @@ func New(cfg Config) (*Simulation, error) {
 			s.most[interf] = max(s.most[interf], len(parts(m, interf)))
 		}
 	}
+	s.ordinals = map[*sim.Model]uint32{}
 	for _, m := range s.world.Models() {
 		s.models[m.Spec()] = m
+		if m.Spec().Position != nil {
+			s.ordinals[m] = uint32(len(s.ordinals) + 1)
+		}
 	}
 	if cfg.Wander {
 		s.wanderers = sim.NewWanderers(s.world, cfg.Seed)

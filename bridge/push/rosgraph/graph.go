@@ -173,10 +173,10 @@ func (g *Graph) refresh(ctx context.Context) {
 	g.findSimulations(ctx, list)
 	g.findPlans(ctx, list)
 	g.refreshed = time.Now()
-	if g.same != "" && maps.Equal(g.starts, g.built.starts) && maps.Equal(g.plans, g.built.plans) && reflect.DeepEqual(list, g.built.robots) {
+	if g.same != "" && maps.Equal(g.numbers, g.built.numbers) && maps.Equal(g.starts, g.built.starts) && maps.Equal(g.plans, g.built.plans) && reflect.DeepEqual(list, g.built.robots) {
 		return
 	}
-	g.built = known{robots: list, starts: maps.Clone(g.starts), plans: maps.Clone(g.plans)}
+	g.built = known{robots: list, numbers: maps.Clone(g.numbers), starts: maps.Clone(g.starts), plans: maps.Clone(g.plans)}
 	next := build(known{robots: list, numbers: g.numbers, starts: g.starts, plans: g.plans, before: g.snapshot.Load()})
 	if same := next.same(); same != g.same {
 		g.same = same
@@ -212,24 +212,9 @@ func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	}
 	for i := range list {
 		r := &list[i] // without what changes all the time
-		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices, PoseSource: r.PoseSource}
+		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices, PoseSource: r.PoseSource, Base: r.Base, Opening: r.Opening}
 	}
 	return slices.DeleteFunc(list, func(r robots.Robot) bool { return r.Robot == "" }), nil
-}
-
-// number numbers the robots that are new: those that come together by their
-// names, digits in them by value.
-func (g *Graph) number(list []robots.Robot) {
-	var names []string
-	for _, r := range list {
-		if _, known := g.numbers[r.Robot]; !known {
-			names = append(names, r.Robot)
-		}
-	}
-	slices.SortFunc(names, natural)
-	for _, name := range names {
-		g.numbers[name] = len(g.numbers)
-	}
 }
 
 // natural compares names so that r2 comes before r10.

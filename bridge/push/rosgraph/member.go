@@ -40,14 +40,16 @@ type Member struct {
 // Join makes a client a member. Its Conn has taken its Hello.
 func (g *Graph) Join(ctx context.Context, c attach.Conn) *Member {
 	m := &Member{Conn: c, Grant: c.Grant(), graph: g}
+	g.fresh(ctx)
+	g.refreshing.Lock() // a refresh that found no members may be renumbering robots
 	g.mu.Lock()
 	g.members[m] = struct{}{}
 	g.mu.Unlock()
+	g.refreshing.Unlock()
 	select {
 	case g.joined <- struct{}{}:
 	default:
 	}
-	g.fresh(ctx)
 	return m
 }
 

@@ -21,7 +21,7 @@ func published(t *testing.T, devices, topic, text string) string {
 // they are nil.
 func publishedAt(t *testing.T, messages []byte, devices, topic, text string) string {
 	t.Helper()
-	s := build(known{robots: listed(t, `[{"robot":"r0","state":"up","devices":[`+devices+`]},{"robot":"r1","state":"up","devices":[]}]`), numbers: map[string]int{"r1": 1}})
+	s := build(known{robots: listed(t, `[{"robot":"r0","state":"up","devices":[`+devices+`]},{"robot":"r1","state":"up","devices":[]}]`), numbers: map[string]int{"r0": 0, "r1": 1}})
 	broker := &positioned{messages: messages}
 	m := &Member{Conn: &driver{broker: &broker.commanded}, graph: New(Config{Broker: broker})}
 	to := s.Find(topic, everything)

@@ -48,7 +48,7 @@ type Robot struct {
 	Name    string // the broker's
 	Segment string // its name in topics
 	World   string
-	Number  int  // in the order in which robots became known
+	Number  int  // the N of robot_N; -1 until it is assigned
 	Up      bool // not away
 	Prefix  string
 	Frames  string // stands before its frames: "", or "r0/"
@@ -137,11 +137,11 @@ type known struct {
 func build(k known) *Snapshot {
 	s := &Snapshot{byName: map[string]*Robot{}, topics: map[string]*Topic{}}
 	list := slices.Clone(k.robots)
-	slices.SortFunc(list, func(a, b robots.Robot) int { return cmp.Compare(k.numbers[a.Robot], k.numbers[b.Robot]) })
+	slices.SortStableFunc(list, func(a, b robots.Robot) int { return cmp.Compare(uint(k.number(a.Robot)), uint(k.number(b.Robot))) }) // -1 last
 	segments := map[string]bool{}
 	for i := range list {
 		one := &list[i]
-		r := &Robot{Name: one.Robot, World: one.World, Number: k.numbers[one.Robot], Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/", poseSource: one.PoseSource}
+		r := &Robot{Name: one.Robot, World: one.World, Number: k.number(one.Robot), Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/", poseSource: one.PoseSource}
 		r.Segment = segment(one.Robot, segments)
 		if len(list) > 1 {
 			r.Prefix, r.Frames = "/"+r.Segment+"/", r.Segment+"/"
@@ -358,8 +358,10 @@ func (s *Snapshot) named(name string) (*Robot, string) {
 		}
 	}
 	if digits, ok := strings.CutPrefix(first, "robot_"); ok {
-		if n, err := strconv.Atoi(digits); err == nil && n >= 0 && n < len(s.Robots) {
-			return s.Robots[n], rest
+		if n, err := strconv.Atoi(digits); err == nil && n >= 0 {
+			if i := slices.IndexFunc(s.Robots, func(r *Robot) bool { return r.Number == n }); i >= 0 {
+				return s.Robots[i], rest
+			}
 		}
 	}
 	return nil, ""
@@ -369,7 +371,7 @@ func (s *Snapshot) named(name string) (*Robot, string) {
 func (s *Snapshot) same() string {
 	var b strings.Builder
 	for _, r := range s.Robots {
-		fmt.Fprintf(&b, "%q %q %v %v %q;", r.Name, r.World, r.Up, r.Start != nil, r.poseSource)
+		fmt.Fprintf(&b, "%q %d %q %v %v %q;", r.Name, r.Number, r.World, r.Up, r.Start != nil, r.poseSource)
 		for _, d := range r.Devices {
 			fmt.Fprintf(&b, "%s:%d %v %v;", d.Interface, d.Index, d.Geometry, d.known.Annotation)
 		}
