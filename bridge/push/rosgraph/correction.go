@@ -13,39 +13,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-const (
-	// correctionTimeout bounds the wait for a reading of a robot's base. The
-	// client's later messages wait too, so a goal never overtakes a stop.
-	correctionTimeout = 1500 * time.Millisecond
-	// correctionReuse is how long results are reused after a wait. Goals that
-	// queued up meanwhile then drain at once, instead of waiting a reading each.
-	correctionReuse = 50 * time.Millisecond
-)
-
-// corrections holds the results of a member's latest waits.
-type corrections struct {
-	byRobot map[string]correctionResult
-	expires time.Time
-}
-
-type correctionResult struct {
-	transform player.Transform
-	err       error
-}
-
-// correction returns the current transform from a robot's odometry to the map.
-func (m *Member) correction(ctx context.Context, r *Robot) (player.Transform, error) {
-	c := &m.corrections
-	if time.Now().After(c.expires) {
-		c.byRobot = map[string]correctionResult{}
-	}
-	result, ok := c.byRobot[r.Name]
-	if !ok {
-		result.transform, result.err = m.graph.awaitCorrection(ctx, r)
-		c.byRobot[r.Name], c.expires = result, time.Now().Add(correctionReuse)
-	}
-	return result.transform, result.err
-}
+// correctionTimeout bounds the wait for a reading of a robot's base.
+const correctionTimeout = 1500 * time.Millisecond
 
 // awaitCorrection takes the correction from the next reading of a robot's base.
 // It uses its own connection, because the client may not be allowed to subscribe.

@@ -64,7 +64,7 @@ func TestGoalsAreTransformed(t *testing.T) {
 			{from(player.SourceWorld), base + planner, "r0/odom", "goal [4 6 0]"},
 			{position(t, player.Annotation{Source: player.SourceSimulation, Pending: true}), base, "map", "(simulation) has not answered"},
 			{nil, base, "map", "no position within 1.5s"},
-			{nil, base + `,{"interface":"position2d","index":1,"annotation":{"base":true}}`, "map", "position2d:1, takes no goals"},
+			{from(player.SourceWorld), base + `,{"interface":"position2d","index":1,"annotation":{"base":true}}`, "map", "goto [-2 -2 0]"},
 			{nil, base, "r0/odom", "goto [1 2 0]"},
 			{nil, base + planner, "map", "goal [1 2 0]"},
 			{nil, `{"interface":"position3d"},{"interface":"position2d","index":1}`, "map", "takes no goals"},
@@ -73,24 +73,6 @@ func TestGoalsAreTransformed(t *testing.T) {
 			if got := publishedAt(t, tt.messages, tt.devices, "/r0/goal_pose", goal); !strings.Contains(got, tt.want) {
 				t.Errorf("%s in %s: got %s, want %s", tt.devices, tt.frame, got, tt.want)
 			}
-		}
-	})
-}
-
-func TestQueuedGoalsWaitOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		broker := &positioned{}
-		m, r := &Member{graph: New(Config{Broker: broker})}, &Robot{base: &Device{known: &player.Device{}}}
-		began := time.Now()
-		for range 10 {
-			if _, err := m.correction(t.Context(), r); err == nil || time.Since(began) != correctionTimeout {
-				t.Fatalf("got %v after %v, want one timeout", err, time.Since(began))
-			}
-		}
-		broker.messages = position(t, player.Annotation{})
-		<-time.After(2 * correctionReuse)
-		if _, err := m.correction(t.Context(), r); err != nil {
-			t.Errorf("an expired result was reused: %v", err)
 		}
 	})
 }

@@ -58,7 +58,6 @@ type Graph struct {
 	mu      sync.Mutex
 	members map[*Member]struct{}
 	truths  map[string]*truth // by robot
-	drives  map[string]drive  // by robot
 	closed  bool
 	running sync.WaitGroup
 	context context.Context // ends with Run
@@ -83,7 +82,7 @@ func New(c Config) *Graph {
 	}
 	g := &Graph{
 		config: c, log: c.Logger, numbers: map[string]int{}, probed: map[string]bool{}, starts: map[string]*player.Pose{}, plans: map[string]*Plan{},
-		members: map[*Member]struct{}{}, truths: map[string]*truth{}, drives: map[string]drive{}, joined: make(chan struct{}, 1),
+		members: map[*Member]struct{}{}, truths: map[string]*truth{}, joined: make(chan struct{}, 1),
 	}
 	g.started = Now()
 	g.context, g.cancel = context.WithCancel(context.Background())

@@ -19,8 +19,7 @@ type Member struct {
 	Grant attach.Grant
 	graph *Graph
 
-	wheels      wheels
-	corrections corrections
+	lanes lanes
 
 	clock float64 // s: what /clock has said last
 
@@ -62,7 +61,7 @@ func (m *Member) Leave() {
 		delete(t.watchers, m)
 	}
 	g.mu.Unlock()
-	m.stopAll()
+	m.releaseAll()
 }
 
 // Snapshot returns what there is now.

@@ -58,29 +58,33 @@ func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done a
 	}
 	goal, command, foreign := player.Transform{X: x, Y: y, Yaw: yaw}, protocol.Command{Robot: r.Name, Name: "goal"}, odom
 	if !r.has(player.InterfacePlanner) {
-		// Commands go to the first position2d device, but the frames are those of the base.
+		// Commands go to the base if it is a position2d device, and otherwise to the first one.
 		driven := r.Devices[slices.IndexFunc(r.Devices, func(d *Device) bool { return d.known.Interf == player.InterfacePosition2D })]
+		if r.base.known.Interf == player.InterfacePosition2D {
+			driven = r.base
+		}
 		if driven != r.base && frameOf(message) != "" {
 			return refused("the base of robot %q, %s, takes no goals; leave frame_id empty for a goal in the odometry of %s", r.Name, r.base.known.Addr, driven.known.Addr)
 		}
 		command.Name, foreign = "goto", mapFrame
 	}
-	if frameOf(message) == foreign && m.Conn.Grant().Command { // Conn.Command refuses other clients
-		correction, err := m.correction(ctx, r)
-		if err != nil {
-			return refused("cannot transform a goal for robot %q from frame %s: %v", r.Name, foreign, err)
-		}
-		if foreign == mapFrame {
-			correction = correction.Inverse()
-		}
-		goal = correction.Apply(goal)
-	}
 	command.Args = []any{goal.X, goal.Y, goal.Yaw}
-	if err := m.Conn.Command(ctx, command, done); err != nil {
-		return err
+	s := &step{kind: heading, ctx: ctx, command: command, done: done}
+	if frameOf(message) == foreign && m.Conn.Grant().Command { // Conn.Command refuses other clients
+		m.Halt(ctx, r) // now, so that no release has to wait for the pose
+		s.prepare = func(ctx context.Context) ([]any, error) {
+			correction, err := m.graph.awaitCorrection(ctx, r)
+			if err != nil {
+				return nil, refused("cannot transform a goal for robot %q from frame %s: %v", r.Name, foreign, err)
+			}
+			if foreign == mapFrame {
+				correction = correction.Inverse()
+			}
+			at := correction.Apply(goal)
+			return []any{at.X, at.Y, at.Yaw}, nil
+		}
 	}
-	m.graph.driven(t.Robot.Name, m, false)
-	return nil
+	return m.submit(s)
 }
 
 // estimate tells a robot's localizer where it is, and how sure that is.
@@ -96,7 +100,7 @@ func (m *Member) estimate(ctx context.Context, t *Topic, message ros.Message, do
 			args = append(args, variances...)
 		}
 	}
-	return m.Conn.Command(ctx, protocol.Command{Robot: t.Robot.Name, Name: "localize", Args: args}, done)
+	return m.command(ctx, neutral, protocol.Command{Robot: t.Robot.Name, Name: "localize", Args: args}, done)
 }
 
 // place returns where a pose is on the plane, if the message is in one of the frames,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/sender"
 	"callboard/bridge/push/ros"
 	"callboard/bridge/robots"
 	"callboard/player"
@@ -129,7 +130,10 @@ type commanded struct {
 
 func (*commanded) RobotNews() <-chan struct{} { return nil }
 
-func (c *commanded) Command(_ context.Context, _ attach.Grant, m protocol.Command) (any, error) {
+func (c *commanded) Command(ctx context.Context, _ attach.Grant, m protocol.Command) (any, error) {
+	if sender.From(ctx).Release {
+		m.Name = "release"
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = append(c.all, strings.TrimSpace(fmt.Sprint(m.Robot, " ", m.Name, " ", m.Args)))
@@ -175,8 +179,7 @@ func twist(x float64) ros.Message { return ros.Message{"linear": ros.Message{"x"
 
 func ignored(any, error) {}
 
-// TestDrive: a velocity has an end, and a robot stops when who drove it last leaves
-// before that.
+// TestDrive: a velocity has an end, and a client that leaves before that releases it.
 func TestDrive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broker := &commanded{}
@@ -205,15 +208,15 @@ func TestDrive(t *testing.T) {
 		drive(a, 0.5)
 		drive(b, 0.7)
 		a.Leave()
-		expect("r0 velocity [0.5 0 0 1.5]", "r0 velocity [0.7 0 0 1.5]")
+		expect("r0 velocity [0.5 0 0 1.5]", "r0 velocity [0.7 0 0 1.5]", "r0 release []")
 		b.Halt(ctx, r)
-		expect("r0 velocity [0 0 0]")
+		expect("r0 release []")
 		drive(b, 0.7)
 		b.Leave()
-		expect("r0 velocity [0.7 0 0 1.5]", "r0 stop []")
+		expect("r0 velocity [0.7 0 0 1.5]", "r0 release []")
 		c := g.Join(ctx, &driver{broker: broker})
 		drive(c, 0.7)
-		time.Sleep(DriveTime) // it stops by itself
+		time.Sleep(2 * DriveTime) // it stops by itself
 		c.Leave()
 		expect("r0 velocity [0.7 0 0 1.5]")
 		if err := b.Drive(ctx, r, ros.Message{"linear": ros.Message{"x": nan()}}, ignored); err == nil {

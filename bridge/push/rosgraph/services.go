@@ -70,11 +70,11 @@ func nothing(*ros.Encoder) {}
 // motors switches a robot's motors.
 func motors(r *Robot) func(context.Context, *Member, ros.Message, Response) error {
 	return func(ctx context.Context, m *Member, args ros.Message, done Response) error {
-		word := "off"
+		word, kind := "off", disabling
 		if args.Bool("data") {
-			word = "on"
+			word, kind = "on", neutral
 		}
-		return m.Conn.Command(ctx, protocol.Command{Robot: r.Name, Name: "motor_power", Args: []any{word}}, func(_ any, err error) {
+		return m.command(ctx, kind, protocol.Command{Robot: r.Name, Name: "motor_power", Args: []any{word}}, func(_ any, err error) {
 			message := "the motors are " + word
 			if err != nil {
 				message = protocol.ProblemOf(err).Message
@@ -105,7 +105,7 @@ func resetPositions(ctx context.Context, m *Member, _ ros.Message, done Response
 		r := left[0]
 		left = left[1:]
 		command := protocol.Command{Robot: r.Name, Name: "set_pose", Args: []any{r.Start.X, r.Start.Y, r.Start.Yaw}}
-		return m.Conn.Command(ctx, command, func(_ any, err error) {
+		return m.command(ctx, neutral, command, func(_ any, err error) {
 			if err = next(err); err != nil {
 				done(nil, err)
 			}
