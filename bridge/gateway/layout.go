@@ -80,7 +80,7 @@ func (g *Gateway) newRemote(p Player) (*remote, error) {
 		if err := checkPatterns(one); err != nil {
 			return nil, err
 		}
-		r.robots = append(r.robots, &robot{name: one.Name, patterns: one.Devices, remote: r})
+		r.robots = append(r.robots, &robot{name: one.Name, patterns: one.Devices, remote: r, commanded: map[device]time.Time{}})
 	}
 	return r, nil
 }

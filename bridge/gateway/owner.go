@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"crypto/rand"
+	"time"
 
 	"callboard/bridge/internal/sender"
 	"callboard/player"
@@ -14,6 +15,9 @@ type Owner interface {
 	Forward(ctx context.Context, robot string, h player.Header, body []byte, answer func(player.Header, []byte, error)) error
 	Release(ctx context.Context, robot string, devices ...player.Addr)
 }
+
+// commandTTL is how long a command can wait in the Owner's queue.
+const commandTTL = 2 * time.Second
 
 // origin is a program that has sent something to a robot.
 type origin struct {

@@ -37,8 +37,9 @@ type robot struct {
 	touched   bool // it has data in this burst
 	told      bool // of devices that cannot be served
 
-	mu   sync.Mutex
-	open map[device]player.Addr // devices that are open, with the Player server's address
+	mu        sync.Mutex
+	open      map[device]player.Addr // devices that are open, with the Player server's address
+	commanded map[device]time.Time   // when the Owner last got a command for each
 
 	origins sync.Map // server.Client → *origin
 
@@ -153,8 +154,11 @@ func (r *robot) Close(a player.Addr) {
 	r.mu.Lock()
 	there, ok := r.open[deviceOf(a)]
 	delete(r.open, deviceOf(a))
+	wait := time.Until(r.commanded[deviceOf(a)].Add(commandTTL))
 	r.mu.Unlock()
-	if ok {
+	if ok && wait > 0 { // closing must not overtake a command in the Owner's queue
+		time.AfterFunc(wait, func() { r.remote.client.Close(there) })
+	} else if ok {
 		r.remote.client.Close(there)
 	}
 }
@@ -209,6 +213,9 @@ func (r *robot) pass(c *server.Call, h player.Header, answer func(player.Header,
 	from := r.origin(c.Client())
 	if answer == nil {
 		answer = from.dropped
+		r.mu.Lock()
+		r.commanded[deviceOf(c.Header.Addr)] = time.Now()
+		r.mu.Unlock()
 	}
 	return owner.Forward(from.ctx, r.name, h, c.Body, answer)
 }
