@@ -77,6 +77,7 @@ func TestPage(t *testing.T) {
 		"on a phone":                     testPhone,
 		"sensors where they sit":         testSensors,
 		"a flood":                        testFlood,
+		"the driver":                     testDriver,
 		"a simulation":                   testSimulation,
 		"a crowd":                        testCrowd,
 		"a map of its own":               testViewer,

@@ -202,6 +202,9 @@ func (p *program) printStatus(l lists, show shown) error {
 	if poses := poseTable(n.robots); len(poses.rows) > 0 {
 		parts = append(parts, part{"pose", "Poses", poses})
 	}
+	if drivers := driverTable(n.robots); len(drivers.rows) > 0 {
+		parts = append(parts, part{"driver", "Drivers", drivers})
+	}
 	if show.routes {
 		parts = append(parts, part{"route", "Routes", routeTable(n.brokers)})
 	}

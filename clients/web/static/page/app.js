@@ -88,6 +88,12 @@ async function start() {
       if (viewer.status.name === "attached") console.warn("callboard: cannot list robots:", error.message);
     }
   });
+  // No event reports a new driver. Large fleets have long lists, so they are polled less often.
+  const pollDriver = () => {
+    if (views.current === "robot" && robots.selected !== null && !document.hidden) list();
+    setTimeout(pollDriver, Math.max(1000, 5 * robots.size));
+  };
+  pollDriver();
   watchNetwork(viewer, network, layers);
   robots.on("select", (name) => network.setFocus(network.guideOf(name)?.name ?? null));
   viewer.on("status", (s) => { if (s.name === "attached") list(); });

@@ -1,4 +1,5 @@
 import { byId, setText } from "./dom.js";
+import { clock } from "./format.js";
 import { Stick } from "./stick.js";
 import { text } from "./text.js";
 
@@ -60,6 +61,8 @@ export class Drive {
   #equipped() {
     const robot = this.#robots.get(this.#robots.selected);
     this.#panel.hidden = !robot || (robot.devices.length > 0 && !robot.devices.some((d) => d.interface === "position2d"));
+    const driver = robot?.driver;
+    setText(byId("drive-driver"), driver ? text.drive.driver(driver, driver.until ? clock(driver.until * 1000) : "") : text.drive.nobody);
   }
 
   #allow() {
@@ -113,8 +116,6 @@ export class Drive {
 
   #rest() {
     if (this.#held.size || this.#stick) return this.#send();
-    clearInterval(this.#timer);
-    this.#timer = 0;
     this.#stop();
   }
 
@@ -140,7 +141,19 @@ export class Drive {
     this.#command("velocity", [vx, 0, vyaw, lasts], text.drive.moves(vx, (vyaw * 180) / Math.PI));
   }
 
-  #stop() { this.#command("stop", [], text.drive.stopped); }
+  #stop() {
+    this.#reset();
+    this.#command("stop", [], text.drive.stopped);
+  }
+
+  /** Forgets the held controls, so that no velocity follows a stop. */
+  #reset() {
+    for (const name of this.#held) byId(`drive-${name}`).classList.remove("held");
+    this.#held.clear();
+    this.#stick = null;
+    clearInterval(this.#timer);
+    this.#timer = 0;
+  }
 
   async #command(name, args, done) {
     const robot = byId("drive-robot").textContent;

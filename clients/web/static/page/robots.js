@@ -45,6 +45,7 @@ export class Robot {
   position = null; // the latest reading of its base, with x, y and yaw in the world frame
   base = ""; // "position2d:0"; empty until the broker lists it
   poseSource = ""; // as conditions see pose.source
+  driver = null; // {name, command, until, tied} of its current motion
   poses = []; // {time, x, y, yaw}, oldest first
   trail = new Trail();
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
@@ -226,7 +227,7 @@ export class Robots extends Emitter {
       names.add(o.robot);
       const robot = this.know(o.robot);
       Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
-      Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "" });
+      Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null });
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }
     for (const name of this.#robots.keys()) if (!names.has(name)) this.#forget(name);

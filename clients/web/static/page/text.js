@@ -112,6 +112,9 @@ export const text = {
     about: (n, time) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}; arrived ${time}`,
   },
   drive: {
+    nobody: "Nobody is driving.",
+    /** @type {(driver: {name: string, command: string, tied?: boolean}, deadline: string) => string} */
+    driver: ({ name, command, tied }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.`,
     stopped: "stopped",
     motors: (on) => (on ? "motors on" : "motors off"),
     moves: (speed, turn) => `${fixed(speed, 1)} m/s, ${fixed(turn, 0)}°/s`,

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"callboard/bridge/node"
+)
+
+// driverTable shows who is driving each robot. Deadlines are by the clock of the robot's
+// broker, which may differ from ours, so they are not shown as time remaining.
+func driverTable(robots []node.Robot) table {
+	t := table{headings: []string{"ROBOT", "SENDER", "COMMAND", "UNTIL"}}
+	for _, r := range robots {
+		d := r.Driver
+		if d == nil {
+			continue
+		}
+		var ends []string
+		if d.Until > 0 {
+			ends = append(ends, time.UnixMilli(int64(d.Until*1000)).Format("2006-01-02T15:04:05.0Z07:00"))
+		}
+		if d.Tied {
+			ends = append(ends, "disconnected")
+		}
+		name := strconv.Quote(d.Name) // a client chooses it
+		t.add(r.Robot.Robot, dash(name[1:len(name)-1]), d.Command, cmp.Or(strings.Join(ends, " or "), "replaced"))
+	}
+	t.sort()
+	return t
+}
