@@ -112,7 +112,7 @@ export const text = {
     about: (n, time) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}; arrived ${time}`,
   },
   drive: {
-    nobody: "Nobody is driving.",
+    nobody: "The broker reports no driver.",
     /** @type {(driver: {name: string, command: string, tied?: boolean}, deadline: string) => string} */
     driver: ({ name, command, tied }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.`,
     stopped: "stopped",
