@@ -96,12 +96,12 @@ func TestRosbridgeNames(t *testing.T) {
 	b := simulated(t, nil, "r0", "r10", "r2")
 	p := speak(t, b, "/rosbridge", nil)
 	p.knows("r0", "r2", "r10")
-	for topic, frame := range map[string]string{"/r2/base_scan": "r2/base_laser_link", "robot_1/base_scan": "r2/base_laser_link", "/robot_2/base_scan": "r10/base_laser_link"} {
+	for topic, frame := range map[string]string{"/r2/base_scan": "r2/base_laser_link", "robot_1/base_scan": "r10/base_laser_link", "/robot_2/base_scan": "r2/base_laser_link"} {
 		if got := at(p.message(topic, "sensor_msgs/LaserScan"), "header", "frame_id"); got != frame {
 			t.Errorf("%s is in frame %v, expected %s", topic, got, frame)
 		}
 	}
-	if nodes, _ := p.answer("/rosapi/nodes", "{}"); fmt.Sprint(nodes) != "map[nodes:[/callboard /r0 /r2 /r10]]" {
+	if nodes, _ := p.answer("/rosapi/nodes", "{}"); fmt.Sprint(nodes) != "map[nodes:[/callboard /r0 /r10 /r2]]" {
 		t.Errorf("the nodes are %v", nodes)
 	}
 	if details, _ := p.answer("/rosapi/node_details", `{"node":"r2"}`); fmt.Sprint(at(details, "subscribing"), at(details, "services")) != "[/r2/cmd_vel /r2/move_base_simple/goal] [/r2/motors]" {

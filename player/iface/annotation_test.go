@@ -22,7 +22,7 @@ func annotationBody(a player.Annotation) []byte {
 }
 
 func TestAnnotationRoundTrip(t *testing.T) {
-	for _, want := range []player.Annotation{{}, {HasMinRange: true}, {HasMount: true}, fullAnnotation} {
+	for _, want := range []player.Annotation{{}, {HasMinRange: true}, {HasMount: true}, {Ordinal: 70000}, fullAnnotation} {
 		if got, err := iface.ParseAnnotation(annotationBody(want)); got != want || err != nil {
 			t.Errorf("wire: got %+v, %v, want %+v", got, err, want)
 		}
