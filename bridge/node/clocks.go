@@ -81,14 +81,14 @@ func (n *Node) clockID() clockID {
 }
 
 func (n *Node) clockAt(t time.Time) time.Duration {
-	return time.Duration(n.config.Clock.At(t).UnixNano())
+	return time.Duration(n.config.Clock.MicroAt(t)) * time.Microsecond
 }
 
 // localTime returns a local time no later than when a clock showed issued.
 func (n *Node) localTime(ctx context.Context, id clockID, issued, lifetime time.Duration) (time.Time, error) {
 	now := time.Now()
 	switch own := n.clockID(); {
-	case id == clockID{}: // from an older broker
+	case id == clockID{}: // stored by an older release
 		return now, nil
 	case id == own:
 		return now.Add(issued - n.clockAt(now)), nil

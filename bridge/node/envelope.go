@@ -10,8 +10,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// envelope is a command on its way to the robot's broker. Older brokers read and
-// write only the command's own fields.
+// envelope is a command on its way to the robot's broker. Tasks stored by older
+// releases have only the command's own fields.
 type envelope struct {
 	protocol.Command
 	Sender sender.Sender  `json:"sender,omitzero"`
@@ -29,16 +29,6 @@ func (n *Node) wrap(ctx context.Context, m protocol.Command) *envelope {
 	}
 	e.Time = n.clockAt(e.Ticket.Issued)
 	return e
-}
-
-// deductWait shortens the command by its wait so far, for a receiver that ignores
-// the issue time. Whole steps keep the ttl readable in error messages.
-func (e *envelope) deductWait() {
-	wait := time.Since(e.Ticket.Issued).Truncate(10 * time.Millisecond)
-	if e.Ticket.Cancelled {
-		e.TTL = time.Microsecond.Seconds()
-	}
-	e.Command, e.Time = e.After(wait), e.Time+wait
 }
 
 // deliver runs a command at a robot of this broker, unless it has expired or a later

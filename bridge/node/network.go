@@ -149,11 +149,8 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 		}
 		return n.deliver(ctx, e)
 	}
-	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release {
-		if time.Since(e.Ticket.Issued) >= lifetime {
-			return nil, e.dropped(errExpired.Error())
-		}
-		e.deductWait()
+	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {
+		return nil, e.dropped(errExpired.Error())
 	}
 	wait := answerTime
 	if m.TTL > 0 {

@@ -32,7 +32,6 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 		in = r
 	case *protocol.Command:
 		e := n.wrap(ctx, *m)
-		e.deductWait()
 		body, err := json.Marshal(e)
 		if err != nil {
 			return fmt.Errorf("encoding a command: %w", err)

@@ -78,9 +78,9 @@ def remaining(m: Message, ticket: Ticket) -> float:
 
 def _duration(m: Message) -> float:
     """Returns the duration of a timed velocity, and otherwise infinity."""
-    match m:
-        case {"name": "velocity", "args": [_, _, _, int() | float() as seconds]} if seconds > 0:
-            return float(seconds)
+    args = m.get("args") or []
+    if m["name"] == "velocity" and len(args) == 4 and isinstance(args[3], int | float) and args[3] > 0:
+        return float(args[3])
     return math.inf
 
 
@@ -89,7 +89,7 @@ def _deduct_wait(m: Message, ticket: Ticket) -> Message:
     left = remaining(m, ticket)
     if left == math.inf:
         return m
-    shortened = {**m, "ttl": max(left, EXPIRED)}
+    shortened: Message = {**m, "ttl": max(left, EXPIRED)}
     if _duration(m) < math.inf:
         shortened["args"] = [*m["args"][:3], max(_duration(m) - (time.monotonic() - ticket.issued), EXPIRED)]
     return shortened
