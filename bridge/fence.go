@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"callboard/bridge/robots"
 )
 
 // tenure is a right to command robots that another process can take over: being a
@@ -23,7 +25,7 @@ const (
 )
 
 // fence returns an error unless this broker may send to a robot now.
-func (b *life) fence(ctx context.Context, robot string, stop bool) error {
+func (b *life) fence(ctx context.Context, robot string) error {
 	if err := b.checkActive(); err != nil {
 		return err
 	}
@@ -39,7 +41,7 @@ func (b *life) fence(ctx context.Context, robot string, stop bool) error {
 	if claim := b.claim(robot); claim != nil {
 		all = append(all, claim)
 	}
-	return permit(ctx, all, stop)
+	return permit(ctx, all)
 }
 
 // checkActive fails on a standby, which reads robots before the rest of it is built.
@@ -50,9 +52,9 @@ func (b *life) checkActive() error {
 	return nil
 }
 
-// permit requires all tenures to be confirmed. A stop is also permitted when they are
-// merely in doubt, because there may be no successor to send it.
-func permit(ctx context.Context, all []tenure, stop bool) error {
+// permit requires all tenures to be confirmed. If they are merely in doubt, it still
+// permits stops, because there may be no successor to send them.
+func permit(ctx context.Context, all []tenure) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -65,13 +67,10 @@ func permit(ctx context.Context, all []tenure, stop bool) error {
 			return unavailable("another broker has taken over; send the command again")
 		}
 	}
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err == nil || stop:
-		return nil
+	if err != nil {
+		return robots.ErrInDoubt
 	}
-	return unavailable("this broker cannot confirm that it still controls the robot, so it only sends stops; check its connection to NATS or the other side of the pair")
+	return nil
 }
 
 func confirm(ctx context.Context, all []tenure) error {

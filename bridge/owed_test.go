@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	callboard "callboard/clients/go"
+
 	"github.com/gorilla/websocket"
 )
 
@@ -31,13 +33,17 @@ func TestOwedStopAfterKill(t *testing.T) {
 	eachSuccession(t, allDeployments, func(s *succession) {
 		c := s.connect(s.active)
 		s.drive(c, 0.4, 600)
-		const commands = 200
-		written := s.written()
+		const commands, batchHeader = 200, 16
+		written, bytes, began := s.written(), s.metric("callboard_spool_bytes_total"), time.Now()
 		for range commands {
 			s.must(s.velocity(c, 0.5, 600))
 		}
 		if now := s.written(); now != written {
 			s.Errorf("%d commands moved the store from %v to %v", commands, written, now)
+		}
+		heartbeats := 5 + 10*time.Since(began).Seconds() // a pair writes a few empty batches in each
+		if grown := s.metric("callboard_spool_bytes_total") - bytes; grown > 8*batchHeader*heartbeats {
+			s.Errorf("%d commands wrote %v bytes", commands, grown)
 		}
 		s.awaitSpeed(0.5)
 		s.active.Kill()
@@ -62,7 +68,7 @@ func TestOwedStopOfCmdVel(t *testing.T) {
 
 // The suspended broker wakes up with an expired deadline and a command in its socket.
 func TestOwedStopAfterSuspension(t *testing.T) {
-	eachSuccession(t, "pair store", func(s *succession) {
+	eachSuccession(t, "pair store fleet", func(s *succession) {
 		c := s.connect(s.active)
 		ws, _, err := (&websocket.Dialer{Subprotocols: []string{"callboard.v1"}}).Dial("ws"+strings.TrimPrefix(s.active.URL, "http")+"/ws", nil)
 		s.must(err)
@@ -107,7 +113,18 @@ func TestOwedStopWithoutNATS(t *testing.T) {
 		s.drive(c, 0.5, 1.5)
 		s.nats[0].Kill()
 		s.awaitSpeed(0)
-		s.wantSpeeds(0.5, 0)
+		if s.claims == nil { // the store's process has stepped down
+			return
+		}
+		if err := s.velocity(c, 0.9); err == nil || !strings.Contains(err.Error(), "unavailable") || !strings.Contains(err.Error(), "only sends stops") {
+			s.Errorf("a velocity without a confirmed claim: %v", err)
+		}
+		_, err := c.Command(s.ctx, callboard.Command{Robot: "r0", Name: "stop"})
+		s.must(err)
+		s.must(s.nats[0].Start())
+		s.until("motion is accepted again", func() bool { return s.velocity(c, 0.2, 600) == nil })
+		s.awaitSpeed(0.2)
+		s.wantSpeeds(0.5, 0, 0, 0.2)
 	})
 }
 

@@ -144,9 +144,6 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	e := n.wrap(ctx, m)
 	if !n.networked() || n.reads(m.Robot) {
-		if err := n.Confirm(ctx); err != nil {
-			return nil, err
-		}
 		return n.deliver(ctx, e)
 	}
 	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {

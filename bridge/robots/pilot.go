@@ -132,6 +132,9 @@ func (p *pilot) next(ctx context.Context) motion.Action {
 	return a
 }
 
+// ErrInDoubt is returned by Config.Fence if another broker may have taken over.
+var ErrInDoubt = motion.ErrInDoubt
+
 func (p *pilot) fence(ctx context.Context) error {
 	fence := p.robot.session.owner.config.Fence
 	if fence == nil {
@@ -139,7 +142,7 @@ func (p *pilot) fence(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	return cmp.Or(fence(ctx), ctx.Err())
+	return cmp.Or(fence(ctx, p.robot.name), ctx.Err())
 }
 
 func (p *pilot) perform(ctx context.Context, a motion.Action) {

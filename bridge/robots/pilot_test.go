@@ -126,7 +126,7 @@ func TestRecordAndFence(t *testing.T) {
 	}, func(c *robots.Config) {
 		c.Owed = func(string) bool { return true }
 		c.Owe = func(_ context.Context, _ string, v bool) error { writes.Add(1); owed.Store(v); return nil }
-		c.Fence = func(context.Context) error {
+		c.Fence = func(context.Context, string) error {
 			if deposed.Load() {
 				return errors.New("deposed")
 			}

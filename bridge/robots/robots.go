@@ -94,7 +94,8 @@ type Config struct {
 	Owed func(robot string) bool
 	// Fence is called before each command, stop or forwarded message is sent. An
 	// error prevents the sending; automatic stops are retried. Default: no error.
-	Fence func(ctx context.Context) error
+	// ErrInDoubt prevents everything but stops.
+	Fence func(ctx context.Context, robot string) error
 }
 
 // Sink takes what comes from the robots. Its methods are called from the

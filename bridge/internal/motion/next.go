@@ -2,6 +2,7 @@ package motion
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -22,6 +23,9 @@ func (m *Machine) Next(now time.Time) Action {
 func (m *Machine) Fenced(now time.Time, err error) Action {
 	if err == nil {
 		return m.begin(now, m.choose(now))
+	}
+	if errors.Is(err, ErrInDoubt) {
+		return m.stopOnly(now, err)
 	}
 	m.reject(err, func(*Command) bool { return true })
 	m.haltAt, m.settleAt = now.Add(retry), now.Add(settleRetry)
