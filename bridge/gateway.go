@@ -19,7 +19,7 @@ func (b *life) newGateway() error {
 		Limits: listener.Limits{Connections: c.Limits.Connections}, Metrics: b.metrics, Logger: b.config.Logger,
 	}
 	if b.side != nil {
-		cfg.Shut, cfg.Confirm = func() bool { return !b.gate.isOpen() }, b.node.Confirm
+		cfg.Shut = func() bool { return !b.gate.isOpen() }
 	}
 	var err error
 	b.gateway, err = gateway.New(cfg)
