@@ -61,7 +61,7 @@ var siblings = map[string]map[string]string{
 		"push/foxglove":     "attach push/ros push/rosgraph",
 		"push/rosbridge":    "attach push/ros push/rosgraph",
 		"push/rosgraph":     "attach push/ros robots",
-		"robots":            "config internal/annotate overlay shadow",
+		"robots":            "config internal/annotate internal/motion overlay shadow",
 		"record":            "config internal/annotate",
 		"internal/annotate": "config",
 		"segment":           "link",
@@ -110,12 +110,12 @@ var siblings = map[string]map[string]string{
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few internal/sender lograte metric",
+	"bridge": "clock few internal/sender internal/transit lograte metric",
 	"player": ". problem",
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/few", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
+var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/few", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}
