@@ -32,6 +32,8 @@ type Robot struct {
 	// readings go to nobody, and Error says whose they are.
 	Refused bool   `json:"refused,omitempty"`
 	Warning string `json:"warning,omitempty"` // another broker was refused the name
+	// Unreachable says that Broker cannot be reached, so the registry lists the robot as away.
+	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // Broker is one broker and its load.
@@ -220,7 +222,7 @@ func whole[T any](ctx context.Context, n *Node, what string, grant attach.Grant,
 		}
 		list = append(list, one)
 	}
-	if len(others) > 0 {
+	if n.networked() {
 		slices.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
 	}
 	return list, nil
@@ -239,9 +241,10 @@ func told[T any](list []listed[T], err error) (any, error) {
 
 // wholeRobots lists the robots of the network.
 func (n *Node) wholeRobots(ctx context.Context, grant attach.Grant) ([]listed[Robot], error) {
-	return whole(ctx, n, "robots", grant, n.listRobots, func(a, b Robot) int {
+	list, err := whole(ctx, n, "robots", grant, n.listRobots, func(a, b Robot) int {
 		return cmp.Or(strings.Compare(a.Robot.Robot, b.Robot.Robot), strings.Compare(a.Broker, b.Broker))
 	})
+	return dropRedundant(list), err
 }
 
 // AnyIn reports whether a robot that the grant covers is in the world.
@@ -252,7 +255,8 @@ func (n *Node) AnyIn(ctx context.Context, world string, grant attach.Grant) bool
 
 func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, error) {
 	var source string
-	if err := n.ask(ctx, func() { source = n.broker.Source() }); err != nil {
+	var unreachable []overlay.UnreachableRobot
+	if err := n.ask(ctx, func() { source, unreachable = n.broker.Source(), n.broker.UnreachableRobots() }); err != nil {
 		return nil, err
 	}
 	out := []Robot{}
@@ -267,6 +271,11 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 				one.Warning = fmt.Sprintf("broker %s reads a robot of this name too; it was refused", name.Rival)
 			}
 			out = append(out, one)
+		}
+	}
+	for _, r := range unreachable {
+		if grant.Allows(r.Robot) {
+			out = append(out, unreachableRobot(r))
 		}
 	}
 	return out, nil

@@ -238,6 +238,8 @@ type brokersRegistry interface {
 	sourceToRegistry
 	networkToRegistry
 
+	advertised() *directory
+
 	pass()        // a period has ended
 	endStep()     // what is new is told
 	due() Instant // when it is to be told, if not now
