@@ -16,7 +16,8 @@ func TestIssueTimeIsALowerBound(t *testing.T) {
 		delay := func() time.Duration { return time.Duration(r.Int64N([]int64{1e6, 1e9, 1e11}[r.IntN(3)])) }
 		var clock brokerClock
 		for now, i := start, 0; i < 20; i++ {
-			stall, apart := delay(), delay()-delay()
+			stall, apart := delay(), delay()
+			apart -= delay()
 			clock.observe(broker(now), now.Add(stall))
 			now = now.Add(stall)
 			issued := now.Add(apart)

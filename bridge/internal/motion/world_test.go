@@ -173,7 +173,7 @@ func (w *world) fault() {
 	case 2:
 		b.stalled = w.trouble()
 	case 3:
-		w.storeDown = w.trouble()
+		w.storeDown = w.now + w.upTo(time.Second) // no excuse for a late stop
 	case 4:
 		w.linkStalled = w.trouble()
 	case 5, 6:
@@ -281,8 +281,11 @@ func (w *world) run(b *broker) {
 }
 
 func (w *world) authority(b *broker) error {
-	if b != w.active || w.now < w.storeDown {
+	switch {
+	case b != w.active:
 		return errFault
+	case w.now < w.storeDown:
+		return ErrInDoubt
 	}
 	return nil
 }
@@ -356,6 +359,7 @@ func (w *world) mayStop(b *broker) bool {
 
 func (w *world) write(b *broker, o *order) {
 	w.require(b == w.active, "7", "a deposed broker sent a message")
+	w.require(w.now >= w.storeDown || o.kind == Stop, "7", "a broker in doubt sent more than a stop")
 	if o.link = b.link; o.kind != Other {
 		w.written = o
 	}
