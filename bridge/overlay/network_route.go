@@ -100,9 +100,10 @@ func (b *network) turn(from BrokerID, m *SubscribeMessage, path []BrokerID) (mad
 		return true
 	}
 	old, changed := r.down, r.hash != m.Hash
+	// An older attachment's subscribe may have been turned back on its way (S1).
+	r.exact = r.exact && old == from && r.epoch.Attachment == m.Epoch.Attachment
 	r.epoch, r.down, r.num, r.hash, r.lease = m.Epoch, from, m.Num, m.Hash, b.lease()
 	r.known = max(r.known, m.Known, b.edge.knownOf(r.key))
-	r.exact = r.exact && old == from // an older edge's subscribe may have been turned back on its way (S1)
 	switch {
 	case old == from:
 	case old == b.cfg.ID:
