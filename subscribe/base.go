@@ -32,8 +32,8 @@ func (s *Session) findInPasses(a *view.Arrival) {
 	s.env.Take(a)
 }
 
-// findIn runs one pass.
-func (s *Session) findIn(pass int, a *view.Arrival) {
+// beginPass makes a reading the one that conditions see.
+func (s *Session) beginPass(pass int, a *view.Arrival) {
 	s.env.Take(a)
 	s.reading++
 	s.results.begin()
@@ -42,6 +42,11 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 		_, placed := p.World()
 		s.unplaced = !placed
 	}
+}
+
+// findIn runs one pass.
+func (s *Session) findIn(pass int, a *view.Arrival) {
+	s.beginPass(pass, a)
 	before := len(s.sure)
 	for _, k := range [...]int{int(a.Kind), everyKind} {
 		for _, r := range s.indexes[k] {

@@ -28,7 +28,7 @@ func (s *Subscription) Same(o *Subscription) bool {
 	a, b := &s.Spec, &o.Spec
 	return a.ID == b.ID && a.Condition == b.Condition && trigger(a) == trigger(b) &&
 		cmp.Or(a.Keep, protocol.KeepAll) == cmp.Or(b.Keep, protocol.KeepAll) &&
-		a.MinInterval == b.MinInterval && a.For == b.For && a.Messages == b.Messages &&
+		a.MinInterval == b.MinInterval && a.For == b.For && a.Messages == b.Messages && a.Initial == b.Initial &&
 		slices.Equal(a.Robots, b.Robots) && slices.Equal(a.Devices, b.Devices) &&
 		maps.Equal(a.Select, b.Select) && slices.Equal(s.Allowed, o.Allowed)
 }

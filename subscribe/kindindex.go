@@ -92,7 +92,7 @@ type kindIndex struct {
 	edit    uint64       // that made it, see trie
 	values  trie[valued] // by the value's slot
 	rest    trie[*group] // by the program's number: what no value finds
-	states  trie[*entry] // those that may have to see readings that do not match
+	states  trie[*entry] // those that may have to see readings that do not match, or earlier ones
 	entries int
 }
 
@@ -145,7 +145,7 @@ func (r *kindIndex) change(edit uint64, e *entry, plan *condition.Plan, put bool
 	} else {
 		r.entries--
 	}
-	if e.sub.stateful() {
+	if e.sub.stateful() || e.sub.Initial() {
 		r.states = changeTrie(edit, r.states, e.number, e, put)
 	}
 	switch {

@@ -19,6 +19,7 @@ import (
 type probe struct {
 	*subscribe.Session
 	t       *testing.T
+	matcher *subscribe.Matcher
 	got     []string
 	reading string
 }
@@ -29,20 +30,25 @@ func newProbe(t *testing.T, devices []*player.Device, specs ...protocol.Subscrip
 	if err != nil {
 		t.Fatal(err)
 	}
+	p := &probe{t: t, matcher: m}
+	p.install(specs...)
+	p.Session = m.NewSession(subscribe.SessionConfig{Robot: "r0", Emit: p.note, Initial: true})
+	p.Up(devices)
+	return p
+}
+
+// install subscribes under the ids a, b, c and so on.
+func (p *probe) install(specs ...protocol.Subscription) {
 	var subs []*subscribe.Subscription
 	for i, spec := range specs {
 		spec.ID = string(rune('a' + i))
-		sub, problem := m.Compile(spec)
+		sub, problem := p.matcher.Compile(spec)
 		if problem != nil {
-			t.Fatal(problem)
+			p.t.Fatal(problem)
 		}
 		subs = append(subs, sub)
 	}
-	m.Install(1, subs)
-	p := &probe{t: t}
-	p.Session = m.NewSession(subscribe.SessionConfig{Robot: "r0", Emit: p.note})
-	p.Up(devices)
-	return p
+	p.matcher.Install(1, subs)
 }
 
 func (p *probe) note(m *subscribe.Matched) {

@@ -22,6 +22,9 @@ type SessionConfig struct {
 	Failed func(Failure)
 	// Bare leaves Matched.Reading nil: nobody wants the reading itself.
 	Bare bool
+	// Initial tests a new subscription on the latest readings if it asks for that
+	// (Subscription.Initial). Default: all wait for the next reading.
+	Initial bool
 	// Observe is told of each reading after it was tested; what it points to is
 	// valid during the call. nil means nobody is told.
 	Observe func(*view.Arrival)
@@ -241,6 +244,9 @@ func (s *Session) take(snap *snapshot) {
 		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.over(e) })
 	}
 	s.watchFrom(before + 1)
+	if s.config.Initial {
+		s.primeFrom(before + 1)
+	}
 }
 
 // enter has readings test what is in a bucket.

@@ -31,6 +31,11 @@ func (in *install) missing() (n int) {
 	return n
 }
 
+// initial reports whether a subscription of the change begins with the latest readings.
+func (in *install) initial() bool {
+	return slices.ContainsFunc(in.programs, func(p *subscribe.Subscription) bool { return p != nil && p.Initial() })
+}
+
 // prepareInstall has a change carried out beside the broker's goroutine, once its
 // conditions are compiled.
 func (n *Node) prepareInstall(o *overlay.Install) {
@@ -120,6 +125,9 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 	}
 	if len(newest) > 0 {
 		i.node.robots.Barrier()
+	}
+	if slices.ContainsFunc(some, (*install).initial) {
+		i.node.robots.Prime()
 	}
 	for _, in := range some {
 		if in.ends {

@@ -43,7 +43,7 @@ func (s *sub) began() Epoch {
 
 // toldAtFirst reports whether its first notification tells what holds already.
 func (s *sub) toldAtFirst() bool {
-	return s.Trigger == protocol.TriggerChange || s.Trigger == protocol.TriggerRising
+	return s.Trigger == protocol.TriggerChange || s.Trigger == protocol.TriggerRising || s.Initial
 }
 
 // robots returns how many match, as far as they have been counted.

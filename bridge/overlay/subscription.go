@@ -119,6 +119,9 @@ func (s *Subscription) canonical() []byte {
 	if s.Messages {
 		text("messages") // of the others as it was before there were any
 	}
+	if s.Initial {
+		text("initial")
+	}
 	return b
 }
 

@@ -141,6 +141,7 @@ func (r *Robots) Tell(robot string) {
 		return
 	}
 	policies, version := one.matching.Policies()
+	one.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: one.matching.Holding(), Policies: policies}
 	r.config.Post(robot, nil, one.session.decoded, one.trail.Post(state))
 }
@@ -186,6 +187,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 	case *shadow.Tested:
 		return x.Robot, x.Version
 	case *shadow.State:
+		return x.Robot, x.Version
+	case *shadow.Primed:
 		return x.Robot, x.Version
 	case *shadow.Flushed:
 		return x.Robot, 0
@@ -281,7 +284,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 		if one.shadow.Done() {
 			one.shadow = nil
 		}
-		one.post()
+		one.prime()                 // the active may have failed before it did
 		if one.matching.Holding() { // the client's own Round comes after messages only
 			time.AfterFunc(roundAfter, one.session.Round)
 		}

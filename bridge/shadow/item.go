@@ -56,6 +56,13 @@ type Flushed struct {
 	Robot string `wire:"1"`
 }
 
+// Primed says that the subscriptions of a version of the matcher were tested on a
+// robot's latest readings.
+type Primed struct {
+	Robot   string `wire:"1"`
+	Version uint64 `wire:"2"`
+}
+
 // Anew says that the active's session with a robot has begun, or has ended.
 type Anew struct {
 	Robot string `wire:"1"`
@@ -93,6 +100,8 @@ func (*Tested) item() {}
 
 func (*Flushed) item() {}
 
+func (*Primed) item() {}
+
 func (*Anew) item() {}
 
 func (*State) item() {}
@@ -105,6 +114,7 @@ var codec = frame.NewCodec(frame.Types{
 	4: reflect.TypeFor[Anew](),
 	5: reflect.TypeFor[State](),
 	6: reflect.TypeFor[Roster](),
+	7: reflect.TypeFor[Primed](),
 })
 
 // Append appends an item.

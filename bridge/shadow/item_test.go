@@ -17,7 +17,7 @@ func TestWireIsPinned(t *testing.T) {
 	all := []Item{
 		&Sets{Version: 7, Whole: true, Changes: []SetChange{{Handle: 4, Drop: []string{"a"}, Put: put}}},
 		&Tested{Robot: "r\xff", Version: 300, Device: addr, Mark: mark3},
-		&Flushed{"r"}, &Anew{"r", true},
+		&Flushed{"r"}, &Anew{"r", true}, &Primed{"r", 3},
 		&State{Robot: "r", Version: 9, Devices: []DeviceState{{addr, mark3, []Message{{1, 2.5, []byte{1}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},
 		&Roster{From: 1, Version: 2, Robots: []overlay.Availability{{Robot: "r", Up: true, Since: 5}}},
 	}

@@ -114,6 +114,9 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 // Flushed notes that what was held was given.
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
+// Primed notes that a version's initial notifications were given.
+func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }
+
 // Anew notes that the session with the robot has begun, or has ended.
 func (t *Trail) Anew(up bool) {
 	for _, d := range t.devices { // nothing stands

@@ -193,7 +193,8 @@ func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
 		return
 	}
 	t, is := x.(*Tested)
-	last := r.last(by, is)
+	_, primed := x.(*Primed)
+	last := r.last(by, is || primed)
 	if !is {
 		last.then = x
 	} else {
@@ -244,7 +245,7 @@ func (r *Robot) advance(whole bool) {
 			continue
 		}
 		slices.SortFunc(g.passed, func(a, b *message) int { return cmp.Compare(a.number, b.number) })
-		if len(g.marks) > 0 {
+		if _, primed := g.then.(*Primed); primed || len(g.marks) > 0 {
 			r.by = g.by
 			r.session.Shadow(r.by)
 		}
@@ -283,6 +284,8 @@ func (r *Robot) aligned() bool {
 
 func (r *Robot) do(then Item) {
 	switch x := then.(type) {
+	case *Primed:
+		r.session.Prime()
 	case *Flushed:
 		r.session.Flush()
 	case *Anew:

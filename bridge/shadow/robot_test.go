@@ -28,6 +28,7 @@ var specs = []protocol.Subscription{
 	{Condition: "laser.min < 3", MinInterval: 3},
 	{Condition: "position.x > prev.position.x", For: 2},
 	{Condition: "position.x > 4", Trigger: protocol.TriggerRising, For: 2, MinInterval: 4},
+	{Condition: "position.x > 2", Initial: true},
 }
 
 // pairOf is an active's session with a robot, its standby's, and one that never ends.
@@ -80,7 +81,7 @@ func newPairOf(t *rapid.T) *pairOf {
 		if p.matchers[i], err = subscribe.New(subscribe.Config{}); err != nil {
 			t.Fatal(err)
 		}
-		p.sessions[i] = p.matchers[i].NewSession(subscribe.SessionConfig{Robot: "r", Emit: func(m *subscribe.Matched) {
+		p.sessions[i] = p.matchers[i].NewSession(subscribe.SessionConfig{Robot: "r", Initial: true, Emit: func(m *subscribe.Matched) {
 			for _, k := range m.Matches {
 				for _, s := range k.Subscriptions {
 					state := ""
@@ -124,6 +125,11 @@ func (p *pairOf) install() {
 		return c
 	}
 	p.stream = append(p.stream, step{bytes: p.recorder.Take(nil), change: change, by: version}) // one batch
+	p.sessions[2].Prime()
+	if p.sessions[0].Prime(); len(p.got[0]) > 0 {
+		p.trail.Primed(version)
+		p.post(nil)
+	}
 }
 
 // send has the robot send a reading.
@@ -213,6 +219,8 @@ func (p *pairOf) ship() {
 		switch x := x.(type) {
 		case *Tested:
 			version = x.Version
+		case *Primed:
+			version = x.Version
 		case *State:
 			version = x.Version
 		}
@@ -299,6 +307,7 @@ func TestFollow(t *testing.T) {
 			return
 		}
 		sound += counts
+		p.sessions[1].Prime()
 		waited, gone := slices.Clone(p.waiting), p.now
 		for len(p.waiting) > 0 {
 			if p.now-gone < maxLate/2 && rapid.IntRange(0, 4).Draw(t, "late") == 0 { // its machine has been busy

@@ -101,9 +101,9 @@ func TestSchemaFields(t *testing.T) {
 // wholes are a client's messages with all fields.
 var wholes = []string{
 	`{"op":"hello","client":"c","token":"t","attachment":3,"session":"s","num":{"a":1},"subscriptions":[{"id":"i","condition":"true"}],"window":7,"away":["r1"],"seen":{"b":1},"tasks":["k"]}`,
-	`{"op":"subscribe","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest"}`,
+	`{"op":"subscribe","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest","initial":true}`,
 	`{"op":"subscribe","id":"i","condition":"true","messages":true}`,
-	`{"op":"update","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest"}`,
+	`{"op":"update","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest","initial":true}`,
 	`{"op":"unsubscribe","id":"i"}`,
 	`{"op":"ack","source":"s","num":9,"key":"k"}`,
 	`{"op":"serve","id":"i","queue":"q","at_once":3}`,

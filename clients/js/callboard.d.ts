@@ -21,6 +21,8 @@ export interface Spec {
   select?: Record<string, string>;
   /** Of what waits everything (the default), or only the newest per robot and device. */
   keep?: "all" | "latest";
+  /** Also test the latest readings at once, as the trigger "change" always does. */
+  initial?: boolean;
 }
 
 /** A subscription inside a notification. */

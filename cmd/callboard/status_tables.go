@@ -313,6 +313,9 @@ func options(s node.Subscription) string {
 	if s.Trigger != "" && s.Trigger != protocol.TriggerEvery {
 		parts = append(parts, s.Trigger)
 	}
+	if s.Initial {
+		parts = append(parts, "initial")
+	}
 	if s.MinInterval > 0 {
 		parts = append(parts, "min_interval="+shortNumber(s.MinInterval))
 	}

@@ -86,6 +86,7 @@ func optionFlags(minInterval, hold *flagValue[time.Duration]) []cli.Flag {
 		&cli.StringFlag{Name: "trigger", Usage: "`WHEN` to notify: every matching reading, rising (it becomes true), or change (of its state) (default every)"},
 		&cli.GenericFlag{Name: "min-interval", Value: minInterval, Usage: "minimum `TIME` between notifications per robot"},
 		&cli.GenericFlag{Name: "for", Value: hold, Usage: "`TIME` for which the condition must stay true"},
+		&cli.BoolFlag{Name: "initial", Usage: "also test the broker's latest readings when subscribing, as --trigger change does"},
 		repeated("select", "`EXPR` to send instead of the reading, or NAME=EXPR (repeatable)"),
 	}
 }
@@ -95,7 +96,7 @@ func subscription(c *cli.Context, condition string, minInterval, hold time.Durat
 	s := callboard.Subscription{
 		ID: watchID, Condition: condition,
 		Robots: textsOf(c, "robot"), Devices: textsOf(c, "device"),
-		Trigger: c.String("trigger"), Keep: c.String("keep"),
+		Trigger: c.String("trigger"), Keep: c.String("keep"), Initial: c.Bool("initial"),
 		MinInterval: minInterval.Seconds(), For: hold.Seconds(),
 	}
 	if strings.TrimSpace(condition) == "" {

@@ -64,8 +64,10 @@ func TestEveryFieldIsRead(t *testing.T) {
 	for i, m := range []any{&Hello{}, &Subscribe{}, &Subscribe{}, &Update{}, &Update{}, &Unsubscribe{}, &Ack{}, &Command{}, &List{}} {
 		v := reflect.ValueOf(m).Elem()
 		fill(t, v)
-		if f := v.FieldByName([]string{"Select", "Messages"}[i%2]); f.IsValid() {
-			f.SetZero() // they contradict each other
+		for _, name := range [][]string{{"Select", "Initial"}, {"Messages"}}[i%2] {
+			if f := v.FieldByName(name); f.IsValid() {
+				f.SetZero() // they contradict each other
+			}
 		}
 		v.FieldByName("Op").SetString(strings.ToLower(v.Type().Name()))
 		text, err := json.Marshal(m)
@@ -141,7 +143,7 @@ func TestDecodeErrors(t *testing.T) {
 		{`{"op":"subscrbe"}`, "`op`: \"subscrbe\" is unknown: did you mean \"subscribe\"?"},
 		{`{"op":"zzz"}`, "`op`: \"zzz\" is unknown; expected one of `hello`, `subscribe`, `update`, `unsubscribe`, `ack`, `command`, `list`, `serve`, `unserve`, `request`, `cancel`, `done`"},
 		{`{"op":"subscribe","id":"a","condition":"true","triger":"every"}`, "`triger`: unknown field: did you mean `trigger`?"},
-		{`{"op":"update","id":"a","zzzzzzzz":1}`, "`zzzzzzzz`: unknown field; expected one of `condition`, `devices`, `for`, `id`, `keep`, `messages`, `min_interval`, `robots`, `select`, `trigger`"},
+		{`{"op":"update","id":"a","zzzzzzzz":1}`, "`zzzzzzzz`: unknown field; expected one of `condition`, `devices`, `for`, `id`, `initial`, `keep`, `messages`, `min_interval`, `robots`, `select`, `trigger`"},
 		{`{"op":"hello","subscriptions":[{"id":"a","condtion":"true"}]}`, "`subscriptions[0].condtion`: unknown field: did you mean `condition`?"},
 		{`{"op":"hello","subscriptions":[{"id":"a"},{}]}`, "`subscriptions[1].id`: missing or empty; expected a string"},
 		{`{"op":"hello","subscriptions":[1]}`, "`subscriptions[0]`: expected an object"},

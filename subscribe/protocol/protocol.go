@@ -105,6 +105,9 @@ type Subscription struct {
 	// Messages asks for the messages that the reading came of, as Player sends
 	// them, instead of the reading.
 	Messages bool `json:"messages,omitempty" wire:"10"`
+	// Initial also tests the latest readings when the subscription begins or is updated,
+	// as TriggerChange always does.
+	Initial bool `json:"initial,omitempty" wire:"11"`
 }
 
 // Hello is a client's first message.
@@ -161,6 +164,7 @@ type Update struct {
 	Select      *map[string]string `json:"select,omitempty"`
 	Keep        *string            `json:"keep,omitempty"`
 	Messages    *bool              `json:"messages,omitempty"`
+	Initial     *bool              `json:"initial,omitempty"`
 }
 
 // Unsubscribe ends a subscription.

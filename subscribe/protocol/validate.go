@@ -67,6 +67,7 @@ func (u *Update) Apply(s Subscription) Subscription {
 	set(&s.Select, u.Select)
 	set(&s.Keep, u.Keep)
 	set(&s.Messages, u.Messages)
+	set(&s.Initial, u.Initial)
 	return s
 }
 
@@ -149,6 +150,9 @@ func validSelect(sel map[string]string) *Invalid {
 }
 
 func validMessages(s *Subscription) *Invalid {
+	if s.Messages && s.Initial {
+		return &Invalid{Code: BadMessage, Field: "messages", Message: "it conflicts with initial, because earlier messages are not kept; expected only one of them"}
+	}
 	if s.Messages && len(s.Select) > 0 {
 		return &Invalid{Code: BadMessage, Field: "messages", Message: "it conflicts with select; expected only one of them"}
 	}

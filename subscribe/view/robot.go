@@ -101,6 +101,16 @@ func (r *Robot) Reports(a player.Addr) bool {
 	return v != nil && v.usable && !v.dev.Annotation.Silent
 }
 
+// Reporting returns the devices that are not away and have a reading, oldest reading first.
+func (r *Robot) Reporting() (all []*player.Device) {
+	for _, v := range slices.SortedStableFunc(slices.Values(r.sorted), func(a, b *device) int { return cmp.Compare(a.time, b.time) }) {
+		if v.latest != nil && !v.dev.Annotation.Silent {
+			all = append(all, v.dev)
+		}
+	}
+	return all
+}
+
 // Standing returns the device whose reading stands for a kind in an arrival, with
 // the names of its interface and address. It returns nil if there is none.
 func (r *Robot) Standing(a *Arrival, k Kind) (d *player.Device, interf, name string) {

@@ -188,6 +188,7 @@ class Client:
         for_: float | None = None,
         select: dict[str, str] | None = None,
         keep: str | None = None,
+        initial: bool | None = None,
     ) -> Subscribed:
         """Asks for notifications and returns when the subscription is in force, or raises the broker's error.
 
@@ -196,10 +197,11 @@ class Client:
         and for_ are seconds of the readings' time. select maps names to
         expressions, which are sent instead of the reading. keep is "all" (the
         default), or "latest": of what waits only the newest per robot and device.
+        initial also tests the latest readings at once, as "change" always does.
         The subscription goes on over lost connections.
         """
         self._open()
-        fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep)
+        fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial)
         return await self._session.subscribe({"id": id, "condition": condition, **fields})
 
     async def update(
@@ -214,10 +216,11 @@ class Client:
         for_: float | None = None,
         select: dict[str, str] | None = None,
         keep: str | None = None,
+        initial: bool | None = None,
     ) -> Subscribed:
         """Changes a subscription. Nothing is missed, nothing comes twice; after an error all is as it was."""
         self._open()
-        fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep)
+        fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial)
         return await self._session.change(id, "update", fields)
 
     async def unsubscribe(self, id: str) -> None:

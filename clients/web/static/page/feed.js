@@ -13,6 +13,8 @@ const often = [[12, 0.1], [Infinity, 0.2]];
 const kinds = {
   position: { condition: "position.time >= 0", intervals: [[100, 0.1], [300, 0.25], [Infinity, 1]] },
   others: { condition: "position.time >= 0", intervals: [[Infinity, 5]] },
+  // A paused swarm takes no turns, so each of its robots is also requested once.
+  first: { condition: "position.time >= 0", trigger: "rising", intervals: [[Infinity, 5]] },
   laser: { condition: "laser.count >= 0", intervals: often },
   sonar: { condition: "sonar.count >= 0", intervals: often },
 };
@@ -63,6 +65,7 @@ export class Feed {
     const parted = !near.length && this.#robots.size > swarm;
     this.#want("position", parted ? null : near);
     parts.forEach((patterns, i) => this.#want(`position${i}`, parted ? patterns : null));
+    this.#want("first", parted ? [] : null);
     this.#want("others", near.length ? [] : null);
     for (const kind of ["laser", "sonar"]) {
       const shown = this.#layers.shows(kind === "laser" ? "scans" : "sonar");
@@ -112,7 +115,7 @@ export class Feed {
       return subscription;
     }
     live.applied = live.text;
-    const spec = { id: `page.${kind}`, keep: "latest", ...wanted };
+    const spec = { id: `page.${kind}`, keep: "latest", initial: true, trigger: kinds[kind].trigger, ...wanted };
     return this.#client.subscribe(spec, { notify: (n) => this.#arrived(kind, n) });
   }
 

@@ -1,0 +1,102 @@
+package subscribe
+
+import (
+	"maps"
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// Initial reports whether the subscription begins with the latest readings instead of
+// waiting for the next. The messages of earlier readings are not kept.
+func (s *Subscription) Initial() bool { return (s.Spec.Initial || s.tellsFalse()) && !s.Spec.Messages }
+
+// Prime tests newly installed subscriptions on the latest readings; see
+// SessionConfig.Initial. Every other method does so too, before its own work.
+func (s *Session) Prime() {
+	s.begin()
+	s.end()
+}
+
+// primeFrom tests the initial entries from a number on.
+func (s *Session) primeFrom(first uint64) {
+	fresh := map[uint64]*entry{}
+	for k := range s.indexes {
+		for _, r := range s.indexes[k] {
+			r.states.each(first, func(n uint64, e *entry) {
+				if e.sub.Initial() {
+					fresh[n] = e
+				}
+			})
+		}
+	}
+	if len(fresh) == 0 {
+		return
+	}
+	devices := s.robot.Reporting()
+	due := map[*player.Device][]found{}
+	for _, n := range slices.Sorted(maps.Keys(fresh)) {
+		s.prime(fresh[n], devices, due)
+	}
+	for _, d := range devices {
+		if s.found = due[d]; len(s.found) > 0 {
+			a := s.robot.Last(d.Addr)
+			s.env.Take(a)
+			s.emit(a)
+		}
+	}
+}
+
+// prime tests an entry on each device's latest reading, oldest first, and adds its
+// notifications to due. A state is reported once, after all verdicts are known.
+func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Device][]found) {
+	report := func(a *view.Arrival, truth bool) {
+		if s.found = nil; truth {
+			s.match(e, a)
+		} else if e.sub.tellsFalse() {
+			s.step(e, s.state(e), a, false)
+		}
+		due[a.Device] = append(due[a.Device], s.found...)
+	}
+	var decisive *player.Device
+	holds := false
+	for _, d := range devices {
+		a, truth := s.retest(e, d)
+		switch {
+		case a == nil:
+		case !e.sub.stateful():
+			report(a, truth)
+		case truth:
+			s.judge(e.sub, s.state(e), a, true)
+			decisive, holds = d, true
+		case !holds:
+			decisive = d
+		}
+	}
+	if decisive != nil {
+		report(s.retest(e, decisive))
+	}
+}
+
+// retest evaluates an entry on a device's latest reading. It returns nil if that
+// reading does not test the entry.
+func (s *Session) retest(e *entry, d *player.Device) (a *view.Arrival, truth bool) {
+	a = s.robot.Last(d.Addr)
+	if named := e.sub.Kinds(); named != 0 && !named.Has(a.Kind.Set()) {
+		return nil, false
+	}
+	if e.sub.program.UsesBase() && s.robot.Positions() > 1 {
+		if a = s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
+			return nil, false
+		}
+	}
+	if s.beginPass(onlyPass, a); !s.tests(e.sub, a) {
+		return nil, false
+	}
+	r := s.evaluate(e.program)
+	if r.failed {
+		s.failed(e, s.counts.err.Error())
+	}
+	return a, r.truth
+}
