@@ -21,15 +21,15 @@ func testSimulation(t *testing.T, chromium context.Context) {
 	p.until(paused)
 	p.run(chromedp.Reload()) // what it shows then is the simulation's word
 	p.until(paused + ` && document.querySelector("#simulation-speed").value === "4" && callboard.subscriptions[0]?.live`)
+	p.until(`callboard.robots.length === 2 && callboard.robots.every((r) => r.x !== undefined)`)
+	p.shot("paused")
 	step := func() {
 		t.Helper()
 		before := value[int](p, `callboard.notifications.total`)
 		p.click("#simulation-step")
 		p.until(fmt.Sprintf(`callboard.notifications.total > %d`, before))
 	}
-	for step(); !value[bool](p, `callboard.robots[0].x !== undefined`); {
-		step()
-	}
+	step()
 
 	p.choose("r0")
 	at := value[[2]float64](p, `[callboard.robots[0].x, callboard.robots[0].y]`)

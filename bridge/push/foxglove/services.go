@@ -24,7 +24,7 @@ type service struct {
 // ownServices are those for conditions, and what they take and answer.
 var ownServices = map[string][2]string{
 	subscribeTopic: {
-		`{"type":"object","properties":{"id":{"type":"string"},"condition":{"type":"string"},"robots":{"type":"array","items":{"type":"string"}},"devices":{"type":"array","items":{"type":"string"}},"trigger":{"type":"string"},"min_interval":{"type":"number"},"for":{"type":"number"},"select":{"type":"object"},"keep":{"type":"string"}}}`,
+		`{"type":"object","properties":{"id":{"type":"string"},"condition":{"type":"string"},"robots":{"type":"array","items":{"type":"string"}},"devices":{"type":"array","items":{"type":"string"}},"trigger":{"type":"string"},"min_interval":{"type":"number"},"for":{"type":"number"},"select":{"type":"object"},"keep":{"type":"string"},"initial":{"type":"boolean"}}}`,
 		`{"type":"object","properties":{"ok":{"type":"boolean"},"topic":{"type":"string"},"robots":{"type":"integer"},"error":{"type":"string"},"line":{"type":"integer"},"column":{"type":"integer"}}}`,
 	},
 	unsubscribeService: {

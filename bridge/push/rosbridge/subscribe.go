@@ -86,7 +86,7 @@ func (c *client) read(m message) (a asking, err error) {
 func options(m message) (o rosgraph.Options, err error) {
 	for name, into := range map[string]any{
 		"condition": &o.Condition, "robots": &o.Robots, "devices": &o.Devices, "trigger": &o.Trigger,
-		"min_interval": &o.MinInterval, "for": &o.For, "select": &o.Select, "keep": &o.Keep,
+		"min_interval": &o.MinInterval, "for": &o.For, "select": &o.Select, "keep": &o.Keep, "initial": &o.Initial,
 	} {
 		if m.given(name) {
 			if err := json.Unmarshal(m[name], into); err != nil {
@@ -200,6 +200,8 @@ func wants(s *stream, topic *rosgraph.Topic, a *asking) (protocol.Subscription, 
 		return asked, true, nil
 	case a.options.Given() && !readings:
 		return asked, false, wrong("topic %s has no readings; expected a condition on one that has, or on %sNAME", s.bare, conditionTopics)
+	case asked.Initial:
+		return asked, false, wrong("initial applies only to topics %sNAME", conditionTopics)
 	case len(asked.Robots) > 0 || len(asked.Devices) > 0 || len(asked.Select) > 0:
 		return asked, false, wrong("robots, devices and select apply only to topics %sNAME; other topics deliver whole readings", conditionTopics)
 	case topic != nil && (topic.Use == rosgraph.Log || topic.Use == rosgraph.Events):

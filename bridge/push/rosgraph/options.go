@@ -22,18 +22,19 @@ type Options struct {
 	For         Seconds           `json:"for"`
 	Select      map[string]string `json:"select"`
 	Keep        string            `json:"keep"`
+	Initial     bool              `json:"initial"`
 }
 
 // Given reports whether any of them was given.
 func (o *Options) Given() bool {
-	return o.Condition != "" || len(o.Robots) > 0 || len(o.Devices) > 0 || o.Trigger != "" || o.MinInterval != 0 || o.For != 0 || len(o.Select) > 0 || o.Keep != ""
+	return o.Condition != "" || len(o.Robots) > 0 || len(o.Devices) > 0 || o.Trigger != "" || o.MinInterval != 0 || o.For != 0 || len(o.Select) > 0 || o.Keep != "" || o.Initial
 }
 
 // Subscription returns what they ask for.
 func (o *Options) Subscription(id string) protocol.Subscription {
 	return protocol.Subscription{
 		ID: id, Condition: o.Condition, Robots: o.Robots, Devices: o.Devices, Trigger: o.Trigger,
-		MinInterval: float64(o.MinInterval), For: float64(o.For), Select: o.Select, Keep: o.Keep,
+		MinInterval: float64(o.MinInterval), For: float64(o.For), Select: o.Select, Keep: o.Keep, Initial: o.Initial,
 	}
 }
 
@@ -97,10 +98,14 @@ func SplitTopic(name string) (string, Options, error) {
 			o.For, err = ParseSeconds(all[0])
 		case "keep":
 			o.Keep = all[0]
+		case "initial":
+			if o.Initial = all[0] == "true"; !o.Initial && all[0] != "false" {
+				err = fmt.Errorf("%q; expected true or false", all[0])
+			}
 		case "select":
 			err = json.Unmarshal([]byte(all[0]), &o.Select)
 		default:
-			err = fmt.Errorf("unknown; expected condition, robots, devices, trigger, min_interval, for, select or keep")
+			err = fmt.Errorf("unknown; expected condition, robots, devices, trigger, min_interval, for, select, keep or initial")
 		}
 		if err != nil {
 			return topic, o, fmt.Errorf("the option %s of topic %q: %w", key, topic, err)

@@ -294,7 +294,7 @@ func TestOptions(t *testing.T) {
 	if diff := cmp.Diff(want, o); topic != "/a/b" || err != nil || diff != "" {
 		t.Errorf("%s %v (-want +got):\n%s", topic, err, diff)
 	}
-	for _, bad := range []string{"/a?for=-1", "/a?for=x", "/a?x=1", "/a?select=5", "/a?%zz=1", "/a?min_interval=1e400"} {
+	for _, bad := range []string{"/a?for=-1", "/a?for=x", "/a?x=1", "/a?initial=yes", "/a?select=5", "/a?%zz=1", "/a?min_interval=1e400"} {
 		if _, _, err := SplitTopic(bad); err == nil {
 			t.Errorf("%s was taken", bad)
 		}
