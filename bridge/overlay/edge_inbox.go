@@ -131,15 +131,15 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 		buf.send(latest)
 		b.stats.Notified++
 		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.from, Skipped: it.from - in.told - 1, Reading: it.reading, Latest: latest, Subscriptions: it.names})
-		in.tell(it.from)
+		b.markTold(in, it.from)
 	}
 	return true
 }
 
-// tell takes note that the client knows of all up to a number.
-func (in *inbox) tell(to uint64) {
+// markTold takes note that the client knows of all up to a number.
+func (b *edge) markTold(in *inbox, to uint64) {
 	in.told = to
-	in.outside = max(in.outside, to)
+	b.markSent(in.sequence, to)
 }
 
 // known is the highest number that this broker knows to have been given; for a
@@ -189,7 +189,7 @@ func (b *edge) mayTell(in *inbox) bool {
 
 func (b *edge) tellGap(in *inbox, to uint64, why Why) {
 	from := in.told + 1
-	in.tell(to)
+	b.markTold(in, to)
 	b.stats.Gaps++
 	b.send(in.session.conn.id, &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: from, To: &to, Why: why.String()})
 }

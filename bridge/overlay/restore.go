@@ -83,7 +83,9 @@ func (b *Broker) restore(records []Record) {
 			if r.Source == stopsSource {
 				continue
 			}
-			if r.Client == "" {
+			if r.Source == sentSource {
+				b.source.restoreSent(r)
+			} else if r.Client == "" {
 				b.edge.roster(r.Source).kept.take(r)
 			} else if s := b.edge.sessions[r.Client]; s != nil {
 				s.restoreTold(r)
@@ -209,6 +211,7 @@ func (b *Broker) start(in *Start) {
 	lost := in.StoreLost
 	b.started = true
 	b.settle()
+	b.source.startSent()
 	b.source.inherit(in)
 	b.source.ownWhole = b.source.ownVersion()
 	b.source.startClaims()
@@ -221,7 +224,7 @@ func (b *Broker) start(in *Start) {
 	}
 	for _, h := range sortedKeys(b.source.entries) {
 		e := b.source.entries[h]
-		e.seen, e.outside = b.now, e.next-1
+		e.seen = b.now
 		if e.inbox == nil && lost {
 			b.source.unsubscribe(e.sequence) // it ends by gone
 			continue

@@ -8,12 +8,13 @@ import "callboard/subscribe/protocol"
 // client is kept, bounded, conflated and stored once.
 type sequence struct {
 	key       Key
-	word      string // the key's source, to the client
-	handle    Handle // in records; 0: not stored
-	own       bool   // it is numbered here
-	anonymous bool   // its client has no id and is attached here: it is not stored
-	ended     bool   // no more comes: after what is here the client is told that the sequence has ended
-	members   *set   // the session's if the edge is here, else the entry's
+	word      string    // the key's source, to the client
+	handle    Handle    // in records; 0: not stored
+	own       bool      // it is numbered here
+	anonymous bool      // its client has no id and is attached here: it is not stored
+	ended     bool      // no more comes: after what is here the client is told that the sequence has ended
+	limit     sentLimit // whether outside is stored
+	members   *set      // the session's if the edge is here, else the entry's
 	buf       buffer
 	points    setPoints // by which sets items were tested
 	outside   uint64    // of an own one: the highest number that anyone beside this broker can know of
@@ -204,7 +205,7 @@ func (b *step) retire(q *sequence, num uint64) {
 		return
 	}
 	q.buf.drop(num)
-	q.outside = max(q.outside, num)
+	b.markSent(q, num)
 	if q.stored() {
 		b.record(&AckedRecord{Handle: q.handle, Num: num})
 	}

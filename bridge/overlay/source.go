@@ -18,6 +18,8 @@ type source struct {
 	keys    map[Key]*entry    // the same, by key
 	homes   map[Key]*entry    // the newest of each session, by its key without stamp
 
+	sentLimits map[Handle]uint64 // from the store, until startSent
+
 	robots   robots
 	claimed  map[string]Instant // since when this broker reads robots, over its restarts; negative: until when it did
 	began    Instant            // this life
@@ -306,6 +308,7 @@ func (b *source) lend(e *entry, in *inbox, anonymous bool) {
 // drop takes a key out of the local registry, with all it retained.
 func (b *source) drop(e *entry) {
 	b.dropEarly(e)
+	b.dropSent(e.sequence)
 	delete(b.entries, e.handle)
 	b.usage.keys--
 	if b.keys[e.key] == e {

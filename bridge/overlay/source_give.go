@@ -10,7 +10,8 @@ import (
 func (b *source) sendDown(e *entry, r *Reading, h KeyHit) {
 	e.quiet = false
 	if way := b.network.routeOf(e.key); way != nil && !b.local(way) {
-		e.sent, e.outside = h.Seq, h.Seq
+		e.sent = h.Seq
+		b.markSent(e.sequence, h.Seq)
 		b.network.tell(way.down, &NotifyMessage{Reading: r, Hits: []KeyHit{h}})
 	}
 }
@@ -56,6 +57,7 @@ func (b *source) matched(m *Matched) {
 
 // give numbers a notification, retains it and delivers it if it may go.
 func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision uint64, given *GivenRecord) *GivenRecord {
+	b.keepSent(e.sequence)
 	seq := e.next
 	e.next++
 	b.stats.Given++
@@ -94,7 +96,8 @@ func (b *source) lose(e *entry, from, to uint64) {
 		b.edge.pump(e.inbox)
 		return
 	}
-	e.quiet, e.outside = false, to
+	e.quiet = false
+	b.markSent(e.sequence, to)
 	b.network.towards(e.key, []Item{{Kind: ItemGap, From: from, To: to, Why: WhyOverflow}}, "")
 }
 
@@ -119,6 +122,7 @@ func (b *source) holdEarly(e *entry, r *Reading, names []protocol.Matched, set u
 func (b *source) giveEarly(e *entry) {
 	if e.earlyLost > 0 {
 		from := e.next
+		b.keepSent(e.sequence)
 		e.next += e.earlyLost
 		b.stats.Given += e.earlyLost
 		e.earlyLost = 0

@@ -3,7 +3,8 @@ package overlay
 // handOver returns what is retained of a key after num, which goes to another edge.
 func (b *source) handOver(q *sequence, num uint64) []Item {
 	e := b.entries[q.handle]
-	e.sent, e.outside = e.next-1, e.next-1
+	e.sent = e.next - 1
+	b.markSent(q, e.sent)
 	return b.itemsOf(q, num+1, e.next-1)
 }
 
@@ -19,7 +20,8 @@ func (b *source) fill(k Key, missing Missing) {
 	}
 	items := b.itemsOf(e.sequence, missing.From, to)
 	b.countResent(e, items)
-	e.quiet, e.outside = false, max(e.outside, to)
+	e.quiet = false
+	b.markSent(e.sequence, to)
 	b.network.towards(e.key, items, "")
 }
 
@@ -46,7 +48,7 @@ func (b *source) refreshed(from BrokerID, m *RefreshMessage) {
 	e.seen = b.now
 	b.retire(e.sequence, min(m.Num, e.next-1)) // A1
 	if last := e.next - 1; last > m.Num && e.quiet {
-		e.outside = last
+		b.markSent(e.sequence, last)
 		b.network.tell(from, &HeadMessage{Key: k, Last: last}) // A2
 	}
 	e.quiet = true

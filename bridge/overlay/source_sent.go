@@ -1,0 +1,79 @@
+package overlay
+
+import "strconv"
+
+// A source detects a rolled-back store when a client resumes above the highest number
+// sent (sequence.outside). At startup it assumes that every stored number was sent.
+// A second restart would thus hide a rollback, because the source has reused the lost
+// numbers for an absent client by then. So the source stores the limit before it extends
+// a restored sequence, and deletes it when it sends a higher number.
+
+// sentSource marks the ToldRecords that store these limits, as stopsSource does for
+// stops. Robot is the sequence's handle and Version is the limit.
+const sentSource BrokerID = "\x01sent"
+
+// sentLimit is the storage state of sequence.outside.
+type sentLimit uint8
+
+const (
+	limitNone    sentLimit = iota // not needed
+	limitImplied                  // it is the last number in the store
+	limitStored                   // it has a record
+)
+
+func sentRecord(h Handle, limit uint64, keep bool) *ToldRecord {
+	return &ToldRecord{Source: sentSource, Robot: strconv.FormatUint(uint64(h), 10), Version: limit, Away: keep}
+}
+
+// restoreSent collects a limit. A condensed store may return it before its entry.
+func (b *source) restoreSent(r *ToldRecord) {
+	h, err := strconv.ParseUint(r.Robot, 10, 64)
+	switch {
+	case err != nil:
+	case !r.Away:
+		delete(b.sentLimits, Handle(h))
+	case b.sentLimits == nil:
+		b.sentLimits = map[Handle]uint64{Handle(h): r.Version}
+	default:
+		b.sentLimits[Handle(h)] = r.Version
+	}
+}
+
+// startSent sets the limit of every restored sequence.
+func (b *source) startSent() {
+	for _, e := range b.entries { // order does not matter
+		e.outside, e.limit = e.next-1, limitImplied
+	}
+	for _, h := range sortedKeys(b.sentLimits) {
+		if e := b.entries[h]; e != nil {
+			e.outside, e.limit = min(e.outside, max(b.sentLimits[h], e.buf.num)), limitStored
+		} else {
+			b.record(sentRecord(h, 0, false))
+		}
+	}
+	b.sentLimits = nil
+}
+
+// keepSent must be called before a sequence gets new numbers.
+func (b *step) keepSent(q *sequence) {
+	if q.limit == limitImplied && q.stored() {
+		q.limit = limitStored
+		b.record(sentRecord(q.handle, q.outside, true))
+	}
+}
+
+// markSent notes that others may know the numbers up to seq.
+func (b *step) markSent(q *sequence, seq uint64) {
+	if seq > q.outside {
+		q.outside = seq
+		b.dropSent(q)
+	}
+}
+
+// dropSent deletes a sequence's stored limit.
+func (b *step) dropSent(q *sequence) {
+	if q.limit == limitStored {
+		b.record(sentRecord(q.handle, 0, false))
+	}
+	q.limit = limitNone
+}
