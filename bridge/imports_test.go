@@ -71,6 +71,10 @@ var siblings = map[string]map[string]string{
 		"standby/format":    "link/frame overlay spool standby",
 		"stream":            "config engine overlay spool",
 		"witness":           "link overlay standby standby/format",
+
+		"overlay":                    "overlay/internal/base overlay/internal/taskqueue overlay/internal/topology",
+		"overlay/internal/taskqueue": "overlay/internal/base",
+		"overlay/internal/topology":  "overlay/internal/base",
 	},
 	"clients": {
 		"go/examples/drive":  "go",
@@ -246,7 +250,7 @@ func TestSharedImportNothing(t *testing.T) {
 func TestPureRoomsImportNoWorld(t *testing.T) {
 	for _, p := range packages(t) {
 		path := strings.TrimPrefix(p.ImportPath, "callboard/")
-		isPure := slices.Contains(pure, path) || strings.HasPrefix(path, "subscribe/") || path == "sim/worldfile"
+		isPure := slices.Contains(pure, path) || strings.HasPrefix(path, "subscribe/") || strings.HasPrefix(path, "bridge/overlay/internal/") || path == "sim/worldfile"
 		for _, imported := range p.Imports {
 			if path == "subscribe/protocol" && imported == "sync" {
 				continue // it remembers the fields of types

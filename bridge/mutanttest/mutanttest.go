@@ -52,6 +52,7 @@ type declaration struct {
 }
 
 // declarations finds a package's functions, by receiver and name, and constants.
+// Those of its internal packages have the package name as a prefix: "topology.Graph.Put".
 func declarations(t *testing.T, dir string) map[string]declaration {
 	all := map[string]declaration{}
 	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
@@ -83,6 +84,15 @@ func declarations(t *testing.T, dir string) map[string]declaration {
 					}
 				}
 			}
+		}
+	}
+	inner, err := filepath.Glob(filepath.Join(dir, "internal", "*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sub := range inner {
+		for name, d := range declarations(t, sub) {
+			all[filepath.Base(sub)+"."+name] = d
 		}
 	}
 	return all

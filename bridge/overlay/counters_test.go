@@ -90,7 +90,7 @@ func TestCountersCannotBeExhausted(t *testing.T) {
 			b.Step(now, &FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{m}})
 		}
 		good("messages of a neighbour", b)
-		if own := b.network.topology.states["b1"].Number; own > most {
+		if own := b.network.linkState("b1").Number; own > most {
 			t.Errorf("after a link state of %d the broker's own is %d", n, own)
 		}
 

@@ -6,26 +6,25 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"callboard/bridge/overlay/internal/base"
 )
 
 // Instant is a time in µs since 1970. The runtime hands it in; it never runs
 // back between two steps of one process.
-type Instant int64
+type Instant = base.Instant
 
 // never is when what is not due is due.
 const never = Instant(math.MaxInt64)
 
 // Duration is a length of time in µs.
-type Duration int64
+type Duration = base.Duration
 
 // Second is one second.
-const Second Duration = 1_000_000
-
-// Seconds returns t as Unix time in s.
-func (t Instant) Seconds() float64 { return float64(t) / float64(Second) }
+const Second Duration = base.Second
 
 // BrokerID names a broker in the network.
-type BrokerID string
+type BrokerID = base.BrokerID
 
 // Stamp names one life of a source broker's local registry: the time in µs
 // when it was made, and greater than the last. It changes when the store was

@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/topology"
 	"callboard/subscribe/protocol"
 )
 
@@ -189,13 +190,13 @@ type LinkState struct {
 
 // Cost is what a link costs: how many sendings a message takes over it (H2), in
 // quarters.
-type Cost uint64
+type Cost = topology.Cost
 
 // CostOne is the cost of a link that loses nothing, the least that there is; MaxCost
 // is the highest, and that of a link that is overdue.
 const (
-	CostOne Cost = 4
-	MaxCost Cost = 100 * CostOne
+	CostOne Cost = topology.CostOne
+	MaxCost Cost = topology.MaxCost
 )
 
 // costsRight reports whether a link state has a cost for each of its links, or none.

@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/topology"
+
 // network is the broker on the way of keys: links, paths, routes, fetches and the
 // frames of this step.
 type network struct {
@@ -9,7 +11,10 @@ type network struct {
 	registry networkToRegistry
 	tasks    networkToTasks
 
-	topology  topology
+	topology     topology.Graph
+	linksChanged bool    // since the edge last reviewed its routes
+	announced    Instant // when this broker last flooded its link state
+
 	routes    map[Key]*route
 	fetches   map[Key][]*fetch
 	lastFetch uint64

@@ -134,7 +134,7 @@ func (b *Broker) Reachable() []BrokerID { return b.network.reachable() }
 
 func (b *network) reachable() []BrokerID {
 	var all []BrokerID
-	for _, id := range sortedKeys(b.topology.states) {
+	for _, id := range b.topology.Brokers() {
 		if id != b.cfg.ID && b.reaches(id) {
 			all = append(all, id)
 		}

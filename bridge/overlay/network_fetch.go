@@ -27,7 +27,7 @@ func (b *network) fetch(to BrokerID, k Key, epoch Epoch, num uint64, id FetchID,
 		id = FetchID{Broker: b.cfg.ID, Number: b.lastFetch}
 		b.stats.Fetches++
 	}
-	_, up := b.topology.links[to]
+	_, up := b.topology.Session(to)
 	b.fetches[k] = append(b.fetches[k], &fetch{id: id, epoch: epoch, back: back, to: to, done: !up})
 	b.tell(to, &FetchMessage{Key: k, Epoch: epoch, Num: num, ID: id})
 	b.finish(k)
@@ -73,7 +73,7 @@ func (b *network) joinAgain(r *route) {
 	if set, known := b.edge.setOf(r.key); set != nil {
 		r.known = max(r.known, known)
 		path := b.path(r.key.Source)
-		if b.topology.costly && r.up != "" { // else its way would not be known any more, nor watched (H6)
+		if b.topology.Weighted() && r.up != "" { // else its way would not be known any more, nor watched (H6)
 			path = r.rest
 		}
 		b.join(r, path, set, nil)

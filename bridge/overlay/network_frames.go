@@ -9,7 +9,7 @@ import (
 // tell puts a message into the frame of this step to a neighbour. To one whose
 // link is down it is lost.
 func (b *network) tell(to BrokerID, m Message) {
-	if _, up := b.topology.links[to]; !up {
+	if _, up := b.topology.Session(to); !up {
 		b.stats.Undeliverable++
 		return
 	}
@@ -49,13 +49,14 @@ func (b *network) flush() {
 		return
 	}
 	first := len(b.out)
-	for _, id := range b.topology.near {
+	for _, id := range b.topology.Neighbours() {
 		messages := b.frames[id]
 		if len(messages) == 0 {
 			continue
 		}
 		b.stats.Frames++
-		to := Link{Neighbour: id, Session: b.topology.links[id]}
+		session, _ := b.topology.Session(id)
+		to := Link{Neighbour: id, Session: session}
 		if same := sameFrame(b.out[first:], messages); same != nil {
 			same.To = append(same.To, to)
 			continue
@@ -101,7 +102,7 @@ func strip(frame []Message) {
 
 // frameReceived takes what one step of a neighbour sent, as a whole.
 func (b *network) frameReceived(in *FrameReceived) {
-	if session, up := b.topology.links[in.Neighbour]; !up || session != in.Session {
+	if session, up := b.topology.Session(in.Neighbour); !up || session != in.Session {
 		b.stats.Undeliverable += uint64(len(in.Messages))
 		return
 	}

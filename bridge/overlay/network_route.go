@@ -146,7 +146,7 @@ func (b *network) dropRoute(k Key) { delete(b.routes, k) }
 // along that path.
 func (b *network) join(r *route, path []BrokerID, set *SetChange, missing *Missing) {
 	if len(path) > 1 {
-		if _, up := b.topology.links[path[1]]; up {
+		if _, up := b.topology.Session(path[1]); up {
 			r.exact = missing != nil || r.exact && r.up != "" && slices.Equal(r.rest, path)
 			r.up, r.rest = path[1], path
 			b.tell(r.up, &SubscribeMessage{
@@ -155,11 +155,7 @@ func (b *network) join(r *route, path []BrokerID, set *SetChange, missing *Missi
 			return
 		}
 	}
-	var state *LinkState
-	if own := b.topology.states[b.cfg.ID]; own != nil {
-		state = &own.LinkState
-	}
-	b.broken(r, state)
+	b.broken(r, b.linkState(b.cfg.ID))
 }
 
 // broken takes note that the way up is lost. B1: an edge renews by another

@@ -38,14 +38,14 @@ func (b *network) trailsBegin() Instant { return b.now - Instant(b.cfg.Heartbeat
 // trails of those that are overdue.
 func (b *network) followFrames() {
 	t := &b.topology
-	if len(t.costs) == 0 {
+	if !t.HasOwnCosts() {
 		return
 	}
-	for _, id := range t.near {
-		if t.costs[id] > 0 {
+	for _, id := range t.Neighbours() {
+		if t.OwnCost(id) > 0 {
 			b.follow(id)
 		}
-		if t.costs[id] == MaxCost {
+		if t.OwnCost(id) == MaxCost {
 			b.salvage(id)
 		}
 	}

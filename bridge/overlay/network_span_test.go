@@ -31,7 +31,7 @@ func TestPaths(t *testing.T) {
 			for _, i := range rapid.SliceOf(rapid.IntRange(0, n-1)).Draw(t, "before") { // what was known, and asked, leaves no trace
 				some := rapid.SliceOfDistinct(rapid.Map(rapid.IntRange(0, n-1), id), rapid.ID).Draw(t, "neighbours")
 				b.network.keepState(&LinkState{Broker: id(i), Neighbours: slices.Sorted(slices.Values(some))})
-				b.network.span()
+				b.network.reaches(id(self))
 			}
 			for i := range n {
 				s := &LinkState{Broker: id(i), Number: 1}
@@ -41,7 +41,7 @@ func TestPaths(t *testing.T) {
 					}
 				}
 				b.network.keepState(s)
-				b.network.span()
+				b.network.reaches(id(self))
 			}
 			return b.network
 		}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/internal/topology"
 	"callboard/subscribe/protocol"
 )
 
@@ -129,7 +130,7 @@ func New(cfg Config) (*Broker, error) {
 		},
 		network: &network{
 			step:     s,
-			topology: newTopology(),
+			topology: topology.New(cfg.ID),
 			routes:   map[Key]*route{},
 			fetches:  map[Key][]*fetch{},
 			trails:   map[BrokerID]*trail{},

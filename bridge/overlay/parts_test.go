@@ -94,7 +94,7 @@ func TestReplayIsCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.network.topology.links["b2"] = 1
+	b.network.topology.SetLink("b2", 1, 0)
 	k, id := Key{Client: "c"}, FetchID{Broker: "b2", Number: 7}
 	var items []Item
 	for n := range uint64(20) {

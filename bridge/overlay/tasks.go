@@ -72,8 +72,7 @@ const (
 	maxPassing   = 100_000 // tasks that wait in a passing queue
 	maxTTL       = 86_400 * Second
 	defaultTTL   = 10 * Second
-	maxTombs     = 1 << 18 // of tasks that were acknowledged, in one generation
-	awayPeriods  = 3       // how long a server that is away keeps what it has in hand
+	awayPeriods  = 3 // how long a server that is away keeps what it has in hand
 )
 
 // checkQueue returns what is wrong with a queue's name, "" if nothing.

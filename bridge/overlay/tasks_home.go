@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/internal/taskqueue"
 	"callboard/subscribe/protocol"
 )
 
@@ -23,8 +24,8 @@ type taskHome struct {
 	byKey    map[keyDigest]*task
 	holders  map[string]*taskHolder // by client
 	draining []*taskQueue
-	tombs    tombs
-	timers   taskTimers
+	tombs    taskqueue.Tombstones
+	timers   taskqueue.Timers[*task]
 
 	last  uint64 // number that was given
 	bytes int64  // of bodies and answers
@@ -62,8 +63,8 @@ type task struct {
 	asker    binding // where its client hangs, as far as is known
 	accepted Instant
 
+	taskqueue.Entry
 	stored    bool // it has a TaskRecord
-	waits     bool // in its queue
 	tries     int  // how often it has come back
 	again     bool // somebody had it in hand before
 	cancelled bool // it is not wanted any more
@@ -98,14 +99,14 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 	asker := binding{m.Attachment, from}
 	if t := h.byKey[key]; t != nil {
 		h.bind(t, asker)
-		h.accept(t, t.queue.ahead(t))
+		h.accept(t, t.queue.Ahead(t))
 		if t.answer != nil {
 			h.tellAnswer(t)
 		}
 		return
 	}
 	q, refusal := h.admit(m)
-	if h.tombs.has(key, h.now) {
+	if h.tombs.Has(key, h.now) {
 		refusal = &outcome{code: protocol.Conflict, message: "the task with this key has been answered, and the answer was acknowledged"}
 	}
 	if refusal != nil {
@@ -129,8 +130,8 @@ func (h *taskHome) onRequest(from BrokerID, m *TaskRequest) {
 	}
 	h.count.Accepted++
 	q.accepted++
-	h.accept(t, q.waiting)
-	q.push(t)
+	h.accept(t, q.Len())
+	q.Push(t)
 	h.pump(q)
 }
 
@@ -182,10 +183,10 @@ func (h *taskHome) admit(m *TaskRequest) (*taskQueue, *outcome) {
 		return nil, &outcome{code: protocol.Unavailable, message: noQueue(m.Queue)}
 	case q.stored() && h.disk+size > h.cfg.Disk/4:
 		return nil, &outcome{code: protocol.Overloaded, message: "the tasks at broker " + string(h.cfg.ID) + " have reached their disk limit"}
-	case q.waiting >= q.limits.Count:
-		return nil, &outcome{code: protocol.Overloaded, message: fmt.Sprintf("%d tasks wait in the queue %q, which is its limit", q.waiting, clip(q.name))}
-	case q.bytes+len(m.Body) > q.limits.Bytes:
-		return nil, &outcome{code: protocol.Overloaded, message: fmt.Sprintf("%d bytes wait in the queue %q; with %d more they exceed its limit of %d", q.bytes, clip(q.name), len(m.Body), q.limits.Bytes)}
+	case q.Len() >= q.limits.Count:
+		return nil, &outcome{code: protocol.Overloaded, message: fmt.Sprintf("%d tasks wait in the queue %q, which is its limit", q.Len(), clip(q.name))}
+	case q.Bytes()+len(m.Body) > q.limits.Bytes:
+		return nil, &outcome{code: protocol.Overloaded, message: fmt.Sprintf("%d bytes wait in the queue %q; with %d more they exceed its limit of %d", q.Bytes(), clip(q.name), len(m.Body), q.limits.Bytes)}
 	}
 	return q, nil
 }
@@ -198,7 +199,7 @@ func noQueue(name string) string {
 func (h *taskHome) add(t *task) {
 	h.tasks[t.number], h.byKey[t.digest] = t, t
 	h.weigh(t, len(t.body)+taskOverhead)
-	h.timers.push(t.until, t)
+	h.timers.Add(t.until, t)
 }
 
 // weigh counts bytes of a task.
@@ -233,15 +234,15 @@ func (h *taskHome) finish(t *task, o outcome) {
 	if t.answer != nil || t.gone {
 		return
 	}
-	if t.waits {
-		t.queue.drop(t)
+	if t.Queued() {
+		t.queue.Drop(t)
 	}
 	h.weigh(t, o.size()-len(t.body))
 	t.answer, t.body, t.keep = &o, nil, h.lease()+Instant(t.ttl) // the request may still be under way, for as long as a lease
-	h.timers.push(t.keep, t)
+	h.timers.Add(t.keep, t)
 	h.countEnd(o.code)
 	t.queue.ended++
-	t.queue.lately.count(h.now)
+	t.queue.lately.Count(h.now)
 	if t.stored {
 		h.record(&TaskAnsweredRecord{Number: t.number, Until: t.keep, Body: o.body, Code: o.code, Message: o.message})
 	}
@@ -277,12 +278,12 @@ func (h *taskHome) forget(t *task) {
 	h.weigh(t, -t.answer.size()-taskOverhead)
 	delete(h.byKey, t.digest)
 	delete(h.tasks, t.number)
-	h.tombs.put(t.digest, h.lease())
+	h.tombs.Put(t.digest, h.lease())
 	if t.stored {
 		h.record(&TaskEndedRecord{Number: t.number})
 	}
 	*t.answer = outcome{code: t.answer.code}
-	h.timers.tidy(len(h.tasks))
+	h.timers.Tidy(len(h.tasks))
 }
 
 // onPoll says what is known of tasks, and sends their answers.
@@ -321,7 +322,7 @@ func (h *taskHome) onCancel(m *TaskCancel) {
 
 func (h *taskHome) cancel(t *task) {
 	switch {
-	case t.waits:
+	case t.Queued():
 		h.finish(t, outcome{code: protocol.Cancelled, message: "it was cancelled before a server started it"})
 	case t.holder != nil && !t.cancelled:
 		h.network.route(t.holder.at.edge, &TaskStop{Client: t.holder.client, Attachment: t.holder.at.attachment, Task: t.number})
@@ -359,8 +360,8 @@ func (h *taskHome) executed(in *Executed) {
 // expire ends tasks whose time is over, and forgets answers that were kept for long
 // enough.
 func (h *taskHome) expire() {
-	for len(h.timers) > 0 && h.timers[0].at <= h.now {
-		at, t := h.timers.pop()
+	for h.timers.Len() > 0 && h.timers.Next() <= h.now {
+		at, t := h.timers.Take()
 		switch {
 		case t.gone:
 		case t.answer != nil:
@@ -370,7 +371,7 @@ func (h *taskHome) expire() {
 		case t.queue.running == t: // the runtime ends it
 		default:
 			why := "no server finished it in time"
-			if t.waits {
+			if t.Queued() {
 				why = "no server started it in time"
 			}
 			q := t.queue
@@ -381,15 +382,15 @@ func (h *taskHome) expire() {
 }
 
 func (h *taskHome) due() Instant {
-	if len(h.timers) == 0 {
+	if h.timers.Len() == 0 {
 		return never
 	}
-	return h.timers[0].at
+	return h.timers.Next()
 }
 
 // pass takes tasks back from servers that nobody has heard of for three periods.
 func (h *taskHome) pass() {
-	h.tombs.pass(h.now)
+	h.tombs.Expire(h.now)
 	h.releaseDrained()
 	if len(h.holders) == 0 {
 		return

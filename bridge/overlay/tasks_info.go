@@ -37,15 +37,15 @@ func (b *Broker) Queues() []QueueInfo {
 			continue
 		}
 		i := QueueInfo{
-			Name: name, Declared: q.declared, Since: q.since, Waiting: q.waiting, Bytes: q.bytes, Limits: q.limits,
-			InHand: q.inHand, Servers: len(q.servers), Accepted: q.accepted, Ended: q.ended, Rate: q.lately.at(h.now),
+			Name: name, Declared: q.declared, Since: q.since, Waiting: q.Len(), Bytes: q.Bytes(), Limits: q.limits,
+			InHand: q.inHand, Servers: len(q.servers), Accepted: q.accepted, Ended: q.ended, Rate: q.lately.At(h.now),
 		}
 		for _, s := range q.servers {
 			if s.holder.away || s.listed != s.holder.at {
 				i.Away++
 			}
 		}
-		if t := q.oldest(); t != nil {
+		if t := q.Oldest(); t != nil {
 			i.Oldest = Duration(h.now - t.accepted)
 		}
 		all = append(all, i)
@@ -61,38 +61,4 @@ func (b *Broker) Tasks() TaskInfo {
 		i.Awaiting += len(p.waits)
 	}
 	return i
-}
-
-// rateSeconds is how many whole seconds a rate is of.
-const rateSeconds = 10
-
-// rate counts events by the second in which they happen.
-type rate struct {
-	second int64                   // of the last
-	counts [rateSeconds + 1]uint32 // a ring
-}
-
-func (r *rate) count(now Instant) {
-	r.advance(now)
-	r.counts[r.second%int64(len(r.counts))]++
-}
-
-// advance empties the seconds that have begun since the last event.
-func (r *rate) advance(now Instant) {
-	second, n := int64(now/Instant(Second)), int64(len(r.counts))
-	for r.second = max(r.second, second-n); r.second < second; {
-		r.second++
-		r.counts[r.second%n] = 0
-	}
-}
-
-// at returns the events a second, over the whole seconds before now.
-func (r rate) at(now Instant) float64 {
-	r.advance(now)
-	r.counts[r.second%int64(len(r.counts))] = 0
-	sum := 0.0
-	for _, n := range r.counts {
-		sum += float64(n)
-	}
-	return sum / rateSeconds
 }

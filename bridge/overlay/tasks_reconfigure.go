@@ -77,7 +77,7 @@ func (h *taskHome) drain(q *taskQueue) {
 // releaseDrained turns empty draining queues into passing queues.
 func (h *taskHome) releaseDrained() {
 	h.draining = slices.DeleteFunc(h.draining, func(q *taskQueue) bool {
-		if q.waiting+q.inHand > 0 {
+		if q.Len()+q.inHand > 0 {
 			return false
 		}
 		q.declared, q.draining, q.limits, q.rivals = false, false, passingLimits(q.name), nil

@@ -76,16 +76,16 @@ func (h *taskHome) startTask(t *task) {
 	}
 	if t.answer != nil {
 		t.keep = min(t.keep, h.now+Instant(maxTTL)) // the clock may have been set otherwise
-		h.timers.push(t.keep, t)
+		h.timers.Add(t.keep, t)
 		return
 	}
 	t.until = min(t.until, h.now+Instant(maxTTL))
-	h.timers.push(t.until, t)
+	h.timers.Add(t.until, t)
 	switch {
 	case robot != "" && t.heldBy != "":
 		h.finish(t, outcome{code: protocol.Unknown, message: "the broker was stopped during the command; it may have been executed"})
 	case robot != "":
-		t.queue.push(t)
+		t.queue.Push(t)
 	case t.heldBy != "":
 		s := h.holders[t.heldBy]
 		if s == nil {
@@ -96,9 +96,9 @@ func (h *taskHome) startTask(t *task) {
 		s.hands[t.number] = t
 		t.queue.inHand++
 	case t.again:
-		t.queue.pushBack(t)
+		t.queue.Requeue(t)
 	default:
-		t.queue.push(t)
+		t.queue.Push(t)
 	}
 	t.heldBy = ""
 }

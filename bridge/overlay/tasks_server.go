@@ -94,12 +94,12 @@ func (h *taskHome) pump(q *taskQueue) {
 		h.pumpCommands(q)
 		return
 	}
-	for q.waiting > 0 {
+	for q.Len() > 0 {
 		s := q.next()
 		if s == nil {
 			return
 		}
-		h.assign(q.take(), s)
+		h.assign(q.Take(), s)
 	}
 }
 
@@ -165,7 +165,7 @@ func (h *taskHome) handBack(t *task) {
 		h.finish(t, outcome{code: protocol.Unavailable, message: noQueue(q.name)})
 	default:
 		h.count.Again++
-		q.pushBack(t)
+		q.Requeue(t)
 		if t.stored {
 			h.record(&TaskHeldRecord{Number: t.number, Tries: uint64(t.tries)})
 		}
@@ -385,7 +385,7 @@ func (h *taskHome) tidy(q *taskQueue) {
 	switch {
 	case q.over:
 	case q.robot != "":
-		if q.waiting == 0 && q.running == nil {
+		if q.Len() == 0 && q.running == nil {
 			delete(h.queues, q.name)
 		}
 	case !q.declared && len(q.servers) == 0:
@@ -400,7 +400,7 @@ func (h *taskHome) end(q *taskQueue, why string) {
 		delete(h.queues, q.name)
 		h.directory.changed()
 	}
-	for t := q.oldest(); t != nil; t = q.oldest() {
+	for t := q.Oldest(); t != nil; t = q.Oldest() {
 		h.finish(t, outcome{code: protocol.Unavailable, message: fmt.Sprintf("the queue %q has ended: %s", clip(q.name), why)})
 	}
 }
@@ -452,8 +452,8 @@ func (h *taskHome) commandQueue(robot, client string) *taskQueue {
 
 // pumpCommands has the next command carried out. That it is about to be is recorded.
 func (h *taskHome) pumpCommands(q *taskQueue) {
-	if q.running == nil && q.waiting > 0 {
-		t := q.take()
+	if q.running == nil && q.Len() > 0 {
+		t := q.Take()
 		q.running = t
 		h.record(&TaskHeldRecord{Number: t.number, Server: string(h.cfg.ID)})
 		h.put(&Execute{Task: t.number, Client: t.key.client, Robot: q.robot, Body: t.body, Left: Duration(max(0, t.until-h.now))})
