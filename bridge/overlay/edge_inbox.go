@@ -190,7 +190,6 @@ func (b *edge) mayTell(in *inbox) bool {
 func (b *edge) tellGap(in *inbox, to uint64, why Why) {
 	from := in.told + 1
 	b.markTold(in, to)
-	in.states.markLost(from, to)
 	b.stats.Gaps++
 	b.send(in.session.conn.id, &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: from, To: &to, Why: why.String()})
 }

@@ -355,7 +355,6 @@ func (b *Broker) passTime() {
 		for _, in := range s.inboxes { // L1: the edge is here, so refreshing is no message
 			if in.own {
 				b.source.refresh(in.sequence)
-				b.source.resendLost(in.sequence)
 			}
 			b.expire(in.sequence, before)
 			b.edge.unkeepFalse(in)

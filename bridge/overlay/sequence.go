@@ -22,8 +22,6 @@ type sequence struct {
 
 	asked    uint64 // changes of an own one's set that the matcher was told
 	answered uint64 // of them
-
-	states lastStates // empty unless the sequence is numbered here
 }
 
 // newSequence returns one of which all up to num is acknowledged.

@@ -62,7 +62,6 @@ func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision u
 	e.next++
 	b.stats.Given++
 	e.trues.note(r, names, seq)
-	e.states.note(r, names, seq)
 	e.sets.prune(revision)
 	e.points.add(seq, e.sets.at(revision))
 	size := itemSize(r, names)

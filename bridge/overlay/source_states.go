@@ -133,7 +133,6 @@ func (b *source) endStatesOf(e *entry, robot string) {
 
 // forgetStates forgets the states of subscriptions that end or begin anew.
 func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
-	e.states.forget(drop, put)
 	forget := func(id string) {
 		if e.trues[id] == nil {
 			return
@@ -159,7 +158,6 @@ func (b *source) givePassing(q *sequence, r *Reading, names []protocol.Matched) 
 		return 0, false
 	}
 	seq = e.next
-	defer func() { delete(e.states, stateKey{names[0].ID, r.Robot}) }() // never resent
 	if st := e.trues[names[0].ID][r.Robot]; st != nil {
 		defer e.trues.put(names[0].ID, st.reading, st.values, st.seq)
 	}
