@@ -38,15 +38,26 @@ func TestPairReadings(t *testing.T) {
 	}
 	defer c.Close()
 	for _, s := range []protocol.Subscription{
+		{ID: "turns", Condition: "position.yaw > prev.position.yaw", Trigger: protocol.TriggerChange},
 		{ID: "all", Condition: "position.x > -1000"},
 		{ID: "seldom", Condition: "position.x > -1000", MinInterval: interval},
-		{ID: "turns", Condition: "position.yaw > prev.position.yaw", Trigger: protocol.TriggerChange},
 	} {
 		subscribe(t, c, s)
 	}
 	h := &program{t: t, c: c}
 	got := &policies{t: t}
 	h.each = got.take
+	// The first state comes from an earlier reading, so the comparison begins with "all".
+	for begun := false; !begun; {
+		n := notified(t, c)
+		h.source, h.last, h.newest = n.Source, n.Seq, n.Time
+		if begun = n.Subscriptions[0].ID == "all"; begun {
+			got.take(n)
+		} else {
+			got.was = n.Subscriptions[0].State
+			got.changes++
+		}
+	}
 	for i, way := range []string{"killed", "switched", "frozen", "ended", "killed"} {
 		h.more(ctx, 20)
 		active := w.inStep(ctx)

@@ -274,6 +274,16 @@ func (b *edge) tellSubscribed(s *session, p pending) {
 	}
 }
 
+// announce sends the pending subscribed of the subscriptions that a local notification
+// is about to name, without waiting for other brokers. It reports whether any was pending.
+func (b *edge) announce(in *inbox, names []protocol.Matched) bool {
+	pending := in != nil && b.networked && len(in.session.pending) > 0
+	if pending {
+		b.settleNamed(in.session, names)
+	}
+	return pending
+}
+
 // inForce says that the set of a key here is what readings are tested by.
 func (b *edge) inForce(in *inbox) { b.settleStates(in.session) }
 

@@ -43,6 +43,7 @@ type edgeToSource interface {
 // goes down the key's route, as to others.
 type sourceToEdge interface {
 	pump(*inbox)                                               // Notify
+	announce(*inbox, []protocol.Matched) bool                  // before a Notify
 	inForce(*inbox)                                            // behind an Event
 	endLocal(*inbox)                                           // Gone
 	dropKey(*inbox)                                            // Gone, and nothing is left

@@ -50,6 +50,9 @@ func (b *source) matched(m *Matched) {
 		case hit.Set > e.installed:
 			b.holdEarly(e, m.Reading, names, hit.Set)
 		default:
+			if b.edge.announce(e.inbox, names) {
+				given = nil // it may have written records that must come first
+			}
 			given = b.give(e, m.Reading, names, hit.Set, given)
 		}
 	}
@@ -141,6 +144,7 @@ func (b *source) giveEarly(e *entry) {
 		e.earlyBytes -= w.size
 		b.usage.early -= int64(w.size)
 		if names := e.liveNames(w.names, w.set); len(names) > 0 {
+			b.edge.announce(e.inbox, names)
 			b.give(e, w.reading, names, w.set, nil)
 		}
 	}

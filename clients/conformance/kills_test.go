@@ -32,6 +32,7 @@ type follower struct {
 
 	mu      sync.Mutex
 	last    map[string]float64 // number by source
+	named   []string           // subscription and robot
 	latest  map[string]float64 // time by robot and interface
 	holes   map[string]int     // by robot: readings that nobody has sent
 	count   map[string]int     // notifications by robot
@@ -102,8 +103,18 @@ func (f *follower) notification(m object) {
 	f.last[source] = seq
 	robot, at := fmt.Sprint(m["robot"]), m["time"].(float64)
 	key := fmt.Sprint(robot, " ", m["interface"])
+	initial := true // it names only first states, which come from the latest reading
+	for _, s := range m["subscriptions"].([]any) {
+		s := s.(object)
+		pair := fmt.Sprint(s["id"], " ", robot)
+		initial = initial && s["state"] != nil && !slices.Contains(f.named, pair)
+		if !slices.Contains(f.named, pair) {
+			f.named = append(f.named, pair)
+		}
+	}
 	if before, known := f.latest[key]; known {
 		switch step := at - before; {
+		case step == 0 && initial:
 		case step <= 0:
 			f.t.Errorf("%s: %s at %v after %v", f.library.name, key, at, before)
 		case step > 0.15:
