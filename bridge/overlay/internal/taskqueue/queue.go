@@ -19,6 +19,7 @@ type Task interface {
 // Entry is the state that a Queue keeps in each task.
 type Entry struct{ waits bool }
 
+//lint:ignore U1000 called through a type parameter, which staticcheck does not follow
 func (e *Entry) entry() *Entry { return e }
 
 // Queued reports whether the task is waiting in a queue.
