@@ -31,7 +31,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 	}
 	in := &overlay.Hello{
 		Conn: overlay.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,
-		Window: m.Window, Away: m.Away, Seen: m.Seen, Tasks: m.Tasks,
+		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
 		Linger: overlay.Duration(min(m.Linger, math.MaxInt32)) * overlay.Second,
 	}
 	if n.terms != nil {

@@ -46,7 +46,7 @@ func (b *step) counted(m Message) bool {
 		for i := range m.Hits {
 			h := &m.Hits[i]
 			c.key(&h.Key)
-			c.number(h.Seq, h.Attachment, h.Revision)
+			c.number(h.Seq, h.Attachment, h.Revision, h.Incarnation)
 		}
 	case *SubscribeMessage:
 		c.key(&m.Key)
@@ -64,6 +64,9 @@ func (b *step) counted(m Message) bool {
 	case *HeadMessage:
 		c.key(&m.Key)
 		c.number(m.Last)
+	case *ForkMessage:
+		c.key(&m.Key)
+		c.number(m.From.Seq, m.Incarnation)
 	case *UnsubscribeMessage:
 		c.key(&m.Key)
 	case *GoneMessage:
@@ -108,7 +111,7 @@ func (b *step) counted(m Message) bool {
 }
 
 func (c *counters) item(it *Item) {
-	c.number(it.From, it.To)
+	c.number(it.From, it.To, it.Incarnation)
 	c.epoch(it.Set)
 }
 

@@ -58,6 +58,7 @@ type Hello struct {
 	Subscriptions []*Subscription   // all that are to go on, in the client's order, compiled
 	Away          *[]string         // robots that it was told are away; nil: it does not say
 	Seen          protocol.Versions // of rosters, up to which it was told; nil: it keeps none
+	Belief        *protocol.Belief  // what the client has received; nil: it does not say
 	Window        *uint64           // of notifications, if the client asks for a smaller one than the broker's
 	Linger        Duration          // how long the session is kept without it, if it asks for less than the broker's time; else 0
 	Refused       []protocol.Error  // those listed that did not compile: told after welcome; they do not go on
@@ -137,6 +138,7 @@ type Reading struct {
 	Messages  []byte   `wire:"6"`      // what it came of: see protocol.Notify; nil if nobody wants them
 	Arrived   Instant  `wire:"7"`      // when it was decoded, for measuring the way; 0: not known, or of an earlier life
 	Turn      Turn     `wire:"8"`      // in which it was read; its source broker sets it
+	Roster    uint64   `wire:"9"`      // version of its source's roster when it was read; 0: it comes from a store
 	refs      int      // buffers that hold it
 	held      Instant  // since when any has
 	bare      *Reading // itself without messages, once it was needed
@@ -149,7 +151,7 @@ func (r *Reading) of(names []protocol.Matched) *Reading {
 		return r
 	}
 	if r.bare == nil {
-		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived, Turn: r.Turn}
+		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
 	}
 	return r.bare
 }

@@ -16,14 +16,15 @@ type Message interface{ message() }
 
 // SubscribeMessage asks for a key's notifications along a path (S1…S7).
 type SubscribeMessage struct {
-	Key     Key        `wire:"1"`
-	Epoch   Epoch      `wire:"2"`
-	Num     uint64     `wire:"3"` // the highest number that the client has processed
-	Known   uint64     `wire:"4"` // the highest number that the client or its edge knows of
-	Path    []BrokerID `wire:"5"` // from the receiver to the source broker
-	Hash    Hash       `wire:"6"` // of the set
-	Set     *SetChange `wire:"7"` // nil: the source has the set
-	Missing *Missing   `wire:"8"` // a renewal: all the way to the source, which sends these again
+	Key     Key             `wire:"1"`
+	Epoch   Epoch           `wire:"2"`
+	Num     uint64          `wire:"3"` // the highest number that the client has processed
+	Known   uint64          `wire:"4"` // the highest number that the client or its edge knows of
+	Path    []BrokerID      `wire:"5"` // from the receiver to the source broker
+	Hash    Hash            `wire:"6"` // of the set
+	Set     *SetChange      `wire:"7"` // nil: the source has the set
+	Missing *Missing        `wire:"8"` // a renewal: all the way to the source, which sends these again
+	Cursor  protocol.Cursor `wire:"9"` // of the edge
 }
 
 // SetChange brings a set of subscriptions: whole, or as the change from
@@ -49,16 +50,24 @@ type Missing struct {
 
 // RefreshMessage renews the leases of a key's route (L1) and acknowledges (A1).
 type RefreshMessage struct {
-	Key   Key    `wire:"1"`
-	Epoch Epoch  `wire:"2"`
-	Num   uint64 `wire:"3"`
-	Known uint64 `wire:"4"` // as of a subscribe
+	Key    Key             `wire:"1"`
+	Epoch  Epoch           `wire:"2"`
+	Num    uint64          `wire:"3"`
+	Known  uint64          `wire:"4"` // as of a subscribe
+	Cursor protocol.Cursor `wire:"5"` // of the edge
 }
 
 // HeadMessage tells the last number given, before a silence (A2).
 type HeadMessage struct {
 	Key  Key    `wire:"1"`
 	Last uint64 `wire:"2"`
+}
+
+// ForkMessage says that a key's sequence continues in another incarnation (A3).
+type ForkMessage struct {
+	Key         Key             `wire:"1"`
+	From        protocol.Cursor `wire:"2"` // the last number that an earlier incarnation shares with it
+	Incarnation uint64          `wire:"3"`
 }
 
 // UnsubscribeMessage ends a key for good (U1).
@@ -85,10 +94,11 @@ type KeyHit struct {
 	Seq uint64 `wire:"2"`
 	// The epoch of the subscribe that brought the set by which it was tested;
 	// zero: not known.
-	Attachment uint64             `wire:"3,epoch"`
-	Edge       BrokerID           `wire:"3,epoch"`
-	Revision   uint64             `wire:"3,epoch"`
-	Names      []protocol.Matched `wire:"4"`
+	Attachment  uint64             `wire:"3,epoch"`
+	Edge        BrokerID           `wire:"3,epoch"`
+	Revision    uint64             `wire:"3,epoch"`
+	Names       []protocol.Matched `wire:"4"`
+	Incarnation uint64             `wire:"5"` // whose history has this number
 }
 
 func newHit(k Key, seq uint64, set Epoch, names []protocol.Matched) KeyHit {
@@ -100,7 +110,7 @@ func (h *KeyHit) Set() Epoch { return Epoch{h.Attachment, h.Edge, h.Revision} }
 
 // item returns the notification that it is, with its reading.
 func (h *KeyHit) item(r *Reading) Item {
-	return Item{Kind: ItemNotification, From: h.Seq, To: h.Seq, Reading: r, Names: h.Names, Set: h.Set()}
+	return Item{Kind: ItemNotification, From: h.Seq, To: h.Seq, Reading: r, Names: h.Names, Set: h.Set(), Incarnation: h.Incarnation}
 }
 
 // FetchID names a fetch: its broker and that broker's counter. The zero value
@@ -140,13 +150,14 @@ const (
 
 // Item is a notification, or a range of numbers that has none.
 type Item struct {
-	Kind    ItemKind           `wire:"1"`
-	From    uint64             `wire:"2"`
-	To      uint64             `wire:"3"`
-	Why     Why                `wire:"4"` // of a gap
-	Reading *Reading           `wire:"5"` // of a notification
-	Names   []protocol.Matched `wire:"6"` // of a notification
-	Set     Epoch              `wire:"7"` // of a notification, as KeyHit.Set
+	Kind        ItemKind           `wire:"1"`
+	From        uint64             `wire:"2"`
+	To          uint64             `wire:"3"`
+	Why         Why                `wire:"4"` // of a gap
+	Reading     *Reading           `wire:"5"` // of a notification
+	Names       []protocol.Matched `wire:"6"` // of a notification
+	Set         Epoch              `wire:"7"` // of a notification, as KeyHit.Set
+	Incarnation uint64             `wire:"8"` // whose history has these numbers
 }
 
 // size is about how many bytes the item holds.
@@ -257,6 +268,8 @@ func (*SubscribeMessage) message() {}
 func (*RefreshMessage) message() {}
 
 func (*HeadMessage) message() {}
+
+func (*ForkMessage) message() {}
 
 func (*UnsubscribeMessage) message() {}
 
@@ -478,6 +491,7 @@ type HeldState struct {
 	By      string   `wire:"9"`
 	// Outdated says that it is an earlier edge's word, and the client has had later numbers.
 	Outdated bool `wire:"10"`
+	False    bool `wire:"11"`
 }
 
 // Recall asks a source broker what a key was given as true, behind the number After.
@@ -489,11 +503,12 @@ type Recall struct {
 
 // Recalled answers a Recall.
 type Recalled struct {
-	Asked  Recall      `wire:"1"`
-	Hash   Hash        `wire:"2"` // of the key's set
-	Last   uint64      `wire:"3"` // number that the key was given
-	States []HeldState `wire:"4"`
-	More   bool        `wire:"5"` // there are states behind these
+	Asked       Recall      `wire:"1"`
+	Hash        Hash        `wire:"2"` // of the key's set
+	Last        uint64      `wire:"3"` // number that the key was given
+	States      []HeldState `wire:"4"`
+	More        bool        `wire:"5"` // there are states behind these
+	Incarnation uint64      `wire:"6"` // whose history has these numbers
 }
 
 // Salvaged is an item of a key that goes to the key's edge by another path than its route: a

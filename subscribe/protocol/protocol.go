@@ -132,6 +132,9 @@ type Hello struct {
 	// Seen has the last version of each broker that came in a Robot or a Seen. What
 	// has happened to robots since is told now. Empty asks for versions; nil does not.
 	Seen Versions `json:"seen,omitzero"`
+	// Belief is what the client knows of robots and states. Without it, the broker repeats
+	// the states that the client may lack.
+	Belief *Belief `json:"belief,omitempty"`
 	// Term is the newest of a pair of brokers that the client has been told of. 0:
 	// none.
 	Term uint64 `json:"term,omitempty"`
@@ -347,6 +350,9 @@ type Versions = map[string]uint64
 type Seen struct {
 	Op   string   `json:"op"`
 	Seen Versions `json:"seen"`
+	// Incarnations has, by source, the incarnation of the client's Cursor from now on.
+	// Only a client whose hello has a Belief gets it.
+	Incarnations map[string]uint64 `json:"incarnations,omitempty"`
 }
 
 // Name returns what is away or up: "r1", or of its devices "r1 laser:0". Names of

@@ -91,6 +91,9 @@ func (d *Decoder) hit(h *overlay.KeyHit) {
 	if d.has(&left) {
 		h.Names = list(d, (*Decoder).matched)
 	}
+	if d.has(&left) {
+		h.Incarnation = d.uint(math.MaxUint64)
+	}
 	d.skip(left)
 }
 
@@ -135,6 +138,9 @@ func (d *Decoder) readingFields() *overlay.Reading {
 	if d.has(&left) {
 		r.Turn = overlay.Turn(d.uint(math.MaxUint64))
 	}
+	if d.has(&left) {
+		r.Roster = d.uint(math.MaxUint64)
+	}
 	d.skip(left)
 	return r
 }
@@ -158,11 +164,12 @@ func putList[T any](e *Encoder, all []T, item func(*Encoder, *T)) {
 }
 
 func (e *Encoder) hit(h *overlay.KeyHit) {
-	e.b = append(e.b, cbor.Array|4)
+	e.b = append(e.b, cbor.Array|5)
 	e.key(&h.Key)
 	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Seq)
 	e.epoch(h.Set())
 	putList(e, h.Names, (*Encoder).matched)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, h.Incarnation)
 }
 
 func (e *Encoder) matched(m *protocol.Matched) {
@@ -176,11 +183,12 @@ func (e *Encoder) matched(m *protocol.Matched) {
 }
 
 func (e *Encoder) readingFields(r *overlay.Reading) {
-	e.b = append(e.b, cbor.Array|8)
+	e.b = append(e.b, cbor.Array|9)
 	e.name(r.Robot)
 	e.name(r.Interface)
 	e.b = appendFloat(appendInt(e.b, int64(r.Index)), r.Time)
 	e.bytes(r.JSON)
 	e.bytes(r.Messages)
 	e.b = cbor.AppendHead(appendInt(e.b, int64(r.Arrived)), cbor.Uint, uint64(r.Turn))
+	e.b = cbor.AppendHead(e.b, cbor.Uint, r.Roster)
 }

@@ -26,6 +26,7 @@ var messageTypes = Types{
 	12: reflect.TypeFor[overlay.BulletinMessage](),
 	13: reflect.TypeFor[overlay.KnownMessage](),
 	14: reflect.TypeFor[overlay.QueuesMessage](),
+	15: reflect.TypeFor[overlay.ForkMessage](),
 }
 
 // registryTypes are the bodies of a RoutedMessage.
