@@ -268,7 +268,7 @@ func (b *edge) handTold(s *session) {
 	for _, id := range sortedKeys(s.states) {
 		for _, robot := range sortedKeys(s.states[id]) {
 			if st := s.states[id][robot]; st.source != b.cfg.ID || st.over != 0 && st.among(m.States, id) {
-				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.first, st.reading, st.values, st.over, st.by, s.outdated(st)})
+				m.States = append(m.States, HeldState{id, st.source, st.stamp, st.seq, st.first, st.reading, st.values, st.over, st.by, s.outdated(st), false})
 			}
 		}
 	}
