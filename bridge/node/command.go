@@ -76,21 +76,5 @@ func (n *Node) Confirm(ctx context.Context) error {
 	if n.terms == nil {
 		return nil
 	}
-	kept := make(chan struct{})
-	err := n.queue.post(ctx, item{ask: func() {
-		n.carryOut()
-		n.held.steps = append(n.held.steps, heldStep{batch: n.terms.AppendBeside(nil, nil), kept: kept})
-		n.release() // Changed tells of a refusal
-	}})
-	if err != nil {
-		return err
-	}
-	select {
-	case <-kept:
-		return nil
-	case <-n.queue.ended:
-		return errStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return n.awaitStored(ctx, func() uint64 { return n.terms.AppendBeside(nil, nil) })
 }

@@ -1,6 +1,10 @@
 package node
 
-import "callboard/bridge/overlay"
+import (
+	"context"
+
+	"callboard/bridge/overlay"
+)
 
 // heldOutputs is how many outputs may wait for the store before the broker takes
 // nothing more in: clients and neighbours wait then, and readings find the queue full.
@@ -82,4 +86,30 @@ func (n *Node) storeSays() error {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	return n.release()
+}
+
+// awaitStored calls store between two steps, and waits until its batch is durable.
+func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) error {
+	kept := make(chan struct{})
+	err := n.queue.post(ctx, item{ask: func() {
+		n.carryOut()
+		batch := store()
+		if n.kept == nil {
+			close(kept)
+			return
+		}
+		n.held.steps = append(n.held.steps, heldStep{batch: batch, kept: kept})
+		_ = n.release() // Run handles a refusal
+	}})
+	if err != nil {
+		return err
+	}
+	select {
+	case <-kept:
+		return nil
+	case <-n.queue.ended:
+		return errStopped
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

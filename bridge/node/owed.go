@@ -15,28 +15,7 @@ func (n *Node) Owed(robot string) bool {
 // Owe records whether a robot is owed a stop, and waits until the record would
 // survive a crash or a takeover. After an error it may still be stored.
 func (n *Node) Owe(ctx context.Context, robot string, owed bool) error {
-	kept := make(chan struct{})
-	err := n.queue.post(ctx, item{ask: func() {
-		n.carryOut()
-		batch := n.storeOwed(robot, owed)
-		if n.kept == nil {
-			close(kept)
-			return
-		}
-		n.held.steps = append(n.held.steps, heldStep{batch: batch, kept: kept})
-		_ = n.release() // Run handles a refusal
-	}})
-	if err != nil {
-		return err
-	}
-	select {
-	case <-kept:
-		return nil
-	case <-n.queue.ended:
-		return errStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return n.awaitStored(ctx, func() uint64 { return n.storeOwed(robot, owed) })
 }
 
 func (n *Node) storeOwed(robot string, owed bool) (batch uint64) {
