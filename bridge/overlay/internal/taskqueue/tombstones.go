@@ -6,8 +6,8 @@ import "callboard/bridge/overlay/internal/base"
 const maxTombs = 1 << 18
 
 // Tombstones remember which keys were acknowledged, for a lease: a request of theirs that
-// is still under way is not done again. They are in two generations, of which the older
-// one goes as a whole. They hold no pointers, so the collector passes over them.
+// is still in flight is not done again. They are in two generations, of which the older
+// one goes as a whole. They hold no pointers, so the collector skips them.
 type Tombstones struct {
 	young, old           map[[16]byte]base.Instant // until when
 	youngUntil, oldUntil base.Instant              // the latest of those
