@@ -142,13 +142,11 @@ func (c *counters) body(m RegistryMessage) {
 		}
 	case *Watch:
 		c.number(m.Version)
-		for i := range m.Again {
-			c.key(&m.Again[i].Key)
-			c.epoch(m.Again[i].Since)
-		}
 	case *Robots:
 		c.number(m.From, m.Version)
 		c.availability(m.Robots)
+	case *Recalled:
+		c.number(m.Last, m.Incarnation)
 	case *Salvaged:
 		c.key(&m.Key)
 		c.item(&m.Item)

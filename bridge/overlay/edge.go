@@ -1,7 +1,7 @@
 package overlay
 
 // edge is the broker as the edge of its clients: sessions, connections, inboxes,
-// and what clients were told.
+// and what clients believe.
 type edge struct {
 	*step
 	source   edgeToSource
@@ -16,6 +16,7 @@ type edge struct {
 	order    []*session            // by client
 	conns    map[Conn]*conn
 	far      map[Handle]*inbox // of keys whose source is elsewhere
+	touched  []*session        // reconciled when the step ends
 	inReview []*inbox          // whose ways up are looked at when the step ends
 
 	rosters map[BrokerID]*roster // this broker's own, which is the source's, among them
@@ -28,6 +29,10 @@ func (b *edge) take(m Message) {
 	case *HeadMessage:
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
 			in.far.head = max(in.far.head, m.Last)
+		}
+	case *ForkMessage:
+		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
+			b.onFork(in, m)
 		}
 	case *EventMessage:
 		if in := b.inboxOf(m.Key); in != nil {
@@ -47,6 +52,7 @@ func (b *edge) take(m Message) {
 	case *BrokenMessage: // B1
 		b.stats.Orphaned++
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
+			b.outdate(in)
 			b.inReview = append(b.inReview, in)
 		}
 	}
@@ -76,5 +82,9 @@ func (b *edge) event(s *session, m *EventMessage) {
 		}
 	}
 	s.heardOf(m.Key.Source, m.Set)
+	if in := b.inboxOf(m.Key); in.far != nil {
+		in.far.snapshot.asked = 0 // a source does not answer while it installs a set
+	}
+	b.retry(s)
 	b.settlePending(s)
 }

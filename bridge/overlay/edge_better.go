@@ -52,6 +52,8 @@ func (b *edge) mendWay(in *inbox) {
 		if b.network.reaches(in.key.Source) && (in.far.renewed < b.period || b.network.untried(r)) {
 			b.renew(in)
 		}
+	case in.far.refused && in.far.renewed < b.period:
+		b.renew(in)
 	case b.network.doubtful(r):
 		b.improve(in, Missing{From: in.buf.last + 1, To: in.buf.last + mayBeStuck})
 	}
@@ -67,7 +69,7 @@ func (b *edge) improve(in *inbox, missing Missing) {
 	b.nextRevision(s)
 	b.recordSession(s)
 	in.far.dear, in.far.moved = 0, true
-	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Missing: &missing}
+	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: &missing}
 	if s.anyUnheard(in.key.Source) { // it may overtake the change that says so
 		m.Set = s.whole()
 	}

@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/reconcile"
+)
 
 // unsubscribed ends a key that a neighbour has ended.
 func (b *edge) unsubscribed(k Key) {
@@ -122,10 +126,44 @@ func (b *edge) handOver(k Key, epoch Epoch, num uint64) []Item {
 				h.Kind, h.Reading = ItemPassed, nil
 			}
 		}
-		if h.To > num {
+		if h.Incarnation = in.history.Current(); h.To > num {
 			items = append(items, h)
 		}
 	}
 	b.dropInbox(in)
 	return items
+}
+
+// handTold sends a client's new edge the sources that only this one may know of (G1), and
+// whether a client that reports no belief left in the middle of a correction.
+func (b *edge) handTold(s *session) {
+	if s.anonymous || s.newestEdge == "" || s.newestEdge == b.cfg.ID {
+		return
+	}
+	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.unsettled}
+	for _, in := range s.inboxes {
+		if !in.ended && !b.registry.remembersNamed() {
+			m.Named = append(m.Named, SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})
+		}
+	}
+	if m.Blind || len(m.Named) > 0 {
+		b.network.route(s.newestEdge, m)
+	}
+}
+
+// onTold takes that from an earlier edge.
+func (b *edge) onTold(m *Told) {
+	s := b.sessions[m.Client]
+	if s == nil || s.birth != m.Session || m.Attachment >= s.epoch.Attachment {
+		return
+	}
+	if s.looksUp() {
+		for _, source := range m.Named {
+			b.nameSource(s, source)
+		}
+	}
+	if m.Blind && !s.reports && s.belief.OfStates != reconcile.Unknown {
+		s.distrust()
+		b.review(s)
+	}
 }

@@ -21,9 +21,8 @@ type far struct {
 	moved     bool    // it was improved since it was renewed: what the old way has lost nobody tells
 	overtaken Instant // since when the new way brings what is not in turn; 0: it does not
 	dear      int     // at how many periods' ends it was dearer than the best path (H4)
-	recall    recall
-	kept      trueStates // in the store
-	swept     bool       // none of them has become false since they were looked through
+	refused   bool    // items of another incarnation have come since the last renewal
+	snapshot  snapshot
 }
 
 // sessionOf returns the session of a key's client here.
@@ -51,12 +50,11 @@ func (b *edge) inboxOf(k Key) *inbox {
 func (b *edge) newFar(s *session, k Key, num uint64) *inbox {
 	b.lastHandle++
 	in := b.emptyInbox(s, k, num)
-	in.handle, in.far = b.lastHandle, &far{}
+	in.handle, in.far = b.lastHandle, &far{snapshot: snapshot{had: num == 0}}
 	b.far[in.handle] = in
 	b.usage.keys++
 	b.addInbox(s, in)
 	b.recordFar(in)
-	b.tellRoster(s, b.rosters[k.Source], s.seenOf(k.Source))
 	return in
 }
 
@@ -87,7 +85,7 @@ func (b *edge) dropFar(in *inbox) {
 // subscribeFar subscribes at a key's source, which is elsewhere. The change is that
 // of the set from the one that the session had before; missing, if it is not nil,
 // says that the source is to see the subscribe.
-func (b *edge) subscribeFar(s *session, k Key, num uint64, before Hash, change *SetChange, missing *Missing) {
+func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *SetChange, missing *Missing) {
 	r := b.network.routeOf(k)
 	if r != nil && r.epoch.Compare(s.epoch) > 0 { // S1
 		b.attachedElsewhere(s, r.epoch)
@@ -99,9 +97,10 @@ func (b *edge) subscribeFar(s *session, k Key, num uint64, before Hash, change *
 			b.network.dropRoute(k)
 			r = nil
 		}
-		in = b.newFar(s, k, num)
+		in = b.newFar(s, k, at.num)
+		in.resumeAt(at.num, at.cursor)
 	}
-	m := &SubscribeMessage{Key: k, Epoch: s.epoch, Num: num, Known: in.known(), Hash: s.hash, Missing: missing}
+	m := &SubscribeMessage{Key: k, Epoch: s.epoch, Num: at.num, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: missing}
 	switch {
 	case r != nil && b.local(r): // S3
 		in.far.open = 0
@@ -114,7 +113,7 @@ func (b *edge) subscribeFar(s *session, k Key, num uint64, before Hash, change *
 		default:
 			m.Set = s.whole()
 		}
-	case num == 0, r != nil && r.up != "" && missing == nil && r.hash != s.hash: // the source may not have it yet
+	case at.num == 0, r != nil && r.up != "" && missing == nil && r.hash != s.hash: // the source may not have it yet
 		m.Set = s.whole()
 	}
 	if change != nil && change.Whole {
@@ -134,18 +133,25 @@ func (b *edge) beginFar(s *session, k Key) {
 	if b.network.costly() || s.anySub(func(sub *sub) bool { return sub.since != Epoch{} }) {
 		missing = &Missing{}
 	}
-	b.subscribeFar(s, k, 0, s.hash, nil, missing)
+	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
+	asked := slices.ContainsFunc(s.pending, func(p pending) bool { return !p.hello })
+	if in := b.inboxOf(k); in != nil && s.came != 0 && !asked { // an earlier edge may have a backlog
+		b.outdate(in)
+	}
 }
 
 // resumeFar is the subscribe of a hello. It goes all the way, with the whole set, if the
 // source may not have heard of a subscription that has begun here: a junction with an equal
 // set would keep that from it for ever.
-func (b *edge) resumeFar(s *session, k Key, num uint64, before Hash, change *SetChange) {
+func (b *edge) resumeFar(s *session, k Key, at resumed, before Hash, change *SetChange) {
 	var missing *Missing
 	if s.anyUnheard(k.Source) {
 		change, missing = s.whole(), &Missing{}
 	}
-	b.subscribeFar(s, k, num, before, change, missing)
+	b.subscribeFar(s, k, at, before, change, missing)
+	if in := b.inboxOf(k); in != nil {
+		b.outdate(in)
+	}
 }
 
 // renew subscribes again, all the way to the source, and names what is missing.
@@ -158,11 +164,16 @@ func (b *edge) renew(in *inbox) {
 	}
 	in.far.stored = in.far.stored && !b.network.reaches(in.key.Source)
 	missing := &Missing{From: in.buf.last + 1}
-	if len(in.far.held) > 0 {
-		missing.To = in.far.held[0].From - 1
+	if held := in.far.held; len(held) > 0 && in.far.head <= held[len(held)-1].To && !in.far.refused {
+		i := len(held) - 1
+		for i > 0 && held[i-1].To+1 >= held[i].From { // one renewal fills all holes
+			i--
+		}
+		missing.To = held[i].From - 1
 	}
-	in.far.open, in.far.renewed, in.far.moved = 0, b.period, false
-	b.network.subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Hash: s.hash, Set: s.whole(), Missing: missing})
+	in.far.open, in.far.renewed, in.far.moved, in.far.refused = 0, b.period, false, false
+	b.outdate(in)
+	b.network.subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Set: s.whole(), Missing: missing})
 }
 
 // arrive takes an item into the inbox: what is before its turn is held until
@@ -170,6 +181,9 @@ func (b *edge) renew(in *inbox) {
 func (b *edge) arrive(in *inbox, it Item) {
 	want := in.buf.last + 1
 	if in.ended || it.To < it.From || it.To < want || it.Kind < ItemNotification || it.Kind > ItemPassed || it.Kind == ItemNotification && it.Reading == nil {
+		return
+	}
+	if !b.admit(in, it.Incarnation) {
 		return
 	}
 	if it.From < want {
@@ -278,23 +292,16 @@ func (b *edge) deliver(in *inbox, it Item) {
 	case ItemGap:
 		b.stats.Declared++
 		buf.pushGap(it.From, it.To, it.Why, b.now)
+		b.missed(in, it.To)
 	case ItemPassed:
 		buf.last = it.To
+		b.missed(in, it.To)
 	default:
 		names := in.members.liveThere(it.Names, it.Set)
-		if slices.ContainsFunc(names, hasState) {
-			in.far.recall.changed, in.far.swept = it.From, false
-			if r := it.Reading; r.Turn != 0 && in.session.local != nil { // it may have overtaken the word that the robot has moved
-				b.endTurn(in.session, r.Robot, r.Turn)
-			}
+		if len(names) < len(it.Names) {
+			b.missed(in, it.To)
 		}
-		came := names
-		names = in.session.judge(in.key, it.From, it.Reading, names)
-		for i := range came { // a false that is no news ends what is stored of a state, too
-			if came[i].State != nil {
-				b.keepState(in, came[i].ID, it.Reading.Robot)
-			}
-		}
+		in.noteStates(it.Reading, names, it.To)
 		if len(names) == 0 {
 			b.stats.Passed++
 			buf.last = it.To
@@ -347,7 +354,7 @@ func (b *edge) refreshKeys(s *session) {
 			f.ends = 3
 		}
 		r := b.network.routeOf(in.key)
-		if r == nil || r.up == "" || missing && f.ends >= 3 {
+		if r == nil || r.up == "" || f.refused || missing && f.ends >= 3 {
 			b.renew(in)
 			continue
 		}
@@ -355,6 +362,6 @@ func (b *edge) refreshKeys(s *session) {
 			b.improve(in, Missing{})
 			continue
 		}
-		b.network.tell(r.up, &RefreshMessage{Key: in.key, Epoch: r.epoch, Num: in.buf.num, Known: max(r.known, in.known())})
+		b.network.tell(r.up, &RefreshMessage{Key: in.key, Epoch: r.epoch, Num: in.buf.num, Known: max(r.known, in.known()), Cursor: in.cursor()})
 	}
 }

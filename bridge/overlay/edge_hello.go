@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/few"
 	"callboard/subscribe/protocol"
 )
 
@@ -22,6 +21,7 @@ type resumed struct {
 	source  BrokerID
 	stamp   Stamp
 	num     uint64
+	cursor  protocol.Cursor
 	foreign bool // it may have been given numbers of this broker's that this broker does not know
 }
 
@@ -47,14 +47,10 @@ func (b *edge) hello(h *Hello) {
 		b.put(&Close{Conn: h.Conn, Code: refusal.Code, Reason: refusal.Message})
 		return
 	}
-	s := b.attach(h, birth, newest)
+	s, stayed := b.attach(h, birth, newest)
 	before := s.hash
 	ended, put, tell := b.listed(s, h.Subscriptions)
-	if s.listed = h.Away != nil && h.Session != ""; s.listed {
-		b.listAway(s, *h.Away)
-	}
-	b.takeSeen(s, h.Seen, nums)
-	b.unfollow(s)
+	b.takeBelief(s, h, nums, stayed)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set
 		ended, put = nil, nil
 	}
@@ -130,7 +126,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 	if len(h.Seen) > maxSources || slices.ContainsFunc(sortedKeys(h.Seen), func(id string) bool { return len(id) > maxWord }) {
 		return bad("seen lists %d brokers; expected up to %d, of ids up to %d bytes", len(h.Seen), maxSources, maxWord)
 	}
-	if wrong := checkTasks(h.Tasks); wrong != "" {
+	if wrong := cmp.Or(checkTasks(h.Tasks), b.checkBelief(h.Belief)); wrong != "" {
 		return bad("%s", wrong)
 	}
 	if len(h.Num) > maxSources {
@@ -148,7 +144,9 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 		if num > b.highest() {
 			return bad("num: %d of source %q was not issued by a broker; expected the seq of its last notification", num, clip(word))
 		}
-		nums = append(nums, resumed{source, stamp, num, h.Foreign && source == b.cfg.ID})
+		if word != protocol.Corrections {
+			nums = append(nums, resumed{source, stamp, num, cursorOf(h, word), h.Foreign && source == b.cfg.ID})
+		}
 	}
 	slices.SortFunc(nums, func(a, b resumed) int {
 		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.stamp, b.stamp))
@@ -201,8 +199,9 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 }
 
 // attach returns the hello's session with the new connection in it. Another
-// connection of the client is closed; another session of it ends.
-func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
+// connection of the client is closed; another session of it ends. It also reports whether
+// the client's previous connection was to this process.
+func (b *edge) attach(h *Hello, birth Session, newest uint64) (*session, bool) {
 	id := h.Client
 	if id == "" {
 		id = ownerEnd + strconv.FormatUint(uint64(h.Conn), 10) + "@" + string(b.cfg.ID)
@@ -231,7 +230,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 			stayed = !b.networked && birth.Edge == b.cfg.ID // else its first link is yet to come
 		}
 		s = b.newSession(client, birth, epoch)
-		s.anonymous, s.fresh, s.blind = h.Client == "", !h.resumes(), h.Session != ""
+		s.anonymous, s.fresh = h.Client == "", !h.resumes()
 	} else {
 		if h.Attachment == nil {
 			stayed = newest == s.epoch.Attachment
@@ -239,11 +238,6 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 			stayed = *h.Attachment == s.epoch.Attachment+1
 		}
 		stayed = stayed && s.elsewhere == 0 || !b.networked
-		for id := range s.upTo.Keys() { // each by itself: order decides nothing
-			if !s.roamed && !s.untold.Get(id) || s.toldHere(b, id) {
-				s.noteTold(id, s.epoch.Attachment)
-			}
-		}
 		s.epoch = epoch
 	}
 	if !s.looksUp() { // robots that have appeared meanwhile were not tested
@@ -253,7 +247,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 	s.linger = h.Linger
 	b.recordSession(s)
 	if !stayed {
-		b.awaitTold(s, h.Attachment == nil)
+		s.came = s.epoch.Attachment
 		s.endedAt = s.epoch // what has ended elsewhere is not known: all that hello does not list
 	}
 	s.conn = &conn{id: h.Conn, session: s, rights: newRights(h.Allowed), window: b.windowCount, heard: b.now}
@@ -261,10 +255,10 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) *session {
 		s.conn.window = int(min(uint64(s.conn.window), *h.Window))
 	}
 	b.conns[h.Conn] = s.conn
-	s.untold = few.Map[BrokerID, bool]{}
 	b.usage.conns++
 	b.registry.attached(s)
-	return s
+	stayed, s.greeted = stayed && s.greeted, true
+	return s, stayed
 }
 
 // conflict closes the connection of a session whose client is attached by another (L4).
@@ -321,14 +315,19 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case at < 0 && newer: // it has ended, and the client knows
 			b.leave(in)
 		case at < 0: // the client has not been told of it yet, or of what it acknowledged last
-			in.told, in.resumed = in.buf.num, in.buf.num
+			in.resumeAt(in.buf.num, protocol.Cursor{})
 			b.goOn(s, in, before, change)
-		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].num > in.known()):
+		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
 			b.dropKey(in) // numbers were given that the store has lost
 			b.forgotten(s, in.key, nums[at].num)
+		case in.diverges(nums[at].cursor): // the source decides which history holds
+			b.dropKey(in)
 		default:
+			if !in.own && nums[at].cursor.Incarnation == 0 && nums[at].num > in.buf.last { // of an unknown history
+				in.history = nil
+			}
 			b.acknowledge(in, nums[at].num)
-			in.told, in.resumed = nums[at].num, nums[at].num
+			in.resumeAt(nums[at].num, nums[at].cursor)
 			b.goOn(s, in, before, change)
 		}
 	}
@@ -339,18 +338,19 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 			continue
 		}
 		q := b.source.retained(key)
+		r.foreign = r.foreign || q != nil && q.diverges(r.cursor)
 		switch {
 		case r.source != b.cfg.ID && b.network.isDead(key): // U3
 			in := b.emptyInbox(s, key, r.num)
 			in.ended = true
 			b.addInbox(s, in)
 		case r.source != b.cfg.ID:
-			b.resumeFar(s, key, r.num, before, nil)
+			b.resumeFar(s, key, r, before, nil)
 		case q != nil && !q.ended && s.local == nil && !r.foreign && r.num <= q.outside:
 			b.adopt(q, s, r.num, nil)
-			q.inbox.told, q.inbox.resumed = r.num, r.num
+			q.inbox.resumeAt(r.num, r.cursor)
 			back = true
-		case r.foreign || r.num > 0 || r.stamp != b.source.present() || s.local != nil:
+		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.present() || s.local != nil:
 			if q != nil && (r.foreign || r.num > q.outside) { // numbers were given that the store has lost
 				b.source.unsubscribe(q)
 			}
@@ -359,8 +359,6 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 			again = true
 		}
 	}
-	s.hadInPlace()
-	s.judgeAgain()
 	// A source broker once named stays named, and a sequence that has ended is followed by another.
 	for _, in := range slices.Clone(s.inboxes) {
 		b.follow(in)
@@ -377,7 +375,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 // goOn is the subscribe of a key that the session has an inbox of here (S3).
 func (b *edge) goOn(s *session, in *inbox, before Hash, change *SetChange) {
 	if in.far != nil && !in.ended {
-		b.resumeFar(s, in.key, in.buf.num, before, change)
+		b.resumeFar(s, in.key, resumed{num: in.buf.num}, before, change)
 	}
 }
 

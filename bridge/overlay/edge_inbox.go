@@ -11,20 +11,23 @@ import (
 type inbox struct {
 	*sequence
 	session *session
-	resumed uint64   // what the client had processed when it said hello
-	told    uint64   // the highest number that the client has been told of on this connection
-	endTold bool     // that the sequence has ended it was told on this connection
-	yields  bool     // what is next waits for its turn
-	next    Stamp    // of the key that follows one that has ended; 0: not known
-	far     *far     // of a key whose source is elsewhere
-	inPlace []uint64 // numbers of what was told in the place of source brokers, over this connection
+	resumed uint64          // what the client had processed when it said hello
+	told    uint64          // the highest number that the client has been told of on this connection
+	endTold bool            // that the sequence has ended it was told on this connection
+	yields  bool            // the next item waits for its turn, a roster or a subscribed
+	next    Stamp           // of the key that follows one that has ended; 0: not known
+	far     *far            // of a key whose source is elsewhere
+	client  protocol.Cursor // the number in its hello, and the incarnation that it knows
+	roster  uint64          // events up to this version were sent
+	watched bool            // the session is woken when nothing waits any more
 }
 
 func (b *edge) addInbox(s *session, in *inbox) {
 	b.use(in.key.Source)
-	if _, awaited := s.awaits[in.key.Source]; s.roamed && !awaited && !s.follows(b, in.key.Source) {
-		b.awaitNew(s, in.key.Source)
+	if !s.follows(b, in.key.Source) && s.feeds.Has(in.key.Source) {
+		s.feed(in.key.Source).Unload()
 	}
+	b.review(s)
 	at, _ := slices.BinarySearchFunc(s.inboxes, in.key, func(in *inbox, k Key) int { return in.key.Compare(k) })
 	s.inboxes = slices.Insert(s.inboxes, at, in)
 	if in.far != nil {
@@ -94,6 +97,10 @@ func (b *edge) pump(in *inbox) {
 	if !all {
 		return
 	}
+	if in.watched && !b.expects(in) {
+		in.watched = false
+		b.wake(s)
+	}
 	if len(buf.newest) > 0 {
 		clear(buf.newest) // nothing waits
 	}
@@ -121,16 +128,30 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 		case !s.conn.rights.allow(it.reading.Robot) || !b.alive(in.sequence, buf.next):
 			b.pass(in.sequence, buf.next)
 			continue
-		case !b.mayGo(in, buf.next) || !b.inTurn(in):
+		case in.far != nil && len(s.pending) > 0 && slices.ContainsFunc(it.names, func(n protocol.Matched) bool { return s.awaitsSubscribed(n.ID) }):
+			in.yields, s.waits = true, true
 			return false
-		case len(it.names) == 0: // states that came too late
+		case !b.precede(in, it.reading) || !b.mayGo(in, buf.next):
+			return false
+		case it.reading.Turn != 0 && it.from > in.client.Seq:
+			if wait, late := b.inTurn(in, it.reading); wait {
+				return false
+			} else if late {
+				b.dropLate(in)
+				buf.next-- // it may be a gap now
+				continue
+			}
+		}
+		names := b.news(in, it.from, it.reading, it.names)
+		if len(names) == 0 {
 			b.pass(in.sequence, buf.next)
 			continue
 		}
+		b.tellIncarnation(in)
 		latest := b.onlyLatest(in.sequence, it)
 		buf.send(latest)
 		b.stats.Notified++
-		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.from, Skipped: it.from - in.told - 1, Reading: it.reading, Latest: latest, Subscriptions: it.names})
+		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.from, Skipped: it.from - in.told - 1, Reading: it.reading, Latest: latest, Subscriptions: names})
 		b.markTold(in, it.from)
 	}
 	return true
@@ -148,7 +169,7 @@ func (in *inbox) known() uint64 {
 	if in.own {
 		return in.outside
 	}
-	known := in.buf.last
+	known := in.cursor().Seq
 	if f := in.far; f != nil {
 		known = max(known, f.head)
 		if n := len(f.held); n > 0 {
@@ -188,6 +209,11 @@ func (b *edge) mayTell(in *inbox) bool {
 }
 
 func (b *edge) tellGap(in *inbox, to uint64, why Why) {
+	if in.session.changes > 0 {
+		b.setUnsettled(in.session, true)
+		b.review(in.session)
+	}
+	b.tellIncarnation(in)
 	from := in.told + 1
 	b.markTold(in, to)
 	b.stats.Gaps++
@@ -225,6 +251,11 @@ func (s *session) follower(source BrokerID) *inbox {
 func (b *edge) ack(a *Ack) {
 	s := b.attached(a.Conn, "")
 	if s == nil {
+		return
+	}
+	if a.Source == protocol.Corrections {
+		s.corrections.ack(a.Num)
+		b.retry(s)
 		return
 	}
 	in := s.inboxOf(a.Source)

@@ -37,15 +37,6 @@ func (b *edge) change(s *session, drop []string, put, tell []*sub) {
 	b.source.update(s.local.sequence, s.epoch, drop, put, tell)
 }
 
-// beginAgain has a subscription begin anew of which the source here has learned that
-// it has ended and begun again where the client was before.
-func (b *edge) beginAgain(in *inbox, old *sub) {
-	s := in.session
-	b.rebirth(s, old, b.nextRevision(s)) // which is stored with it
-	s.ends++
-	b.change(s, []string{old.ID}, []*sub{old}, nil)
-}
-
 // adopt takes a key home whose client has attached here (S5, or S4 after a crash):
 // what the source retains becomes its inbox.
 func (b *edge) adopt(q *sequence, s *session, num uint64, tell []*sub) {
@@ -103,7 +94,6 @@ func (b *edge) rebirth(s *session, sub *sub, born uint64) {
 // on. The set stays with the key, and the session gets a copy.
 func (b *edge) release(in *inbox) {
 	s := in.session
-	b.passInPlace(s) // the next edge would take it for the word of the robot's broker
 	copied := newSet()
 	for _, old := range s.sorted() {
 		put := b.putSub(copied, old.Subscription, old.hash, old.born)

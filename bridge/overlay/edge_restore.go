@@ -10,7 +10,7 @@ func (b *edge) restoreFar(r *EntryRecord) {
 		return
 	}
 	in := b.emptyInbox(s, r.Key, r.Num)
-	in.handle, in.far = r.Handle, &far{stored: true}
+	in.handle, in.far = r.Handle, &far{stored: true, snapshot: snapshot{stale: true}}
 	b.far[r.Handle] = in
 	b.usage.keys++
 	b.addInbox(s, in)
@@ -45,7 +45,6 @@ func (b *edge) startSession(s *session) {
 			b.leave(in)
 		case in.far != nil: // B1: it has no way up
 			b.network.begin(in.key, s.epoch, in.buf.num, s.hash)
-			s.restoreOver(in)
 		case !in.ended && s.local == nil:
 			s.local = in
 			b.network.begin(in.key, s.epoch, 0, s.hash)
@@ -53,10 +52,6 @@ func (b *edge) startSession(s *session) {
 		case !in.ended:
 			b.leave(in) // no store of ours has two
 		}
-	}
-	if s.came > 0 {
-		b.awaitAll(s, s.came)
-		s.forgot = true
 	}
 	if s.local == nil && slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == b.cfg.ID }) {
 		b.enter(s, nil)

@@ -59,10 +59,9 @@ type session struct {
 	answer    uint64  // with this version
 
 	newestEdge BrokerID // where the newest attachment is
-	told
-	states farStates
-	falses farStates       // that have come while edges before may still say that they are true
-	turns  map[string]Turn // by robot of a fleet: the latest that the client has states of, if that is known here
+	came       uint64   // the attachment under which it came from another edge
+	greeted    bool     // it has said hello to this process
+	beliefs
 
 	// tested is, by source broker, the newest set of which it has been heard that
 	// readings are tested by it, or by a later one.
@@ -79,8 +78,6 @@ type conn struct {
 	ready    bool    // all that hello listed has had its subscribed: notifications may go
 	heard    Instant // when it last said something
 
-	keepsVersions bool                      // its client does, of rosters
-	seen          few.Map[BrokerID, uint64] // those of its hello, and those that were written since
 }
 
 // pending is a subscribed that waits for the matcher.
@@ -156,7 +153,6 @@ func (b *edge) disconnected(in *Disconnected) {
 
 // detach takes a session's connection away: all that it has not acknowledged waits again.
 func (b *edge) detach(s *session) {
-	b.noteSeen(s)
 	delete(b.conns, s.conn.id)
 	b.usage.conns--
 	s.conn, s.seen, s.pending = nil, b.now, nil
@@ -168,7 +164,6 @@ func (b *edge) detach(s *session) {
 		in.endTold = false
 		in.buf.unsend()
 	}
-	b.passInPlace(s)
 	for _, in := range s.inboxes {
 		b.conflateAll(in.sequence)
 	}
@@ -189,6 +184,7 @@ func (b *edge) endSession(s *session) {
 // dropSession takes a session away whose keys have gone.
 func (b *edge) dropSession(s *session) {
 	b.freeSet(s.set)
+	b.unwatch(s.watches)
 	delete(b.sessions, s.client)
 	b.usage.sessions--
 	b.disowns(s)

@@ -17,12 +17,14 @@ func (b *edge) nextRevision(s *session) uint64 {
 // addSub puts a subscription into the set, in the place of one of the same id
 // that it updates.
 func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revision uint64) *sub {
-	known := s.subs[subscription.ID] != nil
+	old := s.subs[subscription.ID]
 	added := b.putSub(s.set, subscription, hash, revision)
-	if !known {
+	if old == nil {
 		added.since = s.endedAt
+	} else {
+		b.dropStates(s, old)
+		s.belief.Repeat(old.ID)
 	}
-	b.dropStates(s, subscription.ID)
 	if !s.anonymous {
 		b.record(&SubscriptionRecord{Client: s.client, Born: added.born, Subscription: subscription})
 	}
@@ -32,7 +34,8 @@ func (b *edge) addSub(s *session, subscription *Subscription, hash Hash, revisio
 // endSub takes a subscription out of the set for good.
 func (b *edge) endSub(s *session, old *sub) {
 	b.takeSub(s.set, old)
-	b.dropStates(s, old.ID)
+	b.dropStates(s, old)
+	s.belief.Forget(old.ID)
 	s.endedAt = s.epoch
 	s.ends++
 	s.pending = slices.DeleteFunc(s.pending, func(p pending) bool { return p.id == old.ID })
@@ -139,7 +142,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 		b.nextRevision(s)
 		b.recordSession(s)
 		b.endSub(s, old)
-		b.unfollow(s)
+		s.belief.Keep(s.wants)
 		b.changeSet(s, before, []string{in.ID}, nil, nil, false)
 	}
 	b.send(in.Conn, reply)
@@ -186,7 +189,7 @@ func (b *edge) changeElsewhere(s *session, before Hash, drop []string, put []*su
 			if c == nil {
 				c = change(before, drop, put)
 			}
-			b.subscribeFar(s, in.key, in.buf.num, before, c, missing)
+			b.subscribeFar(s, in.key, resumed{num: in.buf.num}, before, c, missing)
 		}
 	}
 	b.lookUp(s)
@@ -263,14 +266,14 @@ func (b *edge) tellSubscribed(s *session, p pending) {
 	if p.away && !p.hello { // G3
 		message.Sources = []string{}
 		message.Warning = "the registry is unreachable: robots of other brokers are found when it is back"
-	} else if source := s.unaware(sub); source != "" && !p.hello {
-		message.Warning = fmt.Sprintf("%s has not received the subscription yet: if this broker stops or stays disconnected until then, its state there is reported only when it changes", source)
+	} else if source := s.unaware(sub); source != "" && !p.hello && !(s.reports && toChanges(sub)) {
+		message.Warning = fmt.Sprintf("%s has not received the subscription yet: if this broker stops or the client moves before then, its state there is reported only when it changes", source)
 	} else if (p.missing || !b.networked) && !b.source.canMatch(sub) {
 		message.Warning = "no registered robot can match this subscription"
 	}
 	b.send(s.conn.id, message)
-	if p.fresh {
-		b.tellRosters(s, func(BrokerID) uint64 { return 0 })
+	if b.retry(s); p.fresh {
+		b.review(s)
 	}
 }
 
@@ -284,13 +287,11 @@ func (b *edge) announce(in *inbox, names []protocol.Matched) bool {
 	return pending
 }
 
-// inForce says that the set of a key here is what readings are tested by.
-func (b *edge) inForce(in *inbox) { b.settleStates(in.session) }
-
 // becomeReady lets notifications go: all that hello listed has had its subscribed.
 func (b *edge) becomeReady(s *session) {
 	s.conn.ready = true
-	b.tellRosters(s, s.seenOf)
+	b.review(s)
+	b.reconcile(s)
 	if s.anySub(func(sub *sub) bool { return sub.untold != nil }) {
 		for _, sub := range s.sorted() {
 			if sub.untold != nil {
@@ -314,5 +315,48 @@ func (b *edge) tellFailed(s *session, sub *sub, message *protocol.Error) {
 		b.send(s.conn.id, message)
 	} else {
 		sub.untold = message
+	}
+}
+
+// heardOf takes note that a source broker tests readings by a set, or by a later one.
+func (s *session) heardOf(source BrokerID, set Epoch) {
+	s.tested.Put(source, later(s.tested.Get(source), set))
+}
+
+// unheard reports whether a source broker that tests by a set may not have heard that
+// the subscription is another one than before.
+func (s *sub) unheard(tested Epoch) bool { return s.began().Compare(tested) > 0 }
+
+// anyUnheard reports whether some subscription, of any trigger, may have begun after the
+// last set that a source broker has heard of.
+func (s *session) anyUnheard(source BrokerID) bool {
+	tested := s.tested.Get(source)
+	return s.anySub(func(sub *sub) bool { return sub.since.Compare(tested) > 0 })
+}
+
+// unaware returns a source broker in use that may not have heard so; "" if there is none.
+func (s *session) unaware(sub *sub) BrokerID {
+	for _, in := range s.inboxes {
+		if in.far != nil && !in.ended && sub.unheard(s.tested.Get(in.key.Source)) {
+			return in.key.Source
+		}
+	}
+	return ""
+}
+
+// awaitsSubscribed reports whether a subscription's subscribed has yet to be sent.
+func (s *session) awaitsSubscribed(id string) bool {
+	return slices.ContainsFunc(s.pending, func(p pending) bool { return p.id == id })
+}
+
+// dropStates forgets what remote sources said of a subscription that ends or changes.
+func (b *edge) dropStates(s *session, old *sub) {
+	for _, in := range s.inboxes {
+		if in.far != nil {
+			in.states.Forget(old.ID)
+			if p := &in.far.snapshot; p.stale && !p.empty {
+				b.outdate(in)
+			}
+		}
 	}
 }

@@ -3,6 +3,8 @@ package overlay
 import (
 	"maps"
 	"slices"
+
+	"callboard/subscribe/protocol"
 )
 
 // ReplayBytes is about how much a replay message carries, and a part of a frame
@@ -41,7 +43,7 @@ func (b *network) fetchesFrom(neighbour BrokerID, k Key, epoch Epoch) bool {
 
 // onFetch takes a neighbour's fetch: F1 to F3.
 func (b *network) onFetch(from BrokerID, m *FetchMessage) {
-	b.source.hearOf(from, m.Key, m.Epoch, m.Num)
+	b.source.hearOf(from, m.Key, m.Epoch, m.Num, protocol.Cursor{})
 	r := b.routes[m.Key]
 	if r == nil || r.epoch.Compare(m.Epoch) >= 0 { // F1
 		b.tell(from, &ReplayMessage{Key: m.Key, Last: true, ID: m.ID})
@@ -102,7 +104,7 @@ func (b *network) onReplay(from BrokerID, m *ReplayMessage) {
 	for i := range m.Items {
 		highest = max(highest, m.Items[i].To)
 	}
-	if !b.source.hearOf("", m.Key, Epoch{}, highest) {
+	if !b.source.hearOf("", m.Key, Epoch{}, highest, protocol.Cursor{}) {
 		b.towards(m.Key, m.Items, from)
 	}
 	if !m.Last {

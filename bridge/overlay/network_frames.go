@@ -125,6 +125,8 @@ func (b *network) take(from BrokerID, m Message) {
 		b.onRefresh(from, m)
 	case *HeadMessage:
 		b.down(m.Key, m)
+	case *ForkMessage:
+		b.down(m.Key, m)
 	case *UnsubscribeMessage:
 		b.unsubscribeKey(from, m.Key, m.Path)
 	case *GoneMessage:

@@ -20,7 +20,7 @@ func (b *network) onRefresh(from BrokerID, m *RefreshMessage) {
 		}
 		return
 	}
-	if b.source.hearOf("", k, m.Epoch, m.Known) {
+	if b.source.hearOf("", k, m.Epoch, m.Known, m.Cursor) {
 		return
 	}
 	r.lease = b.lease()

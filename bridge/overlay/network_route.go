@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/subscribe/protocol"
+)
 
 // onNotify passes a reading on, once over each link, and then delivers it to the keys
 // whose edge is here: what the edge sends for that must not come between.
@@ -27,23 +31,24 @@ func (b *network) onNotify(m *NotifyMessage) {
 
 // route is what a broker on the way of a key knows of it.
 type route struct {
-	key   Key
-	epoch Epoch
-	down  BrokerID   // towards the client; this broker: the client's edge is here
-	up    BrokerID   // towards the source; "": no way up, or this is the source
-	rest  []BrokerID // the path from here to the source, of the way up
-	exact bool       // the way up is that path: no junction on it has kept a way of its own
-	num   uint64     // as the newest subscribe told it
-	known uint64     // the highest number that subscribes told of, or that has passed here
-	hash  Hash       // of the set
-	lease Instant    // until when it lives without a refresh; an edge's own have none
+	key    Key
+	epoch  Epoch
+	down   BrokerID        // towards the client; this broker: the client's edge is here
+	up     BrokerID        // towards the source; "": no way up, or this is the source
+	rest   []BrokerID      // the path from here to the source, of the way up
+	exact  bool            // the way up is that path: no junction on it has kept a way of its own
+	num    uint64          // as the newest subscribe told it
+	cursor protocol.Cursor // likewise
+	known  uint64          // the highest number that subscribes told of, or that has passed here
+	hash   Hash            // of the set
+	lease  Instant         // until when it lives without a refresh; an edge's own have none
 }
 
 // newestEpoch returns the newest epoch that is known of a key: that of its
 // route; a source broker that lost the route in a crash has it in its store.
 func (b *network) newestEpoch(k Key) (epoch Epoch, num uint64, known bool) {
 	epoch, num, known = b.source.epochOf(k)
-	if r := b.routes[k]; r != nil && r.epoch.Attachment >= epoch.Attachment { // else StateAgain has told of a newer one
+	if r := b.routes[k]; r != nil {
 		return r.epoch, r.num, true
 	}
 	return epoch, num, known
@@ -56,7 +61,7 @@ func (b *network) onSubscribe(from BrokerID, m *SubscribeMessage) {
 		b.tell(from, &GoneMessage{Key: k})
 		return
 	}
-	b.source.hearOf(from, k, m.Epoch, m.Known)
+	b.source.hearOf(from, k, m.Epoch, m.Known, m.Cursor)
 	if newest, num, known := b.newestEpoch(k); known && newest.Compare(m.Epoch) > 0 { // S1
 		b.fetch(from, k, newest, num, FetchID{}, "")
 		return
@@ -92,7 +97,7 @@ func (b *network) turn(from BrokerID, m *SubscribeMessage, path []BrokerID) (mad
 	source := m.Key.Source == b.cfg.ID
 	r := b.routes[m.Key]
 	if r == nil {
-		r = &route{key: m.Key, epoch: m.Epoch, down: from, num: m.Num, known: max(m.Known, b.passed[m.Key].number), hash: m.Hash, lease: b.lease()}
+		r = &route{key: m.Key, epoch: m.Epoch, down: from, num: m.Num, cursor: m.Cursor, known: max(m.Known, b.passed[m.Key].number), hash: m.Hash, lease: b.lease()}
 		b.routes[m.Key] = r
 		if !source {
 			b.join(r, path, m.Set, m.Missing)
@@ -103,7 +108,7 @@ func (b *network) turn(from BrokerID, m *SubscribeMessage, path []BrokerID) (mad
 	// An older attachment's subscribe may have been turned back on its way (S1).
 	r.exact = r.exact && old == from && r.epoch.Attachment == m.Epoch.Attachment
 	r.epoch, r.down, r.num, r.hash, r.lease = m.Epoch, from, m.Num, m.Hash, b.lease()
-	r.known = max(r.known, m.Known, b.edge.knownOf(r.key))
+	r.cursor, r.known = m.Cursor, max(r.known, m.Known, b.edge.knownOf(r.key))
 	switch {
 	case old == from:
 	case old == b.cfg.ID:
@@ -150,7 +155,7 @@ func (b *network) join(r *route, path []BrokerID, set *SetChange, missing *Missi
 			r.exact = missing != nil || r.exact && r.up != "" && slices.Equal(r.rest, path)
 			r.up, r.rest = path[1], path
 			b.tell(r.up, &SubscribeMessage{
-				Key: r.key, Epoch: r.epoch, Num: r.num, Known: r.known, Path: path[1:], Hash: r.hash, Set: set, Missing: missing,
+				Key: r.key, Epoch: r.epoch, Num: r.num, Known: r.known, Cursor: r.cursor, Path: path[1:], Hash: r.hash, Set: set, Missing: missing,
 			})
 			return
 		}

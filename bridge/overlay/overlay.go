@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/bridge/overlay/internal/topology"
 	"callboard/subscribe/protocol"
 )
@@ -118,15 +119,16 @@ func New(cfg Config) (*Broker, error) {
 			rosters:     map[BrokerID]*roster{},
 		},
 		source: &source{
-			step:     s,
-			entries:  map[Handle]*entry{},
-			keys:     map[Key]*entry{},
-			homes:    map[Key]*entry{},
-			robots:   robots{named: map[string]*robot{}, version: 1},
-			claimed:  map[string]Instant{},
-			own:      *newRoster(cfg.ID),
-			watchers: map[BrokerID]*watcher{},
-			foreign:  map[BrokerID]Stamp{},
+			step:      s,
+			entries:   map[Handle]*entry{},
+			keys:      map[Key]*entry{},
+			homes:     map[Key]*entry{},
+			robots:    robots{named: map[string]*robot{}, version: 1},
+			claimed:   map[string]Instant{},
+			own:       *newRoster(cfg.ID),
+			watchers:  map[BrokerID]*watcher{},
+			histories: map[Handle]reconcile.History{},
+			foreign:   map[BrokerID]Stamp{},
 		},
 		network: &network{
 			step:     s,
@@ -258,6 +260,7 @@ func (b *Broker) Step(now Instant, in Input) {
 	b.registry.endStep()
 	b.tasks.endStep()
 	b.edge.mendWays()
+	b.edge.reconcileAll()
 	b.network.flush()
 }
 
@@ -344,10 +347,7 @@ func (b *Broker) passTime() {
 			continue
 		}
 		b.edge.refreshKeys(s)
-		b.edge.passAwaits(s)
-		b.edge.recallStates(s)
-		b.edge.pumpYielding(s)
-		b.edge.settleStates(s)
+		b.edge.retry(s)
 		if s.elsewhere != 0 {
 			b.edge.handTold(s)
 		}
@@ -357,7 +357,6 @@ func (b *Broker) passTime() {
 				b.source.refresh(in.sequence)
 			}
 			b.expire(in.sequence, before)
-			b.edge.unkeepFalse(in)
 		}
 	}
 	if b.networked {

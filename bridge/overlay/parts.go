@@ -32,26 +32,19 @@ type edgeToSource interface {
 	present() Stamp
 	newStamp()
 	outlive(Key) Stamp
-
-	// Watch and Told.
-	onAgain(*StateAgain)
-	statesOf(Key) []HeldState
-	givePassing(q *sequence, r *Reading, names []protocol.Matched) (seq uint64, given bool)
 }
 
 // sourceToEdge is what a source says to the edge here. What is not about a sequence
 // goes down the key's route, as to others.
 type sourceToEdge interface {
-	pump(*inbox)                                               // Notify
-	announce(*inbox, []protocol.Matched) bool                  // before a Notify
-	inForce(*inbox)                                            // behind an Event
-	endLocal(*inbox)                                           // Gone
-	dropKey(*inbox)                                            // Gone, and nothing is left
-	release(*inbox)                                            // Fetch
-	beginAgain(*inbox, *sub)                                   // Watch
-	hasMoved(*inbox, Epoch) bool                               // Sources, of a newer attachment
-	appeared(*robot)                                           // Sources, of a new robot
-	tellChange(v *roster, a, old *Availability, before uint64) // Robots
+	pump(*inbox)                                // Notify
+	announce(*inbox, []protocol.Matched) bool   // before a Notify
+	endLocal(*inbox)                            // Gone
+	dropKey(*inbox)                             // Gone, and nothing is left
+	release(*inbox)                             // Fetch
+	hasMoved(*inbox, Epoch) bool                // Sources, of a newer attachment
+	appeared(*robot)                            // Sources, of a new robot
+	tellChange(v *roster, a, old *Availability) // Robots
 }
 
 // edgeToNetwork is what an edge asks of the network.
@@ -113,7 +106,7 @@ type networkToSource interface {
 	fill(Key, Missing) // Subscribe, of a renewal
 	refreshed(BrokerID, *RefreshMessage)
 	unsubscribe(*sequence)
-	hearOf(from BrokerID, k Key, epoch Epoch, number uint64) (ended bool)
+	hearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool)
 	linkForeign(neighbour BrokerID)
 
 	onWatch(BrokerID, *Watch)

@@ -162,10 +162,10 @@ func (b *flooded) forget(e *bulletin) {
 }
 
 // watch answers the edge at the end of the step. A source broker that was out of
-// reach is asked itself, and for what is to be given again.
+// reach is asked itself, and so is one whose bulletin a client waits for.
 func (b *flooded) watch(id BrokerID, m *Watch, heardOf bool) {
 	b.watches[id] = m.Version
-	if !heardOf || len(m.Again) > 0 {
+	if !heardOf {
 		b.network.route(id, m)
 	}
 }

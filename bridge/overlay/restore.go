@@ -1,6 +1,10 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/subscribe/protocol"
+)
 
 // restore replays records. What does not fit together is left out: a store
 // that lost its end may lack anything.
@@ -19,7 +23,6 @@ func (b *Broker) restore(records []Record) {
 			s := b.edge.sessions[r.Client]
 			if s == nil {
 				s = b.edge.newSession(r.Client, r.Session, r.Epoch)
-				s.blind = true // what was told in the place of source brokers is not stored
 			}
 			s.birth, s.epoch, s.unsure = r.Session, r.Epoch, r.Unsure
 		case *SessionEnded:
@@ -68,27 +71,26 @@ func (b *Broker) restore(records []Record) {
 		case *PassedRecord:
 			b.source.restorePassed(r)
 		case *StateRecord:
-			if t := b.storedStates(r.Handle); t != nil && r.Reading != nil {
-				t.take(r)
+			if e := b.source.entries[r.Handle]; e != nil && r.Reading != nil {
+				e.states.Put(stateOf(r.Reading, protocol.Matched{ID: r.ID, State: new(true), Values: r.Values}, r.Seq))
 			}
 		case *StatesEnded:
-			switch t := b.storedStates(r.Handle); {
-			case t == nil:
+			switch e := b.source.entries[r.Handle]; {
+			case e == nil:
 			case r.ID == "":
-				clear(*t)
+				e.states = stateTable{}
 			default:
-				delete(*t, r.ID)
+				e.states.Forget(r.ID)
 			}
 		case *ToldRecord:
-			if r.Source == stopsSource {
-				continue
-			}
-			if r.Source == sentSource {
+			switch {
+			case r.Source == stopsSource:
+			case r.Source == sentSource:
 				b.source.restoreSent(r)
-			} else if r.Client == "" {
+			case r.Source == forkSource:
+				b.source.restoreFork(r)
+			case r.Client == "":
 				b.edge.roster(r.Source).kept.take(r)
-			} else if s := b.edge.sessions[r.Client]; s != nil {
-				s.restoreTold(r)
 			}
 		case *TaskRecord, *TaskHeldRecord, *TaskAnsweredRecord, *TaskEndedRecord:
 			b.tasks.home.restore(r)
@@ -106,17 +108,6 @@ func (b *Broker) stored(h Handle) *sequence {
 	}
 	if in := b.edge.far[h]; in != nil {
 		return in.sequence
-	}
-	return nil
-}
-
-// storedStates returns the true states of what a handle names.
-func (b *Broker) storedStates(h Handle) *trueStates {
-	if e := b.source.entries[h]; e != nil {
-		return &e.trues
-	}
-	if in := b.edge.far[h]; in != nil {
-		return &in.far.kept
 	}
 	return nil
 }
@@ -212,6 +203,7 @@ func (b *Broker) start(in *Start) {
 	b.started = true
 	b.settle()
 	b.source.startSent()
+	b.source.startHistories()
 	b.source.inherit(in)
 	b.source.ownWhole = b.source.ownVersion()
 	b.source.startClaims()
@@ -239,14 +231,13 @@ func (b *Broker) start(in *Start) {
 		b.conflateAll(e.sequence)
 	}
 	for _, s := range slices.Clone(b.edge.order) {
-		s.blind = true
 		if !lost || b.edge.doubt(s) {
 			b.edge.startSession(s)
 		}
 	}
 	for _, h := range sortedKeys(b.source.entries) { // all other robots are away now
 		if e := b.source.entries[h]; !e.ended {
-			for _, robot := range e.trues.robots() {
+			for _, robot := range e.states.Robots() {
 				if !slices.Contains(in.Robots, robot) {
 					b.source.endStatesOf(e, robot)
 				}

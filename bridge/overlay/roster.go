@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"slices"
+	"strings"
 
 	"callboard/subscribe/protocol"
 )
@@ -22,9 +23,7 @@ type roster struct {
 	kept    keptRoster
 	guessed bool // from that: only a whole one may follow
 
-	again []StateAgain // to be asked for, until an answer has come
-	asked uint64       // numbers them
-	ask   bool         // at the end of this step
+	asked, answered uint64 // the version that a client waits for; equal if none does
 }
 
 // heardOf reports whether its broker was in reach at the last period's end.
@@ -77,4 +76,15 @@ func (v *roster) find(name string) *Availability {
 		return v.robots[robot]
 	}
 	return nil
+}
+
+// devicesOf lists the names of a robot's devices that have an entry.
+func (v *roster) devicesOf(robot string) (names []string) {
+	prefix := robot + " "
+	for at, _ := slices.BinarySearch(v.names, prefix); at < len(v.names) && strings.HasPrefix(v.names[at], prefix); at++ {
+		if of, _ := protocol.SplitAwayName(v.names[at]); of == robot {
+			names = append(names, v.names[at])
+		}
+	}
+	return names
 }

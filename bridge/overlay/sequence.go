@@ -1,6 +1,9 @@
 package overlay
 
-import "callboard/subscribe/protocol"
+import (
+	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/subscribe/protocol"
+)
 
 // sequence is what a broker keeps of a key: the notifications that its client has
 // not acknowledged, and the set that names in them are of. A source retains it,
@@ -16,6 +19,8 @@ type sequence struct {
 	limit     sentLimit // whether outside is stored
 	members   *set      // the session's if the edge is here, else the entry's
 	buf       buffer
+	history   reconcile.History
+	states    stateTable
 	points    setPoints // by which sets items were tested
 	outside   uint64    // of an own one: the highest number that anyone beside this broker can know of
 	inbox     *inbox    // that sends from it; nil: the edge is elsewhere
@@ -280,5 +285,26 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
 		}
 	}
 	passed(to)
+	for i := range items {
+		items[i].Incarnation = q.history.Current()
+	}
 	return items
+}
+
+// noteStates enters a notification's states into the sequence's table.
+func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) {
+	for i := range names {
+		if hasState(names[i]) {
+			q.states.Put(stateOf(r, names[i], seq))
+		}
+	}
+}
+
+func stateOf(r *Reading, n protocol.Matched, seq uint64) state {
+	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Seq: seq, Reading: r.of([]protocol.Matched{n}), Values: n.Values}
+}
+
+// copyOf returns a reading that is sent again.
+func copyOf(r *Reading) *Reading {
+	return &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Roster: r.Roster}
 }

@@ -17,6 +17,7 @@ type set struct {
 	bytes     int  // of its texts
 	selectors few.Map[*selector, int]
 	latest    int    // subscriptions that keep the latest only
+	changes   int    // subscriptions with the trigger change
 	ends      uint64 // how many subscriptions have ended: names in items are looked through again
 }
 
@@ -192,6 +193,9 @@ func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision ui
 	if added.latest() {
 		s.latest++
 	}
+	if toChanges(added) {
+		s.changes++
+	}
 	return added
 }
 
@@ -229,5 +233,8 @@ func (b *step) takeSub(s *set, old *sub) {
 	b.selectors.giveBack(old.selector)
 	if old.latest() {
 		s.latest--
+	}
+	if toChanges(old) {
+		s.changes--
 	}
 }

@@ -3,6 +3,9 @@ package overlay
 import (
 	"cmp"
 	"slices"
+
+	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/subscribe/protocol"
 )
 
 // source is the broker as the one that reads robots: the local registry of
@@ -18,7 +21,8 @@ type source struct {
 	keys    map[Key]*entry    // the same, by key
 	homes   map[Key]*entry    // the newest of each session, by its key without stamp
 
-	sentLimits map[Handle]uint64 // from the store, until startSent
+	sentLimits map[Handle]uint64            // from the store, until startSent
+	histories  map[Handle]reconcile.History // likewise
 
 	robots   robots
 	claimed  map[string]Instant // since when this broker reads robots, over its restarts; negative: until when it did
@@ -48,11 +52,12 @@ func (b *source) linkForeign(neighbour BrokerID) {
 // hearOf takes note that somebody knows of a number of a key. If that is above
 // all that this source broker has told anyone, its store is older than what it
 // has given, or another broker of this id has given it: the key ends, since its
-// numbers would name other readings. So it does if that cannot be known. Whoever
+// numbers would name other readings. So it does if that cannot be known, or if
+// a cursor lies outside its history (A3). Whoever
 // is on its route is told, but from, who is answered.
-func (b *source) hearOf(from BrokerID, k Key, epoch Epoch, number uint64) (ended bool) {
+func (b *source) hearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool) {
 	e := b.keys[k]
-	if e == nil || e.ended || number <= e.outside && k.Stamp >= b.foreign[from] {
+	if e == nil || e.ended || number <= e.outside && k.Stamp >= b.foreign[from] && !e.diverges(c) {
 		return false
 	}
 	b.stats.Behind++
@@ -118,9 +123,9 @@ type entry struct {
 	next      uint64 // the seq to give next
 	seen      Instant
 	sets      setPoints // by Install.Set, those that numbers are still given by
-	trues     trueStates
-	quiet     bool   // nothing was sent since the last refresh (A2)
-	sent      uint64 // the highest number that has gone to another broker
+	forked    bool      // this process has an incarnation in its history
+	quiet     bool      // nothing was sent since the last refresh (A2)
+	sent      uint64    // the highest number that has gone to another broker
 
 	// What was tested by a set before the matcher had it everywhere: it comes
 	// after all that was tested by the set before.
@@ -325,6 +330,7 @@ func (b *source) drop(e *entry) {
 		b.put(&Uninstall{Handle: e.handle})
 	}
 	if e.stored() {
+		b.dropForks(e.handle, e.history)
 		b.record(&EntryEnded{Handle: e.handle})
 	}
 	e.buf.free()

@@ -10,7 +10,7 @@ import (
 func (b *source) sendDown(e *entry, r *Reading, h KeyHit) {
 	e.quiet = false
 	if way := b.network.routeOf(e.key); way != nil && !b.local(way) {
-		e.sent = h.Seq
+		e.sent, h.Incarnation = h.Seq, e.history.Current()
 		b.markSent(e.sequence, h.Seq)
 		b.network.tell(way.down, &NotifyMessage{Reading: r, Hits: []KeyHit{h}})
 	}
@@ -30,9 +30,15 @@ func (b *source) matched(m *Matched) {
 		b.stats.Stray++
 		return
 	}
+	m.Reading.Roster = b.own.version
 	if b.cfg.Fleet {
 		if r := b.robots.named[m.Reading.Robot]; r != nil {
 			m.Reading.Turn = r.turn
+		}
+	}
+	for i := range m.Hits { // a fork is stored and sent before the reading
+		if e := b.entries[m.Hits[i].Handle]; e != nil && !e.ended && !e.forked {
+			b.extend(e)
 		}
 	}
 	var given *GivenRecord
@@ -60,11 +66,11 @@ func (b *source) matched(m *Matched) {
 
 // give numbers a notification, retains it and delivers it if it may go.
 func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision uint64, given *GivenRecord) *GivenRecord {
-	b.keepSent(e.sequence)
+	b.extend(e)
 	seq := e.next
 	e.next++
 	b.stats.Given++
-	e.trues.note(r, names, seq)
+	e.noteStates(r, names, seq)
 	e.sets.prune(revision)
 	e.points.add(seq, e.sets.at(revision))
 	size := itemSize(r, names)
@@ -101,7 +107,7 @@ func (b *source) lose(e *entry, from, to uint64) {
 	}
 	e.quiet = false
 	b.markSent(e.sequence, to)
-	b.network.towards(e.key, []Item{{Kind: ItemGap, From: from, To: to, Why: WhyOverflow}}, "")
+	b.network.towards(e.key, []Item{{Kind: ItemGap, From: from, To: to, Why: WhyOverflow, Incarnation: e.history.Current()}}, "")
 }
 
 // holdEarly keeps what was tested by a set that is not in force yet. When
@@ -115,6 +121,7 @@ func (b *source) holdEarly(e *entry, r *Reading, names []protocol.Matched, set u
 	for len(e.early)-lost > b.cfg.Inbox.Count || e.earlyBytes > b.cfg.Inbox.Bytes {
 		e.earlyBytes -= e.early[lost].size
 		b.usage.early -= int64(e.early[lost].size)
+		e.noteStates(e.early[lost].reading, e.liveNames(e.early[lost].names, e.early[lost].set), e.next)
 		lost++
 	}
 	e.early = slices.Delete(e.early, 0, lost)
@@ -125,7 +132,7 @@ func (b *source) holdEarly(e *entry, r *Reading, names []protocol.Matched, set u
 func (b *source) giveEarly(e *entry) {
 	if e.earlyLost > 0 {
 		from := e.next
-		b.keepSent(e.sequence)
+		b.extend(e)
 		e.next += e.earlyLost
 		b.stats.Given += e.earlyLost
 		e.earlyLost = 0

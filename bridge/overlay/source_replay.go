@@ -46,6 +46,7 @@ func (b *source) refreshed(from BrokerID, m *RefreshMessage) {
 		return
 	}
 	e.seen = b.now
+	b.tellFork(from, e, m.Cursor.Incarnation)
 	b.retire(e.sequence, min(m.Num, e.next-1)) // A1
 	if last := e.next - 1; last > m.Num && e.quiet {
 		b.markSent(e.sequence, last)
@@ -57,6 +58,7 @@ func (b *source) refreshed(from BrokerID, m *RefreshMessage) {
 // giveRest gives what the store has left of a sequence that has ended to an
 // edge that is elsewhere, before it is told so.
 func (b *source) giveRest(from BrokerID, e *entry, m *SubscribeMessage) {
+	b.tellFork(from, e, m.Cursor.Incarnation)
 	first := m.Num + 1
 	if m.Missing != nil {
 		first = max(first, m.Missing.From)

@@ -8,7 +8,13 @@ func (b *source) restoreGiven(r *GivenRecord) {
 		if e == nil || r.Reading == nil {
 			continue
 		}
-		e.trues.note(r.Reading, hit.Names, hit.Seq)
+		for _, n := range hit.Names { // a condensed store has only the true states
+			if hasState(n) && *n.State {
+				e.states.Put(stateOf(r.Reading, n, hit.Seq))
+			} else if hasState(n) {
+				e.states.Delete(r.Reading.Robot, n.ID)
+			}
+		}
 		if hit.Seq <= e.buf.num {
 			continue
 		}

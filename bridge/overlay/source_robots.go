@@ -64,7 +64,10 @@ func (b *source) robotState(in *RobotState) {
 	if up && b.newTurn { // others hear of the turn before its readings, however many robots there are
 		b.newTurn, b.newsAt, b.hastenAt = false, b.now, b.now
 	}
-	before, a := b.own.version, *r.now
+	if in.State == protocol.RobotAway && !r.refused {
+		b.endStates(r.name)
+	}
+	a := *r.now
 	a.Changed = b.ownVersion()
 	switch {
 	case in.State != protocol.RobotOverflow:
@@ -80,11 +83,8 @@ func (b *source) robotState(in *RobotState) {
 	}
 	r.now = &a
 	if !r.refused {
-		if in.State == protocol.RobotAway {
-			b.endStates(r.name)
-		}
 		old := b.own.put(&a)
-		b.edge.tellChange(&b.own, &a, old, before)
+		b.edge.tellChange(&b.own, &a, old)
 	}
 }
 
@@ -96,7 +96,6 @@ func (b *source) deviceState(in *RobotState) {
 	if wasUp := old == nil || old.Up; wasUp == a.Up {
 		return
 	}
-	before := b.own.version
 	a.Changed = b.ownVersion()
 	if old != nil {
 		a.Before, a.Gone = old.Since, old.Gone
@@ -105,12 +104,12 @@ func (b *source) deviceState(in *RobotState) {
 		a.Gone = a.Changed
 	}
 	b.own.put(a)
-	b.edge.tellChange(&b.own, a, old, before)
+	b.edge.tellChange(&b.own, a, old)
 }
 
 // appear puts a robot of this broker into its roster.
 func (b *source) appear(r *robot) {
-	before, old, a := b.own.version, b.own.robots[r.name], *r.now
+	old, a := b.own.robots[r.name], *r.now
 	a.Changed = b.ownVersion()
 	if old != nil {
 		a.Gone, a.Before = max(a.Gone, old.Gone), old.Since
@@ -120,7 +119,7 @@ func (b *source) appear(r *robot) {
 	}
 	r.now = &a
 	b.own.put(&a)
-	b.edge.tellChange(&b.own, &a, old, before)
+	b.edge.tellChange(&b.own, &a, old)
 }
 
 // disappear has a robot that this broker reads no more, or not in force, be
@@ -131,7 +130,7 @@ func (b *source) disappear(r *robot) {
 		return
 	}
 	b.endStates(r.name)
-	before, version := b.own.version, b.ownVersion()
+	version := b.ownVersion()
 	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
 	if !old.Up && old.Before == 0 {
 		b.own.remove(r.name)
@@ -142,7 +141,7 @@ func (b *source) disappear(r *robot) {
 		gone.Since, gone.Before, gone.Gone = old.Since, old.Before, old.Gone
 		b.own.put(gone)
 	}
-	b.edge.tellChange(&b.own, gone, old, before)
+	b.edge.tellChange(&b.own, gone, old)
 }
 
 // onWatch answers an edge, which shows that this broker lives.
@@ -159,9 +158,6 @@ func (b *source) onWatch(from BrokerID, m *Watch) {
 	answer := b.robotsSince(m.Version)
 	answer.Asked = m.Asked
 	b.network.route(from, answer)
-	for i := range m.Again {
-		b.onAgain(&m.Again[i])
-	}
 }
 
 // robotsSince returns what has changed of this broker's robots since a version.

@@ -47,6 +47,7 @@ func (b *source) takeInFrom(from BrokerID, m *SubscribeMessage) bool {
 	if e.inbox != nil { // the edge was here: turn hands the inbox over
 		b.edge.release(e.inbox)
 	}
+	b.tellFork(from, e, m.Cursor.Incarnation)
 	drop, put := e.members.diff(m.Set)
 	e.epoch, e.seen = m.Epoch, b.now
 	if len(drop)+len(put) > 0 {
@@ -75,9 +76,6 @@ func (b *source) brings(e *entry, m *SubscribeMessage) bool {
 func (b *source) changeMembers(e *entry, drop []string, put []Member, whole bool) {
 	if whole {
 		e.sets = nil
-	}
-	for _, m := range put {
-		e.epoch = later(e.epoch, m.Since) // one that an edge before tells of may be newer than what has been heard
 	}
 	b.newSetOf(e)
 	for _, id := range drop {
@@ -119,9 +117,6 @@ func (b *source) installed(in *Installed) {
 		b.network.down(e.key, m)
 	}
 	b.giveEarly(e)
-	if e.inbox != nil {
-		b.edge.inForce(e.inbox)
-	}
 }
 
 // runFailed informs a subscription's owner once that it failed while it ran.

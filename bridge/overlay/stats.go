@@ -250,6 +250,7 @@ func (b *Broker) RouteCount() int { return len(b.network.routes) }
 
 // KeyInfo describes one key of the local registry.
 type KeyInfo struct {
+	Handle   Handle
 	Key      Key
 	Last     uint64 // given
 	Num      uint64 // acknowledged
@@ -277,7 +278,7 @@ func (b *Broker) Key(k Key) (KeyInfo, bool) {
 }
 
 func (e *entry) info() KeyInfo {
-	return KeyInfo{e.key, e.next - 1, e.buf.num, e.buf.count, e.members.hash}
+	return KeyInfo{e.handle, e.key, e.next - 1, e.buf.num, e.buf.count, e.members.hash}
 }
 
 // Reader returns the broker whose a robot's name is, "" if it is nobody's, and

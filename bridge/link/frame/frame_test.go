@@ -140,8 +140,8 @@ func TestWhatWasNamedGoesByNumber(t *testing.T) {
 		}
 		return len(data)
 	}
-	if first, second := notification(), notification(); second > 40 || first < second+60 {
-		t.Errorf("a notification takes %d bytes at first and %d then; expected up to 40", first, second)
+	if first, second := notification(), notification(); second > 42 || first < second+60 {
+		t.Errorf("a notification takes %d bytes at first and %d then; expected up to 42", first, second)
 	}
 }
 

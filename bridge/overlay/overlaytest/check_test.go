@@ -33,7 +33,7 @@ func (s *schedule) quietNow(p *client) bool {
 	}
 	keys := 0
 	for _, i := range s.sources {
-		if s.appeared[i] && !slices.ContainsFunc(sortedKeys(p.nums), func(w string) bool { return p.key(w).Source == brokerName(i) }) && len(p.subs) > 0 {
+		if s.appeared[i] && !slices.ContainsFunc(p.words(), func(w string) bool { return p.key(w).Source == brokerName(i) }) && len(p.subs) > 0 {
 			return false
 		}
 		for _, k := range s.brokers[i].b.Keys() {
@@ -42,7 +42,7 @@ func (s *schedule) quietNow(p *client) bool {
 			}
 		}
 	}
-	return keys == len(p.nums)
+	return keys == len(p.words())
 }
 
 // behind reports whether a source has given what the client has not had.
@@ -59,7 +59,7 @@ func (s *schedule) behind(p *client) bool {
 // subscription of it may have ended, subscribes may go so many hops beyond their junctions: that edge
 // need not know whether the source has heard of what has begun since (resumeFar).
 func (s *schedule) priceOfRoam(p *client, y int) (price messages, beyond uint64) {
-	for _, word := range sortedKeys(p.nums) {
+	for _, word := range p.words() {
 		k := p.key(word)
 		path, chain := s.path(y, s.index(k.Source)), s.chain(k)
 		junction := path[slices.IndexFunc(path, func(x int) bool { return slices.Contains(chain, x) })]
@@ -113,7 +113,7 @@ func (s *schedule) complete(p *client) string {
 	if waits := p.owed[p.conn]; len(waits) > 0 {
 		return fmt.Sprintf("it is not answered: %v", waits)
 	}
-	for _, word := range sortedKeys(p.nums) {
+	for _, word := range p.words() {
 		k := p.key(word)
 		t := s.truth[k]
 		if t == nil && p.unstored(k.Source) {
@@ -125,7 +125,7 @@ func (s *schedule) complete(p *client) string {
 		if t == nil {
 			return word + " is unknown"
 		}
-		if had := p.lives[word]; had.seq > t.common(had.life, len(t.past)) && !t.unknown {
+		if had := p.lives[word]; had.seq > t.common(had.life, len(t.past)) && p.knowsHistory(t) {
 			return fmt.Sprintf("%s has gone back, which it was not told: it had #%d of life %d", word, had.seq, had.life)
 		}
 		chain := s.chain(k)
@@ -160,7 +160,7 @@ func (s *schedule) complete(p *client) string {
 		return ""
 	}
 	for _, i := range s.sources {
-		if !slices.ContainsFunc(sortedKeys(p.nums), func(w string) bool { return p.key(w).Source == brokerName(i) }) {
+		if !slices.ContainsFunc(p.words(), func(w string) bool { return p.key(w).Source == brokerName(i) }) {
 			return "it does not know " + string(brokerName(i))
 		}
 	}
@@ -204,6 +204,7 @@ func (s *schedule) finale() {
 	for _, p := range s.clients {
 		p.lazy = false
 	}
+	s.converges("after all was repaired")
 	before := ""
 	for i := 0; ; i++ {
 		for _, p := range s.clients {
@@ -238,7 +239,7 @@ func (s *schedule) finale() {
 				lacks = p.name + ": " + l
 			}
 		}
-		if lacks == "" && before == "" && i > 15 { // three leases, and some more; sources have been told what is acknowledged
+		if lacks == "" && before == "" && i > 15-convergePeriods { // three leases, and some more; sources have been told what is acknowledged
 			break
 		}
 		before = lacks
@@ -269,54 +270,6 @@ func (s *schedule) finale() {
 			failf("%s keeps %d fetches, %d tombstones, %d inboxes, %d routes, %d keys, %d clients, %d bytes", x.name, fetches, dead, inboxes, len(x.b.Routes()), len(x.b.Keys()), st.Clients, st.HeldBytes)
 		}
 	}
-}
-
-// isolate cuts all links of a network that has come to rest, and mends them. Whatever
-// its edges have been through, a client is told that what was true of other brokers'
-// robots is false, and then that it is true again.
-func (s *schedule) isolate() {
-	farAndTrue := func(p *client) string {
-		for _, i := range s.sources {
-			for _, id := range sortedKeys(p.subs) {
-				if i != p.at && !p.changes.lost && p.subs[id].sub.Trigger == protocol.TriggerChange && p.changes.states[[2]string{id, robotName(i)}] {
-					return id + " of " + robotName(i) + " is still true"
-				}
-			}
-		}
-		return ""
-	}
-	await := func(when string, wrong func(*client) string) {
-		for _, p := range s.clients {
-			for periods := 0; wrong(p) != ""; periods++ {
-				if periods == 12 {
-					failf("%s, for %s %s", when, p.name, wrong(p))
-				}
-				if periods == 8 { // one that has begun anew is told with a reading
-					for _, i := range s.sources {
-						s.publish(i)
-					}
-				}
-				s.period()
-				s.settle()
-				p.acknowledge()
-				s.settle()
-			}
-		}
-	}
-	if !s.faults || !slices.ContainsFunc(s.clients, func(p *client) bool { return farAndTrue(p) != "" }) {
-		return
-	}
-	if s.choice.Intn(2) == 0 {
-		s.loseEdge()
-	}
-	for _, l := range s.links {
-		s.down(l)
-	}
-	await("cut off", farAndTrue)
-	for _, l := range s.cuts() {
-		s.up(l)
-	}
-	await("in reach again", (*client).changed)
 }
 
 // loseEdge kills a client's edge, and lets all come to rest again without a reading: no
@@ -414,7 +367,7 @@ func (s *schedule) undisturbed() {
 		failf("%d routes expired", st.Expired)
 	}
 	for _, p := range s.clients {
-		for word := range p.nums {
+		for _, word := range p.words() {
 			k := p.key(word)
 			chain := s.chain(k)
 			if len(p.subs) == 0 && (len(chain) == 0 || chain[len(chain)-1] != p.at) {
@@ -422,44 +375,6 @@ func (s *schedule) undisturbed() {
 			}
 			if len(chain) != len(s.path(p.at, s.index(k.Source))) {
 				failf("%s takes %v, which is not the shortest way", describeKey(k), chain)
-			}
-		}
-	}
-}
-
-// outOfReach lets periods pass in which nothing changes: who has got readings of a
-// source broker that is out of reach by then has been told that its robot is away,
-// if any broker in reach has heard of that broker's robots, and not forgotten it.
-func (s *schedule) outOfReach() {
-	s.settle()
-	for range 8 {
-		s.period()
-		s.settle()
-	}
-	for _, p := range s.clients {
-		if _, still := s.held[p.at]; still || !p.lists || !p.connected() || p.next != nil || p.doubted || len(p.subs) == 0 {
-			continue
-		}
-		reached := s.reachedFrom(p.at)
-		for _, i := range s.sources {
-			robot := robotName(i)
-			if _, had := p.had[robot]; !had || reached[i] || !s.heardBy(s.answering(p.at), i) && !s.stayed(p, i) {
-				continue
-			}
-			if s.lost[brokerName(i)] && !s.appeared[i] { // it may have gone with the store: nobody knows of it
-				continue
-			}
-			s.marks["out of reach"]++
-			if !p.processed.away[robot] {
-				failf("%s was not told that %s is away, whose broker has been out of reach for 8 periods", p.name, robot)
-			}
-			for _, id := range sortedKeys(p.subs) {
-				if p.lazy && s.limited { // its window may be full
-					break
-				}
-				if s.stayed(p, i) && p.changes.states[[2]string{id, robot}] && p.changes.begun[id] == 1 && !p.changes.lost {
-					failf("%s was not told that %s of %s is false, whose broker has been out of reach for 8 periods", p.name, id, robot)
-				}
 			}
 		}
 	}

@@ -30,7 +30,7 @@ type client struct {
 	again      bool              // and at once, for there were answers
 	subs       map[string]*asked
 	hasEnded   bool                    // it has unsubscribed something, or subscribed at an edge that cannot know
-	unaided    int                     // periods in a row without the registry, since one without a key
+	moved      bool                    // it has said hello at several edges
 	edges      []int                   // at which it has been
 	nums       map[string]uint64       // by source, the last number that was processed
 	lives      map[string]notified     // by source, the last notification that was processed
@@ -43,7 +43,8 @@ type client struct {
 	deaf       map[overlay.Conn]string // to robots' states, until it is answered that its last subscription has ended
 	doubted    bool                    // another process with its id has had a set of its own in force
 	anonymous  bool                    // it has no id: each connection is another session
-	changes    changes                 // what its subscriptions to changes were told
+	belief     belief
+	reports    bool                    // its hello has that, as in current libraries
 	lists      bool                    // its hello tells which robots it was told are away
 	seen       protocol.Versions       // and these
 	processed  states                  // of robots, as it has processed them
@@ -56,7 +57,7 @@ type client struct {
 }
 
 func newClient(c *cluster, name string) *client {
-	return &client{c: c, name: name, seen: protocol.Versions{}, subs: map[string]*asked{}, nums: map[string]uint64{}, lives: map[string]notified{}, processed: newStates(), written: newStates(), had: map[string]int{}, knew: map[*protocol.Robot]int{}}
+	return &client{c: c, name: name, belief: newBelief(), seen: protocol.Versions{}, subs: map[string]*asked{}, nums: map[string]uint64{}, lives: map[string]notified{}, processed: newStates(), written: newStates(), had: map[string]int{}, knew: map[*protocol.Robot]int{}}
 }
 
 // notified is a notification that a client has had: its number, and the life of
@@ -122,8 +123,7 @@ func (c *cluster) observe(i int, r overlay.Record) {
 			// An intruder resumes sessions that it has ended itself, with attachments at random.
 			owner, _ := overlay.ClientOf(r.Key.Client)
 			last := c.epochs[r.Key]
-			ahead := last.Attachment == r.Epoch.Attachment && slices.Contains(c.anew[r.Key], last)
-			if last.Compare(r.Epoch) > 0 && !ahead && !c.lost[r.Key.Source] && owner != otherToken {
+			if last.Compare(r.Epoch) > 0 && !c.lost[r.Key.Source] && owner != otherToken {
 				failf("%s: an older set comes back to %s: %s after %s", brokerName(i), describeKey(r.Key), describeEpoch(r.Epoch), describeEpoch(last))
 			}
 			if c.truth[r.Key] == nil && !c.lost[r.Key.Source] {
@@ -210,12 +210,13 @@ func (p *client) attach(y int) {
 	p.attachment++
 	p.since = p.c.now
 	p.c.cutOff(p, y)
+	p.moved = p.moved || p.session != "" && y != p.at
 	p.beginAnew()
 	if p.anonymous {
 		p.session, p.nums, p.lives = "", map[string]uint64{}, map[string]notified{}
 	}
 	if p.anonymous {
-		p.changes.states, p.changes.lost = nil, false
+		p.belief, p.processed = newBelief(), newStates()
 	}
 	p.edges = append(p.edges, y)
 	p.at, p.wire, p.acked = y, maps.Clone(p.nums), map[string]uint64{}
@@ -239,6 +240,7 @@ func (p *client) move(y int) {
 	p.attachment++
 	p.since = p.c.now
 	p.c.cutOff(p, y)
+	p.moved = p.moved || p.session != "" && y != p.at
 	p.beginAnew()
 	p.answers, p.doubtful, p.again = nil, false, false
 	p.next = &attempt{conn: p.newConn(), at: y, wire: maps.Clone(p.nums)}
@@ -266,12 +268,12 @@ func (p *client) replace(welcome any) {
 	p.conn, p.at, p.wire, p.queue, p.acked = next.conn, next.at, next.wire, next.queue, map[string]uint64{}
 	p.answers, p.connAs = nil, p.attachment
 	p.take(welcome)
-	p.takeSeen()
-	if slices.ContainsFunc(sortedKeys(p.nums), func(word string) bool { _, told := p.wire[word]; return !told }) {
+	if p.belief.outdated || slices.ContainsFunc(sortedKeys(p.nums), func(word string) bool { _, told := p.wire[word]; return !told }) {
 		p.c.marks["hello again"]++
 		p.detach()
 		p.attach(p.at)
 	}
+	p.takeSeen()
 }
 
 func (p *client) newConn() overlay.Conn {
@@ -284,6 +286,14 @@ func (p *client) newConn() overlay.Conn {
 func (p *client) push(conn overlay.Conn, m any) {
 	p.writtenState(m)
 	p.answered(conn, m)
+	for _, o := range p.owed[conn] {
+		if o.end {
+			p.voidFor(m, o.id)
+		}
+	}
+	if n, is := m.(*overlay.Notify); is && n.Source == protocol.Corrections || isGap(m) {
+		p.c.corrects[p] = true
+	}
 	_, state := m.(*protocol.Robot)
 	switch {
 	case state && p.deaf[conn] != "":
@@ -314,6 +324,8 @@ func (p *client) closed(conn overlay.Conn) {
 	}
 }
 
+func isGap(m any) bool { _, is := m.(*protocol.Gap); return is }
+
 func isConflict(m any) bool {
 	e, is := m.(*protocol.Error)
 	return is && e.Code == protocol.Conflict
@@ -331,14 +343,13 @@ func (p *client) beginAnew() {
 		if a := p.subs[id]; p.doubted {
 			again := *a.sub
 			a.sub, a.versions = &again, []*overlay.Subscription{&again}
-			p.changes.begin(id)
 		}
 	}
-	p.doubted = false
+	p.doubted, p.belief.outdated, p.belief.ahead = false, false, false
 }
 
 func (p *client) message(conn overlay.Conn, attachment uint64) *overlay.Hello {
-	h := &overlay.Hello{Conn: conn, Attachment: &attachment, Session: p.session, Away: p.awayList()}
+	h := &overlay.Hello{Conn: conn, Attachment: &attachment, Session: p.session, Away: p.awayList(), Belief: p.report()}
 	h.Owner, h.Client = overlay.ClientOf(p.name)
 	if p.anonymous {
 		h.Attachment = nil
@@ -396,29 +407,20 @@ func (p *client) subscribe(id string, every int, keep, trigger string) {
 }
 
 func (p *client) subscribes(s *overlay.Subscription) {
-	p.changes.begin(s.ID)
-	p.changes.anew[s.ID] = true
 	p.hasEnded = p.hasEnded || slices.ContainsFunc(p.edges, func(y int) bool { return y != p.at })
 	a := &asked{sub: s, versions: []*overlay.Subscription{s}}
 	if p.next != nil {
-		p.changes.begun[s.ID]++ // over the connection in use, and another one behind the hello
 		a.since = overlay.Epoch{Attachment: p.attachment, Edge: brokerName(p.next.at), Revision: math.MaxUint64}
 		p.c.behind[s] = a
 	}
 	p.subs[s.ID] = a
-	if p.conn != 0 {
-		p.changes.at[s.ID] = append(p.changes.at[s.ID], p.at)
-	}
-	if p.next != nil {
-		p.changes.at[s.ID] = append(p.changes.at[s.ID], p.next.at)
-	}
 	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Subscribe{Conn: c, Subscription: s} })
 }
 
 func (p *client) update(id string, every int) {
 	s := p.subscription(id, every, p.subs[id].sub.Keep)
 	s.Trigger = p.subs[id].sub.Trigger
-	p.changes.begin(id)
+	p.belief.updates[id]++
 	p.subs[id].sub, p.subs[id].versions = s, append(p.subs[id].versions, s)
 	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Update{Conn: c, Subscription: s} })
 }
@@ -426,10 +428,11 @@ func (p *client) update(id string, every int) {
 func (p *client) unsubscribe(id string) {
 	delete(p.subs, id)
 	p.hasEnded = true
-	p.changes.begin(id)
+	p.forgetStates(id)
 	if len(p.subs) == 0 { // nothing is told of robots any more
 		p.processed, p.written, p.had = newStates(), newStates(), map[string]int{}
 		p.written.loose = true
+		clear(p.belief.sources)
 		isState := func(m any) bool { _, is := m.(*protocol.Robot); return is }
 		p.queue, p.answers = slices.DeleteFunc(p.queue, isState), slices.DeleteFunc(p.answers, isState)
 		p.deaf = map[overlay.Conn]string{p.conn: id}
@@ -502,9 +505,6 @@ func (p *client) answered(conn overlay.Conn, m any) {
 	if end && p.deaf[conn] == id && !slices.Contains(p.owed[conn], owed{id, end}) {
 		delete(p.deaf, conn)
 	}
-	if m, is := m.(*protocol.Subscribed); is && p.next == nil && !slices.ContainsFunc(p.owed[conn], func(o owed) bool { return o.id == id }) {
-		p.changes.confirmed(m, p.at)
-	}
 }
 
 // process takes the next of what was pushed.
@@ -532,6 +532,10 @@ func (p *client) process() {
 // take processes a message. Once another connection has said hello, what the one
 // in use confirms or ends need not hold there: it is told so itself.
 func (p *client) take(m any) {
+	if seen, is := m.(*protocol.Seen); is && seen.Incarnations != nil {
+		p.takeIncarnations(seen.Incarnations)
+		return
+	}
 	switch g, gap := m.(*protocol.Gap); m.(type) {
 	case *protocol.Subscribed, *protocol.Gap, *protocol.Robot, *protocol.Seen:
 		if p.next != nil && (!gap || g.To == nil) {
@@ -562,7 +566,10 @@ func (p *client) take(m any) {
 	case *protocol.Robot:
 		maps.Copy(p.seen, m.Seen)
 		p.c.marks["robot "+m.State]++
-		if p.lists && !p.anonymous {
+		if m.State == protocol.RobotAway && m.Device == "" {
+			p.belief.outages[m.Robot] = m.Seen[string(p.key(m.Source).Source)]
+		}
+		if p.belief.sources[m.Robot] = m.Source; p.lists || p.anonymous {
 			p.toldState(&p.processed, m)
 		}
 		p.heard = append(p.heard, fmt.Sprintf("%s of %s is %s", m.Name(), p.key(m.Source).Source, m.State))

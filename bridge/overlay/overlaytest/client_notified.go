@@ -13,6 +13,10 @@ func (p *client) notified(m *overlay.Notify) {
 	if m.Seq-m.Skipped != wire+1 {
 		failf("%s: %s #%d with %d skipped, but the last one was %d", p.name, m.Source, m.Seq, m.Skipped, wire)
 	}
+	if m.Source == protocol.Corrections {
+		p.corrected(m)
+		return
+	}
 	if protocol.WantsReading(m.Subscriptions) && string(m.Reading.JSON) != numberOf(m.Reading) ||
 		protocol.WantsMessages(m.Subscriptions) && string(m.Reading.Messages) != numberOf(m.Reading) {
 		failf("%s: %s #%d carries %q and the messages %q, for %v", p.name, m.Source, m.Seq, m.Reading.JSON, m.Reading.Messages, ids(m.Subscriptions))
@@ -24,7 +28,7 @@ func (p *client) notified(m *overlay.Notify) {
 	t := p.c.truth[k]
 	if t == nil && p.unstored(k.Source) {
 		p.wire[m.Source], p.nums[m.Source] = m.Seq, m.Seq
-		p.toldChange(m)
+		p.believe(m)
 		p.c.marks["notified without a store"]++
 		p.acknowledgeOne(m.Source)
 		return
@@ -36,7 +40,7 @@ func (p *client) notified(m *overlay.Notify) {
 	if !ok {
 		failf("%s: %s #%d is reading %s, given was %s", p.name, m.Source, m.Seq, numberOf(m.Reading), t.given(m.Seq).reading)
 	}
-	for seq := max(wire, num) + 1; seq < m.Seq && !t.unknown; seq++ {
+	for seq := max(wire, num) + 1; seq < m.Seq && p.knowsHistory(t); seq++ {
 		p.mayPass(t.at(life), m.Source, seq)
 	}
 	p.wire[m.Source] = m.Seq
@@ -45,7 +49,7 @@ func (p *client) notified(m *overlay.Notify) {
 		p.acknowledgeOne(m.Source)
 		return
 	}
-	if before := p.lives[m.Source]; before.seq > t.common(before.life, life) && !t.unknown {
+	if before := p.lives[m.Source]; before.seq > t.common(before.life, life) && p.knowsHistory(t) {
 		failf("%s: %s #%d is of life %d of its store, but it had #%d of life %d: what was given again is missing", p.name, m.Source, m.Seq, life, before.seq, before.life)
 	}
 	g := t.at(life).given(m.Seq)
@@ -59,7 +63,7 @@ func (p *client) notified(m *overlay.Notify) {
 		p.lives[m.Source] = notified{m.Seq, life, p.attachment + 1}
 	}
 	p.hasHad(m)
-	p.toldChange(m)
+	p.believe(m)
 	p.c.marks["notified"]++
 	if p.told != nil {
 		p.told(m)
@@ -69,6 +73,10 @@ func (p *client) notified(m *overlay.Notify) {
 	}
 	p.acknowledgeOne(m.Source)
 }
+
+// knowsHistory reports whether a rollback must be noticed. A client without cursors relies
+// on brokers that remember its numbers.
+func (p *client) knowsHistory(t *truth) bool { return p.current() || !t.unknown }
 
 // acknowledgeOne acknowledges a source, sooner or later.
 func (p *client) acknowledgeOne(word string) {
@@ -130,7 +138,8 @@ func (p *client) wants(g given) string {
 func (p *client) gap(m *protocol.Gap) {
 	wire, num := p.wire[m.Source], p.nums[m.Source]
 	p.c.marks["gaps"]++
-	p.changes.lost = true
+	p.belief.gaps = true
+	p.received(p.hasChanges())
 	if m.From != wire+1 {
 		failf("%s: %s has a gap from %d, but the last one was %d", p.name, m.Source, m.From, wire)
 	}
@@ -166,6 +175,7 @@ func (p *client) ended(m *protocol.Gap, k overlay.Key) {
 	delete(p.nums, m.Source)
 	delete(p.wire, m.Source)
 	delete(p.lives, m.Source)
+	delete(p.belief.incarnations, m.Source)
 	p.c.marks["ends"]++
 	if m.Next != "" {
 		if _, known := p.nums[m.Next]; !known {

@@ -38,7 +38,7 @@ func describeInput(in overlay.Input) string {
 		}
 		text := fmt.Sprintf("hello %s%s attachment %d session %q num %v subscriptions %v", in.Owner, in.Client, attachment, in.Session, nums, subs)
 		if in.Away != nil {
-			text += fmt.Sprintf(" away %v", *in.Away)
+			text += fmt.Sprintf(" away %v belief %v", *in.Away, in.Belief)
 		}
 		return text
 	case *overlay.RobotState:
@@ -101,7 +101,7 @@ func describeOutput(out overlay.Output) string {
 		case *protocol.Robot:
 			return fmt.Sprintf("robot %s %s", m.Name(), m.State)
 		case *protocol.Seen:
-			return fmt.Sprintf("seen %v", m.Seen)
+			return fmt.Sprintf("seen %v %v", m.Seen, m.Incarnations)
 		case *protocol.Error:
 			return fmt.Sprintf("error %s %s", m.Code, m.Message)
 		}
@@ -189,6 +189,8 @@ func Describe(m overlay.Message) string {
 		return text
 	case *overlay.RefreshMessage:
 		return fmt.Sprintf("refresh %s %s num %d", describeKey(m.Key), describeEpoch(m.Epoch), m.Num)
+	case *overlay.ForkMessage:
+		return fmt.Sprintf("fork %s after %d", describeKey(m.Key), m.From.Seq)
 	case *overlay.HeadMessage:
 		return fmt.Sprintf("head %s %d", describeKey(m.Key), m.Last)
 	case *overlay.UnsubscribeMessage:

@@ -38,7 +38,7 @@ func newFleet(choice Choice, log func(string, ...any)) *fleet {
 	}
 	f := &fleet{schedule: &schedule{cluster: newCluster(choice, n, links, oc, 0, log), kind: Faults, faults: true}}
 	f.p = newClient(f.cluster, "c1")
-	f.p.lists, f.clients = true, []*client{f.p}
+	f.p.lists, f.p.reports, f.clients = true, true, []*client{f.p}
 	f.p.told = func(m *overlay.Notify) { f.states = append(f.states, *m.Subscriptions[0].State) }
 	f.tasksOf = f.refuses
 	f.settle()

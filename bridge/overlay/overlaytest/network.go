@@ -33,9 +33,8 @@ type broker struct {
 	out      []*way         // to its neighbours
 	unkept   []batch        // of a store that is late
 	installs []*overlay.Install
-	sets     []*testedSet         // by handle
-	before   overlay.Stats        // of earlier lives
-	restored map[overlay.Key]bool // the keys that it has begun with
+	sets     []*testedSet  // by handle
+	before   overlay.Stats // of earlier lives
 }
 
 // testedSet is what the matcher tests readings of a key by.
@@ -132,7 +131,7 @@ type cluster struct {
 
 	forgetful bool                               // nothing is stored: no broker will be started again
 	epochs    map[overlay.Key]overlay.Epoch      // of the sets in local registries
-	anew      map[overlay.Key][]overlay.Epoch    // see askedAnew
+	corrects  map[*client]bool                   // clients to which a gap or a correction was written
 	twins     map[int]bool                       // brokers that read a robot of the same name
 	refused   map[int]map[string]bool            // by broker: its robots whose name is another's
 	claims    map[int]map[string]overlay.Instant // as brokers have stored them
@@ -162,7 +161,7 @@ func newClusterOf(choice Choice, n int, links []link, cfg overlay.Config, regist
 		choice: choice, cfg: cfg, queues: queues, now: 1000 * second, links: links, cut: map[link]bool{}, costs: map[link]overlay.Cost{}, between: map[[2]int]*way{}, conns: map[overlay.Conn]*client{}, intruders: map[overlay.Conn]bool{},
 		registry: registry, registryUp: true, appeared: map[int]bool{}, truth: map[overlay.Key]*truth{}, keyOf: map[int]map[overlay.Handle]overlay.Key{},
 		lost: map[overlay.BrokerID]bool{}, marks: map[string]int{}, log: log,
-		tested: map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{}, anew: map[overlay.Key][]overlay.Epoch{},
+		tested: map[int][]tested{}, trace: newDigest, stood: map[int]int{}, twins: map[int]bool{}, refused: map[int]map[string]bool{}, claims: map[int]map[string]overlay.Instant{}, held: map[int][]overlay.Input{}, epochs: map[overlay.Key]overlay.Epoch{}, corrects: map[*client]bool{},
 		behind: map[*overlay.Subscription]*asked{}, robots: map[int]*robot{}, heard: map[int]map[overlay.BrokerID]overlay.Instant{}, last: map[int]int{},
 	}
 	for i := range n {
@@ -215,10 +214,6 @@ func (c *cluster) start(i int, records []overlay.Record, lost bool) {
 		x.b.Step(c.now, &overlay.Restore{Records: KeepAll(records)})
 	}
 	c.step(i, &overlay.Start{StoreLost: lost})
-	x.restored = map[overlay.Key]bool{}
-	for _, k := range x.b.Keys() {
-		x.restored[k.Key] = true
-	}
 	if c.appeared[i] {
 		c.advertise(i)
 	}
@@ -379,7 +374,6 @@ func (c *cluster) carryOut(x *broker, out overlay.Output) {
 			failf("%s gives #%d of %s to another token's program", x.name, o.Seq, o.Source)
 		}
 		if p := c.conns[o.Conn]; p != nil {
-			p.writtenChange(o, x.id)
 			p.push(o.Conn, o)
 		}
 	case *overlay.Close:
@@ -429,9 +423,6 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 	}
 	c.crossesOnce(link.Neighbour, messages)
 	c.floodsOnce(x.out[at], messages)
-	for _, m := range messages {
-		c.askedAnew(m)
-	}
 	parts := 0
 	for part := range overlay.Parts(messages, cmp.Or(c.cfg.ReplayBytes, overlay.ReplayBytes)) {
 		for step := range overlay.Steps(part, cmp.Or(c.stepMembers, overlay.StepMembers)) {
@@ -492,9 +483,7 @@ func (c *cluster) see(x *broker) bool {
 		s.drop(id)
 	}
 	for _, sub := range in.Put {
-		if s.put(sub); in.Whole && x.restored[c.keyOf[x.id][in.Handle]] {
-			s.states[sub.ID] = false // it was told to end, whatever it was
-		}
+		s.put(sub)
 	}
 	answer := &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: map[string]int{}}
 	for _, id := range in.Count {
@@ -645,7 +634,7 @@ func clone(messages []overlay.Message) []overlay.Message {
 		}
 		if readings[r] == nil {
 			readings[r] = copied(r)
-			readings[r].Arrived = r.Arrived
+			readings[r].Arrived, readings[r].Roster = r.Arrived, r.Roster
 		}
 		return readings[r]
 	}

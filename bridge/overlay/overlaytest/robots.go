@@ -2,7 +2,6 @@ package overlaytest
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"callboard/bridge/overlay"
@@ -14,6 +13,7 @@ type robot struct {
 	known, up bool
 
 	gone      int // how often it has gone away, by the cluster's count of such
+	outages   int
 	overflows int // how often it has lost readings
 }
 
@@ -64,19 +64,21 @@ func (c *cluster) knows(i int, in overlay.Input) {
 	if r.up && !up || !r.known && known {
 		c.departed = append(c.departed, c.now)
 		r.gone = len(c.departed)
+		r.outages++
 	}
 	r.known, r.up = known, up
 }
 
 // states is what a client was told of robots.
 type states struct {
-	loose bool            // it has had subscriptions before that were told of robots, or its edges may not hear of each other
+	loose bool            // it has had subscriptions before that were told of robots
 	away  map[string]bool // the last word was that it is away
 	last  map[string]int  // the cluster's departures at that word
 	knew  map[string]int  // those that all brokers had heard of when that word was written
 
 	owed      map[string]bool // readings were lost since the last word
-	overflows map[string]int  // how many it was told
+	outages   map[string]int
+	overflows map[string]int // how many it was told
 }
 
 // heardOf returns how many departures all brokers have heard of without faults:
@@ -92,17 +94,18 @@ func (c *cluster) heardOf() int {
 // toldState takes a robot's state: away and up take turns, and begin with away.
 func (p *client) toldState(s *states, m *protocol.Robot) {
 	delete(s.owed, m.Name())
+	exact := p.lists || p.anonymous || !p.moved // else its edge cannot know, and repeats
 	switch m.State {
 	case protocol.RobotAway:
-		if s.away[m.Name()] {
+		if exact && s.away[m.Name()] {
 			failf("%s is told twice that %s is away", p.name, m.Name())
 		}
-		if m.Device == "" {
+		if exact && m.Device == "" {
 			p.mayBeAway(s, m)
 		}
 		s.away[m.Name()] = true
 	case protocol.RobotUp:
-		if !s.away[m.Name()] {
+		if exact && !s.away[m.Name()] {
 			failf("%s is told that %s is up, but was not told that it was away", p.name, m.Name())
 		}
 		delete(s.away, m.Name())
@@ -120,7 +123,8 @@ func (p *client) mayBeAway(s *states, m *protocol.Robot) {
 	if i < 0 { // a twin
 		return
 	}
-	if r := p.c.robots[i]; p.c.calmRobots && r.up && r.gone <= s.knew[m.Robot] {
+	s.outages[m.Robot]++
+	if r := p.c.robots[i]; p.c.calmRobots && (r.up && r.gone <= s.knew[m.Robot] || s.outages[m.Robot] > r.outages) {
 		failf("%s is told that %s is away, which it has not been since the last word of it", p.name, m.Robot)
 	}
 }
@@ -170,7 +174,7 @@ func (p *client) judged() (all []*states) {
 }
 
 func newStates() states {
-	return states{away: map[string]bool{}, last: map[string]int{}, knew: map[string]int{}, owed: map[string]bool{}, overflows: map[string]int{}}
+	return states{away: map[string]bool{}, last: map[string]int{}, knew: map[string]int{}, owed: map[string]bool{}, outages: map[string]int{}, overflows: map[string]int{}}
 }
 
 // awayList is what a hello tells of it.
@@ -187,7 +191,7 @@ func (p *client) awayList() *[]string {
 func (p *client) takeSeen() {
 	for len(p.queue) > 0 {
 		m, is := p.queue[0].(*protocol.Seen)
-		if !is {
+		if !is || m.Incarnations != nil {
 			return
 		}
 		p.queue = p.queue[1:]
@@ -202,6 +206,9 @@ func (p *client) writtenState(m any) {
 		return
 	}
 	p.knew[r] = p.c.heardOf()
+	for p.knew[r] > 0 && p.c.departed[p.knew[r]-1].Seconds() >= r.Since { // it may have waited behind readings
+		p.knew[r]--
+	}
 	if !p.written.loose && p.c.calmRobots && !p.lists && !p.anonymous {
 		p.toldState(&p.written, r)
 	}
@@ -276,15 +283,4 @@ func (c *cluster) reachedFrom(i int) map[int]bool {
 		}
 	}
 	return reached
-}
-
-// answering returns those of them whose shortest paths, there and back, pass no broker that
-// stands still. Real links to such a one would end; here they may last.
-func (c *cluster) answering(i int) map[int]bool {
-	still := func(x int) bool { _, is := c.held[x]; return is }
-	all := c.reachedFrom(i)
-	maps.DeleteFunc(all, func(y int, _ bool) bool {
-		return slices.ContainsFunc(c.path(i, y), still) || slices.ContainsFunc(c.path(y, i), still)
-	})
-	return all
 }

@@ -17,7 +17,7 @@ const (
 	NoFaults Kind = iota // only a registry out of reach
 	Faults               // links are cut, brokers crash, messages are late, one id is used twice
 	Amnesia              // stores are lost, too, and sessions end
-	OldStore             // as Faults, and one source broker's store goes back to what it was
+	OldStore             // as Faults, and stores go back to what they were; with a released client only one, once
 	Absent               // as one of the first two, and clients change what they subscribe to while they are away
 	Anew                 // as Faults, and subscriptions to changes end and begin again, alike, at edges that crash then
 	Mobile               // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
@@ -191,7 +191,8 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	}
 	for i := range 1 + choice.Intn(2) {
 		p := newClient(s.cluster, fmt.Sprintf("lab\x00c%d", i+1))
-		p.lazy, p.lists = choice.Intn(3) == 0, choice.Intn(2) == 0
+		age := choice.Intn(4) // 0: a bare client, 1: a released library
+		p.lazy, p.lists, p.reports = choice.Intn(3) == 0, age > 0, age > 1
 		s.clients = append(s.clients, p)
 	}
 	if choice.Intn(4) == 0 {
@@ -310,16 +311,6 @@ func (s *schedule) period() {
 		return
 	}
 	s.now += second
-	for _, p := range s.clients { // without a key only the registry has an old edge hand over: a new one tells away again
-		if s.registryUp || len(p.wire) > 0 && p.unaided == 0 { // a later key does not lead to an edge that had none
-			p.unaided = 0
-		} else if p.unaided++; p.unaided >= 3 && s.now <= p.since+3*second && len(p.written.away) > 0 && (len(p.wire) > 0 || slices.Contains(s.sources, p.at)) {
-			p.written.loose = true
-		}
-		if len(p.changes.at) > 0 {
-			p.edgesApart(s.reachedFrom(p.at))
-		}
-	}
 	left := make([]int, len(s.brokers))
 	for i := range left {
 		left[i] = i
@@ -514,8 +505,10 @@ func (s *schedule) fault() {
 		s.marks["cuts"]++
 	case u < 70:
 		s.hold(x)
-	case u >= 70 && s.kind == OldStore:
-		// Once it has gone back, only those who live on know what it has given
+	case u < 80 && s.kind == OldStore && s.allCurrent():
+		s.crash(s.older)
+	case s.kind == OldStore && !s.allCurrent():
+		// Without cursors: once it has gone back, only those who live on know what it has given
 		// before. Of a broker that is killed too, or another process with the
 		// client's id that had less, nobody could tell.
 		if !s.wasBack {
@@ -528,6 +521,10 @@ func (s *schedule) fault() {
 	default:
 		s.double(p, x)
 	}
+}
+
+func (s *schedule) allCurrent() bool {
+	return !slices.ContainsFunc(s.clients, func(p *client) bool { return !p.current() })
 }
 
 // still returns the brokers that stand still, in order.
@@ -554,9 +551,6 @@ func (s *schedule) cuts() []link {
 func (s *schedule) crash(x int) {
 	s.marks["crashes"]++
 	s.endTerm(s.brokers[x])
-	for _, p := range s.clients {
-		p.edgeCrashed(x)
-	}
 	s.now += 1000 // a broker takes some time to start: stamps differ
 	for _, p := range s.clients {
 		if p.conn != 0 && p.at == x {

@@ -99,6 +99,7 @@ func (s *script) client(name string) *client {
 		}
 	}
 	p := newClient(s.cluster, name)
+	p.lists, p.reports = true, true
 	s.clients = append(s.clients, p)
 	return p
 }
@@ -143,7 +144,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		p := s.client(f[1])
 		p.detach()
 		p.session, p.subs, p.nums, p.lives = "", map[string]*asked{}, map[string]uint64{}, map[string]notified{}
-		p.processed, p.written = newStates(), newStates()
+		p.processed, p.written, p.belief, p.seen = newStates(), newStates(), newBelief(), protocol.Versions{}
 	case "save":
 		s.saved = maps.Clone(s.client(f[1]).nums)
 	case "resume":
@@ -278,7 +279,7 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		}
 	case "client":
 		p := s.client(f[1])
-		for _, word := range sortedKeys(p.nums) {
+		for _, word := range p.words() {
 			fmt.Fprintf(&s.out, "%s has %s up to %d of %d, %d gaps\n", shown(p.name), p.key(word).Source, p.nums[word], s.truth[p.key(word)].last, s.marks["gaps"])
 		}
 	case "where":

@@ -1,0 +1,201 @@
+package overlay
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/bridge/few"
+	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/subscribe/protocol"
+)
+
+type (
+	state      = reconcile.State[*Reading]
+	stateTable = reconcile.Table[*Reading]
+)
+
+// beliefs is a session's part in reconciliation. Each hello replaces it, and nothing of
+// it is stored.
+type beliefs struct {
+	belief  reconcile.Belief[*Reading]
+	work    reconcile.Work
+	feeds   few.Map[BrokerID, *reconcile.Feed]
+	watches []SourceBroker  // of believed robots, even if the session has no key there
+	since   uint64          // where a feed starts that the hello does not name
+	turns   map[string]Turn // by robot of a fleet: the latest that the client has readings of
+
+	corrections corrections
+
+	reports   bool // the client reports its belief
+	versions  bool // it keeps roster versions
+	unsettled bool // it does not report, and may believe other than its sequences say
+	touched   bool // it is in edge.touched
+	woken     bool // something has changed that reconciling may wait for
+	review    bool // any robot may differ
+	waits     bool // reconciling is unfinished
+}
+
+// A client that reports no belief carries one bit for its brokers, as a roster version
+// under this name: whether it may lack a correction.
+const (
+	settledName = "~corrections"
+	isSettled   = 1
+	isUnsettled = 2
+)
+
+// checkBelief returns what is wrong with a belief; "" if nothing.
+func (b *edge) checkBelief(m *protocol.Belief) string {
+	if m == nil {
+		return ""
+	}
+	if len(m.Robots) > protocol.MaxBelievedRobots || len(m.States) > protocol.MaxBelievedStates {
+		return fmt.Sprintf("belief lists %d robots and %d states; expected up to %d and %d", len(m.Robots), len(m.States), protocol.MaxBelievedRobots, protocol.MaxBelievedStates)
+	}
+	longest, highest := 0, uint64(0)
+	for robot, word := range m.Robots { // order does not matter
+		longest = max(longest, len(robot), len(word))
+	}
+	for _, st := range m.States {
+		longest = max(longest, len(st.Robot), len(st.Interface))
+	}
+	for _, c := range m.Cursors { // likewise
+		highest = max(highest, c.Seq, c.Incarnation)
+	}
+	switch {
+	case longest > maxWord:
+		return fmt.Sprintf("belief has a name of %d bytes; expected up to %d", longest, maxWord)
+	case highest > b.highest():
+		return fmt.Sprintf("belief: %d in a cursor was not issued by a broker", highest)
+	}
+	return ""
+}
+
+// cursorOf returns a hello's position in a source.
+func cursorOf(h *Hello, word string) (c protocol.Cursor) {
+	if h.Belief != nil {
+		c = h.Belief.Cursors[word]
+	}
+	c.Seq = max(c.Seq, h.Num[word])
+	return c
+}
+
+// takeBelief starts a connection with what its hello reports. Stayed says that the
+// client's previous connection was to this process.
+func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
+	old := s.beliefs
+	defer b.unwatch(old.watches)
+	s.beliefs = beliefs{reports: h.Belief != nil && !s.anonymous, versions: h.Seen != nil && !s.anonymous, touched: old.touched}
+	if h.Session != "" {
+		s.corrections = corrections{told: h.Num[protocol.Corrections], last: cursorOf(h, protocol.Corrections).Seq}
+		if h.Belief == nil {
+			b.assumeBelief(s, h, &old, stayed)
+		}
+		b.readBelief(s, h)
+	}
+	for id, f := range old.feeds.All() { // order does not matter
+		if s.versions && f.Start != 0 { // in case no version has reached the client
+			*s.feed(id) = reconcile.Feed{At: f.Start, Start: f.Start}
+		}
+	}
+	for _, name := range sortedKeys(h.Seen) {
+		id := BrokerID(name)
+		if b.rosters[id] != nil || b.network.knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
+			s.feed(id).At = h.Seen[name]
+		}
+	}
+	s.belief.Keep(s.wants)
+}
+
+func (b *edge) unwatch(sources []SourceBroker) {
+	for _, source := range sources {
+		b.unuse(source.Broker)
+	}
+}
+
+func (b *edge) readBelief(s *session, h *Hello) {
+	if h.Away != nil {
+		for _, name := range *h.Away {
+			s.belief.SetAway(name, true, false)
+		}
+	}
+	if h.Belief == nil {
+		return
+	}
+	for _, robot := range sortedKeys(h.Belief.Robots) {
+		source, stamp, err := ParseSourceWord(h.Belief.Robots[robot])
+		if err != nil || !s.wants(robot) {
+			continue
+		}
+		s.belief.SetSource(robot, source)
+		if source != b.cfg.ID && s.watched(source) == 0 && len(s.watches) < maxSources {
+			s.watches = append(s.watches, SourceBroker{Broker: source, Stamp: stamp})
+			b.use(source)
+		}
+	}
+	for _, st := range h.Belief.States {
+		if s.subs[st.ID] != nil {
+			r := &Reading{Robot: st.Robot, Interface: st.Interface, Index: st.Index, Time: st.Time}
+			s.belief.Set(state{ID: st.ID, Robot: st.Robot, Value: st.State, Reading: r})
+		}
+	}
+}
+
+// assumeBelief stands in for the report of a client that makes none. In doubt it errs
+// towards repeating.
+func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
+	_, corrected := h.Num[protocol.Corrections]
+	if corrected { // each earlier connection may have delivered a window beyond num
+		s.corrections.last += uint64(b.windowCount) * min(s.epoch.Attachment-s.birth.Attachment, 1<<16)
+	}
+	switch {
+	case h.Away != nil:
+	case stayed: // what was written counts as received
+		s.belief = old.belief
+		s.belief.ForgetStates()
+	default:
+		s.belief.OfRobots = reconcile.Assumed
+	}
+	if stayed {
+		s.turns = old.turns
+	}
+	switch {
+	case s.versions && b.cfg.Fleet && !stayed: // robots may have come from its previous edge
+		s.since = uint64(max(b.now-2*outPeriods*Instant(b.cfg.Heartbeat), 1))
+	case s.versions:
+	case stayed:
+		s.since = old.since
+		for id, f := range old.feeds.All() { // order does not matter
+			s.feed(id).At = f.At
+		}
+	default: // versions and revisions are both times
+		s.since = s.birth.Revision
+	}
+	s.belief.OfStates, s.belief.Replaying = reconcile.Assumed, false
+	if old.unsettled || h.Seen[settledName] == isUnsettled || corrected && h.Seen[settledName] == 0 {
+		s.distrust()
+	}
+}
+
+// distrust has everything sent again that the client has not reported.
+func (s *session) distrust() {
+	s.belief.ForgetStates()
+	s.belief.OfStates, s.belief.Replaying, s.unsettled = reconcile.Unknown, true, true
+	if s.belief.OfRobots == reconcile.Assumed {
+		s.belief.OfRobots = reconcile.Unknown
+	}
+}
+
+// setUnsettled notes whether a client that reports no belief may lack a correction.
+func (b *edge) setUnsettled(s *session, unsettled bool) {
+	if s.reports || s.unsettled == unsettled {
+		return
+	}
+	s.unsettled, s.waits = unsettled, s.waits || unsettled
+	if s.versions && s.changes > 0 {
+		mark := uint64(isSettled)
+		if unsettled {
+			mark = isUnsettled
+		}
+		b.send(s.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: protocol.Versions{settledName: mark}})
+	}
+}

@@ -1,0 +1,248 @@
+package overlay
+
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/subscribe/protocol"
+)
+
+// At the end of each step, an edge sends its clients the difference between what they
+// believe and the truth. Everything else only marks where there may be one.
+
+// touch has a session's marked robots reconciled.
+func (b *edge) touch(s *session) {
+	if !s.touched && s.conn != nil {
+		s.touched, b.touched = true, append(b.touched, s)
+	}
+}
+
+// wake also retries everything that had to wait.
+func (b *edge) wake(s *session) {
+	s.woken = true
+	b.touch(s)
+}
+
+// review has all of a session's robots reconciled.
+func (b *edge) review(s *session) {
+	s.review = true
+	b.wake(s)
+}
+
+// retry wakes a session that waits for something.
+func (b *edge) retry(s *session) {
+	if s.waits {
+		b.wake(s)
+	}
+}
+
+// reconcileAll ends a step.
+func (b *edge) reconcileAll() {
+	for i := 0; i < len(b.touched); i++ {
+		s := b.touched[i]
+		if s.touched = false; s.conn != nil && s.conn.ready {
+			b.reconcile(s)
+		}
+	}
+	clear(b.touched)
+	b.touched = b.touched[:0]
+}
+
+func (b *edge) reconcile(s *session) {
+	done := !s.waits
+	if s.woken {
+		s.woken, done = false, true
+		b.pumpYielding(s)
+		for v := range b.rostersOf(s) {
+			done = b.catchUp(s, v) && done && !(v.out && s.unsettled)
+		}
+		for _, in := range s.inboxes {
+			done = (s.changes == 0 || b.complete(in)) && done && !in.yields
+		}
+		s.work.Retry()
+	}
+	if s.review {
+		s.review = false
+		b.markAll(s)
+	}
+	s.work.Do(func(robot string) bool { return b.reconcileRobot(s, robot) })
+	if s.waits = !done || !s.work.Done(); !s.waits && !s.touched {
+		s.belief.Replaying = false
+		b.setUnsettled(s, false)
+	}
+}
+
+// markAll marks every robot but those that are up, believed so, and without states.
+func (b *edge) markAll(s *session) {
+	names := s.belief.Robots()
+	for _, in := range s.inboxes {
+		names = append(names, in.states.Robots()...)
+	}
+	for v := range b.rostersOf(s) {
+		for _, name := range v.names {
+			if a := v.robots[name]; !a.Up || v.out || a.Turn != 0 || s.belief.OfRobots == reconcile.Unknown {
+				robot, _ := protocol.SplitAwayName(name)
+				names = append(names, robot)
+			}
+		}
+	}
+	for _, robot := range names {
+		if s.wants(robot) {
+			s.work.Mark(robot)
+		}
+	}
+}
+
+// reconcileRobot sends what differs for one robot, and reports whether that is done.
+func (b *edge) reconcileRobot(s *session, robot string) bool {
+	if !s.wants(robot) || !s.conn.rights.allow(robot) {
+		return true
+	}
+	v, up, sure := b.locate(s, robot)
+	if v == nil || !sure {
+		return sure
+	}
+	e := reconcile.Event{Name: robot, State: protocol.RobotAway, Since: v.heard}
+	a := v.robots[robot]
+	if a != nil && a.Up == up {
+		e.Since = a.Since
+	}
+	if up {
+		e.State = protocol.RobotUp
+		b.hearFrom(s, v, robot, a.Turn)
+	} else if v.out {
+		b.setUnsettled(s, true)
+	}
+	b.tellEvent(s, v, e)
+	if up {
+		b.reconcileDevices(s, v, robot)
+	}
+	done := b.reconcileStates(s, v, robot, up)
+	if done && up && a.Turn == 0 {
+		s.belief.Trim(robot)
+	}
+	return done
+}
+
+// locate returns the roster that speaks for a robot, and whether the robot is up and
+// reachable. That is not sure while the client has yet to get readings or events before it.
+func (b *edge) locate(s *session, robot string) (at *roster, up, sure bool) {
+	believed := s.belief.Source(robot)
+	for v := range b.rostersOf(s) {
+		a, here := v.robots[robot], b.upAt(s, v, robot)
+		switch {
+		case v.broker != believed && (a == nil || a.Left):
+			continue
+		case !v.out && (!b.current(s, v) || a != nil && a.Changed > s.feed(v.broker).At):
+			return nil, false, false
+		case (a == nil || v.out || a.Turn != 0 && !(here && s.turns[robot] == a.Turn)) && b.behind(s, v):
+			return nil, false, false
+		}
+		if at == nil || here && !up || here == up && v.broker == believed {
+			at, up = v, here
+		}
+	}
+	return at, up, true
+}
+
+// upAt reports whether a reachable broker reads a robot now.
+func (b *edge) upAt(s *session, v *roster, robot string) bool {
+	a := v.robots[robot]
+	return a != nil && a.Up && v.known() && !v.out && b.later(s, robot, a.Turn) == nil
+}
+
+// reconcileDevices handles the devices of a robot that is up.
+func (b *edge) reconcileDevices(s *session, v *roster, robot string) {
+	for _, name := range append(s.belief.Names(robot), v.devicesOf(robot)...) {
+		if a := v.find(name); name != robot && a.Changed <= s.feed(v.broker).At {
+			e := reconcile.Event{Name: name, State: protocol.RobotAway, Since: a.Since}
+			if a.Up {
+				e.State = protocol.RobotUp
+			}
+			b.tellEvent(s, v, e)
+		}
+	}
+}
+
+// reconcileStates corrects a robot's states, and reports whether that is done.
+func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) bool {
+	if s.changes == 0 {
+		return true
+	}
+	in, ids, done := s.follower(v.broker), s.belief.IDs(robot), true
+	t := reconcile.Truth[*Reading]{Up: up}
+	if in != nil {
+		if up && !b.complete(in) {
+			return false
+		}
+		if v.out && s.belief.OfStates != reconcile.Exact && !in.far.snapshot.had {
+			s.suspect(robot)
+			ids = s.belief.IDs(robot)
+		}
+		ids, t.Sent, t.Resumed = append(ids, in.states.IDs(robot)...), in.sent(), in.resumed
+	}
+	for _, id := range ids {
+		if sub := s.subs[id]; sub == nil || !toChanges(sub) || !sub.selector.matches(robot) {
+			continue
+		}
+		if in != nil {
+			t.State = in.states.Get(robot, id)
+		}
+		if st := t.State; up && st != nil && st.Value && st.Reading.Roster != 0 && st.Reading.Roster < v.robots[robot].Gone {
+			t.State = nil // it ended with an outage, and its false has not arrived
+		}
+		if st, due := s.belief.Correct(robot, id, t); due {
+			early := up && t.State == nil && b.behind(s, v) // its false may be in the backlog
+			done = !early && !s.awaitsSubscribed(id) && b.correct(s, st) && done
+		}
+	}
+	return done
+}
+
+// suspect takes a robot's unknown states for true: neither its source nor the client has
+// reported them.
+func (s *session) suspect(robot string) {
+	known := s.belief.IDs(robot)
+	for _, sub := range s.sorted() {
+		if toChanges(sub) && !slices.Contains(known, sub.ID) {
+			r := &Reading{Robot: robot, Interface: "position2d"}
+			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
+				r.Interface = sub.Needs[0][0]
+			}
+			s.belief.Set(state{ID: sub.ID, Robot: robot, Value: true, Reading: r})
+		}
+	}
+}
+
+// endStates ends the states of a robot that the client believes true.
+func (b *edge) endStates(s *session, robot string) {
+	for _, id := range s.belief.IDs(robot) {
+		if st, due := s.belief.Correct(robot, id, reconcile.Truth[*Reading]{}); due && toChanges(s.subs[id]) {
+			b.correct(s, st)
+		}
+	}
+}
+
+// news returns the names of an inbox's next notification, without the states that the
+// client believes already.
+func (b *edge) news(in *inbox, seq uint64, r *Reading, names []protocol.Matched) []protocol.Matched {
+	s := in.session
+	if s.changes == 0 || !slices.ContainsFunc(names, hasState) {
+		return names
+	}
+	s.work.Mark(r.Robot)
+	if b.touch(s); seq <= in.client.Seq { // its belief includes these
+		return names
+	}
+	names = slices.DeleteFunc(slices.Clone(names), func(n protocol.Matched) bool {
+		return hasState(n) && !s.belief.Accept(stateOf(r, n, seq))
+	})
+	if len(names) > 0 {
+		s.belief.SetSource(r.Robot, in.key.Source)
+	}
+	return names
+}
+
+func hasState(n protocol.Matched) bool { return n.State != nil }
+
+func toChanges(s *sub) bool { return s.Trigger == protocol.TriggerChange }

@@ -1,0 +1,115 @@
+package overlay
+
+// snapshot tracks whether an inbox of a remote source knows the source's states and its
+// last number. It stops knowing them when it resumes, renews or meets a gap, and asks
+// (Recall) once reconciling needs them.
+type snapshot struct {
+	stale bool
+	empty bool    // it became stale with no change subscription, so no state is missing
+	had   bool    // it has known them at some time
+	since Epoch   // answers to older questions do not count
+	hole  uint64  // nor do those that end before this number
+	after uint64  // parts up to this number have arrived
+	last  uint64  // the source's last number, by its latest answer
+	asked Instant // the period of the latest question
+}
+
+// outdate notes that an inbox may have missed states.
+func (b *edge) outdate(in *inbox) {
+	if in.far != nil {
+		old := in.far.snapshot
+		in.far.snapshot = snapshot{stale: true, empty: in.session.changes == 0, had: old.had, since: in.session.epoch}
+		b.wake(in.session)
+	}
+}
+
+// missed notes that numbers up to seq have arrived without their content.
+func (b *edge) missed(in *inbox, seq uint64) {
+	p := &in.far.snapshot
+	if in.session.changes == 0 {
+		return
+	}
+	if seq > p.last && (!p.stale || p.empty) {
+		b.outdate(in)
+	}
+	p.hole = seq
+	b.review(in.session)
+}
+
+// complete reports whether an inbox's table has the source's states, and asks for them if not.
+func (b *edge) complete(in *inbox) bool {
+	if in.far == nil {
+		return in.ended || in.asked == in.answered
+	}
+	return in.far.snapshot.empty || b.recall(in)
+}
+
+// recall asks for a snapshot, once a period, and reports whether none is needed.
+func (b *edge) recall(in *inbox) bool {
+	p := &in.far.snapshot
+	if p.stale && p.asked < b.period && b.network.reaches(in.key.Source) {
+		p.asked = b.period
+		b.network.route(in.key.Source, &Recall{Key: in.key, Epoch: in.session.epoch, After: p.after})
+	}
+	return !p.stale
+}
+
+// onRecalled takes a part of a snapshot.
+func (b *edge) onRecalled(m *Recalled) {
+	in := b.inboxOf(m.Asked.Key)
+	if in == nil || in.far == nil {
+		return
+	}
+	s, p := in.session, &in.far.snapshot
+	if !p.stale || m.Asked.Epoch.Compare(p.since) < 0 || m.Asked.After != p.after || m.Hash != s.hash || !b.admit(in, m.Incarnation) {
+		return
+	}
+	var part []state
+	last := m.Last
+	for _, h := range m.States {
+		if h.Reading != nil && s.subs[h.ID] != nil {
+			part = append(part, state{ID: h.ID, Robot: h.Reading.Robot, Value: !h.False, Seq: h.Seq, Reading: h.Reading, Values: h.Values})
+		}
+		if m.More {
+			last = h.Seq
+		}
+	}
+	in.states.Replace(p.after, last, part)
+	if last > p.after {
+		p.after, p.asked = last, 0
+	}
+	if !m.More && last >= p.hole {
+		p.stale, p.had, p.last = false, true, last
+		b.review(s)
+	}
+	b.recall(in)
+}
+
+// sent returns the number up to which nothing waits to be sent.
+func (in *inbox) sent() uint64 {
+	if i, waits := in.buf.waits(in.buf.next); waits {
+		return in.buf.items[i].from - 1
+	}
+	return in.buf.last
+}
+
+// expects reports whether a reachable source may have notifications that have not arrived.
+func (b *edge) expects(in *inbox) bool {
+	if in.far == nil || b.rosters[in.key.Source].out || !b.network.reaches(in.key.Source) {
+		return false
+	}
+	r := b.network.routeOf(in.key)
+	return r == nil || r.up == "" || !b.recall(in) || in.buf.last < max(in.far.snapshot.last, in.known())
+}
+
+// behind reports whether a source has notifications that the client has yet to get.
+// The session is woken when that changes.
+func (b *edge) behind(s *session, v *roster) bool {
+	for _, in := range s.inboxes {
+		if in.key.Source == v.broker && (in.sent() < in.buf.last || b.expects(in)) {
+			in.watched = true
+			return true
+		}
+	}
+	return false
+}
