@@ -18,6 +18,9 @@ func TestDecode(t *testing.T) {
 	}{
 		{`{"op":"hello"}`, &Hello{Op: "hello"}},
 		{`{"op":"hello","away":["r1"]}`, &Hello{Op: "hello", Away: &[]string{"r1"}}},
+		{`{"op":"hello","belief":{}}`, &Hello{Op: "hello", Belief: &Belief{}}},
+		{`{"op":"hello","belief":{"states":[{"id":"a","state":true,"index":1},{"id":"b","later":1}]}}`,
+			&Hello{Op: "hello", Belief: &Belief{States: []BelievedState{{ID: "a", State: true, Index: 1}, {ID: "b"}}}}},
 		{`{"op":"hello","away":[]}`, &Hello{Op: "hello", Away: &[]string{}}},
 		{`{"op":"hello","client":"c","token":"t","attachment":3,"session":"s","num":{"a":5},"subscriptions":[{"id":"x","condition":"true"}],"later":[1]}`,
 			&Hello{Op: "hello", Client: "c", Token: "t", Attachment: ptr(uint64(3)), Session: "s", Num: map[string]uint64{"a": 5}, Subscriptions: []Subscription{{ID: "x", Condition: "true"}}}},
@@ -148,6 +151,9 @@ func TestDecodeErrors(t *testing.T) {
 		{`{"op":"hello","subscriptions":[{"id":"a"},{}]}`, "`subscriptions[1].id`: missing or empty; expected a string"},
 		{`{"op":"hello","subscriptions":[1]}`, "`subscriptions[0]`: expected an object"},
 		{`{"op":"hello","num":{"a":-1}}`, "`num.a`: this is the number -1; expected a whole number, 0 or more"},
+		{`{"op":"hello","belief":null}`, "`belief`: expected an object"},
+		{`{"op":"hello","belief":{"cursors":{"a":{"seq":-1}}}}`, "`belief.cursors.a.seq`: this is the number -1; expected a whole number, 0 or more"},
+		{`{"op":"hello","belief":{"states":[{"index":70000}]}}`, "`belief.states[0].index`: this is the number 70000; expected a whole number from 0 to 65535"},
 		{`{"op":"hello","attachment":null}`, "`attachment`: this is null; expected a whole number, 0 or more"},
 		{`{"op":"subscribe","id":"x","condition":"true","robots":["a",null]}`, "`robots[1]`: this is null; expected text"},
 		{`{"op":"subscribe","id":"x","condition":"true","robots":["a",1]}`, "`robots[1]`: this is the number 1; expected text"},
@@ -216,6 +222,7 @@ func TestApply(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	for _, s := range []string{
+		`{"op":"hello","belief":{"cursors":{"a":{"incarnation":1,"seq":2}},"robots":{"r":"a"},"states":[{"id":"x","robot":"r","state":true,"time":1}]}}`,
 		`{"op":"hello","num":{"a":1},"subscriptions":[{"id":"x","select":{"a":"1"}}]}`, `{"op":"subscribe","id":"x","condition":"true","for":1}`,
 		`{"op":"update","id":"x","robots":["["]}`, `{"op":"command","id":"x","robot":"r","name":"n","args":[[],{}]}`, `{"op":"list"}`, `{"op":"ack","source":"s","num":1}`, `{"op":"unsubscribe","id":"`,
 		`{"op":"serve","id":"s","queue":"docks","at_once":4}`, `{"op":"unserve","id":"s"}`, `{"op":"request","id":"r","queue":"docks","body":{"a":[1,"\u00e9"]},"ttl":5,"key":"k"}`,
