@@ -25,7 +25,7 @@ var spoken = []string{
 	`{"op":"gap","source":"$","from":1,"why":"lost","next":"n"}`,
 	`{"op":"subscribed","id":"near","sources":["$"],"robots":2,"warning":"w"}`,
 	`{"op":"robot","robot":"r0","device":"laser:0","source":"$","state":"away","lost":3,"since":1.5,"seen":{"b1":4}}`,
-	`{"op":"seen","seen":{"b1":4}}`,
+	`{"op":"seen","seen":{"b1":4},"incarnations":{"s":7}}`,
 	`{"op":"reply","id":"~9","ok":true,"result":{"x":1}}`,
 	`{"op":"reply","id":"~9","ok":false,"error":{"code":"not_found","message":"m","position":{"line":1,"column":2}}}`,
 	`{"op":"reply","id":"~9","key":"k","ok":true,"result":{"x":1}}`,

@@ -79,6 +79,7 @@ func TestSchemaFields(t *testing.T) {
 		"robot": protocol.Robot{}, "seen": protocol.Seen{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
 		"serve": protocol.Serve{}, "unserve": protocol.Unserve{}, "request": protocol.Request{}, "cancel": protocol.Cancel{}, "done": protocol.Done{},
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
+		"belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -100,6 +101,7 @@ func TestSchemaFields(t *testing.T) {
 
 // wholes are a client's messages with all fields.
 var wholes = []string{
+	`{"op":"hello","belief":{"cursors":{"a":{"incarnation":7,"seq":2}},"robots":{"r":"a"},"states":[{"id":"i","robot":"r","state":true,"interface":"laser","index":1,"time":1.5}]}}`,
 	`{"op":"hello","client":"c","token":"t","attachment":3,"session":"s","num":{"a":1},"subscriptions":[{"id":"i","condition":"true"}],"window":7,"away":["r1"],"seen":{"b":1},"tasks":["k"]}`,
 	`{"op":"subscribe","id":"i","condition":"true","robots":["r*"],"devices":["laser"],"trigger":"rising","min_interval":1.5,"for":2,"select":{"x":"y"},"keep":"latest","initial":true}`,
 	`{"op":"subscribe","id":"i","condition":"true","messages":true}`,

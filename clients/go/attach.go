@@ -25,8 +25,8 @@ const (
 // errDoubtful ends a connection whose answers need not hold.
 var errDoubtful = errors.New("another broker may have accepted this client without replying; resending hello")
 
-// errUntold ends a connection whose broker does not know all sources.
-var errUntold = errors.New("a new source appeared while hello was in flight; resending hello")
+// errUntold ends a connection whose broker does not know all that the client has received.
+var errUntold = errors.New("the previous connection delivered more while hello was in flight; resending hello")
 
 // errReplaced ends a connection that another one has replaced.
 var errReplaced = errors.New("another connection has replaced this one")
@@ -107,6 +107,7 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 	}
 	if !c.config.Anonymous {
 		hello.Tasks, hello.Seen = c.tasksOf(), maps.Clone(c.robots.come.seen)
+		hello.Belief = c.reportBelief()
 	}
 	hello.Subscriptions = c.confirmed()
 	for _, s := range hello.Subscriptions {

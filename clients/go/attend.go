@@ -109,12 +109,14 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 		c.sayUnaccepted(conn)
 	}
 	conn.clock.observe(w.Clock, time.Now())
-	c.sendWaiting(conn)
 	if attached.Resumed {
 		attached.Handover = c.takeOver(conn, moved, conn.attended)
 	} else {
 		clear(conn.wire)
 		c.forgetSources()
+	}
+	if conn.failed == nil { // otherwise commands wait for the next hello
+		c.sendWaiting(conn)
 	}
 	c.session, c.fresh, c.brokers = w.Session, false, w.Brokers
 	c.attachment = max(c.attachment, w.Attachment)
@@ -152,6 +154,9 @@ func (c *Client) forgetSources() {
 		}}})
 	}
 	clear(c.sources)
+	if !c.config.Anonymous {
+		c.belief = newBelief()
+	}
 	c.robots.forget(func(string) bool { return true })
 }
 
@@ -188,12 +193,12 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 	case protocol.OpRobot:
 		var r protocol.Robot
 		if err = decode(text, &r, checkRobot); err == nil {
-			err = c.locked(conn, func() error { return c.settle(func() { c.takeRobot(conn, r, len(text)) }) })
+			err = c.locked(conn, func() error { return c.takeRobot(conn, r, len(text)) })
 		}
 	case protocol.OpSeen:
 		var s protocol.Seen
-		if err = decode(text, &s, func(s *protocol.Seen) error { return checkVersions(s.Seen) }); err == nil {
-			err = c.locked(conn, func() error { return c.settle(func() { c.takeSeen(conn, s.Seen) }) })
+		if err = decode(text, &s, checkSeen); err == nil {
+			err = c.locked(conn, func() error { return c.takeSeen(conn, s) })
 		}
 	case protocol.OpSubscribed:
 		var s protocol.Subscribed
@@ -227,19 +232,29 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 
 // takeRobot tells the program what has become of a robot, and notes what the next
 // hello is to tell of it. mu is held.
-func (c *Client) takeRobot(conn *connection, r protocol.Robot, size int) {
-	if c.roomForVersions(conn, r.Seen) {
-		if conn.failed = c.push(item{event: &Robot{r}, bytes: size}); conn.failed == nil {
-			c.robots.queued(r)
-		}
+func (c *Client) takeRobot(conn *connection, r protocol.Robot, size int) error {
+	if !c.roomForVersions(conn, r.Seen) {
+		return conn.failed
 	}
+	it := item{event: &Robot{r}, bytes: size, revision: c.reviseSource(r.Robot, r.Source)}
+	if conn.failed = c.push(it); conn.failed == nil {
+		c.robots.queued(r)
+		it.revision.apply(stageReceived)
+		c.outdateHello()
+	}
+	return conn.failed
 }
 
-// takeSeen notes versions for the next hello. mu is held.
-func (c *Client) takeSeen(conn *connection, versions protocol.Versions) {
-	if c.roomForVersions(conn, versions) {
-		c.robots.see(versions)
+// takeSeen notes versions and incarnations for the next hello. mu is held.
+func (c *Client) takeSeen(conn *connection, s protocol.Seen) error {
+	if !c.roomForVersions(conn, s.Seen) {
+		return conn.failed
 	}
+	if err := c.takeIncarnations(conn, s.Incarnations); err != nil {
+		return err
+	}
+	c.robots.see(s.Seen)
+	return nil
 }
 
 // roomForVersions reports whether versions may be taken. Behind a message that was not
@@ -258,6 +273,12 @@ func (c *Client) locked(conn *connection, do func() error) error {
 	defer c.mu.Unlock()
 	if c.conn != conn {
 		return c.current(conn)
+	}
+	if conn.failed != nil { // its socket is closed, but more may be buffered
+		return conn.failed
+	}
+	if c.next != nil {
+		c.next.overlapped = true
 	}
 	return do()
 }
@@ -312,7 +333,8 @@ func (c *Client) takeNotify(conn *connection, text []byte) error {
 				return err
 			}
 		}
-		it := item{event: n, source: n.Source, sequence: s, seq: n.Seq, bytes: 2 * len(text)}
+		it := item{event: n, source: n.Source, sequence: s, seq: n.Seq, bytes: 2 * len(text), revision: c.revise(&n.Notify)}
+		n.Incarnation = s.incarnation[stageReceived]
 		return c.deliverNumbered(conn, n.Source, s, before, fault, fresh, it)
 	})
 }
@@ -378,9 +400,14 @@ func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, b
 		}
 		delete(conn.relays, source)
 	}
+	it.incarnation = s.incarnation[stageReceived]
 	if err := c.push(it); err != nil {
 		s.given = before.given
 		return err
+	}
+	it.revision.apply(stageReceived)
+	if it.revision != nil || source == protocol.Corrections {
+		c.outdateHello()
 	}
 	return nil
 }

@@ -48,6 +48,7 @@ type Client struct {
 	inReach    bool // a broker has come into reach since the last attempt
 	sources    map[string]*sequence
 	robots     robots
+	belief     *belief              // nil: unknown, or the client is anonymous
 	entries    map[string]*entry    // subscriptions by id
 	requests   map[string]*request  // commands and lists by id
 	asked      map[string]*asked    // tasks and commands by key
@@ -113,6 +114,9 @@ func New(config Config) (*Client, error) {
 	if config.Handle == nil && config.HandleMany == nil {
 		c.events = make(chan Event)
 	}
+	if !config.Anonymous {
+		c.belief = newBelief()
+	}
 	if r := config.Resume; r != nil {
 		c.restore(r)
 	}
@@ -134,6 +138,7 @@ func (c *Client) restore(r *State) {
 	for _, s := range r.Subscriptions {
 		c.entries[s.ID] = &entry{current: s, confirmed: true}
 	}
+	c.restoreBelief(r.Belief)
 }
 
 // Dial makes a client and attaches it. That no broker takes it is an error at
@@ -218,7 +223,7 @@ func (c *Client) State() State {
 	return State{
 		Client: c.config.Client, Session: c.session, Attachment: c.attachment,
 		Num: c.handledNums(), Subscriptions: c.confirmed(), Away: sortedKeys(c.robots.handled.away),
-		Seen: maps.Clone(c.robots.handled.seen), Terms: maps.Clone(c.terms),
+		Seen: maps.Clone(c.robots.handled.seen), Terms: maps.Clone(c.terms), Belief: c.beliefAt(stageHandled),
 	}
 }
 
@@ -226,14 +231,18 @@ func (c *Client) State() State {
 // one matches: the broker tells no more of them. mu is held.
 func (c *Client) remove(id string) {
 	delete(c.entries, id)
-	c.robots.forget(func(robot string) bool {
+	uncovered := func(robot string) bool {
 		for _, e := range c.entries {
 			if e.names(robot) {
 				return false
 			}
 		}
 		return true
-	})
+	}
+	c.robots.forget(uncovered)
+	if c.belief != nil {
+		c.belief.forget(id, uncovered)
+	}
 }
 
 // names reports whether the subscription is to a robot.
@@ -350,9 +359,11 @@ func (c *Client) handled(it item) {
 	if _, is := it.event.(*Robot); is {
 		c.robots.handle()
 	}
+	it.revision.apply(stageHandled)
 	if it.sequence == nil {
 		return
 	}
+	it.sequence.incarnation[stageHandled] = it.incarnation
 	if c.conn == nil {
 		it.sequence.handle(it.seq, it.bytes)
 		return

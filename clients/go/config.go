@@ -12,6 +12,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"callboard/subscribe/protocol"
 )
 
 // Config says which brokers to use and as whom.
@@ -98,6 +100,9 @@ type State struct {
 	// Terms are the newest of pairs of brokers in which each served the client, by
 	// the brokers' URLs.
 	Terms map[string]uint64 `json:"terms,omitempty"`
+	// Belief is the result of the events that were handled. A session that resumes
+	// without it may get repeated states after faults.
+	Belief *protocol.Belief `json:"belief,omitempty"`
 }
 
 // defaulted fills in the defaults and checks what can be checked.

@@ -123,7 +123,7 @@ func (c *Client) header() http.Header {
 	}
 	c.mu.Lock()
 	away := sortedKeys(c.robots.come.away)
-	text, err := json.Marshal(protocol.Hello{Num: c.handledNums(), Subscriptions: c.confirmed(), Away: &away, Seen: c.robots.come.seen})
+	text, err := json.Marshal(protocol.Hello{Num: c.handledNums(), Subscriptions: c.confirmed(), Away: &away, Seen: c.robots.come.seen, Belief: c.beliefAt(stageReceived)})
 	c.mu.Unlock()
 	if err == nil && len(text) <= protocol.MaxFirst/2 { // more may come until hello is said
 		return nil

@@ -24,6 +24,9 @@ type Event interface{ event() }
 type Notification struct {
 	protocol.Notify
 	Raw []byte // the whole message as it came, but for skipped after a hand-over
+	// Incarnation and Seq form the notification's protocol.Cursor, for a program that
+	// builds its own State. 0: unknown.
+	Incarnation uint64 `json:"-"`
 }
 
 // Gap says that notifications From to To of a source could not be kept; see

@@ -3,6 +3,8 @@ package callboard
 import (
 	"maps"
 	"time"
+
+	"callboard/subscribe/protocol"
 )
 
 // leg is what a connection carries of the session.
@@ -11,6 +13,8 @@ type leg struct {
 	refused    bool              // its hello was answered by an error: it had no effect
 	unnumbered bool              // its hello let the broker choose the attachment
 	doubtful   bool              // a later hello of ours may have taken this client to another broker
+	overlapped bool              // the previous connection delivered something after its hello
+	outdated   bool              // that changed the robots, states or incarnations that its hello reported
 	attended   time.Time         // when it was welcomed
 	told       map[string]uint64 // by source, what its hello told as handled
 	wire       map[string]uint64 // by source, the last number that came over it, or was told in its hello
@@ -41,10 +45,13 @@ type relay struct {
 func (c *Client) takeOver(conn *connection, moved bool, now time.Time) *Handover {
 	h := &Handover{From: conn.from, Moved: moved, Took: now.Sub(conn.began), Last: make(map[string]uint64, len(c.sources))}
 	conn.relays = make(map[string]relay, len(c.sources))
+	if conn.outdated {
+		conn.leave(errUntold)
+	}
 	var latest time.Time
 	for name, s := range c.sources {
 		h.Last[name] = s.given
-		if !s.at.IsZero() {
+		if !s.at.IsZero() && name != protocol.Corrections { // corrections are not handed over
 			conn.relays[name] = relay{last: s.given, at: s.at}
 		}
 		if s.at.After(latest) {

@@ -137,6 +137,13 @@ func checkRobot(r *protocol.Robot) error {
 	return checkVersions(r.Seen)
 }
 
+func checkSeen(s *protocol.Seen) error {
+	if _, has := s.Incarnations[""]; has {
+		return errNoSource
+	}
+	return errors.Join(checkVersions(s.Seen), checkVersions(s.Incarnations))
+}
+
 func checkVersions(versions protocol.Versions) error {
 	for _, version := range versions {
 		if version < 1 || version > maxNumber {

@@ -13,6 +13,9 @@ type item struct {
 	sequence *sequence // nil: not numbered
 	seq      uint64
 	bytes    int
+
+	incarnation uint64 // of seq
+	revision    revision
 }
 
 // queue holds events between the reader and the program. push never blocks:

@@ -105,7 +105,7 @@ func (c *Client) addRequest(r *request) error {
 	if c.ended {
 		return c.closedError()
 	}
-	if c.requests[r.id] = r; c.conn != nil {
+	if c.requests[r.id] = r; c.conn != nil && c.conn.failed == nil {
 		c.sendRequest(r, 0)
 	}
 	return nil

@@ -208,6 +208,10 @@ func (r *roamer) lost(conn *connection, err error) error {
 	if r.attempt != nil {
 		return nil // which may save the day
 	}
+	if errors.Is(err, errUntold) { // the roster may lack a broker that Move has named
+		r.start(&attempt{urls: []string{conn.url}, began: time.Now()})
+		return nil
+	}
 	if r.c.listening.Load() { // it will say so when it is active
 		r.waiting = true
 		r.retry.Reset(sideWait)
@@ -216,7 +220,7 @@ func (r *roamer) lost(conn *connection, err error) error {
 	r.c.mu.Lock()
 	lived := time.Since(conn.attended)
 	r.c.mu.Unlock()
-	if lived < 2*r.backoff && !errors.Is(err, errUntold) {
+	if lived < 2*r.backoff {
 		r.wait()
 		return nil
 	}

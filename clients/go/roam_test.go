@@ -30,7 +30,8 @@ func TestMove(t *testing.T) {
 		hello := expect[protocol.Hello](b, protocol.OpHello)
 		want := protocol.Hello{
 			Op: protocol.OpHello, Clock: true, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
-			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{}, Away: &[]string{},
+			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{},
+			Belief: &protocol.Belief{Cursors: map[string]protocol.Cursor{"s1": {Seq: 3}}, Robots: map[string]string{"r0": "s1"}}, Away: &[]string{},
 		}
 		if diff := cmp.Diff(want, hello); diff != "" {
 			t.Error(diff)

@@ -16,6 +16,8 @@ type sequence struct {
 	bytes   int       // of what was handled and is not acknowledged
 	at      time.Time // when given came
 	prompt  bool      // only subscriptions that keep the latest wanted the last one: the next waits for its acknowledgement
+
+	incarnation [2]uint64 // of the cursor, by stage
 }
 
 // notify takes a notification's numbers; wire is the last one that came over

@@ -149,6 +149,15 @@ export interface State {
   unanswered?: number[];
   /** Of pairs of brokers the newest in which each served the client, by their URLs. */
   terms?: Record<string, number>;
+  /** A session that resumes without it may get repeated states after faults. */
+  belief?: Belief;
+}
+
+/** What a client knows of sequences, robots and states. The broker sends what differs from the truth. */
+export interface Belief {
+  cursors?: Record<string, { incarnation?: number; seq: number }>;
+  robots?: Record<string, string>;
+  states?: { id: string; robot: string; state: boolean; interface?: string; index?: number; time?: number }[];
 }
 
 /** A broker that the client knows of. */

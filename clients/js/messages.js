@@ -77,7 +77,10 @@ const fields = {
     ["since", "a number", number],
     ["seen", "an object of positive integers", versions],
   ],
-  seen: [["seen", "an object of positive integers", versions]],
+  seen: [
+    ["seen", "an object of positive integers", versions],
+    ["incarnations", "an object of positive integers by source", (v) => versions(v) && Object.keys(v ?? {}).every(text)],
+  ],
   reply: [
     ["id", "a string when key is absent", (v, m) => string(v) && (text(v) || text(m.key))],
     ["key", "a string", string],
@@ -137,6 +140,17 @@ export function isState(state) {
     (absent(state.attachment) || counter(state.attachment)) &&
     [state.num, state.terms, state.seen].every((all) => absent(all) || (object(all) && Object.values(all).every((n) => whole(n, 0)))) &&
     list(state.unanswered, Number.isFinite) && list(state.subscriptions, (s) => object(s) && text(s.id)) && list(state.away, text);
+}
+
+/**
+ * @param {any} belief from a stored state
+ * @returns {boolean} whether a broker would accept it
+ */
+export function isBelief(belief) {
+  const values = (v, each) => absent(v) || (object(v) && Object.values(v).every(each));
+  const reading = (s) => string(s.interface) && maybeWhole(s.index) && (s.index ?? 0) < 1 << 16;
+  return object(belief) && values(belief.cursors, (c) => object(c) && maybeWhole(c.incarnation)) && values(belief.robots, text) &&
+    list(belief.states, (s) => object(s) && text(s.id) && text(s.robot) && typeof s.state === "boolean" && reading(s));
 }
 
 /** Refuses what the broker would close the connection for. @returns {number} bytes */

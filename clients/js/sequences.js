@@ -6,11 +6,12 @@
  * what its hello told as handled. What was given and comes again is dropped.
  */
 export class Sequences {
-  #all = new Map(); // source → {given, handled, acked, bytes, prompt}
+  #all = new Map(); // source → {given, handled, acked, bytes, prompt, incarnation}
   #wire = new Map();
 
-  restore(numbers) {
+  restore(numbers, cursors) {
     for (const [source, num] of Object.entries(numbers ?? {})) this.#all.set(source, { ...fresh(), given: num, handled: num, acked: num });
+    for (const [source, { incarnation }] of this.#all) incarnation.received = incarnation.handled = cursors?.[source]?.incarnation ?? 0;
   }
 
   /** Forgets all, and returns [source, the last number given]. */
@@ -31,6 +32,17 @@ export class Sequences {
 
   /** The highest number handled, by source. */
   numbers() { return Object.fromEntries([...this.#all].map(([source, s]) => [source, s.handled])); }
+
+  /**
+   * @param {import("./belief.js").Stage} stage
+   * @returns {import("./belief.js").Fields["cursors"]} the position in each source
+   */
+  cursors(stage) {
+    return Object.fromEntries([...this.#all].map(([source, s]) => {
+      const incarnation = s.incarnation[stage];
+      return [source, { ...(incarnation && { incarnation }), seq: stage === "handled" ? s.handled : s.given }];
+    }));
+  }
 
   get size() { return this.#all.size; }
 
@@ -95,4 +107,4 @@ export class Sequences {
   }
 }
 
-const fresh = () => ({ given: 0, handled: 0, acked: 0, bytes: 0, prompt: false });
+const fresh = () => ({ given: 0, handled: 0, acked: 0, bytes: 0, prompt: false, incarnation: { received: 0, handled: 0 } });

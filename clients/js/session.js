@@ -1,7 +1,8 @@
 import { Acknowledger } from "./acks.js";
+import { Belief, apply, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
-import { checkSize, isState, read } from "./messages.js";
+import { checkSize, isBelief, isState, read } from "./messages.js";
 import { Requests, requestPrefix } from "./requests.js";
 import { Robots } from "./robots.js";
 import { Sequences } from "./sequences.js";
@@ -32,6 +33,7 @@ export class Session {
   #fresh = true; // no hello has been answered by a welcome yet
   #tried = 0; // the highest attachment before the newest hello
   #robots = new Robots();
+  #belief = null; // null: unknown, or the client is anonymous
   #unanswered = []; // ms, when hellos without a number were said that got no answer: a broker may take each late
   #unnumbered = false; // the newest hello is the last of them
   #random = false; // nobody comes back to the client id
@@ -52,10 +54,12 @@ export class Session {
     this.#random = !config.client && !state && !config.store;
     this.#identity.client = config.client || state?.client || randomId();
     this.#unanswered = state?.unanswered ?? [];
+    this.#belief = new Belief();
     if (!state?.session) return;
     this.#identity.session = state.session;
     this.#identity.attachment = state.attachment || 0;
-    this.#sequences.restore(state.num);
+    this.#belief = isBelief(state.belief) ? new Belief(state.belief) : null;
+    this.#sequences.restore(state.num, state.belief?.cursors);
     this.#robots = new Robots(state);
     this.terms.restore(state.terms);
     for (const spec of state.subscriptions ?? []) {
@@ -78,9 +82,15 @@ export class Session {
     const { client, session, attachment } = this.#identity;
     return {
       client, session, attachment, num: this.#sequences.numbers(), ...this.#robots.handled.fields(),
-      subscriptions: this.#confirmed(), unanswered: this.#unanswered, terms: this.terms.all(),
+      subscriptions: this.#confirmed(), unanswered: this.#unanswered, terms: this.terms.all(), ...this.#beliefAt("handled"),
     };
   }
+
+  /**
+   * @param {import("./belief.js").Stage} stage
+   * @returns {{belief?: import("./belief.js").Fields}}
+   */
+  #beliefAt(stage) { return this.#belief ? { belief: this.#belief.fields(stage, this.#sequences.cursors(stage), this.#confirmed()) } : {}; }
 
   #confirmed() { return [...this.subscriptions.values()].filter((s) => s.confirmed && !s.ending).map((s) => s.spec); }
 
@@ -89,7 +99,7 @@ export class Session {
   /** Whether hello may be too large for a client whose token is not known yet. */
   get large() {
     const { num, subscriptions } = this.state();
-    return JSON.stringify([num, this.#robots.come.fields(), subscriptions]).length > maxFirst / 4; // of characters that may have 4 bytes
+    return JSON.stringify([num, this.#robots.come.fields(), subscriptions, this.#beliefAt("received")]).length > maxFirst / 4; // of characters that may have 4 bytes
   }
 
   send(message) { this.#connection?.send(message); }
@@ -98,6 +108,7 @@ export class Session {
   hello(connection, welcomed) {
     this.#connection = connection;
     this.#welcomed = welcomed;
+    this.#belief?.forget(this.#stored.keys(), this.subscriptions.size === 0);
     this.#stored.clear();
     connection.send(this.#hello(connection.url));
     this.greeted = true;
@@ -137,6 +148,9 @@ export class Session {
     this.#unnumbered = !attachment;
     const { away, seen } = this.#robots.come.fields();
     const fields = { client, seen };
+    const { belief } = this.#beliefAt("received");
+    if (belief && withinLimits(belief)) fields.belief = belief;
+    else this.#belief = null; // for the rest of the session, because the broker stops sending incarnations
     if (attachment) fields.attachment = this.#identity.attachment = attachment + 1;
     else this.#unanswered = [...this.#unanswered, Date.now()].slice(-maxUnanswered);
     return session ? { ...fields, session, num: this.#sequences.hello(), away } : fields;
@@ -207,6 +221,7 @@ export class Session {
 
   forget(id) {
     this.subscriptions.delete(id);
+    this.#belief?.forget([id], this.subscriptions.size === 0);
     if (this.subscriptions.size === 0) this.#robots.forget(); // the broker tells of no robots any more
     this.save();
   }
@@ -258,6 +273,7 @@ export class Session {
         this.#tell({ type: "gap", source, from: given + 1, why: "the broker does not know the session any more" });
       }
       this.#robots.forget();
+      if (this.#identity.client) this.#belief = new Belief();
     }
     if (this.#identity.client) this.#identity.session = m.session;
     this.#identity.attachment = Math.max(this.#identity.attachment, m.attachment);
@@ -306,11 +322,20 @@ export class Session {
 
   #robot(m, size) {
     if (this.#queue.fits(size)) this.#robots.queued(m); // first, for it may be handled at once
-    this.#push({ event: Object.assign(m, { type: "robot" }), size, robot: true });
+    this.#push({ event: Object.assign(m, { type: "robot" }), size, robot: true, revision: this.#believe(m, size) });
   }
+
+  /**
+   * Adds a message to the belief, if the queue will accept it.
+   * @param {object} m
+   * @param {number} size
+   * @returns {import("./belief.js").Revision | undefined}
+   */
+  #believe(m, size) { return m.op !== "gap" && this.#queue.fits(size) ? this.#belief?.receive(m, this.subscriptions) : undefined; }
 
   #seen(m) {
     this.#robots.see(m.seen);
+    for (const [source, n] of Object.entries(m.incarnations ?? {})) this.#sequences.of(source).incarnation.received = n;
     this.save();
   }
 
@@ -338,18 +363,22 @@ export class Session {
   /** Gives what has numbers. What has no room was not given: it comes again. */
   #numbered(m, type, s, seq, { fresh, fault, given, size }) {
     if (fault && !this.#push({ event: { type: "fault", source: m.source, reason: fault }, size: 0 })) s.given = given;
-    else if (fresh && !this.#push({ event: Object.assign(m, { type }), size, source: m.source, sequence: s, seq })) s.given = given;
+    else if (fresh && !this.#push({
+      event: Object.assign(m, { type }), size, source: m.source, sequence: s, seq, incarnation: s.incarnation.received, revision: this.#believe(m, size),
+    })) s.given = given;
     this.#ackSoon(m.source, s);
   }
 
   /** The program has handled an item of the queue. */
-  handled({ source, sequence: s, seq, size, robot }) {
+  handled({ source, sequence: s, seq, size, robot, incarnation, revision }) {
+    apply(revision, "handled");
     if (robot) {
       this.#robots.handle();
       this.save();
     }
     if (!s) return;
     s.handled = Math.max(s.handled, seq);
+    s.incarnation.handled = incarnation;
     s.bytes += size;
     this.#ackSoon(source, s);
   }

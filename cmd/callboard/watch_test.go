@@ -67,6 +67,9 @@ func TestNotificationLine(t *testing.T) {
 			Robot: "r0", Interface: "position2d", Time: 1, Subscriptions: []protocol.Matched{{ID: "watch", State: &yes}},
 			Reading: json.RawMessage(`{"x":1,"y":-2.5,"yaw":0,"vx":0.5,"vy":0,"vyaw":0,"speed":0.5,"stall":false,"time":1,"index":0}`),
 		}, "r0 position2d:0 1.000 true x=1 y=-2.5 yaw=0 vyaw=0 speed=0.5 stall=false"},
+		"a correction without a reading": {protocol.Notify{
+			Robot: "r0", Interface: "laser", Time: 1, Subscriptions: []protocol.Matched{{ID: "watch", State: new(false)}},
+		}, "r0 laser:0 1.000 false"},
 		"marks": {protocol.Notify{
 			Robot: "r0", Interface: "fiducial", Time: 1, Subscriptions: []protocol.Matched{{ID: "watch"}},
 			Reading: protocol.JSON(protocol.Seal(view.AppendText(nil, &view.Fiducial{Count: 2, ID: 5, Range: 1.5, Bearing: math.NaN(), X: 1, IDs: []float64{5, 6}}))),

@@ -17,6 +17,7 @@ client.connect();
 const words = { moves: ["stands", "moves"], blocked: ["is free", "is blocked"] };
 for (const [id, condition] of [["moves", "position.speed > 0.01"], ["blocked", "position.stall"]]) {
   client.subscribe({ id, condition, robots: [robots], trigger: "change", select: { x: "position.x", y: "position.y" } }, {
-    notify: ({ robot }, { state, values: { x, y } }) => console.log(`${robot} ${words[id][Number(state)]} at ${x.toFixed(2)} ${y.toFixed(2)}`),
+    // An unreachable robot may have no values.
+    notify: ({ robot }, { state, values: at }) => at && console.log(`${robot} ${words[id][Number(state)]} at ${at.x.toFixed(2)} ${at.y.toFixed(2)}`),
   });
 }

@@ -19,6 +19,7 @@ class State(TypedDict, total=False):
     away: list[str]
     seen: dict[str, int]  # how far the program was told of robots, by broker
     terms: dict[str, int]  # of pairs of brokers the newest in which each served the client, by their URLs
+    belief: dict[str, Any]  # a session that resumes without it may get repeated states after faults
 
 
 class Place(TypedDict):

@@ -141,7 +141,10 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("since", "a number", _maybe_number),
         ("seen", "an object of positive integers", _versions),
     ],
-    "seen": [("seen", "an object of positive integers", _versions)],
+    "seen": [
+        ("seen", "an object of positive integers", _versions),
+        ("incarnations", "an object of positive integers by source", lambda v: _versions(v) and all(map(_text, v or ()))),
+    ],
     "reply": [
         ("id", "a string", _string),
         ("key", "a string", _string),

@@ -6,6 +6,7 @@ import asyncio
 from collections import deque
 from dataclasses import dataclass
 
+from .belief import Revision
 from .events import Event
 from .sequences import Sequence
 
@@ -17,6 +18,8 @@ class Item:
     source: str = ""  # of sequence
     sequence: Sequence | None = None  # None: not numbered
     seq: int = 0
+    incarnation: int = 0  # of seq
+    revision: Revision | None = None
 
 
 class Queue:

@@ -12,6 +12,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Callable
 
+from .belief import HANDLED
+
 
 @dataclass(slots=True)
 class Sequence:
@@ -20,6 +22,8 @@ class Sequence:
     acked: int = 0
     bytes: int = 0  # of what was handled and is not acknowledged
     prompt: bool = False  # only subscriptions that keep the latest wanted the last one
+    incarnation: int = 0  # the last one received
+    handled_incarnation: int = 0
 
 
 class Sequences:
@@ -30,9 +34,10 @@ class Sequences:
     def __len__(self) -> int:
         return len(self._all)
 
-    def restore(self, numbers: dict[str, int]) -> None:
+    def restore(self, numbers: dict[str, int], cursors: dict[str, dict[str, int]]) -> None:
         for source, num in numbers.items():
-            self._all[source] = Sequence(num, num, num)
+            s = self._all[source] = Sequence(num, num, num)
+            s.incarnation = s.handled_incarnation = cursors.get(source, {}).get("incarnation", 0)
 
     def clear(self) -> list[tuple[str, int]]:
         """Forgets all, and returns each source with the last number given."""
@@ -52,6 +57,14 @@ class Sequences:
     def numbers(self) -> dict[str, int]:
         """Returns the highest number handled, by source."""
         return {source: s.handled for source, s in self._all.items()}
+
+    def cursors(self, stage: int) -> dict[str, dict[str, int]]:
+        """Returns the position in each source."""
+        cursors = {}
+        for source, s in self._all.items():
+            incarnation, seq = (s.handled_incarnation, s.handled) if stage == HANDLED else (s.incarnation, s.given)
+            cursors[source] = {"incarnation": incarnation, "seq": seq} if incarnation else {"seq": seq}
+        return cursors
 
     def of(self, source: str) -> Sequence:
         """Returns a source's numbers. A hello tells of each that was named, whether anything has come of it or not."""

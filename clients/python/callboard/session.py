@@ -8,6 +8,7 @@ import secrets
 from typing import Any, Callable
 
 from .acks import Acknowledger
+from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
@@ -38,6 +39,7 @@ class Session:
         self._connection: Connection | None = None
         self._welcomed: Callable[[], None] = lambda: None
         self._robots = Robots(config.resume or State())
+        self._belief = None if config.anonymous else Belief({})  # None: not reported
         self._sequences = Sequences()
         self._commands = Commands(self.send)
         self._requests = Requests(self._commands)
@@ -53,7 +55,10 @@ class Session:
     def _restore(self, state: State) -> None:
         self._identity.client = state["client"]
         self._identity.session, self._identity.attachment = state["session"], state["attachment"]
-        self._sequences.restore(state.get("num") or {})
+        belief = state.get("belief")
+        if state["session"]:
+            self._belief = None if belief is None else Belief(belief)
+        self._sequences.restore(state.get("num") or {}, (belief or {}).get("cursors") or {})
         self.terms.restore(state.get("terms") or {})
         for spec in state.get("subscriptions") or []:
             s = self.subscriptions[spec["id"]] = Subscription(spec)
@@ -65,7 +70,7 @@ class Session:
 
     def state(self) -> State:
         """Returns what a later program needs to go on from here."""
-        return {
+        state: State = {
             "client": self.client,
             "session": self._identity.session,
             "attachment": self._identity.attachment,
@@ -75,6 +80,12 @@ class Session:
             "seen": dict(self._robots.handled.seen),
             "terms": self.terms.all(),
         }
+        if (belief := self._belief_at(HANDLED)) is not None:
+            state["belief"] = belief
+        return state
+
+    def _belief_at(self, stage: int) -> Message | None:
+        return self._belief.fields(stage, self._sequences.cursors(stage), self._confirmed()) if self._belief else None
 
     def _confirmed(self) -> list[dict[str, Any]]:
         return [s.spec for s in self.subscriptions.values() if s.confirmed and not s.ending]
@@ -82,7 +93,7 @@ class Session:
     @property
     def large(self) -> bool:
         """Whether hello may be too large for a client whose token is not known yet."""
-        return len(json.dumps({**self.state(), "away": list(self._robots.come.away)})) > MAX_FIRST // 2
+        return len(json.dumps({**self.state(), "away": list(self._robots.come.away), "belief": self._belief_at(RECEIVED)})) > MAX_FIRST // 2
 
     def send(self, message: Message) -> None:
         if self._connection:
@@ -96,6 +107,10 @@ class Session:
             message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._robots.come.away)}
         if self.client:
             message["seen"] = dict(self._robots.come.seen)
+        if (belief := self._belief_at(RECEIVED)) is not None and within_limits(belief):
+            message["belief"] = belief
+        else:
+            self._belief = None  # for the rest of the session, because the broker stops sending incarnations
         if self._config.token:
             message["token"] = self._config.token
         if confirmed := self._confirmed():
@@ -208,6 +223,8 @@ class Session:
     def _forget(self, s: Subscription) -> None:
         self.subscriptions.pop(s.id, None)
         s.ended()
+        if self._belief:
+            self._belief.forget(s.id, not self.subscriptions)
         if not self.subscriptions:
             self._robots.forget()  # the broker tells of no robots any more
 
@@ -238,7 +255,7 @@ class Session:
                 "subscribed": self._subscribed,
                 "gap": self._gapped,
                 "robot": self._robot,
-                "seen": lambda m, _: self._robots.see(m),
+                "seen": self._seen,
                 "reply": self._replied,
                 "error": self._failed,
                 "welcome": self._again,
@@ -268,6 +285,7 @@ class Session:
             for source, given in self._sequences.clear():
                 self._tell(Gap(source, given + 1, None, "the broker does not know the session any more"))
             self._robots.forget()
+            self._belief = Belief({}) if self.client else None
         self._identity.welcomed(m["session"], int(m["attachment"]))
         self.welcome, self.attached = m, True
         for s in list(self.subscriptions.values()):
@@ -304,8 +322,20 @@ class Session:
         self._push(Item(Resubscribed(*fields), size))
 
     def _robot(self, m: Message, size: int) -> None:
-        self._push(Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size))
+        item = Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size)
+        self._push(item)
         self._robots.queued(m)
+        self._believe(m, item)
+
+    def _believe(self, m: Message, item: Item) -> None:
+        """Adds a message that the queue has accepted to the belief."""
+        if self._belief:
+            item.revision = self._belief.receive(m, self.subscriptions)
+
+    def _seen(self, m: Message, size: int) -> None:
+        self._robots.see(m)
+        for source, incarnation in (m.get("incarnations") or {}).items():
+            self._sequences.of(source).incarnation = int(incarnation)
 
     def _notified(self, m: Message, size: int) -> None:
         source, seq = m["source"], int(m["seq"])
@@ -317,7 +347,10 @@ class Session:
         event = Notification(
             source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading")
         )
-        self._numbered(source, s, given, fresh, fault, Item(event, 2 * size, source, s, seq))
+        item = Item(event, 2 * size, source, s, seq)
+        self._numbered(source, s, given, fresh, fault, item)
+        if fresh:
+            self._believe(m, item)
 
     def _gapped(self, m: Message, size: int) -> None:
         source, first = m["source"], int(m["from"])
@@ -333,6 +366,7 @@ class Session:
 
     def _numbered(self, source: str, s: Sequence, given: int, fresh: bool, fault: str, item: Item) -> None:
         """Gives what has numbers. What has no room was not given: it comes again."""
+        item.incarnation = s.incarnation
         try:
             if fault:
                 self._push(Item(Fault(source, fault)))
@@ -347,7 +381,10 @@ class Session:
         """The program has handled an item of the queue."""
         if isinstance(item.event, Robot):
             self._robots.handle()
+        if item.revision:
+            apply(item.revision, HANDLED)
         if s := item.sequence:
+            s.handled_incarnation = item.incarnation
             s.handled = max(s.handled, item.seq)
             s.bytes += item.size
             self._ack_soon(item.source, s)

@@ -20,8 +20,8 @@ async def main(broker: str, robots: str) -> None:
             match event:
                 case callboard.Notification(robot=robot, subscriptions=matches):
                     for m in matches:
-                        values = m.values or {}
-                        print(f"{robot} {WORDS[m.id][bool(m.state)]} at {values['x']:.2f} {values['y']:.2f}", flush=True)
+                        if values := m.values:  # an unreachable robot may have none
+                            print(f"{robot} {WORDS[m.id][bool(m.state)]} at {values['x']:.2f} {values['y']:.2f}", flush=True)
                 case callboard.Robot(robot=robot, device=device, state=state):
                     print(f"{robot} {device} is {state}" if device else f"{robot} is {state}", flush=True)
                 case callboard.Gap(why=why):

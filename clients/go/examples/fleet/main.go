@@ -38,8 +38,9 @@ func main() {
 		switch e := event.(type) {
 		case *callboard.Notification:
 			for _, m := range e.Subscriptions {
-				at := e.Values(m.ID)
-				fmt.Printf("%s %s at %.2f %.2f\n", e.Robot, words[m.ID][*m.State], at["x"], at["y"])
+				if at := e.Values(m.ID); at != nil { // an unreachable robot may have none
+					fmt.Printf("%s %s at %.2f %.2f\n", e.Robot, words[m.ID][*m.State], at["x"], at["y"])
+				}
 			}
 		case *callboard.Robot:
 			fmt.Printf("%s is %s\n", e.Name(), e.State)
