@@ -48,9 +48,20 @@ func openKeeper(ctx context.Context, js jetstream.JetStream, client string, repl
 	return k, m, nil
 }
 
-// keep keeps a memory in place of the last one.
-func (k *keeper) keep(ctx context.Context, m *memory) error {
+// encode returns a checkpoint. It omits the belief if that would exceed limit, in bytes.
+func (m *memory) encode(limit int) ([]byte, error) {
 	text, err := json.Marshal(m)
+	if len(text) <= limit {
+		return text, err
+	}
+	smaller := *m
+	smaller.State.Belief = nil
+	return json.Marshal(smaller)
+}
+
+// keep keeps a memory in place of the last one.
+func (k *keeper) keep(ctx context.Context, m *memory, limit int) error {
+	text, err := m.encode(limit)
 	if err != nil {
 		return err
 	}

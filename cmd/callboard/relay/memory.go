@@ -51,22 +51,31 @@ type memory struct {
 type part struct {
 	Seq  uint64 `json:"seq"`
 	Done int    `json:"done"`
+	// IDs are the subscriptions that are done. The broker resends the notification
+	// without the states that the stream has, which renumbers its parts.
+	IDs []string `json:"ids,omitempty"`
 }
 
 // begun starts a session.
 func (m *memory) begun(session string) {
 	m.State.Session, m.State.Num, m.State.Away, m.Parts = session, map[string]uint64{}, nil, map[string]part{}
+	m.State.Belief = &protocol.Belief{}
 }
 
 // learn takes a message that is in the stream.
 func (m *memory) learn(h nats.Header) {
+	defer m.believe(h)
 	source := h.Get(headerSource)
 	switch h.Get(headerKind) {
 	case kindNotify:
 		seq, _ := strconv.ParseUint(h.Get(headerSeq), 10, 64)
 		if k, of, several := strings.Cut(h.Get(headerPart), "/"); several && k != of {
 			done, _ := strconv.Atoi(k)
-			m.Parts[source] = part{seq, done}
+			p := part{seq, done, h.Values(headerSubscription)}
+			if before := m.Parts[source]; before.Seq == seq {
+				p.IDs = slices.Concat(before.IDs, p.IDs)
+			}
+			m.Parts[source] = p
 			return
 		}
 		delete(m.Parts, source)
@@ -103,6 +112,9 @@ func (m *memory) has(h nats.Header) bool {
 	n, err := strconv.ParseUint(number, 10, 64)
 	if err != nil {
 		return false // it has no number
+	}
+	if p := m.Parts[source]; n == p.Seq && len(p.IDs) >= p.Done { // older checkpoints have no IDs
+		return slices.Contains(p.IDs, h.Get(headerSubscription))
 	}
 	if k, _, several := strings.Cut(h.Get(headerPart), "/"); several && n == m.Parts[source].Seq {
 		done, _ := strconv.Atoi(k)

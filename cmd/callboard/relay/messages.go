@@ -49,11 +49,14 @@ func (r *relay) notification(all []*nats.Msg, n *callboard.Notification) []*nats
 		m.Header.Set(headerRobot, n.Robot)
 		m.Header.Set(headerTime, strconv.FormatFloat(n.Time, 'f', -1, 64))
 		m.Header[headerSubscription] = []string{id}
+		matched := n.Subscriptions[i : i+1]
 		if !r.Subject.perID {
+			matched = n.Subscriptions
 			for _, other := range n.Subscriptions[1:] {
 				m.Header.Add(headerSubscription, other.ID)
 			}
 		}
+		setBeliefHeaders(m.Header, n, matched)
 		if parts > 1 {
 			m.Header.Set(headerPart, fmt.Sprintf("%d/%d", i+1, parts))
 			m.Header.Set(jetstream.MsgIDHeader, m.Header.Get(jetstream.MsgIDHeader)+"/"+token(id))

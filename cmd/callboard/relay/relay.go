@@ -156,7 +156,7 @@ func (r *relay) open(ctx context.Context) error {
 		r.memory.learn(h)
 	})
 	r.memory.State.Client, r.memory.State.Attachment = r.Client.Client, 0 // which hello was the last one is not known
-	r.memory.State.Subscriptions = r.Subscriptions
+	r.memory.subscribe(r.Subscriptions)
 	return err
 }
 
@@ -270,7 +270,7 @@ func (r *relay) reread(all []*nats.Msg) ([]*nats.Msg, error) {
 // keep keeps the memory, for as long as it takes.
 func (r *relay) keep() bool {
 	for {
-		err := r.keeper.keep(r.ctx, r.memory)
+		err := r.keeper.keep(r.ctx, r.memory, r.maxBody())
 		if err == nil {
 			r.since, r.sinceBytes = 0, 0
 			r.up()
@@ -318,7 +318,7 @@ func (r *relay) up() {
 func (r *relay) closing() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	if err := r.keeper.keep(ctx, r.memory); err != nil {
+	if err := r.keeper.keep(ctx, r.memory, r.maxBody()); err != nil {
 		r.Logger.Warn("cannot save the checkpoint; the next relay will recover it from the stream", "error", err)
 	}
 }
