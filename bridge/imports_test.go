@@ -72,8 +72,15 @@ var siblings = map[string]map[string]string{
 		"stream":            "config engine overlay spool",
 		"witness":           "link overlay standby standby/format",
 
-		"overlay":                    "overlay/internal/base overlay/internal/taskqueue overlay/internal/topology",
+		"overlay":                    "overlay/internal/api overlay/internal/base overlay/internal/buffer overlay/internal/env overlay/internal/network overlay/internal/reconcile overlay/internal/selector overlay/internal/tasks",
+		"overlay/internal/api":       "overlay/internal/base overlay/internal/topology",
+		"overlay/internal/buffer":    "overlay/internal/api",
+		"overlay/internal/env":       "overlay/internal/api",
+		"overlay/internal/network":   "overlay/internal/api overlay/internal/base overlay/internal/env overlay/internal/topology",
+		"overlay/internal/reconcile": "overlay/internal/base",
+		"overlay/internal/selector":  "overlay/internal/api",
 		"overlay/internal/taskqueue": "overlay/internal/base",
+		"overlay/internal/tasks":     "overlay/internal/api overlay/internal/base overlay/internal/env overlay/internal/taskqueue",
 		"overlay/internal/topology":  "overlay/internal/base",
 	},
 	"clients": {

@@ -8,7 +8,7 @@ import (
 // TestCanMeet: a requirement is out of the question only where that is certain.
 func TestCanMeet(t *testing.T) {
 	inf := math.Inf(1)
-	r := &robot{name: "r1", world: "cave", devices: []string{"ranger:0", "position2d:0"}, bounds: []Bound{{"laser.min", -inf, 8}, {"index", 0, 0}}}
+	r := &robot{name: "r1", world: "cave", devices: []string{"ranger:0", "position2d:0"}, bounds: []Bound{{Name: "laser.min", Lo: -inf, Hi: 8}, {Name: "index", Lo: 0, Hi: 0}}}
 	unknown := &robot{name: "r2"}
 	for _, c := range []struct {
 		q             Requirement

@@ -9,6 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
 	"callboard/subscribe/protocol"
 )
 
@@ -292,10 +294,10 @@ func (w *world) fingerprint(b *Broker) (text string, waits map[string]bool) {
 		}
 		text += "\n"
 		for _, in := range s.inboxes {
-			if !in.own || in.ended && in.buf.empty() {
+			if !in.own || in.ended && in.buf.Empty() {
 				continue // known from the next hello again
 			}
-			text += fmt.Sprintf("  %d %s set=%d next=%d num=%d ended=%t\n", in.handle, in.word, b.source.entries[in.handle].set, b.source.entries[in.handle].next, in.buf.num, in.ended)
+			text += fmt.Sprintf("  %d %s set=%d next=%d num=%d ended=%t\n", in.handle, in.word, b.source.entries[in.handle].set, b.source.entries[in.handle].next, in.buf.Num, in.ended)
 			k := w.keys[in.handle]
 			if in.ended {
 				k = nil // what was given after the cut is no part of it
@@ -311,14 +313,14 @@ func (w *world) fingerprint(b *Broker) (text string, waits map[string]bool) {
 // waiting returns what of a buffer would be sent to a client that comes back:
 // every notification that not only latest subscriptions want, and every
 // number that is lost.
-func waiting(s *session, buf *buffer, k *truth) (lines []string) {
-	for i := len(buf.items) - 1; i >= buf.head; i-- {
-		it := &buf.items[i]
-		if it.dead() {
+func waiting(s *session, buf *buffer.Buffer, k *truth) (lines []string) {
+	for i := len(buf.Items) - 1; i >= buf.Head; i-- {
+		it := &buf.Items[i]
+		if it.Dead() {
 			continue
 		}
-		if it.gap() {
-			for seq := it.from; seq <= it.to(); seq++ {
+		if it.Gap() {
+			for seq := it.From; seq <= it.To(); seq++ {
 				if k != nil && k.lost[seq] {
 					lines = append(lines, fmt.Sprint(seq, " lost"))
 				}
@@ -326,12 +328,12 @@ func waiting(s *session, buf *buffer, k *truth) (lines []string) {
 			continue
 		}
 		wanted := false
-		for _, n := range it.names {
-			sub := (&sequence{members: s.set, own: true}).live(n.ID, it.revision)
-			wanted = wanted || sub != nil && !sub.latest()
+		for _, n := range it.Names {
+			sub := (&sequence{members: s.set, own: true}).live(n.ID, it.Revision)
+			wanted = wanted || sub != nil && !api.KeepsLatest(sub.Subscription)
 		}
 		if wanted {
-			lines = append(lines, fmt.Sprint(it.from))
+			lines = append(lines, fmt.Sprint(it.From))
 		}
 	}
 	return lines
@@ -395,8 +397,8 @@ func (w *world) finale() {
 		for seq := k.client.nums[k.word] + 1; seq < e.next; seq++ {
 			k.client.mayPass(k, seq)
 		}
-		if !e.buf.empty() {
-			w.t.Fatalf("%s: %d notifications are left", k.word, e.buf.count)
+		if !e.buf.Empty() {
+			w.t.Fatalf("%s: %d notifications are left", k.word, e.buf.Count)
 		}
 	}
 	for i, l := range w.lives {
@@ -415,7 +417,7 @@ func runAgain(w *world, l life) uint64 {
 			in.in = &Restore{Records: copyRecords(i.Records)}
 		case *Matched:
 			r := *i.Reading
-			r.refs = 0
+			api.Disown(&r)
 			in.in = &Matched{Reading: &r, Hits: i.Hits}
 		}
 		b.Step(in.at, in.in)

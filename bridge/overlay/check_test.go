@@ -3,6 +3,9 @@ package overlay
 import (
 	"maps"
 	"slices"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
 )
 
 // check looks for what must hold in every state of a broker.
@@ -22,20 +25,20 @@ func check(t interface {
 		}
 		var hash Hash
 		for _, sub := range s.sorted() {
-			hash = hash.add(sub.Subscription.Hash())
+			hash = api.AddHash(hash, sub.Subscription.Hash())
 		}
 		if hash != s.hash {
 			t.Fatalf("session %q: the hash of its set is not the sum of its subscriptions'", s.client)
 		}
 		for _, in := range s.inboxes {
 			checkBuffer(t, b, in.sequence)
-			for _, it := range in.buf.items[in.buf.head:] {
-				if it.reading != nil && !held[it.reading] {
-					held[it.reading] = true
-					bytes += int64(len(it.reading.JSON))
+			for _, it := range in.buf.Items[in.buf.Head:] {
+				if it.Reading != nil && !held[it.Reading] {
+					held[it.Reading] = true
+					bytes += int64(len(it.Reading.JSON))
 				}
 			}
-			if e := b.source.entries[in.handle]; in.inbox != in || in.members != s.set || in.own && (e == nil || e.sequence != in.sequence || e.next != in.buf.last+1) {
+			if e := b.source.entries[in.handle]; in.inbox != in || in.members != s.set || in.own && (e == nil || e.sequence != in.sequence || e.next != in.buf.Last+1) {
 				t.Fatalf("key %v: its entry is %+v, its inbox %+v", in.key, e, in)
 			}
 		}
@@ -46,14 +49,14 @@ func check(t interface {
 	for h, e := range b.source.entries {
 		if e.inbox == nil { // its edge is elsewhere
 			checkBuffer(t, b, e.sequence)
-			for _, it := range e.buf.items[e.buf.head:] {
-				if it.reading != nil && !held[it.reading] {
-					held[it.reading] = true
-					bytes += int64(len(it.reading.JSON))
+			for _, it := range e.buf.Items[e.buf.Head:] {
+				if it.Reading != nil && !held[it.Reading] {
+					held[it.Reading] = true
+					bytes += int64(len(it.Reading.JSON))
 				}
 			}
-			if b.source.keys[e.key] != e || e.next != e.buf.last+1 {
-				t.Fatalf("entry %d, whose edge is elsewhere: next %d, last %d", h, e.next, e.buf.last)
+			if b.source.keys[e.key] != e || e.next != e.buf.Last+1 {
+				t.Fatalf("entry %d, whose edge is elsewhere: next %d, last %d", h, e.next, e.buf.Last)
 			}
 			continue
 		}
@@ -70,13 +73,13 @@ func check(t interface {
 
 // recount sums up what the broker keeps, beside readings, by looking at all of it.
 func recount(b *Broker, readings int64) usage {
-	u := usage{readings: readings, sessions: int64(len(b.edge.sessions)), keys: int64(len(b.source.entries) + len(b.edge.far)), conns: int64(len(b.edge.conns))}
+	u := usage{Usage: buffer.Usage{Readings: readings}, sessions: int64(len(b.edge.sessions)), keys: int64(len(b.source.entries) + len(b.edge.far)), conns: int64(len(b.edge.conns))}
 	set := func(s *set) {
 		for _, sub := range s.subs {
 			u.count(sub.Subscription, 1)
 		}
 	}
-	buffers := map[*buffer]bool{}
+	buffers := map[*buffer.Buffer]bool{}
 	for _, s := range b.edge.order {
 		set(s.set)
 		for _, in := range s.inboxes {
@@ -84,7 +87,7 @@ func recount(b *Broker, readings int64) usage {
 			if in.far != nil {
 				for i := range in.far.held {
 					if it := &in.far.held[i]; it.Reading != nil {
-						u.early += int64(itemSize(it.Reading, it.Names))
+						u.early += int64(api.ItemSize(it.Reading, it.Names))
 					}
 				}
 			}
@@ -96,14 +99,14 @@ func recount(b *Broker, readings int64) usage {
 		}
 		buffers[&e.buf] = true
 		for _, w := range e.early {
-			u.early += int64(itemSize(w.reading, w.names))
+			u.early += int64(api.ItemSize(w.reading, w.names))
 		}
 	}
 	for buf := range buffers {
-		for i := buf.head; i < len(buf.items); i++ {
-			if it := &buf.items[i]; it.reading != nil {
-				u.items++
-				u.own += int64(it.own)
+		for i := buf.Head; i < len(buf.Items); i++ {
+			if it := &buf.Items[i]; it.Reading != nil {
+				u.Items++
+				u.Own += int64(it.Own)
 			}
 		}
 	}
@@ -211,30 +214,30 @@ func checkBuffer(t interface {
 	t.Helper()
 	buf := &q.buf
 	var count, size, dead, sent, sentBytes int
-	last := buf.num
-	for i := buf.head; i < len(buf.items); i++ {
-		it := &buf.items[i]
-		if it.dead() {
+	last := buf.Num
+	for i := buf.Head; i < len(buf.Items); i++ {
+		it := &buf.Items[i]
+		if it.Dead() {
 			dead++
 			continue
 		}
-		if it.from <= last || it.to() < it.from || it.to() > buf.last {
-			t.Fatalf("key %v: item %d…%d after %d, last %d", q.key, it.from, it.to(), last, buf.last)
+		if it.From <= last || it.To() < it.From || it.To() > buf.Last {
+			t.Fatalf("key %v: item %d…%d after %d, last %d", q.key, it.From, it.To(), last, buf.Last)
 		}
-		last = it.to()
-		if it.gap() {
+		last = it.To()
+		if it.Gap() {
 			continue
 		}
 		count++
-		size += it.size()
-		if i < buf.next {
+		size += it.Size()
+		if i < buf.Next {
 			sent++
-			sentBytes += it.size()
+			sentBytes += it.Size()
 		}
 	}
-	if count != buf.count || size != buf.bytes || dead != buf.dead || sent != buf.flight.count || sentBytes != buf.flight.bytes {
+	if count != buf.Count || size != buf.Bytes || dead != buf.Dead || sent != buf.Flight.Count || sentBytes != buf.Flight.Bytes {
 		t.Fatalf("key %v: counts %d notifications, %d bytes, %d dead, %d (%d bytes) sent; there are %d, %d, %d, %d (%d)",
-			q.key, buf.count, buf.bytes, buf.dead, buf.flight.count, buf.flight.bytes, count, size, dead, sent, sentBytes)
+			q.key, buf.Count, buf.Bytes, buf.Dead, buf.Flight.Count, buf.Flight.Bytes, count, size, dead, sent, sentBytes)
 	}
 	if b.started && (count > b.cfg.Inbox.Count || size > b.cfg.Inbox.Bytes) {
 		t.Fatalf("key %v: %d notifications, %d bytes: more than the limits", q.key, count, size)
@@ -242,10 +245,10 @@ func checkBuffer(t interface {
 	if sent > b.edge.windowCount {
 		t.Fatalf("key %v: %d notifications are sent, the window is %d", q.key, sent, b.edge.windowCount)
 	}
-	if free := buf.head + buf.dead; free > 64 && free > len(buf.items)*3/4 {
-		t.Fatalf("key %v: %d of %d places are free", q.key, free, len(buf.items))
+	if free := buf.Head + buf.Dead; free > 64 && free > len(buf.Items)*3/4 {
+		t.Fatalf("key %v: %d of %d places are free", q.key, free, len(buf.Items))
 	}
-	if len(buf.newest) > 4*(count+b.cfg.Subscriptions) {
-		t.Fatalf("key %v: %d devices remembered for %d notifications", q.key, len(buf.newest), count)
+	if len(buf.Newest) > 4*(count+b.cfg.Subscriptions) {
+		t.Fatalf("key %v: %d devices remembered for %d notifications", q.key, len(buf.Newest), count)
 	}
 }

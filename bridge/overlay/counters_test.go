@@ -83,15 +83,15 @@ func TestCountersCannotBeExhausted(t *testing.T) {
 			&EventMessage{Key: mine}, &EventMessage{Key: mine, Set: huge}, &LinkState{Broker: "b1", Number: n}, &BrokenMessage{Key: mine, Link: &LinkState{Broker: "b1", Number: n}},
 			body(&Register{Stamp: Stamp(n & math.MaxInt64), Version: n, Refusals: n}), body(&RegisterAgain{Version: n}), body(&Refusals{Version: n}),
 			body(&Lookup{Clients: []ClientLookup{{Client: "c", Session: session, Attachment: n, Version: n}}}),
-			body(&Sources{Clients: []ClientSources{{Client: "c", Session: b.edge.sessions["c"].birth, Version: n, Newest: huge, Sources: []SourceBroker{{"b2", Stamp(n & math.MaxInt64)}}}}}),
+			body(&Sources{Clients: []ClientSources{{Client: "c", Session: b.edge.sessions["c"].birth, Version: n, Newest: huge, Sources: []SourceBroker{{Broker: "b2", Stamp: Stamp(n & math.MaxInt64)}}}}}),
 			body(&Watch{Version: n}), body(&Watch{Again: []StateAgain{{Key: mine, ID: "a", Since: huge}}}), body(&Robots{From: n, Version: n, Robots: []Availability{{Robot: "r", Changed: n, Gone: n, Dropped: n}}}),
-			body(&Told{Client: "c", Session: session, Attachment: n, Seen: []SeenSource{{"b2", n, n}}, Awaited: []SeenSource{{"b2", n, n}}, Begun: []Begun{{"a", huge}}}),
+			body(&Told{Client: "c", Session: session, Attachment: n, Seen: []SeenSource{{Broker: "b2", Version: n, At: n}}, Awaited: []SeenSource{{Broker: "b2", Version: n, At: n}}, Begun: []Begun{{ID: "a", Since: huge}}}),
 		} {
 			b.Step(now, &FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{m}})
 		}
 		good("messages of a neighbour", b)
-		if own := b.network.linkState("b1").Number; own > most {
-			t.Errorf("after a link state of %d the broker's own is %d", n, own)
+		if own := b.LinkStates()[0]; own.Broker != "b1" || own.Number > most {
+			t.Errorf("after a link state of %d the broker's own is %+v", n, own)
 		}
 
 		b = begin(&StampRecord{Stamp: Stamp(n & math.MaxInt64)},

@@ -17,7 +17,7 @@ func (b *step) note(q *sequence) {
 
 // fuller reports whether a sequence is fuller than a part of an inbox's limits.
 func (b *step) fuller(q *sequence, part int) bool {
-	return q.buf.count > b.cfg.Inbox.Count/part || q.buf.bytes > b.cfg.Inbox.Bytes/part
+	return q.buf.Count > b.cfg.Inbox.Count/part || q.buf.Bytes > b.cfg.Inbox.Bytes/part
 }
 
 // Crowded returns how many inboxes were more than half full and are not less

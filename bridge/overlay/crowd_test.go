@@ -1,16 +1,21 @@
 package overlay
 
-import "testing"
+import (
+	"testing"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
+)
 
 // An inbox is crowded from more than half of its limits until a quarter, and
 // no longer when it is gone.
 func TestCrowded(t *testing.T) {
 	b := &Broker{step: &step{cfg: Config{Inbox: Limits{Count: 8, Bytes: 1 << 20}}}}
-	q := &sequence{buf: buffer{usage: &usage{}}}
+	q := &sequence{buf: buffer.New(&buffer.Usage{}, 0)}
 	push := func(n int) {
 		for range n {
-			seq := q.buf.last + 1
-			q.buf.push(seq, &Reading{}, &content{}, 0)
+			seq := q.buf.Last + 1
+			q.buf.Push(seq, &Reading{}, &buffer.Content{}, 0)
 			b.note(q)
 		}
 	}
@@ -26,16 +31,16 @@ func TestCrowded(t *testing.T) {
 	expect("more than half full", 1)
 	push(2)
 	expect("fuller", 1)
-	q.buf.drop(4)
+	q.buf.Drop(4)
 	expect("3 of 8 left", 1)
-	q.buf.drop(5)
+	q.buf.Drop(5)
 	expect("2 of 8 left", 0)
 	push(4)
 	expect("again", 1)
-	q.buf.free()
+	q.buf.Free()
 	expect("it is gone", 0)
-	b.cfg.Inbox.Bytes = itemOverhead
-	q.buf.push(q.buf.last+1, &Reading{}, &content{}, 0)
+	b.cfg.Inbox.Bytes = api.ItemOverhead
+	q.buf.Push(q.buf.Last+1, &Reading{}, &buffer.Content{}, 0)
 	b.note(q)
 	expect("more than half of the bytes", 1)
 }

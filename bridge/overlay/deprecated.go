@@ -1,14 +1,13 @@
 package overlay
 
-import (
-	"slices"
+import "callboard/bridge/overlay/internal/api"
 
-	"callboard/subscribe/protocol"
-)
-
-// Selected reports whether every subscription has selected values instead of the reading.
+// Parts of messages that only older releases send.
 //
-// Deprecated: Check the Values of each element of Subscriptions.
-func (n *Notify) Selected() bool {
-	return !slices.ContainsFunc(n.Subscriptions, func(m protocol.Matched) bool { return m.Values == nil })
-}
+// Deprecated: Brokers ignore them.
+type (
+	StateAgain = api.StateAgain
+	Begun      = api.Begun
+	SeenSource = api.SeenSource
+	AwayRobot  = api.AwayRobot
+)

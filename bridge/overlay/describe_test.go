@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -127,7 +128,7 @@ func keepRecord(r Record) Record {
 		c := *g
 		c.Hits = slices.Clone(g.Hits)
 		reading := *g.Reading
-		reading.refs = 0
+		api.Disown(&reading)
 		c.Reading = &reading
 		return &c
 	}

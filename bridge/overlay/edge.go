@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/api"
+
 // edge is the broker as the edge of its clients: sessions, connections, inboxes,
 // and what clients believe.
 type edge struct {
@@ -22,9 +24,9 @@ type edge struct {
 	rosters map[BrokerID]*roster // this broker's own, which is the source's, among them
 }
 
-// take takes what the source of a key, or its old edge, says to the edge of its
+// Take takes what the source of a key, or its old edge, says to the edge of its
 // client.
-func (b *edge) take(m Message) {
+func (b *edge) Take(m Message) {
 	switch m := m.(type) {
 	case *HeadMessage:
 		if in := b.inboxOf(m.Key); in != nil && in.far != nil {
@@ -58,10 +60,10 @@ func (b *edge) take(m Message) {
 	}
 }
 
-// notified takes a notification of another source broker.
-func (b *edge) notified(r *Reading, h *KeyHit) {
+// Notified takes a notification of another source broker.
+func (b *edge) Notified(r *Reading, h *KeyHit) {
 	if in := b.inboxOf(h.Key); in != nil && in.far != nil {
-		b.arrive(in, h.item(r))
+		b.arrive(in, api.ItemOf(h, r))
 		b.renewIfLeftBehind(in)
 		b.pump(in)
 	}

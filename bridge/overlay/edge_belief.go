@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/few"
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -62,9 +64,9 @@ func (b *edge) checkBelief(m *protocol.Belief) string {
 		highest = max(highest, c.Seq, c.Incarnation)
 	}
 	switch {
-	case longest > maxWord:
-		return fmt.Sprintf("belief has a name of %d bytes; expected up to %d", longest, maxWord)
-	case highest > b.highest():
+	case longest > api.MaxWord:
+		return fmt.Sprintf("belief has a name of %d bytes; expected up to %d", longest, api.MaxWord)
+	case highest > api.MaxCounter(b.now):
 		return fmt.Sprintf("belief: %d in a cursor was not issued by a broker", highest)
 	}
 	return ""
@@ -97,9 +99,9 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 			*s.feed(id) = reconcile.Feed{At: f.Start, Start: f.Start}
 		}
 	}
-	for _, name := range sortedKeys(h.Seen) {
+	for _, name := range base.SortedKeys(h.Seen) {
 		id := BrokerID(name)
-		if b.rosters[id] != nil || b.network.knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
+		if b.rosters[id] != nil || b.network.Knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
 			s.feed(id).At = h.Seen[name]
 		}
 	}
@@ -121,7 +123,7 @@ func (b *edge) readBelief(s *session, h *Hello) {
 	if h.Belief == nil {
 		return
 	}
-	for _, robot := range sortedKeys(h.Belief.Robots) {
+	for _, robot := range base.SortedKeys(h.Belief.Robots) {
 		source, stamp, err := ParseSourceWord(h.Belief.Robots[robot])
 		if err != nil || !s.wants(robot) {
 			continue

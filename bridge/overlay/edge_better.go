@@ -1,27 +1,29 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/network"
+
 // dearPeriods is for how many periods a way up is to be dearer than the best path
 // before its key moves there.
 const dearPeriods = 2
 
 // tooDear reports, once a period, whether a key's way up has been dearer than the best
 // path for long enough (H4).
-func (b *edge) tooDear(in *inbox, r *route) bool {
-	if in.far.dear++; !b.network.dearer(r) {
+func (b *edge) tooDear(in *inbox, r *network.Route) bool {
+	if in.far.dear++; !b.network.Dearer(r) {
 		in.far.dear = 0
 	}
 	return in.far.dear >= dearPeriods
 }
 
-// reviewWays has the keys here that have no way up, or a doubtful one, looked at when the
+// ReviewWays has the keys here that have no way up, or a doubtful one, looked at when the
 // step ends: links have changed.
-func (b *edge) reviewWays() {
+func (b *edge) ReviewWays() {
 	for _, s := range b.order {
 		for _, in := range s.inboxes {
 			if in.far == nil || in.ended {
 				continue
 			}
-			if r := b.network.routeOf(in.key); r != nil && (r.up == "" || b.network.doubtful(r)) {
+			if r := b.network.RouteOf(in.key); r != nil && (r.Up == "" || b.network.Doubtful(r)) {
 				b.inReview = append(b.inReview, in)
 			}
 		}
@@ -45,17 +47,17 @@ const mayBeStuck = 64
 // mendWay renews a key that has lost its way up, if there is a path: once a period (B1), or
 // as soon as there is another to try. A doubtful way it leaves (H6).
 func (b *edge) mendWay(in *inbox) {
-	r := b.network.routeOf(in.key)
+	r := b.network.RouteOf(in.key)
 	switch {
 	case in.far == nil || in.ended || r == nil || !b.local(r) || b.inboxOf(in.key) != in:
-	case r.up == "":
-		if b.network.reaches(in.key.Source) && (in.far.renewed < b.period || b.network.untried(r)) {
+	case r.Up == "":
+		if b.network.Reaches(in.key.Source) && (in.far.renewed < b.period || b.network.Untried(r)) {
 			b.renew(in)
 		}
 	case in.far.refused && in.far.renewed < b.period:
 		b.renew(in)
-	case b.network.doubtful(r):
-		b.improve(in, Missing{From: in.buf.last + 1, To: in.buf.last + mayBeStuck})
+	case b.network.Doubtful(r):
+		b.improve(in, Missing{From: in.buf.Last + 1, To: in.buf.Last + mayBeStuck})
 	}
 }
 
@@ -69,11 +71,11 @@ func (b *edge) improve(in *inbox, missing Missing) {
 	b.nextRevision(s)
 	b.recordSession(s)
 	in.far.dear, in.far.moved = 0, true
-	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: &missing}
+	m := &SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Missing: &missing}
 	if s.anyUnheard(in.key.Source) { // it may overtake the change that says so
 		m.Set = s.whole()
 	}
-	b.network.subscribe(m)
+	b.network.Subscribe(m)
 }
 
 // renewIfLeftBehind renews a key that has moved, once notifications have come the new way

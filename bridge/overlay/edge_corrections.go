@@ -1,6 +1,9 @@
 package overlay
 
-import "callboard/subscribe/protocol"
+import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/subscribe/protocol"
+)
 
 // corrections is a connection's part of the sequence protocol.Corrections. It has a window
 // but no buffer: a correction that is lost is derived again from the next hello.
@@ -14,7 +17,7 @@ type corrections struct {
 func (b *edge) correct(s *session, st state) (sent bool) {
 	c, r := &s.corrections, copyOf(st.Reading)
 	names := []protocol.Matched{{ID: st.ID, State: new(st.Value), Values: st.Values}}
-	size := itemSize(r, names)
+	size := api.ItemSize(r, names)
 	b.setUnsettled(s, true)
 	if len(c.flight) >= s.conn.window || len(c.flight) > 0 && c.bytes+size > b.windowBytes {
 		return false

@@ -12,7 +12,7 @@ import (
 
 // cursor returns the position that the inbox or its client has reached.
 func (in *inbox) cursor() protocol.Cursor {
-	return protocol.Cursor{Incarnation: in.history.Current(), Seq: max(in.buf.last, in.client.Seq)}
+	return protocol.Cursor{Incarnation: in.history.Current(), Seq: max(in.buf.Last, in.client.Seq)}
 }
 
 // admit reports whether what an incarnation has sent belongs to the inbox's history.
@@ -53,7 +53,7 @@ func (b *edge) onFork(in *inbox, m *ForkMessage) {
 // diverges reports whether a sequence does not continue what a client has received.
 func (q *sequence) diverges(c protocol.Cursor) bool {
 	if q.own {
-		return q.history.Diverges(c, q.buf.last)
+		return q.history.Diverges(c, q.buf.Last)
 	}
 	return len(q.history) > 0 && q.history.Diverges(c, math.MaxUint64)
 }

@@ -6,8 +6,8 @@ import (
 	"callboard/bridge/overlay/internal/reconcile"
 )
 
-// unsubscribed ends a key that a neighbour has ended.
-func (b *edge) unsubscribed(k Key) {
+// Unsubscribed ends a key that a neighbour has ended.
+func (b *edge) Unsubscribed(k Key) {
 	if in := b.inboxOf(k); in != nil {
 		b.dropKey(in)
 	}
@@ -36,7 +36,7 @@ func (b *edge) endFar(in *inbox, stamp Stamp) {
 func (b *edge) follow(in *inbox) {
 	next := in.key
 	next.Stamp = in.next
-	if in.next == 0 || in.session.follower(next.Source) != nil || in.session.hasEnded(next) || b.network.isDead(next) {
+	if in.next == 0 || in.session.follower(next.Source) != nil || in.session.hasEnded(next) || b.network.IsDead(next) {
 		return
 	}
 	b.beginFar(in.session, next)
@@ -50,7 +50,7 @@ func (s *session) hasEnded(k Key) bool {
 // endHere makes an inbox one that nothing comes to any more.
 func (b *edge) endHere(in *inbox) {
 	b.dropFar(in)
-	b.network.dropRoute(in.key)
+	b.network.DropRoute(in.key)
 	in.ended, in.far, in.handle = true, nil, 0
 }
 
@@ -83,8 +83,8 @@ func (b *edge) hasMoved(in *inbox, epoch Epoch) bool {
 func (b *edge) forgetElsewhere(s *session) {
 	for _, in := range slices.Clone(s.inboxes) {
 		if in.own && !in.ended {
-			if r := b.network.routeOf(in.key); r != nil && b.local(r) {
-				b.network.dropRoute(in.key)
+			if r := b.network.RouteOf(in.key); r != nil && b.local(r) {
+				b.network.DropRoute(in.key)
 			}
 			b.release(in)
 			continue
@@ -94,18 +94,18 @@ func (b *edge) forgetElsewhere(s *session) {
 	b.dropSession(s)
 }
 
-// setOf returns the set of a key's session here, and the highest number that is known;
+// SetOf returns the set of a key's session here, and the highest number that is known;
 // nil without one.
-func (b *edge) setOf(k Key) (*SetChange, uint64) {
+func (b *edge) SetOf(k Key) (*SetChange, uint64) {
 	if in := b.inboxOf(k); in != nil {
 		return in.members.whole(), in.known()
 	}
 	return nil, 0
 }
 
-// handOver takes the inbox of a key away, whose client has attached elsewhere,
+// HandOver takes the inbox of a key away, whose client has attached elsewhere,
 // and returns what comes after num. What the source broker retains it keeps.
-func (b *edge) handOver(k Key, epoch Epoch, num uint64) []Item {
+func (b *edge) HandOver(k Key, epoch Epoch, num uint64) []Item {
 	if s := b.sessionOf(k); s != nil && s.epoch.Compare(epoch) < 0 {
 		b.attachedElsewhere(s, epoch)
 	}
@@ -119,7 +119,7 @@ func (b *edge) handOver(k Key, epoch Epoch, num uint64) []Item {
 	if in == nil {
 		return nil
 	}
-	items := b.itemsOf(in.sequence, num+1, in.buf.last)
+	items := b.itemsOf(in.sequence, num+1, in.buf.Last)
 	for _, h := range in.far.held {
 		if h.Kind == ItemNotification && !in.session.behind(h.Set) {
 			if h.Names = in.members.liveThere(h.Names, h.Set); len(h.Names) == 0 {
@@ -147,12 +147,12 @@ func (b *edge) handTold(s *session) {
 		}
 	}
 	if m.Blind || len(m.Named) > 0 {
-		b.network.route(s.newestEdge, m)
+		b.network.Route(s.newestEdge, m)
 	}
 }
 
-// onTold takes that from an earlier edge.
-func (b *edge) onTold(m *Told) {
+// OnTold takes that from an earlier edge.
+func (b *edge) OnTold(m *Told) {
 	s := b.sessions[m.Client]
 	if s == nil || s.birth != m.Session || m.Attachment >= s.epoch.Attachment {
 		return

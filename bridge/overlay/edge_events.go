@@ -56,7 +56,7 @@ func (b *edge) tellChange(v *roster, a, old *Availability) { b.queue(v, appendEv
 func (b *edge) queue(v *roster, events []reconcile.Event) {
 	reconcile.Sort(events)
 	for _, e := range events {
-		b.selectors.event++
+		b.selectors.NextEvent()
 		robot, _ := protocol.SplitAwayName(e.Name)
 		for _, s := range b.order {
 			if s.conn != nil && s.follows(b, v.broker) && s.selects(&b.selectors, robot) {
@@ -120,7 +120,7 @@ func (b *edge) precede(in *inbox, r *Reading) bool {
 		return true
 	case f.At == 0:
 		b.advance(s, v, r.Roster)
-	case r.Roster > f.At && !v.out && b.network.reaches(v.broker):
+	case r.Roster > f.At && !v.out && b.network.Reaches(v.broker):
 		in.yields, s.waits = true, true
 		return false
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -60,7 +61,7 @@ func (b *edge) newFar(s *session, k Key, num uint64) *inbox {
 
 func (b *edge) recordFar(in *inbox) {
 	if in.stored() {
-		b.record(&EntryRecord{Handle: in.handle, Key: in.key, Epoch: in.session.epoch, Next: in.buf.num + 1, Num: in.buf.num})
+		b.record(&EntryRecord{Handle: in.handle, Key: in.key, Epoch: in.session.epoch, Next: in.buf.Num + 1, Num: in.buf.Num})
 	}
 }
 
@@ -86,15 +87,15 @@ func (b *edge) dropFar(in *inbox) {
 // of the set from the one that the session had before; missing, if it is not nil,
 // says that the source is to see the subscribe.
 func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *SetChange, missing *Missing) {
-	r := b.network.routeOf(k)
-	if r != nil && r.epoch.Compare(s.epoch) > 0 { // S1
-		b.attachedElsewhere(s, r.epoch)
+	r := b.network.RouteOf(k)
+	if r != nil && r.Epoch.Compare(s.epoch) > 0 { // S1
+		b.attachedElsewhere(s, r.Epoch)
 		return
 	}
 	in := b.inboxOf(k)
 	if in == nil {
 		if r != nil && b.local(r) {
-			b.network.dropRoute(k)
+			b.network.DropRoute(k)
 			r = nil
 		}
 		in = b.newFar(s, k, at.num)
@@ -105,21 +106,21 @@ func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *
 	case r != nil && b.local(r): // S3
 		in.far.open = 0
 		switch {
-		case missing != nil && !slices.Equal(r.rest, b.network.path(k.Source)) && s.anyUnheard(k.Source):
+		case missing != nil && !slices.Equal(r.Rest, b.network.Path(k.Source)) && s.anyUnheard(k.Source):
 			m.Set = s.whole() // it may overtake what has gone the way before
-		case r.up != "" && r.hash == s.hash:
-		case r.up != "" && r.hash == before && change != nil:
+		case r.Up != "" && r.Hash == s.hash:
+		case r.Up != "" && r.Hash == before && change != nil:
 			m.Set = change
 		default:
 			m.Set = s.whole()
 		}
-	case at.num == 0, r != nil && r.up != "" && missing == nil && r.hash != s.hash: // the source may not have it yet
+	case at.num == 0, r != nil && r.Up != "" && missing == nil && r.Hash != s.hash: // the source may not have it yet
 		m.Set = s.whole()
 	}
 	if change != nil && change.Whole {
 		m.Set = change
 	}
-	b.network.subscribe(m)
+	b.network.Subscribe(m)
 }
 
 // beginFar begins a key that the client has not named. An older edge may have
@@ -130,7 +131,7 @@ func (b *edge) subscribeFar(s *session, k Key, at resumed, before Hash, change *
 // then.
 func (b *edge) beginFar(s *session, k Key) {
 	var missing *Missing
-	if b.network.costly() || s.anySub(func(sub *sub) bool { return sub.since != Epoch{} }) {
+	if b.network.Costly() || s.anySub(func(sub *sub) bool { return sub.since != Epoch{} }) {
 		missing = &Missing{}
 	}
 	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
@@ -162,8 +163,8 @@ func (b *edge) renew(in *inbox) {
 		b.nextRevision(s)
 		b.recordSession(s)
 	}
-	in.far.stored = in.far.stored && !b.network.reaches(in.key.Source)
-	missing := &Missing{From: in.buf.last + 1}
+	in.far.stored = in.far.stored && !b.network.Reaches(in.key.Source)
+	missing := &Missing{From: in.buf.Last + 1}
 	if held := in.far.held; len(held) > 0 && in.far.head <= held[len(held)-1].To && !in.far.refused {
 		i := len(held) - 1
 		for i > 0 && held[i-1].To+1 >= held[i].From { // one renewal fills all holes
@@ -173,13 +174,13 @@ func (b *edge) renew(in *inbox) {
 	}
 	in.far.open, in.far.renewed, in.far.moved, in.far.refused = 0, b.period, false, false
 	b.outdate(in)
-	b.network.subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Set: s.whole(), Missing: missing})
+	b.network.Subscribe(&SubscribeMessage{Key: in.key, Epoch: s.epoch, Num: in.buf.Last, Known: in.known(), Cursor: in.cursor(), Hash: s.hash, Set: s.whole(), Missing: missing})
 }
 
 // arrive takes an item into the inbox: what is before its turn is held until
 // the replay has filled the gap before it.
 func (b *edge) arrive(in *inbox, it Item) {
-	want := in.buf.last + 1
+	want := in.buf.Last + 1
 	if in.ended || it.To < it.From || it.To < want || it.Kind < ItemNotification || it.Kind > ItemPassed || it.Kind == ItemNotification && it.Reading == nil {
 		return
 	}
@@ -193,7 +194,7 @@ func (b *edge) arrive(in *inbox, it Item) {
 	f := in.far
 	if it.Kind == ItemNotification {
 		it.From = it.To
-		if size := itemSize(it.Reading, it.Names); size > b.cfg.Inbox.Bytes {
+		if size := api.ItemSize(it.Reading, it.Names); size > b.cfg.Inbox.Bytes {
 			it = Item{Kind: ItemGap, From: it.From, To: it.To, Why: WhyOverflow}
 		} else if it.From > want && (len(f.held) >= b.cfg.Inbox.Count || f.bytes+size > b.cfg.Inbox.Bytes) {
 			f.head = max(f.head, it.To) // no room: renewal brings it
@@ -234,7 +235,7 @@ func (b *edge) hold(in *inbox, it Item) {
 	}
 	f.held = slices.Insert(f.held, at, it)
 	if it.Reading != nil {
-		size := itemSize(it.Reading, it.Names)
+		size := api.ItemSize(it.Reading, it.Names)
 		f.bytes += size
 		b.usage.early += int64(size)
 	}
@@ -242,7 +243,7 @@ func (b *edge) hold(in *inbox, it Item) {
 
 func (b *edge) unhold(in *inbox, it *Item) {
 	if it.Reading != nil {
-		size := itemSize(it.Reading, it.Names)
+		size := api.ItemSize(it.Reading, it.Names)
 		in.far.bytes -= size
 		b.usage.early -= int64(size)
 	}
@@ -256,11 +257,11 @@ func (s *session) behind(set Epoch) bool { return set.Compare(s.epoch) > 0 }
 // drain delivers what is held, as far as nothing is missing before it.
 func (b *edge) drain(in *inbox) {
 	f := in.far
-	for len(f.held) > 0 && f.held[0].From <= in.buf.last+1 && !in.session.behind(f.held[0].Set) {
+	for len(f.held) > 0 && f.held[0].From <= in.buf.Last+1 && !in.session.behind(f.held[0].Set) {
 		it := f.held[0]
 		b.unhold(in, &it)
 		f.held = slices.Delete(f.held, 0, 1)
-		want := in.buf.last + 1
+		want := in.buf.Last + 1
 		if it.To < want {
 			continue
 		}
@@ -291,10 +292,10 @@ func (b *edge) deliver(in *inbox, it Item) {
 	switch it.Kind {
 	case ItemGap:
 		b.stats.Declared++
-		buf.pushGap(it.From, it.To, it.Why, b.now)
+		buf.PushGap(it.From, it.To, it.Why, b.now)
 		b.missed(in, it.To)
 	case ItemPassed:
-		buf.last = it.To
+		buf.Last = it.To
 		b.missed(in, it.To)
 	default:
 		names := in.members.liveThere(it.Names, it.Set)
@@ -304,15 +305,15 @@ func (b *edge) deliver(in *inbox, it Item) {
 		in.noteStates(it.Reading, names, it.To)
 		if len(names) == 0 {
 			b.stats.Passed++
-			buf.last = it.To
+			buf.Last = it.To
 			return
 		}
 		b.settleNamed(in.session, names)
-		in.points.prune(buf.num + 1)
+		in.points.prune(buf.Num + 1)
 		in.points.add(it.From, it.Set)
-		buf.push(it.To, it.Reading, buf.share(names, in.session.epoch.Revision, in.members.ends, namesSize(names)), b.now)
+		buf.Push(it.To, it.Reading, buf.Share(names, in.session.epoch.Revision, in.members.ends, api.NamesSize(names)), b.now)
 		b.pump(in)
-		if buf.next < len(buf.items) {
+		if buf.Next < len(buf.Items) {
 			b.bound(in.sequence)
 		}
 	}
@@ -340,7 +341,7 @@ func (b *edge) refreshKeys(s *session) {
 		if in.far == nil || in.ended {
 			continue
 		}
-		f, want := in.far, in.buf.last+1
+		f, want := in.far, in.buf.Last+1
 		missing := want <= f.head || len(f.held) > 0
 		switch {
 		case !missing:
@@ -353,8 +354,8 @@ func (b *edge) refreshKeys(s *session) {
 		if f.moved && f.ends == 2 { // nobody tells what the old way has lost
 			f.ends = 3
 		}
-		r := b.network.routeOf(in.key)
-		if r == nil || r.up == "" || f.refused || missing && f.ends >= 3 {
+		r := b.network.RouteOf(in.key)
+		if r == nil || r.Up == "" || f.refused || missing && f.ends >= 3 {
 			b.renew(in)
 			continue
 		}
@@ -362,6 +363,6 @@ func (b *edge) refreshKeys(s *session) {
 			b.improve(in, Missing{})
 			continue
 		}
-		b.network.tell(r.up, &RefreshMessage{Key: in.key, Epoch: r.epoch, Num: in.buf.num, Known: max(r.known, in.known()), Cursor: in.cursor()})
+		b.network.Tell(r.Up, &RefreshMessage{Key: in.key, Epoch: r.Epoch, Num: in.buf.Num, Known: max(r.Known, in.known()), Cursor: in.cursor()})
 	}
 }

@@ -6,15 +6,14 @@ import (
 	"slices"
 	"strconv"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/internal/tasks"
 	"callboard/subscribe/protocol"
 )
 
-// maxWord bounds the words for sessions and sources and robots' names, in bytes,
-// and maxAway how many robots a hello may list as away.
-const (
-	maxWord = 512
-	maxAway = 100_000
-)
+// maxAway bounds how many robots a hello may list as away.
+const maxAway = 100_000
 
 // resumed is what a hello says of a source.
 type resumed struct {
@@ -38,7 +37,7 @@ func (b *edge) hello(h *Hello) {
 		refusal = b.belongs(h)
 	}
 	if refusal == nil {
-		newest, known = b.newestAttachment(clientWord(h.Owner, h.Client), birth, nums)
+		newest, known = b.newestAttachment(api.ClientWord(h.Owner, h.Client), birth, nums)
 		refusal = b.mayAttach(h, newest, known)
 	}
 	if refusal != nil {
@@ -81,7 +80,7 @@ func (b *edge) newestAttachment(client string, birth Session, nums []resumed) (n
 		newest, known = max(newest, elsewhere), true
 	}
 	for _, r := range nums {
-		if epoch, _, found := b.network.newestEpoch(Key{Client: client, Session: birth, Source: r.source, Stamp: r.stamp}); found {
+		if epoch, _, found := b.network.NewestEpoch(Key{Client: client, Session: birth, Source: r.source, Stamp: r.stamp}); found {
 			newest, known = max(newest, epoch.Attachment), true
 		}
 	}
@@ -100,13 +99,13 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 	} else if h.Session != "" {
 		return bad("only a client with an id can resume a session; expected client together with session")
 	}
-	if h.Attachment != nil && *h.Attachment > b.highest() {
-		return bad("attachment is %d; expected a number up to %d (2⁵² above the present time in µs)", *h.Attachment, b.highest())
+	if h.Attachment != nil && *h.Attachment > api.MaxCounter(b.now) {
+		return bad("attachment is %d; expected a number up to %d (2⁵² above the present time in µs)", *h.Attachment, api.MaxCounter(b.now))
 	}
 	if h.Window != nil && *h.Window < 1 {
 		return bad("window is %d; expected 1 or more", *h.Window)
 	}
-	if len(h.Session) > maxWord {
+	if len(h.Session) > api.MaxWord {
 		return bad("session is too long; expected the identifier from welcome")
 	}
 	if h.Session != "" {
@@ -114,35 +113,35 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 		if birth, err = ParseSession(h.Session); err != nil {
 			return bad("%v", err)
 		}
-		if max(birth.Attachment, birth.Revision) > b.highest() {
-			return bad("session %q was not issued by a broker; expected the identifier from welcome", clip(h.Session))
+		if max(birth.Attachment, birth.Revision) > api.MaxCounter(b.now) {
+			return bad("session %q was not issued by a broker; expected the identifier from welcome", api.Clip(h.Session))
 		}
 	} else if len(h.Num) > 0 {
 		return bad("num requires a session; expected session together with num")
 	}
-	if h.Away != nil && (len(*h.Away) > maxAway || slices.ContainsFunc(*h.Away, func(name string) bool { return len(name) > maxWord })) {
-		return bad("away lists %d robots; expected up to %d, of names up to %d bytes", len(*h.Away), maxAway, maxWord)
+	if h.Away != nil && (len(*h.Away) > maxAway || slices.ContainsFunc(*h.Away, func(name string) bool { return len(name) > api.MaxWord })) {
+		return bad("away lists %d robots; expected up to %d, of names up to %d bytes", len(*h.Away), maxAway, api.MaxWord)
 	}
-	if len(h.Seen) > maxSources || slices.ContainsFunc(sortedKeys(h.Seen), func(id string) bool { return len(id) > maxWord }) {
-		return bad("seen lists %d brokers; expected up to %d, of ids up to %d bytes", len(h.Seen), maxSources, maxWord)
+	if len(h.Seen) > maxSources || slices.ContainsFunc(base.SortedKeys(h.Seen), func(id string) bool { return len(id) > api.MaxWord }) {
+		return bad("seen lists %d brokers; expected up to %d, of ids up to %d bytes", len(h.Seen), maxSources, api.MaxWord)
 	}
-	if wrong := cmp.Or(checkTasks(h.Tasks), b.checkBelief(h.Belief)); wrong != "" {
+	if wrong := cmp.Or(tasks.CheckHello(h.Tasks), b.checkBelief(h.Belief)); wrong != "" {
 		return bad("%s", wrong)
 	}
 	if len(h.Num) > maxSources {
 		return bad("num lists %d sources; expected up to %d", len(h.Num), maxSources)
 	}
-	for _, word := range sortedKeys(h.Num) {
+	for _, word := range base.SortedKeys(h.Num) {
 		num := h.Num[word]
 		source, stamp, err := ParseSourceWord(word)
-		if err == nil && (len(word) > maxWord || uint64(stamp) > b.highest()) {
-			err = fmt.Errorf("source %q was not issued by a broker", clip(word))
+		if err == nil && (len(word) > api.MaxWord || uint64(stamp) > api.MaxCounter(b.now)) {
+			err = fmt.Errorf("source %q was not issued by a broker", api.Clip(word))
 		}
 		if err != nil {
 			return bad("num: %v", err)
 		}
-		if num > b.highest() {
-			return bad("num: %d of source %q was not issued by a broker; expected the seq of its last notification", num, clip(word))
+		if num > api.MaxCounter(b.now) {
+			return bad("num: %d of source %q was not issued by a broker; expected the seq of its last notification", num, api.Clip(word))
 		}
 		if word != protocol.Corrections {
 			nums = append(nums, resumed{source, stamp, num, cursorOf(h, word), h.Foreign && source == b.cfg.ID})
@@ -164,7 +163,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 			return bad("subscription %d: %s", i+1, wrong)
 		}
 		if seen[sub.ID] {
-			return bad("subscription %d: the id %q is listed twice", i+1, clip(sub.ID))
+			return bad("subscription %d: the id %q is listed twice", i+1, api.Clip(sub.ID))
 		}
 		seen[sub.ID] = true
 	}
@@ -176,7 +175,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 	more := setUsage(h.Subscriptions)
 	more.sessions, more.keys = 1, 1
-	if s := b.sessions[clientWord(h.Owner, h.Client)]; s != nil && h.Client != "" {
+	if s := b.sessions[api.ClientWord(h.Owner, h.Client)]; s != nil && h.Client != "" {
 		more.sessions, more.keys = 0, 0
 		for _, sub := range s.subs { // order decides nothing
 			more.count(sub.Subscription, -1)
@@ -188,12 +187,12 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 	if h.Client == "" {
 		return nil
 	}
-	if b.sessions[clientWord(h.Owner, h.Client)] == nil && len(b.sessions) >= b.cfg.Clients {
+	if b.sessions[api.ClientWord(h.Owner, h.Client)] == nil && len(b.sessions) >= b.cfg.Clients {
 		return b.tooMuch(LimitClients, fmt.Sprintf("this broker keeps %d clients, which is the limit; try again later, attach to another broker, or raise limits.clients", len(b.sessions)))
 	}
 	if known && h.Attachment != nil && *h.Attachment <= newest {
 		return &protocol.Error{Code: protocol.Conflict, Attachment: &newest,
-			Message: fmt.Sprintf("attachment %d is not above %d, the newest of client %q", *h.Attachment, newest, clip(h.Client))}
+			Message: fmt.Sprintf("attachment %d is not above %d, the newest of client %q", *h.Attachment, newest, api.Clip(h.Client))}
 	}
 	return nil
 }
@@ -204,9 +203,9 @@ func (b *edge) mayAttach(h *Hello, newest uint64, known bool) *protocol.Error {
 func (b *edge) attach(h *Hello, birth Session, newest uint64) (*session, bool) {
 	id := h.Client
 	if id == "" {
-		id = ownerEnd + strconv.FormatUint(uint64(h.Conn), 10) + "@" + string(b.cfg.ID)
+		id = api.OwnerEnd + strconv.FormatUint(uint64(h.Conn), 10) + "@" + string(b.cfg.ID)
 	}
-	client := clientWord(h.Owner, id)
+	client := api.ClientWord(h.Owner, id)
 	s := b.sessions[client]
 	epoch := Epoch{Attachment: max(uint64(max(b.now, 1)), newest+1), Edge: b.cfg.ID, Revision: uint64(max(b.now, 0))}
 	if s != nil {
@@ -230,7 +229,7 @@ func (b *edge) attach(h *Hello, birth Session, newest uint64) (*session, bool) {
 			stayed = !b.networked && birth.Edge == b.cfg.ID // else its first link is yet to come
 		}
 		s = b.newSession(client, birth, epoch)
-		s.anonymous, s.fresh = h.Client == "", !h.resumes()
+		s.anonymous, s.fresh = h.Client == "", !api.Resumes(h)
 	} else {
 		if h.Attachment == nil {
 			stayed = newest == s.epoch.Attachment
@@ -315,7 +314,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case at < 0 && newer: // it has ended, and the client knows
 			b.leave(in)
 		case at < 0: // the client has not been told of it yet, or of what it acknowledged last
-			in.resumeAt(in.buf.num, protocol.Cursor{})
+			in.resumeAt(in.buf.Num, protocol.Cursor{})
 			b.goOn(s, in, before, change)
 		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
 			b.dropKey(in) // numbers were given that the store has lost
@@ -323,7 +322,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case in.diverges(nums[at].cursor): // the source decides which history holds
 			b.dropKey(in)
 		default:
-			if !in.own && nums[at].cursor.Incarnation == 0 && nums[at].num > in.buf.last { // of an unknown history
+			if !in.own && nums[at].cursor.Incarnation == 0 && nums[at].num > in.buf.Last { // of an unknown history
 				in.history = nil
 			}
 			b.acknowledge(in, nums[at].num)
@@ -340,7 +339,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		q := b.source.retained(key)
 		r.foreign = r.foreign || q != nil && q.diverges(r.cursor)
 		switch {
-		case r.source != b.cfg.ID && b.network.isDead(key): // U3
+		case r.source != b.cfg.ID && b.network.IsDead(key): // U3
 			in := b.emptyInbox(s, key, r.num)
 			in.ended = true
 			b.addInbox(s, in)
@@ -375,7 +374,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 // goOn is the subscribe of a key that the session has an inbox of here (S3).
 func (b *edge) goOn(s *session, in *inbox, before Hash, change *SetChange) {
 	if in.far != nil && !in.ended {
-		b.resumeFar(s, in.key, resumed{num: in.buf.num}, before, change)
+		b.resumeFar(s, in.key, resumed{num: in.buf.Num}, before, change)
 	}
 }
 
@@ -398,7 +397,7 @@ func (b *edge) welcome(s *session) {
 	owner, client := ClientOf(s.client)
 	s.conn.welcomed = true
 	b.send(s.conn.id, &protocol.Welcome{
-		Op: protocol.OpWelcome, Broker: string(b.cfg.ID), Client: client, Session: sessionWord(owner, s.birth), Attachment: s.epoch.Attachment,
+		Op: protocol.OpWelcome, Broker: string(b.cfg.ID), Client: client, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment,
 		Heartbeat: float64(b.cfg.Heartbeat) / float64(Second), Window: s.conn.window, Brokers: b.attachable(),
 	})
 }
@@ -410,9 +409,9 @@ func (b *edge) attachable() []protocol.BrokerURL {
 	if !b.networked {
 		return all
 	}
-	for _, s := range b.network.linkStates() {
+	for _, s := range b.network.LinkStates() {
 		known := slices.ContainsFunc(all, func(u protocol.BrokerURL) bool { return u.ID == string(s.Broker) })
-		if !known && s.URL != "" && b.network.reaches(s.Broker) {
+		if !known && s.URL != "" && b.network.Reaches(s.Broker) {
 			all = append(all, protocol.BrokerURL{ID: string(s.Broker), URL: s.URL})
 		}
 	}

@@ -3,6 +3,7 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -52,13 +53,13 @@ func (b *edge) leave(in *inbox) {
 		b.dropKey(in)
 		return
 	}
-	b.network.unsubscribeKey(b.cfg.ID, in.key, b.network.path(in.key.Source))
+	b.network.UnsubscribeKey(b.cfg.ID, in.key, b.network.Path(in.key.Source))
 }
 
 // dropKey takes an inbox away, and its key if it is in the local registry.
 func (b *edge) dropKey(in *inbox) {
 	if !in.ended {
-		b.network.dropRoute(in.key)
+		b.network.DropRoute(in.key)
 	}
 	b.dropInbox(in)
 }
@@ -78,7 +79,7 @@ func (b *edge) dropInbox(in *inbox) {
 		return
 	}
 	b.dropFar(in)
-	in.buf.free()
+	in.buf.Free()
 }
 
 // pump sends what waits, as far as the window goes.
@@ -87,12 +88,12 @@ func (b *edge) pump(in *inbox) {
 	if s.conn == nil || !s.conn.ready {
 		return
 	}
-	if in.told < buf.num && buf.num > 0 { // acknowledged once, and now asked for again
-		b.tellGap(in, buf.num, whyAcknowledged)
+	if in.told < buf.Num && buf.Num > 0 { // acknowledged once, and now asked for again
+		b.tellGap(in, buf.Num, api.WhyAcknowledged)
 	}
 	all := b.sendWaiting(in)
-	if buf.dead > 0 {
-		buf.trim()
+	if buf.Dead > 0 {
+		buf.Trim()
 	}
 	if !all {
 		return
@@ -101,8 +102,8 @@ func (b *edge) pump(in *inbox) {
 		in.watched = false
 		b.wake(s)
 	}
-	if len(buf.newest) > 0 {
-		clear(buf.newest) // nothing waits
+	if len(buf.Newest) > 0 {
+		clear(buf.Newest) // nothing waits
 	}
 	if in.ended {
 		b.tellEnd(in)
@@ -113,46 +114,46 @@ func (b *edge) pump(in *inbox) {
 // reports whether there is none.
 func (b *edge) sendWaiting(in *inbox) (all bool) {
 	s, buf := in.session, &in.buf
-	for ; buf.next < len(buf.items); buf.next++ {
-		it := &buf.items[buf.next]
+	for ; buf.Next < len(buf.Items); buf.Next++ {
+		it := &buf.Items[buf.Next]
 		switch {
-		case it.dead():
+		case it.Dead():
 			continue
-		case it.gap():
+		case it.Gap():
 			if !b.mayTell(in) {
 				return false
 			}
-			b.tellGap(in, it.to(), it.why)
-			buf.mergeSent()
+			b.tellGap(in, it.To(), it.Why)
+			buf.MergeSent()
 			continue
-		case !s.conn.rights.allow(it.reading.Robot) || !b.alive(in.sequence, buf.next):
-			b.pass(in.sequence, buf.next)
+		case !s.conn.rights.allow(it.Reading.Robot) || !b.alive(in.sequence, buf.Next):
+			b.pass(in.sequence, buf.Next)
 			continue
-		case in.far != nil && len(s.pending) > 0 && slices.ContainsFunc(it.names, func(n protocol.Matched) bool { return s.awaitsSubscribed(n.ID) }):
+		case in.far != nil && len(s.pending) > 0 && slices.ContainsFunc(it.Names, func(n protocol.Matched) bool { return s.awaitsSubscribed(n.ID) }):
 			in.yields, s.waits = true, true
 			return false
-		case !b.precede(in, it.reading) || !b.mayGo(in, buf.next):
+		case !b.precede(in, it.Reading) || !b.mayGo(in, buf.Next):
 			return false
-		case it.reading.Turn != 0 && it.from > in.client.Seq:
-			if wait, late := b.inTurn(in, it.reading); wait {
+		case it.Reading.Turn != 0 && it.From > in.client.Seq:
+			if wait, late := b.inTurn(in, it.Reading); wait {
 				return false
 			} else if late {
 				b.dropLate(in)
-				buf.next-- // it may be a gap now
+				buf.Next-- // it may be a gap now
 				continue
 			}
 		}
-		names := b.news(in, it.from, it.reading, it.names)
+		names := b.news(in, it.From, it.Reading, it.Names)
 		if len(names) == 0 {
-			b.pass(in.sequence, buf.next)
+			b.pass(in.sequence, buf.Next)
 			continue
 		}
 		b.tellIncarnation(in)
 		latest := b.onlyLatest(in.sequence, it)
-		buf.send(latest)
+		buf.Send(latest)
 		b.stats.Notified++
-		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.from, Skipped: it.from - in.told - 1, Reading: it.reading, Latest: latest, Subscriptions: names})
-		b.markTold(in, it.from)
+		b.put(&Notify{Conn: s.conn.id, Source: in.word, Seq: it.From, Skipped: it.From - in.told - 1, Reading: it.Reading, Latest: latest, Subscriptions: names})
+		b.markTold(in, it.From)
 	}
 	return true
 }
@@ -179,8 +180,8 @@ func (in *inbox) known() uint64 {
 	return known
 }
 
-// knownOf is the highest number of a key that an edge here knows of; 0 without.
-func (b *edge) knownOf(k Key) uint64 {
+// KnownOf is the highest number of a key that an edge here knows of; 0 without.
+func (b *edge) KnownOf(k Key) uint64 {
 	if in := b.inboxOf(k); in != nil {
 		return in.known()
 	}
@@ -191,21 +192,21 @@ func (b *edge) knownOf(k Key) uint64 {
 // room, and if only latest names it none of its device is out. What waits for
 // that is conflated, so that the next one that goes is the newest.
 func (b *edge) mayGo(in *inbox, i int) bool {
-	buf, it := &in.buf, &in.buf.items[i]
-	if buf.flight.count == 0 {
+	buf, it := &in.buf, &in.buf.Items[i]
+	if buf.Flight.Count == 0 {
 		return true
 	}
-	if buf.flight.count >= in.session.conn.window || buf.flight.bytes+it.size() > b.windowBytes {
+	if buf.Flight.Count >= in.session.conn.window || buf.Flight.Bytes+it.Size() > b.windowBytes {
 		return false
 	}
-	return !b.onlyLatest(in.sequence, it) || !buf.outstanding(it.reading.device())
+	return !b.onlyLatest(in.sequence, it) || !buf.Outstanding(it.Reading)
 }
 
 // mayTell reports whether the gap that is next may go: only with what comes
 // after it, since it may grow until then.
 func (b *edge) mayTell(in *inbox) bool {
-	i, ok := in.buf.waits(in.buf.next + 1)
-	return !ok || in.buf.items[i].gap() || b.mayGo(in, i)
+	i, ok := in.buf.Waits(in.buf.Next + 1)
+	return !ok || in.buf.Items[i].Gap() || b.mayGo(in, i)
 }
 
 func (b *edge) tellGap(in *inbox, to uint64, why Why) {
@@ -232,7 +233,7 @@ func (b *edge) tellEnd(in *inbox) {
 		}
 		b.send(in.session.conn.id, gap)
 	}
-	if in.buf.empty() {
+	if in.buf.Empty() {
 		b.leave(in)
 	}
 }
@@ -265,8 +266,8 @@ func (b *edge) ack(a *Ack) {
 		}
 		return // of a sequence that has ended
 	}
-	if a.Num > in.buf.last {
-		b.fail(a.Conn, "", protocol.BadMessage, "ack: num is %d, but the last of source %s is %d", a.Num, in.word, in.buf.last)
+	if a.Num > in.buf.Last {
+		b.fail(a.Conn, "", protocol.BadMessage, "ack: num is %d, but the last of source %s is %d", a.Num, in.word, in.buf.Last)
 		return
 	}
 	b.acknowledge(in, a.Num)
@@ -276,7 +277,7 @@ func (b *edge) ack(a *Ack) {
 
 // acknowledge drops all up to num: A1.
 func (b *edge) acknowledge(in *inbox, num uint64) {
-	if num <= in.buf.num {
+	if num <= in.buf.Num {
 		return
 	}
 	b.retire(in.sequence, num)

@@ -11,7 +11,7 @@ import "slices"
 // matcher is asked how many robots match those of tell.
 func (b *edge) enter(s *session, tell []*sub) {
 	key := Key{Client: s.client, Session: s.birth, Source: b.cfg.ID, Stamp: b.source.present()}
-	if b.network.isDead(key) { // its session ended, and is said again
+	if b.network.IsDead(key) { // its session ended, and is said again
 		key.Stamp = b.source.outlive(key)
 	}
 	if q, epoch := b.source.home(key); q != nil {
@@ -28,12 +28,12 @@ func (b *edge) enter(s *session, tell []*sub) {
 	b.source.subscribe(in, key, s.epoch, s.set, s.anonymous, tell)
 	s.local = in
 	b.addInbox(s, in)
-	b.network.begin(key, s.epoch, 0, s.hash)
+	b.network.Begin(key, s.epoch, 0, s.hash)
 }
 
 // change brings a change of the set to the source here.
 func (b *edge) change(s *session, drop []string, put, tell []*sub) {
-	b.network.begin(s.local.key, s.epoch, s.local.buf.num, s.hash)
+	b.network.Begin(s.local.key, s.epoch, s.local.buf.Num, s.hash)
 	b.source.update(s.local.sequence, s.epoch, drop, put, tell)
 }
 
@@ -46,7 +46,7 @@ func (b *edge) adopt(q *sequence, s *session, num uint64, tell []*sub) {
 	s.local = in
 	b.addInbox(s, in)
 	b.acknowledge(in, num)
-	in.told, in.resumed = q.buf.num, q.buf.num
+	in.told, in.resumed = q.buf.Num, q.buf.Num
 	b.change(s, drop, put, tell)
 }
 
@@ -116,7 +116,7 @@ func (b *edge) release(in *inbox) {
 // delivered, and another follows.
 func (b *edge) endLocal(in *inbox) {
 	s := in.session
-	b.network.dropRoute(in.key)
+	b.network.DropRoute(in.key)
 	s.local = nil
 	b.enter(s, nil)
 	if s.local != nil {

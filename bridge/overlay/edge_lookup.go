@@ -14,8 +14,8 @@ func (b *edge) lookUp(s *session) {
 // far as is known.
 func (s *session) looksUp() bool { return s.elsewhere == 0 && !s.unsure }
 
-// lookUpAll asks again for all clients, once a period.
-func (b *edge) lookUpAll() {
+// LookUpAll asks again for all clients, once a period.
+func (b *edge) LookUpAll() {
 	if !b.networked {
 		return
 	}
@@ -156,7 +156,7 @@ func (s *session) lookAgain() {
 // appearedAt has those clients here subscribe at a source broker that can match a
 // robot of it, which is new or has changed (6).
 func (b *edge) appearedAt(source SourceBroker, r *robot) {
-	b.selectors.event++
+	b.selectors.NextEvent()
 	for _, s := range b.order {
 		if !s.looksUp() || !s.selects(&b.selectors, r.name) || !s.anySub(r.mayMatch) {
 			continue
@@ -184,7 +184,7 @@ func (b *edge) nameSource(s *session, source SourceBroker) bool {
 		return false
 	}
 	k := Key{Client: s.client, Session: s.birth, Source: source.Broker, Stamp: source.Stamp}
-	if b.network.isDead(k) {
+	if b.network.IsDead(k) {
 		return false
 	}
 	if source.Stamp <= 0 || source.Broker == "" || len(s.inboxes) >= maxSources {

@@ -3,6 +3,8 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,19 +28,19 @@ func (b *edge) belongs(h *Hello) *protocol.Error {
 	if h.Client == "" || h.Owner == "" {
 		return nil
 	}
-	if mark, _ := cutOwnerMark(h.Session); mark != "" && mark != ownerMark(h.Owner) {
-		return forbidden(h.Client)
+	if mark, _ := api.CutOwnerMark(h.Session); mark != "" && mark != api.OwnerMark(h.Owner) {
+		return api.Forbidden(h.Client)
 	}
-	if h.resumes() {
+	if api.Resumes(h) {
 		return nil
 	}
-	word := clientWord(h.Owner, h.Client)
+	word := api.ClientWord(h.Owner, h.Client)
 	if holder := b.registry.clientWith(h.Client); holder != "" && holder != word {
-		return forbidden(h.Client)
+		return api.Forbidden(h.Client)
 	}
 	for _, s := range b.ids[h.Client] {
 		if s.client != word {
-			return forbidden(h.Client)
+			return api.Forbidden(h.Client)
 		}
 	}
 	return nil
@@ -49,7 +51,7 @@ func (b *edge) belongs(h *Hello) *protocol.Error {
 func (b *edge) expel(s *session) {
 	if s.conn != nil {
 		_, id := ClientOf(s.client)
-		refusal := forbidden(id)
+		refusal := api.Forbidden(id)
 		b.send(s.conn.id, refusal)
 		b.put(&Close{Conn: s.conn.id, Code: refusal.Code, Reason: refusal.Message})
 	}
@@ -81,7 +83,7 @@ func (r *rights) allow(robot string) bool {
 	}
 	allowed, known := r.known[robot]
 	if !known {
-		allowed = len(r.patterns) > 0 && matchesAny(r.patterns, robot)
+		allowed = len(r.patterns) > 0 && selector.MatchesAny(r.patterns, robot)
 		if len(r.known) >= maxKnown {
 			clear(r.known)
 		}

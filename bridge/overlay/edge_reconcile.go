@@ -182,7 +182,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		ids, t.Sent, t.Resumed = append(ids, in.states.IDs(robot)...), in.sent(), in.resumed
 	}
 	for _, id := range ids {
-		if sub := s.subs[id]; sub == nil || !toChanges(sub) || !sub.selector.matches(robot) {
+		if sub := s.subs[id]; sub == nil || !toChanges(sub) || !sub.selector.Matches(robot) {
 			continue
 		}
 		if in != nil {

@@ -41,13 +41,13 @@ func (b *edge) startSession(s *session) {
 	b.registry.attached(s)
 	for _, in := range slices.Clone(s.inboxes) {
 		switch {
-		case in.ended && in.buf.empty():
+		case in.ended && in.buf.Empty():
 			b.leave(in)
 		case in.far != nil: // B1: it has no way up
-			b.network.begin(in.key, s.epoch, in.buf.num, s.hash)
+			b.network.Begin(in.key, s.epoch, in.buf.Num, s.hash)
 		case !in.ended && s.local == nil:
 			s.local = in
-			b.network.begin(in.key, s.epoch, 0, s.hash)
+			b.network.Begin(in.key, s.epoch, 0, s.hash)
 			b.source.restart(in.sequence)
 		case !in.ended:
 			b.leave(in) // no store of ours has two

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"callboard/bridge/overlay/internal/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -43,7 +44,7 @@ func (b *edge) unuse(id BrokerID) {
 }
 
 func (b *edge) watch(v *roster) {
-	if b.network.reaches(v.broker) {
+	if b.network.Reaches(v.broker) {
 		m := &Watch{Version: v.version, Asked: v.asked}
 		if v.guessed {
 			m.Version = 0
@@ -54,13 +55,13 @@ func (b *edge) watch(v *roster) {
 
 // passRosters asks again, once a period, and finds out who does not answer.
 func (b *edge) passRosters() {
-	for _, id := range sortedKeys(b.rosters) {
+	for _, id := range base.SortedKeys(b.rosters) {
 		v := b.rosters[id]
 		switch {
 		case id == b.cfg.ID:
 			continue
 		case v.users == 0:
-			if v.version == 0 || !b.network.knows(id) {
+			if v.version == 0 || !b.network.Knows(id) {
 				b.dropRoster(v)
 			}
 			continue
@@ -81,15 +82,15 @@ func (b *edge) passRosters() {
 	}
 }
 
-// onAskOther answers with what is known of another source broker's robots, if that is
+// OnAskOther answers with what is known of another source broker's robots, if that is
 // newer than what whoever asks knows.
-func (b *edge) onAskOther(from BrokerID, ask *Watch) {
+func (b *edge) OnAskOther(from BrokerID, ask *Watch) {
 	if v := b.rosters[ask.Of]; v != nil && !v.guessed && v.version > ask.Version && ask.Of != b.cfg.ID {
 		m := &Robots{Of: ask.Of, Version: v.version, Whole: true}
 		for _, name := range v.names {
 			m.Robots = append(m.Robots, *v.robots[name])
 		}
-		b.network.route(from, m)
+		b.network.Route(from, m)
 	}
 }
 
@@ -112,7 +113,7 @@ func (b *edge) onOther(m *Robots) {
 // begun another life.
 func (b *edge) watchAgain() {
 	b.retryAll()
-	for _, id := range sortedKeys(b.rosters) {
+	for _, id := range base.SortedKeys(b.rosters) {
 		if v := b.rosters[id]; v.users > 0 && id != b.cfg.ID {
 			b.watch(v)
 		}
@@ -124,14 +125,14 @@ func (b *edge) watchAgain() {
 // be of an earlier life.
 func (b *edge) onKnown(id BrokerID, m *Robots) {
 	if v := b.rosters[id]; v != nil && v.heardOf() {
-		b.onRobots(id, m)
+		b.OnRobots(id, m)
 	} else if v != nil && v.out {
 		b.registry.askOthers(id, v.version) // it may name more robots that are away
 	}
 }
 
-// onRobots takes what a source broker says of its robots.
-func (b *edge) onRobots(from BrokerID, m *Robots) {
+// OnRobots takes what a source broker says of its robots.
+func (b *edge) OnRobots(from BrokerID, m *Robots) {
 	if m.Of != "" {
 		b.onOther(m)
 		return
@@ -188,7 +189,7 @@ func (b *edge) hasVersion(v *roster, version uint64) bool {
 // earlier life, and another edge may ask for what this one has heard.
 func (b *edge) rosterFor(id BrokerID, m *Robots) *roster {
 	v := b.rosters[id]
-	if v == nil && (m.Whole || m.From == 0) && b.network.knows(id) {
+	if v == nil && (m.Whole || m.From == 0) && b.network.Knows(id) {
 		v = b.roster(id)
 	}
 	return v
@@ -315,7 +316,7 @@ func (b *edge) keepRoster(v *roster, m *Robots) {
 		}
 	}
 	if m.Whole {
-		for _, robot := range sortedKeys(v.kept.robots) {
+		for _, robot := range base.SortedKeys(v.kept.robots) {
 			if v.robots[robot] == nil {
 				b.keep(v, &ToldRecord{Source: v.broker, Robot: robot})
 			}
@@ -359,7 +360,7 @@ func (k *keptRoster) take(r *ToldRecord) {
 func (b *edge) guessRoster(v *roster) {
 	v.version, v.guessed = v.kept.version, true
 	v.heard = b.now - Instant(v.missed)*Instant(b.cfg.Heartbeat)
-	for _, robot := range sortedKeys(v.kept.robots) {
+	for _, robot := range base.SortedKeys(v.kept.robots) {
 		v.put(&Availability{Robot: robot, Since: v.heard})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/bridge/few"
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -25,12 +26,8 @@ func (b *edge) forget(s *session) {
 	}
 }
 
-// maxID bounds client and subscription ids, in bytes; maxSources the sources
-// that a hello may list.
-const (
-	maxID      = 256
-	maxSources = 4096
-)
+// maxSources bounds the sources that a hello may list.
+const maxSources = 4096
 
 // session is a client's life, at the broker that is its edge.
 type session struct {
@@ -99,7 +96,7 @@ func checkID(what, id string) string {
 	switch {
 	case id == "":
 		return what + " is empty; expected 1 to 256 bytes of text"
-	case len(id) > maxID:
+	case len(id) > api.MaxID:
 		return what + " is too long; expected up to 256 bytes of text"
 	case !utf8.ValidString(id):
 		return what + " is not UTF-8"
@@ -119,8 +116,8 @@ func (b *edge) attached(c Conn, id string) *session {
 	return nil
 }
 
-// clientOn returns who has said hello on a connection.
-func (b *edge) clientOn(c Conn) (client string, attachment uint64, anonymous, ok bool) {
+// ClientOn returns who has said hello on a connection.
+func (b *edge) ClientOn(c Conn) (client string, attachment uint64, anonymous, ok bool) {
 	conn := b.conns[c]
 	if conn == nil {
 		return "", 0, false, false
@@ -157,12 +154,12 @@ func (b *edge) detach(s *session) {
 	b.usage.conns--
 	s.conn, s.seen, s.pending = nil, b.now, nil
 	for _, in := range slices.Clone(s.inboxes) {
-		if in.ended && in.buf.empty() {
+		if in.ended && in.buf.Empty() {
 			b.leave(in) // hello tells whether the client knows
 			continue
 		}
 		in.endTold = false
-		in.buf.unsend()
+		in.buf.Unsend()
 	}
 	for _, in := range s.inboxes {
 		b.conflateAll(in.sequence)

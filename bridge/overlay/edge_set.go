@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -55,7 +56,7 @@ func (b *edge) subscribe(in *Subscribe) {
 		return
 	}
 	if s.subs[id] != nil {
-		b.fail(in.Conn, id, protocol.Conflict, "the id %q is in use; unsubscribe it first, or update it", clip(id))
+		b.fail(in.Conn, id, protocol.Conflict, "the id %q is in use; unsubscribe it first, or update it", api.Clip(id))
 		return
 	}
 	if len(s.subs) >= b.cfg.Subscriptions {
@@ -109,7 +110,7 @@ func (b *edge) update(in *Update) {
 	}
 	old := s.subs[id]
 	if old == nil {
-		b.fail(in.Conn, id, protocol.NotFound, "there is no subscription %q to update", clip(id))
+		b.fail(in.Conn, id, protocol.NotFound, "there is no subscription %q to update", api.Clip(id))
 		return
 	}
 	if b.busy(s, in.Conn, id) {
@@ -135,7 +136,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 	}
 	reply := &protocol.Reply{Op: protocol.OpReply, ID: in.ID, OK: true}
 	if old := s.subs[in.ID]; old == nil {
-		reply.OK, reply.Error = false, &protocol.ErrorInfo{Code: protocol.NotFound, Message: "there is no subscription \"" + clip(in.ID) + "\""}
+		reply.OK, reply.Error = false, &protocol.ErrorInfo{Code: protocol.NotFound, Message: "there is no subscription \"" + api.Clip(in.ID) + "\""}
 	} else {
 		b.settleEnding(s, in.ID)
 		before := s.hash
@@ -189,7 +190,7 @@ func (b *edge) changeElsewhere(s *session, before Hash, drop []string, put []*su
 			if c == nil {
 				c = change(before, drop, put)
 			}
-			b.subscribeFar(s, in.key, resumed{num: in.buf.num}, before, c, missing)
+			b.subscribeFar(s, in.key, resumed{num: in.buf.Num}, before, c, missing)
 		}
 	}
 	b.lookUp(s)
@@ -320,7 +321,7 @@ func (b *edge) tellFailed(s *session, sub *sub, message *protocol.Error) {
 
 // heardOf takes note that a source broker tests readings by a set, or by a later one.
 func (s *session) heardOf(source BrokerID, set Epoch) {
-	s.tested.Put(source, later(s.tested.Get(source), set))
+	s.tested.Put(source, api.Later(s.tested.Get(source), set))
 }
 
 // unheard reports whether a source broker that tests by a set may not have heard that

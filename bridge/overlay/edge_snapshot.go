@@ -47,15 +47,15 @@ func (b *edge) complete(in *inbox) bool {
 // recall asks for a snapshot, once a period, and reports whether none is needed.
 func (b *edge) recall(in *inbox) bool {
 	p := &in.far.snapshot
-	if p.stale && p.asked < b.period && b.network.reaches(in.key.Source) {
+	if p.stale && p.asked < b.period && b.network.Reaches(in.key.Source) {
 		p.asked = b.period
-		b.network.route(in.key.Source, &Recall{Key: in.key, Epoch: in.session.epoch, After: p.after})
+		b.network.Route(in.key.Source, &Recall{Key: in.key, Epoch: in.session.epoch, After: p.after})
 	}
 	return !p.stale
 }
 
-// onRecalled takes a part of a snapshot.
-func (b *edge) onRecalled(m *Recalled) {
+// OnRecalled takes a part of a snapshot.
+func (b *edge) OnRecalled(m *Recalled) {
 	in := b.inboxOf(m.Asked.Key)
 	if in == nil || in.far == nil {
 		return
@@ -87,26 +87,26 @@ func (b *edge) onRecalled(m *Recalled) {
 
 // sent returns the number up to which nothing waits to be sent.
 func (in *inbox) sent() uint64 {
-	if i, waits := in.buf.waits(in.buf.next); waits {
-		return in.buf.items[i].from - 1
+	if i, waits := in.buf.Waits(in.buf.Next); waits {
+		return in.buf.Items[i].From - 1
 	}
-	return in.buf.last
+	return in.buf.Last
 }
 
 // expects reports whether a reachable source may have notifications that have not arrived.
 func (b *edge) expects(in *inbox) bool {
-	if in.far == nil || b.rosters[in.key.Source].out || !b.network.reaches(in.key.Source) {
+	if in.far == nil || b.rosters[in.key.Source].out || !b.network.Reaches(in.key.Source) {
 		return false
 	}
-	r := b.network.routeOf(in.key)
-	return r == nil || r.up == "" || !b.recall(in) || in.buf.last < max(in.far.snapshot.last, in.known())
+	r := b.network.RouteOf(in.key)
+	return r == nil || r.Up == "" || !b.recall(in) || in.buf.Last < max(in.far.snapshot.last, in.known())
 }
 
 // behind reports whether a source has notifications that the client has yet to get.
 // The session is woken when that changes.
 func (b *edge) behind(s *session, v *roster) bool {
 	for _, in := range s.inboxes {
-		if in.key.Source == v.broker && (in.sent() < in.buf.last || b.expects(in)) {
+		if in.key.Source == v.broker && (in.sent() < in.buf.Last || b.expects(in)) {
 			in.watched = true
 			return true
 		}

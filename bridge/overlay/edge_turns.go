@@ -3,6 +3,8 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -16,7 +18,7 @@ func (b *edge) later(s *session, robot string, t Turn) (latest *Availability) {
 		return nil
 	}
 	for v := range b.rostersOf(s) {
-		if a := v.robots[robot]; a != nil && t.before(a.Turn) {
+		if a := v.robots[robot]; a != nil && api.TurnBefore(t, a.Turn) {
 			latest, t = a, a.Turn
 		}
 	}
@@ -52,7 +54,7 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 	had, known := s.turns[r.Robot]
 	if believed := s.belief.Source(r.Robot); !known && believed != "" && believed != in.key.Source {
 		for v := range b.rostersOf(s) {
-			if !v.known() && !v.out && b.network.reaches(v.broker) {
+			if !v.known() && !v.out && b.network.Reaches(v.broker) {
 				in.yields, s.waits = true, true
 				return true, false
 			}
@@ -86,8 +88,8 @@ func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 			other.watched = true
 			return true
 		}
-		return !other.yields && slices.ContainsFunc(other.buf.items[other.buf.next:], func(it item) bool {
-			return it.reading != nil && it.reading.Turn.before(r.Turn) && it.reading.Robot == r.Robot
+		return !other.yields && slices.ContainsFunc(other.buf.Items[other.buf.Next:], func(it buffer.Item) bool {
+			return it.Reading != nil && api.TurnBefore(it.Reading.Turn, r.Turn) && it.Reading.Robot == r.Robot
 		})
 	}
 	in.yields = true
@@ -103,10 +105,10 @@ func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 // dropLate disposes of an inbox's next notification, whose turn is over. States are
 // reconciled anyway. For anything else the client gets a gap.
 func (b *edge) dropLate(in *inbox) {
-	if slices.ContainsFunc(in.buf.items[in.buf.next].names, func(n protocol.Matched) bool { return !hasState(n) }) {
+	if slices.ContainsFunc(in.buf.Items[in.buf.Next].Names, func(n protocol.Matched) bool { return !hasState(n) }) {
 		b.giveUp(in.sequence, WhyExpired)
 	} else {
-		b.pass(in.sequence, in.buf.next)
+		b.pass(in.sequence, in.buf.Next)
 	}
 }
 

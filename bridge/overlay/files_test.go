@@ -13,8 +13,7 @@ import (
 // the interfaces of parts.go only.
 func TestFiles(t *testing.T) {
 	parts := map[string]string{ // to the files of which part the type's methods belong
-		"edge": "edge", "source": "source", "network": "network", "registry": "registry", "directory": "registry", "central": "registry", "flooded": "registry",
-		"taskHome": "tasks", "taskEdge": "tasks", "queueDirectory": "tasks",
+		"edge": "edge", "source": "source", "registry": "registry", "directory": "registry", "central": "registry", "flooded": "registry",
 	}
 	names, err := filepath.Glob("*.go")
 	if err != nil {

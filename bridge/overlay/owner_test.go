@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -130,7 +131,7 @@ func TestAnotherTokensClientID(t *testing.T) {
 		t.Helper()
 		o.hello(conn, "driver", "c", "", nil)
 		o.hello(conn+1, "driver", "c", session, map[string]uint64{source: 0}, "x*")
-		_, birth := cutOwnerMark(session)
+		_, birth := api.CutOwnerMark(session)
 		o.hello(conn+2, "driver", "c", birth, map[string]uint64{source: 0}, "*")
 		sent := o.sent
 		for i := range Conn(3) {
@@ -153,7 +154,7 @@ func TestAnotherTokensClientID(t *testing.T) {
 	// What the session is called is of no use to another token's client.
 	o.hello(29, "driver", "d", session, map[string]uint64{source: 1}, "x*")
 	o.expect(29, "error forbidden", "closed forbidden")
-	_, birth := cutOwnerMark(session)
+	_, birth := api.CutOwnerMark(session)
 	o.hello(30, "driver", "d", birth, map[string]uint64{source: 1}, "x*")
 	o.expect(30, "welcome d", "x1 away", "x1 up", "gap")
 	if infos := o.b.Clients(); len(infos) != 2 || infos[0].Owner+infos[0].Client != "driverd" || infos[1].Owner+infos[1].Client != "labc" {
@@ -197,10 +198,10 @@ func TestRightsAtDelivery(t *testing.T) {
 // The word of a client tells its token and id.
 func TestClientOf(t *testing.T) {
 	for _, tt := range []struct{ word, owner, id string }{
-		{clientWord("", "c"), "", "c"},
-		{clientWord("lab", "c"), "lab", "c"},
-		{clientWord("", ownerEnd+"7@b1"), "", ""},
-		{clientWord("lab", ownerEnd+"7@b1"), "lab", ""},
+		{api.ClientWord("", "c"), "", "c"},
+		{api.ClientWord("lab", "c"), "lab", "c"},
+		{api.ClientWord("", api.OwnerEnd+"7@b1"), "", ""},
+		{api.ClientWord("lab", api.OwnerEnd+"7@b1"), "lab", ""},
 	} {
 		if owner, id := ClientOf(tt.word); owner != tt.owner || id != tt.id {
 			t.Errorf("%q: %q, %q", tt.word, owner, id)
@@ -215,7 +216,7 @@ func TestIDsBeforeTheFirstLink(t *testing.T) {
 	o.hello(1, "lab", "c", "", nil, "*")
 	o.step(&LinkUp{Neighbour: "b2", Session: 1})
 	o.sent = nil
-	asked := ClientLookup{Client: clientWord("other", "c"), New: true, Claims: true, Began: o.now, Whole: true}
+	asked := ClientLookup{Client: api.ClientWord("other", "c"), New: true, Claims: true, Began: o.now, Whole: true}
 	o.step(&FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{
 		&LinkState{Broker: "b2", Number: 1, Neighbours: []BrokerID{"b1"}},
 		&RoutedMessage{From: "b2", To: "b1", Hops: 1, Body: &Lookup{Clients: []ClientLookup{asked}}},

@@ -1,6 +1,9 @@
 package overlay
 
-import "callboard/subscribe/protocol"
+import (
+	"callboard/bridge/overlay/internal/network"
+	"callboard/subscribe/protocol"
+)
 
 // What the parts of a broker say to each other, and all that they do. Most of it are
 // the messages that brokers send each other, to the part that is here. A part has
@@ -49,71 +52,37 @@ type sourceToEdge interface {
 
 // edgeToNetwork is what an edge asks of the network.
 type edgeToNetwork interface {
-	subscribe(*SubscribeMessage)
-	unsubscribeKey(from BrokerID, k Key, path []BrokerID)
-	tell(BrokerID, Message)
-	route(BrokerID, RegistryMessage)
+	Subscribe(*SubscribeMessage)
+	UnsubscribeKey(from BrokerID, k Key, path []BrokerID)
+	Tell(BrokerID, Message)
+	Route(BrokerID, RegistryMessage)
 
-	begin(k Key, epoch Epoch, num uint64, hash Hash)
-	routeOf(Key) *route
-	dropRoute(Key)
-	newestEpoch(Key) (epoch Epoch, num uint64, known bool)
-	isDead(Key) bool
+	Begin(k Key, epoch Epoch, num uint64, hash Hash)
+	RouteOf(Key) *network.Route
+	DropRoute(Key)
+	NewestEpoch(Key) (epoch Epoch, num uint64, known bool)
+	IsDead(Key) bool
 
-	path(BrokerID) []BrokerID
-	reaches(BrokerID) bool
-	costly() bool
-	dearer(*route) bool
-	doubtful(*route) bool
-	untried(*route) bool
-	knows(BrokerID) bool
-	linkStates() []LinkState
+	Path(BrokerID) []BrokerID
+	Reaches(BrokerID) bool
+	Costly() bool
+	Dearer(*network.Route) bool
+	Doubtful(*network.Route) bool
+	Untried(*network.Route) bool
+	Knows(BrokerID) bool
+	LinkStates() []LinkState
 }
 
 // sourceToNetwork is what a source asks of the network.
 type sourceToNetwork interface {
-	down(Key, Message)
-	towards(k Key, items []Item, from BrokerID)
-	replay(to BrokerID, k Key, items []Item)
-	tell(BrokerID, Message)
-	route(BrokerID, RegistryMessage)
+	Down(Key, Message)
+	Towards(k Key, items []Item, from BrokerID)
+	Replay(to BrokerID, k Key, items []Item)
+	Tell(BrokerID, Message)
+	Route(BrokerID, RegistryMessage)
 
-	routeOf(Key) *route
-	dropRoute(Key)
-}
-
-// networkToEdge is what comes to an edge from other brokers.
-type networkToEdge interface {
-	take(Message)
-	notified(*Reading, *KeyHit)
-	handOver(k Key, epoch Epoch, num uint64) []Item // Fetch
-	unsubscribed(Key)
-
-	lookUpAll()
-	onRobots(BrokerID, *Robots)
-	onAskOther(BrokerID, *Watch)
-	onTold(*Told)
-	onRecalled(*Recalled)
-
-	setOf(Key) (set *SetChange, known uint64)
-	knownOf(Key) uint64
-	reviewWays()
-}
-
-// networkToSource is what comes to a source from other brokers.
-type networkToSource interface {
-	takeInFrom(BrokerID, *SubscribeMessage) bool
-	fill(Key, Missing) // Subscribe, of a renewal
-	refreshed(BrokerID, *RefreshMessage)
-	unsubscribe(*sequence)
-	hearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool)
-	linkForeign(neighbour BrokerID)
-
-	onWatch(BrokerID, *Watch)
-	onRecall(BrokerID, *Recall)
-
-	epochOf(Key) (epoch Epoch, num uint64, known bool)
-	retained(Key) *sequence
+	RouteOf(Key) *network.Route
+	DropRoute(Key)
 }
 
 // edgeToRegistry is what an edge tells the registry of its clients, and asks it. The
@@ -135,7 +104,7 @@ type edgeToRegistry interface {
 
 // registryToEdge is what the registry answers, and tells it.
 type registryToEdge interface {
-	lookUpAll()
+	LookUpAll()
 	clientLookup(s *session, whole bool) ClientLookup
 	onSources(*Sources)
 
@@ -144,7 +113,7 @@ type registryToEdge interface {
 	tested(s *session, settled bool, missing func(*sub) bool) // Sources, of those
 	appearedAt(SourceBroker, *robot)                          // Sources, of a new robot
 	attachedAt(client string, newest Epoch)                   // Sources, of a newer attachment
-	onRobots(BrokerID, *Robots)
+	OnRobots(BrokerID, *Robots)
 	onKnown(BrokerID, *Robots) // Robots, as a bulletin has them
 
 	here(client string) *session // whose client is here as far as is known
@@ -166,71 +135,22 @@ type registryToSource interface {
 	onRefusals(*Refusals)
 }
 
-// networkToRegistry is what comes to the registry, here or from other brokers.
-type networkToRegistry interface {
-	take(from BrokerID, m RegistryMessage)
-	hear(from BrokerID, m Message) // what is flooded
-	linkUp(BrokerID)
-
-	whereIs(robot string) (to BrokerID, passesOn bool)
-	answeredFrom(robot string, from BrokerID, found bool) (elsewhere bool)
-	readerOf(robot string) (at BrokerID, known bool)
-}
-
-// networkToTasks is what other brokers say of tasks, or this one.
-type networkToTasks interface {
-	take(BrokerID, RegistryMessage)
-	hear(BrokerID, *QueuesMessage)
-	linkUp(BrokerID)
-}
-
-// tasksToNetwork is what tasks ask of the network.
-type tasksToNetwork interface {
-	route(BrokerID, RegistryMessage)
-	routeFor(from, to BrokerID, body RegistryMessage)
-	tell(BrokerID, Message)
-	neighbours() []BrokerID
-	reachable() []BrokerID
-	reaches(BrokerID) bool
-	knows(BrokerID) bool
-	heardOf(BrokerID) Instant
-	others() []BrokerID
-}
-
-// tasksToEdge is what they ask of the edge: who has said hello on a connection.
-type tasksToEdge interface {
-	clientOn(Conn) (client string, attachment uint64, anonymous, ok bool)
-}
-
-// tasksToRegistry is what they ask of the registry: who reads a robot.
-type tasksToRegistry interface {
-	whereIs(robot string) (to BrokerID, passesOn bool)
-	readerOf(robot string) (at BrokerID, known bool)
-	answeredFrom(robot string, from BrokerID, found bool) (elsewhere bool)
-}
-
-// tasksToSource is what they ask of the source: whether it reads a robot, and since when.
-type tasksToSource interface {
-	readsRobot(string) bool
-	cameWithin(robot string, d Duration) bool
-}
-
 // registryToNetwork is what it says to others.
 type registryToNetwork interface {
-	route(BrokerID, RegistryMessage)
-	tell(BrokerID, Message)
-	neighbours() []BrokerID
+	Route(BrokerID, RegistryMessage)
+	Tell(BrokerID, Message)
+	Neighbours() []BrokerID
 
-	path(BrokerID) []BrokerID
-	reaches(BrokerID) bool
-	reachable() []BrokerID
+	Path(BrokerID) []BrokerID
+	Reaches(BrokerID) bool
+	Reachable() []BrokerID
 }
 
 // brokersRegistry is the registry as a broker has it.
 type brokersRegistry interface {
 	edgeToRegistry
 	sourceToRegistry
-	networkToRegistry
+	network.Registry
 
 	advertised() *directory
 

@@ -1,14 +1,12 @@
 package overlay
 
 import (
-	"bytes"
 	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"callboard/subscribe/protocol"
+	"callboard/bridge/overlay/internal/api"
 )
 
 // A frame is cut behind replays only, and nothing is left out or moved.
@@ -16,7 +14,7 @@ func TestParts(t *testing.T) {
 	replay := func(bytes int, last bool) *ReplayMessage {
 		m := &ReplayMessage{Last: last}
 		if bytes > 0 {
-			r := &Reading{JSON: make([]byte, bytes-itemSize(&Reading{}, nil))}
+			r := &Reading{JSON: make([]byte, bytes-api.ItemSize(&Reading{}, nil))}
 			m.Items = []Item{{Kind: ItemNotification, From: 1, To: 1, Reading: r}}
 		}
 		return m
@@ -84,46 +82,5 @@ func TestSteps(t *testing.T) {
 	}
 	for range Steps([]Message{brings(100), other}, 100) {
 		break // who stops is asked no more
-	}
-}
-
-// A replay is cut into messages of bounded size, the mark that ends the fetch
-// in the last.
-func TestReplayIsCut(t *testing.T) {
-	b, err := New(Config{ID: "b1", ReplayBytes: 1000})
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.network.topology.SetLink("b2", 1, 0)
-	k, id := Key{Client: "c"}, FetchID{Broker: "b2", Number: 7}
-	var items []Item
-	for n := range uint64(20) {
-		items = append(items, Item{Kind: ItemNotification, From: n + 1, To: n + 1, Reading: &Reading{JSON: make([]byte, 300)}, Names: []protocol.Matched{{ID: "near"}}})
-	}
-	items = append(items, Item{Kind: ItemGap, From: 21, To: 30, Why: WhyOverflow})
-	items = append(items, Item{Kind: ItemNotification, From: 31, To: 31, Reading: &Reading{JSON: make([]byte, 5000)}}) // alone larger than a message
-	b.network.replay("b2", k, items)
-	b.network.tell("b2", &ReplayMessage{Key: k, Last: true, ID: id})
-	var got []Item
-	frame := b.network.frames["b2"]
-	for i, m := range frame {
-		r := m.(*ReplayMessage)
-		size := 0
-		for n := range r.Items {
-			size += r.Items[n].size()
-		}
-		if size > 1000 && len(r.Items) > 1 {
-			t.Errorf("message %d carries %d bytes", i+1, size)
-		}
-		if end := i == len(frame)-1; r.Last != end || end && r.ID != id {
-			t.Errorf("message %d of %d: last %v, %v", i+1, len(frame), r.Last, r.ID)
-		}
-		got = append(got, r.Items...)
-	}
-	if diff := cmp.Diff(items, got, cmpopts.IgnoreUnexported(Reading{}), cmp.Comparer(bytes.Equal)); diff != "" {
-		t.Error(diff)
-	}
-	if len(frame) < 6 || len(frame) > 12 {
-		t.Errorf("%d messages for 20 notifications of some 400 bytes, a gap and one of 5,000", len(frame))
 	}
 }

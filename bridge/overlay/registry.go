@@ -3,6 +3,10 @@ package overlay
 import (
 	"cmp"
 	"slices"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // registry is the registry of the network, at the broker that the configuration
@@ -101,7 +105,7 @@ func (b *registry) onRegister(from BrokerID, m *Register) {
 	r := b.brokers[from]
 	back := r == nil
 	if back {
-		if len(b.brokers) >= maxBrokers {
+		if len(b.brokers) >= api.MaxBrokers {
 			return
 		}
 		r = &registered{}
@@ -122,7 +126,7 @@ func (b *registry) onRegister(from BrokerID, m *Register) {
 		b.claim(from, robots)
 	case r.version != m.Version || !r.known:
 		r.known = false
-		b.network.route(from, &RegisterAgain{Version: m.Version})
+		b.network.Route(from, &RegisterAgain{Version: m.Version})
 	}
 	if m.Refusals != r.refusals {
 		b.tellRefusals(from)
@@ -163,8 +167,8 @@ func (b *registry) nameFresh(back BrokerID) {
 		answers[edge].Clients = append(answers[edge].Clients, b.sourcesOf(w))
 	}
 	clear(b.fresh)
-	for _, edge := range sortedKeys(answers) {
-		b.network.route(edge, answers[edge])
+	for _, edge := range base.SortedKeys(answers) {
+		b.network.Route(edge, answers[edge])
 	}
 }
 
@@ -192,7 +196,7 @@ func (b *registry) newAnswer(w *whereabouts) {
 // sourcesOf tells an edge what is known of a client's set.
 func (b *registry) sourcesOf(w *whereabouts) ClientSources {
 	answer := ClientSources{Client: w.client, Session: w.session, Claims: b.hasID(w), Hash: w.hash, Version: w.version, Again: !w.known}
-	for _, id := range sortedKeys(w.named) {
+	for _, id := range base.SortedKeys(w.named) {
 		if r := b.brokers[id]; r != nil {
 			answer.Sources = append(answer.Sources, SourceBroker{Broker: id, Stamp: r.stamp})
 		}
@@ -207,7 +211,7 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 	r := b.brokers[from]
 	if r != nil && r.repeats(m) {
 		r.listing.heard = b.now
-		b.network.route(from, answer)
+		b.network.Route(from, answer)
 		return
 	}
 	l := &listing{heard: b.now}
@@ -223,7 +227,7 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 			answer.Clients = append(answer.Clients, ClientSources{Client: c.Client, Session: c.Session, Forbidden: true})
 			continue
 		}
-		if w == nil && len(b.clients) >= maxBrokers*b.cfg.Clients {
+		if w == nil && len(b.clients) >= api.MaxBrokers*b.cfg.Clients {
 			l.stale = true // there may be room next time
 			continue
 		}
@@ -246,7 +250,7 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 	if r != nil && len(answer.Clients) == 0 {
 		r.listed, r.listing = m.Clients, l
 	}
-	b.network.route(from, answer)
+	b.network.Route(from, answer)
 }
 
 // takeWants takes what a client wants, and names the source brokers that what
@@ -256,7 +260,7 @@ func (b *registry) takeWants(w *whereabouts, c *ClientLookup) {
 	w.hash, w.known, w.wants = c.Hash, true, make(map[string]*sub, len(c.Wants))
 	fresh := map[string]*sub{}
 	for i := range c.Wants {
-		want := c.Wants[i].sub()
+		want := subOf(&c.Wants[i])
 		if old := before[want.ID]; old != nil && old.sameWant(want) {
 			want = old
 		} else {
@@ -279,10 +283,10 @@ func (b *registry) answerLookup(c *ClientLookup, w *whereabouts, one *ClientSour
 	}
 }
 
-func (w *Want) sub() *sub {
+func subOf(w *Want) *sub {
 	s := &Subscription{Allowed: w.Allowed, Needs: w.Needs, Requires: w.Requires}
 	s.ID, s.Robots, s.Devices = w.ID, w.Robots, w.Devices
-	return &sub{Subscription: s, selector: newSelector(s)}
+	return &sub{Subscription: s, selector: selector.New(s)}
 }
 
 // sameWant reports whether the registry's test of two wants is the same.

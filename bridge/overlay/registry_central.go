@@ -1,5 +1,10 @@
 package overlay
 
+import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/network"
+)
+
 // central is the registry of mode one, as each broker has it: what edge and source
 // say goes to the broker that holds it.
 type central struct {
@@ -22,12 +27,12 @@ func (b *central) isHere() bool { return b.cfg.Registry == b.cfg.ID }
 
 // away reports whether the registry is out of reach (G3).
 func (b *central) away() bool {
-	return !b.isHere() && (b.heard+3*Instant(b.cfg.Heartbeat) <= b.now || !b.network.reaches(b.cfg.Registry))
+	return !b.isHere() && (b.heard+3*Instant(b.cfg.Heartbeat) <= b.now || !b.network.Reaches(b.cfg.Registry))
 }
 
 // lookUp asks for one client, with what it wants (G1).
 func (b *central) lookUp(s *session) {
-	b.network.route(b.cfg.Registry, &Lookup{Clients: []ClientLookup{b.edge.clientLookup(s, true)}})
+	b.network.Route(b.cfg.Registry, &Lookup{Clients: []ClientLookup{b.edge.clientLookup(s, true)}})
 }
 
 // lookUpAll asks for all, once a period.
@@ -36,7 +41,7 @@ func (b *central) lookUpAll(sessions []*session) {
 	for _, s := range sessions {
 		m.Clients = append(m.Clients, b.edge.clientLookup(s, false))
 	}
-	b.network.route(b.cfg.Registry, m)
+	b.network.Route(b.cfg.Registry, m)
 }
 
 // attached and left tell nobody: each period's Lookup does (G2).
@@ -52,25 +57,25 @@ func (b *central) clientWith(id string) string { return b.held.clientWith(id) }
 func (b *central) remembersNamed() bool { return true }
 
 // watch asks the source broker itself.
-func (b *central) watch(id BrokerID, m *Watch, _ bool) { b.network.route(id, m) }
+func (b *central) watch(id BrokerID, m *Watch, _ bool) { b.network.Route(id, m) }
 
 // askOthers asks all brokers in reach.
 func (b *central) askOthers(of BrokerID, version uint64) {
-	for _, id := range b.network.reachable() {
-		b.network.route(id, &Watch{Of: of, Version: version})
+	for _, id := range b.network.Reachable() {
+		b.network.Route(id, &Watch{Of: of, Version: version})
 	}
 }
 
 func (b *central) register() {
 	if b.networked {
-		b.network.route(b.cfg.Registry, b.source.registration(true))
+		b.network.Route(b.cfg.Registry, b.source.registration(true))
 	}
 }
 
 func (b *central) tellStates() { b.source.tellWatchers() }
 
-// take takes what is said to the registry, if it is here, and what it answers.
-func (b *central) take(from BrokerID, body RegistryMessage) {
+// Take takes what is said to the registry, if it is here, and what it answers.
+func (b *central) Take(from BrokerID, body RegistryMessage) {
 	switch m := body.(type) {
 	case *Register:
 		if b.isHere() {
@@ -97,29 +102,29 @@ func (b *central) take(from BrokerID, body RegistryMessage) {
 	}
 }
 
-// hear takes nothing: nothing is flooded.
-func (b *central) hear(BrokerID, Message) {}
+// Hear takes nothing: nothing is flooded.
+func (b *central) Hear(BrokerID, Message) {}
 
-func (b *central) linkUp(BrokerID) { b.source.hastenRegister() }
+func (b *central) LinkUp(BrokerID) { b.source.hastenRegister() }
 
-// whereIs returns the broker that a question about a robot goes to: one that
+// WhereIs returns the broker that a question about a robot goes to: one that
 // answered such before, or the registry.
-func (b *central) whereIs(robot string) (to BrokerID, passesOn bool) {
-	if at := b.places[robot]; at != "" && (b.network.reaches(at) || !b.network.reaches(b.cfg.Registry)) { // else it may have moved
+func (b *central) WhereIs(robot string) (to BrokerID, passesOn bool) {
+	if at := b.places[robot]; at != "" && (b.network.Reaches(at) || !b.network.Reaches(b.cfg.Registry)) { // else it may have moved
 		return at, false
 	}
 	return b.cfg.Registry, true
 }
 
-// answeredFrom takes note of where a robot is, or is not any more; it reports
+// AnsweredFrom takes note of where a robot is, or is not any more; it reports
 // whether another broker may read it now.
-func (b *central) answeredFrom(robot string, from BrokerID, found bool) (elsewhere bool) {
+func (b *central) AnsweredFrom(robot string, from BrokerID, found bool) (elsewhere bool) {
 	switch {
 	case !found && b.places[robot] == from:
 		delete(b.places, robot)
 		return true
 	case found:
-		if len(b.places) >= maxCalls {
+		if len(b.places) >= network.MaxCalls {
 			clear(b.places)
 		}
 		b.places[robot] = from
@@ -127,16 +132,16 @@ func (b *central) answeredFrom(robot string, from BrokerID, found bool) (elsewhe
 	return false
 }
 
-// readerOf returns the broker that has a robot's name, "" if none has; if the
+// ReaderOf returns the broker that has a robot's name, "" if none has; if the
 // registry is here.
-func (b *central) readerOf(robot string) (at BrokerID, known bool) {
+func (b *central) ReaderOf(robot string) (at BrokerID, known bool) {
 	return b.held.holders[robot], b.isHere()
 }
 
 // pass does what a period asks for.
 func (b *central) pass() {
-	b.network.route(b.cfg.Registry, b.source.registration(false))
-	b.edge.lookUpAll()
+	b.network.Route(b.cfg.Registry, b.source.registration(false))
+	b.edge.LookUpAll()
 	b.held.forgetDirectory()
 	b.held.holdRefused()
 	b.held.nameFresh("")
@@ -144,4 +149,4 @@ func (b *central) pass() {
 
 func (b *central) endStep() {}
 
-func (b *central) due() Instant { return never }
+func (b *central) due() Instant { return api.Never }

@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/api"
+
 // directory is what brokers advertise, and whose each robot's name is.
 type directory struct {
 	robots  map[BrokerID]map[string]*robot // by broker and name
@@ -53,8 +55,8 @@ func (b *directory) matching(s *sub, robots map[string]bool, skip, found func(Br
 		return id == "" || skip(id) || !b.robots[id][name].mayMatch(s) || found(id)
 	}
 	switch {
-	case s.selector.names != nil: // only these can
-		for _, name := range s.selector.names {
+	case s.selector.Names() != nil: // only these can
+		for _, name := range s.selector.Names() {
 			if (robots == nil || robots[name]) && !test(name) {
 				return
 			}
@@ -105,7 +107,7 @@ func (b *directory) rival(name string, but BrokerID) (lowest BrokerID) {
 func (b *directory) topRank(name string) (top uint64) {
 	for _, all := range b.robots { // the highest: order decides nothing
 		if one := all[name]; one != nil {
-			top = max(top, one.turn.rank())
+			top = max(top, api.TurnRank(one.turn))
 		}
 	}
 	return top

@@ -1,5 +1,10 @@
 package overlay
 
+import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+)
+
 // flooded is the registry of mode every: each broker has what all brokers say of
 // themselves, and finds in it what it needs. What a broker says is its bulletin: its
 // advertisement (D1) and whereabouts (D3). It is flooded as link states are, a
@@ -35,8 +40,8 @@ func newFlooded(s *step) *flooded {
 	return b
 }
 
-// hear takes what is flooded.
-func (b *flooded) hear(from BrokerID, m Message) {
+// Hear takes what is flooded.
+func (b *flooded) Hear(from BrokerID, m Message) {
 	switch m := m.(type) {
 	case *BulletinMessage:
 		b.onBulletin(from, m)
@@ -51,7 +56,7 @@ func (b *flooded) onBulletin(from BrokerID, m *BulletinMessage) {
 		b.outlive(m.Version)
 		return
 	}
-	if m.Broker == "" || b.bulletins[m.Broker] == nil && len(b.bulletins) >= maxBrokers {
+	if m.Broker == "" || b.bulletins[m.Broker] == nil && len(b.bulletins) >= api.MaxBrokers {
 		return
 	}
 	e := b.bulletinOf(m.Broker)
@@ -67,7 +72,7 @@ func (b *flooded) onBulletin(from BrokerID, m *BulletinMessage) {
 	b.flood(m, from)
 	switch {
 	case e.statesVersion == before:
-	case b.network.reaches(e.broker):
+	case b.network.Reaches(e.broker):
 		b.edge.onKnown(e.broker, e.robotsSince(before))
 	default:
 		b.askOthers(e.broker, before)
@@ -75,29 +80,29 @@ func (b *flooded) onBulletin(from BrokerID, m *BulletinMessage) {
 }
 
 func (b *flooded) flood(m Message, but BrokerID) {
-	for _, id := range b.network.neighbours() {
+	for _, id := range b.network.Neighbours() {
 		if id != but {
-			b.network.tell(id, m)
+			b.network.Tell(id, m)
 		}
 	}
 }
 
-// linkUp tells a neighbour what is known here: it sends what it has newer.
-func (b *flooded) linkUp(neighbour BrokerID) {
+// LinkUp tells a neighbour what is known here: it sends what it has newer.
+func (b *flooded) LinkUp(neighbour BrokerID) {
 	m := &KnownMessage{All: true}
-	for _, id := range sortedKeys(b.bulletins) {
+	for _, id := range base.SortedKeys(b.bulletins) {
 		if e := b.bulletins[id]; e.version > 0 {
 			m.Brokers = append(m.Brokers, KnownBulletin{Broker: id, Version: e.version})
 		}
 	}
-	b.network.tell(neighbour, m)
+	b.network.Tell(neighbour, m)
 }
 
 // ask asks a neighbour for the whole of a bulletin, once a period.
 func (b *flooded) ask(e *bulletin, neighbour BrokerID) {
 	if !e.asked {
 		e.asked = true
-		b.network.tell(neighbour, &KnownMessage{Brokers: []KnownBulletin{{Broker: e.broker, Version: e.version}}})
+		b.network.Tell(neighbour, &KnownMessage{Brokers: []KnownBulletin{{Broker: e.broker, Version: e.version}}})
 	}
 }
 
@@ -110,15 +115,15 @@ func (b *flooded) onKnown(from BrokerID, m *KnownMessage) {
 			b.outlive(k.Version)
 		}
 		if e := b.bulletins[k.Broker]; e != nil && e.version > k.Version {
-			b.network.tell(from, b.whole(e))
+			b.network.Tell(from, b.whole(e))
 		}
 	}
 	if !m.All {
 		return
 	}
-	for _, id := range sortedKeys(b.bulletins) {
+	for _, id := range base.SortedKeys(b.bulletins) {
 		if e := b.bulletins[id]; e.version > 0 && !knows[id] {
-			b.network.tell(from, b.whole(e))
+			b.network.Tell(from, b.whole(e))
 		}
 	}
 }
@@ -133,12 +138,12 @@ func (b *flooded) outlive(version uint64) {
 
 // pass does what a period asks for.
 func (b *flooded) pass() {
-	b.edge.lookUpAll()
+	b.edge.LookUpAll()
 	before := b.now - Instant(b.cfg.Inbox.Keep)*5/4 // it says something in each quarter
-	for _, id := range sortedKeys(b.bulletins) {
+	for _, id := range base.SortedKeys(b.bulletins) {
 		e := b.bulletins[id]
 		e.asked = false
-		if e.said < before && !b.network.reaches(id) {
+		if e.said < before && !b.network.Reaches(id) {
 			b.forget(e)
 		}
 	}
@@ -166,7 +171,7 @@ func (b *flooded) forget(e *bulletin) {
 func (b *flooded) watch(id BrokerID, m *Watch, heardOf bool) {
 	b.watches[id] = m.Version
 	if !heardOf {
-		b.network.route(id, m)
+		b.network.Route(id, m)
 	}
 }
 
@@ -176,12 +181,12 @@ func (b *flooded) askOthers(of BrokerID, version uint64) {
 	if e := b.bulletins[of]; e != nil && e.statesVersion > version {
 		m := e.robotsSince(0)
 		m.Of, m.Whole = of, true
-		b.edge.onRobots(b.cfg.ID, m)
+		b.edge.OnRobots(b.cfg.ID, m)
 	}
 }
 
-// take takes nothing: nobody holds the registry for others.
-func (b *flooded) take(BrokerID, RegistryMessage) {}
+// Take takes nothing: nobody holds the registry for others.
+func (b *flooded) Take(BrokerID, RegistryMessage) {}
 
 // away reports that the registry is never out of reach.
 func (b *flooded) away() bool { return false }

@@ -1,5 +1,10 @@
 package overlay
 
+import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+)
+
 // place is where a client is attached, or was last.
 type place struct {
 	client     string
@@ -28,7 +33,7 @@ func (b *flooded) lookUp(s *session) {
 		})
 	}
 	settled := true
-	for _, id := range sortedKeys(found) {
+	for _, id := range base.SortedKeys(found) {
 		settled = b.edge.nameSource(s, SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}) && settled
 	}
 	b.edge.tested(s, settled, func(sub *sub) bool { return !b.anyCanMatch(sub) })
@@ -46,7 +51,7 @@ func (b *flooded) lookUpAll(sessions []*session) {
 // nameFresh has clients here subscribe at source brokers whose robots are new to
 // this broker, have changed, or have become another broker's.
 func (b *flooded) nameFresh() {
-	for _, name := range sortedKeys(b.fresh) {
+	for _, name := range base.SortedKeys(b.fresh) {
 		if id := b.holders[name]; id != "" {
 			b.edge.appearedAt(SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}, b.robots[id][name])
 		}
@@ -69,7 +74,7 @@ func (b *flooded) left(s *session) { b.attached(s) }
 // changedPlaces brings the places of the own bulletin up to date. A client that has
 // gone to another edge is not in it any more, and no word of this edge is needed.
 func (b *flooded) changedPlaces(m *BulletinMessage) {
-	for _, client := range sortedKeys(b.moved) {
+	for _, client := range base.SortedKeys(b.moved) {
 		if s := b.edge.here(client); s != nil {
 			c := ClientPlace{Client: client, Attachment: s.epoch.Attachment, Began: s.began}
 			if p := b.places[client]; p != nil {
@@ -92,7 +97,7 @@ func (b *flooded) place(e *bulletin, c *ClientPlace) bool {
 	epoch := Epoch{Attachment: c.Attachment, Edge: e.broker}
 	p := b.places[c.Client]
 	switch {
-	case p == nil && len(b.places) >= maxBrokers*b.cfg.Clients:
+	case p == nil && len(b.places) >= api.MaxBrokers*b.cfg.Clients:
 		return false
 	case p == nil:
 		p = &place{client: c.Client}

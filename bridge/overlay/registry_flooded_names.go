@@ -1,6 +1,11 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+)
 
 // A robot's name that several brokers advertise is that of the older claim, then of
 // the lower broker id: who has the same bulletins comes to the same answer (D4). The
@@ -35,9 +40,9 @@ func (b *flooded) holderOf(name string, only BrokerID) (holder BrokerID) {
 	case b.claims[name] == 1 && b.robots[only][name] != nil:
 		return only
 	}
-	oldest, top := never, b.topRank(name)
+	oldest, top := api.Never, b.topRank(name)
 	for id, all := range b.robots { // the oldest, then the lowest: order decides nothing
-		if one := all[name]; one != nil && one.turn.rank() == top && (one.claimed < oldest || one.claimed == oldest && id < holder) {
+		if one := all[name]; one != nil && api.TurnRank(one.turn) == top && (one.claimed < oldest || one.claimed == oldest && id < holder) {
 			holder, oldest = id, one.claimed
 		}
 	}
@@ -48,7 +53,7 @@ func (b *flooded) holderOf(name string, only BrokerID) (holder BrokerID) {
 // the sake of one of its own: if that is news, or again.
 func (b *flooded) refuse(again bool) {
 	m := Refusals{}
-	for _, name := range sortedKeys(b.robots[b.cfg.ID]) {
+	for _, name := range base.SortedKeys(b.robots[b.cfg.ID]) {
 		switch holder := b.holders[name]; {
 		case holder != b.cfg.ID:
 			m.Refused = append(m.Refused, Refusal{Robot: name, Broker: holder})
@@ -64,10 +69,10 @@ func (b *flooded) refuse(again bool) {
 	b.source.onRefusals(&m)
 }
 
-// whereIs returns the broker that reads a robot (D6); "" if none is known to.
-func (b *flooded) whereIs(robot string) (to BrokerID, passesOn bool) { return b.holders[robot], false }
+// WhereIs returns the broker that reads a robot (D6); "" if none is known to.
+func (b *flooded) WhereIs(robot string) (to BrokerID, passesOn bool) { return b.holders[robot], false }
 
-// answeredFrom learns nothing: the bulletins say where robots are.
-func (b *flooded) answeredFrom(string, BrokerID, bool) (elsewhere bool) { return false }
+// AnsweredFrom learns nothing: the bulletins say where robots are.
+func (b *flooded) AnsweredFrom(string, BrokerID, bool) (elsewhere bool) { return false }
 
-func (b *flooded) readerOf(robot string) (at BrokerID, known bool) { return b.holders[robot], true }
+func (b *flooded) ReaderOf(robot string) (at BrokerID, known bool) { return b.holders[robot], true }

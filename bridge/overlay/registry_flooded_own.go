@@ -1,6 +1,11 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+)
 
 // register and tellStates have the own bulletin brought up to date at the end of the
 // step.
@@ -10,7 +15,7 @@ func (b *flooded) tellStates() { b.stateNews = true }
 
 // endStep answers the edge, and tells what is new here.
 func (b *flooded) endStep() {
-	for _, id := range sortedKeys(b.watches) {
+	for _, id := range base.SortedKeys(b.watches) {
 		if e := b.bulletins[id]; e != nil && e.statesVersion > 0 {
 			b.edge.onKnown(id, e.robotsSince(b.watches[id]))
 		}
@@ -49,7 +54,7 @@ func (b *flooded) due() Instant {
 	if len(b.moved) > 0 {
 		return b.movedAt
 	}
-	return never
+	return api.Never
 }
 
 // publish floods a change of this broker's bulletin, or only another version.

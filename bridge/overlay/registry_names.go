@@ -1,6 +1,11 @@
 package overlay
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
+)
 
 // A robot's name is one broker's in the whole network: that of the broker which
 // the registry has heard of it first. Another that reads a robot of that name
@@ -8,7 +13,7 @@ import "slices"
 
 // gracePeriods is for how many periods a registry that has just begun leaves a
 // name to nobody rather than to a broker that was refused it before.
-const gracePeriods = leasePeriods
+const gracePeriods = api.LeasePeriods
 
 // claim brings what a broker advertises up to date, and returns the names in it
 // to brokers.
@@ -44,7 +49,7 @@ func (b *registry) holdAll(names map[string]bool, also BrokerID) {
 		contested = contested || b.claims[name] > 1 || b.holders[name] != before && before != ""
 	}
 	if contested {
-		for _, id := range sortedKeys(b.brokers) {
+		for _, id := range base.SortedKeys(b.brokers) {
 			b.refuse(id)
 		}
 	} else if b.brokers[also] != nil {
@@ -56,13 +61,13 @@ func (b *registry) holdAll(names map[string]bool, also BrokerID) {
 // advertises it; else the lowest that was not refused it; else, after a while, the lowest.
 func (b *registry) hold(name string, settled bool) {
 	before, top := b.holders[name], b.topRank(name)
-	if one := b.robots[before][name]; one != nil && one.turn.rank() == top {
+	if one := b.robots[before][name]; one != nil && api.TurnRank(one.turn) == top {
 		return
 	}
 	var first, refused BrokerID
 	for id, all := range b.robots { // the lowest: order decides nothing
 		switch one := all[name]; {
-		case one == nil || one.turn.rank() < top:
+		case one == nil || api.TurnRank(one.turn) < top:
 		case one.refused && (refused == "" || id < refused):
 			refused = id
 		case !one.refused && (first == "" || id < first):
@@ -99,7 +104,7 @@ func (b *registry) holdRefused() {
 func (b *registry) refuse(id BrokerID) {
 	r := b.brokers[id]
 	var refused, rivals []Refusal
-	for _, name := range sortedKeys(b.robots[id]) {
+	for _, name := range base.SortedKeys(b.robots[id]) {
 		holder := b.holders[name]
 		switch {
 		case holder != id:
@@ -118,5 +123,5 @@ func (b *registry) refuse(id BrokerID) {
 
 func (b *registry) tellRefusals(id BrokerID) {
 	r := b.brokers[id]
-	b.network.route(id, &Refusals{Version: r.refusals, Refused: r.refused, Rivals: r.rivals})
+	b.network.Route(id, &Refusals{Version: r.refusals, Refused: r.refused, Rivals: r.rivals})
 }

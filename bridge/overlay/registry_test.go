@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"callboard/bridge/overlay/internal/base"
 )
 
 // answers is the network of a registry by itself: it keeps what that says.
@@ -14,7 +16,7 @@ type answers struct {
 	said []string
 }
 
-func (a *answers) route(to BrokerID, m RegistryMessage) {
+func (a *answers) Route(to BrokerID, m RegistryMessage) {
 	a.said = append(a.said, fmt.Sprintf("to %s: %+v", to, m))
 }
 
@@ -77,7 +79,7 @@ func TestRepeatedLookup(t *testing.T) {
 				t.Fatalf("it said %q, expected %q", got.said, want.said)
 			}
 			got.said, want.said = nil, nil
-			if got, want := sortedKeys(passes.clients), sortedKeys(reads.clients); !slices.Equal(got, want) {
+			if got, want := base.SortedKeys(passes.clients), base.SortedKeys(reads.clients); !slices.Equal(got, want) {
 				t.Fatalf("it keeps %q, expected %q", got, want)
 			}
 		}

@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/base"
+
 // UnreachableRobot is a robot whose broker cannot be reached.
 type UnreachableRobot struct {
 	Robot, World string
@@ -10,9 +12,9 @@ type UnreachableRobot struct {
 // a broker that holds the registry knows them, and only for the session time.
 func (b *Broker) UnreachableRobots() (all []UnreachableRobot) {
 	d := b.registry.advertised()
-	for _, name := range sortedKeys(d.holders) {
+	for _, name := range base.SortedKeys(d.holders) {
 		id := d.holders[name]
-		if r := d.robots[id][name]; r != nil && id != b.cfg.ID && !b.network.reaches(id) {
+		if r := d.robots[id][name]; r != nil && id != b.cfg.ID && !b.network.Reaches(id) {
 			all = append(all, UnreachableRobot{name, r.world, id})
 		}
 	}

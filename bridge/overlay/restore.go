@@ -3,6 +3,8 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
 	"callboard/subscribe/protocol"
 )
 
@@ -10,7 +12,7 @@ import (
 // that lost its end may lack anything.
 func (b *Broker) restore(records []Record) {
 	for _, r := range records {
-		if !b.countedRecord(r) {
+		if !api.CountedRecord(r, b.now) {
 			b.stats.Uncounted++
 			continue
 		}
@@ -61,7 +63,7 @@ func (b *Broker) restore(records []Record) {
 			b.source.restoreGiven(r)
 		case *AckedRecord:
 			if q := b.stored(r.Handle); q != nil {
-				q.buf.drop(r.Num)
+				q.buf.Drop(r.Num)
 			}
 			if e := b.source.entries[r.Handle]; e != nil {
 				e.next = max(e.next, r.Num+1)
@@ -93,7 +95,7 @@ func (b *Broker) restore(records []Record) {
 				b.edge.roster(r.Source).kept.take(r)
 			}
 		case *TaskRecord, *TaskHeldRecord, *TaskAnsweredRecord, *TaskEndedRecord:
-			b.tasks.home.restore(r)
+			b.tasks.Restore(r)
 		}
 	}
 	clear(b.out)
@@ -157,8 +159,8 @@ func (b *Broker) restoreEntry(r *EntryRecord) {
 		own.epoch.Revision = max(own.epoch.Revision, r.Set)
 	}
 	e.next = max(e.next, r.Next)
-	e.buf.drop(r.Num)
-	e.buf.last = max(e.buf.last, e.next-1)
+	e.buf.Drop(r.Num)
+	e.buf.Last = max(e.buf.Last, e.next-1)
 }
 
 // settle makes of what was restored the same, whether it came record by record
@@ -177,15 +179,7 @@ func (b *Broker) settle() {
 		for _, sub := range e.members.subs { // likewise
 			sub.heard = e.epoch
 		}
-		for i := range e.buf.items {
-			switch it := &e.buf.items[i]; {
-			case it.dead():
-			case it.gap():
-				it.since = b.now
-			default:
-				it.reading.held = b.waitedSince(it.reading.held)
-			}
-		}
+		e.buf.Retime(b.now, b.waitedSince)
 	}
 }
 
@@ -214,7 +208,7 @@ func (b *Broker) start(in *Start) {
 	} else {
 		b.record(&StampRecord{Stamp: b.source.stamp})
 	}
-	for _, h := range sortedKeys(b.source.entries) {
+	for _, h := range base.SortedKeys(b.source.entries) {
 		e := b.source.entries[h]
 		e.seen = b.now
 		if e.inbox == nil && lost {
@@ -235,7 +229,7 @@ func (b *Broker) start(in *Start) {
 			b.edge.startSession(s)
 		}
 	}
-	for _, h := range sortedKeys(b.source.entries) { // all other robots are away now
+	for _, h := range base.SortedKeys(b.source.entries) { // all other robots are away now
 		if e := b.source.entries[h]; !e.ended {
 			for _, robot := range e.states.Robots() {
 				if !slices.Contains(in.Robots, robot) {
@@ -244,5 +238,5 @@ func (b *Broker) start(in *Start) {
 			}
 		}
 	}
-	b.tasks.home.start()
+	b.tasks.Start()
 }

@@ -1,9 +1,10 @@
 package overlay
 
 import (
-	"math"
 	"slices"
 	"strings"
+
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // robot is an advertisement and what became of the robot.
@@ -38,7 +39,7 @@ func (r *robot) canMatch(sub *sub) bool { return !r.refused && r.mayMatch(sub) }
 
 // mayMatch is the same whosever the robot's name is.
 func (r *robot) mayMatch(sub *sub) bool {
-	if !sub.selector.matches(r.name) {
+	if !sub.selector.Matches(r.name) {
 		return false
 	}
 	for i := range sub.Requires {
@@ -79,15 +80,15 @@ func (r *robot) canMeet(q *Requirement) bool {
 // stand for a laser or a sonar.
 func deviceMatches(patterns []string, d string) bool {
 	interf := interfaceOf(d)
-	if matchesAny(patterns, d) || matchesAny(patterns, interf) {
+	if selector.MatchesAny(patterns, d) || selector.MatchesAny(patterns, interf) {
 		return true
 	}
 	if interf != "ranger" {
 		return false
 	}
 	index := strings.TrimPrefix(d, interf)
-	return matchesAny(patterns, "laser") || matchesAny(patterns, "sonar") ||
-		matchesAny(patterns, "laser"+index) || matchesAny(patterns, "sonar"+index)
+	return selector.MatchesAny(patterns, "laser") || selector.MatchesAny(patterns, "sonar") ||
+		selector.MatchesAny(patterns, "laser"+index) || selector.MatchesAny(patterns, "sonar"+index)
 }
 
 func interfaceOf(d string) string {
@@ -97,10 +98,7 @@ func interfaceOf(d string) string {
 
 // anyCanMatch reports whether a robot is registered that sub can match.
 func (r *robots) anyCanMatch(sub *sub) bool {
-	if sel := sub.selector; sel.version != r.version {
-		sel.version, sel.some = r.version, slices.ContainsFunc(r.names, sel.matches)
-	}
-	if !sub.selector.some {
+	if !sub.selector.MatchesSome(r.names, r.version) {
 		return false
 	}
 	for _, name := range r.names {
@@ -109,20 +107,4 @@ func (r *robots) anyCanMatch(sub *sub) bool {
 		}
 	}
 	return false
-}
-
-// Turn orders the brokers that read a robot of a fleet one after the other: each has a
-// higher one than the broker before. That one may be dead, or cut off, so nothing waits
-// for it to give the robot up. 0: the robot is a broker's own.
-type Turn uint64
-
-// before reports whether both are turns of a fleet, and t is the earlier.
-func (t Turn) before(other Turn) bool { return t != 0 && t < other }
-
-// rank orders claims to a name: a broker's own robot first, then the latest turn.
-func (t Turn) rank() uint64 {
-	if t == 0 {
-		return math.MaxUint64
-	}
-	return uint64(t)
 }

@@ -4,9 +4,10 @@ import (
 	"maps"
 	"testing"
 
-	"callboard/subscribe/protocol"
-
 	"github.com/google/go-cmp/cmp"
+
+	"callboard/bridge/overlay/internal/base"
+	"callboard/subscribe/protocol"
 )
 
 // TestSeen: however few messages a connection brings before it breaks, a client that keeps
@@ -52,7 +53,7 @@ func (c *seer) happen(events ...string) {
 func (c *seer) hello(brings int) {
 	c.step(&Disconnected{Conn: c.conn})
 	c.conn, c.left = c.conn+1, brings
-	c.step(&Hello{Conn: c.conn, Client: "c", Session: c.session, Seen: maps.Clone(c.seen), Away: new(sortedKeys(c.away)),
+	c.step(&Hello{Conn: c.conn, Client: "c", Session: c.session, Seen: maps.Clone(c.seen), Away: new(base.SortedKeys(c.away)),
 		Subscriptions: []*Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "x"}}}})
 }
 

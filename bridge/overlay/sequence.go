@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -18,7 +20,7 @@ type sequence struct {
 	ended     bool      // no more comes: after what is here the client is told that the sequence has ended
 	limit     sentLimit // whether outside is stored
 	members   *set      // the session's if the edge is here, else the entry's
-	buf       buffer
+	buf       buffer.Buffer
 	history   reconcile.History
 	states    stateTable
 	points    setPoints // by which sets items were tested
@@ -31,17 +33,17 @@ type sequence struct {
 
 // newSequence returns one of which all up to num is acknowledged.
 func (b *step) newSequence(k Key, members *set, num uint64) *sequence {
-	return &sequence{key: k, word: SourceWord(k.Source, k.Stamp), members: members, buf: buffer{usage: &b.usage, num: num, last: num}}
+	return &sequence{key: k, word: SourceWord(k.Source, k.Stamp), members: members, buf: buffer.New(&b.usage.Usage, num)}
 }
 
 // onlyLatest reports whether all subscriptions that the notification names keep
 // the latest only.
-func (b *step) onlyLatest(q *sequence, it *item) bool {
+func (b *step) onlyLatest(q *sequence, it *buffer.Item) bool {
 	if q.members.latest == 0 {
 		return false
 	}
-	for n := range it.names {
-		if sub := q.live(it.names[n].ID, it.revision); sub == nil || !sub.latest() {
+	for n := range it.Names {
+		if sub := q.live(it.Names[n].ID, it.Revision); sub == nil || !api.KeepsLatest(sub.Subscription) {
 			return false
 		}
 	}
@@ -51,30 +53,30 @@ func (b *step) onlyLatest(q *sequence, it *item) bool {
 // alive takes the names of subscriptions that have ended out of the item at
 // index i and reports whether there are others.
 func (b *step) alive(q *sequence, i int) bool {
-	it := &q.buf.items[i]
-	c := it.content
-	if c.ends == q.members.ends {
-		return len(c.names) > 0
+	it := &q.buf.Items[i]
+	c := it.Content
+	if c.Ends == q.members.ends {
+		return len(c.Names) > 0
 	}
-	if c.left == nil || c.left.ends != q.members.ends {
-		names := q.liveNames(c.names, c.revision)
-		if len(names) == len(c.names) {
-			c.ends = q.members.ends
+	if c.Left == nil || c.Left.Ends != q.members.ends {
+		names := q.liveNames(c.Names, c.Revision)
+		if len(names) == len(c.Names) {
+			c.Ends = q.members.ends
 			return true
 		}
-		c.left = c.with(names, q.members.ends)
+		c.Left = c.With(names, q.members.ends)
 	}
-	it.content = c.left
-	return len(it.names) > 0
+	it.Content = c.Left
+	return len(it.Names) > 0
 }
 
 // pass passes the item at index i over: its numbers will be counted in skipped.
 func (b *step) pass(q *sequence, i int) {
-	it := q.buf.items[i]
-	q.buf.kill(i)
+	it := q.buf.Items[i]
+	q.buf.Kill(i)
 	b.stats.Passed++
 	if q.stored() && q.own {
-		b.record(&PassedRecord{Handle: q.handle, From: it.from, To: it.to()})
+		b.record(&PassedRecord{Handle: q.handle, From: it.From, To: it.To()})
 	}
 }
 
@@ -89,11 +91,11 @@ func (q *sequence) stored() bool {
 func (b *step) bound(q *sequence) {
 	buf := &q.buf
 	if q.members.latest > 0 {
-		b.conflate(q, len(buf.items)-1)
-		buf.trim()
+		b.conflate(q, len(buf.Items)-1)
+		buf.Trim()
 	}
 	b.note(q)
-	for buf.count > b.cfg.Inbox.Count || buf.bytes > b.cfg.Inbox.Bytes {
+	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
 		if !b.giveUp(q, WhyOverflow) {
 			return
 		}
@@ -103,35 +105,35 @@ func (b *step) bound(q *sequence) {
 // giveUp makes the oldest notification that waits part of a gap, or passes it
 // over if nobody wants it any more. It returns false if there is none.
 func (b *step) giveUp(q *sequence, why Why) bool {
-	i, ok := q.buf.oldestVictim()
+	i, ok := q.buf.OldestVictim()
 	if !ok {
 		return false
 	}
-	if !q.buf.items[i].gap() && !b.alive(q, i) {
+	if !q.buf.Items[i].Gap() && !b.alive(q, i) {
 		b.pass(q, i)
-		q.buf.trim()
+		q.buf.Trim()
 		return true
 	}
-	before := q.buf.count
-	g, fresh, ok := q.buf.gapOldest(why)
+	before := q.buf.Count
+	g, fresh, ok := q.buf.GapOldest(why)
 	if ok {
-		b.stats.Lost[why] += uint64(before - q.buf.count)
+		b.stats.Lost[why] += uint64(before - q.buf.Count)
 		b.recordGap(q, g, fresh)
 	}
 	return ok
 }
 
-func (b *step) recordGap(q *sequence, g item, fresh uint64) {
+func (b *step) recordGap(q *sequence, g buffer.Item, fresh uint64) {
 	if q.stored() && q.own {
-		b.record(&GapRecord{Handle: q.handle, From: g.from, To: g.to(), New: fresh, Why: g.why})
+		b.record(&GapRecord{Handle: q.handle, From: g.From, To: g.To(), New: fresh, Why: g.Why})
 	}
 }
 
 // expire gives up what has waited since before the given time.
 func (b *step) expire(q *sequence, before Instant) {
 	for {
-		i, ok := q.buf.oldestVictim()
-		if !ok || q.buf.items[i].at() >= before || !b.giveUp(q, WhyExpired) {
+		i, ok := q.buf.OldestVictim()
+		if !ok || q.buf.Items[i].At() >= before || !b.giveUp(q, WhyExpired) {
 			return
 		}
 	}
@@ -141,25 +143,25 @@ func (b *step) expire(q *sequence, before Instant) {
 // of the older item of the same device that waits.
 func (b *step) conflate(q *sequence, i int) {
 	buf := &q.buf
-	it := &buf.items[i]
-	if it.dead() || it.gap() {
+	it := &buf.Items[i]
+	if it.Dead() || it.Gap() {
 		return
 	}
-	for n := range it.names {
-		sub := q.live(it.names[n].ID, it.revision)
-		if sub == nil || !sub.latest() {
+	for n := range it.Names {
+		sub := q.live(it.Names[n].ID, it.Revision)
+		if sub == nil || !api.KeepsLatest(sub.Subscription) {
 			continue
 		}
-		d := kept{sub.ID, it.reading.device()}
-		old, known := buf.newest[d]
-		if buf.newest == nil {
-			buf.newest = map[kept]uint64{}
+		d := buffer.Kept{ID: sub.ID, Device: buffer.DeviceOf(it.Reading)}
+		old, known := buf.Newest[d]
+		if buf.Newest == nil {
+			buf.Newest = map[buffer.Kept]uint64{}
 		}
-		buf.newest[d] = it.from
-		if !known || old == it.from {
+		buf.Newest[d] = it.From
+		if !known || old == it.From {
 			continue
 		}
-		if j, found := buf.find(old); found && j >= buf.next && !buf.items[j].gap() {
+		if j, found := buf.Find(old); found && j >= buf.Next && !buf.Items[j].Gap() {
 			b.takeName(q, j, sub.ID)
 		}
 	}
@@ -168,11 +170,11 @@ func (b *step) conflate(q *sequence, i int) {
 // takeName takes a name out of the item at index i, which is shared with what
 // has been sent: the others are copied.
 func (b *step) takeName(q *sequence, i int, id string) {
-	it := &q.buf.items[i]
+	it := &q.buf.Items[i]
 	var kept []protocol.Matched
-	for n := range it.names {
-		if it.names[n].ID != id && q.live(it.names[n].ID, it.revision) != nil {
-			kept = append(kept, it.names[n])
+	for n := range it.Names {
+		if it.Names[n].ID != id && q.live(it.Names[n].ID, it.Revision) != nil {
+			kept = append(kept, it.Names[n])
 		}
 	}
 	b.stats.Conflated++
@@ -180,24 +182,24 @@ func (b *step) takeName(q *sequence, i int, id string) {
 		b.pass(q, i)
 		return
 	}
-	if it.own == 0 {
-		it.content = q.buf.share(kept, it.revision, it.ends, it.bytes)
+	if it.Own == 0 {
+		it.Content = q.buf.Share(kept, it.Revision, it.Ends, it.Bytes)
 	} else {
-		it.content = it.content.with(kept, it.ends)
+		it.Content = it.Content.With(kept, it.Ends)
 	}
 }
 
 // conflateAll conflates all that waits, and bounds it: the client has gone.
 func (b *step) conflateAll(q *sequence) {
 	buf := &q.buf
-	buf.newest = nil
+	buf.Newest = nil
 	if q.members.latest > 0 {
-		for i := buf.next; i < len(buf.items); i++ {
+		for i := buf.Next; i < len(buf.Items); i++ {
 			b.conflate(q, i)
 		}
 	}
-	buf.trim()
-	for buf.count > b.cfg.Inbox.Count || buf.bytes > b.cfg.Inbox.Bytes {
+	buf.Trim()
+	for buf.Count > b.cfg.Inbox.Count || buf.Bytes > b.cfg.Inbox.Bytes {
 		if !b.giveUp(q, WhyOverflow) {
 			return
 		}
@@ -206,10 +208,10 @@ func (b *step) conflateAll(q *sequence) {
 
 // retire drops all up to num: A1.
 func (b *step) retire(q *sequence, num uint64) {
-	if num <= q.buf.num {
+	if num <= q.buf.Num {
 		return
 	}
-	q.buf.drop(num)
+	q.buf.Drop(num)
 	b.markSent(q, num)
 	if q.stored() {
 		b.record(&AckedRecord{Handle: q.handle, Num: num})
@@ -261,27 +263,27 @@ func (b *step) itemsOf(q *sequence, from, to uint64) []Item {
 		from = upTo + 1
 	}
 	buf := &q.buf
-	if from <= min(buf.num, to) { // A1: not retained any more
-		items = append(items, Item{Kind: ItemGap, From: from, To: min(buf.num, to), Why: whyAcknowledged})
-		from = min(buf.num, to) + 1
+	if from <= min(buf.Num, to) { // A1: not retained any more
+		items = append(items, Item{Kind: ItemGap, From: from, To: min(buf.Num, to), Why: api.WhyAcknowledged})
+		from = min(buf.Num, to) + 1
 	}
-	at, _ := buf.find(from)
-	for i := at; i < len(buf.items) && buf.items[i].from <= to; i++ {
-		it := &buf.items[i]
+	at, _ := buf.Find(from)
+	for i := at; i < len(buf.Items) && buf.Items[i].From <= to; i++ {
+		it := &buf.Items[i]
 		switch {
-		case it.dead():
-		case it.gap():
-			passed(it.from - 1)
-			items = append(items, Item{Kind: ItemGap, From: max(it.from, from), To: min(it.to(), to), Why: it.why})
-			from = min(it.to(), to) + 1
-		case q.liveNames(it.names, it.revision) == nil:
-			passed(it.from)
+		case it.Dead():
+		case it.Gap():
+			passed(it.From - 1)
+			items = append(items, Item{Kind: ItemGap, From: max(it.From, from), To: min(it.To(), to), Why: it.Why})
+			from = min(it.To(), to) + 1
+		case q.liveNames(it.Names, it.Revision) == nil:
+			passed(it.From)
 		default:
-			passed(it.from - 1)
+			passed(it.From - 1)
 			items = append(items, Item{
-				Kind: ItemNotification, From: it.from, To: it.from, Reading: it.reading, Names: q.liveNames(it.names, it.revision), Set: q.points.at(it.from),
+				Kind: ItemNotification, From: it.From, To: it.From, Reading: it.Reading, Names: q.liveNames(it.Names, it.Revision), Set: q.points.at(it.From),
 			})
-			from = it.from + 1
+			from = it.From + 1
 		}
 	}
 	passed(to)
@@ -301,7 +303,7 @@ func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) 
 }
 
 func stateOf(r *Reading, n protocol.Matched, seq uint64) state {
-	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Seq: seq, Reading: r.of([]protocol.Matched{n}), Values: n.Values}
+	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Seq: seq, Reading: api.ReadingFor(r, []protocol.Matched{n}), Values: n.Values}
 }
 
 // copyOf returns a reading that is sent again.

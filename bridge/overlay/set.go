@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"callboard/bridge/few"
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -15,7 +17,7 @@ type set struct {
 	subs      map[string]*sub
 	hash      Hash // of the set
 	bytes     int  // of its texts
-	selectors few.Map[*selector, int]
+	selectors few.Map[*selector.Selector, int]
 	latest    int    // subscriptions that keep the latest only
 	changes   int    // subscriptions with the trigger change
 	ends      uint64 // how many subscriptions have ended: names in items are looked through again
@@ -31,7 +33,7 @@ func (s *set) whole() *SetChange {
 }
 
 // member returns what a message says of a subscription.
-func (s *sub) member() Member { return Member{s.Subscription, s.began()} }
+func (s *sub) member() Member { return Member{Subscription: s.Subscription, Since: s.began()} }
 
 // began returns since when the client of a subscription that is told at first what
 // holds is to be told it; zero if no other one may have had its id, and of others.
@@ -67,9 +69,9 @@ func (s *sub) count(source BrokerID, robots int) {
 
 // selects reports whether a subscription of the set selects the robot of the
 // present event.
-func (s *set) selects(r *selectors, robot string) bool {
+func (s *set) selects(r *selector.Pool, robot string) bool {
 	for sel := range s.selectors.Keys() { // one is enough, whichever
-		if r.ask(sel, robot) {
+		if r.Ask(sel, robot) {
 			return true
 		}
 	}
@@ -120,7 +122,7 @@ type sub struct {
 	since    Epoch  // the same towards readings of other brokers: older sets may have had another of its id
 	heard    Epoch  // at a source broker: of the set with which it came
 	hash     Hash
-	selector *selector
+	selector *selector.Selector
 	counted  []sourceCount   // robots that matched when they were last counted
 	lookedUp bool            // the directory of robots here was searched for it
 	failed   bool            // its condition failed while it ran
@@ -172,7 +174,7 @@ func (s *set) sorted() []*sub {
 // wants reports whether a subscription selects the robot.
 func (s *set) wants(name string) bool {
 	for sel := range s.selectors.Keys() { // one is enough, whichever
-		if sel.matches(name) {
+		if sel.Matches(name) {
 			return true
 		}
 	}
@@ -180,17 +182,17 @@ func (s *set) wants(name string) bool {
 }
 
 func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision uint64) *sub {
-	added := &sub{Subscription: subscription, born: revision, begun: revision, hash: hash, selector: b.selectors.acquire(subscription)}
+	added := &sub{Subscription: subscription, born: revision, begun: revision, hash: hash, selector: b.selectors.Acquire(subscription)}
 	if old := s.subs[added.ID]; old != nil {
 		added.born, added.begun, added.since = old.born, old.begun, old.since
 		b.takeSub(s, old)
 	}
 	s.subs[added.ID] = added
-	s.hash = s.hash.add(hash)
-	s.bytes += subscription.size()
+	s.hash = api.AddHash(s.hash, hash)
+	s.bytes += api.SubscriptionSize(subscription)
 	b.usage.count(subscription, 1)
 	s.selectors.Put(added.selector, s.selectors.Get(added.selector)+1)
-	if added.latest() {
+	if api.KeepsLatest(added.Subscription) {
 		s.latest++
 	}
 	if toChanges(added) {
@@ -202,7 +204,7 @@ func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision ui
 // freeSet lets go of a set.
 func (b *step) freeSet(s *set) {
 	for _, sub := range s.subs { // order decides nothing: they are counted only
-		b.selectors.giveBack(sub.selector)
+		b.selectors.Release(sub.selector)
 		b.usage.count(sub.Subscription, -1)
 	}
 }
@@ -222,16 +224,16 @@ func change(from Hash, drop []string, put []*sub) *SetChange {
 
 func (b *step) takeSub(s *set, old *sub) {
 	delete(s.subs, old.ID)
-	s.hash = s.hash.sub(old.hash)
-	s.bytes -= old.size()
+	s.hash = api.SubtractHash(s.hash, old.hash)
+	s.bytes -= api.SubscriptionSize(old.Subscription)
 	b.usage.count(old.Subscription, -1)
 	if n := s.selectors.Get(old.selector); n > 1 {
 		s.selectors.Put(old.selector, n-1)
 	} else {
 		s.selectors.Delete(old.selector)
 	}
-	b.selectors.giveBack(old.selector)
-	if old.latest() {
+	b.selectors.Release(old.selector)
+	if api.KeepsLatest(old.Subscription) {
 		s.latest--
 	}
 	if toChanges(old) {

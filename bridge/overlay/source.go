@@ -42,20 +42,20 @@ type source struct {
 	foreign map[BrokerID]Stamp       // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
 }
 
-// linkForeign has the keys of this source broker end as edges behind a neighbour ask
+// LinkForeign has the keys of this source broker end as edges behind a neighbour ask
 // for them.
-func (b *source) linkForeign(neighbour BrokerID) {
+func (b *source) LinkForeign(neighbour BrokerID) {
 	b.newStamp()
 	b.foreign[neighbour] = b.stamp
 }
 
-// hearOf takes note that somebody knows of a number of a key. If that is above
+// HearOf takes note that somebody knows of a number of a key. If that is above
 // all that this source broker has told anyone, its store is older than what it
 // has given, or another broker of this id has given it: the key ends, since its
 // numbers would name other readings. So it does if that cannot be known, or if
 // a cursor lies outside its history (A3). Whoever
 // is on its route is told, but from, who is answered.
-func (b *source) hearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool) {
+func (b *source) HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool) {
 	e := b.keys[k]
 	if e == nil || e.ended || number <= e.outside && k.Stamp >= b.foreign[from] && !e.diverges(c) {
 		return false
@@ -64,8 +64,8 @@ func (b *source) hearOf(from BrokerID, k Key, epoch Epoch, number uint64, c prot
 	b.outlive(k)
 	switch in := e.inbox; {
 	case in == nil:
-		if r := b.network.routeOf(k); r != nil && r.down != from {
-			b.network.tell(r.down, &GoneMessage{Key: k, Stamp: b.stamp})
+		if r := b.network.RouteOf(k); r != nil && r.Down != from {
+			b.network.Tell(r.Down, &GoneMessage{Key: k, Stamp: b.stamp})
 		}
 		b.unsubscribe(e.sequence)
 	case b.edge.hasMoved(in, epoch):
@@ -98,9 +98,9 @@ func (b *source) awayEntries(test func(*entry) bool) []*entry {
 func (b *source) forgetKeys() {
 	before := b.now - Instant(b.cfg.Inbox.Keep)
 	forgot := false
-	for _, e := range b.awayEntries(func(e *entry) bool { return e.seen < before || !e.buf.empty() }) {
+	for _, e := range b.awayEntries(func(e *entry) bool { return e.seen < before || !e.buf.Empty() }) {
 		if e.seen < before { // L5
-			b.network.dropRoute(e.key)
+			b.network.DropRoute(e.key)
 			b.unsubscribe(e.sequence)
 			b.stats.ForgottenKeys++
 			forgot = true
@@ -181,10 +181,10 @@ func (b *source) retained(k Key) *sequence {
 	return nil
 }
 
-// epochOf returns the epoch of a key's set, and what its client has acknowledged.
-func (b *source) epochOf(k Key) (epoch Epoch, num uint64, known bool) {
+// EpochOf returns the epoch of a key's set, and what its client has acknowledged.
+func (b *source) EpochOf(k Key) (epoch Epoch, num uint64, known bool) {
 	if e := b.keys[k]; e != nil {
-		return e.epoch, e.buf.num, true
+		return e.epoch, e.buf.Num, true
 	}
 	return Epoch{}, 0, false
 }
@@ -201,7 +201,7 @@ func (b *source) takeHome(q *sequence, in *inbox, members *set, anonymous bool) 
 	b.freeSet(e.members)
 	e.members, e.seen = members, b.now
 	b.lend(e, in, anonymous)
-	e.buf.unsend()
+	e.buf.Unsend()
 }
 
 // retain keeps a key whose edge is elsewhere from now on, with its set.
@@ -212,7 +212,7 @@ func (b *source) retain(q *sequence) {
 	for _, old := range e.members.sorted() {
 		b.record(&EntrySubscription{Handle: e.handle, Born: old.born, Subscription: old.Subscription})
 	}
-	e.buf.unsend()
+	e.buf.Unsend()
 	b.conflateAll(q)
 }
 
@@ -222,7 +222,7 @@ func (b *source) refresh(q *sequence) { b.entries[q.handle].seen = b.now }
 // unsubscribe ends a key (U1).
 func (b *source) unsubscribe(q *sequence) {
 	if !q.ended {
-		b.network.dropRoute(q.key)
+		b.network.DropRoute(q.key)
 	}
 	b.drop(b.entries[q.handle])
 }
@@ -287,7 +287,7 @@ func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) 
 func (b *source) recordEntry(e *entry) {
 	if e.stored() {
 		b.record(&EntryRecord{
-			Handle: e.handle, Key: e.key, Epoch: e.epoch, Set: e.set, Next: e.next, Num: e.buf.num, Ended: e.ended, Own: e.inbox == nil,
+			Handle: e.handle, Key: e.key, Epoch: e.epoch, Set: e.set, Next: e.next, Num: e.buf.Num, Ended: e.ended, Own: e.inbox == nil,
 		})
 	}
 }
@@ -333,5 +333,12 @@ func (b *source) drop(e *entry) {
 		b.dropForks(e.handle, e.history)
 		b.record(&EntryEnded{Handle: e.handle})
 	}
-	e.buf.free()
+	e.buf.Free()
+}
+
+// Unsubscribed ends a key whose edge is elsewhere (U1).
+func (b *source) Unsubscribed(k Key) {
+	if q := b.retained(k); q != nil {
+		b.unsubscribe(q)
+	}
 }

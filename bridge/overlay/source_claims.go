@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/base"
+
 // A broker stores which robots it reads, and since when. The older claim to a name counts
 // (D4). And a robot that it does not read any more when it begins again is away: nobody
 // else may remember it. For that, one that was withdrawn is remembered for the session
@@ -30,7 +32,7 @@ func (b *source) restoreClaim(r *ClaimRecord) {
 // again. Those that go on in the place of another side's were never away.
 func (b *source) startClaims() {
 	b.began = b.now
-	for _, name := range sortedKeys(b.claimed) {
+	for _, name := range base.SortedKeys(b.claimed) {
 		if b.goOn[name] != nil {
 			continue
 		}
@@ -48,7 +50,7 @@ func (b *source) forgetClaims() {
 		return
 	}
 	before := b.now - Instant(b.cfg.Inbox.Keep)
-	for _, name := range sortedKeys(b.claimed) {
+	for _, name := range base.SortedKeys(b.claimed) {
 		until := b.began
 		if since := b.claimed[name]; since < 0 {
 			until = -since
@@ -60,9 +62,9 @@ func (b *source) forgetClaims() {
 	}
 }
 
-// cameWithin reports whether a robot of a fleet has come to this broker less than d ago.
+// CameWithin reports whether a robot of a fleet has come to this broker less than d ago.
 // The keys of commands that are older stay with the broker before.
-func (b *source) cameWithin(name string, d Duration) bool {
+func (b *source) CameWithin(name string, d Duration) bool {
 	r := b.robots.named[name]
 	return r != nil && r.turn != 0 && Duration(b.now-r.claimed) < d
 }

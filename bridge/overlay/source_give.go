@@ -3,16 +3,17 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
 // sendDown sends what a key was given towards its edge, if that is elsewhere.
 func (b *source) sendDown(e *entry, r *Reading, h KeyHit) {
 	e.quiet = false
-	if way := b.network.routeOf(e.key); way != nil && !b.local(way) {
+	if way := b.network.RouteOf(e.key); way != nil && !b.local(way) {
 		e.sent, h.Incarnation = h.Seq, e.history.Current()
 		b.markSent(e.sequence, h.Seq)
-		b.network.tell(way.down, &NotifyMessage{Reading: r, Hits: []KeyHit{h}})
+		b.network.Tell(way.Down, &NotifyMessage{Reading: r, Hits: []KeyHit{h}})
 	}
 }
 
@@ -73,7 +74,7 @@ func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision u
 	e.noteStates(r, names, seq)
 	e.sets.prune(revision)
 	e.points.add(seq, e.sets.at(revision))
-	size := itemSize(r, names)
+	size := api.ItemSize(r, names)
 	if size > b.cfg.Inbox.Bytes {
 		b.lose(e, seq, seq)
 		return given
@@ -84,13 +85,13 @@ func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision u
 		}
 		given.Hits = append(given.Hits, GivenHit{Handle: e.handle, Seq: seq, Revision: revision, Names: names})
 	}
-	e.buf.push(seq, r, e.buf.share(names, revision, e.members.ends, namesSize(names)), b.now)
+	e.buf.Push(seq, r, e.buf.Share(names, revision, e.members.ends, api.NamesSize(names)), b.now)
 	if in := e.inbox; in != nil {
 		b.edge.pump(in)
 	} else {
-		b.sendDown(e, r, newHit(e.key, seq, e.points.at(seq), names))
+		b.sendDown(e, r, api.NewHit(e.key, seq, e.points.at(seq), names))
 	}
-	if e.buf.next < len(e.buf.items) {
+	if e.buf.Next < len(e.buf.Items) {
 		b.bound(e.sequence)
 	}
 	return given
@@ -99,7 +100,7 @@ func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision u
 // lose declares numbers that were given but cannot be held.
 func (b *source) lose(e *entry, from, to uint64) {
 	b.stats.Lost[WhyOverflow] += to - from + 1
-	g := e.buf.pushGap(from, to, WhyOverflow, b.now)
+	g := e.buf.PushGap(from, to, WhyOverflow, b.now)
 	b.recordGap(e.sequence, g, from)
 	if e.inbox != nil {
 		b.edge.pump(e.inbox)
@@ -107,13 +108,13 @@ func (b *source) lose(e *entry, from, to uint64) {
 	}
 	e.quiet = false
 	b.markSent(e.sequence, to)
-	b.network.towards(e.key, []Item{{Kind: ItemGap, From: from, To: to, Why: WhyOverflow, Incarnation: e.history.Current()}}, "")
+	b.network.Towards(e.key, []Item{{Kind: ItemGap, From: from, To: to, Why: WhyOverflow, Incarnation: e.history.Current()}}, "")
 }
 
 // holdEarly keeps what was tested by a set that is not in force yet. When
 // there is no room the oldest go: their numbers become a gap.
 func (b *source) holdEarly(e *entry, r *Reading, names []protocol.Matched, set uint64) {
-	held := early{reading: r, names: names, set: set, size: itemSize(r, names)}
+	held := early{reading: r, names: names, set: set, size: api.ItemSize(r, names)}
 	e.early = append(e.early, held)
 	e.earlyBytes += held.size
 	b.usage.early += int64(held.size)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay/internal/base"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
 )
@@ -36,7 +37,7 @@ func (b *source) restoreFork(r *ToldRecord) {
 
 // startHistories gives the restored sequences their histories.
 func (b *source) startHistories() {
-	for _, h := range sortedKeys(b.histories) {
+	for _, h := range base.SortedKeys(b.histories) {
 		all := b.histories[h]
 		slices.SortFunc(all, func(f, g reconcile.Fork) int { return cmp.Compare(f.Incarnation, g.Incarnation) })
 		if e := b.entries[h]; e != nil {
@@ -69,8 +70,8 @@ func (b *source) extend(e *entry) {
 		b.dropForks(e.handle, e.history[:1])
 		e.history = e.history[1:]
 	}
-	if r := b.network.routeOf(e.key); r != nil && !b.local(r) {
-		b.tellFork(r.down, e, before)
+	if r := b.network.RouteOf(e.key); r != nil && !b.local(r) {
+		b.tellFork(r.Down, e, before)
 	}
 }
 
@@ -78,6 +79,6 @@ func (b *source) extend(e *entry) {
 func (b *source) tellFork(to BrokerID, e *entry, incarnation uint64) {
 	if now := e.history.Current(); incarnation != 0 && incarnation != now {
 		from := protocol.Cursor{Incarnation: incarnation, Seq: e.history.Shared(incarnation, e.next-1)}
-		b.network.tell(to, &ForkMessage{Key: e.key, From: from, Incarnation: now})
+		b.network.Tell(to, &ForkMessage{Key: e.key, From: from, Incarnation: now})
 	}
 }

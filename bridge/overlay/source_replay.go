@@ -8,8 +8,8 @@ func (b *source) handOver(q *sequence, num uint64) []Item {
 	return b.itemsOf(q, num+1, e.next-1)
 }
 
-// fill is S6: the source broker sends again what is missing.
-func (b *source) fill(k Key, missing Missing) {
+// Fill is S6: the source broker sends again what is missing.
+func (b *source) Fill(k Key, missing Missing) {
 	e := b.keys[k]
 	to := e.next - 1
 	if missing.To > 0 {
@@ -22,7 +22,7 @@ func (b *source) fill(k Key, missing Missing) {
 	b.countResent(e, items)
 	e.quiet = false
 	b.markSent(e.sequence, to)
-	b.network.towards(e.key, items, "")
+	b.network.Towards(e.key, items, "")
 }
 
 // countResent counts what has been sent before: what was given while the edge
@@ -36,13 +36,13 @@ func (b *source) countResent(e *entry, items []Item) {
 	e.sent = e.next - 1
 }
 
-// refreshed renews a key whose edge is elsewhere: A1, A2.
-func (b *source) refreshed(from BrokerID, m *RefreshMessage) {
+// Refreshed renews a key whose edge is elsewhere: A1, A2.
+func (b *source) Refreshed(from BrokerID, m *RefreshMessage) {
 	k := m.Key
 	e := b.keys[k]
 	if e == nil {
-		b.network.dropRoute(k)
-		b.network.tell(from, &BrokenMessage{Key: k})
+		b.network.DropRoute(k)
+		b.network.Tell(from, &BrokenMessage{Key: k})
 		return
 	}
 	e.seen = b.now
@@ -50,7 +50,7 @@ func (b *source) refreshed(from BrokerID, m *RefreshMessage) {
 	b.retire(e.sequence, min(m.Num, e.next-1)) // A1
 	if last := e.next - 1; last > m.Num && e.quiet {
 		b.markSent(e.sequence, last)
-		b.network.tell(from, &HeadMessage{Key: k, Last: last}) // A2
+		b.network.Tell(from, &HeadMessage{Key: k, Last: last}) // A2
 	}
 	e.quiet = true
 }
@@ -65,5 +65,5 @@ func (b *source) giveRest(from BrokerID, e *entry, m *SubscribeMessage) {
 	}
 	items := b.itemsOf(e.sequence, first, e.next-1)
 	b.countResent(e, items)
-	b.network.replay(from, m.Key, items)
+	b.network.Replay(from, m.Key, items)
 }

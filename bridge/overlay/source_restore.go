@@ -1,6 +1,6 @@
 package overlay
 
-import "slices"
+import "callboard/bridge/overlay/internal/api"
 
 func (b *source) restoreGiven(r *GivenRecord) {
 	for _, hit := range r.Hits {
@@ -15,15 +15,15 @@ func (b *source) restoreGiven(r *GivenRecord) {
 				e.states.Delete(r.Reading.Robot, n.ID)
 			}
 		}
-		if hit.Seq <= e.buf.num {
+		if hit.Seq <= e.buf.Num {
 			continue
 		}
-		if at := len(e.buf.items); at > e.buf.head && e.buf.items[at-1].to() >= hit.Seq {
+		if at := len(e.buf.Items); at > e.buf.Head && e.buf.Items[at-1].To() >= hit.Seq {
 			continue // known, or part of a gap
 		}
-		last := e.buf.last
-		e.buf.push(hit.Seq, r.Reading, e.buf.share(hit.Names, hit.Revision, 0, namesSize(hit.Names)), r.At)
-		e.buf.last = max(last, hit.Seq)
+		last := e.buf.Last
+		e.buf.Push(hit.Seq, r.Reading, e.buf.Share(hit.Names, hit.Revision, 0, api.NamesSize(hit.Names)), r.At)
+		e.buf.Last = max(last, hit.Seq)
 		e.next = max(e.next, hit.Seq+1)
 	}
 }
@@ -31,28 +31,10 @@ func (b *source) restoreGiven(r *GivenRecord) {
 // restoreGap puts a gap in the place of what is there of it.
 func (b *source) restoreGap(r *GapRecord) {
 	e := b.entries[r.Handle]
-	if e == nil || r.To < r.From || r.To <= e.buf.num {
+	if e == nil || r.To < r.From || r.To <= e.buf.Num {
 		return
 	}
-	buf := &e.buf
-	gap := gapItem(max(r.From, buf.num+1), r.To, r.Why, b.now)
-	at, _ := buf.find(gap.from)
-	last := -1
-	for i := at; i < len(buf.items) && buf.items[i].from <= r.To; i++ {
-		if !buf.items[i].dead() {
-			buf.kill(i)
-		}
-		last = i
-	}
-	if last < 0 {
-		buf.items = slices.Insert(buf.items, at, gap)
-	} else {
-		buf.items[last] = gap
-		buf.dead--
-	}
-	buf.next = buf.head
-	buf.trim()
-	buf.last = max(buf.last, r.To)
+	e.buf.RestoreGap(r, b.now)
 	e.next = max(e.next, r.To+1)
 }
 
@@ -61,11 +43,11 @@ func (b *source) restorePassed(r *PassedRecord) {
 	if e == nil {
 		return
 	}
-	if i, found := e.buf.find(r.From); found && e.buf.items[i].to() <= r.To {
-		e.buf.kill(i)
-		e.buf.trim()
+	if i, found := e.buf.Find(r.From); found && e.buf.Items[i].To() <= r.To {
+		e.buf.Kill(i)
+		e.buf.Trim()
 	}
-	e.buf.last = max(e.buf.last, r.To)
+	e.buf.Last = max(e.buf.Last, r.To)
 	e.next = max(e.next, r.To+1)
 }
 

@@ -3,6 +3,8 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/base"
 	"callboard/subscribe/protocol"
 )
 
@@ -144,11 +146,11 @@ func (b *source) disappear(r *robot) {
 	b.edge.tellChange(&b.own, gone, old)
 }
 
-// onWatch answers an edge, which shows that this broker lives.
-func (b *source) onWatch(from BrokerID, m *Watch) {
+// OnWatch answers an edge, which shows that this broker lives.
+func (b *source) OnWatch(from BrokerID, m *Watch) {
 	w := b.watchers[from]
 	if w == nil {
-		if from == b.cfg.ID || len(b.watchers) >= maxBrokers {
+		if from == b.cfg.ID || len(b.watchers) >= api.MaxBrokers {
 			return
 		}
 		w = &watcher{}
@@ -157,7 +159,7 @@ func (b *source) onWatch(from BrokerID, m *Watch) {
 	w.until, w.version = b.lease(), b.own.version
 	answer := b.robotsSince(m.Version)
 	answer.Asked = m.Asked
-	b.network.route(from, answer)
+	b.network.Route(from, answer)
 }
 
 // robotsSince returns what has changed of this broker's robots since a version.
@@ -195,7 +197,7 @@ func (b *source) tellNews() {
 
 // due is when it is to be told of what waits.
 func (b *source) due() Instant {
-	due := never
+	due := api.Never
 	if b.hasten {
 		due = b.hastenAt
 	}
@@ -207,20 +209,20 @@ func (b *source) due() Instant {
 
 // tellWatchers tells edges of what is new, at a step's end.
 func (b *source) tellWatchers() {
-	for _, id := range sortedKeys(b.watchers) {
+	for _, id := range base.SortedKeys(b.watchers) {
 		w := b.watchers[id]
 		switch {
 		case w.until < b.now:
 			delete(b.watchers, id)
 		case w.version < b.own.version:
-			b.network.route(id, b.robotsSince(w.version))
+			b.network.Route(id, b.robotsSince(w.version))
 			w.version = b.own.version
 		}
 	}
 }
 
-// readsRobot reports whether a robot of that name is read here, and in force.
-func (b *source) readsRobot(name string) bool {
+// ReadsRobot reports whether a robot of that name is read here, and in force.
+func (b *source) ReadsRobot(name string) bool {
 	r := b.robots.named[name]
 	return r != nil && !r.refused
 }
@@ -289,7 +291,7 @@ func (b *source) advertise(in *Advertise) {
 	if in.Devices != nil && r.devices == nil {
 		r.devices = []string{}
 	}
-	b.selectors.event++
+	b.selectors.NextEvent()
 	b.advertised()
 	b.edge.appeared(r)
 }

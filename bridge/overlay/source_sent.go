@@ -1,6 +1,10 @@
 package overlay
 
-import "strconv"
+import (
+	"strconv"
+
+	"callboard/bridge/overlay/internal/base"
+)
 
 // A source detects a rolled-back store when a client resumes above the highest number
 // sent (sequence.outside). At startup it assumes that every stored number was sent.
@@ -44,9 +48,9 @@ func (b *source) startSent() {
 	for _, e := range b.entries { // order does not matter
 		e.outside, e.limit = e.next-1, limitImplied
 	}
-	for _, h := range sortedKeys(b.sentLimits) {
+	for _, h := range base.SortedKeys(b.sentLimits) {
 		if e := b.entries[h]; e != nil {
-			e.outside, e.limit = min(e.outside, max(b.sentLimits[h], e.buf.num)), limitStored
+			e.outside, e.limit = min(e.outside, max(b.sentLimits[h], e.buf.Num)), limitStored
 		} else {
 			b.record(sentRecord(h, 0, false))
 		}

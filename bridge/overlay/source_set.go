@@ -3,12 +3,13 @@ package overlay
 import (
 	"slices"
 
+	"callboard/bridge/overlay/internal/base"
 	"callboard/subscribe/protocol"
 )
 
-// takeInFrom takes the set of a key whose edge is elsewhere into the local
+// TakeInFrom takes the set of a key whose edge is elsewhere into the local
 // registry (S7). It reports whether the key goes on.
-func (b *source) takeInFrom(from BrokerID, m *SubscribeMessage) bool {
+func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 	e := b.keys[m.Key]
 	ended := e != nil && e.ended // its store was lost: it gives no more numbers
 	home := b.live(m.Key)        // an edge that does not know the session's key here asks for another
@@ -16,8 +17,8 @@ func (b *source) takeInFrom(from BrokerID, m *SubscribeMessage) bool {
 	full := e == nil && len(b.entries) >= 2*b.cfg.Clients
 	unclear := !forgotten && (full || !b.brings(e, m))
 	if forgotten || unclear {
-		if r := b.network.routeOf(m.Key); r != nil && r.down == from {
-			b.network.dropRoute(m.Key)
+		if r := b.network.RouteOf(m.Key); r != nil && r.Down == from {
+			b.network.DropRoute(m.Key)
 		}
 	}
 	switch {
@@ -30,11 +31,11 @@ func (b *source) takeInFrom(from BrokerID, m *SubscribeMessage) bool {
 		if home != nil {
 			next = home.key.Stamp
 		}
-		b.network.tell(from, &GoneMessage{Key: m.Key, Stamp: next})
+		b.network.Tell(from, &GoneMessage{Key: m.Key, Stamp: next})
 		return false
 	case unclear:
 		b.stats.Unclear++
-		b.network.tell(from, &BrokenMessage{Key: m.Key})
+		b.network.Tell(from, &BrokenMessage{Key: m.Key})
 		return false
 	}
 	if e == nil {
@@ -108,13 +109,13 @@ func (b *source) installed(in *Installed) {
 	e.installed = max(e.installed, in.Set)
 	e.answered++
 	m := &EventMessage{Key: e.key, Set: e.epoch}
-	for _, id := range sortedKeys(in.Robots) {
+	for _, id := range base.SortedKeys(in.Robots) {
 		if e.members.subs[id] != nil {
 			m.Counts = append(m.Counts, RobotCount{ID: id, Robots: in.Robots[id]})
 		}
 	}
 	if e.inbox != nil || len(m.Counts) > 0 {
-		b.network.down(e.key, m)
+		b.network.Down(e.key, m)
 	}
 	b.giveEarly(e)
 }
@@ -135,6 +136,6 @@ func (b *source) runFailed(in *RunFailed) {
 		code = protocol.BadCondition
 	}
 	message := &protocol.Error{Op: protocol.OpError, ID: in.ID, Code: code, Message: in.Message, Position: in.Position}
-	b.network.down(e.key, &EventMessage{Key: e.key, Error: message})
+	b.network.Down(e.key, &EventMessage{Key: e.key, Error: message})
 	sub.failed = true
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -92,9 +93,9 @@ func (b *source) giveOr(e *entry, r *Reading, names []protocol.Matched) {
 	}
 }
 
-// onRecall answers with a key's states, oldest first, about ReplayBytes at a time. The
+// OnRecall answers with a key's states, oldest first, about ReplayBytes at a time. The
 // states of one number go together.
-func (b *source) onRecall(from BrokerID, ask *Recall) {
+func (b *source) OnRecall(from BrokerID, ask *Recall) {
 	e := b.keys[ask.Key]
 	if e == nil || e.ended || e.set > e.installed {
 		return
@@ -105,8 +106,8 @@ func (b *source) onRecall(from BrokerID, ask *Recall) {
 		if m.More = size >= ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
 			break
 		}
-		size += itemOverhead + st.Reading.size() + len(st.Values)
+		size += api.ItemOverhead + api.ReadingSize(st.Reading) + len(st.Values)
 		m.States = append(m.States, HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value})
 	}
-	b.network.route(from, m)
+	b.network.Route(from, m)
 }

@@ -1,10 +1,12 @@
 package overlay
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/env"
+	"callboard/bridge/overlay/internal/network"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -18,7 +20,7 @@ type step struct {
 	period    Instant // when the next one begins
 
 	lastHandle Handle
-	selectors  selectors
+	selectors  selector.Pool
 	usage      usage
 	stats      Stats
 	crowd      crowd
@@ -28,6 +30,11 @@ type step struct {
 	givens  []*GivenRecord // to be used again
 	given   int            // of givens, in records now
 	taken   bool           // out and records have been taken
+}
+
+// env returns the view of the step for parts in other packages.
+func (b *step) env() env.Env {
+	return env.New(&b.cfg, &b.stats, &b.now, &b.networked, &b.out, &b.records)
 }
 
 func (b *step) begin() {
@@ -68,24 +75,7 @@ func (b *step) fail(c Conn, id string, code protocol.Code, format string, args .
 	b.send(c, &protocol.Error{Op: protocol.OpError, ID: id, Code: code, Message: fmt.Sprintf(format, args...)})
 }
 
-// leasePeriods is how many periods a route or tombstone lives without a
-// refresh; three do not suffice.
-const leasePeriods = 4
-
-func (b *step) lease() Instant { return b.now + leasePeriods*Instant(b.cfg.Heartbeat) }
+func (b *step) lease() Instant { return b.now + api.LeasePeriods*Instant(b.cfg.Heartbeat) }
 
 // local reports whether the client's edge is here.
-func (b *step) local(r *route) bool { return r.down == b.cfg.ID }
-
-// sortedKeys returns a map's keys in order; of an empty one, as most are, none.
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
-	if len(m) == 0 {
-		return nil
-	}
-	keys := make([]K, 0, len(m))
-	for k := range m { // to be sorted: order decides nothing
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func (b *step) local(r *network.Route) bool { return r.Down == b.cfg.ID }

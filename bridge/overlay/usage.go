@@ -5,16 +5,16 @@ import (
 	"slices"
 	"strconv"
 
+	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/buffer"
 	"callboard/subscribe/protocol"
 )
 
 // usage counts what the broker keeps. Whoever puts something in or takes it out
 // counts it here, and nowhere else: what is used follows from it.
 type usage struct {
-	readings int64 // bytes of readings in buffers, each reading once
+	buffer.Usage
 	early    int64 // bytes of notifications that wait for their set or their turn, for each key
-	items    int64 // notifications in buffers
-	own      int64 // bytes of names and values that items do not share
 	subs     int64 // subscriptions, in sessions' sets and those of keys
 	texts    int64 // bytes of their texts
 	names    int64 // of robots and devices in their lists
@@ -40,28 +40,14 @@ const (
 	diskSlack        = 2 // the store's file has free pages, and a tail beside
 )
 
-// size is how many bytes of text a subscription brings.
-func (s *Subscription) size() int {
-	size := len(s.ID) + len(s.Condition)
-	for _, list := range [][]string{s.Robots, s.Devices} {
-		for _, text := range list {
-			size += len(text)
-		}
-	}
-	for name, text := range s.Select {
-		size += len(name) + len(text)
-	}
-	return size
-}
-
-// names is how many robots and devices a subscription lists.
-func (s *Subscription) names() int { return len(s.Robots) + len(s.Devices) }
+// listedNames is how many robots and devices a subscription lists.
+func listedNames(s *Subscription) int { return len(s.Robots) + len(s.Devices) }
 
 // count adds a subscription, or so many times it: -1 takes it out.
 func (u *usage) count(s *Subscription, times int64) {
 	u.subs += times
-	u.texts += times * int64(s.size())
-	u.names += times * int64(s.names())
+	u.texts += times * int64(api.SubscriptionSize(s))
+	u.names += times * int64(listedNames(s))
 }
 
 // setUsage is what the subscriptions of a set take.
@@ -80,31 +66,14 @@ func (u *usage) fixed() int64 {
 
 // memory is what the broker keeps, about, in bytes of memory.
 func (u *usage) memory() int64 {
-	return u.readings + u.early + itemMemory*u.items + u.own + u.fixed()
+	return u.Readings + u.early + itemMemory*u.Items + u.Own + u.fixed()
 }
 
 // disk is the same in bytes of the store's files. What is not stored (clients
 // without id, inboxes of other brokers' keys) counts too: it is little.
 func (u *usage) disk() int64 {
-	return diskSlack * (u.readings + u.own + itemDisk*u.items + u.texts + subscriptionDisk*u.subs +
+	return diskSlack * (u.Readings + u.Own + itemDisk*u.Items + u.texts + subscriptionDisk*u.subs +
 		sessionDisk*u.sessions + keyDisk*u.keys)
-}
-
-// Limit is a limit of the whole broker.
-type Limit uint8
-
-// The limits for which clients give way or are refused.
-const (
-	LimitMemory Limit = iota
-	LimitDisk
-	LimitClients
-	LimitSubscriptionBytes
-	limits // how many there are
-)
-
-// String returns the limit's name in the configuration.
-func (l Limit) String() string {
-	return [...]string{"memory", "disk", "clients", "subscription_bytes"}[l]
 }
 
 // tooMuch counts a refusal and words it: what is too much, and what to do.
@@ -157,15 +126,15 @@ func (b *Broker) relieve() {
 	}
 	free := min(maxRelief, min(b.cfg.Memory, b.cfg.Disk)/32)
 	for _, q := range b.yielding() {
-		before := q.buf.count
+		before := q.buf.Count
 		for {
 			if _, over = b.over(free); !over || !b.giveUp(q, WhyOverflow) {
 				break
 			}
 		}
-		if q.buf.count < before {
+		if q.buf.Count < before {
 			b.stats.GaveWay[limit]++
-			q.buf.trim()
+			q.buf.Trim()
 			if q.inbox != nil {
 				b.edge.pump(q.inbox)
 			}
@@ -183,12 +152,12 @@ func (b *Broker) yielding() []*sequence {
 	var all []*sequence
 	for _, s := range b.edge.order {
 		for _, in := range s.inboxes {
-			if in.buf.count > in.buf.flight.count {
+			if in.buf.Count > in.buf.Flight.Count {
 				all = append(all, in.sequence)
 			}
 		}
 	}
-	for _, e := range b.source.awayEntries(func(e *entry) bool { return e.buf.count > 0 }) {
+	for _, e := range b.source.awayEntries(func(e *entry) bool { return e.buf.Count > 0 }) {
 		all = append(all, e.sequence)
 	}
 	absent := func(q *sequence) bool { return q.inbox != nil && q.inbox.session.conn == nil }
@@ -201,7 +170,7 @@ func (b *Broker) yielding() []*sequence {
 		case absent(p):
 			return cmp.Compare(p.inbox.session.seen, q.inbox.session.seen)
 		}
-		return cmp.Compare(q.buf.bytes, p.buf.bytes)
+		return cmp.Compare(q.buf.Bytes, p.buf.Bytes)
 	})
 	return all
 }

@@ -77,10 +77,10 @@ func TestGivesWay(t *testing.T) {
 		}
 	}
 	longest, other := b.edge.order[0].inboxes[0].buf, b.edge.order[1].inboxes[0].buf
-	if !full() || longest.count >= other.count || uint64(other.count) != other.last {
-		t.Errorf("the longest absent client has %d left, the other %d of %d", longest.count, other.count, other.last)
+	if !full() || longest.Count >= other.Count || uint64(other.Count) != other.Last {
+		t.Errorf("the longest absent client has %d left, the other %d of %d", longest.Count, other.Count, other.Last)
 	}
-	if gap := longest.items[longest.head]; !gap.gap() || gap.why != WhyOverflow || gap.from != 1 {
+	if gap := longest.Items[longest.Head]; !gap.Gap() || gap.Why != WhyOverflow || gap.From != 1 {
 		t.Errorf("the longest absent client has no gap: %+v", gap)
 	}
 	if gaveWay, _ := statsOf(b).LimitCounts(); gaveWay["memory"] != 1 {

@@ -79,7 +79,7 @@ func describeInput(in overlay.Input) string {
 	case *overlay.Restore:
 		return fmt.Sprintf("restore %d records", len(in.Records))
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%T", in), "*overlay.")
+	return strings.TrimPrefix(fmt.Sprintf("%T", in), "*api.")
 }
 
 func describeOutput(out overlay.Output) string {
@@ -109,7 +109,7 @@ func describeOutput(out overlay.Output) string {
 	case *overlay.Install:
 		return fmt.Sprintf("install %d set %d", o.Handle, o.Set)
 	}
-	return strings.TrimPrefix(fmt.Sprintf("%T", out), "*overlay.")
+	return strings.TrimPrefix(fmt.Sprintf("%T", out), "*api.")
 }
 
 func ids(names []protocol.Matched) (all []string) {
@@ -166,7 +166,7 @@ func describeBulletin(m *overlay.BulletinMessage) string {
 
 // fieldsOf writes a type's name and its fields.
 func fieldsOf(v any) string {
-	name := strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", v), "*overlay."), "*protocol.")
+	name := strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", v), "*api."), "*protocol.")
 	return fmt.Sprintf("%s%+v", name, reflect.ValueOf(v).Elem())
 }
 
@@ -267,10 +267,10 @@ func Describe(m overlay.Message) string {
 			}
 			return text
 		}
-		if name := fmt.Sprintf("%T", m.Body); strings.HasPrefix(name, "*overlay.Task") {
+		if name := fmt.Sprintf("%T", m.Body); strings.HasPrefix(name, "*api.Task") {
 			return fmt.Sprintf("%s to %s", fieldsOf(m.Body), m.To)
 		}
-		return strings.ToLower(strings.TrimPrefix(fmt.Sprintf("%T to %s", m.Body, m.To), "*overlay."))
+		return strings.ToLower(strings.TrimPrefix(fmt.Sprintf("%T to %s", m.Body, m.To), "*api."))
 	}
 	return fmt.Sprintf("%T", m)
 }

@@ -1,9 +1,0 @@
-package overlay
-
-import "testing"
-
-func TestTaskKeyDigest(t *testing.T) {
-	if (taskKey{"ab", "c"}).digest() == (taskKey{"a", "bc"}).digest() {
-		t.Error("two clients' keys are one")
-	}
-}
