@@ -25,10 +25,9 @@ export class Belief {
 
   /** @param {Fields} [saved] */
   constructor(saved = {}) {
-    const revision = [
-      ...Object.entries(saved.robots ?? {}).map(([robot, source]) => [this.#sources, robot, source]),
-      ...(saved.states ?? []).map((s) => [this.#statesOf(s.id), s.robot, believed(s, s)]),
-    ];
+    /** @type {Revision} */
+    const revision = Object.entries(saved.robots ?? {}).map(([robot, source]) => [this.#sources, robot, source]);
+    for (const s of saved.states ?? []) revision.push([this.#statesOf(s.id), s.robot, believed(s, s)]);
     apply(revision, "received");
     apply(revision, "handled");
   }
@@ -38,8 +37,9 @@ export class Belief {
    * @returns {Table}
    */
   #statesOf(id) {
-    if (!this.#states.has(id)) this.#states.set(id, table());
-    return this.#states.get(id);
+    let states = this.#states.get(id);
+    if (!states) this.#states.set(id, (states = table()));
+    return states;
   }
 
   /**
@@ -50,6 +50,7 @@ export class Belief {
    */
   receive(m, subscriptions) {
     const { robot, source } = m;
+    /** @type {Revision | undefined} */
     let revision;
     if (!robot) return revision;
     if (source && source !== corrections && this.#sources.received.get(robot) !== source) revision = [[this.#sources, robot, source]];
@@ -72,7 +73,7 @@ export class Belief {
 
   /**
    * @param {Stage} stage
-   * @param {Fields["cursors"]} cursors
+   * @param {NonNullable<Fields["cursors"]>} cursors
    * @param {{id: string}[]} subscriptions those to resume
    * @returns {Fields}
    */
@@ -106,7 +107,7 @@ export function withinLimits(fields) {
 
 /**
  * @param {{id: string, state: boolean}} match
- * @param {{robot: string, interface?: string, index?: number, time?: number}} reading
+ * @param {{robot?: string, interface?: string, index?: number, time?: number}} reading
  * @returns {object} an entry of a belief's states
  */
 function believed({ id, state }, { robot, interface: name, index, time }) {

@@ -275,3 +275,18 @@ func TestOutageOrderInRecording(t *testing.T) {
 	})
 	o.expectOutageInOrder(disk.Lock, disk.Unlock)
 }
+
+// A client of a broker without tokens cannot authenticate, but its belief may be large.
+func TestReconcileLargeBelief(t *testing.T) {
+	o := startOneRobot(t, processes.Config{Brokers: 1})
+	c, err := callboard.Dial(o.ctx, callboard.Config{Brokers: o.URLs(), Client: "c"})
+	o.must(err)
+	c.Close()
+	state := c.State()
+	for i := range protocol.MaxFirst / 8 {
+		state.Belief.Robots[processes.RobotName(i)] = "b1.1"
+	}
+	c, err = callboard.Dial(o.ctx, callboard.Config{Brokers: o.URLs(), Resume: &state})
+	o.must(err)
+	c.Close()
+}
