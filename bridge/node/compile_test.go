@@ -249,6 +249,7 @@ func TestBeginsAnewAtOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	n.queue.must(item{in: &overlay.RobotState{Robot: "r0", State: protocol.RobotUp}}) // else its states are false
 	check(n.Hello(t.Context(), c, protocol.Hello{}, attach.Grant{Subscribe: true}))
 	check(n.Subscribe(t.Context(), c, near))
 	<-out.subscribed

@@ -135,12 +135,15 @@ func (b *edge) HandOver(k Key, epoch Epoch, num uint64) []Item {
 }
 
 // handTold sends a client's new edge the sources that only this one may know of (G1), and
-// whether a client that reports no belief left in the middle of a correction.
+// whether a client that reports no belief may lack a correction or a first state.
 func (b *edge) handTold(s *session) {
 	if s.anonymous || s.newestEdge == "" || s.newestEdge == b.cfg.ID {
 		return
 	}
 	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.unsettled}
+	for _, tested := range s.tested.All() { // order does not matter
+		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
+	}
 	for _, in := range s.inboxes {
 		if !in.ended && !b.registry.remembersNamed() {
 			m.Named = append(m.Named, SourceBroker{Broker: in.key.Source, Stamp: in.key.Stamp})

@@ -76,6 +76,12 @@ func (b *edge) current(s *session, v *roster) bool {
 	if !v.known() || !b.hasVersion(v, f.At) {
 		return false
 	}
+	if in := s.follower(v.broker); !s.versions && !f.Loaded && f.At != 0 && f.At < v.version && in != nil {
+		if in.far != nil && !v.out && !b.recall(in) {
+			return false
+		}
+		f.At = max(f.At, in.buf.Roster) // it has had the events before what it acknowledged
+	}
 	f.At = min(f.At, v.version) // the source's clock was set back
 	if !f.Loaded {
 		var events []reconcile.Event

@@ -74,6 +74,7 @@ func (b *edge) OnRecalled(m *Recalled) {
 			last = h.Seq
 		}
 	}
+	in.buf.Roster = max(in.buf.Roster, m.Roster)
 	in.states.Replace(p.after, last, part)
 	if last > p.after {
 		p.after, p.asked = last, 0

@@ -406,7 +406,8 @@ func (c *Client) deliverNumbered(conn *connection, source string, s *sequence, b
 		return err
 	}
 	it.revision.apply(stageReceived)
-	if it.revision != nil || source == protocol.Corrections {
+	_, gap := it.event.(*Gap)
+	if it.revision != nil || source == protocol.Corrections || (gap || it.seq > before.given+1) && c.next != nil && c.hasChanges() {
 		c.outdateHello()
 	}
 	return nil

@@ -3,6 +3,7 @@ package callboard
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 
 	"callboard/subscribe/protocol"
 )
@@ -162,4 +163,10 @@ func (c *Client) takeIncarnations(conn *connection, incarnations map[string]uint
 		c.outdateHello()
 	}
 	return nil
+}
+
+// hasChanges reports whether the client believes states. Numbers that it skips after a hello
+// may then hold states that the next broker counts as delivered. mu is held.
+func (c *Client) hasChanges() bool {
+	return slices.ContainsFunc(c.confirmed(), func(s Subscription) bool { return s.Trigger == protocol.TriggerChange })
 }

@@ -8,6 +8,22 @@ import (
 
 // mutants are brokers with one rule switched off or bent.
 var mutants = []mutanttest.Mutant{
+	{Rule: "reconcile: a state that is no news is skipped", In: "reconcile.Belief.Accept",
+		From: "had.Value == s.Value &&", To: "had.Value == s.Value && b == nil &&"},
+	{Rule: "reconcile: states are false while a robot is away", In: "reconcile.Belief.Correct",
+		From: "s.Value && t.Up\n", To: "s.Value\n"},
+	{Rule: "reconcile: hello reports states", In: "edge.readBelief",
+		From: "s.subs[st.ID] != nil", To: "s.subs[st.ID] != nil && b == nil"},
+	{Rule: "reconcile: a gap is followed by corrections", In: "edge.tellGap",
+		From: "b.review(in.session)", To: ""},
+	{Rule: "reconcile: a believed source is watched without a key", In: "edge.readBelief",
+		From: "len(s.watches) < maxSources", To: "len(s.watches) > maxSources"},
+	{Rule: "reconcile: events wait for earlier readings", In: "edge.catchUp",
+		From: "&& b.behind(s, v)", To: "&& b == nil"},
+	{Rule: "reconcile: a cursor outside the history ends the key", In: "reconcile.History.Diverges",
+		From: "c.Incarnation != 0", To: "c.Incarnation == 1"},
+	{Rule: "reconcile: a resumed inbox asks for a snapshot", In: "edge.resumeFar",
+		From: "b.outdate(in)", To: "_ = in"},
 	{Rule: "clients of different tokens are different ones", In: "api.ClientWord",
 		From: "	return owner + OwnerEnd + id\n", To: "	return id\n"},
 	{Rule: "S1: a stale subscribe is fetched from", In: "network.Network.onSubscribe",

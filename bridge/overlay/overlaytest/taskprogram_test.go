@@ -185,8 +185,8 @@ func (p *program) work() {
 	}
 	word := pick(p.w.choice, sortedKeys(p.hands))
 	t := p.hands[word]
-	switch p.w.choice.Intn(10) {
-	case 0:
+	switch p.w.choice.Intn(10) { // 0 must finish the task: an exhausted fuzz input chooses it for ever
+	case 2:
 		p.w.step(p.at, &overlay.ProgressTask{Conn: p.conn, Task: word, Body: []byte("half")})
 		return
 	case 1:

@@ -500,6 +500,7 @@ type Recalled struct {
 	States      []HeldState `wire:"4"`
 	More        bool        `wire:"5"` // there are states behind these
 	Incarnation uint64      `wire:"6"` // whose history has these numbers
+	Roster      uint64      `wire:"7"` // of the newest reading that was acknowledged
 }
 
 // Salvaged is an item of a key that goes to the key's edge by another path than its route: a

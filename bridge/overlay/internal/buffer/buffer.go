@@ -17,6 +17,7 @@ type Buffer struct {
 	Head   int
 	Next   int                        // the first that has not been sent
 	Num    uint64                     // acknowledged up to here
+	Roster uint64                     // the roster version of the newest reading that was acknowledged
 	Last   uint64                     // the highest number that came in
 	Dead   int                        // dead items from head on
 	Count  int                        // notifications
@@ -200,6 +201,9 @@ func (b *Buffer) Drop(num uint64) {
 		if b.Head < b.Next && !it.Gap() {
 			b.Flight.Count--
 			b.Flight.Bytes -= it.Size()
+		}
+		if it.Reading != nil {
+			b.Roster = max(b.Roster, it.Reading.Roster)
 		}
 		b.release(it)
 		*it = Item{}
