@@ -23,6 +23,10 @@ func (n *Node) Matched(robot string, m *subscribe.Matched, decoded time.Time) {
 	if n.atOnce(&it) || n.queue.offer(it, weight(m)) {
 		return
 	}
+	if changesState(m) {
+		n.queue.must(it)
+		return
+	}
 	n.dropped.Inc()
 	n.lostMu.Lock()
 	n.lost[robot]++
@@ -38,7 +42,7 @@ func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p
 	for _, m := range all {
 		bytes += weight(m)
 	}
-	if len(all) == 0 {
+	if len(all) == 0 || slices.ContainsFunc(all, changesState) {
 		n.queue.must(it)
 		return
 	}
@@ -50,6 +54,14 @@ func (n *Node) Post(robot string, all []*subscribe.Matched, decoded time.Time, p
 	n.lostMu.Lock()
 	n.lost[robot] += uint64(len(all))
 	n.lostMu.Unlock()
+}
+
+// changesState reports whether a reading must not be dropped: the matcher reports each
+// change of a state only once.
+func changesState(m *subscribe.Matched) bool {
+	return slices.ContainsFunc(m.Matches, func(k subscribe.KeyMatches) bool {
+		return slices.ContainsFunc(k.Subscriptions, func(s subscribe.Match) bool { return s.State != nil })
+	})
 }
 
 // weight is what a reading that waits holds in memory, in bytes, about.

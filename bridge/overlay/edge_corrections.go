@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"encoding/json"
+
 	"callboard/bridge/overlay/internal/api"
 	"callboard/subscribe/protocol"
 )
@@ -16,6 +18,13 @@ type corrections struct {
 // correct sends a state, if the window has room.
 func (b *edge) correct(s *session, st state) (sent bool) {
 	c, r := &s.corrections, copyOf(st.Reading)
+	if selected := s.subs[st.ID].Select; st.Values == nil && len(selected) > 0 { // programs expect their names
+		unknown := make(map[string]any, len(selected))
+		for name := range selected { // order does not matter
+			unknown[name] = nil
+		}
+		st.Values, _ = json.Marshal(unknown)
+	}
 	names := []protocol.Matched{{ID: st.ID, State: new(st.Value), Values: st.Values}}
 	size := api.ItemSize(r, names)
 	b.setUnsettled(s, true)
