@@ -80,7 +80,8 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 }
 
 // sendEarlier sends the readings of a robot's earlier turns from the session's other inboxes.
-// It reports whether that is done. No inbox waits for the buffer of one that waits itself.
+// It reports whether that is done. Of an inbox that waits itself only the next item counts,
+// so no two wait for each other.
 func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 	s := in.session
 	waits := func(other *inbox) bool {
@@ -88,7 +89,11 @@ func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 			other.watched = true
 			return true
 		}
-		return !other.yields && slices.ContainsFunc(other.buf.Items[other.buf.Next:], func(it buffer.Item) bool {
+		waiting := other.buf.Items[other.buf.Next:]
+		if other.yields {
+			waiting = waiting[:min(1, len(waiting))]
+		}
+		return slices.ContainsFunc(waiting, func(it buffer.Item) bool {
 			return it.Reading != nil && api.TurnBefore(it.Reading.Turn, r.Turn) && it.Reading.Robot == r.Robot
 		})
 	}

@@ -242,9 +242,10 @@ func TestFleet(t *testing.T) {
 // TestFleetHardSeeds runs the schedules that have found faults.
 func TestFleetHardSeeds(t *testing.T) {
 	for seed, what := range map[uint64]string{
-		1111: "the robot moves before the client's new edge has had a state of it",
-		1174: "the client comes to a broker that has just begun, with a state of an old turn",
-		4346: "a state overtakes the word that the robot has moved",
+		1111:          "the robot moves before the client's new edge has had a state of it",
+		1174:          "the client comes to a broker that has just begun, with a state of an old turn",
+		2122131650743: "two inboxes each hold an earlier turn than the other",
+		4346:          "a state overtakes the word that the robot has moved",
 	} {
 		if err := holds(func() { newFleet(Seed(seed), nil).run() }); err != nil {
 			t.Errorf("%s (seed %d): %v", what, seed, err)
