@@ -298,6 +298,15 @@ func (c *Client) tell(conn *connection, it item) {
 	}
 }
 
+// keep queues an event that the broker will not repeat. A full queue accepts it too, but
+// ends the connection, which bounds the excess. mu is held.
+func (c *Client) keep(conn *connection, it item) {
+	if err := c.push(it); err != nil {
+		c.queue.force(it)
+		conn.failed = err
+	}
+}
+
 // source returns a source's sequence, a new one if it has none. mu is held.
 func (c *Client) source(name string) (*sequence, error) {
 	s := c.sources[name]
@@ -359,7 +368,7 @@ func (c *Client) takeGap(conn *connection, text []byte) error {
 						conn.failed = err
 					}
 				}
-				c.tell(conn, item{event: g, bytes: len(text)})
+				c.keep(conn, item{event: g, bytes: len(text)})
 			})
 		}
 		s, err := c.source(g.Source)
@@ -436,11 +445,12 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 			return c.conflict(e, err)
 		}
 		c.log.Warn("error from the broker", "broker", conn.url, "error", err)
-		return c.push(item{event: &Failure{Error: *err}})
+		c.keep(conn, item{event: &Failure{Error: *err}})
+		return nil
 	}
 	take := func() {
 		if told, ended := c.failEntry(conn, e.ID, err); !told {
-			c.tell(conn, item{event: &Failure{Error: *err, Ended: ended}})
+			c.keep(conn, item{event: &Failure{Error: *err, Ended: ended}})
 		}
 	}
 	if entry := c.entries[e.ID]; entry == nil || (entry.op == nil && !conn.resuming[e.ID]) {

@@ -231,9 +231,10 @@ func (c *Client) State() State {
 // one matches: the broker tells no more of them. mu is held.
 func (c *Client) remove(id string) {
 	delete(c.entries, id)
+	everyRobot := c.watchesNeighbours()
 	uncovered := func(robot string) bool {
 		for _, e := range c.entries {
-			if e.names(robot) {
+			if everyRobot || e.names(robot) {
 				return false
 			}
 		}

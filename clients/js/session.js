@@ -310,8 +310,18 @@ export class Session {
   /** Adds an event; without room for it the connection goes, and comes back later on. */
   #push(item) {
     if (this.#queue.push(item)) return true;
-    this.#connection.end(unavailable("the application is not reading its events; the session will resume later"));
+    this.#connection.end(queueFull());
     return false;
+  }
+
+  /**
+   * Queues an event that the broker will not repeat. A full queue accepts it too, but ends the connection.
+   * @param {{event: object, size: number}} item
+   */
+  #keep(item) {
+    if (this.#queue.push(item)) return;
+    this.#queue.force(item);
+    this.#connection.end(queueFull());
   }
 
   #subscribed(m, size) {
@@ -351,7 +361,7 @@ export class Session {
   #gapped(m, size) {
     if (m.to === undefined || m.to === null) {
       m.from = this.#sequences.end(m.source, m.from, m.next);
-      this.#push({ event: Object.assign(m, { type: "gap" }), size });
+      this.#keep({ event: Object.assign(m, { type: "gap" }), size });
       return;
     }
     const given = this.#sequences.of(m.source).given;
@@ -405,7 +415,7 @@ export class Session {
     const subscription = this.subscriptions.get(error.id);
     if (error.id === null && error.code === "conflict") return this.#connection.end(this.#conflict(error));
     const ended = subscription ? subscription.failed(error) : false;
-    if (ended !== null) this.#push({ event: { type: "failure", id: error.id, code: error.code, message: error.message, position: error.position, ended, error }, size });
+    if (ended !== null) this.#keep({ event: { type: "failure", id: error.id, code: error.code, message: error.message, position: error.position, ended, error }, size });
   }
 
   /** The client id has attached elsewhere. A number up to ours is our own: this connection is the older one. */
@@ -417,6 +427,8 @@ export class Session {
     return known || this.#ours() ? error : takenOver(error);
   }
 }
+
+const queueFull = () => unavailable("the application is not reading its events; the session will resume later");
 
 function takenOver(error) {
   const all = new CallboardError({ code: "taken_over", message: `another program has attached with this client id: ${error.message}`, attachment: error.attachment });

@@ -308,6 +308,14 @@ class Session:
         if not self._queue.push(item):
             raise unavailable("the application is not reading its events; the session will resume later")
 
+    def _keep(self, item: Item) -> None:
+        """Queues an event that the broker will not repeat. A full queue accepts it too, but ends the connection."""
+        try:
+            self._push(item)
+        except CallboardError:
+            self._queue.force(item)
+            raise
+
     def _subscribed(self, m: Message, size: int) -> None:
         for source in m.get("sources") or []:
             self._sequences.of(source)
@@ -356,7 +364,7 @@ class Session:
         source, first = m["source"], int(m["from"])
         if m.get("to") is None:
             first = self._sequences.end(source, first, m.get("next"))
-            self._push(Item(Gap(source, first, None, m.get("why") or "", m.get("next") or None), size))
+            self._keep(Item(Gap(source, first, None, m.get("why") or "", m.get("next") or None), size))
             return
         last = int(m["to"])
         s = self._sequences.of(source)
@@ -414,7 +422,7 @@ class Session:
                 return
             if not s.change:
                 self._forget(s)
-            self._push(Item(Failure(error, True), size))
+            self._keep(Item(Failure(error, True), size))
         elif s and s.ending:
             pass  # the reply comes
         elif s and s.change:
@@ -422,7 +430,7 @@ class Session:
             if not s.confirmed:
                 self._forget(s)
         else:
-            self._push(Item(Failure(error), size))
+            self._keep(Item(Failure(error), size))
 
 
 def _taken(answer: asyncio.Future[Any]) -> None:
