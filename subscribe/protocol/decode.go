@@ -14,7 +14,7 @@ import (
 // Decode decodes a client's message, JSON text, strictly: one object, no key
 // twice, nothing behind it; in subscribe and update no unknown field; types as
 // they are. It returns a *Hello, *Subscribe, *Update, *Unsubscribe, *Ack,
-// *Command, *List, *Serve, *Unserve, *Request, *Cancel or *Done, its options
+// *Command, *List, *Publish, *Serve, *Unserve, *Request, *Cancel or *Done, its options
 // checked.
 func Decode(data []byte) (any, *Invalid) {
 	if !utf8.Valid(data) {
@@ -48,7 +48,7 @@ func decode(data []byte) (any, *Invalid) {
 	return m, nil
 }
 
-var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone}
+var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone, OpPublish}
 
 // message decodes the object by its op.
 func (o *object) message() (any, *Invalid) {
@@ -94,6 +94,8 @@ func (o *object) message() (any, *Invalid) {
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
 			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
 		})
+	case OpPublish:
+		return o.publish()
 	case OpList:
 		m := &List{Op: op}
 		return m, o.take(false, fields{"id": text(&m.ID), "what": text(&m.What)})
@@ -134,6 +136,8 @@ func check(m any) *Invalid {
 	case *Subscribe:
 		return m.Validate()
 	case *Update:
+		return m.Validate()
+	case *Publish:
 		return m.Validate()
 	case *Unsubscribe:
 		return validID(m.ID)
