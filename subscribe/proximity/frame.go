@@ -1,0 +1,108 @@
+package proximity
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"sync/atomic"
+)
+
+// Pose is a robot's place in a Frame.
+type Pose struct {
+	Robot   string  `wire:"1"`
+	X       float64 `wire:"2"` // m
+	Y       float64 `wire:"3"` // m
+	Yaw     float64 `wire:"4"` // rad
+	Epoch   uint32  `wire:"5"` // of its Report
+	Passive bool    `wire:"6"` // only a neighbour: the robot is now tested on another timeline
+}
+
+// Frame is a world at one tick. It is immutable and safe for concurrent use.
+// Methods identify a robot by its index in Poses.
+type Frame struct {
+	Time    int64    // µs
+	Poses   []Pose   // sorted by name
+	Dropped []string // robots of the previous frame that are now left out, sorted
+	Preview bool     // the world is paused: the frame gives first states and closes no tick
+
+	grid   grid
+	counts atomic.Pointer[zoneCount]
+}
+
+// NewFrame indexes poses, which must be finite. It keeps the slices.
+func NewFrame(time int64, poses []Pose, dropped []string, preview bool) *Frame {
+	return &Frame{Time: time, Poses: poses, Dropped: dropped, Preview: preview, grid: newGrid(poses)}
+}
+
+// Find returns a robot's index. It tries hint first, usually the index in the previous frame.
+func (f *Frame) Find(robot string, hint int) (int, bool) {
+	if uint(hint) < uint(len(f.Poses)) && f.Poses[hint].Robot == robot {
+		return hint, true
+	}
+	return slices.BinarySearchFunc(f.Poses, robot, func(p Pose, name string) int { return strings.Compare(p.Robot, name) })
+}
+
+// Nearest returns the robot nearest to robot i, its distance, and its bearing from
+// i's heading in (−π, π]. Ties go by name. A lone robot gets "", +Inf and NaN.
+func (f *Frame) Nearest(i int) (robot string, distance, bearing float64) {
+	p := &f.Poses[i]
+	other, square := f.grid.nearest(point{p.X, p.Y, i})
+	if other.index < 0 {
+		return "", math.Inf(1), math.NaN()
+	}
+	bearing = math.Atan2(other.y-p.Y, other.x-p.X) - p.Yaw
+	if math.Abs(bearing) >= 3*math.Pi {
+		bearing = math.Remainder(bearing, 2*math.Pi)
+	}
+	if bearing > math.Pi {
+		bearing -= 2 * math.Pi
+	} else if bearing <= -math.Pi {
+		bearing += 2 * math.Pi
+	}
+	return f.Poses[other.index].Robot, math.Sqrt(square), bearing
+}
+
+// Neighbours counts the other robots at most radius metres from robot i.
+func (f *Frame) Neighbours(i int, radius float64) int {
+	if !(radius >= 0) {
+		return 0
+	}
+	return f.grid.within(point{f.Poses[i].X, f.Poses[i].Y, i}, radius) - 1
+}
+
+// Distance returns the distance from robot i to a named robot, or NaN if that is absent.
+func (f *Frame) Distance(i int, robot string) float64 {
+	j, ok := f.Find(robot, -1)
+	if !ok {
+		return math.NaN()
+	}
+	a, b := &f.Poses[i], &f.Poses[j]
+	return math.Sqrt(point{x: a.X, y: a.Y}.square(point{x: b.X, y: b.Y}))
+}
+
+// Zone is an immutable area. Its values must be comparable.
+type Zone interface{ Contains(x, y float64) bool }
+
+// zoneCount is a list of computed occupancies.
+type zoneCount struct {
+	zone  Zone
+	count int
+	next  *zoneCount
+}
+
+// Occupancy counts the robots in a zone. The frame remembers the result.
+func (f *Frame) Occupancy(z Zone) int {
+	for c := f.counts.Load(); c != nil; c = c.next {
+		if c.zone == z {
+			return c.count
+		}
+	}
+	n := 0
+	for _, p := range f.grid.points {
+		if z.Contains(p.x, p.y) {
+			n++
+		}
+	}
+	f.counts.Store(&zoneCount{z, n, f.counts.Load()}) // an entry lost in a race is computed again
+	return n
+}

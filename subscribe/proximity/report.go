@@ -1,0 +1,75 @@
+// Package proximity aligns the poses of a world's robots in reading time. A Stage
+// takes their reports and returns a Frame for each tick, which answers spatial queries.
+// The package is pure: callers pass in the wall time.
+package proximity
+
+import (
+	"cmp"
+	"math"
+	"time"
+)
+
+// Config holds the settings of all stages. Durations must not be negative.
+type Config struct {
+	Tick     time.Duration // reading time between ticks; default 0.1 s
+	Stale    time.Duration // age beyond which a pose is left out; default 1 s
+	Lateness time.Duration // wall time that a tick waits for a robot; default 0.25 s
+	Arrival  bool          // readings count at their arrival time instead of their timestamp
+}
+
+// WithDefaults returns c with defaults in place of zeros.
+func (c Config) WithDefaults() Config {
+	c.Tick = max(cmp.Or(c.Tick, 100*time.Millisecond), time.Microsecond)
+	c.Stale = cmp.Or(c.Stale, time.Second)
+	c.Lateness = cmp.Or(c.Lateness, 250*time.Millisecond)
+	return c
+}
+
+// Floor returns the latest tick at or before t, in µs. Tick must be set.
+func (c *Config) Floor(t int64) int64 {
+	tick := c.Tick.Microseconds()
+	rest := t % tick
+	if rest < 0 {
+		rest += tick
+	}
+	return t - rest
+}
+
+// ReportKind says what a Report contains.
+type ReportKind uint8
+
+// The kinds of reports.
+const (
+	Moved    ReportKind = iota // a new pose
+	Standing                   // the latest pose, read before poses were needed
+	Progress                   // Time and Through after a reading that is not a pose
+	Expected                   // the robot is up, but has no pose yet
+	Gone                       // the robot is away
+)
+
+// Report is what a robot contributes to its world's stage.
+type Report struct {
+	Robot   string     `wire:"1"`
+	Kind    ReportKind `wire:"2"`
+	Time    int64      `wire:"3"` // µs
+	Through int64      `wire:"4"` // µs; ticks up to here need not wait for the robot
+	X       float64    `wire:"5"` // m, in the world frame
+	Y       float64    `wire:"6"` // m
+	Yaw     float64    `wire:"7"` // rad
+	Epoch   uint32     `wire:"8"` // counts the robot's restarts and time resets
+}
+
+// maxTime bounds times in µs, so that their sums cannot overflow.
+const maxTime = 1 << 60
+
+// Never is earlier than every valid time.
+const Never int64 = -2 * maxTime
+
+// Micros converts seconds to whole microseconds. It reports false for NaN and for
+// times that are out of range.
+func Micros(seconds float64) (int64, bool) {
+	if t := math.Round(seconds * 1e6); math.Abs(t) < maxTime {
+		return int64(t), true
+	}
+	return 0, false
+}

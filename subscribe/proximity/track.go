@@ -1,0 +1,98 @@
+package proximity
+
+import (
+	"math"
+	"time"
+)
+
+// maxQueued bounds the ticks that a robot can be ahead of its timeline.
+const maxQueued = 1 << 16
+
+// sample is a pose at a time in µs. An x of NaN marks the robot as absent from then on.
+type sample struct {
+	time      int64
+	x, y, yaw float64
+	epoch     uint32
+}
+
+// placed reports whether squared distances to the sample are finite.
+func (s *sample) placed() bool { return math.Abs(s.x) < 1e150 && math.Abs(s.y) < 1e150 }
+
+// mark records when a robot's clock reached a tick.
+type mark struct {
+	tick int64
+	at   time.Duration
+}
+
+// track is a robot's poses on one timeline.
+type track struct {
+	robot string
+	line  *timeline
+
+	latest, previous int64         // µs, the times of its last two poses
+	through          int64         // µs; see Report
+	advanced         time.Duration // when latest last changed
+
+	left    bool   // the robot is away, or on another timeline
+	behind  bool   // its latest pose was stale on arrival
+	shown   bool   // it is in the latest frame
+	passive bool   // see Pose
+	origin  *track // on its previous timeline, until it is in a frame of this one
+
+	current sample   // the latest at or before the last closed tick
+	queue   []sample // later ones, the last of each tick
+	marks   []mark   // of open ticks
+}
+
+// push queues a sample. It replaces those of the same tick and of later ones.
+func (t *track) push(s sample, c *Config) {
+	n := len(t.queue)
+	for n > 0 && t.queue[n-1].time > c.Floor(s.time-1) {
+		n--
+	}
+	t.queue = append(t.queue[:min(n, maxQueued)], s)
+}
+
+// newest returns the last sample.
+func (t *track) newest() *sample {
+	if n := len(t.queue); n > 0 {
+		return &t.queue[n-1]
+	}
+	return &t.current
+}
+
+// advance moves the track to a tick.
+func (t *track) advance(tick int64) {
+	for len(t.queue) > 0 && t.queue[0].time <= tick {
+		t.current = t.queue[0]
+		t.queue = pop(t.queue)
+	}
+	for len(t.marks) > 0 && t.marks[0].tick <= tick {
+		t.marks = pop(t.marks)
+	}
+}
+
+// pop removes the first element. A short queue keeps its array.
+func pop[T any](queue []T) []T {
+	if len(queue) > 8 {
+		return queue[1:]
+	}
+	return queue[:copy(queue, queue[1:])]
+}
+
+// setBehind updates the flag and the timeline's count of it.
+func (t *track) setBehind(behind bool) {
+	if behind && !t.behind {
+		t.line.behind++
+	} else if t.behind && !behind {
+		t.line.behind--
+	}
+	t.behind = behind
+}
+
+// leave stops the timeline from waiting for the robot. Its queued poses still count.
+func (t *track) leave() {
+	t.setBehind(false)
+	t.left = true
+	t.line.members--
+}
