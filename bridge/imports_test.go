@@ -110,8 +110,8 @@ var siblings = map[string]map[string]string{
 		"simdriver": ". worldfile",
 	},
 	"subscribe": {
-		".":         "condition protocol view",
-		"condition": "condition/internal/notation protocol view",
+		".":         "condition internal/temporal protocol view",
+		"condition": "condition/internal/notation internal/temporal protocol view",
 		"query":     ". condition protocol view",
 		"protocol":  "protocol/cbor",
 		"view":      "protocol",

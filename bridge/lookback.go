@@ -54,5 +54,5 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 // newMatcher makes a matcher with this broker's zones and limits.
 func (b *Bridge) newMatcher() (*subscribe.Matcher, error) {
 	c := b.settings.Load()
-	return subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength})
+	return subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History()})
 }

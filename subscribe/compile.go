@@ -21,6 +21,7 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 	}
 	sub := &Subscription{Spec: s, program: p}
 	sub.Spec.Condition = p.Text() // one copy for all
+	sub.addTrack(p)
 	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
 		p, problem := m.compile(s.Select[name], false)
 		if problem != nil {
@@ -28,6 +29,7 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 			return nil, problem
 		}
 		sub.selected = append(sub.selected, selection{name, p})
+		sub.addTrack(p)
 	}
 	return sub, nil
 }

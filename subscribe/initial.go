@@ -94,7 +94,7 @@ func (s *Session) retest(e *entry, d *player.Device) (a *view.Arrival, truth boo
 	if s.beginPass(onlyPass, a); !s.tests(e.sub, a) {
 		return nil, false
 	}
-	r := s.evaluate(e.program)
+	r := s.verdict(e)
 	if r.failed {
 		s.failed(e, s.counts.err.Error())
 	}

@@ -89,11 +89,12 @@ func (b *bucket) changeOwn(edit uint64, kinds view.Kinds, e *entry, plan *condit
 // find, and conditions that each reading evaluates. It is immutable once it
 // stands in a bucket.
 type kindIndex struct {
-	edit    uint64       // that made it, see trie
-	values  trie[valued] // by the value's slot
-	rest    trie[*group] // by the program's number: what no value finds
-	states  trie[*entry] // those that may have to see readings that do not match, or earlier ones
-	entries int
+	edit     uint64       // that made it, see trie
+	values   trie[valued] // by the value's slot
+	rest     trie[*group] // by the program's number: what no value finds
+	states   trie[*entry] // those that may have to see readings that do not match, or earlier ones
+	temporal trie[*entry] // those that keep history
+	entries  int
 }
 
 // valued is what a value finds: entries at once, if the value alone decides
@@ -147,6 +148,9 @@ func (r *kindIndex) change(edit uint64, e *entry, plan *condition.Plan, put bool
 	}
 	if e.sub.stateful() || e.sub.Initial() {
 		r.states = changeTrie(edit, r.states, e.number, e, put)
+	}
+	if e.sub.temporal() {
+		r.temporal = changeTrie(edit, r.temporal, e.number, e, put)
 	}
 	switch {
 	case plan.Never:

@@ -136,6 +136,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		if rebased {
 			s.env.Take(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
 		}
+		s.recall(e, sel.program)
 		var err error
 		if b, err = sel.program.AppendValue(b, &s.machine, &s.env); err != nil {
 			s.counts.failures++

@@ -22,6 +22,7 @@ type Config struct {
 	Zones           map[string][][2]float64 // polygons for inside(), in m; default none
 	ConditionLength int                     // characters that a condition may have; default 4096
 	ClientLoad      int                     // load that the subscriptions of a client may have together (see Subscription.Load); default 1,000,000: about 10 ms a reading
+	HistoryMemory   int64                   // bytes that temporal operators may hold on all robots together; default 1 GiB
 }
 
 // Matcher holds the subscriptions and tests readings against them. Sessions
@@ -34,11 +35,15 @@ type Matcher struct {
 	snapshot atomic.Pointer[snapshot]
 	recent   [maxRecent]atomic.Pointer[compiled]
 
+	historyLimit int64
+	historyBytes atomic.Int64
+
 	// What follows belongs to the goroutine that installs.
 	newest   *snapshot        // that was prepared, perhaps not visible yet
 	keys     map[Key][]*entry // by ascending id
 	scopes   map[string]*scopeUse
 	scoped   uint64 // numbers given to scopes
+	origins  uint32 // see entry.origin
 	programs uint64 // numbers given to programs
 	values   map[string]*valueUse
 	slots    uint32   // of values, given so far
@@ -59,11 +64,13 @@ type scopeUse struct {
 
 // New makes a Matcher without subscriptions. An unusable zone is an error.
 func New(c Config) (*Matcher, error) {
-	compiler, err := condition.New(condition.Config{Zones: c.Zones, Length: c.ConditionLength})
+	history := cmp.Or(c.HistoryMemory, defaultHistoryMemory)
+	compiler, err := condition.New(condition.Config{Zones: c.Zones, Length: c.ConditionLength, History: history / 2})
 	if err != nil {
 		return nil, err
 	}
 	m := &Matcher{compiler: compiler, load: cmp.Or(c.ClientLoad, defaultClientLoad), seed: maphash.MakeSeed(), keys: map[Key][]*entry{}, scopes: map[string]*scopeUse{}, values: map[string]*valueUse{}}
+	m.historyLimit = history
 	m.slots = uint32(condition.SchemaValues())
 	m.newest = &snapshot{seed: m.seed}
 	m.snapshot.Store(m.newest)
@@ -156,7 +163,11 @@ func (m *Matcher) differ(key Key, set []*Subscription, put, gone []*entry) (puts
 			next, old = append(next, old[0]), old[1:]
 			continue
 		}
-		e := &entry{key: key, sub: sub}
+		m.origins++
+		e := &entry{key: key, sub: sub, origin: m.origins}
+		if len(old) > 0 && old[0].sub.Spec.ID == sub.Spec.ID {
+			e.origin = old[0].origin
+		}
 		next, put = append(next, e), append(put, e)
 	}
 	gone = append(gone, old...)
@@ -181,10 +192,12 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 	for _, e := range gone {
 		m.place(&s, e, false)
 		s.countBased(e.sub, -1)
+		s.temporal -= len(e.sub.tracks)
 		m.release(&s, e)
 	}
 	for _, e := range put {
 		s.entries++
+		s.temporal += len(e.sub.tracks)
 		e.number = s.entries
 		e.program = m.intern(&s, e.sub.program, true)
 		for _, sel := range e.sub.selected {

@@ -16,7 +16,7 @@ func (s *Subscription) Kinds() view.Kinds { return s.program.Named() }
 // none uses all that conditions know.
 func (s *Subscription) Reads() []string {
 	kinds := s.program.Named()
-	if kinds == 0 {
+	if kinds == 0 || s.samplesAll() {
 		return Interfaces()
 	}
 	for _, sel := range s.selected {
@@ -34,7 +34,7 @@ func (s *Subscription) Reads() []string {
 // Policed reports whether the subscription has state for each robot, which time
 // that runs back ends: then the times of all the robot's readings matter to
 // it.
-func (s *Subscription) Policed() bool { return s.policed() }
+func (s *Subscription) Policed() bool { return s.policed() || s.temporal() }
 
 // WantsRobot reports whether the robot is one that the subscription asks for
 // and may see.

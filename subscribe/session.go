@@ -7,6 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
 
@@ -35,6 +36,7 @@ type Failure struct {
 	Key     Key
 	ID      string
 	Message string
+	Code    protocol.Code // TooCostly if history reached a memory limit; else empty
 }
 
 // Session tests the readings of one robot, across reconnections. All methods
@@ -68,6 +70,10 @@ type Session struct {
 	found      []found     // others that match
 	buffer     []byte
 	lengths    map[deviceID]int // of their last reading, encoded
+
+	histories    []*history
+	historyAt    map[*entry]int // the index of each temporal entry's first
+	historyBytes int64
 
 	devices atomic.Pointer[[]player.Addr]
 	have    atomic.Uint32 // view.Kinds that have a reading
@@ -243,6 +249,7 @@ func (s *Session) take(snap *snapshot) {
 		}
 		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.over(e) })
 	}
+	s.takeHistories()
 	s.watchFrom(before + 1)
 	if s.config.Initial {
 		s.primeFrom(before + 1)

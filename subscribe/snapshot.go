@@ -17,12 +17,13 @@ import (
 // intervals of a value without which its condition is false. So a reading
 // meets hardly more than what it matches.
 type snapshot struct {
-	version uint64
-	robots  trie[[]namedBucket] // by hash of the name
-	scopes  trie[scoped]        // by the scope's number
-	texts   trie[[]*program]    // by hash of the text
-	entries uint64              // all entries' numbers are up to it
-	ended   uint64              // entries that have ended so far
+	version  uint64
+	robots   trie[[]namedBucket] // by hash of the name
+	scopes   trie[scoped]        // by the scope's number
+	texts    trie[[]*program]    // by hash of the text
+	entries  uint64              // all entries' numbers are up to it
+	ended    uint64              // entries that have ended so far
+	temporal int                 // tracks of all entries
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
@@ -82,8 +83,18 @@ type entry struct {
 	number  uint64
 	program *program
 	ended   atomic.Uint64 // the version from which on it is installed no more; 0: it is
-	failed  atomic.Bool   // its owner was told that it failed
+	failed  atomic.Uint32 // the kinds of failure that were reported to its owner
+	origin  uint32        // shared with the entry that it replaced
 }
+
+// Kinds of failure, each of which is reported once.
+const (
+	reportedError = 1 << iota
+	reportedCost
+)
+
+// report marks a kind of failure as reported, and returns true the first time.
+func (e *entry) report(kind uint32) bool { return e.failed.Or(kind)&kind == 0 }
 
 // maxNames is how many robots' names a subscription may ask for and still
 // stand under each of them.

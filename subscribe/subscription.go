@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"callboard/player"
@@ -21,6 +22,7 @@ type Subscription struct {
 
 	program  *condition.Program
 	selected []selection // by name
+	tracks   []*track    // of its temporal expressions
 }
 
 // selection is a selected expression.
@@ -44,7 +46,7 @@ func (s *Subscription) Cost() int {
 // it by values.
 func (s *Subscription) Load() int {
 	plan := s.program.Plan("", false)
-	if plan.Never || len(plan.Accesses) > 0 {
+	if !s.temporal() && (plan.Never || len(plan.Accesses) > 0) {
 		return 1 + s.Cost()/100
 	}
 	return 1 + s.Cost()
@@ -53,6 +55,9 @@ func (s *Subscription) Load() int {
 // Needs lists the interfaces without which the condition is never true: of
 // each group one, by Player's names. None means that there is no such.
 func (s *Subscription) Needs() [][]string {
+	if s.temporal() { // history must not wait for a device that appears later
+		return nil
+	}
 	var out [][]string
 	for k := range view.Kind(view.NumKinds) {
 		if s.program.Named().Has(k.Set()) {
@@ -67,6 +72,9 @@ func (s *Subscription) Needs() [][]string {
 func (s *Subscription) Requires() []condition.Requirement {
 	if s.Spec.Trigger == protocol.TriggerChange {
 		return nil
+	}
+	if s.temporal() { // readings that cannot match are samples too
+		return slices.DeleteFunc(s.program.Requires(), func(r condition.Requirement) bool { return r.Name != "robot" && r.Name != "world" })
 	}
 	return s.program.Requires()
 }

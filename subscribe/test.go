@@ -9,6 +9,10 @@ import (
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
 	if s.blind {
+		if a.Back {
+			s.resetHistories()
+		}
+		s.sample(a)
 		return
 	}
 	s.counts.readings++
@@ -31,6 +35,7 @@ func (s *Session) test(a *view.Arrival) {
 // find finds all that a reading matches: sure and found.
 func (s *Session) find(a *view.Arrival) {
 	s.sure, s.found = s.sure[:0], s.found[:0]
+	s.sample(a)
 	if s.robot.Positions() > 1 && s.snapshot.useBase > 0 {
 		s.findInPasses(a)
 		return
@@ -94,6 +99,10 @@ func (s *Session) passes(c *candidate, a *view.Arrival) bool {
 // group tests a reading against all entries with one condition.
 func (s *Session) group(g *group, a *view.Arrival) {
 	if s.pass != onlyPass && g.program.program.UsesBase() == (s.pass == plainPass) {
+		return
+	}
+	if g.program.program.Operators() != nil {
+		s.temporalGroup(g, a)
 		return
 	}
 	r := s.evaluate(g.program)
@@ -162,7 +171,7 @@ func (s *Session) fail(g *group) {
 
 // failed informs a subscription's owner that it failed, unless it has done so.
 func (s *Session) failed(e *entry, message string) {
-	if s.config.Failed != nil && !e.failed.Swap(true) {
+	if s.config.Failed != nil && e.report(reportedError) {
 		s.config.Failed(Failure{Key: e.key, ID: e.sub.Spec.ID, Message: message})
 	}
 }

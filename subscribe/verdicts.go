@@ -58,8 +58,15 @@ func (p *Policy) verdicts() (v verdicts) {
 // reading took part. So `laser.min < 1 && position.speed > 0` ends when the robot
 // stops, and does not wait for the next scan.
 func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth bool) {
+	named := sub.program.Mentioned()
+	if sub.program.Operators() != nil && sub.Kinds() == 0 {
+		// Other devices only supply the time. A silent one must not keep `age(laser) < 1` true.
+		st.verdicts = slices.DeleteFunc(st.verdicts, func(id deviceID) bool {
+			return !s.robot.Gives(player.Addr{Interf: id.interf, Index: id.index}, named)
+		})
+	}
 	st.verdicts.set(a.Device, truth)
-	for left := sub.Kinds() & a.Have &^ a.Kind.Set(); left != 0; left &= left - 1 {
+	for left := named & a.Have &^ a.Kind.Set(); left != 0; left &= left - 1 {
 		if d, interf, name := s.robot.Standing(a, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
 			st.verdicts.set(d, truth && !d.Annotation.Silent && sub.wantsDevice(interf, name))
 		}

@@ -50,6 +50,7 @@ func (s *Session) forget(e *entry, st *state) {
 
 // restart begins all policies anew.
 func (s *Session) restart() {
+	s.resetHistories()
 	clear(s.states)
 	for k := range s.watching {
 		clear(s.watching[k])
@@ -66,7 +67,7 @@ func (s *Session) watchers(k int, a *view.Arrival) {
 		st := w.state
 		if !s.over(w.entry) {
 			if st.reading != s.reading && s.tests(w.entry.sub, a) {
-				s.step(w.entry, st, a, s.evaluate(w.entry.program).truth)
+				s.step(w.entry, st, a, s.verdict(w.entry).truth)
 			}
 			if !st.settled(&w.entry.sub.Spec) {
 				left = append(left, w)

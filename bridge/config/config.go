@@ -60,6 +60,9 @@ type Limits struct {
 	SubscriptionBytes int   // of a client's whole set; default 1 MiB
 }
 
+// History returns the bytes of Memory that temporal operators may hold.
+func (l Limits) History() int64 { return l.Memory / 4 }
+
 // Inbox bounds what is kept for one client and source broker.
 type Inbox struct {
 	Count   int     // notifications; default 10,000

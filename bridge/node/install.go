@@ -232,7 +232,7 @@ func (s *set) change(in *install) {
 			if !s.members.Has(sub.ID) {
 				last = append(last, c)
 			} else {
-				replaced = true
+				c, replaced = c.Updating(s.members.Get(sub.ID)), true
 			}
 			s.members.Put(sub.ID, c)
 		}

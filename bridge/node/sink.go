@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -129,7 +130,7 @@ func (n *Node) Failed(f subscribe.Failure) {
 		return
 	}
 	n.queue.must(item{in: &overlay.RunFailed{
-		Handle: overlay.Handle(f.Key), ID: f.ID, Code: protocol.BadCondition, Message: f.Message,
+		Handle: overlay.Handle(f.Key), ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message,
 	}})
 }
 

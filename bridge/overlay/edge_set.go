@@ -308,7 +308,7 @@ func (b *edge) becomeReady(s *session) {
 
 // tellFailed tells a subscription's owner that it failed, once.
 func (b *edge) tellFailed(s *session, sub *sub, message *protocol.Error) {
-	if sub.failed {
+	if sub.failed && message.Code != protocol.TooCostly { // an earlier error must not hide the loss of history
 		return
 	}
 	sub.failed = true

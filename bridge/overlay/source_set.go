@@ -128,7 +128,7 @@ func (b *source) runFailed(in *RunFailed) {
 		return
 	}
 	sub := e.members.subs[in.ID]
-	if sub == nil || sub.failed {
+	if sub == nil || sub.failed && in.Code != protocol.TooCostly {
 		return
 	}
 	code := in.Code

@@ -142,7 +142,7 @@ func (r *Robots) Tell(robot string) {
 	}
 	policies, version := one.matching.Policies()
 	one.post() // initial notifications precede the state that includes them
-	state := &shadow.State{Version: version, Held: one.matching.Holding(), Policies: policies}
+	state := &shadow.State{Version: version, Held: one.matching.Holding(), Policies: policies, Histories: one.matching.Histories()}
 	r.config.Post(robot, nil, one.session.decoded, one.trail.Post(state))
 }
 

@@ -144,6 +144,11 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+	for _, f := range s.failures {
+		if f.Code == protocol.TooCostly { // the answer is incomplete
+			return nil, fmt.Errorf("condition %s: %w", f.ID, &protocol.Problem{Code: f.Code, Message: f.Message})
+		}
+	}
 	return s.finish(), nil
 }
 
@@ -183,7 +188,7 @@ func (s *Search) robot(name string) *robot {
 	sink.Failed = func(f subscribe.Failure) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if !slices.ContainsFunc(s.failures, func(o subscribe.Failure) bool { return o.ID == f.ID }) {
+		if !slices.ContainsFunc(s.failures, func(o subscribe.Failure) bool { return o.ID == f.ID && o.Code == f.Code }) {
 			s.failures = append(s.failures, f)
 		}
 	}

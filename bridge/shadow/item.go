@@ -71,11 +71,12 @@ type Anew struct {
 
 // State is all that the active's session with a robot has come to.
 type State struct {
-	Robot    string             `wire:"1"`
-	Version  uint64             `wire:"2"` // of the matcher, behind what was tested
-	Held     bool               `wire:"3"` // something is held for completion
-	Devices  []DeviceState      `wire:"4"`
-	Policies []subscribe.Policy `wire:"5"`
+	Robot     string              `wire:"1"`
+	Version   uint64              `wire:"2"` // of the matcher, behind what was tested
+	Held      bool                `wire:"3"` // something is held for completion
+	Devices   []DeviceState       `wire:"4"`
+	Policies  []subscribe.Policy  `wire:"5"`
+	Histories []subscribe.History `wire:"6"`
 }
 
 // DeviceState is the newest of a device.

@@ -394,6 +394,7 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 		r.session.Flush()
 	}
 	r.session.SetPolicies(s.Policies)
+	r.session.SetHistories(s.Histories)
 	r.groups, r.sound = nil, r.aligned()
 }
 

@@ -211,7 +211,7 @@ func (k *checker) conditions(file string, texts []string) error {
 	if wrong := problems.Lines(false); wrong != nil && file != "" {
 		return &problemsError{lines: wrong}
 	}
-	compiler, err := condition.New(condition.Config{Zones: settings.Zones, Length: settings.Limits.ConditionLength})
+	compiler, err := condition.New(condition.Config{Zones: settings.Zones, Length: settings.Limits.ConditionLength, History: settings.Limits.History() / 2})
 	if err != nil {
 		return err
 	}

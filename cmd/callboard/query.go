@@ -297,7 +297,8 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 func (q *querier) compile(first float64) (*queryOutput, error) {
 	c := query.Config{
 		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
-		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
+		HistoryMemory: q.settingsOf.Limits.History(),
+		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
 	}
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition}

@@ -119,8 +119,10 @@ func (d *drawing) sink(name string) query.Sink {
 	d.robots = append(d.robots, r)
 	env, machine := &condition.Env{Robot: name}, &condition.Machine{}
 	var text []byte
+	var history func(string) condition.History
 	return query.Sink{
-		Span: func(condition int, from, to float64) { r.spans[condition].add(from, to) },
+		Histories: func(of func(string) condition.History) { history = of },
+		Span:      func(condition int, from, to float64) { r.spans[condition].add(from, to) },
 		Observe: func(a *view.Arrival, holds func(int) bool) {
 			if a.IsBase() {
 				if p, known := a.Now.Position.World(); known {
@@ -136,6 +138,7 @@ func (d *drawing) sink(name string) query.Sink {
 				if p.Named() != 0 && !p.Named().Has(a.Kind.Set()) {
 					continue
 				}
+				env.History = history(p.Text())
 				var err error
 				if text, err = p.AppendValue(text[:0], machine, env); err != nil {
 					continue

@@ -25,6 +25,11 @@ type checker struct {
 	prev   view.Kinds // whose reading before it needs
 	cost   int        // steps for each range
 
+	calls    []temporalCall // each after those in its arguments
+	history  float64        // bytes that their windows need
+	ages     bool           // age is called
+	argument bool           // the tree is an argument of one of the calls
+
 	patterns int
 	zones    []*namedZone
 

@@ -39,6 +39,9 @@ type (
 
 // bool builds a closure that returns true or false.
 func (b *builder) bool(n node) boolFunc {
+	if i, ok := recalled(n); ok {
+		return func(e *Env) bool { return e.History.Value(i, e) != 0 }
+	}
 	switch n := n.(type) {
 	case *ast.BoolNode:
 		v := n.Value
@@ -139,6 +142,9 @@ func reading[T any](get func(*view.State) T, prev bool) func(*Env) T {
 
 // float builds a closure that returns a number, as float64.
 func (b *builder) float(n node) floatFunc {
+	if i, ok := recalled(n); ok {
+		return func(e *Env) float64 { return e.History.Value(i, e) }
+	}
 	if b.types[n] == Int {
 		if x := b.int(n); x != nil {
 			return func(e *Env) float64 { return float64(x(e)) }
@@ -223,6 +229,9 @@ func (b *builder) rounding(n *ast.BuiltinNode) floatFunc {
 
 // int builds a closure that returns a whole number.
 func (b *builder) int(n node) intFunc {
+	if i, ok := recalled(n); ok {
+		return func(e *Env) int { return int(e.History.Value(i, e)) }
+	}
 	switch n := n.(type) {
 	case *ast.IntegerNode:
 		v := n.Value

@@ -4,6 +4,7 @@
 package condition
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/conf"
+	"github.com/expr-lang/expr/parser"
 )
 
 // Limits of one text.
@@ -26,21 +28,23 @@ const (
 
 // Config configures a Compiler.
 type Config struct {
-	Zones  map[string][][2]float64 // polygons for inside(), in m; default none
-	Length int                     // characters that a text may have; default DefaultLength
+	Zones   map[string][][2]float64 // polygons for inside(), in m; default none
+	Length  int                     // characters that a text may have; default DefaultLength
+	History int64                   // bytes of history that a text may need for one robot; default and at most MaxHistory
 }
 
 // Compiler compiles conditions and selected expressions. It is
 // safe for concurrent use.
 type Compiler struct {
-	length int
-	zones  atomic.Pointer[zoneTable]
-	names  *conf.Config // what the parser needs; it is only read
+	length  int
+	history int64
+	zones   atomic.Pointer[zoneTable]
+	names   *conf.Config // what the parser needs; it is only read
 }
 
 // New makes a Compiler. A zone that is no polygon is an error.
 func New(c Config) (*Compiler, error) {
-	k := &Compiler{length: c.Length, names: parserConfig()}
+	k := &Compiler{length: c.Length, history: min(cmp.Or(c.History, MaxHistory), MaxHistory), names: parserConfig()}
 	if k.length == 0 {
 		k.length = DefaultLength
 	}
@@ -91,6 +95,9 @@ type Program struct {
 	warnings []Warning
 	zones    []*namedZone // that inside() names
 
+	past *past // nil without temporal operators
+	ages bool  // it uses age
+
 	base, world bool // see UsesBase and UsesWorldFrame
 }
 
@@ -134,7 +141,23 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 	if problem != nil {
 		return nil, problem
 	}
-	k := &checker{compiler: c, place: place, types: map[node]Type{}}
+	k := c.newChecker(text)
+	if p, problem = c.build(k, tree, condition); problem != nil {
+		return nil, problem
+	}
+	if problem = c.compileOperators(p, k.calls); problem != nil {
+		return nil, problem
+	}
+	return p, nil
+}
+
+func (c *Compiler) newChecker(text string) *checker {
+	return &checker{compiler: c, place: placer{text}, types: map[node]Type{}}
+}
+
+// build checks a tree and makes its program.
+func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Program, problem *Error) {
+	text, place := k.place.text, k.place
 	typ, problem := k.root(tree.Node, condition)
 	if problem != nil {
 		return nil, problem
@@ -146,9 +169,20 @@ func (c *Compiler) compile(text string, condition bool) (p *Program, problem *Er
 		p.named = k.named&^view.KindPose.Set() | view.KindPosition.Set()
 	}
 	p.base = k.base || p.world
+	if len(k.calls) > 0 {
+		p.past = &past{mentioned: p.named}
+	}
+	if p.ages = k.ages; p.ages {
+		p.named = 0
+	}
 	b := builder{compiler: c, types: k.types}
 	if condition {
 		if !b.condition(p, tree.Node) {
+			return p, nil
+		}
+	} else if k.argument {
+		b.fallible = true
+		if p.past.number = b.float(tree.Node); p.past.number != nil {
 			return p, nil
 		}
 	} else if p.append = b.appender(tree.Node); p.append != nil {
@@ -165,7 +199,9 @@ const assumedRanges = 181
 
 // Ready reports whether all that the program names has a reading; while not, a
 // condition is false and a selected expression null.
-func (p *Program) Ready(e *Env) bool { return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) }
+func (p *Program) Ready(e *Env) bool {
+	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil)
+}
 
 // Test evaluates a condition. What fails while it runs is false, with an
 // error. slots say where e keeps the program's own values (see Env.Value), in

@@ -572,7 +572,7 @@ func FuzzCondition(f *testing.F) {
 			p.Test(&Machine{}, testEnv(), nil)
 			p.AppendValue(nil, &Machine{}, testEnv())
 		}
-		if p, problem := c.Condition(text); problem == nil {
+		if p, problem := c.Condition(text); problem == nil && p.Operators() == nil { // plain expr has no history
 			sameAsPlain(t, p)
 		}
 	})

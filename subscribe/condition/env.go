@@ -19,6 +19,9 @@ type Env struct {
 	Have     view.Kinds `expr:"-"`
 	HavePrev view.Kinds `expr:"-"`
 
+	// History belongs to the program being evaluated, if that has temporal operators.
+	History History `expr:"-"`
+
 	element float64 // #, in a predicate
 	failure failure // of what runs
 

@@ -61,6 +61,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 		(func(*view.Laser, any, any) float64)(nil), (func(*view.Sonar, any, any) float64)(nil))
 	add("distance", exprDistance, (func(*view.Position, any, any) float64)(nil))
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
+	addRecall(add)
 	for name, f := range unaryMath {
 		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))
 	}

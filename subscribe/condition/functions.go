@@ -19,7 +19,7 @@ type Function struct {
 // functions in the order of the help text: first our own, then those of the
 // language that conditions have.
 func functionTable() []Function {
-	return []Function{
+	return append([]Function{
 		{"sector", "laser, from, to", "the nearest range between two bearings in degrees, counter-clockwise; max_range if there is none. Takes laser, sonar, prev.laser or prev.sonar", checkSector},
 		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", checkDistance},
 		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", checkInside},
@@ -55,7 +55,7 @@ func functionTable() []Function {
 		{"trim", "text", "removes leading and trailing white space", textsTo(1, String)},
 		{"hasPrefix", "text, prefix", "true if the string starts with the prefix", textsTo(2, Bool)},
 		{"hasSuffix", "text, suffix", "true if the string ends with the suffix", textsTo(2, Bool)},
-	}
+	}, temporalFunctions()...)
 }
 
 // findFunction finds a function by name.

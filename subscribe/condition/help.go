@@ -18,7 +18,7 @@ func Examples() []Example {
 		{`any(laser.ranges, # < 0.4)`, "some range is below 0.4 m"},
 		{`count(laser.ranges, # < 1) >= 10`, "ten ranges or more are below 1 m"},
 		{`sonar.nearest in [0, 1, 7] and sonar.min < 0.5`, "one of three sonars detects a close obstacle"},
-		{`position.stall`, "the robot is stuck"},
+		{`position.stall`, "the motors are stalled"},
 		{`distance(2, 3) < 1`, "the robot is within 1 m of a point"},
 		{`abs(angle_diff(position.yaw, deg(90))) < deg(5)`, "the robot faces along the y axis, within 5 degrees"},
 		{`position.x - prev.position.x > 0.1`, "the robot moved more than 0.1 m along x since the previous reading"},
@@ -112,7 +112,7 @@ func helpParts() []helpPart {
 	b.WriteString(helpOperators)
 	end("operators")
 	b.WriteString("Examples:\n\n")
-	for _, e := range Examples() {
+	for _, e := range append(Examples(), temporalExamples...) {
 		fmt.Fprintf(&b, "  %s\n      %s\n", e.Condition, e.Meaning)
 	}
 	end("examples")
@@ -156,6 +156,11 @@ state is true while the latest result of any of its devices is true.
 position and distance are in the odometry frame; pose and inside are in the world
 frame. A condition that uses pose, inside or distance sees one position device,
 the base: the one with the lowest index, unless configured or selected.
+
+Functions over time, such as avg_over and once, take one sample whenever their
+argument would be tested as a condition. Their bounds are constants, in seconds
+of reading time. History is kept for each robot and device from the start of the
+subscription. It resets when time runs backwards or the robot goes away.
 
 Numbers take no unit. Lengths are in metres, angles in radians and times in
 seconds, unless stated otherwise. Write deg(30) for 30 degrees, except in sector,

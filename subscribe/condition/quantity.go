@@ -64,6 +64,10 @@ func (l *linter) infer(n node) quantity {
 		}
 	case *ast.CallNode:
 		switch name := n.Callee.String(); name {
+		case "avg_over", "min_over", "max_over":
+			return l.known[n.Arguments[0]]
+		case "delta":
+			return combine("-", l.known[n.Arguments[0]], l.known[n.Arguments[0]])
 		case "deg":
 			q := l.known[n.Arguments[0]]
 			return quantity{name: "deg(…)", unit: "rad", fixed: q.fixed, value: radians(q.value)}

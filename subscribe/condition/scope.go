@@ -45,6 +45,8 @@ func (r resolver) Visit(at *node) {
 	switch n := (*at).(type) {
 	case *ast.VariableDeclaratorNode:
 		n.Name = prefix + strings.TrimPrefix(n.Name, prefix)
+	case *ast.CallNode:
+		r.resolveTemporal(n)
 	case *ast.IdentifierNode:
 		if r.bound[n] != nil {
 			n.Value = prefix + strings.TrimPrefix(n.Value, prefix)

@@ -81,11 +81,11 @@ func (l *linter) operands(x, y node) {
 		l.warn(y, "`%s` is in %s, but %g looks like degrees: write `deg(%[3]g)`", a.name, unit, b.value)
 	case a.unit == "deg" && b.unit == "rad":
 		l.warn(y, "`%s` is in degrees, but `%s` is in radians", a.name, b.name)
-	case a.name == "time" && l.condition:
+	case a.name == "time" && l.condition && !l.ages:
 		name, isTime := strings.CutSuffix(b.name, ".time")
 		if i := findInterface(name); isTime && i != nil && l.named == i.Kind.Set() {
 			l.warn(x, "`time` always equals `%[1]s.time` here, because the condition is tested only on %[1]s readings: "+
-				"to detect a gap once readings resume, write `%[1]s.time - prev.%[1]s.time`", name)
+				"to detect a silent device, write `age(%[1]s)`; for a gap once readings resume, `%[1]s.time - prev.%[1]s.time`", name)
 		}
 	}
 }

@@ -30,6 +30,7 @@ type Config struct {
 	Subscriptions   []protocol.Subscription
 	Zones           map[string][][2]float64 // polygons for inside(), in m; default none
 	ConditionLength int                     // characters that a condition may have; default 4096
+	HistoryMemory   int64                   // see subscribe.Config
 	// From and To bound the readings' times, in s; nil: no bound. What is
 	// outside is as if it had not been recorded.
 	From, To *float64
@@ -73,7 +74,7 @@ type Query struct {
 
 // New compiles what is asked. A wrong condition is a *Problem.
 func New(c Config) (*Query, error) {
-	m, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.ConditionLength})
+	m, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.ConditionLength, HistoryMemory: c.HistoryMemory})
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -22,6 +23,9 @@ type Sink struct {
 	// Observe takes each reading after it was tested; holds reports whether a
 	// condition (its index) holds now.
 	Observe func(a *view.Arrival, holds func(condition int) bool)
+	// Histories is called before the first reading. During Observe, the function
+	// that it receives returns the history of a selected expression.
+	Histories func(of func(text string) condition.History)
 	// Failed is told once of a condition that failed while it ran.
 	Failed func(subscribe.Failure)
 }
@@ -107,6 +111,9 @@ func has(devices []*player.Device, d *player.Device) bool {
 
 func (r *Robot) config(world string) subscribe.SessionConfig {
 	c := subscribe.SessionConfig{Robot: r.name, World: world, Emit: r.emit, Failed: r.sink.Failed, Bare: r.query.config.Bare || r.sink.Notify == nil}
+	if r.sink.Histories != nil {
+		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
+	}
 	if r.sink.Observe != nil {
 		holds := func(condition int) bool { return r.held[condition].open }
 		c.Observe = func(a *view.Arrival) { r.sink.Observe(a, holds) }

@@ -1,0 +1,194 @@
+package condition
+
+import (
+	"math"
+	"slices"
+
+	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// History supplies the values of a program's temporal operators.
+type History interface {
+	// Value returns the value of an operator, numbered as in Program.Operators.
+	// True is 1 and false is 0.
+	Value(operator int, e *Env) float64
+}
+
+// Operator is one call of a temporal function. Its arguments are programs of their
+// own, so that they are sampled whatever surrounds the call.
+type Operator struct {
+	Window temporal.Window
+	Kinds  view.Kinds // named by the arguments; each combination of their devices has a history
+	Every  bool       // every reading gives a sample, not only those of Kinds
+	Aged   view.Kinds // the argument of age
+	Base   bool       // see Program.UsesBase
+
+	args []*Program
+}
+
+// Operators returns the temporal operators, each after those in its arguments.
+// A program that has any needs Env.History.
+func (p *Program) Operators() []Operator {
+	if p.past == nil {
+		return nil
+	}
+	return p.past.operators
+}
+
+// Mentioned returns the kinds that the program names outside age. It differs from
+// Named only if the program uses age.
+func (p *Program) Mentioned() view.Kinds {
+	if p.past == nil {
+		return p.named
+	}
+	return p.past.mentioned
+}
+
+// past holds what only temporal programs and their arguments need.
+type past struct {
+	operators []Operator
+	mentioned view.Kinds
+	number    floatFunc // evaluates a numeric argument
+}
+
+// Ready reports whether all readings that the arguments need exist.
+func (o *Operator) Ready(e *Env) bool {
+	for _, p := range o.args {
+		if !p.Ready(e) || p.world && !e.Have.Has(view.KindPose.Set()) {
+			return false
+		}
+	}
+	return true
+}
+
+// Sample evaluates the arguments. One that fails is false or NaN.
+func (o *Operator) Sample(m *Machine, e *Env) (x, y float64, err error) {
+	if x, err = o.args[0].sample(m, e); len(o.args) == 1 {
+		return x, 0, err
+	}
+	y, second := o.args[1].sample(m, e)
+	if second != nil {
+		err = second
+	}
+	return x, y, err
+}
+
+func (p *Program) sample(m *Machine, e *Env) (float64, error) {
+	if p.typ == Bool {
+		if truth, err := p.Test(m, e, nil); !truth {
+			return 0, err
+		}
+		return 1, nil
+	}
+	if err := p.ZoneError(); err != nil {
+		return math.NaN(), err
+	}
+	if p.past.number != nil {
+		e.failure.failed = false
+		if v := p.past.number(e); !e.failure.failed {
+			return v, nil
+		}
+		return math.NaN(), &e.failure
+	}
+	v, err := p.expr.run(m, e)
+	if err != nil {
+		return math.NaN(), err
+	}
+	return toFloat(v), nil
+}
+
+// compileOperators adds the operators of a text's calls to its program.
+func (c *Compiler) compileOperators(p *Program, calls []temporalCall) *Error {
+	for i, t := range calls {
+		o := Operator{Window: t.window, Aged: t.aged}
+		if t.aged == view.KindPose.Set() {
+			o.Aged, o.Base = view.KindPosition.Set(), true
+		}
+		n := len(t.sampled)
+		if t.window.Function == temporal.Moved {
+			n = 2
+		}
+		for j := range n {
+			arg, problem := c.compileArgument(p, i, j)
+			if problem != nil {
+				return problem
+			}
+			o.args = append(o.args, arg)
+			o.Kinds |= arg.Mentioned()
+			o.Every = o.Every || arg.ages
+			o.Base = o.Base || arg.base
+			p.cost += arg.cost
+		}
+		o.Every = o.Every || o.Kinds == 0
+		p.past.operators = append(p.past.operators, o)
+	}
+	return nil
+}
+
+// compileArgument compiles argument j of a program's call i. It parses the text again
+// because compiling rewrites a tree, and arguments share the values of locals.
+func (c *Compiler) compileArgument(p *Program, i, j int) (*Program, *Error) {
+	tree, problem := parse(p.text, -1, c.names)
+	if problem != nil {
+		return nil, problem
+	}
+	whole := c.newChecker(p.text)
+	if _, problem = whole.root(tree.Node, false); problem != nil {
+		return nil, problem
+	}
+	t := whole.calls[i]
+	if t.window.Function == temporal.Moved {
+		tree.Node = &ast.MemberNode{Node: &ast.IdentifierNode{Value: "pose"}, Property: &ast.StringNode{Value: "xy"[j : j+1]}}
+	} else {
+		tree.Node = t.sampled[j]
+	}
+	for _, l := range slices.Backward(t.locals) {
+		if ast.Find(tree.Node, func(n node) bool { return whole.bound[n] == l.value }) != nil {
+			tree.Node = &ast.VariableDeclaratorNode{Name: l.name, Value: *l.value, Expr: tree.Node}
+		}
+	}
+	k := c.newChecker(p.text)
+	k.calls, k.argument = whole.calls, true
+	return c.build(k, tree, t.truth)
+}
+
+// recallName is the function that replaces a temporal call of some type. Its
+// arguments are the environment and the operator's number. No text can spell it.
+func recallName(t Type) string { return "recall " + t.Name() }
+
+// resolveTemporal rewrites a temporal call to a lookup in Env.History.
+func (c *checker) resolveTemporal(n *ast.CallNode) {
+	if _, done := recalled(n); done || len(c.calls) == 0 {
+		return
+	}
+	id, ok := n.Callee.(*ast.IdentifierNode)
+	if i := callAt(c.calls, n.Callee.Location().From); ok && i >= 0 && findFunction(id.Value) != nil {
+		id.Value = recallName(c.types[n])
+		n.Arguments = []node{&ast.IdentifierNode{Value: "$env"}, &ast.IntegerNode{Value: i}}
+	}
+}
+
+// recalled returns the number of the operator that a resolved node looks up.
+func recalled(n node) (operator int, ok bool) {
+	if k, ok := n.(*ast.CallNode); ok {
+		switch k.Callee.String() {
+		case recallName(Bool), recallName(Int), recallName(Float):
+			return k.Arguments[1].(*ast.IntegerNode).Value, true
+		}
+	}
+	return 0, false
+}
+
+// addRecall declares the lookups to expr.
+func addRecall(add func(name string, fn func(...any) (any, error), types ...any)) {
+	value := func(a []any) float64 {
+		e := a[0].(*Env)
+		return e.History.Value(a[1].(int), e)
+	}
+	add(recallName(Bool), func(a ...any) (any, error) { return value(a) != 0, nil }, (func(any, int) bool)(nil))
+	add(recallName(Int), func(a ...any) (any, error) { return int(value(a)), nil }, (func(any, int) int)(nil))
+	add(recallName(Float), func(a ...any) (any, error) { return value(a), nil }, (func(any, int) float64)(nil))
+}

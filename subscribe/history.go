@@ -1,0 +1,131 @@
+package subscribe
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"unsafe"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
+)
+
+// Limits of history, in bytes.
+const (
+	defaultHistoryMemory = 1 << 30
+	maxRobotHistory      = 128 << 20 // a robot's state goes to a standby in one frame
+)
+
+// history is what one robot remembers for a track.
+type history struct {
+	session   *Session
+	entry     *entry
+	track     *track
+	operators []condition.Operator
+	series    [][]series // by operator
+	bytes     int64
+	// exceeded is the error message once a memory limit was reached. The expression
+	// then has no value until the history resets.
+	exceeded string
+}
+
+// series is an operator's history on one device of each kind that it names.
+type series struct {
+	devices []deviceID
+	temporal.Series
+}
+
+// Value implements condition.History.
+func (h *history) Value(operator int, e *condition.Env) float64 {
+	var room [4]deviceID
+	s := h.find(operator, h.devices(room[:0], operator, e))
+	if s == nil {
+		s = new(series)
+	}
+	return s.Value(&h.operators[operator].Window, temporal.Micros(e.Time))
+}
+
+// devices appends the devices whose readings an operator's arguments see.
+func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
+	for left := h.operators[operator].Kinds; left != 0; left &= left - 1 {
+		if d := h.session.robot.Source(&e.State, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
+			dst = append(dst, deviceID{d.Interf, d.Index})
+		}
+	}
+	return dst
+}
+
+func (h *history) find(operator int, devices []deviceID) *series {
+	if h.series == nil {
+		return nil
+	}
+	for i := range h.series[operator] {
+		if s := &h.series[operator][i]; slices.Equal(s.devices, devices) {
+			return s
+		}
+	}
+	return nil
+}
+
+// open finds or creates a series. It returns nil at the memory limit.
+func (h *history) open(operator int, devices []deviceID) *series {
+	if s := h.find(operator, devices); s != nil {
+		return s
+	}
+	if !h.Reserve(int(unsafe.Sizeof(series{}) + unsafe.Sizeof(history{}))) {
+		return nil
+	}
+	if h.series == nil {
+		h.series = make([][]series, len(h.operators))
+	}
+	h.series[operator] = append(h.series[operator], series{devices: append([]deviceID(nil), devices...)})
+	return h.find(operator, devices)
+}
+
+// add takes a sample on the session's current reading.
+func (h *history) add(operator int, x, y float64) {
+	var room [4]deviceID
+	e := &h.session.env
+	s := h.open(operator, h.devices(room[:0], operator, e))
+	if s == nil || !s.Add(&h.operators[operator].Window, temporal.Micros(e.Time), x, y, h) {
+		h.release()
+	}
+}
+
+// Reserve implements temporal.Budget. One track gets at most half of the matcher's
+// memory, so that it fails before it starves the others.
+func (h *history) Reserve(bytes int) bool {
+	own, all := h.charge(int64(bytes))
+	limit, of := h.session.matcher.historyLimit, "all subscriptions"
+	switch {
+	case h.bytes > condition.MaxHistory:
+		limit, of = condition.MaxHistory, "one expression on one robot"
+	case own > limit/2:
+		limit, of = limit/2, "one expression on all robots"
+	case h.session.historyBytes > maxRobotHistory:
+		limit, of = maxRobotHistory, "all subscriptions on one robot"
+	case all <= limit:
+		return true
+	}
+	h.exceeded = fmt.Sprintf("history exceeds the limit of %d KiB for %s, so the expression is false or null for robot %q, and perhaps others: "+
+		"use a shorter window or fewer robots", limit>>10, of, h.session.config.Robot)
+	return false
+}
+
+// charge counts memory, and returns the totals of the track and the matcher.
+func (h *history) charge(bytes int64) (own, all int64) {
+	h.bytes += bytes
+	h.session.historyBytes += bytes
+	return h.track.bytes.Add(bytes), h.session.matcher.historyBytes.Add(bytes)
+}
+
+// release drops all samples.
+func (h *history) release() {
+	h.charge(-h.bytes)
+	h.series = nil
+}
+
+// HistoryMemory returns the bytes that temporal operators hold, and their limit.
+// Safe for concurrent use.
+func (m *Matcher) HistoryMemory() (used, limit int64) { return m.historyBytes.Load(), m.historyLimit }

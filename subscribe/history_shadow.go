@@ -1,0 +1,80 @@
+package subscribe
+
+import (
+	"cmp"
+
+	"callboard/player"
+)
+
+// History is one robot's state of a temporal expression, for a standby.
+type History struct {
+	Key      Key      `wire:"1"`
+	ID       string   `wire:"2"`
+	Text     string   `wire:"3"` // the condition or selected expression
+	Exceeded string   `wire:"4"` // the error message, if it reached a memory limit
+	Series   []Series `wire:"5"`
+}
+
+// Series is the state of one temporal operator on some devices.
+type Series struct {
+	Operator uint64        `wire:"1"`
+	Devices  []player.Addr `wire:"2"`
+	Samples  []byte        `wire:"3"`
+}
+
+// Histories returns the state of all temporal expressions. Call it right after
+// Policies: it describes the same version.
+func (s *Session) Histories() (all []History) {
+	for _, h := range s.histories {
+		out := History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded}
+		for operator, list := range h.series {
+			for i := range list {
+				one := Series{Operator: uint64(operator), Samples: list[i].Encode()}
+				for _, d := range list[i].devices {
+					one.Devices = append(one.Devices, player.Addr{Interf: d.interf, Index: d.index})
+				}
+				out.Series = append(out.Series, one)
+			}
+		}
+		all = append(all, out)
+	}
+	return all
+}
+
+// SetHistories replaces the state of all temporal expressions.
+func (s *Session) SetHistories(all []History) {
+	s.begin()
+	defer s.end()
+	s.resetHistories()
+	type name struct {
+		key      Key
+		id, text string
+	}
+	saved := make(map[name]History, len(all))
+	for _, h := range all {
+		saved[name{h.Key, h.ID, h.Text}] = h
+	}
+	for _, h := range s.histories {
+		from := saved[name{h.entry.key, h.entry.sub.Spec.ID, h.track.program.Text()}]
+		if h.exceeded = from.Exceeded; !h.restore(from.Series) {
+			h.release()
+			h.exceeded = cmp.Or(h.exceeded, "the standby could not read the subscription's history: subscribe again")
+		}
+	}
+}
+
+func (h *history) restore(all []Series) bool {
+	for _, from := range all {
+		if from.Operator >= uint64(len(h.operators)) {
+			return false
+		}
+		var devices []deviceID
+		for _, d := range from.Devices {
+			devices = append(devices, deviceID{d.Interf, d.Index})
+		}
+		if s := h.open(int(from.Operator), devices); s == nil || !s.Decode(from.Samples, h) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,54 @@
+package temporal
+
+import (
+	"encoding/binary"
+	"math"
+)
+
+// Encode returns the exact state of a series as triples of little-endian float64:
+// (first, x, y), (last, folded, 0), then the items. A standby of another release
+// may read it, so the layout must not change.
+func (s *Series) Encode() []byte {
+	if !s.started {
+		return nil
+	}
+	b := make([]byte, 0, (2+s.n)*itemBytes)
+	b = item{s.first, s.x, s.y}.append(b)
+	b = item{s.last, float64(s.folded), 0}.append(b)
+	for i := range s.n {
+		b = s.at(i).append(b)
+	}
+	return b
+}
+
+// Decode fills an empty series from the result of Encode. It returns false if the
+// data is malformed or the budget refuses.
+func (s *Series) Decode(data []byte, b Budget) bool {
+	n := len(data)/itemBytes - 2
+	if n < 0 || len(data)%itemBytes != 0 {
+		return len(data) == 0
+	}
+	first, last := readItem(data), readItem(data[itemBytes:])
+	if !(last.x >= 0 && last.x <= float64(n)) {
+		return false
+	}
+	*s = Series{started: true, first: first.t, x: first.x, y: first.y, last: last.t, folded: int(last.x)}
+	for i := range n {
+		if !s.push(readItem(data[(2+i)*itemBytes:]), b) {
+			return false
+		}
+	}
+	return true
+}
+
+func (x item) append(b []byte) []byte {
+	for _, v := range [...]float64{x.t, x.x, x.y} {
+		b = binary.LittleEndian.AppendUint64(b, math.Float64bits(v))
+	}
+	return b
+}
+
+func readItem(b []byte) item {
+	at := func(i int) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(b[8*i:])) }
+	return item{at(0), at(1), at(2)}
+}

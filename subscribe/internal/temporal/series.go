@@ -1,0 +1,217 @@
+// Package temporal implements sliding windows and past-time temporal logic over
+// timed samples. Adding a sample takes amortized constant time at any bound.
+//
+// Times are whole microseconds in a float64, which is exact until the year 2255
+// and lets a bound be infinite.
+package temporal
+
+import "math"
+
+// Function identifies what an operator computes.
+type Function uint8
+
+// The functions. The comments give the meaning of x and y in Series.Add, where
+// true is 1 and false is 0.
+const (
+	Avg          Function = iota // x: the value
+	Min                          // x: the value
+	Max                          // x: the value
+	Delta                        // x: the value
+	Moved                        // x, y: the position
+	Count                        // x: p
+	Once                         // x: p
+	Historically                 // x: p
+	Since                        // x: p, y: q
+	Elapsed                      // x: p
+	Age                          // only the time counts
+)
+
+// Window is a function over the samples in [t − Far, t − Near].
+type Window struct {
+	Function  Function
+	Near, Far float64 // µs
+}
+
+// Micros converts seconds to whole microseconds.
+func Micros(seconds float64) float64 { return math.RoundToEven(seconds * 1e6) }
+
+// Bytes returns the most memory that the window's samples take at a rate in Hz.
+func (w *Window) Bytes(rate float64) float64 {
+	n := w.Far / 1e6 * rate
+	if w.Function == Once || w.Function == Historically || w.Function == Since {
+		n = min(w.Near/1e6*rate, w.Near/(w.Far-w.Near+1)) // overlapping intervals merge
+	}
+	return math.Exp2(math.Ceil(math.Log2(n+2))) * itemBytes
+}
+
+// Series is the history of one operator on one device. The zero value is empty.
+// All calls must pass the same Window.
+type Series struct {
+	ring
+	started     bool
+	first, last float64 // times of the first and the latest sample
+
+	// Avg, Min and Max: x aggregates the items after the folded ones.
+	// Delta and Moved: the latest sample.
+	// Elapsed: x is the latest sample, y the time of the latest true one.
+	x, y float64
+
+	// folded counts the oldest items, each of which holds the aggregate from itself
+	// to the last folded one. Nothing is ever subtracted, so an infinite or huge
+	// sample leaves no trace once it has left the window.
+	folded int
+}
+
+// Add takes a sample. A time before the latest sample's counts as that time. If the
+// series needs more memory and the budget refuses, Add returns false, and the
+// series must not be used again.
+func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
+	if !s.started {
+		s.started, s.first, s.last = true, t, t
+		s.x, s.y = w.identity(), math.NaN()
+	}
+	if t < s.last && w.Function != Age {
+		t = s.last
+	}
+	s.last = t
+	switch w.Function {
+	case Avg, Min, Max:
+		s.slide(w, t)
+		if math.IsNaN(x) {
+			return true
+		}
+		s.x = w.combine(s.x, x)
+		return s.push(item{t, x, 0}, b)
+	case Delta, Moved:
+		s.x, s.y = x, y
+		s.drop(max(s.before(t-w.Far+1)-1, 0))
+		return math.IsNaN(x) || math.IsNaN(y) || s.push(item{t, x, y}, b)
+	case Count:
+		s.drop(s.before(t - w.Far))
+		return x == 0 || s.push(item{t: t}, b)
+	case Once:
+		return s.witness(w, t, x != 0, b)
+	case Historically:
+		return s.witness(w, t, x == 0, b)
+	case Since:
+		if x == 0 {
+			s.drop(s.n)
+		}
+		return s.witness(w, t, y != 0, b)
+	case Elapsed:
+		if s.x = x; x != 0 {
+			s.y = t
+		}
+	}
+	return true
+}
+
+// witness maintains the disjoint intervals of time, from item.x to item.t, during
+// which the window contains a sample that decides the operator.
+func (s *Series) witness(w *Window, t float64, decides bool, b Budget) bool {
+	s.drop(s.before(t))
+	if !decides {
+		return true
+	}
+	if s.n > 0 {
+		if newest := s.at(s.n - 1); t+w.Near <= newest.t+1 {
+			newest.t = t + w.Far
+			return true
+		}
+	}
+	return s.push(item{t: t + w.Far, x: t + w.Near}, b)
+}
+
+// slide drops the samples that have left an aggregate's window.
+func (s *Series) slide(w *Window, t float64) {
+	old := s.before(t - w.Far)
+	s.drop(old)
+	if s.folded -= old; s.folded >= 0 {
+		return
+	}
+	for i := s.n - 2; i >= 0; i-- {
+		s.at(i).x = w.combine(s.at(i).x, s.at(i+1).x)
+	}
+	s.folded, s.x = s.n, w.identity()
+}
+
+func (w *Window) identity() float64 {
+	switch w.Function {
+	case Min:
+		return math.Inf(1)
+	case Max:
+		return math.Inf(-1)
+	}
+	return 0
+}
+
+func (w *Window) combine(a, b float64) float64 {
+	switch w.Function {
+	case Min:
+		return min(a, b)
+	case Max:
+		return max(a, b)
+	}
+	return a + b
+}
+
+// Value returns the operator's value at time t, or at the latest sample if that is
+// later. Durations are in seconds. It does not change the series, so the answer
+// does not depend on who asked before.
+func (s *Series) Value(w *Window, t float64) float64 {
+	if !(t >= s.last) {
+		t = s.last
+	}
+	switch w.Function {
+	case Avg, Min, Max:
+		return s.aggregate(w, t)
+	case Delta, Moved:
+		i := s.before(t-w.Far+1) - 1
+		if i < 0 {
+			return math.NaN()
+		}
+		if w.Function == Delta {
+			return s.x - s.at(i).x
+		}
+		return math.Hypot(s.x-s.at(i).x, s.y-s.at(i).y)
+	case Count:
+		return float64(s.n - s.before(t-w.Far))
+	case Once, Historically, Since:
+		i := s.before(t)
+		if decided := i < s.n && s.at(i).x <= t; decided != (w.Function == Historically) {
+			return 1
+		}
+	case Elapsed:
+		if !s.started {
+			return math.NaN()
+		}
+		if s.x == 0 {
+			return (t - s.y) / 1e6
+		}
+	case Age:
+		if s.started {
+			return (t - s.last) / 1e6
+		}
+	}
+	return 0
+}
+
+func (s *Series) aggregate(w *Window, t float64) float64 {
+	from := s.before(t - w.Far)
+	if from == s.n || t-s.first < w.Far {
+		return math.NaN()
+	}
+	v := s.x
+	if from < s.folded {
+		v = w.combine(s.at(from).x, v)
+	} else if from > s.folded { // only between samples
+		v = w.identity()
+		for i := from; i < s.n; i++ {
+			v = w.combine(v, s.at(i).x)
+		}
+	}
+	if w.Function == Avg {
+		v /= float64(s.n - from)
+	}
+	return v
+}

@@ -1,0 +1,202 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// takeHistories gives each temporal entry of a new snapshot its histories, and
+// releases those of entries that have ended.
+func (s *Session) takeHistories() {
+	if len(s.histories) == 0 && s.snapshot.temporal == 0 {
+		return
+	}
+	type identity struct {
+		origin uint32
+		track  *track
+	}
+	old := make(map[identity]*history, len(s.histories))
+	for _, h := range s.histories {
+		old[identity{h.entry.origin, h.track}] = h
+	}
+	s.histories, s.historyAt = nil, map[*entry]int{}
+	var initial []*history
+	add := func(_ uint64, e *entry) {
+		if _, seen := s.historyAt[e]; seen {
+			return
+		}
+		s.historyAt[e] = len(s.histories)
+		for _, t := range e.sub.tracks {
+			h := old[identity{e.origin, t}]
+			if delete(old, identity{e.origin, t}); h == nil {
+				h = &history{session: s, track: t, operators: t.program.Operators()}
+				if s.config.Initial && e.sub.Initial() {
+					initial = append(initial, h)
+				}
+			}
+			h.entry = e
+			s.histories = append(s.histories, h)
+		}
+	}
+	for k := range s.indexes {
+		for _, r := range s.indexes[k] {
+			r.temporal.each(0, add)
+		}
+	}
+	for _, h := range old {
+		h.release()
+	}
+	s.seed(initial)
+}
+
+// seed samples the latest readings, on which initial subscriptions are tested.
+func (s *Session) seed(all []*history) {
+	if len(all) == 0 {
+		return
+	}
+	devices := s.robot.Reporting()
+	for i, d := range devices {
+		a := s.robot.Last(d.Addr)
+		s.env.Take(a)
+		for _, h := range all {
+			h.sample(a, i == len(devices)-1)
+		}
+	}
+}
+
+// resetHistories forgets all samples.
+func (s *Session) resetHistories() {
+	for _, h := range s.histories {
+		h.release()
+		h.exceeded = ""
+	}
+}
+
+// sample updates all histories with a reading, before any condition is tested on it.
+func (s *Session) sample(a *view.Arrival) {
+	if len(s.histories) == 0 {
+		return
+	}
+	s.env.Take(a)
+	for _, h := range s.histories {
+		h.sample(a, true)
+	}
+}
+
+// sample updates the operators, innermost first. current is false for a reading
+// that is older than the history, from which age must not count.
+func (h *history) sample(a *view.Arrival, current bool) {
+	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) {
+		return
+	}
+	s, sub := h.session, h.entry.sub
+	s.env.History = h
+	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
+		switch o := &h.operators[i]; {
+		case !o.Every && !o.Kinds.Has(a.Kind.Set()):
+		case !o.Base || s.robot.Positions() < 2:
+			h.sampleOperator(i, a, current)
+		default:
+			if b := s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind != view.KindPosition || b.IsBase() {
+				s.env.Take(b)
+				h.sampleOperator(i, b, current)
+				s.env.Take(a)
+			}
+		}
+	}
+	if h.exceeded != "" && !s.mute && s.config.Failed != nil && h.entry.report(reportedCost) {
+		s.counts.failures++
+		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly})
+	}
+}
+
+func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
+	s, o := h.session, &h.operators[i]
+	if o.Aged != 0 {
+		if o.Aged.Has(a.Kind.Set()) && h.selects(a, o.Aged) || current && h.find(i, nil) == nil {
+			h.add(i, 0, 0)
+		}
+		return
+	}
+	// A device with a series of its own cannot disturb the selected ones.
+	if !o.Ready(&s.env) || o.Kinds != a.Kind.Set() && !h.selects(a, o.Kinds) {
+		return
+	}
+	x, y, err := o.Sample(&s.machine, &s.env)
+	if err != nil {
+		s.counts.failures++
+		s.failed(h.entry, err.Error())
+	}
+	h.add(i, x, y)
+}
+
+// selects reports whether a reading counts for an operator on some kinds. If the
+// subscription selects no device of those kinds, all of them count, just as a
+// condition sees their latest readings.
+func (h *history) selects(a *view.Arrival, kinds view.Kinds) bool {
+	sub := h.entry.sub
+	return sub.wantsDevice(a.Interface, a.Name) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
+}
+
+// history returns the history of one of an entry's expressions, or nil.
+func (s *Session) history(e *entry, text string) *history {
+	if at, ok := s.historyAt[e]; ok {
+		if i := e.sub.track(text); i >= 0 {
+			return s.histories[at+i]
+		}
+	}
+	return nil
+}
+
+// recall lets one of an entry's programs see its history. Without a complete
+// history, a temporal program is not ready.
+func (s *Session) recall(e *entry, p *condition.Program) {
+	if !e.sub.temporal() {
+		return
+	}
+	s.env.History = nil
+	if h := s.history(e, p.Text()); h != nil && h.exceeded == "" {
+		s.env.History = h
+	}
+}
+
+// verdict evaluates an entry's condition. Entries with the same temporal condition
+// began at different times, so they cannot share a result.
+func (s *Session) verdict(e *entry) result {
+	p := e.program
+	if p.program.Operators() == nil {
+		return s.evaluate(p)
+	}
+	s.recall(e, p.program)
+	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
+	if err != nil {
+		s.counts.failures++
+		s.failed(e, err.Error())
+	}
+	return result{truth: truth}
+}
+
+// temporalGroup tests a reading against each entry with one temporal condition.
+func (s *Session) temporalGroup(g *group, a *view.Arrival) {
+	test := func(e *entry) {
+		if s.tests(e.sub, a) && s.verdict(e).truth {
+			s.match(e, a)
+		}
+	}
+	g.plain.each(test)
+	g.state.each(test)
+}
+
+// History returns the history of a selected expression, for evaluating it in
+// SessionConfig.Observe. It returns nil if there is none.
+func (s *Session) History(key Key, text string) condition.History {
+	for _, h := range s.histories {
+		if h.entry.key == key && h.track.program.Text() == text && h.exceeded == "" {
+			return h
+		}
+	}
+	return nil
+}

@@ -1,0 +1,31 @@
+package view
+
+import (
+	"slices"
+
+	"callboard/player"
+)
+
+// Source returns the device whose latest reading is a state's view of a kind, or nil.
+func (r *Robot) Source(s *State, k Kind) *player.Device {
+	all := r.byKind[k]
+	for _, v := range all {
+		if len(all) == 1 || v.latest != nil && v.latest == s.Of(k) {
+			return v.dev
+		}
+	}
+	return nil
+}
+
+// Gives reports whether a device gives readings of one of the kinds.
+func (r *Robot) Gives(a player.Addr, kinds Kinds) bool {
+	v := r.devices[address{a.Interf, a.Index}]
+	return v != nil && v.usable && kinds.Has(v.kind.Set())
+}
+
+// Selects reports whether a selection includes a device of one of the kinds.
+func (r *Robot) Selects(kinds Kinds, selects func(interf, name string) bool) bool {
+	return slices.ContainsFunc(r.sorted, func(v *device) bool {
+		return v.usable && kinds.Has(v.kind.Set()) && selects(v.interf, v.name)
+	})
+}
