@@ -110,11 +110,11 @@ var siblings = map[string]map[string]string{
 		"simdriver": ". worldfile",
 	},
 	"subscribe": {
-		".":         "condition internal/temporal protocol view",
+		".":         "condition internal/temporal protocol proximity view",
 		"condition": "condition/internal/notation internal/temporal protocol view",
 		"query":     ". condition protocol view",
 		"protocol":  "protocol/cbor",
-		"view":      "protocol",
+		"view":      "protocol proximity",
 	},
 }
 

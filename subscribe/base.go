@@ -64,6 +64,8 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 // robot whose correction is pending is neither inside nor outside any zone.
 func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
+	case sub.OnTicks():
+		return a.Kind == view.KindNearest && slices.Equal(sub.Spec.Devices, s.ticker.patterns)
 	case !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame():
 		return false
 	case s.pass == onlyPass:
@@ -84,8 +86,8 @@ func (s *snapshot) countBased(sub *Subscription, n int) {
 	}
 }
 
-// UsesWorldFrame reports whether the condition uses pose or inside.
-func (s *Subscription) UsesWorldFrame() bool { return s.program.UsesWorldFrame() }
+// UsesWorldFrame reports whether the condition uses pose, inside or proximity.
+func (s *Subscription) UsesWorldFrame() bool { return s.program.UsesWorldFrame() || s.OnTicks() }
 
 // PoseSource returns where the correction of the robot's pose comes from. It
 // reports false if the robot has no position device. Safe for concurrent use.

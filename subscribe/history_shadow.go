@@ -45,7 +45,9 @@ func (s *Session) Histories() (all []History) {
 func (s *Session) SetHistories(all []History) {
 	s.begin()
 	defer s.end()
-	s.resetHistories()
+	for _, h := range s.histories {
+		h.release()
+	}
 	type name struct {
 		key      Key
 		id, text string

@@ -23,6 +23,9 @@ const (
 
 // tested lists the kinds of readings that test a program.
 func tested(p *condition.Program) (all view.Kinds) {
+	if p.UsesProximity() {
+		return view.KindNearest.Set()
+	}
 	if named := p.Named(); named != 0 {
 		return named
 	}

@@ -91,7 +91,12 @@ func (s *Session) emit(a *view.Arrival) {
 func (s *Session) encode(a *view.Arrival) []byte {
 	id := deviceID{a.Device.Interf, a.Device.Index}
 	length := s.lengths[id]
-	b := protocol.Seal(view.AppendText(make([]byte, 0, length+length/32), a.View))
+	b := make([]byte, 0, length+length/32)
+	if a.Kind == view.KindNearest {
+		b = protocol.Seal(a.Now.Nearest.AppendTick(b))
+	} else {
+		b = protocol.Seal(view.AppendText(b, a.View))
+	}
 	if cap(b)-len(b) > len(b)/8 {
 		b = slices.Clone(b)
 	}
@@ -132,11 +137,14 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		}
 		b = view.AppendString(b, sel.name)
 		b = append(b, ':')
-		rebased := s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
+		rebased := s.ahead == nil && s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
 		if rebased {
 			s.env.Take(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
 		}
 		s.recall(e, sel.program)
+		if sel.program.UsesProximity() {
+			s.lendTick()
+		}
 		var err error
 		if b, err = sel.program.AppendValue(b, &s.machine, &s.env); err != nil {
 			s.counts.failures++

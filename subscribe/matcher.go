@@ -11,6 +11,7 @@ import (
 
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 // Key names a client's set of subscriptions in the matcher. The broker
@@ -23,6 +24,7 @@ type Config struct {
 	ConditionLength int                     // characters that a condition may have; default 4096
 	ClientLoad      int                     // load that the subscriptions of a client may have together (see Subscription.Load); default 1,000,000: about 10 ms a reading
 	HistoryMemory   int64                   // bytes that temporal operators may hold on all robots together; default 1 GiB
+	Proximity       proximity.Config        // of the stages that sessions report to
 }
 
 // Matcher holds the subscriptions and tests readings against them. Sessions
@@ -37,6 +39,9 @@ type Matcher struct {
 
 	historyLimit int64
 	historyBytes atomic.Int64
+
+	proximity proximity.Config
+	sharing   atomic.Pointer[demand] // empty, and new each time SharePoses turns on
 
 	// What follows belongs to the goroutine that installs.
 	newest   *snapshot        // that was prepared, perhaps not visible yet
@@ -71,6 +76,7 @@ func New(c Config) (*Matcher, error) {
 	}
 	m := &Matcher{compiler: compiler, load: cmp.Or(c.ClientLoad, defaultClientLoad), seed: maphash.MakeSeed(), keys: map[Key][]*entry{}, scopes: map[string]*scopeUse{}, values: map[string]*valueUse{}}
 	m.historyLimit = history
+	m.proximity = c.Proximity.WithDefaults()
 	m.slots = uint32(condition.SchemaValues())
 	m.newest = &snapshot{seed: m.seed}
 	m.snapshot.Store(m.newest)
@@ -192,6 +198,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 	for _, e := range gone {
 		m.place(&s, e, false)
 		s.countBased(e.sub, -1)
+		s.demand = s.demand.add(e.sub, -1)
 		s.temporal -= len(e.sub.tracks)
 		m.release(&s, e)
 	}
@@ -205,6 +212,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		}
 		m.place(&s, e, true)
 		s.countBased(e.sub, 1)
+		s.demand = s.demand.add(e.sub, 1)
 		if asks(e) {
 			s.messages = append(slices.Clip(s.messages), e)
 		}

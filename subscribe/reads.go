@@ -34,7 +34,7 @@ func (s *Subscription) Reads() []string {
 // Policed reports whether the subscription has state for each robot, which time
 // that runs back ends: then the times of all the robot's readings matter to
 // it.
-func (s *Subscription) Policed() bool { return s.policed() || s.temporal() }
+func (s *Subscription) Policed() bool { return s.policed() || s.temporal() || s.UsesProximity() }
 
 // WantsRobot reports whether the robot is one that the subscription asks for
 // and may see.
@@ -51,6 +51,12 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	s.begin()
 	defer s.end()
 	if s.robot.Pass(d, subtype, time) {
+		s.epoch++
 		s.restart()
+	}
+	if s.ticker != nil {
+		if at, ok := s.tickTime(time); ok {
+			s.reportProgress(at)
+		}
 	}
 }

@@ -33,7 +33,7 @@ func (s *Session) takeHistories() {
 			h := old[identity{e.origin, t}]
 			if delete(old, identity{e.origin, t}); h == nil {
 				h = &history{session: s, track: t, operators: t.program.Operators()}
-				if s.config.Initial && e.sub.Initial() {
+				if s.config.Initial && e.sub.Initial() && !e.sub.OnTicks() {
 					initial = append(initial, h)
 				}
 			}
@@ -67,11 +67,13 @@ func (s *Session) seed(all []*history) {
 	}
 }
 
-// resetHistories forgets all samples.
+// resetHistories forgets the samples of the entries that the session owns at present.
 func (s *Session) resetHistories() {
 	for _, h := range s.histories {
-		h.release()
-		h.exceeded = ""
+		if s.owns(h.entry) {
+			h.release()
+			h.exceeded = ""
+		}
 	}
 }
 
@@ -82,7 +84,9 @@ func (s *Session) sample(a *view.Arrival) {
 	}
 	s.env.Take(a)
 	for _, h := range s.histories {
-		h.sample(a, true)
+		if s.owns(h.entry) {
+			h.sample(a, true)
+		}
 	}
 }
 
@@ -96,7 +100,7 @@ func (h *history) sample(a *view.Arrival, current bool) {
 	s.env.History = h
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		switch o := &h.operators[i]; {
-		case !o.Every && !o.Kinds.Has(a.Kind.Set()):
+		case !o.Every && !o.Kinds.Has(a.Kind.Set()), o.Kinds.Has(view.KindNearest.Set()):
 		case !o.Base || s.robot.Positions() < 2:
 			h.sampleOperator(i, a, current)
 		default:
@@ -107,6 +111,12 @@ func (h *history) sample(a *view.Arrival, current bool) {
 			}
 		}
 	}
+	h.reportExceeded()
+}
+
+// reportExceeded notifies the owner, once, that a memory limit was reached.
+func (h *history) reportExceeded() {
+	s, sub := h.session, h.entry.sub
 	if h.exceeded != "" && !s.mute && s.config.Failed != nil && h.entry.report(reportedCost) {
 		s.counts.failures++
 		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly})
@@ -138,7 +148,7 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 // condition sees their latest readings.
 func (h *history) selects(a *view.Arrival, kinds view.Kinds) bool {
 	sub := h.entry.sub
-	return sub.wantsDevice(a.Interface, a.Name) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
+	return a.Kind == view.KindNearest || sub.wantsDevice(a.Interface, a.Name) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
 }
 
 // history returns the history of one of an entry's expressions, or nil.

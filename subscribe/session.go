@@ -8,6 +8,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
 
@@ -29,6 +30,11 @@ type SessionConfig struct {
 	// Observe is told of each reading after it was tested; what it points to is
 	// valid during the call. nil means nobody is told.
 	Observe func(*view.Arrival)
+	// Report takes the robot's reports for its world's stage while poses are needed.
+	// It must not call the session. nil: the robot takes no part in ticks.
+	Report func(proximity.Report)
+	// Clock returns the arrival time in s, for proximity.Config.Arrival. nil: timestamps apply.
+	Clock func() float64
 }
 
 // Failure is an expression that failed while it ran.
@@ -47,6 +53,13 @@ type Session struct {
 	by      *Change // by which readings are tested; nil: by the newest
 	mute    bool    // nobody is told what matches
 	blind   bool    // nothing is tested
+
+	demand, sharing *demand     // that ticker follows
+	ticker          *ticker     // nil while no poses are needed
+	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
+	epoch           uint32      // see proximity.Report
+	offline         bool        // it belongs to an Offline
+
 	robot   *view.Robot
 	env     condition.Env
 	machine condition.Machine
@@ -96,7 +109,7 @@ type found struct {
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, states: map[*entry]*state{}, told: map[*group]bool{}, lengths: map[deviceID]int{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, lengths: map[deviceID]int{}, snapshot: &snapshot{}}
 	s.robot = view.NewRobot(s.test)
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
@@ -111,6 +124,7 @@ func (s *Session) Up(devices []*player.Device) {
 	s.leave()
 	clear(s.lengths)
 	s.robot.Up(devices)
+	s.reportStanding()
 	addrs := make([]player.Addr, 0, len(devices))
 	for _, d := range devices {
 		addrs = append(addrs, d.Addr)
@@ -191,6 +205,9 @@ func (s *Session) begin() {
 		s.robot.Keep(slices.ContainsFunc(snap.messages, func(e *entry) bool { return e.sub.wantsRobot(s.config.Robot) }))
 	}
 	s.take(snap)
+	if sharing := s.matcher.sharing.Load(); snap.demand != s.demand || sharing != s.sharing {
+		s.followDemand(sharing)
+	}
 }
 
 func (s *Session) end() {
@@ -203,6 +220,10 @@ func (s *Session) end() {
 // is one of its robots, has a device that sub asks for, and all interfaces
 // that the condition names have given a reading. Safe for concurrent use.
 func (s *Session) Counts(sub *Subscription) bool {
+	if sub.OnTicks() {
+		needs := sub.program.Mentioned()&^view.KindNearest.Set() | view.KindPosition.Set()
+		return view.Kinds(s.have.Load()).Has(needs) && sub.wantsRobot(s.config.Robot)
+	}
 	if !view.Kinds(s.have.Load()).Has(sub.program.Named()) || !sub.wantsRobot(s.config.Robot) {
 		return false
 	}
@@ -250,7 +271,7 @@ func (s *Session) take(snap *snapshot) {
 		maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.over(e) })
 	}
 	s.takeHistories()
-	s.watchFrom(before + 1)
+	s.watchFrom(before+1, nil)
 	if s.config.Initial {
 		s.primeFrom(before + 1)
 	}

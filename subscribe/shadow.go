@@ -79,7 +79,7 @@ func (s *Session) SetPolicies(all []Policy) {
 			holds: p.Holds, since: p.Since, risen: p.Risen, pending: p.Pending, told: p.Told, was: p.Was,
 			notified: p.Notified, at: p.At, dev: s.robot.Device(p.Device), verdicts: p.verdicts(),
 		}
-		if st.dev == nil && st.leave(&e.sub.Spec) {
+		if st.dev == nil && !e.sub.OnTicks() && st.leave(&e.sub.Spec) {
 			continue // there is no reading of it to end the state with
 		}
 		s.states[e] = st

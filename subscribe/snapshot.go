@@ -24,6 +24,7 @@ type snapshot struct {
 	entries  uint64              // all entries' numbers are up to it
 	ended    uint64              // entries that have ended so far
 	temporal int                 // tracks of all entries
+	demand   *demand             // for poses; nil if there is none
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.

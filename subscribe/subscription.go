@@ -70,7 +70,7 @@ func (s *Subscription) Needs() [][]string {
 // Requires returns what must hold of a robot for it to be of any concern; nothing
 // for a subscription that is told of conditions which are false.
 func (s *Subscription) Requires() []condition.Requirement {
-	if s.Spec.Trigger == protocol.TriggerChange {
+	if s.Spec.Trigger == protocol.TriggerChange || s.UsesProximity() {
 		return nil
 	}
 	if s.temporal() { // readings that cannot match are samples too

@@ -8,6 +8,9 @@ import (
 
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
+	if s.ticker != nil {
+		s.contribute(a)
+	}
 	if s.blind {
 		if a.Back {
 			s.resetHistories()
@@ -179,9 +182,10 @@ func (s *Session) failed(e *entry, message string) {
 // leave reports that states which were true have ended with the robot's going
 // away, and begins all policies anew.
 func (s *Session) leave() {
+	s.endConnection()
 	s.found = s.found[:0]
 	for e, st := range s.states {
-		if !s.over(e) && st.leave(&e.sub.Spec) {
+		if s.owns(e) && !s.over(e) && st.leave(&e.sub.Spec) {
 			s.found = append(s.found, found{e.key, e, false})
 		}
 	}

@@ -58,6 +58,10 @@ func (p *Policy) verdicts() (v verdicts) {
 // reading took part. So `laser.min < 1 && position.speed > 0` ends when the robot
 // stops, and does not wait for the next scan.
 func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth bool) {
+	if a.Kind == view.KindNearest {
+		st.verdicts.set(a.Device, truth)
+		return
+	}
 	named := sub.program.Mentioned()
 	if sub.program.Operators() != nil && sub.Kinds() == 0 {
 		// Other devices only supply the time. A silent one must not keep `age(laser) < 1` true.
@@ -80,6 +84,9 @@ func (s *Session) retract(d *player.Device) {
 	last := s.robot.Last(d.Addr)
 	s.found = s.found[:0]
 	for e, st := range s.states { // emit sorts
+		if !s.owns(e) {
+			continue
+		}
 		if st.verdicts = slices.DeleteFunc(st.verdicts, gone); !st.holds || len(st.verdicts) > 0 {
 			continue
 		}

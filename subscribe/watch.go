@@ -1,6 +1,10 @@
 package subscribe
 
-import "callboard/subscribe/view"
+import (
+	"maps"
+
+	"callboard/subscribe/view"
+)
 
 // watched is an entry that must see the next reading even if it does not
 // match: because the condition held, something is due, or (for change) no
@@ -12,8 +16,8 @@ type watched struct {
 }
 
 // watchFrom watches the entries from a number on that must see readings from
-// the beginning.
-func (s *Session) watchFrom(first uint64) {
+// the beginning. only filters them, unless it is nil.
+func (s *Session) watchFrom(first uint64, only func(*entry) bool) {
 	for k := range s.indexes {
 		for _, r := range s.indexes[k] {
 			r.states.each(first, func(_ uint64, e *entry) {
@@ -21,7 +25,7 @@ func (s *Session) watchFrom(first uint64) {
 				if st == nil {
 					st = &state{}
 				}
-				if !st.settled(&e.sub.Spec) {
+				if !st.settled(&e.sub.Spec) && (only == nil || only(e)) {
 					s.states[e] = st
 					s.watch(e, st)
 				}
@@ -48,15 +52,18 @@ func (s *Session) forget(e *entry, st *state) {
 	}
 }
 
-// restart begins all policies anew.
+// restart resets the policies and histories of the entries that the session owns at present.
 func (s *Session) restart() {
 	s.resetHistories()
-	clear(s.states)
+	maps.DeleteFunc(s.states, func(e *entry, _ *state) bool { return s.owns(e) })
 	for k := range s.watching {
+		if (k == int(view.KindNearest)) != (s.ahead != nil) {
+			continue
+		}
 		clear(s.watching[k])
 		s.watching[k] = s.watching[k][:0]
 	}
-	s.watchFrom(0)
+	s.watchFrom(0, s.owns)
 }
 
 // watchers has those that watch see a reading, unless they have seen it.

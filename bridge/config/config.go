@@ -23,6 +23,7 @@ type Config struct {
 	Store      *Store // nil: what must outlive a crash is on this machine only
 	Fleet      *Fleet // nil: it reads only the Player servers that Players lists
 	Queues     []Queue
+	Proximity  Proximity
 
 	source *source // where keys stand in the file; nil without one
 }

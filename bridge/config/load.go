@@ -233,6 +233,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("tries", &q.Tries)
 		c.Queues = append(c.Queues, q)
 	})
+	t.sub("proximity", c.Proximity.read)
 	t.each("token", func(t *table) { c.Tokens = append(c.Tokens, r.token(t)) })
 }
 

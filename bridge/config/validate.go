@@ -44,6 +44,7 @@ func (c *Config) Validate() problem.List {
 	k.store()
 	k.fleet()
 	k.queues()
+	k.proximity()
 	return k.problems
 }
 

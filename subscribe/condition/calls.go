@@ -278,29 +278,34 @@ func checkDistance(c *checker, k call) (Type, *Error) {
 }
 
 func checkInside(c *checker, k call) (Type, *Error) {
-	if err := c.arity(k, 1, 1); err != nil {
-		return Type{}, err
-	}
 	c.position()
 	c.named |= view.KindPose.Set()
+	return Bool, c.zoneArgument(k)
+}
+
+// zoneArgument checks a call whose only argument names a zone.
+func (c *checker) zoneArgument(k call) *Error {
+	if err := c.arity(k, 1, 1); err != nil {
+		return err
+	}
 	name, ok := k.args[0].(*ast.StringNode)
 	if !ok {
-		return Type{}, c.wrong(k.args[0], "`inside` takes the name of a zone in quotes")
+		return c.wrong(k.args[0], "%s takes the name of a zone in quotes", quoted(k.name))
 	}
 	if _, err := c.visit(name); err != nil {
-		return Type{}, err
+		return err
 	}
 	if c.predicate {
-		return Type{}, c.costly(k.node, "`inside` is too expensive to use in a loop over a list")
+		return c.costly(k.node, "`inside` is too expensive to use in a loop over a list")
 	}
 	zones := c.compiler.zones.Load()
 	z := zones.byName[name.Value]
 	if z == nil || z.removed.Load() {
 		if len(zones.names) == 0 {
-			return Type{}, c.wrong(name, "unknown zone %s: this broker has no zones", quoted(name.Value))
+			return c.wrong(name, "unknown zone %s: this broker has no zones", quoted(name.Value))
 		}
-		return Type{}, c.wrong(name, "unknown zone %s%s", quoted(name.Value), didYouMean(name.Value, zones.names))
+		return c.wrong(name, "unknown zone %s%s", quoted(name.Value), didYouMean(name.Value, zones.names))
 	}
 	c.zones = append(c.zones, z)
-	return Bool, nil
+	return nil
 }

@@ -252,6 +252,8 @@ func (b *builder) int(n node) intFunc {
 		return func(e *Env) int { return -x(e) }
 	case *ast.BinaryNode:
 		return b.intBinary(n)
+	case *ast.CallNode:
+		return b.robotCount(n)
 	case *ast.BuiltinNode:
 		switch n.Name {
 		case "count":

@@ -22,6 +22,9 @@ func (b *builder) call(n *ast.CallNode) floatFunc {
 	if !ok {
 		return nil
 	}
+	if id.Value == "distance_to" {
+		return b.distanceTo(n)
+	}
 	var first viewFunc
 	numbers := n.Arguments
 	if id.Value == "sector" {

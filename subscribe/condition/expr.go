@@ -62,6 +62,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 	add("distance", exprDistance, (func(*view.Position, any, any) float64)(nil))
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
 	addRecall(add)
+	c.addProximity(add)
 	for name, f := range unaryMath {
 		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))
 	}
@@ -98,8 +99,13 @@ func toFloat(v any) float64 {
 	panic("expected a number")
 }
 
-// implicit adds the robot's position, to functions that read it, as their first
-// argument.
+// implicitViews names the view that each function reads without an argument for it.
+var implicitViews = map[string]string{
+	"distance": "position", "inside": "position",
+	"neighbours": "nearest", "neighbors": "nearest", "distance_to": "nearest", "occupancy": "nearest",
+}
+
+// implicit adds that view to calls as their first argument.
 type implicit struct{ done map[*ast.CallNode]bool }
 
 // Visit rewrites a call.
@@ -109,10 +115,10 @@ func (i implicit) Visit(n *ast.Node) {
 		return
 	}
 	i.done[k] = true
-	if id, ok := k.Callee.(*ast.IdentifierNode); ok && (id.Value == "distance" || id.Value == "inside") {
-		position := &ast.IdentifierNode{Value: "position"}
-		position.SetLocation(id.Location())
-		k.Arguments = append([]ast.Node{position}, k.Arguments...)
+	if id, ok := k.Callee.(*ast.IdentifierNode); ok && implicitViews[id.Value] != "" {
+		first := &ast.IdentifierNode{Value: implicitViews[id.Value]}
+		first.SetLocation(id.Location())
+		k.Arguments = append([]ast.Node{first}, k.Arguments...)
 	}
 }
 

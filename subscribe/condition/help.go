@@ -19,6 +19,8 @@ func Examples() []Example {
 		{`count(laser.ranges, # < 1) >= 10`, "ten ranges or more are below 1 m"},
 		{`sonar.nearest in [0, 1, 7] and sonar.min < 0.5`, "one of three sonars detects a close obstacle"},
 		{`position.stall`, "the motors are stalled"},
+		{`nearest.distance < 0.5`, "another robot is closer than 0.5 m"},
+		{`neighbours(2) >= 3 && position.speed > 0.5`, "the robot is driving fast among three or more others"},
 		{`distance(2, 3) < 1`, "the robot is within 1 m of a point"},
 		{`abs(angle_diff(position.yaw, deg(90))) < deg(5)`, "the robot faces along the y axis, within 5 degrees"},
 		{`position.x - prev.position.x > 0.1`, "the robot moved more than 0.1 m along x since the previous reading"},

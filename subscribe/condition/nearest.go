@@ -87,7 +87,7 @@ func interfaceHint(name string) string {
 	}
 	var kinds []string
 	for k := range view.Kind(view.NumKinds) {
-		if k != view.KindPose && slices.Contains(k.Interfaces(), interf) {
+		if k != view.KindPose && k != view.KindNearest && slices.Contains(k.Interfaces(), interf) {
 			kinds = append(kinds, quoted(k.String()))
 		}
 	}

@@ -93,7 +93,7 @@ func checkAge(c *checker, k call) (Type, *Error) {
 	if err != nil {
 		return Float, err
 	}
-	if t.base != baseView || t.prev {
+	if t.base != baseView || t.prev || t.kind == view.KindNearest {
 		return Float, c.wrong(k.args[0], "`age` takes the name of an interface, as in `age(laser)`")
 	}
 	c.named, c.needs, c.ages = named, needs, true // the interface may never report

@@ -91,12 +91,15 @@ func (s *Stage) add(t *track, r *Report, now time.Duration) {
 			s.stats.Late++
 			s.stats.LastLate = t.robot
 		}
+		if r.Kind == Standing {
+			l.standing = max(l.standing, r.Time)
+		}
 		t.previous, t.latest, t.advanced = t.latest, r.Time, now
 	}
 	t.through = r.Through
 	t.push(sample{r.Time, r.X, r.Y, r.Yaw, r.Epoch}, &s.config)
 	if r.Kind == Standing {
-		l.standing, l.preview = max(l.standing, r.Time), min(l.preview, now+s.gather)
+		l.preview = min(l.preview, now+s.gather)
 		return
 	}
 	if !l.begun {

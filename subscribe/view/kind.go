@@ -46,6 +46,7 @@ const (
 	KindBlinkenlight
 	KindCoopobject
 	KindPose
+	KindNearest
 	NumKinds = iota
 )
 
@@ -107,6 +108,8 @@ var kindTable = [NumKinds]kindOf{
 	KindCoopobject: describe("coopobject", "a cooperating object's health, position, sensors, alarms and signal strength,\none reading per message; other messages give no reading", func(s *State) **Coopobject { return &s.Coopobject },
 		player.InterfaceCoopobject),
 	KindPose: describe("pose", "the robot's base in the world frame: odometry with a correction applied", func(s *State) **Pose { return &s.Pose },
+		player.InterfacePosition2D, player.InterfacePosition3D),
+	KindNearest: describe("nearest", "the nearest other robot of the same world. A condition that uses it is tested\nonce a tick (default 0.1 s), on the latest readings at or before the tick", func(s *State) **Nearest { return &s.Nearest },
 		player.InterfacePosition2D, player.InterfacePosition3D),
 }
 
@@ -213,6 +216,7 @@ type State struct {
 	Blinkenlight      *Blinkenlight      `expr:"blinkenlight"`
 	Coopobject        *Coopobject        `expr:"coopobject"`
 	Pose              *Pose              `expr:"pose"`
+	Nearest           *Nearest           `expr:"nearest"`
 }
 
 // Of returns the view of a kind, nil if there is none.

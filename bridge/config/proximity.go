@@ -1,0 +1,54 @@
+package config
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"callboard/player/problem"
+	"callboard/subscribe/proximity"
+)
+
+// Proximity is the table [proximity]. Zero values mean the defaults.
+type Proximity struct {
+	Tick     float64 // s of reading time between ticks; default 0.1
+	Stale    float64 // s; older poses are left out; default 1
+	Lateness float64 // s of wall time that a tick waits for a robot; default 0.25
+	Clock    string  // "reading" (default) or "arrival"
+}
+
+// Stage returns the settings with their defaults applied.
+func (p Proximity) Stage() proximity.Config {
+	duration := func(s float64) time.Duration { return time.Duration(math.Round(s*1e6)) * time.Microsecond }
+	return proximity.Config{Tick: duration(p.Tick), Stale: duration(p.Stale), Lateness: duration(p.Lateness), Arrival: p.Clock == "arrival"}.WithDefaults()
+}
+
+const proximityRange = "is %v; expected 0.001 to 3600 s"
+
+func (p *Proximity) read(t *table) {
+	seconds := func(key string, into *float64) {
+		t.number(key, into)
+		if v, ok := asFloat(t.keys[key]); ok && v == 0 {
+			t.r.problem(join(t.path, key), proximityRange, v)
+		}
+	}
+	seconds("tick", &p.Tick)
+	seconds("stale", &p.Stale)
+	seconds("lateness", &p.Lateness)
+	t.text("clock", &p.Clock)
+}
+
+func (k *checks) proximity() {
+	p := k.c.Proximity
+	seconds := func(key string, v float64) {
+		if v != 0 && !(v >= 0.001 && v <= 3600) {
+			k.say("proximity."+key, fmt.Sprintf(proximityRange, v))
+		}
+	}
+	seconds("tick", p.Tick)
+	seconds("stale", p.Stale)
+	seconds("lateness", p.Lateness)
+	if p.Clock != "" && p.Clock != "reading" && p.Clock != "arrival" {
+		k.say("proximity.clock", fmt.Sprintf(`is %q; expected "reading" or "arrival"`, problem.Short(p.Clock)))
+	}
+}

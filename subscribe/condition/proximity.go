@@ -1,0 +1,88 @@
+package condition
+
+import (
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+func proximityFunctions() []Function {
+	return []Function{
+		{"neighbours", "r", "the number of other robots within r metres. Tested once a tick, like nearest", acrossRobots(numbersTo(1, Int))},
+		{"neighbors", "r", "another spelling of neighbours", acrossRobots(numbersTo(1, Int))},
+		{"distance_to", `"robot"`, "the distance to that robot in m; NaN if it is away. Tested once a tick", acrossRobots(textsTo(1, Float))},
+		{"occupancy", `"zone"`, "the number of robots in the zone, including this one. Tested once a tick", acrossRobots(checkOccupancy)},
+	}
+}
+
+// UsesProximity reports whether the expression uses nearest, neighbours,
+// distance_to or occupancy. Such a condition is tested on ticks only.
+func (p *Program) UsesProximity() bool { return p.Mentioned().Has(view.KindNearest.Set()) }
+
+// acrossRobots wraps the check of a function that reads the tick's frame.
+func acrossRobots(check func(*checker, call) (Type, *Error)) func(*checker, call) (Type, *Error) {
+	return func(c *checker, k call) (Type, *Error) {
+		if c.predicate {
+			return Type{}, c.costly(k.node, "%s is too expensive to use in a loop over a list: name its value with `let`", quoted(k.name))
+		}
+		c.named |= view.KindNearest.Set()
+		c.needs |= view.KindNearest.Set()
+		return check(c, k)
+	}
+}
+
+func checkOccupancy(c *checker, k call) (Type, *Error) { return Int, c.zoneArgument(k) }
+
+// Contains implements proximity.Zone.
+func (z *zone) Contains(x, y float64) bool { return z.has(x, y) }
+
+func neighbours(n *view.Nearest, radius float64) int {
+	f, self := n.Frame()
+	return f.Neighbours(self, radius)
+}
+
+func distanceTo(n *view.Nearest, robot string) float64 {
+	f, self := n.Frame()
+	return f.Distance(self, robot)
+}
+
+func occupancy(n *view.Nearest, z *namedZone) int {
+	f, _ := n.Frame()
+	return f.Occupancy(z.polygon.Load())
+}
+
+// robotCount builds neighbours and occupancy.
+func (b *builder) robotCount(n *ast.CallNode) intFunc {
+	switch n.Callee.String() {
+	case "neighbours", "neighbors":
+		if radius := b.float(n.Arguments[0]); radius != nil {
+			return func(e *Env) int { return neighbours(e.Nearest, radius(e)) }
+		}
+	case "occupancy":
+		z := b.compiler.zones.Load().byName[n.Arguments[0].(*ast.StringNode).Value]
+		return func(e *Env) int { return occupancy(e.Nearest, z) }
+	}
+	return nil
+}
+
+func (b *builder) distanceTo(n *ast.CallNode) floatFunc {
+	if robot := b.text(n.Arguments[0]); robot != nil {
+		return func(e *Env) float64 { return distanceTo(e.Nearest, robot(e)) }
+	}
+	return nil
+}
+
+// addProximity declares the functions to expr. Their first argument is implicit.
+func (c *Compiler) addProximity(add func(name string, fn func(...any) (any, error), types ...any)) {
+	for _, name := range []string{"neighbours", "neighbors"} {
+		add(name, func(a ...any) (any, error) {
+			return neighbours(a[0].(*view.Nearest), toFloat(a[1])), nil
+		}, (func(*view.Nearest, any) int)(nil))
+	}
+	add("distance_to", func(a ...any) (any, error) {
+		return distanceTo(a[0].(*view.Nearest), a[1].(string)), nil
+	}, (func(*view.Nearest, string) float64)(nil))
+	add("occupancy", func(a ...any) (any, error) {
+		return occupancy(a[0].(*view.Nearest), c.zones.Load().byName[a[1].(string)]), nil
+	}, (func(*view.Nearest, string) int)(nil))
+}

@@ -1,0 +1,100 @@
+package subscribe
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"callboard/subscribe/proximity"
+)
+
+// Offline connects sessions to the stages of their worlds without a wall clock, for
+// recordings and synchronous simulation. It and its sessions belong to one goroutine.
+type Offline struct {
+	// Patient holds back each world's first tick, in case further robots appear later
+	// in the input. Set it before the first NewSession.
+	Patient bool
+
+	matcher  *Matcher
+	worlds   []*offlineWorld
+	sessions int
+	now      time.Duration // input consumed, scaled so that one second is the longest wait
+}
+
+type offlineWorld struct {
+	name     string
+	stage    *proximity.Stage
+	sessions []*Session // by robot
+}
+
+// A tick waits for a silent robot for this many readings, or more in a large fleet.
+const (
+	offlineWait         = 1 << 15
+	offlineWaitPerRobot = 32
+)
+
+// NewOffline returns an Offline without sessions.
+func (m *Matcher) NewOffline() *Offline { return &Offline{matcher: m} }
+
+// NewSession adds a robot to its world. It replaces c.Report.
+func (o *Offline) NewSession(c SessionConfig) *Session {
+	w := o.world(c.World)
+	c.Report = func(r proximity.Report) { w.stage.Report(r, o.now) }
+	s := o.matcher.NewSession(c)
+	s.offline = true
+	at := sort.Search(len(w.sessions), func(i int) bool { return w.sessions[i].config.Robot > c.Robot })
+	w.sessions = slices.Insert(w.sessions, at, s)
+	o.sessions++
+	return s
+}
+
+func (o *Offline) world(name string) *offlineWorld {
+	for _, w := range o.worlds {
+		if w.name == name {
+			return w
+		}
+	}
+	c, gather := o.matcher.proximity, time.Duration(0)
+	if c.Lateness = time.Second; o.Patient {
+		gather = c.Lateness
+	}
+	w := &offlineWorld{name: name, stage: proximity.NewOfflineStage(c, gather)}
+	o.worlds = append(o.worlds, w)
+	return w
+}
+
+// Advance tests the ticks that have closed, robots in name order. Call it after each
+// reading, unless Settle follows.
+func (o *Offline) Advance() {
+	o.now += time.Second / time.Duration(max(offlineWait, offlineWaitPerRobot*o.sessions))
+	for _, w := range o.worlds {
+		for f := w.stage.Next(o.now); f != nil; f = w.stage.Next(o.now) {
+			for _, s := range w.sessions {
+				s.Tick(f)
+			}
+		}
+	}
+}
+
+// Settle flushes the sessions and tests all ticks up to the latest reading. Call it at
+// the end of the input, or after all readings of a simulation step.
+func (o *Offline) Settle() {
+	for _, w := range o.worlds {
+		for _, s := range w.sessions {
+			if s.Holding() {
+				s.Flush()
+			}
+		}
+		w.stage.Settle()
+	}
+	o.Advance()
+}
+
+// Stats returns the counts of each world's stage.
+func (o *Offline) Stats() map[string]proximity.Stats {
+	all := map[string]proximity.Stats{}
+	for _, w := range o.worlds {
+		all[w.name] = w.stage.Stats()
+	}
+	return all
+}

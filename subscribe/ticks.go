@@ -1,0 +1,247 @@
+package subscribe
+
+import (
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe/proximity"
+	"callboard/subscribe/view"
+)
+
+// ticker is a session's state while poses are needed. Ticks run behind readings, so
+// the entries that they test are sampled, reset and ended separately: see Session.owns.
+type ticker struct {
+	selected bool        // some subscription needs this robot's ticks
+	kinds    view.Kinds  // that those read
+	delay    *view.Delay // of those kinds; nil for none
+
+	announced bool             // the stage knows the robot
+	placed    bool             // pose is of the current connection
+	pose      proximity.Report // the latest
+	reached   int64            // µs, the latest time reported
+	lag       int64            // µs, the most that a delayed reading was behind pose
+
+	tested      view.Moment   // the latest tick
+	dropped     bool          // its pose has gone stale since
+	now, before *view.Nearest // of the last two ticks; they point into views
+	views       [2]view.Nearest
+	index       int // in the latest frame
+
+	ended  uint32        // ticks up to this epoch are ignored
+	ends   []view.Moment // offline: the last ticks of connections that have ended
+	ticked uint64        // entries up to this number have seen a tick
+	primed uint64        // entries up to this number have seen a tick or a preview
+
+	device   *player.Device // that notifications come from
+	patterns []string       // the device selection being tested
+	preview  bool           // a preview is being tested
+}
+
+// owns reports whether the current work, a tick or a reading, concerns an entry.
+func (s *Session) owns(e *entry) bool { return e.sub.OnTicks() == (s.ahead != nil) }
+
+// enterTick switches to the delayed readings until leaveTick.
+func (s *Session) enterTick() {
+	if s.ahead = s.robot; s.ticker.delay != nil {
+		s.robot = s.ticker.delay.Robot()
+	}
+}
+
+func (s *Session) leaveTick() { s.robot, s.ahead = s.ahead, nil }
+
+// Tick tests a frame of the robot's world. Frames must come in the stage's order.
+func (s *Session) Tick(f *proximity.Frame) {
+	s.begin()
+	t := s.ticker
+	if t == nil || !t.selected {
+		return
+	}
+	failures := s.counts.failures
+	s.enterTick()
+	if i, ok := f.Find(s.config.Robot, t.index); ok {
+		if p := &f.Poses[i]; !p.Passive && p.Epoch > t.ended {
+			t.index = i
+			s.testFrame(f, view.Moment{Epoch: p.Epoch, Time: f.Time})
+		}
+	} else if _, ok := slices.BinarySearch(f.Dropped, s.config.Robot); ok && t.now != nil {
+		t.now.Time, t.dropped = float64(f.Time)/1e6, true
+		s.endTickStates()
+	}
+	if s.leaveTick(); s.counts.failures != failures {
+		s.count()
+	}
+}
+
+// testFrame tests a frame that contains the robot.
+func (s *Session) testFrame(f *proximity.Frame, at view.Moment) {
+	t := s.ticker
+	for ; len(t.ends) > 0 && t.ends[0].Epoch < at.Epoch; t.ends = t.ends[1:] {
+		s.endTickStates()
+	}
+	if t.tested.Epoch != 0 && (at.Epoch != t.tested.Epoch || at.Time < t.tested.Time) {
+		s.restartTicks()
+	} else if at == t.tested && !f.Preview {
+		return
+	}
+	if t.delay != nil {
+		var sample func(*view.Arrival)
+		if slices.ContainsFunc(s.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
+			sample = s.sample
+		}
+		t.delay.Advance(at, sample)
+	}
+	if t.now == nil || !t.preview && at != t.tested {
+		if t.before, t.now = t.now, &t.views[0]; t.before == t.now {
+			t.now = &t.views[1]
+		}
+	}
+	*t.now, t.preview, t.dropped = view.NewNearest(f, t.index), f.Preview, false
+	for _, selection := range s.demand.selections {
+		s.testTick(s.tickArrival(at, selection.patterns))
+	}
+	if t.primed = s.snapshot.entries; !f.Preview {
+		t.tested, t.ticked = at, t.primed
+	}
+	if len(t.ends) > 0 && t.ends[0] == at {
+		t.ends = t.ends[1:]
+		s.endTickStates()
+		s.restartTicks()
+	}
+}
+
+// tickArrival returns the latest tick as entries with a device selection see it.
+func (s *Session) tickArrival(at view.Moment, patterns []string) *view.Arrival {
+	t := s.ticker
+	a := s.ahead.TickArrival(t.device, t.now, t.before)
+	if t.patterns = patterns; t.delay != nil {
+		t.delay.Tick(a, at, func(interf, name string) bool { return WantsDevice(patterns, interf, name) })
+	}
+	return a
+}
+
+// testTick tests the entries of the current device selection.
+func (s *Session) testTick(a *view.Arrival) {
+	t := s.ticker
+	s.sure, s.found = s.sure[:0], s.found[:0]
+	s.beginPass(onlyPass, a)
+	for _, h := range s.histories {
+		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {
+			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) {
+				h.sampleTick(a)
+			}
+		}
+	}
+	switch {
+	case s.blind:
+		return
+	case t.preview:
+		s.primeTick(a)
+	default:
+		for _, r := range s.indexes[view.KindNearest] {
+			s.look(r, a)
+		}
+		s.watchers(int(view.KindNearest), a)
+	}
+	for _, e := range s.sure {
+		if s.tests(e.sub, a) {
+			s.found = append(s.found, found{e.key, e, true})
+		}
+	}
+	if len(s.found) > 0 {
+		s.emit(a)
+	}
+	if s.config.Observe != nil {
+		s.config.Observe(a)
+	}
+}
+
+// sampleTick updates the operators whose arguments use proximity, and starts the
+// clock of age.
+func (h *history) sampleTick(a *view.Arrival) {
+	h.session.env.History = h
+	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
+		if o := &h.operators[i]; o.Kinds.Has(view.KindNearest.Set()) || o.Aged != 0 {
+			h.sampleOperator(i, a, true)
+		}
+	}
+	h.reportExceeded()
+}
+
+// primeTick tests the initial entries that no tick has tested. A later preview,
+// with more robots, can correct a state.
+func (s *Session) primeTick(a *view.Arrival) {
+	for _, r := range s.indexes[view.KindNearest] {
+		r.states.each(s.ticker.ticked+1, func(n uint64, e *entry) {
+			switch {
+			case !s.config.Initial || !e.sub.Initial() || !s.tests(e.sub, a):
+			case n <= s.ticker.primed && !e.sub.tellsFalse():
+			case s.verdict(e).truth:
+				s.match(e, a)
+			case e.sub.tellsFalse():
+				s.step(e, s.state(e), a, false)
+			}
+		})
+	}
+}
+
+// endTickStates makes the states of a robot that is left out false.
+func (s *Session) endTickStates() {
+	t := s.ticker
+	if t.now == nil {
+		return
+	}
+	for _, selection := range s.demand.selections {
+		s.found = s.found[:0]
+		for e, st := range s.states { // emit sorts
+			if !s.owns(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
+				continue
+			}
+			if !s.over(e) && st.leave(&e.sub.Spec) {
+				s.found = append(s.found, found{e.key, e, false})
+			}
+			st.verdicts, st.holds, st.risen, st.pending, st.was = nil, false, false, false, false
+		}
+		if len(s.found) > 0 {
+			f, self := t.now.Frame()
+			a := s.tickArrival(view.Moment{Epoch: f.Poses[self].Epoch, Time: f.Time}, selection.patterns)
+			s.env.Take(a)
+			s.emit(a)
+		}
+	}
+}
+
+// restartTicks resets the trigger state and history of the entries that ticks test.
+func (s *Session) restartTicks() {
+	t := s.ticker
+	t.tested, t.now, t.before, t.ticked, t.primed = view.Moment{}, nil, nil, 0, 0
+	s.restart()
+}
+
+// endConnection withdraws the robot from its stage. Offline, its open ticks are
+// still tested, because the input cannot wait for them.
+func (s *Session) endConnection() {
+	if t := s.ticker; t != nil {
+		s.reportGone()
+		if s.offline && s.AwaitsTick() {
+			t.ends = append(t.ends, view.Moment{Epoch: t.pose.Epoch, Time: s.matcher.proximity.Floor(t.pose.Time)})
+		} else if len(t.ends) == 0 {
+			s.enterTick()
+			s.endTickStates()
+			s.restartTicks()
+			s.leaveTick()
+			t.ended = s.epoch
+		}
+		t.placed, t.lag = false, 0
+	}
+	s.epoch++
+}
+
+// lendTick lets an expression that is selected on a reading see the latest tick.
+func (s *Session) lendTick() {
+	if t := s.ticker; t != nil && t.now != nil && !t.dropped {
+		s.env.Nearest, s.env.Have = t.now, s.env.Have|view.KindNearest.Set()
+		if t.before != nil {
+			s.env.Prev.Nearest, s.env.HavePrev = t.before, s.env.HavePrev|view.KindNearest.Set()
+		}
+	}
+}

@@ -1,0 +1,211 @@
+package view
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"callboard/player"
+)
+
+// Delay replays copies of a robot's readings in time order, so that a tick sees the
+// robot as it was although newer readings have arrived. The zero value is empty.
+type Delay struct {
+	queues []*delayQueue
+	count  uint64 // of queued readings, to keep the order of simultaneous ones
+	robot  Robot
+}
+
+// Moment orders a robot's readings across restarts and time resets.
+type Moment struct {
+	Epoch uint32
+	Time  int64 // µs
+}
+
+func (m Moment) compare(o Moment) int {
+	return cmp.Or(cmp.Compare(m.Epoch, o.Epoch), cmp.Compare(m.Time, o.Time))
+}
+
+// delayQueue holds the waiting readings of one device.
+type delayQueue struct {
+	waiting []delayed
+	free    []View
+	at      Moment // of the device's latest view
+	newest  Moment // of the last reading queued
+	device
+}
+
+type delayed struct {
+	at     Moment
+	number uint64
+	view   View
+}
+
+// Robot returns the state after the replayed readings. Callers must not give it messages.
+func (d *Delay) Robot() *Robot { return &d.robot }
+
+// Follow drops the devices of other kinds, and adds r's latest readings for devices
+// that are new. Those readings are visible at every tick of the epoch.
+func (d *Delay) Follow(r *Robot, kinds Kinds, epoch uint32) {
+	d.queues = slices.DeleteFunc(d.queues, func(q *delayQueue) bool { return !kinds.Has(q.kind.Set()) })
+	for _, v := range r.sorted {
+		if v.latest == nil || !kinds.Has(v.kind.Set()) {
+			continue
+		}
+		if q := d.queue(r, v.dev, v.kind); q.latest == nil && len(q.waiting) == 0 {
+			q.latest, q.at = copyView(v.kind, nil, v.latest), Moment{epoch, math.MinInt64}
+			if v.previous != nil {
+				q.previous = copyView(v.kind, nil, v.previous)
+			}
+		}
+	}
+	d.index()
+}
+
+// queue finds or adds the queue of one of r's devices.
+func (d *Delay) queue(r *Robot, dev *player.Device, k Kind) *delayQueue {
+	for _, q := range d.queues {
+		if q.kind == k && q.dev.Interf == dev.Interf && q.dev.Index == dev.Index {
+			if changed := q.dev != dev && !q.corrects(dev); changed {
+				q.dev = dev
+				d.index()
+			}
+			return q
+		}
+	}
+	v := r.devices[address{dev.Interf, dev.Index}]
+	q := &delayQueue{device: device{dev: dev, interf: v.interf, name: v.name, kind: k, usable: true}}
+	d.queues = append(d.queues, q)
+	d.index()
+	return q
+}
+
+// index rebuilds the robot's lists of devices.
+func (d *Delay) index() {
+	slices.SortFunc(d.queues, func(a, b *delayQueue) int {
+		return cmp.Or(cmp.Compare(a.dev.Index, b.dev.Index), cmp.Compare(a.dev.Interf, b.dev.Interf))
+	})
+	r := &d.robot
+	r.sorted, r.byKind, r.have = nil, [NumKinds][]*device{}, 0
+	var all []*player.Device
+	for _, q := range d.queues {
+		r.sorted, r.byKind[q.kind], all = append(r.sorted, &q.device), append(r.byKind[q.kind], &q.device), append(all, q.dev)
+		r.have |= q.kind.Set()
+	}
+	base := player.Base(all)
+	r.base = slices.IndexFunc(r.byKind[KindPosition], func(v *device) bool { return v.dev == base })
+}
+
+// Push queues a reading of r. If its device then has more than limit waiting, the
+// oldest is skipped: it becomes the latest reading without being replayed.
+func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) {
+	q := d.queue(r, a.Device, a.Kind)
+	var spare View
+	if n := len(q.free); n > 0 {
+		spare, q.free = q.free[n-1], q.free[:n-1]
+	}
+	d.count++
+	q.waiting, q.newest = append(q.waiting, delayed{at, d.count, copyView(a.Kind, spare, a.View)}), at
+	if len(q.waiting) > limit {
+		q.pop()
+	}
+}
+
+// pop makes the oldest waiting reading the latest.
+func (q *delayQueue) pop() {
+	const short = 8
+	next := q.waiting[0]
+	if q.previous != nil && len(q.free) < short {
+		q.free = append(q.free, q.previous)
+	}
+	if next.at.Epoch != q.at.Epoch {
+		q.latest = nil
+	}
+	q.previous, q.latest, q.at, q.time = q.latest, next.view, next.at, float64(next.at.Time)/1e6
+	if len(q.waiting) > short {
+		q.waiting[0], q.waiting = delayed{}, q.waiting[1:]
+	} else {
+		q.waiting = slices.Delete(q.waiting, 0, 1)
+	}
+}
+
+// Through returns the time up to which all devices of the given kinds have reported
+// in an epoch, or math.MinInt64 if one of r's has not.
+func (d *Delay) Through(r *Robot, kinds Kinds, epoch uint32) int64 {
+	through := int64(math.MaxInt64)
+	for _, v := range r.sorted {
+		if !v.usable || !kinds.Has(v.kind.Set()) {
+			continue
+		}
+		i := slices.IndexFunc(d.queues, func(q *delayQueue) bool { return q.name == v.name && q.newest.Epoch == epoch })
+		if i < 0 {
+			return math.MinInt64
+		}
+		through = min(through, d.queues[i].newest.Time)
+	}
+	return through
+}
+
+// Advance replays the readings up to a moment, and passes each to sample unless that
+// is nil. Readings of earlier epochs are discarded.
+func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
+	for _, q := range d.queues {
+		for len(q.waiting) > 0 && q.waiting[0].at.Epoch < to.Epoch {
+			q.pop()
+		}
+		if q.at.Epoch < to.Epoch {
+			q.latest, q.previous = nil, nil
+		}
+	}
+	for {
+		var first *delayQueue
+		best := delayed{at: to, number: math.MaxUint64}
+		for _, q := range d.queues {
+			if len(q.waiting) > 0 && cmp.Or(q.waiting[0].at.compare(best.at), cmp.Compare(q.waiting[0].number, best.number)) < 0 {
+				first, best = q, q.waiting[0]
+			}
+		}
+		if first == nil {
+			return
+		}
+		if first.pop(); sample != nil {
+			sample(d.robot.arrive(&first.device))
+		}
+	}
+}
+
+// Tick adds the latest readings at a moment to a tick's arrival. Of each kind it
+// takes the selected device with the lowest index, else the lowest; of positions, the base.
+func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bool) {
+	var chosen Kinds
+	for _, q := range d.queues {
+		switch k := q.kind; {
+		case q.latest == nil || q.at.compare(at) > 0 || chosen.Has(k.Set()):
+		case k == KindPosition:
+			if d.robot.byKind[k][d.robot.Base(selects)] == &q.device {
+				a.Have, a.HavePrev = a.Now.setPosition(q.latest, a.Have), a.Prev.setPosition(q.previous, a.HavePrev)
+			}
+		case selects(q.interf, q.name):
+			chosen |= k.Set()
+			fallthrough
+		case !a.Have.Has(k.Set()):
+			a.Now.set(k, q.latest)
+			a.Have, a.HavePrev = a.Have|k.Set(), a.HavePrev&^k.Set()
+			if q.previous != nil {
+				a.Prev.set(k, q.previous)
+				a.HavePrev |= k.Set()
+			}
+		}
+	}
+}
+
+// TickArrival returns the arrival of a tick without any readings. before is the
+// previous tick, or nil. The result is valid until r's next arrival.
+func (r *Robot) TickArrival(d *player.Device, now, before *Nearest) *Arrival {
+	a := &r.arrival
+	*a = Arrival{Device: d, Interface: Proximity, Name: Proximity + ":0", Kind: KindNearest, Time: now.Time, View: now, Have: KindNearest.Set()}
+	if a.Now.Nearest, a.Prev.Nearest = now, before; before != nil {
+		a.HavePrev = KindNearest.Set()
+	}
+	return a
+}

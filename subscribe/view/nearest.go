@@ -1,0 +1,40 @@
+package view
+
+import "callboard/subscribe/proximity"
+
+// Proximity is the interface name of ticks.
+const Proximity = "proximity"
+
+// Nearest is a robot's view of the others at a tick.
+type Nearest struct {
+	Distance float64 `expr:"distance" unit:"m" doc:"from centre to centre; +Inf if there is no other robot"`
+	Robot    string  `expr:"robot" doc:"its name, the first by name in a tie; \"\" if there is none"`
+	Bearing  float64 `expr:"bearing" unit:"rad" doc:"its direction from this robot's heading; NaN if there is none"`
+	Stamp
+
+	frame *proximity.Frame
+	self  int
+}
+
+// NewNearest returns the view of the robot with index self in a frame.
+func NewNearest(f *proximity.Frame, self int) Nearest {
+	n := Nearest{frame: f, self: self, Stamp: Stamp{Time: float64(f.Time) / 1e6}}
+	n.Robot, n.Distance, n.Bearing = f.Nearest(self)
+	return n
+}
+
+// Frame returns the tick's frame and the robot's index in it.
+func (n *Nearest) Frame() (f *proximity.Frame, self int) { return n.frame, n.self }
+
+// AppendTick appends the reading of a proximity notification, in the form of AppendText.
+func (n *Nearest) AppendTick(dst []byte) []byte {
+	p := &n.frame.Poses[n.self]
+	dst = AppendFloat(append(dst, `{"x":`...), p.X)
+	dst = AppendFloat(append(dst, `,"y":`...), p.Y)
+	dst = AppendFloat(append(dst, `,"yaw":`...), p.Yaw)
+	dst = AppendFloat(append(dst, `,"nearest":{"distance":`...), n.Distance)
+	dst = AppendString(append(dst, `,"robot":`...), n.Robot)
+	dst = AppendFloat(append(dst, `,"bearing":`...), n.Bearing)
+	dst = AppendFloat(append(dst, `},"time":`...), n.Time)
+	return append(dst, `,"index":0}`...)
+}
