@@ -31,6 +31,7 @@ var asked = []protocol.Subscription{
 	{ID: "seldom", Condition: "position.x > prev.position.x", MinInterval: 1},
 	{ID: "chosen", Condition: "position.speed > 0", Select: map[string]string{"near": "laser.min", "at": "time"}},
 	{ID: "rangers", Condition: `interface == "ranger" || interface == "gps" || interface == "imu"`},
+	{ID: "past", Condition: "moved(1) > 0.05 && once(position.speed > 0.1, 0.2, 1)", Select: map[string]string{"mean": "avg_over(position.x, 1)"}},
 	{ID: "further", Condition: "bumper.any || fiducial.count > 0 || power.volts > 0"},
 }
 

@@ -384,6 +384,8 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		b.Clients, b.Attached, b.Subscriptions = stats.Clients, stats.Attached, stats.Subscriptions
 		b.Waiting, b.Bytes = stats.Waiting, stats.HeldBytes
 		b.Memory, b.MemoryLimit, b.Disk, b.DiskLimit = stats.Memory, stats.MemoryLimit, stats.Disk, stats.DiskLimit
+		history, _ := n.config.Matcher.HistoryMemory()
+		b.Memory += history
 		for _, gaveWay := range stats.GaveWay {
 			b.GaveWay += gaveWay
 		}

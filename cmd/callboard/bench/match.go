@@ -35,14 +35,16 @@ remove a subscription, excluding compilation. Workloads:
   two predicates   robot == "r7" && laser.min < 1.5
   mixed            three to eight predicates with "or" and "not"; 10 % name no robot
   zipf             two predicates; most subscriptions share a few conditions
-  residue          two predicates; 10 % cannot be indexed`,
+  residue          two predicates; 10 % cannot be indexed
+  temporal         one function over time, at bounds of 10, 100 and 1,000 samples;
+                   reports only the matcher's time and allocations per reading`,
 		Examples: []string{
 			"callboard bench match",
 			`callboard bench match --subscriptions 100000 --workload "two predicates" --selectivity 0.001 --json`,
 		},
 		Parameters: []Parameter{
 			{"subscriptions", "number `N` of subscriptions (default 1000, 10000, 100000 and 1000000 in turn)", 0},
-			{"workload", "workload `NAME`: two predicates, mixed, zipf or residue", "two predicates"},
+			{"workload", "workload `NAME`: two predicates, mixed, zipf, residue or temporal", "two predicates"},
 			{"selectivity", "the `SHARE` of the subscriptions that a reading matches, from 0.00001 to 0.1", 0.001},
 		},
 		Run: runMatch,
@@ -51,8 +53,11 @@ remove a subscription, excluding compilation. Workloads:
 
 func runMatch(ctx context.Context, v Values, report func(Result)) error {
 	kind, selectivity := v.Text("workload"), v.Float("selectivity")
+	if kind == "temporal" {
+		return matchTemporal(ctx, report)
+	}
 	if !slices.Contains(matchKinds, kind) {
-		return fmt.Errorf("--workload is %q, expected two predicates, mixed, zipf or residue", kind)
+		return fmt.Errorf("--workload is %q, expected two predicates, mixed, zipf, residue or temporal", kind)
 	}
 	if !(selectivity >= 1e-5 && selectivity <= 1e-1) {
 		return fmt.Errorf("--selectivity is %v, expected 0.00001 to 0.1", selectivity)

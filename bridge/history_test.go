@@ -1,0 +1,170 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"context"
+	"encoding/json"
+	"net"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	callboard "callboard/clients/go"
+	"callboard/sim/simtest"
+	"callboard/subscribe/protocol"
+)
+
+const countSamples = "count_over(position.x > -1000, 3600)"
+
+// counting numbers its notifications by the length of its history.
+var counting = protocol.Subscription{ID: "a", Condition: countSamples + " > 0", Select: map[string]string{"n": countSamples}}
+
+// counted returns a function that checks that notifications count up from 1.
+func counted(t *testing.T) func(*callboard.Notification) {
+	want := 0
+	return func(n *callboard.Notification) {
+		t.Helper()
+		var got struct{ N int }
+		if want++; json.Unmarshal(n.Subscriptions[0].Values, &got) != nil || got.N != want {
+			t.Fatalf("the history is %s, want %d samples", n.Subscriptions[0].Values, want)
+		}
+	}
+}
+
+func TestHistorySurvivesRoamAbsenceAndUpdate(t *testing.T) {
+	brokers := row(t, 3, map[int]config.Player{1: {Address: simtest.Wander(t, 5, "r0")[0], Robot: "r0"}})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	defer cancel()
+	var network sync.Mutex // held while the client is absent
+	var conn net.Conn
+	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{brokers[0].WebSocketURL()}, Dial: func(_ context.Context, kind, address string) (_ net.Conn, err error) {
+		network.Lock()
+		defer network.Unlock()
+		conn, err = net.Dial(kind, address)
+		return conn, err
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	subscribe(t, c, counting)
+	h := &program{t: t, c: c, each: counted(t)}
+	for i, to := range []int{2, 1, 0} {
+		h.more(ctx, 5)
+		if err := c.Move(ctx, brokers[to].WebSocketURL()); err != nil {
+			t.Fatal(err)
+		}
+		h.more(ctx, 5)
+		interval := float64(i+1) / 1000
+		if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	func() {
+		network.Lock()
+		defer network.Unlock()
+		conn.Close()
+		other := attach(t, brokers[0])
+		subscribe(t, other, counting)
+		(&program{t: t, c: other, each: counted(t)}).more(ctx, 10)
+	}()
+	h.more(ctx, 50)
+}
+
+// After the first takeover, the standby has restarted and needs the active's history.
+func TestHistorySurvivesTakeover(t *testing.T) {
+	w := newTwins(t, true)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	defer cancel()
+	w.inStep(ctx)
+	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
+	c, err := callboard.Dial(ctx, callboard.Config{Brokers: urls, BackoffMax: 200 * time.Millisecond, Choose: func(current string, _ []callboard.Broker) []string {
+		if current != "" {
+			return []string{current}
+		}
+		return urls
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	subscribe(t, c, counting)
+	h := &program{t: t, c: c, each: counted(t)}
+	for i, way := range []string{"killed", "switched", "killed"} {
+		active := w.inStep(ctx)
+		w.aligned(ctx, 1-active)
+		interval := float64(i+1) / 1000
+		if _, err := c.Update(ctx, protocol.Update{ID: "a", MinInterval: &interval}); err != nil {
+			t.Fatal(err)
+		}
+		h.more(ctx, 10)
+		mend := w.lose(way, active)
+		if !h.at(ctx, urls[1-active], patience) {
+			t.Fatalf("%s: the standby did not take over", way)
+		}
+		h.more(ctx, 50)
+		mend()
+	}
+}
+
+// Each window fits by itself, but together they outgrow the broker's limit.
+func TestHistoryTooCostlyAtRunTime(t *testing.T) {
+	settings := config.Default()
+	settings.Broker.Listen, settings.Broker.Data, settings.Limits.Memory = "127.0.0.1:0", t.TempDir(), 16<<20
+	settings.Players = []config.Player{{Address: simtest.Wander(t, 20, "r0")[0], Robot: "r0"}}
+	c := attach(t, startAs(t, bridge.Config{Config: settings}))
+	for i := range 40 {
+		subscribe(t, c, protocol.Subscription{ID: strconv.Itoa(i), Condition: strings.Repeat("moved(100) + ", 30) + "1 < 0"})
+	}
+	for deadline := time.After(patience); ; {
+		select {
+		case e := <-c.Events():
+			if f, ok := e.(*callboard.Failure); ok {
+				if f.Code != protocol.TooCostly {
+					t.Fatalf("%+v", f)
+				}
+				return
+			}
+		case <-deadline:
+			t.Fatal("no error was reported")
+		}
+	}
+}
+
+// A query skips the devices that it does not need. Adding `false` makes it read them all.
+func TestHistoryInQueryThatSkipsDevices(t *testing.T) {
+	names, _ := filepath.Glob("../testdata/logs/*.log")
+	for _, s := range []protocol.Subscription{
+		{Condition: "age(power) > 1"},
+		{Condition: "moved(1) > 0.01"},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "count_over(true, 1)"}},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "age(laser)"}},
+		{Condition: "position.speed >= 0", Select: map[string]string{"n": "avg_over(laser.min, 1)"}},
+	} {
+		s.ID = "a"
+		total := 0
+		for _, name := range names {
+			content, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			file := recorded(t, name, content).File
+			got, n, _ := queried(t, file, []protocol.Subscription{s})
+			want, _, _ := queried(t, file, []protocol.Subscription{s, {ID: "b", Condition: "false"}})
+			if total += n; !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: %s %v depends on which devices are read", name, s.Condition, s.Select)
+			}
+		}
+		if total == 0 {
+			t.Errorf("%s matches nothing", s.Condition)
+		}
+	}
+}
