@@ -135,6 +135,7 @@ func (p *play) expand(v any) any {
 			return b.url()
 		}
 		v = strings.ReplaceAll(v, "$huge", strings.Repeat("x", 1<<20))
+		v = strings.ReplaceAll(v, "$wide", strings.Repeat("x", 40_000))
 		return strings.ReplaceAll(v, "$long", strings.Repeat("true && ", 5000))
 	case []any:
 		all := make([]any, len(v))
@@ -368,6 +369,16 @@ func (p *play) peer(c *peer, s step) error {
 
 func (p *play) expects(c *peer, rest string) error {
 	op, rest := firstWord(rest)
+	if m := rangeOf.FindStringSubmatch(rest); m != nil {
+		from, _ := strconv.Atoi(m[2])
+		to, _ := strconv.Atoi(m[3])
+		for n := from; n <= to; n++ {
+			if err := p.expects(c, fmt.Sprintf(`%s {"time": %d}`, op, n)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 	want, err := p.object(rest)
 	if err != nil {
 		return err

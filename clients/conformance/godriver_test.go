@@ -126,6 +126,10 @@ func (d *goDriver) call(c call) {
 		err = d.client.Unsubscribe(ctx, args[struct{ ID string }](c).ID)
 	case "command":
 		v, err = d.client.Command(ctx, args[callboard.Command](c))
+	case "publish":
+		err = d.publish(ctx, c)
+	case "stream":
+		err = d.stream(ctx, c)
 	case "list":
 		v, err = d.client.List(ctx, args[struct{ What string }](c).What)
 	case "move":

@@ -164,6 +164,31 @@ func jsReadings() string {
 		b.WriteString("}\n")
 	}
 	b.WriteString("\n/** A place in the world frame, in m and rad. */\nexport interface Pose {\n  x: number;\n  y: number;\n  yaw: number;\n  source: string;\n}\n")
+	b.WriteString(`
+/** A published reading with fields of the publisher's choice. Interfaces: custom. */
+export interface Custom {
+  [field: string]: number | boolean | string | null;
+  time: number;
+  index: number;
+}
+
+/** The nearest other robot, in m and rad. If there is none, robot is empty and the numbers are not finite. */
+export interface Nearest {
+  distance: number | null;
+  robot: string;
+  bearing: number | null;
+}
+
+/** A robot's pose in the world frame and its nearest neighbour at a tick. Interfaces: proximity. */
+export interface Proximity {
+  x: number;
+  y: number;
+  yaw: number;
+  nearest: Nearest;
+  time: number;
+  index: number;
+}
+`)
 	return b.String()
 }
 
@@ -179,6 +204,29 @@ class Pose(TypedDict):
     y: float
     yaw: float
     source: str
+
+
+# A published reading with fields of the publisher's choice, and time and index. Interfaces: custom.
+Custom = dict[str, float | bool | str | None]
+
+
+class Nearest(TypedDict):
+    """The nearest other robot, in m and rad. If there is none, robot is empty and the numbers are not finite."""
+
+    distance: float | None
+    robot: str
+    bearing: float | None
+
+
+class Proximity(TypedDict):
+    """A robot's pose in the world frame and its nearest neighbour at a tick. Interfaces: proximity."""
+
+    x: float
+    y: float
+    yaw: float
+    nearest: Nearest
+    time: float
+    index: int
 `)
 	for _, k := range common {
 		fmt.Fprintf(&b, "\n\nclass %s(TypedDict, total=False):\n    \"\"\"%s. Interfaces: %s.\"\"\"\n\n", typeName(k), sentence(k), strings.Join(interfaces(k), ", "))

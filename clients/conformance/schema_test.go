@@ -79,7 +79,7 @@ func TestSchemaFields(t *testing.T) {
 		"robot": protocol.Robot{}, "seen": protocol.Seen{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
 		"serve": protocol.Serve{}, "unserve": protocol.Unserve{}, "request": protocol.Request{}, "cancel": protocol.Cancel{}, "done": protocol.Done{},
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
-		"belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},
+		"publish": protocol.Publish{}, "belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -92,7 +92,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 12, "broker": 15} {
+	for kind, parts := range map[string]int{"client": 13, "broker": 15} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
@@ -116,6 +116,7 @@ var wholes = []string{
 	`{"op":"done","task":"t","error":{"message":"m"}}`,
 	`{"op":"done","task":"t","progress":0.5}`,
 	`{"op":"command","id":"i","robot":"r0","interface":"position2d","index":1,"name":"velocity","args":[1,"x"],"ttl":2.5,"key":"k"}`,
+	`{"op":"publish","id":"i","publisher":"p","robot":"oven","interface":"custom","index":1,"time":1.5,"reading":{"heat":41}}`,
 	`{"op":"list","id":"i","what":"brokers"}`,
 }
 

@@ -142,6 +142,7 @@ func (c *Client) giveUp(conn *connection) {
 		return
 	}
 	c.next = nil
+	c.publications.wake()
 	if conn.unnumbered && !conn.refused && len(c.unanswered) < maxUnanswered {
 		c.unanswered = append(c.unanswered, time.Now())
 	}

@@ -117,6 +117,7 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 	}
 	if conn.failed == nil { // otherwise commands wait for the next hello
 		c.sendWaiting(conn)
+		c.publications.resend(conn)
 	}
 	c.session, c.fresh, c.brokers = w.Session, false, w.Brokers
 	c.attachment = max(c.attachment, w.Attachment)
@@ -430,6 +431,9 @@ func (c *Client) takeError(conn *connection, e protocol.Error) error {
 	defer c.mu.Unlock()
 	if (e.ID != "" && c.finishRequest(e.ID, answer{err: err})) || c.conn != conn {
 		return c.current(conn)
+	}
+	if isPublication(e.ID) {
+		return c.takePublished(e.ID, err)
 	}
 	if a := c.askedOf(e.ID); a != nil {
 		c.forgetAsked(a)

@@ -68,6 +68,8 @@ type Client struct {
 	err        error         // why Run ended
 	done       chan struct{} // closed when Run has ended
 
+	publications publications
+
 	moves chan *move    // to Run
 	news  chan struct{} // cap 1: the roster has some
 	sided chan struct{} // cap 1: sides may be another one
@@ -444,6 +446,7 @@ func (c *Client) failPending() {
 		r.answer <- answer{err: err}
 	}
 	clear(c.requests)
+	c.publications.fail(err)
 	for _, key := range sortedKeys(c.asked) {
 		a := c.asked[key]
 		c.forgetAsked(a)

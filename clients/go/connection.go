@@ -189,8 +189,9 @@ func encodeBody(body any) (json.RawMessage, error) {
 
 // outgoing is a message that waits to be written.
 type outgoing struct {
-	text  []byte
-	asked *asked // instead of text
+	text    []byte
+	asked   *asked // instead of text
+	written func() // optional
 }
 
 func (n *connection) enqueue(text []byte) { n.add(outgoing{text: text}) }
@@ -306,6 +307,9 @@ func (n *connection) writeAll(outbox []outgoing) (err error) {
 		}
 		if err := n.writeMessage(text); err != nil {
 			return err
+		}
+		if m.written != nil {
+			m.written()
 		}
 	}
 	return nil

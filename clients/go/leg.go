@@ -20,6 +20,7 @@ type leg struct {
 	wire       map[string]uint64 // by source, the last number that came over it, or was told in its hello
 	resuming   map[string]bool   // subscriptions that its hello listed and that are not answered
 	requests   int               // commands and lists that wait for answers over it
+	unwritten  int               // bytes of unconfirmed readings in its outbox
 	failed     error             // why it is to end
 	linger     *time.Timer       // ends it although requests wait, once it is replaced
 

@@ -155,6 +155,9 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	if c.finishRequest(r.ID, a) || c.conn != conn {
 		return c.current(conn)
 	}
+	if isPublication(r.ID) {
+		return c.takePublished(r.ID, a.err)
+	}
 	return c.settle(func() {
 		if e := c.entries[r.ID]; e != nil && e.ending() {
 			// not_found is what was asked for, too.

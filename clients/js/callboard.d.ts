@@ -1,6 +1,6 @@
 /** The JavaScript client library of Callboard: see callboard.js for an example. */
 
-export type { Laser, Sonar, Position, Pose, Bumper, Fiducial, Power, GPS, IMU, Blobfinder, Gripper, Localize } from "./readings.js";
+export type { Laser, Sonar, Position, Pose, Bumper, Fiducial, Power, GPS, IMU, Blobfinder, Gripper, Localize, Custom, Proximity, Nearest } from "./readings.js";
 
 /** What a subscription asks for. What is left out has its default. */
 export interface Spec {
@@ -23,6 +23,18 @@ export interface Spec {
   keep?: "all" | "latest";
   /** Also test the latest readings at once, as the trigger "change" always does. */
   initial?: boolean;
+}
+
+/** A reading to publish. */
+export interface Publication {
+  robot: string;
+  /** Default: "custom". */
+  interface?: "custom" | "laser" | "sonar" | "position" | "power";
+  index?: number;
+  /** s. Default: that of the robot's latest Player reading, else the broker's clock. */
+  time?: number;
+  /** Fields, named as in notifications. NaN and Infinity are sent as null. -Infinity is an error. */
+  reading: object;
 }
 
 /** A subscription inside a notification. */
@@ -339,6 +351,16 @@ export class Client {
    * lost before the answer is an error (lost); unless it has a key.
    */
   command(command: Command, options?: { signal?: AbortSignal }): Promise<any>;
+  /**
+   * Sends a reading, and resolves once the broker has tested it. It is resent after a
+   * reconnect or move, and tested once. An aborted reading may still be published.
+   *
+   * With confirm false, it is sent at most once: the call waits only for a connection
+   * that is not congested, and a rejection arrives as a failure event.
+   */
+  publish(reading: Publication, options?: { confirm?: boolean; signal?: AbortSignal }): Promise<void>;
+  /** Like publish, but resolves once the reading is queued. It waits while 256 readings or 4 MiB are unanswered. */
+  startPublish(reading: Publication, options?: { signal?: AbortSignal }): Promise<{ confirmed: Promise<void> }>;
   /**
    * Has a program that serves the queue do a task, and resolves with its answer. It
    * lasts over lost connections, roams and brokers that are killed. It rejects with

@@ -78,7 +78,10 @@ export class Client extends Emitter {
 
   state() { return this.#session.state(); }
 
-  connect() { this.#roamer.start(); }
+  connect() {
+    this.#session.publisher.reopen();
+    this.#roamer.start();
+  }
 
   close() {
     this.#roamer.stop();
@@ -121,6 +124,13 @@ export class Client extends Emitter {
     if (!command.key) return this.#session.request({ op: "command", ...command }, signal);
     return this.#session.tasks.ask({ op: "command", ...command }, { ttl: command.ttl, signal });
   }
+
+  async publish(reading, { confirm = true, signal } = {}) {
+    const { confirmed } = await this.#session.publisher.start(reading, confirm, signal);
+    await confirmed;
+  }
+
+  startPublish(reading, { signal } = {}) { return this.#session.publisher.start(reading, true, signal); }
 
   async request(queue, body, { key, ...options } = {}) {
     return this.#session.tasks.ask({ op: "request", queue, body: body ?? null, key }, options);

@@ -37,6 +37,9 @@ export class Connection {
     socket.onerror = (e) => { setTimeout(() => this.end(closeError({ reason: e.message })), 0); };
   }
 
+  /** @returns {number} bytes that wait for the network */
+  get unwritten() { return this.#socket.bufferedAmount ?? 0; }
+
   send(message) {
     if (!this.over && this.#socket.readyState === 1) this.#socket.send(this.#encode(message));
   }

@@ -389,3 +389,27 @@ export interface Pose {
   yaw: number;
   source: string;
 }
+
+/** A published reading with fields of the publisher's choice. Interfaces: custom. */
+export interface Custom {
+  [field: string]: number | boolean | string | null;
+  time: number;
+  index: number;
+}
+
+/** The nearest other robot, in m and rad. If there is none, robot is empty and the numbers are not finite. */
+export interface Nearest {
+  distance: number | null;
+  robot: string;
+  bearing: number | null;
+}
+
+/** A robot's pose in the world frame and its nearest neighbour at a tick. Interfaces: proximity. */
+export interface Proximity {
+  x: number;
+  y: number;
+  yaw: number;
+  nearest: Nearest;
+  time: number;
+  index: number;
+}

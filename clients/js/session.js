@@ -3,6 +3,7 @@ import { Belief, apply, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { checkSize, isBelief, isState, read } from "./messages.js";
+import { Publisher } from "./publish.js";
 import { Requests, requestPrefix } from "./requests.js";
 import { Robots } from "./robots.js";
 import { Sequences } from "./sequences.js";
@@ -23,6 +24,7 @@ export class Session {
   welcome = null; // the last one
   subscriptions = new Map();
   terms = new Terms();
+  publisher = new Publisher(randomId());
   tasks;
   servers;
   #config;
@@ -181,6 +183,7 @@ export class Session {
     this.greeted = this.attached = false;
     this.save();
     this.#requests.detached();
+    this.publisher.detached();
     this.tasks.detached();
     this.servers.detached();
     for (const s of [...this.subscriptions.values()]) s.detached();
@@ -189,6 +192,7 @@ export class Session {
   /** The client has ended: what waits is answered. */
   end(error) {
     this.#requests.end(error);
+    this.publisher.end(error);
     this.tasks.end(error);
     this.servers.end(error);
     for (const s of [...this.subscriptions.values()]) s.closed(error);
@@ -285,6 +289,7 @@ export class Session {
       this.#requests.attached();
       this.tasks.attached();
     });
+    this.publisher.attached(this.#connection);
     this.#tell({ type: "attached", url: this.#connection.url, broker: m.broker, session: m.session, attachment: m.attachment, resumed });
     if (this.#identity.client) this.#acks.flush(false);
     this.save();
@@ -407,11 +412,11 @@ export class Session {
 
   #replied(m) {
     if (m.key) this.tasks.replied(m);
-    else if (!this.#requests.replied(m)) this.subscriptions.get(m.id)?.replied();
+    else if (!this.#requests.replied(m) && !this.publisher.replied(m)) this.subscriptions.get(m.id)?.replied();
   }
 
   #failed(error, size) {
-    if ([this.#requests, this.tasks, this.servers].some((part) => part.failed(error))) return;
+    if ([this.#requests, this.publisher, this.tasks, this.servers].some((part) => part.failed(error))) return;
     const subscription = this.subscriptions.get(error.id);
     if (error.id === null && error.code === "conflict") return this.#connection.end(this.#conflict(error));
     const ended = subscription ? subscription.failed(error) : false;

@@ -79,6 +79,15 @@ const actions = {
     await s.unsubscribe();
   },
   command: (a) => client.command(a),
+  publish: ({ confirm, ranges, ...r }) => client.publish(ranges ? { ...r, reading: { ranges: Float32Array.from(ranges) } } : r, { confirm }),
+  stream: async ({ count, confirm = true, ...r }) => {
+    const results = [];
+    for (r.time = 1; r.time <= count; r.time++) {
+      if (confirm) results.push((await client.startPublish(r)).confirmed);
+      else await client.publish(r, { confirm });
+    }
+    await Promise.all(results);
+  },
   list: ({ what }) => client.list(what),
   move: ({ url }) => client.move(url),
   state: async () => client.state(),

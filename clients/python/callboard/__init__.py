@@ -38,7 +38,7 @@ from .events import (
     Stayed,
     Subscribed,
 )
-from .readings import GPS, IMU, Blobfinder, Bumper, Fiducial, Gripper, Laser, Localize, Pose, Position, Power, Sonar
+from .readings import GPS, IMU, Blobfinder, Bumper, Custom, Fiducial, Gripper, Laser, Localize, Nearest, Pose, Position, Power, Proximity, Sonar
 from .roster import Broker, broker_url
 from .serve import Server, Task
 
@@ -49,6 +49,7 @@ __all__ = [
     "Bumper",
     "CallboardError",
     "Client",
+    "Custom",
     "Detached",
     "Event",
     "Failure",
@@ -61,11 +62,13 @@ __all__ = [
     "Laser",
     "Localize",
     "Match",
+    "Nearest",
     "Notification",
     "Place",
     "Pose",
     "Position",
     "Power",
+    "Proximity",
     "Resubscribed",
     "Robot",
     "Server",

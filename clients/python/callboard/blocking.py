@@ -16,6 +16,8 @@ from __future__ import annotations
 
 import asyncio
 import threading
+from collections.abc import Mapping
+from concurrent.futures import Future
 from typing import Any, Callable, Coroutine, Self, TypeVar
 
 from . import client as asynchronous
@@ -105,6 +107,13 @@ class Client:
 
     def command(self, robot: str, name: str, *args: Any, **options: Any) -> Any:
         return self._do(self._client.command(robot, name, *args, **options))
+
+    def publish(self, robot: str, reading: Mapping[str, Any], **options: Any) -> None:
+        self._do(self._client.publish(robot, reading, **options))
+
+    def start_publish(self, robot: str, reading: Mapping[str, Any], **options: Any) -> Future[None]:
+        result = self._do(self._client.start_publish(robot, reading, **options))
+        return asyncio.run_coroutine_threadsafe(asyncio.wait_for(result, None), self._loop)
 
     def request(self, queue: str, body: Any = None, **options: Any) -> Any:
         """callboard.Client.request. accepted and progress are called in the client's thread, and must not block."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl as tls
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Callable, Self
 
@@ -249,6 +250,29 @@ class Client:
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key)
         message = {"op": "command", "robot": robot, "name": name, **fields}
         return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
+
+    async def publish(
+        self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, confirm: bool = True
+    ) -> None:
+        """Sends a reading, and returns once the broker has tested it.
+
+        It is resent after a reconnect or move, and tested once. If the call is cancelled,
+        it may still be published. With confirm=False it is sent at most once: the call
+        waits only for a connection that is not congested, and a rejection arrives as a
+        Failure event.
+
+        interface is custom, laser, sonar, position or power. time defaults to that of the
+        robot's latest Player reading, else the broker's clock. NaN and inf are sent as
+        null. -inf is an error.
+        """
+        result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), confirm)
+        await result
+
+    async def start_publish(
+        self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None
+    ) -> asyncio.Future[None]:
+        """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
+        return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), True)
 
     async def request(
         self,

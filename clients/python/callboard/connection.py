@@ -44,6 +44,8 @@ class Connection:
         self._reason = ""  # for the broker, in the close frame
         self.received: Callable[[str | bytes], None] = lambda _: None
         self.ended: Callable[[CallboardError], None] = lambda _: None
+        self.unwritten = 0  # bytes in the outbox
+        self.written: Callable[[], None] = lambda: None  # called when that falls
         self._socket = socket
         self._encode = encode
         self._outbox: deque[str | bytes] = deque()
@@ -58,6 +60,7 @@ class Connection:
     def send(self, message: dict[str, Any]) -> None:
         if self.over is None:
             self._outbox.append(self._encode(message))
+            self.unwritten += len(self._outbox[-1])
             self._wake.set()
 
     async def _read(self) -> None:
@@ -83,7 +86,10 @@ class Connection:
         try:
             while True:
                 while self._outbox:
-                    await self._socket.send(self._outbox.popleft())
+                    data = self._outbox.popleft()
+                    await self._socket.send(data)
+                    self.unwritten -= len(data)
+                    self.written()
                 if self.over is not None:
                     break
                 self._wake.clear()

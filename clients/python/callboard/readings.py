@@ -18,6 +18,29 @@ class Pose(TypedDict):
     source: str
 
 
+# A published reading with fields of the publisher's choice, and time and index. Interfaces: custom.
+Custom = dict[str, float | bool | str | None]
+
+
+class Nearest(TypedDict):
+    """The nearest other robot, in m and rad. If there is none, robot is empty and the numbers are not finite."""
+
+    distance: float | None
+    robot: str
+    bearing: float | None
+
+
+class Proximity(TypedDict):
+    """A robot's pose in the world frame and its nearest neighbour at a tick. Interfaces: proximity."""
+
+    x: float
+    y: float
+    yaw: float
+    nearest: Nearest
+    time: float
+    index: int
+
+
 class Laser(TypedDict, total=False):
     """Scans from lasers, and from rangers with one element. Interfaces: laser, ranger."""
 

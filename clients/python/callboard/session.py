@@ -15,6 +15,7 @@ from .errors import CallboardError, unavailable
 from .events import Attached, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Subscribed
 from .identity import Identity
 from .messages import Message, check_size, malformed, read
+from .publish import Publisher
 from .queue import Item, Queue
 from .requests import REQUEST_PREFIX, Requests
 from .robots import Robots
@@ -45,6 +46,7 @@ class Session:
         self._requests = Requests(self._commands)
         self.tasks = Tasks(self.send, not config.anonymous, self._commands)
         self.servers = Servers(self.send, not config.anonymous)
+        self.publisher = Publisher()
         self.terms = Terms()
         self._acks = Acknowledger(config, self._sequences, self.send)
         self._random = not config.anonymous and not config.client and not config.resume
@@ -145,6 +147,7 @@ class Session:
         self._connection = None
         self.greeted = self.attached = False
         self._requests.detached()
+        self.publisher.detached()
         self.tasks.detached()
         self.servers.detached()
         for s in self.subscriptions.values():
@@ -155,6 +158,7 @@ class Session:
     def end(self, error: CallboardError) -> None:
         """The client has ended: what waits is answered."""
         self._requests.end(error)
+        self.publisher.end(error)
         self.tasks.end(error)
         self.servers.end(error)
         for s in self.subscriptions.values():
@@ -295,6 +299,7 @@ class Session:
         with self._commands.attaching(m.get("clock")):
             self._requests.attached()
             self.tasks.attached()
+        self.publisher.attached(self._connection)
         if self.client:
             self._acks.flush(False)
         self._welcomed()
@@ -404,14 +409,14 @@ class Session:
     def _replied(self, m: Message, size: int) -> None:
         if m.get("key"):
             self.tasks.replied(m)
-        elif not self._requests.replied(m):
+        elif not self._requests.replied(m) and not self.publisher.replied(m):
             s = self.subscriptions.get(m["id"])
             if s and s.ending:  # not_found is what was asked for, too
                 self._forget(s)
 
     def _failed(self, m: Message, size: int) -> None:
         error = CallboardError.of(m)
-        if self._requests.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
+        if self._requests.failed(error) or self.publisher.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
             return
         s = self.subscriptions.get(error.id or "")
         if error.id is None and error.code == "conflict":

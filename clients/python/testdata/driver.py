@@ -110,6 +110,15 @@ async def main() -> None:
         except asyncio.CancelledError:
             raise callboard.CallboardError("aborted", "a test") from None
 
+    async def stream(count: int, confirm: bool = True, **reading: Any) -> None:
+        results = []
+        for time in range(1, count + 1):
+            if confirm:
+                results.append(await client.start_publish(**reading, time=time))
+            else:
+                await client.publish(**reading, time=time, confirm=False)
+        await asyncio.gather(*results)
+
     async def do(tag: str, name: str, a: dict[str, Any]) -> Any:
         if name == "request":
             return await request(tag, **a)
@@ -136,6 +145,12 @@ async def main() -> None:
             return await client.unsubscribe(a["id"])
         if name == "command":
             return await client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a)
+        if name == "publish":
+            if "ranges" in a:
+                a["reading"] = {"ranges": [float(text) for text in a.pop("ranges")]}
+            return await client.publish(**a)
+        if name == "stream":
+            return await stream(**a)
         if name == "list":
             return await client.list(a["what"])
         if name == "move":

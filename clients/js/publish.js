@@ -1,0 +1,175 @@
+import { CallboardError } from "./errors.js";
+import { checkSize } from "./messages.js";
+
+const prefix = "~p";
+const maxPending = 256; // readings that are kept for resending
+const maxPendingBytes = 4 << 20;
+const maxUnwritten = 256 << 10; // bytes in the socket, above which unconfirmed readings wait
+const maxWaitingBytes = 16 << 20; // of a program that does not await its calls
+const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
+
+/**
+ * @typedef {import("./connection.js").Connection} Connection
+ * @typedef {{promise: Promise<void>, resolve: () => void, reject: (error: unknown) => void}} Outcome
+ * @typedef {{message: Record<string, any>, size: number, admitted: Outcome, confirmed: Outcome}} Publication
+ */
+
+/** Sends readings in call order, and resends those that await replies. */
+export class Publisher {
+  #name;
+  #counter = 0;
+  /** @type {Connection | null} */
+  #connection = null;
+  /** @type {Map<string, Publication>} in the order sent */
+  #pending = new Map();
+  #pendingBytes = 0;
+  /** @type {Set<Publication>} not yet admitted, in call order */
+  #waiting = new Set();
+  #waitingBytes = 0;
+  #burst = 0;
+  #polling = false;
+  /** @type {Error | null} why the client has ended */
+  #ended = null;
+
+  /** @param {string} name random; the scope of the ids */
+  constructor(name) { this.#name = name; }
+
+  /**
+   * Resolves once there is room for the reading.
+   * @param {import("./callboard.js").Publication} reading
+   * @param {boolean} confirm
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<{confirmed: Promise<void>}>}
+   */
+  async start(reading, confirm, signal) {
+    signal?.throwIfAborted();
+    if (this.#ended) throw this.#ended;
+    const message = JSON.parse(JSON.stringify({ // a copy, because the caller may reuse its buffers
+      ...reading, op: "publish", interface: reading.interface ?? "custom",
+      id: confirm ? prefix + ++this.#counter : undefined, publisher: confirm ? this.#name : undefined,
+    }, publishable));
+    const p = { message, size: checkSize(message), admitted: outcome(), confirmed: outcome() };
+    if (this.#waitingBytes + p.size > maxWaitingBytes) throw new CallboardError({ code: "overloaded", message: "too many readings are waiting; await each call" });
+    if (signal) this.#abortOn(signal, p);
+    this.#waiting.add(p);
+    this.#waitingBytes += p.size;
+    this.#admit();
+    await p.admitted.promise;
+    return { confirmed: p.confirmed.promise };
+  }
+
+  /**
+   * @param {AbortSignal} signal
+   * @param {Publication} p
+   */
+  #abortOn(signal, p) {
+    const abort = () => {
+      if (this.#waiting.delete(p)) this.#waitingBytes -= p.size;
+      fail(p, signal.reason);
+      this.#admit();
+    };
+    const forget = () => signal.removeEventListener("abort", abort);
+    signal.addEventListener("abort", abort);
+    p.confirmed.promise.then(forget, forget);
+  }
+
+  #admit() {
+    for (const p of this.#waiting) {
+      if (p.message.id) {
+        if (this.#pending.size >= maxPending || this.#pendingBytes + p.size > maxPendingBytes) return;
+        this.#pending.set(p.message.id, p);
+        this.#pendingBytes += p.size;
+      } else {
+        if (!this.#writable()) return;
+        p.confirmed.resolve();
+      }
+      this.#waiting.delete(p);
+      this.#waitingBytes -= p.size;
+      this.#connection?.send(p.message);
+      p.admitted.resolve();
+    }
+  }
+
+  /** @returns {boolean} whether an unconfirmed reading can be sent. A WebSocket has no drain event, so this polls. */
+  #writable() {
+    if (!this.#connection || this.#polling) return false;
+    if (this.#connection.unwritten < maxUnwritten && this.#burst++ < maxBurst) return true;
+    this.#polling = true;
+    setTimeout(() => {
+      this.#polling = false;
+      this.#burst = 0;
+      this.#admit();
+    }, 2);
+    return false;
+  }
+
+  /** @param {Connection} connection one that has been welcomed */
+  attached(connection) {
+    this.#connection = connection;
+    for (const p of this.#pending.values()) connection.send(p.message);
+    this.#admit();
+  }
+
+  detached() { this.#connection = null; }
+
+  /** Accepts readings again after end. */
+  reopen() { this.#ended = null; }
+
+  /** @param {Error} error */
+  end(error) {
+    this.#ended = error;
+    for (const p of [...this.#pending.values(), ...this.#waiting]) fail(p, error);
+    this.#pending.clear();
+    this.#waiting.clear();
+    this.#pendingBytes = this.#waitingBytes = 0;
+  }
+
+  /**
+   * @param {{id: string, ok: boolean, error?: object}} reply
+   * @returns {boolean} whether it answers a reading
+   */
+  replied({ id, ok, error }) {
+    const p = this.#pending.get(id);
+    if (!p) return false;
+    this.#pending.delete(id);
+    this.#pendingBytes -= p.size;
+    if (ok) p.confirmed.resolve();
+    else fail(p, new CallboardError({ message: "the broker gave no reason", ...error, id }));
+    this.#admit();
+    return true;
+  }
+
+  /**
+   * @param {CallboardError} error
+   * @returns {boolean} whether it answers a reading
+   */
+  failed({ id, code, message }) { return this.replied({ id: id ?? "", ok: false, error: { code, message } }); }
+}
+
+/**
+ * A replacer for JSON.stringify. As null, a range of -Infinity (too close) would count as max_range.
+ * @param {string} _key
+ * @param {any} value
+ * @returns {unknown}
+ */
+function publishable(_key, value) {
+  if (value === -Infinity) throw new CallboardError({ code: "bad_message", message: "negative infinity cannot be published" });
+  return ArrayBuffer.isView(value) ? Array.from(/** @type {Float64Array} */ (value)) : value;
+}
+
+/** @returns {Outcome} */
+function outcome() {
+  const o = /** @type {Outcome} */ ({});
+  o.promise = new Promise((resolve, reject) => { Object.assign(o, { resolve, reject }); });
+  o.promise.catch(() => {}); // the program may look at it later
+  return o;
+}
+
+/**
+ * @param {Publication} p
+ * @param {unknown} error
+ */
+function fail(p, error) {
+  p.admitted.reject(error);
+  p.confirmed.reject(error);
+}

@@ -1,0 +1,115 @@
+"""Sends readings in call order, and resends those that await replies."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import secrets
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from .connection import Connection
+from .errors import CallboardError
+from .messages import Message, check_size
+
+PREFIX = "~p"
+MAX_PENDING = 256  # readings that are kept for resending
+MAX_PENDING_BYTES = 4 << 20
+MAX_UNWRITTEN = 256 << 10  # bytes in the outbox, above which unconfirmed readings wait
+
+
+class _Publication(NamedTuple):
+    message: Message
+    size: int
+    result: asyncio.Future[None]
+
+
+class Publisher:
+    def __init__(self) -> None:
+        self._name = secrets.token_hex(16)
+        self._counter = 0
+        self._connection: Connection | None = None
+        self._pending: dict[str, _Publication] = {}  # in the order sent
+        self._bytes = 0
+        self._turn = asyncio.Lock()  # first in, first out
+        self._changed = asyncio.Event()
+        self._ended: CallboardError | None = None
+
+    async def start(self, fields: Message, confirm: bool) -> asyncio.Future[None]:
+        """Waits until there is room for a reading. Returns its future result."""
+        message = {"op": "publish", **_plain(fields)}
+        if confirm:
+            self._counter += 1
+            message |= {"id": f"{PREFIX}{self._counter}", "publisher": self._name}
+        p = _Publication(message, check_size(message), asyncio.get_running_loop().create_future())
+        async with self._turn:
+            while not self._ended and not self._fits(p):
+                self._changed.clear()
+                await self._changed.wait()
+            if self._ended:
+                raise self._ended
+            if self._connection:
+                self._connection.send(message)
+            if confirm:
+                self._pending[message["id"]] = p
+                self._bytes += p.size
+            else:
+                p.result.set_result(None)
+        return p.result
+
+    def _fits(self, p: _Publication) -> bool:
+        if "id" in p.message:
+            return len(self._pending) < MAX_PENDING and self._bytes + p.size <= MAX_PENDING_BYTES
+        return self._connection is not None and self._connection.unwritten < MAX_UNWRITTEN
+
+    def attached(self, connection: Connection) -> None:
+        self._connection = connection
+        connection.written = self._changed.set
+        for p in self._pending.values():
+            connection.send(p.message)
+        self._changed.set()
+
+    def detached(self) -> None:
+        self._connection = None
+
+    def end(self, error: CallboardError) -> None:
+        self._ended = error
+        for id in list(self._pending):
+            self._finish(id, error)
+        self._changed.set()
+
+    def replied(self, m: Message) -> bool:
+        """Handles a reply. Reports whether it answers a reading."""
+        return self._finish(m["id"], None if m["ok"] else CallboardError.of(m.get("error") or {}, m["id"]))
+
+    def failed(self, error: CallboardError) -> bool:
+        """Handles an error. Reports whether it answers a reading."""
+        return self._finish(error.id or "", error)
+
+    def _finish(self, id: str, error: CallboardError | None) -> bool:
+        p = self._pending.pop(id, None)
+        if p is None:
+            return False
+        self._bytes -= p.size
+        self._changed.set()
+        if not p.result.done():  # the caller may have cancelled it
+            if error:
+                p.result.set_exception(error)
+            else:
+                p.result.set_result(None)
+        return True
+
+
+def _plain(value: Any) -> Any:
+    """Returns a copy that is valid JSON, because the caller may reuse its buffers."""
+    if hasattr(value, "tolist"):  # array.array and NumPy
+        value = value.tolist()
+    if isinstance(value, float) and not math.isfinite(value):
+        if value < 0:  # null would turn a range that is too close into max_range
+            raise CallboardError("bad_message", "negative infinity cannot be published")
+        return None
+    if isinstance(value, Mapping):
+        return {name: _plain(one) for name, one in value.items()}
+    if isinstance(value, list | tuple):
+        return [_plain(one) for one in value]
+    return value
