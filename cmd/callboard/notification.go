@@ -66,13 +66,34 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 		}
 	}
 	if !selected {
-		fields = append(fields, n.values(e.Reading, shownValues)...)
-		fields = append(fields, n.corrections(e.Reading)...)
+		fields = append(fields, n.reading(e)...)
 	}
 	if n.width == nil {
 		return strings.Join(fields, " ")
 	}
 	return fitFields(fields, n.width())
+}
+
+// reading lists the values that are shown of a whole reading.
+func (n *notificationPrinter) reading(e *callboard.Notification) (fields []string) {
+	switch e.Interface {
+	case "custom":
+		for name, value := range members(e.Reading) {
+			if name != "time" && name != "index" {
+				fields = append(fields, n.dim(name+"=")+short(value))
+			}
+		}
+		return fields
+	case "proximity":
+		if r, ok := e.Proximity(); ok && r.Nearest.Robot != "" {
+			fields = []string{
+				n.dim("nearest.robot=") + shortString(r.Nearest.Robot),
+				n.dim("nearest.distance=") + shortNumber(r.Nearest.Distance),
+				n.dim("nearest.bearing=") + shortNumber(r.Nearest.Bearing),
+			}
+		}
+	}
+	return slices.Concat(fields, n.values(e.Reading, shownValues), n.corrections(e.Reading))
 }
 
 // fitFields puts fields, which may be coloured, on a line of so many characters
@@ -195,10 +216,7 @@ func short(value []byte) string {
 	case float64:
 		return shortNumber(v)
 	case string:
-		if v == "" || strings.ContainsAny(v, " \t\n\"") {
-			return strconv.Quote(v)
-		}
-		return v
+		return shortString(v)
 	case []any:
 		return shortList(v)
 	}
@@ -207,6 +225,14 @@ func short(value []byte) string {
 		return fmt.Sprintf("%.200s…", value)
 	}
 	return b.String()
+}
+
+// shortString quotes a string that would be ambiguous or would control the terminal.
+func shortString(s string) string {
+	if s == "" || strings.ContainsFunc(s, func(r rune) bool { return r == ' ' || r == '"' || !strconv.IsPrint(r) }) {
+		return strconv.Quote(s)
+	}
+	return s
 }
 
 // shortNumber words a number: a whole one with all its digits (an id, a colour, a

@@ -1,0 +1,203 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/readingtext"
+	"callboard/subscribe/protocol"
+
+	"github.com/urfave/cli/v2"
+)
+
+// confirmTime is how long publish waits for a reading's reply by default.
+const confirmTime = time.Minute
+
+func (p *program) publish() command {
+	timeout, index := seconds(), index()
+	return command{
+		name: "publish", summary: "publish readings without a Player server", args: "ROBOT [FIELD=VALUE…]",
+		about: `Publishes one reading and waits for the broker to confirm it. A value is a
+number, true, false, a JSON list or a string. Conditions read the field heat
+as custom.heat.
+
+Without fields, reads one JSON object per line from standard input: either the
+fields, or {"robot", "interface", "index", "time", "reading"}, which overrides
+ROBOT and the flags. Bad lines are reported and skipped, and the exit status
+is then 1.`,
+		examples: []string{
+			"callboard publish oven heat=41 door=open",
+			"callboard publish cart --interface position x=1 y=2",
+			"callboard publish oven < readings.jsonl",
+		},
+		flags: slices.Concat(connectFlags(), []cli.Flag{
+			&cli.StringFlag{Name: "interface", Value: "custom", Usage: "`NAME` of the interface: custom, laser, sonar, position or power"},
+			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` (default 0)"},
+			&cli.Float64Flag{Name: "time", Usage: "reading time in `SECONDS` (default the robot's time, else the broker's clock)"},
+			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "maximum `TIME` to wait for each confirmation; 0 waits forever (default 1m)"},
+			&cli.BoolFlag{Name: "json", Usage: "print the counts of published and rejected readings as JSON"},
+		}, logFlags("warn")),
+		run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := p.attaching(c, 1, -1, "ROBOT")
+			if err != nil {
+				return err
+			}
+			reading, err := readingOf(c, args, index.v)
+			if err != nil {
+				return usagef("%v", err)
+			}
+			config.Handle = func(callboard.Event) {}
+			client, err := dial(ctx, config)
+			if err != nil {
+				return err
+			}
+			defer client.Close()
+			to := &publisher{p: p, client: client, timeout: timeout.or(confirmTime)}
+			if len(args) > 1 {
+				err = to.one(ctx, reading)
+			} else {
+				err = to.lines(ctx, reading)
+			}
+			switch {
+			case c.Bool("json"):
+				fmt.Fprintf(p.stdout, `{"published":%d,"rejected":%d}`+"\n", to.published.Load(), to.rejected.Load())
+			case len(args) == 1:
+				fmt.Fprintln(p.stdout, to.counts())
+			case err == nil:
+				fmt.Fprintln(p.stdout, "ok")
+			}
+			return err
+		},
+	}
+}
+
+// readingOf returns the reading that the command line describes.
+func readingOf(c *cli.Context, args []string, index *int) (callboard.Reading, error) {
+	r := callboard.Reading{Robot: args[0], Interface: c.String("interface")}
+	if strings.Contains(r.Robot, "=") {
+		return r, fmt.Errorf("ROBOT missing before %q", r.Robot)
+	}
+	if index != nil {
+		r.Index = *index
+	}
+	if c.IsSet("time") {
+		r.Time = new(c.Float64("time"))
+	}
+	envelope := protocol.Publish{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Reading: []byte("{}")}
+	if invalid := envelope.Validate(); invalid != nil {
+		return r, fmt.Errorf("%s: %s", invalid.Field, invalid.Message)
+	}
+	return readingtext.Arguments(args[1:], r)
+}
+
+// publisher sends readings and counts their results.
+type publisher struct {
+	p                   *program
+	client              *callboard.Client
+	timeout             time.Duration // 0: none
+	published, rejected atomic.Int64
+}
+
+// sentReading is a reading in flight, or the reason why it was not sent.
+type sentReading struct {
+	line   int
+	result <-chan error
+	err    error
+}
+
+var errUnconfirmed = errors.New("unconfirmed readings may or may not have been published")
+
+func (to *publisher) counts() string {
+	return fmt.Sprintf("%d published, %d rejected", to.published.Load(), to.rejected.Load())
+}
+
+func (to *publisher) one(ctx context.Context, r callboard.Reading) error {
+	result, err := to.client.StartPublish(ctx, r)
+	return explainCommand(to.await(ctx, sentReading{result: result, err: err}))
+}
+
+// lines publishes standard input, and reports errors in line order.
+func (to *publisher) lines(ctx context.Context, defaults callboard.Reading) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if file, is := to.p.stdin.(*os.File); is && to.p.terminal(file) {
+		fmt.Fprintln(to.p.stderr, `Type one JSON object per line, such as {"heat": 41}. Press Ctrl-D to finish.`)
+	} else {
+		defer to.p.progress("publishing", true, func(time.Duration) string { return to.counts() })()
+	}
+	sent := make(chan sentReading, protocol.PublishWindow)
+	go to.sendLines(ctx, defaults, sent) // not awaited: a read of standard input cannot be interrupted
+	var outcome error
+	for {
+		select {
+		case s, open := <-sent:
+			if !open {
+				return outcome
+			}
+			if err := to.await(ctx, s); errors.Is(err, errUnconfirmed) {
+				return fmt.Errorf("line %d: %w", s.line, err)
+			} else if err != nil {
+				to.p.clearLine()
+				fmt.Fprintf(to.p.stderr, "callboard publish: line %d: %v\n", s.line, err)
+				outcome = errQuiet
+			}
+		case <-to.client.Done():
+			return to.client.Err()
+		case <-ctx.Done():
+			if len(sent) > 0 {
+				return fmt.Errorf("interrupted; %w", errUnconfirmed)
+			}
+			return outcome
+		}
+	}
+}
+
+func (to *publisher) sendLines(ctx context.Context, defaults callboard.Reading, sent chan<- sentReading) {
+	defer close(sent)
+	for line := range readingtext.Lines(to.p.stdin, defaults) {
+		s := sentReading{line: line.Number, err: line.Err}
+		if s.err == nil {
+			s.result, s.err = to.client.StartPublish(ctx, line.Reading)
+		}
+		select {
+		case sent <- s:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// await waits for a reading's result, and counts it.
+func (to *publisher) await(ctx context.Context, s sentReading) error {
+	if s.err == nil {
+		var late <-chan time.Time
+		if to.timeout > 0 {
+			late = time.After(to.timeout)
+		}
+		select {
+		case s.err = <-s.result:
+		case <-ctx.Done():
+			s.err = ctx.Err()
+		case <-late:
+			return fmt.Errorf("no confirmation within %s; %w", to.timeout, errUnconfirmed)
+		}
+	}
+	switch {
+	case s.err == nil:
+		to.published.Add(1)
+	case ctx.Err() != nil:
+		return fmt.Errorf("interrupted; %w", errUnconfirmed)
+	case errors.Is(s.err, callboard.ErrClosed):
+		return fmt.Errorf("%w; %w", s.err, errUnconfirmed)
+	default:
+		to.rejected.Add(1)
+	}
+	return s.err
+}
