@@ -23,8 +23,9 @@ type relay struct {
 	frames *frames // of all that is said; nil: not kept
 	mu     sync.Mutex
 	conns  map[*websocket.Conn]bool
-	mute   chan struct{} // closed when it speaks again; nil: it does
-	gone   bool          // it takes no connections
+	mute   chan struct{}     // closed when it speaks again; nil: it does
+	gone   bool              // it takes no connections
+	before func(text []byte) // called before a broker's message is forwarded; may be nil
 	ending sync.WaitGroup
 }
 
@@ -111,8 +112,11 @@ func (r *relay) pass(from, to *websocket.Conn, who string) {
 			return
 		}
 		r.mu.Lock()
-		mute := r.mute
+		mute, before := r.mute, r.before
 		r.mu.Unlock()
+		if before != nil && who == "broker" {
+			before(text)
+		}
 		if mute != nil {
 			<-mute
 		}
