@@ -112,7 +112,7 @@ var siblings = map[string]map[string]string{
 	"subscribe": {
 		".":         "condition internal/temporal protocol proximity view",
 		"condition": "condition/internal/notation internal/temporal protocol view",
-		"query":     ". condition protocol view",
+		"query":     ". condition protocol proximity view",
 		"protocol":  "protocol/cbor",
 		"view":      "protocol proximity",
 	},
@@ -279,6 +279,7 @@ var wallClock = map[string]string{
 	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
 	"bridge/node/list.go":                   "told: since when a link is up",
 	"bridge/reload.go":                      "a certificate's expiry, as a metric",
+	"bridge/search/sequence.go":             "recorded arrival times, for ticks",
 	"bridge/spool/database.go":              "a file's name",
 	"player/client/request.go":              "the time that requests tell",
 	"player/run/mcapwriter.go":              "the time that a log tells",

@@ -30,10 +30,11 @@ func (s *Search) test(ctx context.Context, lane int) {
 				return
 			}
 			f := &b.found[lane]
+			s.at[lane] = f
 			f.text, f.all = f.text[:0], f.all[:0]
 			for i := range b.records {
 				if r := &b.records[i]; r.robot.lane == lane {
-					f.record, r.robot.at = i, f
+					f.record = i
 					r.test()
 				}
 			}
@@ -46,6 +47,9 @@ func (s *Search) test(ctx context.Context, lane int) {
 
 // test hands a record to its robot.
 func (r *record) test() {
+	if r.kind == data || r.kind == pass {
+		r.robot.SetArrival(r.arrival)
+	}
 	switch r.kind {
 	case data:
 		r.robot.Arrive(player.Reading{Device: r.device, Subtype: r.subtype, Time: r.time, Payload: r.payload})

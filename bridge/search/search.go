@@ -61,8 +61,9 @@ type Result struct {
 	First, Last   float64 // s, least and greatest time of them; NaN is none
 	Problems      uint64
 	Warnings      uint64
-	Lost          uint64 // messages that recorders told they missed
-	Lacking       bool   // a recorder missed some, without telling how many
+	Lost          uint64   // messages that recorders told they missed
+	Lacking       bool     // a recorder missed some, without telling how many
+	Caveats       []string // see query.Run.Warnings
 }
 
 // Search is a search that may run.
@@ -75,7 +76,9 @@ type Search struct {
 	lanes  []chan *batch
 	done   chan *batch
 	robots map[string]*robot
-	order  []*robot // as they came
+	run    *query.Run
+	at     []*findings // by lane: where its notifications go
+	order  []*robot    // as they came
 
 	mu       sync.Mutex
 	failures []subscribe.Failure
@@ -89,7 +92,7 @@ func New(c Config) (*Search, error) {
 	if c.Processors <= 0 {
 		c.Processors = runtime.GOMAXPROCS(0)
 	}
-	s := &Search{config: c, robots: map[string]*robot{}}
+	s := &Search{config: c, robots: map[string]*robot{}, run: c.Query.NewRun(), at: make([]*findings, c.Processors)}
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
 	}
@@ -160,6 +163,7 @@ func (s *Search) finish() *Result {
 	query.Sort(s.result.Robots)
 	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures
+	s.result.Caveats = s.run.Warnings()
 	return &s.result
 }
 
@@ -167,7 +171,6 @@ func (s *Search) finish() *Result {
 type robot struct {
 	*query.Robot
 	lane int
-	at   *findings // where what is found belongs
 }
 
 // robot returns a robot by name.
@@ -177,13 +180,16 @@ func (s *Search) robot(name string) *robot {
 		return r
 	}
 	r = &robot{lane: len(s.order) % len(s.lanes)}
+	if s.config.Query.UsesProximity() { // robots depend on each other
+		r.lane = 0
+	}
 	var sink query.Sink
 	if s.config.Sink != nil {
 		sink = s.config.Sink(name)
 	}
 	sink.Notify = nil
 	if s.config.Format != nil {
-		sink.Notify = func(n *protocol.Notify) { r.at.add(s.config.Format(r.at.text, n)) }
+		sink.Notify = func(n *protocol.Notify) { s.at[r.lane].add(s.config.Format(s.at[r.lane].text, n)) }
 	}
 	sink.Failed = func(f subscribe.Failure) {
 		s.mu.Lock()
@@ -192,7 +198,7 @@ func (s *Search) robot(name string) *robot {
 			s.failures = append(s.failures, f)
 		}
 	}
-	r.Robot = s.config.Query.NewRobot(name, sink)
+	r.Robot = s.run.NewRobot(name, sink)
 	s.robots[name], s.order = r, append(s.order, r)
 	return r
 }

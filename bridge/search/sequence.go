@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -18,6 +19,7 @@ type record struct {
 	kind    kind
 	subtype uint8
 	time    float64 // s
+	arrival float64 // s; 0 unless it is recorded and the query uses it
 	device  *player.Device
 	payload any
 	up      *session
@@ -86,6 +88,9 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)
+		if s.config.Query.UsesArrival() && !rec.Logged.IsZero() {
+			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
+		}
 		if rec.Payload == nil {
 			if s.config.Query.Choose(rec.Header.Interf) != query.Time {
 				return // a line without payload was sent to nobody
@@ -120,7 +125,7 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 	s.result.First, s.result.Last = math.NaN(), math.NaN()
 	for _, f := range s.files {
 		f.asleep = true
-		if len(s.files) > 1 {
+		if len(s.files) > 1 && !s.config.Query.UsesArrival() {
 			if err := f.peek(ctx); err != nil {
 				return err
 			}
@@ -189,7 +194,7 @@ func (f *file) when() float64 {
 		return f.begins
 	}
 	if r := &f.records[f.next]; r.kind == data || r.kind == pass {
-		return r.time
+		return cmp.Or(r.arrival, r.time)
 	}
 	return math.Inf(-1)
 }

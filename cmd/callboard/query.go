@@ -59,7 +59,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in, and for the start poses of robots whose\nrecording has only odometry (default the recorded world)"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
@@ -217,7 +217,9 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		}
 	}
 	if drawn != nil {
-		drawn.first, drawn.last = result.First, result.Last
+		if !q.query.UsesArrival() || drawn.last == 0 {
+			drawn.first, drawn.last = result.First, result.Last
+		}
 		return drawn.save(q.plot)
 	}
 	return nil
@@ -299,6 +301,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
 		HistoryMemory: q.settingsOf.Limits.History(),
 		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
+		Proximity: q.settingsOf.Proximity.Stage(),
 	}
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -119,12 +120,21 @@ func (d *drawing) sink(name string) query.Sink {
 	d.robots = append(d.robots, r)
 	env, machine := &condition.Env{Robot: name}, &condition.Machine{}
 	var text []byte
+	onTicks := d.query.OnTicks()
 	var history func(string) condition.History
 	return query.Sink{
 		Histories: func(of func(string) condition.History) { history = of },
 		Span:      func(condition int, from, to float64) { r.spans[condition].add(from, to) },
 		Observe: func(a *view.Arrival, holds func(int) bool) {
-			if a.IsBase() {
+			tick := a.Kind == view.KindNearest
+			switch {
+			case onTicks && !tick: // readings are ahead of the verdicts
+				return
+			case onTicks:
+				f, self := a.Now.Nearest.Frame()
+				r.path.add(f.Poses[self].X, f.Poses[self].Y, mask(len(d.conditions), holds))
+				d.first, d.last = min(cmp.Or(d.first, a.Time), a.Time), max(d.last, a.Time)
+			case a.IsBase():
 				if p, known := a.Now.Position.World(); known {
 					r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
 				}
@@ -135,7 +145,7 @@ func (d *drawing) sink(name string) query.Sink {
 			env.Take(a)
 			for i := range d.values {
 				p := d.values[i].program
-				if p.Named() != 0 && !p.Named().Has(a.Kind.Set()) {
+				if !onTicks && (p.UsesProximity() != tick || p.Named() != 0 && !p.Named().Has(a.Kind.Set())) {
 					continue
 				}
 				env.History = history(p.Text())

@@ -12,6 +12,7 @@ import (
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
+	"callboard/subscribe/view"
 )
 
 // summaryRow is how often and how long a condition held of a robot.
@@ -100,6 +101,9 @@ func (q *querier) tell(r *search.Result) {
 	for _, f := range r.Failures {
 		note("condition %s failed during evaluation and was treated as false: %s", f.ID, f.Message)
 	}
+	for _, caveat := range r.Caveats {
+		note("warning: %s", caveat)
+	}
 	switch {
 	case r.Lost > 0:
 		note("the recorder missed %s", plural(int(r.Lost), "message"))
@@ -179,6 +183,9 @@ func listed(names []string) string {
 func (q *querier) reads() []string {
 	var names []string
 	for _, k := range q.query.Kinds() {
+		if k == view.KindNearest {
+			k = view.KindPose
+		}
 		names = append(names, k.String())
 	}
 	if len(names) == 0 {

@@ -128,7 +128,7 @@ func (s *Stage) place(t *track, r *Report, now time.Duration) *track {
 			return s.move(t, to, r, now)
 		}
 	case len(s.lines) > 1:
-		if to := s.main(); to != l && to.begun && to.accepts(r) && (r.Time <= to.next+2*s.stale || to.byName[r.Robot] != nil) {
+		if to := s.main(); to != l && to.attracts(r) {
 			return s.move(t, to, r, now)
 		}
 	}

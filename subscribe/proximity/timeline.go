@@ -46,6 +46,16 @@ func (l *timeline) accepts(r *Report) bool {
 	return l.next-s.horizon <= r.Time && r.Time <= max(l.front, l.next)+s.horizon
 }
 
+// attracts reports whether a robot on a smaller timeline has come into sync with this one.
+func (l *timeline) attracts(r *Report) bool {
+	old, stale := l.byName[r.Robot], l.stage.stale
+	near := l.next-stale <= r.Time && r.Time <= l.next+2*stale
+	if old != nil && old.latest > l.next+2*stale && near { // its clock was ahead, and has been corrected
+		return l.begun
+	}
+	return l.begun && l.accepts(r) && (near || old != nil)
+}
+
 // join makes a robot a member.
 func (l *timeline) join(robot string) *track {
 	t := l.byName[robot]

@@ -20,6 +20,7 @@ import (
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
 
@@ -31,6 +32,7 @@ type Config struct {
 	Zones           map[string][][2]float64 // polygons for inside(), in m; default none
 	ConditionLength int                     // characters that a condition may have; default 4096
 	HistoryMemory   int64                   // see subscribe.Config
+	Proximity       proximity.Config        // Lateness has no effect
 	// From and To bound the readings' times, in s; nil: no bound. What is
 	// outside is as if it had not been recorded.
 	From, To *float64
@@ -74,7 +76,7 @@ type Query struct {
 
 // New compiles what is asked. A wrong condition is a *Problem.
 func New(c Config) (*Query, error) {
-	m, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.ConditionLength, HistoryMemory: c.HistoryMemory})
+	m, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.ConditionLength, HistoryMemory: c.HistoryMemory, Proximity: c.Proximity})
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,7 @@ type Sink struct {
 // Robot is the state of one robot of a run.
 type Robot struct {
 	query     *Query
+	run       *Run
 	sink      Sink
 	name      string
 	wanted    bool
@@ -43,28 +44,27 @@ type Robot struct {
 	notify    protocol.Notify
 	matched   []protocol.Matched
 
-	latest float64 // s, of the newest message
-	peak   float64 // s, of the newest before time ran back last
-	held   []span  // by condition
-	tally  Tally
+	readings, ticks clock
+	arrival         float64 // s; see SetArrival
+	uncorrected     bool    // its pose is plain odometry
+
+	held  []span // by condition
+	tally Tally
 }
 
-// NewRobot makes the state of a robot of which nothing has come yet.
-func (q *Query) NewRobot(name string, sink Sink) *Robot {
-	return &Robot{query: q, sink: sink, name: name, wanted: q.WantsRobot(name), latest: never, peak: never,
-		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
-}
+// NewRobot returns a robot that is alone in a Run.
+func (q *Query) NewRobot(name string, sink Sink) *Robot { return q.NewRun().NewRobot(name, sink) }
 
 // Up begins a session with these devices. continued: it is the one that is up
 // already, at the beginning of the next file of a recording. The session of a
 // robot that is up goes on, too, when another recorder reports other devices
 // of it.
 func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
-	if !r.wanted {
+	if !r.wanted && r.run.offline == nil {
 		return
 	}
 	if r.session == nil {
-		r.session = r.query.matcher.NewSession(r.config(world))
+		r.session = r.run.newSession(r, r.config(world))
 	}
 	if r.up && (continued || !r.covers(devices)) {
 		for _, d := range devices {
@@ -114,9 +114,16 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 	if r.sink.Histories != nil {
 		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
 	}
-	if r.sink.Observe != nil {
+	if r.sink.Observe != nil || r.run.offline != nil {
 		holds := func(condition int) bool { return r.held[condition].open }
-		c.Observe = func(a *view.Arrival) { r.sink.Observe(a, holds) }
+		c.Observe = func(a *view.Arrival) {
+			if a.Kind == view.KindNearest {
+				r.ticks.set(a.Time)
+			}
+			if r.sink.Observe != nil {
+				r.sink.Observe(a, holds)
+			}
+		}
 	}
 	return c
 }
@@ -134,17 +141,19 @@ func (r *Robot) Known(d *player.Device) {
 // Arrive takes a message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
 	if r.up && r.query.inside(m.Time) {
-		r.clock(m.Time)
+		r.readings.set(m.Time)
 		m.Device = r.annotate(m.Device)
 		r.session.Arrive(m)
+		r.run.advance(r)
 	}
 }
 
 // Pass takes a message of which only the time is needed, see Query.Choose.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 	if r.up && r.query.inside(time) {
-		r.clock(time)
+		r.readings.set(time)
 		r.session.Pass(r.annotate(d), subtype, time)
+		r.run.advance(r)
 	}
 }
 
@@ -159,13 +168,14 @@ func (r *Robot) Down() {
 // End ends the run: what was held for completion is given. The robot does not
 // go away by it.
 func (r *Robot) End() {
+	r.run.end()
 	if r.up {
 		r.session.Flush()
 	}
 	for i := range r.held {
-		r.close(i, r.latest)
+		r.close(i, r.clockOf(i).latest)
 	}
-	if r.session != nil {
+	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())
 	}
 }
@@ -173,15 +183,32 @@ func (r *Robot) End() {
 // Tally is what was counted of the robot.
 func (r *Robot) Tally() Tally { return r.tally }
 
-func (r *Robot) clock(time float64) {
-	if time < r.latest {
-		r.peak = r.latest
+// clock follows the times of a robot's readings or ticks, in s.
+type clock struct {
+	latest float64
+	peak   float64 // the latest before time last ran backwards
+}
+
+func (c *clock) set(time float64) {
+	if time < c.latest {
+		c.peak = c.latest
 	}
-	r.latest = time
+	c.latest = time
+}
+
+// clockOf returns the clock on which a condition is tested.
+func (r *Robot) clockOf(condition int) *clock {
+	if r.query.subs[condition].OnTicks() {
+		return &r.ticks
+	}
+	return &r.readings
 }
 
 // emit takes what a reading matched.
 func (r *Robot) emit(m *subscribe.Matched) {
+	if m.Interface == view.Proximity {
+		r.ticks.set(m.Time)
+	}
 	for i := range m.Matches {
 		switch k := &m.Matches[i]; k.Key {
 		case asked:
@@ -219,7 +246,7 @@ func (r *Robot) changed(condition int, time float64, holds bool) {
 	s := &r.held[condition]
 	switch {
 	case holds && s.open: // time ran back: it is told anew
-		r.close(condition, r.peak)
+		r.close(condition, r.clockOf(condition).peak)
 		*s = span{true, time}
 	case holds:
 		*s = span{true, time}
@@ -236,7 +263,7 @@ func (r *Robot) close(condition int, to float64) {
 	}
 	s.open = false
 	if to < s.from {
-		to = max(s.from, r.peak)
+		to = max(s.from, r.clockOf(condition).peak)
 	}
 	r.tally.held(condition, s.from, to)
 	if r.sink.Span != nil {

@@ -23,12 +23,18 @@ func NewNearest(f *proximity.Frame, self int) Nearest {
 	return n
 }
 
-// Frame returns the tick's frame and the robot's index in it.
-func (n *Nearest) Frame() (f *proximity.Frame, self int) { return n.frame, n.self }
+// Frame returns the tick's frame and the robot's index in it. The zero value is a lone robot.
+func (n *Nearest) Frame() (f *proximity.Frame, self int) {
+	if n.frame == nil {
+		return proximity.NewFrame(0, make([]proximity.Pose, 1), nil, false), 0
+	}
+	return n.frame, n.self
+}
 
 // AppendTick appends the reading of a proximity notification, in the form of AppendText.
 func (n *Nearest) AppendTick(dst []byte) []byte {
-	p := &n.frame.Poses[n.self]
+	f, self := n.Frame()
+	p := &f.Poses[self]
 	dst = AppendFloat(append(dst, `{"x":`...), p.X)
 	dst = AppendFloat(append(dst, `,"y":`...), p.Y)
 	dst = AppendFloat(append(dst, `,"yaw":`...), p.Yaw)

@@ -1,0 +1,108 @@
+package query
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe"
+)
+
+// Run is a set of robots that can see each other. If the query uses proximity, they
+// all belong to one goroutine, and a reading of one can call the Sink of any other.
+type Run struct {
+	query   *Query
+	offline *subscribe.Offline // nil without proximity
+	robots  []*Robot           // that have a session in it
+	ended   bool
+	untimed bool // an arrival time was needed but not recorded
+}
+
+// NewRun returns a Run without robots.
+func (q *Query) NewRun() *Run {
+	run := &Run{query: q}
+	if q.UsesProximity() {
+		run.offline = q.matcher.NewOffline()
+		run.offline.Patient = q.OnTicks() // else ticks must stay in order with other notifications
+	}
+	return run
+}
+
+// UsesProximity reports whether a condition or selected expression compares robots.
+func (q *Query) UsesProximity() bool { return q.matcher.UsesProximity() }
+
+// UsesArrival reports whether robots need Robot.SetArrival.
+func (q *Query) UsesArrival() bool { return q.config.Proximity.Arrival && q.UsesProximity() }
+
+// OnTicks reports whether all conditions are tested on ticks.
+func (q *Query) OnTicks() bool {
+	return !slices.ContainsFunc(q.subs, func(s *subscribe.Subscription) bool { return !s.OnTicks() })
+}
+
+// NewRobot adds a robot. It is safe for concurrent use. Call End on a robot only
+// after the last reading of all of them.
+func (run *Run) NewRobot(name string, sink Sink) *Robot {
+	q := run.query
+	return &Robot{query: q, run: run, sink: sink, name: name, wanted: q.WantsRobot(name),
+		readings: clock{never, never}, ticks: clock{never, never},
+		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
+}
+
+// SetArrival sets the time in s at which the next messages were recorded; 0 if unknown.
+func (r *Robot) SetArrival(time float64) { r.arrival = time }
+
+func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Session {
+	if run.offline == nil {
+		return run.query.matcher.NewSession(c)
+	}
+	c.Clock = func() float64 {
+		if r.arrival == 0 {
+			run.untimed = true
+			return r.readings.latest
+		}
+		return r.arrival
+	}
+	run.robots = append(run.robots, r)
+	return run.offline.NewSession(c)
+}
+
+// advance tests the ticks that a robot's message has closed.
+func (run *Run) advance(r *Robot) {
+	if run.offline != nil {
+		source, known := r.session.PoseSource()
+		r.uncorrected = known && source == player.SourceOdometry
+		run.offline.Advance()
+	}
+}
+
+func (run *Run) end() {
+	if run.offline != nil && !run.ended {
+		run.ended = true
+		run.offline.Settle()
+	}
+}
+
+// Warnings lists, after the run, why its results across robots may be wrong.
+func (run *Run) Warnings() (all []string) {
+	if run.offline == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(run.robots, func(r *Robot) bool { return r.uncorrected }); i >= 0 && len(run.robots) > 1 {
+		all = append(all, fmt.Sprintf("some robots, such as %q, have only odometry: distances between them are right only if they share its origin", run.robots[i].name))
+	}
+	if run.untimed {
+		all = append(all, `clock = "arrival" needs arrival times, which a Player log does not have: its timestamps were used`)
+	}
+	stats := run.offline.Stats()
+	for _, world := range slices.Sorted(maps.Keys(stats)) {
+		s := stats[world]
+		if s.Late > 0 {
+			all = append(all, fmt.Sprintf("late poses, recorded after their tick had closed: %d, the last from %q", s.Late, s.LastLate))
+		}
+		if len(s.Adrift) > 0 {
+			all = append(all, fmt.Sprintf("some robots, such as %q, were not compared with the others because their clocks differ too much", s.Adrift[0]))
+		}
+	}
+	return all
+}
