@@ -53,7 +53,9 @@ var kindsInText = makeKindsInText()
 func makeKindsInText() *regexp.Regexp {
 	var all []string
 	for k := range view.Kind(view.NumKinds) {
-		all = append(all, k.String())
+		if k != view.KindNearest { // it would match sonar.nearest
+			all = append(all, k.String())
+		}
 	}
 	return regexp.MustCompile(`(prev\.)?\b(` + strings.Join(all, "|") + `)\b|\bdistance\(|\binside\(`)
 }

@@ -206,7 +206,7 @@ func TestTickPolicies(t *testing.T) {
 			w.install(c.spec)
 			for round := range 2 { // time resets
 				w.send(0, 1, -0.01*float64(round), 6)
-				w.send(0, 2, 0, 3)
+				w.send(0, 2, -0.01*float64(round), 3)
 				for step, x := range []float64{5, 1, 1, 1, 5, 1} {
 					w.send(0, 0, float64(step)/10, 0)
 					w.send(1, 0, float64(step)/10, x)

@@ -37,14 +37,20 @@ remove a subscription, excluding compilation. Workloads:
   zipf             two predicates; most subscriptions share a few conditions
   residue          two predicates; 10 % cannot be indexed
   temporal         one function over time, at bounds of 10, 100 and 1,000 samples;
-                   reports only the matcher's time and allocations per reading`,
+                   reports only the matcher's time and allocations per reading
+  proximity        neighbours(1) > 0 on 100 to 10,000 robots, one per 4 m²: CPU time
+                   from a decoded pose to its encoded notification, and the part of
+                   it that the condition adds
+  fleet            the poses of 10,000 robots at 10 Hz, with conditions on nearest,
+                   occupancy, moved, elapsed and age: CPU and memory, with the garbage
+                   collector's limit at 220 MiB`,
 		Examples: []string{
 			"callboard bench match",
 			`callboard bench match --subscriptions 100000 --workload "two predicates" --selectivity 0.001 --json`,
 		},
 		Parameters: []Parameter{
 			{"subscriptions", "number `N` of subscriptions (default 1000, 10000, 100000 and 1000000 in turn)", 0},
-			{"workload", "workload `NAME`: two predicates, mixed, zipf, residue or temporal", "two predicates"},
+			{"workload", "workload `NAME`: two predicates, mixed, zipf, residue, temporal, proximity or fleet", "two predicates"},
 			{"selectivity", "the `SHARE` of the subscriptions that a reading matches, from 0.00001 to 0.1", 0.001},
 		},
 		Run: runMatch,
@@ -53,11 +59,16 @@ remove a subscription, excluding compilation. Workloads:
 
 func runMatch(ctx context.Context, v Values, report func(Result)) error {
 	kind, selectivity := v.Text("workload"), v.Float("selectivity")
-	if kind == "temporal" {
+	switch kind {
+	case "temporal":
 		return matchTemporal(ctx, report)
+	case "proximity":
+		return matchProximity(ctx, 1_000_000, report)
+	case "fleet":
+		return matchFleet(ctx, 10_000, report)
 	}
 	if !slices.Contains(matchKinds, kind) {
-		return fmt.Errorf("--workload is %q, expected two predicates, mixed, zipf, residue or temporal", kind)
+		return fmt.Errorf("--workload is %q, expected two predicates, mixed, zipf, residue, temporal, proximity or fleet", kind)
 	}
 	if !(selectivity >= 1e-5 && selectivity <= 1e-1) {
 		return fmt.Errorf("--selectivity is %v, expected 0.00001 to 0.1", selectivity)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
+	"runtime/debug"
 	"time"
 
 	"callboard/player"
@@ -114,6 +115,7 @@ func matchProximity(ctx context.Context, poses int, report func(Result)) error {
 
 // matchFleet measures fleetConditions once their windows are full.
 func matchFleet(ctx context.Context, robots int, report func(Result)) error {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(220 << 20)) // else garbage may double the heap
 	before := heap()
 	c, err := newCrowd(robots, fleetConditions...)
 	if err != nil {

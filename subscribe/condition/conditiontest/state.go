@@ -41,7 +41,9 @@ var allNames = makeAllNames()
 func makeAllNames() Names {
 	var kinds []view.Kind
 	for k := view.KindPosition + 1; k < view.NumKinds; k++ {
-		kinds = append(kinds, k)
+		if k != view.KindNearest { // no reading has it
+			kinds = append(kinds, k)
+		}
 	}
 	return NamesOf(kinds...)
 }
