@@ -82,6 +82,9 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 	b, gate := gatedBroker(t, running, []config.Player{{Address: address, Robot: "r0"}})
 	subscriptions := []protocol.Subscription{{ID: "all", Condition: "true"}}
 	for k := range view.Kind(view.NumKinds) {
+		if k == view.KindNearest { // no device gives it
+			continue
+		}
 		subscriptions = append(subscriptions, protocol.Subscription{ID: k.String(), Condition: choirAsks[k]})
 	}
 	events := subscribedTo(t, b, subscriptions)
@@ -124,6 +127,9 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 	found := queried(t, file("player.mcap"), subscriptions)
 	live := notifications(t, events, len(found))
 	for k := range view.Kind(view.NumKinds) {
+		if k == view.KindNearest { // no device gives it
+			continue
+		}
 		if !slices.ContainsFunc(live, func(line string) bool { return strings.HasPrefix(line, k.String()+" ") }) {
 			t.Errorf("no reading matches %s", choirAsks[k])
 		}

@@ -41,6 +41,16 @@ func (p Plain) Env() map[string]any {
 		"pi":         math.Pi,
 		"inf":        math.Inf(1),
 	}
+	// A test state has no frame, which stands for a lone robot at the origin.
+	env["neighbours"] = func(any) int { return 0 }
+	env["neighbors"] = env["neighbours"]
+	env["occupancy"] = func(string) int { return 1 }
+	env["distance_to"] = func(robot string) float64 {
+		if robot == "" {
+			return 0
+		}
+		return math.NaN()
+	}
 	now := reflect.ValueOf(p.Now)
 	for i := range now.NumField() {
 		env[now.Type().Field(i).Tag.Get("expr")] = now.Field(i).Interface()
