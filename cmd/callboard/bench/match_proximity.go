@@ -24,25 +24,25 @@ var fleetConditions = []string{
 	`age(laser) > 2`,
 }
 
-// crowd is a square world with one robot per 4 m². Each drives at 0.5 m/s and
+// roamingFleet is a square world with one robot per 4 m². Each drives at 0.5 m/s and
 // reports its pose at 10 Hz.
-type crowd struct {
+type roamingFleet struct {
 	offline *subscribe.Offline
 	side    float64 // m
-	robots  []crowdRobot
+	robots  []roamingRobot
 	pose    iface.Position2DData
 	steps   int
 	matched int
 }
 
-type crowdRobot struct {
+type roamingRobot struct {
 	session      *subscribe.Session
 	base         *player.Device
 	x, y, dx, dy float64
 }
 
-// newCrowd subscribes to the conditions with the trigger "change".
-func newCrowd(robots int, conditions ...string) (*crowd, error) {
+// newRoamingFleet subscribes to the conditions with the trigger "change".
+func newRoamingFleet(robots int, conditions ...string) (*roamingFleet, error) {
 	m, err := subscribe.New(subscribe.Config{Zones: map[string][][2]float64{"dock": {{0, 0}, {8, 0}, {8, 8}, {0, 8}}}})
 	if err != nil {
 		return nil, err
@@ -54,21 +54,21 @@ func newCrowd(robots int, conditions ...string) (*crowd, error) {
 		}
 		m.Install(subscribe.Key(i), []*subscribe.Subscription{sub})
 	}
-	c := &crowd{offline: m.NewOffline(), side: 2 * math.Sqrt(float64(robots))}
+	c := &roamingFleet{offline: m.NewOffline(), side: 2 * math.Sqrt(float64(robots))}
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range robots {
 		base := &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: fmt.Sprintf("r%05d", i)}
 		s := c.offline.NewSession(subscribe.SessionConfig{Robot: base.Robot, Emit: func(*subscribe.Matched) { c.matched++ }})
 		s.Up([]*player.Device{base})
 		sin, cos := math.Sincos(random.Float64() * 2 * math.Pi)
-		c.robots = append(c.robots, crowdRobot{s, base, random.Float64() * c.side, random.Float64() * c.side, 0.05 * cos, 0.05 * sin})
+		c.robots = append(c.robots, roamingRobot{s, base, random.Float64() * c.side, random.Float64() * c.side, 0.05 * cos, 0.05 * sin})
 	}
 	return c, nil
 }
 
 // run simulates steps of 0.1 s. It returns the CPU time per pose in ns, garbage
 // collection included, or the wall time where that is not available.
-func (c *crowd) run(ctx context.Context, steps int) float64 {
+func (c *roamingFleet) run(ctx context.Context, steps int) float64 {
 	began, used := time.Now(), processorTime()
 	for end := c.steps + steps; c.steps < end && ctx.Err() == nil; c.steps++ {
 		for i := range c.robots {
@@ -95,7 +95,7 @@ func matchProximity(ctx context.Context, poses int, report func(Result)) error {
 	for _, robots := range []int{100, 1_000, 10_000} {
 		var cost [2]float64
 		for i, conditions := range [][]string{nil, {"neighbours(1) > 0"}} {
-			c, err := newCrowd(robots, conditions...)
+			c, err := newRoamingFleet(robots, conditions...)
 			if err != nil {
 				return err
 			}
@@ -117,7 +117,7 @@ func matchProximity(ctx context.Context, poses int, report func(Result)) error {
 func matchFleet(ctx context.Context, robots int, report func(Result)) error {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(220 << 20)) // else garbage may double the heap
 	before := heap()
-	c, err := newCrowd(robots, fleetConditions...)
+	c, err := newRoamingFleet(robots, fleetConditions...)
 	if err != nil {
 		return err
 	}
