@@ -43,6 +43,9 @@ func (b *edge) clientLookup(s *session, whole bool) ClientLookup {
 		for _, sub := range s.sorted() {
 			c.Wants = append(c.Wants, Want{ID: sub.ID, Robots: sub.Robots, Allowed: sub.Allowed, Devices: sub.Devices, Needs: sub.Needs, Requires: sub.Requires})
 		}
+		if s.comparing > 0 {
+			c.Wants = append(c.Wants, neighboursWant)
+		}
 	}
 	return c
 }
@@ -126,6 +129,9 @@ func (b *edge) untested(s *session) (all []*sub) {
 			all = append(all, sub)
 		}
 	}
+	if len(all) > 0 && s.comparing > 0 {
+		all = append(all, subOf(&neighboursWant))
+	}
 	return all
 }
 
@@ -158,7 +164,7 @@ func (s *session) lookAgain() {
 func (b *edge) appearedAt(source SourceBroker, r *robot) {
 	b.selectors.NextEvent()
 	for _, s := range b.order {
-		if !s.looksUp() || !s.selects(&b.selectors, r.name) || !s.anySub(r.mayMatch) {
+		if !s.looksUp() || !s.selects(&b.selectors, r.name) || !s.anySub(r.mayMatch) && !s.hasNeighbour(r) {
 			continue
 		}
 		if !b.nameSource(s, source) {

@@ -155,7 +155,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 func (b *edge) changeSet(s *session, before Hash, drop []string, put, tell []*sub, hello bool) {
 	away := b.networked && b.registry.away()
 	for _, sub := range tell {
-		p := pending{id: sub.ID, hello: hello, fresh: !hello && s.selectors.Get(sub.selector) == 1, since: b.now}
+		p := pending{id: sub.ID, hello: hello, fresh: !hello && (s.selectors.Get(sub.selector) == 1 || sub.Compares), since: b.now}
 		p.away, p.lookup, p.counts = away, b.networked && !away && !hello && s.hash != before, !hello
 		s.pending = append(s.pending, p)
 	}

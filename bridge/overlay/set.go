@@ -20,6 +20,7 @@ type set struct {
 	selectors few.Map[*selector.Selector, int]
 	latest    int    // subscriptions that keep the latest only
 	changes   int    // subscriptions with the trigger change
+	comparing int    // subscriptions that compare robots
 	ends      uint64 // how many subscriptions have ended: names in items are looked through again
 }
 
@@ -68,14 +69,14 @@ func (s *sub) count(source BrokerID, robots int) {
 }
 
 // selects reports whether a subscription of the set selects the robot of the
-// present event.
+// present event, or may count it as a neighbour.
 func (s *set) selects(r *selector.Pool, robot string) bool {
 	for sel := range s.selectors.Keys() { // one is enough, whichever
 		if r.Ask(sel, robot) {
 			return true
 		}
 	}
-	return false
+	return s.comparing > 0
 }
 
 // diff returns what a message changes in a set. What is alike and has begun after this
@@ -171,14 +172,14 @@ func (s *set) sorted() []*sub {
 	return slices.SortedFunc(maps.Values(s.subs), func(a, b *sub) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// wants reports whether a subscription selects the robot.
+// wants reports whether a subscription selects the robot, or may count it as a neighbour.
 func (s *set) wants(name string) bool {
 	for sel := range s.selectors.Keys() { // one is enough, whichever
 		if sel.Matches(name) {
 			return true
 		}
 	}
-	return false
+	return s.comparing > 0
 }
 
 func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision uint64) *sub {
@@ -197,6 +198,9 @@ func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision ui
 	}
 	if toChanges(added) {
 		s.changes++
+	}
+	if added.Compares {
+		s.comparing++
 	}
 	return added
 }
@@ -238,5 +242,8 @@ func (b *step) takeSub(s *set, old *sub) {
 	}
 	if toChanges(old) {
 		s.changes--
+	}
+	if old.Compares {
+		s.comparing--
 	}
 }

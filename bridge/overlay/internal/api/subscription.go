@@ -24,6 +24,9 @@ type Subscription struct {
 	Needs [][]string `wire:"3"`
 	// Requires is what must hold of a robot's values and names too. None: not known.
 	Requires []Requirement `wire:"4"`
+	// Compares says that the subscription depends on other robots than those it selects, so
+	// its client gets the events of all robots.
+	Compares bool `wire:"5" json:",omitempty"`
 
 	sealed Hash // by Seal
 }
