@@ -142,7 +142,7 @@ func (b *life) newRobots() error {
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
-		Owe: b.owe, Owed: b.owed, Fence: b.fence,
+		Owe: b.owe, Owed: b.owed, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
 	}
 	if b.side == nil { // a pair's readings wait for the other side: nothing is written in a burst
 		c.Burst = b.node.Burst

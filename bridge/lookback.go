@@ -47,6 +47,9 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 	if problem != nil {
 		return nil, problem
 	}
+	if problem := grant.MayCompare(sub.UsesProximity()); problem != nil {
+		return nil, problem
+	}
 	sub.Allowed = grant.Robots
 	return l.robots.LookBack(ctx, matcher, sub)
 }
@@ -54,5 +57,5 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 // newMatcher makes a matcher with this broker's zones and limits.
 func (b *Bridge) newMatcher() (*subscribe.Matcher, error) {
 	c := b.settings.Load()
-	return subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History()})
+	return subscribe.New(subscribe.Config{Zones: c.Zones, Proximity: c.Proximity.Stage(), ConditionLength: c.Limits.ConditionLength, HistoryMemory: c.Limits.History()})
 }

@@ -44,6 +44,12 @@ func newTwins(t *testing.T, witness bool) *twins {
 // newTwinsAt is newTwins for the Player server at an address.
 func newTwinsAt(t testing.TB, witness bool, robot string) *twins {
 	t.Helper()
+	return newTwinsWith(t, witness, robot, "", "")
+}
+
+// newTwinsWith appends tables to the configurations of the sides and of the witness.
+func newTwinsWith(t testing.TB, witness bool, robot, sideTables, witnessTables string) *twins {
+	t.Helper()
 	dir := t.TempDir()
 	w := &twins{t: t, robot: robot, listens: [2]string{freeAddress(t), freeAddress(t)}}
 	w.gateways = [2]string{freeAddress(t), freeAddress(t)}
@@ -52,13 +58,13 @@ func newTwinsAt(t testing.TB, witness bool, robot string) *twins {
 	links, more, standby := freeAddress(t), "", ""
 	if witness {
 		text := fmt.Sprintf("[broker]\nid = \"a\"\nlisten = %q\nlinks = %q\ndata = \"witness\"\n[beacon]\nannounce = false\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"p\"\naddress = %q\nothers = [%q]\n", freeAddress(t), links, linked[0], linked[1])
-		w.witness = startProcess(t, w.write(dir, "witness.toml", text))
+		w.witness = startProcess(t, w.write(dir, "witness.toml", text+witnessTables))
 		more, standby = fmt.Sprintf("[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"a\"\naddress = %q\n", links), "witness = \"a\"\n"
 	}
 	for i, side := range []string{"A", "B"} {
 		text := fmt.Sprintf("[broker]\nid = \"p\"\nlisten = %q\ndata = \"data%s\"\nheartbeat = 0.2\nlinks = %[9]q\n[beacon]\nannounce = false\n[[player]]\naddress = %[3]q\nrobot = \"r0\"\n%s[standby]\nside = %[2]q\ninner = [%[5]q, %[6]q]\nouter = %[7]q\nheartbeat = 0.1\n%[8]s",
 			w.listens[i], side, robot, more, inner[i], inner[1-i], w.listens[1-i], standby, linked[i])
-		w.files[i] = w.write(dir, side+".toml", text+fmt.Sprintf("[gateway]\nlisten = %q\n", w.gateways[i]))
+		w.files[i] = w.write(dir, side+".toml", text+sideTables+fmt.Sprintf("[gateway]\nlisten = %q\n", w.gateways[i]))
 		w.sides[i] = startProcess(t, w.files[i])
 	}
 	return w

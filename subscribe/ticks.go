@@ -25,7 +25,8 @@ type ticker struct {
 	dropped     bool          // its pose has gone stale since
 	now, before *view.Nearest // of the last two ticks; they point into views
 	views       [2]view.Nearest
-	index       int // in the latest frame
+	index       int    // in the latest frame
+	epoch       uint32 // of the pose there
 
 	ended  uint32        // ticks up to this epoch are ignored
 	ends   []view.Moment // offline: the last ticks of connections that have ended
@@ -50,7 +51,14 @@ func (s *Session) enterTick() {
 func (s *Session) leaveTick() { s.robot, s.ahead = s.ahead, nil }
 
 // Tick tests a frame of the robot's world. Frames must come in the stage's order.
-func (s *Session) Tick(f *proximity.Frame) {
+func (s *Session) Tick(f *proximity.Frame) { s.FollowTick(f, s.epoch) }
+
+// Epoch counts the robot's restarts and time resets in this session.
+func (s *Session) Epoch() uint32 { return s.epoch }
+
+// FollowTick is Tick for a shadow. The frame's epochs are those of another session,
+// which tested it at the given Epoch.
+func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	s.begin()
 	t := s.ticker
 	if t == nil || !t.selected {
@@ -59,8 +67,9 @@ func (s *Session) Tick(f *proximity.Frame) {
 	failures := s.counts.failures
 	s.enterTick()
 	if i, ok := f.Find(s.config.Robot, t.index); ok {
-		if p := &f.Poses[i]; !p.Passive && p.Epoch > t.ended {
-			t.index = i
+		p := f.Poses[i]
+		if p.Epoch = s.epoch - min(epoch-p.Epoch, s.epoch); !p.Passive && p.Epoch > t.ended {
+			t.index, t.epoch = i, p.Epoch
 			s.testFrame(f, view.Moment{Epoch: p.Epoch, Time: f.Time})
 		}
 	} else if _, ok := slices.BinarySearch(f.Dropped, s.config.Robot); ok && t.now != nil {
@@ -202,8 +211,8 @@ func (s *Session) endTickStates() {
 			st.verdicts, st.holds, st.risen, st.pending, st.was = nil, false, false, false, false
 		}
 		if len(s.found) > 0 {
-			f, self := t.now.Frame()
-			a := s.tickArrival(view.Moment{Epoch: f.Poses[self].Epoch, Time: f.Time}, selection.patterns)
+			f, _ := t.now.Frame()
+			a := s.tickArrival(view.Moment{Epoch: t.epoch, Time: f.Time}, selection.patterns)
 			s.env.Take(a)
 			s.emit(a)
 		}

@@ -3,6 +3,8 @@ package attach
 import (
 	"path"
 	"slices"
+
+	"callboard/subscribe/protocol"
 )
 
 // Grant is what a client may do.
@@ -18,6 +20,14 @@ type Grant struct {
 
 // AllRobots reports whether the grant covers every robot.
 func (g Grant) AllRobots() bool { return g.Robots == nil || slices.Contains(g.Robots, "*") }
+
+// MayCompare refuses a subscription that compares robots, unless the grant covers them all.
+func (g Grant) MayCompare(compares bool) *protocol.Problem {
+	if !compares || g.AllRobots() {
+		return nil
+	}
+	return &protocol.Problem{Code: protocol.Forbidden, Message: "nearest, neighbours, distance_to and occupancy reveal other robots, so they need a token for all robots"}
+}
 
 // Allows reports whether the grant covers the robot.
 func (g Grant) Allows(robot string) bool {

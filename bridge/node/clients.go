@@ -14,7 +14,8 @@ import (
 // Connect makes a client's connection known.
 func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 	c := overlay.Conn(n.lastConn.Add(1))
-	n.conns.Store(c, &conn{out: out, remote: remote})
+	_, internal := out.(*fetcher)
+	n.conns.Store(c, &conn{out: out, remote: remote, internal: internal})
 	return uint64(c)
 }
 
@@ -138,8 +139,11 @@ func (n *Node) compile(s protocol.Subscription, grant attach.Grant) (*overlay.Su
 	if bad != nil {
 		return nil, nil, bad
 	}
+	if p := grant.MayCompare(program.UsesProximity()); p != nil {
+		return nil, nil, p
+	}
 	program.Allowed = grant.Robots
-	sub := &overlay.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program)}
+	sub := &overlay.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
 	sub.Seal()
 	return sub, program, nil
 }

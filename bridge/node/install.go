@@ -73,8 +73,9 @@ const maxTogether = 1024
 // installer carries changes of keys' sets into the matcher, in order. All work
 // that grows with the sets is done in its goroutine, beside the broker's.
 type installer struct {
-	node *Node
-	sets map[overlay.Handle]*set
+	node   *Node
+	sets   map[overlay.Handle]*set
+	demand demand
 }
 
 // run carries out what is to be installed, until ctx ends.
@@ -126,6 +127,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 	if len(newest) > 0 {
 		i.node.robots.Barrier()
 	}
+	i.updateDemand(newest)
 	if slices.ContainsFunc(some, (*install).initial) {
 		i.node.robots.Prime()
 	}

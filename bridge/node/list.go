@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
@@ -65,6 +66,8 @@ type Broker struct {
 	Routes        []Route     `json:"routes"`   // up to 1,000; likewise
 	RouteCount    int         `json:"route_count"`
 	Queues        []Queue     `json:"queues"` // that live there, as far as the token allows them
+
+	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
 }
 
 // OtherBroker is another broker of the network that did not tell of itself.
@@ -382,6 +385,9 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 	}
 	if grant.AllRobots() {
 		b.Clients, b.Attached, b.Subscriptions = stats.Clients, stats.Attached, stats.Subscriptions
+		if p := n.robots.Poses().Stats(); p.Ticks > 0 {
+			b.Proximity = &p
+		}
 		b.Waiting, b.Bytes = stats.Waiting, stats.HeldBytes
 		b.Memory, b.MemoryLimit, b.Disk, b.DiskLimit = stats.Memory, stats.MemoryLimit, stats.Disk, stats.DiskLimit
 		history, _ := n.config.Matcher.HistoryMemory()

@@ -123,6 +123,7 @@ type conn struct {
 	loads  loads        // of that goroutine too
 
 	warnings warnings
+	internal bool // a fetcher, which cannot flush other connections
 }
 
 // New makes a node. Attach gives it its robots, Run runs it.
@@ -225,7 +226,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	beside, stop := context.WithCancel(ctx)
 	n.running.Go(func() { n.compileAll(beside) })
-	n.running.Go(func() { (&installer{n, n.followed.hand()}).run(beside) })
+	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
+	n.running.Go(func() { n.fetchPoses(beside) })
 	defer stop()
 	var record <-chan time.Time
 	if n.terms != nil && n.config.Recorder != nil {
@@ -546,7 +548,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		c := n.conn(o.Conn)
 		switch {
 		case c == nil:
-		case now:
+		case now && !c.internal:
 			c.out.NotifySoon(notification(o), n.arrived(o.Reading))
 			n.soon = c.out
 		default:
@@ -565,6 +567,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.RobotRefused:
 		n.refused(o)
+		n.robots.Poses().Refuse(o.Robot, o.Refused)
 	case *overlay.QueueDoubled:
 		n.log.Warn("another broker declares the same queue; remove it from one of the configurations", "queue", o.Queue, "broker", o.Rival, "tasks_go_to", o.Holder)
 	case *overlay.Asked:

@@ -1,5 +1,7 @@
 package overlay
 
+import "callboard/bridge/overlay/internal/api"
+
 // A subscription that compares robots depends on robots that it does not select. Its client
 // therefore follows every broker that reads a position, and gets the events of all robots.
 
@@ -9,4 +11,16 @@ var neighboursWant = Want{Needs: [][]string{{"position2d", "position3d"}}}
 // hasNeighbour reports whether a subscription of the set may count the robot as a neighbour.
 func (s *set) hasNeighbour(r *robot) bool {
 	return s.comparing > 0 && r.mayMatch(subOf(&neighboursWant))
+}
+
+// PoseSubscription returns the subscription by which a broker asks the others for the poses of
+// a world, from after a reading time in µs. It matches no reading.
+func PoseSubscription(broker BrokerID, world string, after int64) *Subscription {
+	s := &Subscription{
+		Needs:    neighboursWant.Needs,
+		Requires: []Requirement{{Name: "world", Texts: []string{world}}},
+		Poses:    &api.PoseRequest{Broker: broker, World: world, After: after},
+	}
+	s.ID, s.Condition = "poses", "false"
+	return s
 }

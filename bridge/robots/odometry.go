@@ -17,11 +17,16 @@ func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 	}
 	const named = 3
 	var names []string
-	all := r.now()
+	all, compared := r.now(), map[string]bool{} // worlds in which unselected robots count too
+	for name, one := range all.byName {
+		if sub.UsesProximity() && sub.WantsRobot(name) {
+			compared[one.session.server.World] = true
+		}
+	}
 	for _, name := range all.names {
 		one := all.byName[name]
 		source, ok := one.matching.PoseSource()
-		if !ok || source != player.SourceOdometry || !sub.WantsRobot(name) || one.session.server.Settings[name].PoseSource == source.String() {
+		if !ok || source != player.SourceOdometry || !sub.WantsRobot(name) && !compared[one.session.server.World] || one.session.server.Settings[name].PoseSource == source.String() {
 			continue
 		}
 		if names = append(names, name); len(names) > named {

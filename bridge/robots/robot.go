@@ -28,6 +28,8 @@ type robot struct {
 	pilot    *pilot
 	bounds   bounds
 	past     past
+	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
+	departed chan struct{} // closed when its last tick is tested; see session.depart
 
 	mu      sync.Mutex
 	state   string

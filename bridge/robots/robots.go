@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
@@ -26,6 +27,7 @@ import (
 	"callboard/player/client"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 // Server is one Player server to read.
@@ -96,6 +98,8 @@ type Config struct {
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
 	Fence func(ctx context.Context, robot string) error
+	// Proximity configures the worlds' stages. It must equal the Matcher's.
+	Proximity proximity.Config
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -138,6 +142,9 @@ type Robots struct {
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
 
+	comparing comparing
+	frames    shadow.Frames // of a standby; see Follow
+
 	changing sync.Mutex // held while sessions are started or stopped
 	running  bool
 	tookOver bool                     // GoOn was called, so new robots have no active side to follow
@@ -156,6 +163,7 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
+	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Logger: c.Logger})
 	if !c.Shadow {
 		r.active.open()
 	}
@@ -169,6 +177,7 @@ func New(c Config) (*Robots, error) {
 	r.publish(all)
 	if c.Metrics != nil {
 		r.measure(c.Metrics)
+		r.measureProximity(c.Metrics)
 	}
 	return r, nil
 }

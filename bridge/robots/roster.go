@@ -47,6 +47,7 @@ func (r *Robots) now() *roster { return r.roster.Load() }
 func (r *Robots) publish(all *roster) {
 	all.names = sortedKeys(all.byName)
 	r.roster.Store(all)
+	r.arrangeWorlds()
 }
 
 // extend adds the servers that can be added, and returns the sessions that are new.
@@ -68,6 +69,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	defer r.comings.Close()
 	var polling sync.WaitGroup
 	defer polling.Wait()
+	polling.Go(func() { r.comparing.hub.Run(ctx) })
 	if r.poller != nil {
 		polling.Go(func() { r.poller.Run(ctx) })
 	}

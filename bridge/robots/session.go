@@ -39,6 +39,8 @@ type session struct {
 	raw     []byte    // its body
 	holds   bool      // the newest message's robot holds something for completion
 
+	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
+
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing sync.Mutex
 
@@ -89,7 +91,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Holding: func() bool { return s.holds },
 		Relay:   server.Relay,
 		Raw:     func(body []byte) { s.raw = body },
-		Room:    owner.config.Room,
+		Room:    s.room,
 		Poller:  owner.poller,
 		Logger:  owner.log.With("player", server.Address),
 
@@ -297,6 +299,9 @@ func (s *session) Down(err error) {
 	s.stands.shut()
 	for _, r := range s.robots {
 		r.pilot.update((*motion.Machine).Disconnected)
+	}
+	s.depart()
+	for _, r := range s.robots {
 		r.end()
 		r.away(err)
 	}
@@ -311,7 +316,7 @@ func newRobot(s *session, name string, patterns []string) *robot {
 		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }
 	}
-	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true})
+	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Clock: s.now})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}

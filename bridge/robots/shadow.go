@@ -8,6 +8,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 // What follows is called under the session's testing lock.
@@ -149,6 +150,7 @@ func (r *Robots) Tell(robot string) {
 // Follow has a standby's robots do what the active has done; by returns the change of
 // a version of the active's matcher. It is for the goroutine that installs.
 func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.Change) {
+	r.frames.Resolve(items)
 	for len(items) > 0 {
 		name, _ := of(items[0])
 		n := 1
@@ -189,6 +191,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 	case *shadow.State:
 		return x.Robot, x.Version
 	case *shadow.Primed:
+		return x.Robot, x.Version
+	case *shadow.Ticked:
 		return x.Robot, x.Version
 	case *shadow.Flushed:
 		return x.Robot, 0
@@ -276,7 +280,10 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	for _, name := range sound {
 		goesOn[name] = true
 	}
+	after := map[string]*proximity.Frame{}
+	defer r.comparing.hub.TakeOver(after)
 	r.each(func(one *robot) {
+		one.resumeTicks(after)
 		ok := goesOn[one.name] && one.shadow.GoOn()
 		if !ok {
 			one.shadow.Anew(one.instant(), goesOn[one.name])

@@ -16,8 +16,8 @@ import (
 	"callboard/subscribe"
 )
 
-// Item is something that the active has done, beside what it stores: the types of
-// this file are all there are. Items are in one order with the records.
+// Item is something that the active has done, beside what it stores: codec lists
+// the types. Items are in one order with the records.
 type Item interface{ item() }
 
 // Sets says that changes of keys' sets have become visible in a version of the
@@ -109,13 +109,15 @@ func (*State) item() {}
 
 // codec numbers the items. link/frame/DESIGN.md says how to change them.
 var codec = frame.NewCodec(frame.Types{
-	1: reflect.TypeFor[Sets](),
-	2: reflect.TypeFor[Tested](),
-	3: reflect.TypeFor[Flushed](),
-	4: reflect.TypeFor[Anew](),
-	5: reflect.TypeFor[State](),
-	6: reflect.TypeFor[Roster](),
-	7: reflect.TypeFor[Primed](),
+	1:  reflect.TypeFor[Sets](),
+	2:  reflect.TypeFor[Tested](),
+	3:  reflect.TypeFor[Flushed](),
+	4:  reflect.TypeFor[Anew](),
+	5:  reflect.TypeFor[State](),
+	6:  reflect.TypeFor[Roster](),
+	7:  reflect.TypeFor[Primed](),
+	10: reflect.TypeFor[Frame](),
+	11: reflect.TypeFor[Ticked](),
 })
 
 // Append appends an item.

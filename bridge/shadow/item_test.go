@@ -9,6 +9,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 func TestWireIsPinned(t *testing.T) {
@@ -20,6 +21,8 @@ func TestWireIsPinned(t *testing.T) {
 		&Flushed{"r"}, &Anew{"r", true}, &Primed{"r", 3},
 		&State{Robot: "r", Version: 9, Devices: []DeviceState{{addr, mark3, []Message{{1, 2.5, []byte{1}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},
 		&Roster{From: 1, Version: 2, Robots: []overlay.Availability{{Robot: "r", Up: true, Since: 5}}},
+		&Frame{Number: 2, Time: 100, Poses: []proximity.Pose{{Robot: "r", X: 1, Epoch: 1}}, Dropped: []string{"s"}},
+		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 	}
 	var current [][]byte
 	var later []byte

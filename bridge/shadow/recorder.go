@@ -15,6 +15,8 @@ type Recorder struct {
 	mu     sync.Mutex
 	on     bool // somebody wants it
 	trails []*Trail
+	frame  uint64 // the number of the last Frame
+	frames []byte // those not taken yet
 }
 
 // Trail is what one robot's session has done. Its methods are for the session's
@@ -62,7 +64,7 @@ func (r *Recorder) Want(on bool) {
 	if r.on == on {
 		return
 	}
-	r.on = on
+	r.on, r.frames = on, nil
 	for _, t := range r.trails {
 		t.pending, t.fence, t.written = nil, 0, nil
 	}
@@ -177,7 +179,7 @@ func (p *Piece) Stepped(b []byte) []byte {
 	if !r.on {
 		return b
 	}
-	return append(b, p.bytes...)
+	return append(r.takeFrames(b), p.bytes...)
 }
 
 // Dropped says that what was posted found no room: the piece goes by itself.
@@ -196,6 +198,7 @@ func (p *Piece) Dropped() {
 func (r *Recorder) Take(b []byte) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	b = r.takeFrames(b)
 	for _, t := range r.trails {
 		if t.posted == t.stepped {
 			b = t.take(b)

@@ -26,7 +26,8 @@ type Robot struct {
 	since   overlay.Instant // the session's beginning
 	groups  []*group
 	floors  floors
-	arrived uint64 // messages so far
+	ticked  *Ticked // the active's latest
+	arrived uint64  // messages so far
 }
 
 type device struct {
@@ -193,8 +194,10 @@ func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
 		return
 	}
 	t, is := x.(*Tested)
-	_, primed := x.(*Primed)
-	last := r.last(by, is || primed)
+	if ticked, is := x.(*Ticked); is {
+		r.ticked = ticked
+	}
+	last := r.last(by, is || hasVersion(x))
 	if !is {
 		last.then = x
 	} else {
@@ -245,7 +248,7 @@ func (r *Robot) advance(whole bool) {
 			continue
 		}
 		slices.SortFunc(g.passed, func(a, b *message) int { return cmp.Compare(a.number, b.number) })
-		if _, primed := g.then.(*Primed); primed || len(g.marks) > 0 {
+		if hasVersion(g.then) || len(g.marks) > 0 {
 			r.by = g.by
 			r.session.Shadow(r.by)
 		}
@@ -282,8 +285,21 @@ func (r *Robot) aligned() bool {
 	return true
 }
 
+// hasVersion reports whether an item that ends a group was done by a version of the matcher.
+func hasVersion(then Item) bool {
+	switch then.(type) {
+	case *Primed, *Ticked:
+		return true
+	}
+	return false
+}
+
 func (r *Robot) do(then Item) {
 	switch x := then.(type) {
+	case *Ticked:
+		if r.sound = x.frame != nil; r.sound {
+			r.session.FollowTick(x.frame, x.Epoch)
+		}
 	case *Primed:
 		r.session.Prime()
 	case *Flushed:

@@ -32,6 +32,12 @@ func brokerTable(brokers []node.Broker) table {
 		if b.GaveWay > 0 {
 			notes = append(notes, "inboxes gave way")
 		}
+		if p := b.Proximity; p != nil && p.Late > 0 {
+			notes = append(notes, plural(int(p.Late), "late pose")+" (last: "+p.LastLate+")")
+		}
+		if p := b.Proximity; p != nil && len(p.Adrift) > 0 {
+			notes = append(notes, plural(len(p.Adrift), "clock")+" adrift (first: "+p.Adrift[0]+")")
+		}
 		t.add(b.ID, b.URL, strconv.Itoa(b.Robots), strconv.Itoa(b.Up), strconv.Itoa(b.Clients), strconv.Itoa(b.Attached),
 			strconv.Itoa(b.Subscriptions), strconv.Itoa(b.RouteCount), strconv.Itoa(b.Waiting), strconv.FormatUint(b.Lost, 10), share(b.Memory, b.MemoryLimit), share(b.Disk, b.DiskLimit), linked, dash(strings.Join(notes, ",")))
 	}

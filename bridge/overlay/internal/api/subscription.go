@@ -27,8 +27,17 @@ type Subscription struct {
 	// Compares says that the subscription depends on other robots than those it selects, so
 	// its client gets the events of all robots.
 	Compares bool `wire:"5" json:",omitempty"`
+	// Poses is set in a broker's own subscription to the poses of other brokers' robots.
+	Poses *PoseRequest `wire:"6" json:",omitempty"`
 
 	sealed Hash // by Seal
+}
+
+// PoseRequest asks a source's runtime for poses. The overlay only carries it.
+type PoseRequest struct {
+	Broker BrokerID `wire:"1"` // that asks
+	World  string   `wire:"2"`
+	After  int64    `wire:"3"` // reading time in µs
 }
 
 // Requirement is something without which a condition is never true: that a

@@ -1,0 +1,247 @@
+// Package poses runs the proximity stages of a broker. It collects the reports of local and
+// remote robots, closes ticks on time, and shares local reports with other brokers.
+package poses
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/lograte"
+	"callboard/subscribe/proximity"
+)
+
+// Config configures a Hub.
+type Config struct {
+	Stage   proximity.Config
+	Standby bool // no stage runs until TakeOver
+	// Deliver receives each world's frames in order, in Run's goroutine.
+	Deliver func(world string, f *proximity.Frame)
+	Logger  *slog.Logger
+}
+
+// Hub holds the worlds of one broker. It is safe for concurrent use.
+type Hub struct {
+	config  Config
+	log     *lograte.Log
+	started time.Time
+	wake    chan struct{}
+	changed chan struct{}
+	running atomic.Bool // some world has a stage
+
+	mu      sync.Mutex
+	worlds  map[string]*world
+	wanted  map[string]bool
+	refused map[string]bool // local robots whose names belong to another broker
+	standby bool
+	resume  map[string]*proximity.Frame // by world: the last tick before a takeover
+	resumed time.Duration               // when that was
+	retired Stats                       // of stages that have ended
+	room    chan struct{}               // closed after Run's next round; nil if nobody waits
+}
+
+// world is the state of the local robots of one world.
+type world struct {
+	journal   journal
+	listeners []*Listener
+	stage     *Stage // nil unless a subscription tests one of the robots
+}
+
+// New returns a hub without stages.
+func New(c Config) *Hub {
+	c.Stage = c.Stage.WithDefaults()
+	return &Hub{
+		config: c, log: lograte.New(c.Logger), started: time.Now(), standby: c.Standby,
+		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1),
+		worlds: map[string]*world{}, refused: map[string]bool{},
+	}
+}
+
+func (h *Hub) now() time.Duration { return time.Since(h.started) }
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+func (h *Hub) world(name string) *world {
+	if h.worlds[name] == nil {
+		h.worlds[name] = &world{journal: journal{base: latest{}}}
+	}
+	return h.worlds[name]
+}
+
+// Report takes a local robot's next report.
+func (h *Hub) Report(world string, r proximity.Report) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !h.refused[r.Robot] {
+		h.report(h.world(world), r)
+	}
+}
+
+func (h *Hub) report(w *world, r proximity.Report) {
+	now := h.now()
+	w.journal.add(r, now, h.standby || len(w.listeners) > 0)
+	for _, l := range w.listeners {
+		l.add(r)
+	}
+	if w.stage != nil {
+		w.stage.report(local, r, now)
+		w.stage.poll(now)
+	}
+}
+
+// Refuse sets whether a local robot is ignored because another broker owns its name.
+func (h *Hub) Refuse(robot string, refused bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !refused {
+		delete(h.refused, robot)
+		return
+	}
+	h.refused[robot] = true
+	for _, w := range h.worlds {
+		h.report(w, proximity.Report{Robot: robot, Kind: proximity.Gone})
+	}
+}
+
+// Want runs stages for exactly these worlds.
+func (h *Hub) Want(worlds map[string]bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.wanted = worlds
+	h.arrange()
+}
+
+// Forget discards all reports. Call it when the sessions have stopped reporting.
+func (h *Hub) Forget() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for name, w := range h.worlds {
+		if w.stage == nil && len(w.listeners) == 0 {
+			delete(h.worlds, name)
+		}
+	}
+}
+
+// TakeOver starts a standby's stages. Each resumes after the given frame.
+func (h *Hub) TakeOver(after map[string]*proximity.Frame) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.standby, h.resume, h.resumed = false, after, h.now()
+	h.arrange()
+}
+
+func (h *Hub) arrange() {
+	if h.standby {
+		return
+	}
+	for name, w := range h.worlds {
+		if w.stage != nil && !h.wanted[name] {
+			w.stage.count(&h.retired)
+			h.retired.Adrift, w.stage = nil, nil
+		}
+	}
+	for name := range h.wanted {
+		if w := h.world(name); w.stage == nil {
+			w.stage = h.newStage(name, &w.journal)
+		}
+	}
+	h.running.Store(len(h.wanted) > 0)
+	signal(h.changed)
+	signal(h.wake)
+}
+
+// Changed returns a channel, for one receiver, that is ready when Stages may have changed.
+func (h *Hub) Changed() <-chan struct{} { return h.changed }
+
+// Stages returns the running stages.
+func (h *Hub) Stages() (all []*Stage) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, w := range h.worlds {
+		if w.stage != nil {
+			all = append(all, w.stage)
+		}
+	}
+	return all
+}
+
+// Run delivers frames until ctx ends.
+func (h *Hub) Run(ctx context.Context) {
+	defer h.log.Close()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-h.wake:
+		case <-timer.C:
+		case <-ctx.Done():
+			return
+		}
+		due := never
+		for _, s := range h.Stages() {
+			f, next := s.take()
+			if due = min(due, next); f != nil {
+				h.config.Deliver(s.World, f)
+			}
+		}
+		if timer.Stop(); due != never {
+			timer.Reset(due - h.now())
+		}
+		h.mu.Lock()
+		if h.room != nil {
+			close(h.room)
+			h.room = nil
+		}
+		h.mu.Unlock()
+	}
+}
+
+// maxLead is how many ticks a replayed robot may be ahead of its world.
+const maxLead = 100
+
+// Room returns nil if a robot whose clock shows at, in µs, may be read further. Otherwise it
+// returns a channel that is closed when that may have changed.
+func (h *Hub) Room(world string, at int64) <-chan struct{} {
+	if !h.running.Load() {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	w, c := h.worlds[world], &h.config.Stage
+	if w == nil || w.stage == nil || w.stage.due == never || at-w.stage.reached <= (maxLead*c.Tick+c.Stale).Microseconds() {
+		return nil
+	}
+	if h.room == nil {
+		h.room = make(chan struct{})
+	}
+	return h.room
+}
+
+// Stats sums up a broker's stages.
+type Stats struct {
+	Ticks    uint64   `json:"ticks"`
+	Late     uint64   `json:"late"`                // poses that arrived after their tick had closed
+	LastLate string   `json:"last_late,omitempty"` // a robot that was late recently
+	Received uint64   `json:"received"`            // reports from other brokers
+	Adrift   []string `json:"adrift,omitempty"`    // robots whose clocks are too far off to compare them
+}
+
+// Stats returns the counts since the broker started.
+func (h *Hub) Stats() Stats {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	sum := h.retired
+	for _, w := range h.worlds {
+		if w.stage != nil {
+			w.stage.count(&sum)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,136 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+const (
+	// fetcherLinger outlasts a takeover, so that other brokers keep their journals meanwhile.
+	fetcherLinger = 10 * overlay.Second
+	fetcherRetry  = time.Second
+)
+
+// fetcher is an internal client that feeds a stage with other brokers' poses. Its
+// attach.Outbox methods run under Node.stepping.
+type fetcher struct {
+	node    *Node
+	stage   *poses.Stage
+	conn    uint64
+	sources []string        // brokers that the stage waits for; nil until subscribed
+	heard   map[string]bool // brokers whose backlog has arrived
+	failed  atomic.Bool
+}
+
+// fetchPoses keeps a fetcher for each stage of a networked broker, until ctx ends.
+func (n *Node) fetchPoses(ctx context.Context) {
+	hub, fetchers := n.robots.Poses(), map[*poses.Stage]*fetcher{}
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-hub.Changed():
+		case <-retry: // also notices that a reload has added the first neighbour
+		case <-ctx.Done():
+			return
+		}
+		stages := hub.Stages()
+		for stage, f := range fetchers {
+			if f.failed.Load() || !slices.Contains(stages, stage) {
+				n.Disconnect(f.conn, attach.Ending{Goodbye: true})
+				delete(fetchers, stage)
+			}
+		}
+		for _, stage := range stages {
+			if !n.networked() {
+				stage.Open()
+			} else if fetchers[stage] == nil {
+				fetchers[stage] = n.newFetcher(stage)
+			}
+		}
+		if retry = nil; len(stages) > 0 {
+			retry = time.After(fetcherRetry)
+		}
+	}
+}
+
+func (n *Node) newFetcher(stage *poses.Stage) *fetcher {
+	id := n.config.Overlay.ID
+	f := &fetcher{node: n, stage: stage, heard: map[string]bool{string(id): true}}
+	f.conn = n.Connect(f, "internal")
+	conn := overlay.Conn(f.conn)
+	n.queue.must(item{ask: func() {
+		now := n.instant()
+		n.take(now, &overlay.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
+		n.take(now, &overlay.Subscribe{Conn: conn, Subscription: overlay.PoseSubscription(id, stage.World, stage.After)})
+	}})
+	return f
+}
+
+func brokerOf(source string) string {
+	id, _, _ := overlay.ParseSourceWord(source) // the overlay has formatted it
+	return string(id)
+}
+
+func (f *fetcher) Notify(m protocol.Notify, _ time.Time) {
+	defer f.ack(m.Source, m.Seq)
+	from := brokerOf(m.Source)
+	batch, err := poses.Decode(m.Messages)
+	if err != nil {
+		f.Close(protocol.BadMessage, fmt.Sprintf("broker %s: %v", from, err))
+		return
+	}
+	f.stage.Receive(from, batch)
+	if !batch.Backlog && !f.heard[from] {
+		f.heard[from] = true
+		f.openIfComplete()
+	}
+}
+
+func (f *fetcher) NotifySoon(m protocol.Notify, decoded time.Time) { f.Notify(m, decoded) }
+
+func (f *fetcher) Flush() {}
+
+func (f *fetcher) Send(message any) {
+	switch m := message.(type) {
+	case *protocol.Subscribed:
+		for _, source := range m.Sources {
+			f.sources = append(f.sources, brokerOf(source))
+		}
+		f.openIfComplete()
+	case *protocol.Robot:
+		if m.State == protocol.RobotAway && m.Device == "" && m.Source != "" {
+			f.stage.Away(brokerOf(m.Source), m.Robot)
+		}
+	case *protocol.Gap:
+		if m.To != nil {
+			f.node.log.Warn("poses from another broker were lost", "broker", brokerOf(m.Source), "why", m.Why)
+			f.ack(m.Source, *m.To)
+		}
+	case *protocol.Error:
+		f.Close(m.Code, m.Message)
+	}
+}
+
+func (f *fetcher) Close(code protocol.Code, reason string) {
+	if !f.failed.Swap(true) {
+		f.node.log.Warn("cannot receive poses from other brokers; retrying", "world", f.stage.World, "code", code, "error", reason)
+	}
+}
+
+func (f *fetcher) ack(source string, seq uint64) {
+	f.node.queue.must(item{in: &overlay.Ack{Conn: overlay.Conn(f.conn), Source: source, Num: seq}})
+}
+
+func (f *fetcher) openIfComplete() {
+	if f.sources != nil && f.stage.After == poses.Present && !slices.ContainsFunc(f.sources, func(id string) bool { return !f.heard[id] }) {
+		f.stage.Open()
+	}
+}

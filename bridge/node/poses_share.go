@@ -1,0 +1,70 @@
+package node
+
+import (
+	"maps"
+	"slices"
+
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/overlay"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// demand tracks the installed subscriptions that need poses. It belongs to the installer.
+type demand struct {
+	comparing map[overlay.Handle][]*subscribe.Subscription
+	listeners map[overlay.Handle]*poses.Listener // of other brokers
+}
+
+// updateDemand starts and stops stages and listeners after sets have changed.
+func (i *installer) updateDemand(changes []*install) {
+	d, n, changed := &i.demand, i.node, false
+	if d.comparing == nil {
+		d.comparing, d.listeners = map[overlay.Handle][]*subscribe.Subscription{}, map[overlay.Handle]*poses.Listener{}
+	}
+	var requests []*install
+	for _, in := range changes {
+		h := in.Handle
+		changed = changed || d.comparing[h] != nil || d.listeners[h] != nil
+		if l := d.listeners[h]; l != nil {
+			l.Close()
+		}
+		delete(d.listeners, h)
+		delete(d.comparing, h)
+		if len(in.Put) == 1 && in.Put[0].Poses != nil && in.Put[0].Poses.Broker != n.config.Overlay.ID {
+			requests, changed = append(requests, in), true
+		}
+		if s := i.sets[h]; s != nil && n.config.Matcher.UsesProximity() {
+			for _, sub := range s.order {
+				if sub.UsesProximity() {
+					d.comparing[h], changed = append(d.comparing[h], sub), true
+				}
+			}
+		}
+	}
+	if !changed {
+		return
+	}
+	n.robots.Compare(slices.Concat(slices.Collect(maps.Values(d.comparing))...), len(d.listeners)+len(requests) > 0)
+	for _, in := range requests {
+		asked := in.Put[0].Poses
+		d.listeners[in.Handle] = n.robots.Poses().Listen(asked.World, asked.After, func(l *poses.Listener) {
+			n.queue.must(item{ask: func() { n.sharePoses(in.Install, l) }})
+		})
+	}
+}
+
+// sharePoses turns a listener's batches into notifications of the subscription that asked for them.
+func (n *Node) sharePoses(to *overlay.Install, l *poses.Listener) {
+	for _, batch := range l.Take() {
+		data, err := batch.Encode()
+		if err != nil {
+			n.log.Error("cannot encode poses for another broker", "error", err)
+			continue
+		}
+		n.take(n.instant(), &overlay.Matched{
+			Reading: &overlay.Reading{Robot: "*", Interface: "proximity", Messages: data},
+			Hits:    []overlay.Hit{{Handle: to.Handle, Set: to.Set, Names: []protocol.Matched{{ID: to.Put[0].ID, Values: protocol.NoValues}}}},
+		})
+	}
+}

@@ -1,0 +1,181 @@
+package bridge_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	"callboard/bridge/node"
+	callboard "callboard/clients/go"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/server"
+	"callboard/subscribe/protocol"
+)
+
+// puppets is a Player server whose robots send what the test dictates. Robot i has the
+// position and the laser with index i.
+type puppets struct {
+	player config.Player
+	pub    server.Publisher
+	stop   func()
+}
+
+func newPuppets(t *testing.T, names ...string) *puppets {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &puppets{player: config.Player{Address: listener.Addr().String(), Robots: map[string][]string{}}}
+	for i, name := range names {
+		p.player.Robots[name] = []string{fmt.Sprint("position2d:", i), fmt.Sprint("laser:", i)}
+	}
+	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{p}, QueueLength: 1 << 16})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.stop = runUntilStopped(t, s.Run)
+	return p
+}
+
+func runUntilStopped(t *testing.T, run func(context.Context) error) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if err := run(ctx); err != nil {
+			t.Error(err)
+		}
+	}()
+	stop = func() { cancel(); <-done }
+	t.Cleanup(stop)
+	return stop
+}
+
+func (p *puppets) Devices() (all []server.DeviceInfo) {
+	for i := range uint16(len(p.player.Robots)) {
+		all = append(all, server.DeviceInfo{Interf: player.InterfacePosition2D, Index: i, Driver: "puppet"}, server.DeviceInfo{Interf: player.InterfaceLaser, Index: i, Driver: "puppet"})
+	}
+	return all
+}
+
+func (p *puppets) Attach(pub server.Publisher) { p.pub = pub }
+func (p *puppets) Open(player.Addr) error      { return nil }
+func (p *puppets) Close(player.Addr)           {}
+func (p *puppets) Handle(c *server.Call)       { c.Nack(nil) }
+
+func (p *puppets) move(robot int, at, x, y float64) {
+	p.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(robot)}, 1, at, &iface.Position2DData{Pos: iface.Pose2D{Px: x, Py: y}})
+}
+
+func (p *puppets) scan(robot int, at float64) {
+	p.pub.Publish(player.Addr{Interf: player.InterfaceLaser, Index: uint16(robot)}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2, 3}})
+}
+
+var dockZone = map[string][][2]float64{"dock": {{-1, -1}, {3, -1}, {3, 3}, {-1, 3}}}
+
+// patientConfig is that of a broker for which no pose is late.
+func patientConfig(t *testing.T, id string, players ...config.Player) *config.Config {
+	c := config.Default()
+	c.Broker.ID, c.Broker.Listen, c.Broker.Data = id, "127.0.0.1:0", t.TempDir()
+	c.Players, c.Zones, c.Proximity.Lateness = players, dockZone, 30
+	return c
+}
+
+// spread runs a row of brokers, one for each Player server, and waits until all know all robots.
+func spread(t *testing.T, mode string, servers ...*puppets) (brokers []*bridge.Bridge, stops []func()) {
+	t.Helper()
+	var links []string
+	robots := 0
+	for _, p := range servers {
+		links, robots = append(links, freeAddress(t)), robots+len(p.player.Robots)
+	}
+	for i, p := range servers {
+		c := patientConfig(t, fmt.Sprint("b", i), p.player)
+		c.Broker.Links, c.Registry.Mode = links[i], mode
+		if mode == "one" {
+			c.Registry.Broker = "b0"
+		}
+		for _, j := range []int{i - 1, i + 1} {
+			if j >= 0 && j < len(servers) {
+				c.Neighbours = append(c.Neighbours, config.Neighbour{ID: fmt.Sprint("b", j), Address: links[j]})
+			}
+		}
+		c.Complete()
+		b, err := bridge.New(bridge.Config{Config: c})
+		if err != nil {
+			t.Fatal(err)
+		}
+		brokers, stops = append(brokers, b), append(stops, run(t, b))
+	}
+	for _, b := range brokers {
+		awaitPuppets(t, b.URL(), robots)
+		c := attach(t, b)
+		until(t, "the registry knows all brokers", func() bool {
+			defer c.Unsubscribe(t.Context(), "probe")
+			return len(subscribe(t, c, protocol.Subscription{ID: "probe", Condition: "position.x > 1e9"}).Sources) == len(servers)
+		})
+		c.Close()
+	}
+	return brokers, stops
+}
+
+func apiList[T any](t *testing.T, url, what string) (all []T) {
+	t.Helper()
+	r, err := http.Get(url + "/api/" + what)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
+	if err := json.NewDecoder(r.Body).Decode(&all); err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func awaitPuppets(t *testing.T, url string, robots int) {
+	t.Helper()
+	until(t, "all devices are open", func() bool {
+		return len(slices.DeleteFunc(apiList[node.Robot](t, url, "robots"), func(r node.Robot) bool { return len(r.Devices) != 2 })) == robots
+	})
+}
+
+// awaitFetchers waits until exactly these brokers fetch poses, each from so many sources.
+func awaitFetchers(t *testing.T, url string, sources int, brokers ...string) {
+	t.Helper()
+	until(t, fmt.Sprint("poses are fetched by ", brokers), func() bool {
+		var got []string
+		for _, s := range apiList[node.Subscription](t, url, "subscriptions") {
+			if s.ID != "poses" || !s.Attached {
+				continue
+			}
+			if got = append(got, s.Broker); len(slices.DeleteFunc(s.Sequence, func(q node.Sequence) bool { return q.Num == 0 })) != sources {
+				return false
+			}
+		}
+		return slices.Equal(got, brokers)
+	})
+}
+
+// awaitEvent skips events until one of type T is accepted.
+func awaitEvent[T callboard.Event](t *testing.T, c *callboard.Client, accept func(T) bool) (found T) {
+	t.Helper()
+	for deadline := time.After(patience); ; {
+		select {
+		case e := <-c.Events():
+			if e, ok := e.(T); ok && accept(e) {
+				return e
+			}
+		case <-deadline:
+			t.Fatalf("no matching %T", found)
+		}
+	}
+}

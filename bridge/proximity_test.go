@@ -1,0 +1,287 @@
+package bridge_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	"callboard/bridge/node"
+	"callboard/bridge/record"
+	"callboard/bridge/search"
+	callboard "callboard/clients/go"
+	"callboard/player/replay"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+const fleetSize, fleetSeconds = 100, 70
+
+var fleetQuestions = []protocol.Subscription{
+	{ID: "close", Condition: "nearest.distance < 0.5"},
+	{ID: "crowded", Condition: `inside("dock") && occupancy("dock") > 3`, Trigger: protocol.TriggerChange},
+	{ID: "stuck", Condition: "moved(10) < 0.1", Trigger: protocol.TriggerChange},
+	{ID: "overdue", Condition: `elapsed(inside("dock")) > 60`, Trigger: protocol.TriggerRising},
+	{ID: "blind", Condition: "age(laser) > 2", Trigger: protocol.TriggerRising},
+	{ID: "end", Condition: fmt.Sprint("neighbours(1) >= 0 && time >= ", fleetSeconds)},
+}
+
+// fleetAnswers holds notifications by subscription and robot.
+type fleetAnswers map[string]map[string][]string
+
+func (a fleetAnswers) add(t *testing.T, text []byte) {
+	var n protocol.Notify
+	if err := json.Unmarshal(text, &n); err != nil {
+		t.Errorf("%v in %s", err, text)
+	}
+	for _, s := range n.Subscriptions {
+		if a[s.ID] == nil {
+			a[s.ID] = map[string][]string{}
+		}
+		a[s.ID][n.Robot] = append(a[s.ID][n.Robot], fmt.Sprint(n.Time, s.State == nil || *s.State, " ", n.Interface, n.Index, string(n.Reading)))
+	}
+}
+
+// askFleet subscribes, and returns a function that collects the answers.
+func askFleet(t *testing.T, b *bridge.Bridge) func() fleetAnswers {
+	c := attach(t, b)
+	for _, s := range fleetQuestions {
+		subscribe(t, c, s)
+	}
+	return func() fleetAnswers {
+		got := fleetAnswers{}
+		for len(got["end"]) < fleetSize {
+			got.add(t, notification(t, c, fleetSize-len(got["end"])).Raw)
+		}
+		return got
+	}
+}
+
+// driveFleet moves the robots in overlapping circles, each with its own timestamps. One leaves
+// the dock, some get stuck and some lose their laser.
+func driveFleet(servers []*puppets) (messages uint64) {
+	for step := 1; step <= 4*fleetSeconds+1; step++ {
+		for i := range fleetSize {
+			p, index := servers[i%len(servers)], i/len(servers)
+			at := min(float64(step*250-i%7*30)/1000, fleetSeconds)
+			if step > 4*fleetSeconds && i%7 == 0 {
+				continue // it has reached the end
+			}
+			if step%4 == 2 && (i%11 != 5 || at < 30) {
+				p.scan(index, at)
+				messages++
+			}
+			driven := at
+			if i%13 == 3 {
+				driven = min(at, 20)
+			}
+			sin, cos := math.Sincos(float64(i) + driven*(0.2+float64(i%9)/20))
+			x, y := float64(i%10*2)+1.1*cos, float64(i/10*2)+1.1*sin
+			if i == 0 {
+				x -= at / 2
+			}
+			p.move(index, at, x, y)
+			messages++
+		}
+	}
+	return messages
+}
+
+// One run is read by one broker, by three in each registry mode, and by a recorder. The
+// recording is then queried and replayed.
+func TestProximityIsTheSameEverywhere(t *testing.T) {
+	var servers []*puppets
+	var players []config.Player
+	recording := record.Config{Output: filepath.Join(t.TempDir(), "run.mcap"), Plain: true}
+	for k := range 3 {
+		var names []string
+		for i := k; i < fleetSize; i += 3 {
+			names = append(names, fmt.Sprint("r", i))
+		}
+		p := newPuppets(t, names...)
+		servers, players = append(servers, p), append(players, p.player)
+		recording.Servers = append(recording.Servers, record.Server{Address: p.player.Address, Robots: p.player.Robots})
+	}
+	recorder, err := record.New(recording)
+	if err != nil {
+		t.Fatal(err)
+	}
+	finish := runUntilStopped(t, recorder.Run)
+	single := startAs(t, bridge.Config{Config: patientConfig(t, "single", players...)})
+	awaitPuppets(t, single.URL(), fleetSize)
+	runs := map[string]func() fleetAnswers{"one broker": askFleet(t, single)}
+	for _, mode := range []string{"one", "every"} {
+		brokers, _ := spread(t, mode, servers...)
+		runs["three brokers in mode "+mode] = askFleet(t, brokers[2])
+		awaitFetchers(t, brokers[0].URL(), 2, "b0", "b1", "b2")
+	}
+	until(t, "the recorder is connected", func() bool { return recorder.Status().Up == fleetSize })
+	messages := driveFleet(servers)
+	got := map[string]fleetAnswers{}
+	for name, collect := range runs {
+		got[name] = collect()
+	}
+	until(t, "all is recorded", func() bool { return recorder.Status().Messages >= messages })
+	finish()
+	content, err := os.ReadFile(recording.Output)
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := recorded(t, "run.mcap", content)
+	got["replay"] = replayFleet(t, source, players)
+	want := queryFleet(t, source)
+	for _, s := range fleetQuestions {
+		if !strings.Contains(fmt.Sprint(want[s.ID]), " true ") {
+			t.Errorf("%s never holds in the query", s.ID)
+		}
+		for name := range got {
+			if diff := cmp.Diff(want[s.ID], got[name][s.ID]); diff != "" {
+				t.Errorf("%s: %s differs from the query:\n%.1500s", name, s.ID, diff)
+			}
+		}
+	}
+}
+
+func replayFleet(t *testing.T, source replay.Source, live []config.Player) fleetAnswers {
+	played, addresses := serveReplay(t, replay.Config{Sources: []replay.Source{source}, Settle: patience / 2})
+	var players []config.Player
+	for i, port := range played.Ports() {
+		k := slices.IndexFunc(live, func(p config.Player) bool { return p.Robots[port.Robots[0]] != nil })
+		players = append(players, config.Player{Address: addresses[i], Robots: live[k].Robots})
+	}
+	subscribed := make(chan struct{})
+	collect := askFleet(t, startAs(t, bridge.Config{Config: patientConfig(t, "replay", players...), Dial: func(ctx context.Context, address string) (net.Conn, error) {
+		select {
+		case <-subscribed:
+		case <-ctx.Done():
+		}
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}}))
+	close(subscribed)
+	return collect()
+}
+
+func queryFleet(t *testing.T, source replay.Source) fleetAnswers {
+	q, err := query.New(query.Config{Subscriptions: fleetQuestions, Zones: dockZone})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fleetAnswers{}
+	s, err := search.New(search.Config{Sources: []search.Source{{File: source.File}}, Query: q, Format: protocol.AppendNotifyTail, Write: func(_ uint64, tail []byte) error {
+		got.add(t, append([]byte(`{"op":"notify"`), tail...))
+		return nil
+	}})
+	if err == nil {
+		_, err = s.Run(t.Context())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return got
+}
+
+func expectNeighbours(t *testing.T, c *callboard.Client, at float64, count int) {
+	t.Helper()
+	n := awaitEvent(t, c, func(n *callboard.Notification) bool { return n.Time >= at })
+	if n.Time != at || n.Robot != "a" || string(n.Subscriptions[0].Values) != fmt.Sprintf(`{"n":%d}`, count) {
+		t.Fatalf("got %s, expected %d neighbours at %g", n.Raw, count, at)
+	}
+}
+
+var neighboursOfA = protocol.Subscription{ID: "n", Robots: []string{"a"}, Condition: "neighbours(9) >= 0", Select: map[string]string{"n": "neighbours(9)"}}
+
+func TestProximityOfUnselectedRobots(t *testing.T) {
+	for _, mode := range []string{"one", "every"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			servers := []*puppets{newPuppets(t, "a"), newPuppets(t, "elsewhere"), newPuppets(t, "b"), newPuppets(t, "c")}
+			servers[1].player.World = "other"
+			brokers, stops := spread(t, mode, servers...)
+			c := attach(t, brokers[1])
+			subscribe(t, c, neighboursOfA)
+			awaitFetchers(t, brokers[0].URL(), 3, "b0")
+			step := func(at float64, neighbours int) {
+				for i, p := range servers {
+					p.move(0, at, float64(i), 0)
+				}
+				expectNeighbours(t, c, at, neighbours)
+			}
+			step(0.1, 2)
+			servers[2].stop()
+			awaitEvent(t, c, func(r *callboard.Robot) bool {
+				return r.Robot.Robot == "b" && r.Device == "" && r.State == protocol.RobotAway
+			})
+			step(0.2, 1)
+			stops[3]()
+			awaitEvent(t, c, func(r *callboard.Robot) bool {
+				return r.Robot.Robot == "c" && r.Device == "" && r.State == protocol.RobotAway
+			})
+			step(0.3, 0)
+			if err := c.Unsubscribe(t.Context(), "n"); err != nil {
+				t.Fatal(err)
+			}
+			awaitFetchers(t, brokers[0].URL(), 0)
+		})
+	}
+}
+
+func TestProximityWithLateAndReloadedRobots(t *testing.T) {
+	p, added := newPuppets(t, "a", "b"), newPuppets(t, "c")
+	cfg := patientConfig(t, "b0", p.player)
+	cfg.Proximity.Lateness = 0.05
+	b := startAs(t, bridge.Config{Config: cfg})
+	awaitPuppets(t, b.URL(), 2)
+	c := attach(t, b)
+	if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
+		t.Errorf("warning %q", warning)
+	}
+	p.move(1, 0.1, 1, 0)
+	p.move(0, 0.2, 0, 0)
+	expectNeighbours(t, c, 0.2, 1) // the timer closes this tick
+	p.move(1, 0.2, 1, 0)
+	until(t, "the late pose is counted", func() bool {
+		stats := apiList[node.Broker](t, b.URL(), "brokers")[0].Proximity
+		return stats.Late == 1 && stats.LastLate == "b"
+	})
+	next := *cfg
+	next.Players = append(slices.Clone(cfg.Players), added.player)
+	next.Complete()
+	if _, err := b.Reload(func() (*config.Config, error) { return &next, nil }); err != nil {
+		t.Fatal(err)
+	}
+	awaitPuppets(t, b.URL(), 3)
+	added.move(0, 0.3, 2, 0)
+	expectNeighbours(t, c, 0.3, 2)
+}
+
+func TestProximityNeedsAllRobots(t *testing.T) {
+	cfg := patientConfig(t, "b0")
+	cfg.Tokens = []config.Token{
+		{Name: "some", SecretFile: "some", Secret: strings.Repeat("s", 32), Robots: []string{"a"}},
+		{Name: "all", SecretFile: "all", Secret: strings.Repeat("a", 32)},
+	}
+	b := startAs(t, bridge.Config{Config: cfg})
+	for _, token := range cfg.Tokens {
+		c, err := callboard.Dial(t.Context(), callboard.Config{Brokers: []string{b.WebSocketURL()}, Token: token.Secret})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		for _, s := range []protocol.Subscription{fleetQuestions[0], {ID: "s", Condition: "true", Select: neighboursOfA.Select}} {
+			_, err := c.Subscribe(t.Context(), s)
+			if token.Name == "all" && err != nil || token.Name == "some" && !strings.Contains(fmt.Sprint(err), "token for all robots") {
+				t.Errorf("token %s, subscription %s: %v", token.Name, s.ID, err)
+			}
+		}
+	}
+}

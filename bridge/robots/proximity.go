@@ -1,0 +1,171 @@
+package robots
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/metric"
+	"callboard/subscribe"
+	"callboard/subscribe/proximity"
+)
+
+// comparing is the state of conditions across robots.
+type comparing struct {
+	hub    *poses.Hub
+	worlds atomic.Pointer[map[string][]*robot] // the local robots by world, while there are subs
+
+	mu   sync.Mutex
+	subs []*subscribe.Subscription
+}
+
+// Poses returns the hub that collects the robots' poses.
+func (r *Robots) Poses() *poses.Hub { return r.comparing.hub }
+
+// Compare takes all installed subscriptions that use proximity, and whether another broker
+// needs poses. When it returns, the hub has the pose of every robot that is needed.
+func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) {
+	c := &r.comparing
+	r.config.Matcher.SharePoses(share)
+	r.Prime()
+	c.mu.Lock()
+	c.subs = subs
+	c.mu.Unlock()
+	r.arrangeWorlds()
+	if len(subs) == 0 && !share {
+		c.hub.Forget()
+	}
+}
+
+// arrangeWorlds runs a stage for each world in which a subscription selects a local robot.
+func (r *Robots) arrangeWorlds() {
+	c := &r.comparing
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all, wanted, worlds := r.now(), map[string]bool{}, map[string][]*robot{}
+	if len(c.subs) > 0 {
+		for _, name := range all.names {
+			one := all.byName[name]
+			world := one.session.server.World
+			worlds[world] = append(worlds[world], one)
+			if !wanted[world] && slices.ContainsFunc(c.subs, func(s *subscribe.Subscription) bool { return s.WantsRobot(name) }) {
+				wanted[world] = true
+			}
+		}
+	}
+	c.worlds.Store(&worlds)
+	c.hub.Want(wanted)
+}
+
+// report passes a report of one of the session's robots to the hub.
+func (s *session) report(r proximity.Report) {
+	if r.Kind == proximity.Moved {
+		s.poseTime.Store(r.Time)
+	}
+	s.owner.comparing.hub.Report(s.server.World, r)
+}
+
+// room holds a replay back while clients or the world's ticks are behind.
+func (s *session) room() <-chan struct{} {
+	if wait := s.owner.comparing.hub.Room(s.server.World, s.poseTime.Load()); wait != nil || s.owner.config.Room == nil {
+		return wait
+	}
+	return s.owner.config.Room()
+}
+
+// deliver tests a frame for the world's local robots.
+func (r *Robots) deliver(world string, f *proximity.Frame) {
+	var number uint64
+	if r.config.Recorder != nil {
+		number = r.config.Recorder.Frame(f)
+	}
+	closed := time.Now()
+	for _, one := range (*r.comparing.worlds.Load())[world] {
+		one.tick(f, number, closed)
+	}
+}
+
+func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
+	s := r.session
+	s.testing.Lock()
+	defer s.testing.Unlock()
+	if r.resumed != nil && f.Time <= *r.resumed && *r.resumed-f.Time < maxRepeat {
+		return
+	}
+	r.resumed = nil
+	decoded := s.decoded
+	s.decoded = closed
+	r.matching.Tick(f)
+	if r.trail != nil {
+		r.trail.Ticked(r.matching.Version(), number, r.matching.Epoch())
+		r.post()
+	}
+	s.decoded = decoded
+	if r.departed != nil && !r.matching.AwaitsTick() {
+		close(r.departed)
+		r.departed = nil
+	}
+}
+
+// maxRepeat is how far, in µs, a stage may resume before a robot's last tick. An earlier tick
+// means that time has run backwards.
+const maxRepeat = 10e6
+
+// depart waits until the open ticks of robots that have gone away are tested. The caller holds
+// the testing lock, which is released meanwhile.
+func (s *session) depart() {
+	var waits []chan struct{}
+	for _, r := range s.robots {
+		if r.trail != nil { // a standby could not follow ticks after its own session has ended
+			return
+		}
+		if r.matching.Depart(); r.matching.AwaitsTick() {
+			r.departed = make(chan struct{})
+			waits = append(waits, r.departed)
+		}
+	}
+	if len(waits) == 0 {
+		return
+	}
+	s.testing.Unlock()
+	defer s.testing.Lock()
+	limit := time.After(min(2*s.owner.config.Proximity.WithDefaults().Lateness, maxDeparture))
+	for _, departed := range waits {
+		select {
+		case <-departed:
+		case <-limit:
+			return
+		case <-s.ending:
+			return
+		}
+	}
+}
+
+// maxDeparture bounds how long open ticks delay a robot's away event and its reconnect.
+const maxDeparture = 2 * time.Second
+
+// resumeTicks notes the last tick that the active tested for a robot, and lowers its world's
+// entry in after to it.
+func (r *robot) resumeTicks(after map[string]*proximity.Frame) {
+	last := r.shadow.LastFrame()
+	if last == nil || last.Preview {
+		return
+	}
+	r.resumed = new(last.Time)
+	world := r.session.server.World
+	if earliest, known := after[world]; !known || last.Time < earliest.Time {
+		after[world] = last
+	}
+}
+
+func (r *Robots) measureProximity(to *metric.Set) {
+	add := func(name, help string, value func(poses.Stats) uint64) {
+		to.Func("callboard_proximity_"+name, help, func() float64 { return float64(value(r.Poses().Stats())) })
+	}
+	add("ticks_total", "Proximity ticks closed, in all worlds.", func(s poses.Stats) uint64 { return s.Ticks })
+	add("late_poses_total", "Poses that arrived after their tick had closed.", func(s poses.Stats) uint64 { return s.Late })
+	add("reports_received_total", "Pose reports received from other brokers.", func(s poses.Stats) uint64 { return s.Received })
+	add("robots_adrift", "Robots whose clocks are too far from their world's to compare them.", func(s poses.Stats) uint64 { return uint64(len(s.Adrift)) })
+}
