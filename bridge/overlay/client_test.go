@@ -168,7 +168,7 @@ func (c *client) mayPass(k *truth, seq uint64) {
 		c.w.t.Fatalf("%q: %s #%d was skipped, but the store has it", c.name, k.word, seq)
 	}
 	for id, o := range g.owners {
-		if o == nil || o.ended || c.w.lost {
+		if o == nil || o.ended || c.w.lost || g.reading%4 == 1 { // the last is a false, which may be no news
 			continue
 		}
 		newer := false

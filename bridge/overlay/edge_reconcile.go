@@ -227,7 +227,7 @@ func (b *edge) endStates(s *session, robot string) {
 // client believes already.
 func (b *edge) news(in *inbox, seq uint64, r *Reading, names []protocol.Matched) []protocol.Matched {
 	s := in.session
-	if s.changes == 0 || !slices.ContainsFunc(names, hasState) {
+	if !slices.ContainsFunc(names, hasState) {
 		return names
 	}
 	s.work.Mark(r.Robot)

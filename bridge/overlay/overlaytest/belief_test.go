@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
 
@@ -18,10 +19,28 @@ func (s *schedule) pass(periods int) {
 		}
 		for more := true; more; more = s.move() {
 			s.settle()
+			s.prime()
 			for _, p := range s.clients {
 				p.acknowledge()
 			}
 		}
+	}
+}
+
+// prime tests new change subscriptions against the latest readings, as the real matcher does.
+func (s *schedule) prime() {
+	defer func(newest int) { s.reading = newest }(s.reading)
+	for _, i := range s.sources {
+		if _, still := s.held[i]; still || !s.robots[i].read {
+			continue
+		}
+		s.reading = s.last[i]
+		s.match(i, func(set *testedSet, sub *overlay.Subscription, reading int) (protocol.Matched, bool) {
+			if _, tested := set.states[sub.ID]; tested || sub.Trigger != protocol.TriggerChange {
+				return protocol.Matched{}, false
+			}
+			return set.test(sub, reading)
+		})
 	}
 }
 
@@ -60,7 +79,6 @@ func (s *schedule) misbelieves(p *client) string {
 			believed, has := p.belief.states[id][robot]
 			state, tested := truth[id]
 			switch {
-			case up && !tested && p.belief.updates[id] > 0: // the update has met no reading yet
 			case !has && !p.current(): // see changed
 			case believed.State != (state && up):
 				return fmt.Sprintf("believes %s = %v of %s", id, believed.State, robot)

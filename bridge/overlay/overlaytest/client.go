@@ -566,7 +566,7 @@ func (p *client) take(m any) {
 	case *protocol.Robot:
 		maps.Copy(p.seen, m.Seen)
 		p.c.marks["robot "+m.State]++
-		if m.State == protocol.RobotAway && m.Device == "" {
+		if _, named := p.nums[m.Source]; named && m.State == protocol.RobotAway && m.Device == "" {
 			p.belief.outages[m.Robot] = m.Seen[string(p.key(m.Source).Source)]
 		}
 		if p.belief.sources[m.Robot] = m.Source; p.lists || p.anonymous {

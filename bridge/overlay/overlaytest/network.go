@@ -511,7 +511,7 @@ func (c *cluster) publish(i int) {
 		}
 	}
 	c.reading++
-	c.last[i] = c.reading
+	c.last[i], c.robots[i].read = c.reading, true
 	c.match(i, (*testedSet).test)
 }
 

@@ -235,7 +235,7 @@ func TestHardSeeds(t *testing.T) {
 		Config
 		seeds []uint64
 	}{
-		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155, 207438, 322727, 663003}},
+		{Config{Kind: NoFaults}, []uint64{613, 1466, 1647, 1967, 2229, 2588, 2719, 3722, 4272, 6054, 16415, 17578, 21302, 22888, 32720, 34386, 47155, 207438, 322727, 663003, 1061065825144}},
 		{Config{Kind: Faults}, []uint64{700, 891, 909, 985, 991, 2182, 2245, 9373, 10878, 11207, 15377, 17637, 20041, 22684, 22861, 33767, 36785, 115967, 331433, 386592, 479132, 505057, 556324}},
 		{Config{Kind: Absent}, []uint64{2433, 13730, 215172, 383301, 483499, 495747, 940100}},
 		{Config{Kind: Amnesia}, []uint64{3887, 19221, 20129, 232204, 232977, 512913}},
@@ -245,12 +245,12 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179}},
-		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878}},
+		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878, 1061065825531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402}},
-		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616}},
+		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616, 1061065824506}},
 		{Config{Kind: Late}, []uint64{640}},
-		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21}},
+		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633}},
 		{Config{Kind: Blackout}, []uint64{56173}},
 		{Config{Kind: Mobile, Overdue: true}, []uint64{2000259}},

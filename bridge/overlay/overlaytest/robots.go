@@ -11,6 +11,7 @@ import (
 // robot is what is true of the robot of a source broker.
 type robot struct {
 	known, up bool
+	read      bool // it has given a reading since it came up
 
 	gone      int // how often it has gone away, by the cluster's count of such
 	outages   int
@@ -66,7 +67,7 @@ func (c *cluster) knows(i int, in overlay.Input) {
 		r.gone = len(c.departed)
 		r.outages++
 	}
-	r.known, r.up = known, up
+	r.known, r.up, r.read = known, up, r.read && up
 }
 
 // states is what a client was told of robots.
