@@ -12,6 +12,7 @@ import (
 type Annotation struct {
 	Simulated bool // the ranges come from a simulator, whatever the driver's name
 	Silent    bool // the device is away while the rest of its robot is up
+	Published bool // a client supplies the readings, each in one message
 
 	HasMinRange bool
 	MinRange    float64 // m; replaces the minimum that the device declares
@@ -135,6 +136,10 @@ func Base(robot []*Device) *Device {
 		case d.Interf != InterfacePosition2D && d.Interf != InterfacePosition3D:
 		case d.Annotation.Base:
 			return d
+		case base != nil && base.Annotation.Published != d.Annotation.Published:
+			if base.Annotation.Published { // it takes no commands
+				base = d
+			}
 		case base == nil || d.Index < base.Index || d.Index == base.Index && d.Interf < base.Interf:
 			base = d
 		}

@@ -10,6 +10,7 @@ import (
 type annotationJSON struct {
 	Simulated  bool      `json:"simulated,omitempty"`
 	Silent     bool      `json:"silent,omitempty"`
+	Published  bool      `json:"published,omitempty"`
 	MinRange   *float64  `json:"min_range,omitempty"`
 	Mount      []float64 `json:"mount,omitempty"`
 	Base       bool      `json:"base,omitempty"`
@@ -23,7 +24,7 @@ type annotationJSON struct {
 // MarshalJSON returns an object with the fields that are set. The mount is
 // [x, y, z, roll, pitch, yaw] and the correction [x, y, yaw], in m and rad.
 func (a Annotation) MarshalJSON() ([]byte, error) {
-	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
+	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	if a.HasMinRange {
 		j.MinRange = &a.MinRange
 	}
@@ -54,7 +55,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	case j.Correction != nil && len(j.Correction) != 3:
 		return fmt.Errorf("annotation: correction has %d numbers, expected [x, y, yaw]", len(j.Correction))
 	}
-	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
+	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	if j.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *j.MinRange
 	}

@@ -49,6 +49,9 @@ const (
 	InterfaceCoopobject        Interface = 66
 )
 
+// InterfaceCustom is Callboard's own interface, for published readings with named fields.
+const InterfaceCustom Interface = 240
+
 // names of Player's interfaces by code. Codes that are missing have no
 // interface in Player 3.1.1.
 var names = map[Interface]string{
@@ -95,6 +98,7 @@ var names = map[Interface]string{
 	InterfaceBlackboard:        "blackboard",
 	InterfaceStereo:            "stereo",
 	InterfaceCoopobject:        "coopobject",
+	InterfaceCustom:            "custom",
 }
 
 // String returns the interface's name, or its number if it has none.

@@ -73,6 +73,7 @@ var (
 		player.InterfaceBlackboard:        blackboardMessages,
 		player.InterfaceStereo:            stereoMessages,
 		player.InterfaceCoopobject:        coopobjectMessages,
+		player.InterfaceCustom:            customMessages,
 	})
 	plans = makePlans(messages)
 )

@@ -72,6 +72,7 @@ var layouts = map[uint32]layout{
 	key(player.InterfaceWSN, player.Data, iface.DataWSNState):                   of(wsnState),
 	key(player.InterfaceRFID, player.Data, iface.DataRFIDTags):                  of(rfidTags),
 	key(player.InterfaceCamera, player.Data, iface.DataCameraState):             of(cameraState),
+	key(player.InterfaceCustom, player.Data, iface.DataCustomFields):            of(customFields),
 }
 
 // interfaces by name: all that may stand in a line.

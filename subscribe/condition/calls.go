@@ -104,7 +104,7 @@ func (c *checker) overList(k call) (Type, *Error) {
 		return l, err
 	}
 	t, err := c.each(k, l, k.args[1])
-	if err == nil && t != Bool {
+	if err == nil && c.coerce(k.args[1], Bool) != Bool {
 		err = c.wrong(k.args[1], "the predicate of %s returns %s; expected true or false, as in `# < 1`", quoted(k.name), t)
 	}
 	return l, err
@@ -193,7 +193,7 @@ func (c *checker) all(k call, what string, is func(Type) bool) *Error {
 		if err != nil {
 			return err
 		}
-		if !is(t) {
+		if !is(t) && !is(c.coerceArgument(a, is)) {
 			return c.wrong(a, "%s takes %s, got %s", quoted(k.name), what, t)
 		}
 	}

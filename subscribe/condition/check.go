@@ -30,6 +30,7 @@ type checker struct {
 	ages     bool           // age is called
 	argument bool           // the tree is an argument of one of the calls
 
+	custom   customUses
 	patterns int
 	zones    []*namedZone
 
@@ -58,6 +59,9 @@ func (c *checker) root(n node, condition bool) (Type, *Error) {
 	t, err := c.visit(n)
 	if err != nil {
 		return t, err
+	}
+	if condition {
+		t = c.coerce(n, Bool)
 	}
 	switch {
 	case condition && t.number():
@@ -214,6 +218,9 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	case of.base == baseView && named:
 		i := &interfaces[of.kind]
 		a := i.attribute(name.Value)
+		if a == nil && isCustom(of) {
+			return c.customField(n, name)
+		}
 		if a == nil {
 			return Type{}, c.wrong(name, "%s has no %s%s", quoted(i.Name()), quoted(name.Value), didYouMean(name.Value, attributeNames(i)))
 		}

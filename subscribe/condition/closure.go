@@ -129,6 +129,9 @@ func (b *builder) attribute(n *ast.MemberNode) (a *Attribute, prev bool) {
 	if !ok || t.base != baseView {
 		return nil, false
 	}
+	if _, field, reader, ok := splitAccessor(n); ok {
+		return customAttribute(field, reader), t.prev
+	}
 	return interfaces[t.kind].attribute(name.Value), t.prev
 }
 
@@ -333,6 +336,9 @@ func (b *builder) textList(n node) textsFunc {
 
 // appender builds what appends the value as JSON.
 func (b *builder) appender(n node) func([]byte, *Env) []byte {
+	if custom := b.customAppender(n); custom != nil {
+		return custom
+	}
 	switch t := b.types[n]; {
 	case t == Bool:
 		if x := b.bool(n); x != nil {

@@ -94,6 +94,7 @@ type Program struct {
 
 	warnings []Warning
 	zones    []*namedZone // that inside() names
+	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
 	past *past // nil without temporal operators
 	ages bool  // it uses age
@@ -174,6 +175,9 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	}
 	if p.ages = k.ages; p.ages {
 		p.named = 0
+	}
+	if k.custom.names != nil {
+		p.custom = new(k.custom.names)
 	}
 	b := builder{compiler: c, types: k.types}
 	if condition {

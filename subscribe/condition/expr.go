@@ -63,6 +63,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
 	addRecall(add)
 	c.addProximity(add)
+	addCustom(add)
 	for name, f := range unaryMath {
 		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))
 	}
@@ -125,6 +126,7 @@ func (i implicit) Visit(n *ast.Node) {
 // compileExpr compiles a checked tree for expr's machine.
 func compileExpr(tree *parser.Tree, config *conf.Config, place placer) (*exprProgram, *Error) {
 	ast.Walk(&tree.Node, implicit{map[*ast.CallNode]bool{}})
+	ast.Walk(&tree.Node, customCalls{})
 	if _, err := exprchecker.Check(tree, config); err != nil {
 		return nil, exprError(err, place)
 	}

@@ -11,7 +11,7 @@ func (c *checker) unary(n *ast.UnaryNode) (Type, *Error) {
 	}
 	switch n.Operator {
 	case "!", "not":
-		if t != Bool {
+		if t = c.coerce(n.Node, Bool); t != Bool {
 			return t, c.wrong(n, "%s takes true or false, got %s", quoted(n.Operator), t)
 		}
 	default:
@@ -37,6 +37,7 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	if err != nil {
 		return r, err
 	}
+	l, r = c.coerceOperands(n, l, r)
 	mismatch := func(takes string) (Type, *Error) {
 		return Type{}, c.wrong(n, "%s takes %s; left is %s, right is %s", quoted(n.Operator), takes, l, r)
 	}
@@ -171,7 +172,7 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 	if err != nil {
 		return cond, err
 	}
-	if cond != Bool {
+	if c.coerce(n.Cond, Bool) != Bool {
 		return cond, c.wrong(n.Cond, "the test of a conditional is %s; expected true or false", cond)
 	}
 	a, err := c.value(n.Exp1)
@@ -179,6 +180,7 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 		return a, err
 	}
 	b, err := c.value(n.Exp2)
+	a, b = c.coerce(n.Exp1, b), c.coerce(n.Exp2, a)
 	switch {
 	case err != nil:
 		return b, err

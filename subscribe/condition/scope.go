@@ -42,6 +42,7 @@ type resolver struct{ *checker }
 // node twice.
 func (r resolver) Visit(at *node) {
 	const prefix = "let "
+	r.resolveCustom(at)
 	switch n := (*at).(type) {
 	case *ast.VariableDeclaratorNode:
 		n.Name = prefix + strings.TrimPrefix(n.Name, prefix)

@@ -281,7 +281,7 @@ func (b *builder) valueOf(n node) (int, bool) {
 		return 0, false
 	}
 	if m, ok := n.(*ast.MemberNode); ok {
-		if a, prev := b.attribute(m); a != nil {
+		if a, prev := b.attribute(m); a != nil && !isCustom(b.types[m.Node]) {
 			return attributeNumbers[numbered{a, prev}], true
 		}
 	}

@@ -79,6 +79,7 @@ type cborReader struct {
 	at    int
 	out   []byte
 	words bool // numbers that are not finite are words; else null
+	huge  bool // infinities are numbers beyond the range of a float64
 	err   error
 }
 
@@ -103,7 +104,9 @@ func (r *cborReader) wrong(what string) {
 }
 
 func (r *cborReader) float(f float64) {
-	if r.words {
+	if r.huge && math.IsInf(f, 0) {
+		r.out = append(AppendFloat(r.out, math.Copysign(1, f)), "e999"...)
+	} else if r.words {
 		r.out = AppendWord(r.out, f, 64)
 	} else {
 		r.out = AppendFloat(r.out, f)

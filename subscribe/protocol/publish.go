@@ -72,3 +72,18 @@ func (o *object) publish() (*Publish, *Invalid) {
 		},
 	})
 }
+
+// RestoreInfinities reads Reading again from the CBOR message that p was decoded from, and
+// writes infinities as 1e999 and -1e999. As null, a range of -Inf would lose its meaning.
+func (p *Publish) RestoreInfinities(message []byte) {
+	if !bytes.Contains(p.Reading, []byte("null")) {
+		return
+	}
+	r := &cborReader{b: message, huge: true}
+	r.item(0)
+	members(r.out, func(name, value []byte) {
+		if string(name) == "reading" {
+			p.Reading = value
+		}
+	})
+}

@@ -138,10 +138,14 @@ func (v *device) keep(m player.Reading, first bool) {
 	// What came as a message can be written as one: there are no errors.
 	if first {
 		v.messages = v.messages[:0]
-		for _, a := range iface.Answers(v.dev.Interf, nil, v.config) {
+		var geometry *player.Geometry
+		if v.dev.Annotation.Published { // it may be gone before a recorder can list it
+			geometry = v.geom
+		}
+		for _, a := range iface.Answers(v.dev.Interf, geometry, v.config) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
-		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending) {
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending) || v.dev.Annotation.Published {
 			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
 		}
 	}

@@ -113,6 +113,9 @@ func AppendText(dst []byte, v View) []byte {
 	if p, ok := v.(*Position); ok {
 		dst = p.appendPose(dst)
 	}
+	if c, ok := v.(*Custom); ok {
+		dst = c.appendFields(dst)
+	}
 	return append(dst, '}')
 }
 

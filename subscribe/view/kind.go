@@ -47,6 +47,7 @@ const (
 	KindCoopobject
 	KindPose
 	KindNearest
+	KindCustom
 	NumKinds = iota
 )
 
@@ -111,6 +112,8 @@ var kindTable = [NumKinds]kindOf{
 		player.InterfacePosition2D, player.InterfacePosition3D),
 	KindNearest: describe("nearest", "the nearest other robot of the same world. A condition that uses it is tested\nonce a tick (default 0.1 s), on the latest readings at or before the tick", func(s *State) **Nearest { return &s.Nearest },
 		player.InterfacePosition2D, player.InterfacePosition3D),
+	KindCustom: describe("custom", "a published reading with fields of any name, such as custom.heat. A comparison\nwith a missing field, or one of another type, is false", func(s *State) **Custom { return &s.Custom },
+		player.InterfaceCustom),
 }
 
 // kindOf says what a kind is.
@@ -217,6 +220,7 @@ type State struct {
 	Coopobject        *Coopobject        `expr:"coopobject"`
 	Pose              *Pose              `expr:"pose"`
 	Nearest           *Nearest           `expr:"nearest"`
+	Custom            *Custom            `expr:"custom"`
 }
 
 // Of returns the view of a kind, nil if there is none.

@@ -178,6 +178,9 @@ func (r *Robot) assign() {
 	all := make([]*player.Device, len(r.sorted))
 	for i, v := range r.sorted {
 		all[i] = v.dev
+		if v.dev.Annotation.Published { // it is no copy of a ranger
+			continue
+		}
 		hasLaser = hasLaser || v.dev.Interf == player.InterfaceLaser
 		hasSonar = hasSonar || v.dev.Interf == player.InterfaceSonar
 	}
@@ -218,7 +221,7 @@ func (r *Robot) Arrive(m player.Reading) {
 		r.skip(NoView)
 	case !v.usable:
 		r.skip(v.reason)
-	case v.kind == KindLaser:
+	case v.kind == KindLaser && !v.dev.Annotation.Published:
 		r.takeScan(v, m)
 	default:
 		if _, ok := intensitiesOf(m.Payload); ok {
