@@ -353,6 +353,7 @@ func tokens(all []config.Token) []push.Token {
 			g.Command = g.Command || may == config.MayCommand
 			g.Serve = g.Serve || may == config.MayServe
 			g.Request = g.Request || may == config.MayRequest
+			g.Publish = g.Publish || may == config.MayPublish
 		}
 		out[i] = push.Token{Secret: t.Secret, Grant: g}
 	}

@@ -253,6 +253,14 @@ func (g *gate) Task(ctx context.Context, conn uint64, m any) error {
 	return n.Task(ctx, c, m)
 }
 
+func (g *gate) Publish(ctx context.Context, conn uint64, m *protocol.Publish) error {
+	n, c, err := g.of(conn)
+	if err != nil {
+		return err
+	}
+	return n.Publish(ctx, c, m)
+}
+
 func (g *gate) Ack(ctx context.Context, conn uint64, m protocol.Ack) error {
 	n, c, err := g.of(conn)
 	if err != nil {

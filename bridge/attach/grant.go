@@ -16,6 +16,7 @@ type Grant struct {
 	Queues    []string // path.Match patterns; nil means all queues
 	Serve     bool
 	Request   bool
+	Publish   bool
 }
 
 // AllRobots reports whether the grant covers every robot.

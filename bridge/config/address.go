@@ -131,3 +131,6 @@ func interfaceNames() []string {
 	}
 	return names
 }
+
+// RobotNameProblem returns what is wrong with a robot's name, "" if nothing.
+func RobotNameProblem(name string) string { return nameProblem(name) }

@@ -38,7 +38,7 @@ func (c *Config) Complete() {
 			c.Tokens[i].Robots = []string{"*"}
 		}
 		if c.Tokens[i].May == nil {
-			c.Tokens[i].May = slices.Clone(mays)
+			c.Tokens[i].May = slices.DeleteFunc(slices.Clone(mays), func(may string) bool { return may == MayPublish })
 		}
 		if c.Tokens[i].Queues == nil {
 			c.Tokens[i].Queues = []string{"*"}

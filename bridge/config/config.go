@@ -212,7 +212,7 @@ type Token struct {
 	SecretFile string
 	Secret     string   // what the file holds, without blanks around
 	Robots     []string // patterns; default ["*"]
-	May        []string // MaySubscribe, MayCommand, MayServe, MayRequest; default all
+	May        []string // MaySubscribe, MayCommand, MayServe, MayRequest, MayPublish; default all but MayPublish
 	Queues     []string // patterns; default ["*"]
 }
 
@@ -230,6 +230,7 @@ const (
 	MayCommand   = "command"
 	MayServe     = "serve"
 	MayRequest   = "request"
+	MayPublish   = "publish"
 )
 
 // Default returns a configuration with the limits and broker settings that do

@@ -419,7 +419,7 @@ func (k *checks) tokens() {
 }
 
 // mays are all that a token may.
-var mays = []string{MaySubscribe, MayCommand, MayServe, MayRequest}
+var mays = []string{MaySubscribe, MayCommand, MayServe, MayRequest, MayPublish}
 
 const (
 	maxQueueName = 200 // characters

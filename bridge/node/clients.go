@@ -22,6 +22,7 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 // Disconnect says that the connection has ended.
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
+	n.closeFeed(n.conn(overlay.Conn(c)))
 	n.conns.Delete(overlay.Conn(c))
 }
 
@@ -53,6 +54,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 		in.Subscriptions = append(in.Subscriptions, sub)
 		compiled = append(compiled, program)
 	}
+	n.learnFields(ctx, compiled...)
 	return n.queue.post(ctx, item{in: in, compiled: compiled})
 }
 
@@ -76,6 +78,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 			return err
 		}
 	}
+	n.learnFields(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
@@ -100,6 +103,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	if err := n.admit(ctx, c, sub, program); err != nil {
 		return err
 	}
+	n.learnFields(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},

@@ -85,6 +85,10 @@ func giveWay() { runtime.Gosched() }
 // compiledJob takes what has been compiled, in the broker's goroutine: a key's
 // changes are carried out once none of them waits.
 func (n *Node) compiledJob(j *job) {
+	if j.install.marker != nil {
+		n.installs.must(j.install)
+		return
+	}
 	h := j.install.Handle
 	if n.waiting[h] != j.key {
 		return // the key has ended meanwhile

@@ -19,6 +19,8 @@ type install struct {
 	ends     bool // the key has ended
 	tells    bool // instead: all sets are told to the standby
 	restored bool // an earlier life has left it
+
+	marker chan struct{} // instead: closed once the changes before it are visible
 }
 
 // missing counts the subscriptions that have no compiled form yet.
@@ -90,8 +92,12 @@ func (i *installer) run(ctx context.Context) {
 		spent = i.node.installs.take(spent)
 		for left := spent; len(left) > 0; {
 			some := left[:min(len(left), maxTogether)]
-			if at := slices.IndexFunc(some, func(in *install) bool { return in.tells }); at == 0 {
-				i.tell()
+			if at := slices.IndexFunc(some, func(in *install) bool { return in.tells || in.marker != nil }); at == 0 {
+				if some[0].tells {
+					i.tell()
+				} else {
+					close(some[0].marker)
+				}
 				left = left[1:]
 				continue
 			} else if at > 0 {

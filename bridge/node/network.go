@@ -28,6 +28,8 @@ type question struct {
 	Robots  []string  `json:"robots"`           // what the asker's token allows; null: all
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
+
+	Publishing *publishQuestion `json:"publishing,omitempty"`
 }
 
 // askBroker has another broker answer a question, the one that reads the robot if
@@ -129,6 +131,13 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
+	}
+	if q.Publishing != nil {
+		result, err := n.answerPublishing(ctx, q.Publishing)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(result)
 	}
 	if q.Command != nil {
 		result, err := n.deliver(ctx, q.Command)

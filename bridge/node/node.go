@@ -110,6 +110,7 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
+	publishing   publishing
 	commands     commands
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room
@@ -122,6 +123,7 @@ type conn struct {
 	grant  attach.Grant // set by Hello, in the connection's goroutine
 	loads  loads        // of that goroutine too
 
+	feed     *feed // of that goroutine too; nil until it publishes
 	warnings warnings
 	internal bool // a fetcher, which cannot flush other connections
 }
@@ -145,18 +147,19 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		config:    c,
-		restored:  make(chan struct{}),
-		robotNews: make(chan struct{}, 1),
-		log:       c.Logger,
-		queue:     newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
-		jobs:      newQueue[*job](1, 1), // only must is used of it
-		installs:  newQueue[*install](1, 1),
-		broker:    broker,
-		waiting:   map[overlay.Handle]*waiting{},
-		tested:    map[overlay.Handle]*tested{},
-		compiled:  map[*overlay.Subscription]*subscribe.Subscription{},
-		lost:      map[string]uint64{},
+		config:     c,
+		restored:   make(chan struct{}),
+		robotNews:  make(chan struct{}, 1),
+		log:        c.Logger,
+		queue:      newQueue[item](min(clientQueue, c.QueueLength), c.QueueLength),
+		jobs:       newQueue[*job](1, 1), // only must is used of it
+		installs:   newQueue[*install](1, 1),
+		publishing: newPublishing(broker.Periods()),
+		broker:     broker,
+		waiting:    map[overlay.Handle]*waiting{},
+		tested:     map[overlay.Handle]*tested{},
+		compiled:   map[*overlay.Subscription]*subscribe.Subscription{},
+		lost:       map[string]uint64{},
 	}
 	n.store(c.Store)
 	n.rests.Store(c.Sides != nil)
@@ -183,6 +186,7 @@ func (n *Node) Restore(records []overlay.Record) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	n.restoreOwed(records)
+	n.publishing.restore(records)
 	for some := range slices.Chunk(records, chunk) {
 		n.broker.Step(n.instant(), &overlay.Restore{Records: some})
 	}
@@ -228,6 +232,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.compileAll(beside) })
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
 	n.running.Go(func() { n.fetchPoses(beside) })
+	n.running.Go(func() { n.runPublishing(beside) })
 	defer stop()
 	var record <-chan time.Time
 	if n.terms != nil && n.config.Recorder != nil {
@@ -414,6 +419,7 @@ func (n *Node) begin(ctx context.Context) bool {
 		n.take(now, &overlay.Restore{Records: some})
 	}
 	n.restoreOwed(n.config.Restore)
+	n.publishing.restore(n.config.Restore)
 	n.config.Restore = nil
 	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {

@@ -105,6 +105,9 @@ func (i *installer) tell() {
 		}
 	}
 	send(false)
+	for _, robot := range n.robots.Published() { // the standby cannot know of them
+		n.robots.Tell(robot)
+	}
 }
 
 // followed are the sets of the active's matcher, at the standby. It belongs to the

@@ -40,7 +40,7 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}
-	if len(program.Warnings()) == 0 && !program.UsesWorldFrame() {
+	if len(program.Warnings()) == 0 && len(program.CustomFields()) == 0 && !program.UsesWorldFrame() {
 		delete(c.warnings, sub.ID)
 		return
 	}
@@ -60,7 +60,7 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 // other messages unchanged.
 func (w warnings) add(message any, local *robots.Robots) any {
 	if m, ok := message.(*protocol.Subscribed); ok && w[m.ID] != nil {
-		all := slices.Concat([]string{m.Warning}, w[m.ID].Warnings(), []string{local.OdometryWarning(w[m.ID])})
+		all := slices.Concat([]string{m.Warning}, w[m.ID].Warnings(), []string{local.OdometryWarning(w[m.ID]), fieldWarning(local, w[m.ID])})
 		m.Warning = strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 	}
 	return message

@@ -86,7 +86,7 @@ func (b *Broker) restore(records []Record) {
 			}
 		case *ToldRecord:
 			switch {
-			case r.Source == stopsSource:
+			case r.Source == stopsSource, r.Source == publishSource:
 			case r.Source == sentSource:
 				b.source.restoreSent(r)
 			case r.Source == forkSource:

@@ -15,7 +15,7 @@ type Token struct {
 }
 
 // everything is the grant of a broker without tokens.
-var everything = attach.Grant{Subscribe: true, Command: true, Serve: true, Request: true}
+var everything = attach.Grant{Subscribe: true, Command: true, Serve: true, Request: true, Publish: true}
 
 // digest is the hash of a secret that a client presented.
 type digest [sha256.Size]byte

@@ -26,7 +26,7 @@ const (
 // for a command and must not block. Errors include those of client.Pass.
 func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
 	one := r.now().byName[robot]
-	if one == nil {
+	if one == nil || one.session.client == nil {
 		return client.ErrAway
 	}
 	p := one.pilot

@@ -52,6 +52,9 @@ type Opening struct {
 
 // opening lists the session's devices that are being opened, by robot.
 func (s *session) opening() map[*robot][]Opening {
+	if s.client == nil {
+		return nil
+	}
 	all := map[*robot][]Opening{}
 	for _, o := range s.client.Opening() {
 		r := s.robotOf(o.Addr)

@@ -81,7 +81,7 @@ func (r *Robots) figures(to *metric.Scrape) {
 	}
 	seen := map[string]bool{} // two connections with one server count as one
 	for _, s := range r.now().sessions {
-		if seen[s.server.Address] {
+		if s.client == nil || seen[s.server.Address] {
 			continue
 		}
 		seen[s.server.Address] = true

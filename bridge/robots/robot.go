@@ -31,6 +31,11 @@ type robot struct {
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
+	published  []*player.Device
+	collects   bool    // matches go to matched, also outside a pair
+	playerTime float64 // s, of the latest Player reading
+	hasTime    bool
+
 	mu      sync.Mutex
 	state   string
 	since   float64 // s, Unix
@@ -174,10 +179,11 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 			asked = &index
 		}
 	}
-	if base := player.Base(r.devices); asked == nil && base != nil && base.Interf == c.interf {
+	served := r.served()
+	if base := player.Base(served); asked == nil && base != nil && base.Interf == c.interf {
 		return r.session, int(base.Index), nil
 	}
-	index, ok := pick(r.devices, func(d *player.Device) player.Addr { return d.Addr }, c.interf, asked)
+	index, ok := pick(served, func(d *player.Device) player.Addr { return d.Addr }, c.interf, asked)
 	switch {
 	case ok:
 		return r.session, index, nil
@@ -189,7 +195,7 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 
 // deviceNames lists the robot's devices for an error. r.mu is held.
 func (r *robot) deviceNames() string {
-	return cmp.Or(strings.Join(addresses(r.devices), " "), "none")
+	return cmp.Or(strings.Join(addresses(r.served()), " "), "none")
 }
 
 func (r *robot) describe() Robot {
@@ -198,7 +204,7 @@ func (r *robot) describe() Robot {
 	defer r.mu.Unlock()
 	out := Robot{
 		Robot: r.name, World: r.session.worldName(), Player: r.session.server.Address,
-		Simulated: r.session.simulated.Load(), Driver: driver,
+		Simulated: r.session.simulated.Load(), Driver: driver, Published: r.session.client == nil,
 		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
 	}

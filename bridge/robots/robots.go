@@ -135,6 +135,7 @@ type Event struct {
 type Robots struct {
 	config  Config
 	roster  atomic.Pointer[roster]
+	fields  fields
 	grids   grids
 	polls   annotate.Budget
 	poller  *client.Poller // nil: there is none
@@ -220,6 +221,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	one := r.now().byName[c.Robot]
 	if one == nil {
 		return nil, fail(protocol.NotFound, "no robot is named %q here", c.Robot)
+	}
+	if one.session.client == nil {
+		return nil, fail(protocol.NotFound, "%s has only published devices, which take no commands", c.Robot)
 	}
 	known, args, err := lookup(c)
 	if err != nil {
@@ -329,6 +333,7 @@ type Robot struct {
 	PoseSource string    `json:"pose_source,omitempty"` // as in pose.source; "" without a base
 	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
 	Driver     *Driver   `json:"driver,omitempty"`      // nil: nobody is driving it
+	Published  bool      `json:"published,omitempty"`   // it has publishers and no Player server
 }
 
 // Driver describes the motion that a robot was last commanded to make.

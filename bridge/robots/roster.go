@@ -109,6 +109,9 @@ func (r *Robots) Replace(robots []string, servers []Server) error {
 func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
+	for _, server := range servers { // a robot with a Player server has priority
+		r.removePublished(append(sortedKeys(server.Robots), server.Robot))
+	}
 	all := r.now().clone()
 	gone := all.remove(ends)
 	added, err := all.extend(r, servers)
@@ -168,6 +171,9 @@ func (all *roster) remove(matches func(*session) bool) (gone []*session) {
 // start starts the session's goroutines. Before stop ends the connection, the robots stop
 // whose velocity has an end: nobody would be there to stop them.
 func (s *session) start() {
+	if s.client == nil {
+		return
+	}
 	connected, disconnect := context.WithCancel(context.Background())
 	serving, cancel := context.WithCancel(connected)
 	piloting, abandon := context.WithCancel(connected)

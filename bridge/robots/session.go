@@ -25,7 +25,7 @@ import (
 type session struct {
 	owner   *Robots
 	server  Server
-	client  *client.Client
+	client  *client.Client // nil for a published robot
 	robots  []*robot
 	plain   map[string]int // by pattern: the first of robots that has it
 	wild    []int          // robots that have a pattern with wildcards, or none; the last first
@@ -250,6 +250,10 @@ func (s *session) Message(h player.Header, payload any) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
+	o.robot.playerTime, o.robot.hasTime = h.Timestamp, true
+	if h.Interf == player.InterfaceCustom {
+		s.owner.fields.note(payload)
+	}
 	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
 	if state, ok := payload.(*iface.Position2DData); ok {
 		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
@@ -311,7 +315,13 @@ func newRobot(s *session, name string, patterns []string) *robot {
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
 	r.pilot = newPilot(r)
 	c := &s.owner.config
-	emit := func(m *subscribe.Matched) { c.Sink.Matched(name, m, s.decoded) }
+	emit := func(m *subscribe.Matched) {
+		if r.collects {
+			r.matched = append(r.matched, m)
+		} else {
+			c.Sink.Matched(name, m, s.decoded)
+		}
+	}
 	if c.Recorder != nil {
 		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }

@@ -15,6 +15,7 @@ import (
 
 // begin begins a session with the robot's Player server.
 func (r *robot) begin(devices []*player.Device) {
+	r.published = nil
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)
 		return
@@ -25,6 +26,7 @@ func (r *robot) begin(devices []*player.Device) {
 
 // end ends it.
 func (r *robot) end() {
+	r.published = nil
 	r.past.add(entry{at: time.Now(), down: true})
 	if r.follows() {
 		r.shadow.Down()
@@ -138,13 +140,19 @@ func (r *Robots) Tell(robot string) {
 	}
 	one.session.testing.Lock()
 	defer one.session.testing.Unlock()
-	if one.shadow != nil || one.session.devices == nil {
+	one.postState()
+}
+
+// postState requires the testing lock.
+func (r *robot) postState() {
+	if r.trail == nil || r.shadow != nil || r.session.devices == nil {
 		return
 	}
-	policies, version := one.matching.Policies()
-	one.post() // initial notifications precede the state that includes them
-	state := &shadow.State{Version: version, Held: one.matching.Holding(), Policies: policies, Histories: one.matching.Histories()}
-	r.config.Post(robot, nil, one.session.decoded, one.trail.Post(state))
+	policies, version := r.matching.Policies()
+	r.post() // initial notifications precede the state that includes them
+	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
+	state.NoPlayer = r.session.client == nil
+	r.session.owner.config.Post(r.name, nil, r.session.decoded, r.trail.Post(state))
 }
 
 // Follow has a standby's robots do what the active has done; by returns the change of
@@ -159,8 +167,12 @@ func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.
 				break
 			}
 		}
-		if one := r.now().byName[name]; one != nil {
+		if one := r.now().byName[name]; one != nil && one.session.client != nil {
 			one.follow(items[:n], by)
+		} else {
+			for _, x := range items[:n] {
+				r.followPublished(name, x, by)
+			}
 		}
 		items = items[n:]
 	}
@@ -173,7 +185,7 @@ func (r *Robots) Given(records []overlay.Record) {
 		if !is {
 			continue
 		}
-		if one := r.now().byName[given.Reading.Robot]; one != nil {
+		if one := r.now().byName[given.Reading.Robot]; one != nil && one.session.client != nil {
 			one.session.testing.Lock()
 			if one.behind() {
 				one.shadow.Given(given.Reading)
@@ -194,6 +206,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 		return x.Robot, x.Version
 	case *shadow.Ticked:
 		return x.Robot, x.Version
+	case *shadow.Published:
+		return x.Robot, x.Version
 	case *shadow.Flushed:
 		return x.Robot, 0
 	case *shadow.Anew:
@@ -210,6 +224,7 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	}
 	for _, x := range items {
 		_, version := of(x)
+		r.followDevices(x)
 		r.shadow.Follow(r.instant(), x, by(version))
 	}
 	r.shadow.Advance()
@@ -229,7 +244,10 @@ func (r *Robots) each(do func(*robot)) {
 }
 
 // Forget says that the active begins to tell anew.
-func (r *Robots) Forget() { r.each(func(one *robot) { one.shadow.Forget() }) }
+func (r *Robots) Forget() {
+	r.RemovePublished(r.Published()...)
+	r.each(func(one *robot) { one.shadow.Forget() })
+}
 
 // Wants lists the robots that could follow the active if it told what its session with
 // them has come to.

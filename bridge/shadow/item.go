@@ -77,6 +77,8 @@ type State struct {
 	Devices   []DeviceState       `wire:"4"`
 	Policies  []subscribe.Policy  `wire:"5"`
 	Histories []subscribe.History `wire:"6"`
+	Published []Published         `wire:"10"`
+	NoPlayer  bool                `wire:"11"` // the robot exists only through its publishers
 }
 
 // DeviceState is the newest of a device.
@@ -118,6 +120,7 @@ var codec = frame.NewCodec(frame.Types{
 	7:  reflect.TypeFor[Primed](),
 	10: reflect.TypeFor[Frame](),
 	11: reflect.TypeFor[Ticked](),
+	12: reflect.TypeFor[Published](),
 })
 
 // Append appends an item.

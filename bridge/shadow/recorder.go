@@ -26,6 +26,8 @@ type Trail struct {
 	robot    string
 	devices  map[player.Addr]*marked
 
+	published []Published // each device with its newest messages
+
 	// Under the recorder's lock:
 	pending []Item // in order, since what was taken last
 	fence   int    // those before it stay as they are
@@ -124,6 +126,7 @@ func (t *Trail) Anew(up bool) {
 	for _, d := range t.devices { // nothing stands
 		d.newest = nil
 	}
+	t.published = nil
 	t.note(&Anew{t.robot, up})
 }
 
@@ -147,7 +150,7 @@ type Piece struct {
 // all has come to; nil: that is not wanted.
 func (t *Trail) Post(state *State) *Piece {
 	if state != nil {
-		state.Robot = t.robot
+		state.Robot, state.Published = t.robot, t.published
 		for a, d := range t.devices { // sorted by the one who takes it
 			if len(d.newest) > 0 {
 				state.Devices = append(state.Devices, DeviceState{Addr: a, Mark: d.mark, Messages: d.newest})

@@ -288,7 +288,7 @@ func (r *Robot) aligned() bool {
 // hasVersion reports whether an item that ends a group was done by a version of the matcher.
 func hasVersion(then Item) bool {
 	switch then.(type) {
-	case *Primed, *Ticked:
+	case *Primed, *Ticked, *Published:
 		return true
 	}
 	return false
@@ -302,6 +302,8 @@ func (r *Robot) do(then Item) {
 		}
 	case *Primed:
 		r.session.Prime()
+	case *Published:
+		r.publish(x)
 	case *Flushed:
 		r.session.Flush()
 	case *Anew:
@@ -403,6 +405,9 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 	r.session.Shadow(by)
 	r.session.Up(r.all())
 	r.trail.Anew(true)
+	for i := range s.Published {
+		r.publish(&s.Published[i])
+	}
 	for _, f := range feed {
 		r.test(f.of, f.of.known, f.m)
 	}

@@ -40,7 +40,7 @@ var choirAsks = map[view.Kind]string{
 	view.KindPlanner: "planner.x > 1.0004", view.KindPosition1D: "position1d.pos > 1.0004", view.KindActarray: "any(actarray.positions, # > 1.0004)",
 	view.KindLimb: "limb.x > 1.0004", view.KindHealth: "health.cpu_idle > 1.0004", view.KindWifi: "wifi.level > 2", view.KindRFID: `"0203" in rfid.tags`,
 	view.KindWSN: "wsn.temperature > 1.0004", view.KindSpeechRecognition: `speech_recognition.text == "ab"`,
-	view.KindBlinkenlight: "blinkenlight.period > 1.0004", view.KindCoopobject: "coopobject.id > 3",
+	view.KindBlinkenlight: "blinkenlight.period > 1.0004", view.KindCoopobject: "coopobject.id > 3", view.KindCustom: "custom.time > 0.0004",
 }
 
 // A recorder that comes to a broker whose robots are up counts those that it

@@ -197,6 +197,9 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		case r.State == protocol.RobotAway && r.Error != "" && len(r.Opening) == 0:
 			about = r.Error
 		}
+		if r.Published {
+			r.Player = "published"
+		}
 		t.add(r.Robot.Robot, state, ago(now, r.Since), r.Broker, dash(r.Player), gateway, dash(r.World),
 			strconv.FormatUint(r.Readings, 10), strconv.FormatUint(r.Matched, 10), strconv.FormatUint(r.Lost, 10), dash(about))
 	}

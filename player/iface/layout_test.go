@@ -73,6 +73,9 @@ func TestTableIsPlayers(t *testing.T) {
 	}
 	got := map[string]string{}
 	for _, m := range iface.Messages() {
+		if m.Interface == player.InterfaceCustom { // Callboard's own
+			continue
+		}
 		layout := "no body"
 		if !m.Empty() {
 			layout = strings.Join(goLayout(m.Struct(), ""), " ")

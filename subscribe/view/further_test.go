@@ -26,6 +26,8 @@ type furtherMessage struct {
 var further = []furtherMessage{
 	{"position2d", player.InterfacePosition2D, 1, &iface.Position2DData{Pos: iface.Pose2D{Px: 1, Py: 2, Pa: 3}, Vel: iface.Pose2D{Px: 3, Py: 4, Pa: 5}},
 		`{"x":1,"y":2,"yaw":3,"vx":3,"vy":4,"vyaw":5,"speed":5,"stall":false,"time":7,"index":2}`},
+	{"custom", player.InterfaceCustom, 1, &iface.CustomData{Fields: []iface.CustomField{{Name: "heat", Type: iface.CustomNumber, Number: 41}, {Name: "time"}}},
+		`{"time":7,"index":2,"heat":41}`},
 	{"position3d", player.InterfacePosition3D, 1, &iface.Position3DData{Pos: iface.Pose3D{Px: 1, Py: 2, Pz: 3, Proll: 4, Ppitch: 5, Pyaw: 6}, Vel: iface.Pose3D{Px: 2, Py: 3, Pz: 6, Proll: 7, Ppitch: 8, Pyaw: 9}, Stall: 1},
 		`{"x":1,"y":2,"yaw":6,"vx":2,"vy":3,"vyaw":9,"speed":7,"stall":true,"z":3,"roll":4,"pitch":5,"vz":6,"vroll":7,"vpitch":8,"time":7,"index":2}`},
 	{"bumper", player.InterfaceBumper, 1, &iface.BumperData{Bumpers: []uint8{0, 2, 0, 1}},

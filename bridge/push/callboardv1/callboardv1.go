@@ -79,6 +79,9 @@ func (c *client) decode(binary bool, message []byte) (m any, text []byte, proble
 	case invalid != nil:
 	case binary:
 		m, invalid = protocol.Decode(text)
+		if p, ok := m.(*protocol.Publish); ok {
+			p.RestoreInfinities(message)
+		}
 	default: // the session has looked at the encoding of a text frame
 		m, invalid = protocol.DecodeUTF8(text)
 	}
@@ -109,6 +112,8 @@ func (c *client) dispatch(ctx context.Context, m any) {
 		c.refused(ctx, m.ID, c.conn.Command(ctx, *m, c.replyTo(m.ID)))
 	case *protocol.List:
 		c.refused(ctx, m.ID, c.conn.List(ctx, *m, c.replyTo(m.ID)))
+	case *protocol.Publish:
+		c.publish(ctx, m)
 	case *protocol.Request:
 		if err := c.conn.Task(ctx, m); err != nil && ctx.Err() == nil {
 			p := protocol.ProblemOf(err)
@@ -120,6 +125,17 @@ func (c *client) dispatch(ctx context.Context, m any) {
 		c.refused(ctx, m.ID, c.conn.Task(ctx, m))
 	case *protocol.Cancel, *protocol.Done:
 		c.failed(ctx, "", c.conn.Task(ctx, m))
+	}
+}
+
+func (c *client) publish(ctx context.Context, m *protocol.Publish) {
+	switch conn, ok := c.conn.(attach.PublishConn); {
+	case !ok:
+		c.failed(ctx, m.ID, badMessage("this connection does not accept published readings"))
+	case m.ID == "":
+		c.failed(ctx, "", conn.Publish(ctx, m))
+	default:
+		c.refused(ctx, m.ID, conn.Publish(ctx, m))
 	}
 }
 

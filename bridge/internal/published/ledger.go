@@ -1,0 +1,106 @@
+package published
+
+import (
+	"container/list"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	window        = 1024    // ids of a stream that are remembered
+	ledgerWeight  = 2 << 20 // of all receipts, about 32 MiB
+	receiptWeight = 16      // of a receipt beside its ids, which weigh 1 each
+)
+
+// Receipt lists the ids of readings that were tested together.
+type Receipt struct {
+	Stream uint64 // the Hash of a publisher and a robot
+	IDs    []uint64
+	At     uint64 // µs, Unix
+}
+
+// Key returns the stored form of Stream and IDs.
+func (r *Receipt) Key() string {
+	key := fmt.Appendf(nil, "%x", r.Stream)
+	for _, id := range r.IDs {
+		key = strconv.AppendUint(append(key, ' '), id, 16)
+	}
+	return string(key)
+}
+
+// ParseReceipt is the inverse of Key. It returns nil for any other string.
+func ParseReceipt(key string, at uint64) *Receipt {
+	var all []uint64
+	for word := range strings.SplitSeq(key, " ") {
+		n, err := strconv.ParseUint(word, 16, 64)
+		if err != nil {
+			return nil
+		}
+		all = append(all, n)
+	}
+	if len(all) < 2 {
+		return nil
+	}
+	return &Receipt{Stream: all[0], IDs: all[1:], At: at}
+}
+
+// Ledger remembers the latest ids of each stream. The zero value is ready.
+type Ledger struct {
+	streams map[uint64]*stream
+	order   list.List // of *Receipt, oldest first
+	weight  int
+}
+
+type stream struct {
+	ids      []uint64
+	receipts []*list.Element
+}
+
+// Has reports whether an id is a duplicate.
+func (l *Ledger) Has(stream, id uint64) bool {
+	s := l.streams[stream]
+	return s != nil && slices.Contains(s.ids, id)
+}
+
+// Add remembers a receipt, and returns those that it evicts.
+func (l *Ledger) Add(r *Receipt) (evicted []*Receipt) {
+	if l.streams == nil {
+		l.streams = map[uint64]*stream{}
+	}
+	s := l.streams[r.Stream]
+	if s == nil {
+		s = &stream{}
+		l.streams[r.Stream] = s
+	}
+	s.ids, s.receipts = append(s.ids, r.IDs...), append(s.receipts, l.order.PushBack(r))
+	l.weight += receiptWeight + len(r.IDs)
+	for len(s.ids)-len(s.receipts[0].Value.(*Receipt).IDs) >= window {
+		evicted = append(evicted, l.evict(s.receipts[0]))
+	}
+	for l.weight > ledgerWeight {
+		evicted = append(evicted, l.evict(l.order.Front()))
+	}
+	return evicted
+}
+
+// Expire evicts and returns the receipts older than a time.
+func (l *Ledger) Expire(before uint64) (evicted []*Receipt) {
+	for l.order.Len() > 0 && l.order.Front().Value.(*Receipt).At < before {
+		evicted = append(evicted, l.evict(l.order.Front()))
+	}
+	return evicted
+}
+
+// evict removes a receipt, which must be the oldest of its stream.
+func (l *Ledger) evict(e *list.Element) *Receipt {
+	r := l.order.Remove(e).(*Receipt)
+	l.weight -= receiptWeight + len(r.IDs)
+	s := l.streams[r.Stream]
+	s.receipts[0] = nil
+	if s.ids, s.receipts = s.ids[len(r.IDs):], s.receipts[1:]; len(s.receipts) == 0 {
+		delete(l.streams, r.Stream)
+	}
+	return r
+}

@@ -1,0 +1,50 @@
+package overlay
+
+import (
+	"strings"
+
+	"callboard/bridge/overlay/internal/api"
+)
+
+// publishSource marks the ToldRecords that store the state of publishing. See stopsSource.
+const publishSource BrokerID = "\x01publish"
+
+// StorePublishing stores a value under a key, in one batch with the steps around the
+// call. The value 0 deletes the key. The Broker ignores these records.
+func (b *Broker) StorePublishing(key string, value uint64) {
+	b.begin()
+	b.record(&ToldRecord{Source: publishSource, Version: value, Robot: key})
+}
+
+// ParsePublishing reads a record of StorePublishing. ok is false for any other record.
+func ParsePublishing(r Record) (key string, value uint64, ok bool) {
+	if told, is := r.(*ToldRecord); is && told.Client == "" && told.Source == publishSource {
+		return told.Robot, told.Version, true
+	}
+	return "", 0, false
+}
+
+// SessionName identifies the session on a connection throughout the network. It
+// returns "" if the connection has none.
+func (b *Broker) SessionName(c Conn) string {
+	if conn := b.edge.conns[c]; conn != nil {
+		return conn.session.name()
+	}
+	return ""
+}
+
+func (s *session) name() string { return api.SessionWord("", s.birth) + "\n" + s.client }
+
+// FindSession reports whether this broker has a named session, and its client's connection.
+func (b *Broker) FindSession(name string) (attached, found bool) {
+	_, client, _ := strings.Cut(name, "\n")
+	s := b.edge.sessions[client]
+	found = s != nil && s.name() == name
+	return found && s.conn != nil, found
+}
+
+// AnnounceRobots makes the next step send changes of robots that a rate limit would delay.
+func (b *Broker) AnnounceRobots() { b.source.newsAt, b.source.hastenAt = b.now, b.now }
+
+// Periods returns the heartbeat and how long an absent client's session is kept.
+func (b *Broker) Periods() (heartbeat, session Duration) { return b.cfg.Heartbeat, b.cfg.Inbox.Keep }

@@ -1,0 +1,151 @@
+package robots
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/config"
+	"callboard/bridge/internal/published"
+	"callboard/bridge/shadow"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// A published robot has no Player server: its session has no client and no goroutines.
+
+const maxPublishedRobots = 10_000
+
+// AwaitActive waits until these are not a standby's robots, as publishing requires.
+func (r *Robots) AwaitActive(ctx context.Context) error {
+	select {
+	case <-r.active.passed():
+	case <-ctx.Done():
+	}
+	r.changing.Lock() // GoOn holds it
+	defer r.changing.Unlock()
+	return ctx.Err()
+}
+
+// IsPublished reports whether a robot exists here only through its publishers.
+func (r *Robots) IsPublished(name string) bool {
+	one := r.now().byName[name]
+	return one != nil && one.session.client == nil
+}
+
+// Published lists those robots.
+func (r *Robots) Published() (names []string) {
+	for _, s := range r.now().sessions {
+		if s.client == nil {
+			names = append(names, s.server.Robot)
+		}
+	}
+	return names
+}
+
+// AddPublished adds a published robot, unless a robot has the name. It is away until
+// a device opens.
+func (r *Robots) AddPublished(name string) error {
+	if why := config.RobotNameProblem(name); why != "" {
+		return fail(protocol.BadMessage, "`robot`: %s", why)
+	}
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	if r.Reads(name) {
+		return nil
+	}
+	if len(r.now().sessions) >= maxPublishedRobots && len(r.Published()) >= maxPublishedRobots {
+		return fail(protocol.Overloaded, "this broker has %d published robots, which is the limit", maxPublishedRobots)
+	}
+	s := &session{owner: r, server: Server{Robot: name}}
+	one := newRobot(s, name, nil)
+	s.robots = []*robot{one}
+	s.stop = func() {
+		s.testing.Lock()
+		defer s.testing.Unlock()
+		one.unpublish()
+	}
+	all, names := r.now().clone(), r.now().names
+	at, _ := slices.BinarySearch(names, name)
+	all.sessions, all.byName[name], all.names = append(all.sessions, s), one, slices.Insert(slices.Clip(names), at, name)
+	r.roster.Store(all)
+	return nil
+}
+
+// RemovePublished forgets those of the named robots that are published.
+func (r *Robots) RemovePublished(names ...string) {
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	r.removePublished(names)
+}
+
+// removePublished requires r.changing.
+func (r *Robots) removePublished(names []string) {
+	ending := map[*session]bool{}
+	for _, name := range names {
+		if r.IsPublished(name) {
+			ending[r.now().byName[name].session] = true
+		}
+	}
+	if len(ending) == 0 {
+		return
+	}
+	all := r.now().clone()
+	gone := all.remove(func(s *session) bool { return ending[s] })
+	all.names = slices.DeleteFunc(slices.Clone(r.now().names), func(name string) bool { return all.byName[name] == nil })
+	r.roster.Store(all)
+	for _, s := range gone {
+		s.stop()
+		one := s.robots[0]
+		one.tell(Event{Removed: true})
+		if one.trail != nil {
+			r.config.Recorder.Drop(one.trail)
+			delete(r.trails, one.name)
+		}
+	}
+}
+
+// followPublished follows an item of a robot that the standby does not read. The standby
+// has a published robot only while it is up.
+func (r *Robots) followPublished(name string, x shadow.Item, by func(version uint64) *subscribe.Change) {
+	switch x := x.(type) {
+	case *shadow.Anew:
+		r.RemovePublished(name)
+	case *shadow.State:
+		if x.NoPlayer && !r.Reads(name) && r.AddPublished(name) == nil {
+			_ = r.locked(name, func(one *robot) error { // only a reload can have removed it
+				one.session.devices = map[device]*opened{}
+				one.begin(nil)
+				return nil
+			})
+		}
+	}
+	if one := r.now().byName[name]; one != nil {
+		one.follow([]shadow.Item{x}, by)
+	}
+}
+
+// followDevices keeps a standby's list of published devices equal to the active's.
+func (r *robot) followDevices(x shadow.Item) {
+	switch x := x.(type) {
+	case *shadow.State:
+		for i := range x.Published {
+			r.followDevices(&x.Published[i])
+		}
+	case *shadow.Published:
+		if r.session.client == nil || r.isUp() {
+			r.listPublished(x)
+		}
+		for _, m := range x.Messages {
+			if payload, err := (&published.Reading{Interface: x.Addr.Interf, Body: m.Body}).Payload(); err == nil {
+				r.session.owner.fields.note(payload)
+			}
+		}
+	case *shadow.Anew:
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for _, d := range r.published {
+			delete(r.silent, d.Addr.String())
+		}
+		r.published, r.devices = nil, r.served()
+	}
+}
