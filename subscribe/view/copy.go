@@ -20,6 +20,9 @@ func copyView(k Kind, dst, src View) View {
 		from.Intensities = append(to.Intensities[:0], from.Intensities...)
 		from.angles = append(to.angles[:0], from.angles...)
 		*to = from
+	case *Custom:
+		from := src.(*Custom)
+		to.Stamp, to.fields = from.Stamp, append(to.fields[:0], from.fields...)
 	default:
 		v := reflect.ValueOf(dst).Elem()
 		v.Set(reflect.ValueOf(src).Elem())
