@@ -44,3 +44,20 @@ func TestHistoryOfCustomFields(t *testing.T) {
 		}
 	}
 }
+
+func TestReadingsBeforeTheFirstPoseAreSampled(t *testing.T) {
+	custom := &player.Device{Addr: player.Addr{Interf: player.InterfaceCustom}}
+	m, matches := newMatcher(t), 0
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "count_over(custom.heat > 0, 60) == 200 && neighbours(1) == 0"})})
+	o := m.NewOffline()
+	r := robot{Session: o.NewSession(SessionConfig{Robot: "r0", Emit: func(*Matched) { matches++ }})}
+	r.Up([]*player.Device{position0, custom})
+	hot := &iface.CustomData{Fields: []iface.CustomField{{Name: "heat", Type: iface.CustomNumber, Number: 10}}}
+	for i := range 200 {
+		r.Arrive(player.Reading{Device: custom, Subtype: iface.DataCustomFields, Time: float64(i+1) / 10, Payload: hot})
+	}
+	r.at(20, 0)
+	if o.Settle(); matches != 1 {
+		t.Errorf("%d ticks counted all 200 samples, want 1", matches)
+	}
+}

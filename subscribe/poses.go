@@ -206,7 +206,11 @@ func (s *Session) contribute(a *view.Arrival) {
 		if !t.placed && len(t.ends) == 0 || t.dropped && at > t.pose.Time+stale {
 			limit = maxDelayedIdle
 		}
-		t.delay.Push(s.robot, a, view.Moment{Epoch: s.epoch, Time: at}, limit)
+		if oldest, full := t.delay.Push(s.robot, a, view.Moment{Epoch: s.epoch, Time: at}, limit); full {
+			s.enterTick()
+			s.replay(oldest)
+			s.leaveTick()
+		}
 		if lag := t.pose.Time - at; t.pose.Epoch == s.epoch && lag <= stale {
 			t.lag = max(t.lag, lag)
 		}

@@ -93,11 +93,7 @@ func (s *Session) testFrame(f *proximity.Frame, at view.Moment) {
 		return
 	}
 	if t.delay != nil {
-		var sample func(*view.Arrival)
-		if slices.ContainsFunc(s.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
-			sample = s.sample
-		}
-		t.delay.Advance(at, sample)
+		s.replay(at)
 	}
 	if t.now == nil || !t.preview && at != t.tested {
 		if t.before, t.now = t.now, &t.views[0]; t.before == t.now {
@@ -116,6 +112,15 @@ func (s *Session) testFrame(f *proximity.Frame, at view.Moment) {
 		s.endTickStates()
 		s.restartTicks()
 	}
+}
+
+// replay takes the delayed readings up to a moment into the histories of ticks.
+func (s *Session) replay(to view.Moment) {
+	var sample func(*view.Arrival)
+	if slices.ContainsFunc(s.histories, func(h *history) bool { return h.entry.sub.OnTicks() }) {
+		sample = s.sample
+	}
+	s.ticker.delay.Advance(to, sample)
 }
 
 // tickArrival returns the latest tick as entries with a device selection see it.

@@ -97,8 +97,8 @@ func (d *Delay) index() {
 }
 
 // Push queues a reading of r. If its device then has more than limit waiting, the
-// oldest is skipped: it becomes the latest reading without being replayed.
-func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) {
+// caller must Advance to the oldest.
+func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) (oldest Moment, full bool) {
 	q := d.queue(r, a.Device, a.Kind)
 	var spare View
 	if n := len(q.free); n > 0 {
@@ -106,9 +106,7 @@ func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) {
 	}
 	d.count++
 	q.waiting, q.newest = append(q.waiting, delayed{at, d.count, copyView(a.Kind, spare, a.View)}), at
-	if len(q.waiting) > limit {
-		q.pop()
-	}
+	return q.waiting[0].at, len(q.waiting) > limit
 }
 
 // pop makes the oldest waiting reading the latest.
