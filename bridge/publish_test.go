@@ -95,7 +95,7 @@ func TestPublishToPlayerRobot(t *testing.T) {
 	until(t, "r0 is up", func() bool { return robotsNow(t, brokers[0])["r0"].State == "up" })
 	s, p := plainHello(t, brokers[1].WebSocketURL()), plainHello(t, brokers[0].WebSocketURL())
 	s.watch("scan", "laser.min < 2")
-	s.watch("both", "laser.min < 2 && custom.heat > 40", `"trigger":"change"`)
+	s.watch("both", "laser.min < 2 && custom.heat > 40", `"trigger":"change","devices":["custom"]`)
 	l.scan(7, 1)
 	s.expect("notify", `"scan"`)
 	p.heat("r0", 41)
@@ -108,6 +108,28 @@ func TestPublishToPlayerRobot(t *testing.T) {
 	plainHello(t, brokers[0].WebSocketURL()).heat("r0", 41)
 	s.expect("robot", `"device":"custom:0"`, `"up"`)
 	s.expect("notify", `"state":true`)
+}
+
+func TestPublishedRobotsAreNeighbours(t *testing.T) {
+	c := plainHello(t, bare(t, nil).WebSocketURL())
+	c.watch("near", "nearest.distance < 1", `"robots":["a"]`)
+	for step := range 20 {
+		c.say(publishText("", "a", "position", fmt.Sprint(`{},"time":`, float64(step)/10)))
+		c.say(publishText("", "b", "position", fmt.Sprint(`{"x":0.5},"time":`, float64(step)/10)))
+	}
+	c.expect("notify", `"proximity"`, `"distance":0.5,"robot":"b"`)
+}
+
+func TestPublishedLaserLeavesRanger(t *testing.T) {
+	b := simulated(t, nil, "r0")
+	until(t, "r0 is read", func() bool { return robotsNow(t, b)["r0"].Readings > 10 })
+	c := plainHello(t, b.WebSocketURL())
+	for _, tt := range [][3]string{{"laser", `{"ranges":[1]}`, "conflict"}, {"position", `{"z":1}`, "conflict"}, {"laser", `{"ranges":[1]},"index":9`, `"ok":true`}} {
+		c.say(publishText("1", "r0", tt[0], tt[1]))
+		c.expect("reply", tt[2])
+	}
+	c.watch("scans", "laser.count > 1")
+	c.expect("notify", `"interface":"ranger"`)
 }
 
 func TestPublishRights(t *testing.T) {

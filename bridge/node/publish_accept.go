@@ -19,7 +19,7 @@ const crowdTime = 2 * time.Second
 // accept tests a parcel at the robot's broker. The error is not_found if that is another
 // broker. The results are final once awaitDurable has returned.
 func (n *Node) accept(ctx context.Context, p *parcel, create bool) (outcomes, error) {
-	n.awaitRoom(ctx)
+	n.awaitRoom(ctx, p.Robot)
 	h := n.publishing.lockHost(p.Robot)
 	defer n.unlockHost(h)
 	results := make(outcomes, len(p.Readings))
@@ -113,8 +113,20 @@ func (n *Node) awaitDurable(ctx context.Context) error {
 	})
 }
 
-// awaitRoom slows a publisher while the broker's queue or an inbox is crowded.
-func (n *Node) awaitRoom(ctx context.Context) {
+// awaitRoom slows a publisher while the broker's queue or an inbox is crowded, or the
+// ticks of its robot's world are behind.
+func (n *Node) awaitRoom(ctx context.Context, robot string) {
+	for limit := time.Now().Add(crowdTime); ctx.Err() == nil && time.Now().Before(limit); {
+		behind := n.robots.TickRoom(robot)
+		if behind == nil {
+			break
+		}
+		select {
+		case <-behind:
+		case <-time.After(time.Until(limit)):
+		case <-ctx.Done():
+		}
+	}
 	if full := n.queue.full(); full != nil {
 		select {
 		case <-full:

@@ -10,7 +10,7 @@ import (
 
 // OdometryWarning returns a warning if a subscription uses the world frame over
 // several robots that have only odometry, and "" otherwise. A robot that is
-// configured with pose_source = "odometry" does not count.
+// configured with pose_source = "odometry" does not count, nor does a published one.
 func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 	if !sub.UsesWorldFrame() {
 		return ""
@@ -26,7 +26,7 @@ func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 	for _, name := range all.names {
 		one := all.byName[name]
 		source, ok := one.matching.PoseSource()
-		if !ok || source != player.SourceOdometry || !sub.WantsRobot(name) && !compared[one.session.server.World] || one.session.server.Settings[name].PoseSource == source.String() {
+		if !ok || one.session.client == nil || source != player.SourceOdometry || !sub.WantsRobot(name) && !compared[one.session.server.World] || one.session.server.Settings[name].PoseSource == source.String() {
 			continue
 		}
 		if names = append(names, name); len(names) > named {

@@ -136,6 +136,16 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 	})
 }
 
+// TickRoom returns nil unless a published robot is far ahead of its world's ticks. The channel
+// is closed when that may have changed.
+func (r *Robots) TickRoom(name string) <-chan struct{} {
+	one := r.now().byName[name]
+	if one == nil || one.session.client != nil {
+		return nil
+	}
+	return r.comparing.hub.Room(one.session.server.World, one.session.poseTime.Load())
+}
+
 func (r *robot) timeOf(x *published.Reading) float64 {
 	switch {
 	case x.Time != nil:
@@ -191,6 +201,9 @@ func (r *robot) listPublished(x *shadow.Published) *player.Device {
 func (r *Robots) KeepPublished(name string, devices []string) {
 	_ = r.locked(name, func(one *robot) error { // a robot that was removed is away already
 		if one.session.client == nil && len(devices) == 0 {
+			if one.isUp() {
+				one.session.depart()
+			}
 			one.unpublish()
 			return nil
 		}

@@ -68,6 +68,7 @@ func (r *Robots) AddPublished(name string) error {
 	at, _ := slices.BinarySearch(names, name)
 	all.sessions, all.byName[name], all.names = append(all.sessions, s), one, slices.Insert(slices.Clip(names), at, name)
 	r.roster.Store(all)
+	r.arrangeWorlds()
 	return nil
 }
 
@@ -93,6 +94,7 @@ func (r *Robots) removePublished(names []string) {
 	gone := all.remove(func(s *session) bool { return ending[s] })
 	all.names = slices.DeleteFunc(slices.Clone(r.now().names), func(name string) bool { return all.byName[name] == nil })
 	r.roster.Store(all)
+	r.arrangeWorlds()
 	for _, s := range gone {
 		s.stop()
 		one := s.robots[0]

@@ -160,6 +160,11 @@ func (w waiting) Down(error)                 {}
 // the n notifications.
 func replayedRun(t *testing.T, name string, n int) []string {
 	t.Helper()
+	return replayedFor(t, name, asked, n)
+}
+
+func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int) []string {
+	t.Helper()
 	p := &program{stdout: t.Output(), stderr: t.Output(), getenv: func(string) string { return "" }}
 	sources, err := p.openRuns(t.Context(), []string{name})
 	if err != nil {

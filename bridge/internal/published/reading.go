@@ -92,7 +92,7 @@ func laser(o *object) *iface.LaserData {
 		o.fail("max_range", "negative; expected metres")
 	}
 	steps := float64(max(len(d.Ranges)-1, 0))
-	span := o.finite("resolution", math.Pi/max(steps, 1)) * steps
+	span := o.number("resolution", math.Pi/max(steps, 1)) * steps
 	from := o.finite("angle_min", o.finite("angle_max", span/2)-span)
 	to := o.finite("angle_max", from+span)
 	d.MinAngle, d.MaxAngle, d.Resolution = float32(from), float32(to), float32((to-from)/max(steps, 1))

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"log/slog"
+	"path/filepath"
+	"testing"
+
+	"callboard/bridge/record"
+	callboard "callboard/clients/go"
+	"callboard/subscribe/protocol"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestSameAnswersOfPublishedReadings(t *testing.T) {
+	asked := []protocol.Subscription{
+		{ID: "all", Condition: "time > 0"},
+		{ID: "hot", Condition: `custom.heat > 0.5 && custom.mode != ""`, Select: map[string]string{"mode": "custom.mode"}},
+	}
+	for _, name := range []string{"run.mcap", "run.log"} {
+		t.Run(name, func(t *testing.T) {
+			running, output := inBackground(t), filepath.Join(t.TempDir(), name)
+			b, _ := gatedBroker(t, running, nil)
+			events, publisher := subscribedTo(t, b, asked), subscribedTo(t, b, nil)
+			publish := func(robot, interf string, at float64, fields map[string]any) {
+				if err := publisher.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: interf, Time: &at, Fields: fields}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			publish("oven", "custom", 0, nil)
+			r, err := record.New(record.Config{Output: output, Source: fromBroker(subscribedTo(t, b, nil), toRecord(output, nil, nil), slog.New(slog.DiscardHandler))})
+			if err != nil {
+				t.Fatal(err)
+			}
+			end := running.run("recording", r.Run)
+			until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
+			for _, at := range []float64{1, 2, 2} {
+				publish("oven", "custom", at, map[string]any{"heat": at / 3, "mode": "a 'b'\nü", "on": true})
+				publish("cart", "laser", at, map[string]any{"ranges": []float64{1, 2}, "intensities": []float64{3, 4}, "angle_min": -1, "angle_max": 1})
+				publish("cart", "sonar", at, map[string]any{"ranges": []float64{2, 1}, "bearings": []float64{0, 1}})
+				publish("oven", "sonar", at, map[string]any{"ranges": []float64{2, 1}})
+				publish("cart", "position", at, map[string]any{"x": at})
+				publish("cart", "power", at, map[string]any{"volts": 12})
+			}
+			publisher.Close()
+			until(t, "all is recorded", func() bool { s := r.Status(); return s.Messages == 18 && s.Up == 0 })
+			end()
+			live := notifications(t, events, 20)
+			if diff := cmp.Diff(live, queried(t, output, asked)); diff != "" {
+				t.Errorf("live (-) and query (+):\n%s", diff)
+			}
+			if diff := cmp.Diff(live, replayedFor(t, output, asked, len(live))); diff != "" {
+				t.Errorf("live (-) and replay (+):\n%s", diff)
+			}
+		})
+	}
+}
