@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -40,7 +41,7 @@ is then 1.`,
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Value: "custom", Usage: "`NAME` of the interface: custom, laser, sonar, position or power"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` (default 0)"},
-			&cli.Float64Flag{Name: "time", Usage: "reading time in `SECONDS` (default the robot's time, else the broker's clock)"},
+			&cli.StringFlag{Name: "time", Usage: "reading time in `SECONDS` (default the robot's time, else the broker's clock)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "maximum `TIME` to wait for each confirmation; 0 waits forever (default 1m)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the counts of published and rejected readings as JSON"},
 		}, logFlags("warn")),
@@ -88,7 +89,11 @@ func readingOf(c *cli.Context, args []string, index *int) (callboard.Reading, er
 		r.Index = *index
 	}
 	if c.IsSet("time") {
-		r.Time = new(c.Float64("time"))
+		at, err := strconv.ParseFloat(c.String("time"), 64)
+		if err != nil {
+			return r, fmt.Errorf("--time %q: expected a number of seconds", c.String("time"))
+		}
+		r.Time = &at
 	}
 	envelope := protocol.Publish{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Reading: []byte("{}")}
 	if invalid := envelope.Validate(); invalid != nil {
