@@ -87,6 +87,7 @@ func patientConfig(t *testing.T, id string, players ...config.Player) *config.Co
 	c := config.Default()
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = id, "127.0.0.1:0", t.TempDir()
 	c.Players, c.Zones, c.Proximity.Lateness = players, dockZone, 30
+	c.Limits.Inbox.Count = 100_000 // a client may read a whole run at its end
 	return c
 }
 

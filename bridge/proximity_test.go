@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/record"
+	"callboard/bridge/robots"
 	"callboard/bridge/search"
 	callboard "callboard/clients/go"
 	"callboard/player/replay"
@@ -208,7 +210,9 @@ func TestProximityOfUnselectedRobots(t *testing.T) {
 			servers[1].player.World = "other"
 			brokers, stops := spread(t, mode, servers...)
 			c := attach(t, brokers[1])
-			subscribe(t, c, neighboursOfA)
+			if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b, c have only odometry") {
+				t.Errorf("warning %q", warning)
+			}
 			awaitFetchers(t, brokers[0].URL(), 3, "b0")
 			step := func(at float64, neighbours int) {
 				for i, p := range servers {
@@ -245,6 +249,17 @@ func TestProximityWithLateAndReloadedRobots(t *testing.T) {
 	if warning := subscribe(t, c, neighboursOfA).Warning; !strings.Contains(warning, "robots a, b have only odometry") {
 		t.Errorf("warning %q", warning)
 	}
+	lookBack := func() (h robots.Hindsight) {
+		r, err := http.Post(b.URL()+"/api/lookback", "application/json", strings.NewReader(`{"op":"subscribe","id":"x","robots":["a"],"condition":"neighbours(9) == 2"}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Body.Close()
+		if err := json.NewDecoder(r.Body).Decode(&h); err != nil {
+			t.Fatal(err)
+		}
+		return h
+	}
 	p.move(1, 0.1, 1, 0)
 	p.move(0, 0.2, 0, 0)
 	expectNeighbours(t, c, 0.2, 1) // the timer closes this tick
@@ -262,6 +277,27 @@ func TestProximityWithLateAndReloadedRobots(t *testing.T) {
 	awaitPuppets(t, b.URL(), 3)
 	added.move(0, 0.3, 2, 0)
 	expectNeighbours(t, c, 0.3, 2)
+	lookBack() // starts keeping readings
+	p.move(0, 0.4, 0, 0)
+	p.move(1, 0.4, 1, 0)
+	added.move(0, 0.4, 2, 0)
+	until(t, "looking back finds the tick", func() bool { return lookBack().Fired == 1 })
+}
+
+func TestProximityOfPublishedRobots(t *testing.T) {
+	cfg := patientConfig(t, "b0")
+	cfg.Proximity.Lateness = 0.05
+	c := attach(t, startAs(t, bridge.Config{Config: cfg}))
+	subscribe(t, c, neighboursOfA)
+	publish := func(robot string, at float64) {
+		if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Interface: "position", Time: &at, Fields: map[string]any{"x": 1, "y": 2, "yaw": 0}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	publish("a", 0.1)
+	expectNeighbours(t, c, 0.1, 0)
+	publish("b", 0.2)
+	expectNeighbours(t, c, 0.2, 1)
 }
 
 func TestProximityNeedsAllRobots(t *testing.T) {

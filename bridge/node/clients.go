@@ -55,6 +55,9 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 		compiled = append(compiled, program)
 	}
 	n.learnFields(ctx, compiled...)
+	if m.Session == "" { // a resuming client has been warned, and should not wait
+		n.learnOdometry(ctx, compiled...)
+	}
 	return n.queue.post(ctx, item{in: in, compiled: compiled})
 }
 
@@ -79,6 +82,7 @@ func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) er
 		}
 	}
 	n.learnFields(ctx, program)
+	n.learnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Subscribe{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},
@@ -104,6 +108,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 		return err
 	}
 	n.learnFields(ctx, program)
+	n.learnOdometry(ctx, program)
 	return n.queue.post(ctx, item{
 		in:       &overlay.Update{Conn: overlay.Conn(c), Subscription: sub},
 		compiled: []*subscribe.Subscription{program},

@@ -107,6 +107,8 @@ type Node struct {
 
 	owed sync.Map // robot → bool: whether it is owed a stop; absent if it never was
 
+	odometryAt atomic.Pointer[time.Time] // see learnOdometry
+
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 

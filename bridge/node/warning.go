@@ -40,7 +40,7 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}
-	if len(program.Warnings()) == 0 && len(program.CustomFields()) == 0 && !program.UsesWorldFrame() {
+	if len(program.Warnings()) == 0 && len(program.CustomFields()) == 0 && !program.UsesWorldFrame() && !program.UsesProximity() {
 		delete(c.warnings, sub.ID)
 		return
 	}

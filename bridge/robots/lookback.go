@@ -88,7 +88,7 @@ func (r *Robots) LookBack(ctx context.Context, matcher *subscribe.Matcher, sub *
 		if subscribe.MatchesAny(sub.Allowed, name) {
 			h.Robots++
 		}
-		if !sub.WantsRobot(name) {
+		if !sub.WantsRobot(name) && !sub.OnTicks() {
 			continue
 		}
 		one.session.testing.Lock()
@@ -101,21 +101,27 @@ func (r *Robots) LookBack(ctx context.Context, matcher *subscribe.Matcher, sub *
 	}
 	h.Seconds = length.Seconds()
 	matcher.Install(1, []*subscribe.Subscription{sub})
+	offline := matcher.NewOffline()
+	var arrived time.Time
+	clock := func() float64 { return float64(arrived.UnixMicro()) / 1e6 }
 	for one, entries := range pasts {
 		from, _ := slices.BinarySearchFunc(entries, now.Add(-length), func(e entry, t time.Time) int { return e.at.Compare(t) })
-		s := matcher.NewSession(subscribe.SessionConfig{Robot: one.name, World: one.session.server.World, Bare: true, Emit: func(*subscribe.Matched) { h.Fired++ }})
+		s := offline.NewSession(subscribe.SessionConfig{Robot: one.name, World: one.session.server.World, Bare: true, Clock: clock, Emit: func(*subscribe.Matched) { h.Fired++ }})
 		for rest := entries[from:]; len(rest) > 0; {
-			if rest, err = replay(ctx, s, rest); err != nil {
+			if rest, err = replay(ctx, s, rest, &arrived); err != nil {
 				return Hindsight{}, err
 			}
 		}
+	}
+	if sub.OnTicks() {
+		offline.Settle()
 	}
 	return h, nil
 }
 
 // replay tests the entries of one session with a Player server, and returns those of
-// later ones.
-func replay(ctx context.Context, s *subscribe.Session, entries []entry) (rest []entry, err error) {
+// later ones. It sets arrived to the time of each.
+func replay(ctx context.Context, s *subscribe.Session, entries []entry, arrived *time.Time) (rest []entry, err error) {
 	if end := slices.IndexFunc(entries, func(e entry) bool { return e.down }); end >= 0 {
 		entries, rest = entries[:end], entries[end+1:]
 		defer s.Down()
@@ -132,7 +138,7 @@ func replay(ctx context.Context, s *subscribe.Session, entries []entry) (rest []
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		if e.device == nil {
+		if *arrived = e.at; e.device == nil {
 			s.Flush()
 			continue
 		}

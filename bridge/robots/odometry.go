@@ -2,40 +2,67 @@ package robots
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"callboard/player"
 	"callboard/subscribe"
 )
 
+// Placement is the part of a listed Robot that says which frame its pose is in.
+type Placement struct {
+	Robot          string `json:"robot"`
+	World          string `json:"world"`
+	PoseSource     string `json:"pose_source"`
+	SharedOdometry bool   `json:"shared_odometry"`
+}
+
+// SetRemotePlacements gives OdometryWarning the robots of other brokers.
+func (r *Robots) SetRemotePlacements(all []Placement) { r.comparing.remote.Store(&all) }
+
+// sharesOdometry reports whether odometry is taken to be in the world frame. That includes
+// published robots, which cannot have an origin.
+func (r *robot) sharesOdometry() bool {
+	return r.session.client == nil || r.session.server.Settings[r.name].PoseSource == player.SourceOdometry.String()
+}
+
 // OdometryWarning returns a warning if a subscription uses the world frame over
-// several robots that have only odometry, and "" otherwise. A robot that is
-// configured with pose_source = "odometry" does not count, nor does a published one.
+// several robots that have only odometry, and "" otherwise. With proximity, one such
+// robot among the neighbours is enough. A robot that is configured with
+// pose_source = "odometry" does not count.
 func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
-	if !sub.UsesWorldFrame() {
+	compares := sub.UsesProximity()
+	if !sub.UsesWorldFrame() && !compares {
 		return ""
+	}
+	var all []Placement
+	if remote := r.comparing.remote.Load(); remote != nil && compares {
+		all = slices.DeleteFunc(slices.Clone(*remote), func(p Placement) bool { return p.PoseSource == "" })
+	}
+	for name, one := range r.now().byName {
+		if source, ok := one.matching.PoseSource(); ok && (compares || source == player.SourceOdometry && sub.WantsRobot(name)) {
+			all = append(all, Placement{name, one.session.worldName(), source.String(), one.sharesOdometry()})
+		}
+	}
+	selected, size := map[string]bool{}, map[string]int{} // by world
+	for _, p := range all {
+		selected[p.World] = selected[p.World] || sub.WantsRobot(p.Robot)
+		size[p.World]++
+	}
+	var names []string
+	for _, p := range all {
+		if p.PoseSource == player.SourceOdometry.String() && !p.SharedOdometry && (!compares || selected[p.World] && size[p.World] > 1) {
+			names = append(names, p.Robot)
+		}
 	}
 	const named = 3
-	var names []string
-	all, compared := r.now(), map[string]bool{} // worlds in which unselected robots count too
-	for name, one := range all.byName {
-		if sub.UsesProximity() && sub.WantsRobot(name) {
-			compared[one.session.server.World] = true
-		}
-	}
-	for _, name := range all.names {
-		one := all.byName[name]
-		source, ok := one.matching.PoseSource()
-		if !ok || one.session.client == nil || source != player.SourceOdometry || !sub.WantsRobot(name) && !compared[one.session.server.World] || one.session.server.Settings[name].PoseSource == source.String() {
-			continue
-		}
-		if names = append(names, name); len(names) > named {
-			names[named] = "…"
-			break
-		}
-	}
-	if len(names) < 2 {
+	switch slices.Sort(names); {
+	case len(names) == 1 && compares:
+		return fmt.Sprintf("robot %s has only odometry, so its pose may not be in its neighbours' frame; set origin = [x, y, yaw] for it", names[0])
+	case len(names) < 2:
 		return ""
+	case len(names) > named:
+		names = append(names[:named], "…")
 	}
 	return fmt.Sprintf("robots %s have only odometry, so their poses may not share a frame; set origin = [x, y, yaw] for each", strings.Join(names, ", "))
 }

@@ -15,6 +15,7 @@ import (
 // comparing is the state of conditions across robots.
 type comparing struct {
 	hub    *poses.Hub
+	remote atomic.Pointer[[]Placement]
 	worlds atomic.Pointer[map[string][]*robot] // the local robots by world, while there are subs
 
 	mu   sync.Mutex

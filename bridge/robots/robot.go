@@ -217,7 +217,7 @@ func (r *robot) describe() Robot {
 		if !ok {
 			source = base.Annotation.Source
 		}
-		out.Base, out.PoseSource = base.Addr.String(), source.String()
+		out.Base, out.PoseSource, out.SharedOdometry = base.Addr.String(), source.String(), r.sharesOdometry()
 	}
 	if server := r.session.server; server.Gateway != nil {
 		out.Gateway, out.Number = server.Gateway(r.name)

@@ -333,7 +333,9 @@ type Robot struct {
 	PoseSource string    `json:"pose_source,omitempty"` // as in pose.source; "" without a base
 	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
 	Driver     *Driver   `json:"driver,omitempty"`      // nil: nobody is driving it
-	Published  bool      `json:"published,omitempty"`   // it has publishers and no Player server
+
+	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
+	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
 }
 
 // Driver describes the motion that a robot was last commanded to make.

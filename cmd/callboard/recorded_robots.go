@@ -93,6 +93,7 @@ func (r *recordedRobots) annotate(d *player.Device) *player.Device {
 // configure applies the settings to a broker that reads the recordings' replay.
 func (r *recordedRobots) configure(s *config.Config) {
 	s.Zones, s.Limits.ConditionLength = r.settings.Zones, r.settings.Limits.ConditionLength
+	s.Proximity = r.settings.Proximity
 	s.Robots = map[string]config.Robot{}
 	for _, p := range s.Players {
 		for _, name := range p.Names() {

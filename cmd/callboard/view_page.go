@@ -97,7 +97,7 @@ func (v *viewed) found(ctx context.Context, body []byte) (any, error) {
 		return nil, err
 	}
 	asked.ID = queryID
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: v.settings.Zones, ConditionLength: v.settings.Limits.ConditionLength, Bare: true, Annotate: v.robots.annotate})
+	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: v.settings.Zones, ConditionLength: v.settings.Limits.ConditionLength, Proximity: v.settings.Proximity.Stage(), Bare: true, Annotate: v.robots.annotate})
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
