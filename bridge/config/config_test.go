@@ -456,7 +456,7 @@ name = "c"
 secret_file = "nosuch.token"`, `1:1: token[0].name: is missing; expected a name
 1:1: token[0].secret_file: is missing; expected a file that holds the secret
 5:1: token[1].robots: is empty; expected at least one, or leave the key out
-6:8: token[1].may[0]: "everything" is not a token permission; expected one of subscribe, command, serve, request
+6:8: token[1].may[0]: "everything" is not a token permission; expected one of subscribe, command, serve, request, publish
 8:1: token[2].name: "a" is used twice; expected a unique name (the other is token[1])
 9:1: token[2].secret_file: holds the same secret as token[1]; expected a unique secret
 10:11: token[2].robots[0]: "[" is not a valid pattern; expected one of path.Match, such as r* or r[0-9]

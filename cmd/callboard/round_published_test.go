@@ -55,3 +55,33 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 		})
 	}
 }
+
+// The robot is forgotten after each reading, as with callboard publish.
+func TestRecordOfBriefPublishers(t *testing.T) {
+	asked := []protocol.Subscription{{ID: "hot", Condition: "custom.heat > 0"}}
+	running, output := inBackground(t), filepath.Join(t.TempDir(), "run.mcap")
+	b, _ := gatedBroker(t, running, nil)
+	events := subscribedTo(t, b, asked)
+	publish := func(c *callboard.Client, robot string, heat int) {
+		if err := c.Publish(t.Context(), callboard.Reading{Robot: robot, Fields: map[string]any{"heat": heat}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	publish(events, "probe", 0)
+	r, err := record.New(record.Config{Output: output, Source: fromBroker(subscribedTo(t, b, nil), toRecord(output, nil, nil), slog.New(slog.DiscardHandler))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	end := running.run("recording", r.Run)
+	until(t, "the recorder has subscribed", func() bool { return r.Status().Up == 1 })
+	for i := range 3 {
+		c := subscribedTo(t, b, nil)
+		publish(c, "oven", i+1)
+		c.Close()
+		until(t, "the robot is recorded as away", func() bool { s := r.Status(); return s.Messages == uint64(i+1) && s.Up == 1 })
+	}
+	end()
+	if diff := cmp.Diff(notifications(t, events, 3), replayedFor(t, output, asked, 3)); diff != "" {
+		t.Errorf("live (-) and replay (+):\n%s", diff)
+	}
+}
