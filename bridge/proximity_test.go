@@ -296,8 +296,10 @@ func TestProximityOfPublishedRobots(t *testing.T) {
 	}
 	publish("a", 0.1)
 	expectNeighbours(t, c, 0.1, 0)
+	subscribe(t, c, protocol.Subscription{ID: "newcomer", Robots: []string{"b"}, Condition: `nearest.robot == "a"`})
 	publish("b", 0.2)
 	expectNeighbours(t, c, 0.2, 1)
+	flows(t, c, "b", 1)
 }
 
 func TestProximityNeedsAllRobots(t *testing.T) {
