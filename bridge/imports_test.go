@@ -92,7 +92,7 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":       "callboard/bench callboard/bench/twins callboard/relay",
+		"callboard":       "callboard/bench callboard/bench/twins callboard/internal/readingtext callboard/relay",
 		"callboard/bench": "callboard/bench/lan callboard/bench/network callboard/bench/twins",
 	},
 	"player": {

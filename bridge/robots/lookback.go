@@ -103,7 +103,7 @@ func (r *Robots) LookBack(ctx context.Context, matcher *subscribe.Matcher, sub *
 	matcher.Install(1, []*subscribe.Subscription{sub})
 	offline := matcher.NewOffline()
 	var arrived time.Time
-	clock := func() float64 { return float64(arrived.UnixMicro()) / 1e6 }
+	clock := func() float64 { return (pastLength + arrived.Sub(now)).Seconds() }
 	for one, entries := range pasts {
 		from, _ := slices.BinarySearchFunc(entries, now.Add(-length), func(e entry, t time.Time) int { return e.at.Compare(t) })
 		s := offline.NewSession(subscribe.SessionConfig{Robot: one.name, World: one.session.server.World, Bare: true, Clock: clock, Emit: func(*subscribe.Matched) { h.Fired++ }})
