@@ -215,6 +215,8 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 		if err = decode(text, &e, checkError); err == nil {
 			err = c.takeError(conn, e)
 		}
+	case protocol.OpStepped:
+		err = c.takeStepped(conn, text)
 	case protocol.OpHeartbeat:
 		err = c.takeHeartbeat(conn, text)
 	case protocol.OpWelcome:

@@ -69,6 +69,7 @@ type Client struct {
 	done       chan struct{} // closed when Run has ended
 
 	publications publications
+	lockstep     lockstep
 
 	moves chan *move    // to Run
 	news  chan struct{} // cap 1: the roster has some

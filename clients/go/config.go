@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 // Config says which brokers to use and as whom.
 type Config struct {
 	// Brokers are the brokers' WebSocket URLs (ws://… or wss://…), best first.
-	// A URL without a path gets /ws. At least one, unless Heard reports some.
+	// A URL without a path gets /ws. Default without Heard: $CALLBOARD_URL.
 	// The brokers that a welcome names are known besides.
 	Brokers []string
 	// Heard reports brokers whose beacons it hears, until ctx ends. With a Token
@@ -108,7 +109,11 @@ type State struct {
 // defaulted fills in the defaults and checks what can be checked.
 func (c Config) defaulted() (Config, error) {
 	if len(c.Brokers) == 0 && c.Heard == nil {
-		return c, errors.New("callboard: no broker URL given")
+		address := os.Getenv("CALLBOARD_URL")
+		if address == "" {
+			return c, errors.New("callboard: no broker URL given, and CALLBOARD_URL is not set")
+		}
+		c.Brokers = []string{address}
 	}
 	urls := make([]string, 0, len(c.Brokers))
 	for _, text := range c.Brokers {

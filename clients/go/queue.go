@@ -3,6 +3,7 @@ package callboard
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 )
 
 // item is an event on its way to the program, with what to count once it is
@@ -30,6 +31,8 @@ type queue struct {
 	drain  chan struct{} // cap 1: something was taken
 
 	maxCount, maxBytes int
+
+	lockstep atomic.Bool // lifts the limits, because a step must arrive whole
 }
 
 func newQueue(maxCount, maxBytes int) *queue {
@@ -43,7 +46,7 @@ func newQueue(maxCount, maxBytes int) *queue {
 func (q *queue) push(it item) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if n := len(q.items) - q.head; n >= q.maxCount || (n > 0 && q.bytes+it.bytes > q.maxBytes) {
+	if n := len(q.items) - q.head; (n >= q.maxCount || (n > 0 && q.bytes+it.bytes > q.maxBytes)) && !q.lockstep.Load() {
 		return false
 	}
 	q.add(it)

@@ -187,7 +187,7 @@ export interface Broker {
 }
 
 export interface Config {
-  /** Addresses ("host:port", ws://…, wss://…), best first. Those that a welcome names are known besides. */
+  /** Addresses ("host:port", ws://…, wss://…), best first. Those that a welcome names are known besides. Default in Node: $CALLBOARD_URL. */
   brokers: string[];
   /** The lasting id of this program. Default: a random one, which ends with the program. */
   client?: string;
@@ -266,6 +266,24 @@ export interface Command {
   key?: string;
 }
 
+/** A command that is sent with a step. */
+export type StepCommand = Omit<Command, "ttl" | "key">;
+
+/** One step of a simulation. */
+export interface Step {
+  /** From 1. */
+  readonly number: number;
+  /** Simulated seconds. */
+  readonly time: number;
+  /** This is the last step, so its commands are not sent. */
+  readonly done: boolean;
+  readonly notifications: Notification[];
+  /** Queues a command, which takes effect before the next step. */
+  command(command: StepCommand): void;
+  /** Queues a velocity command, in m/s and rad/s. */
+  velocity(robot: string, forward: number, sideways: number, turn: number): void;
+}
+
 /** How a task is asked for. */
 export interface RequestOptions {
   /** s that it may wait and take. Default 10. */
@@ -308,9 +326,9 @@ export interface Server {
 }
 
 export class Client {
-  constructor(config: Config);
+  constructor(config?: Partial<Config>);
   /** Makes a client and attaches it. That no broker takes it is an error at once. */
-  static dial(config: Config): Promise<Client>;
+  static dial(config?: Partial<Config>): Promise<Client>;
 
   /** Attaches, and again whenever the connection is lost. While it waits, it tries at once. */
   connect(): void;
@@ -343,6 +361,14 @@ export class Client {
 
   /** All events, to one reader. An event is handled when the next one is asked for. It ends with close(), and throws what ended the client otherwise. */
   events(): AsyncGenerator<Event, void, void>;
+
+  /**
+   * Drives the simulation of `callboard run`. Each iteration sends the queued commands,
+   * advances the world by one step and yields all of that step's notifications. A refused
+   * command, a failed subscription or a lost connection throws a CallboardError, which is
+   * final. The loop is the one reader of events().
+   */
+  steps(): AsyncGenerator<Step, void, void>;
 
   /** Resolves when the subscription is in force, or rejects with the broker's error. It goes on over lost connections. */
   subscribe(spec: Spec, handlers?: Handlers): Promise<Subscription>;

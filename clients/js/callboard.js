@@ -16,6 +16,7 @@
  */
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
+import { Lockstep } from "./lockstep.js";
 import { Queue } from "./queue.js";
 import { Roamer } from "./roam.js";
 import { Roster, brokerURL } from "./roster.js";
@@ -34,14 +35,16 @@ export class Client extends Emitter {
   #roster;
   #roamer;
   #queue;
+  #lockstep;
   #reader = null; // of events()
   #status = { name: "closed" };
 
-  constructor(config) {
+  constructor(config = {}) {
     super();
     const given = Object.fromEntries(Object.entries(config).filter(([, v]) => v !== undefined));
     const whole = { ...defaults, WebSocket: globalThis.WebSocket, ...given };
-    if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given");
+    if (!whole.brokers?.length && globalThis.process?.env?.CALLBOARD_URL) whole.brokers = [globalThis.process.env.CALLBOARD_URL];
+    if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given, and CALLBOARD_URL is not set");
     if (whole.anonymous && (whole.client || whole.store || whole.resume)) throw new TypeError("callboard: an anonymous client cannot have an id or a store");
     if (!whole.WebSocket) throw new TypeError("callboard: WebSocket is not available: use Node 22 or later, node --experimental-websocket, or config.WebSocket");
     whole.brokers = whole.brokers.map(brokerURL);
@@ -52,6 +55,7 @@ export class Client extends Emitter {
       deliver: (event) => this.#deliver(event), handled: (item) => this.#session.handled(item),
     });
     this.#session.queue = this.#queue;
+    this.#lockstep = new Lockstep(this.#session, this.#queue);
     this.#roamer = new Roamer({ config: whole, session: this.#session, roster: this.#roster, queue: this.#queue, status: (s) => this.#told(s) });
   }
 
@@ -114,6 +118,8 @@ export class Client extends Emitter {
     }
     if (this.#status.error) throw this.#status.error;
   }
+
+  steps() { return this.#lockstep.steps(this.events()); }
 
   async subscribe(spec, handlers = {}) {
     if (handlers.notify) this.#queue.open();

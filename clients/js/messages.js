@@ -100,6 +100,12 @@ const fields = {
     ["left", "a number", number],
     ["again", "true or false", truth],
   ],
+  stepped: [
+    ["step", "a positive integer", (v) => whole(v, 1)],
+    ["time", "a number", Number.isFinite],
+    ["done", "true or false", truth],
+    ["errors", "a list of objects with index, code and message", (v) => list(v, (e) => object(e) && failure(e) && whole(e.index, 0))],
+  ],
   cancelled: [["task", "a string", string]],
   progress: [
     ["id", "a string", string],

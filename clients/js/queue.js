@@ -3,6 +3,7 @@
  * promise of is waited for; without one all happens as an event comes.
  */
 export class Queue {
+  lockstep = false; // lifts the limits, because a step must arrive whole
   #items = []; // {event, size, source?, sequence?, seq?}
   #head = 0; // items before it are taken
   #bytes = 0;
@@ -32,7 +33,7 @@ export class Queue {
   }
 
   /** Whether there is room for an item of that size. */
-  fits(size) { return this.length < this.#maxCount && (this.length === 0 || this.#bytes + size <= this.#maxBytes); }
+  fits(size) { return this.lockstep || (this.length < this.#maxCount && (this.length === 0 || this.#bytes + size <= this.#maxBytes)); }
 
   /** Adds an item; false if there is no room. */
   push(item) {

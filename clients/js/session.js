@@ -77,6 +77,7 @@ export class Session {
   }
 
   set queue(queue) { this.#queue = queue; } // that events go into
+  get connection() { return this.#connection; }
   get identity() { return this.#identity; }
 
   /** What a later program needs to go on from here. */
@@ -260,6 +261,7 @@ export class Session {
       case "progress": return this.tasks.progressed(m);
       case "task": return void this.servers.task(m);
       case "cancelled": return this.servers.cancelled(m);
+      case "stepped": return this.#queue.lockstep ? this.#tell({ ...m, type: "stepped" }) : undefined;
       case "heartbeat":
         this.#commands.observe(m.clock);
         return this.terms.now(m.term);

@@ -38,6 +38,7 @@ from .events import (
     Stayed,
     Subscribed,
 )
+from .lockstep import Step
 from .readings import GPS, IMU, Blobfinder, Bumper, Custom, Fiducial, Gripper, Laser, Localize, Nearest, Pose, Position, Power, Proximity, Sonar
 from .roster import Broker, broker_url
 from .serve import Server, Task
@@ -75,6 +76,7 @@ __all__ = [
     "Sonar",
     "State",
     "Stayed",
+    "Step",
     "Subscribed",
     "Task",
     "broker_url",

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from concurrent.futures import Future
 from typing import Any, Callable, Coroutine, Self, TypeVar
 
@@ -24,6 +24,7 @@ from . import client as asynchronous
 from . import serve as asynchronous_serve
 from .errors import CallboardError, closed
 from .events import Event, State, Subscribed
+from .lockstep import Step
 
 T = TypeVar("T")
 
@@ -88,6 +89,15 @@ class Client:
             return self._do(asyncio.wait_for(self._client.__anext__(), timeout))
         except TimeoutError:
             return None
+
+    def steps(self) -> Iterator[Step]:
+        """Drives the simulation of `callboard run`. See callboard.Client.steps."""
+
+        async def advance() -> Step | None:
+            return await anext(self._client.steps(), None)
+
+        while step := self._do(advance()):
+            yield step
 
     @property
     def id(self) -> str:

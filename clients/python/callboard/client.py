@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import ssl as tls
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Callable, Self
 
 from .errors import CallboardError, closed
 from .events import Event, State, Subscribed
+from .lockstep import Step, Steps
 from .queue import Item, Queue
 from .roam import Roamer
 from .roster import Broker, broker_url
@@ -39,7 +41,7 @@ class Client:
     """A client of Callboard. Its methods are for one event loop.
 
     brokers are addresses ("host:port", ws://…, wss://…), best first; those that
-    a welcome names are known besides.
+    a welcome names are known besides. The default is $CALLBOARD_URL.
 
     client is the lasting id of this program; the default is a random one, which
     ends with the program. anonymous attaches without one: nothing is
@@ -82,8 +84,10 @@ class Client:
         queue_count: int = 1 << 16,
         queue_bytes: int = 64 << 20,
     ) -> None:
+        if not brokers and (url := os.environ.get("CALLBOARD_URL")):
+            brokers = (url,)
         if not brokers:
-            raise ValueError("callboard: no broker URL given")
+            raise ValueError("callboard: no broker URL given, and CALLBOARD_URL is not set")
         if anonymous and (client or resume):
             raise ValueError("callboard: an anonymous client cannot have an id or a state to resume")
         config = _Config(
@@ -92,6 +96,7 @@ class Client:
         self._config = config
         self._queue = Queue(queue_count, queue_bytes)
         self._session = Session(config, self._queue)
+        self._steps = Steps(self._session, self._queue, self)
         self._roamer: Roamer | None = None
         self._item: Item | None = None  # in the program's hands
         self._over: asyncio.Event = asyncio.Event()
@@ -153,6 +158,16 @@ class Client:
                 raise self._error
             raise StopAsyncIteration
         return self._item.event
+
+    def steps(self) -> AsyncIterator[Step]:
+        """Drives the simulation of `callboard run`: ``async for step in client.steps()``.
+
+        Each iteration sends the queued commands, advances the world by one step and
+        yields all of that step's notifications. A refused command, a failed subscription
+        or a lost connection raises CallboardError, which is final. The loop consumes the
+        client's events, so do not iterate over the client at the same time.
+        """
+        return self._steps
 
     def _handled(self) -> None:
         item, self._item = self._item, None

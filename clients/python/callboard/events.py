@@ -138,4 +138,14 @@ class Detached:
     error: CallboardError
 
 
-Event = Union[Notification, Gap, Robot, Failure, Fault, Resubscribed, Attached, Stayed, Detached]
+@dataclass(slots=True)
+class Stepped:
+    """Marks the end of a step in the event queue. The lockstep loop consumes it."""
+
+    number: int
+    time: float
+    done: bool
+    errors: list[dict[str, Any]]
+
+
+Event = Union[Notification, Gap, Robot, Failure, Fault, Resubscribed, Attached, Stayed, Detached, Stepped]

@@ -164,6 +164,12 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("left", "a number", _maybe_number),
         ("again", "true or false", _truth),
     ],
+    "stepped": [
+        ("step", "a positive integer", _from_one),
+        ("time", "a number", _number),
+        ("done", "true or false", _truth),
+        ("errors", "a list of objects with index, code and message", lambda v: _list(v, lambda e: e is not None and _failure(e) and whole(e.get("index"), 0))),
+    ],
     "cancelled": [("task", "a string", _string)],
     "progress": [
         ("id", "a string", _string),

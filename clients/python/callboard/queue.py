@@ -29,12 +29,13 @@ class Queue:
         self._max_count, self._max_size = count, size
         self._items: deque[Item] = deque()
         self._size = 0
+        self.lockstep = False  # lifts the limits, because a step must arrive whole
         self._closed = False
         self._ready = asyncio.Event()
         self._drained = asyncio.Event()
 
     def push(self, item: Item) -> bool:
-        if len(self._items) >= self._max_count or (self._items and self._size + item.size > self._max_size):
+        if not self.lockstep and (len(self._items) >= self._max_count or (self._items and self._size + item.size > self._max_size)):
             return False
         self.force(item)
         return True

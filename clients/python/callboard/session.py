@@ -12,7 +12,7 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import Attached, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Subscribed
+from .events import Attached, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .identity import Identity
 from .messages import Message, check_size, malformed, read
 from .publish import Publisher
@@ -69,6 +69,10 @@ class Session:
     @property
     def client(self) -> str:
         return self._identity.client
+
+    @property
+    def connection(self) -> Connection | None:
+        return self._connection
 
     def state(self) -> State:
         """Returns what a later program needs to go on from here."""
@@ -268,6 +272,7 @@ class Session:
                 "task": lambda m, _: self.servers.task(m),
                 "cancelled": lambda m, _: self.servers.cancelled(m),
                 "heartbeat": self._heartbeat,
+                "stepped": self._stepped,
             }
             if take := takes.get(m["op"]):  # what else a newer broker may say is nothing
                 take(m, len(data))
@@ -277,6 +282,10 @@ class Session:
     def _heartbeat(self, m: Message, size: int) -> None:
         self._commands.observe(m.get("clock"))
         self.terms.now(int(m.get("term") or 0))
+
+    def _stepped(self, m: Message, size: int) -> None:
+        if self._queue.lockstep:
+            self._tell(Stepped(int(m["step"]), m["time"], bool(m.get("done")), m.get("errors") or []))
 
     def _again(self, m: Message, size: int) -> None:
         raise malformed("duplicate welcome")

@@ -1,0 +1,187 @@
+package callboard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	"callboard/subscribe/protocol"
+)
+
+// StepCommand is a command that is sent with a step.
+type StepCommand = protocol.StepCommand
+
+// Step is one step of a simulation. Its methods may be called from any goroutine.
+type Step struct {
+	Number        uint64  // from 1
+	Time          float64 // simulated seconds
+	Done          bool    // this is the last step, so its commands are not sent
+	Notifications []*Notification
+
+	client *Client
+}
+
+// Command queues a command, which takes effect before the next step.
+func (s *Step) Command(command StepCommand) {
+	command.Args = slices.Clone(command.Args)
+	s.client.mu.Lock()
+	defer s.client.mu.Unlock()
+	s.client.lockstep.batch = append(s.client.lockstep.batch, command)
+}
+
+// Velocity queues a velocity command, in m/s and rad/s.
+func (s *Step) Velocity(robot string, forward, sideways, turn float64) {
+	s.Command(StepCommand{Robot: robot, Name: "velocity", Args: []any{forward, sideways, turn}})
+}
+
+// lockstep is the state of Steps.
+type lockstep struct {
+	batch []StepCommand // guarded by Client.mu
+
+	loop sync.Mutex // held by the running loop; guards the rest
+	conn *connection
+	done bool
+	err  error
+}
+
+// stepped marks the end of a step in the event queue.
+type stepped struct{ protocol.Stepped }
+
+func (*stepped) event() {}
+
+// Steps drives the simulation of `callboard run`. Each iteration sends the queued
+// commands, advances the world by one step and yields all of that step's
+// notifications. A loop that was left can be resumed.
+//
+// An error is final: a refused command or failed subscription (*Error), a lost
+// connection (ErrLost), or the end of ctx. Steps consumes Events, so the program
+// must not read them, nor set Config.Handle or Config.HandleMany.
+func (c *Client) Steps(ctx context.Context) iter.Seq2[*Step, error] {
+	return func(yield func(*Step, error) bool) {
+		l := &c.lockstep
+		if c.events == nil || !l.loop.TryLock() {
+			yield(nil, errors.New("callboard: Steps cannot be used with Handle, HandleMany or another Steps loop"))
+			return
+		}
+		defer l.loop.Unlock()
+		c.queue.lockstep.Store(true)
+		defer c.queue.lockstep.Store(false)
+		for !l.done && l.err == nil {
+			var step *Step
+			if step, l.err = c.step(ctx); l.err == nil && !yield(step, nil) {
+				return
+			}
+		}
+		if l.err != nil {
+			yield(nil, l.err)
+		}
+	}
+}
+
+// step advances the simulation once.
+func (c *Client) step(ctx context.Context) (*Step, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	sent, err := c.sendStep()
+	if err != nil {
+		return nil, err
+	}
+	step := &Step{client: c}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case event := <-c.events:
+			switch e := event.(type) {
+			case *Notification:
+				step.Notifications = append(step.Notifications, e)
+			case *stepped:
+				step.Number, step.Time, step.Done = uint64(e.Step), e.Time, e.Done
+				c.lockstep.done = e.Done
+				return step, e.refusal(sent)
+			default:
+				if err := c.stepFailure(event); err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+}
+
+// sendStep requests a step and returns the commands that were sent with it.
+func (c *Client) sendStep() ([]StepCommand, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := &c.lockstep
+	if c.ended {
+		return nil, c.closedError()
+	}
+	if c.conn == nil || l.conn != nil && l.conn != c.conn {
+		return nil, ErrLost
+	}
+	sent := l.batch
+	l.conn, l.batch = c.conn, nil
+	text, err := encode(protocol.Step{Op: protocol.OpStep, Commands: sent})
+	if err != nil {
+		return nil, err
+	}
+	if err := checkLength(text); err != nil {
+		return nil, err
+	}
+	l.conn.enqueue(text)
+	return sent, nil
+}
+
+// stepFailure returns an error if the event means that the step will be incomplete.
+func (c *Client) stepFailure(event Event) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch e := event.(type) {
+	case nil:
+		return c.closedError()
+	case *Failure:
+		return &e.Error
+	case *Fault:
+		return e
+	case *Gap:
+		return fmt.Errorf("callboard: notifications from %s are missing: %s", e.Source, e.Why)
+	case *Detached:
+		return fmt.Errorf("%w: %w", ErrLost, e.Err)
+	case *Attached:
+		if c.conn != nil && c.conn != c.lockstep.conn {
+			return ErrLost
+		}
+	}
+	return nil
+}
+
+// refusal returns the error of the first refused command, or nil.
+func (s *stepped) refusal(sent []StepCommand) error {
+	if len(s.Errors) == 0 {
+		return nil
+	}
+	e := s.Errors[0]
+	if e.Index >= 0 && e.Index < len(sent) {
+		e.Message = fmt.Sprintf("command %q for robot %q: %s", sent[e.Index].Name, sent[e.Index].Robot, e.Message)
+	}
+	return &Error{Code: e.Code, Message: e.Message}
+}
+
+func (c *Client) takeStepped(conn *connection, text []byte) error {
+	s := &stepped{}
+	if err := decode(text, &s.Stepped, checkStepped); err != nil || !c.queue.lockstep.Load() {
+		return err
+	}
+	return c.locked(conn, func() error { return c.push(item{event: s}) })
+}
+
+func checkStepped(s *protocol.Stepped) error {
+	if s.Step < 1 {
+		return fmt.Errorf("step is %d or missing; expected a positive integer", s.Step)
+	}
+	return nil
+}

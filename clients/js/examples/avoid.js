@@ -1,0 +1,22 @@
+/**
+ * Steers every robot of a simulation around obstacles, in lockstep:
+ *
+ *     callboard run warehouse --duration 60 --controller 'node avoid.js'
+ */
+import { Client } from "../callboard.js";
+
+const client = await Client.dial();
+await client.subscribe({ id: "scan", condition: "laser.count > 0" });
+const turns = new Map(); // a robot keeps its direction of turn until the path is clear
+for await (const step of client.steps()) {
+  for (const { robot, reading: scan } of step.notifications) {
+    if (scan.front > 0.8) {
+      turns.delete(robot);
+      step.velocity(robot, 0.5, 0, 0);
+    } else {
+      if (!turns.has(robot)) turns.set(robot, scan.left > scan.right ? 1 : -1);
+      step.velocity(robot, 0, 0, turns.get(robot));
+    }
+  }
+}
+client.close();

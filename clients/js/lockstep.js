@@ -1,0 +1,101 @@
+import { CallboardError } from "./errors.js";
+import { checkSize } from "./messages.js";
+
+/** @typedef {import("./callboard.js").Step} Step */
+/** @typedef {import("./callboard.js").StepCommand} StepCommand */
+
+/** The lockstep loop of a controller under `callboard run`. A loop that was left can be resumed. */
+export class Lockstep {
+  #session;
+  #queue;
+  /** @type {import("./connection.js").Connection | null} */
+  #connection = null;
+  /** @type {StepCommand[]} */
+  #batch = [];
+  #done = false;
+  /** @type {unknown} */
+  #error = null;
+
+  /**
+   * @param {import("./session.js").Session} session
+   * @param {import("./queue.js").Queue} queue
+   */
+  constructor(session, queue) {
+    this.#session = session;
+    this.#queue = queue;
+  }
+
+  /**
+   * @param {AsyncGenerator<any, void, void>} events
+   * @returns {AsyncGenerator<Step, void, void>}
+   */
+  async *steps(events) {
+    if (this.#error) throw this.#error;
+    try {
+      while (!this.#done) yield await this.#receive(events, this.#send());
+    } catch (error) {
+      this.#error = error;
+      this.#queue.lockstep = false;
+      throw error;
+    } finally {
+      await events.return();
+    }
+  }
+
+  /** @returns {StepCommand[]} the commands that were sent */
+  #send() {
+    this.#connection ??= this.#session.connection;
+    if (!this.#connection || this.#connection.over) throw lost();
+    const message = { op: "step", commands: this.#batch.splice(0) };
+    checkSize(message);
+    this.#queue.lockstep = true;
+    this.#connection.send(message);
+    return message.commands;
+  }
+
+  /**
+   * @param {AsyncGenerator<any, void, void>} events
+   * @param {StepCommand[]} sent
+   * @returns {Promise<Step>}
+   */
+  async #receive(events, sent) {
+    const notifications = [];
+    for (;;) {
+      const { value: event, done } = await events.next();
+      if (done) throw new CallboardError({ code: "closed", message: "the client is closed" });
+      switch (event.type) {
+        case "notification":
+          notifications.push(event);
+          break;
+        case "stepped":
+          if (event.errors?.length) throw refused(event.errors[0], sent);
+          this.#done = Boolean(event.done);
+          return {
+            number: event.step, time: event.time, done: this.#done, notifications,
+            command: (command) => { this.#batch.push(structuredClone(command)); },
+            velocity: (robot, forward, sideways, turn) => { this.#batch.push({ robot, name: "velocity", args: [forward, sideways, turn] }); },
+          };
+        case "attached":
+          if (this.#session.connection && this.#session.connection !== this.#connection) throw lost();
+          break;
+        case "failure": throw event.error;
+        case "detached": throw Object.assign(lost(), { cause: event.error });
+        case "gap":
+        case "fault": throw new CallboardError({ code: "lost", message: `notifications from ${event.source} are missing or out of sequence` });
+      }
+    }
+  }
+}
+
+/** @returns {CallboardError} */
+function lost() { return new CallboardError({ code: "lost", message: "the connection to the simulation was lost" }); }
+
+/**
+ * @param {{index: number, code?: string, message?: string}} info
+ * @param {StepCommand[]} sent
+ * @returns {CallboardError}
+ */
+function refused({ index, code, message }, sent) {
+  const command = sent[index];
+  return new CallboardError({ code, message: command ? `command "${command.name}" for robot "${command.robot}": ${message}` : message });
+}

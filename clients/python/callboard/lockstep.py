@@ -1,0 +1,114 @@
+"""The lockstep loop of a controller under `callboard run`."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from dataclasses import dataclass, field
+from typing import Any, Self
+
+from .connection import Connection
+from .errors import CallboardError, closed
+from .events import Attached, Detached, Failure, Fault, Gap, Notification, Stepped
+from .messages import Message, check_size
+from .queue import Queue
+from .session import Session
+
+
+@dataclass(slots=True)
+class Step:
+    """One step of the simulation."""
+
+    number: int  # from 1
+    time: float  # simulated seconds
+    done: bool  # this is the last step, so its commands are not sent
+    notifications: list[Notification]
+    _batch: list[Message] = field(repr=False)
+
+    def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
+        """Queues a command, which takes effect before the next step."""
+        command: Message = {"robot": robot, "name": name, "args": list(args)}
+        if interface is not None:
+            command["interface"] = interface
+        if index is not None:
+            command["index"] = index
+        self._batch.append(command)
+
+    def velocity(self, robot: str, forward: float, sideways: float, turn: float) -> None:
+        """Queues a velocity command, in m/s and rad/s."""
+        self.command(robot, "velocity", float(forward), float(sideways), float(turn))
+
+
+class Steps:
+    """Iterates over steps. A loop that was left or cancelled can be resumed."""
+
+    def __init__(self, session: Session, queue: Queue, events: AsyncIterator[object]) -> None:
+        self._session, self._queue, self._events = session, queue, events
+        self._connection: Connection | None = None
+        self._batch: list[Message] = []
+        self._sent: list[Message] | None = None  # the commands of the step in flight
+        self._notifications: list[Notification] = []
+        self._done = False
+        self._error: CallboardError | None = None
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Step:
+        if self._error:
+            raise self._error
+        if self._done:
+            raise StopAsyncIteration
+        try:
+            if self._sent is None:
+                self._send()
+            return await self._receive()
+        except CallboardError as error:
+            self._error = error
+            self._queue.lockstep = False
+            raise
+
+    def _send(self) -> None:
+        self._connection = self._connection or self._session.connection
+        if not self._connection or self._connection.over:
+            raise _lost()
+        message: Message = {"op": "step", "commands": self._batch}
+        check_size(message)
+        self._queue.lockstep = True
+        self._connection.send(message)
+        self._sent = self._batch.copy()
+        self._batch.clear()
+
+    async def _receive(self) -> Step:
+        async for event in self._events:
+            match event:
+                case Notification():
+                    self._notifications.append(event)
+                case Stepped():
+                    return self._finish(event)
+                case Failure():
+                    raise event.error
+                case Detached():
+                    raise _lost() from event.error
+                case Attached() if self._session.connection not in (None, self._connection):
+                    raise _lost()
+                case Gap() | Fault():
+                    raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
+        raise closed()
+
+    def _finish(self, end: Stepped) -> Step:
+        if end.errors:
+            raise _refused(end.errors[0], self._sent or [])
+        step = Step(end.number, end.time, end.done, self._notifications, self._batch)
+        self._sent, self._notifications, self._done = None, [], end.done
+        return step
+
+
+def _lost() -> CallboardError:
+    return CallboardError("lost", "the connection to the simulation was lost")
+
+
+def _refused(info: Message, sent: list[Message]) -> CallboardError:
+    error, index = CallboardError.of(info), int(info["index"])
+    if index >= len(sent):
+        return error
+    return CallboardError(error.code, f'command "{sent[index]["name"]}" for robot "{sent[index]["robot"]}": {error.message}')
