@@ -106,7 +106,7 @@ func readme(t *testing.T, l library, broker string) *program {
 }
 
 // built builds a Go program, a file or a package.
-func built(t *testing.T, source string) *exec.Cmd {
+func built(t testing.TB, source string) *exec.Cmd {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "program")
 	if out, err := exec.Command("go", "build", "-o", file, source).CombinedOutput(); err != nil {

@@ -80,6 +80,7 @@ func TestSchemaFields(t *testing.T) {
 		"serve": protocol.Serve{}, "unserve": protocol.Unserve{}, "request": protocol.Request{}, "cancel": protocol.Cancel{}, "done": protocol.Done{},
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
 		"publish": protocol.Publish{}, "belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},
+		"step": protocol.Step{}, "step_command": protocol.StepCommand{}, "stepped": protocol.Stepped{}, "step_error": protocol.StepError{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -92,7 +93,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 13, "broker": 15} {
+	for kind, parts := range map[string]int{"client": 14, "broker": 16} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}

@@ -100,7 +100,7 @@ func (c *Client) step(ctx context.Context) (*Step, error) {
 			case *Notification:
 				step.Notifications = append(step.Notifications, e)
 			case *stepped:
-				step.Number, step.Time, step.Done = uint64(e.Step), e.Time, e.Done
+				step.Number, step.Time, step.Done = e.Step, e.Time, e.Done
 				c.lockstep.done = e.Done
 				return step, e.refusal(sent)
 			default:

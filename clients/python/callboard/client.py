@@ -7,7 +7,7 @@ import os
 import ssl as tls
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Callable, Self
+from typing import Any, Callable, Self, cast
 
 from .errors import CallboardError, closed
 from .events import Event, State, Subscribed
@@ -157,7 +157,7 @@ class Client:
             if self._error:
                 raise self._error
             raise StopAsyncIteration
-        return self._item.event
+        return cast(Event, self._item.event)  # only the lockstep loop gets Stepped
 
     def steps(self) -> AsyncIterator[Step]:
         """Drives the simulation of `callboard run`: ``async for step in client.steps()``.

@@ -148,4 +148,4 @@ class Stepped:
     errors: list[dict[str, Any]]
 
 
-Event = Union[Notification, Gap, Robot, Failure, Fault, Resubscribed, Attached, Stayed, Detached, Stepped]
+Event = Union[Notification, Gap, Robot, Failure, Fault, Resubscribed, Attached, Stayed, Detached]

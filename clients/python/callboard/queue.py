@@ -7,13 +7,13 @@ from collections import deque
 from dataclasses import dataclass
 
 from .belief import Revision
-from .events import Event
+from .events import Event, Stepped
 from .sequences import Sequence
 
 
 @dataclass(slots=True)
 class Item:
-    event: Event
+    event: Event | Stepped
     size: int = 0
     source: str = ""  # of sequence
     sequence: Sequence | None = None  # None: not numbered

@@ -313,7 +313,7 @@ class Session:
             self._acks.flush(False)
         self._welcomed()
 
-    def _tell(self, event: Event) -> None:
+    def _tell(self, event: Event | Stepped) -> None:
         """Adds an event that has its place in a queue that is full, too."""
         self._queue.force(Item(event))
 
