@@ -105,6 +105,8 @@ var siblings = map[string]map[string]string{
 		"replay":    "iface run server",
 		"run":       "foxglove iface mcap playerlog regular",
 		"server":    "deadline iface listener",
+
+		"internal/rosbag": "regular",
 	},
 	"sim": {
 		".":         "worldfile",

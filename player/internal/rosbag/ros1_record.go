@@ -1,0 +1,126 @@
+package rosbag
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+const (
+	ros1Magic = "#ROSBAG V2.0\n"
+	maxHeader = 1 << 20 // bytes of a record's header
+
+	opMessage    = 2
+	opBagHeader  = 3
+	opChunk      = 5
+	opChunkInfo  = 6
+	opConnection = 7
+)
+
+var (
+	le = binary.LittleEndian
+
+	errCut    = errors.New("a record is incomplete")
+	errHeader = errors.New("a record has an invalid header")
+)
+
+// cutBlock splits off a block that is prefixed with its length.
+func cutBlock(b []byte) (block, rest []byte, ok bool) {
+	if len(b) < 4 || int64(le.Uint32(b)) > int64(len(b)-4) {
+		return nil, nil, false
+	}
+	end := 4 + int(le.Uint32(b))
+	return b[4:end], b[end:], true
+}
+
+// fields is a sequence of name=value blocks.
+type fields []byte
+
+// get returns the value of a field, or nil.
+func (f fields) get(name string) []byte {
+	for b, rest, ok := cutBlock(f); ok; b, rest, ok = cutBlock(rest) {
+		if n := len(name); len(b) > n && b[n] == '=' && string(b[:n]) == name {
+			return b[n+1:]
+		}
+	}
+	return nil
+}
+
+// number returns an unsigned field. The result is negative if it is missing or invalid.
+func (f fields) number(name string) int64 {
+	switch b := f.get(name); len(b) {
+	case 1:
+		return int64(b[0])
+	case 4:
+		return int64(le.Uint32(b))
+	case 8:
+		return int64(le.Uint64(b))
+	}
+	return -1
+}
+
+// time returns a time field in nanoseconds, or -1.
+func (f fields) time(name string) int64 {
+	b := f.get(name)
+	if len(b) != 8 {
+		return -1
+	}
+	return int64(le.Uint32(b))*1e9 + int64(le.Uint32(b[4:]))
+}
+
+// record is the header of a record and the extent of its data in the file.
+type record struct {
+	fields
+	op         int64
+	start, end int64 // end may be beyond the end of the file
+}
+
+// recordFile reads the top-level records of a ROS 1 bag into reused buffers.
+type recordFile struct {
+	in           io.ReaderAt
+	size         int64
+	header, body []byte
+}
+
+func (f *recordFile) fill(buf *[]byte, at, n int64) error {
+	if n > f.size-at {
+		return errCut
+	}
+	*buf = slices.Grow((*buf)[:0], int(n))[:n]
+	_, err := f.in.ReadAt(*buf, at)
+	if err == io.EOF {
+		return errCut
+	}
+	return err
+}
+
+func (f *recordFile) record(at int64) (record, error) {
+	if err := f.fill(&f.header, at, 4); err != nil {
+		return record{}, err
+	}
+	n := int64(le.Uint32(f.header))
+	if n > maxHeader {
+		return record{}, errHeader
+	}
+	if err := f.fill(&f.header, at+4, n+4); err != nil {
+		return record{}, err
+	}
+	r := record{fields: f.header[:n], start: at + n + 8}
+	r.op, r.end = r.number("op"), r.start+int64(le.Uint32(f.header[n:]))
+	if r.op < 0 {
+		return record{}, errHeader
+	}
+	return r, nil
+}
+
+func (f *recordFile) data(r record) ([]byte, error) {
+	if n := r.end - r.start; n > maxData {
+		return nil, fmt.Errorf("a record has %d bytes, expected at most %d", n, maxData)
+	}
+	if err := f.fill(&f.body, r.start, r.end-r.start); err != nil {
+		return nil, err
+	}
+	return f.body, nil
+}
