@@ -18,16 +18,16 @@ import (
 )
 
 func (p *program) view() command {
-	play := newPlayback()
+	play, at := newPlayback(), point()
 	return command{
 		name: "view", summary: "view recordings in the web UI", args: "FILE…",
 		about: `Replays recordings (Player logs, gzipped logs or MCAP) into a temporary broker and
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. The floor plan is shown if the recording includes its world.
 
-Playback starts immediately and loops unless --once is set. In the web UI you can
-pause, seek and change the speed. The timeline marks the matches in the whole
-recording. NAME=FILE renames the robot in a file.`,
+Playback starts immediately unless --at is set, and loops unless --once is set. In the
+web UI you can pause, seek and change the speed. The timeline marks the matches in
+the whole recording. NAME=FILE renames the robot in a file.`,
 		examples: []string{
 			"callboard view run.mcap",
 			"callboard view a=monday.log b=tuesday.log --speed 4",
@@ -36,6 +36,7 @@ recording. NAME=FILE renames the robot in a file.`,
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
+			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and robot settings"},
 		}, logFlags("warn")),
@@ -48,6 +49,11 @@ recording. NAME=FILE renames the robot in a file.`,
 			defer closeRuns(sources)
 			if err != nil {
 				return err
+			}
+			if at.v.Set {
+				if err := r.Cue(at.v.Seconds); err != nil {
+					return usagef("--at %.3f: %v", at.v.Seconds, err)
+				}
 			}
 			robots, err := p.viewedRobots(c.String("config"), sources)
 			if err != nil {

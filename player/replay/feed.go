@@ -47,6 +47,7 @@ type feed struct {
 	replay  *Replay
 	sources []*source
 	seek    float64 // s since the beginning, where to begin; 0: at the beginning
+	cued    bool    // seek was set by Cue
 	first   float64 // s, where the time line begins; set before the first message is handed over
 	out     chan *batch
 	back    chan *batch // to be filled again
@@ -72,8 +73,8 @@ type source struct {
 // counted.
 const toldFaults = 10
 
-func newFeed(ctx context.Context, r *Replay, seek float64) (*feed, error) {
-	f := &feed{replay: r, seek: seek, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
+func newFeed(ctx context.Context, r *Replay, seek float64, cued bool) (*feed, error) {
+	f := &feed{replay: r, seek: seek, cued: cued, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
 	for i, s := range r.cfg.Sources {
 		reader, err := s.File.Reader(run.Options{Bodies: true})
 		if err != nil {
@@ -119,7 +120,9 @@ func (f *feed) fill(ctx context.Context) {
 			begun, f.first = true, s.line
 			from = f.replay.cfg.From.at(f.first, math.Inf(-1))
 			to = f.replay.cfg.To.at(f.first, math.Inf(1))
-			if f.seek > 0 {
+			if f.cued {
+				from = max(from, f.soughtLine()-cueLead)
+			} else if f.seek > 0 {
 				from = max(from, f.first+f.seek-before)
 			}
 		}

@@ -37,10 +37,10 @@ type pass struct {
 
 func (r *Replay) newPass(ctx context.Context) (*pass, error) {
 	r.mu.Lock()
-	seek := r.state.seek
-	r.state.seek, r.state.rewind = 0, false
+	seek, cued := r.state.seek, r.state.cued
+	r.state.seek, r.state.rewind, r.state.cued = 0, false, false
 	r.mu.Unlock()
-	feed, err := newFeed(ctx, r, seek)
+	feed, err := newFeed(ctx, r, seek, cued)
 	if err != nil {
 		return nil, err
 	}
@@ -63,8 +63,8 @@ func (p *pass) play() {
 		return
 	}
 	p.pacer.set(time.Now(), true, p.replay.speedNow())
-	if p.seek > 0 && some {
-		p.sought = p.feed.first + p.seek
+	if (p.seek > 0 || p.feed.cued) && some {
+		p.sought = p.feed.soughtLine()
 		p.pacer.start(time.Now(), p.sought)
 	}
 	for some {
@@ -75,6 +75,9 @@ func (p *pass) play() {
 		p.publish(group)
 		p.next += len(group)
 		some = p.fetch()
+	}
+	if p.feed.cued && p.line <= p.sought+cueRounding && !p.wait(p.sought+2*cueRounding) {
+		return // a cue at the last reading stays there until playback resumes
 	}
 	if p.ctx.Err() == nil && (!p.replay.cfg.Loop || math.IsNaN(p.line)) {
 		p.rest()
@@ -117,7 +120,7 @@ func (p *pass) group() []event {
 	events := p.batch.events[p.next:]
 	n := 1
 	for n < len(events) && n < together && (events[n].answer == nil) == (events[0].answer == nil) &&
-		(p.pacer.speed == 0 || events[n].line == events[0].line) {
+		(p.pacer.speed == 0 && events[0].line > p.sought+cueRounding || events[n].line == events[0].line) {
 		n++
 	}
 	return events[:n]

@@ -81,6 +81,7 @@ type Replay struct {
 	played uint64 // messages
 	at     float64
 	length float64
+	first  float64 // s, the lowest timestamp
 }
 
 // state is what clients want of the replay, and what has come of it.
@@ -90,6 +91,7 @@ type state struct {
 	last    time.Time // when the newest was
 	rewind  bool      // asked for
 	seek    float64   // s since the beginning, where the next pass begins
+	cued    bool      // seek was set by Cue
 	started bool      // since a device was opened: it plays, or has played
 	ended   bool      // it has played all
 }
@@ -134,6 +136,7 @@ func (r *Replay) measure() error {
 	if r.cfg.From.at(first, first) > last {
 		return fmt.Errorf("the part to replay begins past the end of the run, which takes %.3f s", last-first)
 	}
+	r.first = first
 	r.length = max(0, min(last, r.cfg.To.at(first, last))-first)
 	return nil
 }

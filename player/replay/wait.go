@@ -19,7 +19,7 @@ func (p *pass) begin() bool {
 	for p.ctx.Err() == nil {
 		r.mu.Lock()
 		now := time.Now()
-		due, opened := r.due()
+		due, opened := r.due(p.feed.cued)
 		start := opened && !now.Before(due)
 		if start {
 			r.state.started, r.state.ended = true, false
@@ -40,7 +40,7 @@ func (p *pass) begin() bool {
 
 // due returns when the replay begins, and whether it does at all: a device is
 // open. r.mu is held.
-func (r *Replay) due() (time.Time, bool) {
+func (r *Replay) due(cued bool) (time.Time, bool) {
 	s := &r.state
 	if s.opened == 0 {
 		r.leave()
@@ -49,9 +49,13 @@ func (r *Replay) due() (time.Time, bool) {
 	if s.started {
 		return time.Time{}, true
 	}
-	due := s.last.Add(r.cfg.Settle / 10)
+	settle := r.cfg.Settle
+	if cued {
+		settle *= cueSettle
+	}
+	due := s.last.Add(settle / 10)
 	for _, p := range r.ports {
-		if late := s.first.Add(r.cfg.Settle); !p.everOpen.Load() && late.After(due) {
+		if late := s.first.Add(settle); !p.everOpen.Load() && late.After(due) {
 			return late, true
 		}
 	}
@@ -95,6 +99,12 @@ func (p *pass) wait(line float64) bool {
 		}
 		now := time.Now()
 		p.pacer.set(now, playing, speed)
+		if p.feed.cued && line <= p.sought+cueRounding {
+			if p.room() {
+				return true
+			}
+			continue
+		}
 		if line < p.sought {
 			return true
 		}
