@@ -103,9 +103,10 @@ var siblings = map[string]map[string]string{
 		"playercfg": "problem/lexer",
 		"playerlog": "iface",
 		"replay":    "iface run server",
-		"run":       "foxglove iface mcap playerlog regular",
+		"run":       "floorplan foxglove iface internal/rosbag internal/rosmsg mcap playerlog regular",
 		"server":    "deadline iface listener",
 
+		"internal/rosmsg": "iface",
 		"internal/rosbag": "regular",
 	},
 	"sim": {

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/player/problem"
 	"callboard/player/regular"
+	"callboard/player/run"
 	"callboard/sim/worldfile"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -178,6 +179,10 @@ func plural(n int, word string) string {
 
 // file checks one file by its kind, known from its name's ending.
 func (k *checker) file(name string) {
+	if run.IsBag(name) {
+		k.bag(name)
+		return
+	}
 	ending := strings.ToLower(filepath.Ext(name))
 	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
 		ending = ".log" // that check reads both formats as a stream

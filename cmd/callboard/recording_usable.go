@@ -17,6 +17,8 @@ func noMessages(f *run.File, s *run.Survey) error {
 	switch {
 	case s.FirstProblem != nil:
 		return fmt.Errorf("%s contains no readable messages: %v", f.Name(), s.FirstProblem)
+	case f.Format() == run.Bag:
+		return fmt.Errorf("%s contains no readings; %s (callboard check lists its topics)", f.Name(), bagTypes)
 	case f.Format() == run.MCAP:
 		return fmt.Errorf("%s contains no device messages; %s", f.Name(), keepPlayerTopics)
 	}

@@ -38,7 +38,9 @@ func (g *Grid) Equal(o *Grid) bool {
 
 // shrink returns the grid with larger cells, so that there are at most maxSide along a
 // side: one is occupied if any in it was, or else unknown if any was.
-func (g *Grid) shrink() *Grid {
+func (g *Grid) shrink() *Grid { return g.shrinkTo(maxSide) }
+
+func (g *Grid) shrinkTo(maxSide int) *Grid {
 	width, height := int(g.Info.Width), int(g.Info.Height)
 	times := (max(width, height) + maxSide - 1) / maxSide
 	if times <= 1 {

@@ -36,6 +36,7 @@ type BlockOptions struct {
 //		blocks.Records(b, give)
 //	}
 type Blocks struct {
+	bag    *bagSource
 	choose func(player.Interface) Choice
 	read   readCounter // of a log
 	cutter *playerlog.Cutter
@@ -51,6 +52,7 @@ type Blocks struct {
 // Block is a part of a run. What Records returns of it is valid until it is
 // filled again.
 type Block struct {
+	bag    *bagBlock // nil for other formats
 	log    playerlog.Block
 	mcap   mcapBlock
 	packed bool // it is of an MCAP file
@@ -64,6 +66,10 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	}
 	b := &Blocks{choose: o.Choose, line: 1, read: readCounter{r: f.raw()}}
 	var err error
+	if f.format == Bag {
+		b.bag, err = f.bag.blockSource(o.Choose)
+		return b, err
+	}
 	if f.format == MCAP {
 		b.mcap, err = newMCAPSource(f, Options{})
 		return b, err
@@ -80,6 +86,13 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 // Next fills a block with what comes next. io.EOF is the end, anything else an
 // error that ends the reading.
 func (b *Blocks) Next(k *Block) error {
+	if b.bag != nil {
+		k.choose = b.choose
+		err := b.bag.fill(k)
+		b.at.Store(b.bag.offset)
+		return err
+	}
+	k.bag = nil
 	k.choose, k.packed = b.choose, b.mcap != nil
 	if b.mcap != nil {
 		err := b.mcap.fill(&k.mcap)
@@ -92,6 +105,9 @@ func (b *Blocks) Next(k *Block) error {
 
 // Close frees what reading holds beside memory, when Next is called no more.
 func (b *Blocks) Close() {
+	if b.bag != nil {
+		b.bag.close()
+	}
 	if b.mcap != nil {
 		b.mcap.close()
 	}
@@ -100,7 +116,7 @@ func (b *Blocks) Close() {
 // Consumed returns how many of the file's bytes were read so far, about. Safe
 // for concurrent use.
 func (b *Blocks) Consumed() int64 {
-	if b.mcap != nil {
+	if b.bag != nil || b.mcap != nil {
 		return b.at.Load()
 	}
 	return b.read.n.Load()
@@ -120,6 +136,9 @@ func (c *readCounter) Read(p []byte) (int, error) {
 
 // Parse reads what the block holds.
 func (k *Block) Parse() {
+	if k.bag != nil {
+		return
+	}
 	if k.packed {
 		k.mcap.parse(k.choose)
 	} else {
@@ -129,6 +148,9 @@ func (k *Block) Parse() {
 
 // Size is how many unpacked bytes of the run the block has.
 func (k *Block) Size() int {
+	if k.bag != nil {
+		return k.bag.size
+	}
 	if k.packed {
 		return len(k.mcap.text)
 	}
@@ -139,6 +161,10 @@ func (k *Block) Size() int {
 // but for what it points to, or a Problem. Blocks must come in the order in
 // which Next filled them.
 func (b *Blocks) Records(k *Block, give func(*Record, *problem.Problem)) {
+	if k.bag != nil {
+		k.bag.each(give)
+		return
+	}
 	if b.err != nil {
 		return
 	}

@@ -53,6 +53,8 @@ type File struct {
 	zipped bool
 	format Format
 	close  func() error
+
+	bag *bag // only for Bag
 }
 
 // mcapMagic begins every MCAP file.
@@ -61,6 +63,9 @@ var mcapMagic = []byte("\x89MCAP0\r\n")
 // Open opens a file by its path. What it is is told by its bytes, not by its
 // name.
 func Open(name string) (*File, error) {
+	if size := bagSize(name); size > 0 {
+		return openBag(name, size)
+	}
 	in, err := regular.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("run: %w", err)
@@ -110,7 +115,12 @@ func New(c Config) (*File, error) {
 // Until makes all reading of the file fail with the error of ctx once that has
 // ended, also where a reader finds nothing to give for long. It is called before
 // the first Reader is made.
-func (f *File) Until(ctx context.Context) { f.r = &until{ctx, f.r} }
+func (f *File) Until(ctx context.Context) {
+	f.r = &until{ctx, f.r}
+	if f.bag != nil {
+		f.bag.ctx = ctx
+	}
+}
 
 type until struct {
 	ctx context.Context
@@ -191,6 +201,8 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	var s source
 	var err error
 	switch f.format {
+	case Bag:
+		s, err = newBagSource(f.bag, o)
 	case Log:
 		s, err = newLogSource(f, o)
 	case MCAP:

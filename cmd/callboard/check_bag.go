@@ -1,0 +1,85 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"callboard/player/problem"
+	"callboard/player/run"
+)
+
+const bagTypes = "expected LaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
+
+// bag decodes a ROS bag and lists its mapped and skipped topics.
+func (k *checker) bag(name string) {
+	f, err := run.Open(name)
+	if err != nil {
+		k.fault(name, err)
+		return
+	}
+	defer func() { _ = f.Close() }()
+	s, err := k.bagReadings(f)
+	switch {
+	case err != nil:
+		k.fault(name, err)
+	case s.messages == 0:
+		k.tell(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the bag contains no readings; " + bagTypes})
+	default:
+		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", plural(s.messages, "reading"), plural(len(s.robots), "robot"), s.first, s.last)
+	}
+	topics, fromTF := f.Topics()
+	for _, t := range topics {
+		k.topic(name, t)
+	}
+	for _, d := range fromTF {
+		k.more(name, "%s %s comes from tf, because the robot has no Odometry topic", d.Robot, d.Addr)
+	}
+	if _, err := f.World(); err != nil {
+		k.fault(name, err)
+	}
+}
+
+// bagReadings counts the readings and prints the problems.
+func (k *checker) bagReadings(f *run.File) (*runSurvey, error) {
+	r, err := f.Reader(run.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	s, c := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}, &container{k: k}
+	for {
+		rec, err := r.Next()
+		switch p, ok := errors.AsType[*problem.Problem](err); {
+		case ok:
+			c.problem(*p)
+		case err == io.EOF:
+			if c.told > maxTold {
+				k.note(f.Name(), "%s more", plural(c.told-maxTold, "problem"))
+			}
+			return s, nil
+		case err != nil:
+			return nil, err
+		default:
+			s.add(rec)
+		}
+	}
+}
+
+func (k *checker) topic(file string, t run.Topic) {
+	use := map[string]string{
+		"readings": "mapped to " + t.Robot + " " + t.Device, "transforms": "mapped to mounts and pose",
+		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason,
+	}[t.Use]
+	text := fmt.Sprintf("%s (%s): %s, %s", t.Name, t.Type, plural(int(t.Messages), "message"), use)
+	if k.json {
+		k.object(struct {
+			finding
+			run.Topic
+		}{finding{File: file, Severity: "note", Message: text}, t})
+		return
+	}
+	quoted := strconv.Quote(text) // names may contain control characters
+	k.more(file, "%s", quoted[1:len(quoted)-1])
+}

@@ -1,0 +1,238 @@
+package rosmsg
+
+import (
+	"math"
+
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+const maxBeams = 1 << 20
+
+// message is a decoded sensor message.
+type message struct {
+	stamp        int64 // ns
+	frame, child []byte
+	minRange     float32 // m, of a scan
+	subtype      uint8
+	payload      any
+}
+
+// sensor decodes the message of a device. Unless whole is set, it skips the
+// ranges of a scan.
+func (w *wire) sensor(i player.Interface, whole bool) (m message) {
+	m.stamp, m.frame = w.header()
+	switch i {
+	case player.InterfaceLaser:
+		w.scan(&m, whole)
+	case player.InterfacePosition2D:
+		w.odometry(&m)
+	case player.InterfaceSonar:
+		w.distance(&m)
+	case player.InterfaceIMU:
+		w.imu(&m)
+	case player.InterfaceGPS:
+		w.fix(&m)
+	case player.InterfacePower:
+		w.battery(&m)
+	}
+	return m
+}
+
+func finite[T float32 | float64](v T) bool { return !math.IsNaN(float64(v * 0)) }
+
+func (w *wire) scan(m *message, whole bool) {
+	first, last, step := w.float32(), w.float32(), w.float32()
+	w.take(8) // time_increment, scan_time
+	m.subtype, m.minRange = iface.DataLaserScan, w.float32()
+	maxRange, ranges, intensities := w.float32(), w.sequence(4), w.sequence(4)
+	n := len(ranges) / 4
+	if step != 0 && n > 0 { // many drivers set angle_max one step too far
+		last = float32(float64(first) + float64(step)*float64(n-1))
+	}
+	if n > maxBeams {
+		w.fail("the scan has %d ranges, expected at most %d", n, maxBeams)
+	}
+	if !finite(first) || !finite(last) {
+		w.fail("the scan's angles are %v to %v, expected finite numbers", first, last)
+	}
+	if !whole || w.err != nil {
+		return
+	}
+	d := &iface.LaserData{MinAngle: first, MaxAngle: last, Resolution: step, MaxRange: maxRange, Ranges: make([]float32, n)}
+	for i := range d.Ranges {
+		d.Ranges[i] = w.element(ranges, i)
+	}
+	if len(intensities) == len(ranges) {
+		d.Intensity = make([]uint8, n)
+		for i := range d.Intensity {
+			if v := w.element(intensities, i); v >= math.MaxUint8 {
+				d.Intensity[i] = math.MaxUint8
+			} else if v > 0 {
+				d.Intensity[i] = uint8(v)
+			}
+		}
+	}
+	m.payload = d
+}
+
+func pose2D(t player.Transform) iface.Pose2D { return iface.Pose2D{Px: t.X, Py: t.Y, Pa: t.Yaw} }
+
+func (w *wire) odometry(m *message) {
+	const covariance = 36 * 8
+	m.child = w.frame()
+	at := w.transform().planar()
+	w.take(covariance)
+	linear, angular := w.vector(), w.vector()
+	w.take(covariance)
+	m.subtype = iface.DataPosition2DState
+	m.payload = &iface.Position2DData{Pos: pose2D(at), Vel: iface.Pose2D{Px: linear.x, Py: linear.y, Pa: angular.z}}
+}
+
+// distance reads a Range. It applies the limits, which a Player sonar lacks.
+func (w *wire) distance(m *message) {
+	w.uint(1)   // radiation_type
+	w.float32() // field_of_view
+	d := player.Device{Config: &player.RangerConfig{MinRange: float64(w.float32()), MaxRange: float64(w.float32())}}
+	limits := d.RingLimits()
+	if d.Config.MinRange == limits.Max { // a binary sensor: -Inf is a detection, +Inf is none
+		limits = player.RangeLimits{Min: limits.Max, Max: math.Inf(1)}
+	}
+	r, _ := limits.Clean(float64(w.float32()))
+	m.subtype, m.payload = iface.DataSonarRanges, &iface.SonarData{Ranges: []float32{float32(r)}}
+}
+
+// measured reads a 3 by 3 covariance, where -1 marks a missing measurement.
+func (w *wire) measured() bool {
+	first := w.float64()
+	w.take(8 * 8)
+	return first != -1
+}
+
+func (w *wire) measuredVector() (x, y, z float32) {
+	v := w.vector()
+	if !w.measured() {
+		v = v.times(math.NaN())
+	}
+	return float32(v.x), float32(v.y), float32(v.z)
+}
+
+func (w *wire) imu(m *message) {
+	q, oriented := w.quaternion(), w.measured()
+	d := &iface.IMUDataEuler{}
+	c, nan := &d.CalibData, float32(math.NaN())
+	c.GyroX, c.GyroY, c.GyroZ = w.measuredVector()
+	c.AccelX, c.AccelY, c.AccelZ = w.measuredVector()
+	c.MagnX, c.MagnY, c.MagnZ = nan, nan, nan
+	m.subtype, m.payload = iface.DataIMUCalib, c
+	if oriented && q != (quaternion{}) {
+		p := transform{q: q.normalized()}.pose()
+		d.Orientation = iface.Orientation3D{Proll: p.Roll, Ppitch: p.Pitch, Pyaw: p.Yaw}
+		m.subtype, m.payload = iface.DataIMUEuler, d
+	}
+}
+
+func (w *wire) fix(m *message) {
+	status := int8(w.uint(1))
+	w.uint(2) // service
+	latitude, longitude, altitude := w.float64(), w.float64(), w.float64()
+	east, north, up := w.vector().x, w.vector().y, w.vector().z // variances
+	nan := math.NaN()
+	d := &iface.GPSData{
+		TimeSec: uint32(m.stamp / 1e9), TimeUsec: uint32(m.stamp % 1e9 / 1e3),
+		Speed: nan, Course: nan, UTME: nan, UTMN: nan, ErrHorz: nan, ErrVert: nan,
+	}
+	if w.uint(1) != 0 { // the covariance is known
+		d.ErrHorz, d.ErrVert = math.Sqrt((east+north)/2), math.Sqrt(up)
+	}
+	if math.Abs(latitude) <= 90 && math.Abs(longitude) <= 180 {
+		d.Latitude, d.Longitude = int32(math.Round(latitude*1e7)), int32(math.Round(longitude*1e7))
+		d.Quality = uint32(max(-1, min(status, 1)) + 1)
+	}
+	if math.Abs(altitude) < math.MaxInt32/1000 {
+		d.Altitude = int32(math.Round(altitude * 1000))
+	}
+	m.subtype, m.payload = iface.DataGPSState, d
+}
+
+// battery reads a BatteryState. Older ROS releases have no temperatures in it,
+// so the layout that fits the message's length is used.
+func (w *wire) battery(m *message) {
+	old := *w
+	m.subtype, m.payload = iface.DataPowerState, w.power(true)
+	if !w.finished() {
+		if d := old.power(false); old.finished() {
+			*w, m.payload = old, d
+		}
+	}
+}
+
+// finished reports whether at most CDR's padding is left.
+func (w *wire) finished() bool { return w.err == nil && len(w.data)-w.at < min(w.align, 4) }
+
+func (w *wire) power(temperatures bool) *iface.PowerData {
+	volts := w.float32()
+	if temperatures {
+		w.float32()
+	}
+	amperes, ampereHours := w.float32(), w.float32()
+	w.take(8) // capacity, design_capacity
+	percent, status := w.float32(), w.uint(1)
+	w.take(3)     // health, technology, present
+	w.sequence(4) // cell_voltage
+	if temperatures {
+		w.sequence(4)
+	}
+	w.sequence(1) // location
+	w.sequence(1) // serial_number
+
+	// ROS specifies a fraction, but some drivers send 0 to 100.
+	if percent <= 1.5 {
+		percent *= 100
+	}
+	d := &iface.PowerData{}
+	set := func(field *float32, mask uint32, v float32) {
+		if finite(v) {
+			*field, d.Valid = v, d.Valid|mask
+		}
+	}
+	set(&d.Volts, iface.PowerMaskVolts, volts)
+	set(&d.Watts, iface.PowerMaskWatts, 0-amperes*volts)
+	set(&d.Joules, iface.PowerMaskJoules, ampereHours*3600*volts)
+	set(&d.Percent, iface.PowerMaskPercent, percent)
+	if status >= 1 && status <= 4 { // charging, discharging, not charging, full
+		d.Charging, d.Valid = [...]int32{1, -1, 0, 0}[status-1], d.Valid|iface.PowerMaskCharging
+	}
+	return d
+}
+
+// Grid decodes an OccupancyGrid into Player's cells: -1 is free, 0 is unknown
+// and 1 is occupied.
+func Grid(data []byte, encoding string) (iface.MapInfo, []int8, error) {
+	const occupied = 65 // percent, the default of map_saver
+	w := newWire(data, encoding)
+	w.header()
+	w.uint(4) // map_load_time
+	w.uint(4)
+	info := iface.MapInfo{Scale: w.float32(), Width: uint32(w.uint(4)), Height: uint32(w.uint(4))}
+	origin, values := w.transform(), w.sequence(1)
+	if len(values) == 0 || uint64(info.Width)*uint64(info.Height) != uint64(len(values)) {
+		w.fail("the grid has %d cells, expected %d by %d and at least one", len(values), info.Width, info.Height)
+	}
+	if !finite(info.Scale) || info.Scale <= 0 || !origin.plausible() {
+		w.fail("the grid needs a positive resolution and a finite origin")
+	}
+	if w.err != nil {
+		return info, nil, w.err
+	}
+	info.Origin = pose2D(origin.planar())
+	cells := make([]int8, len(values))
+	for i, v := range values {
+		if int8(v) >= occupied {
+			cells[i] = 1
+		} else if int8(v) >= 0 {
+			cells[i] = -1
+		}
+	}
+	return info, cells, nil
+}

@@ -1,0 +1,178 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"sync/atomic"
+
+	"callboard/player"
+	"callboard/player/internal/rosbag"
+	"callboard/player/internal/rosmsg"
+	"callboard/player/problem"
+	"callboard/player/regular"
+)
+
+// Bag is a ROS 1 or ROS 2 bag, as a file or a folder. Only Open reads bags.
+const Bag Format = "bag"
+
+// Limits of the preview, which finds mounts and clocks before the first reading.
+const (
+	previewTime  = 5e9 // ns
+	previewBytes = 16 << 20
+)
+
+// bag is what all readers of a ROS bag share.
+type bag struct {
+	name    string
+	size    int64
+	ctx     context.Context
+	idle    atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
+	listed  []*rosbag.Topic
+	topics  map[topicKey]*rosmsg.Topic
+	layout  *rosmsg.Layout
+	derived []*player.Device
+	world   string // "" without a floor plan
+	plan    func() (*World, error)
+}
+
+type topicKey struct{ name, kind, encoding string }
+
+func keyOf(t *rosbag.Topic) topicKey { return topicKey{t.Name, t.Type, t.Encoding} }
+
+// IsBag reports whether a path is a ROS bag or a folder that contains one.
+func IsBag(name string) bool { return bagSize(name) > 0 }
+
+// bagSize returns the bytes of a bag file or folder, and 0 for anything else.
+func bagSize(name string) int64 {
+	if info, err := os.Stat(name); err != nil || !info.IsDir() {
+		return bagFileSize(name)
+	}
+	entries, _ := os.ReadDir(name) // an unreadable folder is not a bag
+	var size int64
+	for _, e := range entries {
+		if e.Name() == "metadata.yaml" {
+			size++ // a bag, even if its files are missing
+		}
+		size += bagFileSize(name + string(os.PathSeparator) + e.Name())
+	}
+	return size
+}
+
+func bagFileSize(name string) int64 {
+	in, err := regular.Open(name)
+	if err != nil {
+		return 0
+	}
+	defer in.Close()
+	head := make([]byte, 4096)
+	n, _ := io.ReadFull(in, head) // a short head is still detected
+	info, err := in.Stat()
+	if err != nil || !rosbag.Detect(head[:n]) {
+		return 0
+	}
+	return info.Size()
+}
+
+func openBag(name string, size int64) (*File, error) {
+	in, err := rosbag.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	b := &bag{name: name, size: size, ctx: context.Background(), listed: in.Topics(), topics: map[topicKey]*rosmsg.Topic{}}
+	defer b.release(in)
+	b.plan = sync.OnceValues(b.readPlan)
+	var topics []*rosmsg.Topic
+	for _, t := range b.listed {
+		b.topics[keyOf(t)] = &rosmsg.Topic{Name: t.Name, Type: t.Type, Encoding: t.Encoding, Empty: t.Count == 0}
+		topics = append(topics, b.topics[keyOf(t)])
+	}
+	b.layout = rosmsg.NewLayout(topics)
+	b.world = b.layout.World
+	b.preview(in)
+	b.derived = b.layout.Finish()
+	return &File{name: name, size: size, format: Bag, bag: b, close: func() error { return nil }}, nil
+}
+
+// preview leaves errors for the main pass to report.
+func (b *bag) preview(in *rosbag.Reader) {
+	topics := b.choose(in, converted)
+	var start int64
+	for read := 0; read < previewBytes; read += 64 {
+		m, err := in.Next()
+		if errors.As(err, new(*problem.Problem)) {
+			continue
+		} else if err != nil {
+			return
+		}
+		t := topics[m.Topic]
+		if start == 0 && t.Use == rosmsg.Readings {
+			start = m.Time
+		}
+		if read += len(m.Data); !b.layout.Preview(t, m.Time, m.Data) || start != 0 && m.Time-start > previewTime {
+			return
+		}
+	}
+}
+
+func converted(t *rosmsg.Topic) bool { return t.Use == rosmsg.Readings || t.Use == rosmsg.Transforms }
+
+// choose restarts a reader with some of the topics, which it returns.
+func (b *bag) choose(in *rosbag.Reader, keep func(*rosmsg.Topic) bool) map[*rosbag.Topic]*rosmsg.Topic {
+	chosen := map[*rosbag.Topic]*rosmsg.Topic{}
+	in.Select(func(t *rosbag.Topic) bool {
+		if ours := b.topics[keyOf(t)]; ours != nil && keep(ours) {
+			chosen[t] = ours
+		}
+		return chosen[t] != nil
+	})
+	return chosen
+}
+
+func (b *bag) acquire() (*rosbag.Reader, error) {
+	if in := b.idle.Swap(nil); in != nil {
+		return in, nil
+	}
+	return rosbag.Open(b.name)
+}
+
+func (b *bag) release(in *rosbag.Reader) {
+	in.Close()
+	b.idle.Store(in)
+}
+
+// undecodable returns the problem of the message that was just read.
+func undecodable(in *rosbag.Reader, m rosbag.Message, err error) *problem.Problem {
+	return in.Problem(fmt.Sprintf("invalid %s on %q: %v", m.Topic.Type, m.Topic.Name, err))
+}
+
+// Topic says what becomes of a topic of a ROS bag.
+type Topic struct {
+	Name     string `json:"topic"`
+	Type     string `json:"type"`
+	Messages int64  `json:"messages"`
+	Use      string `json:"use"`              // readings, transforms, floor_plan or skipped
+	Robot    string `json:"robot,omitempty"`  // of readings
+	Device   string `json:"device,omitempty"` // of readings, such as laser:0
+	Reason   string `json:"reason,omitempty"` // why it is skipped
+}
+
+// Topics lists the topics of a ROS bag by name, and the position devices that
+// come from tf instead of a topic. Other formats have neither.
+func (f *File) Topics() (topics []Topic, fromTF []*player.Device) {
+	if f.bag == nil {
+		return nil, nil
+	}
+	for _, listed := range f.bag.listed {
+		t := f.bag.topics[keyOf(listed)]
+		out := Topic{Name: t.Name, Type: t.Type, Messages: listed.Count, Use: string(t.Use), Reason: t.Reason}
+		if t.Device != nil {
+			out.Robot, out.Device = t.Device.Robot, t.Device.Addr.String()
+		}
+		topics = append(topics, out)
+	}
+	return topics, f.bag.derived
+}

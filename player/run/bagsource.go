@@ -1,0 +1,138 @@
+package run
+
+import (
+	"errors"
+	"io"
+	"time"
+
+	"callboard/player"
+	"callboard/player/internal/rosbag"
+	"callboard/player/internal/rosmsg"
+	"callboard/player/problem"
+)
+
+// bagSource returns the records of a ROS bag. It does not reuse payloads.
+type bagSource struct {
+	tracker
+	bag       *bag
+	in        *rosbag.Reader
+	topics    map[*rosbag.Topic]*rosmsg.Topic
+	converter *rosmsg.Converter
+	readings  []player.Reading // of the latest message
+	given     int              // of readings
+	logged    time.Time
+	offset    int64 // estimated, in the bag's files
+	decoded   int64 // bytes of messages
+	out       Record
+}
+
+func newBagSource(b *bag, o Options) (*bagSource, error) {
+	in, err := b.acquire()
+	if err != nil {
+		return nil, err
+	}
+	s := &bagSource{tracker: newTracker(), bag: b, in: in, topics: b.choose(in, converted), converter: b.layout.NewConverter(o.Want)}
+	for _, d := range s.converter.Devices() {
+		r := s.robotNamed(d.Robot)
+		r.world, s.devices[place{addr: d.Addr}] = d.World, &tracked{robot: r, device: d}
+	}
+	return s, nil
+}
+
+func (s *bagSource) next() (*Record, error) {
+	for s.given == len(s.readings) {
+		if err := s.read(); err != nil {
+			return nil, err
+		}
+	}
+	r := &s.readings[s.given]
+	at := place{addr: r.Device.Addr}
+	switch d := s.devices[at]; {
+	case !d.robot.up:
+		d.device = r.Device
+		s.introduce(at, at.addr, nil)
+		s.take(&s.out)
+	case d.device != r.Device:
+		d.device = r.Device
+		s.out = d.robot.about(Record{Kind: Known, Device: r.Device})
+	default:
+		s.given++
+		h := player.Header{Addr: at.addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
+		s.out = d.robot.about(Record{Kind: Data, Device: r.Device, Header: h, Payload: r.Payload})
+	}
+	s.out.Logged, s.out.Offset = s.logged, s.offset
+	return &s.out, nil
+}
+
+// read converts the next message.
+func (s *bagSource) read() error {
+	if s.in == nil {
+		return io.EOF
+	}
+	if err := s.bag.ctx.Err(); err != nil {
+		return err
+	}
+	m, err := s.in.Next()
+	if err != nil {
+		return err
+	}
+	s.given, s.logged, s.offset = 0, time.Unix(0, m.Time), int64(s.in.Progress()*float64(s.bag.size))
+	s.decoded += int64(len(m.Data))
+	if s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data); err != nil {
+		return undecodable(s.in, m, err)
+	}
+	return nil
+}
+
+func (s *bagSource) close() {
+	if s.in != nil {
+		s.bag.release(s.in)
+		s.in = nil
+	}
+}
+
+// bagBlock holds records that are already decoded, because tf makes each
+// message depend on the earlier ones.
+type bagBlock struct {
+	records []Record // one without a Kind stands for the problem in Odd
+	size    int      // bytes of messages
+}
+
+// blockSource reads all topics whatever is chosen, so that reading times do not
+// depend on the query.
+func (b *bag) blockSource(choose func(player.Interface) Choice) (*bagSource, error) {
+	return newBagSource(b, Options{Want: func(d *player.Device, _ uint8) bool { return choose(d.Interf) == Whole }})
+}
+
+func (s *bagSource) fill(k *Block) error {
+	const maxRecords = 1024
+	if k.bag == nil {
+		k.bag = &bagBlock{}
+	}
+	b, start := k.bag, s.decoded
+	b.records, b.size = b.records[:0], 0
+	for ; len(b.records) < maxRecords && b.size < mcapBlockSize; b.size = int(s.decoded - start) {
+		rec, err := s.next()
+		switch p, ok := errors.AsType[*problem.Problem](err); {
+		case ok:
+			b.records = append(b.records, Record{Odd: p})
+		case err == io.EOF && len(b.records) > 0:
+			return nil
+		case err != nil:
+			return err
+		case rec.Kind != Data || k.choose(rec.Header.Interf) != Nothing:
+			b.records = append(b.records, *rec)
+		}
+	}
+	return nil
+}
+
+func (b *bagBlock) each(give func(*Record, *problem.Problem)) {
+	for i := range b.records {
+		if rec := &b.records[i]; rec.Kind == 0 {
+			give(nil, rec.Odd)
+		} else {
+			give(rec, nil)
+		}
+	}
+}
