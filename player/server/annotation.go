@@ -16,10 +16,15 @@ type annotation struct {
 // Annotate sets the annotation for the readings of dev that are published from
 // now on. Only clients that opened dev with iface.WantAnnotations receive it: a new
 // correction with the next reading, any other change at once. Calls for one device
-// must not overlap. With a Publisher that is not a Server's it does nothing.
+// must not overlap. A Publisher that is not a Server's gets it if it has an Annotate method.
 func Annotate(pub Publisher, dev player.Addr, a player.Annotation) {
 	p, ok := pub.(publisher)
 	if !ok {
+		if other, ok := pub.(interface {
+			Annotate(player.Addr, player.Annotation)
+		}); ok {
+			other.Annotate(dev, a)
+		}
 		return
 	}
 	d := p.s.device(dev)

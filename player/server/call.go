@@ -24,11 +24,18 @@ type Call struct {
 	// Body is the body as it came, for a Relay. It is valid during Handle.
 	Body []byte
 
-	conn *conn
+	conn  *conn
+	local func(t player.Type, payload any) // takes the answer if there is no connection
 
 	mu       sync.Mutex
 	answered bool
 	timer    *deadline.Timer // refuses the request; nil while Handle runs
+}
+
+// LocalRequest returns a request without a body, for a driver that runs without a
+// Server. answer receives its Ack or Nack. The driver must not use Client or Reply.
+func LocalRequest(dev player.Addr, subtype uint8, answer func(t player.Type, payload any)) *Call {
+	return &Call{Header: player.Header{Addr: dev, Type: player.Request, Subtype: subtype}, local: answer}
 }
 
 // Client is the program that has sent a Call. Those of one connection are equal.
@@ -99,6 +106,12 @@ func (c *Call) Reply(h player.Header, body []byte) {
 // answer queues the reply unless there has been one.
 func (c *Call) answer(t player.Type, payload any, overdue bool) {
 	if c.Header.Type != player.Request {
+		return
+	}
+	if c.local != nil {
+		if c.settle() {
+			c.local(t, payload)
+		}
 		return
 	}
 	counters := &c.conn.server.counters
