@@ -92,8 +92,9 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":       "callboard/bench callboard/bench/twins callboard/internal/readingtext callboard/relay",
-		"callboard/bench": "callboard/bench/lan callboard/bench/network callboard/bench/twins",
+		"callboard":                     "callboard/bench callboard/bench/twins callboard/internal/experiment callboard/internal/readingtext callboard/internal/rules callboard/relay",
+		"callboard/internal/experiment": "callboard/internal/lockstep callboard/internal/rules",
+		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins",
 	},
 	"player": {
 		"client":    "deadline epoll iface",

@@ -1,0 +1,149 @@
+// Package experiment runs a simulated world once for each seed and judges the runs.
+// Each run is a trial on one goroutine, so its result does not depend on scheduling.
+package experiment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/cmd/callboard/internal/rules"
+	"callboard/player/run"
+	"callboard/sim"
+	"callboard/sim/simdriver"
+	"callboard/sim/worldfile"
+	"callboard/subscribe"
+)
+
+// Config describes an experiment.
+type Config struct {
+	World    *worldfile.World
+	Name     string // of the world, as conditions see it
+	Seeds    []uint64
+	Duration time.Duration // simulated; rounded up to whole steps
+	Jobs     int           // trials at a time; default 1
+	Wander   bool          // robots without commands drive about
+	Scatter  bool          // start poses are random
+
+	Controller string        // a shell command line; default none
+	Timeout    time.Duration // wall time that the controller may take for a step
+
+	Matching subscribe.Config // zones, limits and proximity settings
+	Rules    []rules.Rule
+	Measures []Measure
+	Robots   []string // patterns that narrow rules and measures; default all
+
+	RecordFailures string     // folder for recordings of trials that do not pass; default none
+	Files          *run.World // attached to recordings
+}
+
+// Experiment is a validated Config.
+type Experiment struct {
+	config   Config
+	criteria *criteria
+	floor    *floor // nil without Scatter
+	steps    int64  // of one trial
+
+	stepped, finished, failed atomic.Int64
+}
+
+// New validates c. The error for a bad rule or measure is an *ExpressionError.
+func New(c Config) (*Experiment, error) {
+	if c.Duration <= 0 || len(c.Seeds) == 0 {
+		return nil, errors.New("an experiment needs a duration and a seed")
+	}
+	world, err := sim.New(sim.Config{World: c.World})
+	if err != nil {
+		return nil, err
+	}
+	simulation, err := simdriver.New(simdriver.Config{World: world})
+	if err != nil {
+		return nil, err
+	}
+	if len(simulation.Robots()) == 0 {
+		return nil, fmt.Errorf("%s has no robots; expected a position model", c.World.File)
+	}
+	e := &Experiment{config: c, steps: int64((c.Duration-1)/world.Interval()) + 1}
+	if e.criteria, err = compile(&c, simulation.Robots()); err != nil {
+		return nil, err
+	}
+	if c.Scatter {
+		e.floor = newFloor(world)
+	}
+	return e, nil
+}
+
+// Run returns the results in the order of the seeds. If ctx ends, it returns the
+// trials that had finished and the error of ctx.
+func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
+	c := &e.config
+	if c.RecordFailures != "" {
+		if err := os.MkdirAll(c.RecordFailures, 0o777); err != nil {
+			return nil, fmt.Errorf("cannot record failures: %w", err)
+		}
+	}
+	results := make([]Result, len(c.Seeds))
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(max(c.Jobs, 1), len(results)) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(results)); i = next.Add(1) - 1 {
+				result := e.runSeed(ctx, c.Seeds[i])
+				if ctx.Err() != nil {
+					return
+				}
+				results[i] = result
+				e.finished.Add(1)
+				if result.Outcome != Pass {
+					e.failed.Add(1)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	return slices.DeleteFunc(results, func(r Result) bool { return r.Outcome == "" }), ctx.Err()
+}
+
+// runSeed runs one trial. Recording is much slower than simulating, so a trial without
+// a controller, which is certain to repeat, is recorded only after it has failed.
+func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
+	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
+	result := e.runTrial(ctx, seed, record && controlled)
+	if record && !controlled && result.Outcome == Fail {
+		e.stepped.Add(-e.steps)
+		return e.runTrial(ctx, seed, true)
+	}
+	return result
+}
+
+// Progress returns the share of all steps done, the number of finished trials, and how
+// many of those did not pass. It is safe to call during Run.
+func (e *Experiment) Progress() (share float64, finished, failed int64) {
+	return float64(e.stepped.Load()) / float64(e.steps) / float64(len(e.config.Seeds)), e.finished.Load(), e.failed.Load()
+}
+
+// Warnings lists why the results may not mean what the user expects.
+func (e *Experiment) Warnings(results []Result) []string {
+	all := slices.Clone(e.criteria.warnings)
+	digests, complete := map[string]bool{}, 0
+	for _, r := range results {
+		if r.Outcome == Pass || r.Outcome == Fail {
+			digests[r.Digest] = true
+			complete++
+		}
+	}
+	if complete > 1 && len(digests) == 1 {
+		all = append(all, fmt.Sprintf("the seeds made no difference: all %d runs had the same readings; use --scatter, sensor noise, or CALLBOARD_SEED in the controller", complete))
+	}
+	for _, m := range e.config.Measures {
+		if complete > 0 && !slices.ContainsFunc(results, func(r Result) bool { return r.Measures[m.Name] != nil }) {
+			all = append(all, fmt.Sprintf("measure %q never had a finite numeric value", m.Name))
+		}
+	}
+	return all
+}

@@ -1,0 +1,118 @@
+package experiment
+
+import (
+	"encoding/csv"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// Columns returns four column names for each measure.
+func Columns(measures []Measure) (names []string) {
+	for _, m := range measures {
+		names = append(names, m.Name+".min", m.Name+".mean", m.Name+".max", m.Name+".last")
+	}
+	return names
+}
+
+// Cells returns the values for Columns with a number of decimals, or exact if that is -1.
+// A measure without values has empty cells.
+func (r *Result) Cells(measures []Measure, decimals int) []string {
+	cells := make([]string, 4*len(measures))
+	for i, m := range measures {
+		if s := r.Measures[m.Name]; s != nil {
+			for k, v := range []float64{s.Min, s.Mean, s.Max, s.Last} {
+				cells[4*i+k] = strconv.FormatFloat(v, 'f', decimals, 64)
+			}
+		}
+	}
+	return cells
+}
+
+// Moment returns Time as a decimal number, or "" if there is none.
+func (r *Result) Moment() string {
+	if r.Time == nil {
+		return ""
+	}
+	return strconv.FormatFloat(*r.Time, 'f', -1, 64)
+}
+
+// WriteCSV writes a header and one row for each result.
+func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
+	rows := [][]string{{"seed", "outcome", "digest", "rule", "robot", "time", "message"}}
+	for _, name := range Columns(measures) {
+		rows[0] = append(rows[0], textCell(name))
+	}
+	for _, r := range results {
+		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, textCell(r.Rule), textCell(r.Robot), r.Moment(), textCell(r.Message)}
+		rows = append(rows, append(row, r.Cells(measures, -1)...))
+	}
+	return csv.NewWriter(w).WriteAll(rows)
+}
+
+// textCell keeps a spreadsheet from evaluating text as a formula.
+func textCell(text string) string {
+	if text = Printable(text); strings.IndexAny(strings.TrimSpace(text), "=+-@") == 0 {
+		return "'" + text
+	}
+	return text
+}
+
+type junitSuite struct {
+	Name     string      `xml:"name,attr"`
+	Tests    int         `xml:"tests,attr"`
+	Failures int         `xml:"failures,attr"`
+	Errors   int         `xml:"errors,attr"`
+	Cases    []junitCase `xml:"testcase"`
+}
+
+type junitCase struct {
+	Name       string          `xml:"name,attr"`
+	Class      string          `xml:"classname,attr"`
+	Time       string          `xml:"time,attr"`
+	Properties []junitProperty `xml:"properties>property"`
+	Failure    *junitProblem   `xml:"failure"`
+	Error      *junitProblem   `xml:"error"`
+}
+
+type junitProperty struct {
+	Name  string `xml:"name,attr"`
+	Value string `xml:"value,attr"`
+}
+
+type junitProblem struct {
+	Type    Outcome `xml:"type,attr"`
+	Message string  `xml:"message,attr"`
+	Details string  `xml:",chardata"`
+}
+
+// WriteJUnit writes a JUnit XML report with one test case for each result.
+func WriteJUnit(w io.Writer, world string, measures []Measure, results []Result) error {
+	suite, columns := junitSuite{Name: world, Tests: len(results)}, Columns(measures)
+	for _, r := range results {
+		c := junitCase{Name: fmt.Sprint("seed ", r.Seed), Class: world, Time: fmt.Sprintf("%.3f", r.Took.Seconds()), Properties: []junitProperty{{"digest", r.Digest}}}
+		for i, cell := range r.Cells(measures, -1) {
+			c.Properties = append(c.Properties, junitProperty{columns[i], cell})
+		}
+		problem := &junitProblem{r.Outcome, r.Message, strings.Join(r.Details(), "\n")}
+		switch r.Outcome {
+		case Fail:
+			c.Failure = problem
+			suite.Failures++
+		case Timeout, Error:
+			c.Error = problem
+			suite.Errors++
+		}
+		suite.Cases = append(suite.Cases, c)
+	}
+	text, err := xml.MarshalIndent(struct {
+		XMLName xml.Name   `xml:"testsuites"`
+		Suite   junitSuite `xml:"testsuite"`
+	}{Suite: suite}, "", "  ")
+	if err == nil {
+		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
+	}
+	return err
+}

@@ -1,0 +1,130 @@
+package experiment
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"callboard/player"
+	"callboard/player/run"
+	"callboard/sim"
+	"callboard/sim/simdriver"
+)
+
+// trial is the run of one seed. It distributes the readings of its stepper.
+type trial struct {
+	config     *Config
+	seed       uint64
+	world      *sim.World
+	stepper    *simdriver.Stepper
+	judge      *judge
+	digest     digest
+	controller controller // nil without one
+	recording  *recording // nil without one
+	steps      int64
+	err        error // the first within a step
+}
+
+func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Result {
+	began := time.Now()
+	t := &trial{config: &e.config, seed: seed}
+	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*Statistics{}}
+	now := 0.0
+	err := t.prepare(e, record)
+	if err == nil {
+		err = t.run(ctx, e)
+		now = t.world.Seconds()
+		t.judge.measured(&r)
+	}
+	if err == nil {
+		err = t.judge.decide(&r, now)
+	}
+	if err != nil {
+		r.abort(err)
+		r.Time = &now
+	}
+	if t.recording != nil {
+		keep := r.Outcome != Pass && t.steps > 0 && ctx.Err() == nil
+		if err := t.recording.close(keep); keep && err != nil {
+			r.Message += fmt.Sprintf("; not recorded: %v", err)
+		} else if keep {
+			r.Recording = t.recording.path
+		}
+	}
+	e.stepped.Add(e.steps - t.steps)
+	r.Digest, r.Took = t.digest.sum(), time.Since(began)
+	return r
+}
+
+func (t *trial) prepare(e *Experiment, record bool) (err error) {
+	if t.world, err = sim.New(sim.Config{World: t.config.World, Seed: t.seed}); err != nil {
+		return err
+	}
+	if e.floor != nil {
+		if err := e.floor.scatter(t.world, t.seed); err != nil {
+			return err
+		}
+	}
+	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Name); err != nil {
+		return err
+	}
+	if t.judge, err = newJudge(t.config, t.stepper); err != nil || !record {
+		return err
+	}
+	if t.recording, err = newRecording(t.config, t.seed); err != nil {
+		return fmt.Errorf("cannot record: %w", err)
+	}
+	for i := range t.stepper.Robots() {
+		devices := t.stepper.Devices(i)
+		t.recording.write(devices[0], run.Record{Kind: run.Up, Devices: devices})
+	}
+	return nil
+}
+
+func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
+	if t.config.Controller != "" {
+		if t.controller, err = t.startController(ctx); err != nil {
+			return err
+		}
+		defer t.controller.Close()
+		err = t.controller.Await(ctx)
+	}
+	for err == nil && t.steps < e.steps {
+		t.stepper.Step(t)
+		t.judge.settle()
+		t.steps++
+		e.stepped.Add(1)
+		if err = cmp.Or(t.err, t.judge.err, ctx.Err()); err == nil && t.controller != nil {
+			t.controller.Stepped(t.world.Seconds(), t.steps == e.steps)
+			err = t.controller.Await(ctx)
+		}
+	}
+	return err
+}
+
+// Changed implements simdriver.Receiver.
+func (t *trial) Changed(robot int, d *player.Device) {
+	t.judge.sessions[robot].Changed(d)
+	if t.controller != nil {
+		t.controller.Changed(d)
+	}
+	if t.recording != nil {
+		t.recording.write(d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: t.world.Seconds()}})
+	}
+}
+
+// Arrive implements simdriver.Receiver.
+func (t *trial) Arrive(robot int, r player.Reading) {
+	if err := t.digest.add(robot, r); err != nil {
+		t.err = cmp.Or(t.err, err)
+	}
+	t.judge.arrive(robot, r)
+	if t.controller != nil {
+		t.controller.Arrive(r)
+	}
+	if t.recording != nil {
+		h := player.Header{Addr: r.Device.Addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
+		t.recording.write(r.Device, run.Record{Kind: run.Data, Device: r.Device, Header: h, Payload: r.Payload})
+	}
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"runtime"
+	"slices"
+	"time"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/rules"
+	"callboard/player/run"
+	"callboard/sim/worldfile"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+	"callboard/worlds"
+
+	"github.com/urfave/cli/v2"
+)
+
+func (p *program) runCommand() command {
+	duration, timeout, jobs := seconds(), seconds(), count()
+	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
+	return command{
+		name: "run", summary: "run a repeatable experiment on many seeds", args: "WORLD",
+		about: `Simulates a world file or a bundled world once for each seed, as fast as possible,
+and checks rules on each run. The seed drives noise, --wander and --scatter. The
+same seed and a deterministic controller give the same digest of all readings.
+
+A controller is a client that advances the world with its library's lockstep loop.
+It finds CALLBOARD_URL and CALLBOARD_SEED in its environment.
+
+Exits with status 0 only if all runs pass. Each failure is printed with the command
+that repeats it.`,
+		examples: []string{
+			"callboard run cave --wander --scatter --seeds 1-20 --measure clearance=laser.min",
+			"callboard run cave --wander --never position.stall --record-failures failed",
+			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
+		},
+		flags: []cli.Flag{
+			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
+			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
+			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "run `N` seeds at a time (default the number of CPUs)"},
+			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
+			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "real `TIME` that the controller may take for one step (default 30)"},
+			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
+			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
+			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
+			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
+			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
+			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and [proximity]"},
+			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
+			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
+			&cli.StringFlag{Name: "junit", Usage: "also write a JUnit XML report to `FILE`"},
+		},
+		run: func(ctx context.Context, c *cli.Context) error {
+			args, err := arguments(c, 1, 1, "WORLD")
+			switch {
+			case err != nil:
+				return err
+			case c.Bool("json") && c.Bool("csv"):
+				return usagef("--json and --csv cannot be combined")
+			case duration.set && duration.v <= 0:
+				return usagef("--duration must be greater than 0")
+			case timeout.set && timeout.v <= 0:
+				return usagef("--timeout must be greater than 0")
+			}
+			plan := experiment.Config{
+				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
+				Controller: c.String("controller"), Timeout: timeout.v,
+				Rules: rules.New(textsOf(c, "never"), textsOf(c, "eventually")), Robots: textsOf(c, "robot"), RecordFailures: c.String("record-failures"),
+			}
+			for _, text := range textsOf(c, "measure") {
+				name, expression := selection(text)
+				if slices.ContainsFunc(plan.Measures, func(m experiment.Measure) bool { return m.Name == name }) {
+					return usagef("two measures are named %q, expected different names", name)
+				}
+				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression})
+			}
+			if err := p.loadExperiment(&plan, args[0], c.String("config")); err != nil {
+				return err
+			}
+			if plan.Duration = lasting(duration, plan.World); plan.Duration <= 0 {
+				plan.Duration = time.Minute
+			}
+			return p.runExperiment(ctx, c, plan)
+		},
+	}
+}
+
+// loadExperiment adds a world and the settings of a configuration file to a plan.
+func (p *program) loadExperiment(plan *experiment.Config, name, file string) error {
+	settings, problems := config.Load(file, nil)
+	if problems.Err() != nil && file != "" {
+		return &problemsError{lines: problems.Lines(false)}
+	}
+	open, bundled := worldfile.Open(openFile), false
+	if _, err := worlds.Open(name + ".world"); err == nil {
+		open, bundled, name = worlds.Open, true, name+".world"
+	}
+	world, err := p.loadWorld(open, name)
+	if err != nil {
+		return err
+	}
+	zones := map[string][][2]float64{}
+	maps.Copy(zones, settings.Zones)
+	plan.World, plan.Name = world, worldName(world.File)
+	plan.Matching = subscribe.Config{Zones: zones, ConditionLength: settings.Limits.ConditionLength, HistoryMemory: settings.Limits.History(), Proximity: settings.Proximity.Stage()}
+	plan.Matching.Proximity.Arrival = false // all robots share the simulated clock
+	switch {
+	case plan.RecordFailures == "":
+	case !bundled:
+		plan.Files, err = collectWorld(name, nil)
+	default:
+		plan.Files = bundledFiles(name)
+	}
+	return err
+}
+
+// bundledFiles returns the files of a bundled world, even if the working folder has
+// files with the same names.
+func bundledFiles(file string) *run.World {
+	w := &run.World{}
+	worldfile.Load(func(name string) ([]byte, error) {
+		data, err := worlds.Open(name)
+		if err == nil {
+			w.Files = append(w.Files, run.WorldFile{Name: name, Data: data})
+		}
+		return data, err
+	}, file)
+	return w
+}
+
+func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
+	e, err := experiment.New(plan)
+	if bad, ok := errors.AsType[*experiment.ExpressionError](err); ok {
+		return usagef("--%s: %v", bad.Flag, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
+	} else if err != nil {
+		return err
+	}
+	var junit *os.File
+	if name := c.String("junit"); name != "" { // fail before the work, not after it
+		if junit, err = os.Create(name); err != nil {
+			return fmt.Errorf("--junit: %w", err)
+		}
+		defer junit.Close()
+	}
+	if !plan.Wander && plan.Controller == "" {
+		p.say(p.stderr, "warning: nothing drives the robots; use --controller or --wander")
+	}
+	done := p.progress("running", true, func(took time.Duration) string {
+		share, finished, failed := e.Progress()
+		text := fmt.Sprintf("%.0f %%, %d of %d seeds done, %d failed", 100*share, finished, len(plan.Seeds), failed)
+		if share > 0 {
+			text += ", " + leftText(took.Seconds()*(1-share)/share)
+		}
+		return text
+	})
+	results, err := e.Run(ctx)
+	done()
+	if err != nil && ctx.Err() == nil {
+		return err
+	}
+	for i := range results {
+		p.addCommands(c, plan, &results[i])
+	}
+	if junit != nil {
+		if err := errors.Join(experiment.WriteJUnit(junit, plan.Name, plan.Measures, results), junit.Close()); err != nil {
+			return fmt.Errorf("--junit: %w", err)
+		}
+	}
+	err = p.printRuns(c, plan.Measures, results)
+	for _, warning := range e.Warnings(results) {
+		p.say(p.stderr, "warning: %s", warning)
+	}
+	if len(results) < len(plan.Seeds) {
+		return fmt.Errorf("interrupted after %d of %d seeds", len(results), len(plan.Seeds))
+	}
+	return err
+}

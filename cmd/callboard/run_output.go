@@ -1,0 +1,122 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"callboard/cmd/callboard/internal/experiment"
+
+	"github.com/urfave/cli/v2"
+)
+
+// addCommands adds the repeat and view commands to a result that did not pass.
+func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experiment.Result) {
+	if r.Outcome == experiment.Pass {
+		return
+	}
+	program := shellWord(p.commandName())
+	r.Repeat = fmt.Sprintf("%s run %s --seeds %d --duration %s", program, shellPath(c.Args().First()), r.Seed, plan.Duration)
+	for _, name := range []string{"wander", "scatter"} {
+		if c.Bool(name) {
+			r.Repeat += " --" + name
+		}
+	}
+	if plan.Timeout > 0 {
+		r.Repeat += shellFlag("timeout", plan.Timeout.String())
+	}
+	config := shellFlag("config", c.String("config"))
+	r.Repeat += shellFlag("controller", plan.Controller) + config
+	for _, name := range []string{"never", "eventually", "measure", "robot"} {
+		for _, text := range textsOf(c, name) {
+			r.Repeat += shellFlag(name, text)
+		}
+	}
+	r.Repeat += shellFlag("record-failures", plan.RecordFailures)
+	if r.Recording != "" {
+		r.View = fmt.Sprintf("%s view %s --at %s%s", program, shellPath(r.Recording), r.Moment(), config)
+	}
+}
+
+var shellSafe = regexp.MustCompile(`^[\w./][\w./:,=+@-]*$`)
+
+// shellWord quotes text for a POSIX shell.
+func shellWord(text string) string {
+	if shellSafe.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// shellPath quotes a path so that it is not read as a flag.
+func shellPath(path string) string {
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+	return shellWord(path)
+}
+
+// shellFlag returns a flag with a leading space, or nothing for an empty value.
+func shellFlag(name, value string) string {
+	switch {
+	case value == "":
+		return ""
+	case value[0] == '-':
+		return " --" + name + "=" + shellWord(value)
+	}
+	return " --" + name + " " + shellWord(value)
+}
+
+// printRuns prints the results, the failures and the pass rate. It returns errQuiet
+// unless all runs passed.
+func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, results []experiment.Result) (err error) {
+	notes := p.stderr
+	switch {
+	case c.Bool("json"):
+		out := json.NewEncoder(p.stdout)
+		out.SetEscapeHTML(false)
+		for _, r := range results {
+			err = cmp.Or(err, out.Encode(r))
+		}
+	case c.Bool("csv"):
+		err = experiment.WriteCSV(p.stdout, measures, results)
+	default:
+		notes = p.stdout
+		runsTable(measures, results).print(p.stdout, style{p.colours(p.stdout)}, 0)
+	}
+	passed, unrecorded := 0, false
+	for _, r := range results {
+		if r.Outcome == experiment.Pass {
+			passed++
+			continue
+		}
+		err = cmp.Or(err, errQuiet)
+		unrecorded = unrecorded || r.Outcome == experiment.Fail && c.String("record-failures") == ""
+		p.say(notes, "\nseed %d: %s: %s\n  %s", r.Seed, r.Outcome, experiment.Printable(r.Message), strings.Join(r.Details(), "\n  "))
+	}
+	if unrecorded {
+		p.say(notes, "\nAdd --record-failures DIR to get a recording to view.")
+	}
+	if len(results) > 0 && (notes == p.stdout || passed < len(results)) {
+		p.say(notes, "\n%d of %d passed (%d %%)", passed, len(results), 100*passed/len(results))
+	}
+	return err
+}
+
+func runsTable(measures []experiment.Measure, results []experiment.Result) *table {
+	t := &table{headings: []string{"SEED", "OUTCOME", "DIGEST"}, right: map[int]bool{}}
+	for _, name := range experiment.Columns(measures) {
+		t.right[len(t.headings)] = true
+		t.headings = append(t.headings, experiment.Printable(name))
+	}
+	for _, r := range results {
+		row := []string{fmt.Sprint(r.Seed), string(r.Outcome), r.Digest}
+		for _, cell := range r.Cells(measures, 3) {
+			row = append(row, cmp.Or(cell, "-"))
+		}
+		t.add(row...)
+	}
+	return t
+}
