@@ -202,6 +202,9 @@ func (k *checker) file(name string) {
 		_, problems := config.Load(name, nil)
 		k.tell(problems...)
 	default:
+		if k.rosMap(name) {
+			return
+		}
 		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
 			k.wrong(name, noFile(name, err))
 			return

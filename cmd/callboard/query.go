@@ -58,7 +58,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
-			&cli.StringFlag{Name: "world", Usage: "`FILE.world` to draw the paths in, and for the start poses of robots whose\nrecording has only odometry (default the recorded world)"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` to draw the paths in, and for the start poses of robots\nwhose recording has only odometry (default the recorded world, or the scans)"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -304,7 +304,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 		Proximity: q.settingsOf.Proximity.Stage(),
 	}
 	if q.plot != "" {
-		c.Also = []view.Kind{view.KindPosition}
+		c.Also = []view.Kind{view.KindPosition, view.KindLaser}
 	}
 	out := &queryOutput{p: q.p, several: len(q.asked) > 1}
 	switch {

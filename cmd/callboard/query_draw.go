@@ -328,6 +328,11 @@ func line(dots []dot, from float64, ink color.NRGBA) *plotter.Line {
 func (d *drawing) paths() panel {
 	p := newPlot("paths and match locations")
 	p.X.Label.Text, p.Y.Label.Text = "x, m", "y, m"
+	if d.scans != nil {
+		if plan := d.scans.Plan(); len(plan.Outlines) > 0 {
+			p.Add(scanCells(plan))
+		}
+	}
 	for _, w := range d.walls {
 		points := make(plotter.XYs, 0, len(w.Points)+1)
 		for _, q := range append(slices.Clone(w.Points), w.Points[0]) {

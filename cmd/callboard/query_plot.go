@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/cmd/callboard/internal/scanmap"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 	"callboard/subscribe/condition"
@@ -26,6 +28,7 @@ type drawing struct {
 	texts      []string // of the conditions
 	values     []drawnValue
 	walls      []sim.Outline
+	scans      *scanmap.Map // nil if there is a floor plan
 	robots     []*drawnRobot
 	// The first and the last moment of the run, in s.
 	first, last float64
@@ -78,11 +81,44 @@ func (q *querier) drawing() (*drawing, error) {
 		d.values = append(d.values, drawnValue{name, text, unitOf(text), p})
 	}
 	w, err := q.recordedWorld()
-	if err != nil || w == nil {
+	if err != nil {
 		return d, err
 	}
-	d.walls = w.Still()
+	if w != nil {
+		d.walls = w.Still()
+	} else if d.walls = q.recordedPlan(); d.walls == nil {
+		d.scans = &scanmap.Map{}
+	}
 	return d, nil
+}
+
+// recordedPlan returns the first floor plan that is stored without a world file.
+func (q *querier) recordedPlan() (walls []sim.Outline) {
+	for _, s := range q.sources {
+		w, err := s.File.World()
+		if err != nil || w == nil || len(w.Plans()) == 0 {
+			continue // recordedWorld has reported the error
+		}
+		var plan floorPlan
+		if err := json.Unmarshal(w.Plans()[0], &plan); err != nil {
+			fmt.Fprintf(q.p.stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
+			continue
+		}
+		for _, o := range plan.Outlines {
+			var wall sim.Outline
+			for _, p := range o.Points {
+				wall.Points = append(wall.Points, sim.Point{X: p[0], Y: p[1]})
+			}
+			for i := len(o.Points) - 2; i > 0 && !o.Closed; i-- { // walls are drawn closed, so retrace the line
+				wall.Points = append(wall.Points, wall.Points[i])
+			}
+			if len(wall.Points) > 1 {
+				walls = append(walls, wall)
+			}
+		}
+		return walls
+	}
+	return nil
 }
 
 // recordedWorld returns the world to draw in, nil if there is none.
@@ -122,10 +158,15 @@ func (d *drawing) sink(name string) query.Sink {
 	var text []byte
 	onTicks := d.query.OnTicks()
 	var history func(string) condition.History
+	accumulate := func(*view.Arrival) {}
+	if d.scans != nil {
+		accumulate = d.scans.Observer()
+	}
 	return query.Sink{
 		Histories: func(of func(string) condition.History) { history = of },
 		Span:      func(condition int, from, to float64) { r.spans[condition].add(from, to) },
 		Observe: func(a *view.Arrival, holds func(int) bool) {
+			accumulate(a)
 			tick := a.Kind == view.KindNearest
 			switch {
 			case onTicks && !tick: // readings are ahead of the verdicts

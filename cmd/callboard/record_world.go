@@ -104,6 +104,9 @@ func (c *collected) world(first []string) (*run.World, error) {
 		if err != nil || !ok {
 			continue
 		}
+		if len(w.Files) == 0 && worldfile.IsROSMap(data) { // World.File finds it by this extension
+			relative = strings.TrimSuffix(relative, filepath.Ext(relative)) + ".yaml"
+		}
 		w.Files = append(w.Files, run.WorldFile{Name: filepath.ToSlash(relative), Data: data})
 	}
 	return w, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -18,12 +19,12 @@ import (
 )
 
 func (p *program) view() command {
-	play, at := newPlayback(), point()
+	play, at := newPlayback(), timestamp()
 	return command{
 		name: "view", summary: "view recordings in the web UI", args: "FILE…",
 		about: `Replays recordings (Player logs, gzipped logs or MCAP) into a temporary broker and
 prints the address of its web UI. Conditions and clients see the robots as if they
-were live. The floor plan is shown if the recording includes its world.
+were live. Without a recorded world or --world, the scans form the floor plan.
 
 Playback starts immediately unless --at is set, and loops unless --once is set. In the
 web UI you can pause, seek and change the speed. The timeline marks the matches in
@@ -37,6 +38,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and robot settings"},
 		}, logFlags("warn")),
@@ -55,16 +57,24 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
 			}
-			robots, err := p.viewedRobots(c.String("config"), sources)
+			robots, err := p.viewedRobots(c.String("config"), c.String("world"), sources)
 			if err != nil {
 				return err
+			}
+			maps, err := p.viewMaps(ctx, c.String("world"), sources, robots, logger)
+			if err != nil {
+				return err
+			}
+			plans := runPlans(sources)
+			if c.String("world") != "" {
+				plans = nil
 			}
 			data, err := os.MkdirTemp("", "callboard-view-")
 			if err != nil {
 				return err
 			}
 			defer os.RemoveAll(data)
-			servers, err := replayServers(r, runMaps(sources, logger), "127.0.0.1:0", logger)
+			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err
 			}
@@ -78,7 +88,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			}
 			page := &viewed{replay: r, sources: sources, settings: settings, robots: robots}
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: runPlans(sources), Extra: map[string]func() any{"replay": page.state}, Actions: page.actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), World: plans, Extra: map[string]func() any{"replay": page.state}, Actions: page.actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -99,13 +109,24 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 	}
 }
 
+// timestamp is the value of a flag that takes a reading time, with or without @.
+func timestamp() *flagValue[replay.Point] {
+	return &flagValue[replay.Point]{parse: func(text string) (replay.Point, error) {
+		at, err := point().parse("@" + strings.TrimPrefix(text, "@"))
+		if err != nil {
+			return at, errors.New("expected a reading time in seconds (12.3)")
+		}
+		return at, nil
+	}}
+}
+
 // viewedRobots reads the robots' settings from a configuration file, which may be "".
-func (p *program) viewedRobots(file string, sources []replay.Source) (*recordedRobots, error) {
+func (p *program) viewedRobots(file, world string, sources []replay.Source) (*recordedRobots, error) {
 	settings, problems := config.Load(file, nil)
 	if problems.Err() != nil && file != "" {
 		return nil, &problemsError{lines: problems.Lines(false)}
 	}
-	robots, err := newRecordedRobots(settings, "")
+	robots, err := newRecordedRobots(settings, world)
 	if err != nil {
 		return nil, err
 	}

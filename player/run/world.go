@@ -33,12 +33,15 @@ type WorldFile struct {
 	Data []byte
 }
 
-// File is the name of the world file, "" if there is none.
+// File is the name of the world file or ROS map, "" if there is none.
 func (w *World) File() string {
 	for _, f := range w.Files {
 		if strings.EqualFold(path.Ext(f.Name), ".world") {
 			return f.Name
 		}
+	}
+	if len(w.Files) > 0 && path.Ext(w.Files[0].Name) == ".yaml" {
+		return w.Files[0].Name
 	}
 	return ""
 }

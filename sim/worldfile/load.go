@@ -9,7 +9,22 @@ type Open func(name string) ([]byte, error)
 // Load reads the world file of that name with all that it includes. The World
 // is nil if any of the problems is an Error; Warnings tell what was tolerated,
 // put right or left out.
+//
+// The file may also be a ROS map (see IsROSMap), which loads as a world without robots.
 func Load(open Open, name string) (*World, problem.List) {
+	text, err := open(name)
+	if err == nil && IsROSMap(text) {
+		return loadROSMap(open, name, text)
+	}
+	return loadStage(func(file string) ([]byte, error) {
+		if file == name {
+			return text, err
+		}
+		return open(file)
+	}, name)
+}
+
+func loadStage(open Open, name string) (*World, problem.List) {
 	f, problems := Parse(open, name)
 	if f == nil {
 		return nil, problems

@@ -113,9 +113,18 @@ func (b bits) set(i int) { b[i>>6] |= 1 << (uint(i) & 63) }
 
 // decodeMask reads a picture in any of the formats that Stage reads.
 func decodeMask(data []byte) (*mask, error) {
-	if m, ok, err := decodePNM(data); ok {
+	if m, ok, err := decodePNM(data, func(first int, _ float64) bool { return first <= maxSolid }); ok {
 		return m, err
 	}
+	img, err := decodeImage(data)
+	if err != nil {
+		return nil, err
+	}
+	return maskOf(img), nil
+}
+
+// decodeImage reads a picture other than PNM, within the size limits.
+func decodeImage(data []byte) (image.Image, error) {
 	cfg, format, err := image.DecodeConfig(bytes.NewReader(data))
 	if err != nil {
 		return nil, fmt.Errorf("is not a picture of a known format; expected PNG, JPEG, GIF, BMP or PNM")
@@ -134,7 +143,7 @@ func decodeMask(data []byte) (*mask, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read as %s: %v", strings.ToUpper(format), err)
 	}
-	return maskOf(img), nil
+	return img, nil
 }
 
 // pixelSize is how many bytes a pixel takes once it is read.

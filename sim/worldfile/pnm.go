@@ -6,8 +6,9 @@ import (
 )
 
 // decodePNM reads PBM, PGM and PPM pictures, as text (P1 to P3) or bytes (P4
-// to P6). ok tells whether data is one of them.
-func decodePNM(data []byte) (m *mask, ok bool, err error) {
+// to P6). ok tells whether data is one of them. solid classifies a pixel by its
+// first channel and the mean of its channels, both from 0 to 255.
+func decodePNM(data []byte, solid func(first int, mean float64) bool) (m *mask, ok bool, err error) {
 	if len(data) < 3 || data[0] != 'P' || data[1] < '1' || data[1] > '6' {
 		return nil, false, nil
 	}
@@ -37,7 +38,7 @@ func decodePNM(data []byte) (m *mask, ok bool, err error) {
 	}
 	for y := 0; y < height; y++ {
 		for x := 0; x < width; x++ {
-			v := 0
+			v, rest := 0, 0
 			switch {
 			case bitmap && plain:
 				v = 1 - p.digit()
@@ -46,7 +47,7 @@ func decodePNM(data []byte) (m *mask, ok bool, err error) {
 			case plain:
 				v = p.number()
 				for i := 1; i < channels; i++ {
-					p.number()
+					rest += p.number()
 				}
 			default:
 				bytes := 1 + btoi(most > 255)
@@ -55,8 +56,11 @@ func decodePNM(data []byte) (m *mask, ok bool, err error) {
 				if bytes == 2 {
 					v = v<<8 | int(data[at+1])
 				}
+				for i := bytes; i < channels*bytes; i++ {
+					rest += int(data[at+i]) << (8 * (bytes - 1 - i%bytes))
+				}
 			}
-			if v*255/most <= maxSolid {
+			if solid(v*255/most, float64(v+rest)*255/float64(most*channels)) {
 				m.solid.set(y*width + x)
 			}
 		}

@@ -1,0 +1,26 @@
+package main
+
+import (
+	"callboard/player/regular"
+	"callboard/sim"
+	"callboard/sim/worldfile"
+)
+
+// rosMap checks a file if it is a ROS map, and reports whether it is one.
+func (k *checker) rosMap(name string) bool {
+	if text, err := regular.Read(name, worldfile.MaxROSMap); err != nil || !worldfile.IsROSMap(text) {
+		return false
+	}
+	file, problems := worldfile.Load(openFile, name)
+	k.tell(problems...)
+	if file == nil {
+		return true
+	}
+	if w, err := sim.New(sim.Config{World: file}); err != nil {
+		k.wrong(name, err.Error())
+	} else if outlines := len(w.Still()); outlines > 0 {
+		low, high := w.Bounds()
+		k.note(name, "a ROS map with %s, x %.2f to %.2f m, y %.2f to %.2f m", plural(outlines, "outline"), low.X, high.X, low.Y, high.Y)
+	}
+	return true
+}
