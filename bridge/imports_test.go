@@ -108,7 +108,7 @@ var siblings = map[string]map[string]string{
 		"server":    "deadline iface listener",
 
 		"internal/rosmsg": "iface",
-		"internal/rosbag": "regular",
+		"internal/rosbag": "mcap regular",
 	},
 	"sim": {
 		".":         "worldfile",

@@ -10,8 +10,8 @@ import (
 )
 
 // quick says that this is the build of make demo on a machine that has compiled
-// nothing yet: not optimized, and without the benchmarks, NATS and the drawing of
-// plots, whose packages nothing else needs. It takes half the time.
+// nothing yet: not optimized, and without the benchmarks, NATS, SQLite and the
+// drawing of plots, whose packages nothing else needs. It takes half the time.
 const quick = true
 
 func (p *program) bench() command { return leftOut("bench", "NAME", "run reproducible benchmarks") }

@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/klauspost/compress/zstd"
+
 	"callboard/player/problem"
 )
 
@@ -82,6 +84,10 @@ type Reader struct {
 	wanted  selection
 	current int    // index in parts
 	cursor  cursor // of the current part, or nil
+
+	scratch  scratch
+	zstd     *zstd.Decoder
+	expanded []byte // the last decompressed message
 }
 
 // Open opens a bag file or folder and counts its messages, which takes a pass
@@ -89,6 +95,7 @@ type Reader struct {
 func Open(path string) (*Reader, error) {
 	r := &Reader{path: path, topics: catalog{}}
 	if err := r.load(); err != nil {
+		r.Close()
 		return nil, err
 	}
 	r.Select(nil)
@@ -100,9 +107,11 @@ func (r *Reader) Format() string { return r.format }
 
 // Topics returns the topics, sorted by name.
 func (r *Reader) Topics() []*Topic {
-	return slices.SortedFunc(maps.Values(r.topics), func(a, b *Topic) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Encoding, b.Encoding))
-	})
+	return slices.SortedFunc(maps.Values(r.topics), compareTopics)
+}
+
+func compareTopics(a, b *Topic) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Encoding, b.Encoding))
 }
 
 // Select restarts reading at the beginning, with only the topics that keep
@@ -129,7 +138,9 @@ func (r *Reader) Next() (Message, error) {
 			}
 			r.cursor = c
 		}
-		if m, err := r.cursor.next(); err != io.EOF {
+		if m, err := r.cursor.next(); err == nil {
+			return r.expand(m)
+		} else if err != io.EOF {
 			return m, err
 		}
 		r.seek(r.current + 1)
@@ -154,10 +165,13 @@ func (r *Reader) Progress() float64 {
 	return done / float64(len(r.parts))
 }
 
-// Close releases the bag's files.
+// Close releases the bag's files and removes temporary copies.
 func (r *Reader) Close() error {
 	r.seek(len(r.parts))
-	return nil
+	if r.zstd != nil {
+		r.zstd.Close()
+	}
+	return r.scratch.remove()
 }
 
 func (r *Reader) seek(part int) {

@@ -7,7 +7,7 @@ import (
 
 // ros1Bag is a ROS 1 bag of format 2.0.
 type ros1Bag struct {
-	name        string
+	source
 	topics      catalog
 	connections map[int64]*Topic
 	start       int64 // of the first record after the bag header
@@ -22,8 +22,9 @@ type chunkInfo struct {
 	topics     []*Topic
 }
 
-func loadROS1(name string, topics catalog) (part, error) {
-	b := &ros1Bag{name: name, topics: topics, connections: map[int64]*Topic{}}
+func loadROS1(s source, topics catalog) (part, error) {
+	name := s.name
+	b := &ros1Bag{source: s, topics: topics, connections: map[int64]*Topic{}}
 	c, err := b.open(nil)
 	if err != nil {
 		return nil, err
@@ -117,10 +118,17 @@ func (b *ros1Bag) connect(header, data fields) error {
 	return err
 }
 
-func (b *ros1Bag) read(wanted selection) (cursor, error) { return b.open(wanted) }
+func (b *ros1Bag) read(wanted selection) (cursor, error) {
+	for i := 1; i < len(b.chunks); i++ {
+		if b.chunks[i].start+maxOverlap < b.chunks[i-1].end {
+			return mergeTopics(wanted, func(s selection) (cursor, error) { return b.open(s) })
+		}
+	}
+	return b.open(wanted)
+}
 
 func (b *ros1Bag) open(wanted selection) (*ros1Cursor, error) {
-	f, size, err := openFile(b.name)
+	f, size, err := openFile(b.path)
 	if err != nil {
 		return nil, err
 	}

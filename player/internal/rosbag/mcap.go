@@ -1,0 +1,137 @@
+package rosbag
+
+import (
+	"errors"
+	"io"
+	"math"
+
+	"callboard/player/mcap"
+	"callboard/player/problem"
+)
+
+// mcapBag is an MCAP file.
+type mcapBag struct {
+	source
+	topics    catalog
+	channels  map[uint16]*Topic
+	indexed   bool
+	unordered bool
+}
+
+func loadMCAP(s source, topics catalog) (part, error) {
+	b := &mcapBag{source: s, topics: topics, channels: map[uint16]*Topic{}}
+	f, size, err := openFile(s.path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	summary, err := mcap.ReadSummary(f, size, s.name)
+	if b.indexed = err == nil && summary.Complete() && len(summary.Statistics.ChannelMessages) > 0; !b.indexed {
+		c, err := b.open(nil)
+		if err != nil {
+			return nil, err
+		}
+		defer c.close()
+		return b, count(c)
+	}
+	for id, channel := range summary.Channels() {
+		if err := b.connect(channel, summary.Schema(channel.SchemaID)); err != nil {
+			return nil, inFile(s.name, err.Error())
+		}
+		b.channels[id].Count += int64(min(summary.Statistics.ChannelMessages[id], uint64(size)))
+	}
+	for i, c := range summary.Chunks[1:] {
+		b.unordered = b.unordered || c.EndTime > 0 && c.StartTime+maxOverlap < summary.Chunks[i].EndTime
+	}
+	return b, nil
+}
+
+func (b *mcapBag) connect(c *mcap.Channel, schema *mcap.Schema) (err error) {
+	kind := ""
+	if schema != nil {
+		kind = schema.Name
+	}
+	b.channels[c.ID], err = b.topics.topic(c.Topic, kind, c.Encoding)
+	return err
+}
+
+func (b *mcapBag) read(wanted selection) (cursor, error) {
+	if b.unordered {
+		return mergeTopics(wanted, b.open)
+	}
+	return b.open(wanted)
+}
+
+func (b *mcapBag) open(wanted selection) (cursor, error) {
+	f, size, err := openFile(b.path)
+	if err != nil {
+		return nil, err
+	}
+	c := &mcapCursor{bag: b, file: f, size: size, wanted: wanted}
+	if b.indexed {
+		var summary *mcap.Summary
+		if summary, err = mcap.ReadSummary(f, size, b.name); err == nil {
+			c.in = summary.Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }})
+		}
+	} else {
+		c.in, err = mcap.NewReader(mcap.ReaderConfig{R: f, Name: b.name})
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+type mcapCursor struct {
+	bag    *mcapBag
+	file   io.Closer
+	size   int64
+	wanted selection // nil selects all topics
+	cut    error     // held back until the last chunk's messages have been read
+	in     interface {
+		Next() (*mcap.Message, error)
+		Offset() (offset, within int64)
+		Close()
+	}
+}
+
+func (c *mcapCursor) next() (Message, error) {
+	for {
+		m, err := c.in.Next()
+		if err != nil {
+			if p, ok := errors.AsType[*problem.Problem](err); ok && p.Ends {
+				p.Offset, c.cut = c.size, p
+				continue
+			}
+			if err == io.EOF && c.cut != nil {
+				err, c.cut = c.cut, nil
+			}
+			return Message{}, err
+		}
+		if scan, ok := c.in.(*mcap.Reader); ok && c.bag.channels[m.ChannelID] == nil {
+			channel := scan.Channel(m.ChannelID)
+			if err := c.bag.connect(channel, scan.Schema(channel.SchemaID)); err != nil {
+				return Message{}, c.problem(err.Error())
+			}
+		}
+		if t := c.bag.channels[m.ChannelID]; c.wanted == nil || c.wanted[t] {
+			return Message{Topic: t, Time: int64(min(m.LogTime, math.MaxInt64)), Data: m.Data}, nil
+		}
+	}
+}
+
+func (c *mcapCursor) progress() float64 {
+	at, _ := c.in.Offset()
+	return float64(at) / float64(c.size)
+}
+
+func (c *mcapCursor) problem(message string) *problem.Problem {
+	at, _ := c.in.Offset()
+	return atByte(c.bag.name, at, message)
+}
+
+func (c *mcapCursor) close() {
+	c.in.Close()
+	c.file.Close()
+}

@@ -1,0 +1,48 @@
+package rosbag
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"callboard/player/regular"
+)
+
+// scratch is a temporary folder, created on first use.
+type scratch struct {
+	dir   string
+	files int
+}
+
+// path returns the name for a new file.
+func (s *scratch) path() (path string, err error) {
+	if s.dir == "" {
+		s.dir, err = os.MkdirTemp("", "callboard-bag-")
+	}
+	s.files++
+	return filepath.Join(s.dir, strconv.Itoa(s.files)), err
+}
+
+func (s *scratch) remove() error { return os.RemoveAll(s.dir) }
+
+// save writes at most limit bytes to a new file.
+func save(path string, in io.Reader, limit int64) (int64, error) {
+	f, err := os.Create(path)
+	if err != nil {
+		return 0, err
+	}
+	n, err := io.Copy(f, io.LimitReader(in, limit))
+	return n, errors.Join(err, f.Close())
+}
+
+func copyFile(to, from string, limit int64) error {
+	f, err := regular.Open(from)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	_, err = save(to, f, limit)
+	return err
+}

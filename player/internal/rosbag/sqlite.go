@@ -1,0 +1,259 @@
+package rosbag
+
+import (
+	"database/sql"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"callboard/player/problem"
+)
+
+// sqliteDriver is registered by modernc.org/sqlite. The main package imports
+// it, because it is too slow to compile for every user of this package.
+const sqliteDriver = "sqlite"
+
+// sqliteBag is a ROS 2 bag in an SQLite database.
+type sqliteBag struct {
+	source
+	options string
+	ids     map[int64]*Topic
+	counts  map[int64]int64
+	cut     *problem.Problem // set if the file is truncated
+	damaged bool             // the time index is not to be trusted
+}
+
+func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch) (part, error) {
+	if !slices.Contains(sql.Drivers(), sqliteDriver) {
+		return nil, inFile(s.name, "this build cannot read SQLite bags; run make build for the full binary (Go programs: import modernc.org/sqlite)")
+	}
+	if len(head) < headSize {
+		return nil, truncated(s.name, size, "within the database header")
+	}
+	b := &sqliteBag{source: s, ids: map[int64]*Topic{}, counts: map[int64]int64{}}
+	if err := b.prepare(head, size, tmp); err != nil {
+		return nil, fmt.Errorf("making a temporary copy of %s: %w", s.name, err)
+	}
+	db, err := b.open()
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close()
+	if err := b.readTopics(db, topics); err != nil {
+		if b.cut != nil {
+			return nil, b.cut
+		}
+		return nil, inFile(s.name, "the database is not a readable ROS 2 bag: "+err.Error())
+	}
+	if b.damaged = b.cut != nil || b.readCounts(db) != nil; b.damaged {
+		c, err := b.read(nil)
+		if err != nil {
+			return nil, err
+		}
+		defer c.close()
+		return b, count(c)
+	}
+	for id, t := range b.ids {
+		t.Count += b.counts[id]
+	}
+	return b, nil
+}
+
+// prepare chooses how to open the database without creating files beside it.
+// It works on a copy if there is a write-ahead log, which SQLite ignores for an
+// immutable database, or a partial last page, which SQLite would pad with zeros.
+func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
+	original := b.path
+	copyPrefix := func(n int64) error {
+		if b.path, err = tmp.path(); err != nil {
+			return err
+		}
+		return copyFile(b.path, original, n)
+	}
+	if wal, err := os.Stat(original + "-wal"); err == nil && wal.Size() > 0 {
+		b.options = "mode=ro"
+		if err := copyPrefix(size); err != nil {
+			return err
+		}
+		return copyFile(b.path+"-wal", original+"-wal", wal.Size())
+	}
+	b.options = "mode=ro&immutable=1"
+	page := int64(binary.BigEndian.Uint16(head[16:]))
+	if page <= 1 {
+		page = 1 << 16
+	}
+	if full := page * int64(binary.BigEndian.Uint32(head[28:])); size < full {
+		b.cut = truncated(b.name, size, fmt.Sprintf("within a database of %d bytes", full))
+		b.options += "&_pragma=writable_schema(1)" // makes SQLite accept the short file
+		if size%page != 0 {
+			return copyPrefix(size - size%page)
+		}
+	}
+	return nil
+}
+
+func (b *sqliteBag) open() (*sql.DB, error) {
+	path, err := filepath.Abs(b.path)
+	if err != nil {
+		return nil, err
+	}
+	u := url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/"), RawQuery: b.options + "&_pragma=cell_size_check(1)"}
+	if strings.HasPrefix(path, `\\`) {
+		u.Path = filepath.ToSlash(path)
+	}
+	return sql.Open(sqliteDriver, u.String())
+}
+
+func (b *sqliteBag) readTopics(db *sql.DB, topics catalog) error {
+	// A view or a generated column could compute for an unbounded time.
+	var tables int
+	if err := db.QueryRow(`SELECT count(*) FROM pragma_table_list t WHERE type = 'table' AND name IN ('topics', 'messages')
+		AND NOT EXISTS (SELECT 1 FROM pragma_table_xinfo(t.name) WHERE hidden)`).Scan(&tables); err != nil {
+		return err
+	} else if tables != 2 {
+		return errors.New("expected the ordinary tables topics and messages")
+	}
+	rows, err := db.Query("SELECT id, name, type, serialization_format FROM topics")
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for n := 0; rows.Next(); n++ {
+		if n == maxTopics {
+			return fmt.Errorf("it has more than %d topics", maxTopics)
+		}
+		var id int64
+		var name, kind, encoding string
+		if err := rows.Scan(&id, &name, &kind, &encoding); err != nil {
+			return err
+		}
+		if b.ids[id], err = topics.topic(name, kind, encoding); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+func (b *sqliteBag) readCounts(db *sql.DB) error {
+	rows, err := db.Query("SELECT topic_id, count(*) FROM messages GROUP BY topic_id")
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var id, n int64
+		if err := rows.Scan(&id, &n); err != nil {
+			return err
+		}
+		if b.ids[id] != nil {
+			b.counts[id] = n
+		}
+	}
+	return rows.Err()
+}
+
+func (b *sqliteBag) read(wanted selection) (cursor, error) {
+	db, err := b.open()
+	if err != nil {
+		return nil, err
+	}
+	c := &sqliteCursor{bag: b, db: db}
+	var ids []string
+	for id, t := range b.ids {
+		if wanted == nil || wanted[t] {
+			ids = append(ids, strconv.FormatInt(id, 10))
+			if c.total += b.counts[id]; b.damaged {
+				c.total += t.Count
+			}
+		}
+	}
+	order := "timestamp, id"
+	if b.damaged {
+		order = "id"
+	}
+	c.rows, err = db.Query(fmt.Sprintf(`SELECT id, topic_id, timestamp, CASE WHEN octet_length(data) <= %d THEN data ELSE 0 END
+		FROM messages WHERE +topic_id IN (%s) ORDER BY %s`, maxData, strings.Join(ids, ","), order))
+	if err != nil {
+		db.Close()
+		return nil, c.end(err)
+	}
+	return c, nil
+}
+
+type sqliteCursor struct {
+	bag         *sqliteBag
+	db          *sql.DB
+	rows        *sql.Rows
+	read, total int64
+	done        bool
+
+	id, topic, time integer
+	data            blob
+}
+
+// integer and blob accept only their own type, which avoids conversions and copies.
+type (
+	integer int64
+	blob    []byte
+)
+
+func (i *integer) Scan(value any) error {
+	n, ok := value.(int64)
+	if *i = integer(n); !ok {
+		return errors.New("expected integers in id, topic_id and timestamp")
+	}
+	return nil
+}
+
+func (b *blob) Scan(value any) error {
+	data, ok := value.([]byte)
+	if *b = data; !ok {
+		return fmt.Errorf("expected a blob of at most %d bytes in data", maxData)
+	}
+	return nil
+}
+
+func (c *sqliteCursor) next() (Message, error) {
+	if c.done {
+		return Message{}, io.EOF
+	}
+	if c.done = !c.rows.Next(); c.done {
+		return Message{}, c.end(c.rows.Err())
+	}
+	c.read++
+	if err := c.rows.Scan(&c.id, &c.topic, &c.time, &c.data); err != nil {
+		return Message{}, c.problem(err.Error())
+	}
+	return Message{Topic: c.bag.ids[int64(c.topic)], Time: int64(c.time), Data: c.data}, nil
+}
+
+// end explains why there are no more rows.
+func (c *sqliteCursor) end(err error) error {
+	switch {
+	case c.bag.cut != nil:
+		return new(*c.bag.cut)
+	case err != nil:
+		return inFile(c.bag.name, fmt.Sprintf("the database is unreadable after message %d: %v", c.id, err))
+	}
+	return io.EOF
+}
+
+func (c *sqliteCursor) progress() float64 { return float64(c.read) / float64(max(1, c.total)) }
+
+func (c *sqliteCursor) problem(message string) *problem.Problem {
+	p := inFile(c.bag.name, message)
+	p.Key = fmt.Sprintf("message %d", c.id)
+	return p
+}
+
+func (c *sqliteCursor) close() {
+	c.rows.Close()
+	c.db.Close()
+}
