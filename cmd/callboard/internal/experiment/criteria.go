@@ -92,7 +92,7 @@ func (k *criteria) addMeasures(c *Config) error {
 				k.reads = append(k.reads, kind.Interfaces()...)
 			}
 		}
-		spec := protocol.Subscription{ID: fmt.Sprint("measure-", i+1), Condition: "false", Robots: c.Robots, Select: map[string]string{"value": measure.Expression}}
+		spec := protocol.Subscription{ID: fmt.Sprint("measure-", i+1), Condition: "time < 0", Robots: c.Robots, Select: map[string]string{"value": measure.Expression}}
 		if p.UsesProximity() {
 			spec.Condition = "nearest.distance < 0"
 		} else if len(p.Operators()) == 0 {

@@ -54,7 +54,7 @@ func (m *meter) sample(robot int, s *subscribe.Session, env *condition.Env) {
 		v = 1
 	case "false":
 	default:
-		if v, err = strconv.ParseFloat(string(m.text), 64); err != nil {
+		if v, err = strconv.ParseFloat(string(m.text), 64); err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
 			return
 		}
 	}
