@@ -139,6 +139,9 @@ func bundledFiles(file string) *run.World {
 }
 
 func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
+	if len(plan.Seeds) == 1 { // several controllers would mix their output
+		plan.Output = p.stderr
+	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*experiment.ExpressionError](err); ok {
 		return usagef("--%s: %v", bad.Flag, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))

@@ -4,23 +4,31 @@ import (
 	"context"
 	"errors"
 
-	"callboard/player"
+	"callboard/cmd/callboard/internal/lockstep"
 )
 
-// controller drives the robots of a trial. For each step, the trial calls Await, advances
-// the world, passes its readings on and calls Stepped. A final Await follows the last step.
-type controller interface {
-	Await(ctx context.Context) error
-	Changed(*player.Device)
-	Arrive(player.Reading)
-	Stepped(now float64, last bool)
-	Close()
-}
+// controller drives the robots of a trial.
+type controller = *lockstep.Controller
 
-// startController starts Config.Controller. Its commands go to t.stepper.Command.
-func (t *trial) startController(context.Context) (controller, error) {
-	return nil, errors.New("--controller is not supported")
+// startController starts Config.Controller.
+func (t *trial) startController(ctx context.Context) (controller, error) {
+	c := lockstep.Config{
+		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
+		Matching: t.config.Matching, World: t.config.Name, Commanded: t.stepper.Commanded,
+	}
+	for i, name := range t.stepper.Robots() {
+		c.Robots = append(c.Robots, lockstep.Robot{Name: name, Model: t.world.Find(name), Devices: t.stepper.Devices(i)})
+	}
+	return lockstep.Start(ctx, c)
 }
 
 // abort records the error that ended a trial.
-func (r *Result) abort(err error) { r.Outcome, r.Message = Error, err.Error() }
+func (r *Result) abort(err error) {
+	r.Outcome, r.Message = Error, err.Error()
+	if f, ok := errors.AsType[*lockstep.Failure](err); ok {
+		r.Stderr = f.Stderr
+		if f.Timeout {
+			r.Outcome = Timeout
+		}
+	}
+}

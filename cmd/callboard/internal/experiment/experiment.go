@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 	"sync"
@@ -32,6 +33,7 @@ type Config struct {
 
 	Controller string        // a shell command line; default none
 	Timeout    time.Duration // wall time that the controller may take for a step
+	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
 	Matching subscribe.Config // zones, limits and proximity settings
 	Rules    []rules.Rule
