@@ -131,6 +131,9 @@ func (r *Reader) Select(keep func(*Topic) bool) {
 func (r *Reader) Next() (Message, error) {
 	for r.current < len(r.parts) {
 		if r.cursor == nil {
+			if err := r.scratch.restore(); err != nil {
+				return Message{}, err
+			}
 			c, err := r.parts[r.current].read(r.wanted)
 			if err != nil {
 				r.current++
@@ -165,11 +168,13 @@ func (r *Reader) Progress() float64 {
 	return done / float64(len(r.parts))
 }
 
-// Close releases the bag's files and removes temporary copies.
+// Close releases the bag's files and removes temporary copies. Select reopens
+// the bag without counting its messages again.
 func (r *Reader) Close() error {
 	r.seek(len(r.parts))
 	if r.zstd != nil {
 		r.zstd.Close()
+		r.zstd = nil
 	}
 	return r.scratch.remove()
 }

@@ -117,7 +117,7 @@ func only(topic string, all messages) messages {
 	return slices.DeleteFunc(slices.Clone(all), func(m bagtest.Message) bool { return m.Topic != topic })
 }
 
-// expect reads a bag whole and, if it is intact, topic by topic.
+// expect reads a bag whole, then reopens it for each topic.
 func expect(t *testing.T, path string, want messages, complaints ...string) {
 	t.Helper()
 	r := must(Open(path))
@@ -127,6 +127,7 @@ func expect(t *testing.T, path string, want messages, complaints ...string) {
 		t.Fatalf("%s: got %d messages and %v, want the %d written and %q", path, len(got), problems, len(want), complaints)
 	}
 	for _, topic := range r.Topics() {
+		r.Close()
 		r.Select(func(other *Topic) bool { return other == topic })
 		if got, _ := drain(t, r); !same(got, only(topic.Name, want)) || complaints == nil && topic.Count != int64(len(got)) {
 			t.Errorf("%s: %+v has %d messages", path, topic, len(got))

@@ -75,14 +75,14 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 		if b.path, err = tmp.path(); err != nil {
 			return err
 		}
-		return copyFile(b.path, original, n)
+		return tmp.copy(b.path, original, n)
 	}
 	if wal, err := os.Stat(original + "-wal"); err == nil && wal.Size() > 0 {
 		b.options = "mode=ro"
 		if err := copyPrefix(size); err != nil {
 			return err
 		}
-		return copyFile(b.path+"-wal", original+"-wal", wal.Size())
+		return tmp.copy(b.path+"-wal", original+"-wal", wal.Size())
 	}
 	b.options = "mode=ro&immutable=1"
 	page := int64(binary.BigEndian.Uint16(head[16:]))

@@ -49,11 +49,30 @@ func (r *Reader) loadZstd(name string, f io.Reader, size int64) error {
 	} else if n > limit {
 		return inFile(name, fmt.Sprintf("the file expands to more than %d bytes; decompress it with zstd -d first", limit))
 	}
+	r.scratch.writers = append(r.scratch.writers, func() error { return expandFile(path, name, n) })
 	if err := r.loadFile(source{name, path}); err != nil {
 		return err
 	}
 	if damage != nil {
 		r.parts = append(r.parts, unreadable{explain(damage)})
+	}
+	return nil
+}
+
+// expandFile repeats a decompression that yielded size bytes.
+func expandFile(to, from string, size int64) error {
+	f, _, err := openFile(from)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	z, err := newZstd(f)
+	if err != nil {
+		return err
+	}
+	defer z.Close()
+	if n, err := save(to, z, size); n < size {
+		return err
 	}
 	return nil
 }
