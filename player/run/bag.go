@@ -1,17 +1,20 @@
 package run
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"callboard/player"
 	"callboard/player/internal/rosbag"
 	"callboard/player/internal/rosmsg"
+	"callboard/player/mcap"
 	"callboard/player/problem"
 	"callboard/player/regular"
 )
@@ -71,10 +74,26 @@ func bagFileSize(name string) int64 {
 	head := make([]byte, 4096)
 	n, _ := io.ReadFull(in, head) // a short head is still detected
 	info, err := in.Stat()
-	if err != nil || !rosbag.Detect(head[:n]) {
+	if err != nil || !rosbag.Detect(head[:n]) && !(bytes.HasPrefix(head, mcapMagic) && hasROSChannels(in, info.Size())) {
 		return 0
 	}
 	return info.Size()
+}
+
+// hasROSChannels recognizes an indexed MCAP bag that declares no ROS profile. A
+// file that also has Callboard's channels is not a bag.
+func hasROSChannels(in io.ReaderAt, size int64) (found bool) {
+	s, err := mcap.ReadSummary(in, size, "")
+	if err != nil {
+		return false
+	}
+	for _, c := range s.Channels() {
+		if schema := s.Schema(c.SchemaID); schema != nil && strings.HasPrefix(schema.Name, "callboard.") {
+			return false
+		}
+		found = found || c.Encoding == "cdr" || c.Encoding == "ros1"
+	}
+	return found
 }
 
 func openBag(name string, size int64) (*File, error) {

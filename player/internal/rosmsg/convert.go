@@ -14,12 +14,17 @@ type Converter struct {
 	frames  forest
 	devices map[*Topic]*device
 	bases   map[*robot]string
+	version int // changes with frames and bases
 }
 
 type device struct {
 	current *player.Device
 	mount   transform
 	clock   topicClock
+	// The inputs of the latest description, which holds until one of them changes.
+	version  int
+	frame    string
+	minRange float32
 	// The latest reading of a position that comes from tf, and its time in s.
 	previous *iface.Position2DData
 	time     float64
@@ -27,7 +32,7 @@ type device struct {
 
 // NewConverter starts a pass. Readings that want refuses have no payload.
 func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *Converter {
-	c := &Converter{layout: l, want: want, frames: maps.Clone(l.frames), devices: map[*Topic]*device{}, bases: map[*robot]string{}}
+	c := &Converter{layout: l, want: want, version: 1, frames: maps.Clone(l.frames), devices: map[*Topic]*device{}, bases: map[*robot]string{}}
 	for _, r := range l.robots {
 		c.bases[r] = r.base
 		clock := clockOf(r)
@@ -79,6 +84,9 @@ func (c *Converter) reading(t *Topic, d *device, m *message, received int64) pla
 func (c *Converter) transforms(out []player.Reading, t *Topic, received int64, w *wire) ([]player.Reading, error) {
 	again, moved := *w, false
 	w.transforms(t, c.frames, func(child frame, e edge, _ int64) {
+		if c.frames[child] != e {
+			c.version++
+		}
 		c.frames[child], moved = e, moved || c.layout.derived[child] != nil
 	})
 	if !moved {
@@ -107,12 +115,19 @@ func planar(p iface.Pose2D) player.Transform { return player.Transform{X: p.Px, 
 
 // describe updates a device with what a message and tf say about it.
 func (c *Converter) describe(t *Topic, d *device, m *message) {
+	if d.version == c.version && d.frame == string(m.frame) && d.minRange == m.minRange {
+		return
+	}
+	if m != &t.sample.first { // the preview lacks the payload
+		d.version, d.frame, d.minRange = c.version, string(m.frame), m.minRange
+	}
 	next := *d.current
 	a := &next.Annotation
 	switch t.interf {
 	case player.InterfacePosition2D:
 		if c.bases[t.robot] == "" {
 			c.bases[t.robot] = string(m.child)
+			c.version++
 		}
 		if correction, ok := c.correction(t, m); ok {
 			a.Source, a.Correction = player.SourceLocalize, correction

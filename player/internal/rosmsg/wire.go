@@ -64,12 +64,21 @@ func (w *wire) take(n int) []byte {
 // uint reads an unsigned integer of 1, 2, 4 or 8 bytes.
 func (w *wire) uint(size int) uint64 {
 	w.at += (cdrHeader - w.at) & (min(size, w.align) - 1)
-	var b [8]byte
-	copy(b[:], w.take(size))
-	if w.big {
-		return binary.BigEndian.Uint64(b[:]) >> (64 - 8*size)
+	var v uint64
+	switch b := w.take(size); len(b) {
+	case 1:
+		v = uint64(b[0])
+	case 2:
+		v = uint64(binary.LittleEndian.Uint16(b))
+	case 4:
+		v = uint64(binary.LittleEndian.Uint32(b))
+	case 8:
+		v = binary.LittleEndian.Uint64(b)
 	}
-	return binary.LittleEndian.Uint64(b[:])
+	if w.big {
+		return bits.ReverseBytes64(v) >> (64 - 8*size)
+	}
+	return v
 }
 
 func (w *wire) float32() float32 { return math.Float32frombits(uint32(w.uint(4))) }
