@@ -104,7 +104,7 @@ var siblings = map[string]map[string]string{
 		"playercfg": "problem/lexer",
 		"playerlog": "iface",
 		"replay":    "iface run server",
-		"run":       "floorplan foxglove iface internal/rosbag internal/rosmsg mcap playerlog regular",
+		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular",
 		"server":    "deadline iface listener",
 
 		"internal/rosmsg": "iface",

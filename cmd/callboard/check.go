@@ -187,6 +187,9 @@ func (k *checker) file(name string) {
 	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
 		ending = ".log" // that check reads both formats as a stream
 	}
+	if k.byContent(name, ending) {
+		return
+	}
 	switch ending {
 	case ".cfg":
 		k.playerConfiguration(name)
@@ -209,7 +212,7 @@ func (k *checker) file(name string) {
 			k.wrong(name, noFile(name, err))
 			return
 		}
-		k.wrong(name, "unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (.mcap), or a Callboard configuration (.toml)")
+		k.wrong(name, "unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (MCAP, ROS bag or CARMEN log), or a Callboard configuration (.toml)")
 	}
 }
 

@@ -265,8 +265,11 @@ func (s *runSurvey) add(rec *run.Record) {
 
 func (s *runSurvey) print(k *checker, name string) {
 	const layout = "2006-01-02 15:04:05"
-	k.note(name, "%s of %s, %.3f to %.3f s, recorded %s to %s", plural(s.messages, "message"), plural(len(s.robots), "robot"),
-		s.first, s.last, s.begin.Local().Format(layout), s.ending.Local().Format(layout))
+	recorded := ""
+	if !s.begin.IsZero() {
+		recorded = fmt.Sprintf(", recorded %s to %s", s.begin.Local().Format(layout), s.ending.Local().Format(layout))
+	}
+	k.note(name, "%s of %s, %.3f to %.3f s%s", plural(s.messages, "message"), plural(len(s.robots), "robot"), s.first, s.last, recorded)
 	if s.lost > 0 {
 		k.more(name, "%s lost while it was recorded", plural(int(s.lost), "message"))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/rules"
 	"callboard/player/problem"
 	"callboard/player/replay"
 	"callboard/player/run"
@@ -40,6 +41,9 @@ Without --select, --csv prints the latest values of each interface in the condit
 --summary reports how often and how long the condition was true. --plot draws a
 timeline of matches, the selected values and the robots' paths.
 
+--never and --eventually take the place of CONDITION. The command then prints the
+outcome of each rule, and exits with status 1 unless all pass.
+
 Run callboard help conditions for the condition language.`,
 		examples: []string{
 			"callboard query run.log 'laser.min < 0.5'",
@@ -47,9 +51,12 @@ Run callboard help conditions for the condition language.`,
 			"callboard query monday.log tuesday.mcap 'position.stall' --robot 'r*' --json",
 			"callboard query run.log 'sonar.min < 1' --select x=position.x --select y=position.y --csv",
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
+			"callboard query run.log --never 'laser.min < 0.01' --eventually 'position.speed > 0.1'",
 		},
 		flags: slices.Concat([]cli.Flag{
 			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
+			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
+			repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
@@ -63,27 +70,32 @@ Run callboard help conditions for the condition language.`,
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			if err := filesAndCondition(args); err != nil {
+			required := rules.New(textsOf(c, "never"), textsOf(c, "eventually"))
+			if err := filesAndCondition(args); err != nil && required == nil {
 				return err
 			}
-			q := &querier{p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), plot: c.String("plot"), world: c.String("world"), from: from.v, to: to.v}
+			q := &querier{p: p, rules: required, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), plot: c.String("plot"), world: c.String("world"), from: from.v, to: to.v}
 			if quick && q.plot != "" {
 				return fmt.Errorf("--plot is %w", errLeftOut)
 			}
 			if q.json && q.csv {
 				return usagef("--json and --csv cannot be combined")
 			}
-			if q.csv && q.summary {
-				return usagef("--csv and --summary cannot be combined")
+			var err error
+			if required != nil {
+				err = q.askRules(c, hold.v)
+			} else {
+				err = q.ask(c, args[len(args)-1], minInterval, hold)
+				args = args[:len(args)-1]
 			}
-			if err := q.ask(c, args[len(args)-1], minInterval, hold); err != nil {
+			if err != nil {
 				return err
 			}
 			if err := q.settings(c.String("config")); err != nil {
 				return err
 			}
 			defer q.close()
-			return q.run(ctx, args[:len(args)-1])
+			return q.run(ctx, args)
 		},
 	}
 }
@@ -110,6 +122,7 @@ type querier struct {
 	plot, world        string
 	from, to           replay.Point
 
+	rules      []rules.Rule
 	settingsOf *config.Config
 	robots     *recordedRobots
 	asked      []protocol.Subscription
@@ -211,6 +224,9 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	if err := q.answerable(ctx, result); err != nil {
 		return err
 	}
+	if q.rules != nil {
+		return q.verdicts(result, momentOf(q.to, first))
+	}
 	if q.summary {
 		if err := q.summarise(result); err != nil {
 			return err
@@ -300,7 +316,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	c := query.Config{
 		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
 		HistoryMemory: q.settingsOf.Limits.History(),
-		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
+		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.rules != nil || q.plot != "", Annotate: q.robots.annotate,
 		Proximity: q.settingsOf.Proximity.Stage(),
 	}
 	if q.plot != "" {
@@ -308,7 +324,9 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	}
 	out := &queryOutput{p: q.p, several: len(q.asked) > 1}
 	switch {
-	case q.csv:
+	case q.rules != nil:
+		c.Bare = true
+	case q.csv && !q.summary:
 		out.kind = printCSV
 		c.Bare = true
 	case q.json && !q.summary:
@@ -322,7 +340,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	if q.query, err = query.New(c); err != nil {
 		return nil, q.wrong(err)
 	}
-	for i := range c.Subscriptions {
+	for i := range len(c.Subscriptions) - len(q.rules) { // negated rules would repeat the warnings
 		for _, warning := range q.query.Warnings(i) {
 			fmt.Fprintf(q.p.stderr, "warning: %s\n", warning)
 		}

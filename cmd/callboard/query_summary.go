@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -60,6 +61,14 @@ func (q *querier) summarise(r *search.Result) error {
 		if robots != 1 {
 			rows = append(rows, newSummaryRow(s.ID, allRobots, &all))
 		}
+	}
+	if q.csv {
+		q.csvRow("condition", "robot", "count", "first", "last", "spans", "held", "longest", "longest_from")
+		for _, row := range rows {
+			q.csvRow(row.ID, row.Robot, fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
+				fmt.Sprint(row.Spans), numberCell(&row.Held), numberCell(&row.Longest), numberCell(row.LongestFrom))
+		}
+		return nil
 	}
 	if q.json {
 		for _, row := range rows {
@@ -124,6 +133,7 @@ func (q *querier) tell(r *search.Result) {
 			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), objectsOnly(topic))
 		}
 	}
+	q.unmatchedRobots(r)
 	if tested == 0 {
 		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), robotsAsked(q.asked), q.there())
 	} else if patterns := q.asked[0].Devices; r.Notifications == 0 && !q.anyDevice(patterns) {
@@ -256,5 +266,34 @@ func (f *faults) end(p *program) {
 	}
 	if f.more > 0 {
 		fmt.Fprintf(p.stderr, "%s more\n", plural(f.more, "problem"))
+	}
+}
+
+// csvRow prints one row of CSV.
+func (q *querier) csvRow(cells ...string) {
+	var line []byte
+	for _, cell := range cells {
+		line = append(appendCell(line, cell), ',')
+	}
+	fmt.Fprintf(q.p.stdout, "%s\n", line[:len(line)-1])
+}
+
+// numberCell formats a number for CSV; nil is empty.
+func numberCell(v *float64) string {
+	if v == nil {
+		return ""
+	}
+	return string(protocol.AppendFloat(nil, *v))
+}
+
+// unmatchedRobots warns of each --robot pattern that matches no robot.
+func (q *querier) unmatchedRobots(r *search.Result) {
+	for _, pattern := range q.asked[0].Robots {
+		if !slices.ContainsFunc(r.Robots, func(t query.Tally) bool {
+			matches, _ := path.Match(pattern, t.Robot) // the flag was validated
+			return matches
+		}) {
+			fmt.Fprintf(q.p.stderr, "callboard query: warning: --robot %s matches no robot; %s\n", pattern, q.there())
+		}
 	}
 }

@@ -15,6 +15,8 @@ import (
 // noMessages explains why a recording has no messages.
 func noMessages(f *run.File, s *run.Survey) error {
 	switch {
+	case !f.Recognized() && f.Size() > 0:
+		return fmt.Errorf("%s: %s", f.Name(), unknownFormat)
 	case s.FirstProblem != nil:
 		return fmt.Errorf("%s contains no readable messages: %v", f.Name(), s.FirstProblem)
 	case f.Format() == run.Bag:
@@ -22,7 +24,7 @@ func noMessages(f *run.File, s *run.Survey) error {
 	case f.Format() == run.MCAP:
 		return fmt.Errorf("%s contains no device messages; %s", f.Name(), keepPlayerTopics)
 	}
-	return fmt.Errorf("%s contains no messages; expected a Player log or an MCAP file that callboard recorded", f.Name())
+	return fmt.Errorf("%s contains no messages", f.Name())
 }
 
 const keepPlayerTopics = "query, replay and view need messages on the topics that end in /player"

@@ -105,13 +105,18 @@ func (b *bag) blockSource(choose func(player.Interface) Choice) (*bagSource, err
 }
 
 func (s *bagSource) fill(k *Block) error {
+	return k.fillRecords(s, func() int64 { return s.decoded })
+}
+
+// fillRecords fills a block from a source that has produced size() bytes so far.
+func (k *Block) fillRecords(s source, size func() int64) error {
 	const maxRecords = 1024
 	if k.bag == nil {
 		k.bag = &bagBlock{}
 	}
-	b, start := k.bag, s.decoded
+	b, start := k.bag, size()
 	b.records, b.size = b.records[:0], 0
-	for ; len(b.records) < maxRecords && b.size < mcapBlockSize; b.size = int(s.decoded - start) {
+	for ; len(b.records) < maxRecords && b.size < mcapBlockSize; b.size = int(size() - start) {
 		rec, err := s.next()
 		switch p, ok := errors.AsType[*problem.Problem](err); {
 		case ok:

@@ -36,6 +36,7 @@ type BlockOptions struct {
 //		blocks.Records(b, give)
 //	}
 type Blocks struct {
+	carmen *carmenSource
 	bag    *bagSource
 	choose func(player.Interface) Choice
 	read   readCounter // of a log
@@ -52,7 +53,7 @@ type Blocks struct {
 // Block is a part of a run. What Records returns of it is valid until it is
 // filled again.
 type Block struct {
-	bag    *bagBlock // nil for other formats
+	bag    *bagBlock // of a bag or a CARMEN log; otherwise nil
 	log    playerlog.Block
 	mcap   mcapBlock
 	packed bool // it is of an MCAP file
@@ -70,6 +71,10 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 		b.bag, err = f.bag.blockSource(o.Choose)
 		return b, err
 	}
+	if f.format == CARMEN {
+		b.carmen, err = newCARMENSource(f, &b.read, Options{Want: func(d *player.Device, _ uint8) bool { return o.Choose(d.Interf) == Whole }})
+		return b, err
+	}
 	if f.format == MCAP {
 		b.mcap, err = newMCAPSource(f, Options{})
 		return b, err
@@ -79,7 +84,13 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	}
 	b.lines.remark = b.source.remark
 	b.source.lines = &b.lines
-	b.cutter, err = playerlog.NewCutter(playerlog.ReaderConfig{R: &b.read, Name: f.name})
+	var in io.Reader = &b.read
+	if f.bzipped { // the cutter unpacks only gzip
+		if in, err = f.unpack(in); err != nil {
+			return nil, err
+		}
+	}
+	b.cutter, err = playerlog.NewCutter(playerlog.ReaderConfig{R: in, Name: f.name})
 	return b, err
 }
 
@@ -91,6 +102,10 @@ func (b *Blocks) Next(k *Block) error {
 		err := b.bag.fill(k)
 		b.at.Store(b.bag.offset)
 		return err
+	}
+	if b.carmen != nil {
+		k.choose = b.choose
+		return b.carmen.fill(k)
 	}
 	k.bag = nil
 	k.choose, k.packed = b.choose, b.mcap != nil

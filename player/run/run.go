@@ -17,15 +17,13 @@
 package run
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 
 	"callboard/player"
+	"callboard/player/internal/carmen"
 	"callboard/player/regular"
 )
 
@@ -55,6 +53,10 @@ type File struct {
 	close  func() error
 
 	bag *bag // only for Bag
+
+	layout  func() (*carmen.Layout, error) // only for CARMEN
+	bzipped bool                           // zipped with bzip2 instead of gzip
+	unknown bool                           // see Recognized
 }
 
 // mcapMagic begins every MCAP file.
@@ -93,21 +95,8 @@ func New(c Config) (*File, error) {
 		c.Name = "run"
 	}
 	f := &File{name: c.Name, r: c.R, size: c.Size, format: Log, close: func() error { return nil }}
-	head, err := f.head(f.raw(), len(mcapMagic))
-	if err != nil {
+	if err := f.detect(); err != nil {
 		return nil, err
-	}
-	if f.zipped = bytes.HasPrefix(head, []byte("\x1f\x8b")); f.zipped {
-		unpacked, err := f.stream()
-		if err != nil {
-			return nil, err
-		}
-		if head, err = f.head(unpacked, len(mcapMagic)); err != nil {
-			return nil, err
-		}
-	}
-	if bytes.Equal(head, mcapMagic) {
-		f.format = MCAP
 	}
 	return f, nil
 }
@@ -134,29 +123,11 @@ func (u *until) ReadAt(b []byte, at int64) (int, error) {
 	return u.ReaderAt.ReadAt(b, at)
 }
 
-func (f *File) head(r io.Reader, n int) ([]byte, error) {
-	b := make([]byte, n)
-	got, err := io.ReadFull(r, b)
-	if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
-		return nil, fmt.Errorf("run: reading %s: %w", f.name, err)
-	}
-	return b[:got], nil
-}
-
 // raw is a new stream of the file's bytes.
 func (f *File) raw() io.Reader { return io.NewSectionReader(f.r, 0, f.size) }
 
 // stream is a new stream of the unpacked bytes.
-func (f *File) stream() (io.Reader, error) {
-	if !f.zipped {
-		return f.raw(), nil
-	}
-	z, err := gzip.NewReader(bufio.NewReaderSize(f.raw(), 64<<10))
-	if err != nil {
-		return nil, fmt.Errorf("run: reading %s: %w", f.name, err)
-	}
-	return z, nil
-}
+func (f *File) stream() (io.Reader, error) { return f.unpack(f.raw()) }
 
 // Close closes the file. Readers of it end with an error.
 func (f *File) Close() error { return f.close() }
@@ -203,6 +174,8 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	switch f.format {
 	case Bag:
 		s, err = newBagSource(f.bag, o)
+	case CARMEN:
+		s, err = newCARMENSource(f, f.raw(), o)
 	case Log:
 		s, err = newLogSource(f, o)
 	case MCAP:

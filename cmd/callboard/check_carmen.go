@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"callboard/player/problem"
+	"callboard/player/run"
+)
+
+const unknownFormat = "unknown format; expected a Player log, a CARMEN log, a ROS bag or an MCAP file"
+
+// byContent checks a recording whose name does not tell its format, and reports
+// whether it did.
+func (k *checker) byContent(name, ending string) bool {
+	switch ending {
+	case ".cfg", ".world", ".inc", ".toml":
+		return false
+	}
+	f, err := run.Open(name)
+	if err != nil {
+		if ending == ".bz2" {
+			k.wrong(name, problem.OfFile(err))
+		}
+		return ending == ".bz2"
+	}
+	defer func() { _ = f.Close() }()
+	switch {
+	case f.Format() == run.CARMEN:
+		k.carmen(f)
+	case ending == ".log" && !f.Recognized():
+		if s, err := f.Survey(context.Background(), nil); err == nil && s.Messages == 0 && s.FirstProblem != nil {
+			k.note(name, unknownFormat)
+		}
+		return false
+	case ending == ".log", ending == ".mcap", !f.Recognized():
+		return false
+	default:
+		k.recordedRun(name)
+	}
+	return true
+}
+
+// carmen checks a CARMEN log, and lists its mapped and skipped line types.
+func (k *checker) carmen(f *run.File) {
+	name := f.Name()
+	r, err := f.Reader(run.Options{})
+	if err != nil {
+		k.wrong(name, err.Error())
+		return
+	}
+	defer r.Close()
+	s, c := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}, &container{k: k}
+	for rec, err := r.Next(); err != io.EOF; rec, err = r.Next() {
+		if p, ok := errors.AsType[*problem.Problem](err); ok {
+			c.problem(*p)
+		} else if err != nil {
+			k.wrong(name, err.Error())
+			break
+		} else {
+			s.add(rec)
+		}
+	}
+	if c.told > maxTold {
+		k.note(name, "%s more", plural(c.told-maxTold, "problem"))
+	}
+	if s.messages == 0 {
+		k.tell(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the CARMEN log contains no scans or odometry"})
+	} else {
+		k.note(name, "CARMEN log with %s, %.3f to %.3f s", plural(s.messages, "reading"), s.first, s.last)
+	}
+	for _, note := range r.Notes() {
+		k.more(name, "%s", note)
+	}
+}

@@ -1,0 +1,82 @@
+package run
+
+import (
+	"bufio"
+	"bytes"
+	"compress/bzip2"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"regexp"
+	"sync"
+
+	"callboard/player/internal/carmen"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// headSize is how many unpacked bytes decide a file's format.
+const headSize = 32 << 10
+
+var (
+	bzip2Magic = regexp.MustCompile(`^BZh[1-9]`)
+	// playerLine matches a Player log's banner, or the header fields of a message.
+	playerLine = regexp.MustCompile(`(?m)^[ \t]*(## (Player|File version|callboard)|[-+\d][\d.,]*[ \t]+\S+[ \t]+\d+[ \t]+[a-z]\w*[ \t]+\d)`)
+)
+
+// detect finds the compression and the format from the file's content.
+func (f *File) detect() error {
+	head, err := io.ReadAll(io.LimitReader(f.raw(), headSize))
+	f.bzipped = bzip2Magic.Match(head)
+	if f.zipped = f.bzipped || bytes.HasPrefix(head, []byte("\x1f\x8b")); f.zipped {
+		var in io.Reader
+		if in, err = f.stream(); err != nil {
+			return err
+		}
+		head, err = io.ReadAll(io.LimitReader(in, headSize))
+	}
+	switch {
+	case len(head) >= len(mcapMagic): // readers report later damage with its place
+	case err == io.ErrUnexpectedEOF && f.bzipped:
+		return fmt.Errorf("run: %s is truncated at byte %d, inside its first bzip2 block", f.name, f.size)
+	case err != nil && err != io.ErrUnexpectedEOF:
+		return fmt.Errorf("run: reading %s: %w", f.name, err)
+	}
+	text, _ := io.ReadAll(decoded(bytes.NewReader(head))) // the head may end inside a character
+	switch {
+	case bytes.HasPrefix(head, mcapMagic):
+		f.format = MCAP
+	case carmen.Detect(text):
+		f.format = CARMEN
+		f.layout = sync.OnceValues(f.readLayout)
+	default:
+		f.unknown = !playerLine.Match(text)
+	}
+	return nil
+}
+
+// Recognized reports whether the file begins like a supported format. Other
+// files are read as Player logs, whose beginning may be damaged.
+func (f *File) Recognized() bool { return !f.unknown }
+
+// decoded converts text with a byte order mark to plain UTF-8.
+func decoded(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+}
+
+// unpack decompresses a stream of the file's bytes.
+func (f *File) unpack(raw io.Reader) (io.Reader, error) {
+	if !f.zipped {
+		return raw, nil
+	}
+	in := bufio.NewReaderSize(raw, 64<<10)
+	if f.bzipped {
+		return bzip2.NewReader(in), nil
+	}
+	z, err := gzip.NewReader(in)
+	if err != nil {
+		return nil, fmt.Errorf("run: reading %s: %w", f.name, err)
+	}
+	return z, nil
+}
