@@ -298,3 +298,18 @@ func BenchmarkRead(b *testing.B) {
 		})
 	}
 }
+
+func TestTruncatedBeforeInnerPages(t *testing.T) {
+	all := sample(100, 400)
+	data, _ := database(t, "MEMORY", all)
+	end := bytes.Index(data, all[30].Data)
+	expect(t, write(t.TempDir(), "bag", data[:end]), all[:30], "the file ends")
+}
+
+func TestOverstatedIndexLength(t *testing.T) {
+	all := sample(8, 30)
+	data := bagtest.ROS1(all...)
+	index := "\x16\x00\x00\x00\x04\x00\x00\x00op=\x04\x0a\x00\x00\x00count=\x01\x00\x00\x00\x14\x00\x00\x00" + strings.Repeat("\x00", 12)
+	data = slices.Insert(data, bytes.LastIndex(data, []byte("op=\x05"))-8, []byte(index)...)
+	expect(t, write(t.TempDir(), "bag", data[:len(data)-1]), all, "the file ends")
+}

@@ -14,6 +14,7 @@ const (
 
 	opMessage    = 2
 	opBagHeader  = 3
+	opIndexData  = 4
 	opChunk      = 5
 	opChunkInfo  = 6
 	opConnection = 7
@@ -111,6 +112,10 @@ func (f *recordFile) record(at int64) (record, error) {
 	r.op, r.end = r.number("op"), r.start+int64(le.Uint32(f.header[n:]))
 	if r.op < 0 {
 		return record{}, errHeader
+	}
+	// Early recorders declared 20 bytes per index entry but wrote 12.
+	if n := r.number("count"); r.op == opIndexData && n > 0 && n < 1<<32 && r.end-r.start == 20*n {
+		r.end = r.start + 12*n
 	}
 	return r, nil
 }

@@ -2,7 +2,6 @@ package rosbag
 
 import (
 	"database/sql"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +27,7 @@ type sqliteBag struct {
 	counts  map[int64]int64
 	cut     *problem.Problem // set if the file is truncated
 	damaged bool             // the time index is not to be trusted
+	page    int64            // the page size, if the file is truncated and can be salvaged
 }
 
 func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch) (part, error) {
@@ -46,7 +46,7 @@ func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch)
 		return nil, err
 	}
 	defer db.Close()
-	if err := b.readTopics(db, topics); err != nil {
+	if err := b.readTopics(db, topics); err != nil && (b.cut == nil || len(b.ids) == 0) {
 		if b.cut != nil {
 			return nil, b.cut
 		}
@@ -85,13 +85,17 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 		return tmp.copy(b.path+"-wal", original+"-wal", wal.Size())
 	}
 	b.options = "mode=ro&immutable=1"
-	page := int64(binary.BigEndian.Uint16(head[16:]))
+	page := int64(be.Uint16(head[16:]))
 	if page <= 1 {
 		page = 1 << 16
 	}
-	if full := page * int64(binary.BigEndian.Uint32(head[28:])); size < full {
+	if full := page * int64(be.Uint32(head[28:])); size < full {
 		b.cut = truncated(b.name, size, fmt.Sprintf("within a database of %d bytes", full))
 		b.options += "&_pragma=writable_schema(1)" // makes SQLite accept the short file
+		// Free pages may hold deleted rows, and reserved bytes change the layout.
+		if page >= 512 && be.Uint32(head[36:]) == 0 && head[20] == 0 {
+			b.page = page
+		}
 		if size%page != 0 {
 			return copyPrefix(size - size%page)
 		}
@@ -134,9 +138,11 @@ func (b *sqliteBag) readTopics(db *sql.DB, topics catalog) error {
 		if err := rows.Scan(&id, &name, &kind, &encoding); err != nil {
 			return err
 		}
-		if b.ids[id], err = topics.topic(name, kind, encoding); err != nil {
+		t, err := topics.topic(name, kind, encoding)
+		if err != nil {
 			return err
 		}
+		b.ids[id] = t
 	}
 	return rows.Err()
 }
@@ -160,6 +166,9 @@ func (b *sqliteBag) readCounts(db *sql.DB) error {
 }
 
 func (b *sqliteBag) read(wanted selection) (cursor, error) {
+	if b.page != 0 {
+		return b.salvage(wanted)
+	}
 	db, err := b.open()
 	if err != nil {
 		return nil, err
