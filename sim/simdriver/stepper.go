@@ -1,13 +1,16 @@
 package simdriver
 
 import (
-	"fmt"
 	"slices"
 
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
 )
+
+// firstPort is the port in the addresses of the first robot. Nothing listens there, but
+// the replay of a recording needs a distinct address for each device.
+const firstPort = 6665
 
 // Receiver takes the output of a Stepper. robot is an index into Stepper.Robots.
 type Receiver interface {
@@ -22,7 +25,6 @@ type Receiver interface {
 type Stepper struct {
 	simulation *Simulation
 	ports      []*localPort
-	byName     map[string]*localPort
 	receiver   Receiver // nil before the first step
 }
 
@@ -33,7 +35,7 @@ func NewStepper(cfg Config, world string) (*Stepper, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Stepper{simulation: simulation, byName: map[string]*localPort{}}
+	s := &Stepper{simulation: simulation}
 	for i, name := range simulation.names {
 		driver, err := simulation.driver(name, 0, false)
 		if err != nil {
@@ -41,7 +43,7 @@ func NewStepper(cfg Config, world string) (*Stepper, error) {
 		}
 		p := &localPort{stepper: s, robot: i, driver: driver.(*devices)}
 		for _, info := range driver.Devices() {
-			d := &player.Device{Addr: player.Addr{Interf: info.Interf, Index: info.Index}, Robot: name, World: world, Driver: info.Driver}
+			d := &player.Device{Addr: player.Addr{Robot: firstPort + uint32(i), Interf: info.Interf, Index: info.Index}, Robot: name, World: world, Driver: info.Driver}
 			p.describe(d)
 			p.devices = append(p.devices, d)
 			if err := driver.Open(d.Addr); err != nil {
@@ -49,7 +51,7 @@ func NewStepper(cfg Config, world string) (*Stepper, error) {
 			}
 		}
 		driver.Attach(p)
-		s.ports, s.byName[name] = append(s.ports, p), p
+		s.ports = append(s.ports, p)
 	}
 	simulation.mail.drain()
 	return s, nil
@@ -65,20 +67,6 @@ func (s *Stepper) Devices(robot int) []*player.Device { return slices.Clone(s.po
 func (s *Stepper) Step(r Receiver) {
 	s.receiver = r
 	s.simulation.step()
-}
-
-// Command applies a Player command. payload points to its struct in package iface.
-// Like a server, the Stepper ignores commands that the device does not support.
-func (s *Stepper) Command(robot string, dev player.Addr, subtype uint8, payload any) error {
-	p := s.byName[robot]
-	if p == nil || p.find(dev) < 0 {
-		return fmt.Errorf("simdriver: no device %s on robot %q", dev, robot)
-	}
-	if p.driver.Handles(dev, player.Command, subtype) {
-		h := player.Header{Addr: dev, Type: player.Command, Subtype: subtype}
-		p.driver.bindings[addressOf(dev)].endpoint.handle(&server.Call{Header: h, Payload: payload})
-	}
-	return nil
 }
 
 // localPort is the server.Publisher of one robot of a Stepper.
