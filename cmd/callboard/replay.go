@@ -146,11 +146,11 @@ func namedFile(arg string) (name, path string) {
 
 // fileError words that a file cannot be opened.
 func fileError(path string, err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) && !run.IsBag(path) {
 		return fmt.Errorf("%s: %s", path, noFile(path, err))
 	}
-	if info, is := os.Stat(path); is == nil && info.IsDir() {
-		return fmt.Errorf("%s is a directory; expected a Player log or an MCAP file that callboard recorded", path)
+	if info, is := os.Stat(path); is == nil && info.IsDir() && !run.IsBag(path) {
+		return fmt.Errorf("%s is a directory; expected a recording file or a ROS bag folder", path)
 	}
 	return err
 }

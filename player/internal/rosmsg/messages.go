@@ -45,7 +45,7 @@ func (w *wire) scan(m *message, whole bool) {
 	first, last, step := w.float32(), w.float32(), w.float32()
 	w.take(8) // time_increment, scan_time
 	m.subtype, m.minRange = iface.DataLaserScan, w.float32()
-	maxRange, ranges, intensities := w.float32(), w.sequence(4), w.sequence(4)
+	maxRange, ranges, intensities := w.float32(), w.floats(), w.floats()
 	n := len(ranges) / 4
 	if step != 0 && n > 0 { // many drivers set angle_max one step too far
 		last = float32(float64(first) + float64(step)*float64(n-1))
@@ -59,21 +59,22 @@ func (w *wire) scan(m *message, whole bool) {
 	if !whole || w.err != nil {
 		return
 	}
-	d := &iface.LaserData{MinAngle: first, MaxAngle: last, Resolution: step, MaxRange: maxRange, Ranges: make([]float32, n)}
-	for i := range d.Ranges {
-		d.Ranges[i] = w.element(ranges, i)
+	distances := make([]float32, n)
+	for i := range distances {
+		distances[i] = element(ranges, i)
 	}
+	var levels []uint8
 	if len(intensities) == len(ranges) {
-		d.Intensity = make([]uint8, n)
-		for i := range d.Intensity {
-			if v := w.element(intensities, i); v >= math.MaxUint8 {
-				d.Intensity[i] = math.MaxUint8
-			} else if v > 0 {
-				d.Intensity[i] = uint8(v)
-			}
+		levels = make([]uint8, n)
+	}
+	for i := range levels {
+		if v := element(intensities, i); v >= math.MaxUint8 {
+			levels[i] = math.MaxUint8
+		} else if v > 0 {
+			levels[i] = uint8(v)
 		}
 	}
-	m.payload = d
+	m.payload = &iface.LaserData{MinAngle: first, MaxAngle: last, Resolution: step, MaxRange: maxRange, Ranges: distances, Intensity: levels}
 }
 
 func pose2D(t player.Transform) iface.Pose2D { return iface.Pose2D{Px: t.X, Py: t.Y, Pa: t.Yaw} }

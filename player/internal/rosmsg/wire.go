@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"slices"
 )
 
 const maxFrameName = 1024 // bytes
@@ -103,13 +104,21 @@ func (w *wire) count(size int) int {
 // sequence returns the bytes of a string, or of a sequence of small numbers.
 func (w *wire) sequence(size int) []byte { return w.take(size * w.count(size)) }
 
-// element returns element i of a sequence of float32.
-func (w *wire) element(sequence []byte, i int) float32 {
-	v := binary.LittleEndian.Uint32(sequence[4*i:])
+// floats returns the bytes of a sequence of float32, in little-endian order.
+func (w *wire) floats() []byte {
+	b := w.sequence(4)
 	if w.big {
-		v = bits.ReverseBytes32(v)
+		b = bytes.Clone(b)
+		for number := range slices.Chunk(b, 4) {
+			slices.Reverse(number)
+		}
 	}
-	return math.Float32frombits(v)
+	return b
+}
+
+// element returns number i of the result of floats.
+func element(floats []byte, i int) float32 {
+	return math.Float32frombits(binary.LittleEndian.Uint32(floats[4*i : 4*i+4 : 4*i+4]))
 }
 
 // frame reads a frame name. Like tf2, it ignores a leading slash.
