@@ -78,15 +78,19 @@ func TestControllers(t *testing.T) {
 	}
 }
 
-// BenchmarkPythonController runs 300 simulated seconds, with whole scans sent to the
-// controller. It counts the CPU time of both processes, including their startup.
+// BenchmarkPythonController runs 300 simulated seconds, sending three selected values
+// or whole scans. It counts the CPU time of both processes, including their startup.
 func BenchmarkPythonController(b *testing.B) {
-	avoid := controller(b, "python", "examples/avoid")
 	binary := built(b, "../../cmd/callboard").Path
-	var total time.Duration
-	for b.Loop() {
-		_, cpu := experiment(b, binary, avoid, "--duration", "300")
-		total += cpu
+	for _, c := range []struct{ name, program string }{{"select", "examples/avoid"}, {"scans", "testdata/avoid_scans"}} {
+		b.Run(c.name, func(b *testing.B) {
+			avoid := controller(b, "python", c.program)
+			var total time.Duration
+			for b.Loop() {
+				_, cpu := experiment(b, binary, avoid, "--duration", "300")
+				total += cpu
+			}
+			b.ReportMetric(float64(b.N*arenaRobots*3000)/total.Seconds(), "robot-steps/cpu-s")
+		})
 	}
-	b.ReportMetric(float64(b.N*arenaRobots*3000)/total.Seconds(), "robot-steps/cpu-s")
 }

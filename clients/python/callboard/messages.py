@@ -24,6 +24,8 @@ def _number(v: Any) -> bool:
 
 def whole(v: Any, least: int) -> bool:
     """Reports whether it is a number to count with; 3.0 is one, as in every JSON."""
+    if type(v) is int:  # the common case
+        return least <= v <= MAX_NUMBER
     return _number(v) and least <= v <= MAX_NUMBER and int(v) == v
 
 
@@ -33,7 +35,7 @@ def counter(v: Any) -> bool:
 
 
 def _list(v: Any, each: Callable[[Any], bool]) -> bool:
-    return v is None or (isinstance(v, list) and all(each(one) for one in v))
+    return v is None or (isinstance(v, list) and all(map(each, v)))
 
 
 Message = dict[str, Any]
@@ -187,7 +189,7 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
 
 def _decode(data: str | bytes, is_cbor: bool) -> Any:
     if isinstance(data, str) and not is_cbor:
-        return json.loads(data, parse_constant=_constant)
+        return _JSON.decode(data)
     if isinstance(data, bytes) and is_cbor:
         return cbor.decode(data)
     raise malformed("a text message, expected CBOR" if is_cbor else "a binary message, expected text")
@@ -195,6 +197,9 @@ def _decode(data: str | bytes, is_cbor: bool) -> Any:
 
 def _constant(name: str) -> Any:
     raise ValueError(f"{name} is not valid JSON")
+
+
+_JSON = json.JSONDecoder(parse_constant=_constant)
 
 
 def read(data: str | bytes, is_cbor: bool) -> Message:

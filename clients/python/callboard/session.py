@@ -258,8 +258,10 @@ class Session:
                 elif m["op"] not in ("heartbeat", "active", "standby"):
                     raise malformed(f"{m['op']} before welcome")
                 return
+            if m["op"] == "notify":  # the common case
+                self._notified(m, len(data))
+                return
             takes: dict[str, Callable[[Message, int], None]] = {
-                "notify": self._notified,
                 "subscribed": self._subscribed,
                 "gap": self._gapped,
                 "robot": self._robot,
@@ -412,6 +414,8 @@ class Session:
             self._ack_soon(item.source, s)
 
     def _ack_soon(self, source: str, s: Sequence) -> None:
+        if self._queue.lockstep:  # a run keeps nothing to resend
+            return
         if self.attached and self.client:  # what was written to an anonymous client's socket counts as acknowledged
             self._acks.soon(source, s)
 

@@ -6,12 +6,12 @@
 from callboard.blocking import Client
 
 with Client() as client:
-    client.subscribe("scan", "laser.count > 0")
+    # Without select, n.reading has the whole scan, which takes longer to decode.
+    client.subscribe("scan", "laser.count > 0", select={"front": "laser.front", "left": "laser.left", "right": "laser.right"})
     turns: dict[str, float] = {}  # a robot keeps its direction of turn until the path is clear
     for step in client.steps():
         for n in step.notifications:
-            scan = n.reading
-            assert scan is not None
+            scan = n.values("scan")
             if scan["front"] > 0.8:
                 turns.pop(n.robot, None)
                 step.velocity(n.robot, 0.5, 0, 0)
