@@ -44,7 +44,7 @@ type Topic struct {
 
 	Use    Use
 	Reason string         // why it is skipped
-	Device *player.Device // of its readings, without geometry
+	Device *player.Device // of its readings, without a mount
 
 	interf          player.Interface
 	namespace, tree string
@@ -171,6 +171,9 @@ func (l *Layout) addRobot(ns string) *robot {
 func (r *robot) add(t *Topic) {
 	t.robot, t.tree = r, r.tree
 	t.Device = &player.Device{Addr: player.Addr{Robot: r.port, Interf: t.interf}, Robot: r.name, World: r.world, Driver: "rosbag"}
+	if t.interf == player.InterfacePosition2D {
+		t.Device.Geometry = &player.Geometry{} // clients of a replay ask for it; a bag has no size
+	}
 	if n := len(r.topics); n > 0 && r.topics[n-1].interf == t.interf {
 		t.Device.Index = r.topics[n-1].Device.Index + 1
 	}

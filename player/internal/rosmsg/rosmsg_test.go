@@ -172,7 +172,7 @@ func TestPositionFromTF(t *testing.T) {
 	r := convert(t, "ros1", tf(1, "odom", "base_link", at(1, 0, 0)), tf(3, "odom", "base_link", at(2, 0, 1)),
 		tf(4, "laser", "x", at(0, 0, 0)), tf(4, "x", "laser", at(0, 0, 0)), scan(5)) // a cycle must not hang
 	p := r[1].Payload.(*iface.Position2DData)
-	expect(t, "3 {2 0 1} {0.5 0 0.5}", r[1].Time, p.Pos, p.Vel)
+	expect(t, "3 {2 0 1} {0.5 0 0.5} true", r[1].Time, p.Pos, p.Vel, r[1].Device.Geometry != nil)
 }
 
 func TestTimes(t *testing.T) {
