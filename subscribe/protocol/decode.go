@@ -94,6 +94,8 @@ func (o *object) message() (any, *Invalid) {
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
 			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
 		})
+	case OpStep:
+		return nil, &Invalid{Code: BadMessage, Field: "op", Message: `"step" works only in a controller; start this program with callboard run WORLD --controller COMMAND`}
 	case OpPublish:
 		return o.publish()
 	case OpList:
