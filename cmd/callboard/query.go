@@ -29,7 +29,7 @@ func (p *program) query() command {
 	minInterval, hold, from, to := seconds(), seconds(), point(), point()
 	return command{
 		name: "query", summary: "search recordings with a condition", args: "FILE… CONDITION",
-		about: `Evaluates a condition over recordings (Player logs, gzipped logs or MCAP) and prints
+		about: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
 the notifications that watch would have printed live with the same options. Results
 are in recording order, regardless of the number of CPUs. Problems in a file are
 reported on stderr, and the search continues.
@@ -51,7 +51,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query monday.log tuesday.mcap 'position.stall' --robot 'r*' --json",
 			"callboard query run.log 'sonar.min < 1' --select x=position.x --select y=position.y --csv",
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
-			"callboard query run.log --never 'laser.min < 0.01' --eventually 'position.speed > 0.1'",
+			"callboard query run.log --never 'position.speed > 2'",
 		},
 		flags: slices.Concat([]cli.Flag{
 			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
@@ -316,7 +316,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	c := query.Config{
 		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
 		HistoryMemory: q.settingsOf.Limits.History(),
-		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.rules != nil || q.plot != "", Annotate: q.robots.annotate,
+		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
 		Proximity: q.settingsOf.Proximity.Stage(),
 	}
 	if q.plot != "" {
@@ -340,7 +340,7 @@ func (q *querier) compile(first float64) (*queryOutput, error) {
 	if q.query, err = query.New(c); err != nil {
 		return nil, q.wrong(err)
 	}
-	for i := range len(c.Subscriptions) - len(q.rules) { // negated rules would repeat the warnings
+	for i := range len(c.Subscriptions) - len(q.rules) { // the rules' probes would repeat the warnings
 		for _, warning := range q.query.Warnings(i) {
 			fmt.Fprintf(q.p.stderr, "warning: %s\n", warning)
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// askRules subscribes to each rule's condition and then to each negation. If
-// neither matches, the recording lacks the readings that the rule needs.
+// askRules subscribes to each rule's condition, and then to a probe for each that
+// matches whenever the condition can be evaluated.
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "plot"} {
 		if c.IsSet(flag) {
@@ -28,7 +28,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
 		return usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
 	}
-	var negated []protocol.Subscription
+	var probes []protocol.Subscription
 	for _, rule := range q.rules {
 		sub, err := subscription(c, rule.Condition, 0, hold)
 		if err != nil {
@@ -36,10 +36,10 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 		}
 		sub.ID = rule.ID
 		q.asked = append(q.asked, sub)
-		sub.ID, sub.For, sub.Condition = "not-"+rule.ID, 0, "!("+rule.Condition+"\n)"
-		negated = append(negated, sub)
+		sub.ID, sub.For, sub.Condition = "probe-"+rule.ID, 0, "("+rule.Condition+"\n) ? true : true"
+		probes = append(probes, sub)
 	}
-	q.asked = append(q.asked, negated...)
+	q.asked = append(q.asked, probes...)
 	return nil
 }
 
@@ -61,11 +61,11 @@ func (q *querier) ruleRows(i int, r *search.Result, end float64) (rows []ruleRow
 			continue
 		}
 		robots = append(robots, robot.Robot)
-		held, negated := robot.Conditions[i], robot.Conditions[len(q.rules)+i]
+		held, probe := robot.Conditions[i], robot.Conditions[len(q.rules)+i]
 		if held.Notifications > 0 {
 			judge.Held(rule.ID, robot.Robot, held.First)
 		}
-		evaluated = evaluated || held.Notifications+held.Spans+negated.Notifications > 0
+		evaluated = evaluated || held.Notifications+probe.Notifications > 0
 	}
 	if !evaluated {
 		return []ruleRow{{Rule: rule.String(), Outcome: "error"}}
@@ -101,7 +101,7 @@ func (q *querier) verdicts(r *search.Result, to *float64) (failed error) {
 					return err
 				}
 			case q.csv:
-				q.csvRow(row.Rule, row.Outcome, row.Robot, numberCell(row.Time))
+				q.csvRow(row.Rule, row.Outcome, robotCell(row.Robot), numberCell(row.Time))
 			case row.Outcome == "pass":
 				fmt.Fprintf(q.p.stdout, "pass   %s\n", row.Rule)
 			case row.Outcome == "error":

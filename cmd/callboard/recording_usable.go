@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"callboard/bridge/search"
 	"callboard/player"
@@ -15,6 +17,8 @@ import (
 // noMessages explains why a recording has no messages.
 func noMessages(f *run.File, s *run.Survey) error {
 	switch {
+	case !f.Recognized() && s.FirstProblem != nil && strings.Contains(filepath.Base(f.Name()), ".log"):
+		return fmt.Errorf("%s: %s\nas a Player log: %v", f.Name(), unknownFormat, s.FirstProblem)
 	case !f.Recognized() && f.Size() > 0:
 		return fmt.Errorf("%s: %s", f.Name(), unknownFormat)
 	case s.FirstProblem != nil:

@@ -28,7 +28,7 @@ func (p *program) replay() command {
 	play := newPlayback()
 	return command{
 		name: "replay", summary: "serve a recording as Player servers", args: "FILE…",
-		about: `Serves recordings (Player logs, gzipped logs or MCAP) over the Player protocol, like
+		about: `Serves recordings (Player, CARMEN, ROS bag or MCAP) over the Player protocol, like
 Player's readlog driver. Each recorded server keeps its geometry and, unless --listen
 is set, its port. The command prints a line for each port when it is ready.
 

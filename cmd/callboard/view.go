@@ -22,7 +22,7 @@ func (p *program) view() command {
 	play, at := newPlayback(), timestamp()
 	return command{
 		name: "view", summary: "view recordings in the web UI", args: "FILE…",
-		about: `Replays recordings (Player logs, gzipped logs or MCAP) into a temporary broker and
+		about: `Replays recordings (Player, CARMEN, ROS bag or MCAP) into a temporary broker and
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. Without a recorded world or --world, the scans form the floor plan.
 

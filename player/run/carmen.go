@@ -162,7 +162,7 @@ func (r *Reader) Notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("the scans have equal timestamps, so they are placed %g s apart", carmen.ScanPeriod))
 	}
 	if n := s.in.Retimed; n > 0 {
-		notes = append(notes, fmt.Sprintf("ODOM: %d with an implausible timestamp, replaced by that of the previous line", n))
+		notes = append(notes, fmt.Sprintf("ODOM: %d with a backward or implausible timestamp, replaced by the previous time", n))
 	}
 	return notes
 }

@@ -82,13 +82,13 @@ func (l *Layout) timestamp(m *Message) float64 {
 	if l.loggerTime {
 		return m.logged
 	}
-	return m.Time
+	return m.sent
 }
 
 func (s *laser) add(m *Message) {
 	s.scans++
 	s.rigid = s.rigid && near(relative(m), relative(s.first), rounding)
-	s.ipcRuns = s.ipcRuns || m.Time != s.first.Time
+	s.ipcRuns = s.ipcRuns || m.sent != s.first.sent
 	s.loggerRuns = s.loggerRuns || m.logged != s.first.logged
 	for _, r := range m.Scan.Ranges {
 		if r > s.farthest {

@@ -61,6 +61,9 @@ func (l *lines) next() (*Message, error) {
 		text, long := l.read()
 		var m *Message
 		var p *problem.Problem
+		if l.number == 1 && bytes.ContainsRune(bytes.TrimSpace(text), '\r') {
+			return nil, l.problem(1, "lines end with CR, expected LF or CRLF")
+		}
 		if long {
 			p = l.problem(1, "the line is longer than 1 MiB")
 		} else {

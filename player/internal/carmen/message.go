@@ -35,6 +35,7 @@ type Message struct {
 	Correction  player.Transform // the odometry frame in the world frame
 	Scan        *Scan
 
+	sent    float64 // s, ipc_timestamp
 	logged  float64 // s, logger_timestamp
 	stamped bool    // the line has a trailer
 }
@@ -165,7 +166,7 @@ func (f *fields) message(tag string) *Message {
 	switch len(f.rest) {
 	case 0:
 	case trailer:
-		m.Time = f.timestamp()
+		m.sent = f.timestamp()
 		f.take("host")
 		m.logged, m.stamped = f.timestamp(), true
 	default:

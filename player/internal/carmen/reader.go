@@ -33,7 +33,8 @@ type Reader struct {
 	time       float64 // s, of the previous message
 	scans      int     // of the first laser
 	odometry   player.Transform
-	located    bool // odometry is set
+	moved      float64 // s, time of odometry
+	located    bool    // odometry is set
 	correction player.Transform
 	corrected  bool
 }
@@ -99,7 +100,6 @@ func (r *Reader) timeOdometry(m *Message) {
 	switch {
 	case r.layout.Untimed:
 	case len(r.layout.Lasers) > 0 && (math.Abs(t-r.time) > maxLead || r.scans > 0 && (t < r.time-maxLag || t == 0 && r.time > 0)):
-		r.Retimed++
 	default:
 		r.time = t
 	}
@@ -141,11 +141,8 @@ func (r *Reader) positionOf(scan *Message) *Message {
 	case r.echoed(0) && (!r.located || scan.Robot != r.odometry):
 		m := r.queue[1].Message
 		r.queue = slices.Delete(r.queue, 1, 2)
-		if m.Time = r.layout.timestamp(m); r.layout.Untimed {
+		if m.Time = r.layout.timestamp(m); r.layout.Untimed || math.Abs(m.Time-scan.Time) > 1 {
 			m.Time = scan.Time
-		} else if math.Abs(m.Time-scan.Time) > 1 {
-			m.Time = scan.Time
-			r.Retimed++
 		}
 		return m
 	case !r.layout.odometry, r.located && !near(r.correction.Apply(r.odometry), r.world(scan), astray):
@@ -166,7 +163,14 @@ func (r *Reader) world(scan *Message) player.Transform {
 
 // move notes a position, and corrects it to the pose of its scan, if it has one.
 func (r *Reader) move(m, scan *Message) {
-	r.odometry, r.located = m.Robot, true
+	// Time that runs backwards resets all triggers and windows, so remove jitter.
+	if r.located && m.Tag == Odometry && m.Time < r.moved && m.Time > r.moved-maxLag {
+		m.Time = r.moved
+	}
+	if m.Tag == Odometry && !r.layout.Untimed && m.Time != r.layout.timestamp(m) {
+		r.Retimed++
+	}
+	r.odometry, r.moved, r.located = m.Robot, m.Time, true
 	if scan != nil {
 		world := r.world(scan)
 		r.corrected = r.corrected || !near(world, scan.Robot, rounding) || !near(world, m.Robot, astray)
