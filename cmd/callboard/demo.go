@@ -39,6 +39,9 @@ loopback, and connects a broker to them. Prints the address of the web UI and a
 watch command to try in another terminal. If a port is in use, the demo picks a
 free one. All data is temporary.
 
+--world takes a world file or the name of a bundled world: cave, office, patrol,
+swarm or warehouse. The warehouse has 100 robots, zones and example conditions.
+
 With --brokers, several linked brokers share the robots. With --roam, each broker
 also covers part of the floor. A client steers each robot from its sensor readings
 and hands over to the next broker when the robot enters that broker's coverage.
@@ -62,6 +65,7 @@ and exits with status 1 if there were any.`,
 		examples: []string{
 			"callboard demo",
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
+			"callboard demo --world warehouse",
 			"callboard demo --world worlds/office.world",
 			"callboard demo --brokers 6 --roam",
 			"callboard demo --segment",
@@ -72,7 +76,7 @@ and exits with status 1 if there were any.`,
 			configFlag(),
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + defaultListen + ")"},
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
-			&cli.StringFlag{Name: "world", Usage: "world `FILE` to simulate in real time, ignoring its speed and time limit"},
+			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
 			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
 			&cli.StringFlag{Name: "registry", Usage: "registry `MODE`: one (at one broker, the default) or every (at every broker)"},
 			&cli.BoolFlag{Name: "roam", Usage: "hand clients over between brokers as their robots move"},
@@ -109,6 +113,7 @@ type demo struct {
 	every    time.Duration // of standby: the active side is killed; 0: the default
 	field    *field        // of adhoc
 	registry string        // the mode; "": the default
+	bundle   worlds.Bundle // zero unless --world names a bundled world
 	logger   *slog.Logger
 }
 
@@ -210,7 +215,7 @@ func (d *demo) run(ctx context.Context) error {
 // are on rounds that their programs know.
 func (d *demo) world() (file *worldfile.World, patrols bool, err error) {
 	if name := d.c.String("world"); name != "" {
-		file, err = d.p.loadWorld(openFile, name)
+		file, d.bundle, err = d.p.namedWorld(name)
 		return file, false, err
 	}
 	if !d.roam {
@@ -262,9 +267,9 @@ func (d *demo) announce(n *cluster, s *simulation) {
 	for _, b := range n.brokers {
 		printGateway(p, b)
 	}
-	watch := p.commandName() + " watch 'laser.min < 1'"
+	broker := ""
 	if url := n.brokers[0].WebSocketURL(); url != defaultBroker {
-		watch += " --broker " + url
+		broker = " --broker " + url
 	}
 	robots := 0
 	for _, port := range s.ports {
@@ -283,7 +288,8 @@ func (d *demo) announce(n *cluster, s *simulation) {
 	default:
 		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
 	}
-	fmt.Fprintln(p.stdout, watch)
+	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
+	d.suggest(broker)
 }
 
 // say prints a line for people.

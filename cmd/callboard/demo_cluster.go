@@ -52,6 +52,7 @@ func (d *demo) cluster(s *simulation, data string) (*cluster, error) {
 			World: func(asked string) ([]byte, bool) { return plan, asked == name },
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(data, n.ids[i])
+			c.Zones = d.zones(c.Zones)
 			c.Players = append(c.Players, s.players(name, i, d.brokers)...)
 		}, name)
 		if err != nil {

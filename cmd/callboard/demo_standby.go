@@ -61,7 +61,7 @@ func (d *demo) runStandby(ctx context.Context, s *simulation, data string) error
 func (d *demo) pair(ctx context.Context, s *simulation, data string) error {
 	p := d.p
 	t, err := twins.Start(twins.Config{
-		Dir: data, Players: s.ports.players(worldName(s.file.File)), Witness: true, Heartbeat: pairBeats,
+		Dir: data, Players: s.ports.players(worldName(s.file.File)), Witness: true, Heartbeat: pairBeats, More: d.zonesTOML(),
 		Log: func(line string) { d.logger.Debug(line) },
 	})
 	if err != nil {

@@ -1,6 +1,11 @@
 package main
 
 import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -17,6 +22,22 @@ func (p *program) bundledWorld(n int) (*worldfile.World, error) {
 		return nil, err
 	}
 	return p.loadWorld(worlds.Robots(n))
+}
+
+// namedWorld loads a world file, or else the bundled world of that name. The bundle
+// is zero for a file.
+func (p *program) namedWorld(name string) (*worldfile.World, worlds.Bundle, error) {
+	info, err := os.Stat(name)
+	missing := errors.Is(err, fs.ErrNotExist)
+	if bundle, ok := worlds.Lookup(name); ok && (missing || err == nil && info.IsDir()) {
+		world, err := p.loadWorld(worlds.Open, bundle.File)
+		return world, bundle, err
+	}
+	if missing && !strings.ContainsAny(name, `./\`) && meantFile(name) == "" {
+		return nil, worlds.Bundle{}, usagef("unknown world %q: expected a world file or one of %s", name, strings.Join(worlds.Names(), ", "))
+	}
+	world, err := p.loadWorld(openFile, name)
+	return world, worlds.Bundle{}, err
 }
 
 // swarm is a bundled world with n robots side by side.
