@@ -173,10 +173,14 @@ func (b *Bridge) words() any {
 
 func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
+	usesProximity := func(condition string) bool {
+		program, problem := b.settings.Load().compiler.Condition(condition)
+		return problem == nil && program.UsesProximity()
+	}
 	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: schema, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}

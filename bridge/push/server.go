@@ -59,6 +59,8 @@ type Config struct {
 	// Schema returns the JSON Schema of what an expression selects; nil: Foxglove is not
 	// told of selected values before they come.
 	Schema func(expression string) map[string]any
+	// UsesProximity reports whether a condition is tested on ticks; nil: none is.
+	UsesProximity func(condition string) bool
 	// LookBack answers POST /api/lookback as one of Actions does, but for all who may
 	// subscribe; nil: nothing does.
 	LookBack func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
@@ -180,7 +182,7 @@ func New(c Config) (*Server, error) {
 	}
 	s.access.Store(access)
 	if s.config.dialects == nil {
-		s.graph = rosgraph.New(rosgraph.Config{Broker: c.Broker, World: c.World, Grid: c.Grid, Logger: c.Logger})
+		s.graph = rosgraph.New(rosgraph.Config{Broker: c.Broker, World: c.World, Grid: c.Grid, UsesProximity: c.UsesProximity, Logger: c.Logger})
 		s.config.dialects = map[string]attach.Dialect{
 			"/ws":        callboardv1.New(c.MaxSubscriptions),
 			"/rosbridge": rosbridge.New(s.graph, c.MaxSubscriptions),

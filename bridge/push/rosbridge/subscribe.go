@@ -109,6 +109,9 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 	if err := checkType(&a, topic, named); err != nil {
 		return err
 	}
+	if !named && c.dialect.graph.UsesProximity(a.options.Condition) {
+		return wrong("a condition across robots cannot filter the readings of %s; subscribe to %sNAME instead", a.bare, conditionTopics)
+	}
 	c.mu.Lock()
 	s := c.streams[a.name]
 	if s != nil {
@@ -211,11 +214,21 @@ func wants(s *stream, topic *rosgraph.Topic, a *asking) (protocol.Subscription, 
 		return asked, needed, nil
 	}
 	asked.Devices = devicesOf(s.bare)
-	asked.Messages = true
+	asked.Messages = !carriesJSON(asked.Devices)
 	if asked.Condition == "" {
 		asked.Condition = "true"
 	}
 	return asked, len(asked.Devices) > 0, nil
+}
+
+// carriesJSON reports whether the topic of these interfaces carries readings as JSON.
+func carriesJSON(interfaces []string) bool {
+	if len(interfaces) != 1 {
+		return false
+	}
+	interf, _ := player.ParseInterface(interfaces[0])
+	kinds := ros.KindsOf(&player.Device{Addr: player.Addr{Interf: interf}})
+	return len(kinds) == 1 && kinds[0].Object
 }
 
 // numbered is the end of topics of which a robot has several.

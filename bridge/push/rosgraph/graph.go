@@ -28,6 +28,9 @@ import (
 
 // Config is what a Graph needs.
 type Config struct {
+	// UsesProximity reports whether a condition is tested on ticks; nil: none is.
+	UsesProximity func(condition string) bool
+
 	Broker attach.Broker // required
 	// World returns the floor plan of a world as /api/worlds has it; nil: there is
 	// none.
@@ -197,6 +200,11 @@ func ownRobots(answer any) (list []robots.Robot, ok bool) {
 	return list, ok
 }
 
+// UsesProximity reports whether a condition is tested on ticks instead of readings.
+func (g *Graph) UsesProximity(condition string) bool {
+	return condition != "" && g.config.UsesProximity != nil && g.config.UsesProximity(condition)
+}
+
 // list asks the broker for all robots.
 func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	answer, err := g.config.Broker.List(ctx, "robots", everything)
@@ -211,7 +219,7 @@ func (g *Graph) list(ctx context.Context) ([]robots.Robot, error) {
 	}
 	for i := range list {
 		r := &list[i] // without what changes all the time
-		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices, PoseSource: r.PoseSource, Base: r.Base, Opening: r.Opening}
+		*r = robots.Robot{Robot: r.Robot, World: r.World, State: r.State, Devices: r.Devices, PoseSource: r.PoseSource, Base: r.Base, Opening: r.Opening, Published: r.Published}
 	}
 	return slices.DeleteFunc(list, func(r robots.Robot) bool { return r.Robot == "" }), nil
 }
@@ -235,7 +243,7 @@ func (g *Graph) findSimulations(ctx context.Context, list []robots.Robot) {
 			delete(g.probed, r.Robot)
 			continue
 		}
-		if g.probed[r.Robot] || ctx.Err() != nil {
+		if g.probed[r.Robot] || r.Published || ctx.Err() != nil {
 			continue
 		}
 		g.probed[r.Robot] = true

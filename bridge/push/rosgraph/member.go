@@ -225,6 +225,9 @@ func (m *Member) Transforms(f ros.Format) []byte {
 // Clock returns what /clock says of the notification, as Message does: nothing, if the
 // time is not later than what it has said. A simulation that begins anew sets it back.
 func (m *Member) Clock(f ros.Format) []byte {
+	if m.device == nil || m.device.published { // a publisher has its own clock
+		return nil
+	}
 	now := m.notify.Time
 	if !m.clocked {
 		m.clocked, m.ticks = true, now > m.clock || now <= m.clock-setBack

@@ -17,7 +17,7 @@ func (g *Graph) number(list []robots.Robot) {
 	}
 	var placed, others []robots.Robot
 	for _, r := range list {
-		if _, done := g.numbers[r.Robot]; done {
+		if _, done := g.numbers[r.Robot]; done || r.Published {
 			continue
 		}
 		if worldIndex(r) >= 0 {

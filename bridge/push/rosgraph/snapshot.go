@@ -58,6 +58,7 @@ type Robot struct {
 
 	byDevice   map[address]*Device
 	base       *Device // nil if it has no position device
+	published  bool    // it has no Player server
 	poseSource string  // as listed; "" from an older broker
 }
 
@@ -76,14 +77,17 @@ type Device struct {
 	Frame     string
 	Topics    []*Topic
 
-	known *player.Device
+	known     *player.Device
+	published bool
 }
 
 // Device returns a device of the robot, nil if it has none such.
 func (r *Robot) Device(interf string, index int) *Device { return r.byDevice[address{interf, index}] }
 
 // Moves reports whether the robot takes velocities.
-func (r *Robot) Moves() bool { return r.has(player.InterfacePosition2D) }
+func (r *Robot) Moves() bool {
+	return slices.ContainsFunc(r.Devices, func(d *Device) bool { return d.Interface == player.InterfacePosition2D.String() && !d.published })
+}
 
 // Localized reports whether something says where the robot is on the map.
 func (r *Robot) Localized() bool { return r.has(player.InterfaceLocalize) }
@@ -139,11 +143,17 @@ func build(k known) *Snapshot {
 	list := slices.Clone(k.robots)
 	slices.SortStableFunc(list, func(a, b robots.Robot) int { return cmp.Compare(uint(k.number(a.Robot)), uint(k.number(b.Robot))) }) // -1 last
 	segments := map[string]bool{}
+	served := 0 // publishers come and go, and must not rename a single robot's topics
+	for i := range list {
+		if !list[i].Published {
+			served++
+		}
+	}
 	for i := range list {
 		one := &list[i]
-		r := &Robot{Name: one.Robot, World: one.World, Number: k.number(one.Robot), Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/", poseSource: one.PoseSource}
+		r := &Robot{Name: one.Robot, World: one.World, Number: k.number(one.Robot), Up: one.State == protocol.RobotUp, Start: k.starts[one.Robot], Prefix: "/", poseSource: one.PoseSource, published: one.Published}
 		r.Segment = segment(one.Robot, segments)
-		if len(list) > 1 {
+		if served > 1 || r.published {
 			r.Prefix, r.Frames = "/"+r.Segment+"/", r.Segment+"/"
 		}
 		r.addDevices(one.Devices, k.before)
@@ -190,11 +200,11 @@ func (r *Robot) addDevices(list []robots.Device, before *Snapshot) {
 		if _, twin := player.TwinOf(d.Driver); !ok || twin {
 			continue
 		}
-		r.Devices = append(r.Devices, &Device{Interface: interf.String(), Index: d.Index, Geometry: d.Geometry.Geometry(), Frame: ros.FrameBase, known: d.Device()})
+		r.Devices = append(r.Devices, &Device{Interface: interf.String(), Index: d.Index, Geometry: d.Geometry.Geometry(), Frame: ros.FrameBase, known: d.Device(), published: d.Driver == "published"})
 	}
 	if old := before.robot(r.Name); len(list) == 0 && old != nil {
 		for _, d := range old.Devices {
-			r.Devices = append(r.Devices, &Device{Interface: d.Interface, Index: d.Index, Geometry: d.Geometry, Frame: ros.FrameBase, known: d.known})
+			r.Devices = append(r.Devices, &Device{Interface: d.Interface, Index: d.Index, Geometry: d.Geometry, Frame: ros.FrameBase, known: d.known, published: d.published})
 		}
 	}
 	slices.SortStableFunc(r.Devices, func(a, b *Device) int { return cmp.Compare(a.Index, b.Index) })
@@ -286,9 +296,12 @@ const (
 )
 
 // Simulated reports whether all robots are in one simulation, whose time is that of
-// all readings.
+// all readings. Published robots do not count.
 func (s *Snapshot) Simulated() bool {
-	return len(s.Robots) > 0 && !slices.ContainsFunc(s.Robots, func(r *Robot) bool { return r.Start == nil || r.World != s.Robots[0].World })
+	first := slices.IndexFunc(s.Robots, func(r *Robot) bool { return !r.published })
+	return first >= 0 && !slices.ContainsFunc(s.Robots, func(r *Robot) bool {
+		return !r.published && (r.Start == nil || r.World != s.Robots[first].World)
+	})
 }
 
 // addPlans adds the maps: /map if there is one.

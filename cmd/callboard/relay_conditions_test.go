@@ -1,0 +1,35 @@
+package main
+
+import (
+	"regexp"
+	"testing"
+
+	"callboard/bridge/config"
+	"callboard/bridge/engine"
+)
+
+// TestRelayConditions finds temporal, proximity and published matches under their subjects.
+func TestRelayConditions(t *testing.T) {
+	s := newNATSSite(t)
+	address, broker := s.server("").URL(), " --broker "+s.demo()
+	s.start("relay moving=moved(0.5)>0 near=neighbours(100)==2 hot=custom.heat>40" +
+		" --client alarms --subject alarms.{id}.{robot}.{interface} --nats " + address + broker)
+	js := s.jetStream(config.NATS{Servers: []string{address}})
+	expect := func(subject, body string) {
+		waitFor(s.ctx, t, "a message on "+subject, func() bool {
+			stream, err := engine.Look(s.ctx, js, "callboard-relay-alarms")
+			if err != nil {
+				return false
+			}
+			m, err := stream.GetLastMsgForSubject(s.ctx, subject)
+			if err == nil && !regexp.MustCompile(body).Match(m.Data) {
+				t.Errorf("%s: got %s, want %s", subject, m.Data, body)
+			}
+			return err == nil
+		})
+	}
+	expect("alarms.moving.r0.position2d", `"speed":`)
+	expect("alarms.near.r0.proximity", `"nearest":\{[^}]*"robot":"r[12]"`)
+	s.check(s.command("publish oven heat=41" + broker).Run())
+	expect("alarms.hot.oven.custom", `"heat":41`)
+}
