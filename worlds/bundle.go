@@ -38,7 +38,7 @@ func Lookup(name string) (Bundle, bool) {
 			"packing":  rectangle(9, 8.8, 19.9, 12.9),
 		}
 		b.Examples = []Example{
-			{"two robots are too close", `nearest.distance < 0.5`},
+			{"two robots are too close", `nearest.distance < 0.7`}, // rovers avoid each other, and rarely get closer
 			{"the dock is crowded", `inside("dock") && occupancy("dock") > 3`},
 			{"a robot is stuck", `moved(10) < 0.1`},
 			{"it left the dock and is not back", `elapsed(inside("dock")) > 60`},

@@ -280,7 +280,8 @@ func (p *page) pointer(event string, x, y float64) {
 }
 
 // seen waits until the map shows a colour of the theme, nearly, within 2 px of a place in the world.
-func (p *page) seen(colour string, x, y float64) {
+// x and y are numbers or JavaScript expressions.
+func (p *page) seen(colour string, x, y any) {
 	p.t.Helper()
 	p.until(fmt.Sprintf(`(() => {
 		const c = document.querySelector("#map"), v = callboard.map;

@@ -64,6 +64,8 @@ func TestPage(t *testing.T) {
 		"completion":                     testCompletion,
 		"a draft":                        testDraft,
 		"warnings":                       testWarnings,
+		"proximity":                      testProximity,
+		"published readings":             testPublished,
 		"a draft looks back":             testLookBack,
 		"the time line":                  testTimeLine,
 		"zones":                          testZones,

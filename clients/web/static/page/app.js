@@ -99,6 +99,7 @@ async function start() {
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
   viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === brokers[0]));
   viewer.on("robot", (m) => { robots.told(m); list(); });
+  for (const one of [client, viewer]) one.on("notification", (n) => words.learn(n));
   viewer.on("failure", (f) => console.warn("callboard: map connection failed:", f.message));
   client.on("status", (s) => { if (s.name === "attached") viewer.connect(); }); // the broker is there: no need to wait
   let looked = Date.now();
@@ -176,6 +177,7 @@ function expose({ client, viewer, robots, watches, notices, map, network, sensor
     },
     get sensors() { return [...sensors.devices.values()].map((d) => ({ name: d.name, rate: d.meter.rate(), fields: [...d.series.keys()] })); },
     get zones() { return { drawing: zones.drawing, drawn: zones.drawn, configured: zones.configured.map(([name]) => name) }; },
+    get pairs() { return map.pairs.names; },
     get timeline() { return timeline.window; },
     get replay() { return replay.view; },
     get past() { return ghost.entry && { robot: ghost.entry.robot, time: ghost.entry.time }; },

@@ -90,7 +90,7 @@ export class Completion {
 
 /** What may stand in a condition where the text ends: names, or in a string robots and zones. */
 export function offersIn(before, { words, robots }) {
-  const string = /(?:(inside)\s*\(\s*|(\brobot)\s*(?:==|!=|in\s*\[(?:[^\]]*,)?|matches|startsWith)\s*)(["'])([^"']*)$/.exec(before);
+  const string = /(?:(inside|occupancy)\s*\(\s*|distance_to\s*\(\s*|(\brobot)\s*(?:==|!=|in\s*\[(?:[^\]]*,)?|matches|startsWith)\s*)(["'])([^"']*)$/.exec(before);
   if (string) {
     const [, zone, , quote, word] = string;
     const names = zone ? Object.keys(words.zones) : robots.all.map((r) => r.name);
@@ -100,6 +100,9 @@ export function offersIn(before, { words, robots }) {
   const word = /(?:[\p{L}_][\p{L}\p{N}_.]*)$/u.exec(before)?.[0];
   if (open || !word) return null;
   if (/\d\s*$/.test(before.slice(0, -word.length))) return null; // a unit, as in 30deg: the list would cover the error
+  if (/\bage\s*\(\s*$/.test(before.slice(0, -word.length))) {
+    return offer(words.kinds.filter((k) => k.name !== "nearest").map(({ name, doc }) => ({ name, insert: `${name})`, doc })), word, before.length - word.length);
+  }
   const prev = word.startsWith("prev.") ? "prev." : "";
   return offer(words.names, word.slice(prev.length), before.length - word.length + prev.length);
 }

@@ -1,6 +1,6 @@
 import { byId, h, setText } from "./dom.js";
 import { Completion, offerRobots, offersIn } from "./completion.js";
-import { coloured, examples, offsetOf, wordEnd } from "./condition.js";
+import { coloured, examples, fleetExamples, offsetOf, wordEnd } from "./condition.js";
 import { text } from "./text.js";
 import { OptionFields, summarise } from "./options.js";
 
@@ -45,7 +45,7 @@ export class Composer {
       if (this.#editing && !watches.get(this.#editing.id)) this.#begin(null);
     });
     this.#offerExamples();
-    words.on("change", () => this.#offerWords());
+    words.on("change", () => { this.#offerWords(); this.#offerExamples(); });
     new ResizeObserver(() => this.#fitBox()).observe(this.#form);
     this.#summary();
   }
@@ -179,7 +179,7 @@ export class Composer {
   #summary() { byId("options-summary").textContent = summarise(this.#fields.peek()).join(" · "); }
 
   #offerExamples() {
-    byId("examples").append(...examples.map(({ condition, title }) =>
+    byId("examples").replaceChildren(...[...examples, ...fleetExamples(Object.keys(this.#words.zones))].map(({ condition, title }) =>
       h("button", { type: "button", class: "chip", title, onclick: () => { this.#box.value = condition; this.#edited(); this.#box.focus(); } }, h("code", {}, ...coloured(condition)))));
   }
 

@@ -22,7 +22,7 @@ export function wordEnd(text, offset) {
   return offset + (rest.length ? String.fromCodePoint(rest.codePointAt(0)).length : 0);
 }
 
-const words = /\b(and|or|not|in|true|false|any|all|none|one|count|filter|map|sector|distance|inside|deg|angle_diff|pi|inf|sqrt|hypot|sin|cos|atan2|contains|startsWith|endsWith|matches|abs|floor|ceil|round|min|max|len)\b/;
+const words = /\b(and|or|not|in|true|false|any|all|none|one|count|filter|map|sector|distance|inside|deg|angle_diff|pi|inf|sqrt|hypot|sin|cos|atan2|contains|startsWith|endsWith|matches|abs|floor|ceil|round|min|max|len|avg_over|min_over|max_over|count_over|delta|moved|once|historically|since|elapsed|age|neighbou?rs|distance_to|occupancy)\b/;
 const tokens = new RegExp(`("(?:[^"\\\\]|\\\\.)*"?|'(?:[^'\\\\]|\\\\.)*'?)|(\\d+(?:\\.\\d+)?(?:[eE][+-]?\\d+)?)|([\\p{L}_][\\p{L}\\p{N}_]*(?:\\.[\\p{L}_][\\p{L}\\p{N}_]*)*)|([<>=!&|+*/%?:^-]+)`, "gu");
 
 /** The condition as nodes: strings, numbers, names and operators apart. */
@@ -50,3 +50,20 @@ export const examples = [
   { condition: "position.stall", title: text.examples.stuck },
   { condition: "sonar.min < 0.5", title: text.examples.sonar },
 ];
+
+/**
+ * Returns examples over time and across robots. Those about a zone use "dock", or else the first zone.
+ * @param {string[]} zones the broker's
+ * @returns {{condition: string, title: string}[]}
+ */
+export function fleetExamples(zones) {
+  const zone = JSON.stringify(zones.includes("dock") ? "dock" : zones[0] ?? "dock");
+  const note = zones.length ? "" : text.examples.needsZone;
+  return [
+    { condition: "nearest.distance < 0.5", title: text.examples.close },
+    { condition: `inside(${zone}) && occupancy(${zone}) > 3`, title: text.examples.crowded + note },
+    { condition: "moved(10) < 0.1", title: text.examples.still },
+    { condition: `elapsed(inside(${zone})) > 60`, title: text.examples.overdue + note },
+    { condition: "age(laser) > 2", title: text.examples.silent },
+  ];
+}

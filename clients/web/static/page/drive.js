@@ -60,7 +60,7 @@ export class Drive {
   /** Offers to drive what has wheels, as far as that is known. */
   #equipped() {
     const robot = this.#robots.get(this.#robots.selected);
-    this.#panel.hidden = !robot || (robot.devices.length > 0 && !robot.devices.some((d) => d.interface === "position2d"));
+    this.#panel.hidden = !robot || (robot.devices.length > 0 && !robot.devices.some((d) => d.interface === "position2d" && d.driver !== "published"));
     const driver = robot?.driver;
     setText(byId("drive-driver"), driver ? text.drive.driver(driver, driver.until ? clock(driver.until * 1000) : "") : text.drive.nobody);
   }

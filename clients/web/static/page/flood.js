@@ -2,6 +2,8 @@
  * A condition that matches thousands of readings a second is more than a page can take. What it took would be shown as
  * the truth, and the rest lost. So the broker is asked for a sample, and for which robots the condition holds.
  */
+import { partnersIn } from "./pairs.js";
+
 export const floods = 200; // notifications a second from which on that is done
 export const ebbs = 100; // and below which no more
 
@@ -11,6 +13,7 @@ const pause = 100; // ms after each so many
 /** A subscription that brings the numbers that its condition names, not the whole reading. */
 function slim(spec, words) {
   if (Object.keys(spec.select ?? {}).length) return spec;
+  if (partnersIn(spec.condition).nearest || spec.condition.includes("custom.")) return spec; // small readings; a pair's line needs nearest.robot
   const named = new Set(spec.condition.replace(/"[^"]*"|'[^']*'/g, "").match(/[\w.]+/g));
   const numbers = words.kinds.flatMap((k) => k.fields.filter((f) => f.type === "number").map((f) => `${k.name}.${f.name}`)).filter((name) => named.has(name));
   return { ...spec, select: Object.fromEntries((numbers.length ? numbers : ["time"]).map((name) => [name, name])) };

@@ -9,6 +9,7 @@ import { leastOfMany, outline, traceOutline } from "./outline.js";
 import * as paint from "./paint.js";
 import { paintCrowd, paintCrowdMatches } from "./crowd.js";
 import { paintCoverage, paintNetwork } from "./coverage.js";
+import { Pairs } from "./pairs.js";
 import { paintZones } from "./zones.js";
 
 const few = 60; // robots in view that are painted one by one, with trails and names
@@ -41,6 +42,7 @@ export class WorldMap extends Emitter {
   #placed = []; // robots of this world
   #inView = []; // see #seen
   frames = 0;
+  pairs = new Pairs();
 
   constructor({ robots, theme, layers, plans, network, zones }) {
     super();
@@ -304,7 +306,8 @@ export class WorldMap extends Emitter {
     const shown = this.#seen(robots, now);
     const moving = shown.some(({ robot }) => robot.moving(now));
     const glowing = this.#paintRobots(shown, now);
-    if (networked || moving || glowing) this.draw();
+    const paired = this.pairs.paint(c, { camera: this.#camera, theme: this.#theme, ratio: this.#ratio, robots: this.#robots, world: this.#world, now });
+    if (networked || moving || glowing || paired) this.draw();
   }
 
   /** Robots in view, or nearly: {robot, pose, o: outline}. */

@@ -92,6 +92,7 @@ export class Notices {
     const now = performance.now();
     const robot = this.#robots.know(notification.robot);
     for (const { watch, state } of matches) if (state !== false && !watch.flood) robot.matched(watch.id, watch.colour, now);
+    for (const match of matches) this.#map.pairs.add(notification, match, now);
     this.#map.draw();
     const pose = robot.poseAt(notification.time);
     const mount = robot.mounts.get(`${notification.interface}:${notification.index}`);

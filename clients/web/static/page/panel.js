@@ -29,20 +29,30 @@ class DeviceView {
   describe(device, silent, now, { theme, words }, mount) {
     const age = device?.reading ? (now - device.at) / 1000 : null;
     setText(this.rate, device ? rate(device.meter.rate()) : "");
-    setText(this.age, silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age) : "");
+    setText(this.age, silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age, device.meter.total === 1) : "");
     if (!device?.reading || !this.item.open) return;
+    if (device.interface === "custom") this.#dropMissing(device.reading);
     for (const [field, v] of Object.entries(device.reading)) {
       if (field === "index") continue;
       const row = this.#row(field, device);
       setText(row.text, withUnit(words, device.interface, field, v));
       const series = device.series.get(field);
-      if (series) this.#plot(row, series, now, theme, (v) => withUnit(words, device.interface, field, v), field);
+      if (series && row.canvas) this.#plot(row, series, now, theme, (v) => withUnit(words, device.interface, field, v), field);
     }
     if (this.#rows.has("pose") && !("pose" in device.reading)) setText(this.#rows.get("pose").text, text.robot.uncorrected);
-    const scan = device.reading.angle_min !== undefined && device.reading.ranges?.length;
+    const scan = device.reading.angle_min !== undefined && Array.isArray(device.reading.ranges) && device.reading.ranges.length;
     if (scan && now - this.#drawn > polarPeriod) {
       this.#drawn = now;
       this.drawing.replaceChildren(polar(device.reading, mount));
+    }
+  }
+
+  /** @param {object} reading a custom reading, whose fields may differ from the previous one's */
+  #dropMissing(reading) {
+    for (const [field, row] of this.#rows) {
+      if (Object.hasOwn(reading, field)) continue;
+      row.text.parentElement.remove();
+      this.#rows.delete(field);
     }
   }
 
@@ -165,7 +175,7 @@ export class RobotPanel {
     byId("robot-notices").replaceChildren(...entries.map((entry) => {
       const { watch } = entry.matches[0];
       return h("li", { "data-colour": watch.colour }, h("button", { type: "button", onclick: () => this.#show(entry) },
-        h("span", { class: "dot" }), h("time", {}, clock(entry.at)), h("span", { class: "what" }, summary(entry.notification.reading) || watch.spec.condition)));
+        h("span", { class: "dot" }), h("time", {}, clock(entry.at)), h("span", { class: "what" }, summary(entry.notification) || watch.spec.condition)));
     }));
   }
 }

@@ -272,5 +272,9 @@ export class Robots extends Emitter {
     this.emit("pick", name);
   }
 
-  worlds() { return [...new Set(this.all.map((r) => r.world))].sort(); }
+  /** The worlds to offer maps of. A sensor node with only custom readings adds none. */
+  worlds() {
+    const mapped = this.all.filter((r) => r.world || !r.devices.length || r.devices.some((d) => d.interface !== "custom"));
+    return [...new Set(mapped.map((r) => r.world))].sort();
+  }
 }

@@ -123,7 +123,7 @@ export class Roster {
     const p = robot.position;
     const overflown = Date.now() - robot.overflowAt < overflowShown;
     row.item.dataset.state = robot.away ? "away" : overflown ? "overflow" : robot.state === "up" || robot.placed ? "up" : "unknown";
-    setText(row.pose, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : text.robot.noPosition);
+    setText(row.pose, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : robot.devices.some((d) => d.interface === "custom") ? text.robot.custom : text.robot.noPosition);
     setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : p?.stall ? text.robot.stalled : "");
   }
 

@@ -4,6 +4,7 @@ import { Meter } from "./watches.js";
 import { exactly } from "./feed.js";
 
 const most = 64; // devices of which readings are kept
+const maxSeries = 256; // per device: a publisher may keep inventing fields
 
 /** What is known of one device of the selected robot. */
 class Device {
@@ -25,6 +26,7 @@ class Device {
     for (const [field, v] of Object.entries(reading)) {
       if ((typeof v !== "number" && typeof v !== "boolean") || field === "time" || field === "index") continue;
       let series = this.series.get(field);
+      if (!series && this.series.size >= maxSeries) continue;
       if (!series) this.series.set(field, (series = new Series()));
       series.add(Number(v), now);
     }
@@ -74,7 +76,7 @@ export class Sensors extends Emitter {
       await subscription.update({ robots: [exactly(wanted)] });
       return subscription;
     }
-    const spec = { id: "page.robot", condition: "time >= 0", robots: [exactly(wanted)], keep: "latest" };
+    const spec = { id: "page.robot", condition: "time >= 0", robots: [exactly(wanted)], keep: "latest", initial: true };
     return this.#client.subscribe(spec, { notify: (n) => this.#arrived(n) });
   }
 

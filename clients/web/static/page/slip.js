@@ -26,7 +26,7 @@ export class Slip {
 
   #notification(toggle) {
     const { notification: n, matches, at } = this.entry;
-    const what = matches[0].values ? values(matches[0].values) : summary(n.reading);
+    const what = matches[0].values ? values(matches[0].values) : summary(n);
     const state = matches.find((m) => typeof m.state === "boolean");
     const device = `${n.interface}:${n.index}`;
     this.text = `${n.robot} ${device} ${what}`;
@@ -53,13 +53,14 @@ export class Slip {
   }
 }
 
-/** A reading in a line. */
-export function summary(reading) {
+/** A notification's reading in a line. */
+export function summary({ interface: interf, reading }) {
   if (!reading) return "";
+  if (interf === "proximity") return text.slip.neighbour(reading.nearest);
   if (typeof reading.min === "number" && Array.isArray(reading.ranges)) {
     return text.slip.nearest(reading);
   }
-  if (Number.isFinite(reading.x) && Number.isFinite(reading.y) && reading.speed !== undefined) {
+  if (interf !== "custom" && Number.isFinite(reading.x) && Number.isFinite(reading.y) && reading.speed !== undefined) {
     return text.slip.pose({ ...reading, ...reading.pose });
   }
   return values(Object.fromEntries(Object.entries(reading).filter(([k, v]) => !Array.isArray(v) && k !== "time" && k !== "index").slice(0, 4)));
@@ -76,7 +77,7 @@ function details({ notification: n, matches, at, mount }, words) {
     if (selected) rows.push(table(selected, (_, v) => value(v)));
   }
   if (n.reading) {
-    if (n.reading.angle_min !== undefined && n.reading.ranges?.length) rows.push(polar(n.reading, mount));
+    if (n.reading.angle_min !== undefined && Array.isArray(n.reading.ranges) && n.reading.ranges.length) rows.push(polar(n.reading, mount));
     rows.push(table(n.reading, (name, v) => withUnit(words, n.interface, name, v)));
   }
   rows.push(h("p", { class: "hint" }, text.slip.about(n, clock(at))));

@@ -1,5 +1,8 @@
 import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
+import { text } from "./text.js";
+
+const maxCustom = 256; // published fields remembered for completion
 
 /**
  * What conditions may name, as /api/words gives it: variables, kinds of
@@ -11,6 +14,18 @@ export class Words extends Emitter {
   functions = []; // {name, args, doc}
   zones = {}; // name → [[x, y], …], m
   extras = []; // what else there is at /api: replay, roam, …
+  #custom = new Map(); // published field → type
+
+  /**
+   * Remembers the fields of a custom reading, for completion.
+   * @param {{interface: string, reading?: object}} notification
+   */
+  learn({ interface: interf, reading }) {
+    if (interf !== "custom") return;
+    for (const [name, v] of Object.entries(reading ?? {})) {
+      if (this.#custom.size < maxCustom && !this.field(interf, name)) this.#custom.set(name, v === null ? "number" : typeof v);
+    }
+  }
 
   /** Asks the broker; what it does not tell stays empty. */
   async load() {
@@ -40,6 +55,7 @@ export class Words extends Emitter {
     const fields = this.kinds.flatMap((k) => k.fields.map((f) => ({ name: `${k.name}.${f.name}`, insert: `${k.name}.${f.name}`, doc: f.doc, detail: [f.type, f.unit].filter(Boolean).join(", ") })));
     const variables = this.variables.map((v) => ({ name: v.name, insert: v.name, doc: v.doc, detail: v.type }));
     const functions = this.functions.map((f) => ({ name: f.name, insert: `${f.name}(`, doc: f.doc, detail: `(${f.args})` }));
-    return [...variables, ...fields, ...functions];
+    const custom = [...this.#custom].map(([name, detail]) => ({ name: `custom.${name}`, insert: `custom.${name}`, doc: text.completion.custom, detail }));
+    return [...variables, ...custom, ...fields, ...functions];
   }
 }
