@@ -225,7 +225,8 @@ func (m *Member) Transforms(f ros.Format) []byte {
 // Clock returns what /clock says of the notification, as Message does: nothing, if the
 // time is not later than what it has said. A simulation that begins anew sets it back.
 func (m *Member) Clock(f ros.Format) []byte {
-	if m.device == nil || m.device.published { // a publisher has its own clock
+	// A publisher has its own clock. So may a device that the snapshot does not have yet.
+	if m.device == nil && m.snapshot != nil && len(m.snapshot.Robots) > 0 || m.device != nil && m.device.published {
 		return nil
 	}
 	now := m.notify.Time
