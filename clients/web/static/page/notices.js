@@ -54,7 +54,8 @@ export class Notices {
     byId("notices-filter").addEventListener("click", () => this.filter(null));
     byId("notices-search").addEventListener("input", () => this.#arrange());
     byId("notices-more").addEventListener("click", () => this.#release());
-    this.#list.addEventListener("pointerenter", (e) => { this.#pointed = e.pointerType === "mouse"; });
+    // Not pointerenter: the list slides under a resting pointer when the examples disappear.
+    this.#list.addEventListener("pointermove", (e) => { this.#pointed = e.pointerType === "mouse"; });
     this.#list.addEventListener("pointerleave", () => { this.#pointed = false; this.#flush(); });
     this.#list.addEventListener("focusout", () => this.#flush());
     this.#list.addEventListener("scroll", () => { if (this.#list.scrollTop < 4) this.#flush(); }, { passive: true });
