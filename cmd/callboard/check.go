@@ -25,7 +25,8 @@ func (p *program) check() command {
 	return command{
 		name: "check", summary: "validate files and conditions", args: "FILE…",
 		about: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
-recordings (.mcap), Callboard configurations (.toml) and conditions. Prints each
+recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml),
+Callboard configurations (.toml) and conditions. Prints each
 problem with its file:line:column. Mistakes that Player and Stage tolerate or
 produce themselves are warnings. Exits with status 1 only if there are errors.`,
 		examples: []string{

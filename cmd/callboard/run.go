@@ -101,25 +101,22 @@ func (p *program) loadExperiment(plan *experiment.Config, name, file string) err
 	if problems.Err() != nil && file != "" {
 		return &problemsError{lines: problems.Lines(false)}
 	}
-	open, bundled := worldfile.Open(openFile), false
-	if _, err := worlds.Open(name + ".world"); err == nil {
-		open, bundled, name = worlds.Open, true, name+".world"
-	}
-	world, err := p.loadWorld(open, name)
+	world, bundle, err := p.namedWorld(name)
 	if err != nil {
 		return err
 	}
 	zones := map[string][][2]float64{}
+	maps.Copy(zones, bundle.Zones)
 	maps.Copy(zones, settings.Zones)
 	plan.World, plan.Name = world, worldName(world.File)
 	plan.Matching = subscribe.Config{Zones: zones, ConditionLength: settings.Limits.ConditionLength, HistoryMemory: settings.Limits.History(), Proximity: settings.Proximity.Stage()}
 	plan.Matching.Proximity.Arrival = false // all robots share the simulated clock
 	switch {
 	case plan.RecordFailures == "":
-	case !bundled:
+	case bundle.File == "":
 		plan.Files, err = collectWorld(name, nil)
 	default:
-		plan.Files = bundledFiles(name)
+		plan.Files = bundledFiles(bundle.File)
 	}
 	return err
 }

@@ -14,6 +14,17 @@ export function partnersIn(condition) {
 }
 
 /** @typedef {{a: string, b: string, colour: number, at: number}} Line */
+/** @typedef {{id: string, colour: number, spec: {condition: string, select?: Record<string, string>}}} Watch */
+/** @typedef {{placed: boolean, world: string, pose(now: number): {x: number, y: number}}} Robot */
+/**
+ * @typedef {object} Frame
+ * @property {{toScreen(x: number, y: number): [number, number]}} camera
+ * @property {{colour(index: number): string}} theme
+ * @property {number} ratio
+ * @property {{get(name: string): Robot}} robots
+ * @property {string} world
+ * @property {number} now
+ */
 
 export class Pairs {
   /** @type {Map<string, Line>} oldest first */
@@ -24,29 +35,29 @@ export class Pairs {
 
   /**
    * Adds the lines of one subscription's match.
-   * @param {{robot: string, interface: string, reading?: object}} notification
-   * @param {{watch: object, state?: boolean, values?: object}} match
+   * @param {{robot: string, interface: string, reading?: {nearest?: {robot: string}}}} notification
+   * @param {{watch: Watch, state?: boolean, values?: Record<string, string>}} match
    * @param {number} now ms
    */
   add(notification, { watch, state, values }, now) {
     if (notification.interface !== "proximity" || state === false) return;
     const { nearest, named } = partnersIn(watch.spec.condition);
     const selected = Object.entries(watch.spec.select ?? {}).find(([, expression]) => expression === "nearest.robot")?.[0];
-    if (nearest) named.push(notification.reading?.nearest?.robot ?? values?.[selected ?? "nearest.robot"]);
+    if (nearest) named.push(notification.reading?.nearest?.robot ?? values?.[selected ?? "nearest.robot"] ?? "");
     for (const other of named) {
       if (!other || other === notification.robot) continue;
       const [a, b] = [notification.robot, other].sort();
       const key = JSON.stringify([watch.id, a, b]);
       this.#lines.delete(key);
       this.#lines.set(key, { a, b, colour: watch.colour, at: now });
-      if (this.#lines.size > maxLines) this.#lines.delete(this.#lines.keys().next().value);
+      if (this.#lines.size > maxLines) this.#lines.delete(this.#lines.keys().next().value ?? "");
     }
   }
 
   /**
    * Paints the lines of one world and drops expired ones.
    * @param {CanvasRenderingContext2D} c
-   * @param {{camera: object, theme: object, ratio: number, robots: object, world: string, now: number}} frame
+   * @param {Frame} frame
    * @returns {boolean} whether another frame is needed
    */
   paint(c, { camera, theme, ratio, robots, world, now }) {
