@@ -92,8 +92,8 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/bench callboard/bench/twins callboard/internal/experiment callboard/internal/readingtext callboard/internal/rules callboard/internal/scanmap callboard/relay",
-		"callboard/internal/experiment": "callboard/internal/lockstep callboard/internal/rules",
+		"callboard":                     "callboard/bench callboard/bench/twins callboard/internal/experiment callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/relay",
+		"callboard/internal/experiment": "callboard/internal/lockstep callboard/internal/rules callboard/internal/safetext",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins",
 	},
 	"player": {

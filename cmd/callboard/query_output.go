@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -53,7 +54,7 @@ func (o *queryOutput) begin() error {
 	if o.kind == printCSV {
 		line := []byte("seq,robot,interface,index,time,id,state")
 		for _, name := range o.columns {
-			line = appendCell(append(line, ','), name)
+			line = appendCell(append(line, ','), safetext.Cell(name))
 		}
 		if o.readings {
 			line = append(line, ",reading"...)
@@ -129,11 +130,11 @@ func (o *queryOutput) end() error {
 func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
 	for i := range n.Subscriptions {
 		s := &n.Subscriptions[i]
-		dst = appendCell(append(dst, ','), n.Robot)
+		dst = appendCell(append(dst, ','), safetext.Cell(n.Robot))
 		dst = append(append(append(dst, ','), n.Interface...), ',')
 		dst = strconv.AppendInt(dst, int64(n.Index), 10)
 		dst = protocol.AppendFloat(append(dst, ','), n.Time)
-		dst = appendCell(append(dst, ','), s.ID)
+		dst = appendCell(append(dst, ','), safetext.Cell(s.ID))
 		dst = append(dst, ',')
 		if s.State != nil {
 			dst = strconv.AppendBool(dst, *s.State)
@@ -163,7 +164,7 @@ func appendValue(dst, value []byte) []byte {
 	case value[0] == '"':
 		var text string
 		if json.Unmarshal(value, &text) == nil {
-			return appendCell(dst, text)
+			return appendCell(dst, safetext.Cell(text))
 		}
 	}
 	return appendCell(dst, string(value))

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/rules"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -101,7 +102,7 @@ func (q *querier) verdicts(r *search.Result, to *float64) (failed error) {
 					return err
 				}
 			case q.csv:
-				q.csvRow(row.Rule, row.Outcome, robotCell(row.Robot), numberCell(row.Time))
+				q.csvRow(row.Rule, row.Outcome, safetext.Cell(row.Robot), numberCell(row.Time))
 			case row.Outcome == "pass":
 				fmt.Fprintf(q.p.stdout, "pass   %s\n", row.Rule)
 			case row.Outcome == "error":

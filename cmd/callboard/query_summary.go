@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -65,7 +66,7 @@ func (q *querier) summarise(r *search.Result) error {
 	if q.csv {
 		q.csvRow("condition", "robot", "count", "first", "last", "spans", "held", "longest", "longest_from")
 		for _, row := range rows {
-			q.csvRow(row.ID, robotCell(row.Robot), fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
+			q.csvRow(row.ID, safetext.Cell(row.Robot), fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
 				fmt.Sprint(row.Spans), numberCell(&row.Held), numberCell(&row.Longest), numberCell(row.LongestFrom))
 		}
 		return nil
@@ -276,14 +277,6 @@ func (q *querier) csvRow(cells ...string) {
 		line = append(appendCell(line, cell), ',')
 	}
 	fmt.Fprintf(q.p.stdout, "%s\n", line[:len(line)-1])
-}
-
-// robotCell keeps a spreadsheet from evaluating a recorded name as a formula.
-func robotCell(name string) string {
-	if strings.IndexAny(strings.TrimSpace(name), "=+-@") == 0 {
-		return "'" + name
-	}
-	return name
 }
 
 // numberCell formats a number for CSV; nil is empty.

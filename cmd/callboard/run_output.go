@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )
@@ -94,7 +95,7 @@ func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, resul
 		}
 		err = cmp.Or(err, errQuiet)
 		unrecorded = unrecorded || r.Outcome == experiment.Fail && c.String("record-failures") == ""
-		p.say(notes, "\nseed %d: %s: %s\n  %s", r.Seed, r.Outcome, experiment.Printable(r.Message), strings.Join(r.Details(), "\n  "))
+		p.say(notes, "\nseed %d: %s: %s\n  %s", r.Seed, r.Outcome, safetext.Line(r.Message), strings.Join(r.Details(), "\n  "))
 	}
 	if unrecorded {
 		p.say(notes, "\nAdd --record-failures DIR to get a recording to view.")
@@ -109,7 +110,7 @@ func runsTable(measures []experiment.Measure, results []experiment.Result) *tabl
 	t := &table{headings: []string{"SEED", "OUTCOME", "DIGEST"}, right: map[int]bool{}}
 	for _, name := range experiment.Columns(measures) {
 		t.right[len(t.headings)] = true
-		t.headings = append(t.headings, experiment.Printable(name))
+		t.headings = append(t.headings, safetext.Line(name))
 	}
 	for _, r := range results {
 		row := []string{fmt.Sprint(r.Seed), string(r.Outcome), r.Digest}

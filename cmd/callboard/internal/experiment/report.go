@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // Columns returns four column names for each measure.
@@ -43,21 +45,13 @@ func (r *Result) Moment() string {
 func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 	rows := [][]string{{"seed", "outcome", "digest", "rule", "robot", "time", "message"}}
 	for _, name := range Columns(measures) {
-		rows[0] = append(rows[0], textCell(name))
+		rows[0] = append(rows[0], safetext.Cell(name))
 	}
 	for _, r := range results {
-		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, textCell(r.Rule), textCell(r.Robot), r.Moment(), textCell(r.Message)}
+		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, safetext.Cell(r.Rule), safetext.Cell(r.Robot), r.Moment(), safetext.Cell(r.Message)}
 		rows = append(rows, append(row, r.Cells(measures, -1)...))
 	}
 	return csv.NewWriter(w).WriteAll(rows)
-}
-
-// textCell keeps a spreadsheet from evaluating text as a formula.
-func textCell(text string) string {
-	if text = Printable(text); strings.IndexAny(strings.TrimSpace(text), "=+-@") == 0 {
-		return "'" + text
-	}
-	return text
 }
 
 type junitSuite struct {

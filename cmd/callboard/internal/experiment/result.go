@@ -3,7 +3,8 @@ package experiment
 import (
 	"strings"
 	"time"
-	"unicode"
+
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // Outcome is how a trial ended.
@@ -41,7 +42,7 @@ type Result struct {
 // Details returns the lines that follow the Message of a trial that did not pass.
 func (r *Result) Details() (lines []string) {
 	for line := range strings.Lines(r.Stderr) {
-		lines = append(lines, "stderr: "+Printable(strings.TrimRight(line, "\r\n")))
+		lines = append(lines, "stderr: "+safetext.Line(strings.TrimRight(line, "\r\n")))
 	}
 	if r.Repeat != "" {
 		lines = append(lines, "repeat: "+r.Repeat)
@@ -50,14 +51,4 @@ func (r *Result) Details() (lines []string) {
 		lines = append(lines, "view:   "+r.View)
 	}
 	return lines
-}
-
-// Printable replaces control characters with spaces, for one line of a terminal.
-func Printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, text)
 }
