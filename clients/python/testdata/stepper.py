@@ -14,7 +14,7 @@ async def main() -> None:
             step.velocity("r0", step.number, 0, -1)
             step.command("r1", "stop", interface="position2d", index=0)
             if step.number == 1:
-                time.sleep(float(sys.argv[1]))
+                time.sleep(float(sys.argv[1]))  # noqa: ASYNC251 (the test stalls the event loop)
 
 
 asyncio.run(main())
