@@ -75,6 +75,7 @@ func (b *edge) OnRecalled(m *Recalled) {
 		}
 	}
 	in.buf.Roster = max(in.buf.Roster, m.Roster)
+	in.far.head = max(in.far.head, m.Last) // as A2, but sooner
 	in.states.Replace(p.after, last, part)
 	if last > p.after {
 		p.after, p.asked = last, 0

@@ -101,6 +101,7 @@ func (b *source) OnRecall(from BrokerID, ask *Recall) {
 		return
 	}
 	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster}
+	b.markSent(e.sequence, m.Last)
 	size := 0
 	for i, st := range e.states.After(ask.After) {
 		if m.More = size >= ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {

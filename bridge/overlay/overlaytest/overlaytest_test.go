@@ -253,7 +253,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633}},
 		{Config{Kind: Blackout}, []uint64{56173}},
-		{Config{Kind: Mobile, Overdue: true}, []uint64{2000259}},
+		{Config{Kind: Mobile, Overdue: true}, []uint64{2000259, 1017}},
 		{Config{Kind: Mobile}, []uint64{698, 3579, 14541, 18182, 18776, 19277, 110952, 115123, 281858, 306323, 307932, 337629, 339562, 409583, 425254}},
 	} {
 		for _, seed := range hard.seeds {
