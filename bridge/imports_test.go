@@ -85,6 +85,7 @@ var siblings = map[string]map[string]string{
 		"overlay/internal/topology":  "overlay/internal/base",
 	},
 	"clients": {
+		"go/examples/avoid":  "go",
 		"go/examples/drive":  "go",
 		"go/examples/fleet":  "go",
 		"go/examples/follow": "go",

@@ -31,7 +31,7 @@ func (k *checker) byContent(name, ending string) bool {
 		k.carmen(f)
 	case ending == ".log" && !f.Recognized():
 		if s, err := f.Survey(context.Background(), nil); err == nil && s.Messages == 0 && s.FirstProblem != nil {
-			k.note(name, unknownFormat)
+			k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Warning: true, Message: unknownFormat})
 		}
 		return false
 	case ending == ".log", ending == ".mcap", !f.Recognized():
