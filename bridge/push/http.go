@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gorilla/websocket"
-
 	"callboard/bridge/attach"
 	"callboard/subscribe/protocol"
 )
@@ -71,7 +69,7 @@ func (s *Server) handler() http.Handler {
 	if s.config.Page != nil {
 		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page)))))
 	}
-	return mux
+	return s.routeUpgrades(mux)
 }
 
 func commandsAll(g *attach.Grant) bool { return g.Command && g.AllRobots() }
@@ -286,69 +284,4 @@ func (s *Server) world(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	refuse(w, http.StatusNotFound, protocol.NotFound, "no floor plan of this world")
-}
-
-// webSocket upgrades requests and serves the sessions.
-func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		origin := s.listedOrigin(r)
-		if !s.mayUse(r) && !s.peer(r) {
-			s.refuseOrigin(w, r)
-			return
-		}
-		shown, ok, given := s.shown(r)
-		if given && !ok {
-			s.unauthorized(w, r, true)
-			return
-		}
-		subprotocol, ok := dialect.Choose(websocket.Subprotocols(r))
-		if !ok {
-			s.metrics.refused.Of("handshake").Inc()
-			refuse(w, http.StatusBadRequest, protocol.BadMessage, "none of the requested subprotocols is supported")
-			return
-		}
-		conn := connOf(r)
-		if s.limit.Full(conn.RemoteAddr()) || !s.enter() {
-			s.metrics.refused.Of("full").Inc()
-			w.Header().Set("Retry-After", "5")
-			refuse(w, http.StatusServiceUnavailable, protocol.Overloaded, noRoom)
-			return
-		}
-		session, err := s.upgrade(w, r, subprotocol)
-		if err != nil {
-			s.running.Done()
-			s.metrics.refused.Of("handshake").Inc()
-			return // the library has answered
-		}
-		if given {
-			session.grant = &shown.grant
-			session.credential.Store(&shown)
-		}
-		session.place, session.origin = conn, origin
-		s.add(session)
-		session.checkAccess() // SetAccess may have run during the handshake
-		// The request ends here: what it holds would cost more than the session.
-		go session.serve(s.sessionContext, dialect)
-	})
-}
-
-// upgrade does the WebSocket handshake.
-func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, subprotocol string) (*session, error) {
-	upgrader := websocket.Upgrader{
-		EnableCompression: true,
-		WriteBufferPool:   &s.writeBuffers,                          // the library writes nothing but the handshake; it reads through the hijacker's buffer
-		CheckOrigin:       func(*http.Request) bool { return true }, // webSocket has looked
-	}
-	if subprotocol != "" {
-		upgrader.Subprotocols = []string{subprotocol}
-	}
-	h := &hijacker{ResponseWriter: w, extension: chooseDeflate(r.Header)}
-	ws, err := upgrader.Upgrade(h, r, nil)
-	if err != nil {
-		return nil, err
-	}
-	h.conn.handshaken()
-	session := &session{server: s, key: s.keys.Add(1), ws: ws, raw: h.conn, remoteAddr: r.RemoteAddr}
-	session.outbox = newOutbox(session)
-	return session, nil
 }

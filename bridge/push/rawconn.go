@@ -3,6 +3,7 @@ package push
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -49,6 +50,7 @@ type rawConn struct {
 	socket    syscall.RawConn // beneath; nil if it is none
 	parks     bool            // its session can be parked
 	in        bufio.Reader    // what the WebSocket library reads through
+	frames    frameCheck
 
 	renew   func()       // sets the deadline before the socket is read; nil: it stays
 	late    func() bool  // reports whether a client has more time; nil: it has none
@@ -119,13 +121,17 @@ func (c *rawConn) dropBuffer() {
 // Read implements net.Conn. When its time has passed it asks late whether the
 // client has more.
 func (c *rawConn) Read(b []byte) (int, error) {
+	if c.frames.err != nil {
+		return 0, c.frames.err
+	}
 	if c.renew != nil {
 		c.renew()
 	}
 	for {
 		n, err := c.Conn.Read(b)
 		if n > 0 || !isTimeout(err) || c.late == nil || !c.late() {
-			return n, err
+			n, invalid := c.frames.scan(b[:n])
+			return n, cmp.Or(invalid, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -62,6 +63,8 @@ func (e *endpoint) close() {
 func (e *endpoint) serve(ctx context.Context, w http.ResponseWriter, r *http.Request) {
 	e.running.Add(1)
 	defer e.running.Done()
+	const offers = "Sec-Websocket-Protocol" // the library reads only its first line
+	r.Header.Set(offers, strings.Join(r.Header.Values(offers), ","))
 	upgrader := websocket.Upgrader{Subprotocols: slices.DeleteFunc(websocket.Subprotocols(r), func(s string) bool {
 		return s != protocol.Subprotocol && s != protocol.SubprotocolCBOR
 	})}
