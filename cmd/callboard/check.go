@@ -7,15 +7,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
+	"strconv"
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/check"
 	"callboard/player/problem"
 	"callboard/player/regular"
 	"callboard/player/run"
-	"callboard/sim/worldfile"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -47,25 +46,28 @@ produce themselves are warnings. Exits with status 1 only if there are errors.`,
 				return usagef("FILE or --condition TEXT missing")
 			}
 			p.reading.Store(true)
-			k := &checker{p: p, json: c.Bool("json")}
+			out := &checkOutput{p: p, json: c.Bool("json")}
+			k := &check.Checker{Open: openFile, Report: out.print}
 			if len(texts) > 0 {
-				if err := k.conditions(c.String("config"), texts); err != nil {
+				settings, problems := config.Load(c.String("config"), nil)
+				if wrong := problems.Lines(false); wrong != nil && c.String("config") != "" {
+					return &problemsError{lines: wrong}
+				}
+				if err := k.Conditions(settings, texts); err != nil {
 					return err
 				}
 			}
+			unknown := 0
 			for _, file := range files {
-				k.file(file)
+				if err := k.File(file); err != nil {
+					unknown++
+					out.unchecked(file, err)
+				}
 			}
-			return k.end(len(files) + len(texts))
+			failures, warnings := k.Totals()
+			return out.end(len(files)+len(texts), failures+unknown, warnings)
 		},
 	}
-}
-
-// checker prints findings and counts them.
-type checker struct {
-	p                *program
-	json             bool
-	errors, warnings int
 }
 
 // finding is a problem as --json prints it, or what else there is to say of a
@@ -80,176 +82,80 @@ type finding struct {
 	Message  string `json:"message"`
 }
 
-// tell prints problems.
-func (k *checker) tell(problems ...problem.Problem) {
-	for _, p := range problems {
-		k.count(p)
-		if !k.json {
-			fmt.Fprintln(k.p.stdout, p.Error())
-			continue
-		}
-		f := finding{File: p.File, Line: p.Line, Column: p.Column, Severity: "error", Key: p.Key, Message: p.Text()}
-		if p.Warning {
-			f.Severity = "warning"
-		}
-		if p.Binary {
-			f.Offset = &p.Offset
-		}
-		k.object(f)
+// checkOutput prints the findings of check.
+type checkOutput struct {
+	p    *program
+	json bool
+}
+
+func (o *checkOutput) print(f check.Finding) {
+	note := finding{File: f.File, Severity: "note", Message: f.Note}
+	switch {
+	case f.Problem != nil:
+		o.problem(*f.Problem, f.Condition)
+	case o.json:
+		o.object(struct {
+			finding
+			*run.Topic
+		}{note, f.Topic})
+	case f.Topic != nil:
+		quoted := strconv.Quote(f.Note) // names may contain control characters
+		fmt.Fprintln(o.p.stdout, "  "+quoted[1:len(quoted)-1])
+	case f.Detail:
+		fmt.Fprintln(o.p.stdout, "  "+f.Note)
+	default:
+		fmt.Fprintln(o.p.stdout, f.File+": "+f.Note)
 	}
 }
 
-// count counts a problem, printed or not.
-func (k *checker) count(p problem.Problem) {
+// problem prints a problem, with a caret under its position if it is in a condition.
+func (o *checkOutput) problem(p problem.Problem, condition string) {
+	if !o.json {
+		fmt.Fprintln(o.p.stdout, p.Error()+caret(condition, protocol.Position{Line: p.Line, Column: p.Column}))
+		return
+	}
+	f := finding{File: p.File, Line: p.Line, Column: p.Column, Severity: "error", Key: p.Key, Message: p.Text()}
 	if p.Warning {
-		k.warnings++
-	} else {
-		k.errors++
+		f.Severity = "warning"
 	}
-}
-
-// wrong prints what is wrong with a file as a whole.
-func (k *checker) wrong(file, message string) {
-	k.tell(problem.Problem{Place: problem.Place{File: file}, Message: message})
-}
-
-// fault prints an error of reading a file that has no lines: its place is in it,
-// or is its beginning.
-func (k *checker) fault(file string, err error) { k.tell(faultOf(file, 0, err)) }
-
-// faultOf makes a problem of an error.
-func faultOf(file string, offset int64, err error) problem.Problem {
-	var p *problem.Problem
-	if errors.As(err, &p) {
-		return *p
+	if p.Binary {
+		f.Offset = &p.Offset
 	}
-	return problem.Problem{Place: problem.Place{File: file}, Binary: true, Offset: offset, Message: err.Error()}
+	o.object(f)
 }
 
-// note prints what is to be known of a file beside problems.
-func (k *checker) note(file, format string, values ...any) {
-	text := fmt.Sprintf(format, values...)
-	if k.json {
-		k.object(finding{File: file, Severity: "note", Message: text})
-		return
+// unchecked explains why a file was not checked, and suggests a name if it is missing.
+func (o *checkOutput) unchecked(file string, cause error) {
+	message := cause.Error()
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		message = noFile(file, err)
 	}
-	fmt.Fprintf(k.p.stdout, "%s: %s\n", file, text)
+	o.problem(problem.Problem{Place: problem.Place{File: file}, Message: message}, "")
 }
 
-// more prints a further line of a note.
-func (k *checker) more(file, format string, values ...any) {
-	text := fmt.Sprintf(format, values...)
-	if k.json {
-		k.object(finding{File: file, Severity: "note", Message: text})
-		return
-	}
-	fmt.Fprintln(k.p.stdout, "  "+text)
-}
-
-func (k *checker) object(v any) {
+func (o *checkOutput) object(v any) {
 	text, _ := json.Marshal(v) // text and numbers
-	fmt.Fprintln(k.p.stdout, string(text))
+	fmt.Fprintln(o.p.stdout, string(text))
 }
 
 // end prints the sum.
-func (k *checker) end(checked int) error {
+func (o *checkOutput) end(checked, failures, warnings int) error {
 	things := plural(checked, "thing")
 	switch {
-	case k.json:
-		k.object(map[string]int{"checked": checked, "errors": k.errors, "warnings": k.warnings})
-		if k.errors > 0 {
+	case o.json:
+		o.object(map[string]int{"checked": checked, "errors": failures, "warnings": warnings})
+		if failures > 0 {
 			return errQuiet
 		}
-	case k.errors > 0:
-		fmt.Fprintf(k.p.stdout, "%s checked: %s, %s\n", things, plural(k.errors, "error"), plural(k.warnings, "warning"))
+	case failures > 0:
+		fmt.Fprintf(o.p.stdout, "%s checked: %s, %s\n", things, plural(failures, "error"), plural(warnings, "warning"))
 		return errQuiet
-	case k.warnings > 0:
-		fmt.Fprintf(k.p.stdout, "%s checked: no errors, %s\n", things, plural(k.warnings, "warning"))
+	case warnings > 0:
+		fmt.Fprintf(o.p.stdout, "%s checked: no errors, %s\n", things, plural(warnings, "warning"))
 	default:
-		fmt.Fprintf(k.p.stdout, "%s checked: all is well\n", things)
+		fmt.Fprintf(o.p.stdout, "%s checked: all is well\n", things)
 	}
 	return nil
-}
-
-func plural(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return fmt.Sprintf("%d %ss", n, word)
-}
-
-// file checks one file by its kind, known from its name's ending.
-func (k *checker) file(name string) {
-	if run.IsBag(name) {
-		k.bag(name)
-		return
-	}
-	ending := strings.ToLower(filepath.Ext(name))
-	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
-		ending = ".log" // that check reads both formats as a stream
-	}
-	if k.byContent(name, ending) {
-		return
-	}
-	switch ending {
-	case ".cfg":
-		k.playerConfiguration(name)
-	case ".log":
-		k.log(name)
-	case ".mcap":
-		k.mcapFile(name)
-	case ".world", ".inc":
-		w, problems := worldfile.Load(openFile, name)
-		k.tell(problems...)
-		k.odometry(name, w)
-	case ".toml":
-		_, problems := config.Load(name, nil)
-		k.tell(problems...)
-	default:
-		if k.rosMap(name) {
-			return
-		}
-		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
-			k.wrong(name, noFile(name, err))
-			return
-		}
-		k.wrong(name, "unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (MCAP, ROS bag or CARMEN log), or a Callboard configuration (.toml)")
-	}
-}
-
-// conditions checks texts as a broker with that configuration would.
-func (k *checker) conditions(file string, texts []string) error {
-	settings, problems := config.Load(file, nil)
-	if wrong := problems.Lines(false); wrong != nil && file != "" {
-		return &problemsError{lines: wrong}
-	}
-	compiler, err := condition.New(condition.Config{Zones: settings.Zones, Length: settings.Limits.ConditionLength, History: settings.Limits.History() / 2})
-	if err != nil {
-		return err
-	}
-	for i, text := range texts {
-		name := "condition"
-		if len(texts) > 1 {
-			name = fmt.Sprintf("condition[%d]", i+1)
-		}
-		compiled, wrong := compiler.Condition(text)
-		if wrong != nil {
-			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
-			continue
-		}
-		for _, w := range compiled.Warnings() {
-			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: w.Line, Column: w.Column}, Warning: true, Message: w.Message})
-		}
-	}
-	return nil
-}
-
-// pointAt prints a problem in a condition, with a caret under its position.
-func (k *checker) pointAt(text string, p problem.Problem) {
-	k.tell(p)
-	if !k.json {
-		fmt.Fprint(k.p.stdout, strings.TrimPrefix(caret(text, protocol.Position{Line: p.Line, Column: p.Column})+"\n", "\n"))
-	}
 }
 
 // maxFile bounds a file that is read whole, in bytes.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/phrase"
 )
 
 // notificationPrinter prints notifications, one a line.
@@ -88,8 +88,8 @@ func (n *notificationPrinter) reading(e *callboard.Notification) (fields []strin
 		if r, ok := e.Proximity(); ok && r.Nearest.Robot != "" {
 			fields = []string{
 				n.dim("nearest.robot=") + shortString(r.Nearest.Robot),
-				n.dim("nearest.distance=") + shortNumber(r.Nearest.Distance),
-				n.dim("nearest.bearing=") + shortNumber(r.Nearest.Bearing),
+				n.dim("nearest.distance=") + phrase.Number(r.Nearest.Distance),
+				n.dim("nearest.bearing=") + phrase.Number(r.Nearest.Bearing),
 			}
 		}
 	}
@@ -108,7 +108,7 @@ func fitFields(fields []string, width int) string {
 		}
 		switch {
 		case width > 0 && i == 0 && length+more > width:
-			return cut(colouring.ReplaceAllString(field, ""), width)
+			return phrase.Cut(colouring.ReplaceAllString(field, ""), width)
 		case i == 0:
 			line, used = field, length
 		case width > 0 && used+1+length+more > width:
@@ -167,9 +167,9 @@ func (n *notificationPrinter) corrections(reading []byte) (fields []string) {
 	if json.Unmarshal(reading, &r) != nil {
 		return nil
 	}
-	add := func(name string, v float64) { fields = append(fields, n.dim(name+"=")+shortNumber(v)) }
+	add := func(name string, v float64) { fields = append(fields, n.dim(name+"=")+phrase.Number(v)) }
 	if bytes.HasPrefix(reading, []byte(`{"ranges":`)) {
-		if r.Direction != nil && shortNumber(*r.Direction) != shortNumber(r.Bearing) {
+		if r.Direction != nil && phrase.Number(*r.Direction) != phrase.Number(r.Bearing) {
 			add("direction", *r.Direction)
 		}
 		if r.Invalid > 0 {
@@ -214,7 +214,7 @@ func short(value []byte) string {
 	}
 	switch v := v.(type) {
 	case float64:
-		return shortNumber(v)
+		return phrase.Number(v)
 	case string:
 		return shortString(v)
 	case []any:
@@ -233,20 +233,6 @@ func shortString(s string) string {
 		return strconv.Quote(s)
 	}
 	return s
-}
-
-// shortNumber words a number: a whole one with all its digits (an id, a colour, a
-// set of bits), others with three decimals at most, or an exponent beyond them.
-func shortNumber(v float64) string {
-	const exact = 1 << 53 // above it not every integer is a float64
-	switch a := math.Abs(v); {
-	case v == math.Trunc(v) && a <= exact:
-		return strconv.FormatFloat(v, 'f', -1, 64)
-	case a < 0.0005 || a >= 1e9:
-		return strconv.FormatFloat(v, 'g', 4, 64)
-	}
-	text := strings.TrimRight(strconv.FormatFloat(v, 'f', 3, 64), "0")
-	return strings.TrimSuffix(text, ".")
 }
 
 // shortList shows the first values of a list, and how many there are.

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/rules"
 	"callboard/player/problem"
 	"callboard/player/replay"
@@ -303,7 +304,7 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 			if err != nil {
 				return 0, err
 			}
-			return 0, noMessages(s.File, survey)
+			return 0, check.NoMessages(s.File, survey)
 		case i == 0 || t < first:
 			first = t
 		}

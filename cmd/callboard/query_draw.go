@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"callboard/cmd/callboard/internal/phrase"
+
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
 	"gonum.org/v1/plot/plotter"
@@ -68,7 +70,7 @@ func px(n float64) vg.Length { return vg.Length(n) * vg.Inch / 96 }
 
 // draw draws the picture as PNG, or as SVG.
 func (d *drawing) draw(out io.Writer, svg bool) error {
-	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return natural(a.name, b.name) })
+	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return phrase.Compare(a.name, b.name) })
 	panels := d.panels()
 	height := px(8)
 	for _, p := range panels {
@@ -188,12 +190,12 @@ func timeAxis(p *plot.Plot, first, last float64) (from float64) {
 
 // timeline draws when the conditions held.
 func (d *drawing) timeline(first, last float64) panel {
-	title := "when true: " + cut(d.texts[0], 90)
+	title := "when true: " + phrase.Cut(d.texts[0], 90)
 	if len(d.conditions) > 1 {
 		title = "when conditions were true"
 		if len(d.conditions) <= 3 {
 			for i, name := range d.conditions {
-				title += fmt.Sprintf("%s %s: %s", map[bool]string{true: ":", false: ","}[i == 0], name, cut(d.texts[i], 40))
+				title += fmt.Sprintf("%s %s: %s", map[bool]string{true: ":", false: ","}[i == 0], name, phrase.Cut(d.texts[i], 40))
 			}
 		}
 	}
@@ -228,7 +230,7 @@ func (d *drawing) timeline(first, last float64) panel {
 	legend := newLegend()
 	for i, name := range d.conditions {
 		if len(d.conditions) > 1 {
-			legend.Add(cut(name, 20), sample{conditionInk(i)})
+			legend.Add(phrase.Cut(name, 20), sample{conditionInk(i)})
 		}
 	}
 	return panel{p, px(rowsFrame) + high, true, legend}
@@ -241,7 +243,7 @@ func nameRows(p *plot.Plot, names []string) vg.Length {
 	every := int(math.Ceil(15 / high))
 	var ticks []plot.Tick
 	for i := 0; i < len(names); i += every {
-		ticks = append(ticks, plot.Tick{Value: float64(len(names) - 1 - i), Label: cut(names[i], 32)})
+		ticks = append(ticks, plot.Tick{Value: float64(len(names) - 1 - i), Label: phrase.Cut(names[i], 32)})
 	}
 	p.Y.Tick.Marker = plot.ConstantTicks(ticks)
 	p.Y.Tick.Length = 0
@@ -275,7 +277,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 	if v.text != "" && v.text != v.name {
 		title += ": " + v.text
 	}
-	title = cut(title, 90)
+	title = phrase.Cut(title, 90)
 	if v.unit != "" {
 		title += ", " + v.unit
 	}
@@ -292,7 +294,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 		l := line(r.series[i].dots, from, robotInk(k))
 		p.Add(l)
 		if len(d.robots) > 1 {
-			legend.Add(cut(r.name, 20), l)
+			legend.Add(phrase.Cut(r.name, 20), l)
 		}
 	}
 	p.Y.Label.Text = v.unit
@@ -304,7 +306,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 		l := line([]dot{{first, t.at}, {last, t.at}}, from, conditionInk(t.condition))
 		l.Dashes = []vg.Length{px(6), px(4)}
 		p.Add(l)
-		legend.Add(shortNumber(t.at)+" "+v.unit, l)
+		legend.Add(phrase.Number(t.at)+" "+v.unit, l)
 	}
 	if p.Y.Min == p.Y.Max {
 		p.Y.Min, p.Y.Max = p.Y.Min-0.5, p.Y.Max+0.5
@@ -358,7 +360,7 @@ func (d *drawing) paths() panel {
 			l := line(points, 0, pale(ink, 0.6))
 			p.Add(l)
 			if len(d.robots) > 1 && len(d.robots) <= maxLines {
-				legend.Add(cut(r.name, 20), l)
+				legend.Add(phrase.Cut(r.name, 20), l)
 			}
 		}
 		for c := range min(len(d.conditions), 8) {
@@ -369,7 +371,7 @@ func (d *drawing) paths() panel {
 		if len(d.conditions) == 1 {
 			name = "match"
 		}
-		legend.Add(cut(name, 20), sample{conditionInk(c)})
+		legend.Add(phrase.Cut(name, 20), sample{conditionInk(c)})
 	}
 	square(p)
 	return panel{p, px(pathHigh), false, legend}

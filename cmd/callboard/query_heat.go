@@ -7,6 +7,8 @@ import (
 	"image/color"
 	"math"
 
+	"callboard/cmd/callboard/internal/phrase"
+
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/palette"
 	"gonum.org/v1/plot/palette/moreland"
@@ -44,7 +46,7 @@ func heatOf(p *plot.Plot, robots []*drawnRobot, i int, from, first, last float64
 	for k := range steps {
 		at := min(high, max(low, high-(high-low)*float64(k)/(steps-1)))
 		if ink, err := colours.At(at); err == nil {
-			legend.Add(shortNumber(at), sample{color.NRGBAModel.Convert(ink).(color.NRGBA)})
+			legend.Add(phrase.Number(at), sample{color.NRGBAModel.Convert(ink).(color.NRGBA)})
 		}
 	}
 	return panel{p, px(rowsFrame) + tall, true, legend}

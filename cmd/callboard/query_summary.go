@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/problem"
 	"callboard/subscribe"
@@ -131,7 +133,7 @@ func (q *querier) tell(r *search.Result) {
 	}
 	for _, s := range q.sources {
 		for _, topic := range s.File.Objects() {
-			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), objectsOnly(topic))
+			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	q.unmatchedRobots(r)
@@ -174,20 +176,7 @@ func (q *querier) there() string {
 			robots, devices = append(robots, name), append(devices, d.Addr.String())
 		}
 	}
-	return fmt.Sprintf("found %s with %s", listed(robots), listed(devices))
-}
-
-// maxListed is how many names are listed.
-const maxListed = 8
-
-// listed lists names, each once.
-func listed(names []string) string {
-	slices.Sort(names)
-	names = slices.Compact(names)
-	if more := len(names) - maxListed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), more)
-	}
-	return strings.Join(names, ", ")
+	return fmt.Sprintf("found %s with %s", phrase.List(robots), phrase.List(devices))
 }
 
 // reads lists the interfaces that the conditions ask for.

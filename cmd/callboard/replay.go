@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/check"
 	"callboard/player/floorplan"
 	"callboard/player/listener"
 	"callboard/player/replay"
@@ -118,15 +119,10 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		}
 		sources[len(sources)-1].Survey = survey
 		for _, topic := range file.Objects() {
-			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", path, objectsOnly(topic))
+			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", path, check.ObjectsOnly(topic))
 		}
 	}
 	return sources, nil
-}
-
-// objectsOnly words that the messages of a device cannot be served.
-func objectsOnly(topic string) string {
-	return fmt.Sprintf("the readings on %s are stored only as broker notifications: they can be inspected, but not replayed or queried", topic)
 }
 
 func closeRuns(sources []replay.Source) {

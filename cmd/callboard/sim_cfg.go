@@ -6,6 +6,7 @@ import (
 	"net"
 	"strconv"
 
+	"callboard/cmd/callboard/internal/check"
 	"callboard/player"
 	"callboard/player/playercfg"
 	"callboard/player/regular"
@@ -36,7 +37,7 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 		return nil, nil, fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
 	}
 	if _, err := regular.Stat(file); err != nil {
-		return nil, nil, fmt.Errorf("%s: %s", pos, noWorldfile(file, err))
+		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
 	}
 	world, err := p.loadWorld(openFile, file)
 	if err != nil {

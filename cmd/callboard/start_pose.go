@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"math"
 
 	"callboard/bridge/config"
 	"callboard/sim/worldfile"
@@ -35,10 +34,7 @@ func startOf(m *worldfile.Model) *config.Start {
 	if !m.Position.Odometry {
 		return &config.Start{GPS: true}
 	}
-	origin := m.Global()
-	if m.Position.Origin != nil {
-		origin = *m.Position.Origin
-	}
+	origin := m.OdometryOrigin()
 	return &config.Start{Origin: [3]float64{origin.X, origin.Y, origin.A}}
 }
 
@@ -62,30 +58,5 @@ func addStartPoses(settings *config.Config, fallback string) {
 			r.Start = loaded[file][cmp.Or(r.Model, name)]
 			p.Settings[name] = r
 		}
-	}
-}
-
-// odometry explains what odometry localization means for a world's robots.
-func (k *checker) odometry(file string, w *worldfile.World) {
-	if w == nil {
-		return
-	}
-	var models []*worldfile.Model
-	for _, m := range w.All() {
-		if m.Position != nil && m.Position.Odometry {
-			models = append(models, m)
-		}
-	}
-	if len(models) == 0 {
-		return
-	}
-	k.note(file, `%s with localization "odom": position and distance(x, y) are relative to the odometry origin and can drift; pose and inside() are in the world frame`, plural(len(models), "robot"))
-	for i, m := range models {
-		if i == summarised {
-			k.more(file, "and %s", plural(len(models)-i, "more robot"))
-			break
-		}
-		o := startOf(m).Origin
-		k.more(file, "%q: position 0, 0 is pose %.6g, %.6g, heading %.6g°", m.Name, o[0], o[1], o[2]*180/math.Pi)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -221,7 +222,7 @@ func poseTable(robots []node.Robot) table {
 		if source == player.SourceOdometry.String() {
 			frame = "odometry only"
 		}
-		slices.SortFunc(list, natural)
+		slices.SortFunc(list, phrase.Compare)
 		t.add(source, frame, strings.Join(list, " "))
 	}
 	t.sort()
@@ -326,10 +327,10 @@ func options(s node.Subscription) string {
 		parts = append(parts, "initial")
 	}
 	if s.MinInterval > 0 {
-		parts = append(parts, "min_interval="+shortNumber(s.MinInterval))
+		parts = append(parts, "min_interval="+phrase.Number(s.MinInterval))
 	}
 	if s.For > 0 {
-		parts = append(parts, "for="+shortNumber(s.For))
+		parts = append(parts, "for="+phrase.Number(s.For))
 	}
 	if len(s.Select) > 0 {
 		parts = append(parts, "select="+strconv.Itoa(len(s.Select)))

@@ -109,14 +109,6 @@ func TestTableFits(t *testing.T) {
 	}
 }
 
-func TestNatural(t *testing.T) {
-	for _, c := range [][2]string{{"r2", "r10"}, {"a", "b"}, {"r", "r1"}, {"r01", "r2"}, {"r01", "r1"}, {"127.0.0.1:9", "127.0.0.1:10"}, {"x9y", "x9z"}, {"", "0"}} {
-		if natural(c[0], c[1]) >= 0 || natural(c[1], c[0]) <= 0 || natural(c[0], c[0]) != 0 {
-			t.Errorf("%q is not before %q", c[0], c[1])
-		}
-	}
-}
-
 func TestStatusOfSomeRobots(t *testing.T) {
 	l := lists{Robots: json.RawMessage(`[{"robot":"r1"},{"robot":"r10"},{"robot":"r2"}]`),
 		Subscriptions: json.RawMessage(`[{"id":"all"},{"id":"one","robots":["r2"]},{"id":"tens","robots":["r?0"]}]`)}

@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"unicode/utf8"
+
+	"callboard/cmd/callboard/internal/phrase"
 )
 
 // style colours text, on a terminal only.
@@ -35,3 +37,5 @@ func pad(text string, width int) string {
 	}
 	return text
 }
+
+func plural(n int, noun string) string { return phrase.Plural(n, noun) }

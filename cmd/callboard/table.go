@@ -1,13 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"callboard/cmd/callboard/internal/phrase"
 )
 
 // table is rows of cells under headings.
@@ -22,37 +23,7 @@ func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
 // sort sorts the rows by their cells, r2 before r10.
 func (t *table) sort() {
-	slices.SortStableFunc(t.rows, func(a, b []string) int { return slices.CompareFunc(a, b, natural) })
-}
-
-// natural compares texts as people count: by their words, and numbers in them by
-// their value.
-func natural(a, b string) int {
-	i, j := 0, 0
-	for i < len(a) && j < len(b) {
-		m, n := digits(a[i:]), digits(b[j:])
-		if m > 0 && n > 0 {
-			x, y := strings.TrimLeft(a[i:i+m], "0"), strings.TrimLeft(b[j:j+n], "0")
-			if order := cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)); order != 0 {
-				return order
-			}
-			i, j = i+m, j+n
-			continue
-		}
-		if a[i] != b[j] {
-			return cmp.Compare(a[i], b[j])
-		}
-		i, j = i+1, j+1
-	}
-	return cmp.Or(cmp.Compare(len(a)-i, len(b)-j), cmp.Compare(a, b))
-}
-
-// digits is how many of them a text begins with.
-func digits(text string) (n int) {
-	for n < len(text) && text[n] >= '0' && text[n] <= '9' {
-		n++
-	}
-	return n
+	slices.SortStableFunc(t.rows, func(a, b []string) int { return slices.CompareFunc(a, b, phrase.Compare) })
 }
 
 // lines prints a line for each row, for programs: a word for what it is, the
@@ -95,7 +66,7 @@ func (t *table) print(w io.Writer, s style, width int) (left []string) {
 			if n > 0 {
 				b.WriteString("  ")
 			}
-			cell := cut(row[i], widths[i])
+			cell := phrase.Cut(row[i], widths[i])
 			if t.right[i] {
 				b.WriteString(strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell)) + cell)
 			} else {
@@ -104,7 +75,7 @@ func (t *table) print(w io.Writer, s style, width int) (left []string) {
 		}
 		text := strings.TrimRight(b.String(), " ")
 		if width > 0 {
-			text = cut(text, width)
+			text = phrase.Cut(text, width)
 		}
 		fmt.Fprintln(w, decorate(text))
 	}
@@ -174,19 +145,4 @@ func (t *table) emptyFirst() []int {
 		return 1
 	})
 	return order
-}
-
-// cut shortens a text to so many characters, and shows that it did: where that leaves
-// half of them, between words.
-func cut(text string, width int) string {
-	if utf8.RuneCountInString(text) <= width {
-		return text
-	}
-	kept := []rune(text)[:max(width-1, 0)]
-	for i := len(kept); i > width/2 && i > 0; i-- {
-		if kept[i-1] == ' ' {
-			return string(kept[:i]) + "…"
-		}
-	}
-	return string(kept) + "…"
 }

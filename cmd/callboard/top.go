@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/phrase"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -138,7 +140,7 @@ func (c *counts) since(before *counts) load {
 			rate(r.Readings, readings, known && !r.Refused, seconds), rate(r.Matched, before.matched[name], known && !r.Refused, seconds), r.Lost})
 	}
 	slices.SortFunc(l.Robots, func(a, b robotLoad) int {
-		return cmp.Or(cmp.Compare(number(b.Readings), number(a.Readings)), natural(a.Robot, b.Robot), natural(a.Broker, b.Broker))
+		return cmp.Or(cmp.Compare(number(b.Readings), number(a.Readings)), phrase.Compare(a.Robot, b.Robot), phrase.Compare(a.Broker, b.Broker))
 	})
 	for k, now := range c.clients {
 		was, known := before.clients[k]
@@ -157,13 +159,13 @@ func (c *counts) since(before *counts) load {
 		l.Clients = append(l.Clients, one)
 	}
 	slices.SortFunc(l.Clients, func(a, b clientLoad) int {
-		return cmp.Or(cmp.Compare(b.Behind, a.Behind), cmp.Compare(number(b.Notifications), number(a.Notifications)), natural(a.Client, b.Client), natural(a.Broker, b.Broker))
+		return cmp.Or(cmp.Compare(b.Behind, a.Behind), cmp.Compare(number(b.Notifications), number(a.Notifications)), phrase.Compare(a.Client, b.Client), phrase.Compare(a.Broker, b.Broker))
 	})
 	for _, s := range c.network.subscriptions {
 		l.Subscriptions = append(l.Subscriptions, subscriptionLoad{s.Client, s.ID, s.Condition, s.Matching})
 	}
 	slices.SortFunc(l.Subscriptions, func(a, b subscriptionLoad) int {
-		return cmp.Or(natural(a.Client, b.Client), natural(a.ID, b.ID))
+		return cmp.Or(phrase.Compare(a.Client, b.Client), phrase.Compare(a.ID, b.ID))
 	})
 	return l
 }

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player"
 )
 
@@ -43,7 +44,7 @@ func robotHints(robots []node.Robot, condition string) (lines []string) {
 		alike[has] = append(alike[has], r.Robot.Robot)
 	}
 	for has, names := range alike {
-		slices.SortFunc(names, natural)
+		slices.SortFunc(names, phrase.Compare)
 		have := "has"
 		if n := len(names); n > 1 {
 			have = "have"
@@ -53,7 +54,7 @@ func robotHints(robots []node.Robot, condition string) (lines []string) {
 		}
 		lines = append(lines, strings.Join(names, " ")+" "+have+" "+has)
 	}
-	slices.SortFunc(lines, natural)
+	slices.SortFunc(lines, phrase.Compare)
 	if n := len(lines); n > maxLines {
 		lines = append(lines[:maxLines-1], fmt.Sprintf("%d more kinds of robots; callboard status lists all", n-maxLines+1))
 	}

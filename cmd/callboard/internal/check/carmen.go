@@ -1,19 +1,20 @@
-package main
+package check
 
 import (
 	"context"
 	"errors"
 	"io"
 
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
 	"callboard/player/run"
 )
 
 const unknownFormat = "unknown format; expected a Player log, a CARMEN log, a ROS bag or an MCAP file"
 
-// byContent checks a recording whose name does not tell its format, and reports
-// whether it did.
-func (k *checker) byContent(name, ending string) bool {
+// byContent checks a recording whose name does not identify its format, and reports whether it
+// did.
+func (k *Checker) byContent(name, ending string) bool {
 	switch ending {
 	case ".cfg", ".world", ".inc", ".toml":
 		return false
@@ -31,7 +32,7 @@ func (k *checker) byContent(name, ending string) bool {
 		k.carmen(f)
 	case ending == ".log" && !f.Recognized():
 		if s, err := f.Survey(context.Background(), nil); err == nil && s.Messages == 0 && s.FirstProblem != nil {
-			k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Warning: true, Message: unknownFormat})
+			k.report(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Warning: true, Message: unknownFormat})
 		}
 		return false
 	case ending == ".log", ending == ".mcap", !f.Recognized():
@@ -43,7 +44,7 @@ func (k *checker) byContent(name, ending string) bool {
 }
 
 // carmen checks a CARMEN log, and lists its mapped and skipped line types.
-func (k *checker) carmen(f *run.File) {
+func (k *Checker) carmen(f *run.File) {
 	name := f.Name()
 	r, err := f.Reader(run.Options{})
 	if err != nil {
@@ -62,13 +63,13 @@ func (k *checker) carmen(f *run.File) {
 			s.add(rec)
 		}
 	}
-	if c.told > maxTold {
-		k.note(name, "%s more", plural(c.told-maxTold, "problem"))
+	if c.problems > maxReported {
+		k.note(name, "%s more", phrase.Plural(c.problems-maxReported, "problem"))
 	}
 	if s.messages == 0 {
-		k.tell(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the CARMEN log contains no scans or odometry"})
+		k.report(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the CARMEN log contains no scans or odometry"})
 	} else {
-		k.note(name, "CARMEN log with %s, %.3f to %.3f s", plural(s.messages, "reading"), s.first, s.last)
+		k.note(name, "CARMEN log with %s, %.3f to %.3f s", phrase.Plural(s.messages, "reading"), s.first, s.last)
 	}
 	for _, note := range r.Notes() {
 		k.more(name, "%s", note)

@@ -1,11 +1,11 @@
-package main
+package check
 
 import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
 	"callboard/player/run"
 )
@@ -13,7 +13,7 @@ import (
 const bagTypes = "expected LaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
 
 // bag decodes a ROS bag and lists its mapped and skipped topics.
-func (k *checker) bag(name string) {
+func (k *Checker) bag(name string) {
 	f, err := run.Open(name)
 	if err != nil {
 		k.fault(name, err)
@@ -25,9 +25,9 @@ func (k *checker) bag(name string) {
 	case err != nil:
 		k.fault(name, err)
 	case s.messages == 0:
-		k.tell(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the bag contains no readings; " + bagTypes})
+		k.report(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the bag contains no readings; " + bagTypes})
 	default:
-		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", plural(s.messages, "reading"), plural(len(s.robots), "robot"), s.first, s.last)
+		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", phrase.Plural(s.messages, "reading"), phrase.Plural(len(s.robots), "robot"), s.first, s.last)
 	}
 	topics, fromTF := f.Topics()
 	for _, t := range topics {
@@ -41,8 +41,8 @@ func (k *checker) bag(name string) {
 	}
 }
 
-// bagReadings counts the readings and prints the problems.
-func (k *checker) bagReadings(f *run.File) (*runSurvey, error) {
+// bagReadings counts the readings and reports the problems.
+func (k *Checker) bagReadings(f *run.File) (*runSurvey, error) {
 	r, err := f.Reader(run.Options{})
 	if err != nil {
 		return nil, err
@@ -55,8 +55,8 @@ func (k *checker) bagReadings(f *run.File) (*runSurvey, error) {
 		case ok:
 			c.problem(*p)
 		case err == io.EOF:
-			if c.told > maxTold {
-				k.note(f.Name(), "%s more", plural(c.told-maxTold, "problem"))
+			if c.problems > maxReported {
+				k.note(f.Name(), "%s more", phrase.Plural(c.problems-maxReported, "problem"))
 			}
 			return s, nil
 		case err != nil:
@@ -67,19 +67,11 @@ func (k *checker) bagReadings(f *run.File) (*runSurvey, error) {
 	}
 }
 
-func (k *checker) topic(file string, t run.Topic) {
+func (k *Checker) topic(file string, t run.Topic) {
 	use := map[string]string{
 		"readings": "mapped to " + t.Robot + " " + t.Device, "transforms": "mapped to mounts and pose",
 		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason,
 	}[t.Use]
-	text := fmt.Sprintf("%s (%s): %s, %s", t.Name, t.Type, plural(int(t.Messages), "message"), use)
-	if k.json {
-		k.object(struct {
-			finding
-			run.Topic
-		}{finding{File: file, Severity: "note", Message: text}, t})
-		return
-	}
-	quoted := strconv.Quote(text) // names may contain control characters
-	k.more(file, "%s", quoted[1:len(quoted)-1])
+	text := fmt.Sprintf("%s (%s): %s, %s", t.Name, t.Type, phrase.Plural(int(t.Messages), "message"), use)
+	k.Report(Finding{File: file, Note: text, Detail: true, Topic: &t})
 }

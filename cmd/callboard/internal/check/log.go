@@ -1,10 +1,11 @@
-package main
+package check
 
 import (
 	"errors"
 	"fmt"
 	"io"
 
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
@@ -13,9 +14,8 @@ import (
 	"callboard/player/run"
 )
 
-// log checks a Player log, line by line. Faults of many lines are told once,
-// and counted.
-func (k *checker) log(name string) {
+// log checks a Player log line by line. A repeated problem is reported once, with a count.
+func (k *Checker) log(name string) {
 	file, err := regular.Open(name)
 	if err != nil {
 		k.wrong(name, problem.OfFile(err))
@@ -38,7 +38,7 @@ func (k *checker) log(name string) {
 	}
 	r, err := playerlog.NewReader(playerlog.ReaderConfig{R: file, Name: name, Remark: remark})
 	if err != nil {
-		k.tell(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read the file: %v; expected a Player log, as text or gzip", err)})
+		k.report(problem.Problem{Place: problem.Place{File: name, Line: 1, Column: 1}, Message: fmt.Sprintf("cannot read the file: %v; expected a Player log, as text or gzip", err)})
 		return
 	}
 	s := &survey{k: k, repeated: map[string]int{}, devices: map[string]*logged{}}
@@ -53,12 +53,12 @@ func (k *checker) log(name string) {
 			}
 			return
 		case errors.As(err, &wrong):
-			s.tell(wrong)
+			s.report(wrong)
 			if refused {
 				return
 			}
 		case err != nil:
-			k.tell(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Message: err.Error()})
+			k.report(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Message: err.Error()})
 			return
 		default:
 			s.add(line)
@@ -66,28 +66,28 @@ func (k *checker) log(name string) {
 	}
 }
 
-// survey is what a log has in it.
+// survey summarizes the contents of a log.
 type survey struct {
-	k           *checker
+	k           *Checker
 	errors      int
 	lines       int
 	scans       bool    // it has lines of a sonar or ranger
 	readings    int     // lines with DATA
 	first, last float64 // s, of readings
 	repeated    map[string]int
-	untold      int      // problems that are only counted
-	order       []string // of what is repeated
+	unreported  int      // problems that are only counted
+	order       []string // the keys of repeated, in order of appearance
 	devices     map[string]*logged
 }
 
-// logged is the lines of a device, by what they are.
+// logged counts a device's messages by type.
 type logged struct {
 	kinds map[string]int
 	order []string
 }
 
-// tell prints a problem, unless one that says the same is printed already.
-func (s *survey) tell(p *problem.Problem) {
+// report reports a problem, unless its message is a repetition.
+func (s *survey) report(p *problem.Problem) {
 	if !p.Warning {
 		s.errors++
 	}
@@ -97,23 +97,23 @@ func (s *survey) tell(p *problem.Problem) {
 		return
 	}
 	if len(s.repeated) >= 100 {
-		s.untold++
+		s.unreported++
 		s.k.count(*p)
 		return
 	}
 	s.repeated[p.Message] = 0
 	s.order = append(s.order, p.Message)
-	s.k.tell(*p)
+	s.k.report(*p)
 }
 
 func (s *survey) add(line *playerlog.Line) {
 	if line.Odd != nil {
-		s.tell(line.Odd)
+		s.report(line.Odd)
 	}
 	h := line.Header
 	s.lines++
 	s.scans = s.scans || needsGeometry(h.Interf)
-	if h.Type == player.Data { // geometries may be asked for at another clock's time
+	if h.Type == player.Data { // geometry replies may be stamped by another clock
 		if s.readings == 0 {
 			s.first, s.last = h.Timestamp, h.Timestamp
 		}
@@ -138,26 +138,26 @@ func (s *survey) add(line *playerlog.Line) {
 	}
 }
 
-// end counts what was repeated and, if nothing is wrong, sums up.
+// end reports the repetitions and, if there were no errors, a summary.
 func (s *survey) end(name string, r *playerlog.Reader) {
 	for _, message := range s.order {
 		if n := s.repeated[message]; n > 0 {
-			s.k.note(name, "%s more: %s", plural(n, "line"), message)
+			s.k.note(name, "%s more: %s", phrase.Plural(n, "line"), message)
 		}
 	}
-	if s.untold > 0 {
-		s.k.note(name, "%s more", plural(s.untold, "problem"))
+	if s.unreported > 0 {
+		s.k.note(name, "%s more", phrase.Plural(s.unreported, "problem"))
 	}
 	if s.errors > 0 {
 		return
 	}
 	if s.lines == 0 {
-		s.k.tell(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Warning: true, Message: "the log contains no messages"})
+		s.k.report(problem.Problem{Place: problem.Place{File: name, Line: r.Number(), Column: 1}, Warning: true, Message: "the log contains no messages"})
 	}
 	writer := ""
 	if _, version := r.Version(); version != "" {
 		writer = " of Player " + version
 	}
-	s.k.note(name, "%s%s, %.3f to %.3f s", plural(s.lines, "message"), writer, s.first, s.last)
+	s.k.note(name, "%s%s, %.3f to %.3f s", phrase.Plural(s.lines, "message"), writer, s.first, s.last)
 	s.k.devices(name, s.devices)
 }

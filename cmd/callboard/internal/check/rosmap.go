@@ -1,18 +1,19 @@
-package main
+package check
 
 import (
+	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/regular"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
 
 // rosMap checks a file if it is a ROS map, and reports whether it is one.
-func (k *checker) rosMap(name string) bool {
+func (k *Checker) rosMap(name string) bool {
 	if text, err := regular.Read(name, worldfile.MaxROSMap); err != nil || !worldfile.IsROSMap(text) {
 		return false
 	}
-	file, problems := worldfile.Load(openFile, name)
-	k.tell(problems...)
+	file, problems := worldfile.Load(k.Open, name)
+	k.report(problems...)
 	if file == nil {
 		return true
 	}
@@ -20,7 +21,7 @@ func (k *checker) rosMap(name string) bool {
 		k.wrong(name, err.Error())
 	} else if outlines := len(w.Still()); outlines > 0 {
 		low, high := w.Bounds()
-		k.note(name, "a ROS map with %s, x %.2f to %.2f m, y %.2f to %.2f m", plural(outlines, "outline"), low.X, high.X, low.Y, high.Y)
+		k.note(name, "a ROS map with %s, x %.2f to %.2f m, y %.2f to %.2f m", phrase.Plural(outlines, "outline"), low.X, high.X, low.Y, high.Y)
 	}
 	return true
 }

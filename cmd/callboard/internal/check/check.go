@@ -1,0 +1,146 @@
+// Package check validates worlds, configurations, recordings and conditions. It passes
+// each finding to a function and prints nothing.
+package check
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"callboard/bridge/config"
+	"callboard/player/problem"
+	"callboard/player/run"
+	"callboard/sim/worldfile"
+	"callboard/subscribe/condition"
+)
+
+// Finding is either a problem or a note about a file's contents.
+type Finding struct {
+	Problem   *problem.Problem // nil for a note
+	Condition string           // the text that Problem refers to, if it is in a condition
+
+	File, Note string
+	Detail     bool       // the note continues the previous one
+	Topic      *run.Topic // the ROS topic that the note describes, or nil
+}
+
+// Checker checks inputs and counts their problems. Open and Report are required.
+type Checker struct {
+	Open   func(name string) ([]byte, error) // reads worlds, Player configurations and their includes
+	Report func(Finding)
+
+	errors, warnings int
+}
+
+// ErrUnknownType means that neither the name nor the content of a file identifies its type.
+var ErrUnknownType = errors.New("unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (MCAP, ROS bag or CARMEN log), or a Callboard configuration (.toml)")
+
+// Totals returns the problem counts, including problems beyond a file's reporting limit.
+func (k *Checker) Totals() (errors, warnings int) { return k.errors, k.warnings }
+
+// File checks a file according to its extension or content. Problems in the file are findings;
+// the only error is ErrUnknownType.
+func (k *Checker) File(name string) error {
+	if run.IsBag(name) {
+		k.bag(name)
+		return nil
+	}
+	ending := strings.ToLower(filepath.Ext(name))
+	if lower := strings.ToLower(name); strings.HasSuffix(lower, ".log.gz") || strings.HasSuffix(lower, ".mcap.gz") {
+		ending = ".log" // that check reads both formats as a stream
+	}
+	if k.byContent(name, ending) {
+		return nil
+	}
+	switch ending {
+	case ".cfg":
+		k.playerConfiguration(name)
+	case ".log":
+		k.log(name)
+	case ".mcap":
+		k.mcapFile(name)
+	case ".world", ".inc":
+		w, problems := worldfile.Load(k.Open, name)
+		k.report(problems...)
+		k.odometry(name, w)
+	case ".toml":
+		_, problems := config.Load(name, nil)
+		k.report(problems...)
+	default:
+		if !k.rosMap(name) {
+			return ErrUnknownType
+		}
+	}
+	return nil
+}
+
+// Conditions checks conditions as a broker with these settings would.
+func (k *Checker) Conditions(settings *config.Config, texts []string) error {
+	compiler, err := condition.New(condition.Config{Zones: settings.Zones, Length: settings.Limits.ConditionLength, History: settings.Limits.History() / 2})
+	if err != nil {
+		return err
+	}
+	for i, text := range texts {
+		name := "condition"
+		if len(texts) > 1 {
+			name = fmt.Sprintf("condition[%d]", i+1)
+		}
+		compiled, wrong := compiler.Condition(text)
+		if wrong != nil {
+			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
+			continue
+		}
+		for _, w := range compiled.Warnings() {
+			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: w.Line, Column: w.Column}, Warning: true, Message: w.Message})
+		}
+	}
+	return nil
+}
+
+func (k *Checker) pointAt(text string, p problem.Problem) {
+	k.count(p)
+	k.Report(Finding{Problem: &p, Condition: text})
+}
+
+func (k *Checker) report(problems ...problem.Problem) {
+	for _, p := range problems {
+		k.count(p)
+		k.Report(Finding{Problem: &p})
+	}
+}
+
+// count adds a problem to the totals.
+func (k *Checker) count(p problem.Problem) {
+	if p.Warning {
+		k.warnings++
+	} else {
+		k.errors++
+	}
+}
+
+// wrong reports an error in a file as a whole.
+func (k *Checker) wrong(file, message string) {
+	k.report(problem.Problem{Place: problem.Place{File: file}, Message: message})
+}
+
+// fault reports an error from reading a binary file.
+func (k *Checker) fault(file string, err error) { k.report(faultOf(file, 0, err)) }
+
+// faultOf converts an error to a problem, at offset unless the error has its own position.
+func faultOf(file string, offset int64, err error) problem.Problem {
+	var p *problem.Problem
+	if errors.As(err, &p) {
+		return *p
+	}
+	return problem.Problem{Place: problem.Place{File: file}, Binary: true, Offset: offset, Message: err.Error()}
+}
+
+func (k *Checker) note(file, format string, values ...any) {
+	k.Report(Finding{File: file, Note: fmt.Sprintf(format, values...)})
+}
+
+// more adds a line to the previous note.
+func (k *Checker) more(file, format string, values ...any) {
+	k.Report(Finding{File: file, Note: fmt.Sprintf(format, values...), Detail: true})
+}

@@ -1,0 +1,152 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/problem"
+	"callboard/player/run"
+)
+
+// recordedRun checks and summarizes the messages of a recording.
+func (k *Checker) recordedRun(name string) {
+	f, err := run.Open(name)
+	if err != nil {
+		k.fault(name, err)
+		return
+	}
+	defer func() { _ = f.Close() }()
+	r, err := f.Reader(run.Options{})
+	if err != nil {
+		k.fault(name, err)
+		return
+	}
+	defer r.Close()
+	s := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}
+	for {
+		rec, err := r.Next()
+		var p *problem.Problem
+		switch {
+		case err == io.EOF:
+			s.summarize(k, name)
+			if s.bare {
+				k.geometry(f)
+			}
+			k.recordedWorld(name, f)
+			for _, topic := range f.Objects() {
+				k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: ObjectsOnly(topic)})
+			}
+			return
+		case errors.As(err, &p) && p.Warning:
+		case errors.As(err, &p):
+			k.report(*p)
+		case err != nil:
+			k.fault(name, err)
+			return
+		case rec.Odd != nil:
+			k.report(*rec.Odd)
+		default:
+			s.add(rec)
+		}
+	}
+}
+
+// runSurvey summarizes the contents of a recording.
+type runSurvey struct {
+	robots        map[string]bool
+	devices       map[string]*logged
+	messages      int
+	lost          uint64
+	first, last   float64
+	begin, ending time.Time
+	bare          bool // a sonar or ranger message may lack its geometry
+}
+
+func (s *runSurvey) add(rec *run.Record) {
+	s.robots[rec.Robot] = true
+	if s.begin.IsZero() {
+		s.begin = rec.Logged
+	}
+	s.ending = rec.Logged
+	if rec.Kind == run.Lost {
+		s.lost += rec.Count
+	}
+	if rec.Kind != run.Data {
+		return
+	}
+	h := rec.Header
+	s.bare = s.bare || needsGeometry(h.Interf) && rec.Device.Geometry == nil || h.Interf == player.InterfaceRanger && rec.Device.Config == nil
+	if s.messages == 0 {
+		s.first, s.last = h.Timestamp, h.Timestamp
+	}
+	s.messages++
+	s.first, s.last = min(s.first, h.Timestamp), max(s.last, h.Timestamp)
+	device := fmt.Sprintf("%s %s", rec.Robot, rec.Device.Addr)
+	d := s.devices[device]
+	if d == nil {
+		d = &logged{kinds: map[string]int{}}
+		s.devices[device] = d
+	}
+	kind := fmt.Sprint(h.Subtype)
+	if m, ok := iface.Lookup(h.Interf, player.Data, h.Subtype); ok {
+		kind = m.Name
+	}
+	if d.kinds[kind]++; d.kinds[kind] == 1 {
+		d.order = append(d.order, kind)
+	}
+}
+
+func (s *runSurvey) summarize(k *Checker, name string) {
+	const layout = "2006-01-02 15:04:05"
+	recorded := ""
+	if !s.begin.IsZero() {
+		recorded = fmt.Sprintf(", recorded %s to %s", s.begin.Local().Format(layout), s.ending.Local().Format(layout))
+	}
+	k.note(name, "%s of %s, %.3f to %.3f s%s", phrase.Plural(s.messages, "message"), phrase.Plural(len(s.robots), "robot"), s.first, s.last, recorded)
+	if s.lost > 0 {
+		k.more(name, "%s lost while it was recorded", phrase.Plural(int(s.lost), "message"))
+	}
+	k.devices(name, s.devices)
+}
+
+// recordedWorld reports the world that was recorded with the run.
+func (k *Checker) recordedWorld(name string, f *run.File) {
+	w, err := f.World()
+	switch {
+	case err != nil:
+		k.fault(name, err)
+	case w != nil:
+		names := make([]string, len(w.Files))
+		for i, file := range w.Files {
+			names[i] = file.Name
+		}
+		k.more(name, "with its world: %s", strings.Join(names, ", "))
+	}
+}
+
+// devices reports each device's message counts by type.
+func (k *Checker) devices(name string, all map[string]*logged) {
+	devices := make([]string, 0, len(all))
+	for device := range all {
+		devices = append(devices, device)
+	}
+	slices.Sort(devices)
+	for i, device := range devices {
+		if i == maxListed {
+			k.more(name, "and %s", phrase.Plural(len(devices)-i, "more device"))
+			break
+		}
+		var kinds []string
+		for _, kind := range all[device].order {
+			kinds = append(kinds, fmt.Sprintf("%s %d", kind, all[device].kinds[kind]))
+		}
+		k.more(name, "%s: %s", device, strings.Join(kinds, ", "))
+	}
+}

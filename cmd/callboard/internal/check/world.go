@@ -1,0 +1,33 @@
+package check
+
+import (
+	"math"
+
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/sim/worldfile"
+)
+
+// odometry explains what odometry localization means for a world's robots.
+func (k *Checker) odometry(file string, w *worldfile.World) {
+	if w == nil {
+		return
+	}
+	var models []*worldfile.Model
+	for _, m := range w.All() {
+		if m.Position != nil && m.Position.Odometry {
+			models = append(models, m)
+		}
+	}
+	if len(models) == 0 {
+		return
+	}
+	k.note(file, `%s with localization "odom": position and distance(x, y) are relative to the odometry origin and can drift; pose and inside() are in the world frame`, phrase.Plural(len(models), "robot"))
+	for i, m := range models {
+		if i == maxListed {
+			k.more(file, "and %s", phrase.Plural(len(models)-i, "more robot"))
+			break
+		}
+		o := m.OdometryOrigin()
+		k.more(file, "%q: position 0, 0 is pose %.6g, %.6g, heading %.6g°", m.Name, o.X, o.Y, o.A*180/math.Pi)
+	}
+}

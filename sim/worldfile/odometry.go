@@ -1,0 +1,10 @@
+package worldfile
+
+// OdometryOrigin returns the world pose at which a model's odometry is zero: its
+// localization_origin, or else its start pose. It does not apply to gps localization.
+func (m *Model) OdometryOrigin() Pose {
+	if m.Position != nil && m.Position.Origin != nil {
+		return *m.Position.Origin
+	}
+	return m.Global()
+}
