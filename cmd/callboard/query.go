@@ -201,7 +201,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	}
 	c := search.Config{Sources: q.sources, Query: q.query, Problem: func(p *problem.Problem) { q.faults.add(q.p, p) }, Format: out.format, Write: out.write}
 	if drawn != nil {
-		c.Sink = drawn.sink
+		c.Sink = drawn.Sink
 	}
 	s, err := search.New(c)
 	if err != nil {
@@ -234,10 +234,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		}
 	}
 	if drawn != nil {
-		if !q.query.UsesArrival() || drawn.last == 0 {
-			drawn.first, drawn.last = result.First, result.Last
-		}
-		return drawn.save(q.plot)
+		return drawn.Save(q.plot, result.First, result.Last)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"io"
 
 	"github.com/urfave/cli/v2"
 )
@@ -33,5 +32,3 @@ func leftOut(name, args, summary string) command {
 		run:      func(context.Context, *cli.Context) error { return errLeftOut },
 	}
 }
-
-func (d *drawing) draw(io.Writer, bool) error { return errLeftOut }

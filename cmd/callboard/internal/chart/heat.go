@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package chart
 
 import (
 	"fmt"
@@ -33,7 +33,7 @@ func heatOf(p *plot.Plot, robots []*drawnRobot, i int, from, first, last float64
 	}
 	colours := moreland.Kindlmann() // dark is low, also in print
 	colours.SetMin(low)
-	colours.SetMax(high + (high-low)/6) // the map's end is white, as where there is no value
+	colours.SetMax(high + (high-low)/6) // avoid the palette's white end, which looks like missing data
 	names := make([]string, len(robots))
 	for k, r := range robots {
 		names[k] = r.name
@@ -59,7 +59,7 @@ type heat struct {
 	colours palette.ColorMap
 }
 
-// Plot implements plot.Plotter. Of values on one pixel the least is shown.
+// Plot implements plot.Plotter. Each pixel shows the minimum of its values.
 func (h heat) Plot(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)
 	low, high := y(h.y-0.5), y(h.y+0.5)
@@ -74,9 +74,9 @@ func (h heat) Plot(c draw.Canvas, p *plot.Plot) {
 		}
 		ink, err := h.colours.At(value)
 		if err != nil {
-			continue // it is no number
+			continue // NaN
 		}
-		right += px(0.7) // over the seam
+		right += px(0.7) // overlap to hide the seam
 		c.FillPolygon(ink, c.ClipPolygonXY([]vg.Point{{X: left, Y: low}, {X: right, Y: low}, {X: right, Y: high}, {X: left, Y: high}}))
 	}
 }

@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package chart
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// Sizes of the picture, in points at 96 to the inch: pixels.
+// Sizes in pixels, at 96 dpi.
 const (
 	drawnWidth = 1200
 	rowHeight  = 24
@@ -29,12 +29,12 @@ const (
 	valuesHigh = 260
 	pathHigh   = 860
 	legendWide = 150 // to the right of all curves
-	rowsHigh   = 960 // of rows that are many, together
+	rowsHigh   = 960 // maximum height of all rows together
 	maxRows    = rowsHigh / 2
 )
 
-// Colours that are told apart by everyone, also in print: those of robots are no
-// condition's.
+// Colours that remain distinct in print and for colour-blind readers. Robots and conditions
+// share none.
 var (
 	robotColours = []color.NRGBA{
 		{0x00, 0x72, 0xb2, 0xff}, {0x00, 0x9e, 0x73, 0xff}, {0x56, 0xb4, 0xe9, 0xff}, {0xcc, 0x79, 0xa7, 0xff}, {0x55, 0x55, 0x55, 0xff}, {0x33, 0x22, 0x88, 0xff},
@@ -44,14 +44,13 @@ var (
 	}
 )
 
-// maxLines is how many robots have a line, in a colour of their own; more are rows of
-// a heat map.
+// maxLines is the largest number of robots drawn as lines. More robots get a heat map.
 var maxLines = len(robotColours)
 
 func robotInk(i int) color.NRGBA     { return robotColours[i%len(robotColours)] }
 func conditionInk(i int) color.NRGBA { return conditionColours[i%len(conditionColours)] }
 
-// pale is a colour on white with so much of it left.
+// pale blends a colour with white; left is the fraction of the colour that remains.
 func pale(c color.NRGBA, left float64) color.NRGBA {
 	mix := func(v uint8) uint8 { return uint8(255 - left*(255-float64(v))) }
 	return color.NRGBA{mix(c.R), mix(c.G), mix(c.B), 0xff}
@@ -65,11 +64,11 @@ type panel struct {
 	legend plot.Legend
 }
 
-// px are pixels as a length.
+// px converts pixels to a length.
 func px(n float64) vg.Length { return vg.Length(n) * vg.Inch / 96 }
 
 // draw draws the picture as PNG, or as SVG.
-func (d *drawing) draw(out io.Writer, svg bool) error {
+func (d *Chart) draw(out io.Writer, svg bool) error {
 	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return phrase.Compare(a.name, b.name) })
 	panels := d.panels()
 	height := px(8)
@@ -111,7 +110,7 @@ func (d *drawing) draw(out io.Writer, svg bool) error {
 	return err
 }
 
-func (d *drawing) panels() []panel {
+func (d *Chart) panels() []panel {
 	first, last := d.times()
 	var out []panel
 	out = append(out, d.timeline(first, last))
@@ -125,7 +124,7 @@ func (d *drawing) panels() []panel {
 }
 
 // times returns the first and the last moment that is drawn.
-func (d *drawing) times() (first, last float64) {
+func (d *Chart) times() (first, last float64) {
 	first, last = math.Inf(1), math.Inf(-1)
 	for _, r := range d.robots {
 		for _, s := range r.spans {
@@ -149,7 +148,7 @@ func (d *drawing) times() (first, last float64) {
 	return first, last
 }
 
-// newPlot makes an empty plot in the style of all.
+// newPlot returns an empty plot in the common style.
 func newPlot(title string) *plot.Plot {
 	p := plot.New()
 	p.Title.Text = title
@@ -167,7 +166,7 @@ func newPlot(title string) *plot.Plot {
 	return p
 }
 
-// newLegend makes an empty legend in the style of all.
+// newLegend returns an empty legend in the common style.
 func newLegend() plot.Legend {
 	l := plot.NewLegend()
 	l.TextStyle.Font = font.From(plot.DefaultFont, px(13))
@@ -176,8 +175,7 @@ func newLegend() plot.Legend {
 	return l
 }
 
-// timeAxis has times as they are, or from the beginning on if they are a
-// clock's.
+// timeAxis sets up the x axis and returns its origin. Unix times are shown relative to first.
 func timeAxis(p *plot.Plot, first, last float64) (from float64) {
 	p.X.Label.Text = "s"
 	if first >= 1e8 {
@@ -189,7 +187,7 @@ func timeAxis(p *plot.Plot, first, last float64) (from float64) {
 }
 
 // timeline draws when the conditions held.
-func (d *drawing) timeline(first, last float64) panel {
+func (d *Chart) timeline(first, last float64) panel {
 	title := "when true: " + phrase.Cut(d.texts[0], 90)
 	if len(d.conditions) > 1 {
 		title = "when conditions were true"
@@ -236,8 +234,8 @@ func (d *drawing) timeline(first, last float64) panel {
 	return panel{p, px(rowsFrame) + high, true, legend}
 }
 
-// nameRows makes the y axis one of rows, the first on top, and returns how high they
-// are together. Where they are low not each has its name.
+// nameRows labels the y axis with rows, the first on top, and returns their total height. It
+// skips labels that would overlap.
 func nameRows(p *plot.Plot, names []string) vg.Length {
 	high := min(float64(rowHeight), rowsHigh/float64(max(len(names), 1)))
 	every := int(math.Ceil(15 / high))
@@ -258,7 +256,7 @@ type bars struct {
 	ink     color.NRGBA
 }
 
-// Plot implements plot.Plotter. What is too short to be seen has a pixel.
+// Plot implements plot.Plotter. Short intervals are widened to stay visible.
 func (b bars) Plot(c draw.Canvas, p *plot.Plot) {
 	x, y := p.Transforms(&c)
 	low, high := y(b.y-0.34), y(b.y+0.34)
@@ -269,9 +267,9 @@ func (b bars) Plot(c draw.Canvas, p *plot.Plot) {
 	}
 }
 
-// valuesOf draws a selected value over time: a line for each robot, or a row of
-// colours where they are many; and the thresholds of conditions.
-func (d *drawing) valuesOf(i int, first, last float64) panel {
+// valuesOf draws a selected value over time, as lines with the conditions' thresholds or, for
+// many robots, as a heat map.
+func (d *Chart) valuesOf(i int, first, last float64) panel {
 	v := d.values[i]
 	title := v.name
 	if v.text != "" && v.text != v.name {
@@ -317,7 +315,7 @@ func (d *drawing) valuesOf(i int, first, last float64) panel {
 	return panel{p, px(valuesHigh), true, legend}
 }
 
-// line makes a thin line of dots.
+// line returns a thin line through the dots.
 func line(dots []dot, from float64, ink color.NRGBA) *plotter.Line {
 	points := make(plotter.XYs, len(dots))
 	for i, d := range dots {
@@ -327,7 +325,7 @@ func line(dots []dot, from float64, ink color.NRGBA) *plotter.Line {
 }
 
 // paths draws where the robots were, and where the conditions held.
-func (d *drawing) paths() panel {
+func (d *Chart) paths() panel {
 	p := newPlot("paths and match locations")
 	p.X.Label.Text, p.Y.Label.Text = "x, m", "y, m"
 	if d.scans != nil {
@@ -345,7 +343,7 @@ func (d *drawing) paths() panel {
 	legend := newLegend()
 	for i, r := range d.robots {
 		ink := robotInk(i)
-		if len(d.robots) > maxLines { // nobody could tell who was where
+		if len(d.robots) > maxLines { // too many to distinguish by colour
 			ink = color.NRGBA{0x77, 0x77, 0x77, 0xff}
 		}
 		dots := r.path.places
@@ -377,7 +375,7 @@ func (d *drawing) paths() panel {
 	return panel{p, px(pathHigh), false, legend}
 }
 
-// square returns a metre the same length in x and y.
+// square gives both axes the same scale.
 func square(p *plot.Plot) {
 	const shape = float64(drawnWidth-110-legendWide) / (pathHigh - 90)
 	if !(p.X.Min <= p.X.Max) || !(p.Y.Min <= p.Y.Max) {
@@ -389,7 +387,7 @@ func square(p *plot.Plot) {
 	p.X.Min, p.X.Max, p.Y.Min, p.Y.Max = x-width/2, x+width/2, y-height/2, y+height/2
 }
 
-// spots are the places at which a condition held; holds 0: all.
+// spots plots the positions where a condition was true, or all positions if holds is 0.
 type spots struct {
 	places []pathDot
 	holds  uint8

@@ -1,6 +1,6 @@
 //go:build !quick
 
-package main
+package chart
 
 import (
 	"bytes"
@@ -17,14 +17,13 @@ import (
 	"callboard/subscribe/query"
 )
 
-// The picture decodes, has the size that its panels have, and the colours of
-// what is drawn, on white.
+// The PNG has the size of its panels and the expected colours on white.
 func TestPlotPicture(t *testing.T) {
 	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{{ID: "a", Condition: "laser.min < 1"}, {ID: "b", Condition: "true"}}, Spans: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &drawing{query: q, conditions: []string{"a", "b"}, texts: []string{"laser.min < 1", "true"}, values: []drawnValue{{name: "x"}, {name: "nothing"}}, first: 1.7e9, last: 1.7e9 + 100}
+	d := &Chart{query: q, conditions: []string{"a", "b"}, texts: []string{"laser.min < 1", "true"}, values: []drawnValue{{name: "x"}, {name: "nothing"}}, first: 1.7e9, last: 1.7e9 + 100}
 	for i, name := range []string{"r1", "r0"} {
 		r := &drawnRobot{name: name, spans: make([]spans, 2), series: make([]series, 2)}
 		r.spans[0].add(1.7e9+10, 1.7e9+20+float64(i))
@@ -63,12 +62,12 @@ func TestPlotPicture(t *testing.T) {
 		t.Error("no line has the robot's colour")
 	}
 	// An empty run has a picture, too.
-	if err := (&drawing{query: q, conditions: []string{"a"}, texts: []string{"true"}, first: math.NaN(), last: math.NaN()}).draw(&out, false); err != nil {
+	if err := (&Chart{query: q, conditions: []string{"a"}, texts: []string{"true"}, first: math.NaN(), last: math.NaN()}).draw(&out, false); err != nil {
 		t.Error(err)
 	}
 }
 
-// However long a run is, little is kept of it, and what is kept is right.
+// Long recordings use bounded memory and keep their extremes.
 func TestPlotKeepsLittle(t *testing.T) {
 	var s series
 	var held spans
@@ -105,15 +104,14 @@ func TestPlotKeepsLittle(t *testing.T) {
 	}
 }
 
-// Where there are many robots each has a row, in whose colours their values are; as
-// SVG, too.
+// Many robots are drawn as a heat map, in PNG and SVG.
 func TestPlotOfManyRobots(t *testing.T) {
 	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{{ID: "a", Condition: "laser.min < 1"}}, Spans: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	const n = 100
-	d := &drawing{query: q, conditions: []string{"a"}, texts: []string{"laser.min < 1"}, values: []drawnValue{{name: "x"}}, first: 0, last: 100}
+	d := &Chart{query: q, conditions: []string{"a"}, texts: []string{"laser.min < 1"}, values: []drawnValue{{name: "x"}}, first: 0, last: 100}
 	for i := range n {
 		r := &drawnRobot{name: fmt.Sprintf("r%d", n-1-i), spans: make([]spans, 1), series: make([]series, 1)}
 		for k := range 100 {
@@ -157,7 +155,7 @@ func TestPlotOfManyRobots(t *testing.T) {
 
 // A threshold is a number with which a condition compares the value itself.
 func TestThresholds(t *testing.T) {
-	d := &drawing{texts: []string{"laser.min < 0.5 && 0.25 <= laser.min", "laser.min + 1 < 2 || 2 * laser.min > 3", "sonar.min < 1 and (laser.min >= -2)", "laser.minimum < 7"}}
+	d := &Chart{texts: []string{"laser.min < 0.5 && 0.25 <= laser.min", "laser.min + 1 < 2 || 2 * laser.min > 3", "sonar.min < 1 and (laser.min >= -2)", "laser.minimum < 7"}}
 	want := []threshold{{0, 0.5}, {0, 0.25}, {2, -2}}
 	if got := d.thresholds(drawnValue{text: "laser.min"}); !slices.Equal(got, want) {
 		t.Errorf("%v, expected %v", got, want)

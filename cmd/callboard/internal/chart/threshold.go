@@ -1,4 +1,4 @@
-package main
+package chart
 
 import (
 	"regexp"
@@ -14,8 +14,8 @@ type threshold struct {
 	at        float64
 }
 
-// thresholds returns those of a value, where a condition compares just it.
-func (d *drawing) thresholds(v drawnValue) (all []threshold) {
+// thresholds returns the numbers that conditions compare directly with the value.
+func (d *Chart) thresholds(v drawnValue) (all []threshold) {
 	if v.text == "" {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (d *drawing) thresholds(v drawnValue) (all []threshold) {
 	return all
 }
 
-// unitOf returns the unit of a field, as laser.min, "" of any other expression.
+// unitOf returns the unit of a field such as laser.min, or "" for any other expression.
 func unitOf(text string) string {
 	name, field, _ := strings.Cut(text, ".")
 	for k := range view.Kind(view.NumKinds) {

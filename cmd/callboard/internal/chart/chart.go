@@ -1,0 +1,174 @@
+// Package chart draws the results of a query: a timeline of matches, the selected values
+// and the robots' paths. With the quick build tag it imports no plot library and cannot draw.
+package chart
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"callboard/cmd/callboard/internal/scanmap"
+	"callboard/sim"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+)
+
+// Config describes the contents of a chart.
+type Config struct {
+	Query         *query.Query
+	Subscriptions []protocol.Subscription // those of Query, in the same order
+	Values        []Value                 // each gets a panel
+	Walls         []sim.Outline           // drawn under the paths
+	Scans         bool                    // derive a floor plan from the laser scans
+}
+
+// Value is a named expression to plot over time.
+type Value struct{ Name, Expression string }
+
+// Chart collects the data to draw. Its memory use does not grow with the recording's length.
+type Chart struct {
+	query      *query.Query
+	conditions []string // ids
+	texts      []string // of the conditions
+	values     []drawnValue
+	walls      []sim.Outline
+	scans      *scanmap.Map // nil if there is a floor plan
+	robots     []*drawnRobot
+	// The time range, in seconds.
+	first, last float64
+}
+
+// drawnValue is a selected expression.
+type drawnValue struct {
+	name    string
+	text    string // the expression
+	unit    string // "" if unknown
+	program *condition.Program
+}
+
+// drawnRobot holds the samples of one robot.
+type drawnRobot struct {
+	name   string
+	spans  []spans // by condition
+	series []series
+	path   trail
+}
+
+// New returns an empty chart. Fill it by running the query with its Sink, then call Save.
+func New(c Config) (*Chart, error) {
+	d := &Chart{query: c.Query, walls: c.Walls}
+	for _, s := range c.Subscriptions {
+		d.conditions, d.texts = append(d.conditions, s.ID), append(d.texts, s.Condition)
+	}
+	for _, v := range c.Values {
+		p, err := c.Query.Expression(v.Expression)
+		if err != nil {
+			return nil, err
+		}
+		d.values = append(d.values, drawnValue{v.Name, v.Expression, unitOf(v.Expression), p})
+	}
+	if c.Scans {
+		d.scans = &scanmap.Map{}
+	}
+	return d, nil
+}
+
+// Sink returns the receiver for a robot's results.
+func (d *Chart) Sink(name string) query.Sink {
+	if !d.query.WantsRobot(name) {
+		return query.Sink{}
+	}
+	r := &drawnRobot{name: name, spans: make([]spans, len(d.conditions)), series: make([]series, len(d.values))}
+	d.robots = append(d.robots, r)
+	env, machine := &condition.Env{Robot: name}, &condition.Machine{}
+	var text []byte
+	onTicks := d.query.OnTicks()
+	var history func(string) condition.History
+	accumulate := func(*view.Arrival) {}
+	if d.scans != nil {
+		accumulate = d.scans.Observer()
+	}
+	return query.Sink{
+		Histories: func(of func(string) condition.History) { history = of },
+		Span:      func(condition int, from, to float64) { r.spans[condition].add(from, to) },
+		Observe: func(a *view.Arrival, holds func(int) bool) {
+			accumulate(a)
+			tick := a.Kind == view.KindNearest
+			switch {
+			case onTicks && !tick: // readings are ahead of the verdicts
+				return
+			case onTicks:
+				f, self := a.Now.Nearest.Frame()
+				r.path.add(f.Poses[self].X, f.Poses[self].Y, mask(len(d.conditions), holds))
+				d.first, d.last = min(cmp.Or(d.first, a.Time), a.Time), max(d.last, a.Time)
+			case a.IsBase():
+				if p, known := a.Now.Position.World(); known {
+					r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
+				}
+			}
+			if len(d.values) == 0 {
+				return
+			}
+			env.Take(a)
+			for i := range d.values {
+				p := d.values[i].program
+				if !onTicks && (p.UsesProximity() != tick || p.Named() != 0 && !p.Named().Has(a.Kind.Set())) {
+					continue
+				}
+				env.History = history(p.Text())
+				var err error
+				if text, err = p.AppendValue(text[:0], machine, env); err != nil {
+					continue
+				}
+				if v, ok := numberOf(text); ok {
+					r.series[i].add(a.Time, v)
+				}
+			}
+		},
+	}
+}
+
+// mask sets a bit for each of the first eight conditions that is true.
+func mask(conditions int, holds func(int) bool) (m uint8) {
+	for i := range min(conditions, 8) {
+		if holds(i) {
+			m |= 1 << i
+		}
+	}
+	return m
+}
+
+// numberOf reads a JSON value that can be drawn.
+func numberOf(text []byte) (float64, bool) {
+	switch string(text) {
+	case "true":
+		return 1, true
+	case "false":
+		return 0, true
+	}
+	v, err := strconv.ParseFloat(string(text), 64)
+	return v, err == nil && v-v == 0 // finite
+}
+
+// Save writes the chart as SVG if name ends in .svg, and otherwise as PNG. The recording's
+// first and last timestamps, in seconds, set the time range unless the query uses arrival
+// time.
+func (d *Chart) Save(name string, first, last float64) error {
+	if !d.query.UsesArrival() || d.last == 0 {
+		d.first, d.last = first, last
+	}
+	out, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	if err := d.draw(out, strings.EqualFold(filepath.Ext(name), ".svg")); err != nil {
+		out.Close()
+		return fmt.Errorf("drawing %s: %w", name, err)
+	}
+	return out.Close()
+}

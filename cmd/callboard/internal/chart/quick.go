@@ -1,0 +1,10 @@
+//go:build quick
+
+package chart
+
+import (
+	"errors"
+	"io"
+)
+
+func (d *Chart) draw(io.Writer, bool) error { return errors.ErrUnsupported }
