@@ -73,7 +73,7 @@ func TestRosbridgeErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, text, err := p.ReadMessage()
-	if err != nil || !strings.HasPrefix(string(text), `{"op":"service_response","service":"/rosapi/get_time","values":{"time":{"nsecs":`) || strings.Contains(string(text), `"id"`) {
+	if err != nil || !strings.HasPrefix(string(text), `{"op":"service_response","service":"/rosapi/get_time","values":{"time":{"nanosec":`) || strings.Contains(string(text), `"id"`) {
 		t.Errorf("%s %v", text, err)
 	}
 }

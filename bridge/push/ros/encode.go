@@ -16,9 +16,11 @@ type Format uint8
 
 // The formats.
 const (
-	JSON Format = iota // as rosbridge writes it: numbers that are not finite are null, bytes base64
-	CBOR               // as rosbridge writes it: arrays of numbers are tagged bytes
-	ROS1               // ROS 1's own bytes
+	JSON  Format = iota // as rosbridge writes it: numbers that are not finite are null, bytes base64
+	CBOR                // as rosbridge writes it: arrays of numbers are tagged bytes
+	ROS1                // ROS 1's own bytes
+	JSON2               // JSON whose times also have the ROS 2 fields sec and nanosec
+	CBOR2               // CBOR with the same addition
 	NumFormats
 )
 
@@ -30,7 +32,8 @@ const maxDepth = 12
 // none. Its zero value writes JSON.
 type Encoder struct {
 	b      []byte
-	format Format
+	format Format // JSON, CBOR or ROS1
+	ros2   bool
 	depth  int
 	open   [maxDepth]nesting
 }
@@ -44,6 +47,12 @@ type nesting struct {
 // Begin begins a message behind b.
 func Begin(b []byte, f Format) Encoder {
 	e := Encoder{b: b, format: f}
+	switch f {
+	case JSON2:
+		e.format, e.ros2 = JSON, true
+	case CBOR2:
+		e.format, e.ros2 = CBOR, true
+	}
 	e.begin(false)
 	return e
 }
@@ -276,6 +285,10 @@ func (e *Encoder) Time(name string, t Stamp) {
 		e.Begin(name)
 		e.Uint32("secs", t.Sec)
 		e.Uint32("nsecs", t.Nsec)
+		if e.ros2 {
+			e.Uint32("sec", t.Sec)
+			e.Uint32("nanosec", t.Nsec)
+		}
 		e.End()
 		return
 	}

@@ -69,7 +69,11 @@ func newRosapi() map[string]*api {
 
 func absolute(name string) string { return "/" + strings.TrimPrefix(name, "/") }
 
-func stamp(t ros.Stamp) object { return object{"secs": t.Sec, "nsecs": t.Nsec} }
+// stamp returns a time with the fields of both ROS versions, because a service call
+// need not name a type.
+func stamp(t ros.Stamp) object {
+	return object{"secs": t.Sec, "nsecs": t.Nsec, "sec": t.Sec, "nanosec": t.Nsec}
+}
 
 // topics returns the topics that the client may see.
 func (c *client) topics() []*rosgraph.Topic { return c.member.Snapshot().Seen(c.member.Grant) }

@@ -50,7 +50,7 @@ func (c *client) Notify(to attach.Messages, n *protocol.Notify) {
 // tell says what a stream has of a notification.
 func (c *client) tell(to attach.Messages, s *stream, n *protocol.Notify, matched *protocol.Matched) {
 	if s.names {
-		f := s.compression.format()
+		f := s.encoding()
 		c.say(to, s, f, text(f, notification(n, matched, strings.TrimPrefix(s.bare, conditionTopics))))
 		return
 	}
@@ -60,7 +60,7 @@ func (c *client) tell(to attach.Messages, s *stream, n *protocol.Notify, matched
 		}
 		c.watch(s.topic, true)
 	}
-	f := s.compression.format()
+	f := s.encoding()
 	var body []byte
 	switch t := s.topic; t.Use {
 	case rosgraph.Readings:
@@ -127,7 +127,7 @@ var behind = []byte("}")
 // write writes a message of a stream.
 func (c *client) write(to attach.Messages, s *stream, f ros.Format, body []byte) {
 	switch {
-	case f == ros.CBOR:
+	case f == ros.CBOR || f == ros.CBOR2:
 		to.EndWith(append(to.Begin(true), s.head[1]...), body, nil)
 	case f == ros.ROS1:
 		now := rosgraph.Now()
@@ -207,7 +207,7 @@ func (c *client) latched(to attach.Messages, s *stream, begun bool) {
 		return
 	}
 	if t.Map == nil {
-		if begun && s.latest != nil && s.format == s.compression.format() {
+		if begun && s.latest != nil && s.format == s.encoding() {
 			c.write(to, s, s.format, s.latest)
 		}
 		return
@@ -217,7 +217,7 @@ func (c *client) latched(to attach.Messages, s *stream, begun bool) {
 	}
 	if begun || s.plan != t.Map {
 		s.plan = t.Map
-		f := s.compression.format()
+		f := s.encoding()
 		c.write(to, s, f, t.Map.Message(f, t.Use))
 	}
 }
@@ -232,7 +232,7 @@ func (c *client) truth(to attach.Messages, robot string) {
 		if s.topic == nil || s.topic.Use != rosgraph.Truth || s.topic.Robot.Name != robot {
 			continue
 		}
-		f := s.compression.format()
+		f := s.encoding()
 		r := ros.Reading{Prefix: c.member.Frames(robot), Frame: p.Frame, Time: p.Time}
 		c.say(to, s, f, ros.AppendTruth(nil, f, &r, p.At, p.Velocity))
 	}
@@ -286,7 +286,7 @@ func (c *client) event(to attach.Messages, m any, level uint8, message string) {
 		if s.topic == nil {
 			continue
 		}
-		f := s.compression.format()
+		f := s.encoding()
 		switch s.topic.Use {
 		case rosgraph.Log:
 			c.say(to, s, f, ros.AppendLog(nil, f, rosgraph.Now(), level, rosgraph.Node, message))

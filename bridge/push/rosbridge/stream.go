@@ -39,6 +39,15 @@ type settings struct {
 	queue       int           // of those that come too early, how many wait; 0: none
 	fragment    int           // characters of a message that come in one; 0: all
 	compression compression
+	ros2        bool // the type was named as in ROS 2
+}
+
+// encoding returns the format of the messages.
+func (s settings) encoding() ros.Format {
+	if s.ros2 {
+		return s.compression.format().WithROS2()
+	}
+	return s.compression.format()
 }
 
 // merge returns the settings of a stream that was asked for with both.
@@ -48,6 +57,7 @@ func (s settings) merge(o settings) settings {
 		s.fragment = o.fragment
 	}
 	s.compression = max(s.compression, o.compression)
+	s.ros2 = s.ros2 || o.ros2
 	return s
 }
 

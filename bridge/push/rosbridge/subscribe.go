@@ -60,6 +60,7 @@ func (c *client) read(m message) (a asking, err error) {
 	if a.kind, err = m.text("type"); err != nil {
 		return a, err
 	}
+	a.ros2 = ros.IsROS2(a.kind)
 	throttle, err := m.number("throttle_rate", maxThrottle)
 	if err != nil {
 		return a, err
