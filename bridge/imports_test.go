@@ -93,7 +93,8 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/bench callboard/bench/twins callboard/internal/chart callboard/internal/check callboard/internal/experiment callboard/internal/phrase callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/relay",
+		"callboard":                     "callboard/bench callboard/internal/chart callboard/internal/check callboard/internal/demo callboard/internal/experiment callboard/internal/phrase callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/relay",
+		"callboard/internal/demo":       "callboard/bench/twins",
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
 		"callboard/internal/check":      "callboard/internal/phrase",
 		"callboard/internal/experiment": "callboard/internal/lockstep callboard/internal/rules callboard/internal/safetext",
@@ -293,7 +294,7 @@ var wallClock = map[string]string{
 	"player/run/mcapwriter.go":              "the time that a log tells",
 	"player/run/world.go":                   "the same",
 	"player/server/server.go":               "the time that replies tell",
-	"cmd/callboard/patrol.go":               "told: the time of a coverage",
+	"cmd/callboard/internal/demo/patrol.go": "told: the time of a coverage",
 	"cmd/callboard/bench/lan/peer_linux.go": "from one process to another",
 	"bridge/benchtest/arrival.go":           "beside the kernel's stamp of a frame, which is of the wall clock",
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/demo"
+	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
@@ -27,7 +29,13 @@ const (
 	defaultListen = "127.0.0.1:8800"
 	// roamBrokers is how many brokers programs roam among unless told otherwise.
 	roamBrokers = 6
-	maxBrokers  = 64
+	maxBrokers  = demo.MaxBrokers
+
+	// Defaults of the other modes.
+	segmentBrokers = 4
+	adhocRobots    = 10
+	adhocRange     = 8.0 // m
+	killEach       = 10 * time.Second
 )
 
 func (p *program) demo() command {
@@ -91,7 +99,7 @@ and exits with status 1 if there were any.`,
 			if _, err := arguments(c, 0, 0, ""); err != nil {
 				return err
 			}
-			d := demo{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
+			d := demoRun{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
 			if err := d.check(); err != nil {
 				return err
 			}
@@ -100,8 +108,8 @@ and exits with status 1 if there were any.`,
 	}
 }
 
-// demo is a run of the command.
-type demo struct {
+// demoRun is a run of the command.
+type demoRun struct {
 	p        *program
 	c        *cli.Context
 	brokers  int
@@ -111,14 +119,13 @@ type demo struct {
 	adhoc    bool
 	standby  bool
 	every    time.Duration // of standby: the active side is killed; 0: the default
-	field    *field        // of adhoc
 	registry string        // the mode; "": the default
 	bundle   worlds.Bundle // zero unless --world names a bundled world
 	logger   *slog.Logger
 }
 
 // check completes what the flags say, and refuses what contradicts itself.
-func (d *demo) check() (err error) {
+func (d *demoRun) check() (err error) {
 	if d.logger, err = d.p.logger(d.c); err != nil {
 		return err
 	}
@@ -158,7 +165,7 @@ func (d *demo) check() (err error) {
 	return nil
 }
 
-func (d *demo) run(ctx context.Context) error {
+func (d *demoRun) run(ctx context.Context) error {
 	file, patrols, err := d.world()
 	if err != nil {
 		return err
@@ -183,26 +190,16 @@ func (d *demo) run(ctx context.Context) error {
 	if d.standby {
 		return d.runStandby(ctx, s, data)
 	}
-	if d.adhoc {
-		d.field = newField(s, d.c.Float64("range"), d.c.Bool("sight"))
-	}
-	n, err := d.cluster(s, data)
+	n, err := d.cluster(s, data, patrols)
 	if err != nil {
 		return errors.Join(err, s.ports.close())
 	}
 	d.announce(n, s)
 	group, running := errgroup.WithContext(ctx)
 	group.Go(func() error { return s.run(running) })
-	group.Go(func() error { return n.run(running) })
+	group.Go(func() error { return n.Run(running) })
 	if d.roam {
-		group.Go(func() error { return n.roam(running, d.p, patrols) })
-	}
-	if d.segment {
-		group.Go(func() error { return n.watchAll(running) })
-	}
-	if d.adhoc {
-		d.field.n = n
-		group.Go(func() error { return d.field.run(running) })
+		d.p.showCounts(running, n)
 	}
 	err = group.Wait()
 	if d.roam {
@@ -211,9 +208,37 @@ func (d *demo) run(ctx context.Context) error {
 	return err
 }
 
+// served describes the simulation to the demo's brokers.
+func (d *demoRun) served(s *simulation) demo.World {
+	name := worldName(s.file.File)
+	return demo.World{Name: name, Model: s.world, Driver: s.driver, Players: s.ports.players(name), Zones: d.bundle.Zones}
+}
+
+// cluster creates the brokers that the flags ask for.
+func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Cluster, error) {
+	world := d.served(s)
+	plan, err := newFloorPlan(world.Name, s.world)
+	if err != nil {
+		return nil, fmt.Errorf("drawing the floor plan: %w", err)
+	}
+	c := demo.Config{
+		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger,
+		Settings: func(change func(*config.Config)) (*config.Config, error) { return d.p.configuration(d.c, change) },
+	}
+	switch {
+	case d.roam:
+		c.Mode, c.Patrol = demo.Roam, patrols
+	case d.segment:
+		c.Mode = demo.Segment
+	case d.adhoc:
+		c.Mode, c.Range, c.Sight = demo.Adhoc, d.c.Float64("range"), d.c.Bool("sight")
+	}
+	return demo.NewCluster(c)
+}
+
 // world is the world that the flags ask for; patrols reports whether its robots
 // are on rounds that their programs know.
-func (d *demo) world() (file *worldfile.World, patrols bool, err error) {
+func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 	if name := d.c.String("world"); name != "" {
 		file, d.bundle, err = d.p.namedWorld(name)
 		return file, false, err
@@ -230,18 +255,6 @@ func (d *demo) world() (file *worldfile.World, patrols bool, err error) {
 	return file, true, err
 }
 
-// players are some of the simulation's ports as a broker reads them: of n
-// brokers the i-th.
-func (s *simulation) players(world string, i, n int) []config.Player {
-	var some playerServers
-	for k, port := range s.ports {
-		if k%n == i {
-			some = append(some, port)
-		}
-	}
-	return some.players(world)
-}
-
 // players are the servers as a broker reads them.
 func (s playerServers) players(world string) []config.Player {
 	var players []config.Player
@@ -255,41 +268,6 @@ func (s playerServers) players(world string) []config.Player {
 		players = append(players, player)
 	}
 	return players
-}
-
-// announce prints where everything is, and what to do next.
-func (d *demo) announce(n *cluster, s *simulation) {
-	p := d.p
-	for _, b := range n.brokers {
-		fmt.Fprintln(p.stdout, b.URL())
-	}
-	s.ports.print(p)
-	for _, b := range n.brokers {
-		printGateway(p, b)
-	}
-	broker := ""
-	if url := n.brokers[0].WebSocketURL(); url != defaultBroker {
-		broker = " --broker " + url
-	}
-	robots := 0
-	for _, port := range s.ports {
-		robots += len(port.robots)
-	}
-	switch {
-	case d.roam:
-		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), plural(len(n.brokers), "broker"), s.file.Name)
-	case d.adhoc:
-		p.say(p.stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.file.Name, d.c.Float64("range"))
-	case len(n.brokers) > 1:
-		p.say(p.stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
-			plural(robots, "robot"), s.file.Name, plural(len(n.brokers), "broker"))
-	default:
-		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
-	}
-	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
-	d.suggest(broker)
 }
 
 // say prints a line for people.
@@ -319,3 +297,64 @@ func sameFile(a, b string) bool {
 
 // isTaken reports whether an address is in use.
 func isTaken(err error) bool { return errors.Is(err, errInUse) }
+
+// checkSegment completes what the flags say of brokers on one segment.
+func (d *demoRun) checkSegment() error {
+	if d.brokers == 0 {
+		d.brokers = segmentBrokers
+	}
+	switch {
+	case d.roam || d.adhoc || d.standby:
+		return usagef("--segment cannot be combined with --roam, --adhoc or --standby")
+	case d.brokers < 3:
+		return usagef("--brokers %d: expected 3 or more with --segment, because multicast needs several receivers", d.brokers)
+	}
+	return nil
+}
+
+// checkAdhoc completes what the flags say of robots that carry brokers.
+func (d *demoRun) checkAdhoc() error {
+	switch {
+	case !d.adhoc:
+		return usagef("--range and --sight require --adhoc")
+	case d.roam || d.brokers > 0 || d.registry != "":
+		return usagef("--adhoc cannot be combined with --roam, --brokers or --registry: each robot carries a broker, and each broker has the registry")
+	case !(d.c.Float64("range") > 0):
+		return usagef("--range %g: expected more than 0 m", d.c.Float64("range"))
+	case d.robots == 1 || d.robots > maxBrokers:
+		return usagef("--robots %d: with --adhoc each carries a broker, and the demo runs 2 to %d", d.robots, maxBrokers)
+	}
+	if d.robots == 0 && d.c.String("world") == "" {
+		d.robots = adhocRobots
+	}
+	return nil
+}
+
+// carriers counts the robots of a world, which carry brokers.
+func carriers(file *worldfile.World) (n int) {
+	w, err := sim.New(sim.Config{World: file})
+	if err != nil {
+		return 0
+	}
+	return len(w.Robots())
+}
+
+// checkStandby refuses what contradicts a pair.
+func (d *demoRun) checkStandby() error {
+	switch {
+	case !d.standby && d.c.IsSet("every"):
+		return usagef("--every requires --standby")
+	case d.standby && (d.roam || d.adhoc || d.brokers > 0 || d.registry != "" || d.c.IsSet("listen") || d.c.IsSet("config")):
+		return usagef("--standby cannot be combined with --listen, --config, --brokers, --roam or --adhoc: it configures its own pair of brokers")
+	case d.standby && d.killEach() < 5*time.Second:
+		return usagef("--every %v: expected 5 s or more, so that the killed side has time to restart", d.killEach())
+	}
+	return nil
+}
+
+func (d *demoRun) killEach() time.Duration {
+	if d.every == 0 {
+		return killEach
+	}
+	return d.every
+}

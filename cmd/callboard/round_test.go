@@ -90,7 +90,7 @@ func liveRun(t *testing.T, outputs []string) []string {
 	}
 	running := inBackground(t)
 	running.run("the simulation", s.run)
-	b, gate := gatedBroker(t, running, s.players("", 0, 1))
+	b, gate := gatedBroker(t, running, s.ports.players(""))
 	events := subscribedTo(t, b, asked)
 	close(gate)
 	var recorders []*record.Recorder

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"context"
@@ -11,23 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// segmentBrokers is how many brokers share a segment unless told otherwise.
-const segmentBrokers = 4
-
-// checkSegment completes what the flags say of brokers on one segment.
-func (d *demo) checkSegment() error {
-	if d.brokers == 0 {
-		d.brokers = segmentBrokers
-	}
-	switch {
-	case d.roam || d.adhoc || d.standby:
-		return usagef("--segment cannot be combined with --roam, --adhoc or --standby")
-	case d.brokers < 3:
-		return usagef("--brokers %d: expected 3 or more with --segment, because multicast needs several receivers", d.brokers)
-	}
-	return nil
-}
-
 // loopbackSegment returns a segment that does not leave this machine.
 func loopbackSegment() (all []config.Segment) {
 	for _, name := range beacon.Loopback() {
@@ -36,9 +19,9 @@ func loopbackSegment() (all []config.Segment) {
 	return all
 }
 
-// watchAll runs a program at each broker that subscribes to all scans, until ctx ends. So
-// each scan is wanted by all neighbours of the broker that reads it.
-func (n *cluster) watchAll(ctx context.Context) error {
+// watchAll subscribes to all scans at every broker until ctx ends, so that each scan has
+// several receivers.
+func (n *Cluster) watchAll(ctx context.Context) error {
 	group, running := errgroup.WithContext(ctx)
 	for i, b := range n.brokers {
 		client, err := callboard.New(callboard.Config{

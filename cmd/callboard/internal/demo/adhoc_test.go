@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"testing"
@@ -16,8 +16,7 @@ func TestIslands(t *testing.T) {
 	}
 }
 
-// TestShareOfBeacons: beacons arrive the less often the farther they go, as far as the
-// range, and with --sight not through walls.
+// TestShareOfBeacons checks beacon loss by distance and through walls.
 func TestShareOfBeacons(t *testing.T) {
 	f := &field{reach: 10, walls: [][2]sim.Point{{{X: 3, Y: -1}, {X: 3, Y: 1}}}}
 	at := func(x, y float64) sim.Point { return sim.Point{X: x, Y: y} }

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"math"
@@ -7,11 +7,11 @@ import (
 	"callboard/sim"
 )
 
-// cell is a broker's coverage: a rectangle of the floor, m.
+// cell is a broker's coverage: a rectangle of the floor, in metres.
 type cell struct{ x0, y0, x1, y1 float64 }
 
-// coverage lays the coverage of n brokers over a part of the floor, in rows
-// that are gone through as a snake, so that each borders on the one before.
+// coverage divides a rectangle among n brokers. Rows alternate in direction, so that each cell
+// borders the previous one.
 func coverage(n int, low, high sim.Point) []cell {
 	width, height := high.X-low.X, high.Y-low.Y
 	rows := max(1, min(n, int(math.Round(math.Sqrt(float64(n)*height/width)))))
@@ -33,7 +33,7 @@ func coverage(n int, low, high sim.Point) []cell {
 	return cells
 }
 
-// holds reports whether a place is in the cell or not farther than margin from it.
+// holds reports whether a position is within margin of the cell.
 func (c cell) holds(x, y, margin float64) bool {
 	return x >= c.x0-margin && x < c.x1+margin && y >= c.y0-margin && y < c.y1+margin
 }
@@ -46,13 +46,13 @@ func (c cell) borders(d cell) bool {
 	return across > -least && along > -least && max(across, along) > least
 }
 
-// in words the cell as brokers tell of it.
+// in returns the cell as a broker's coverage in a world.
 func (c cell) in(world string) *node.Coverage {
 	return &node.Coverage{World: world, Area: [][2]float64{{c.x0, c.y0}, {c.x1, c.y0}, {c.x1, c.y1}, {c.x0, c.y1}}}
 }
 
-// at returns the cell that holds a place; -1 if none does. While the one before
-// is not left by a margin it stays: on a border nothing moves to and fro.
+// at returns the index of the cell that contains a position, or -1. It keeps the previous cell
+// within a margin, to avoid repeated hand-overs along a border.
 func at(cells []cell, x, y float64, before int) int {
 	const margin = 0.25
 	if before >= 0 && cells[before].holds(x, y, margin) {

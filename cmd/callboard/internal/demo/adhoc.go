@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"context"
@@ -13,88 +13,58 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/sim"
-	"callboard/sim/worldfile"
+	"callboard/sim/simdriver"
 
 	"golang.org/x/sync/errgroup"
 )
 
 const (
-	adhocRange  = 8.0 // m, unless told otherwise
-	adhocRobots = 10  // as many robots carry a broker unless told otherwise
-	nearShare   = 0.6 // of the range, within which all beacons arrive
-	leastShare  = 0.5 // of beacons that arrive at its end
+	nearShare   = 0.6 // fraction of the range within which all beacons arrive
+	leastShare  = 0.5 // fraction of beacons that arrive at full range
 	fieldLook   = 100 * time.Millisecond
-	maxMeetings = 20 // that are told of
+	maxMeetings = 20 // kept for the web UI
 )
 
-// checkAdhoc completes what the flags say of robots that carry brokers.
-func (d *demo) checkAdhoc() error {
-	switch {
-	case !d.adhoc:
-		return usagef("--range and --sight require --adhoc")
-	case d.roam || d.brokers > 0 || d.registry != "":
-		return usagef("--adhoc cannot be combined with --roam, --brokers or --registry: each robot carries a broker, and each broker has the registry")
-	case !(d.c.Float64("range") > 0):
-		return usagef("--range %g: expected more than 0 m", d.c.Float64("range"))
-	case d.robots == 1 || d.robots > maxBrokers:
-		return usagef("--robots %d: with --adhoc each carries a broker, and the demo runs 2 to %d", d.robots, maxBrokers)
-	}
-	if d.robots == 0 && d.c.String("world") == "" {
-		d.robots = adhocRobots
-	}
-	return nil
-}
-
-// carriers counts the robots of a world, which carry brokers.
-func carriers(file *worldfile.World) (n int) {
-	w, err := sim.New(sim.Config{World: file})
-	if err != nil {
-		return 0
-	}
-	return len(w.Robots())
-}
-
-// field is where robots wander that carry brokers: who is in range of whom, and what
-// their programs have got.
+// field simulates the radio range between robots that carry brokers, and tracks their clients.
 type field struct {
-	s     *simulation
-	n     *cluster
-	reach float64 // m
-	sight bool
-	key   []byte
-	walls [][2]sim.Point
+	driver *simdriver.Simulation
+	n      *Cluster
+	reach  float64 // m
+	sight  bool
+	key    []byte
+	walls  [][2]sim.Point
 
 	mu       sync.Mutex
 	places   []sim.Point
-	ears     []func(datagram []byte, host string) // of antennas that listen
-	newest   map[[2]string]float64                // by program's robot and robot: when its last reading arrived, in simulated s
+	ears     []func(datagram []byte, host string) // receivers by robot; nil if not listening
+	newest   map[[2]string]float64                // time of the latest reading in simulated seconds, by receiver and sender
 	began    time.Time
 	islands  map[string]int
 	meetings []meeting
 }
 
-// meeting is when two islands became one.
+// meeting records that network partitions merged.
 type meeting struct {
 	Ago  float64  `json:"ago"`  // s
 	With []string `json:"with"` // brokers of the smaller one
 	at   time.Time
 }
 
-// antenna is what a broker on a robot sends and hears beacons by.
+// antenna sends and receives the beacons of one broker.
 type antenna struct {
 	field *field
 	i     int
 }
 
-func newField(s *simulation, reach float64, sight bool) *field {
-	f := &field{s: s, reach: reach, sight: sight, key: make([]byte, 32), newest: map[[2]string]float64{}, began: time.Now(), islands: map[string]int{}}
+func newField(n *Cluster, w World, reach float64, sight bool) *field {
+	f := &field{n: n, driver: w.Driver, reach: reach, sight: sight, key: make([]byte, 32), newest: map[[2]string]float64{}, began: time.Now(), islands: map[string]int{}}
 	rand.Read(f.key) // never fails
-	for _, o := range s.world.Still() {
+	for _, o := range w.Model.Still() {
 		for i, p := range o.Points {
 			f.walls = append(f.walls, [2]sim.Point{p, o.Points[(i+1)%len(o.Points)]})
 		}
 	}
-	f.places, f.ears = placesOf(s.world), make([]func([]byte, string), len(s.world.Robots()))
+	f.places, f.ears = placesOf(w.Model), make([]func([]byte, string), len(w.Model.Robots()))
 	return f
 }
 
@@ -107,7 +77,7 @@ func placesOf(w *sim.World) (all []sim.Point) {
 
 func (f *field) antenna(i int) *antenna { return &antenna{f, i} }
 
-// Send implements bridge.Air: a beacon arrives the less often the farther it has to go.
+// Send implements bridge.Air. Beacon loss grows with distance.
 func (a *antenna) Send(datagram []byte) error {
 	f := a.field
 	f.mu.Lock()
@@ -138,7 +108,7 @@ func (f *field) hear(i int, take func([]byte, string)) {
 	f.ears[i] = take
 }
 
-// share returns the share of beacons that arrive from one place at another.
+// share returns the fraction of beacons from a that arrive at b.
 func (f *field) share(a, b sim.Point) float64 {
 	d := math.Hypot(a.X-b.X, a.Y-b.Y) / f.reach
 	if d > 1 || f.sight && slices.ContainsFunc(f.walls, func(w [2]sim.Point) bool { return crosses(a, b, w[0], w[1]) }) {
@@ -168,7 +138,7 @@ func (f *field) run(ctx context.Context) error {
 		case <-ticker.C:
 		}
 		var places []sim.Point
-		if f.s.driver.Do(ctx, func(w *sim.World) { places = placesOf(w) }) == nil {
+		if f.driver.Do(ctx, func(w *sim.World) { places = placesOf(w) }) == nil {
 			f.mu.Lock()
 			f.places = places
 			f.mu.Unlock()
@@ -177,7 +147,7 @@ func (f *field) run(ctx context.Context) error {
 	}
 }
 
-// program subscribes at a robot's own broker to where all other robots are.
+// program subscribes, at a robot's own broker, to the positions of all other robots.
 func (f *field) program(ctx context.Context, i int, robot string) error {
 	client, err := callboard.New(callboard.Config{
 		Brokers: []string{f.n.brokers[i].WebSocketURL()}, Client: "on-" + robot, Token: f.n.token,
@@ -212,27 +182,27 @@ func (f *field) handle(robot string, e callboard.Event) {
 	case *callboard.Gap:
 		f.n.tally.gap(robot, e)
 	case *callboard.Fault:
-		f.n.tally.add(func(t *total) { t.Lost++ })
+		f.n.tally.add(func(t *Totals) { t.Lost++ })
 	}
 }
 
-// adhocLink is one between brokers, with what it costs in sendings.
+// adhocLink is a link between brokers. Its cost is the expected number of transmissions.
 type adhocLink struct {
 	A    string  `json:"a"`
 	B    string  `json:"b"`
 	Cost float64 `json:"cost"`
 }
 
-// waits is a program that has not heard of a robot for some time.
+// waits describes a client that has no recent reading from a robot.
 type waits struct {
-	Robot string  `json:"robot"` // whose program it is
+	Robot string  `json:"robot"` // the client's robot
 	For   string  `json:"for"`
 	Since float64 `json:"since"` // s
 }
 
-// fieldTold is what the page shows.
-type fieldTold struct {
-	told
+// fieldStats is the state of the ad hoc network, for the web UI.
+type fieldStats struct {
+	Stats
 	Range    float64               `json:"range"`    // m
 	Carriers map[string]string     `json:"carriers"` // robots by broker
 	Places   map[string][2]float64 `json:"places"`   // m, by robot
@@ -258,7 +228,7 @@ func (f *field) links() (all []adhocLink) {
 	return all
 }
 
-// islandsOf numbers the parts of the network.
+// islandsOf numbers the network partitions.
 func islandsOf(ids []string, links []adhocLink) map[string]int {
 	of := map[string]int{}
 	for i, id := range ids {
@@ -272,13 +242,13 @@ func islandsOf(ids []string, links []adhocLink) map[string]int {
 	}
 	numbers := slices.Sorted(maps.Values(of))
 	numbers = slices.Compact(numbers)
-	for id, n := range of { // each by itself: order decides nothing
+	for id, n := range of { // iteration order does not matter
 		of[id] = slices.Index(numbers, n)
 	}
 	return of
 }
 
-// meet notes when islands have become one.
+// meet records the partitions that have merged since the last call.
 func (f *field) meet() {
 	islands := islandsOf(f.n.ids, f.links())
 	f.mu.Lock()
@@ -288,7 +258,7 @@ func (f *field) meet() {
 	if len(before) == 0 || time.Since(f.began) < 3*time.Second {
 		return
 	}
-	parts := map[int]map[int][]string{} // of each island now: those before, with their brokers
+	parts := map[int]map[int][]string{} // brokers by current and previous partition
 	for _, id := range f.n.ids {
 		now, was := islands[id], before[id]
 		if parts[now] == nil {
@@ -305,16 +275,12 @@ func (f *field) meet() {
 	}
 }
 
-// told is what the page shows.
-func (f *field) told() fieldTold {
-	if f.n == nil {
-		return fieldTold{}
-	}
-	t := fieldTold{told: f.n.tally.told(), Range: f.reach, Carriers: map[string]string{}, Places: map[string][2]float64{}, Links: f.links()}
+func (f *field) stats() fieldStats {
+	t := fieldStats{Stats: f.n.tally.stats(), Range: f.reach, Carriers: map[string]string{}, Places: map[string][2]float64{}, Links: f.links()}
 	for i, id := range f.n.ids {
 		t.Carriers[id] = f.n.robots[i]
 	}
-	now := f.s.driver.Clock()
+	now := f.driver.Clock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	t.Islands, t.Meetings = maps.Clone(f.islands), slices.Clone(f.meetings)

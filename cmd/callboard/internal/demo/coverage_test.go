@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"math"
@@ -11,11 +11,10 @@ import (
 	"callboard/worlds"
 )
 
-// TestCoverage: the cells share the floor out, each borders on the one before,
-// and six lie as in the README.
+// TestCoverage checks that the cells tile the floor and that each borders the previous one.
 func TestCoverage(t *testing.T) {
 	low, high := sim.Point{X: -12, Y: -7}, sim.Point{X: 12, Y: 7}
-	for n := 1; n <= maxBrokers; n++ {
+	for n := 1; n <= MaxBrokers; n++ {
 		cells := coverage(n, low, high)
 		if len(cells) != n {
 			t.Fatalf("%d cells, expected %d", len(cells), n)
@@ -35,24 +34,24 @@ func TestCoverage(t *testing.T) {
 	if six[0] != (cell{-12, 0, -4, 7}) || six[3] != (cell{4, -7, 12, 0}) || six[0].borders(six[3]) || six[0].borders(six[4]) || !six[0].borders(six[5]) || !six[1].borders(six[4]) {
 		t.Errorf("six cells: %v", six)
 	}
-	// A border is left only when it is left behind.
+	// The cell changes only beyond the margin.
 	if got := []int{at(six, -4.1, 3, -1), at(six, -3.9, 3, 0), at(six, -3.7, 3, 0), at(six, 99, 3, 0)}; got[0] != 0 || got[1] != 0 || got[2] != 1 || got[3] != -1 {
 		t.Errorf("cells %v", got)
 	}
 }
 
-// TestSteering: a robot that does as it is told gets round, near the way.
+// TestSteering checks that an ideal robot completes its route and stays close to it.
 func TestSteering(t *testing.T) {
 	for i := range 2 {
-		way := worlds.Round(i)
-		s := newSteering(way, 0.8)
-		x, y, yaw := way[0].X, way[0].Y, math.Atan2(way[1].Y-way[0].Y, way[1].X-way[0].X)
+		route := worlds.Round(i)
+		s := newSteering(route, 0.8)
+		x, y, yaw := route[0].X, route[0].Y, math.Atan2(route[1].Y-route[0].Y, route[1].X-route[0].X)
 		places := map[int]bool{}
 		for range 900 {
 			v, turn := s.next(x, y, yaw)
 			yaw += turn * 0.1
 			x, y = x+v*0.1*math.Cos(yaw), y+v*0.1*math.Sin(yaw)
-			if d := math.Hypot(way[s.place].X-x, way[s.place].Y-y); d > 0.4 {
+			if d := math.Hypot(route[s.place].X-x, route[s.place].Y-y); d > 0.4 {
 				t.Fatalf("%.1f m off its way at %.1f, %.1f", d, x, y)
 			}
 			places[at(coverage(6, sim.Point{X: -12, Y: -7}, sim.Point{X: 12, Y: 7}), x, y, -1)] = true
@@ -67,8 +66,7 @@ func TestSteering(t *testing.T) {
 	}
 }
 
-// TestTally: what is lost or doubled is counted, by numbers and by times, and
-// what is not is not.
+// TestTally checks that sequence numbers and timestamps both reveal losses and duplicates.
 func TestTally(t *testing.T) {
 	tally := newTally(100 * time.Millisecond)
 	note := func(seq, skipped uint64, at float64) {
@@ -76,7 +74,7 @@ func TestTally(t *testing.T) {
 	}
 	expect := func(what string, delivered, lost, doubled uint64) {
 		t.Helper()
-		if got := tally.told(); got.Delivered != delivered || got.Lost != lost || got.Doubled != doubled {
+		if got := tally.stats(); got.Delivered != delivered || got.Lost != lost || got.Doubled != doubled {
 			t.Errorf("%s: %+v", what, got)
 		}
 	}
@@ -100,9 +98,9 @@ func TestTally(t *testing.T) {
 	note(16, 0, 2.0)
 	expect("a gap", 9, 8, 2)
 	for i := range 200 {
-		tally.handedOver(roamed{Took: float64(i+1) / 1000})
+		tally.handedOver(Handover{Took: float64(i+1) / 1000})
 	}
-	if got := tally.told(); got.Roams != 200 || got.P50 != 0.1 || got.P99 != 0.198 || len(got.Recent) != recentRoams || got.Recent[0].Took != 0.2 {
+	if got := tally.stats(); got.Roams != 200 || got.P50 != 0.1 || got.P99 != 0.198 || len(got.Recent) != recentRoams || got.Recent[0].Took != 0.2 {
 		t.Errorf("hand-overs: %+v", got)
 	}
 }

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"callboard/cmd/callboard/internal/demo"
+)
+
+// announce prints where everything is, and what to do next.
+func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
+	p := d.p
+	for _, b := range n.Brokers() {
+		fmt.Fprintln(p.stdout, b.URL())
+	}
+	s.ports.print(p)
+	for _, b := range n.Brokers() {
+		printGateway(p, b)
+	}
+	broker := ""
+	if url := n.Brokers()[0].WebSocketURL(); url != defaultBroker {
+		broker = " --broker " + url
+	}
+	robots := 0
+	for _, port := range s.ports {
+		robots += len(port.robots)
+	}
+	switch {
+	case d.roam:
+		p.say(p.stderr, "%s drive through the coverage of %s in %s; their programs hand over. Open an address above in a browser, or watch them from another terminal:",
+			plural(robots, "robot"), plural(len(n.Brokers()), "broker"), s.file.Name)
+	case d.adhoc:
+		p.say(p.stderr, "%s wander around in %s, each with a broker. Links reach %g m. Open an address above in a browser, or watch them from another terminal:",
+			plural(robots, "robot"), s.file.Name, d.c.Float64("range"))
+	case len(n.Brokers()) > 1:
+		p.say(p.stderr, "%s drive around in %s, read by %s. Open an address above in a browser, or watch them from another terminal:",
+			plural(robots, "robot"), s.file.Name, plural(len(n.Brokers()), "broker"))
+	default:
+		p.say(p.stderr, "%s drive around in %s. Open the address above in a browser, or watch them from another terminal:", plural(robots, "robot"), s.file.Name)
+	}
+	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
+	d.suggest(broker)
+}
+
+// suggest prints the bundled world's examples as watch commands that end in flags.
+func (d *demoRun) suggest(flags string) {
+	if len(d.bundle.Examples) == 0 {
+		return
+	}
+	p := d.p
+	p.say(p.stderr, "This world has the zones %s. More conditions to try:", strings.Join(slices.Sorted(maps.Keys(d.bundle.Zones)), ", "))
+	for _, e := range d.bundle.Examples {
+		p.say(p.stderr, "# %s", e.Title)
+		p.say(p.stdout, "%s watch '%s' --trigger rising%s", p.commandName(), e.Condition, flags)
+	}
+}
+
+// styledCounts formats the counts for a terminal.
+func styledCounts(c demo.Stats, s style) string {
+	number := func(n uint64, bad bool) string {
+		text := grouped(n)
+		if bad && n > 0 {
+			return s.yellow(text)
+		}
+		return s.bold(text)
+	}
+	parts := []string{
+		number(c.Delivered, false) + " delivered",
+		number(c.Lost, true) + " lost",
+		number(c.Doubled, true) + " doubled",
+		number(c.Roams, false) + " hand-overs",
+	}
+	if c.Roams > 0 {
+		parts[3] += ", p50 " + milliseconds(c.P50) + ", p99 " + milliseconds(c.P99)
+	}
+	return strings.Join(parts, s.dim(" · "))
+}
+
+// plainCounts formats the counts for a pipe.
+func plainCounts(c demo.Stats, kind string) string {
+	return fmt.Sprintf("%s seconds=%.0f delivered=%d lost=%d doubled=%d handovers=%d p50=%.4f p99=%.4f", kind, c.Seconds, c.Delivered, c.Lost, c.Doubled, c.Roams, c.P50, c.P99)
+}
+
+// grouped writes a number with commas.
+func grouped(n uint64) string {
+	text := strconv.FormatUint(n, 10)
+	for i := len(text) - 3; i > 0; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+func milliseconds(seconds float64) string {
+	if seconds < 0.01 {
+		return strconv.FormatFloat(seconds*1000, 'f', 1, 64) + " ms"
+	}
+	return strconv.FormatFloat(seconds*1000, 'f', 0, 64) + " ms"
+}
+
+// showCounts prints the running counts until ctx ends. On a terminal it updates one line.
+func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
+	live, every := p.terminal(p.stdout), 5*time.Second
+	if live {
+		every = 500 * time.Millisecond
+		defer fmt.Fprint(p.stdout, "\r\x1b[K")
+	}
+	ticker := time.NewTicker(every)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+		if t := n.Stats(); live {
+			fmt.Fprintf(p.stdout, "\r\x1b[K%s  %s", time.Duration(t.Seconds)*time.Second, styledCounts(t, style{p.colours(p.stdout)}))
+		} else {
+			fmt.Fprintln(p.stdout, plainCounts(t, "roam"))
+		}
+	}
+}
+
+// summary prints the final counts. A lost or duplicated notification is an error.
+func (p *program) summary(n *demo.Cluster) error {
+	t := n.Stats()
+	if p.terminal(p.stdout) {
+		fmt.Fprintf(p.stdout, "%s, %s on %s in %s\n", styledCounts(t, style{p.colours(p.stdout)}), plural(t.Programs, "program"), plural(len(n.Brokers()), "broker"), time.Duration(t.Seconds)*time.Second)
+	} else {
+		fmt.Fprintln(p.stdout, plainCounts(t, "total"))
+	}
+	if t.Lost > 0 || t.Doubled > 0 {
+		return fmt.Errorf("%d notifications were lost and %d were duplicated; expected none", t.Lost, t.Doubled)
+	}
+	return nil
+}
