@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
+import ipaddress
 import json
 import logging
 import ssl
 from collections import deque
 from typing import Any, Awaitable, Callable
+from urllib.parse import urlsplit
 
 from websockets.exceptions import ConnectionClosed
 
@@ -24,6 +27,8 @@ from . import cbor
 from .errors import CallboardError, unavailable
 
 log = logging.getLogger("callboard")
+
+_HAS_PROXY = "proxy" in inspect.signature(connect).parameters  # since websockets 15
 
 MAX_INCOMING = 64 << 20  # bytes of one message
 STAGGER = 0.25  # s that a broker may take to answer before the next one is asked besides
@@ -140,6 +145,20 @@ def _cbor(message: Any) -> str | bytes:
     return cbor.encode(message)
 
 
+def _is_local(url: str) -> bool:
+    """Reports whether a URL names this machine, which a proxy would mistake for itself."""
+    try:
+        host = (urlsplit(url).hostname or "").removesuffix(".")
+        if host == "localhost" or host.endswith(".localhost"):
+            return True
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    if isinstance(address, ipaddress.IPv6Address):
+        address = address.ipv4_mapped or address
+    return address.is_loopback or address.is_unspecified
+
+
 async def dial(url: str, *, token: str, context: ssl.SSLContext | None, timeout: float, compression: bool, is_cbor: bool) -> Connection:
     """Opens a connection. token is shown with the request."""
     subprotocol = "callboard.v1.cbor" if is_cbor else "callboard.v1"
@@ -151,6 +170,8 @@ async def dial(url: str, *, token: str, context: ssl.SSLContext | None, timeout:
         "max_size": MAX_INCOMING,
         "compression": "deflate" if compression else None,
     }
+    if _HAS_PROXY and _is_local(url):
+        options["proxy"] = None
     if token:
         options[_HEADERS] = {"Authorization": f"Bearer {token}"}
     if context is not None and url.startswith("wss:"):
