@@ -90,7 +90,7 @@ func readme(t *testing.T, l library, broker string) *program {
 	case "go":
 		cmd = built(t, file)
 	case "js":
-		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "callboard"), os.DirFS("../js")); err != nil {
+		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "node_modules", "callboard"), os.DirFS("../js")); err != nil {
 			t.Fatal(err)
 		}
 		cmd, err = nodeCommand(file)

@@ -66,7 +66,7 @@ func TestInstalls(t *testing.T) {
 		t.Skip("this Python has no pip, setuptools and wheel: apt-get install python3-pip python3-wheel")
 	}
 	source, target := filepath.Join(t.TempDir(), "source"), t.TempDir()
-	for _, part := range []string{"callboard", "pyproject.toml"} { // pip builds where it is told to install from
+	for _, part := range []string{"callboard", "pyproject.toml", "README.md", "LICENSE"} { // pip builds where it is told to install from
 		to := filepath.Join(source, part)
 		if err := os.MkdirAll(source, 0o777); err != nil {
 			t.Fatal(err)
@@ -80,4 +80,5 @@ func TestInstalls(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(target, "callboard", "py.typed")); err != nil {
 		t.Error(err)
 	}
+	run(t, program, "testdata/installed.py", target)
 }
