@@ -44,7 +44,11 @@ func runPlayer(ctx context.Context, v Values, report func(Result)) error {
 		return serveScans(ctx, rate)
 	}
 	b := &playerBench{v: v, report: report, subjects: []subject{{"callboard", startOwn}}}
-	if program := v.Text("real"); program != "" {
+	if name := v.Text("real"); name != "" {
+		program, err := findProgram("real", name)
+		if err != nil {
+			return err
+		}
 		b.subjects = append(b.subjects, subject{"real", func(ctx context.Context, rate int) (*scanServer, error) {
 			return startReal(ctx, program, rate)
 		}})

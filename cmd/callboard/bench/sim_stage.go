@@ -23,7 +23,7 @@ func stageProgram(v Values) (string, error) {
 		}
 		return found, nil
 	}
-	return exec.LookPath(path)
+	return findProgram("stage", path)
 }
 
 // stageThreads are Stage's: one senses while one moves what drives.

@@ -43,8 +43,9 @@ func TestBesideStage(t *testing.T) {
 	if err := os.WriteFile(stage, []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	t.Chdir(filepath.Dir(stage))
 	got := map[string]float64{}
-	err := runSimulation(context.Background(), simValues(stage), func(r Result) { got[r.Case+": "+r.Metric] = r.Value })
+	err := runSimulation(context.Background(), simValues("./stage"), func(r Result) { got[r.Case+": "+r.Metric] = r.Value })
 	if err != nil {
 		t.Fatal(err)
 	}
