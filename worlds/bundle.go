@@ -8,13 +8,22 @@ import (
 
 // Bundle is a bundled world and the settings that go with it.
 type Bundle struct {
-	File     string                  // for Open, which also reads its includes and bitmaps
-	Zones    map[string][][2]float64 // polygons by name, m
-	Examples []Example               // conditions to try in it
+	File        string                  // for Open, which also reads its includes and bitmaps
+	Description string                  // one line
+	Zones       map[string][][2]float64 // polygons by name, m
+	Examples    []Example               // conditions to try in it
 }
 
 // Example is a condition and the situation that it detects.
 type Example struct{ Title, Condition string }
+
+var descriptions = map[string]string{
+	"cave":      "seven halls and crooked tunnels; the demo's default",
+	"office":    "rooms with desks along a corridor",
+	"patrol":    "six connected halls",
+	"swarm":     "an open floor with walls around it",
+	"warehouse": "racks and aisles; zones dock, crossing and packing",
+}
 
 // Names returns the sorted names of the bundled worlds, such as "warehouse".
 func Names() []string {
@@ -30,7 +39,7 @@ func Lookup(name string) (Bundle, bool) {
 	if !slices.Contains(Names(), name) {
 		return Bundle{}, false
 	}
-	b := Bundle{File: name + ".world"}
+	b := Bundle{File: name + ".world", Description: descriptions[name]}
 	if name == "warehouse" {
 		b.Zones = map[string][][2]float64{
 			"dock":     rectangle(-6, -12.9, 6, -8.8),

@@ -14,7 +14,7 @@ import (
 
 // FS holds the bundled worlds.
 //
-//go:embed *.world *.inc *.png
+//go:embed *.world *.inc *.png *.cfg *.toml
 var FS embed.FS
 
 // Default is the demo's world.

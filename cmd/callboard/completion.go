@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/worlds"
+
 	"github.com/urfave/cli/v2"
 )
 
@@ -16,14 +18,17 @@ import (
 var completions = map[string]string{
 	"bash": `# bash completion of callboard
 _callboard() {
-	local IFS=$'\n' command=${COMP_WORDS[0]/#\~/$HOME} found
+	local IFS=$'\n' command=${COMP_WORDS[0]/#\~/$HOME} found word
 	found=($("$command" completion bash -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
 	COMPREPLY=()
 	if [[ ${found[0]} == :files ]]; then
 		compopt -o default
-		return
+		((${#found[@]} > 1)) || return 0
+		# bash adds files itself only if there are no other completions.
+		compopt -o filenames
+		found=("${found[@]:1}")
+		while read -r word; do found+=("$word"); done < <(compgen -f -- "${COMP_WORDS[COMP_CWORD]#=}")
 	fi
-	local word
 	for word in "${found[@]}"; do
 		COMPREPLY+=("${word%%$'\t'*}")
 	done
@@ -32,12 +37,15 @@ complete -F _callboard callboard
 `,
 	"zsh": `#compdef callboard
 _callboard() {
-	local -a found
+	local -a found word
 	found=("${(@f)$("${~words[1]}" completion zsh -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
 	if [[ $found[1] == :files ]]; then
 		[[ $PREFIX == --*=* ]] && compset -P '*='
 		_files
-	elif [[ -n $found[1] ]]; then
+		shift found
+		found=("${(@)found#--*=}")
+	fi
+	if [[ -n $found[1] ]]; then
 		found=("${(@)found//:/\\:}")
 		found=("${(@)found/$'\t'/:}")
 		_describe callboard found
@@ -56,9 +64,9 @@ function __callboard_complete
 	set -l found ($before[1] completion fish -- $before[2..-1] "$word" 2>/dev/null)
 	if test "$found[1]" = :files
 		__fish_complete_path "$word"
-	else
-		string join \n -- $found
+		set -e found[1]
 	end
+	string join \n -- $found
 end
 complete -c callboard -f -a '(__callboard_complete)'
 `,
@@ -104,7 +112,7 @@ completions for the last word.`,
 	}
 }
 
-// filesFollow is what complete answers where a file may stand.
+// filesFollow is what complete answers where a file may stand. Other completions can follow it.
 const filesFollow = ":files\n"
 
 // complete returns what may stand for the last of some words: a line each, a tab
@@ -158,10 +166,22 @@ func (p *program) complete(words []string) string {
 			offer(&b, name, word, "")
 		}
 	}
-	if b.Len() == 0 && strings.Contains(at.args, "FILE") {
+	if strings.Contains(at.args, "WORLD") {
+		return completeWorld("", word)
+	}
+	if b.Len() == 0 && (strings.Contains(at.args, "FILE") || len(before) > 0 && strings.Contains(at.args, "DIR")) {
 		return filesFollow
 	}
 	return b.String()
+}
+
+// completeWorld offers files and the bundled worlds.
+func completeWorld(prefix, word string) string {
+	var b strings.Builder
+	for _, name := range worlds.Names() {
+		offer(&b, prefix+name, prefix+word, "bundled world")
+	}
+	return filesFollow + b.String()
 }
 
 // completeFlag offers flags' names.
@@ -192,6 +212,9 @@ func completeValue(flags []cli.Flag, name, prefix, word string) string {
 	}
 	for _, f := range flags {
 		if value, _ := usageOf(f); slices.Contains(f.Names(), name) && (strings.Contains(value, "FILE") || value == "DIR") {
+			if name == "world" {
+				return completeWorld(prefix, word)
+			}
 			return filesFollow
 		}
 	}

@@ -34,7 +34,7 @@ must be able to reach the address. The [robot.NAME] tables of --config are store
 with the robots; a broker's own tables take precedence.`,
 		examples: []string{
 			"callboard fleet add r0=lab:6665 r1=lab:6666 --name lab",
-			"callboard fleet add --player-cfg worlds/cave.cfg --host lab --config callboard.toml",
+			"callboard worlds export cave && callboard fleet add --player-cfg cave.cfg --host lab --config callboard.toml",
 		},
 		flags: []cli.Flag{
 			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),

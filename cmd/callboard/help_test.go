@@ -8,6 +8,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"callboard/cmd/callboard/internal/bundled"
+	"callboard/worlds"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -65,16 +68,24 @@ func TestHelpTemplate(t *testing.T) {
 }
 
 // TestExamplesHaveTheirFiles: worlds and Player configurations that the help's examples
-// read are in the repository, or an example writes them.
+// read are exported by the same example, so that it works outside a checkout.
 func TestExamplesHaveTheirFiles(t *testing.T) {
 	p := &program{getenv: os.Getenv}
 	file := regexp.MustCompile(`[\w./-]+\.(?:world|cfg)\b`)
+	export := regexp.MustCompile(`^callboard worlds export (\w+) && `)
 	var look func(list []command)
 	look = func(list []command) {
 		for _, c := range list {
 			for _, example := range c.examples {
+				dir := t.TempDir()
+				if m := export.FindStringSubmatch(example); m != nil {
+					bundle, _ := worlds.Lookup(m[1])
+					if _, err := bundled.Export(bundle, dir); err != nil {
+						t.Errorf("%q: %v", example, err)
+					}
+				}
 				for _, name := range file.FindAllString(example, -1) {
-					if _, err := os.Stat(filepath.Join("..", "..", name)); err != nil {
+					if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 						t.Errorf("%s: %q reads %s, which does not exist", c.fullName(), example, name)
 					}
 				}

@@ -28,7 +28,7 @@ and lists the name to use for each device in conditions. Without --player or
 			"callboard init",
 			"callboard init --player localhost:6665",
 			"callboard init lab.toml --player r0=lab:6665 --player r1=lab:6666",
-			"callboard init --player-cfg worlds/cave.cfg",
+			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
 		},
 		flags: []cli.Flag{
 			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),

@@ -60,7 +60,7 @@ func (c command) fullName() string { return strings.TrimPrefix(c.parent+" "+c.na
 // commands lists the subcommands in the order of the help.
 func (p *program) commands() []command {
 	return []command{
-		p.demo(), p.serve(), p.initCommand(), p.sim(), p.runCommand(), p.replay(), p.view(),
+		p.demo(), p.serve(), p.initCommand(), p.sim(), p.worldsCommand(), p.runCommand(), p.replay(), p.view(),
 		p.watch(), p.send(), p.publish(), p.status(), p.top(), p.standby(), p.fleet(),
 		p.record(), p.query(),
 		p.request(), p.work(), p.relay(),

@@ -35,7 +35,7 @@ so on. Each file is self-contained. A crash loses at most the last 0.25 s. The c
 prints a line for each completed file.`,
 		examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
-			"callboard record -o lab.mcap --player-cfg worlds/cave.cfg --duration 10m",
+			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",
 			"callboard record -o lab.mcap --player localhost:6665 --device laser --device 'position*'",
 			"callboard record -o lab.mcap --broker ws://127.0.0.1:8800/ws --rotate-size 1GB",
 		},
@@ -46,7 +46,7 @@ prints a line for each completed file.`,
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record and robot settings"},
 		}, recordBrokerFlags(), []cli.Flag{
 			repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` to save with the recording (default that of --player-cfg)"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to save with the recording (default that of --player-cfg)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit with status 1 if no Player server answers within this `TIME`"},
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "exit after this `TIME`"},
 			&cli.GenericFlag{Name: "rotate-size", Value: rotateSize, Usage: "start a new file after this `SIZE`, such as 100MB"},
@@ -71,6 +71,9 @@ prints a line for each completed file.`,
 				Output: c.String("o"), Plain: c.Bool("plain"), Logger: logger,
 				Duration: duration.v, RotateTime: rotateTime.v, RotateSize: rotateSize.v,
 				Closed: p.recorded, Answer: timeout.v,
+			}
+			if err := checkWorldName(c.String("world")); err != nil {
+				return err
 			}
 			worldFile, err := p.recordFrom(ctx, c, &r, devices)
 			if err != nil {

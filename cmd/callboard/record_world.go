@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
 	"callboard/player/run"
@@ -30,8 +32,8 @@ func (c *collected) open(name string) ([]byte, error) {
 		name = strings.ReplaceAll(name, `\`, "/")
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		if bundled, missing := worlds.Open(name); missing == nil {
-			data, err = bundled, nil
+		if builtIn, missing := worlds.Open(name); missing == nil {
+			data, err = builtIn, nil
 		}
 	}
 	if err != nil {
@@ -48,22 +50,19 @@ func (c *collected) open(name string) ([]byte, error) {
 	return data, nil
 }
 
-// collectWorld reads a world file, or those of Player configurations, with all
+// collectWorld reads a world, or those of Player configurations, with all
 // that belongs to them.
 func collectWorld(file string, cfgs []string) (*run.World, error) {
-	c := &collected{data: map[string][]byte{}}
-	var first []string // the world file, then the configurations
-	for _, name := range cfgs {
-		cfg, _ := playercfg.Load(playercfg.Config{Name: name, Open: c.open})
-		if cfg == nil {
-			return nil, fmt.Errorf("cannot read %s; run callboard check %s for details", name, name)
-		}
-		first = append(first, name)
-		if world, _, ok := cfg.Worldfile(); ok && file == "" {
-			file = world
-		}
+	if bundle, ok := bundled.Find(file); ok {
+		return collectBundled(bundle, cfgs)
 	}
-	if file != "" {
+	c := &collected{data: map[string][]byte{}}
+	configured, err := c.readConfigurations(cfgs)
+	if err != nil {
+		return nil, err
+	}
+	first := slices.Clone(cfgs) // the world file, then the configurations
+	if file = cmp.Or(file, configured); file != "" {
 		_, problems := worldfile.Load(c.open, file)
 		if err := problems.First(); err != nil {
 			return nil, err
@@ -71,6 +70,40 @@ func collectWorld(file string, cfgs []string) (*run.World, error) {
 		first = slices.Insert(first, 0, file)
 	}
 	return c.world(first)
+}
+
+// collectBundled returns the files of a bundled world. Those of Player configurations
+// go in a subfolder, since their names may be the same.
+func collectBundled(bundle worlds.Bundle, cfgs []string) (*run.World, error) {
+	_, files, err := bundled.Load(bundle)
+	if err != nil {
+		return nil, err
+	}
+	c := &collected{data: map[string][]byte{}}
+	if _, err := c.readConfigurations(cfgs); err != nil {
+		return nil, err
+	}
+	configured, err := c.world(cfgs)
+	if configured != nil {
+		for _, f := range configured.Files {
+			files = append(files, run.WorldFile{Name: "player/" + f.Name, Data: f.Data})
+		}
+	}
+	return &run.World{Files: files}, err
+}
+
+// readConfigurations collects Player configurations, and returns the first world file that they name.
+func (c *collected) readConfigurations(cfgs []string) (file string, err error) {
+	for _, name := range cfgs {
+		cfg, _ := playercfg.Load(playercfg.Config{Name: name, Open: c.open})
+		if cfg == nil {
+			return "", fmt.Errorf("cannot read %s; run callboard check %s for details", name, name)
+		}
+		if world, _, ok := cfg.Worldfile(); ok && file == "" {
+			file = world
+		}
+	}
+	return file, nil
 }
 
 // world names the files relative to the folder that has all of them.

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
@@ -27,12 +28,17 @@ type recordedRobot struct {
 	world startPoses
 }
 
-// newRecordedRobots takes a configuration and a world file, which may be "".
+// newRecordedRobots takes a configuration and a world, which may be "". It adds the
+// zones of a bundled world to the configuration.
 func newRecordedRobots(settings *config.Config, world string) (*recordedRobots, error) {
 	addStartPoses(settings, "")
 	r := &recordedRobots{settings: settings, renamed: map[string]recordedRobot{}}
 	if world != "" {
-		w, problems := worldfile.Load(openFile, world)
+		if err := checkWorldName(world); err != nil {
+			return nil, err
+		}
+		settings.Zones = bundled.WithZones(world, settings.Zones)
+		w, problems := worldfile.Load(bundled.Resolve(openFile, world))
 		if w == nil {
 			return nil, &problemsError{lines: problems.Lines(false)}
 		}

@@ -4,21 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"runtime"
 	"slices"
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/rules"
-	"callboard/player/run"
-	"callboard/sim/worldfile"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
-	"callboard/worlds"
 
 	"github.com/urfave/cli/v2"
 )
@@ -101,38 +98,18 @@ func (p *program) loadExperiment(plan *experiment.Config, name, file string) err
 	if problems.Err() != nil && file != "" {
 		return &problemsError{lines: problems.Lines(false)}
 	}
-	world, bundle, err := p.namedWorld(name)
+	world, _, err := p.namedWorld(name)
 	if err != nil {
 		return err
 	}
-	zones := map[string][][2]float64{}
-	maps.Copy(zones, bundle.Zones)
-	maps.Copy(zones, settings.Zones)
+	zones := bundled.WithZones(name, settings.Zones)
 	plan.World, plan.Name = world, worldName(world.File)
 	plan.Matching = subscribe.Config{Zones: zones, ConditionLength: settings.Limits.ConditionLength, HistoryMemory: settings.Limits.History(), Proximity: settings.Proximity.Stage()}
 	plan.Matching.Proximity.Arrival = false // all robots share the simulated clock
-	switch {
-	case plan.RecordFailures == "":
-	case bundle.File == "":
+	if plan.RecordFailures != "" {
 		plan.Files, err = collectWorld(name, nil)
-	default:
-		plan.Files = bundledFiles(bundle.File)
 	}
 	return err
-}
-
-// bundledFiles returns the files of a bundled world, even if the working folder has
-// files with the same names.
-func bundledFiles(file string) *run.World {
-	w := &run.World{}
-	worldfile.Load(func(name string) ([]byte, error) {
-		data, err := worlds.Open(name)
-		if err == nil {
-			w.Files = append(w.Files, run.WorldFile{Name: name, Data: data})
-		}
-		return data, err
-	}, file)
-	return w
 }
 
 func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {

@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/gateway"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player/problem"
 
 	"github.com/urfave/cli/v2"
@@ -36,8 +37,8 @@ SIGHUP reloads the configuration.`,
 		examples: []string{
 			"callboard serve --player r0=localhost:6665",
 			"callboard serve --listen 127.0.0.1:0 --player r0=lab:6665 --player r1=lab:6666",
-			"callboard serve --player-cfg worlds/cave.cfg",
-			"callboard serve --player r0=lab:6665 --world worlds/cave.world",
+			"callboard worlds export cave && callboard serve --player-cfg cave.cfg",
+			"callboard serve --player r0=lab:6665 --world cave",
 			"callboard serve --player r0=lab:6665 --gateway 127.0.0.1:7000",
 			"callboard serve --config callboard.toml --log-format json",
 		},
@@ -47,7 +48,7 @@ SIGHUP reloads the configuration.`,
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
 			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` of the --player robots, for the floor plan and start poses\n(default that of a .cfg, or the map from the Player servers)"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, of the --player robots, for the floor plan\nand start poses (default that of a .cfg, or the map from the Player servers)"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs; robots use consecutive ports\n(default none; HOST defaults to 127.0.0.1; port 0 picks free ones)"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
 		}, logFlags("info")),
@@ -99,7 +100,7 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 	}
 	plans := floorPlans{by: map[string][]byte{}}
 	if file := c.String("world"); file != "" {
-		world, err := p.loadWorld(openFile, file)
+		world, _, err := p.namedWorld(file)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -116,6 +117,7 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 		}
 		s.Players = append(s.Players, players...)
 		if file := c.String("world"); file != "" {
+			s.Zones = bundled.WithZones(file, s.Zones)
 			for i := range s.Players {
 				if s.Players[i].World == "" && s.Players[i].CFG == "" {
 					s.Players[i].World = worldName(file)

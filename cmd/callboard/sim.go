@@ -17,13 +17,13 @@ import (
 func (p *program) sim() command {
 	pace, duration, robots := speed(), seconds(), count()
 	return command{
-		name: "sim", summary: "simulate a Stage world and serve it as Player servers", args: "FILE.world|FILE.cfg",
+		name: "sim", summary: "simulate a Stage world and serve it as Player servers", args: "WORLD|FILE.world|FILE.cfg",
 		about: `Simulates a Stage world and serves its robots over the Player protocol. With a .world
 file, each top-level position model gets its own port, starting at --listen. Above 256
 robots, they share ports and differ by device index. A Player configuration (.cfg)
 assigns devices to ports as it does in Player/Stage; unsupported devices are reported.
-Without FILE, --robots N uses a bundled swarm world. The command prints a line for
-each port when it is ready.
+WORLD is a bundled world; callboard worlds lists them. Without a world, --robots N
+generates a swarm. The command prints a line for each port when it is ready.
 
 Without a .cfg, each ranger is also served as a laser (one sensor) or sonar (several
 sensors) for programs that do not support rangers. Brokers and record skip these
@@ -33,12 +33,12 @@ simulation:0, which lets programs get and set poses, pause, reset and single-ste
 With --wander, robots drive autonomously and use their sensors to avoid obstacles.
 A robot that receives a command stops wandering until 10 s after the last command.`,
 		examples: []string{
-			"callboard sim worlds/cave.world",
-			"callboard sim worlds/cave.world --speed max --duration 1m",
-			"callboard sim worlds/cave.cfg",
+			"callboard sim cave",
+			"callboard sim cave --speed max --duration 1m",
+			"callboard worlds export cave && callboard sim cave.cfg",
 			"callboard sim --robots 100 --listen 127.0.0.1:0",
-			"callboard sim worlds/cave.world --wander",
-			"callboard sim worlds/cave.world --shot cave.png",
+			"callboard sim cave --wander",
+			"callboard sim cave --shot cave.png",
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 picks free ones"},
@@ -119,11 +119,11 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		return p.loadPlayerPlan(args[0], c.String("listen"))
 	case len(args) == 1:
-		file, err = p.loadWorld(openFile, args[0])
+		file, _, err = p.namedWorld(args[0])
 	case robots > 0:
 		file, err = p.swarm(robots)
 	default:
-		return nil, nil, usagef("FILE.world missing, or --robots N for a bundled world")
+		return nil, nil, usagef("FILE.world missing; expected a file, a bundled world such as cave, or --robots N")
 	}
 	return file, nil, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/sim/worldfile"
 )
 
@@ -46,16 +47,18 @@ func addStartPoses(settings *config.Config, fallback string) {
 	for i := range settings.Players {
 		p := &settings.Players[i]
 		p.Settings = settings.Settings(*p)
-		file := p.WorldFile
+		open, file := worldfile.Open(openFile), p.WorldFile
+		key := file
 		if file == "" && (p.World == "" || p.World == worldName(fallback)) {
-			file = fallback
+			open, file = bundled.Resolve(openFile, fallback)
+			key = fallback
 		}
-		if _, done := loaded[file]; !done && file != "" {
-			w, _ := worldfile.Load(openFile, file)
-			loaded[file] = startPosesOf(w)
+		if _, done := loaded[key]; !done && file != "" {
+			w, _ := worldfile.Load(open, file)
+			loaded[key] = startPosesOf(w)
 		}
 		for name, r := range p.Settings {
-			r.Start = loaded[file][cmp.Or(r.Model, name)]
+			r.Start = loaded[key][cmp.Or(r.Model, name)]
 			p.Settings[name] = r
 		}
 	}

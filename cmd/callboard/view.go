@@ -38,7 +38,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one"},
 		}, play.flags(), []cli.Flag{
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` for the floor plan (default the recorded world, or the scans)"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and robot settings"},
 		}, logFlags("warn")),

@@ -30,7 +30,7 @@ func (p *program) viewMaps(ctx context.Context, world string, sources []replay.S
 }
 
 func (p *program) fileMap(file, name string) (*floorplan.Driver, error) {
-	loaded, err := p.loadWorld(openFile, file)
+	loaded, _, err := p.namedWorld(file)
 	if err != nil {
 		return nil, err
 	}

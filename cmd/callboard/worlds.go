@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -27,17 +28,23 @@ func (p *program) bundledWorld(n int) (*worldfile.World, error) {
 // namedWorld loads a world file, or else the bundled world of that name. The bundle
 // is zero for a file.
 func (p *program) namedWorld(name string) (*worldfile.World, worlds.Bundle, error) {
-	info, err := os.Stat(name)
-	missing := errors.Is(err, fs.ErrNotExist)
-	if bundle, ok := worlds.Lookup(name); ok && (missing || err == nil && info.IsDir()) {
-		world, err := p.loadWorld(worlds.Open, bundle.File)
-		return world, bundle, err
+	if err := checkWorldName(name); err != nil {
+		return nil, worlds.Bundle{}, err
 	}
-	if missing && !strings.ContainsAny(name, `./\`) && meantFile(name) == "" {
-		return nil, worlds.Bundle{}, usagef("unknown world %q: expected a world file or one of %s", name, strings.Join(worlds.Names(), ", "))
+	bundle, _ := bundled.Find(name)
+	world, err := p.loadWorld(bundled.Resolve(openFile, name))
+	return world, bundle, err
+}
+
+// checkWorldName rejects a plain word that names neither a file nor a bundled world.
+func checkWorldName(name string) error {
+	if _, ok := bundled.Find(name); ok || name == "" || strings.ContainsAny(name, `./\`) {
+		return nil
 	}
-	world, err := p.loadWorld(openFile, name)
-	return world, worlds.Bundle{}, err
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && meantFile(name) == "" {
+		return usagef("unknown world %q: expected a world file or one of %s", name, strings.Join(worlds.Names(), ", "))
+	}
+	return nil
 }
 
 // swarm is a bundled world with n robots side by side.
