@@ -22,9 +22,8 @@ func TestFindProgram(t *testing.T) {
 		"both": bin + "/both", "./both": here + "/both", "local": here + "/local", bin + "/both": bin + "/both",
 		"../" + filepath.Base(bin) + "/both": bin + "/both",
 	} {
-		want, _ = filepath.EvalSymlinks(want)
 		found, err := findProgram("stage", name)
-		if got, _ := filepath.EvalSymlinks(found); got != want || err != nil {
+		if got, _ := filepath.Abs(found); got != want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", name, found, err, want)
 		}
 	}

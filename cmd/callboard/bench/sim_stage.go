@@ -134,8 +134,8 @@ func (c crowd) stageFor(ctx context.Context, path, dir string, simulated time.Du
 	if err := os.WriteFile(file, []byte(c.world(simulated)), 0o600); err != nil {
 		return rates{}, err
 	}
+	// Keep the working directory: path, STAGEPATH and LD_LIBRARY_PATH may be relative to it.
 	run := exec.CommandContext(ctx, path, "-g", file)
-	run.Dir = dir
 	begin := time.Now()
 	if out, err := run.CombinedOutput(); err != nil {
 		return rates{}, fmt.Errorf("real Stage, %s: %w: %.200s", path, err, out)
