@@ -22,18 +22,18 @@ import (
 
 func (p *program) check() command {
 	return command{
-		name: "check", summary: "validate files and conditions", args: "FILE…",
+		name: "check", summary: "validate files and conditions", args: "FILE|WORLD…",
 		about: `Validates worlds (.world), Player configurations (.cfg) and logs (.log, .log.gz),
-recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml),
+recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml), bundled worlds,
 Callboard configurations (.toml) and conditions. Prints each
 problem with its file:line:column. Mistakes that Player and Stage tolerate or
 produce themselves are warnings. Exits with status 1 only if there are errors.`,
 		examples: []string{
 			"callboard check callboard.toml",
-			"callboard check worlds/cave.world",
-			"callboard check worlds/cave.cfg run.log run.mcap",
+			"callboard check cave",
+			"callboard check run.log run.mcap",
 			"callboard check --condition 'laser.min < 1'",
-			"callboard check --json worlds/cave.cfg",
+			"callboard worlds export cave && callboard check --json cave.cfg",
 		},
 		flags: []cli.Flag{
 			repeated("condition", "condition `TEXT` to check (repeatable)"),

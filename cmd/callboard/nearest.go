@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player/problem"
 	"callboard/player/regular"
 )
@@ -35,13 +36,18 @@ func noFile(name string, err error) string {
 	return problem.OfFile(err)
 }
 
-// meantFile returns "; did you mean …?" if there is such a file.
+// meantFile returns "; did you mean …?" if there is such a file or bundled world.
 func meantFile(name string) string {
 	if _, err := regular.Stat(name); problem.Suggestion(err) != "" {
 		return problem.Suggestion(err)
 	}
 	if near := nearFile(name); near != "" {
 		return "; did you mean " + near + "?"
+	}
+	if world, ok := strings.CutSuffix(filepath.Base(name), ".world"); ok {
+		if _, ok := bundled.Find(world); ok {
+			return "; did you mean " + world + ", the bundled world?"
+		}
 	}
 	return ""
 }

@@ -66,7 +66,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
-			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE` to draw the paths in, and for the start poses of robots\nwhose recording has only odometry (default the recorded world, or the scans)"},
+			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/chart"
 	"callboard/sim"
 	"callboard/sim/worldfile"
@@ -75,7 +76,7 @@ func (q *querier) recordedPlan() (walls []sim.Outline) {
 
 // recordedWorld returns the world to draw in, nil if there is none.
 func (q *querier) recordedWorld() (*sim.World, error) {
-	open, name := openFile, q.world
+	open, name := bundled.Resolve(openFile, q.world)
 	if name == "" {
 		for _, s := range q.sources {
 			w, err := s.File.World()

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player/problem"
 	"callboard/player/run"
-	"callboard/sim/worldfile"
 	"callboard/subscribe/condition"
 )
 
@@ -42,6 +42,10 @@ func (k *Checker) Totals() (errors, warnings int) { return k.errors, k.warnings 
 // File checks a file according to its extension or content. Problems in the file are findings;
 // the only error is ErrUnknownType.
 func (k *Checker) File(name string) error {
+	if _, ok := bundled.Find(name); ok {
+		k.world(name)
+		return nil
+	}
 	if run.IsBag(name) {
 		k.bag(name)
 		return nil
@@ -61,9 +65,7 @@ func (k *Checker) File(name string) error {
 	case ".mcap":
 		k.mcapFile(name)
 	case ".world", ".inc":
-		w, problems := worldfile.Load(k.Open, name)
-		k.report(problems...)
-		k.odometry(name, w)
+		k.world(name)
 	case ".toml":
 		_, problems := config.Load(name, nil)
 		k.report(problems...)

@@ -3,6 +3,7 @@ package check
 import (
 	"math"
 
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/sim/worldfile"
 )
@@ -30,4 +31,11 @@ func (k *Checker) odometry(file string, w *worldfile.World) {
 		o := m.OdometryOrigin()
 		k.more(file, "%q: position 0, 0 is pose %.6g, %.6g, heading %.6g°", m.Name, o.X, o.Y, o.A*180/math.Pi)
 	}
+}
+
+// world checks a world file or a bundled world.
+func (k *Checker) world(name string) {
+	w, problems := worldfile.Load(bundled.Resolve(k.Open, name))
+	k.report(problems...)
+	k.odometry(name, w)
 }
