@@ -32,6 +32,7 @@ type viewed struct {
 // viewState is how a replay goes. Times are in s, since the beginning of the run.
 type viewState struct {
 	Files   []string `json:"files"`
+	Start   float64  `json:"start"` // reading time at which the run begins
 	At      float64  `json:"at"`
 	Length  float64  `json:"length"`
 	Speed   float64  `json:"speed"` // multiple of the recording's; 0: as fast as possible
@@ -44,9 +45,23 @@ func (v *viewed) actions() map[string]bridge.Action {
 	return map[string]bridge.Action{"replay": v.control, "replay/found": v.found}
 }
 
+// start returns the lowest timestamp of the run.
+func (v *viewed) start() float64 {
+	first := math.Inf(1)
+	for _, s := range v.sources {
+		if s.Survey.Messages > 0 {
+			first = min(first, s.Survey.First)
+		}
+	}
+	if math.IsInf(first, 0) {
+		return 0
+	}
+	return first
+}
+
 func (v *viewed) state() any {
 	p := v.replay.Progress()
-	s := &viewState{At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended}
+	s := &viewState{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended}
 	for _, source := range v.sources {
 		s.Files = append(s.Files, source.File.Name())
 	}
@@ -101,10 +116,9 @@ func (v *viewed) found(ctx context.Context, body []byte) (any, error) {
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
-	marks := &marks{first: math.Inf(1), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
+	marks := &marks{first: v.start(), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
 	c := search.Config{Query: q, Format: formatMark, Write: marks.add}
 	for _, s := range v.sources {
-		marks.first = min(marks.first, s.Survey.First)
 		c.Sources = append(c.Sources, search.Source{File: s.File, Name: s.RobotName})
 	}
 	s, err := search.New(c)

@@ -1,3 +1,5 @@
+import { timeAxis } from "./timeaxis.js";
+
 /**
  * The page's own subscriptions, which the map lives on: positions of the robots
  * in view and, seldom, of the others; laser and sonar readings as far as they are
@@ -123,6 +125,7 @@ export class Feed {
     if (!n.reading) return;
     const robot = this.#robots.know(n.robot);
     const now = performance.now();
+    timeAxis.observe(n, kind);
     const device = `${n.interface}:${n.index}`;
     if (kind === "laser") robot.scanned(device, n.reading, n.time, now);
     else if (kind === "sonar") robot.sounded(device, n.reading, n.time, now);

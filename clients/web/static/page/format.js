@@ -20,10 +20,11 @@ export function rate(perSecond) {
   return (perSecond >= 10 ? fixed(perSecond, 0) : fixed(perSecond, 1)) + "/s";
 }
 
-/** Player's time: seconds of a simulation, or of the day where the clock is Unix time. */
-export function playerTime(seconds) {
-  if (seconds > 1e9) return new Date(seconds * 1000).toLocaleTimeString([], { hour12: false });
-  return fixed(seconds, 2) + " s";
+/** A position in a recording: 1:05.3. @param {number} seconds @param {number} digits @returns {string} */
+export function minutes(seconds, digits = 1) {
+  const ms = Math.max(0, Math.round(seconds * 1000));
+  const rest = String(ms % 60_000).padStart(5, "0");
+  return `${Math.floor(ms / 60_000)}:${rest.slice(0, 2)}${digits ? `.${rest.slice(2, 2 + digits)}` : ""}`;
 }
 
 /** A time of the day; with its date if that is another day. */

@@ -1,6 +1,6 @@
 import { byId, setText } from "./dom.js";
-import { clock } from "./format.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 
 /** A notification of the past on the map: the robot, and its scan, as they were, until somebody goes back to now. */
 export class Ghost {
@@ -23,7 +23,7 @@ export class Ghost {
     if (entry && this.#robots.get(entry.robot)) this.#robots.select(entry.robot);
     this.#map.showGhost(entry && as(entry));
     byId("ghost").hidden = !entry;
-    if (entry) setText(byId("ghost-text"), text.past.shown(entry.robot, clock(entry.at), entry.pose !== null));
+    if (entry) setText(byId("ghost-text"), text.past.shown(entry.robot, timeAxis.format(entry.at, 2), entry.pose !== null));
     if (before !== gone) before?.();
   }
 }

@@ -1,6 +1,7 @@
 import { byId, setText, throttled } from "./dom.js";
 import { count, rate } from "./format.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 import { Slip } from "./slip.js";
 
 const most = 250; // kept
@@ -44,6 +45,7 @@ export class Notices {
       robots.know(robot).holds(watch.id, watch.colour, holds, performance.now());
       map.draw();
     });
+    timeAxis.on("format", () => this.#slips.forEach((slip) => slip.stamp()));
     client.on("gap", (m) => this.#gap(m));
     client.on("fault", (f) => this.#fault(f));
     robots.on("told", (m) => this.#robot(m));
@@ -97,18 +99,18 @@ export class Notices {
     this.#map.draw();
     const pose = robot.poseAt(notification.time);
     const mount = robot.mounts.get(`${notification.interface}:${notification.index}`);
-    this.#add({ kind: "notification", at: Date.now(), robot: notification.robot, time: notification.time, notification, matches, pose, mount });
+    this.#add({ kind: "notification", at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose, mount });
   }
 
   /** A gap scrolls away with the list, so its count stands above. */
   #gap(m) {
     if (m.to) this.#lost += m.to - m.from + 1;
-    this.#add({ kind: "gap", at: Date.now(), text: text.notices.gap(m), source: m.source });
+    this.#add({ kind: "gap", at: timeAxis.now, text: text.notices.gap(m), source: m.source });
   }
 
   /** What is about a subscription is shown at its card. */
   #failed(f) {
-    if (!this.#watches.get(f.id)) this.#add({ kind: "gap", at: Date.now(), text: f.message, source: "" });
+    if (!this.#watches.get(f.id)) this.#add({ kind: "gap", at: timeAxis.now, text: f.message, source: "" });
   }
 
   /** Faults may come with every message: one is told every few seconds, the others are counted. */
@@ -118,12 +120,12 @@ export class Notices {
       this.#faults.untold++;
       return;
     }
-    this.#add({ kind: "gap", at, text: text.notices.fault(f.reason, this.#faults.untold), source: f.source });
+    this.#add({ kind: "gap", at: timeAxis.now, text: text.notices.fault(f.reason, this.#faults.untold), source: f.source });
     this.#faults = { at, untold: 0 };
   }
 
   #robot(m) {
-    this.#add({ kind: m.state === "up" ? "up" : "away", at: Date.now(), robot: m.robot, text: text.notices.robot(m), source: m.source });
+    this.#add({ kind: m.state === "up" ? "up" : "away", at: timeAxis.now, robot: m.robot, text: text.notices.robot(m), source: m.source });
   }
 
   #add(entry) {

@@ -4,6 +4,7 @@ import { polar } from "./polar.js";
 import { plot } from "./series.js";
 import { summary } from "./slip.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 import { withUnit } from "./units.js";
 
 const period = 250; // ms between looks at what has changed
@@ -175,7 +176,7 @@ export class RobotPanel {
     byId("robot-notices").replaceChildren(...entries.map((entry) => {
       const { watch } = entry.matches[0];
       return h("li", { "data-colour": watch.colour }, h("button", { type: "button", onclick: () => this.#show(entry) },
-        h("span", { class: "dot" }), h("time", {}, clock(entry.at)), h("span", { class: "what" }, summary(entry.notification) || watch.spec.condition)));
+        h("span", { class: "dot" }), h("time", {}, timeAxis.format(entry.at, 2)), h("span", { class: "what" }, summary(entry.notification) || watch.spec.condition)));
     }));
   }
 }

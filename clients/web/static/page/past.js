@@ -1,4 +1,5 @@
 import { Emitter } from "../emitter.js";
+import { timeAxis } from "./timeaxis.js";
 
 const most = 2000; // notifications kept whole
 const mostMarks = 20_000;
@@ -18,7 +19,7 @@ export class Past extends Emitter {
     super();
     watches.on("notified", ({ notification, matches }) => {
       const pose = robots.get(notification.robot)?.poseAt(notification.time) ?? null;
-      this.#take({ at: Date.now(), robot: notification.robot, time: notification.time, notification, matches, pose });
+      this.#take({ at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose });
     });
     watches.on("list", () => this.#forget(watches));
   }

@@ -2,6 +2,7 @@ import { api } from "./api.js";
 import { Emitter } from "../emitter.js";
 import { byId, h, setText, throttled } from "./dom.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 
 const period = 500; // ms between looks at how it goes
 const speeds = [0.25, 0.5, 1, 2, 4, 8, 16, 0]; // 0: as fast as possible
@@ -87,6 +88,7 @@ export class Replay extends Emitter {
     const before = this.#state;
     const first = before === null;
     this.#state = state;
+    timeAxis.replaying(state);
     byId("replay").hidden = false;
     this.#slider.max = String(state.length);
     if (!this.#held) this.#slider.value = String(state.at);

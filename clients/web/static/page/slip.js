@@ -1,13 +1,15 @@
 import { h } from "./dom.js";
-import { clock, playerTime, value } from "./format.js";
+import { value } from "./format.js";
 import { polar } from "./polar.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 import { withUnit } from "./units.js";
 
 /** One entry of the notifications' list; a notification opens to its reading. */
 export class Slip {
   #details = null;
   #button = null;
+  #time = h("time", {});
   #words;
 
   /** @param {object} entry {kind, at, …} as Notices makes it. @param {object} words what conditions may name. @param {function} toggle called with this slip */
@@ -16,25 +18,29 @@ export class Slip {
     this.#words = words;
     if (entry.kind === "notification") this.#notification(toggle);
     else this.#event();
+    this.stamp();
   }
 
+  /** Writes the time. An event that precedes the first reading has none. */
+  stamp() { this.#time.textContent = this.entry.at || this.entry.notification ? timeAxis.format(this.entry.at, 2) : ""; }
+
   #event() {
-    const { kind, at, text } = this.entry;
+    const { kind, text } = this.entry;
     this.text = text;
-    this.item = h("li", { class: `slip event ${kind}` }, h("span", { class: "what" }, text), h("time", { datetime: new Date(at).toISOString() }, clock(at)));
+    this.item = h("li", { class: `slip event ${kind}` }, h("span", { class: "what" }, text), this.#time);
   }
 
   #notification(toggle) {
-    const { notification: n, matches, at } = this.entry;
+    const { notification: n, matches } = this.entry;
     const what = matches[0].values ? values(matches[0].values) : summary(n);
     const state = matches.find((m) => typeof m.state === "boolean");
     const device = `${n.interface}:${n.index}`;
     this.text = `${n.robot} ${device} ${what}`;
-    this.#button = h("button", { type: "button", class: "slip-head", "aria-expanded": "false", title: text.slip.arrived(clock(at)), onclick: () => toggle(this) },
+    this.#button = h("button", { type: "button", class: "slip-head", "aria-expanded": "false", onclick: () => toggle(this) },
       h("span", { class: "dots" }, ...matches.map(({ watch }) => h("span", { class: "dot", "data-colour": watch.colour, title: watch.spec.condition }))),
       h("span", { class: "who" }, n.robot),
       h("span", { class: "device" }, device),
-      h("time", {}, playerTime(n.time)),
+      this.#time,
       h("span", { class: "what" }, state ? h("b", { class: `state is-${state.state}` }, state.state ? text.slip.true : text.slip.false) : null, what));
     this.item = h("li", { class: "slip", "data-colour": matches[0].watch.colour, "data-robot": n.robot, "data-seq": n.seq }, this.#button);
   }
@@ -70,7 +76,7 @@ function values(object) {
   return Object.entries(object).map(([name, v]) => `${name} ${value(v)}`).join(" · ");
 }
 
-function details({ notification: n, matches, at, mount }, words) {
+function details({ notification: n, matches, mount }, words) {
   const rows = [];
   for (const { watch, values: selected } of matches) {
     rows.push(h("p", { class: "because" }, h("span", { class: "dot", "data-colour": watch.colour }), h("code", {}, watch.spec.condition)));
@@ -80,7 +86,7 @@ function details({ notification: n, matches, at, mount }, words) {
     if (n.reading.angle_min !== undefined && Array.isArray(n.reading.ranges) && n.reading.ranges.length) rows.push(polar(n.reading, mount));
     rows.push(table(n.reading, (name, v) => withUnit(words, n.interface, name, v)));
   }
-  rows.push(h("p", { class: "hint" }, text.slip.about(n, clock(at))));
+  rows.push(h("p", { class: "hint" }, text.slip.about(n)));
   rows.push(h("details", { class: "raw" }, h("summary", {}, "JSON"), h("pre", { tabindex: "0" }, pretty(n))));
   return h("div", { class: "reading" }, ...rows);
 }

@@ -1,5 +1,5 @@
 /** The words of the page that modules put together; what never changes is in index.html. */
-import { count, degrees, fixed, plural, since } from "./format.js";
+import { count, degrees, fixed, minutes, plural, since } from "./format.js";
 
 const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
@@ -108,13 +108,12 @@ export const text = {
     },
   },
   slip: {
-    arrived: (time) => `arrived ${time}`,
     true: "became true",
     false: "became false",
     nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.direction ?? r.bearing)}` : ""}`,
     neighbour: (n) => (n.robot ? `${fixed(n.distance, 2)} m from ${n.robot}, at ${degrees(n.bearing)}` : "no other robot"),
     pose: (r) => `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,
-    about: (n, time) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}; arrived ${time}`,
+    about: (n) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}`,
   },
   drive: {
     nobody: "The broker reports no driver.",
@@ -206,6 +205,3 @@ export const text = {
     none: "Condition matches in the recording: none yet",
   },
 };
-
-/** A time of a run: 1:05.3. */
-function minutes(s) { return `${fixed(Math.floor(s / 60), 0)}:${fixed(Math.floor(s * 10) / 10 - 60 * Math.floor(s / 60), 1).padStart(4, "0")}`; }

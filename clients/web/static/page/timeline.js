@@ -1,14 +1,13 @@
 import { Emitter } from "../emitter.js";
 import { byId, setText, throttled } from "./dom.js";
-import { clock, count, plural } from "./format.js";
+import { count, plural } from "./format.js";
 import { text } from "./text.js";
+import { timeAxis } from "./timeaxis.js";
 
 const rowHeight = 16; // px
 const axisHeight = 20;
 const labelWidth = 170;
 const mostRows = 80; // above, a condition is one row
-const first = 60_000; // ms that are shown at first
-const [closest, widest] = [500, 24 * 3600_000];
 const hit = 7; // px
 const byName = new Intl.Collator("en", { numeric: true });
 
@@ -22,8 +21,6 @@ export class TimeLine extends Emitter {
   #theme;
   #show;
   #canvas = byId("time");
-  #span = first;
-  #end = null; // ms; null: now
   #rows = []; // {watch, robot: name or "", marks, from: index of the first}
   #chosen = null; // a mark
   #drag = null;
@@ -37,67 +34,45 @@ export class TimeLine extends Emitter {
     this.#show = show;
     past.on("change", this.#draw);
     theme.on("change", this.#draw);
+    timeAxis.on("range", () => { this.emit("window"); this.#draw(); });
+    timeAxis.on("cursor", throttled(30, () => this.#paint()));
     new ResizeObserver(this.#draw).observe(this.#canvas.parentElement);
-    setInterval(() => { if (this.#end === null && !document.hidden) this.#draw(); }, 500);
+    setInterval(() => { if (timeAxis.range.following && !document.hidden) this.#draw(); }, 500);
     const c = this.#canvas;
     c.addEventListener("pointerdown", (e) => this.#down(e));
     c.addEventListener("pointermove", (e) => this.#move(e));
     c.addEventListener("pointerup", (e) => this.#up(e));
     c.addEventListener("pointercancel", () => { this.#drag = null; });
+    c.addEventListener("pointerleave", () => timeAxis.setCursor(null));
     c.addEventListener("wheel", (e) => this.#wheel(e), { passive: false });
     c.addEventListener("keydown", (e) => this.#key(e));
-    byId("time-now").addEventListener("click", () => this.#follow());
-    byId("time-in").addEventListener("click", () => this.#zoom(0.5));
-    byId("time-out").addEventListener("click", () => this.#zoom(2));
+    byId("time-now").addEventListener("click", () => timeAxis.look(null));
+    byId("time-in").addEventListener("click", () => timeAxis.zoom(0.5));
+    byId("time-out").addEventListener("click", () => timeAxis.zoom(2));
     this.#paint();
   }
 
   /** What is shown, in ms. */
   get window() {
-    const end = this.#end ?? Date.now();
-    return { from: end - this.#span, to: end, following: this.#end === null, rows: this.#rows.length, chosen: this.#chosen?.robot ?? null };
+    return { ...timeAxis.range, cursor: timeAxis.cursor, rows: this.#rows.length, chosen: this.#chosen?.robot ?? null };
   }
 
+  get #span() { return timeAxis.range.to - timeAxis.range.from; }
   get #width() { return Math.max(40, this.#canvas.clientWidth - labelWidth - 8); }
-  #x(ms) { return labelWidth + (this.#width * (ms - this.window.from)) / this.#span; }
-  #at(x) { return this.window.from + ((x - labelWidth) / this.#width) * this.#span; }
+  #x(ms) { return labelWidth + (this.#width * (ms - timeAxis.range.from)) / this.#span; }
+  #at(x) { return timeAxis.range.from + ((x - labelWidth) / this.#width) * this.#span; }
 
   /** Shows the time before end (ms). */
-  look(end) {
-    this.#end = end >= Date.now() ? null : end;
-    this.emit("window");
-    this.#draw();
-  }
-
-  #follow() {
-    this.#end = null;
-    this.emit("window");
-    this.#draw();
-  }
-
-  pan(ms) {
-    this.look(this.window.to + ms);
-  }
-
-  /** Zooms about a time, or about the end if it follows. */
-  #zoom(factor, about = this.#end === null ? Date.now() : (this.window.from + this.window.to) / 2) {
-    const span = Math.min(widest, Math.max(closest, this.#span * factor));
-    const { to } = this.window;
-    const end = about + ((to - about) * span) / this.#span;
-    if (this.#end !== null) this.#end = Math.min(end, Date.now());
-    this.#span = span;
-    this.emit("window");
-    this.#draw();
-  }
+  look(end) { timeAxis.look(end); }
 
   #wheel(e) {
     if (e.shiftKey || Math.abs(e.deltaX) > Math.abs(e.deltaY)) {
       e.preventDefault();
-      return this.pan(((e.deltaX || e.deltaY) / this.#width) * this.#span);
+      return timeAxis.pan(((e.deltaX || e.deltaY) / this.#width) * this.#span);
     }
     if (!e.ctrlKey && this.#canvas.parentElement.scrollHeight > this.#canvas.parentElement.clientHeight && e.offsetX < labelWidth) return; // the rows scroll
     e.preventDefault();
-    this.#zoom(Math.exp(Math.max(-240, Math.min(240, e.deltaY)) * 0.003), this.#at(e.offsetX));
+    timeAxis.zoom(Math.exp(Math.max(-240, Math.min(240, e.deltaY)) * 0.003), this.#at(e.offsetX));
   }
 
   #down(e) {
@@ -107,11 +82,11 @@ export class TimeLine extends Emitter {
   }
 
   #move(e) {
-    if (!this.#drag) return;
+    if (!this.#drag) return timeAxis.setCursor(e.offsetX < labelWidth ? null : this.#at(e.offsetX));
     const dx = e.offsetX - this.#drag.x;
     this.#drag.moved += Math.abs(dx);
     this.#drag.x = e.offsetX;
-    if (this.#drag.moved > 4) this.pan((-dx / this.#width) * this.#span);
+    if (this.#drag.moved > 4) timeAxis.pan((-dx / this.#width) * this.#span);
   }
 
   #up(e) {
@@ -123,12 +98,12 @@ export class TimeLine extends Emitter {
   #key(e) {
     if (e.ctrlKey || e.metaKey || e.altKey) return;
     const actions = {
-      ArrowLeft: () => this.pan(-this.#span / 8),
-      ArrowRight: () => this.pan(this.#span / 8),
-      "+": () => this.#zoom(0.7),
-      "=": () => this.#zoom(0.7),
-      "-": () => this.#zoom(1 / 0.7),
-      0: () => this.#follow(),
+      ArrowLeft: () => timeAxis.pan(-this.#span / 8),
+      ArrowRight: () => timeAxis.pan(this.#span / 8),
+      "+": () => timeAxis.zoom(0.7),
+      "=": () => timeAxis.zoom(0.7),
+      "-": () => timeAxis.zoom(1 / 0.7),
+      0: () => timeAxis.look(null),
       "[": () => this.#step(-1),
       "]": () => this.#step(1),
     };
@@ -144,7 +119,7 @@ export class TimeLine extends Emitter {
     const next = at < 0 ? marks.at(-1) : marks[at + by];
     if (!next) return;
     const { from, to } = this.window;
-    if (next.from < from || next.from > to) this.#end = next.from + this.#span / 2;
+    if (next.from < from || next.from > to) timeAxis.look(next.from + this.#span / 2);
     this.#choose(next);
   }
 
@@ -161,9 +136,10 @@ export class TimeLine extends Emitter {
 
   #choose(mark) {
     this.#chosen = mark;
+    timeAxis.setCursor(mark.from);
     const entry = this.#past.entry(mark);
     if (entry) this.#show(entry);
-    const said = text.past.mark(mark.robot, mark.watch.spec.condition, clock(mark.from), mark.count);
+    const said = text.past.mark(mark.robot, mark.watch.spec.condition, timeAxis.format(mark.from), mark.count);
     setText(byId("time-said"), entry ? said : `${said}; ${text.past.gone}`);
     this.#draw();
   }
@@ -201,21 +177,28 @@ export class TimeLine extends Emitter {
     c.clearRect(0, 0, width, height);
     this.#axis(c, height);
     this.#rows.forEach((row, i) => this.#row(c, row, axisHeight + rowHeight * i, this.#rows[i - 1]?.watch !== row.watch));
+    this.#cursor(c, height);
     setText(byId("time-count"), text.past.marks(count(marks.reduce((sum, m) => sum + m.count, 0)), plural(this.#rows.length, "row")));
-    byId("time-now").setAttribute("aria-pressed", String(this.#end === null));
-    const label = text.past.timeline(this.#rows.length, clock(this.window.from), clock(this.window.to));
+    byId("time-now").setAttribute("aria-pressed", String(timeAxis.range.following));
+    const label = text.past.timeline(this.#rows.length, timeAxis.format(timeAxis.range.from), timeAxis.format(this.window.to));
     if (canvas.getAttribute("aria-label") !== label) canvas.setAttribute("aria-label", label);
   }
 
+  /** @param {CanvasRenderingContext2D} c @param {number} height */
+  #cursor(c, height) {
+    const { from, to, cursor } = this.window;
+    if (cursor === null || cursor < from || cursor > to) return;
+    c.fillStyle = this.#theme.ink;
+    c.fillRect(Math.round(this.#x(cursor)), axisHeight - 4, 1, height);
+    c.fillText(timeAxis.format(cursor, 2), 6, axisHeight / 2 - 2);
+  }
+
   #axis(c, height) {
-    const { from, to } = this.window;
-    const steps = [100, 200, 500, 1000, 2000, 5000, 10_000, 15_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1800_000, 3600_000, 7200_000, 4 * 3600_000];
-    const step = steps.find((s) => (s / this.#span) * this.#width >= 76) ?? steps.at(-1);
     c.font = `500 11px ${this.#theme.font}`;
     c.textBaseline = "middle";
     c.textAlign = "center";
-    for (let t = Math.ceil(from / step) * step; t <= to; t += step) {
-      const x = Math.round(this.#x(t)) + 0.5;
+    for (const { at, label } of timeAxis.ticks(this.#width / 76)) {
+      const x = Math.round(this.#x(at)) + 0.5;
       c.strokeStyle = this.#theme["grid-strong"];
       c.lineWidth = 1;
       c.beginPath();
@@ -223,8 +206,7 @@ export class TimeLine extends Emitter {
       c.lineTo(x, height);
       c.stroke();
       c.fillStyle = this.#theme["ink-2"];
-      const part = step < 1000 ? `.${String(Math.round(t % 1000)).padStart(3, "0").slice(0, 1)}` : "";
-      c.fillText(clock(t).split(" ").at(-1) + part, Math.min(x, labelWidth + this.#width - 22), axisHeight / 2 - 2);
+      c.fillText(label, Math.min(x, labelWidth + this.#width - 22), axisHeight / 2 - 2);
     }
   }
 
@@ -243,16 +225,15 @@ export class TimeLine extends Emitter {
     c.fillStyle = colour;
     for (const mark of marks) {
       if (mark.to < from || mark.from > to) continue;
-      const left = Math.max(labelWidth, this.#x(mark.from));
-      const right = Math.max(left + 2, Math.min(labelWidth + this.#width, this.#x(mark.to)));
-      c.globalAlpha = mark === this.#chosen ? 1 : 0.75;
+      // Opaque and on whole pixels, so that adjoining marks show no seam.
+      const left = Math.round(this.#x(Math.max(from, mark.from)));
+      const right = Math.max(left + 2, Math.round(this.#x(Math.min(to, mark.to))));
       c.fillRect(left - 1, y + 3, right - left + 1, rowHeight - 5);
       if (mark === this.#chosen) {
         c.strokeStyle = this.#theme.ink;
         c.strokeRect(left - 2.5, y + 1.5, right - left + 4, rowHeight - 2);
       }
     }
-    c.globalAlpha = 1;
   }
 }
 

@@ -1,6 +1,7 @@
 import { Emitter } from "../emitter.js";
 import { ebbs, floods } from "./flood.js";
 import { colours } from "./theme.js";
+import { timeAxis } from "./timeaxis.js";
 
 const seconds = 60; // of history behind the little chart
 const window = 5; // s that a rate is taken over
@@ -157,6 +158,7 @@ export class Watches extends Emitter {
       this.emit("list");
     };
     const sample = (notification) => {
+      timeAxis.at(notification, `sample ${watch.id}`); // a separate connection, with its own order
       const skipped = notification.skipped ?? 0;
       watch.unshown += skipped;
       for (const meter of [watch.meter, this.meter]) meter.add(Date.now(), skipped);

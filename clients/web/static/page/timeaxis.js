@@ -1,0 +1,121 @@
+import { Emitter } from "../emitter.js";
+import { Clocks, isUnixTime } from "./clocks.js";
+import { clock, fixed, minutes } from "./format.js";
+
+const [minSpan, maxSpan] = [500, 24 * 3600_000];
+const steps = [0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 14_400].map((s) => s * 1000);
+
+/** @typedef {{robot: string, interface: string, index: number, time: number | null, subscriptions?: {id: string}[]}} Stamped */
+
+/**
+ * The web UI's one clock, with the visible range and the cursor. Axis time is reading time in ms, so it pauses and
+ * speeds up with the robots. It runs backward only in a replay, where a seek can deliver the same times again.
+ * Events: range (pan or zoom; poll `range` while following), cursor, format (labels have changed).
+ */
+export class TimeAxis extends Emitter {
+  #clocks = new Clocks();
+  /** @type {WeakMap<Stamped, number>} */
+  #placed = new WeakMap();
+  /** @type {{start: number, now: number, playing: boolean} | null} */
+  #replay = null;
+  #span = 60_000;
+  /** @type {number | null} null follows now */
+  #end = null;
+  /** @type {number | null} */
+  #cursor = null;
+
+  /** The time of the newest reading, or the position of the replay. */
+  get now() { return this.#replay?.now ?? this.#clocks.now; }
+
+  get range() {
+    const to = this.#end ?? this.now;
+    return { from: to - this.#span, to, following: this.#end === null };
+  }
+
+  get cursor() { return this.#cursor; }
+
+  /** @param {number | null} at null hides the cursor */
+  setCursor(at) {
+    if (at === this.#cursor) return;
+    this.#cursor = at;
+    this.emit("cursor", at);
+  }
+
+  /**
+   * Returns a notification's axis time. The first call must be made in order of arrival.
+   * @param {Stamped} n
+   * @param {string} stream names the ordered stream that delivered it
+   */
+  at(n, stream = n.subscriptions?.[0]?.id ?? "") {
+    const at = this.#placed.get(n) ?? this.#place(n, stream, false);
+    this.#placed.set(n, at);
+    return at;
+  }
+
+  /** Advances the clock with a reading of the map, which keeps no backlog. @param {Stamped} n @param {string} stream */
+  observe(n, stream) { return this.#place(n, stream, true); }
+
+  /** @param {Stamped} n @param {string} stream @param {boolean} live */
+  #place(n, stream, live) {
+    const time = (n.time ?? NaN) * 1000;
+    if (!(Math.abs(time) < 1e14)) return this.now; // missing or corrupt
+    if (!this.#replay) return this.#clocks.place({ robot: n.robot, stream: `${stream} ${n.interface}:${n.index}`, time, live }, performance.now());
+    if (live && this.#replay.playing) this.#replay.now = Math.max(this.#replay.now, time);
+    return time;
+  }
+
+  /** Adopts the clock of a replay. @param {{start?: number, at: number, length: number, playing: boolean}} state in s */
+  replaying({ start = 0, at, length, playing }) {
+    if (isUnixTime(length * 1000)) return; // it mixes simulated and Unix time, so its clocks need aligning
+    const first = !this.#replay;
+    this.#replay = { start: start * 1000, now: (start + at) * 1000, playing };
+    if (first) this.emit("format", null);
+  }
+
+  /** Ends the range at a time; null follows now. @param {number | null} end */
+  look(end) {
+    this.#end = end;
+    this.emit("range", this.range);
+  }
+
+  /** @param {number} ms */
+  pan(ms) {
+    const end = this.range.to + ms;
+    this.look(end >= this.now ? null : end);
+  }
+
+  /** @param {number} factor @param {number} about stays in place, unless the range follows now */
+  zoom(factor, about = this.range.to - this.#span / 2) {
+    const span = Math.min(maxSpan, Math.max(minSpan, this.#span * factor));
+    const end = this.#end === null ? null : Math.min(this.now, about + ((this.#end - about) * span) / this.#span);
+    this.#span = span;
+    this.look(end);
+  }
+
+  /** The number behind a label, in s: the position in a replay, otherwise reading time. @param {number} at */
+  seconds(at) { return (this.#replay ? at - this.#replay.start : this.#clocks.reading(at)) / 1000; }
+
+  /** Formats as 1:05.3 (replay), 14:02:07.3 (Unix time) or 65.3 s. @param {number} at @param {number} digits @returns {string} */
+  format(at, digits = 1) {
+    const ms = Math.round(this.seconds(at) * 1000);
+    if (this.#replay) return minutes(ms / 1000, digits);
+    if (!isUnixTime(ms)) return `${fixed(ms / 1000, digits)} s`;
+    return clock(ms) + (digits ? `.${String(ms % 1000).padStart(3, "0").slice(0, digits)}` : "");
+  }
+
+  /** Round times in the visible range. @param {number} most @returns {{at: number, label: string}[]} */
+  ticks(most) {
+    const { from, to } = this.range;
+    const step = steps.find((s) => this.#span / s <= most) ?? maxSpan / 2;
+    const zero = to - this.seconds(to) * 1000;
+    const ticks = [];
+    for (let at = zero + Math.ceil((from - zero) / step) * step; at <= to; at += step) {
+      const ms = Math.round(this.seconds(at) * 1000);
+      const label = this.format(at, step < 1000 ? 1 : 0);
+      if (ms >= 0) ticks.push({ at, label: isUnixTime(ms) ? label.replace(/^.* /, "") : label });
+    }
+    return ticks;
+  }
+}
+
+export const timeAxis = new TimeAxis();
