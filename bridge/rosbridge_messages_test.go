@@ -32,7 +32,7 @@ func TestRosbridgeErrors(t *testing.T) {
 		{`{"op":"publish","id":"e","topic":"/cmd_vel","msg":{"linear":{"x":1e400}}}`, `expected a number`},
 		{`{"op":"publish","id":"e","topic":"/odom","msg":{}}`, `publishing is not supported`},
 		{`{"op":"advertise_action","id":"e","action":"/mine","type":"std_srvs/Empty"}`, `use services instead`},
-		{`{"op":"send_action_goal","id":"e"}`, `use services instead`},
+		{`{"op":"advertise_action","id":"e"}`, `use services instead`},
 		{`{"op":"fragment","id":"e","num":0,"data":"{"}`, `total`},
 		{`{"op":"set_level","id":"e","level":"loud"}`, `loud`},
 	} {

@@ -104,7 +104,7 @@ func TestRosbridgeNames(t *testing.T) {
 	if nodes, _ := p.answer("/rosapi/nodes", "{}"); fmt.Sprint(nodes) != "map[nodes:[/callboard /r0 /r10 /r2]]" {
 		t.Errorf("the nodes are %v", nodes)
 	}
-	if details, _ := p.answer("/rosapi/node_details", `{"node":"r2"}`); fmt.Sprint(at(details, "subscribing"), at(details, "services")) != "[/r2/cmd_vel /r2/move_base_simple/goal] [/r2/motors]" {
+	if details, _ := p.answer("/rosapi/node_details", `{"node":"r2"}`); fmt.Sprint(at(details, "subscribing"), at(details, "services")) != "[/r2/cmd_vel /r2/move_base/cancel /r2/move_base/goal /r2/move_base_simple/goal] [/r2/motors]" {
 		t.Errorf("r2 is %v", details)
 	}
 }

@@ -225,6 +225,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if one.session.client == nil {
 		return nil, fail(protocol.NotFound, "%s has only published devices, which take no commands", c.Robot)
 	}
+	if c.Name == sender.Renew && sender.From(ctx).Lease > 0 {
+		return one.pilot.renew(ctx)
+	}
 	known, args, err := lookup(c)
 	if err != nil {
 		return nil, err

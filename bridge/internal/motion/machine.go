@@ -51,6 +51,8 @@ type Machine struct {
 	devices []*device
 	listed  []player.Addr // of the current connection
 
+	preempted []string // senders whose leased goals were replaced, oldest first
+
 	connected, inherited, ending bool
 	recording, confirming        bool
 	record                       record
@@ -105,6 +107,9 @@ func (d *device) doubt(why Reason) {
 func (m *Machine) Submit(now time.Time, c *Command) {
 	if c.Kind == Velocity && c.Until.IsZero() && m.CommandTimeout > 0 {
 		c.Until, c.timeout = now.Add(m.CommandTimeout), true
+	}
+	if c.leased() {
+		c.Until = now.Add(c.From.Lease)
 	}
 	c.Expires = earlier(c.Expires, c.Until)
 	if len(m.queue) >= backlog && c.Streamed && (c.Kind == Velocity || c.Kind == Stop) {

@@ -54,6 +54,7 @@ func (m *Machine) choose(now time.Time) Action {
 func (m *Machine) expire(now time.Time) {
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
+	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && m.leaseOf(now, c.From.ID) == nil })
 	if m.held != nil && !now.Before(m.held.Expires) {
 		m.answerHeld(ErrUnsettled)
 	}
@@ -138,6 +139,9 @@ func (m *Machine) prepare(now time.Time, c *Command) Action {
 		}
 		return Action{Op: Record, Owed: true}
 	}
+	if d := m.rival(c); d != nil {
+		return m.halt(now, d, Preempted)
+	}
 	if base := cmp.Or(c.Base, c.Device); c.Kind == Goal && base.Interf != player.InterfacePlanner {
 		if d := m.device(base); !d.neutral || base != c.Device && d.motion.bounded() {
 			return m.halt(now, d, BeforeGoal)
@@ -148,6 +152,7 @@ func (m *Machine) prepare(now time.Time, c *Command) Action {
 
 // begin updates the state for an action that the caller is about to perform.
 func (m *Machine) begin(now time.Time, a Action) Action {
+	m.notePreemption(a)
 	switch a.Op {
 	case Reply:
 		m.replies = slices.Delete(m.replies, 0, 1)

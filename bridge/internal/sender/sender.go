@@ -2,7 +2,10 @@
 // the owner of the robot's motion.
 package sender
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Sender is the origin of a command. The zero value is an anonymous sender.
 type Sender struct {
@@ -12,6 +15,10 @@ type Sender struct {
 	Tied bool `json:"tied,omitempty"`
 	// Release marks a stop that ends only this sender's own tied motion.
 	Release bool `json:"release,omitempty"`
+	// Lease, if set, is how long a goal lasts unless the command Renew extends it.
+	Lease time.Duration `json:"lease,omitempty"`
+	// Amend marks a goal that is sent only in place of this sender's own leased goal.
+	Amend bool `json:"amend,omitempty"`
 }
 
 type key struct{}

@@ -41,6 +41,8 @@ func (c *client) Notify(to attach.Messages, n *protocol.Notify) {
 			data(to, sub.id, at, c.member.Transforms(ros.ROS1))
 		case rosgraph.Clock:
 			data(to, sub.id, at, c.member.Clock(ros.ROS1))
+		case rosgraph.RobotPose, rosgraph.ActionStatus, rosgraph.ActionFeedback:
+			data(to, sub.id, at, c.member.NavigationMessage(t, ros.ROS1))
 		case rosgraph.Truth:
 			c.member.AskTruth()
 		}
@@ -106,6 +108,8 @@ func (c *client) Send(to attach.Messages, m any) {
 				c.latched(to, sub)
 			}
 		}
+	case *rosgraph.GoalEnded:
+		c.goalEnded(to, m)
 	case *rosgraph.Moved:
 		c.truth(to, m.Robot)
 	case *protocol.Subscribed:

@@ -53,6 +53,7 @@ func (c *client) subscribe(ctx context.Context, id, to uint32) {
 	sub := &subscription{id: id, channel: ch}
 	c.mu.Lock()
 	c.subs[id] = sub
+	c.member.FollowGoals(topic)
 	if topic != nil && topic.Use == rosgraph.Truth {
 		c.member.WatchTruth(topic.Robot.Name, true)
 	}

@@ -128,8 +128,11 @@ func (c *client) do(ctx context.Context, m message) error {
 	if op == "auth" {
 		return c.auth(ctx, m)
 	}
+	if op == "send_action_goal" { // it gets a result even without a token
+		return c.sendActionGoal(ctx, m)
+	}
 	if c.member == nil {
-		return wrong(`%s before the token is known; expected {"op":"auth","mac":TOKEN}, ?token=TOKEN in the address or Authorization: Bearer`, op)
+		return needsToken(op)
 	}
 	switch op {
 	case "subscribe":
@@ -154,12 +157,18 @@ func (c *client) do(ctx context.Context, m message) error {
 		return c.unadvertiseService(ctx, m)
 	case "service_response":
 		return c.serviceResponse(ctx, m)
-	case "unadvertise_action", "action_feedback", "action_result", "cancel_action_goal":
+	case "unadvertise_action", "action_feedback", "action_result":
 		return nil // of what was refused before
-	case "advertise_action", "send_action_goal":
+	case "cancel_action_goal":
+		return c.cancelActionGoal(m)
+	case "advertise_action":
 		return wrong("%s: not supported, use services instead; expected advertise_service or call_service", op)
 	}
-	return wrong("unknown op %q; expected subscribe, unsubscribe, advertise, unadvertise, publish, call_service, advertise_service, unadvertise_service, service_response, fragment, auth or set_level", short(m["op"]))
+	return wrong("unknown op %q; expected subscribe, unsubscribe, advertise, unadvertise, publish, call_service, advertise_service, unadvertise_service, service_response, send_action_goal, cancel_action_goal, fragment, auth or set_level", short(m["op"]))
+}
+
+func needsToken(op string) error {
+	return wrong(`%s before the token is known; expected {"op":"auth","mac":TOKEN}, ?token=TOKEN in the address or Authorization: Bearer`, op)
 }
 
 // auth takes a token: as mac, the rest of rosauth's fields does not matter.

@@ -97,7 +97,7 @@ func (c *client) publish(ctx context.Context, m message) error {
 	}
 	t := c.member.Find(topic)
 	if t == nil || !t.Taken() {
-		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
+		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base/goal, move_base/cancel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
 	}
 	kind := ros.Lookup(t.Type)
 	if a := c.advertised[topic]; a != nil {
@@ -108,6 +108,7 @@ func (c *client) publish(ctx context.Context, m message) error {
 	}
 	said, err := kind.FromJSON(m["msg"], rosgraph.Now())
 	if err != nil {
+		c.rejectGoal(t, m, err)
 		return wrong("msg: %v", err)
 	}
 	id := m.id()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +47,8 @@ type frame struct {
 type wanted struct {
 	goal    string // id of the goal
 	stamp   ros.Stamp
-	topic   string // or the topic
+	topic   string      // or the topic
+	action  *actionCall // set for a ROS 2 goal
 	sources []string
 	target  string
 	angle   float64 // rad
@@ -101,7 +103,7 @@ func (c *client) republishGoal(ctx context.Context, topic string, m message) err
 		defer c.mu.Unlock()
 		kept := c.republish.wants[:0]
 		for _, w := range c.republish.wants {
-			if w.topic != "" || id.Text("id") != "" && w.goal != id.Text("id") {
+			if w.topic != "" || w.action != nil || id.Text("id") != "" && w.goal != id.Text("id") {
 				kept = append(kept, w)
 			}
 		}
@@ -130,7 +132,7 @@ func (c *client) addRepublished(ctx context.Context, w *wanted) error {
 	r := &c.republish
 	at := -1
 	for i, old := range r.wants {
-		if w.topic == "" && old.topic == "" && old.goal == w.goal {
+		if w.topic == "" && old.topic == "" && old.goal == w.goal && (old.action == nil) == (w.action == nil) {
 			at = i
 		}
 	}
@@ -153,6 +155,7 @@ func (c *client) addRepublished(ctx context.Context, w *wanted) error {
 		if err := c.conn.Subscribe(ctx, protocol.Subscribe{Subscription: asked}); err != nil {
 			c.mu.Lock()
 			r.asked = false
+			r.wants = slices.DeleteFunc(r.wants, func(o *wanted) bool { return o == w })
 			c.mu.Unlock()
 			return wrong("%s", protocol.ProblemOf(err).Message)
 		}
@@ -240,11 +243,15 @@ func (r *republisher) parent(name string) bool {
 // tell tells the client.
 func (r *republisher) tell(c *client, to attach.Messages, w *wanted, all []change) {
 	now := rosgraph.Now()
+	at := object{"secs": now.Sec, "nsecs": now.Nsec}
+	if w.action != nil {
+		at["sec"], at["nanosec"] = now.Sec, now.Nsec
+	}
 	transforms := []any{}
 	for _, ch := range all {
 		q, p := ch.at.rotation, ch.at.translation
 		transforms = append(transforms, object{
-			"header": object{"seq": 0, "stamp": stamp(now), "frame_id": w.target}, "child_frame_id": ch.source,
+			"header": object{"seq": 0, "stamp": at, "frame_id": w.target}, "child_frame_id": ch.source,
 			"transform": object{
 				"translation": object{"x": p[0], "y": p[1], "z": p[2]},
 				"rotation":    object{"x": q[0], "y": q[1], "z": q[2], "w": q[3]},
@@ -252,7 +259,7 @@ func (r *republisher) tell(c *client, to attach.Messages, w *wanted, all []chang
 		})
 	}
 	msg, topic := any(object{"transforms": transforms}), w.topic
-	if w.topic == "" {
+	if w.topic == "" && w.action == nil {
 		topic = republisherTopic + "feedback"
 		msg = object{
 			"header":   object{"seq": 0, "stamp": stamp(now), "frame_id": ""},
@@ -262,6 +269,10 @@ func (r *republisher) tell(c *client, to attach.Messages, w *wanted, all []chang
 	}
 	body, err := json.Marshal(msg)
 	if err != nil { // a robot's odometry is no number
+		return
+	}
+	if w.action != nil {
+		c.writeText(to, w.action.feedback(body).text, w.action.fragment)
 		return
 	}
 	for name, s := range c.streams {

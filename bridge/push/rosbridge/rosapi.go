@@ -54,7 +54,7 @@ func newRosapi() map[string]*api {
 		"service_response_details": {"rosapi/ServiceResponseDetails", func(_ *client, args ros.Message) (any, error) {
 			return details(args.Text("type"), response(args.Text("type")))
 		}},
-		"action_servers":  {"rosapi/GetActionServers", func(*client, ros.Message) (any, error) { return object{"action_servers": []string{}}, nil }},
+		"action_servers":  {"rosapi/GetActionServers", (*client).actionServers},
 		"get_time":        {"rosapi/GetTime", func(*client, ros.Message) (any, error) { return object{"time": stamp(rosgraph.Now())}, nil }},
 		"get_param_names": {"rosapi/GetParamNames", func(c *client, _ ros.Message) (any, error) { return object{"names": rosgraph.Params}, nil }},
 		"get_param":       {"rosapi/GetParam", getParam},

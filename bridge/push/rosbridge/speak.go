@@ -71,6 +71,8 @@ func (c *client) tell(to attach.Messages, s *stream, n *protocol.Notify, matched
 		body = c.member.Transforms(f)
 	case rosgraph.Clock:
 		body = c.member.Clock(f)
+	case rosgraph.RobotPose, rosgraph.ActionStatus, rosgraph.ActionFeedback:
+		body = c.member.NavigationMessage(t, f)
 	case rosgraph.Truth:
 		if n.Robot == t.Robot.Name {
 			c.member.AskTruth()
@@ -182,6 +184,8 @@ func (c *client) Send(to attach.Messages, m any) {
 			}
 			c.latched(to, s, false)
 		}
+	case *rosgraph.GoalEnded:
+		c.goalEnded(to, m)
 	case *rosgraph.Moved:
 		c.truth(to, m.Robot)
 	case *protocol.Error:

@@ -161,6 +161,7 @@ func (c *client) begin(sub *subscription) {
 
 // watch has the ground truth come that a topic is of, or no longer. mu is held.
 func (c *client) watch(t *rosgraph.Topic, on bool) {
+	c.member.FollowGoals(t)
 	if t == nil || t.Use != rosgraph.Truth {
 		return
 	}
@@ -243,7 +244,7 @@ func devicesOf(bare string) []string {
 	_, behind, _ := strings.Cut(whole, "/")
 	for _, name := range []string{whole, behind} {
 		name = numbered.ReplaceAllString(name, "")
-		if name == "base_pose_ground_truth" {
+		if name == "base_pose_ground_truth" || rosgraph.IsNavigation(name) {
 			return []string{player.InterfacePosition2D.String(), player.InterfacePosition3D.String()}
 		}
 		for _, i := range ros.Interfaces(name) {

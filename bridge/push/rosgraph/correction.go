@@ -17,23 +17,16 @@ import (
 const correctionTimeout = 1500 * time.Millisecond
 
 // awaitCorrection takes the correction from the next reading of a robot's base.
-// It uses its own connection, because the client may not be allowed to subscribe.
 func (g *Graph) awaitCorrection(ctx context.Context, r *Robot) (player.Transform, error) {
 	if r.base == nil {
 		return player.Transform{}, errors.New("it has no position device")
 	}
 	ctx, cancel := context.WithTimeout(ctx, correctionTimeout)
 	defer cancel()
-	broker, next := g.config.Broker, make(nextReading, 1)
-	conn := broker.Connect(next, "ROS goal")
-	defer broker.Disconnect(conn, attach.Ending{Closed: true, Goodbye: true})
-	if err := broker.Hello(ctx, conn, protocol.Hello{}, everything); err != nil {
-		return player.Transform{}, err
-	}
-	if err := broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
-		ID: "correction", Condition: "true", Messages: true,
-		Robots: []string{r.Name}, Devices: []string{address{r.base.Interface, r.base.Index}.String()},
-	}}); err != nil {
+	next := make(nextReading, 1)
+	disconnect, err := g.readBase(ctx, r, next)
+	defer disconnect()
+	if err != nil {
 		return player.Transform{}, err
 	}
 	select {
@@ -42,6 +35,21 @@ func (g *Graph) awaitCorrection(ctx context.Context, r *Robot) (player.Transform
 	case <-ctx.Done():
 		return player.Transform{}, fmt.Errorf("it reported no position within %v", correctionTimeout)
 	}
+}
+
+// readBase subscribes to a robot's base and further devices. It uses its own connection,
+// because the client may not be allowed to subscribe. Call disconnect even after an error.
+func (g *Graph) readBase(ctx context.Context, r *Robot, to nextReading, devices ...string) (disconnect func(), err error) {
+	broker := g.config.Broker
+	conn := broker.Connect(to, "ROS goal")
+	disconnect = func() { broker.Disconnect(conn, attach.Ending{Closed: true, Goodbye: true}) }
+	if err := broker.Hello(ctx, conn, protocol.Hello{}, everything); err != nil {
+		return disconnect, err
+	}
+	return disconnect, broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
+		ID: "correction", Condition: "true", Messages: true,
+		Robots: []string{r.Name}, Devices: append(devices, address{r.base.Interface, r.base.Index}.String()),
+	}})
 }
 
 // correctionIn returns the correction in the messages of a reading of the base,
@@ -65,8 +73,8 @@ func (r *Robot) correctionIn(messages []byte) (player.Transform, error) {
 	return a.Correction, nil
 }
 
-// nextReading is an attach.Outbox that keeps the messages of the first
-// notification and discards everything else.
+// nextReading is an attach.Outbox that keeps the messages of as many
+// notifications as fit, and discards everything else.
 type nextReading chan []byte
 
 func (c nextReading) Notify(n protocol.Notify, _ time.Time) {

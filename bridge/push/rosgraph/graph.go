@@ -60,7 +60,8 @@ type Graph struct {
 
 	mu      sync.Mutex
 	members map[*Member]struct{}
-	truths  map[string]*truth // by robot
+	truths  map[string]*truth        // by robot
+	goals   map[string][]*actionGoal // by robot, oldest first
 	closed  bool
 	running sync.WaitGroup
 	context context.Context // ends with Run
@@ -85,7 +86,7 @@ func New(c Config) *Graph {
 	}
 	g := &Graph{
 		config: c, log: c.Logger, numbers: map[string]int{}, probed: map[string]bool{}, starts: map[string]*player.Pose{}, plans: map[string]*Plan{},
-		members: map[*Member]struct{}{}, truths: map[string]*truth{}, joined: make(chan struct{}, 1),
+		members: map[*Member]struct{}{}, truths: map[string]*truth{}, goals: map[string][]*actionGoal{}, joined: make(chan struct{}, 1),
 	}
 	g.started = Now()
 	g.context, g.cancel = context.WithCancel(context.Background())

@@ -19,7 +19,8 @@ type Member struct {
 	Grant attach.Grant
 	graph *Graph
 
-	lanes lanes
+	lanes    lanes
+	followed map[string]bool // robots whose GoalEnded it gets; guarded by Graph.mu
 
 	clock float64 // s: what /clock has said last
 
@@ -61,6 +62,7 @@ func (m *Member) Leave() {
 		delete(t.watchers, m)
 	}
 	g.mu.Unlock()
+	g.endGoals(goalAbandoned, func(a *actionGoal) bool { return a.member == m })
 	m.releaseAll()
 }
 
@@ -93,7 +95,7 @@ func (t *Topic) Subscription(asked protocol.Subscription) (protocol.Subscription
 		asked.Condition = t.alsoOf(asked.Condition)
 	case Transforms, Clock:
 		asked.Devices, asked.Messages = placing, true
-	case Truth:
+	case Truth, RobotPose, ActionStatus, ActionFeedback, ActionResult:
 		asked.Robots, asked.Devices, asked.Messages = []string{t.Robot.Name}, []string{player.InterfacePosition2D.String(), player.InterfacePosition3D.String()}, true
 	default:
 		return asked, false

@@ -15,7 +15,9 @@ import (
 
 // Taken reports whether the topic is one that clients publish on; the others are
 // those they subscribe to.
-func (t *Topic) Taken() bool { return slices.Contains([]Use{Velocity, Goal, Estimate}, t.Use) }
+func (t *Topic) Taken() bool {
+	return slices.Contains([]Use{Velocity, Goal, Estimate, ActionGoal, ActionCancel}, t.Use)
+}
 
 // Takes reports whether messages of a type may be published on the topic. A velocity
 // may be stamped.
@@ -25,10 +27,15 @@ func (t *Topic) Takes(kind *ros.Type) bool {
 
 // Publish does what a message on a topic asks for, which the topic takes, and answers
 // once the robot was told. The error says that it was not asked at all.
+// The topics of the move_base action answer on move_base/result instead.
 func (m *Member) Publish(ctx context.Context, t *Topic, message ros.Message, done attach.Answer) error {
 	switch t.Use {
 	case Goal:
 		return m.goTo(ctx, t, message, done)
+	case ActionGoal:
+		return m.moveBase(ctx, t.Robot, message)
+	case ActionCancel:
+		return m.cancelMoveBase(t.Robot, message)
 	case Estimate:
 		return m.estimate(ctx, t, message, done)
 	}
@@ -121,7 +128,7 @@ func place(message ros.Message, at any, frames []string) (x, y, yaw float64, err
 	if math.Abs(length-1) > 0.1 {
 		return 0, 0, 0, refused("a pose with the orientation %v, %v, %v, %v; expected a quaternion of length 1", qx, qy, qz, qw)
 	}
-	return x, y, math.Atan2(2*(qw*qz+qx*qy), 1-2*(qy*qy+qz*qz)), nil
+	return x, y, math.Atan2(2*(qw*qz+qx*qy), length-2*(qy*qy+qz*qz)), nil
 }
 
 // frameOf returns the frame that a message's header names.

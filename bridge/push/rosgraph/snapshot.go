@@ -30,6 +30,13 @@ const (
 	Velocity              // cmd_vel, which clients publish, as those below
 	Goal                  // move_base_simple/goal
 	Estimate              // initialpose
+
+	RobotPose      // robot_pose
+	ActionGoal     // move_base/goal, which clients publish
+	ActionCancel   // move_base/cancel, which clients publish
+	ActionStatus   // move_base/status
+	ActionFeedback // move_base/feedback
+	ActionResult   // move_base/result
 )
 
 // Topic is a topic that clients may subscribe to, or publish on.
@@ -160,6 +167,7 @@ func build(k known) *Snapshot {
 		s.Robots = append(s.Robots, r)
 		s.byName[r.Name] = r
 		s.addRobot(r)
+		s.addNavigation(r)
 	}
 	s.addPlans(k.plans)
 	if s.Simulated() {

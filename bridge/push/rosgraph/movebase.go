@@ -1,0 +1,159 @@
+package rosgraph
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"callboard/bridge/push/ros"
+	"callboard/player"
+)
+
+// navigationTopics are robot_pose and the actionlib topics of move_base.
+var navigationTopics = []Topic{
+	{Name: "robot_pose", Type: "geometry_msgs/Pose", Use: RobotPose},
+	{Name: "move_base/goal", Type: "move_base_msgs/MoveBaseActionGoal", Use: ActionGoal},
+	{Name: "move_base/cancel", Type: "actionlib_msgs/GoalID", Use: ActionCancel},
+	{Name: "move_base/status", Type: "actionlib_msgs/GoalStatusArray", Use: ActionStatus},
+	{Name: "move_base/feedback", Type: "move_base_msgs/MoveBaseActionFeedback", Use: ActionFeedback},
+	{Name: "move_base/result", Type: "move_base_msgs/MoveBaseActionResult", Use: ActionResult},
+}
+
+// IsNavigation reports whether a name without a prefix is that of a navigation topic.
+func IsNavigation(name string) bool {
+	return slices.ContainsFunc(navigationTopics, func(t Topic) bool { return t.Name == name })
+}
+
+// addNavigation adds a robot's navigation topics. Only a base can show that it arrived.
+func (s *Snapshot) addNavigation(r *Robot) {
+	if r.base == nil {
+		return
+	}
+	driven := !r.published && r.has(player.InterfacePlanner) || !r.base.published && r.base.known.Interf == player.InterfacePosition2D
+	for _, t := range navigationTopics {
+		if driven || t.Use == RobotPose {
+			t.Name, t.Robot = r.Prefix+t.Name, r
+			s.add(&t)
+		}
+	}
+}
+
+// ActionServers returns the names of the move_base actions that the member may see.
+func (m *Member) ActionServers() []string {
+	names := []string{}
+	for _, t := range m.Snapshot().Seen(m.Grant) {
+		if t.Use == ActionGoal {
+			names = append(names, strings.TrimSuffix(t.Name, "/goal"))
+		}
+	}
+	return names
+}
+
+// moveBase takes a move_base_msgs/MoveBaseActionGoal.
+func (m *Member) moveBase(ctx context.Context, r *Robot, goal ros.Message) error {
+	n := Navigation{ID: goal.Text("goal_id", "id")}
+	n.Stamp, _ = goal.At("goal_id", "stamp").(ros.Stamp)
+	n.Pose, _ = goal.At("goal", "target_pose").(ros.Message)
+	err := m.Navigate(ctx, r, n)
+	if err != nil && !errors.Is(err, ErrDuplicateGoal) {
+		m.RejectGoal(r, n.ID, err)
+	}
+	return err
+}
+
+// RejectGoal sends the result of a refused move_base goal, to this member only.
+func (m *Member) RejectGoal(r *Robot, id string, why error) {
+	status := ros.GoalStatus{ID: id, State: ros.GoalRejected, Text: Explain(why)}
+	m.graph.mu.Lock()
+	defer m.graph.mu.Unlock()
+	m.Conn.Send(&GoalEnded{robot: r.Name, status: status, all: append(m.graph.goalStatuses(r.Name), status)})
+}
+
+// cancelMoveBase takes an actionlib_msgs/GoalID. It cancels any client's goal with that id
+// or with a stamp up to that stamp, and all goals if it has neither.
+func (m *Member) cancelMoveBase(r *Robot, message ros.Message) error {
+	if err := m.mayCommand(r); err != nil {
+		return err
+	}
+	stamp, _ := message.At("stamp").(ros.Stamp)
+	id, until := message.Text("id"), stamp.Nanoseconds()
+	m.graph.endGoals(goalCanceled, func(a *actionGoal) bool {
+		return a.robot.Name == r.Name && (id == "" && until == 0 || a.ID == id || until > 0 && a.Stamp.Nanoseconds() <= until)
+	})
+	return nil
+}
+
+// FollowGoals has the member's Speaker sent the GoalEnded events that a topic needs, if any.
+func (m *Member) FollowGoals(t *Topic) {
+	if t == nil || t.Use != ActionStatus && t.Use != ActionResult {
+		return
+	}
+	m.graph.mu.Lock()
+	defer m.graph.mu.Unlock()
+	if m.followed == nil {
+		m.followed = map[string]bool{}
+	}
+	m.followed[t.Robot.Name] = true
+}
+
+// GoalEnded notifies a Speaker of the end of a goal. It is immutable.
+type GoalEnded struct {
+	robot  string
+	time   float64
+	status ros.GoalStatus
+	all    []ros.GoalStatus
+}
+
+// Op names it for metrics.
+func (*GoalEnded) Op() string { return "goal" }
+
+// Stamp returns the time of the goal's last reading, or zero if it had none.
+func (e *GoalEnded) Stamp() ros.Stamp { return ros.StampOf(e.time) }
+
+// Message returns the event's message on a topic, or nil.
+func (e *GoalEnded) Message(t *Topic, f ros.Format) []byte {
+	switch {
+	case t == nil || t.Robot == nil || t.Robot.Name != e.robot:
+	case t.Use == ActionResult:
+		return ros.AppendGoalResult(nil, f, e.time, e.status)
+	case t.Use == ActionStatus:
+		return ros.AppendGoalStatuses(nil, f, e.time, e.all)
+	}
+	return nil
+}
+
+// NavigationMessage returns the notification's message on robot_pose, move_base/status or
+// move_base/feedback, or nil. These follow the base's readings, so a slow client skips some.
+func (m *Member) NavigationMessage(t *Topic, f ros.Format) []byte {
+	if m.device == nil || m.device != m.robot.base || m.robot.Name != t.Robot.Name {
+		return nil
+	}
+	if t.Use == RobotPose {
+		return m.robotPose(f)
+	}
+	g := m.graph
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if t.Use == ActionStatus {
+		return ros.AppendGoalStatuses(nil, f, m.notify.Time, g.goalStatuses(t.Robot.Name))
+	}
+	for _, a := range g.goals[t.Robot.Name] {
+		if a.status.State == ros.GoalActive {
+			return ros.AppendGoalFeedback(nil, f, a.status, a.pose)
+		}
+	}
+	return nil
+}
+
+// robotPose returns the base's pose on the map, or nil while /tf does not have it.
+func (m *Member) robotPose(f ros.Format) []byte {
+	places := m.Places()
+	if len(places) < 2 || places[0].Parent != mapFrame {
+		return nil
+	}
+	c, p := places[0].Pose, places[1].Pose
+	at := player.Transform{X: c.X, Y: c.Y, Yaw: c.Yaw}.Apply(player.Transform{X: p.X, Y: p.Y, Yaw: p.Yaw})
+	p.X, p.Y, p.Yaw = at.X, at.Y, at.Yaw
+	return ros.AppendPose(nil, f, p)
+}

@@ -1,0 +1,20 @@
+package robots
+
+import (
+	"context"
+	"time"
+
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+	"callboard/subscribe/protocol"
+)
+
+// renew extends the sender's leased goal. It sends nothing to the robot.
+func (p *pilot) renew(ctx context.Context) (any, error) {
+	if err := p.fence(ctx); err != nil {
+		return nil, fail(protocol.Unavailable, "%s: %v", p.robot.name, err)
+	}
+	var r sender.Renewal
+	p.update(func(m *motion.Machine) { r.State = m.Renew(time.Now(), sender.From(ctx)) })
+	return r, nil
+}
