@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -557,6 +558,9 @@ func (n *Node) do(out overlay.Output, now bool) {
 		switch {
 		case c == nil:
 		case now && !c.internal:
+			if n.soon != nil && reflect.TypeOf(n.soon) != reflect.TypeOf(c.out) {
+				n.soon.Flush() // a Flush covers only the outboxes of its own kind
+			}
 			c.out.NotifySoon(notification(o), n.arrived(o.Reading))
 			n.soon = c.out
 		default:
