@@ -154,7 +154,7 @@ func (a *actionCall) navigated(o rosgraph.Outcome) *said {
 }
 
 func navigateFeedback(p rosgraph.Progress) []byte {
-	e := ros.Begin(nil, ros.JSON)
+	e := ros.Begin(nil, ros.JSON2)
 	p.Pose.Write(&e, "current_pose")
 	e.Time("navigation_time", ros.StampOf(p.Elapsed))
 	e.Time("estimated_time_remaining", ros.Stamp{})
@@ -208,7 +208,7 @@ func (c *client) rejectGoal(t *rosgraph.Topic, m message, why error) {
 // goalEnded writes a goal's final status and result. The caller holds mu.
 func (c *client) goalEnded(to attach.Messages, e *rosgraph.GoalEnded) {
 	for _, s := range c.streams {
-		f := s.compression.format()
+		f := s.encoding()
 		if body := e.Message(s.topic, f); body != nil {
 			c.say(to, s, f, body)
 		}

@@ -24,14 +24,14 @@ func (g *Graph) awaitCorrection(ctx context.Context, r *Robot) (player.Transform
 	ctx, cancel := context.WithTimeout(ctx, correctionTimeout)
 	defer cancel()
 	next := make(nextReading, 1)
-	disconnect, err := g.readBase(ctx, r, next)
-	defer disconnect()
+	conn, err := g.readBase(ctx, r, next)
+	defer g.disconnect(conn)
 	if err != nil {
 		return player.Transform{}, err
 	}
 	select {
-	case messages := <-next:
-		return r.correctionIn(messages)
+	case n := <-next:
+		return r.correctionIn(n.Messages)
 	case <-ctx.Done():
 		return player.Transform{}, fmt.Errorf("it reported no position within %v", correctionTimeout)
 	}
@@ -39,17 +39,20 @@ func (g *Graph) awaitCorrection(ctx context.Context, r *Robot) (player.Transform
 
 // readBase subscribes to a robot's base and further devices. It uses its own connection,
 // because the client may not be allowed to subscribe. Call disconnect even after an error.
-func (g *Graph) readBase(ctx context.Context, r *Robot, to nextReading, devices ...string) (disconnect func(), err error) {
+func (g *Graph) readBase(ctx context.Context, r *Robot, to nextReading, devices ...string) (uint64, error) {
 	broker := g.config.Broker
 	conn := broker.Connect(to, "ROS goal")
-	disconnect = func() { broker.Disconnect(conn, attach.Ending{Closed: true, Goodbye: true}) }
 	if err := broker.Hello(ctx, conn, protocol.Hello{}, everything); err != nil {
-		return disconnect, err
+		return conn, err
 	}
-	return disconnect, broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
+	return conn, broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
 		ID: "correction", Condition: "true", Messages: true,
 		Robots: []string{r.Name}, Devices: append(devices, address{r.base.Interface, r.base.Index}.String()),
 	}})
+}
+
+func (g *Graph) disconnect(conn uint64) {
+	g.config.Broker.Disconnect(conn, attach.Ending{Closed: true, Goodbye: true})
 }
 
 // correctionIn returns the correction in the messages of a reading of the base,
@@ -73,14 +76,22 @@ func (r *Robot) correctionIn(messages []byte) (player.Transform, error) {
 	return a.Correction, nil
 }
 
-// nextReading is an attach.Outbox that keeps the messages of as many
-// notifications as fit, and discards everything else.
-type nextReading chan []byte
+// nextReading is an attach.Outbox that keeps the newest notifications that fit,
+// and discards everything else.
+type nextReading chan protocol.Notify
 
 func (c nextReading) Notify(n protocol.Notify, _ time.Time) {
-	select {
-	case c <- slices.Clone(n.Messages):
-	default:
+	n = protocol.Notify{Source: n.Source, Seq: n.Seq, Time: n.Time, Messages: slices.Clone(n.Messages)}
+	for {
+		select {
+		case c <- n:
+			return
+		default:
+		}
+		select {
+		case <-c:
+		default:
+		}
 	}
 }
 

@@ -27,6 +27,7 @@ type trip struct {
 	course   course
 	from     sender.Sender
 	readings nextReading
+	conn     uint64     // of the readings
 	args     chan []any // hands the converted goal to the member's lane
 	sent     chan error // the lane's answer
 
@@ -99,8 +100,9 @@ func (t *trip) drive(ctx context.Context) error {
 	if t.course.planned {
 		more = []string{player.InterfacePlanner.String()}
 	}
-	disconnect, err := t.member.graph.readBase(ctx, t.robot, t.readings, more...)
-	defer disconnect()
+	var err error
+	t.conn, err = t.member.graph.readBase(ctx, t.robot, t.readings, more...)
+	defer t.member.graph.disconnect(t.conn)
 	if err != nil {
 		return err
 	}
@@ -120,8 +122,8 @@ func (t *trip) locate(ctx context.Context) error {
 	why, timeout := errNoPosition, time.After(correctionTimeout)
 	for {
 		select {
-		case messages := <-t.readings:
-			if f, ok := t.read(messages); ok {
+		case n := <-t.readings:
+			if f, ok := t.read(ctx, n); ok {
 				if why = t.course.unusable(f); why == nil {
 					t.course.begin(f)
 					return ctx.Err()
@@ -135,19 +137,24 @@ func (t *trip) locate(ctx context.Context) error {
 	}
 }
 
+// ack keeps the readings coming. If it fails, their absence aborts the goal.
+func (t *trip) ack(ctx context.Context, n protocol.Notify) {
+	_ = t.member.graph.config.Broker.Ack(ctx, t.conn, protocol.Ack{Source: n.Source, Num: n.Seq})
+}
+
 // read decodes a reading, and reports whether it has a position of the base.
-func (t *trip) read(messages []byte) (fix, bool) {
+func (t *trip) read(ctx context.Context, n protocol.Notify) (fix, bool) {
+	t.ack(ctx, n)
 	var r ros.Reading
-	h, err := player.ParseHeader(messages)
-	if err != nil || r.Decode(messages) != nil {
+	if r.Decode(n.Messages) != nil {
 		return fix{}, false
 	}
 	if p := r.Planner(); p != nil && t.commanded {
 		t.course.notePlan(p)
 	}
 	at, _, ok := r.Position()
-	f := fix{time: h.Timestamp, odometry: player.Transform{X: at.X, Y: at.Y, Yaw: at.Yaw}, stalled: r.Stalled()}
-	f.correction, f.unplaced = t.robot.correctionIn(messages)
+	f := fix{time: n.Time, odometry: player.Transform{X: at.X, Y: at.Y, Yaw: at.Yaw}, stalled: r.Stalled()}
+	f.correction, f.unplaced = t.robot.correctionIn(n.Messages)
 	return f, ok && ros.Finite(at.X, at.Y, at.Yaw)
 }
 
@@ -159,7 +166,8 @@ func (t *trip) send(ctx context.Context) error {
 		select {
 		case args <- []any{t.aimed.X, t.aimed.Y, t.aimed.Yaw}:
 			t.commanded, args, interrupted = true, nil, nil // the stop must not overtake the goal
-		case <-t.readings: // these precede the goal
+		case n := <-t.readings: // it precedes the goal
+			t.ack(ctx, n)
 		case err := <-t.sent:
 			return err
 		case <-interrupted:
@@ -180,8 +188,8 @@ func (t *trip) follow(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case messages := <-t.readings:
-			f, ok := t.read(messages)
+		case n := <-t.readings:
+			f, ok := t.read(ctx, n)
 			if !ok {
 				continue
 			}
