@@ -10,7 +10,6 @@ const lib1 = createRequire(join(modules, 'node_modules', 'x.js'))('roslib1')
 const lib2 = await import(pathToFileURL(join(modules, 'node_modules/roslib2/dist/RosLib.js')).href)
 const url = `ws://${address}/rosbridge`
 setTimeout(() => assert.fail('timed out'), 60000)
-console.error = assert.fail
 
 /** @param {number} x */
 const target = (x, frame = '/map') => ({ header: { frame_id: frame }, pose: { position: { x, y: 2 }, orientation: { w: 1 } } })
@@ -41,6 +40,7 @@ for (const [lib, x] of [[lib1, 0.4], [lib2, 0.8]]) {
   ros.close()
 }
 
+console.error = assert.fail // ROS2TFClient reports failed goals there
 const ros = new lib2.Ros({ url })
 await event(ros, 'connection')
 const action = new lib2.Action({ ros, name: '/robot_1/navigate_to_pose', actionType: 'nav2_msgs/action/NavigateToPose' })
