@@ -284,6 +284,12 @@ export interface Step {
   velocity(robot: string, forward: number, sideways: number, turn: number): void;
 }
 
+/** Wraps binary data for use as a task's body or result. */
+export function encodeBytes(data: Uint8Array | ArrayBuffer): { $bytes: string };
+
+/** Returns the binary data in a task's body or result. A string yields its UTF-8 bytes, and null none. Other values throw. */
+export function decodeBytes(value: unknown): Uint8Array;
+
 /** How a task is asked for. */
 export interface RequestOptions {
   /** s that it may wait and take. Default 10. */

@@ -23,6 +23,7 @@ import { Roster, brokerURL } from "./roster.js";
 import { Session } from "./session.js";
 
 export { CallboardError, brokerURL };
+export { decodeBytes, encodeBytes } from "./bytes.js";
 
 const defaults = {
   client: "", anonymous: false, token: "", resume: null, store: null, choose: null, sides: true, cbor: false, window: 0, linger: 0,

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/taskbody"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -27,12 +27,13 @@ func (p *program) request() command {
 	return command{
 		name: "request", summary: "submit a task to a queue and print the result", args: "QUEUE [BODY]",
 		about: `Submits a task, waits for the result and prints it. BODY is parsed as JSON if possible,
-and is otherwise a string; "-" reads it from stdin. A string result is printed as
-plain text, and any other result as JSON. Ctrl-C cancels the task. Exits with status 1
-if the task fails: a worker error, expired, cancelled, unavailable or overloaded.`,
+and is otherwise text or binary data; "-" reads it from stdin. A string result is printed
+as plain text, binary data unchanged (redirect it to a file), and any other result as
+JSON. Ctrl-C cancels the task. Exits with status 1 if the task fails: a worker error,
+expired, cancelled, unavailable or overloaded.`,
 		examples: []string{
 			`callboard request docks '{"robot": "r2"}' --ttl 5m`,
-			"callboard request pictures front --progress",
+			"callboard request pictures front --progress > front.png",
 			"callboard request paths - --json < goal.json",
 			"callboard request docks r2 --client shift-7 --key r2-evening",
 		},
@@ -40,6 +41,7 @@ if the task fails: a worker error, expired, cancelled, unavailable or overloaded
 			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` for the task, including queueing (default 10s, at most a day) "},
 			&cli.StringFlag{Name: "key", Usage: "idempotency key: a task with the same `NAME` and --client is not run twice"},
 			clientFlag(),
+			&cli.BoolFlag{Name: "binary", Usage: "send BODY as bytes, even if it looks like text or JSON"},
 			&cli.BoolFlag{Name: "progress", Usage: "print task progress on stderr"},
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON, even if it is a string"},
 		}, logFlags("error")),
@@ -56,12 +58,15 @@ if the task fails: a worker error, expired, cancelled, unavailable or overloaded
 				return usagef("--key %q requires --client, because keys are scoped to a client", r.Key)
 			}
 			if len(args) > 1 {
-				if r.Body, err = p.taskBody(args[1]); err != nil {
+				if r.Body, err = p.taskBody(args[1], c.Bool("binary")); err != nil {
 					return err
 				}
 			}
 			if c.Bool("progress") {
-				r.Progress = func(progress json.RawMessage) { fmt.Fprintln(p.stderr, taskText(progress, false)) }
+				r.Progress = func(progress json.RawMessage) {
+					text, _ := taskbody.Decode(progress)
+					fmt.Fprintf(p.stderr, "%s\n", text)
+				}
 				r.Accepted = func(ahead int) { fmt.Fprintf(p.stderr, "accepted, %d ahead\n", ahead) }
 			}
 			config.Client = c.String("client")
@@ -70,36 +75,44 @@ if the task fails: a worker error, expired, cancelled, unavailable or overloaded
 	}
 }
 
-// taskBody returns a body as it was given: JSON, or else text.
-func (p *program) taskBody(text string) (any, error) {
-	if text == "-" {
-		all, err := io.ReadAll(io.LimitReader(os.Stdin, protocol.MaxMessage+1))
-		if err != nil {
+// taskBody returns the body that the BODY argument stands for.
+func (p *program) taskBody(argument string, binary bool) (body any, err error) {
+	data := []byte(argument)
+	if argument == "-" {
+		if data, err = io.ReadAll(io.LimitReader(p.stdin, protocol.MaxMessage+1)); err != nil {
 			return nil, fmt.Errorf("reading the task's body: %w", err)
 		}
-		text = strings.TrimSuffix(string(all), "\n")
+		if len(data) > protocol.MaxMessage {
+			return nil, fmt.Errorf("the task's body exceeds the message limit of %d bytes", protocol.MaxMessage)
+		}
 	}
-	return jsonOrText([]byte(text)), nil
+	if binary {
+		return callboard.Bytes(data), nil
+	}
+	if argument == "-" {
+		data = taskbody.Trim(data)
+	}
+	return taskbody.Encode(data), nil
 }
 
-// jsonOrText returns JSON as it is, anything else as text.
-func jsonOrText(text []byte) any {
-	if json.Valid(text) {
-		return json.RawMessage(text)
+// printTaskResult prints a result: escaped on a terminal, and unchanged elsewhere.
+func (p *program) printTaskResult(result json.RawMessage, asJSON bool) error {
+	data, binary := taskbody.Decode(result)
+	if asJSON && len(result) > 0 {
+		data, binary = result, false
 	}
-	return strings.ToValidUTF8(string(text), "\uFFFD")
-}
-
-// taskText returns JSON for people: of text what it says.
-func taskText(value json.RawMessage, asJSON bool) string {
-	var text string
-	if !asJSON && json.Unmarshal(value, &text) == nil && string(value) != "null" {
-		return text
+	if !binary {
+		data = append(data, '\n')
 	}
-	if len(value) == 0 {
-		return "null"
+	out := p.stdout
+	if !p.terminal(out) {
+		out = safetext.Raw(out)
+	} else if !taskbody.IsText(data) {
+		fmt.Fprintf(p.stderr, "callboard request: the result is binary (%s); redirect it to a file or use --json\n", plural(len(data), "byte"))
+		return nil
 	}
-	return string(value)
+	_, err := out.Write(data)
+	return err
 }
 
 func (p *program) requestTask(ctx context.Context, config callboard.Config, r callboard.Request, asJSON bool) error {
@@ -113,7 +126,7 @@ func (p *program) requestTask(ctx context.Context, config callboard.Config, r ca
 	var failed *callboard.Error
 	switch {
 	case err == nil:
-		return writeLine(p.stdout, []byte(taskText(answer, asJSON)))
+		return p.printTaskResult(answer, asJSON)
 	case errors.As(err, &failed) && failed.Code == protocol.Failed:
 		return errors.New(failed.Message) // in the server's words
 	}

@@ -11,10 +11,11 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/procgroup"
+	"callboard/cmd/callboard/internal/taskbody"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -29,23 +30,25 @@ const maxComplaint = 1000
 func (p *program) work() command {
 	return command{
 		name: "work", summary: "serve a queue: run a command for each task", args: "QUEUE -- COMMAND [ARGUMENT…]",
-		about: `Runs COMMAND for each task in a queue, with the task body on stdin (a string as plain
-text, any other value as JSON). The command's output is the result: JSON if it parses,
-otherwise a string without the final newline. A non-zero exit status fails the task,
-with the end of stderr as the error. If the task is cancelled or expires, the command
-receives SIGTERM.
+		about: `Runs COMMAND for each task in a queue, with the task body on stdin (bytes unchanged, a
+string as plain text, any other value as JSON). The command's output is the result: JSON
+if it parses, text without the final newline, and binary data unchanged. A non-zero exit
+status fails the task, with the end of stderr as the error. If the task is cancelled or
+expires, or the worker stops, the command's process group receives SIGTERM, then SIGKILL
+within 2 seconds.
 
 The environment contains CALLBOARD_TASK (a durable task ID), CALLBOARD_QUEUE,
 CALLBOARD_FROM (the requesting client), CALLBOARD_AGAIN (1 if the task was delivered
 before) and CALLBOARD_LEFT (seconds remaining).`,
 		examples: []string{
 			"callboard work echo -- cat",
-			"callboard work pictures --at-once 2 -- ./take-picture.sh --size 640",
+			"callboard work pictures --at-once 2 --binary -- ./take-picture.sh --size 640",
 			"callboard work docks --client dock-3 -- sh -c 'callboard send \"$(cat)\" velocity 0.2'",
 		},
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.IntFlag{Name: "at-once", Usage: "run up to `N` commands at a time, at most 1000", Value: 1},
 			&cli.IntFlag{Name: "count", Usage: "exit after `N` tasks (default no limit)"},
+			&cli.BoolFlag{Name: "binary", Usage: "return the output as bytes, even if it looks like text or JSON"},
 			clientFlag(),
 		}, logFlags("info")),
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -63,12 +66,12 @@ before) and CALLBOARD_LEFT (seconds remaining).`,
 				return fmt.Errorf("cannot run %s: %w", args[1], err)
 			}
 			config.Client = c.String("client")
-			return p.serveQueue(ctx, config, args[0], args[1:], c.Int("at-once"), c.Int("count"))
+			return p.serveQueue(ctx, config, args[0], args[1:], c.Int("at-once"), c.Int("count"), c.Bool("binary"))
 		},
 	}
 }
 
-func (p *program) serveQueue(ctx context.Context, config callboard.Config, queue string, words []string, atOnce, count int) error {
+func (p *program) serveQueue(ctx context.Context, config callboard.Config, queue string, words []string, atOnce, count int, binary bool) error {
 	config.Handle = func(callboard.Event) {}
 	client, err := dial(ctx, config)
 	if err != nil {
@@ -79,7 +82,7 @@ func (p *program) serveQueue(ctx context.Context, config callboard.Config, queue
 	enough := make(chan struct{})
 	server, err := client.ServeMany(queue, atOnce, func(ctx context.Context, t *callboard.Task) (any, error) {
 		begun.Add(1)
-		answer, err := runTask(ctx, words, t)
+		answer, err := runTask(ctx, words, t, binary)
 		config.Logger.Info("task done", "queue", queue, "task", t.Name, "from", t.From, "again", t.Again, "error", err)
 		if ended.Add(1) == int64(count) {
 			close(enough)
@@ -103,11 +106,12 @@ func (p *program) serveQueue(ctx context.Context, config callboard.Config, queue
 }
 
 // runTask runs a command for a task and returns what it answers.
-func runTask(ctx context.Context, words []string, t *callboard.Task) (any, error) {
+func runTask(ctx context.Context, words []string, t *callboard.Task, binary bool) (any, error) {
 	var out, complaint tail
 	out.most, complaint.most = protocol.MaxMessage, maxComplaint
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Stdin = strings.NewReader(taskText(t.Body, false))
+	body, _ := taskbody.Decode(t.Body)
+	cmd.Stdin = bytes.NewReader(body)
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	cmd.Env = append(os.Environ(), "CALLBOARD_TASK="+t.Name, "CALLBOARD_QUEUE="+t.Queue, "CALLBOARD_FROM="+t.From, "CALLBOARD_AGAIN=")
 	if t.Again {
@@ -116,9 +120,8 @@ func runTask(ctx context.Context, words []string, t *callboard.Task) (any, error
 	if deadline, ok := ctx.Deadline(); ok {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("CALLBOARD_LEFT=%.3f", time.Until(deadline).Seconds()))
 	}
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = workDelay
-	err := cmd.Run()
+	err := procgroup.Run(ctx, cmd)
 	var exit *exec.ExitError
 	switch text := strings.TrimSpace(strings.ToValidUTF8(string(complaint.text), "\uFFFD")); {
 	case ctx.Err() != nil:
@@ -129,12 +132,14 @@ func runTask(ctx context.Context, words []string, t *callboard.Task) (any, error
 		return nil, err
 	case out.lost:
 		return nil, fmt.Errorf("the command printed more than %d bytes", out.most)
+	case binary:
+		return callboard.Bytes(out.text), nil
 	}
-	answer := bytes.TrimSuffix(out.text, []byte("\n"))
+	answer := taskbody.Trim(out.text)
 	if len(answer) == 0 {
 		return json.RawMessage("null"), nil
 	}
-	return jsonOrText(answer), nil
+	return taskbody.Encode(answer), nil
 }
 
 // tail keeps the last of what is written to it.

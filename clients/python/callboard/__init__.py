@@ -20,6 +20,7 @@ lost connection it resumes the session, on another broker if necessary. Use
 callboard.blocking in scripts without asyncio. See DESIGN.md for the design.
 """
 
+from .binary import decode_bytes, encode_bytes
 from .client import Client
 from .errors import CallboardError
 from .events import (
@@ -80,4 +81,6 @@ __all__ = [
     "Subscribed",
     "Task",
     "broker_url",
+    "decode_bytes",
+    "encode_bytes",
 ]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/taskbody"
 	"callboard/subscribe/protocol"
 
 	"github.com/nats-io/nats.go/micro"
@@ -167,14 +168,11 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string, wa
 	return s.client.Command(ctx, command)
 }
 
-// request has a program that serves a queue do a task. The body is JSON, or else text.
+// request has a program that serves a queue do a task. The body is JSON, text or bytes.
 func (s *service) request(ctx context.Context, q micro.Request, queue string) (json.RawMessage, error) {
 	r := callboard.Request{Queue: queue, Key: q.Headers().Get(headerKey)}
-	switch body := q.Data(); {
-	case json.Valid(body):
-		r.Body = json.RawMessage(body)
-	case len(body) > 0:
-		r.Body = strings.ToValidUTF8(string(body), "\uFFFD")
+	if body := q.Data(); len(body) > 0 {
+		r.Body = taskbody.Encode(body)
 	}
 	if text := q.Headers().Get(headerTTL); text != "" {
 		ttl, err := strconv.ParseFloat(text, 64)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"callboard/cmd/callboard/internal/procgroup"
 )
 
 // process is a shell command and its descendants.
@@ -27,10 +29,11 @@ func startProcess(line string, output io.Writer, env ...string) (*process, error
 		p.cmd.Stderr = io.MultiWriter(&p.stderr, p.cmd.Stdout)
 	}
 	p.cmd.WaitDelay = time.Second // a background child may hold the pipes open
-	if err := p.cmd.Start(); err != nil {
+	group, err := procgroup.Start(p.cmd)
+	if err != nil {
 		return nil, err
 	}
-	p.kill = sync.OnceFunc(supervise(p.cmd.Process))
+	p.kill = sync.OnceFunc(group.Kill)
 	go func() {
 		defer close(p.exited)
 		_ = p.cmd.Wait() // ProcessState has the outcome
