@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strconv"
 	"strings"
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/problem"
 	"callboard/player/regular"
 	"callboard/player/run"
@@ -98,13 +98,10 @@ func (o *checkOutput) print(f check.Finding) {
 			finding
 			*run.Topic
 		}{note, f.Topic})
-	case f.Topic != nil:
-		quoted := strconv.Quote(f.Note) // names may contain control characters
-		fmt.Fprintln(o.p.stdout, "  "+quoted[1:len(quoted)-1])
-	case f.Detail:
-		fmt.Fprintln(o.p.stdout, "  "+f.Note)
+	case f.Topic != nil, f.Detail:
+		fmt.Fprintln(o.p.stdout, "  "+safetext.Line(f.Note))
 	default:
-		fmt.Fprintln(o.p.stdout, f.File+": "+f.Note)
+		fmt.Fprintln(o.p.stdout, safetext.Line(f.File+": "+f.Note))
 	}
 }
 

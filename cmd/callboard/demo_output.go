@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/demo"
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // announce prints where everything is, and what to do next.
@@ -107,7 +108,7 @@ func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
 	live, every := p.terminal(p.stdout), 5*time.Second
 	if live {
 		every = 500 * time.Millisecond
-		defer fmt.Fprint(p.stdout, "\r\x1b[K")
+		defer fmt.Fprint(safetext.Raw(p.stdout), "\r\x1b[K")
 	}
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -118,7 +119,7 @@ func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
 			return
 		}
 		if t := n.Stats(); live {
-			fmt.Fprintf(p.stdout, "\r\x1b[K%s  %s", time.Duration(t.Seconds)*time.Second, styledCounts(t, style{p.colours(p.stdout)}))
+			fmt.Fprintf(safetext.Raw(p.stdout), "\r\x1b[K%s  %s", time.Duration(t.Seconds)*time.Second, styledCounts(t, style{p.colours(p.stdout)}))
 		} else {
 			fmt.Fprintln(p.stdout, plainCounts(t, "roam"))
 		}
@@ -129,7 +130,7 @@ func (p *program) showCounts(ctx context.Context, n *demo.Cluster) {
 func (p *program) summary(n *demo.Cluster) error {
 	t := n.Stats()
 	if p.terminal(p.stdout) {
-		fmt.Fprintf(p.stdout, "%s, %s on %s in %s\n", styledCounts(t, style{p.colours(p.stdout)}), plural(t.Programs, "program"), plural(len(n.Brokers()), "broker"), time.Duration(t.Seconds)*time.Second)
+		fmt.Fprintf(safetext.Raw(p.stdout), "%s, %s on %s in %s\n", styledCounts(t, style{p.colours(p.stdout)}), plural(t.Programs, "program"), plural(len(n.Brokers()), "broker"), time.Duration(t.Seconds)*time.Second)
 	} else {
 		fmt.Fprintln(p.stdout, plainCounts(t, "total"))
 	}

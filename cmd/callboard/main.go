@@ -9,6 +9,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // stopTime is how long a command may take to stop once it is asked to.
@@ -27,7 +29,7 @@ func execute() int {
 	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
-	p := &program{name: os.Args[0], stdin: os.Stdin, stdout: output{os.Stdout}, stderr: os.Stderr, getenv: os.Getenv}
+	p := &program{name: os.Args[0], stdin: os.Stdin, stdout: safetext.Guard(output{os.Stdout}), stderr: safetext.Guard(os.Stderr), getenv: os.Getenv}
 	go func() {
 		select {
 		case <-signals:

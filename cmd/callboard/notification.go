@@ -12,6 +12,7 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // notificationPrinter prints notifications, one a line.
@@ -36,26 +37,26 @@ func (n *notificationPrinter) print(e *callboard.Notification) error {
 	if n.json {
 		return writeLine(n.p.stdout, e.Raw)
 	}
-	return writeLine(n.p.stdout, []byte(n.line(e)))
+	return writeLine(safetext.Raw(n.p.stdout), []byte(n.line(e)))
 }
 
 // line makes a notification's line: robot, device, time, state, values. Of these as
 // many as a terminal has room for.
 func (n *notificationPrinter) line(e *callboard.Notification) string {
-	device := e.Interface + ":" + strconv.Itoa(e.Index)
+	robot, device := safetext.Line(e.Robot), safetext.Line(e.Interface)+":"+strconv.Itoa(e.Index)
 	if n.on { // columns, on a terminal only
-		n.robotWidth = max(n.robotWidth, utf8.RuneCountInString(e.Robot))
+		n.robotWidth = max(n.robotWidth, utf8.RuneCountInString(robot))
 		n.deviceWidth = max(n.deviceWidth, len(device))
 	}
 	fields := []string{
-		n.bold(pad(e.Robot, n.robotWidth)),
+		n.bold(pad(robot, n.robotWidth)),
 		n.dim(pad(device, n.deviceWidth)),
 		strconv.FormatFloat(e.Time, 'f', 3, 64),
 	}
 	selected := false
 	for _, s := range e.Subscriptions {
 		if n.ids {
-			fields = append(fields, n.dim(s.ID))
+			fields = append(fields, n.dim(safetext.Line(s.ID)))
 		}
 		if s.State != nil {
 			fields = append(fields, n.truth(*s.State))
@@ -74,13 +75,18 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 	return fitFields(fields, n.width())
 }
 
+// field formats a JSON value as name=value, safe to print.
+func (n *notificationPrinter) field(name string, value []byte) string {
+	return n.dim(safetext.Line(name)+"=") + safetext.Line(short(value))
+}
+
 // reading lists the values that are shown of a whole reading.
 func (n *notificationPrinter) reading(e *callboard.Notification) (fields []string) {
 	switch e.Interface {
 	case "custom":
 		for name, value := range members(e.Reading) {
 			if name != "time" && name != "index" {
-				fields = append(fields, n.dim(name+"=")+short(value))
+				fields = append(fields, n.field(name, value))
 			}
 		}
 		return fields
@@ -150,7 +156,7 @@ func (n *notificationPrinter) values(object []byte, most int) []string {
 		if strings.ContainsAny(name, " \t") {
 			name = strconv.Quote(name)
 		}
-		fields = append(fields, n.dim(name+"=")+short(value))
+		fields = append(fields, n.field(name, value))
 	}
 	return fields
 }

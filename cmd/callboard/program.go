@@ -11,13 +11,15 @@ import (
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
+
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // program is one run of the binary: what it reads, where it writes and logs.
 type program struct {
 	name   string // as it was called
 	stdin  io.Reader
-	stdout io.Writer
+	stdout io.Writer // escapes control characters, as does stderr; see safetext.Raw
 	stderr io.Writer
 	getenv func(string) string
 
@@ -207,7 +209,7 @@ func (p *program) printPort(address string, robots []string) {
 	if columns, n := p.columns(p.stdout), len(robots); columns > 0 && len(line) > columns && n > 2 {
 		line = fmt.Sprintf("player://%s %d robots, %s to %s", address, n, robots[0], robots[n-1])
 	}
-	fmt.Fprintln(p.stdout, line)
+	fmt.Fprintln(p.stdout, safetext.Line(line))
 }
 
 // colours reports whether w is a terminal that may be coloured.

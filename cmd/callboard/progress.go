@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // progressPeriod is how often progress is told, and progressDelay when first:
@@ -48,7 +50,7 @@ func (p *program) statusLine(period time.Duration, line func(now time.Time) stri
 				return
 			case now := <-t.C:
 				if text := line(now); text != "" {
-					fmt.Fprintf(p.stderr, "\r\x1b[K%s", text)
+					fmt.Fprintf(safetext.Raw(p.stderr), "\r\x1b[K%s", safetext.Line(text))
 				}
 			}
 		}
@@ -98,6 +100,6 @@ func leftText(seconds float64) string {
 // clearLine clears the line of progress on a terminal.
 func (p *program) clearLine() {
 	if p.terminal(p.stderr) {
-		fmt.Fprint(p.stderr, "\r\x1b[K")
+		fmt.Fprint(safetext.Raw(p.stderr), "\r\x1b[K")
 	}
 }

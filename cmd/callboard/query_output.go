@@ -45,8 +45,12 @@ func (o *queryOutput) begin() error {
 	if o.kind == printNothing {
 		return nil
 	}
-	o.out = bufio.NewWriterSize(o.p.stdout, 64<<10)
 	o.live = o.p.terminal(o.p.stdout)
+	out := o.p.stdout
+	if o.kind == printLines || !o.live {
+		out = safetext.Raw(out) // lines and cells are already escaped, and piped JSON is for programs
+	}
+	o.out = bufio.NewWriterSize(out, 64<<10)
 	o.head = protocol.AppendText([]byte(`{"op":"notify","source":`), querySource)
 	o.head = append(o.head, `,"seq":`...)
 	o.printer = newNotificationPrinter(o.p, false)
@@ -149,7 +153,7 @@ func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
 			}
 		}
 		if o.readings {
-			dst = appendCell(append(dst, ','), string(n.Reading))
+			dst = appendCell(append(dst, ','), safetext.Line(string(n.Reading)))
 		}
 		dst = append(dst, '\n')
 	}
@@ -167,16 +171,15 @@ func appendValue(dst, value []byte) []byte {
 			return appendCell(dst, safetext.Cell(text))
 		}
 	}
-	return appendCell(dst, string(value))
+	return appendCell(dst, safetext.Line(string(value)))
 }
 
-// appendCell appends a cell, in quotes if it needs them. What would break a
-// line is a blank: rows are lines.
+// appendCell appends a cell, in quotes if it needs them. It must not contain a line end.
 func appendCell(dst []byte, text string) []byte {
-	if !strings.ContainsAny(text, ",\"\n\r") && text == strings.TrimSpace(text) {
+	if !strings.ContainsAny(text, `,"`) && text == strings.TrimSpace(text) {
 		return append(dst, text...)
 	}
-	text = strings.NewReplacer("\"", "\"\"", "\r\n", " ", "\n", " ", "\r", " ").Replace(text)
+	text = strings.ReplaceAll(text, `"`, `""`)
 	return append(append(append(dst, '"'), text...), '"')
 }
 

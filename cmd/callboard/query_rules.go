@@ -102,15 +102,15 @@ func (q *querier) verdicts(r *search.Result, to *float64) (failed error) {
 					return err
 				}
 			case q.csv:
-				q.csvRow(row.Rule, row.Outcome, safetext.Cell(row.Robot), numberCell(row.Time))
+				q.csvRow(safetext.Cell(row.Rule), row.Outcome, safetext.Cell(row.Robot), numberCell(row.Time))
 			case row.Outcome == "pass":
 				fmt.Fprintf(q.p.stdout, "pass   %s\n", row.Rule)
 			case row.Outcome == "error":
 				fmt.Fprintf(q.p.stdout, "error  %s: no reading could be tested\n", row.Rule)
 			case rule.Kind == rules.Never:
-				fmt.Fprintf(q.p.stdout, "fail   %s: held for %s at %.3f s\n", row.Rule, row.Robot, *row.Time)
+				fmt.Fprintf(q.p.stdout, "fail   %s: held for %s at %.3f s\n", row.Rule, safetext.Line(row.Robot), *row.Time)
 			default:
-				fmt.Fprintf(q.p.stdout, "fail   %s: had not held for %s by %.3f s\n", row.Rule, row.Robot, *row.Time)
+				fmt.Fprintf(q.p.stdout, "fail   %s: had not held for %s by %.3f s\n", row.Rule, safetext.Line(row.Robot), *row.Time)
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func (q *querier) summarise(r *search.Result) error {
 	if q.csv {
 		q.csvRow("condition", "robot", "count", "first", "last", "spans", "held", "longest", "longest_from")
 		for _, row := range rows {
-			q.csvRow(row.ID, safetext.Cell(row.Robot), fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
+			q.csvRow(safetext.Cell(row.ID), safetext.Cell(row.Robot), fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
 				fmt.Sprint(row.Spans), numberCell(&row.Held), numberCell(&row.Longest), numberCell(row.LongestFrom))
 		}
 		return nil

@@ -359,6 +359,7 @@ func TestRelayAnswers(t *testing.T) {
 		{"callboard.command.nobody", "stop", nil, "", "not_found"},
 		{"callboard.request.echo", "hello", nil, `"HELLO"`, ""},
 		{"callboard.request.echo", `{"a":1}`, nil, `{"A":1}`, ""},
+		{"callboard.request.echo", "a\xff", nil, `{"$bytes":"Qf8="}`, ""},
 		{"callboard.request.nobody", "hello", nats.Header{"Callboard-TTL": {"0.2"}}, "", "unavailable"},
 		{"callboard.request.echo", "hello", nats.Header{"Callboard-TTL": {"soon"}}, "", "bad_message"},
 	} {

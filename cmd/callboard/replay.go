@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/floorplan"
 	"callboard/player/listener"
 	"callboard/player/replay"
@@ -159,10 +160,11 @@ func (p *program) survey(ctx context.Context, file *run.File) (*run.Survey, erro
 		begun := time.Now()
 		tell = func(offset int64) {
 			if time.Since(begun) > time.Second {
-				fmt.Fprintf(p.stderr, "\r\x1b[Kscanning %s: %s", file.Name(), megabytes(offset))
+				p.clearLine()
+				fmt.Fprintf(p.stderr, "scanning %s: %s", safetext.Line(file.Name()), megabytes(offset))
 			}
 		}
-		defer fmt.Fprint(p.stderr, "\r\x1b[K")
+		defer p.clearLine()
 	}
 	return file.Survey(ctx, tell)
 }

@@ -13,6 +13,7 @@ import (
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/rules"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -114,7 +115,7 @@ func (p *program) loadExperiment(plan *experiment.Config, name, file string) err
 
 func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
 	if len(plan.Seeds) == 1 { // several controllers would mix their output
-		plan.Output = p.stderr
+		plan.Output = safetext.Raw(p.stderr) // the user's own program may use colours
 	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*experiment.ExpressionError](err); ok {

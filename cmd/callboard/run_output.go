@@ -110,7 +110,7 @@ func runsTable(measures []experiment.Measure, results []experiment.Result) *tabl
 	t := &table{headings: []string{"SEED", "OUTCOME", "DIGEST"}, right: map[int]bool{}}
 	for _, name := range experiment.Columns(measures) {
 		t.right[len(t.headings)] = true
-		t.headings = append(t.headings, safetext.Line(name))
+		t.headings = append(t.headings, name)
 	}
 	for _, r := range results {
 		row := []string{fmt.Sprint(r.Seed), string(r.Outcome), r.Digest}

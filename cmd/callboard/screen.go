@@ -10,6 +10,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
 
 	"golang.org/x/term"
 )
@@ -83,19 +84,20 @@ func (p *program) openScreen(end func()) *screen {
 			}()
 		}
 	}
-	io.WriteString(p.stdout, "\x1b[?1049h\x1b[?25l") // another screen, no cursor
+	io.WriteString(safetext.Raw(p.stdout), "\x1b[?1049h\x1b[?25l") // another screen, no cursor
 	return s
 }
 
 func (s *screen) close() {
-	io.WriteString(s.p.stdout, "\x1b[?25h\x1b[?1049l")
+	io.WriteString(safetext.Raw(s.p.stdout), "\x1b[?25h\x1b[?1049l")
 	s.restore()
 }
 
 // draw shows what print prints, as far as there is room.
 func (s *screen) draw(print func(inner *program) error) error {
 	picture := &pictureOf{terminal: s.p.stdout}
-	if err := print(&program{stdout: picture, stderr: picture, getenv: s.p.getenv}); err != nil {
+	guarded := safetext.Guard(picture)
+	if err := print(&program{stdout: guarded, stderr: guarded, getenv: s.p.getenv}); err != nil {
 		return err
 	}
 	var b strings.Builder
@@ -111,7 +113,7 @@ func (s *screen) draw(print func(inner *program) error) error {
 		b.WriteString(line + "\x1b[K")
 	}
 	b.WriteString("\x1b[J")
-	_, err := io.WriteString(s.p.stdout, b.String())
+	_, err := io.WriteString(safetext.Raw(s.p.stdout), b.String())
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/robots"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -105,7 +106,7 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	default:
 		printer := newNotificationPrinter(p, false)
 		if fields := printer.values(result, 0); len(fields) > 0 {
-			fmt.Fprintln(p.stdout, strings.Join(fields, " "))
+			fmt.Fprintln(safetext.Raw(p.stdout), strings.Join(fields, " "))
 		} else {
 			fmt.Fprintln(p.stdout, string(result))
 		}

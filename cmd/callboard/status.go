@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -238,7 +239,7 @@ func (p *program) printParts(parts []part, s sums, show shown) {
 		if (part.kind == "link" || part.kind == "queue") && len(part.table.rows) == 0 {
 			continue // it has no neighbours; nobody serves anything
 		}
-		fmt.Fprintf(p.stdout, "\n%s (%d)\n", style.bold(part.title), len(part.table.rows))
+		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s (%d)\n", style.bold(part.title), len(part.table.rows))
 		if len(part.table.rows) > 0 {
 			left = append(left, p.printTable(&part.table)...)
 		}
@@ -246,7 +247,7 @@ func (p *program) printParts(parts []part, s sums, show shown) {
 	if len(left) > 0 {
 		slices.Sort(left)
 		text := "No room for " + strings.ToLower(strings.Join(slices.Compact(left), ", ")) + "; use a wider terminal or --json to see everything."
-		fmt.Fprintf(p.stdout, "\n%s\n", style.dim(p.wrapped(text)))
+		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s\n", style.dim(p.wrapped(text)))
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,8 +24,7 @@ func driverTable(robots []node.Robot) table {
 		if d.Tied {
 			ends = append(ends, "disconnected")
 		}
-		name := strconv.Quote(d.Name) // a client chooses it
-		t.add(r.Robot.Robot, dash(name[1:len(name)-1]), d.Command, cmp.Or(strings.Join(ends, " or "), "replaced"))
+		t.add(r.Robot.Robot, dash(d.Name), d.Command, cmp.Or(strings.Join(ends, " or "), "replaced"))
 	}
 	t.sort()
 	return t

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
 )
 
 // table is rows of cells under headings.
@@ -37,13 +38,25 @@ func (t *table) lines(w io.Writer, kind string) {
 			}
 			fields = append(fields, strings.ToLower(t.headings[i+1])+"="+cell)
 		}
-		fmt.Fprintln(w, strings.Join(fields, " "))
+		fmt.Fprintln(w, safetext.Line(strings.Join(fields, " ")))
 	}
+}
+
+// escaped returns the headings and then the rows, safe to print.
+func (t *table) escaped() [][]string {
+	rows := append([][]string{t.headings}, t.rows...)
+	for i, row := range rows {
+		rows[i] = make([]string, len(row))
+		for j, cell := range row {
+			rows[i][j] = safetext.Line(cell)
+		}
+	}
+	return rows
 }
 
 // printTabs prints the headings and rows separated by tabs.
 func (t *table) printTabs(w io.Writer) {
-	for _, row := range append([][]string{t.headings}, t.rows...) {
+	for _, row := range t.escaped() {
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
 }
@@ -53,8 +66,9 @@ func (t *table) printTabs(w io.Writer) {
 // out, then the widest texts are cut, and at last the lines. It returns the headings
 // left out.
 func (t *table) print(w io.Writer, s style, width int) (left []string) {
+	rows := t.escaped()
 	widths := make([]int, len(t.headings))
-	for _, row := range append([][]string{t.headings}, t.rows...) {
+	for _, row := range rows {
 		for i, cell := range row {
 			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
@@ -77,10 +91,10 @@ func (t *table) print(w io.Writer, s style, width int) (left []string) {
 		if width > 0 {
 			text = phrase.Cut(text, width)
 		}
-		fmt.Fprintln(w, decorate(text))
+		fmt.Fprintln(safetext.Raw(w), decorate(text))
 	}
-	line(t.headings, s.bold)
-	for _, row := range t.rows {
+	line(rows[0], s.bold)
+	for _, row := range rows[1:] {
 		line(row, func(text string) string { return text })
 	}
 	return left

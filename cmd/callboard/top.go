@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
 
 	"github.com/urfave/cli/v2"
 )
@@ -235,7 +236,7 @@ func (p *program) printLoad(l load, n network, now time.Time) {
 			shown = fmt.Sprintf("%s (%d of %d)", style.bold(part.title), room[i], len(part.table.rows))
 			part.table.rows = part.table.rows[:room[i]]
 		}
-		fmt.Fprintf(p.stdout, "\n%s\n", shown)
+		fmt.Fprintf(safetext.Raw(p.stdout), "\n%s\n", shown)
 		if len(part.table.rows) > 0 {
 			p.printTable(&part.table)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -301,7 +302,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		w.note("%d notifications were lost: %s", *e.To-e.From+1, e.Why)
 	case *callboard.Robot:
 		e.Seen = nil // the library's business
-		w.note("%s", robotState(e))
+		w.note("%s", safetext.Line(robotState(e)))
 	case *callboard.Failure:
 		w.note("%s", e.Error.Error())
 		if e.Ended {

@@ -89,6 +89,7 @@ asyncio.run(main())`, broker)
 		wantPNG(t, "js", "node", "--experimental-websocket", "--input-type=module", "-e", `
 import { Client, decodeBytes, encodeBytes } from "./callboard.js";
 const client = new Client({ brokers: [process.argv[1]] });
+await client.connect();
 const result = await client.request("skip", encodeBytes(Buffer.from("0089504e47ff", "hex")));
 console.log(Buffer.from(decodeBytes(result)).toString("hex"));
 await client.close();`, broker)

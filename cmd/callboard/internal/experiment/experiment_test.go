@@ -163,7 +163,7 @@ func TestReportsKeepTextAsText(t *testing.T) {
 	var report struct {
 		Failure junitProblem `xml:"testsuite>testcase>failure"`
 	}
-	if err := xml.Unmarshal(b.Bytes(), &report); err != nil || report.Failure != (junitProblem{Fail, results[0].Message, "stderr:  [1m</failure> "}) {
+	if err := xml.Unmarshal(b.Bytes(), &report); err != nil || report.Failure != (junitProblem{Fail, results[0].Message, `stderr: \x1b[1m</failure>\x00`}) {
 		t.Errorf("JUnit: %s, %v", &b, err)
 	}
 }
