@@ -259,6 +259,11 @@ type Device struct {
 	// ElementMounts are the poses of its elements on the robot. The pointer keeps
 	// Device comparable.
 	ElementMounts *[][6]float64 `json:"element_mounts,omitempty"`
+	// Rate is the number of data messages received per second of real time. It is 0
+	// during the first second and while the device sends nothing.
+	Rate float64 `json:"rate,omitempty"`
+	// Period is the usual step between their timestamps, in s; 0 if unknown.
+	Period float64 `json:"period,omitempty"`
 }
 
 // Geometry is a device's place and size on its robot. Poses are x, y, z, roll,

@@ -451,7 +451,7 @@ func (b *broker) list(what string) any {
 		if r.scanner { // r2 does not tell where its devices sit
 			devices[0]["geometry"] = body
 			devices = append(devices,
-				map[string]any{"interface": "laser", "index": 0, "driver": "fake", "geometry": scanner},
+				map[string]any{"interface": "laser", "index": 0, "driver": "fake", "geometry": scanner, "rate": 75, "period": 0.5},
 				map[string]any{"interface": "sonar", "index": 0, "driver": "fake", "geometry": ring})
 			for i, g := range []robots.Geometry{body, scanner, ring} {
 				d := player.Device{Geometry: g.Geometry()}

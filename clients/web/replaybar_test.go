@@ -14,6 +14,7 @@ import (
 
 // replaying is what the broker says of a replay, and what the page asked for.
 type replaying struct {
+	Start   float64  `json:"start"`
 	At      float64  `json:"at"`
 	Length  float64  `json:"length"`
 	Speed   float64  `json:"speed"`

@@ -83,13 +83,21 @@ export class Fleet {
   /** A row for each client with what it is behind, and below it one for each of its subscriptions. */
   #clients(brokers, now) {
     const clients = new Map(); // key → {name, broker, remote, attached, since, sequences, subscriptions}
+    // A broker keeps listing a client that has roamed away, and the two lists are taken at different times.
     const know = (o, broker) => {
       const key = `${o.client} ${broker} ${o.remote ?? ""}`;
-      if (!clients.has(key)) clients.set(key, { key, name: o.client, broker, remote: o.remote ?? "", attached: o.attached, since: o.since, sequences: o.sequences ?? [], subscriptions: [] });
-      return clients.get(key);
+      const id = o.client || key;
+      if (!clients.has(id)) clients.set(id, { key, name: o.client, broker, remote: o.remote ?? "", attached: o.attached, since: o.since, sequences: o.sequences ?? [], subscriptions: [] });
+      return clients.get(id);
     };
-    for (const b of brokers) for (const s of b.sessions ?? []) if (s.client || s.subscriptions) know(s, b.id);
-    for (const s of this.#subscriptions) know(s, s.broker).subscriptions.push(s);
+    const sessions = brokers.flatMap((b) => (b.sessions ?? []).map((s) => ({ ...s, broker: b.id })));
+    sessions.sort((a, b) => Number(!a.attached) - Number(!b.attached) || b.attachment - a.attachment);
+    for (const s of sessions) if (s.client || s.subscriptions) know(s, s.broker);
+    for (const s of this.#subscriptions) {
+      const c = know(s, s.broker);
+      if (s.broker === c.broker && c.subscriptions[0]?.broker !== c.broker) c.subscriptions = [];
+      if (s.broker === (c.subscriptions[0] ?? s).broker) c.subscriptions.push(s);
+    }
     const rows = [];
     for (const c of [...clients.values()].sort((a, b) => Number(!a.name) - Number(!b.name) || natural(a.key, b.key))) {
       const sum = (f) => c.sequences.reduce((all, s) => all + (f(s) ?? 0), 0);

@@ -390,18 +390,19 @@ export class WorldMap extends Emitter {
   #paintSenses(robot, senses, now) {
     if (robot.away) return;
     const [c, camera, theme, ratio] = [this.#context, this.#camera, this.#theme, this.#ratio];
+    const { time } = robot.poses.at(-1);
     const place = (reading) => {
-      if (!reading.anchor || robot.poses.at(-1).time < reading.time) reading.anchor = robot.poseAt(reading.time);
+      if (!reading.anchor || time < reading.time) reading.anchor = robot.poseAt(reading.time);
       return reading.anchor;
     };
     if (senses.sonar) {
       for (const [device, sonar] of robot.sonars) {
         const mount = robot.mounts.get(device);
-        if (mount && paint.fresh(sonar, now)) paint.paintSonar(c, camera, theme, ratio, sonar, place(sonar), mount.elements);
+        if (mount && paint.fresh(sonar, now, time)) paint.paintSonar(c, camera, theme, ratio, sonar, place(sonar), mount.elements);
       }
     }
     if (senses.scans) {
-      for (const [device, scan] of robot.scans) if (paint.fresh(scan, now)) paint.paintScan(c, camera, theme, ratio, scan, robot.scannerAt(device, place(scan)));
+      for (const [device, scan] of robot.scans) if (paint.fresh(scan, now, time)) paint.paintScan(c, camera, theme, ratio, scan, robot.scannerAt(device, place(scan)));
     }
   }
 

@@ -49,6 +49,8 @@ export class Notices {
     client.on("gap", (m) => this.#gap(m));
     client.on("fault", (f) => this.#fault(f));
     robots.on("told", (m) => this.#robot(m));
+    // A robot that returns while the connection is down appears only in the list.
+    robots.on("list", throttled(500, () => this.#returned((m) => !m.device && robots.get(m.robot)?.state === "up" && robots.get(m.robot).since > m.since)));
     client.on("failure", (f) => this.#failed(f));
     watches.on("list", () => { if (this.#filter && !watches.get(this.#filter.id)) this.filter(null); });
     byId("notices-pause").addEventListener("click", () => this.#pause(!this.#paused));
@@ -124,8 +126,16 @@ export class Notices {
     this.#faults = { at, untold: 0 };
   }
 
+  /** Puts "is away" notices in the past tense. @param {(m: {robot: string, device?: string}) => boolean} isBack */
+  #returned(isBack) {
+    const end = (entry) => entry.away && isBack(entry.away) && Object.assign(entry, { kind: "returned", text: text.notices.robot({ ...entry.away, state: "returned" }), away: null });
+    this.#waiting.forEach(end);
+    for (const slip of this.#slips) if (end(slip.entry)) slip.reword();
+  }
+
   #robot(m) {
-    this.#add({ kind: m.state === "up" ? "up" : "away", at: timeAxis.now, robot: m.robot, text: text.notices.robot(m), source: m.source });
+    if (m.state === "up") this.#returned((away) => away.robot === m.robot && away.device === m.device);
+    this.#add({ kind: m.state === "up" ? "up" : "away", at: timeAxis.now, robot: m.robot, text: text.notices.robot(m), source: m.source, away: m.state === "away" ? m : null });
   }
 
   #add(entry) {

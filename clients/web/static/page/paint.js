@@ -228,4 +228,6 @@ export function paintScale(c, camera, theme, ratio) {
 }
 
 /** Whether a scan or sonar reading is recent enough to be shown. */
-export function fresh(reading, now) { return now - reading.at < stale; }
+export function fresh(reading, now, robotTime) {
+  return now - reading.at < stale || 1000 * Math.abs(robotTime - reading.time) < stale; // a paused robot keeps its scan
+}

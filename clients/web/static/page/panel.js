@@ -27,10 +27,10 @@ class DeviceView {
       h("table", {}, h("caption", { class: "unseen" }, name), this.table));
   }
 
-  describe(device, silent, now, { theme, words }, mount) {
+  describe(device, listed, now, { theme, words }, mount) {
     const age = device?.reading ? (now - device.at) / 1000 : null;
-    setText(this.rate, device ? rate(device.meter.rate()) : "");
-    setText(this.age, silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age, device.meter.total === 1) : "");
+    setText(this.rate, listed?.rate || listed?.period ? rate(listed.rate ?? 0) : "");
+    setText(this.age, listed?.silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age, device.meter.total === 1) : "");
     if (!device?.reading || !this.item.open) return;
     if (device.interface === "custom") this.#dropMissing(device.reading);
     for (const [field, v] of Object.entries(device.reading)) {
@@ -38,7 +38,7 @@ class DeviceView {
       const row = this.#row(field, device);
       setText(row.text, withUnit(words, device.interface, field, v));
       const series = device.series.get(field);
-      if (series && row.canvas) this.#plot(row, series, now, theme, (v) => withUnit(words, device.interface, field, v), field);
+      if (series && row.canvas) this.#plot(row, series, timeAxis.now, theme, (v) => withUnit(words, device.interface, field, v), field);
     }
     if (this.#rows.has("pose") && !("pose" in device.reading)) setText(this.#rows.get("pose").text, text.robot.uncorrected);
     const scan = device.reading.angle_min !== undefined && Array.isArray(device.reading.ranges) && device.reading.ranges.length;
@@ -158,7 +158,7 @@ export class RobotPanel {
         this.#shown.set(name, view);
         byId("sensors").append(view.item);
       }
-      view.describe(this.#sensors.devices.get(name), Boolean(listed.get(name)?.silent), now, this.#look, robot.mounts.get(name));
+      view.describe(this.#sensors.devices.get(name), listed.get(name), now, this.#look, robot.mounts.get(name));
     }
     for (const [name, view] of this.#shown) {
       if (names.has(name)) continue;

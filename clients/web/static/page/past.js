@@ -4,6 +4,7 @@ import { timeAxis } from "./timeaxis.js";
 const most = 2000; // notifications kept whole
 const mostMarks = 20_000;
 const together = 250; // ms; notifications of one condition and robot that are closer are one mark
+const longest = 2000; // ms; a longer bar is several marks, each with a reading to show
 
 /**
  * What has fired while this page was open: the newest notifications whole, and
@@ -19,7 +20,7 @@ export class Past extends Emitter {
     super();
     watches.on("notified", ({ notification, matches }) => {
       const pose = robots.get(notification.robot)?.poseAt(notification.time) ?? null;
-      this.#take({ at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose });
+      this.#take({ at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose }, reach(robots.get(notification.robot), notification));
     });
     watches.on("list", () => this.#forget(watches));
   }
@@ -43,7 +44,7 @@ export class Past extends Emitter {
     return best;
   }
 
-  #take(entry) {
+  #take(entry, within) {
     const number = this.#dropped + this.#entries.length;
     this.#entries.push(entry);
     if (this.#entries.length > most * 1.25) {
@@ -53,11 +54,15 @@ export class Past extends Emitter {
     for (const { watch, state } of entry.matches) {
       if (state === false) continue;
       const key = `${watch.id} ${entry.robot}`;
-      const last = this.#newest.get(key);
-      if (last && entry.at - last.to < together && last.to - last.from < 2000) {
-        last.to = entry.at;
-        last.count++;
-        continue;
+      let last = this.#newest.get(key);
+      if (last && timeAxis.seekable && entry.at < last.to - within) last = this.#rewind(last, entry.at);
+      if (last && entry.at >= last.from - within && entry.at - last.to < within) {
+        last.to = Math.max(last.to, entry.at);
+        if (last.to - last.from < longest) {
+          last.count++;
+          this.#newest.set(key, last);
+          continue;
+        }
       }
       const mark = { from: entry.at, to: entry.at, watch, robot: entry.robot, count: 1, entry: number };
       this.#newest.set(key, mark);
@@ -65,6 +70,19 @@ export class Past extends Emitter {
     }
     if (this.#marks.length > mostMarks * 1.25) this.#marks.splice(0, this.#marks.length - mostMarks);
     this.emit("change");
+  }
+
+  /**
+   * Cuts a row off at a time from which a replay delivers it again, and returns its last mark.
+   * @param {{watch: object, robot: string}} row
+   * @param {number} at
+   */
+  #rewind({ watch, robot }, at) {
+    const inRow = (m) => m.watch === watch && m.robot === robot;
+    this.#marks = this.#marks.filter((m) => !inRow(m) || m.from < at);
+    const last = this.#marks.findLast(inRow);
+    if (last?.to > at) Object.assign(last, { to: at, count: Math.ceil((last.count * (at - last.from)) / (last.to - last.from)) });
+    return last;
   }
 
   /** A subscription that has ended takes its marks with it. */
@@ -75,4 +93,15 @@ export class Past extends Emitter {
     for (const [key, mark] of this.#newest) if (watches.get(mark.watch.id) !== mark.watch) this.#newest.delete(key);
     this.emit("change");
   }
+}
+
+/**
+ * Returns how far back, in ms, the previous match may lie for a notification to continue its bar.
+ * @param {import("./robots.js").Robot | null} robot
+ * @param {{interface: string, index: number}} n
+ * @returns {number}
+ */
+function reach(robot, n) {
+  const period = 1000 * (robot?.devices.find((d) => d.interface === n.interface && d.index === n.index)?.period ?? 0);
+  return Math.max(together, 1.5 * period);
 }

@@ -72,7 +72,10 @@ export class Robot {
   /** Takes the devices of a list, and where they sit; what is as before costs nothing. */
   equipped(devices, since) {
     const alike = (d, e) => ["interface", "index", "driver", "silent"].every((key) => d[key] === e[key]) && Boolean(d.geometry) === Boolean(e.geometry) && String(d.mount) === String(e.mount);
-    if (since === this.#equippedAt && devices.length === this.devices.length && devices.every((d, i) => alike(d, this.devices[i]))) return;
+    if (since === this.#equippedAt && devices.length === this.devices.length && devices.every((d, i) => alike(d, this.devices[i]))) {
+      devices.forEach(({ rate, period }, i) => Object.assign(this.devices[i], { rate, period }));
+      return;
+    }
     this.devices = devices;
     this.#equippedAt = since;
     for (const d of devices) {
@@ -105,6 +108,7 @@ export class Robot {
     if (jumped) {
       this.poses = [];
       this.trail.length = 0;
+      for (const scan of [...this.scans.values(), ...this.sonars.values()]) if (Math.abs(scan.time - time) < 1) scan.anchor = null; // it arrived first
     }
     Object.assign(this.#from, jumped ? { x, y, yaw } : this.pose(now));
     if (last) this.#period += Math.max(0.2, 1 / Math.max(1, this.poses.length)) * (Math.min(longestGlide, Math.max(20, now - this.#arrived)) - this.#period);

@@ -2,6 +2,7 @@ import { Emitter } from "../emitter.js";
 import { Series } from "./series.js";
 import { Meter } from "./watches.js";
 import { exactly } from "./feed.js";
+import { timeAxis } from "./timeaxis.js";
 
 const most = 64; // devices of which readings are kept
 const maxSeries = 256; // per device: a publisher may keep inventing fields
@@ -11,6 +12,7 @@ class Device {
   reading = null;
   time = 0; // s, the robot's
   at = 0; // ms, when the reading came
+  axisTime = -Infinity; // ms
   meter = new Meter();
   series = new Map(); // field → Series
 
@@ -20,15 +22,16 @@ class Device {
     this.name = `${interf}:${index}`;
   }
 
-  take(reading, time, now) {
-    Object.assign(this, { reading, time, at: now });
+  take(reading, time, now, axisTime) {
+    if (axisTime < this.axisTime - 1000) this.series.clear(); // a replay went back
+    Object.assign(this, { reading, time, at: now, axisTime });
     this.meter.add();
     for (const [field, v] of Object.entries(reading)) {
       if ((typeof v !== "number" && typeof v !== "boolean") || field === "time" || field === "index") continue;
       let series = this.series.get(field);
       if (!series && this.series.size >= maxSeries) continue;
       if (!series) this.series.set(field, (series = new Series()));
-      series.add(Number(v), now);
+      series.add(Number(v), axisTime);
     }
   }
 }
@@ -88,7 +91,7 @@ export class Sensors extends Emitter {
       if (this.devices.size >= most) return;
       this.devices.set(name, (device = new Device(n.interface, n.index)));
     }
-    device.take(n.reading, n.time, performance.now());
+    device.take(n.reading, n.time, performance.now(), timeAxis.at(n, "panel"));
     this.emit("change");
   }
 }

@@ -30,6 +30,12 @@ export class Slip {
     this.item = h("li", { class: `slip event ${kind}` }, h("span", { class: "what" }, text), this.#time);
   }
 
+  /** Shows an event's changed text and kind. */
+  reword() {
+    this.text = this.item.firstChild.textContent = this.entry.text;
+    this.item.className = `slip event ${this.entry.kind}`;
+  }
+
   #notification(toggle) {
     const { notification: n, matches } = this.entry;
     const what = matches[0].values ? values(matches[0].values) : summary(n);

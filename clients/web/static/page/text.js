@@ -104,6 +104,7 @@ export const text = {
     robot: (m) => {
       const name = m.device ? `${m.device} of ${m.robot}` : m.robot;
       if (m.state === "overflow") return `${m.robot}: ${m.lost ? plural(m.lost, "reading") : "readings"} lost before reaching the broker`;
+      if (m.state === "returned") return `${name} was away`;
       return m.state === "up" ? `${name} is up` : m.state === "away" ? `${name} is away` : `${m.robot}: ${m.state}`;
     },
   },

@@ -27,6 +27,9 @@ export class TimeAxis extends Emitter {
   /** The time of the newest reading, or the position of the replay. */
   get now() { return this.#replay?.now ?? this.#clocks.now; }
 
+  /** Whether time can run backward. */
+  get seekable() { return this.#replay !== null; }
+
   get range() {
     const to = this.#end ?? this.now;
     return { from: to - this.#span, to, following: this.#end === null };
