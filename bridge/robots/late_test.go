@@ -54,6 +54,9 @@ func TestDeviceOpensLate(t *testing.T) {
 			}
 			before := r.List()[0].Readings
 			<-time.After(10 * time.Second)
+			if d := r.List()[0].Devices[0]; d.Rate != 10 {
+				t.Errorf("%s is listed with %v readings a second, want 10", d.Interface, d.Rate)
+			}
 			if l := r.List()[0]; l.State != protocol.RobotUp || int(l.Readings-before) < 99*len(devices) {
 				t.Errorf("%d readings of %q in 10 s: %+v", l.Readings-before, devices, l)
 			}

@@ -167,7 +167,7 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 	}
 	if payload != nil {
 		m := &x.Messages[0]
-		r.countReading(d.Addr, m.Time)
+		r.countReading(d.Addr, m.Subtype, m.Time)
 		r.session.owner.fields.note(payload)
 		r.past.add(entry{at: r.session.decoded, device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
 		r.matching.Arrive(player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body})

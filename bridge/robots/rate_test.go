@@ -25,7 +25,8 @@ func TestMeter(t *testing.T) {
 	} {
 		for range c.readings {
 			now, stamp = now.Add(c.apart), stamp+c.step
-			m.add(now, stamp)
+			m.add(now, 1, stamp)
+			m.add(now, 3, stamp) // intensities of the same scan
 		}
 		now = now.Add(c.idle)
 		if m.rate(now) != c.rate || m.period() != c.period {

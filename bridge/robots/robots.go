@@ -259,7 +259,7 @@ type Device struct {
 	// ElementMounts are the poses of its elements on the robot. The pointer keeps
 	// Device comparable.
 	ElementMounts *[][6]float64 `json:"element_mounts,omitempty"`
-	// Rate is the number of data messages received per second of real time. It is 0
+	// Rate is the number of readings received per second of real time. It is 0
 	// during the first second and while the device sends nothing.
 	Rate float64 `json:"rate,omitempty"`
 	// Period is the usual step between their timestamps, in s; 0 if unknown.

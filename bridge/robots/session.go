@@ -251,7 +251,7 @@ func (s *session) Message(h player.Header, payload any) {
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
 	o.robot.playerTime, o.robot.hasTime = h.Timestamp, true
-	o.robot.countReading(o.known.Addr, h.Timestamp)
+	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if h.Interf == player.InterfaceCustom {
 		s.owner.fields.note(payload)
 	}

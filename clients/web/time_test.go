@@ -98,7 +98,7 @@ func testCurrentState(t *testing.T, chromium context.Context) {
 	b.do(func() {
 		all := row(1, 2)
 		all[0]["sessions"] = []object{{"client": "r1-guide", "attachment": 1, "subscriptions": 1}}
-		b.brokers = all
+		b.brokers, b.tally = all, object{"programs": 1, "recent": []object{}, "guides": object{}}
 		for _, at := range []string{"b1", "b2"} {
 			b.subscriptions = append(b.subscriptions, object{"client": "r1-guide", "id": "near", "condition": "laser.min < 1", "broker": at, "remote": at + ":1"})
 		}

@@ -15,6 +15,7 @@ export class Past extends Emitter {
   #dropped = 0; // entries before the first
   #marks = []; // {from, to (ms), watch, robot, count, entry: number}, oldest first
   #newest = new Map(); // "watch robot" → mark
+  #holding = new Set(); // "watch robot" of sampled conditions that have held since their last mark
 
   constructor({ watches, robots }) {
     super();
@@ -22,6 +23,7 @@ export class Past extends Emitter {
       const pose = robots.get(notification.robot)?.poseAt(notification.time) ?? null;
       this.#take({ at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose }, reach(robots.get(notification.robot), notification));
     });
+    watches.on("holds", ({ watch, robot }) => this.#holding.delete(`${watch.id} ${robot}`));
     watches.on("list", () => this.#forget(watches));
   }
 
@@ -56,7 +58,9 @@ export class Past extends Emitter {
       const key = `${watch.id} ${entry.robot}`;
       let last = this.#newest.get(key);
       if (last && timeAxis.seekable && entry.at < last.to - within) last = this.#rewind(last, entry.at);
-      if (last && entry.at >= last.from - within && entry.at - last.to < within) {
+      const held = this.#holding.has(key);
+      if (watch.flood?.holding.has(entry.robot)) this.#holding.add(key);
+      if (last && entry.at >= last.from - within && (held || entry.at - last.to < within)) {
         last.to = Math.max(last.to, entry.at);
         if (last.to - last.from < longest) {
           last.count++;
