@@ -64,6 +64,7 @@ type key struct {
 var drawn = map[key][]*Drawing{
 	{player.InterfaceLaser, iface.DataLaserScan}:                {drawing("/scan", "foxglove.LaserScan", laserScan)},
 	{player.InterfaceLaser, iface.DataLaserScanpose}:            {drawing("/scan", "foxglove.LaserScan", laserScanpose)},
+	{player.InterfaceLaser, iface.DataLaserScanangle}:           {drawing("/scan", "foxglove.LaserScan", laserScanangle)},
 	{player.InterfaceRanger, iface.DataRangerRange}:             {drawing("/scan", "foxglove.LaserScan", rangerScan), drawing("/rays", "foxglove.SceneUpdate", rangerRays)},
 	{player.InterfaceRanger, iface.DataRangerRangestamped}:      {drawing("/scan", "foxglove.LaserScan", stampedScan), drawing("/rays", "foxglove.SceneUpdate", stampedRays)},
 	{player.InterfaceSonar, iface.DataSonarRanges}:              {drawing("/rays", "foxglove.SceneUpdate", sonarRays)},

@@ -264,3 +264,11 @@ func TestRounding(t *testing.T) {
 type nopTB struct{ testing.TB }
 
 func (nopTB) Helper() {}
+
+func TestUnevenBearings(t *testing.T) {
+	scan := &iface.LaserDataScanangle{Ranges: []float32{1, 2, 3}, Angles: []float32{-0.5, 0, 1}, Intensity: []uint8{4, 5, 6}}
+	const want = `"start_angle":-0.5,"end_angle":1,"ranges":[1,2,1e999,3],"intensities":[4,5,0,6]}`
+	if got := drawn(t, device(player.InterfaceLaser), iface.DataLaserScanangle, scan)["foxglove.LaserScan"]; !strings.HasSuffix(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -8,10 +8,14 @@ import (
 	"callboard/player/iface"
 )
 
+func (c *Context) scanLimits() player.RangeLimits {
+	return player.RangeLimits{Min: cmp.Or(c.Device, &player.Device{}).MinRange(), Max: math.Inf(1)}
+}
+
 // appendRanges appends a scan's ranges, rounded. An invalid range becomes
 // infinity, which viewers do not draw.
 func appendRanges[T float32 | float64](b []byte, c *Context, values []T) []byte {
-	limits := player.RangeLimits{Min: cmp.Or(c.Device, &player.Device{}).MinRange(), Max: math.Inf(1)}
+	limits := c.scanLimits()
 	b = append(b, `,"ranges":[`...)
 	for i, v := range values {
 		if i > 0 {
@@ -48,6 +52,26 @@ func laserScan(b []byte, c *Context, p *iface.LaserData) []byte {
 
 func laserScanpose(b []byte, c *Context, p *iface.LaserDataScanpose) []byte {
 	return laserScan(b, c, &p.Scan)
+}
+
+// laserScanangle draws each beam at its own bearing. Slots between beams are infinite.
+func laserScanangle(b []byte, c *Context, p *iface.LaserDataScanangle) []byte {
+	from, to, slots := p.EvenBeams(c.scanLimits())
+	even := iface.LaserData{MinAngle: float32(from), MaxAngle: float32(to), Ranges: make([]float32, len(slots))}
+	if len(p.Intensity) == len(p.Ranges) {
+		even.Intensity = make([]uint8, len(slots))
+	}
+	for i, beam := range slots {
+		if beam < 0 {
+			even.Ranges[i] = float32(math.Inf(1))
+			continue
+		}
+		even.Ranges[i] = p.Ranges[beam]
+		if even.Intensity != nil {
+			even.Intensity[i] = p.Intensity[beam]
+		}
+	}
+	return laserScan(b, c, &even)
 }
 
 // rangerScan draws a scanner: a ranger with one element.

@@ -109,6 +109,12 @@ func (r *jsonReader) message(t *Type, v any, at string) (Message, error) {
 	if v != nil && !ok {
 		return nil, wrong(at, "an object ("+t.Name+")", v)
 	}
+	for ros2, ros1 := range ros1Fields[t.Name] {
+		if object[ros1] == nil && object[ros2] != nil {
+			object[ros1] = object[ros2]
+		}
+		delete(object, ros2)
+	}
 	m := make(Message, len(t.Fields))
 	for i := range t.Fields {
 		f := &t.Fields[i]

@@ -116,6 +116,9 @@ func LookupService(name string) *Service { return services[ros1Name(name, "srv")
 
 func ros1Name(name, part string) string {
 	if pkg, rest, ok := strings.Cut(name, "/"); ok {
+		if pkg == "rosapi_msgs" {
+			return "rosapi/" + strings.TrimPrefix(rest, part+"/")
+		}
 		if rest, ok := strings.CutPrefix(rest, part+"/"); ok {
 			return pkg + "/" + rest
 		}

@@ -14,14 +14,14 @@ type Details struct {
 // Details returns the type's definition and those that it needs, itself first.
 func (t *Type) Details() []Details {
 	var all []Details
-	timed := false
+	listed := map[string]bool{}
 	for _, one := range t.nested(nil) {
 		all = append(all, one.details())
 		for _, f := range one.Fields {
-			if (f.Type == "time" || f.Type == "duration") && !timed {
-				timed = true
+			if (f.Type == "time" || f.Type == "duration") && !listed[f.Type] {
+				listed[f.Type] = true
 				all = append(all, Details{
-					Type: "time", FieldNames: []string{"secs", "nsecs"}, FieldTypes: []string{"int32", "int32"}, FieldArrays: []int{Scalar, Scalar},
+					Type: f.Type, FieldNames: []string{"secs", "nsecs"}, FieldTypes: []string{"int32", "int32"}, FieldArrays: []int{Scalar, Scalar},
 					Examples: []string{"0", "0"}, ConstNames: []string{}, ConstValues: []string{},
 				})
 			}

@@ -10,6 +10,9 @@ const (
 // AppendLog appends a rosgraph_msgs/Log.
 func AppendLog(b []byte, f Format, now Stamp, level uint8, node, message string) []byte {
 	e := Begin(b, f)
+	if e.ros2 {
+		e.Time("stamp", now) // ROS 2 has no header here
+	}
 	e.Begin("header")
 	e.Uint32("seq", 0)
 	e.Time("stamp", now)

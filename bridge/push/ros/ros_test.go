@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -332,5 +333,35 @@ func BenchmarkScan(b *testing.B) {
 			}
 			b.ReportMetric(float64(len(out)), "bytes")
 		})
+	}
+}
+
+func TestUnevenBearings(t *testing.T) {
+	p := &iface.LaserDataScanangle{MaxRange: 8, Ranges: []float32{1, 2, 3}, Angles: []float32{-0.5, 0, 1}, Intensity: []uint8{4, 5, 6}}
+	text, _ := scan.Append(nil, JSON, reading(t, device(player.InterfaceLaser), p))
+	for _, want := range []string{`"angle_min":-0.5,"angle_max":1,"angle_increment":0.5,`, `"range_max":8,"ranges":[1,2,9,3],"intensities":[4,5,0,6]`} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("no %s in %s", want, text)
+		}
+	}
+}
+
+// Every time and duration gets the ROS 2 fields, and the result can be published back.
+func TestROS2Times(t *testing.T) {
+	times := regexp.MustCompile(`"secs":(\d+),"nsecs":(\d+)`)
+	for d, r := range readings(t) {
+		for _, k := range KindsOf(d) {
+			plain, _ := k.Append(nil, JSON, r)
+			got, _ := k.Append(nil, JSON2, r)
+			if want := times.ReplaceAll(plain, []byte(`$0,"sec":$1,"nanosec":$2`)); !bytes.Equal(got, want) {
+				t.Errorf("got %s, want %s", got, want)
+			}
+			if _, err := Lookup(k.Type).FromJSON(got, Stamp{}); err != nil {
+				t.Error(err)
+			}
+			if binary, _ := k.Append(nil, CBOR2, r); bytes.Count(binary, []byte("nanosec")) != len(times.FindAll(plain, -1)) {
+				t.Errorf("%s in CBOR: %q", k.Name, binary)
+			}
+		}
 	}
 }

@@ -16,9 +16,15 @@ func writeScan(e *Encoder, r *Reading) bool {
 	if !ok {
 		return false
 	}
-	step := 0.0
-	if n := len(r.ranges); n > 1 {
-		step = (to - from) / float64(n-1)
+	beams := len(r.ranges)
+	var slots []int
+	if p := payloadOf[iface.LaserDataScanangle](r); p != nil && len(p.Ranges) == beams {
+		from, to, slots = p.EvenBeams(player.RangeLimits{Min: least, Max: most})
+		r.ranges = spread(r.ranges, slots, most+1) // clients discard ranges above range_max
+	}
+	step, written := 0.0, len(r.ranges)
+	if written > 1 {
+		step = (to - from) / float64(written-1)
 	}
 	r.header(e, r.Frame)
 	e.Float32("angle_min", float32(from))
@@ -29,8 +35,26 @@ func writeScan(e *Encoder, r *Reading) bool {
 	e.Float32("range_min", float32(least))
 	e.Float32("range_max", float32(most))
 	Float32s(e, "ranges", r.ranges)
-	r.intensities(e)
+	intensities := r.intensities()
+	switch {
+	case len(intensities) != beams || written == 0:
+		intensities = nil
+	case slots != nil:
+		intensities = spread(intensities, slots, 0)
+	}
+	Float32s(e, "intensities", intensities)
 	return true
+}
+
+// spread returns the value of each slot's beam, or empty for a slot without one.
+func spread(values []float64, slots []int, empty float64) []float64 {
+	out := make([]float64, len(slots))
+	for i, beam := range slots {
+		if out[i] = empty; beam >= 0 {
+			out[i] = values[beam]
+		}
+	}
+	return out
 }
 
 // scan takes the ranges of a scan, and where it begins and ends.
@@ -52,9 +76,6 @@ func (r *Reading) scan() (from, to, least, most float64, ok bool) {
 	case payloadOf[iface.LaserDataScanangle](r) != nil:
 		p := payloadOf[iface.LaserDataScanangle](r)
 		narrow(p.Ranges)
-		if n := len(p.Angles); n > 0 {
-			from, to = float64(p.Angles[0]), float64(p.Angles[n-1])
-		}
 		most = float64(p.MaxRange)
 	default:
 		c := r.rangerConfig()
@@ -109,9 +130,8 @@ func (r *Reading) rangerRanges() bool {
 	return false
 }
 
-// intensities writes a scan's intensities: as many as ranges, or none.
-func (r *Reading) intensities(e *Encoder) {
-	n := len(r.ranges)
+// intensities returns a scan's intensities. It overwrites r.ranges.
+func (r *Reading) intensities() []float64 {
 	var small []uint8
 	switch {
 	case payloadOf[iface.LaserData](r) != nil:
@@ -130,10 +150,7 @@ func (r *Reading) intensities(e *Encoder) {
 	} else if p := payloadOf[iface.RangerDataIntnsstamped](r); p != nil {
 		r.ranges = append(r.ranges, p.Data.Intensities...)
 	}
-	if len(r.ranges) != n {
-		r.ranges = r.ranges[:0]
-	}
-	Float32s(e, "intensities", r.ranges)
+	return r.ranges
 }
 
 // ring returns the points that a ring of ranges sees, in the robot's frame, with

@@ -67,7 +67,7 @@ func writeBattery(e *Encoder, r *Reading) bool {
 	r.header(e, FrameBase)
 	e.Float32("voltage", float32(volts))
 	e.Float32("temperature", unknown)
-	e.Float32("current", float32(-watts/volts))
+	e.Float32("current", float32(current(watts, volts, status == 1)))
 	e.Float32("charge", unknown)
 	e.Float32("capacity", unknown)
 	e.Float32("design_capacity", unknown)
@@ -81,6 +81,18 @@ func writeBattery(e *Encoder, r *Reading) bool {
 	e.String("location", "")
 	e.String("serial_number", "")
 	return true
+}
+
+// current returns a battery's current in A, negative unless it is charging. The sign
+// of watts is no guide: consumption is negative for roomba and positive for roboteq.
+func current(watts, volts float64, charging bool) float64 {
+	if !(volts > 0) {
+		return math.NaN()
+	}
+	if charging || watts == 0 {
+		return math.Abs(watts) / volts
+	}
+	return -math.Abs(watts) / volts
 }
 
 func writeFix(e *Encoder, r *Reading) bool {

@@ -25,3 +25,20 @@ func TestSentinelsAreNaN(t *testing.T) {
 		}
 	}
 }
+
+func TestBatteryCurrent(t *testing.T) {
+	for p, want := range map[iface.PowerData]string{
+		{Valid: 31, Volts: 12, Watts: -24}:               "-2", // roomba
+		{Valid: 31, Volts: 12, Watts: 24, Charging: 1}:   "2",
+		{Valid: 31, Volts: 12, Watts: -24, Charging: -1}: "-2",
+		{Valid: 3, Volts: 12, Watts: 24}:                 "-2", // roboteq
+		{Valid: 31, Volts: 12, Watts: -24, Charging: 1}:  "2",  // from a bag
+		{Valid: 1, Volts: 12, Watts: 24}:                 "null",
+		{Valid: 3, Watts: 24}:                            "null",
+	} {
+		text, _ := kinds[player.InterfacePower][0].Append(nil, JSON, reading(t, device(player.InterfacePower), &p))
+		if !strings.Contains(string(text), `"current":`+want+",") {
+			t.Errorf("%+v: got %s, want the current %s", p, text, want)
+		}
+	}
+}
