@@ -180,6 +180,9 @@ func (r *rosReplay) hears(l *line) {
 			return
 		}
 		got := r.answerTo(l.Conn, id)
+		if now, ok := at(l.object, "values", "time").(map[string]any); ok { // get_time also has the ROS 2 fields
+			now["sec"], now["nanosec"] = now["secs"], now["nsecs"]
+		}
 		r.compared++
 		if got["service"] != service || got["result"] != l.object["result"] || shape(id) != shape(got["id"]) {
 			r.t.Errorf("got %.300v, expected %.300v", got, l.object)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"testing"
+	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/push/rosgraph"
@@ -64,6 +65,17 @@ func (robots) List(context.Context, string, attach.Grant) (any, error) {
 func (robots) Command(context.Context, attach.Grant, protocol.Command) (any, error) {
 	return map[string]float64{"x": 1, "y": 2, "yaw": 3}, nil
 }
+
+// Connect gives the graph's own connections one reading, at 12.5 s.
+func (robots) Connect(out attach.Outbox, _ string) uint64 {
+	out.Notify(protocol.Notify{Time: 12.5}, time.Time{})
+	return 1
+}
+
+func (robots) Hello(context.Context, uint64, protocol.Hello, attach.Grant) error {
+	return context.Canceled
+}
+func (robots) Disconnect(uint64, attach.Ending) {}
 
 // page takes what is written.
 type page struct {

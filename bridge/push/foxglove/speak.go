@@ -1,6 +1,7 @@
 package foxglove
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"strconv"
@@ -107,6 +108,7 @@ func (c *client) Send(to attach.Messages, m any) {
 			if t := sub.channel.topic; t != nil && t.Map != nil && maps[sub] != nil && maps[sub] != t.Map {
 				c.latched(to, sub)
 			}
+			c.static(to, sub)
 		}
 	case *rosgraph.GoalEnded:
 		c.goalEnded(to, m)
@@ -152,7 +154,19 @@ func (c *client) latched(to attach.Messages, sub *subscription) {
 		return
 	}
 	if t := sub.channel.topic; t.Map != nil {
-		data(to, sub.id, c.member.Started().Nanoseconds(), t.Map.Message(ros.ROS1, t.Use))
+		data(to, sub.id, t.Map.Grid.Loaded.Nanoseconds(), t.Map.Message(ros.ROS1, t.Use))
+	}
+	c.static(to, sub)
+}
+
+// static writes /tf_static if sub is for that topic and the frames have changed. mu is held.
+func (c *client) static(to attach.Messages, sub *subscription) {
+	if t := sub.channel.topic; t == nil || t.Use != rosgraph.Static {
+		return
+	}
+	if body := c.member.StaticTransforms(ros.ROS1); !bytes.Equal(body, sub.static) {
+		sub.static = body
+		data(to, sub.id, c.member.Now().Nanoseconds(), body)
 	}
 }
 
@@ -211,17 +225,17 @@ func (c *client) failed(to attach.Messages, write func(*said), e *protocol.Error
 
 // event says what has happened on /rosout and /callboard/status. mu is held.
 func (c *client) event(to attach.Messages, m any, text string) {
-	now := rosgraph.Now()
 	for _, sub := range c.subs {
 		t := sub.channel.topic
 		switch {
 		case t == nil:
 		case t.Use == rosgraph.Log:
+			now := c.member.Now()
 			data(to, sub.id, now.Nanoseconds(), ros.AppendLog(nil, ros.ROS1, now, ros.LogWarn, rosgraph.Node, text))
 		case t.Use == rosgraph.Events:
 			e := ros.Begin(nil, ros.ROS1)
 			e.Text("data", protocol.AppendMessage(nil, m))
-			data(to, sub.id, now.Nanoseconds(), e.Bytes())
+			data(to, sub.id, c.member.Now().Nanoseconds(), e.Bytes())
 		}
 	}
 }

@@ -14,6 +14,7 @@ type subscription struct {
 	channel *channel
 	broker  string // its id at the broker; "": nothing is asked of it
 	count   uint64
+	static  []byte // the last message of /tf_static
 }
 
 // begun says that a client has subscribed: what is latched goes out.
@@ -49,6 +50,9 @@ func (c *client) subscribe(ctx context.Context, id, to uint32) {
 	case full:
 		c.status(levelError, "Too many subscriptions; ignoring subscription")
 		return
+	}
+	if topic != nil && (topic.Use == rosgraph.Log || topic.Use == rosgraph.Events || topic.Use == rosgraph.Static) {
+		c.member.AwaitClock()
 	}
 	sub := &subscription{id: id, channel: ch}
 	c.mu.Lock()

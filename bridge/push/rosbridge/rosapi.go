@@ -55,7 +55,7 @@ func newRosapi() map[string]*api {
 			return details(args.Text("type"), response(args.Text("type")))
 		}},
 		"action_servers":  {"rosapi/GetActionServers", (*client).actionServers},
-		"get_time":        {"rosapi/GetTime", func(*client, ros.Message) (any, error) { return object{"time": stamp(rosgraph.Now())}, nil }},
+		"get_time":        {"rosapi/GetTime", getTime},
 		"get_param_names": {"rosapi/GetParamNames", func(c *client, _ ros.Message) (any, error) { return object{"names": rosgraph.Params}, nil }},
 		"get_param":       {"rosapi/GetParam", getParam},
 		"has_param": {"rosapi/HasParam", func(c *client, args ros.Message) (any, error) {
@@ -73,6 +73,11 @@ func absolute(name string) string { return "/" + strings.TrimPrefix(name, "/") }
 // need not name a type.
 func stamp(t ros.Stamp) object {
 	return object{"secs": t.Sec, "nsecs": t.Nsec, "sec": t.Sec, "nanosec": t.Nsec}
+}
+
+func getTime(c *client, _ ros.Message) (any, error) {
+	c.member.AwaitClock()
+	return object{"time": stamp(c.member.Now())}, nil
 }
 
 // topics returns the topics that the client may see.
@@ -150,9 +155,9 @@ func (c *client) services(programs bool) map[string]served {
 
 // serviceNames returns the services of a type, all of them for "".
 func (c *client) serviceNames(kind string) []string {
-	names := []string{}
+	names, known := []string{}, ros.LookupService(kind)
 	for name, s := range c.services(true) {
-		if kind == "" || kind == s.kind {
+		if kind == "" || kind == s.kind || known != nil && known.Name == s.kind {
 			names = append(names, name)
 		}
 	}
@@ -220,6 +225,9 @@ func response(service string) *ros.Type {
 func details(name string, t *ros.Type) (any, error) {
 	if t == nil {
 		return nil, wrong("type %q is unknown; expected one that rosapi lists", name[:min(len(name), maxName)])
+	}
+	if ros.IsROS2(name) {
+		return object{"typedefs": t.DetailsWithROS2()}, nil
 	}
 	return object{"typedefs": t.Details()}, nil
 }

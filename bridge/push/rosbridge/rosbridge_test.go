@@ -273,6 +273,17 @@ func (robots) Command(context.Context, attach.Grant, protocol.Command) (any, err
 	return map[string]float64{"x": 1, "y": 2, "yaw": 3}, nil
 }
 
+// Connect gives the graph's own connections one reading, at 12.5 s.
+func (robots) Connect(out attach.Outbox, _ string) uint64 {
+	out.Notify(protocol.Notify{Time: 12.5}, time.Time{})
+	return 1
+}
+
+func (robots) Hello(context.Context, uint64, protocol.Hello, attach.Grant) error {
+	return context.Canceled
+}
+func (robots) Disconnect(uint64, attach.Ending) {}
+
 // page takes what is written.
 type page struct{ b []byte }
 
@@ -359,4 +370,19 @@ func (b *book) Begin(bool) []byte { return nil }
 func (b *book) End(text []byte)   { b.all = append(b.all, string(text)) }
 func (b *book) EndWith(text, shared, tail []byte) {
 	b.End(append(append(text, shared...), tail...))
+}
+
+func TestROS2Log(t *testing.T) {
+	s := New(rosgraph.New(rosgraph.Config{Broker: robots{}}), 100).Attach(t.Context(), &nobody{grant: attach.Grant{Subscribe: true}}, "")
+	defer s.End()
+	if err := s.Receive(t.Context(), false, []byte(`{"op":"subscribe","topic":"/rosout","type":"rcl_interfaces/msg/Log"}`)); err != nil {
+		t.Fatal(err)
+	}
+	var p book
+	s.Send(&p, &protocol.Robot{Robot: "r0", State: protocol.RobotAway})
+	for _, want := range []string{`"msg":{"stamp":`, `"sec":12,"nanosec":500000000`, `"level":30`} {
+		if !strings.Contains(strings.Join(p.all, ""), want) {
+			t.Errorf("no %s in %q", want, p.all)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package rosbridge
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"time"
@@ -132,7 +133,7 @@ func (c *client) write(to attach.Messages, s *stream, f ros.Format, body []byte)
 	case f == ros.CBOR || f == ros.CBOR2:
 		to.EndWith(append(to.Begin(true), s.head[1]...), body, nil)
 	case f == ros.ROS1:
-		now := rosgraph.Now()
+		now := c.member.Now()
 		b := ros.AppendCBORMap(append(to.Begin(true), s.head[1]...), 3)
 		b = ros.AppendCBORUint(ros.AppendCBORText(b, "secs"), uint64(now.Sec))
 		b = ros.AppendCBORUint(ros.AppendCBORText(b, "nsecs"), uint64(now.Nsec))
@@ -210,6 +211,14 @@ func (c *client) latched(to attach.Messages, s *stream, begun bool) {
 	if t == nil || !t.Latched || len(s.subs) == 0 {
 		return
 	}
+	if t.Use == rosgraph.Static {
+		f := s.encoding()
+		if body := c.member.StaticTransforms(f); body != nil && (begun || !bytes.Equal(body, s.latest)) {
+			s.latest = body
+			c.write(to, s, f, body)
+		}
+		return
+	}
 	if t.Map == nil {
 		if begun && s.latest != nil && s.format == s.encoding() {
 			c.write(to, s, s.format, s.latest)
@@ -249,11 +258,11 @@ func (c *client) failed(to attach.Messages, e *protocol.Error) {
 	c.withdraw(func(o *offer) bool { return o.id == e.ID })
 	sub := c.asked.By(e.ID)
 	if sub == nil {
-		c.writeText(to, newStatus(nil, levelError, p).text, 0)
+		c.writeError(to, nil, p)
 		return
 	}
 	p.position = sub.stream.topic.Unwrap(e.Position)
-	c.writeText(to, newStatus(sub.id, levelError, p).text, 0)
+	c.writeError(to, sub.id, p)
 }
 
 // robot says what has become of a robot, on the topics that are for that.
@@ -278,9 +287,7 @@ func (c *client) gap(to attach.Messages, g *protocol.Gap) {
 	if g.To != nil {
 		message = fmt.Sprintf("%d readings were dropped: %s", *g.To-g.From+1, g.Why)
 	}
-	if c.level >= levelError {
-		c.writeText(to, newStatus(nil, levelError, &problem{message: message}).text, 0)
-	}
+	c.writeError(to, nil, &problem{message: message})
 	c.event(to, g, ros.LogWarn, message)
 }
 
@@ -293,7 +300,11 @@ func (c *client) event(to attach.Messages, m any, level uint8, message string) {
 		f := s.encoding()
 		switch s.topic.Use {
 		case rosgraph.Log:
-			c.say(to, s, f, ros.AppendLog(nil, f, rosgraph.Now(), level, rosgraph.Node, message))
+			severity := level
+			if s.ros2Log && f != ros.ROS1 {
+				severity = ros.ROS2LogLevel(level)
+			}
+			c.say(to, s, f, ros.AppendLog(nil, f, c.member.Now(), severity, rosgraph.Node, message))
 		case rosgraph.Events:
 			c.say(to, s, f, text(f, protocol.AppendMessage(nil, m)))
 		}

@@ -40,6 +40,7 @@ type settings struct {
 	fragment    int           // characters of a message that come in one; 0: all
 	compression compression
 	ros2        bool // the type was named as in ROS 2
+	ros2Log     bool // the type is rcl_interfaces/Log
 }
 
 // encoding returns the format of the messages.
@@ -57,7 +58,7 @@ func (s settings) merge(o settings) settings {
 		s.fragment = o.fragment
 	}
 	s.compression = max(s.compression, o.compression)
-	s.ros2 = s.ros2 || o.ros2
+	s.ros2, s.ros2Log = s.ros2 || o.ros2, s.ros2Log || o.ros2Log
 	return s
 }
 

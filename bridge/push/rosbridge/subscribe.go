@@ -61,6 +61,9 @@ func (c *client) read(m message) (a asking, err error) {
 		return a, err
 	}
 	a.ros2 = ros.IsROS2(a.kind)
+	if ros.IsROS2Log(a.kind) {
+		a.kind, a.ros2, a.ros2Log = "rosgraph_msgs/Log", true, true
+	}
 	throttle, err := m.number("throttle_rate", maxThrottle)
 	if err != nil {
 		return a, err
@@ -132,6 +135,9 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 	asked, needed, err := wants(s, topic, &a)
 	if err != nil {
 		return err
+	}
+	if a.compression == cborRaw || topic != nil && topic.Use == rosgraph.Log {
+		c.member.AwaitClock() // these messages carry the current time
 	}
 	if needed {
 		if err := c.asked.Ask(ctx, c.conn, sub, &sub.broker, asked); err != nil {

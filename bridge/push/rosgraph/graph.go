@@ -48,6 +48,7 @@ type Graph struct {
 	snapshot atomic.Pointer[Snapshot]
 	shared   shared
 	started  ros.Stamp
+	clock    simClock
 
 	refreshing sync.Mutex // held while the broker is asked
 	refreshed  time.Time  // when it was asked last; zero: never
@@ -94,11 +95,14 @@ func New(c Config) *Graph {
 	return g
 }
 
-// Now returns the time, as ROS has it.
+// Now returns wall time. For a time that a client sees, use Member.Now.
 func Now() ros.Stamp { return ros.StampOf(float64(time.Now().UnixMicro()) / 1e6) }
 
 // Started returns when the graph was made.
 func (g *Graph) Started() ros.Stamp { return g.started }
+
+// Logger returns the log of the ROS dialects.
+func (g *Graph) Logger() *slog.Logger { return g.log }
 
 // Snapshot returns what there is now.
 func (g *Graph) Snapshot() *Snapshot { return g.snapshot.Load() }
@@ -270,10 +274,14 @@ func (g *Graph) findPlans(ctx context.Context, list []robots.Robot) {
 		if g.config.Grid != nil {
 			cells = g.config.Grid(r.World)
 		}
-		if old := g.plans[r.World]; !ok || old != nil && old.cells == cells && bytes.Equal(old.source, source) {
+		loaded := g.started
+		if slices.ContainsFunc(list, func(o robots.Robot) bool { return o.World == r.World && g.starts[o.Robot] != nil }) {
+			loaded = ros.Stamp{} // wall time would be far in the simulation's future
+		}
+		if old := g.plans[r.World]; !ok || old != nil && old.Grid.Loaded == loaded && old.cells == cells && bytes.Equal(old.source, source) {
 			continue
 		}
-		plan, err := newPlan(r.World, source, cells, g.started)
+		plan, err := newPlan(r.World, source, cells, loaded)
 		if err != nil {
 			g.log.Warn("cannot convert a floor plan to a map", slog.String("world", r.World), slog.Any("error", err))
 			continue

@@ -263,18 +263,7 @@ func (m *Member) Places() []ros.Transform {
 		c := a.Correction
 		m.places = append(m.places, ros.Transform{Parent: mapFrame, Child: r.Frames + ros.FrameOdom, Pose: player.Pose{X: c.X, Y: c.Y, Yaw: c.Yaw}})
 	}
-	m.places = append(m.places,
-		ros.Transform{Parent: r.Frames + ros.FrameOdom, Child: r.Frames + ros.FrameFootprint, Pose: at},
-		ros.Transform{Parent: r.Frames + ros.FrameFootprint, Child: r.Frames + ros.FrameBase})
-	for _, d := range r.Devices {
-		if d.Frame == ros.FrameBase {
-			continue
-		}
-		on := d.known.Mount()
-		if d.Geometry != nil {
-			on.Z += r.top()
-		}
-		m.places = append(m.places, ros.Transform{Parent: r.Frames + ros.FrameBase, Child: r.Frames + d.Frame, Pose: on})
-	}
+	m.places = append(m.places, ros.Transform{Parent: r.Frames + ros.FrameOdom, Child: r.Frames + ros.FrameFootprint, Pose: at})
+	m.places = r.appendMounts(m.places)
 	return m.places
 }

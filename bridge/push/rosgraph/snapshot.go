@@ -37,6 +37,8 @@ const (
 	ActionStatus   // move_base/status
 	ActionFeedback // move_base/feedback
 	ActionResult   // move_base/result
+
+	Static // /tf_static
 )
 
 // Topic is a topic that clients may subscribe to, or publish on.
@@ -174,6 +176,7 @@ func build(k known) *Snapshot {
 		s.add(&Topic{Name: "/clock", Type: "rosgraph_msgs/Clock", Use: Clock})
 	}
 	s.add(&Topic{Name: "/tf", Type: "tf2_msgs/TFMessage", Use: Transforms})
+	s.add(&Topic{Name: "/tf_static", Type: "tf2_msgs/TFMessage", Use: Static, Latched: true})
 	s.add(&Topic{Name: "/rosout", Type: "rosgraph_msgs/Log", Use: Log})
 	s.add(&Topic{Name: "/callboard/status", Type: "std_msgs/String", Use: Events})
 	slices.SortFunc(s.Topics, func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
