@@ -35,6 +35,7 @@ func TestContentTypes(t *testing.T) {
 		".html": "text/html; charset=utf-8",
 		".js":   "text/javascript; charset=utf-8",
 		".css":  "text/css; charset=utf-8",
+		"":      "text/plain; charset=utf-8",
 		".svg":  "image/svg+xml",
 	}
 	server := httptest.NewServer(http.FileServerFS(web.FS()))
@@ -58,7 +59,7 @@ func TestContentTypes(t *testing.T) {
 // references finds what a file names of others.
 var references = map[string]*regexp.Regexp{
 	".html": regexp.MustCompile(`\s(?:src|href)="([^"#]+)"`),
-	".js":   regexp.MustCompile(`(?m)^(?:import|export)\s[^;]*?from "([^"]+)"`),
+	".js":   regexp.MustCompile(`(?m)(?:^(?:import|export)\s[^;]*?from |await import\(|href: new URL\()"([^"]+)"`),
 	".css":  regexp.MustCompile(`url\("?([^")]+)"?\)|@import\s+"([^"]+)"`),
 }
 
@@ -66,7 +67,7 @@ var references = map[string]*regexp.Regexp{
 // every file is named by another, and every icon that is used is there.
 func TestReferences(t *testing.T) {
 	files := read(t)
-	named := map[string]bool{"index.html": true}
+	named := map[string]bool{"index.html": true, "lib/uplot/LICENSE": true}
 	for name, body := range files {
 		pattern := references[path.Ext(name)]
 		if pattern == nil {
@@ -133,7 +134,7 @@ func TestNothingInlineNorForeign(t *testing.T) {
 		"a script without a file":  regexp.MustCompile(`(?is)<script(?:[^>]*\s)?(?:type="[^"]*")?>`),
 		"an inline style sheet":    regexp.MustCompile(`(?i)<style[\s>]`),
 		"a style attribute":        regexp.MustCompile(`(?i)<[^>]+\sstyle\s*=`),
-		"an inline handler":        regexp.MustCompile(`(?i)<[^>]+\son[a-z]+\s*=`),
+		"an inline handler":        regexp.MustCompile(`(?i)<[a-z][^>]*\son[a-z]+\s*=`),
 		"a javascript: address":    regexp.MustCompile(`(?i)javascript:`),
 		"a style attribute set":    regexp.MustCompile(`setAttribute\(\s*"style"`),
 		"evaluated text":           regexp.MustCompile(`\beval\(|new Function\(|innerHTML|outerHTML|insertAdjacentHTML|document\.write`),

@@ -13,23 +13,24 @@ export class Address {
   #written = "";
   #write = throttled(period, () => this.#note());
 
-  /** @param {{views: object, robots: object, watches: object, map: object, timeline: object, replay: object}} parts */
+  /** @param {{views: object, robots: object, watches: object, map: object, timeline: object, replay: object, plot: object}} parts */
   constructor(parts) {
     this.#parts = parts;
-    const { views, robots, watches, map, timeline, replay } = parts;
+    const { views, robots, watches, map, timeline, replay, plot } = parts;
     views.on("show", this.#write);
     robots.on("select", this.#write);
     watches.on("list", this.#write);
     map.on("view", this.#write);
     timeline.on("window", this.#write);
     replay.on("change", this.#write);
+    plot.on("change", this.#write);
     window.addEventListener("hashchange", () => { if (location.hash !== this.#written) this.take(); });
   }
 
   /** Shows what the address says. */
   take() {
     const said = new URLSearchParams(location.hash.slice(1));
-    const { views, robots, watches, map, timeline, replay } = this.#parts;
+    const { views, robots, watches, map, timeline, replay, plot } = this.#parts;
     if (said.has("robot")) robots.want(said.get("robot"));
     if (said.has("view")) views.show(said.get("view"));
     const [x, y, scale] = (said.get("map") ?? "").split(",").map(Number);
@@ -38,11 +39,12 @@ export class Address {
     if (Number.isFinite(until)) timeline.look(until);
     const at = Number(said.get("at") ?? NaN);
     if (Number.isFinite(at)) replay.begin(at);
+    if (said.get("plot")) plot.show(said.get("plot"), said.get("plot-robots") ?? "");
     for (const text of said.getAll("condition").slice(0, mostConditions)) watches.want(spec(text));
   }
 
   #note() {
-    const { views, robots, watches, map, timeline, replay } = this.#parts;
+    const { views, robots, watches, map, timeline, replay, plot } = this.#parts;
     const said = new URLSearchParams();
     if (views.current !== "conditions") said.set("view", views.current);
     if (robots.selected !== null) said.set("robot", robots.selected);
@@ -53,6 +55,8 @@ export class Address {
     }
     if (!timeline.window.following) said.set("until", new Date(timeline.window.to).toISOString());
     if (replay.view && !replay.view.playing) said.set("at", replay.view.at.toFixed(1));
+    if (plot.query) said.set("plot", plot.query.source);
+    if (plot.query?.robots) said.set("plot-robots", plot.query.robots);
     for (const { spec: s } of watches.all.slice(0, mostConditions)) said.append("condition", words(s));
     this.#written = said.size ? `#${said}` : "";
     if (location.hash !== this.#written) history.replaceState(null, "", this.#written || location.pathname + location.search);

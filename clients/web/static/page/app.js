@@ -23,6 +23,7 @@ import { Ghost } from "./ghost.js";
 import { Address } from "./address.js";
 import { Keys } from "./keys.js";
 import { Past } from "./past.js";
+import { Plot } from "./plot.js";
 import { RobotPanel } from "./panel.js";
 import { Sensors } from "./sensors.js";
 import { Replay } from "./replay.js";
@@ -55,7 +56,8 @@ async function start() {
   const map = new WorldMap({ robots, theme, layers, plans, network, zones });
   const ghost = new Ghost({ map, robots });
   const feed = new Feed({ client: viewer, robots, layers, inView: () => map.inView, changed: () => map.draw() });
-  const floods = new Floods({ client: (more) => new Client({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more }), words });
+  const newClient = (more) => new Client({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more });
+  const floods = new Floods({ client: newClient, words });
   const watches = new Watches({ client, store: watchStore, floods });
   const views = new Views();
   const past = new Past({ watches, robots });
@@ -69,7 +71,8 @@ async function start() {
   const showPast = (entry) => ghost.show(entry);
   const timeline = new TimeLine({ past, theme, show: showPast });
   const replay = new Replay({ watches, theme, words });
-  const address = new Address({ views, robots, watches, map, timeline, replay });
+  const plot = new Plot({ client: () => newClient({ anonymous: true }), robots, watches, words, theme });
+  const address = new Address({ views, robots, watches, map, timeline, replay, plot });
   new Keys({ views });
   new RobotPanel({ robots, sensors, views, theme, words, past, watch: watchRobot, show: showPast });
   new Drive({ client, robots });
@@ -113,7 +116,7 @@ async function start() {
   watches.restore();
   address.take();
   words.load();
-  expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay });
+  expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot });
   viewer.connect();
   client.connect();
 }
@@ -156,7 +159,7 @@ async function watchNetwork(viewer, network, layers) {
 }
 
 /** window.callboard: what the page knows, to read, for tests and the curious. */
-function expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay }) {
+function expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot }) {
   const view = {
     get connection() { return client.status.name; },
     get viewing() { return viewer.status.name; },
@@ -179,6 +182,7 @@ function expose({ client, viewer, robots, watches, notices, map, network, sensor
     get zones() { return { drawing: zones.drawing, drawn: zones.drawn, configured: zones.configured.map(([name]) => name) }; },
     get pairs() { return map.pairs.names; },
     get timeline() { return timeline.window; },
+    get plot() { return plot.view; },
     get replay() { return replay.view; },
     get past() { return ghost.entry && { robot: ghost.entry.robot, time: ghost.entry.time }; },
     get map() { return { ...map.view, frames: map.frames }; },

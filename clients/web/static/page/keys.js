@@ -7,6 +7,7 @@ export class Keys {
     const actions = {
       "/": () => byId("robots-filter").focus(),
       c: () => { views.show("conditions"); byId("condition").focus(); },
+      g: () => byId("plot-open").click(),
       m: () => byId("map").focus(),
       t: () => byId("time").focus(),
       1: () => views.show("conditions"),

@@ -5,6 +5,16 @@ const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
 
 export const text = {
+  plot: {
+    notNumeric: "The expression must be a number, such as laser.min, or compare one with a constant. For a boolean, write position.stall ? 1 : 0.",
+    quantity: ({ expression, unit }) => (unit ? `${expression} (${unit})` : expression),
+    chart: (content) => `Plot of ${text.plot.quantity(content)}${content.thresholds.map((t) => `, threshold ${t}`).join("")}`,
+    status: (quantity, time, shown, all, incomplete) => [
+      all ? `${quantity} at ${time}` : `Waiting for readings of ${quantity}`,
+      shown < all && `${shown} of ${count(all)} robots; select or name others`,
+      incomplete && "some values were dropped",
+    ].filter(Boolean).join(" · "),
+  },
   link: {
     closed: "Not connected",
     connecting: "Connecting…",

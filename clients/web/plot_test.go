@@ -1,0 +1,96 @@
+package web_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// plot submits an expression with the keyboard.
+func (p *page) plot(expression string) {
+	p.t.Helper()
+	p.run(chromedp.Focus(chromedp.CSS("#plot-expression")))
+	p.fill("#plot-expression", expression)
+	p.key("\r")
+}
+
+// testPlot plots simulated robots through a real broker.
+func testPlot(t *testing.T, chromium context.Context) {
+	const names = `callboard.plot?.lines.map((l) => l.name).join()`
+	const loaded = `performance.getEntriesByType("resource").some((r) => r.name.includes("uPlot"))`
+	p := open(t, chromium, crowd(t, 10).URL)
+	p.condition("99 > laser.min")
+	p.until(`callboard.timeline.rows > 0 && !` + loaded)
+	p.run(chromedp.Focus(chromedp.CSS("#map")))
+	p.key("g")
+	p.until(names + ` === "r0,r1,r2,r3,r4,r5,r6,r7" && callboard.plot.lines[0].samples.length > 3 && ` + loaded)
+	p.until(`document.querySelector("#plot-chart").ariaLabel === "Plot of laser.min (m), threshold 99"`)
+	p.until(`document.querySelector("#plot-status").textContent.includes("8 of 10 robots")`)
+	p.until(`callboard.plot.lines[0].samples.every((s) => s.device === "ranger:0" && s.value > 0)`)
+	p.until(`((c) => c.getContext("2d").getImageData(0, 0, c.width, c.height).data.some((v, i, d) => i % 4 === 0 && d[i + 3] > 200 && Math.abs(v - d[i + 2]) > 22))(document.querySelector("#plot canvas"))`)
+	p.shot("plot")
+	p.run(chromedp.Focus(chromedp.CSS("#plot-chart")))
+	p.key("[")
+	p.until(`callboard.plot.lines.some((l) => l.samples.some((s) => s.at === callboard.timeline.cursor)) && /r0 \d/.test(document.querySelector("#plot-said").textContent)`)
+	p.choose("r9")
+	p.until(names + ` === "r0,r1,r2,r3,r4,r5,r6,r9"`)
+
+	for expression, want := range map[string]string{"1 + lasr.min": "column 5: ", "laser.ranges": "The expression must be a number"} {
+		p.plot(expression)
+		p.until(fmt.Sprintf(`document.querySelector("#plot-error").textContent.startsWith(%q) && callboard.plot.expression === "laser.min"`, want))
+	}
+	p.fill("#plot-robots", "r8")
+	p.plot("abs(position.vx)")
+	p.until(`location.hash.includes("plot-robots=r8")`)
+	p.run(chromedp.Reload())
+	p.until(`window.callboard?.plot?.unit === "m/s" && ` + names + ` === "r8"`)
+	p.look(320, 700, 1, true)
+	p.until(`document.documentElement.scrollWidth === 320`)
+	p.look(1100, 640, 1, false)
+	p.click("#plot-close")
+	p.until(`callboard.plot === null && !location.hash.includes("plot")`)
+}
+
+// testPlotExport checks the CSV of published values.
+func testPlotExport(t *testing.T, chromium context.Context) {
+	url := crowd(t, 1).URL
+	publish := publisher(t, url)
+	publish("@SUM(1+1)", "custom", `{"heat":41.5},"time":10`)
+	p := open(t, chromium, url)
+	p.click("#plot-open")
+	p.plot("-max(custom.heat, 0)")
+	p.until(`callboard.plot?.lines.length === 1`)
+	publish("@SUM(1+1)", "custom", `{"heat":2},"time":10.5`)
+	p.until(`callboard.plot.lines[0].samples.length === 2`)
+	p.do(`URL.createObjectURL = (blob) => { window.exported = blob; return ""; }; HTMLAnchorElement.prototype.click = () => {}`)
+	p.click("#plot-export")
+	const want = "time,robot,device,\"'-max(custom.heat, 0)\"\n10,'@SUM(1+1),custom:0,-41.5\n10.5,'@SUM(1+1),custom:0,-2\n"
+	if got := value[string](p, `exported.text()`); got != want {
+		t.Errorf("exported %q, want %q", got, want)
+	}
+}
+
+// testPlotModel checks thresholds, units, seeks, gaps and the sample limit.
+func testPlotModel(t *testing.T, chromium context.Context) {
+	p := open(t, chromium, newBroker(t).server.URL)
+	const setup = `(async () => {
+		const { thresholds, unitOf } = await import("./page/expression.js"), { Trace } = await import("./page/trace.js");
+		const units = (...all) => all.map((e) => unitOf(e, (name) => ({ x: "m", v: "m/s" })[name] ?? ""));
+		const trace = (...times) => { const t = new Trace(); times.forEach((at, value) => t.add({ at, value, device: "d" })); return t; };
+		return JSON.stringify(%s); })()`
+	for script, want := range map[string]string{
+		`thresholds("x", ["x<1 and -2e1 <= (x)", "once(x > .5, 3)", "3 < x < 4", "x < deg(180)"])`:         `[1,-20,0.5,3,4,3.141592653589793]`,
+		`thresholds("x", ["2 * x < 1", "x < 1 + v", "prev.x < 1", "r == 'x < 1' // x < 1", "abs(x) < 1"])`: `[]`,
+		`units("prev.x - x + 1", "avg_over(-v, 2)", "age(laser)", "x * 100", "x + v", "max(x, v)", "")`:    `["m","m/s","s","","","",""]`,
+		`trace(0, 100, 200, 300, 100).columns(0, 999)`:                                                     `[[0,100],[0,4]]`,
+		`trace(0, 100, 200, 9000).columns(0, 9999)[1]`:                                                     `[0,1,2,null,3]`,
+		`[-1, 99.9999, 150, 5000].map((at) => trace(0, 100, 200, 9000).valueAt(at))`:                       `[null,1,1,null]`,
+		`trace(...Array(10_005).keys()).samples[0].at`:                                                     `5`,
+	} {
+		if got := value[string](p, fmt.Sprintf(setup, script)); got != want {
+			t.Errorf("%s = %s, want %s", script, got, want)
+		}
+	}
+}

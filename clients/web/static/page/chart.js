@@ -1,0 +1,158 @@
+import uPlot from "../lib/uplot/uPlot.esm.js";
+import { timeAxis } from "./timeaxis.js";
+
+/** @import { Trace } from "./trace.js" */
+/** @typedef {{lines: {trace: Trace, colour: number}[], thresholds: number[], unit: string}} Content */
+
+/** @param {number} v */
+const label = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");
+
+/** Draws traces on the shared time axis with uPlot, and pans, zooms and moves the cursor. */
+export class Chart {
+  #element;
+  #theme;
+  /** @type {any} a uPlot, whose module has no type declarations */
+  #plot = null;
+  #key = "";
+  /** @type {Content} */
+  #content = { lines: [], thresholds: [], unit: "" };
+  /** @type {{at: number, value: number, colour: number}[]} samples without a neighbour to draw a line to */
+  #dots = [];
+
+  /** @param {HTMLElement} element @param {Record<string, any>} theme */
+  constructor(element, theme) {
+    this.#element = element;
+    this.#theme = theme;
+    let lastX = 0;
+    element.addEventListener("pointerdown", (e) => {
+      element.setPointerCapture(e.pointerId);
+      lastX = e.clientX;
+      timeAxis.setCursor(this.#timeAt(e.clientX));
+    });
+    element.addEventListener("pointermove", (e) => {
+      if (!element.hasPointerCapture(e.pointerId)) timeAxis.setCursor(this.#timeAt(e.clientX));
+      else if (Math.abs(e.clientX - lastX) > 3) {
+        timeAxis.pan(this.#timeAt(lastX) - this.#timeAt(e.clientX));
+        lastX = e.clientX;
+      }
+    });
+    element.addEventListener("pointerleave", (e) => { if (e.pointerType === "mouse") timeAxis.setCursor(null); });
+    element.addEventListener("blur", () => timeAxis.setCursor(null));
+    element.addEventListener("wheel", (e) => {
+      e.preventDefault();
+      timeAxis.zoom(Math.exp(Math.max(-240, Math.min(240, e.deltaY)) * 0.003), this.#timeAt(e.clientX));
+    }, { passive: false });
+    element.addEventListener("keydown", (e) => this.#keydown(e));
+    timeAxis.on("cursor", () => { if (element.clientWidth && this.#plot?.status) this.#plot.redraw(false); });
+  }
+
+  /** @param {Content} content */
+  draw(content) {
+    this.#content = content;
+    const { from, to } = timeAxis.range;
+    const tables = content.lines.map(({ trace }) => trace.columns(from, to));
+    this.#dots = tables.flatMap(([times, values], line) => values.flatMap((value, i) => (
+      value !== null && (values[i - 1] ?? values[i + 1] ?? null) === null ? [{ at: times[i], value, colour: content.lines[line].colour }] : [])));
+    // The first series is invisible, and keeps the axes and thresholds in view without data.
+    const library = /** @type {any} */ (uPlot);
+    const data = library.join([[[from, to], [null, null]], ...tables]);
+    const options = this.#options();
+    const key = JSON.stringify(options);
+    if (key === this.#key) return this.#plot.setData(data);
+    this.#key = key;
+    this.#plot?.destroy();
+    this.#plot = new library(options, data, this.#element);
+  }
+
+  #options() {
+    const theme = this.#theme;
+    const font = `500 11px ${theme.font}`;
+    const axis = { font, stroke: theme["ink-2"], grid: { stroke: theme["grid-strong"], width: 1 }, ticks: { show: false } };
+    const ticks = () => timeAxis.ticks((this.#element.clientWidth - 68) / 76);
+    /** @param {unknown} _ @param {number | null} min @param {number | null} max */
+    const range = (_, min, max) => {
+      const all = [min, max, ...this.#content.thresholds].filter((v) => v !== null);
+      const [low, high] = all.length ? [Math.min(...all), Math.max(...all)] : [0, 1];
+      const margin = high - low > Math.max(1e-12, Math.abs(high) * 1e-9) ? (high - low) * 0.12 : Math.max(0.1, Math.abs(high) * 0.1);
+      return [low - margin, high + margin];
+    };
+    return {
+      width: this.#element.clientWidth, height: this.#element.clientHeight, padding: [8, 8, 0, 0],
+      legend: { show: false }, cursor: { show: false },
+      scales: { x: { time: false, range: () => [timeAxis.range.from, timeAxis.range.to] }, y: { range } },
+      axes: [
+        { ...axis, size: 22, splits: () => ticks().map((t) => t.at), values: () => ticks().map((t) => (this.#fits(t.at) ? t.label : "")) },
+        {
+          ...axis, label: this.#content.unit, labelFont: font, labelSize: 14, space: 24,
+          values: (/** @type {unknown} */ _, /** @type {number[]} */ splits) => splits.map(label),
+          size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
+        },
+      ],
+      series: [{}, {}, ...this.#content.lines.map(({ colour }) => ({ stroke: theme.colour(colour), width: 1.5, points: { show: false } }))],
+      hooks: { draw: [() => this.#overlay()] },
+    };
+  }
+
+  /** Reports whether a tick's label ends before the right edge. @param {number} at */
+  #fits(at) {
+    const { from, to } = timeAxis.range;
+    return ((to - at) / (to - from)) * this.#element.clientWidth > 20;
+  }
+
+  /** Draws single samples, thresholds and the cursor. */
+  #overlay() {
+    const plot = this.#plot;
+    const { ctx: c, bbox: { left, top, width, height } } = plot;
+    const px = devicePixelRatio;
+    c.save();
+    c.beginPath();
+    c.rect(left, 0, width + 2 * px, top + height);
+    c.clip();
+    for (const { at, value, colour } of this.#dots) {
+      c.fillStyle = this.#theme.colour(colour);
+      c.fillRect(plot.valToPos(at, "x", true) - 2 * px, plot.valToPos(value, "y", true) - 2 * px, 4 * px, 4 * px);
+    }
+    Object.assign(c, { fillStyle: this.#theme.ink, font: `500 ${11 * px}px ${this.#theme.font}`, textAlign: "left", textBaseline: "bottom" });
+    for (const threshold of this.#content.thresholds) {
+      const y = Math.round(plot.valToPos(threshold, "y", true));
+      for (let x = left; x < left + width; x += 9 * px) c.fillRect(x, y, 5 * px, px);
+      c.fillText(`${label(threshold)} ${this.#content.unit}`, left + 4 * px, y - px);
+    }
+    if (timeAxis.cursor !== null) c.fillRect(Math.round(plot.valToPos(timeAxis.cursor, "x", true)), top, px, height);
+    c.restore();
+  }
+
+  /** @param {number} clientX @returns {number} */
+  #timeAt(clientX) { return this.#plot?.posToVal(clientX - this.#plot.over.getBoundingClientRect().left, "x") ?? timeAxis.now; }
+
+  /** @param {KeyboardEvent} e */
+  #keydown(e) {
+    const { from, to } = timeAxis.range;
+    const action = {
+      ArrowLeft: () => timeAxis.pan((from - to) / 8),
+      ArrowRight: () => timeAxis.pan((to - from) / 8),
+      "+": () => timeAxis.zoom(0.7),
+      "=": () => timeAxis.zoom(0.7),
+      "-": () => timeAxis.zoom(1 / 0.7),
+      0: () => timeAxis.look(null),
+      "[": () => this.#step(-1),
+      "]": () => this.#step(1),
+      Escape: () => timeAxis.setCursor(null),
+    }[e.key];
+    if (!action || e.ctrlKey || e.metaKey || e.altKey) return;
+    e.preventDefault();
+    action();
+  }
+
+  /** Moves the cursor to the previous or next sample. @param {number} direction */
+  #step(direction) {
+    const { from, to } = timeAxis.range;
+    const start = timeAxis.cursor ?? (direction < 0 ? to + 1 : from);
+    const times = this.#content.lines.flatMap(({ trace: { samples } }) => (
+      (direction < 0 ? samples.findLast((s) => s.at < start) : samples.find((s) => s.at > start))?.at ?? []));
+    if (!times.length) return;
+    const at = direction < 0 ? Math.max(...times) : Math.min(...times);
+    if (at < from || at > to) timeAxis.pan(at - (from + to) / 2);
+    timeAxis.setCursor(at);
+  }
+}

@@ -1,0 +1,210 @@
+import { Emitter } from "../emitter.js";
+import { Completion, offersIn } from "./completion.js";
+import { offsetOf, wordEnd } from "./condition.js";
+import { downloadCSV } from "./csv.js";
+import { byId, h, setText, throttled } from "./dom.js";
+import { comparisons, thresholds, unitOf } from "./expression.js";
+import { value as formatValue } from "./format.js";
+import { byName, message, PlotFeed } from "./plotfeed.js";
+import { text } from "./text.js";
+import { colours } from "./theme.js";
+import { timeAxis } from "./timeaxis.js";
+import { Trace } from "./trace.js";
+
+/** @import { Client, Notification } from "../callboard.js" */
+/** @typedef {{robot: string, devices: Map<string, number>, colour: number, trace: Trace}} Line devices maps an interface to its index */
+/** @typedef {{client: () => Client, robots: any, watches: any, words: any, theme: any}} Parts */
+
+const maxLines = 16;
+
+/** The plot panel: its form, lines, legend and export. Event: change (of `query`). */
+export class Plot extends Emitter {
+  /** @type {{source: string, robots: string} | null} the form's values for the current plot */
+  query = null;
+  #parts;
+  #source = /** @type {HTMLInputElement} */ (byId("plot-expression"));
+  #robots = /** @type {HTMLInputElement} */ (byId("plot-robots"));
+  /** @type {PlotFeed | null} */
+  #feed = null;
+  /** @type {PlotFeed | null} replaces #feed once the broker accepts it */
+  #pending = null;
+  /** @type {import("./chart.js").Chart | null} */
+  #chart = null;
+  /** @type {Line[]} */
+  #lines = [];
+  #incomplete = false;
+  #draw = throttled(150, () => this.#paint());
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    super();
+    this.#parts = parts;
+    new Completion(this.#source, (/** @type {string} */ before) => offersIn(before, parts));
+    byId("plot-open").addEventListener("click", () => (byId("plot").hidden ? this.#open() : this.#close()));
+    byId("plot-close").addEventListener("click", () => this.#close());
+    byId("plot-now").addEventListener("click", () => timeAxis.look(null));
+    byId("plot-export").addEventListener("click", () => this.#export());
+    byId("plot-form").addEventListener("submit", (e) => {
+      e.preventDefault();
+      this.show(this.#source.value, this.#robots.value);
+    });
+    parts.robots.on("select", () => this.#feed?.choose());
+    parts.theme.on("change", this.#draw);
+    timeAxis.on("range", this.#draw);
+    timeAxis.on("cursor", this.#draw); // the timeline repaints too, with the current range
+    timeAxis.on("cursor", () => this.#legend(true));
+    timeAxis.on("format", () => { if (this.query) this.show(this.query.source, this.query.robots); }); // the samples are on another clock
+    new ResizeObserver(this.#draw).observe(byId("plot-chart"));
+    setInterval(this.#draw, 500);
+  }
+
+  /** The state, for tests. */
+  get view() {
+    return this.#feed && { ...this.#content(), lines: this.#lines.map((l) => ({ name: this.#name(l), samples: l.trace.samples })) };
+  }
+
+  /** Plots an expression. After an error, the previous plot continues. @param {string} source @param {string} robots patterns */
+  async show(source, robots) {
+    this.#reveal(true);
+    this.#source.value = source;
+    this.#robots.value = robots;
+    this.#report("");
+    this.#pending?.close();
+    const feed = this.#pending = new PlotFeed(this.#parts.client(), () => this.#parts.robots.selected);
+    feed.on("problem", (/** @type {string} */ problem) => this.#report(problem));
+    try {
+      await this.#load();
+      await feed.start(source, robots.split(/[\s,]+/).filter(Boolean));
+      if (this.#pending === feed) this.#use(feed, { source, robots });
+    } catch (error) {
+      feed.close();
+      if (this.#pending === feed) this.#reject(/** @type {Error} */ (error));
+    }
+  }
+
+  async #load() {
+    const { Chart } = await import("./chart.js");
+    if (this.#chart) return;
+    document.head.append(h("link", { rel: "stylesheet", href: new URL("../lib/uplot/uPlot.min.css", import.meta.url) }));
+    this.#chart = new Chart(byId("plot-chart"), this.#parts.theme);
+  }
+
+  /** @param {PlotFeed | null} feed @param {Plot["query"]} query */
+  #use(feed, query) {
+    this.#feed?.close();
+    this.#feed = feed;
+    this.#pending = null;
+    this.#lines = [];
+    this.#incomplete = false;
+    this.query = query;
+    feed?.on("value", (/** @type {{notification: Notification, value: unknown}} */ e) => this.#add(e.notification, e.value));
+    feed?.on("robots", () => { this.#lines = this.#lines.filter((l) => feed.plotted.has(l.robot)); });
+    feed?.on("gap", () => { this.#incomplete = true; });
+    for (const id of ["plot-body", "plot-status", "plot-export"]) byId(id).hidden = !feed;
+    this.emit("change", query);
+    this.#paint();
+  }
+
+  /** Opens with the previous expression, or the newest condition that has a threshold. */
+  #open() {
+    this.#reveal(true);
+    const source = this.#source.value || this.#conditions().findLast((c) => !c.includes("\n") && comparisons(c).length);
+    if (source) this.show(source, this.#robots.value);
+    this.#source.focus();
+  }
+
+  #close() {
+    this.#pending?.close();
+    this.#use(null, null);
+    this.#reveal(false);
+    byId("plot-open").focus();
+  }
+
+  /** @param {boolean} open */
+  #reveal(open) {
+    byId("plot").hidden = !open;
+    byId("plot-open").setAttribute("aria-expanded", String(open));
+  }
+
+  /** @param {string} problem */
+  #report(problem) {
+    setText(byId("plot-error"), problem);
+    this.#source.setAttribute("aria-invalid", String(problem !== ""));
+  }
+
+  /** @param {Error & {position?: {line: number, column: number}}} error */
+  #reject(error) {
+    const { position } = error;
+    this.#report((position ? text.composer.where(position, false) : "") + message(error));
+    if (!position) return;
+    const from = offsetOf(this.#source.value, position);
+    this.#source.focus();
+    this.#source.setSelectionRange(from, wordEnd(this.#source.value, from));
+  }
+
+  /** A robot has one line, and another for each further device of the same interface. @param {Notification} n @param {unknown} value */
+  #add(n, value) {
+    if (typeof value !== "number" && value !== null) this.#report(text.plot.notNumeric); // a published field can have any type
+    let line = this.#lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? n.index) === n.index);
+    if (!line) {
+      if (this.#lines.length === maxLines) {
+        this.#incomplete = true;
+        return;
+      }
+      let colour = 0;
+      while (this.#lines.some((l) => l.colour === colour)) colour++;
+      line = { robot: n.robot, devices: new Map(), colour, trace: new Trace() };
+      this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot));
+    }
+    line.devices.set(n.interface, n.index);
+    line.trace.add({ at: timeAxis.at(n, "plot"), time: n.time ?? NaN, device: `${n.interface}:${n.index}`, value: typeof value === "number" ? value : NaN });
+    this.#draw();
+  }
+
+  /** @param {Line} line */
+  #name(line) {
+    const several = this.#lines.some((l) => l !== line && l.robot === line.robot);
+    return several ? [line.robot, ...[...line.devices].map((d) => d.join(":"))].join(" ") : line.robot;
+  }
+
+  /** @returns {string[]} */
+  #conditions() { return this.#parts.watches.all.map((/** @type {{spec: {condition: string}}} */ w) => w.spec.condition); }
+
+  #content() {
+    /** @typedef {{name: string, unit?: string}} Field */
+    /** @type {{variables: Field[], kinds: {name: string, fields: Field[]}[]}} */
+    const { variables, kinds } = this.#parts.words;
+    const expression = this.#feed?.expression ?? "";
+    const unit = unitOf(expression, (name) => {
+      const [kind, field] = name.split(".");
+      return (field ? kinds.find((k) => k.name === kind)?.fields : variables)?.find((f) => f.name === (field ?? kind))?.unit ?? "";
+    });
+    return { expression, unit, lines: this.#lines, thresholds: thresholds(expression, [this.query?.source ?? "", ...this.#conditions()]) };
+  }
+
+  #paint() {
+    if (!this.#feed || document.hidden) return;
+    const content = this.#content();
+    this.#chart?.draw(content);
+    byId("plot-chart").setAttribute("aria-label", text.plot.chart(content));
+    byId("plot-now").hidden = timeAxis.range.following;
+    this.#legend(false);
+  }
+
+  /** Shows the values at the cursor, or at the right edge. @param {boolean} announce to screen readers */
+  #legend(announce) {
+    if (!this.#feed) return;
+    const at = timeAxis.cursor ?? timeAxis.range.to;
+    const rows = this.#lines.map((l) => ({ name: this.#name(l), colour: l.colour % colours, value: formatValue(l.trace.valueAt(at)) }));
+    byId("plot-legend").replaceChildren(...rows.map((r) => h("li", { "data-colour": r.colour }, h("span", {}, r.name), " ", r.value)));
+    const { plotted, available } = this.#feed;
+    const time = timeAxis.format(at, 2);
+    setText(byId("plot-status"), text.plot.status(text.plot.quantity(this.#content()), time, plotted.size, available.size, this.#incomplete));
+    if (announce && document.activeElement === byId("plot-chart")) setText(byId("plot-said"), [time, ...rows.map((r) => `${r.name} ${r.value}`)].join(", "));
+  }
+
+  #export() {
+    const samples = this.#lines.flatMap(({ robot, trace }) => trace.samples.map((s) => ({ ...s, robot }))).sort((a, b) => a.at - b.at);
+    downloadCSV("callboard-plot.csv", [["time", "robot", "device", text.plot.quantity(this.#content())], ...samples.map((s) => [s.time, s.robot, s.device, s.value])]);
+  }
+}

@@ -1,0 +1,100 @@
+import { Emitter } from "../emitter.js";
+import { throttled } from "./dom.js";
+import { comparisons } from "./expression.js";
+import { text } from "./text.js";
+
+/** @import { Client, Notification, Subscription } from "../callboard.js" */
+
+const maxRobots = 8; // one per theme colour
+export const byName = new Intl.Collator("en", { numeric: true }).compare;
+
+/**
+ * Has the broker evaluate one expression for up to eight robots, on a connection of its own.
+ * Events: value {notification, value}, robots, gap, problem (a message).
+ */
+export class PlotFeed extends Emitter {
+  expression = "";
+  /** @type {Set<string>} the robots that have sent the readings that the expression needs */
+  available = new Set();
+  /** @type {Map<string, Promise<Subscription | void>>} by robot */
+  plotted = new Map();
+  #client;
+  #selected;
+  #closed = false;
+  #error = (/** @type {Error} */ error) => { if (!this.#closed) this.emit("problem", message(error)); };
+
+  /** @param {Client} client @param {() => string | null} selected the robot to prefer */
+  constructor(client, selected) {
+    super();
+    this.#client = client;
+    this.#selected = selected;
+    client.on("gap", () => { this.emit("gap"); });
+    client.connect();
+  }
+
+  /**
+   * @param {string} source a numeric expression, or a condition that compares one with a constant
+   * @param {string[]} robots patterns
+   * @throws {Error} with the position in source, if it has one
+   */
+  async start(source, robots) {
+    // Checked unwrapped first, so that errors refer to the text as typed.
+    const check = await this.#client.subscribe({ condition: "false", select: { value: source }, robots });
+    await check.unsubscribe();
+    const choose = throttled(200, () => this.choose());
+    const notify = (/** @type {Notification} */ n) => {
+      this.available.add(n.robot);
+      choose();
+    };
+    const outside = comparisons(source).map((c) => c.expression).find((e) => !e.startsWith("#"));
+    for (const expression of outside ? [source, outside] : [source]) {
+      this.expression = expression;
+      try {
+        await this.#client.subscribe({ ...this.#spec(robots), trigger: "rising" }, { notify, error: this.#error });
+        return;
+      } catch (error) {
+        if (/** @type {{code?: string}} */ (error).code !== "bad_condition") throw error;
+      }
+    }
+    throw new Error(text.plot.notNumeric);
+  }
+
+  /** Subscribes to the selected robot and the first others by name. */
+  choose() {
+    if (this.#closed) return;
+    const selected = this.#selected();
+    const wanted = [...this.available].sort((a, b) => Number(b === selected) - Number(a === selected) || byName(a, b)).slice(0, maxRobots);
+    for (const [robot, subscription] of this.plotted) {
+      if (wanted.includes(robot)) continue;
+      this.plotted.delete(robot);
+      subscription.then((s) => s?.unsubscribe()).catch(this.#error);
+    }
+    for (const robot of wanted.filter((name) => !this.plotted.has(name))) {
+      this.plotted.set(robot, this.#client.subscribe(this.#spec([robot.replace(/[?[\]\\]/g, "*")]), {
+        notify: (notification, { values }) => {
+          if (notification.robot === robot && this.plotted.has(robot)) this.emit("value", { notification, value: values?.value });
+        },
+        error: this.#error,
+      }).catch(this.#error));
+    }
+    this.emit("robots");
+  }
+
+  close() {
+    this.#closed = true;
+    this.plotted.clear();
+    this.#client.close();
+  }
+
+  /**
+   * The condition is always true. Naming the expression in it makes the broker require
+   * a number, and test only the readings that the expression depends on.
+   * @param {string[]} robots
+   */
+  #spec(robots) {
+    return { condition: `true || (${this.expression}\n) > 0`, select: { value: this.expression }, robots, initial: true };
+  }
+}
+
+/** @param {Error} error @returns {string} its message without the name of the selected value */
+export function message(error) { return error.message.replace(/^select value: /, ""); }
