@@ -1,0 +1,93 @@
+package bridge_test
+
+import (
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/server"
+)
+
+// plannedRobot has a planner that drives along x, and is done 0.4 m before its goal.
+type plannedRobot struct {
+	pub      server.Publisher
+	mu       sync.Mutex
+	plan     iface.PlannerData
+	disabled bool
+}
+
+func (*plannedRobot) Devices() []server.DeviceInfo {
+	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "base"}, {Interf: player.InterfacePlanner, Driver: "planner"}}
+}
+func (r *plannedRobot) Attach(pub server.Publisher) { r.pub = pub }
+func (*plannedRobot) Open(player.Addr) error        { return nil }
+func (*plannedRobot) Close(player.Addr)             {}
+
+func (r *plannedRobot) Handle(c *server.Call) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch p := c.Payload.(type) {
+	case *iface.PlannerCmd:
+		r.plan.Goal, r.plan.Valid, r.plan.Done = p.Goal, 1, 0
+	case *iface.PlannerEnableReq:
+		r.disabled = p.State == 0
+		c.Ack(nil)
+	case *iface.Position2DCmdVel:
+	default:
+		c.Nack(nil)
+	}
+}
+
+func (r *plannedRobot) step(now float64) {
+	r.mu.Lock()
+	var velocity iface.Pose2D
+	if r.plan.Goal.Px-r.plan.Pos.Px <= 0.4 {
+		r.plan.Done = r.plan.Valid
+	} else if !r.disabled {
+		velocity.Px, r.plan.Pos.Px = 1, r.plan.Pos.Px+0.02
+	}
+	plan := r.plan
+	r.mu.Unlock()
+	r.pub.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, now, &iface.Position2DData{Pos: plan.Pos, Vel: velocity})
+	r.pub.Publish(player.Addr{Interf: player.InterfacePlanner}, iface.DataPlannerState, now, &plan)
+}
+
+func TestNavigationWithPlanner(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	robot := &plannedRobot{}
+	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{robot}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = s.Run(t.Context()) })
+	running.Go(func() {
+		for ticks := time.Tick(20 * time.Millisecond); t.Context().Err() == nil; {
+			robot.step(float64((<-ticks).UnixMilli()) / 1e3)
+		}
+	})
+	c := config.Default()
+	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
+	c.Players = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}
+	b := startAs(t, bridge.Config{Config: c})
+
+	p := navigator(t, b, "")
+	p.say(moveBaseGoal("near", 0.6))
+	p.goalEnds("near", 3, "reached")
+	for topic, text := range map[string]string{"/move_base/cancel": "canceled", "/cmd_vel": "took over"} {
+		p.say(moveBaseGoal(text, 100))
+		p.speed("/odom", 1)
+		p.say(`{"op":"publish","topic":"` + topic + `"}`)
+		p.goalEnds(text, 2, text)
+		p.stands("/odom")
+	}
+}
