@@ -21,7 +21,7 @@ func testPlot(t *testing.T, chromium context.Context) {
 	const names = `callboard.plot?.lines.map((l) => l.name).join()`
 	const loaded = `performance.getEntriesByType("resource").some((r) => r.name.includes("uPlot"))`
 	p := open(t, chromium, crowd(t, 10).URL)
-	p.condition("99 > laser.min")
+	p.do(`document.querySelector("#layer-scans").click(); location.hash = 'condition=99 > laser.min {"trigger":"rising"}'`)
 	p.until(`callboard.timeline.rows > 0 && !` + loaded)
 	p.run(chromedp.Focus(chromedp.CSS("#map")))
 	p.key("g")
