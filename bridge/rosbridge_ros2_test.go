@@ -42,6 +42,12 @@ func TestRosbridgeGetTime(t *testing.T) {
 	watcher.message("/base_pose_ground_truth", "nav_msgs/Odometry")
 	watcher.say(`{"op":"subscribe","topic":"/clock"}`)
 	clock := func() float64 { return rosSeconds(at(watcher.hearsText(`"/clock"`), "msg", "clock")) }
+	for range 20 {
+		seen := clock()
+		if v, _ := watcher.answer("/rosapi/get_time", "{}"); rosSeconds(at(v, "time")) < seen {
+			t.Fatalf("get_time is %v after this client saw %v", v, seen)
+		}
+	}
 	for range 3 {
 		earlier := clock()
 		for clock() < earlier+2 {

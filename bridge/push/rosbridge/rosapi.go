@@ -77,6 +77,8 @@ func stamp(t ros.Stamp) object {
 
 func getTime(c *client, _ ros.Message) (any, error) {
 	c.member.AwaitClock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	return object{"time": stamp(c.member.Now())}, nil
 }
 

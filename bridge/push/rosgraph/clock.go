@@ -29,11 +29,15 @@ type simClock struct {
 
 // Now returns ROS time without blocking: simulated time if /use_sim_time is true,
 // otherwise wall time. As in ROS, simulated time is 0 until it is known.
+// It must not run concurrently with Begin.
 func (m *Member) Now() ros.Stamp {
 	if !m.Snapshot().hasClock() {
 		return Now()
 	}
 	now, _ := m.graph.simTime()
+	if m.seen > now && m.seen < now+setBack { // the client got this step before the clock did
+		now = m.seen
+	}
 	return ros.StampOf(now)
 }
 

@@ -23,6 +23,7 @@ type Member struct {
 	followed map[string]bool // robots whose GoalEnded it gets; guarded by Graph.mu
 
 	clock float64 // s: what /clock has said last
+	seen  float64 // s: the time of the last reading from a Player server
 
 	// Of the notification that is being told:
 	snapshot *Snapshot
@@ -142,6 +143,9 @@ func (m *Member) Begin(n *protocol.Notify) {
 	m.device = nil
 	if m.robot != nil {
 		m.device = m.robot.Device(n.Interface, n.Index)
+	}
+	if m.device != nil && !m.device.published {
+		m.seen = n.Time
 	}
 	if m.device == nil { // it is new: the broker knows it
 		select {
