@@ -41,6 +41,8 @@ func testPlot(t *testing.T, chromium context.Context) {
 		p.plot(expression)
 		p.until(fmt.Sprintf(`document.querySelector("#plot-error").textContent.startsWith(%q) && callboard.plot.expression === "laser.min"`, want))
 	}
+	p.plot("1e15 + laser.min") // long values must not make the legend displace the map
+	p.until(`document.querySelector("#plot-legend").textContent.match(/\d{16}/g)?.length === 8 && document.querySelector("#map").clientHeight > 100`)
 	p.fill("#plot-robots", "r8")
 	p.plot("abs(position.vx)")
 	p.until(`location.hash.includes("plot-robots=r8")`)
