@@ -80,8 +80,18 @@ func (s *Server) webSocket(dialect attach.Dialect) http.Handler {
 		s.add(session)
 		session.checkAccess() // SetAccess may have run during the handshake
 		// The request ends here: what it holds would cost more than the session.
-		go session.serve(s.sessionContext, dialect)
+		go session.serve(s.sessionContext, dialectFor(dialect, r))
 	})
+}
+
+// dialectFor lets a dialect adapt its defaults to the handshake.
+func dialectFor(d attach.Dialect, r *http.Request) attach.Dialect {
+	if adaptable, ok := d.(interface {
+		ForRequest(*http.Request) attach.Dialect
+	}); ok {
+		return adaptable.ForRequest(r)
+	}
+	return d
 }
 
 // upgrade does the WebSocket handshake.

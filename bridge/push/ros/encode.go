@@ -16,13 +16,16 @@ type Format uint8
 
 // The formats.
 const (
-	JSON  Format = iota // as rosbridge writes it: numbers that are not finite are null, bytes base64
-	CBOR                // as rosbridge writes it: arrays of numbers are tagged bytes
-	ROS1                // ROS 1's own bytes
-	JSON2               // JSON whose times also have the ROS 2 fields sec and nanosec
-	CBOR2               // CBOR with the same addition
-	NumFormats
+	JSON       Format = iota // as rosbridge writes it: numbers that are not finite are null, bytes base64
+	CBOR                     // as rosbridge writes it: arrays of numbers are tagged bytes
+	ROS1                     // ROS 1's own bytes
+	JSON2                    // JSON whose times also have the ROS 2 fields sec and nanosec
+	CBOR2                    // CBOR with the same addition
+	AllFormats               // the number of formats
 )
+
+// NumFormats is the number of formats without ROS 2 fields.
+const NumFormats = JSON2
 
 // maxDepth is how deep messages are nested: more than any that are written here.
 const maxDepth = 12

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/sender"
 	"callboard/bridge/push/rosgraph"
 	"callboard/subscribe/protocol"
 )
@@ -35,7 +36,11 @@ func (d *Dialect) Choose([]string) (string, bool) { return "", true }
 // Attach begins to speak with a client. One that has to show a token, and has not
 // shown it in its request, does so by auth.
 func (d *Dialect) Attach(ctx context.Context, c attach.Conn, _ string) attach.Speaker {
-	client := &client{dialect: d, conn: c, streams: map[string]*stream{}, level: levelError, tasks: newTasks()}
+	return d.attach(ctx, c, levelError)
+}
+
+func (d *Dialect) attach(ctx context.Context, c attach.Conn, l level) *client {
+	client := &client{dialect: d, conn: c, streams: map[string]*stream{}, level: l, log: statusLog{from: sender.From(ctx)}, tasks: newTasks()}
 	client.asked = rosgraph.NewAsked[*subscription](&client.mu)
 	if c.Known() {
 		client.hello(ctx, "")
@@ -63,6 +68,7 @@ type client struct {
 	republish republisher
 	level     level  // of the status messages that the client wants
 	sets      uint64 // messages that went out in fragments
+	log       statusLog
 
 	tasks tasks // has a lock of its own, which may be taken under mu
 }
@@ -125,6 +131,9 @@ func (c *client) do(ctx context.Context, m message) error {
 	if err != nil {
 		return err
 	}
+	if op == "set_level" { // before auth, so that its errors can be seen
+		return c.setLevel(m)
+	}
 	if op == "auth" {
 		return c.auth(ctx, m)
 	}
@@ -149,8 +158,6 @@ func (c *client) do(ctx context.Context, m message) error {
 		return c.callService(ctx, m)
 	case "fragment":
 		return c.fragment(ctx, m)
-	case "set_level":
-		return c.setLevel(m)
 	case "advertise_service":
 		return c.advertiseService(ctx, m)
 	case "unadvertise_service":
@@ -244,7 +251,7 @@ func (c *client) setLevel(m message) error {
 // status tells the client what is wrong, if it wants to know.
 func (c *client) status(id json.RawMessage, l level, err error) {
 	c.mu.Lock()
-	wanted := l <= c.level
+	wanted := c.wantsStatus(l, err)
 	c.mu.Unlock()
 	if wanted {
 		c.conn.Send(newStatus(id, l, err))

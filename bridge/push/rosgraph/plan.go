@@ -25,9 +25,9 @@ type Plan struct {
 
 	source  []byte          // what it was made of
 	cells   *floorplan.Grid // or this
-	once    [ros.NumFormats]sync.Once
-	encoded [ros.NumFormats][]byte
-	meta    [ros.NumFormats][]byte
+	once    [ros.AllFormats]sync.Once
+	encoded [ros.AllFormats][]byte
+	meta    [ros.AllFormats][]byte
 }
 
 // newPlan makes a map of a world: of its cells, if they are known, or else of a floor
