@@ -20,6 +20,9 @@ func TestRosbridgeROS2Fields(t *testing.T) {
 			t.Errorf("%s in ROS 2 has the stamp %v", c[0], stamp)
 		}
 	}
+	if v, _ := p.answer("/static_map", "{}"); at(v, "map", "info", "map_load_time", "sec") != 0.0 {
+		t.Errorf("static_map: %v", at(v, "map", "info"))
+	}
 	if v, _ := p.answer("/rosapi/get_param", `{"name":"/none","default_value":"7"}`); at(v, "value") != "7" {
 		t.Errorf("get_param: %v", v)
 	}

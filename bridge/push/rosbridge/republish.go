@@ -242,7 +242,7 @@ func (r *republisher) parent(name string) bool {
 
 // tell tells the client.
 func (r *republisher) tell(c *client, to attach.Messages, w *wanted, all []change) {
-	now := rosgraph.Now()
+	now := c.member.ReadingTime()
 	at := object{"secs": now.Sec, "nsecs": now.Nsec}
 	if w.action != nil {
 		at["sec"], at["nanosec"] = now.Sec, now.Nsec

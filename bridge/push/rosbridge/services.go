@@ -54,7 +54,7 @@ func (c *client) callService(ctx context.Context, m message) error {
 				call.answer(nil, err)
 				return
 			}
-			e := ros.Begin(nil, ros.JSON)
+			e := ros.Begin(nil, ros.JSON2) // a call need not name its type
 			write(&e)
 			call.values(e.Bytes())
 		})

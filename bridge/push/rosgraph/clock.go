@@ -150,3 +150,6 @@ func (c *simClock) NotifySoon(n protocol.Notify, decoded time.Time) { c.Notify(n
 func (*simClock) Flush()                                            {}
 func (*simClock) Send(any)                                          {}
 func (*simClock) Close(protocol.Code, string)                       {}
+
+// ReadingTime returns the time of the notification given to Begin.
+func (m *Member) ReadingTime() ros.Stamp { return ros.StampOf(m.notify.Time) }
