@@ -90,6 +90,7 @@ func (g *grid) drawParts(r *root, layers uint8, into *[]*tile) {
 // moved draws a tree anew after a part of it was put elsewhere by hand. What
 // has stood still so far joins the moving.
 func (w *World) moved(r *root) {
+	w.scan()
 	r.flatten()
 	if !r.moving {
 		w.grid.wipe(r.tiles[0])

@@ -1,96 +1,115 @@
-// Eight rays at a time: the lanes of a bundle are lanes of registers, float64 in
-// Z, int32 in Y, a bit each in K. What is done is what ray.go and walk.go do, with
-// the same names, and the same to the last bit. DESIGN.md says why it is as it is.
+// AVX2 versions of ray.go and walk.go, with the same names and bit-identical results.
+// A register holds eight int32 or float32 lanes. Positions are float64 and take two
+// halves: a macro for one half gets its offset d among float64 and i among int32.
 
-// Constants, in all lanes.
-#define SIDE Z27
-#define HALF Z24
-#define ZERO Y26
-#define C1 Y31
-#define C31 Y30
-#define C32 Y29
-#define MINUS1 Y28
+// Registers of every pass: the field, and the current bundle and its number.
+#define F R8
+#define B BX
+#define NUMBER DX
 
-#define CONSTANTS \
-	VPBROADCASTD ·integers+0(SB), C1; \
-	VPBROADCASTD ·integers+4(SB), C31; \
-	VPBROADCASTD ·integers+8(SB), C32; \
-	VPBROADCASTD ·integers+12(SB), MINUS1; \
-	VBROADCASTSD ·floats+8(SB), SIDE; \
-	VBROADCASTSD ·floats+16(SB), HALF; \
-	VPXORD       ZERO, ZERO, ZERO
+// EACH and END enclose the body of a pass: func(f *field, from, to []int32) int.
+#define EACH \
+	MOVQ    f+0(FP), F; \
+	MOVQ    from_base+8(FP), SI; \
+	MOVQ    from_len+16(FP), CX; \
+	MOVQ    to_base+32(FP), DI; \
+	MOVQ    field_slots(F), R10; \
+	MOVQ    field_marks(F), R11; \
+	XORL    R9, R9; \
+	JMP     more; \
+each: \
+	MOVL    (SI), NUMBER; \
+	ADDQ    $4, SI; \
+	IMUL3Q  $bundle__size, NUMBER, B; \
+	ADDQ    field_bundles(F), B
 
-// Comparisons: VPCMPD LESS, b, a, k is a < b.
-#define EQUAL $0
-#define LESS $1
-#define ATMOST $2
-#define ATLEAST $5
-#define ABOVE $6
-#define UNORDERED $3
+// END lists the bundle in to if any lane of mask is set, without a branch.
+#define END(mask) \
+	MOVL      NUMBER, (DI)(R9*4); \
+	VMOVMSKPS mask, AX; \
+	NEGL      AX; \
+	ADCQ      $0, R9; \
+more: \
+	DECQ      CX; \
+	JGE       each; \
+	VZEROUPPER
 
-// QUOTIENT sets q to num / den without its fraction, for integers from 0 on. per
-// is 1 / den. By the half in (num + 1/2) * per, what float64 are off by is too
-// little to matter.
-#define QUOTIENT(num, per, q, tmp) \
-	VCVTUDQ2PD  num, tmp; \
-	VADDPD      HALF, tmp, tmp; \
-	VMULPD      per, tmp, tmp; \
-	VCVTTPD2UDQ tmp, q
+#define ZERO ·splat+splats_zero(SB)
+#define ONE ·splat+splats_one(SB)
+#define LAST ·splat+splats_last(SB)
+#define SIDE ·splat+splats_side(SB)
+#define SIDE64 ·splat+splats_side64(SB)
+#define SIGN64 ·splat+splats_sign64(SB)
+#define ABS64 ·splat+splats_abs64(SB)
 
-// OUT sets m and n to the steps until there have been toU or toV. k is which lanes
-// leave along u.
-#define OUT(toU, toV, balance, du, dv, perDu, perDv, k, m, n, tmp, tmpZ) \
-	VPSUBD     C1, toU, m; \
-	VPMULLD    dv, m, m; \
-	VPADDD     balance, m, m; \
-	VPADDD     du, m, m; \
-	VPMULLD    du, toV, n; \
-	VPCMPD     LESS, n, m, k; \
-	VPSUBD     du, n, n; \
-	VPSUBD     balance, n, n; \
-	VPADDD     dv, n, n; \
-	VPSUBD     C1, n, n; \
-	VPBLENDMD  m, n, k, m; \
-	VBLENDMPD  perDu, perDv, k, tmpZ; \
-	VCVTUDQ2PD m, Z16; \
-	VADDPD     HALF, Z16, Z16; \
-	VMULPD     tmpZ, Z16, Z16; \
-	VCVTTPD2UDQ Z16, tmp; \
-	VPBLENDMD  toU, tmp, k, m; \
-	VPBLENDMD  tmp, toV, k, n
+// GATHER loads all lanes of to from an address with a vector index.
+#define GATHER(address, to, tmp) \
+	VPCMPEQD   tmp, tmp, tmp; \
+	VPXOR      to, to, to; \
+	VPGATHERDD tmp, address, to
 
-// FIRST sets steps to how many there are from a cell on to the first bit of set, 32
-// if there is none. down is which lanes are turned round, up the others.
-#define FIRST(set, cell, down, up, steps, tmp) \
-	VPSRLVD  cell, set, steps; \
-	VPSLLVD  cell, set, down, steps; \
-	VPSUBD   steps, ZERO, tmp; \
-	VPANDD   tmp, steps, up, steps; \
-	VPLZCNTD steps, steps; \
-	VPSUBD   steps, C31, up, steps; \
-	VPMINUD  steps, C32, steps
+// ALONGV and ALONGU are walk.alongV and walk.alongU for n+1 steps. Every value is an
+// integer below 2^24 (see maxBundleReach), so float32 is exact.
+#define ALONGV(n, to) \
+	VCVTDQ2PS  n, to; \
+	VMULPS     bundle_dv(B), to, to; \
+	VADDPS     bundle_balance(B), to, to; \
+	VADDPS     bundle_du(B), to, to; \
+	VDIVPS     bundle_du(B), to, to; \
+	VCVTTPS2DQ to, to
 
-// LAST sets set to the cell of its last bit.
-#define LAST(set, down, up, tmp) \
-	VPSUBD   set, ZERO, tmp; \
-	VPANDD   tmp, set, down, set; \
-	VPLZCNTD set, set; \
-	VPSUBD   set, C31, up, set
+#define DIVIDEND(n, to) \
+	VCVTDQ2PS n, to; \
+	VMULPS    bundle_du(B), to, to; \
+	VSUBPS    bundle_balance(B), to, to; \
+	VADDPS    bundle_dvLess(B), to, to
 
-// PLACE sets the cell of a place u, v and where its region is in the window.
-#define U Z0
-#define V Z1
-#define CELLU Y2
-#define CELLV Y3
-#define REGION Y4
-#define PLACE(u, v, cellU, cellV, region, tmp) \
-	VCVTTPD2DQ u, cellU; \
-	VCVTTPD2DQ v, cellV; \
-	VPADDD     MINUS1, cellU, K1, cellU; \
-	VPADDD     MINUS1, cellV, K2, cellV; \
-	VPSRAD     $5, cellU, region; \
-	VPSRAD     $5, cellV, tmp; \
-	VPMULLD    bundle_strideU(BX), region, region; \
-	VPMULLD    bundle_strideV(BX), tmp, tmp; \
-	VPADDD     region, tmp, region; \
-	VPADDD     bundle_origin(BX), region, region
+#define QUOTIENT(dividend, to) \
+	VDIVPS     bundle_divisor(B), dividend, to; \
+	VCVTTPS2DQ to, to
+
+#define ALONGU(n, to) DIVIDEND(n, to); QUOTIENT(to, to)
+
+// OUT is walk.out for restU+1 and restV+1 steps. It stores m and n, 0 outside mask,
+// and overwrites restU, restV and Y13 to Y15.
+#define OUT(restU, restV, mask) \
+	ALONGV(restU, Y13); \
+	ALONGU(restV, Y14); \
+	VPADDD    ONE, restU, restU; \
+	VPADDD    ONE, restV, restV; \
+	VPCMPGTD  Y13, restV, Y15; \
+	VBLENDVPS Y15, restU, Y14, Y14; \
+	VPMINSD   restV, Y13, Y13; \
+	VPAND     mask, Y14, Y14; \
+	VPAND     mask, Y13, Y13; \
+	VMOVDQU   Y14, bundle_m(B); \
+	VMOVDQU   Y13, bundle_n(B)
+
+// ARRIVE takes the truncated u in X10 and X11, v in X12 and X13, and the steps left in
+// Y14. It stores the cell and its region, and leaves the lanes that go on in Y14 and
+// those among them in an empty region in Y15.
+#define ARRIVE \
+	VINSERTI128  $1, X11, Y10, Y10; \
+	VINSERTI128  $1, X13, Y12, Y12; \
+	VPADDD       bundle_mirrorU(B), Y10, Y10; \
+	VPADDD       bundle_mirrorV(B), Y12, Y12; \
+	VMOVDQU      Y10, bundle_cellU(B); \
+	VMOVDQU      Y12, bundle_cellV(B); \
+	VPSRAD       $5, Y10, Y10; \
+	VPSRAD       $5, Y12, Y12; \
+	VPMULLD      bundle_strideU(B), Y10, Y10; \
+	VPMULLD      bundle_strideV(B), Y12, Y12; \
+	VPADDD       bundle_origin(B), Y10, Y10; \
+	VPADDD       Y12, Y10, Y10; \
+	VPBROADCASTD field_last(F), Y12; \
+	VPMINUD      Y12, Y10, Y10; \
+	VMOVDQU      Y10, bundle_place(B); \
+	GATHER((R10)(Y10*4), Y15, Y12); \
+	VMOVDQU      Y15, bundle_slot(B); \
+	VMOVDQU      Y14, bundle_left(B); \
+	VPCMPGTD     ZERO, Y14, Y14; \
+	VPAND        bundle_going(B), Y14, Y14; \
+	VMOVDQU      Y14, bundle_going(B); \
+	VPCMPEQD     ZERO, Y15, Y15; \
+	VPAND        Y14, Y15, Y15; \
+	VMOVDQU      Y15, bundle_leaping(B)

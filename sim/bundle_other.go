@@ -4,6 +4,4 @@ package sim
 
 var vectors = false
 
-func setOut(*bundle, *[lanes]float64, *[lanes]float64, *field) { panic("no vectors") }
-
-func walkBundles(*bundle, int, *field) { panic("no vectors") }
+func castBundles(_ *field, _, _, _ []int32) []int32 { panic("no vectors") }

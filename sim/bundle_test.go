@@ -18,7 +18,7 @@ func needVectors(t testing.TB) {
 // alike fails if rays that go together measure anything else than rays that go
 // one by one, by a bit.
 func alike(t fatal, r *Ranger) {
-	r.aim(0, len(r.ranges[0]))
+	r.aim(&r.model.world.caster, 0, len(r.ranges[0]))
 	alikeAimed(t, r)
 }
 
@@ -31,6 +31,7 @@ func alikeAimed(t fatal, r *Ranger) {
 	n := len(r.ranges[0])
 	got, gotReturned := make([]float64, n, n+lanes), make([]float64, n, n+lanes)
 	want, wantReturned := make([]float64, n), make([]float64, n)
+	c.prepare()
 	c.singly(want, wantReturned)
 	if !c.together(r.model.root, got, gotReturned) {
 		t.Fatalf("%d rays do not go together", n)
@@ -112,7 +113,7 @@ position ( name "me" size [ 0.1 0.1 0.1 ] ranger ( sensor ( fov 360 samples 16 r
 		for y := -16; y <= 16; y += 4 {
 			me.SetPose(Pose{X: float64(x) / 2, Y: float64(y) / 2})
 			c.layer = even
-			r.aim(0, 16)
+			r.aim(c, 0, 16)
 			for i := range 16 { // slopes that numbers have exactly
 				c.sin[i], c.cos[i] = 1, []float64{1, 0.5, 0.25, 0.75}[i/4]
 				if i&1 != 0 {
@@ -171,11 +172,12 @@ func TestHeights(t *testing.T) {
 		}
 	}
 	last := w.Find(fmt.Sprintf("r%d.ranger:0", maxSights)).ranger
-	last.aim(0, 16)
+	last.prepare()
+	last.aim(&w.caster, 0, 16)
 	if w.caster.together(last.model.root, last.ranges[0], last.returned[0]) {
 		t.Error("a height too many is kept")
 	}
-	w.grid.scans += unusedScans
+	w.grid.rounds += unusedRounds
 	alike(t, last)
 }
 
@@ -188,7 +190,8 @@ func TestFarAway(t *testing.T) {
 		r.SetPose(Pose{X: float64(i) * 25})
 		other.SetPose(Pose{X: float64(i)*25 + 1})
 		w.caster.layer = even
-		r.children[0].ranger.measure(0)
+		r.children[0].ranger.prepare()
+		r.children[0].ranger.update(&w.caster)
 	}
 	if n := len(w.grid.sights[0].sheets[0].marks); n > 500 {
 		t.Errorf("%d marks are kept for two robots", n)

@@ -138,7 +138,8 @@ func TestCastsLikeSteps(t *testing.T) {
 			}
 			r := me.children[0].ranger
 			w.caster.layer = even
-			r.measure(0)
+			r.prepare()
+			r.update(&w.caster)
 			c, at := &w.caster, r.Place(0)
 			c.begin(at, r.sensors[0].MaxRange, me.root.index, nil)
 			c.open()

@@ -36,15 +36,16 @@ type grid struct {
 	supers                 []*superregion   // a hash table of 2^n places with linear probing
 	shift                  uint             // 64 - n
 	number                 int              // of superregions
-	near                   [16]*superregion // those found last, by the last bits of their place
+	near                   [16]*superregion // those drawn in last, by the last bits of their place
 	minX, minY, maxX, maxY int32            // regions outside which there is nothing; 0, 0 is within
 
 	spare *tile  // a list of unused tiles
 	drawn uint64 // outlines drawn so far
 
-	sights  []*sight
-	scans   uint64    // by sights
-	changes [2]uint64 // of regions, by layer
+	sights    []*sight
+	firstSlot int32     // of a sight, after those of the casters
+	rounds    uint64    // of scans
+	changes   [2]uint64 // of regions, by layer
 }
 
 // superregion is a square of 32 × 32 regions.
@@ -61,8 +62,6 @@ type superregion struct {
 // region is a square of 32 × 32 cells.
 type region struct {
 	tiles *tile
-	seen  *tile  // what rays from the place that was begun with may hit
-	begun uint64 // the caster's count of beginnings
 }
 
 // marks are cells of a region, by rows (0) and, the same turned, by columns (1).
@@ -125,16 +124,13 @@ func (g *grid) lookup(x, y int32) *superregion {
 	if len(g.supers) == 0 {
 		return nil
 	}
-	s := g.supers[g.place(x, y)]
-	if s != nil {
-		g.near[y&3<<2|x&3] = s
-	}
-	return s
+	return g.supers[g.place(x, y)]
 }
 
 // make returns a superregion, which it makes if there is none.
 func (g *grid) make(x, y int32) *superregion {
 	if s := g.super(x, y); s != nil {
+		g.near[y&3<<2|x&3] = s
 		return s
 	}
 	if 2*g.number >= len(g.supers) {

@@ -3,14 +3,22 @@ package sim
 // united is the part of a tile that is made of several.
 const united = -1
 
+// looked is what a caster has found in a region.
+type looked struct {
+	region *region
+	begun  uint64 // the caster's count of beginnings
+	seen   *tile
+}
+
 // look returns what rays may hit in a region, nil if nothing: a tile of it, or
 // one that is made of several. It is the same for all rays from one place.
-func (c *caster) look(g *region) *tile {
-	if g.begun == c.begun {
+func (c *caster) look(r *region) *tile {
+	g := &c.looked[r.tiles.at%(side*side)]
+	if g.begun == c.begun && g.region == r {
 		return g.seen
 	}
-	g.begun, g.seen = c.begun, nil
-	for t := g.tiles; t != nil; t = t.next {
+	*g = looked{region: r, begun: c.begun}
+	for t := r.tiles; t != nil; t = t.next {
 		switch {
 		case !c.sees(t):
 		case g.seen == nil:

@@ -182,7 +182,7 @@ func (m *Model) update() {
 	case m.position != nil:
 		m.position.update()
 	case m.ranger != nil:
-		m.ranger.update()
+		m.world.scans.due = append(m.world.scans.due, m.ranger)
 	case m.fiducial != nil:
 		m.fiducial.update()
 	case m.bumper != nil:

@@ -65,22 +65,45 @@ func (r *Ranger) Place(sensor int) Pose {
 	return p
 }
 
-// update takes a reading of all sensors.
-func (r *Ranger) update() {
+// prepare does the part of update that writes to the grid, and returns the number of rays.
+func (r *Ranger) prepare() (rays int) {
+	c := &r.model.world.caster
+	for i, ranges := range r.ranges {
+		if rays += len(ranges); bundled(len(ranges)) {
+			r.begin(c, i)
+			c.prepare()
+		}
+	}
+	return rays
+}
+
+// begin sets where the rays of a sensor start, and returns the pose of the first.
+func (r *Ranger) begin(c *caster, i int) Pose {
+	s := &r.sensors[i]
+	first := s.Pose
+	first.A += r.fans[i].bearings[0]
+	first.Z += s.Size.Z / 2
+	at := r.model.global.Add(r.model.spec.Origin).Add(first)
+	c.begin(at, s.MaxRange, r.model.root.index, nil)
+	return at
+}
+
+// update takes a reading of all sensors, after prepare.
+func (r *Ranger) update(c *caster) {
 	r.taken = true
 	for i := range r.sensors {
-		r.measure(i)
+		r.measure(c, i)
 	}
 }
 
 // measure takes a sensor's reading.
-func (r *Ranger) measure(i int) {
-	s, c := &r.sensors[i], &r.model.world.caster
+func (r *Ranger) measure(c *caster, i int) {
+	s := &r.sensors[i]
 	ranges, returned := r.ranges[i], r.returned[i]
 	if len(ranges) == 0 {
 		return
 	}
-	r.aim(i, len(ranges))
+	r.aim(c, i, len(ranges))
 	if !c.together(r.model.root, ranges, returned) {
 		c.singly(ranges, returned)
 	}
@@ -97,13 +120,8 @@ func (r *Ranger) measure(i int) {
 // aim sets where the n rays of a sensor start, and their directions. Stage keeps
 // the direction as a float32 between samples, and so do we: over a wide fan that
 // makes micrometres.
-func (r *Ranger) aim(i, n int) {
-	s, f, c := &r.sensors[i], r.fans[i], &r.model.world.caster
-	first := s.Pose
-	first.A += f.bearings[0]
-	first.Z += s.Size.Z / 2
-	at := r.model.global.Add(r.model.spec.Origin).Add(first)
-	c.begin(at, s.MaxRange, r.model.root.index, nil)
+func (r *Ranger) aim(c *caster, i, n int) {
+	s, f, at := &r.sensors[i], r.fans[i], r.begin(c, i)
 	c.open()
 	to := &r.aimed[i]
 	if c.sin, c.cos = to.sin, to.cos; to.first == at.A {

@@ -5,8 +5,9 @@ import "math"
 // caster follows rays through the grid as Stage does: cell by cell where
 // something is drawn, and from border to border over empty regions.
 type caster struct {
-	grid  *grid
-	layer uint8 // that rays see
+	grid   *grid
+	worker int32 // its number among the casters of the grid
+	layer  uint8 // that rays see
 
 	x, y, z float64  // where rays start: cells, cells, m
 	frames  [8]frame // by octant: 1 for down x, 2 for down y, 4 for y first
@@ -28,6 +29,8 @@ type caster struct {
 	free     [4]int32  // cells to what is beyond those: up x, down x, up y, down y
 	window   window
 	bundles  []bundle
+	lists    []int32             // of bundles
+	looked   [side * side]looked // by the place of a region in its superregion
 }
 
 // nobody is the root that is left out where none is.
@@ -187,13 +190,12 @@ func (s *sweep) follow() {
 	for len(s.going) > 0 {
 		for s.at, s.kept = 0, 0; s.at < len(s.going); {
 			r := &s.rays[s.going[s.at]]
-			switch g := s.region(r.cellU>>regionBits, r.cellV>>regionBits); {
-			case g == nil || g.tiles == nil:
+			if g := s.region(r.cellU>>regionBits, r.cellV>>regionBits); g == nil || g.tiles == nil {
 				s.jump(r.cellU, r.cellV)
-			case s.look(g) == nil:
+			} else if seen := s.look(g); seen == nil {
 				s.pass(r.cellU, r.cellV)
-			default:
-				s.search(g, r.cellU, r.cellV)
+			} else {
+				s.search(g, seen, r.cellU, r.cellV)
 			}
 		}
 		s.going = s.going[:s.kept]
@@ -248,9 +250,9 @@ func (s *sweep) pass(u, v int32) {
 }
 
 // search does the same where there is something that may be hit.
-func (s *sweep) search(g *region, u, v int32) {
+func (s *sweep) search(g *region, seen *tile, u, v int32) {
 	rays, going, at, kept, mirrorU, mirrorV := s.rays, s.going, s.at, s.kept, s.mirrorU, s.mirrorV
-	marks := &g.seen.marks
+	marks := &seen.marks
 	lines, us, vs := &marks.lines[s.axis&1], marks.used[s.axis&1^1], marks.used[s.axis&1]
 	for ; at < len(going); at++ {
 		i := going[at]
@@ -263,7 +265,7 @@ func (s *sweep) search(g *region, u, v int32) {
 		if ahead := first(us, u, mirrorU); ahead <= m && first(vs, v, mirrorV) <= n {
 			if toU, toV, hit := r.find(lines, vs, u, v, ahead, mirrorU, mirrorV); hit {
 				if r.move(toU, toV, mirrorU, mirrorV); r.left > 0 {
-					if r.hit = g.seen; r.hit.part == united {
+					if r.hit = seen; r.hit.part == united {
 						r.hit = s.earliest(g, s.axis, (u+toU)^mirrorU&regionMask, (v+toV)^mirrorV&regionMask)
 					}
 				}

@@ -3,6 +3,8 @@ package sim
 import (
 	"math"
 	"math/bits"
+	"slices"
+	"unsafe"
 )
 
 // sight is what rangers' rays at one height may hit: by region, what its tiles
@@ -12,7 +14,7 @@ import (
 type sight struct {
 	z      float64
 	sheets [2]sheet // by layer
-	used   uint64   // the last scan, by the grid's count
+	used   uint64   // the last round, by the grid's count
 }
 
 // sheet is what is seen in a layer, by slot.
@@ -24,31 +26,30 @@ type sheet struct {
 // seen is what is seen of a region.
 type seen struct {
 	marks
-	ret float64 // ranger_return of all that is marked; NaN: it depends on the cell
+	boxes [2]uint32 // by axis, in bytes: the first and last bit with a mark, then the first and last line
+	ret   float32   // ranger_return of all that is marked; NaN: it depends on the cell
 }
 
 // Slots are multiples of slotUnit, by which assembly code finds marks: so many
-// times 8 bytes are in one.
+// times 4 bytes are in one.
 const (
-	slotUnit  = 34
+	slotUnit  = int32(unsafe.Sizeof(seen{}) / 4)
 	slotEmpty = 0 * slotUnit // of a region in which nothing is drawn
 	slotBlank = 1 * slotUnit // where nothing that is drawn is seen
 	slotEdge  = -1           // around a window
-	firstOwn  = 2            // of the marks that are put right for a scan
-	firstSlot = firstOwn + maxOwn
+	firstOwn  = 2            // of the marks that are put right for a scan: maxOwn for each caster
 )
 
 // Limits of what rays that go together are spared.
 const (
-	maxOwn      = 32 // regions that a ranger's own tree is in
-	maxSights   = 4  // heights in use
-	unusedScans = 100_000
+	maxOwn       = 32 // regions that a ranger's own tree is in
+	maxSights    = 4  // heights in use
+	unusedRounds = 1000
 )
 
 // print is what a sight has of a superregion in a layer, by region.
 type print struct {
 	slots [side * side]int32
-	heads [side * side]head
 }
 
 // head is the rows and the columns with a mark.
@@ -57,38 +58,43 @@ type head [2]uint32
 // layerIndex returns 0 for even and 1 for odd.
 func layerIndex(layer uint8) int { return int(layer >> 1) }
 
-// sightAt returns the number of the sight for rays at a height; false if too many
-// others are in use.
-func (g *grid) sightAt(z float64) (int, bool) {
-	g.scans++
-	oldest := 0
-	for i, v := range g.sights {
-		if v.z == z {
-			v.used = g.scans
-			return i, true
-		}
-		if v.used < g.sights[oldest].used {
-			oldest = i
-		}
+// sightAt returns the number of the sight for rays at a height, or -1.
+func (g *grid) sightAt(z float64) int {
+	return slices.IndexFunc(g.sights, func(v *sight) bool { return v.z == z })
+}
+
+// useSight is sightAt, but makes the sight unless too many others are in use.
+func (g *grid) useSight(z float64) int {
+	i := g.sightAt(z)
+	if i >= 0 {
+		g.sights[i].used = g.rounds
+		return i
 	}
-	v := &sight{z: z, used: g.scans}
-	for i := range v.sheets {
-		v.sheets[i] = sheet{marks: make([]seen, firstSlot)}
+	if i = len(g.sights); i < maxSights {
+		g.sights = append(g.sights, nil)
+	} else if i = slices.IndexFunc(g.sights, func(v *sight) bool { return g.rounds-v.used >= unusedRounds }); i < 0 {
+		return -1
 	}
-	if len(g.sights) < maxSights {
-		g.sights = append(g.sights, v)
-		return len(g.sights) - 1, true
-	}
-	if g.scans-g.sights[oldest].used < unusedScans {
-		return 0, false
-	}
-	g.sights[oldest] = v
+	g.newSight(i, z)
+	return i
+}
+
+// newSight replaces sight i with an empty one.
+func (g *grid) newSight(i int, z float64) {
+	g.sights[i] = &sight{z: z, used: g.rounds, sheets: [2]sheet{{marks: make([]seen, g.firstSlot)}, {marks: make([]seen, g.firstSlot)}}}
 	for _, s := range g.supers {
 		if s != nil {
-			s.prints[oldest] = [2]*print{}
+			s.prints[i] = [2]*print{}
 		}
 	}
-	return oldest, true
+}
+
+// resetSights empties the sights, and reserves slots in them for so many casters.
+func (g *grid) resetSights(casters int) {
+	g.firstSlot = firstOwn + int32(casters)*maxOwn
+	for i, v := range g.sights {
+		g.newSight(i, v.z)
+	}
 }
 
 // sees reports whether rays may hit a tile, whosever it is.
@@ -111,20 +117,26 @@ func (v *sight) gather(g *region, layer uint8, slot, own int32) bool {
 	all := &v.sheets[layerIndex(layer)].marks[slot/slotUnit]
 	found := false
 	for t := g.tiles; t != nil; t = t.next {
-		ret := float64(t.ret)
 		switch {
 		case t.layers&layer == 0 || t.root == own || !v.sees(t):
 		case !found:
 			found = true
-			*all = seen{t.marks, ret}
+			all.marks, all.ret = t.marks, t.ret
 		default:
 			all.add(&t.marks)
-			if all.ret != ret {
-				all.ret = math.NaN()
+			if all.ret != t.ret {
+				all.ret = float32(math.NaN())
 			}
 		}
 	}
+	rows, columns := span(all.used[0]), span(all.used[1])
+	all.boxes = [2]uint32{rows<<16 | columns, columns<<16 | rows}
 	return found
+}
+
+// span returns the numbers of the lowest and the highest bit of a set, a byte each.
+func span(set uint32) uint32 {
+	return uint32(bits.TrailingZeros32(set)&regionMask | (bits.Len32(set)-1)&regionMask<<8)
 }
 
 // renew brings a region of a print up to date.
@@ -134,21 +146,16 @@ func (v *sight) renew(p *print, s *superregion, at int, layer uint8) {
 		slot = sheet.take()
 	}
 	if p.slots[at] = slot; v.gather(g, layer, slot, nobody) {
-		p.heads[at] = sheet.marks[slot/slotUnit].used
 		return
 	}
 	sheet.free = append(sheet.free, slot)
-	p.heads[at] = head{}
 	if p.slots[at] = slotBlank; g.tiles == nil {
 		p.slots[at] = slotEmpty
 	}
 }
 
-// print returns a superregion's print, up to date; nil if there is no superregion.
-func (g *grid) print(sight int, s *superregion, layer uint8) *print {
-	if s == nil {
-		return nil
-	}
+// print brings a superregion's print up to date.
+func (g *grid) print(sight int, s *superregion, layer uint8) {
 	i := layerIndex(layer)
 	if s.stale[i] {
 		s.stale[i] = false
@@ -173,7 +180,6 @@ func (g *grid) print(sight int, s *superregion, layer uint8) *print {
 			}
 		}
 	}
-	return p
 }
 
 // change notes that a region has other tiles than before in some layers.

@@ -24,6 +24,7 @@ func (w *World) newRoot(m *Model) *root {
 // attach puts m with all that sits on it onto another model, or with nil at the
 // top level, at a pose in the new parent's frame.
 func (w *World) attach(m, parent *Model, at Pose) {
+	w.scan()
 	if m.parent != nil {
 		m.parent.children = slices.DeleteFunc(m.parent.children, func(c *Model) bool { return c == m })
 	}

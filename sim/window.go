@@ -8,98 +8,97 @@ const maxWindow = 256
 type window struct {
 	x, y          int32 // the region that comes first
 	width, height int32
-	columns       int32 // that are used
 	slots         []int32
-	heads         []head
-
-	// Whether it has no more than 32 columns and rows. Then full says, by rows,
-	// what is not empty, and width is 32.
-	small bool
-	full  [side]uint32
 
 	laid     laid
 	disowned []disowned
 }
 
 // disowned is what a place of a window was before a ranger's own tree was taken out.
-type disowned struct {
-	at, slot int32
-	head     head
-}
+type disowned struct{ at, slot int32 }
 
 // laid is what a window was laid for. As long as it is the same, so is the window.
 type laid struct {
-	sight                  *sight
-	layer                  uint8
-	changes                uint64 // of the layer's regions
-	fromX, fromY, toX, toY int32
+	sight   *sight
+	layer   uint8
+	changes uint64 // of the layer's regions
+	area
 }
 
-// lay sets the window for the rays that are begun; false if it would be too large
-// or nothing is drawn.
-func (c *caster) lay(sight int) bool {
-	g, w := c.grid, &c.window
+// area is a rectangle of regions, inclusive.
+type area struct{ fromX, fromY, toX, toY int32 }
+
+// area returns the regions of the window for the rays that are begun; false if it would be
+// too large or nothing is drawn.
+func (c *caster) area() (area, bool) {
+	g := c.grid
 	// A ray gets a few cells farther than it reaches: its line is cut to whole
 	// cells, and its steps are beside it.
 	x, y, n := int32(c.x)>>regionBits, int32(c.y)>>regionBits, int32(c.reach+8)>>regionBits+1
-	fromX, fromY, toX, toY := min(x, g.minX), min(y, g.minY), max(x, g.maxX), max(y, g.maxY)
-	if width, height := toX-fromX+3, toY-fromY+3; max(width, height) > min(side, 2*n) {
-		fromX, fromY, toX, toY = max(x-n, fromX), max(y-n, fromY), min(x+n, toX), min(y+n, toY)
+	a := area{min(x, g.minX), min(y, g.minY), max(x, g.maxX), max(y, g.maxY)}
+	if a.size() > min(2*side, 4*n) {
+		a = area{max(x-n, a.fromX), max(y-n, a.fromY), min(x+n, a.toX), min(y+n, a.toY)}
 	} // else many scans of a step share a window of all there is
-	l := laid{g.sights[sight], c.layer, g.changes[layerIndex(c.layer)], fromX, fromY, toX, toY}
-	if w.restore(); w.laid == l {
-		return true
+	return a, a.size() <= maxWindow && g.number > 0
+}
+
+// size is the longer side of the area's window.
+func (a area) size() int32 { return max(a.toX-a.fromX, a.toY-a.fromY) + 3 }
+
+// parts yields the part of the area in each superregion.
+func (a area) parts(yield func(area) bool) {
+	for y := a.fromY &^ regionMask; y <= a.toY; y += side {
+		for x := a.fromX &^ regionMask; x <= a.toX; x += side {
+			if !yield(area{max(x, a.fromX), max(y, a.fromY), min(x|regionMask, a.toX), min(y|regionMask, a.toY)}) {
+				return
+			}
+		}
 	}
-	w.laid = laid{}
-	w.x, w.y, w.columns, w.height = fromX-1, fromY-1, toX-fromX+3, toY-fromY+3
-	if w.columns > maxWindow || w.height > maxWindow || g.number == 0 {
-		return false
+}
+
+// prepare brings the sight up to date for the rays that are begun. Any caster can then
+// cast them without writing to what casters share.
+func (c *caster) prepare() {
+	g := c.grid
+	a, ok := c.area()
+	if sight := g.useSight(c.z); ok && sight >= 0 {
+		for part := range a.parts {
+			if s := g.super(part.fromX>>superBits, part.fromY>>superBits); s != nil {
+				g.print(sight, s, c.layer)
+			}
+		}
 	}
-	w.small = w.columns <= side && w.height <= side
-	if w.width = w.columns; w.small {
-		w.width = side
+}
+
+// lay sets the window for the rays that are begun; false if they have none.
+func (c *caster) lay(sight int) bool {
+	g, w, layer := c.grid, &c.window, layerIndex(c.layer)
+	a, ok := c.area()
+	l := laid{g.sights[sight], c.layer, g.changes[layer], a}
+	if w.restore(); !ok || w.laid == l {
+		return ok
 	}
+	w.laid = l
+	w.x, w.y, w.width, w.height = a.fromX-1, a.fromY-1, a.toX-a.fromX+3, a.toY-a.fromY+3
 	if size := int(w.width * w.height); len(w.slots) < size {
-		w.slots, w.heads = make([]int32, size), make([]head, size)
+		w.slots = make([]int32, size)
 	}
-	for i := range w.full {
-		w.full[i] = ^uint32(0)
-	}
-	for y := fromY &^ regionMask; y <= toY; y += side {
-		for x := fromX &^ regionMask; x <= toX; x += side {
-			s := g.super(x>>superBits, y>>superBits)
-			w.copy(s, g.print(sight, s, c.layer), max(x, fromX), max(y, fromY), min(x|regionMask, toX), min(y|regionMask, toY))
+	for part := range a.parts {
+		p := &emptyPrint
+		if s := g.super(part.fromX>>superBits, part.fromY>>superBits); s != nil {
+			p = s.prints[sight][layer]
+		}
+		for y := part.fromY; y <= part.toY; y++ {
+			to := w.slots[(y-w.y)*w.width+part.fromX-w.x:]
+			copy(to[:part.toX-part.fromX+1], p.slots[y&regionMask<<superBits|part.fromX&regionMask:])
 		}
 	}
 	w.border()
-	w.laid = l
 	return true
 }
 
-// copy fills in some regions of a superregion, nil if there is none.
-func (w *window) copy(s *superregion, p *print, fromX, fromY, toX, toY int32) {
-	n := toX - fromX + 1
-	for y := fromY; y <= toY; y++ {
-		to := (y-w.y)*w.width + fromX - w.x
-		if p == nil {
-			clear(w.slots[to:][:n])
-			continue
-		}
-		from := y&regionMask<<superBits | fromX&regionMask
-		copy(w.slots[to:][:n], p.slots[from:])
-		copy(w.heads[to:][:n], p.heads[from:])
-	}
-	if !w.small {
-		return
-	}
-	for y := fromY; y <= toY; y++ {
-		empty := ^uint32(0)
-		if s != nil {
-			empty = ^s.drawn[0][y&regionMask]
-		}
-		w.full[y-w.y] &^= empty >> uint(fromX&regionMask) << uint(side-n) >> uint(side-n) << uint(fromX-w.x)
-	}
-}
+// emptyPrint stands for a superregion that does not exist.
+var emptyPrint print
 
 // border sets the edge.
 func (w *window) border() {
@@ -108,33 +107,31 @@ func (w *window) border() {
 		w.slots[i], w.slots[last+i] = slotEdge, slotEdge
 	}
 	for at := w.width; at < last; at += w.width {
-		w.slots[at] = slotEdge
-		for i := w.columns - 1; i < w.width; i++ {
-			w.slots[at+i] = slotEdge
-		}
+		w.slots[at], w.slots[at+w.width-1] = slotEdge, slotEdge
 	}
 }
 
 // disown takes a ranger's own tree out of the window; false if it is in too many
 // regions.
 func (c *caster) disown(v *sight, own *root) bool {
-	w, next := &c.window, int32(firstOwn)
+	w, next := &c.window, firstOwn+c.worker*maxOwn
+	end := next + maxOwn
 	for _, t := range own.in(c.layer) {
 		x, y := t.super.x<<superBits|int32(t.at&regionMask), t.super.y<<superBits|int32(t.at>>superBits)
 		x, y = x-w.x, y-w.y
-		if x < 0 || y < 0 || x >= w.columns || y >= w.height || !v.sees(t) {
+		if x < 0 || y < 0 || x >= w.width || y >= w.height || !v.sees(t) {
 			continue
 		}
 		at := y*w.width + x
-		if w.slots[at] < firstSlot*slotUnit {
+		if w.slots[at] < c.grid.firstSlot*slotUnit {
 			continue // at the edge, or put right already
 		}
-		if next == firstSlot {
+		if next == end {
 			return false
 		}
-		w.disowned = append(w.disowned, disowned{at, w.slots[at], w.heads[at]})
-		if w.slots[at], w.heads[at] = slotBlank, (head{}); v.gather(&t.super.regions[t.at], c.layer, next*slotUnit, own.index) {
-			w.slots[at], w.heads[at] = next*slotUnit, v.sheets[layerIndex(c.layer)].marks[next].used
+		w.disowned = append(w.disowned, disowned{at, w.slots[at]})
+		if w.slots[at] = slotBlank; v.gather(&t.super.regions[t.at], c.layer, next*slotUnit, own.index) {
+			w.slots[at] = next * slotUnit
 			next++
 		}
 	}
@@ -144,7 +141,7 @@ func (c *caster) disown(v *sight, own *root) bool {
 // restore puts back what was taken out.
 func (w *window) restore() {
 	for _, d := range w.disowned {
-		w.slots[d.at], w.heads[d.at] = d.slot, d.head
+		w.slots[d.at] = d.slot
 	}
 	w.disowned = w.disowned[:0]
 }

@@ -46,6 +46,7 @@ type World struct {
 	steps  uint64
 	grid   grid
 	caster caster
+	scans  scans
 	fans   map[fanKey]*fan
 }
 
@@ -76,6 +77,7 @@ func New(cfg Config) (*World, error) {
 		w.loosen()
 	}
 	w.caster.grid = &w.grid
+	w.SetWorkers(nil)
 	w.build()
 	for _, m := range w.models {
 		if m.spec.AlwaysOn {
@@ -170,6 +172,7 @@ func (w *World) Step() {
 			w.updated = append(w.updated, m)
 		}
 	}
+	w.scan()
 	for _, m := range w.active {
 		if m.position != nil {
 			m.position.move()

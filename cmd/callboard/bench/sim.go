@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"callboard/cmd/callboard/internal/cores"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
@@ -24,7 +26,8 @@ behave like Stage's wander controller. Each robot count runs in a separate proce
 
   simulated time      simulated seconds per second of wall time and of CPU time.
                       On a busy machine, use the CPU figure
-  threads             simulation threads. Stage uses one for sensing and one for motion
+  threads             threads allowed; a step uses one per 2,000 rays. Stage uses one for
+                      sensing and one for motion
   time of a step      cost of one step per robot
   robots in reach     average number of other robots within a scan's range and field
                       of view, which affects the cost of a scan
@@ -47,6 +50,7 @@ median is reported. Stage needs hours for 10,000 robots, so it skips that case u
 			{"interval", "length of a step, in `SECONDS`", 100 * time.Millisecond},
 			{"time", "CPU time to measure each robot count, in `SECONDS`", 5 * time.Second},
 			{"turns", "number `N` of rounds when alternating with Stage", 5},
+			{"threads", "number `N` of threads that cast rays; 0: one per core", 0},
 			{"seed", "random seed for wandering, a `NUMBER`", 1},
 			{"stage", "`PATH` of the Stage binary (default the one in PATH)", ""},
 		},
@@ -58,6 +62,10 @@ func runSimulation(ctx context.Context, v Values, report func(Result)) error {
 	c := crowd{
 		robots: v.Int("robots"), samples: v.Int("samples"), spacing: v.Float("spacing"),
 		resolution: v.Float("resolution"), interval: v.Duration("interval"),
+		threads: cmp.Or(cores.Count(v.Int("threads")), cores.All()),
+	}
+	if c.threads > maxThreads {
+		return fmt.Errorf("--threads is %d, expected at most %d", c.threads, maxThreads)
 	}
 	one := c.robots > 0
 	sizes := []int{1, 10, 100, 1000, 10_000}
@@ -87,6 +95,8 @@ func runSimulation(ctx context.Context, v Values, report func(Result)) error {
 	return nil
 }
 
+const maxThreads = 4096
+
 // maxBesideStage is how many robots real Stage is not slower with than anyone
 // would wait for.
 const maxBesideStage = 1000
@@ -96,6 +106,7 @@ type crowd struct {
 	robots, samples     int
 	spacing, resolution float64 // m
 	interval            time.Duration
+	threads             cores.Count
 }
 
 func (c crowd) String() string {
@@ -122,6 +133,7 @@ func (c crowd) simulate(ctx context.Context, seed uint64, length time.Duration, 
 	if err != nil {
 		return err
 	}
+	world.SetWorkers(c.threads)
 	robots := newWanderers(world, seed)
 	step := func() {
 		robots.drive()
@@ -145,7 +157,7 @@ func (c crowd) simulate(ctx context.Context, seed uint64, length time.Duration, 
 	}
 	r.simulated, r.memory = time.Duration(steps)*c.interval, peakMemoryOf(nil)
 	r.report(c.String(), c.robots, steps, report)
-	report(Result{Case: c.String(), Metric: threads, Value: 1, Unit: "threads"})
+	report(Result{Case: c.String(), Metric: threads, Value: float64(c.threads), Unit: "threads"})
 	report(Result{Case: c.String(), Metric: inReach, Value: (near + reached(world)) / 2, Unit: "robots"})
 	return nil
 }
@@ -211,7 +223,7 @@ func (c crowd) process(ctx context.Context, v Values, length time.Duration, repo
 	args := []string{
 		"bench", "sim", "--json", "--stage", "none", "--robots", strconv.Itoa(c.robots), "--samples", strconv.Itoa(c.samples),
 		"--spacing", fmt.Sprint(c.spacing), "--resolution", fmt.Sprint(c.resolution), "--interval", c.interval.String(),
-		"--time", length.String(), "--seed", strconv.Itoa(v.Int("seed")),
+		"--time", length.String(), "--seed", strconv.Itoa(v.Int("seed")), "--threads", fmt.Sprint(c.threads),
 	}
 	run := exec.CommandContext(ctx, program, args...)
 	run.Args[0] = os.Args[0]
