@@ -18,6 +18,11 @@ func startProgram(args ...string) (line string, process *exec.Cmd, err error) {
 	if err != nil {
 		return "", nil, err
 	}
+	return startBuild(program, args...)
+}
+
+// startBuild is startProgram for any build of callboard.
+func startBuild(program string, args ...string) (line string, process *exec.Cmd, err error) {
 	process = exec.Command(program, args...)
 	process.Args[0], process.Stderr = os.Args[0], os.Stderr
 	if _, err := process.StdinPipe(); err != nil {

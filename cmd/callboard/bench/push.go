@@ -25,14 +25,16 @@ func push() Workload {
              waiting for a CPU). The broker is a separate process, and robots use TCP.
              Runs alternate with mosquitto (QoS 0, TCP_NODELAY) at the same rate with
              the same messages, to subscribers on WebSocket and on plain TCP. Warm-up
-             takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin`,
+             takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin
+  subscribe  time from subscribe to subscribed for one more subscription, when a client
+             holds a tenth of --subscriptions, and when it holds nearly all`,
 		Examples: []string{
 			"callboard bench push",
 			"callboard bench push --only latency --latency-time 30s --json",
 			"callboard bench push --only robots --robots 200",
 		},
 		Parameters: []Parameter{
-			{"only", "`PART` to measure: robots or latency (default both)", ""},
+			{"only", "`PART` to measure: robots, latency or subscribe (default all)", ""},
 			{"beams", "number `N` of ranges per scan", 181},
 			{"robots", "number `N` of concurrent robots", 1000},
 			{"rate", "reading rate per robot, in `HZ`", 10.0},
@@ -40,7 +42,9 @@ func push() Workload {
 			{"latency-robots", "number `N` of robots in the latency part", 10},
 			{"latency-subscribers", "number `N` of subscribers that each get all readings", 10},
 			{"latency-time", "how long the latency is measured, in `SECONDS`", 15 * time.Second},
-			{"lasting", "use durable subscribers in the latency part, with storage and acknowledgements", false},
+			{"subscriptions", "number `N` of subscriptions in the subscribe part", 10_000},
+			{"against", "other callboard `PROGRAMS` for the latency and subscribe parts, separated as in PATH", ""},
+			{"lasting", "use durable subscribers in the latency and subscribe parts", false},
 		},
 		Run: runPush,
 	}
@@ -53,10 +57,11 @@ var parts = []struct {
 }{
 	{"robots", runRobots},
 	{"latency", runLatency},
+	{"subscribe", runSubscribe},
 }
 
 func runPush(ctx context.Context, v Values, report func(Result)) error {
-	for _, name := range []string{"beams", "robots", "latency-robots", "latency-subscribers"} {
+	for _, name := range []string{"beams", "robots", "latency-robots", "latency-subscribers", "subscriptions"} {
 		if v.Int(name) < 1 {
 			return fmt.Errorf("--%s is %d, expected at least 1", name, v.Int(name))
 		}
@@ -75,7 +80,7 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("--only is %q, expected robots or latency", only)
+		return fmt.Errorf("--only is %q, expected robots, latency or subscribe", only)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"os/exec"
 	"path/filepath"
 	"sync"
 
@@ -103,17 +104,35 @@ func (s *callboard) stop() error {
 	return errors.Join(append(errs, <-s.fleets)...)
 }
 
-// servingBroker starts callboard serve, this program, as a process of its own.
-func servingBroker(_ context.Context, dir string, players []string) (url string, stop func() error, err error) {
+// build is a build of callboard whose broker is measured.
+type build struct {
+	name  string
+	start startBroker
+}
+
+// builds returns this program, and then those of --against.
+func builds(v Values) []build {
+	all := []build{{"callboard", servingBroker(startProgram)}}
+	for _, path := range filepath.SplitList(v.Text("against")) {
+		all = append(all, build{path, servingBroker(func(args ...string) (string, *exec.Cmd, error) { return startBuild(path, args...) })})
+	}
+	return all
+}
+
+// servingBroker starts callboard serve as a process of its own.
+func servingBroker(start func(args ...string) (string, *exec.Cmd, error)) startBroker {
+	return func(_ context.Context, dir string, players []string) (url string, stop func() error, err error) {
+		url, process, err := start(serveArguments(dir, players)...)
+		return url, func() error { return terminate(process) }, err
+	}
+}
+
+func serveArguments(dir string, players []string) []string {
 	args := []string{"serve", "--id", "bench", "--listen", "127.0.0.1:0", "--data", dir, "--log-level", "error"}
 	for i, p := range players {
 		args = append(args, "--player", fmt.Sprintf("r%d=%s", i, p))
 	}
-	url, process, err := startProgram(args...)
-	if err != nil {
-		return "", nil, err
-	}
-	return url, func() error { return terminate(process) }, nil
+	return args
 }
 
 // stampingListener puts the time of their write into the readings that its

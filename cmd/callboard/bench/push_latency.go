@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -92,7 +93,7 @@ func (c clock) seconds() float64 { return float64(time.Since(c.start)) / float64
 type crowding struct{ robots, subscribers, beams int }
 
 func runLatency(ctx context.Context, v Values, report func(Result)) error {
-	return measureLatency(ctx, v, servingBroker, report)
+	return measureLatency(ctx, v, builds(v), report)
 }
 
 // startBroker starts a broker that reads Player servers, with its data in dir.
@@ -114,8 +115,8 @@ var besides = []struct {
 	{"mosquitto without WebSocket", false},
 }
 
-// measureLatency measures a broker, and mosquitto in turn with it.
-func measureLatency(ctx context.Context, v Values, start startBroker, report func(Result)) (err error) {
+// measureLatency measures brokers, and mosquitto in turn with them.
+func measureLatency(ctx context.Context, v Values, brokers []build, report func(Result)) (err error) {
 	dir, err := os.MkdirTemp("", "callboard-bench-")
 	if err != nil {
 		return err
@@ -123,23 +124,27 @@ func measureLatency(ctx context.Context, v Values, start startBroker, report fun
 	defer os.RemoveAll(dir)
 	c := crowding{v.Int("latency-robots"), v.Int("latency-subscribers"), v.Int("beams")}
 	time0 := clock{time.Now()}
-	ours := &measured{name: "callboard"}
-	first, err := newCallboard(ctx, c, v.Switch("lasting"), dir, start, time0, &ours.delays)
-	if err != nil {
-		return err
-	}
-	ours.system = first
-	all := []*measured{ours}
+	var all []*measured
 	defer func() {
 		for _, s := range all {
 			err = errors.Join(err, s.stop())
 		}
 	}()
-	if path := findMosquitto(); path != "" {
-		template, err := first.sample(ctx)
+	var template []byte
+	for i, b := range brokers {
+		ours := &measured{name: b.name}
+		s, err := newCallboard(ctx, c, v.Switch("lasting"), filepath.Join(dir, fmt.Sprint(i)), b.start, time0, &ours.delays)
 		if err != nil {
-			return err
+			return fmt.Errorf("%s: %w", b.name, err)
 		}
+		ours.system, all = s, append(all, ours)
+		if i == 0 {
+			if template, err = s.sample(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	if path := findMosquitto(); path != "" {
 		for _, beside := range besides {
 			theirs := &measured{name: beside.name}
 			if theirs.system, err = newMosquitto(ctx, c, path, dir, beside.webSockets, template, time0, &theirs.delays); err != nil {
@@ -217,7 +222,7 @@ func reportLatency(v Values, c crowding, all []*measured, report func(Result)) {
 			report(Result{Case: s.name + at, Metric: m.name, Value: s.quantile(m.q, m.read).Seconds() * 1e6, Unit: "us"})
 		}
 	}
-	if len(all) == 1 {
+	if findMosquitto() == "" {
 		report(Result{Case: "mosquitto (not found)" + at, Metric: "messages received", Value: 0, Unit: "1"})
 	}
 	ours := all[0]

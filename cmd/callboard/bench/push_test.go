@@ -70,11 +70,12 @@ func startHere(ctx context.Context, dir string, players []string) (string, func(
 func TestPushLatency(t *testing.T) {
 	for _, lasting := range []bool{false, true} {
 		got := figures(t, func(ctx context.Context, v Values, report func(Result)) error {
-			return measureLatency(ctx, v, startHere, report)
+			return measureLatency(ctx, v, []build{{"callboard", startHere}, {"other", startHere}}, report)
 		}, Values{"latency-robots": 3, "latency-subscribers": 2, "latency-time": 600 * time.Millisecond, "lasting": lasting})
 		at := "3 robots, 10 Hz, 2 subscribers: "
 		between(t, got, "callboard, "+at+"messages received", 30, 40)
 		between(t, got, "callboard, "+at+"latency p50", 10, 1e6)
+		between(t, got, "callboard / other, "+at+"latency p50", 1e-3, 1e3)
 		if findMosquitto() == "" {
 			t.Log("mosquitto is not installed: the broker was measured alone")
 			continue
@@ -85,6 +86,14 @@ func TestPushLatency(t *testing.T) {
 			between(t, got, "callboard / "+beside+", "+at+"latency p99", 1e-3, 1e3)
 		}
 	}
+}
+
+func TestPushSubscribe(t *testing.T) {
+	got := figures(t, func(ctx context.Context, v Values, report func(Result)) error {
+		return measureSubscribe(ctx, v, build{"callboard", startHere}, report)
+	}, Values{"latency-robots": 2, "subscriptions": 100})
+	between(t, got, "callboard, near 10 subscriptions: time to add one, p50", 1, 1e7)
+	between(t, got, "callboard, near 100 subscriptions: time to add one, p50", 1, 1e7)
 }
 
 func TestNotificationTime(t *testing.T) {
