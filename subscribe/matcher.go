@@ -28,8 +28,8 @@ type Config struct {
 }
 
 // Matcher holds the subscriptions and tests readings against them. Sessions
-// read immutable snapshots of it and never wait; Prepare, Install and Remove
-// are for one goroutine at a time, Compile for any number.
+// read immutable snapshots of it and never wait; Prepare, PrepareEdits, Install and
+// Remove are for one goroutine at a time, Compile for any number.
 type Matcher struct {
 	compiler *condition.Compiler
 	load     int // of a client
@@ -101,89 +101,6 @@ func (m *Matcher) Version() uint64 { return m.snapshot.Load().version }
 
 // Size counts what is installed. Safe for concurrent use.
 func (m *Matcher) Size() (conditions int) { return m.snapshot.Load().texts.size }
-
-// Install makes set the whole set of key, as one change: each reading is
-// tested by the old set or by the new one. Subscriptions that were in the set
-// before keep their policy state, others begin anew, alike or not: a client may
-// have ended one and begun another meanwhile. It returns the version in which the change is visible.
-func (m *Matcher) Install(key Key, set []*Subscription) (version uint64) {
-	return m.Prepare([]Set{{key, set}}).Publish()
-}
-
-// Remove takes the set of key away and returns the version in which it is gone.
-func (m *Matcher) Remove(key Key) (version uint64) { return m.Install(key, nil) }
-
-// Set is the whole set of a key.
-type Set struct {
-	Key           Key
-	Subscriptions []*Subscription
-}
-
-// Change is a change of the matcher that has been prepared: no reading meets it
-// until it is published. Changes are published in the order of their preparing.
-type Change struct {
-	matcher  *Matcher
-	snapshot *snapshot
-}
-
-// Prepare makes ready the sets of several keys, each as Install, all as one
-// change: a large one costs far less than its parts one after another. Of one
-// key the last set counts.
-func (m *Matcher) Prepare(sets []Set) *Change {
-	last := make(map[Key]int, len(sets))
-	for i, s := range sets {
-		last[s.Key] = i
-	}
-	var put, gone []*entry
-	for i, s := range sets {
-		if last[s.Key] == i {
-			put, gone = m.differ(s.Key, s.Subscriptions, put, gone)
-		}
-	}
-	if len(put)+len(gone) > 0 {
-		m.newest = m.change(put, gone)
-	}
-	return &Change{m, m.newest}
-}
-
-// Publish makes the change visible, whatever its size at once, and returns the
-// version in which it is. It may be called in another goroutine than Prepare.
-func (c *Change) Publish() (version uint64) {
-	c.matcher.snapshot.Store(c.snapshot)
-	return c.snapshot.version
-}
-
-// differ makes set the key's, and appends the entries that come and go.
-func (m *Matcher) differ(key Key, set []*Subscription, put, gone []*entry) (puts, goes []*entry) {
-	old := m.keys[key]
-	var next []*entry
-	sorted := slices.SortedStableFunc(slices.Values(set), func(a, b *Subscription) int { return cmp.Compare(a.Spec.ID, b.Spec.ID) })
-	for i, sub := range sorted {
-		if i+1 < len(sorted) && sorted[i+1].Spec.ID == sub.Spec.ID {
-			continue // of one id the last counts
-		}
-		for len(old) > 0 && old[0].sub.Spec.ID < sub.Spec.ID {
-			gone, old = append(gone, old[0]), old[1:]
-		}
-		if len(old) > 0 && old[0].sub == sub {
-			next, old = append(next, old[0]), old[1:]
-			continue
-		}
-		m.origins++
-		e := &entry{key: key, sub: sub, origin: m.origins}
-		if len(old) > 0 && old[0].sub.Spec.ID == sub.Spec.ID {
-			e.origin = old[0].origin
-		}
-		next, put = append(next, e), append(put, e)
-	}
-	gone = append(gone, old...)
-	if len(next) == 0 {
-		delete(m.keys, key)
-	} else {
-		m.keys[key] = slices.Clip(next)
-	}
-	return put, gone
-}
 
 // change puts entries and takes others away, in one snapshot.
 func (m *Matcher) change(put, gone []*entry) *snapshot {

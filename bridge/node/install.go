@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/few"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
 )
@@ -118,15 +117,8 @@ func (i *installer) run(ctx context.Context) {
 // by which set a reading of that version was tested. Installed goes to the queue's
 // end: behind all readings that were tested before. It returns false if ctx has ended.
 func (i *installer) install(ctx context.Context, some []*install) bool {
-	newest := i.change(some)
-	sets := make([]subscribe.Set, len(newest))
-	for k, in := range newest {
-		sets[k].Key = subscribe.Key(in.Handle)
-		if s := i.sets[in.Handle]; s != nil {
-			sets[k].Subscriptions = s.order
-		}
-	}
-	change := i.node.config.Matcher.Prepare(sets)
+	newest, edits := i.change(some)
+	change := i.node.config.Matcher.PrepareEdits(edits)
 	if !i.publish(ctx, change, newest, some) {
 		return false
 	}
@@ -156,21 +148,12 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 
 // change changes the sets and returns the last change of each, in the order of
 // their first.
-func (i *installer) change(some []*install) (newest []*install) {
+func (i *installer) change(some []*install) (newest []*install, edits matcherEdits) {
 	place := map[overlay.Handle]int{} // in newest
+	edits = matcherEdits{}
 	for _, in := range some {
-		s := i.sets[in.Handle]
-		switch {
-		case in.ends:
-			delete(i.sets, in.Handle)
-		case s == nil || in.Whole:
-			s = &set{}
-			i.sets[in.Handle] = s
-			s.change(in)
-		case len(in.Drop)+len(in.Put) == 0:
+		if !edits.apply(i.sets, in) {
 			continue
-		default:
-			s.change(in)
 		}
 		at, known := place[in.Handle]
 		if !known {
@@ -180,7 +163,7 @@ func (i *installer) change(some []*install) (newest []*install) {
 		}
 		newest[at] = in
 	}
-	return newest
+	return newest, edits
 }
 
 // publish has the broker's goroutine make a change visible and waits for it. It
@@ -218,44 +201,6 @@ func (n *Node) settle(in *install) {
 	if in.restored {
 		n.restoring--
 	}
-}
-
-// set is what the matcher holds for one key.
-type set struct {
-	members few.Map[string, *subscribe.Subscription]
-	order   []*subscribe.Subscription // in the order of their coming
-}
-
-// change changes a key's set. What did not compile is left out.
-func (s *set) change(in *install) {
-	ended := make(map[string]bool, len(in.Drop))
-	for _, id := range in.Drop {
-		s.members.Delete(id)
-		ended[id] = true
-	}
-	var last []*subscribe.Subscription
-	replaced := false
-	for i, sub := range in.Put {
-		if c := in.programs[i]; c != nil {
-			if !s.members.Has(sub.ID) {
-				last = append(last, c)
-			} else {
-				c, replaced = c.Updating(s.members.Get(sub.ID)), true
-			}
-			s.members.Put(sub.ID, c)
-		}
-	}
-	if len(ended) > 0 || replaced {
-		order := make([]*subscribe.Subscription, 0, s.members.Len())
-		for _, old := range s.order {
-			if ended[old.Spec.ID] {
-				continue // if the id comes again, it comes last
-			}
-			order = append(order, s.members.Get(old.Spec.ID))
-		}
-		s.order = order
-	}
-	s.order = append(s.order, last...)
 }
 
 // tested returns by which set of a key a reading was tested: by which Install.Set

@@ -34,11 +34,9 @@ func (i *installer) updateDemand(changes []*install) {
 		if len(in.Put) == 1 && in.Put[0].Poses != nil && in.Put[0].Poses.Broker != n.config.Overlay.ID {
 			requests, changed = append(requests, in), true
 		}
-		if s := i.sets[h]; s != nil && n.config.Matcher.UsesProximity() {
-			for _, sub := range s.order {
-				if sub.UsesProximity() {
-					d.comparing[h], changed = append(d.comparing[h], sub), true
-				}
+		if s := i.sets[h]; s != nil {
+			for _, sub := range s.comparing.All() {
+				d.comparing[h], changed = append(d.comparing[h], sub), true
 			}
 		}
 	}

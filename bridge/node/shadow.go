@@ -96,7 +96,7 @@ func (i *installer) tell() {
 	}
 	for h, s := range i.sets { // each by itself: order decides nothing
 		c := shadow.SetChange{Handle: h, Whole: true}
-		for _, sub := range s.order {
+		for _, sub := range s.members.All() {
 			c.Put = append(c.Put, &overlay.Subscription{Subscription: sub.Spec, Allowed: sub.Allowed})
 		}
 		changes = append(changes, c)
@@ -151,7 +151,7 @@ func (n *Node) FollowSets(x *shadow.Sets) {
 	} else if !f.complete {
 		return
 	}
-	change := n.config.Matcher.Prepare(f.change(n.config.Matcher, changes))
+	change := n.config.Matcher.PrepareEdits(f.change(n.config.Matcher, changes))
 	change.Publish()
 	if len(f.versions) == maxFollowed {
 		f.versions = f.versions[1:]
@@ -160,21 +160,13 @@ func (n *Node) FollowSets(x *shadow.Sets) {
 }
 
 // change carries changes out in the sets.
-func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) []subscribe.Set {
-	var changed []overlay.Handle
+func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) matcherEdits {
+	edits := matcherEdits{}
 	for _, c := range changes {
-		changed = append(changed, c.Handle)
-		if c.Ends {
-			delete(f.keys, c.Handle)
-			delete(f.hashes, c.Handle)
-			continue
+		if f.keys[c.Handle] == nil || c.Whole {
+			f.hashes[c.Handle] = map[string]overlay.Hash{}
 		}
-		s := f.keys[c.Handle]
-		if s == nil || c.Whole {
-			s = &set{}
-			f.keys[c.Handle], f.hashes[c.Handle] = s, map[string]overlay.Hash{}
-		}
-		in := &install{Install: &overlay.Install{Handle: c.Handle, Drop: c.Drop, Put: c.Put}}
+		in := &install{Install: &overlay.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put}, ends: c.Ends}
 		for _, sub := range c.Put {
 			program, problem := m.Compile(sub.Subscription)
 			if problem != nil { // so it did at the active, which has told it
@@ -185,17 +177,11 @@ func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) []su
 			in.programs = append(in.programs, program)
 			f.hashes[c.Handle][sub.ID] = sub.Hash()
 		}
-		s.change(in)
-	}
-	sets := make([]subscribe.Set, 0, len(changed))
-	for _, h := range changed {
-		of := subscribe.Set{Key: subscribe.Key(h)}
-		if s := f.keys[h]; s != nil {
-			of.Subscriptions = s.order
+		if edits.apply(f.keys, in); c.Ends {
+			delete(f.hashes, c.Handle)
 		}
-		sets = append(sets, of)
 	}
-	return sets
+	return edits
 }
 
 // FollowRoster has a broker that is not run take what has become of the active's robots.
