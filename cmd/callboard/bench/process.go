@@ -23,22 +23,32 @@ func startProgram(args ...string) (line string, process *exec.Cmd, err error) {
 
 // startBuild is startProgram for any build of callboard.
 func startBuild(program string, args ...string) (line string, process *exec.Cmd, err error) {
+	lines, process, err := startForLines(1, program, args...)
+	return strings.Join(lines, ""), process, err
+}
+
+// startForLines is startBuild for a command that prints n addresses.
+func startForLines(n int, program string, args ...string) (lines []string, process *exec.Cmd, err error) {
 	process = exec.Command(program, args...)
 	process.Args[0], process.Stderr = os.Args[0], os.Stderr
 	if _, err := process.StdinPipe(); err != nil {
-		return "", nil, err
+		return nil, nil, err
 	}
 	out, err := process.StdoutPipe()
 	if err != nil {
-		return "", nil, err
+		return nil, nil, err
 	}
 	if err := process.Start(); err != nil {
-		return "", nil, fmt.Errorf("starting callboard %s: %w", args[0], err)
+		return nil, nil, fmt.Errorf("starting callboard %s: %w", args[0], err)
 	}
-	if line, err = bufio.NewReader(out).ReadString('\n'); err != nil {
-		return "", nil, errors.Join(fmt.Errorf("callboard %s printed no address: %w", args[0], err), terminate(process))
+	for in := bufio.NewReader(out); len(lines) < n; {
+		line, err := in.ReadString('\n')
+		if err != nil {
+			return nil, nil, errors.Join(fmt.Errorf("callboard %s printed no address: %w", args[0], err), terminate(process))
+		}
+		lines = append(lines, strings.TrimSpace(line))
 	}
-	return strings.TrimSpace(line), process, nil
+	return lines, process, nil
 }
 
 // terminate ends a process of ours politely, and waits for it.

@@ -75,12 +75,12 @@ func (w *wanderer) drive(scan []float64) {
 const avoidNever = 1e6
 
 // nearest returns the least range.
-func nearest(ranges []float64) float64 {
-	least := avoidNever
+func nearest[T float32 | float64](ranges []T) float64 {
+	least := T(avoidNever)
 	for _, v := range ranges {
 		if v < least {
 			least = v
 		}
 	}
-	return least
+	return float64(least)
 }
