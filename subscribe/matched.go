@@ -91,13 +91,13 @@ func (s *Session) emit(a *view.Arrival) {
 func (s *Session) encode(a *view.Arrival) []byte {
 	id := deviceID{a.Device.Interf, a.Device.Index}
 	length := s.lengths[id]
-	b := make([]byte, 0, length+length/32)
+	b := make([]byte, 0, length+length/32+16) // a number takes 16 digits before it is trimmed
 	if a.Kind == view.KindNearest {
 		b = protocol.Seal(a.Now.Nearest.AppendTick(b))
 	} else {
 		b = protocol.Seal(view.AppendText(b, a.View))
 	}
-	if cap(b)-len(b) > len(b)/8 {
+	if cap(b)-len(b) > len(b)/8+16 {
 		b = slices.Clone(b)
 	}
 	if len(b) != length {

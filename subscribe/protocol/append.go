@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"callboard/subscribe/internal/decimal"
 	"callboard/subscribe/protocol/cbor"
 )
 
@@ -101,6 +102,11 @@ func AppendFloat(dst []byte, f float64) []byte { return AppendFloatBits(dst, f, 
 // AppendFloatBits writes the shortest number that reads back the same, null if
 // it is not finite.
 func AppendFloatBits(dst []byte, f float64, bits int) []byte {
+	if bits == 64 {
+		if dst, ok := decimal.Append(dst, f); ok {
+			return dst
+		}
+	}
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(dst, "null"...)
 	}

@@ -5,12 +5,16 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"callboard/subscribe/internal/decimal"
 	"callboard/subscribe/protocol"
 )
 
 // AppendFloat appends f as JSON has it: the shortest text that reads back as
 // the same float64. One that is not finite is a word for protocol.Seal.
 func AppendFloat(dst []byte, f float64) []byte {
+	if dst, ok := decimal.Append(dst, f); ok {
+		return dst
+	}
 	if f == math.Trunc(f) && math.Abs(f) < 1e15 {
 		if f == 0 && math.Signbit(f) {
 			return append(dst, "-0"...)
@@ -19,9 +23,6 @@ func AppendFloat(dst []byte, f float64) []byte {
 	}
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return protocol.AppendWord(dst, f, 64)
-	}
-	if dst, ok := appendNarrow(dst, f); ok {
-		return dst
 	}
 	format := byte('f')
 	if a := math.Abs(f); a < 1e-6 || a >= 1e21 {

@@ -1,4 +1,4 @@
-package view
+package decimal
 
 import (
 	"encoding/binary"
@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// TestNarrow holds what is printed of a float32's value against strconv.
-func TestNarrow(t *testing.T) {
+// TestAppend compares with strconv.
+func TestAppend(t *testing.T) {
 	taken, random := 0, rand.New(rand.NewPCG(1, 2))
 	hold := func(f float64) {
 		t.Helper()
-		got, ok := appendNarrow([]byte("x"), f)
+		got, ok := Append([]byte("x"), f)
 		if !ok {
 			if string(got) != "x" {
 				t.Fatalf("%v: %q was appended and not taken", f, got)
@@ -36,14 +36,33 @@ func TestNarrow(t *testing.T) {
 	for bits := range uint32(1 << 16) { // all exponents, few digits
 		hold(float64(math.Float32frombits(bits << 16)))
 	}
+	for exponent := -13; exponent <= 53; exponent++ {
+		for _, f := range []float64{math.Ldexp(1, exponent), math.Pow10(exponent)} {
+			hold(math.Nextafter(f, 0))
+			hold(f)
+			hold(math.Nextafter(f, 2*f))
+		}
+	}
 	for range 300_000 {
+		hold(math.Ldexp(1+random.Float64(), random.IntN(64)-13))
+		hold(math.Ldexp(float64(random.Uint64()>>random.IntN(64)), -random.IntN(64))) // ties
+		hold(float64(random.Uint64()>>random.IntN(64)) / math.Pow10(random.IntN(20)))
 		hold(float64(math.Float32frombits(random.Uint32())))
 		hold(float64(float32(random.Float64() * 100)))
 		hold(float64(float32(math.Round(random.Float64()*1e5) / 1e3))) // of a log's three places
 	}
-	if taken < 500_000 {
+	if taken < 1_200_000 {
 		t.Errorf("only %d were taken", taken)
 	}
+}
+
+func FuzzAppend(f *testing.F) {
+	f.Add(0.1)
+	f.Fuzz(func(t *testing.T, x float64) {
+		if got, ok := Append(nil, x); ok && string(got) != strconv.FormatFloat(x, 'f', -1, 64) {
+			t.Fatalf("%v gives %s", x, got)
+		}
+	})
 }
 
 // Each part is right for all its values: the first four digits and the last.
@@ -64,7 +83,13 @@ func BenchmarkAppendFloats(b *testing.B) {
 		fs[i] = float64(float32(1.5 + math.Sin(float64(i)/7)))
 	}
 	for name, appendAll := range map[string]func([]byte, []float64) []byte{
-		"ours": AppendFloats,
+		"ours": func(dst []byte, fs []float64) []byte {
+			for _, f := range fs {
+				dst, _ = Append(dst, f)
+				dst = append(dst, ',')
+			}
+			return dst
+		},
 		"strconv": func(dst []byte, fs []float64) []byte {
 			for _, f := range fs {
 				dst = append(strconv.AppendFloat(dst, f, 'f', -1, 64), ',')
