@@ -1,10 +1,14 @@
 package callboard
 
 import (
+	"bytes"
 	"encoding/json"
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
+
+	"callboard/subscribe/protocol"
 )
 
 // Floats are numbers of a reading. One that is not finite, which JSON has as null,
@@ -13,16 +17,24 @@ type Floats []float64
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (f *Floats) UnmarshalJSON(text []byte) error {
-	var all []*float64
-	if err := json.Unmarshal(text, &all); err != nil {
-		return err
+	text = bytes.Trim(text, " \t\r\n")
+	if !protocol.Valid(text) || text[0] != '[' && text[0] != 'n' {
+		return json.Unmarshal(text, new([]float64)) // for its error
 	}
-	*f = make(Floats, len(all))
-	for i, v := range all {
-		if (*f)[i] = math.NaN(); v != nil {
-			(*f)[i] = *v
+	all := make(Floats, 0, bytes.Count(text, []byte(","))+1)
+	if list := bytes.TrimSpace(text[1 : len(text)-1]); text[0] == '[' && len(list) > 0 {
+		for item := range bytes.SplitSeq(list, []byte(",")) {
+			item = bytes.TrimSpace(item)
+			v, err := strconv.ParseFloat(string(item), 64)
+			if string(item) == "null" {
+				v = math.NaN()
+			} else if err != nil {
+				return json.Unmarshal(text, new([]float64))
+			}
+			all = append(all, v)
 		}
 	}
+	*f = all
 	return nil
 }
 
@@ -50,9 +62,8 @@ func (n *Notification) read(into any, mark string, interfaces ...string) bool {
 			f.SetFloat(math.NaN()) // null leaves it as it is
 		}
 	}
-	var marked map[string]json.RawMessage
-	if len(interfaces) > 1 && (json.Unmarshal(n.Reading, &marked) != nil || marked[mark] == nil) {
+	if len(interfaces) > 1 && !bytes.Contains(n.Reading, []byte(`"`+mark+`"`)) { // these readings hold no text
 		return false
 	}
-	return json.Unmarshal(n.Reading, into) == nil
+	return protocol.Unmarshal(n.Reading, into) == nil
 }

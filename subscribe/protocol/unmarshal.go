@@ -70,6 +70,8 @@ func unmarshalField(field any, value []byte) bool {
 	case *json.RawMessage:
 		*to = value[:len(value):len(value)]
 		return true
+	case json.Unmarshaler:
+		return to.UnmarshalJSON(value) == nil
 	case *string:
 		if first == '"' && utf8.Valid(value) {
 			*to = word(unquoted(value))
