@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/cmd/callboard/internal/cores"
 	"callboard/player"
 	"callboard/player/listener"
 	"callboard/player/server"
@@ -61,6 +62,7 @@ func newSimulation(c simulationConfig) (*simulation, error) {
 	if err != nil {
 		return nil, err
 	}
+	world.SetWorkers(cores.All())
 	c.driver.World, c.driver.Logger = world, c.logger
 	driver, err := simdriver.New(c.driver)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/cmd/callboard/internal/cores"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/sim"
@@ -61,6 +62,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	if t.world, err = sim.New(sim.Config{World: t.config.World, Seed: t.seed}); err != nil {
 		return err
 	}
+	t.world.SetWorkers(cores.All() / cores.Count(max(min(t.config.Jobs, len(t.config.Seeds)), 1))) // those that other trials leave free
 	if e.floor != nil {
 		if err := e.floor.scatter(t.world, t.seed); err != nil {
 			return err
