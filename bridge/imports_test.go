@@ -124,8 +124,8 @@ var siblings = map[string]map[string]string{
 		".":         "condition internal/temporal protocol proximity view",
 		"condition": "condition/internal/notation internal/temporal protocol view",
 		"query":     ". condition protocol proximity view",
-		"protocol":  "protocol/cbor",
-		"view":      "protocol proximity",
+		"protocol":  "internal/decimal protocol/cbor",
+		"view":      "internal/decimal protocol proximity",
 	},
 }
 
