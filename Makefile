@@ -18,7 +18,7 @@ PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin
 DEB_ARCH ?= $(shell dpkg --print-architecture 2>/dev/null)
 DEB      ?= build/callboard_$(DEB_ARCH).deb
 
-.PHONY: help demo quick build binaries deb check compat test bench fuzz soak lint setup
+.PHONY: help demo quick build binaries deb check compat test bench compare fuzz soak lint setup
 
 help: ## list the targets
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 16
@@ -89,12 +89,16 @@ bench: build build/nats-server ## Go benchmarks, then callboard bench
 	$(BIN) bench query
 	$(BIN) bench replay
 	$(BIN) bench push
+	$(BIN) bench direct
 	$(BIN) bench multicast
 	$(BIN) bench roam
 	$(BIN) bench first
 	$(BIN) bench sim
 	$(BIN) bench tasks
 	$(BIN) bench engine
+
+compare: ## REF=COMMIT: alternate that commit with the working tree, and print ratios
+	@$(GO) run ./cmd/callboard/internal/compare $(FLAGS) -- "$$REF"
 
 fuzz: ## every fuzz target for FUZZTIME each
 	@set -e; for file in $$(grep -rl --include='*_test.go' '^func Fuzz' . | sort); do \
