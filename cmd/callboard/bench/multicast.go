@@ -30,7 +30,7 @@ loses, duplicates or reorders a message. Parts:
 
 The last three compare broker links with plain UDP multicast, one TCP connection per
 member, and NORM. Callboard sends full notifications with a frame per member; the others
-send bare payloads. "stream" is Callboard's authenticated multicast with bare payloads.
+send bare payloads.
 These parts require Linux and root (or unshare --map-root-user); NORM also requires g++
 and libnorm-dev. Unavailable parts are skipped. A full run takes about 15 minutes.`,
 		Examples: []string{

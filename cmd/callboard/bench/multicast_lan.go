@@ -76,7 +76,7 @@ func lanSystems(ctx context.Context, dir string) (all []lanSystem, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, system := range []lan.System{lan.Callboard, lan.Stream, lan.UDP, lan.TCP} {
+	for _, system := range []lan.System{lan.Callboard, lan.UDP, lan.TCP} {
 		all = append(all, lanSystem{system, []string{program, "bench", "multicast"}})
 	}
 	norm, err := lan.BuildNORM(ctx, dir)
@@ -95,16 +95,13 @@ func measureLAN(ctx context.Context, systems []lanSystem, loads []lan.Load, repo
 		together = len(loads)
 	}
 	for some := range slices.Chunk(loads, together) {
-		figures, systems := make([][]*lan.Figures, len(some)), systems
-		if some[0].Stall > 0 { // who stalls is turned off, and gets the rest over a link
-			systems = slices.DeleteFunc(slices.Clone(systems), func(s lanSystem) bool { return s.System == lan.Stream })
-		}
+		figures := make([][]*lan.Figures, len(some))
 		for _, s := range systems {
 			measuring, ctx := errgroup.WithContext(ctx)
 			for i, load := range some {
 				measuring.Go(func() error {
 					f, err := lan.Measure(ctx, s.System, load, s.command...)
-					if all := load.Members * load.Messages; err == nil && (s.System == lan.Callboard || s.System == lan.Stream) && (f.Delivered != all || f.Disordered > 0) {
+					if all := load.Members * load.Messages; err == nil && s.System == lan.Callboard && (f.Delivered != all || f.Disordered > 0) {
 						err = fmt.Errorf("%s: %d of %d delivered, %d duplicated or out of order", lanCase(load), f.Delivered, all, f.Disordered)
 					}
 					figures[i] = append(figures[i], f)

@@ -51,7 +51,7 @@ func TestMulticastOnLAN(t *testing.T) {
 		t.Fatal(err)
 	}
 	between(t, got, "UDP, "+lanCase(lossy)+": delivered", 1, 99.9)
-	for _, system := range []string{"Callboard, ", "stream, ", "TCP, "} {
+	for _, system := range []string{"Callboard, ", "TCP, "} {
 		between(t, got, system+lanCase(lossy)+": delivered", 100, 100)
 		between(t, got, system+lanCase(lossy)+": delay, p50", 0.1, math.Inf(1))
 		between(t, got, system+lanCase(saturated)+": delivered", 100, 100)

@@ -19,11 +19,15 @@ type System string
 // The systems that are compared.
 const (
 	Callboard System = "Callboard" // a broker's links on a segment; a message is a reading
-	Stream    System = "stream"    // their multicast alone; a message is a series, as bare as the others'
 	UDP       System = "UDP"       // plain multicast, which repairs nothing
 	TCP       System = "TCP"       // a connection to each member
 	NORM      System = "NORM"      // RFC 5740, by libnorm; see BuildNORM
 )
+
+// Stream measures the same as Callboard.
+//
+// Deprecated: Use [Callboard].
+const Stream System = "stream"
 
 // Load is a stream, and the network that it crosses.
 type Load struct {

@@ -67,7 +67,7 @@ func PeerIfAsked() {
 	p.deliveries = make([]byte, 0, p.messages*deliverySize)
 	begin := make(chan struct{})
 	go func() {
-		send := map[System]func() sendFunc{Callboard: p.openLinks, Stream: p.openStream, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
+		send := map[System]func() sendFunc{Callboard: p.openLinks, Stream: p.openLinks, UDP: p.openUDP, TCP: p.openTCP}[p.system]()
 		fmt.Println("ready")
 		<-begin
 		p.sendAll(send)
@@ -118,11 +118,6 @@ func (p *peer) deliver(message []byte) {
 	if len(message) != p.bytes {
 		check(fmt.Errorf("a message of %d bytes; expected %d", len(message), p.bytes))
 	}
-	p.note(message)
-}
-
-// note notes it by its head.
-func (p *peer) note(message []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.deliveries = binary.NativeEndian.AppendUint64(append(p.deliveries, message[:headSize]...), uint64(time.Now().UnixNano()))
