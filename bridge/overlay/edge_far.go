@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"callboard/bridge/overlay/internal/api"
+	"callboard/bridge/overlay/internal/network"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,10 +20,11 @@ type far struct {
 	ends      int    // at how many periods' ends it was the same
 	stored    bool   // it comes from the store, and no renewal has gone out since: a newer set than the stored one may be known
 	renewed   Instant
-	moved     bool    // it was improved since it was renewed: what the old way has lost nobody tells
-	overtaken Instant // since when the new way brings what is not in turn; 0: it does not
-	dear      int     // at how many periods' ends it was dearer than the best path (H4)
-	refused   bool    // items of another incarnation have come since the last renewal
+	moved     bool           // it was improved since it was renewed: what the old way has lost nobody tells
+	overtaken Instant        // since when the new way brings what is not in turn; 0: it does not
+	dear      int            // at how many periods' ends it was dearer than the best path (H4)
+	refused   bool           // items of another incarnation have come since the last renewal
+	route     *network.Route // at the last refresh; finding it again would cost more than the refresh
 	snapshot  snapshot
 }
 
@@ -337,7 +339,7 @@ func (b *edge) settleNamed(s *session, names []protocol.Matched) {
 // refreshKeys is what a period asks for at an edge: L1 for each of the
 // client's keys whose source is elsewhere, or a renewal.
 func (b *edge) refreshKeys(s *session) {
-	for _, in := range slices.Clone(s.inboxes) {
+	for _, in := range append(make([]*inbox, 0, 8), s.inboxes...) { // a copy on the stack
 		if in.far == nil || in.ended {
 			continue
 		}
@@ -354,7 +356,10 @@ func (b *edge) refreshKeys(s *session) {
 		if f.moved && f.ends == 2 { // nobody tells what the old way has lost
 			f.ends = 3
 		}
-		r := b.network.RouteOf(in.key)
+		if !f.route.Current() {
+			f.route = b.network.RouteOf(in.key)
+		}
+		r := f.route
 		if r == nil || r.Up == "" || f.refused || missing && f.ends >= 3 {
 			b.renew(in)
 			continue

@@ -249,8 +249,7 @@ func BenchmarkQuietPeriod(bench *testing.B) {
 			m := newMesh(bench, size.brokers, ModeOne)
 			m.populate(size.robots, size.clients, size.subscriptions)
 			clear(m.spent)
-			bench.ResetTimer()
-			for range bench.N {
+			for bench.Loop() {
 				m.period()
 			}
 			edge := time.Duration(0)

@@ -20,7 +20,7 @@ func (b *Network) UnsubscribeKey(from api.BrokerID, k api.Key, path []api.Broker
 	}
 	b.dead[k] = b.Lease()
 	r := b.routes[k]
-	delete(b.routes, k)
+	b.DropRoute(k)
 	if r != nil && r.Down != from && !b.local(r) { // U2: a roam is under way
 		b.Tell(r.Down, &api.GoneMessage{Key: k})
 	}
@@ -44,7 +44,7 @@ func (b *Network) onGone(from api.BrokerID, m *api.GoneMessage) {
 	if r == nil || r.Up != from {
 		return
 	}
-	delete(b.routes, m.Key)
+	b.DropRoute(m.Key)
 	if m.Stamp == 0 {
 		b.dead[m.Key] = b.Lease()
 	}

@@ -49,12 +49,12 @@ func (b *Network) onFetch(from api.BrokerID, m *api.FetchMessage) {
 		return
 	}
 	if !b.local(r) { // F3
-		delete(b.routes, m.Key)
+		b.DropRoute(m.Key)
 		b.fetch(r.Down, m.Key, m.Epoch, m.Num, m.ID, from)
 		return
 	}
 	items := b.edge.HandOver(m.Key, m.Epoch, m.Num) // F2
-	delete(b.routes, m.Key)
+	b.DropRoute(m.Key)
 	b.Replay(from, m.Key, items)
 	b.fetches[m.Key] = append(b.fetches[m.Key], &fetch{id: m.ID, epoch: m.Epoch, back: from, done: true})
 	b.finish(m.Key)

@@ -37,11 +37,8 @@ func (b *Network) onRefresh(from api.BrokerID, m *api.RefreshMessage) {
 
 // PassLeases lets routes and tombstones go that nobody refreshed.
 func (b *Network) PassLeases() {
-	for k, r := range b.routes { // silently: order decides nothing
-		if !b.local(r) && r.lease < b.Now() { // L3
-			delete(b.routes, k)
-			b.Stats.Expired++
-		}
+	if b.firstExpiry < b.Now() {
+		b.expireRoutes()
 	}
 	for k, p := range b.passed {
 		if p.until < b.Now() {
@@ -51,6 +48,20 @@ func (b *Network) PassLeases() {
 	for k, until := range b.dead {
 		if until < b.Now() {
 			delete(b.dead, k)
+		}
+	}
+}
+
+// expireRoutes drops the routes whose lease is over. Leases only move forward, so none can end
+// before the earliest that remains.
+func (b *Network) expireRoutes() {
+	b.firstExpiry = b.Lease()
+	for k, r := range b.routes { // silently: order decides nothing
+		if !b.local(r) && r.lease < b.Now() { // L3
+			b.DropRoute(k)
+			b.Stats.Expired++
+		} else if !b.local(r) {
+			b.firstExpiry = min(b.firstExpiry, r.lease)
 		}
 	}
 }

@@ -21,15 +21,16 @@ type Network struct {
 	linksChanged bool        // since the edge last reviewed its routes
 	announced    api.Instant // when this broker last flooded its link state
 
-	routes    map[api.Key]*Route
-	fetches   map[api.Key][]*fetch
-	lastFetch uint64
-	dead      map[api.Key]api.Instant // tombstones: until when
-	passed    map[api.Key]passed
-	frames    map[api.BrokerID][]api.Message
-	trails    map[api.BrokerID]*trail // of links that have a cost
-	rerouted  bool                    // paths may have changed: questions whose broker is out of reach end with this step
-	calls     calls
+	firstExpiry api.Instant // no route expires before it
+	routes      map[api.Key]*Route
+	fetches     map[api.Key][]*fetch
+	lastFetch   uint64
+	dead        map[api.Key]api.Instant // tombstones: until when
+	passed      map[api.Key]passed
+	frames      map[api.BrokerID][]api.Message
+	trails      map[api.BrokerID]*trail // of links that have a cost
+	rerouted    bool                    // paths may have changed: questions whose broker is out of reach end with this step
+	calls       calls
 }
 
 // New returns a network without links. Connect completes it.

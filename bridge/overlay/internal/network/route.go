@@ -32,17 +32,18 @@ func (b *Network) onNotify(m *api.NotifyMessage) {
 
 // Route is what a broker on the way of a key knows of it.
 type Route struct {
-	key    api.Key
-	Epoch  api.Epoch
-	Down   api.BrokerID    // towards the client; this broker: the client's edge is here
-	Up     api.BrokerID    // towards the source; "": no way up, or this is the source
-	Rest   []api.BrokerID  // the path from here to the source, of the way up
-	exact  bool            // the way up is that path: no junction on it has kept a way of its own
-	num    uint64          // as the newest subscribe told it
-	cursor protocol.Cursor // likewise
-	Known  uint64          // the highest number that subscribes told of, or that has passed here
-	Hash   api.Hash        // of the set
-	lease  api.Instant     // until when it lives without a refresh; an edge's own have none
+	key     api.Key
+	Epoch   api.Epoch
+	Down    api.BrokerID   // towards the client; this broker: the client's edge is here
+	Up      api.BrokerID   // towards the source; "": no way up, or this is the source
+	Rest    []api.BrokerID // the path from here to the source, of the way up
+	dropped bool
+	exact   bool            // the way up is that path: no junction on it has kept a way of its own
+	num     uint64          // as the newest subscribe told it
+	cursor  protocol.Cursor // likewise
+	Known   uint64          // the highest number that subscribes told of, or that has passed here
+	Hash    api.Hash        // of the set
+	lease   api.Instant     // until when it lives without a refresh; an edge's own have none
 }
 
 // NewestEpoch returns the newest epoch that is known of a key: that of its
@@ -145,7 +146,16 @@ func (b *Network) Begin(k api.Key, epoch api.Epoch, num uint64, hash api.Hash) {
 // RouteOf returns a key's route, which is the network's; nil if there is none.
 func (b *Network) RouteOf(k api.Key) *Route { return b.routes[k] }
 
-func (b *Network) DropRoute(k api.Key) { delete(b.routes, k) }
+// DropRoute removes a key's route, if it has one.
+func (b *Network) DropRoute(k api.Key) {
+	if r := b.routes[k]; r != nil {
+		r.dropped = true
+		delete(b.routes, k)
+	}
+}
+
+// Current reports whether RouteOf would still return this route, which may be nil.
+func (r *Route) Current() bool { return r != nil && !r.dropped }
 
 // join sends the subscription on to the next broker of a path that begins here. Only
 // one that goes all the way to the source, as a renewal does, is sure to lead the key
@@ -172,7 +182,7 @@ func (b *Network) broken(r *Route, state *api.LinkState) {
 		if r.Known > 0 {
 			b.passed[r.key] = passed{r.Known, b.Lease()}
 		}
-		delete(b.routes, r.key)
+		b.DropRoute(r.key)
 	}
 	b.sendDown(r, &api.BrokenMessage{Key: r.key, Link: state})
 }
