@@ -103,7 +103,7 @@ var siblings = map[string]map[string]string{
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",
 	},
 	"player": {
-		"client":    "deadline epoll iface",
+		"client":    "deadline iface",
 		"floorplan": "iface server",
 		"foxglove":  "iface",
 		"iface":     "xdr",

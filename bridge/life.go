@@ -144,9 +144,6 @@ func (b *life) newRobots() error {
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
 		Owe: b.owe, Owed: b.owed, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
 	}
-	if b.side == nil { // a pair's readings wait for the other side: nothing is written in a burst
-		c.Burst = b.node.Burst
-	}
 	var err error
 	b.robots, err = robots.New(c)
 	return err

@@ -83,8 +83,7 @@ type Config struct {
 	// Room is asked before readings of a server that waits for its clients are
 	// read, see client.Config. Default: there is always room.
 	Room func() <-chan struct{}
-	// Burst calls read, in which Sink gets the readings that have arrived together; see
-	// client.Poller. Default: each server is read by itself.
+	// Deprecated: Burst is never called.
 	Burst func(read func())
 	// Owe durably records whether a robot is owed a stop. A motion that must end
 	// with a stop starts only after Owe(true) has succeeded. Calls for one robot
@@ -138,7 +137,6 @@ type Robots struct {
 	fields  fields
 	grids   grids
 	polls   annotate.Budget
-	poller  *client.Poller // nil: there is none
 	log     *slog.Logger
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
@@ -167,9 +165,6 @@ func New(c Config) (*Robots, error) {
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Logger: c.Logger})
 	if !c.Shadow {
 		r.active.open()
-	}
-	if c.Burst != nil {
-		r.poller = client.NewPoller(c.Burst)
 	}
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {

@@ -70,9 +70,6 @@ func (r *Robots) Run(ctx context.Context) error {
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
-	if r.poller != nil {
-		polling.Go(func() { r.poller.Run(ctx) })
-	}
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {

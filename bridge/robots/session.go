@@ -92,7 +92,6 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Relay:   server.Relay,
 		Raw:     func(body []byte) { s.raw = body },
 		Room:    s.room,
-		Poller:  owner.poller,
 		Logger:  owner.log.With("player", server.Address),
 
 		OpenTimeout: server.OpenTimeout,
@@ -251,11 +250,11 @@ func (s *session) Message(h player.Header, payload any) {
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
 	o.robot.playerTime, o.robot.hasTime = h.Timestamp, true
-	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if h.Interf == player.InterfaceCustom {
 		s.owner.fields.note(payload)
 	}
 	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
+	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if state, ok := payload.(*iface.Position2DData); ok {
 		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
 			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)

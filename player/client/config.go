@@ -80,8 +80,7 @@ type Config struct {
 	// valid until that returns. Default: nobody wants it.
 	Raw func(body []byte)
 
-	// Poller reads for this client and others while that is little work. Default: the
-	// client reads by itself.
+	// Deprecated: Poller has no effect.
 	Poller *Poller
 
 	Handler Handler      // takes what comes; needed
@@ -101,7 +100,7 @@ type Device struct {
 }
 
 // Handler takes what a session brings. Calls come one at a time, from the goroutine
-// that Run runs in or from the Poller's; while one lasts nothing is read.
+// that Run runs in; while one lasts nothing is read.
 type Handler interface {
 	// Up reports that the session stands: its devices in the server's order,
 	// with their geometry as far as it is known.

@@ -74,3 +74,16 @@ func (c *Client) TextProperty(ctx context.Context, addr player.Addr, key string)
 func (c *Client) SetTextProperty(ctx context.Context, addr player.Addr, key, value string) error {
 	return c.Request(ctx, addr, iface.ReqSetStrprop, &iface.StrpropReq{Key: iface.CString(key), Value: iface.CString(value)}, nil)
 }
+
+// Poller has no effect.
+//
+// Deprecated: Each client reads in its own goroutine, which has the lower latency.
+type Poller struct{}
+
+// NewPoller returns a Poller. It never calls burst.
+//
+// Deprecated: See [Poller].
+func NewPoller(burst func(read func())) *Poller { return &Poller{} }
+
+// Run returns when ctx ends.
+func (*Poller) Run(ctx context.Context) { <-ctx.Done() }

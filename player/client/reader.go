@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"callboard/player"
@@ -24,10 +23,9 @@ const (
 // reader cuts a connection's bytes into messages. Its buffer grows with what
 // has come, not with what a header announces.
 type reader struct {
-	conn   net.Conn
-	socket syscall.RawConn // nil: it is none, or not on Linux
-	raw    *rawReader      // reads the connection if it is a socket; nil: it is none
-	ack    func()          // asks the kernel to acknowledge at once
+	conn net.Conn
+	raw  *rawReader // reads the connection if it is a socket; nil: it is none
+	ack  func()     // asks the kernel to acknowledge at once
 	// unacked reports that something came since: what came is handled first.
 	unacked bool
 	buf     []byte
@@ -37,7 +35,7 @@ type reader struct {
 }
 
 func newReader(conn net.Conn) *reader {
-	return &reader{conn: conn, socket: socketOf(conn), raw: newRawReader(conn), ack: quickack(conn), buf: make([]byte, readSize)}
+	return &reader{conn: conn, raw: newRawReader(conn), ack: quickack(conn), buf: make([]byte, readSize)}
 }
 
 // banner reads the 32 bytes that a server sends first, and returns the version

@@ -195,7 +195,6 @@ func (s *session) overhear(h player.Header, body []byte) {
 // call wakes the session's goroutine to look at what is to be open.
 func (s *session) call() {
 	s.mail.Store(true)
-	s.loan.recall()
 	_ = s.conn.SetReadDeadline(time.Unix(1, 0)) // a connection that is closed needs none
 }
 

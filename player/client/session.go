@@ -26,7 +26,7 @@ const (
 )
 
 // session is one connection, from banner to end. Its goroutine is the one that Run
-// runs in, or the Poller's while it is lent; others only reach pending and out.
+// runs in; others only reach pending and out.
 type session struct {
 	client  *Client
 	cfg     *Config
@@ -36,7 +36,6 @@ type session struct {
 	in      *reader
 	out     *writer
 	pending pending
-	loan    loan
 
 	version string        // of the server, as its banner says
 	listed  []player.Addr // all devices that it has, in its order; not changed once up
@@ -77,7 +76,6 @@ func newSession(c *Client, conn net.Conn) *session {
 		client: c, cfg: &c.cfg, count: &c.counters, log: c.cfg.Logger.With("server", c.cfg.Address),
 		conn: conn, in: newReader(conn), out: newWriter(conn, c.cfg.RequestTimeout),
 		pending: pending{grace: c.cfg.RequestTimeout},
-		loan:    loan{recalled: make(chan struct{}, 1)},
 		byID:    map[uint32]*device{},
 		warned:  map[uint64]bool{},
 
@@ -99,10 +97,7 @@ func (s *session) run(ctx context.Context) error {
 	s.count.bytes.Add(player.BannerSize)
 	s.log.Debug("connected", "version", version)
 	var writing sync.WaitGroup
-	writing.Go(func() {
-		s.out.run()
-		s.loan.recall() // a poller is not told that the writer has closed the socket
-	})
+	writing.Go(s.out.run)
 	defer writing.Wait()
 	defer s.pending.end()
 	if err = s.begin(time.Now()); err == nil {
@@ -140,15 +135,7 @@ func (s *session) loop(ctx context.Context) error {
 		if err := cmp.Or(s.work(), ctx.Err()); err != nil {
 			return err
 		}
-		lent, err := s.lend()
-		switch {
-		case err != nil:
-		case lent:
-			err = s.arrived(s.in.fillNow()) // that comes before what is due
-		default:
-			err = s.arrived(s.in.fill(s.wake, &s.mail))
-		}
-		if err != nil {
+		if err := s.arrived(s.in.fill(s.wake, &s.mail)); err != nil {
 			return err
 		}
 	}
@@ -178,9 +165,6 @@ func (s *session) work() error {
 	now := time.Now()
 	s.attend(now)
 	if handled {
-		if p := s.cfg.Poller; p != nil && now.Sub(s.lastRead) > p.limit { // it would hold up others
-			s.loan.alone = now.Add(aloneFor)
-		}
 		s.lastRead = now // a Handler that takes its time is no silence of the server
 	}
 	if s.mail.Swap(false) {

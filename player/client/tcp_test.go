@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -16,27 +15,11 @@ import (
 
 	"callboard/player"
 	"callboard/player/client"
-	"callboard/player/epoll"
 	"callboard/player/iface"
 	"callboard/player/playertest"
 )
 
 // The tests here run over real TCP.
-
-// poll runs a poller whose bursts have so much time, until the test ends.
-func poll(t testing.TB, burst func(read func()), limit time.Duration) *client.Poller {
-	p := client.NewPoller(burst)
-	p.SetLimit(limit)
-	var running sync.WaitGroup
-	running.Go(func() { p.Run(t.Context()) })
-	t.Cleanup(running.Wait)
-	for epoll.Available && !p.Runs() {
-		runtime.Gosched()
-	}
-	return p
-}
-
-func burstAtOnce(read func()) { read() }
 
 // shown writes a reading down with its body as it would be encoded.
 func shown(h player.Header, payload any) string {
@@ -54,7 +37,7 @@ func TestCapturesThroughTheClient(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no captures: %v", err)
 	}
-	played, poller := 0, poll(t, burstAtOnce, time.Hour)
+	played, poller := 0, client.NewPoller(func(read func()) { read() })
 	for _, f := range files {
 		name := strings.TrimSuffix(filepath.Base(f), ".s2c.bin")
 		c, err := playertest.Load(filepath.Dir(f), name)
@@ -71,7 +54,7 @@ func TestCapturesThroughTheClient(t *testing.T) {
 			leak bool
 			by   *client.Poller
 		}{{"push", player.Push, false, nil}, {"pull", player.Pull, false, nil}, {"leaky pull", player.Pull, true, nil},
-			{"polled push", player.Push, false, poller}, {"polled pull", player.Pull, false, poller}} {
+			{"deprecated poller", player.Push, false, poller}} {
 			t.Run(name+" "+o.name, func(t *testing.T) {
 				playCapture(t, c, o.mode, o.leak, o.by)
 			})
@@ -128,11 +111,6 @@ func playCapture(t *testing.T, c *playertest.Capture, mode uint8, leak bool, by 
 // Every fault ends in an error or in working on; the client comes back where
 // the session ended.
 func TestFaultyServers(t *testing.T) {
-	t.Run("alone", func(t *testing.T) { faultyServers(t, nil) })
-	t.Run("polled", func(t *testing.T) { faultyServers(t, poll(t, burstAtOnce, time.Hour)) })
-}
-
-func faultyServers(t *testing.T, by *client.Poller) {
 	for _, test := range []struct {
 		fault playertest.Fault
 		down  string // in the error, with alternatives; "": the session goes on
@@ -158,7 +136,7 @@ func faultyServers(t *testing.T, by *client.Poller) {
 	} {
 		t.Run(fmt.Sprint(test.fault), func(t *testing.T) {
 			server := playertest.Fake(t, test.fault)
-			r := start(t, client.Config{Address: server.Addr(), Poller: by, ConnectTimeout: 150 * time.Millisecond,
+			r := start(t, client.Config{Address: server.Addr(), ConnectTimeout: 150 * time.Millisecond,
 				RequestTimeout: 150 * time.Millisecond, SetupTimeout: 100 * time.Millisecond, Idle: 150 * time.Millisecond,
 				BackoffMin: time.Millisecond, BackoffMax: time.Millisecond})
 			switch {
