@@ -62,7 +62,7 @@ type Outbox interface {
 	Notify(n protocol.Notify, decoded time.Time)
 	// NotifySoon is Notify by a caller that calls Flush before it waits for
 	// anything. What connections for which nothing waits get until then is
-	// written together, by the caller: no other goroutine needs to wake.
+	// written by the caller: no other goroutine needs to wake.
 	NotifySoon(n protocol.Notify, decoded time.Time)
 	// Flush writes what NotifySoon has taken, for all connections.
 	Flush()

@@ -14,8 +14,7 @@ import (
 // Connect makes a client's connection known.
 func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 	c := overlay.Conn(n.lastConn.Add(1))
-	_, internal := out.(*fetcher)
-	n.conns.Store(c, &conn{out: out, remote: remote, internal: internal})
+	n.conns.Store(c, &conn{out: out, remote: remote})
 	return uint64(c)
 }
 

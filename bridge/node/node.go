@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -56,7 +55,6 @@ type item struct {
 // Node is the runtime of one broker. It is a attach.Broker and a robots.Sink.
 type Node struct {
 	busySince atomic.Int64 // see Busy; 0: it is not
-	burstEnds atomic.Int64 // until then readings are left in the queue for Burst; 0: there is none
 
 	config     Config
 	log        *slog.Logger
@@ -91,7 +89,7 @@ type Node struct {
 	stepped   bool                            // there are records and outputs to carry out
 	waiting   map[overlay.Handle]*waiting     // changes whose conditions are being compiled
 	restoring int                             // changes of an earlier life that are not visible yet
-	soon      attach.Outbox                   // has notifications that are written together; nil: none does
+	soon      []*conn                         // whose outboxes are to be flushed
 	frames    []*overlay.Frame                // scratch, of doAll
 	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
@@ -128,7 +126,6 @@ type conn struct {
 
 	feed     *feed // of that goroutine too; nil until it publishes
 	warnings warnings
-	internal bool // a fetcher, which cannot flush other connections
 }
 
 // New makes a node. Attach gives it its robots, Run runs it.
@@ -326,7 +323,7 @@ func (n *Node) arm() {
 // the broker's goroutine. What could make the session wait (the disk) is left to
 // the broker's goroutine, and until that has done it readings go through the queue.
 func (n *Node) atOnce(it *item) bool {
-	if it.decoded < overlay.Instant(n.burstEnds.Load()) || !n.tryStepping() {
+	if !n.tryStepping() {
 		return false
 	}
 	defer n.stepping.Unlock()
@@ -339,26 +336,10 @@ func (n *Node) atOnce(it *item) bool {
 	return true
 }
 
-// Burst calls read, and then takes in the readings that have come meanwhile as atOnce takes
-// one: each client gets them in one write. It is for one goroutine.
-func (n *Node) Burst(read func()) {
-	if !n.queue.attend() {
-		read()
-		return
-	}
-	defer n.queue.leave()
-	n.burstEnds.Store(int64(n.instant() + longestBurst))
-	read()
-	n.burstEnds.Store(0)
-	if n.tryStepping() {
-		defer n.stepping.Unlock()
-		n.carryOutAtOnce()
-	}
-}
-
-// longestBurst is how long readings are left for a Burst. If it is held up for longer, the
-// next one wakes the broker's goroutine.
-const longestBurst = overlay.Instant(2 * overlay.Second / 1000)
+// Burst calls read.
+//
+// Deprecated: Readings are delivered as they arrive.
+func (n *Node) Burst(read func()) { read() }
 
 // tryStepping takes the lock stepping, if that is free and a reading's step can be carried out
 // at once.
@@ -536,10 +517,11 @@ func (n *Node) doAll(outputs []overlay.Output) {
 		n.do(out, i >= later)
 	}
 	n.sendFrames()
-	if n.soon != nil {
-		n.soon.Flush()
-		n.soon = nil
+	for _, c := range slices.Compact(n.soon) {
+		c.out.Flush()
 	}
+	clear(n.soon)
+	n.soon = n.soon[:0]
 }
 
 // sendFrames sends the frames that were put out one after the other.
@@ -557,12 +539,9 @@ func (n *Node) do(out overlay.Output, now bool) {
 		c := n.conn(o.Conn)
 		switch {
 		case c == nil:
-		case now && !c.internal:
-			if n.soon != nil && reflect.TypeOf(n.soon) != reflect.TypeOf(c.out) {
-				n.soon.Flush() // a Flush covers only the outboxes of its own kind
-			}
+		case now:
 			c.out.NotifySoon(notification(o), n.arrived(o.Reading))
-			n.soon = c.out
+			n.soon = append(n.soon, c)
 		default:
 			c.out.Notify(notification(o), n.arrived(o.Reading))
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"callboard/bridge/attach"
@@ -185,43 +184,13 @@ func TestReadingsAreTakenAlong(t *testing.T) {
 	}
 }
 
-// TestBurst: the readings of a burst go out in one write when it ends. More than a few
-// are left to the broker's goroutine, and so are those of a burst that is held up.
-func TestBurst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := begin(t, nil)
-		synctest.Wait()
-		out := b.attach(t, "")
-		stamp := 0.0
-		scans := func(n int) {
-			for range n {
-				stamp++
-				b.scan(stamp)
-			}
-		}
-		expect := func(when string, notifications, writes int) {
-			t.Helper()
-			if times, _ := out.got(); len(times) != notifications || out.flushes != writes {
-				t.Errorf("%s: %d notifications in %d writes, expected %d in %d", when, len(times), out.flushes, notifications, writes)
-			}
-			out.times, out.flushes = nil, 0
-		}
-		synctest.Wait()
-		b.node.Burst(func() { scans(10) })
-		expect("a few", 10, 1)
-
-		b.node.Burst(func() { scans(maxAtOnce + 1) })
-		synctest.Wait()
-		expect("more", maxAtOnce+1, 1)
-
-		b.node.Burst(func() {
-			scans(1)
-			<-time.After(3 * time.Millisecond)
-			scans(1)
-			synctest.Wait()
-			expect("held up", 2, 1)
-		})
-	})
+// Outboxes of different kinds, such as a WebSocket and a blackboard, share no Flush.
+func TestEveryOutboxIsFlushed(t *testing.T) {
+	b := begin(t, nil)
+	first, second := b.attach(t, ""), b.attach(t, "")
+	if b.scan(1); first.flushes != 1 || second.flushes != 1 {
+		t.Errorf("%d and %d flushes, want one each", first.flushes, second.flushes)
+	}
 }
 
 // TestSessionDoesNotWaitForTheDisk: what has to be stored first is left to the

@@ -50,7 +50,10 @@ func (b *source) matched(m *Matched) {
 			b.stats.Stray++ // the key has ended while the reading was tested
 			continue
 		}
-		names := e.liveNames(hit.Names, hit.Set)
+		names := hit.Names
+		if hit.Set != e.set { // else none can have ended since
+			names = e.liveNames(names, hit.Set)
+		}
 		switch {
 		case len(names) == 0:
 			b.stats.Stray++

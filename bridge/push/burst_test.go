@@ -85,47 +85,40 @@ func TestBurstKeepsTheOrder(t *testing.T) {
 	}
 }
 
-// What idle connections are sent with a burst, be they more than it holds, is
+// What idle connections are sent with a burst is
 // with the kernel when Flush returns, is counted, and is acknowledged for
 // clients without an id. A connection that ended meanwhile harms no other.
 func TestBurstWritesAtOnce(t *testing.T) {
-	for _, together := range []bool{true, false} {
-		t.Run(fmt.Sprintf("together=%v", together), func(t *testing.T) {
-			const clients, closed = maxBurst + 3, 2
-			s := start(t, Config{})
-			reading := [2][]byte{nil, []byte(`{"min":1}`)} // none: only selected values
-			var all []*client
-			for i := range clients {
-				all = append(all, s.greeted(t))
-				atRest(t, s.broker.out(uint64(i+1)).(*outbox))
-			}
-			for i := range clients {
-				if !together && i == 1 {
-					s.burst.close() // then the system lends nothing
-				}
-				s.broker.out(uint64(i+1)).NotifySoon(protocol.Notify{Source: "b1", Seq: uint64(i + 1), Reading: reading[i%2]}, time.Now())
-				if i == closed {
-					s.broker.out(uint64(i + 1)).(*outbox).session.raw.Close()
-				}
-			}
-			s.broker.out(1).Flush()
-			if runtime.GOOS != "windows" { // there the writers write
-				if n := s.metrics.notifications.Get(); n != clients-1 {
-					t.Errorf("%v notifications are written, expected %d", n, clients-1)
-				}
-			}
-			for i, c := range all {
-				if i == closed {
-					continue
-				}
-				got, want := c.next(), protocol.AppendNotify(nil, &protocol.Notify{Source: "b1", Seq: uint64(i + 1), Reading: reading[i%2]})
-				if got != string(want) {
-					t.Errorf("client %d got %s, expected %s", i, got, want)
-				}
-			}
-			s.broker.expect(t, "ack")
-		})
+	const clients, closed = 19, 2
+	s := start(t, Config{})
+	reading := [2][]byte{nil, []byte(`{"min":1}`)} // none: only selected values
+	var all []*client
+	for i := range clients {
+		all = append(all, s.greeted(t))
+		atRest(t, s.broker.out(uint64(i+1)).(*outbox))
 	}
+	for i := range clients {
+		s.broker.out(uint64(i+1)).NotifySoon(protocol.Notify{Source: "b1", Seq: uint64(i + 1), Reading: reading[i%2]}, time.Now())
+		if i == closed {
+			s.broker.out(uint64(i + 1)).(*outbox).session.raw.Close()
+		}
+	}
+	s.broker.out(1).Flush()
+	if runtime.GOOS != "windows" { // there the writers write
+		if n := s.metrics.notifications.Get(); n != clients-1 {
+			t.Errorf("%v notifications are written, expected %d", n, clients-1)
+		}
+	}
+	for i, c := range all {
+		if i == closed {
+			continue
+		}
+		got, want := c.next(), protocol.AppendNotify(nil, &protocol.Notify{Source: "b1", Seq: uint64(i + 1), Reading: reading[i%2]})
+		if got != string(want) {
+			t.Errorf("client %d got %s, expected %s", i, got, want)
+		}
+	}
+	s.broker.expect(t, "ack")
 }
 
 // testOutbox is an outbox whose burst may write, and whose writer is only counted.

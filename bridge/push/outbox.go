@@ -112,7 +112,7 @@ func (o *outbox) NotifySoon(n protocol.Notify, decoded time.Time) {
 }
 
 // Flush implements attach.Outbox.
-func (o *outbox) Flush() { o.session.server.burst.flush() }
+func (o *outbox) Flush() { o.session.server.burst.flush(o.session.server.metrics) }
 
 // reserve keeps the connection for the burst, if it may write and nothing is to
 // be written before. Until release nobody else writes.

@@ -79,7 +79,7 @@ func (s *session) owe(n *protocol.Notify) {
 		at = len(o.newest)
 		o.newest = append(o.newest, protocol.Ack{Op: protocol.OpAck, Source: n.Source})
 	}
-	o.newest[at].Num = n.Seq
+	o.newest[at].Num = max(o.newest[at].Num, n.Seq) // the writer may overtake the accounting of a burst
 	switch {
 	case o.asked != "" || o.due: // an acknowledgement is of all before it
 	case o.latest:

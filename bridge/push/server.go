@@ -178,7 +178,6 @@ func New(c Config) (*Server, error) {
 	s := &Server{
 		config: c, log: lograte.New(c.Logger), metrics: newMetrics(c.Metrics),
 		maxLarge: min(max(c.Memory/8, minLarge), maxLarge), decoded: semaphore.NewWeighted(maxDecoded), sessions: map[*session]struct{}{},
-		burst: burst{singly: c.Pair != nil},
 	}
 	s.access.Store(access)
 	if s.config.dialects == nil {
@@ -202,7 +201,6 @@ func New(c Config) (*Server, error) {
 // status 1001) and waits for them, 4 s at most before they are cut off.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.log.Close()
-	defer s.burst.close()
 	defer s.cutOff()
 	defer s.parking.close()
 	limited := s.limit.Listen(deadline.Listen(s.config.Listener))

@@ -77,16 +77,15 @@ type scratch struct {
 	frames  []byte
 	payload []byte    // of the message that is to be compressed
 	deflate *deflater // nil: messages go out as they are
-	gather  bool      // the last message may be left in parts; a large one is in any case
 	binary  bool      // the message that has begun is
 	from    int       // where it begins in frames
-	shared  []byte    // comes behind frames, and then
+	shared  []byte    // of a large last message: comes behind frames, and then
 	tail    []byte
 }
 
 // begin makes it ready for what goes out on a connection.
-func (s *scratch) begin(c *rawConn, d *deflater, gather bool) {
-	s.frames, s.gather, s.deflate = s.frames[:0], gather, nil
+func (s *scratch) begin(c *rawConn, d *deflater) {
+	s.frames, s.deflate = s.frames[:0], nil
 	if c.deflate {
 		s.deflate = d
 	}
@@ -128,7 +127,7 @@ func (s *scratch) End(payload []byte) {
 
 // EndWith implements attach.Messages.
 func (s *scratch) EndWith(payload, shared, tail []byte) {
-	if !s.gather && len(shared) < flushAt || s.deflate != nil {
+	if len(shared) < flushAt || s.deflate != nil {
 		s.End(append(append(payload, shared...), tail...))
 		return
 	}
@@ -208,7 +207,7 @@ func (s *session) cut(reason string) {
 func (s *session) writeBatch(b batch) error {
 	buf := s.server.buffers.get()
 	defer s.server.buffers.put(buf)
-	buf.begin(s.raw, &s.server.deflater, false)
+	buf.begin(s.raw, &s.server.deflater)
 	buf.frames = append(buf.frames, b.rest...)
 	from, items, m := 0, b.items(), s.server.metrics
 	for i := range items {
