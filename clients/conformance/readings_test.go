@@ -53,6 +53,8 @@ const made = "Made of the views of conditions by go test ./clients/conformance -
 
 const poseDoc = "in the world frame; absent if equal to x, y and yaw; null while unknown"
 
+const bearingsDoc = "rad; of each range, if the device sends them; they may be uneven"
+
 // typeName returns "GPS" of gps and "Laser" of laser.
 func typeName(k view.Kind) string {
 	switch name := k.String(); name {
@@ -161,6 +163,9 @@ func jsReadings() string {
 		if k == view.KindPosition {
 			fmt.Fprintf(&b, "  /** %s */\n  pose?: Pose | null;\n", poseDoc)
 		}
+		if k == view.KindLaser {
+			fmt.Fprintf(&b, "  /** %s */\n  bearings?: (number | null)[];\n", bearingsDoc)
+		}
 		b.WriteString("}\n")
 	}
 	b.WriteString("\n/** A place in the world frame, in m and rad. */\nexport interface Pose {\n  x: number;\n  y: number;\n  yaw: number;\n  source: string;\n}\n")
@@ -235,6 +240,9 @@ class Proximity(TypedDict):
 		}
 		if k == view.KindPosition {
 			fmt.Fprintf(&b, "    pose: Pose | None  # %s\n", poseDoc)
+		}
+		if k == view.KindLaser {
+			fmt.Fprintf(&b, "    bearings: list[float | None]  # %s\n", bearingsDoc)
 		}
 	}
 	return b.String()

@@ -36,6 +36,8 @@ export interface Laser {
   time: number | null;
   /** the index of the device */
   index: number;
+  /** rad; of each range, if the device sends them; they may be uneven */
+  bearings?: (number | null)[];
 }
 
 /** Ranges from sonars, and from rangers with several elements. Interfaces: sonar, ranger. */

@@ -113,6 +113,9 @@ func AppendText(dst []byte, v View) []byte {
 	if p, ok := v.(*Position); ok {
 		dst = p.appendPose(dst)
 	}
+	if l, ok := v.(*Laser); ok && len(l.angles) > 0 && len(l.angles) == len(l.Ranges) {
+		dst = AppendFloats(append(dst, `,"bearings":`...), l.angles)
+	}
 	if c, ok := v.(*Custom); ok {
 		dst = c.appendFields(dst)
 	}

@@ -61,6 +61,7 @@ class Laser(TypedDict, total=False):
     invalid: int  # number of ranges that were NaN, negative or below the device's minimum
     time: float | None  # s; the time of the reading
     index: int  # the index of the device
+    bearings: list[float | None]  # rad; of each range, if the device sends them; they may be uneven
 
 
 class Sonar(TypedDict, total=False):

@@ -70,7 +70,7 @@ export function paintTrail(c, camera, theme, ratio, robot) {
 
 /** A scan from where its scanner was: what it sees through, and what it hits. */
 export function paintScan(c, camera, theme, ratio, scan, pose, colours = { fill: theme.scan, hit: theme["scan-hit"] }) {
-  const { ranges, angle_min: first = 0, max_range: most = Infinity } = scan.reading;
+  const { ranges, bearings, angle_min: first = 0, max_range: most = Infinity } = scan.reading;
   const step = scan.reading.resolution ?? ((scan.reading.angle_max ?? 0) - first) / Math.max(1, ranges.length - 1);
   camera.apply(c, ratio);
   c.translate(pose.x, pose.y);
@@ -79,7 +79,7 @@ export function paintScan(c, camera, theme, ratio, scan, pose, colours = { fill:
   c.beginPath();
   c.moveTo(0, 0);
   for (let i = 0; i < ranges.length; i++) {
-    const a = first + i * step;
+    const a = bearings?.[i] ?? first + i * step;
     const r = ranges[i];
     if (Number.isFinite(r)) c.lineTo(r * Math.cos(a), r * Math.sin(a));
   }
@@ -91,7 +91,7 @@ export function paintScan(c, camera, theme, ratio, scan, pose, colours = { fill:
   for (let i = 0; i < ranges.length; i++) {
     const r = ranges[i];
     if (!Number.isFinite(r) || r >= most) continue;
-    const a = first + i * step;
+    const a = bearings?.[i] ?? first + i * step;
     c.fillRect(r * Math.cos(a) - dot, r * Math.sin(a) - dot, 2 * dot, 2 * dot);
   }
 }

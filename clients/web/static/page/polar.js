@@ -19,7 +19,7 @@ export function polar(reading, mount = { yaw: 0, upsideDown: false }) {
   const ring = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50].find((r) => most / r <= 4) ?? 100;
   for (let r = ring; r <= most; r += ring) svg.append(make("circle", { class: "ring", r: r * scale }));
   const place = (r, i) => {
-    const a = mount.yaw + (mount.upsideDown ? -1 : 1) * (first + i * step);
+    const a = mount.yaw + (mount.upsideDown ? -1 : 1) * (reading.bearings?.[i] ?? first + i * step);
     return [-r * scale * Math.sin(a), -r * scale * Math.cos(a)].map((v) => v.toFixed(1));
   };
   const seen = ranges.flatMap((r, i) => (Number.isFinite(r) ? [place(r, i)] : []));
