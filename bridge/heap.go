@@ -28,6 +28,7 @@ func TuneCollector(limit int64) {
 		debug.SetMemoryLimit(limit + limit/8 + 32<<20)
 	}
 	if os.Getenv("GOGC") == "" {
+		useHugePages(minGrowth)
 		(&heapPacer{live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}}).pace()
 	}
 }
