@@ -5,11 +5,10 @@ import (
 	"syscall"
 )
 
-// quickack returns a function that makes the kernel acknowledge what arrives at
-// once, until it falls back to delayed acknowledgements by itself: so it is
-// called after every read. The real server sends a round in several small
-// writes and leaves Nagle's algorithm on; with delayed acknowledgements each
-// round then takes 40 ms.
+// quickack returns a function that acknowledges what has arrived. It is called after each
+// read is handled. The real server sends a round in several small writes and leaves Nagle's
+// algorithm on; with delayed acknowledgements each round then takes 40 ms. The option is
+// turned off again, or the next read would send its acknowledgement before it returns.
 func quickack(conn net.Conn) func() {
 	raw := socketOf(conn)
 	if raw == nil {
@@ -18,6 +17,7 @@ func quickack(conn net.Conn) func() {
 	set := func(fd uintptr) {
 		// A failure costs speed only, and the next read will tell of a broken socket.
 		setOption(fd, syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 1)
+		setOption(fd, syscall.IPPROTO_TCP, syscall.TCP_QUICKACK, 0)
 	}
 	return func() { _ = raw.Control(set) }
 }

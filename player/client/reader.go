@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	readSize     = 64 << 10 // bytes; what the buffer has room for at least
+	readSize     = 4 << 10  // bytes of a new buffer
+	busySize     = 64 << 10 // bytes; up to it a buffer grows when a read fills it
 	keepSize     = 1 << 20  // bytes; a larger buffer is given back when it is not needed
 	bannerPrefix = "Player v."
 )
@@ -173,19 +174,21 @@ func (r *reader) read(b []byte) (int, error) {
 }
 
 // makeRoom moves the unfinished message to the front and doubles the buffer
-// when it is full of one message.
+// when it is full of one message, or too small for what arrives at once.
 func (r *reader) makeRoom() {
+	busy := r.w == len(r.buf) && r.w < busySize
 	if r.r == r.w {
 		r.r, r.w = 0, 0
 	}
-	if len(r.buf)-r.w >= readSize/2 {
+	least := min(len(r.buf), busySize) / 2
+	if !busy && len(r.buf)-r.w >= least {
 		return
 	}
 	if r.r > 0 {
 		r.w = copy(r.buf, r.buf[r.r:r.w])
 		r.r = 0
 	}
-	if len(r.buf)-r.w < readSize/2 {
+	if busy || len(r.buf)-r.w < least {
 		bigger := make([]byte, 2*len(r.buf))
 		copy(bigger, r.buf[:r.w])
 		r.buf = bigger
@@ -195,8 +198,8 @@ func (r *reader) makeRoom() {
 
 // trim returns a large buffer back that has not been needed for a while.
 func (r *reader) trim(now time.Time) {
-	if len(r.buf) > keepSize && r.partial() < readSize/2 && now.Sub(r.big) > 10*time.Second {
-		small := make([]byte, readSize)
+	if len(r.buf) > keepSize && r.partial() < busySize/2 && now.Sub(r.big) > 10*time.Second {
+		small := make([]byte, busySize)
 		r.w = copy(small, r.buf[r.r:r.w])
 		r.r = 0
 		r.buf = small
