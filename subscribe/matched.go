@@ -85,12 +85,11 @@ func (s *Session) emit(a *view.Arrival) {
 	s.config.Emit(m)
 }
 
-// encode encodes a reading for all that match it. A device's readings are
-// about equally long: its last one says how much room to make, and what stays
+// encode encodes a reading for all that match it. A robot's readings of one kind are
+// about equally long: the last one says how much room to make, and what stays
 // of it is little, for readings may wait long in inboxes.
 func (s *Session) encode(a *view.Arrival) []byte {
-	id := deviceID{a.Device.Interf, a.Device.Index}
-	length := s.lengths[id]
+	length := int(s.lengths[a.Kind])
 	b := make([]byte, 0, length+length/32+16) // a number takes 16 digits before it is trimmed
 	if a.Kind == view.KindNearest {
 		b = protocol.Seal(a.Now.Nearest.AppendTick(b))
@@ -100,9 +99,7 @@ func (s *Session) encode(a *view.Arrival) []byte {
 	if cap(b)-len(b) > len(b)/8+16 {
 		b = slices.Clone(b)
 	}
-	if len(b) != length {
-		s.lengths[id] = len(b)
-	}
+	s.lengths[a.Kind] = int32(len(b))
 	return b
 }
 

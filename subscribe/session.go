@@ -82,7 +82,7 @@ type Session struct {
 	candidates []candidate // to be evaluated
 	found      []found     // others that match
 	buffer     []byte
-	lengths    map[deviceID]int // of their last reading, encoded
+	lengths    [view.NumKinds]int32 // of the last reading, encoded
 
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first
@@ -109,7 +109,7 @@ type found struct {
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, lengths: map[deviceID]int{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
 	s.robot = view.NewRobot(s.test)
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
@@ -122,7 +122,6 @@ func (s *Session) Up(devices []*player.Device) {
 	s.begin()
 	defer s.end()
 	s.leave()
-	clear(s.lengths)
 	s.robot.Up(devices)
 	s.reportStanding()
 	addrs := make([]player.Addr, 0, len(devices))

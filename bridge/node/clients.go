@@ -14,7 +14,9 @@ import (
 // Connect makes a client's connection known.
 func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 	c := overlay.Conn(n.lastConn.Add(1))
-	n.conns.Store(c, &conn{out: out, remote: remote})
+	n.connsMu.Lock()
+	n.conns[c] = &conn{out: out, remote: remote}
+	n.connsMu.Unlock()
 	return uint64(c)
 }
 
@@ -22,7 +24,9 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
 	n.closeFeed(n.conn(overlay.Conn(c)))
-	n.conns.Delete(overlay.Conn(c))
+	n.connsMu.Lock()
+	delete(n.conns, overlay.Conn(c))
+	n.connsMu.Unlock()
 }
 
 // Hello takes a client in, with all subscriptions that are to go on.

@@ -40,8 +40,8 @@ func (in *install) initial() bool {
 // prepareInstall has a change carried out beside the broker's goroutine, once its
 // conditions are compiled.
 func (n *Node) prepareInstall(o *overlay.Install) {
-	if n.tested[o.Handle] == nil {
-		n.tested[o.Handle] = &tested{}
+	if _, known := n.tested[o.Handle]; !known {
+		n.tested[o.Handle] = tested{}
 	}
 	in := &install{Install: o, programs: make([]*subscribe.Subscription, len(o.Put)), restored: !n.started}
 	for i, sub := range o.Put {
@@ -190,8 +190,9 @@ func (i *installer) publish(ctx context.Context, change *subscribe.Change, newes
 func (n *Node) publish(change *subscribe.Change, newest []*install) {
 	version := change.Publish()
 	for _, in := range newest {
-		if t := n.tested[in.Handle]; t != nil && !in.ends {
+		if t, known := n.tested[in.Handle]; known && !in.ends {
 			t.add(version, in.Set)
+			n.tested[in.Handle] = t
 		}
 	}
 }
@@ -205,7 +206,10 @@ func (n *Node) settle(in *install) {
 
 // tested returns by which set of a key a reading was tested: by which Install.Set
 // from a version of the matcher on.
-type tested struct{ from []versionOf }
+type tested struct {
+	newest versionOf // the last of from, which nearly every reading needs
+	from   []versionOf
+}
 
 type versionOf struct{ version, set uint64 }
 
@@ -216,20 +220,21 @@ func (t *tested) add(version, set uint64) {
 	if len(t.from) == maxVersions {
 		t.from = append(t.from[:0], t.from[maxVersions/2:]...)
 	}
-	t.from = append(t.from, versionOf{version, set})
+	t.newest = versionOf{version, set}
+	t.from = append(t.from, t.newest)
 }
 
 // by returns the set of a version.
 func (t *tested) by(version uint64) uint64 {
+	if t.newest.version <= version {
+		return t.newest.set
+	}
 	for i := len(t.from) - 1; i >= 0; i-- {
 		if t.from[i].version <= version {
 			return t.from[i].set
 		}
 	}
-	if len(t.from) > 0 {
-		return t.from[0].set
-	}
-	return 0
+	return t.from[0].set
 }
 
 // subscriptionsOf lists the subscriptions that an input brings.

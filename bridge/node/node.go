@@ -74,7 +74,7 @@ type Node struct {
 	spare     []item          // for the queue, from stepMeanwhile
 	matched   overlay.Matched // see reading
 	broker    *overlay.Broker
-	tested    map[overlay.Handle]*tested // of the keys that are installed, or will be
+	tested    map[overlay.Handle]tested // of the keys that are installed, or will be
 	compiled  map[*overlay.Subscription]*subscribe.Subscription
 	kept      <-chan struct{}                 // nil: outputs wait for no store
 	terms     Terms                           // nil: the broker is of no pair
@@ -94,7 +94,8 @@ type Node struct {
 	timer     *time.Timer                     // runs out at armed
 	armed     overlay.Instant
 
-	conns    sync.Map // overlay.Conn → *conn
+	connsMu  sync.Mutex
+	conns    map[overlay.Conn]*conn
 	lastConn atomic.Uint64
 
 	names     sync.Map // robot → *overlay.RobotRefused: names that another broker has too
@@ -157,8 +158,9 @@ func New(c Config) (*Node, error) {
 		publishing: newPublishing(broker.Periods()),
 		broker:     broker,
 		waiting:    map[overlay.Handle]*waiting{},
-		tested:     map[overlay.Handle]*tested{},
+		tested:     map[overlay.Handle]tested{},
 		compiled:   map[*overlay.Subscription]*subscribe.Subscription{},
+		conns:      map[overlay.Conn]*conn{},
 		lost:       map[string]uint64{},
 	}
 	n.store(c.Store)
@@ -414,7 +416,7 @@ func (n *Node) begin(ctx context.Context) bool {
 		n.assumeOwed()
 	}
 	for h := range n.followed.sets() { // of the active, which has not come to end them
-		if n.tested[h] == nil {
+		if _, known := n.tested[h]; !known {
 			n.uninstall(h)
 		}
 	}
@@ -600,10 +602,9 @@ func notification(o *overlay.Notify) protocol.Notify {
 }
 
 func (n *Node) conn(c overlay.Conn) *conn {
-	if found, ok := n.conns.Load(c); ok {
-		return found.(*conn)
-	}
-	return nil
+	n.connsMu.Lock()
+	defer n.connsMu.Unlock()
+	return n.conns[c]
 }
 
 // ask has f run by the broker's goroutine, behind all that was posted before,

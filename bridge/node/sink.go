@@ -162,7 +162,7 @@ func (n *Node) reading(m *subscribe.Matched, it *item) *overlay.Matched {
 	names := make([]protocol.Matched, 0, count) // of all clients: one allocation
 	for _, k := range m.Matches {
 		h := overlay.Handle(k.Key)
-		if t := n.tested[h]; t != nil {
+		if t, known := n.tested[h]; known {
 			from := len(names)
 			for _, match := range k.Subscriptions {
 				names = append(names, protocol.Matched{ID: match.ID, State: match.State, Values: match.Values})

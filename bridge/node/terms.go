@@ -1,6 +1,8 @@
 package node
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"callboard/subscribe/protocol"
@@ -35,7 +37,12 @@ func (n *Node) Busy() time.Duration {
 
 // beat sends all connections a heartbeat.
 func (n *Node) beat(m *protocol.Heartbeat) {
-	n.conns.Range(func(_, c any) bool { c.(*conn).out.Send(m); return true })
+	n.connsMu.Lock()
+	all := slices.AppendSeq(make([]*conn, 0, len(n.conns)), maps.Values(n.conns))
+	n.connsMu.Unlock()
+	for _, c := range all {
+		c.out.Send(m)
+	}
 }
 
 // termed returns a message as a side of a pair sends it.

@@ -33,7 +33,10 @@ type sequence struct {
 
 // newSequence returns one of which all up to num is acknowledged.
 func (b *step) newSequence(k Key, members *set, num uint64) *sequence {
-	return &sequence{key: k, word: SourceWord(k.Source, k.Stamp), members: members, buf: buffer.New(&b.usage.Usage, num)}
+	if word := SourceWord(k.Source, k.Stamp); word != b.lastWord {
+		b.lastWord = word
+	}
+	return &sequence{key: k, word: b.lastWord, members: members, buf: buffer.New(&b.usage.Usage, num)}
 }
 
 // onlyLatest reports whether all subscriptions that the notification names keep

@@ -60,7 +60,7 @@ func (b *source) matched(m *Matched) {
 		case hit.Set > e.installed:
 			b.holdEarly(e, m.Reading, names, hit.Set)
 		default:
-			if b.edge.announce(e.inbox, names) {
+			if b.networked && b.edge.announce(e.inbox, names) {
 				given = nil // it may have written records that must come first
 			}
 			given = b.give(e, m.Reading, names, hit.Set, given)

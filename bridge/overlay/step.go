@@ -20,6 +20,7 @@ type step struct {
 	period    Instant // when the next one begins
 
 	lastHandle Handle
+	lastWord   string // of the newest sequence; the next shares its bytes if it can
 	selectors  selector.Pool
 	usage      usage
 	stats      Stats

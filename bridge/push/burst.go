@@ -29,7 +29,7 @@ func (b *burst) add(o *outbox, it item) {
 			return
 		}
 		b.session = o.session
-		b.buf.begin(o.session.raw, nil)
+		b.buf.begin(o.raw, nil)
 	}
 	b.items = append(b.items, it)
 	b.session.say(&b.buf, &b.items[len(b.items)-1])

@@ -33,6 +33,8 @@ type ending struct {
 // outbox is the queue between the broker and a session's writer.
 type outbox struct {
 	session *session
+	server  *Server // these two are the session's; a burst reaches them with fewer cache misses
+	raw     *rawConn
 	start   func()        // starts the writer, which has the turn then
 	bursts  bool          // the burst may write; else only the writer does
 	room    chan struct{} // fewer than roomyBelow replies wait
@@ -54,7 +56,7 @@ type outbox struct {
 // newOutbox makes an outbox of which nothing is written before begin.
 func newOutbox(s *session) *outbox {
 	return &outbox{
-		session: s, start: func() { s.server.writers.start(s) }, bursts: s.raw.bursts(),
+		session: s, server: s.server, raw: s.raw, start: func() { s.server.writers.start(s) }, bursts: s.raw.bursts(),
 		room: make(chan struct{}, 1), done: make(chan struct{}), writing: true,
 	}
 }
@@ -108,11 +110,11 @@ func (o *outbox) Notify(n protocol.Notify, decoded time.Time) {
 
 // NotifySoon implements attach.Outbox.
 func (o *outbox) NotifySoon(n protocol.Notify, decoded time.Time) {
-	o.session.server.burst.add(o, item{notify: n, decoded: decoded})
+	o.server.burst.add(o, item{notify: n, decoded: decoded})
 }
 
 // Flush implements attach.Outbox.
-func (o *outbox) Flush() { o.session.server.burst.flush(o.session.server.metrics) }
+func (o *outbox) Flush() { o.server.burst.flush(o.server.metrics) }
 
 // reserve keeps the connection for the burst, if it may write and nothing is to
 // be written before. Until release nobody else writes.

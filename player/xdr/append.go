@@ -23,7 +23,7 @@ type header struct {
 // pointer returns the struct that v, a *T of the plan's T, points to.
 func (p *Plan) pointer(v any) (unsafe.Pointer, error) {
 	r := reflect.ValueOf(v)
-	if r.Kind() != reflect.Pointer || r.Type().Elem() != p.typ || r.IsNil() {
+	if reflect.TypeOf(v) != p.pointerType && (r.Kind() != reflect.Pointer || r.Type().Elem() != p.typ) || r.IsNil() {
 		return nil, p.errType(v)
 	}
 	return r.UnsafePointer(), nil

@@ -18,11 +18,12 @@ const maxCounts = 8
 
 // Plan is how one struct type stands on the wire. It is immutable.
 type Plan struct {
-	typ    reflect.Type
-	steps  []step
-	counts int // counted arrays, nested structs included
-	min    int // bytes that the smallest value takes
-	fixed  bool
+	typ         reflect.Type
+	pointerType reflect.Type
+	steps       []step
+	counts      int // counted arrays, nested structs included
+	min         int // bytes that the smallest value takes
+	fixed       bool
 }
 
 // kind is what a step does.
@@ -79,7 +80,7 @@ func newPlan(t reflect.Type, inside []reflect.Type) (*Plan, error) {
 			return nil, fmt.Errorf("xdr: %v contains itself", t)
 		}
 	}
-	p := &Plan{typ: t, fixed: true}
+	p := &Plan{typ: t, pointerType: reflect.PointerTo(t), fixed: true}
 	if err := p.addStruct(t, 0, "", append(inside, t)); err != nil {
 		return nil, err
 	}

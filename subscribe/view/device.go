@@ -170,8 +170,10 @@ func (v *device) commit() {
 // fill reads a message into the spare view; false if it is none of the
 // device's readings, with the reason.
 func (v *device) fill(m player.Reading) (bool, Reason) {
-	if view, ok := v.spare.(single); ok {
-		return view.read(m, v.latest), BadPayload
+	if v.kind != KindLaser {
+		if view, ok := v.spare.(single); ok {
+			return view.read(m, v.latest), BadPayload
+		}
 	}
 	switch m.Payload.(type) {
 	case *iface.RangerDataRange, *iface.RangerDataRangestamped:

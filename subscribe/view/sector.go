@@ -54,6 +54,9 @@ func (x axes) direction(bearing float64) float64 {
 	if x.upsideDown {
 		bearing = -bearing
 	}
+	if d := x.yaw + bearing; math.Abs(d) <= math.Pi {
+		return d
+	}
 	return math.Remainder(x.yaw+bearing, turn)
 }
 
