@@ -32,12 +32,11 @@ const missedHeartbeats = 3
 // connection is one WebSocket connection: whoever has something to send adds
 // it to the outbox, one goroutine writes, one reads.
 type connection struct {
-	url        string
-	socket     *websocket.Conn
-	together   *together     // below it
-	kind       int           // of its messages: text, or binary, which is CBOR
-	compresses bool          // its messages, if the broker agrees
-	done       chan struct{} // closed when both goroutines have ended
+	url      string
+	socket   *websocket.Conn
+	together *together     // below it
+	kind     int           // of its messages: text, or binary, which is CBOR
+	done     chan struct{} // closed when both goroutines have ended
 
 	leg // guarded by Client.mu
 
@@ -80,7 +79,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 			return together, nil
 		},
 		ReadBufferSize:    readBuffer,
-		WriteBufferSize:   longMessage,
+		WriteBufferSize:   maxTogether,
 		WriteBufferPool:   &frames,
 		TLSClientConfig:   c.config.TLS,
 		HandshakeTimeout:  c.config.ConnectTimeout,
@@ -101,7 +100,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	}
 	socket.SetReadLimit(maxIncoming)
 	n := newConnection(url, socket, c.config.ConnectTimeout)
-	n.together, n.compresses = together, c.config.Compression
+	n.together = together
 	if c.config.CBOR {
 		n.kind = websocket.BinaryMessage
 	}
@@ -313,6 +312,14 @@ func (n *connection) writeAll(outbox []outgoing) (err error) {
 		}
 	}
 	return nil
+}
+
+// writeMessage writes one message.
+func (n *connection) writeMessage(text []byte) error {
+	if n.kind == websocket.BinaryMessage {
+		text = protocol.AppendCBOR(nil, text)
+	}
+	return n.socket.WriteMessage(n.kind, text)
 }
 
 // read returns the next message. Silence beyond what is taken is an error.

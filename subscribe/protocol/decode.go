@@ -25,14 +25,6 @@ func Decode(data []byte) (any, *Invalid) {
 
 // DecodeUTF8 is Decode of a text that is known to be UTF-8.
 func DecodeUTF8(data []byte) (any, *Invalid) {
-	if m := decodeOften(data); m != nil && check(m) == nil {
-		return m, nil
-	}
-	return decode(data)
-}
-
-// decode is DecodeUTF8 of any message.
-func decode(data []byte) (any, *Invalid) {
 	o, problem := readObject(data, "")
 	if problem != nil {
 		return nil, problem

@@ -85,10 +85,7 @@ func AppendMessageCBOR(dst []byte, m any, text []byte) (_, used []byte) {
 
 func (e encoder) appendMessage(dst []byte, m any) []byte {
 	dst = append(append(append(dst, `{"op":"`...), Operation(m)...), '"')
-	dst, done := e.appendOften(dst, m)
-	if !done {
-		dst, _ = e.appendFields(dst, reflect.ValueOf(m).Elem(), true, 0)
-	}
+	dst, _ = e.appendFields(dst, reflect.ValueOf(m).Elem(), true, 0)
 	return append(dst, '}')
 }
 

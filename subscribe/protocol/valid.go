@@ -140,6 +140,16 @@ func skipPlain(text []byte, i int) int {
 	return i
 }
 
+// plainBlocks returns how many bytes text begins with that are no quote, backslash or
+// control character, in whole blocks of 32.
+func plainBlocks(text []byte) int {
+	rest := text
+	for len(rest) >= 32 && special(rest)|special(rest[8:])|special(rest[16:])|special(rest[24:]) == 0 {
+		rest = rest[32:]
+	}
+	return len(text) - len(rest)
+}
+
 // special returns 0 if none of the first eight bytes is a quote, a backslash or a control
 // character. Else its lowest bit is in the first that is.
 func special(b []byte) uint64 {
