@@ -199,7 +199,7 @@ func (r *reader) makeRoom() {
 // trim returns a large buffer back that has not been needed for a while.
 func (r *reader) trim(now time.Time) {
 	if len(r.buf) > keepSize && r.partial() < busySize/2 && now.Sub(r.big) > 10*time.Second {
-		small := make([]byte, busySize)
+		small := make([]byte, max(readSize, 2*r.partial()))
 		r.w = copy(small, r.buf[r.r:r.w])
 		r.r = 0
 		r.buf = small
