@@ -68,7 +68,7 @@ type Links interface {
 type Config struct {
 	Overlay  overlay.Config
 	URL      string             // where clients reach this broker, for lists
-	Coverage *Coverage          // where programs hang on it, for lists; nil: not told
+	Coverage *Coverage          // where clients can attach, for lists; nil: not reported
 	Restore  []overlay.Record   // of an earlier life
 	Lost     bool               // records may be missing at their end
 	GoOn     []string           // robots whose sessions go on from that life

@@ -27,7 +27,10 @@ func push() Workload {
              the same messages, to subscribers on WebSocket and on plain TCP. Warm-up
              takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin
   subscribe  time from subscribe to subscribed for one more subscription, when a client
-             holds a tenth of --subscriptions, and when it holds nearly all`,
+             holds a tenth of --subscriptions, and when it holds nearly all
+
+With --against, other builds take turns in the same run. This program's broker shares its
+code pages with the benchmark, which saves it about 3 % of latency; list a copy to avoid that.`,
 		Examples: []string{
 			"callboard bench push",
 			"callboard bench push --only latency --latency-time 30s --json",

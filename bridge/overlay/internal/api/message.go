@@ -218,7 +218,7 @@ func CostsRight(s *LinkState) bool {
 }
 
 // BulletinMessage is what a broker says of itself where each has the registry: its
-// advertisement (D1) and which clients hang on it (D3). It is flooded, as a change
+// advertisement (D1) and which clients are attached to it (D3). It is flooded, as a change
 // of what its neighbours have.
 type BulletinMessage struct {
 	Broker        BrokerID        `wire:"1"`

@@ -75,7 +75,7 @@ func (s *Stats) LimitCounts() (gaveWay, refused map[string]uint64) {
 // Limit is a limit of the whole broker.
 type Limit uint8
 
-// The limits for which clients give way or are refused.
+// The limits for which clients lose notifications or are refused.
 const (
 	LimitMemory Limit = iota
 	LimitDisk

@@ -188,7 +188,7 @@ func (b *Network) broken(r *Route, state *api.LinkState) {
 }
 
 // passed is the highest number of a key that a broker on its way knew of when it
-// took the route away: it may still be under way to the edge, which says nothing
+// took the route away: it may still be in transit to the edge, which says nothing
 // of it in a subscribe that crosses it. So it goes into the next route.
 type passed struct {
 	number uint64

@@ -241,7 +241,7 @@ func (h *taskHome) finish(t *task, o outcome) {
 		t.queue.Drop(t)
 	}
 	h.weigh(t, o.size()-len(t.body))
-	t.answer, t.body, t.keep = &o, nil, h.Lease()+api.Instant(t.ttl) // the request may still be under way, for as long as a lease
+	t.answer, t.body, t.keep = &o, nil, h.Lease()+api.Instant(t.ttl) // the request may still be in transit, for as long as a lease
 	h.timers.Add(t.keep, t)
 	h.countEnd(o.code)
 	t.queue.ended++

@@ -28,7 +28,7 @@ type TaskInfo struct {
 	Kept     int        // tasks that are not forgotten, answered ones among them
 	Bytes    int64      // of all bodies and answers, about
 	Stored   int64      // of those that are stored
-	Awaiting int        // answers that clients which hang on this broker wait for
+	Awaiting int        // answers that this broker's clients wait for
 	Pending  int64      // bytes of requests and answers that their home does not have yet
 }
 

@@ -23,28 +23,35 @@ type pair struct {
 	treeFirst bool
 }
 
-// inTurn measures one row with each build's own benchmark.
-func (p pair) inTurn(t *table, name string, measure func(build) (float64, error)) (err error) {
-	order, values := []build{p.ref, p.tree}, map[build]float64{}
+// both measures each build in turn, with its own benchmark.
+func both[T any](p pair, measure func(build) (T, error)) (ref, tree T, err error) {
 	if p.treeFirst {
-		order = []build{p.tree, p.ref}
+		tree, ref, err = both(pair{ref: p.tree, tree: p.ref}, measure)
+		return ref, tree, err
 	}
-	for _, b := range order {
-		if values[b], err = measure(b); err != nil {
-			return err
-		}
+	if ref, err = measure(p.ref); err == nil {
+		tree, err = measure(p.tree)
 	}
-	t.add(name, values[p.ref], values[p.tree])
-	return nil
+	return ref, tree, err
 }
 
-// latency has both brokers and mosquitto take turns reading by reading.
+// inTurn is both for one row.
+func (p pair) inTurn(t *table, name string, measure func(build) (float64, error)) error {
+	ref, tree, err := both(p, measure)
+	if err == nil {
+		t.add(name, ref, tree)
+	}
+	return err
+}
+
+// latency does not use --against, where the tree would share warm code pages with the benchmark.
+// The ratios over mosquitto are the steadier rows.
 func latency(ctx context.Context, p pair, t *table) error {
-	all, err := p.tree.bench(ctx, nil, "push", "--only", "latency", "--against", p.ref.program)
+	const relative = "callboard / mosquitto,"
+	ref, tree, err := both(p, func(b build) (figures, error) { return b.bench(ctx, nil, "push", "--only", "latency") })
 	for _, metric := range []string{"latency p50", "latency p99"} {
-		ref, tree, mosquitto := all.value(p.ref.program+",", metric), all.value("callboard,", metric), all.value("mosquitto,", metric)
-		t.add(metric+", µs", ref, tree)
-		t.add(metric+" over mosquitto's", ref/mosquitto, tree/mosquitto)
+		t.add(metric+", µs", ref.value("callboard,", metric), tree.value("callboard,", metric))
+		t.add(metric+" over mosquitto's", ref.value(relative, metric), tree.value(relative, metric))
 	}
 	return err
 }
