@@ -1,3 +1,5 @@
+//go:build !386
+
 package deadline
 
 import (
@@ -10,7 +12,8 @@ import (
 // the next ordinary write tells. Nobody else may write meanwhile.
 func WriteNow(socket syscall.RawConn, b []byte) (written int) {
 	_ = socket.Control(func(fd uintptr) {
-		if n, _, failed := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))); failed == 0 {
+		// Unlike write, sendto skips the file layer.
+		if n, _, failed := syscall.RawSyscall6(syscall.SYS_SENDTO, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), syscall.MSG_NOSIGNAL, 0, 0); failed == 0 {
 			written = int(n)
 		}
 	})
