@@ -29,7 +29,8 @@ type bundle struct {
 	strideU, strideV, origin [lanes]int32
 	place, slot              [lanes]int32 // of the current region
 
-	at [lanes]int32 // the cell that was hit, (place*32 + line)*32 + bit; -1: none
+	index [lanes]int32 // scratch
+	at    [lanes]int32 // the cell that was hit, (place*32 + line)*32 + bit; -1: none
 
 	going, leaping   [lanes]int32 // masks: not at its end; in an empty region
 	steep, diagonal  [lanes]int32 // masks: u is y; du equals dv

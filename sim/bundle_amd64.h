@@ -42,11 +42,23 @@ more: \
 #define SIGN64 ·splat+splats_sign64(SB)
 #define ABS64 ·splat+splats_abs64(SB)
 
-// GATHER loads all lanes of to from an address with a vector index.
-#define GATHER(address, to, tmp) \
-	VPCMPEQD   tmp, tmp, tmp; \
-	VPXOR      to, to, to; \
-	VPGATHERDD tmp, address, to
+// GATHER loads the int32 at base + offset + 4*index into each lane of to. The indexes are in a
+// field of the bundle. VPGATHERDD is slower than this on many processors.
+#define LANE(offset, base, index, bit, to, tmp) \
+	MOVL         index(B), AX; \
+	VPBROADCASTD offset(base)(AX*4), tmp; \
+	VPBLENDD     $bit, tmp, to, to
+
+#define GATHER(offset, base, indexes, to, tmp) \
+	MOVL         indexes(B), AX; \
+	VPBROADCASTD offset(base)(AX*4), to; \
+	LANE(offset, base, indexes+4, 2, to, tmp); \
+	LANE(offset, base, indexes+8, 4, to, tmp); \
+	LANE(offset, base, indexes+12, 8, to, tmp); \
+	LANE(offset, base, indexes+16, 16, to, tmp); \
+	LANE(offset, base, indexes+20, 32, to, tmp); \
+	LANE(offset, base, indexes+24, 64, to, tmp); \
+	LANE(offset, base, indexes+28, 128, to, tmp)
 
 // ALONGV and ALONGU are walk.alongV and walk.alongU for n+1 steps. Every value is an
 // integer below 2^24 (see maxBundleReach), so float32 is exact.
@@ -104,7 +116,7 @@ more: \
 	VPBROADCASTD field_last(F), Y12; \
 	VPMINUD      Y12, Y10, Y10; \
 	VMOVDQU      Y10, bundle_place(B); \
-	GATHER((R10)(Y10*4), Y15, Y12); \
+	GATHER(0, R10, bundle_place, Y15, Y12); \
 	VMOVDQU      Y15, bundle_slot(B); \
 	VMOVDQU      Y14, bundle_left(B); \
 	VPCMPGTD     ZERO, Y14, Y14; \

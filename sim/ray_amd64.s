@@ -250,9 +250,11 @@ TEXT ·storeResults(SB), NOSPLIT, $0-64
 	VPANDN       Y4, Y1, Y4              // hit, with steps left
 	VPSRLD       $10, Y0, Y0
 	VPAND        Y4, Y0, Y0
-	GATHER((R10)(Y0*4), Y2, Y1)
+	VMOVDQU      Y0, bundle_index(B)
+	GATHER(0, R10, bundle_index, Y2, Y1)
 	VPAND        Y4, Y2, Y2              // slotEmpty returns 0
-	GATHER(seen_ret(R11)(Y2*4), Y5, Y1)
+	VMOVDQU      Y2, bundle_index(B)
+	GATHER(seen_ret, R11, bundle_index, Y5, Y1)
 	VCMPPS       $3, Y5, Y5, Y15         // NaN
 	RESULT(0, 0, X4, X5)
 	VEXTRACTI128 $1, Y4, X4

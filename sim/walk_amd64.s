@@ -57,7 +57,8 @@ TEXT ·enterRegions(SB), NOSPLIT, $0-64
 	VMOVDQU  Y11, bundle_going(B)
 	VPAND    Y11, Y2, Y2
 	VPSUBD   bundle_steep(B), Y2, Y4
-	GATHER(seen_boxes(R11)(Y4*4), Y3, Y15)
+	VMOVDQU  Y4, bundle_index(B)
+	GATHER(seen_boxes, R11, bundle_index, Y3, Y15)
 	VPXOR    Y12, Y0, Y4
 	VPXOR    Y12, Y1, Y5
 	OUT(Y4, Y5, Y11)
@@ -130,8 +131,9 @@ TEXT ·searchRows(SB), NOSPLIT, $0-64
 row:
 	VPXOR      FLIPV, ROW, Y12
 	VPADDD     LINES, Y12, Y12
-	VPXOR      Y15, Y15, Y15
-	VPGATHERDD WITHIN, (R11)(Y12*4), Y15
+	VPAND      WITHIN, Y12, Y12          // slotEmpty has no marks
+	VMOVDQU    Y12, bundle_index(B)
+	GATHER(0, R11, bundle_index, Y15, Y14)
 	QUOTIENT(NEXT, Y12)
 	VADDPS     bundle_du(B), NEXT, NEXT
 	BIT(Y12, Y13)
