@@ -68,13 +68,10 @@ func (r *robot) countReading(a player.Addr, subtype uint8, stamp float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	key := device{a.Interf, a.Index}
-	m := r.meters[key]
+	m := r.meters.Get(key)
 	if m == nil {
-		if r.meters == nil {
-			r.meters = map[device]*meter{}
-		}
 		m = &meter{}
-		r.meters[key] = m
+		r.meters.Put(key, m)
 	}
 	m.add(r.session.decoded, subtype, stamp)
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/bridge/few"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/subscribe"
@@ -41,7 +42,7 @@ type robot struct {
 	state   string
 	since   float64 // s, Unix
 	devices []*player.Device
-	meters  map[device]*meter
+	meters  few.Map[device, *meter]
 	lost    uint64
 	// silent are the devices that were told to be away, since when. What fell
 	// silent in a session is up with the next one.
@@ -58,7 +59,7 @@ func (r *robot) up(devices []*player.Device) {
 	r.state, r.since, r.devices, r.err = protocol.RobotUp, r.session.now(), devices, nil
 	heard := sortedKeys(r.silent)
 	clear(r.silent)
-	clear(r.meters)
+	r.meters = few.Map[device, *meter]{}
 	r.mu.Unlock()
 	r.session.owner.comings.Info("robot up", "robot", r.name, "player", r.session.server.Address, "devices", len(devices))
 	r.tell(Event{State: protocol.RobotUp, Devices: addresses(devices), Bounds: r.bounds.of(devices)})
@@ -214,7 +215,7 @@ func (r *robot) describe() Robot {
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)
 		out.Devices[i].Silent = r.silent[d.Addr.String()]
-		if m := r.meters[device{d.Interf, d.Index}]; m != nil {
+		if m := r.meters.Get(device{d.Interf, d.Index}); m != nil {
 			out.Devices[i].Rate, out.Devices[i].Period = m.rate(time.Now()), m.period()
 		}
 	}
