@@ -135,7 +135,8 @@ func (f *flattener) typ(t types.Type) string {
 }
 
 func (f *flattener) signature(function types.Object) string {
-	return strings.TrimPrefix(f.typ(function.Type()), "func")
+	// The compiler names results #rv1, … in a function that returns from a range over a function.
+	return strings.ReplaceAll(strings.TrimPrefix(f.typ(function.Type()), "func"), "#rv", "rv")
 }
 
 func (f *flattener) constant(c *types.Const) string {
