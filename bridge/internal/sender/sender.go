@@ -19,6 +19,8 @@ type Sender struct {
 	Lease time.Duration `json:"lease,omitempty"`
 	// Amend marks a goal that is sent only in place of this sender's own leased goal.
 	Amend bool `json:"amend,omitempty"`
+	// GoalsOnly marks a stop that ends the robot's goals and leaves a velocity running.
+	GoalsOnly bool `json:"goals_only,omitempty"`
 }
 
 type key struct{}
