@@ -57,17 +57,6 @@ func duration(seconds float64) time.Duration {
 	return max(time.Duration(seconds*float64(time.Second)), 1)
 }
 
-// succeed takes over from the ended pilot of a replaced session.
-func (p *pilot) succeed(old *pilot) {
-	old.mu.Lock()
-	defer old.mu.Unlock()
-	if old.machine.Owes() {
-		p.machine.Inherit()
-	}
-	p.disabled = old.disabled
-	p.motorsOff.Store(old.motorsOff.Load())
-}
-
 // update passes an event to the machine.
 func (p *pilot) update(event func(*motion.Machine)) {
 	p.mu.Lock()
@@ -90,9 +79,7 @@ func (p *pilot) run(ctx context.Context) {
 	case <-s.ending:
 		return
 	}
-	if owed := s.owner.config.Owed; owed != nil && owed(p.robot.name) {
-		p.update((*motion.Machine).Inherit)
-	}
+	p.inherit()
 	for ctx.Err() == nil {
 		if p.wantPower.Swap(false) {
 			p.running.Go(func() { p.powerOn(ctx) })
@@ -243,16 +230,6 @@ func (p *pilot) enablePlanner(a player.Addr, state uint8) error {
 	}
 	p.disabled[a] = state == 0
 	return nil
-}
-
-func (p *pilot) record(ctx context.Context, owed bool) {
-	var err error
-	if owe := p.robot.session.owner.config.Owe; owe != nil {
-		ctx, cancel := context.WithTimeout(ctx, storeTime)
-		defer cancel()
-		err = owe(ctx, p.robot.name, owed)
-	}
-	p.update(func(m *motion.Machine) { m.Recorded(time.Now(), owed, err) })
 }
 
 // driver describes the current motion, or returns nil.
