@@ -16,6 +16,7 @@ type metrics struct {
 	stalls        *metric.Counter
 	closed        *metric.Counters // by reason
 	refused       *metric.Counters // by reason
+	dropped       *metric.Counters // by reason
 	problems      *metric.Counters // by code
 	delivery      *metric.Histogram
 }
@@ -38,6 +39,7 @@ func newMetrics(to *metric.Set) *metrics {
 		stalls:        counter("write_stalls_total", "Writes that took longer than 1 s."),
 		closed:        counters("closed_total", "WebSocket connections that ended, by reason.", "reason"),
 		refused:       counters("refused_total", "Requests that were refused, by reason.", "reason"),
+		dropped:       counters("motions_dropped_total", "Motion messages of ROS clients that may have waited in the connection (stale), and goals aborted for unanswered pings (silent).", "reason"),
 		problems:      counters("errors_total", "Errors sent to clients, by code.", "code"),
 		delivery: to.Histogram("callboard_push_delivery_seconds",
 			"Time from decoding a reading to writing its notification to the WebSocket.", deliveryBuckets),

@@ -46,7 +46,7 @@ type outbox struct {
 	heartbeat *protocol.Heartbeat
 	term      uint64 // of a pair, that the client was told of
 	pong      []byte // answers the newest ping; nil: none
-	asks      []byte // in the next ping; nil: none is to go
+	pingDue   bool
 	end       *ending
 	over      bool   // nothing more is written
 	writing   bool   // somebody has the turn: the writer, or the burst
@@ -71,7 +71,7 @@ func (o *outbox) begin() {
 
 // waits reports whether there is something to write. mu is held.
 func (o *outbox) waits() bool {
-	return o.queue != nil || o.heartbeat != nil || o.pong != nil || o.asks != nil || o.end != nil || len(o.rest) > 0
+	return o.queue != nil || o.heartbeat != nil || o.pong != nil || o.pingDue || o.end != nil || len(o.rest) > 0
 }
 
 // run starts the writer if something waits and nobody has the turn. mu is held.
@@ -225,16 +225,22 @@ func (o *outbox) ponged(payload string) {
 	o.run()
 }
 
-// ping has a ping go out that asks something of the client, or nothing. One that
-// waits already asks for both. It reports false if nothing more is written.
-func (o *outbox) ping(asks []byte) bool {
+// ping has a ping go out. It reports false if nothing more is written.
+func (o *outbox) ping() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.asks == nil || asks != nil {
-		o.asks = append([]byte{}, asks...)
-	}
+	o.pingDue = true
 	o.run()
 	return !o.over
+}
+
+// takePing reports whether a ping is due, which the writer must then write.
+func (o *outbox) takePing() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	due := o.pingDue
+	o.pingDue = false
+	return due
 }
 
 // batch is what the writer takes at once.
@@ -243,7 +249,7 @@ type batch struct {
 	queue     *queue // nil: no items
 	heartbeat *protocol.Heartbeat
 	pong      []byte
-	ping      []byte
+	ping      bool
 	end       *ending
 }
 
@@ -264,8 +270,8 @@ func (o *outbox) take() (b batch, ok bool) {
 		o.writing = false
 		return batch{}, false
 	}
-	b = batch{rest: o.rest, queue: o.queue, heartbeat: o.heartbeat, pong: o.pong, ping: o.asks, end: o.end}
-	o.queue, o.heartbeat, o.pong, o.asks, o.rest = nil, nil, nil, nil, nil
+	b = batch{rest: o.rest, queue: o.queue, heartbeat: o.heartbeat, pong: o.pong, ping: o.pingDue, end: o.end}
+	o.queue, o.heartbeat, o.pong, o.pingDue, o.rest = nil, nil, nil, false, nil
 	return b, true
 }
 

@@ -3,7 +3,6 @@ package push
 import (
 	"context"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -34,8 +33,8 @@ type owed struct {
 	due          bool        // settle is called soon
 	timer        *time.Timer // calls settle; nil until it is needed
 	stopped      bool
-	pings        uint64
-	asked        string         // what the ping says whose answer is awaited; "": none is
+	asked        bool           // a pong is awaited,
+	askedAt      int64          // to any ping from this time of liveness on
 	answered     []protocol.Ack // what the client has when it has answered
 }
 
@@ -81,7 +80,7 @@ func (s *session) owe(n *protocol.Notify) {
 	}
 	o.newest[at].Num = max(o.newest[at].Num, n.Seq) // the writer may overtake the accounting of a burst
 	switch {
-	case o.asked != "" || o.due: // an acknowledgement is of all before it
+	case o.asked || o.due: // an acknowledgement is of all before it
 	case o.latest:
 		s.settleSoon(0)
 	case o.count >= o.window/ackShare || o.bytes >= s.server.config.WindowBytes/ackShare:
@@ -115,14 +114,12 @@ func (s *session) settle() {
 	o.mu.Lock()
 	o.due = false
 	switch {
-	case o.asked != "": // the answer settles it
+	case o.asked: // the answer settles it
 		o.mu.Unlock()
 	case o.latest:
-		o.pings++
-		o.asked, o.answered = strconv.FormatUint(o.pings, 10), o.take()
-		asks := []byte(o.asked)
+		o.asked, o.askedAt, o.answered = true, s.liveness.now(), o.take()
 		o.mu.Unlock()
-		s.outbox.ping(asks)
+		s.outbox.ping()
 	default:
 		all := o.take()
 		o.mu.Unlock()
@@ -130,16 +127,16 @@ func (s *session) settle() {
 	}
 }
 
-// pinged takes the answer to a ping.
-func (s *session) pinged(ctx context.Context, payload string) {
+// pinged takes the answer to the ping that was written at a time.
+func (s *session) pinged(ctx context.Context, at int64) {
 	o := &s.owed
 	o.mu.Lock()
-	if o.asked == "" || payload != o.asked {
+	if !o.asked || at < o.askedAt {
 		o.mu.Unlock()
 		return
 	}
 	all := o.answered
-	o.asked, o.answered = "", nil
+	o.asked, o.answered = false, nil
 	switch {
 	case o.latest:
 		s.settleSoon(0)

@@ -141,11 +141,12 @@ func (c *rawConn) Read(b []byte) (int, error) {
 func (c *rawConn) bursts() bool { return c.socket != nil && !c.secure && !c.deflate }
 
 // taken returns a number that grows as the client takes what is written to it,
-// and reports whether it has not taken all.
+// and reports whether more is held back for it. Bytes that merely await their
+// acknowledgement do not count: the kernel of a frozen client accepts those too.
 func (c *rawConn) taken() (n int64, more bool) {
 	n, waiting := c.written.Load(), c.writing.Load()
-	if queued, ok := sendQueue(c.socket); ok {
-		return n - queued, queued > 0 || waiting
+	if queued, unsent, ok := sendQueue(c.socket); ok {
+		return n - queued, unsent > 0 || waiting
 	}
 	return n, waiting
 }
@@ -219,7 +220,7 @@ func (c *rawConn) writeAll(b []byte, stall time.Duration) error {
 		c.written.Add(int64(n))
 		b = b[n:]
 	}
-	c.writing.Store(true)
+	c.writing.Store(len(b) > 0)
 	defer c.writing.Store(false)
 	wait := stall / 3 // until it is looked whether the client takes what was written
 	if c.secure {

@@ -63,6 +63,7 @@ type session struct {
 	goodbye    bool           // the client has said that it does not come back
 	lastLarge  uint8          // its last large message had less than 2 to the power of so many bytes
 	owed       owed
+	liveness   liveness
 	remoteAddr string
 
 	credential atomic.Pointer[credential]       // nil until a token was shown
@@ -73,19 +74,22 @@ type session struct {
 // serve begins the session.
 func (s *session) serve(ctx context.Context, dialect attach.Dialect) {
 	s.tickets.id, s.tickets.clock = rand.Text(), clock.New()
+	s.liveness.began, s.liveness.prefix = time.Now(), s.tickets.id[:6]
 	s.ctx, s.cancel = context.WithCancel(sender.With(ctx, sender.Sender{ID: s.tickets.id, Name: s.remoteAddr}))
 	s.server.metrics.sessions.Inc()
 	s.conn = s.server.config.Broker.Connect(s.outbox, s.remoteAddr)
 	s.speaker = dialect.Attach(s.ctx, s, s.ws.Subprotocol())
 	s.outbox.begin()
 	s.pings = time.AfterFunc(math.MaxInt64, s.ping)
-	s.pings.Reset(s.server.config.PingInterval)
+	s.pings.Reset(s.pingInterval())
 	s.ws.SetPingHandler(func(payload string) error {
 		s.outbox.ponged(payload)
 		return s.afterControl()
 	})
 	s.ws.SetPongHandler(func(payload string) error {
-		s.pinged(s.ctx, payload)
+		if at, ok := s.liveness.pong(payload); ok {
+			s.pinged(s.ctx, at)
+		}
 		return s.afterControl()
 	})
 	s.ws.SetCloseHandler(func(int, string) error { return nil })
@@ -112,6 +116,7 @@ func (s *session) read() bool {
 	kind, r, err := s.ws.NextReader()
 	if err == nil {
 		s.inMessage, s.stale = true, true
+		s.liveness.message = s.liveness.answered.Load()
 		err = s.message(s.ctx, kind, r)
 	}
 	if err != nil {
@@ -195,8 +200,8 @@ func (s *session) end() {
 // ping pings the client, and has itself called again.
 func (s *session) ping() {
 	s.server.parking.wake(s.key)
-	if s.outbox.ping(nil) {
-		s.pings.Reset(s.server.config.PingInterval)
+	if s.outbox.ping() {
+		s.pings.Reset(s.pingInterval())
 	}
 }
 
@@ -212,7 +217,7 @@ func (s *session) alive() {
 
 // late reports whether a client of which nothing was heard in its time has
 // more: it takes what is written to it, though slowly, and its pong waits behind
-// that.
+// that. This keeps the connection, never a motion; see liveness.go.
 func (s *session) late() bool {
 	if s.inMessage || !s.hello.Load() || s.outbox.ended() != nil {
 		return false

@@ -333,7 +333,7 @@ func TestLastWords(t *testing.T) {
 	c.send(`{"op":"ack","source":"b1","num":7}`)
 	_ = c.NetConn().(*net.TCPConn).SetLinger(0)
 	c.Close()
-	for out.ping(nil) { // until a write fails
+	for out.ping() { // until a write fails
 		runtime.Gosched()
 	}
 	close(busy)

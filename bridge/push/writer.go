@@ -217,6 +217,9 @@ func (s *session) writeBatch(b batch) error {
 				return err
 			}
 			from = i + 1
+			if s.outbox.takePing() || b.ping { // it must not wait for the whole backlog
+				buf.frames, b.ping = s.liveness.appendPing(buf.frames), false
+			}
 		}
 	}
 	if b.heartbeat != nil {
@@ -227,8 +230,8 @@ func (s *session) writeBatch(b batch) error {
 	if b.pong != nil {
 		buf.frames = appendControl(buf.frames, opPong, b.pong)
 	}
-	if b.ping != nil {
-		buf.frames = appendControl(buf.frames, opPing, b.ping)
+	if b.ping {
+		buf.frames = s.liveness.appendPing(buf.frames)
 	}
 	if b.end != nil && b.end.status != 0 {
 		buf.frames = appendClose(buf.frames, b.end.status, b.end.text)

@@ -118,6 +118,9 @@ type client struct {
 	away       map[string]bool       // robots that it was told are away
 }
 
+// TiesMotion has the connection pinged often while the client may command.
+func (c *client) TiesMotion() {}
+
 // End stops what the client has set going.
 func (c *client) End() {
 	if c.member != nil {

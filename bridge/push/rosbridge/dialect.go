@@ -8,7 +8,6 @@ import (
 	"errors"
 	"strconv"
 	"sync"
-	"time"
 	"unicode/utf8"
 
 	"callboard/bridge/attach"
@@ -83,6 +82,9 @@ func (c *client) hello(ctx context.Context, token string) {
 		c.mu.Unlock()
 	}
 }
+
+// TiesMotion has the connection pinged often while the client may command.
+func (c *client) TiesMotion() {}
 
 // End stops what the client has set going.
 func (c *client) End() {
@@ -204,7 +206,7 @@ func (c *client) fragment(ctx context.Context, m message) error {
 	if json.Unmarshal(m["num"], &num) != nil || json.Unmarshal(m["total"], &total) != nil {
 		return wrong("num or total is not a number; expected integers")
 	}
-	whole, err := c.fragments.add(string(m.id()), int(num), int(total), data, time.Now())
+	whole, began, err := c.fragments.add(string(m.id()), int(num), int(total), data, c.member.SentAfter())
 	if whole == nil {
 		return err
 	}
@@ -215,7 +217,7 @@ func (c *client) fragment(ctx context.Context, m message) error {
 	if op, _ := inner.text("op"); op == "fragment" {
 		return wrong("nested fragments; expected another message")
 	}
-	if err := c.do(ctx, inner); err != nil && ctx.Err() == nil {
+	if err := c.do(rosgraph.WithSentAfter(ctx, began), inner); err != nil && ctx.Err() == nil {
 		c.status(inner.id(), levelError, err)
 	}
 	return nil

@@ -30,10 +30,11 @@ type fragmentSet struct {
 	began time.Time
 }
 
-// add takes a part and returns the whole when it was the last one.
-func (f *fragments) add(id string, num, total int, data string, now time.Time) (whole []byte, err error) {
+// add takes a part and returns the whole when it was the last one. now is when the part
+// was sent, and began is that time of the first part.
+func (f *fragments) add(id string, num, total int, data string, now time.Time) (whole []byte, began time.Time, err error) {
 	if total < 1 || total > maxFragments || num < 0 || num >= total {
-		return nil, wrong("fragment %d of %d; expected num from 0 to total - 1, and total at most %d", num, total, maxFragments)
+		return nil, began, wrong("fragment %d of %d; expected num from 0 to total - 1, and total at most %d", num, total, maxFragments)
 	}
 	for id, s := range f.sets {
 		if now.Sub(s.began) > fragmentTime {
@@ -43,7 +44,7 @@ func (f *fragments) add(id string, num, total int, data string, now time.Time) (
 	s := f.sets[id]
 	switch {
 	case s == nil && len(f.sets) == maxFragmentSets:
-		return nil, wrong("%d messages in fragments are not complete; expected fewer at a time", maxFragmentSets)
+		return nil, began, wrong("%d messages in fragments are not complete; expected fewer at a time", maxFragmentSets)
 	case s == nil:
 		if f.sets == nil {
 			f.sets = map[string]*fragmentSet{}
@@ -52,22 +53,22 @@ func (f *fragments) add(id string, num, total int, data string, now time.Time) (
 		f.sets[id] = s
 	case total != s.total:
 		delete(f.sets, id)
-		return nil, wrong("total: %d; expected %d, as in the fragments before", total, s.total)
+		return nil, began, wrong("total: %d; expected %d, as in the fragments before", total, s.total)
 	}
 	s.bytes += len(data) - len(s.parts[num])
 	s.parts[num] = data
 	if f.bytes() > protocol.MaxMessage {
 		delete(f.sets, id)
-		return nil, wrong("fragments of more than %d bytes; expected less", protocol.MaxMessage)
+		return nil, began, wrong("fragments of more than %d bytes; expected less", protocol.MaxMessage)
 	}
 	if len(s.parts) < total {
-		return nil, nil
+		return nil, began, nil
 	}
 	delete(f.sets, id)
 	for i := range total {
 		whole = append(whole, s.parts[i]...)
 	}
-	return whole, nil
+	return whole, s.began, nil
 }
 
 // bytes is how much waits.

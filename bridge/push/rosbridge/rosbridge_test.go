@@ -198,7 +198,7 @@ func TestFragments(t *testing.T) {
 		parts = append(parts, p)
 	})
 	for i := len(parts) - 1; i >= 0; i-- {
-		whole, err := f.add(parts[i].ID, parts[i].Num, parts[i].Total, parts[i].Data, now)
+		whole, _, err := f.add(parts[i].ID, parts[i].Num, parts[i].Total, parts[i].Data, now)
 		if err != nil || (whole != nil) != (i == 0) || whole != nil && string(whole) != text {
 			t.Fatalf("fragment %d: %q %v", i, whole, err)
 		}
@@ -207,22 +207,22 @@ func TestFragments(t *testing.T) {
 		t.Errorf("%d sets are left", len(f.sets))
 	}
 	for _, bad := range [][2]int{{0, 0}, {-1, 2}, {2, 2}, {0, maxFragments + 1}} {
-		if _, err := f.add("bad", bad[0], bad[1], "x", now); err == nil {
+		if _, _, err := f.add("bad", bad[0], bad[1], "x", now); err == nil {
 			t.Errorf("fragment %d of %d was taken", bad[0], bad[1])
 		}
 	}
 	for i := range maxFragmentSets {
-		if _, err := f.add(string(rune('a'+i)), 0, 2, "x", now); err != nil {
+		if _, _, err := f.add(string(rune('a'+i)), 0, 2, "x", now); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := f.add("one more", 0, 2, "x", now); err == nil {
+	if _, _, err := f.add("one more", 0, 2, "x", now); err == nil {
 		t.Error("too many sets are taken")
 	}
-	if _, err := f.add("later", 0, 2, "x", now.Add(fragmentTime+time.Second)); err != nil || len(f.sets) != 1 {
+	if _, _, err := f.add("later", 0, 2, "x", now.Add(fragmentTime+time.Second)); err != nil || len(f.sets) != 1 {
 		t.Errorf("old sets stay: %d, %v", len(f.sets), err)
 	}
-	if _, err := f.add("later", 1, 2, strings.Repeat("x", protocol.MaxMessage+1), now.Add(fragmentTime+time.Second)); err == nil {
+	if _, _, err := f.add("later", 1, 2, strings.Repeat("x", protocol.MaxMessage+1), now.Add(fragmentTime+time.Second)); err == nil {
 		t.Error("a message too large was taken")
 	}
 }

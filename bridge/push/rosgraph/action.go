@@ -91,6 +91,9 @@ func (m *Member) Navigate(ctx context.Context, r *Robot, n Navigation) error {
 	if len(n.ID) > maxGoalID {
 		return refused("the id of a goal has %d bytes; expected at most %d", len(n.ID), maxGoalID)
 	}
+	if err := m.checkAge(ctx, "the goal for robot "+r.Name); err != nil {
+		return err
+	}
 	// Each goal is a sender of its own, so its stop cannot end the member's other motions.
 	from := sender.Sender{ID: rand.Text(), Name: sender.From(ctx).Name, Tied: true, Lease: DriveTime}
 	n.ID = cmp.Or(n.ID, from.ID)

@@ -26,6 +26,9 @@ func (m *Member) Drive(ctx context.Context, r *Robot, twist ros.Message, done at
 	}
 	s := &step{kind: halting, ctx: ctx, done: done, command: protocol.Command{Robot: r.Name, Name: "velocity", Args: []any{x, y, yaw}, TTL: DriveTime.Seconds()}}
 	if x != 0 || y != 0 || yaw != 0 {
+		if err := m.checkAge(ctx, "the velocity for robot "+r.Name); err != nil {
+			return err
+		}
 		from := sender.From(ctx)
 		from.Tied = true
 		s.kind, s.ctx, s.command.Args = moving, sender.With(ctx, from), append(s.command.Args, DriveTime.Seconds())

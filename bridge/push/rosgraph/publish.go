@@ -63,6 +63,9 @@ func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done a
 	if err != nil {
 		return err
 	}
+	if err := m.checkAge(ctx, "the goal for robot "+r.Name); err != nil {
+		return err
+	}
 	goal, command, foreign := player.Transform{X: x, Y: y, Yaw: yaw}, protocol.Command{Robot: r.Name, Name: "goal"}, odom
 	if !r.has(player.InterfacePlanner) {
 		// Commands go to the base if it is a position2d device, and otherwise to the first one.
@@ -98,6 +101,9 @@ func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done a
 func (m *Member) estimate(ctx context.Context, t *Topic, message ros.Message, done attach.Answer) error {
 	x, y, yaw, err := place(message, message.At("pose", "pose"), []string{mapFrame})
 	if err != nil {
+		return err
+	}
+	if err := m.checkAge(ctx, "the pose estimate for robot "+t.Robot.Name); err != nil {
 		return err
 	}
 	args := []any{x, y, yaw}

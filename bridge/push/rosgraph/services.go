@@ -72,6 +72,9 @@ func motors(r *Robot) func(context.Context, *Member, ros.Message, Response) erro
 	return func(ctx context.Context, m *Member, args ros.Message, done Response) error {
 		word, kind := "off", disabling
 		if args.Bool("data") {
+			if err := m.checkAge(ctx, "the request to enable the motors of robot "+r.Name); err != nil {
+				return err
+			}
 			word, kind = "on", neutral
 		}
 		return m.command(ctx, kind, protocol.Command{Robot: r.Name, Name: "motor_power", Args: []any{word}}, func(_ any, err error) {
@@ -90,6 +93,9 @@ func motors(r *Robot) func(context.Context, *Member, ros.Message, Response) erro
 // resetPositions puts the robots back to where the simulation had them when this
 // broker first saw them, one after the other.
 func resetPositions(ctx context.Context, m *Member, _ ros.Message, done Response) error {
+	if err := m.checkAge(ctx, "the request to reset the positions"); err != nil {
+		return err
+	}
 	var left []*Robot
 	for _, r := range m.Snapshot().Robots {
 		if r.Start != nil && r.Up && m.Grant.Allows(r.Name) {

@@ -242,6 +242,9 @@ func (t *trip) correct(ctx context.Context) error {
 
 // hold renews the lease, or returns why the goal no longer drives the robot.
 func (t *trip) hold(ctx context.Context) error {
+	if err := t.member.checkAlive(t.robot); err != nil {
+		return err
+	}
 	switch state, err := t.renew(ctx); {
 	case err != nil || state == sender.Held:
 		return err
