@@ -83,6 +83,7 @@ func (c *client) publish(ctx context.Context, id uint32, b []byte) error {
 	}
 	said, err := read(p.kind, p.encoding, b)
 	if err != nil {
+		c.member.RejectMalformedGoal(t, b, err)
 		return wrong("Topic %.64s: %v", p.topic, err)
 	}
 	return c.member.Publish(ctx, t, said, func(_ any, err error) {
@@ -92,12 +93,12 @@ func (c *client) publish(ctx context.Context, id uint32, b []byte) error {
 	})
 }
 
-// read reads a message.
+// read reads a command or the request of a service.
 func read(kind *ros.Type, encoding string, b []byte) (ros.Message, error) {
 	if encoding == "ros1" {
 		return kind.FromROS1(b)
 	}
-	return kind.FromJSON(b, rosgraph.Now())
+	return kind.CommandFromJSON(b, rosgraph.Now())
 }
 
 func wrong(format string, args ...any) error {

@@ -67,6 +67,10 @@ func (m Message) Texts(path ...string) []string {
 // of the fields. What is left out, or null, is zero; a header that is given
 // without a stamp is stamped with now.
 func (t *Type) FromJSON(text []byte, now Stamp) (Message, error) {
+	return t.fromJSON(text, jsonReader{now: now})
+}
+
+func (t *Type) fromJSON(text []byte, r jsonReader) (Message, error) {
 	if text = bytes.TrimSpace(text); len(text) == 0 {
 		text = []byte("{}")
 	}
@@ -76,7 +80,6 @@ func (t *Type) FromJSON(text []byte, now Stamp) (Message, error) {
 	if err := d.Decode(&v); err != nil {
 		return nil, err
 	}
-	r := jsonReader{now}
 	if list, ok := v.([]any); ok {
 		if len(list) > len(t.Fields) {
 			return nil, fmt.Errorf("%d values; %s has %d", len(list), t.Name, len(t.Fields))
@@ -90,7 +93,10 @@ func (t *Type) FromJSON(text []byte, now Stamp) (Message, error) {
 	return r.message(t, v, "")
 }
 
-type jsonReader struct{ now Stamp }
+type jsonReader struct {
+	now     Stamp
+	command bool // see CommandFromJSON
+}
 
 // wrong words a value that does not fit.
 func wrong(at, expected string, got any) error {
@@ -119,7 +125,10 @@ func (r *jsonReader) message(t *Type, v any, at string) (Message, error) {
 	for i := range t.Fields {
 		f := &t.Fields[i]
 		one, given := object[f.Name]
-		var err error
+		err := r.checkNull(f.Type, one, join(at, f.Name))
+		if given && err != nil {
+			return nil, err
+		}
 		if m[f.Name], err = r.field(f, one, join(at, f.Name)); err != nil {
 			return nil, err
 		}
@@ -174,8 +183,12 @@ func (r *jsonReader) field(f *Field, v any, at string) (any, error) {
 	}
 	out := make([]any, len(list))
 	for i, one := range list {
-		var err error
-		if out[i], err = r.value(f.Type, one, at+"["+strconv.Itoa(i)+"]"); err != nil {
+		at := at + "[" + strconv.Itoa(i) + "]"
+		err := r.checkNull(f.Type, one, at)
+		if v != nil && err != nil {
+			return nil, err
+		}
+		if out[i], err = r.value(f.Type, one, at); err != nil {
 			return nil, err
 		}
 	}

@@ -127,7 +127,7 @@ func (c *client) navigate(ctx context.Context, a *actionCall, m message) error {
 	if kind, err := m.text("action_type"); err != nil || !slices.Contains([]string{"", "nav2_msgs/NavigateToPose", "nav2_msgs/action/NavigateToPose"}, kind) {
 		return wrong("action_type: %s; expected nav2_msgs/action/NavigateToPose", short(m["action_type"]))
 	}
-	goal, err := navigateGoal.FromJSON(m["args"], ros.Stamp{})
+	goal, err := navigateGoal.CommandFromJSON(m["args"], ros.Stamp{})
 	if err != nil {
 		return wrong("args: %v", err)
 	}
@@ -192,16 +192,6 @@ func (c *client) cancelRepublishAction(id string) {
 	c.mu.Unlock()
 	for _, a := range ended {
 		c.conn.Send(a.result(statusSucceeded, object{}))
-	}
-}
-
-// rejectGoal sends a result for a malformed move_base goal, if its id can be read.
-func (c *client) rejectGoal(t *rosgraph.Topic, m message, why error) {
-	var goal struct {
-		GoalID struct{ ID string } `json:"goal_id"`
-	}
-	if t.Use == rosgraph.ActionGoal && json.Unmarshal(m["msg"], &goal) == nil {
-		c.member.RejectGoal(t.Robot, goal.GoalID.ID, why)
 	}
 }
 

@@ -2,12 +2,10 @@ package rosbridge
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"callboard/bridge/push/ros"
 	"callboard/bridge/push/rosgraph"
-	"callboard/subscribe/protocol"
 )
 
 // maxAdvertised is how many advertisements a client may have.
@@ -106,16 +104,15 @@ func (c *client) publish(ctx context.Context, m message) error {
 	if !t.Takes(kind) { // it was advertised before the robot was known
 		return wrong("topic %s takes %s, not %s", topic[:min(len(topic), maxName)], t.Type, kind.Name)
 	}
-	said, err := kind.FromJSON(m["msg"], rosgraph.Now())
+	said, err := kind.CommandFromJSON(m["msg"], rosgraph.Now())
 	if err != nil {
-		c.rejectGoal(t, m, err)
+		c.member.RejectMalformedGoal(t, m["msg"], err)
 		return wrong("msg: %v", err)
 	}
 	id := m.id()
 	return c.member.Publish(ctx, t, said, func(_ any, err error) {
-		var p *protocol.Problem
-		if err != nil && errors.As(err, &p) {
-			c.status(id, levelError, p)
+		if err != nil && ctx.Err() == nil {
+			c.status(id, levelError, err)
 		}
 	})
 }

@@ -47,7 +47,7 @@ func (c *client) callService(ctx context.Context, m message) error {
 		}
 		return nil
 	}
-	args, err := call.args(ros.LookupService(s.Type))
+	args, err := ros.LookupService(s.Type).Request.CommandFromJSON(m["args"], ros.Stamp{})
 	if err == nil {
 		err = c.member.Call(ctx, s, args, func(write func(*ros.Encoder), err error) {
 			if err != nil {

@@ -61,15 +61,17 @@ var (
 // actionGoal is an accepted Navigation.
 type actionGoal struct {
 	Navigation
-	member *Member
-	robot  *Robot
-	end    context.CancelCauseFunc // takes an Outcome
-	done   chan struct{}
+	member  *Member
+	robot   *Robot
+	end     context.CancelCauseFunc // takes an Outcome
+	done    chan struct{}
+	follows *simpleGoal // the robot's when this goal was accepted
 
 	// Graph.mu guards these.
 	status ros.GoalStatus
 	pose   ros.StampedPose
 	ended  time.Time
+	stop   *goalStop // of the cancel that ended it, if that sent one
 }
 
 func (a *actionGoal) running() bool { return a.ended.IsZero() }
@@ -143,6 +145,7 @@ func (g *Graph) startTrip(t *trip) error {
 	}
 	ctx, end := context.WithCancelCause(sender.With(g.context, t.from))
 	t.end, g.goals[t.robot.Name] = end, append(all, t.actionGoal)
+	t.follows = g.simple[t.robot.Name]
 	g.running.Go(func() {
 		defer end(nil)
 		if previous != nil {

@@ -63,6 +63,7 @@ type Graph struct {
 	members map[*Member]struct{}
 	truths  map[string]*truth        // by robot
 	goals   map[string][]*actionGoal // by robot, oldest first
+	simple  map[string]*simpleGoal   // by robot
 	closed  bool
 	running sync.WaitGroup
 	context context.Context // ends with Run
@@ -87,7 +88,7 @@ func New(c Config) *Graph {
 	}
 	g := &Graph{
 		config: c, log: c.Logger, numbers: map[string]int{}, probed: map[string]bool{}, starts: map[string]*player.Pose{}, plans: map[string]*Plan{},
-		members: map[*Member]struct{}{}, truths: map[string]*truth{}, goals: map[string][]*actionGoal{}, joined: make(chan struct{}, 1),
+		members: map[*Member]struct{}{}, truths: map[string]*truth{}, goals: map[string][]*actionGoal{}, simple: map[string]*simpleGoal{}, joined: make(chan struct{}, 1),
 	}
 	g.started = Now()
 	g.context, g.cancel = context.WithCancel(context.Background())

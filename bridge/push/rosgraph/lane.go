@@ -28,11 +28,13 @@ const (
 	releasing          // a stop of the member's own velocity
 	heading            // a goal
 	disabling          // motors off
+	canceling          // a stop of the robot's goals
 )
 
 // step is one command of a member.
 type step struct {
 	kind    stepKind
+	simple  bool // a goal that is not an action
 	ctx     context.Context
 	command protocol.Command
 	done    attach.Answer
@@ -70,7 +72,7 @@ func (all *lanes) add(s *step) (start bool, err error) {
 		all.byRobot[s.command.Robot] = l
 	}
 	l.supersede(s)
-	if n := len(l.waiting); n >= 2*maxSteps || n >= maxSteps && s.kind != halting && s.kind != disabling {
+	if n := len(l.waiting); n >= 2*maxSteps || n >= maxSteps && s.kind != halting && s.kind != disabling && s.kind != canceling {
 		return false, &protocol.Problem{Code: protocol.Overloaded, Message: "too many commands are waiting for robot " + s.command.Robot}
 	}
 	if s.kind == moving {
@@ -86,6 +88,9 @@ func (all *lanes) add(s *step) (start bool, err error) {
 
 // supersede drops the steps that s makes pointless, or that would delay a stop.
 func (l *lane) supersede(s *step) {
+	if s.kind == canceling {
+		l.interruptSimpleGoals()
+	}
 	velocity := s.kind == moving || s.kind == halting
 	interrupts := velocity || s.kind == disabling
 	if c := l.current; interrupts && c != nil && c.prepare != nil {
@@ -166,6 +171,12 @@ type background interface {
 }
 
 func (m *Member) start(s *step) error {
+	m.lanes.mu.Lock()
+	canceled := s.canceled && s.simple
+	m.lanes.mu.Unlock()
+	if canceled {
+		return refused("a later command canceled the goal for robot %q before it was sent", s.command.Robot)
+	}
 	if s.prepare == nil {
 		return m.send(s)
 	}

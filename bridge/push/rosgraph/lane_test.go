@@ -29,12 +29,19 @@ func TestCommandOrder(t *testing.T) {
 		"drive drive odom":            drive + ";" + drive + ";r0 goto [0 0 0]",
 		"drive drive off":             drive + ";" + drive + ";r0 motor_power [off]",
 		"drive zero drive zero drive": drive + ";" + zero + ";" + drive,
+		"map cancel":                  "r0 cancel []",
+		"drive odom cancel":           drive + ";r0 cancel []",
+		"odom cancel odom":            "r0 goto [0 0 0];r0 cancel [];r0 goto [0 0 0]",
+		"map foreign":                 "r0 cancel [];r0 cancel []",
+		"odom odom foreign":           "r0 goto [0 0 0];r0 cancel [];r0 cancel []", // the second follows the goal in flight
 		"drive drive wait":            drive,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := build(known{robots: listed(t, `[{"robot":"r0","state":"up","devices":[{"interface":"position2d"}]}]`)})
 			broker, held := &positioned{}, make(chan attach.Answer, 10)
 			m := &Member{Conn: backgroundDriver{&driver{broker: &broker.commanded, held: held}}, graph: New(Config{Broker: broker})}
+			m.graph.members[m] = struct{}{}
+			other := &Member{Conn: &driver{broker: &broker.commanded}, graph: m.graph}
 			for action := range strings.FieldsSeq(actions) {
 				var err error
 				began := time.Now()
@@ -45,6 +52,10 @@ func TestCommandOrder(t *testing.T) {
 					err = m.Drive(t.Context(), s.Robots[0], twist(0), ignored)
 				case "off":
 					err = motors(s.Robots[0])(t.Context(), m, nil, func(func(*ros.Encoder), error) {})
+				case "cancel":
+					err = m.cancelMoveBase(t.Context(), s.Robots[0], nil, ignored)
+				case "foreign":
+					err = other.cancelMoveBase(t.Context(), s.Robots[0], nil, ignored)
 				case "wait":
 					began = <-time.After(DriveTime)
 				default:

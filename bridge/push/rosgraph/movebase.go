@@ -2,6 +2,7 @@ package rosgraph
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -70,18 +71,15 @@ func (m *Member) RejectGoal(r *Robot, id string, why error) {
 	m.Conn.Send(&GoalEnded{robot: r.Name, status: status, all: append(m.graph.goalStatuses(r.Name), status)})
 }
 
-// cancelMoveBase takes an actionlib_msgs/GoalID. It cancels any client's goal with that id
-// or with a stamp up to that stamp, and all goals if it has neither.
-func (m *Member) cancelMoveBase(r *Robot, message ros.Message) error {
-	if err := m.mayCommand(r); err != nil {
-		return err
+// RejectMalformedGoal is RejectGoal for a message that could not be decoded, if it is a
+// move_base goal in JSON whose id can be read.
+func (m *Member) RejectMalformedGoal(t *Topic, text []byte, why error) {
+	var goal struct {
+		GoalID struct{ ID string } `json:"goal_id"`
 	}
-	stamp, _ := message.At("stamp").(ros.Stamp)
-	id, until := message.Text("id"), stamp.Nanoseconds()
-	m.graph.endGoals(goalCanceled, func(a *actionGoal) bool {
-		return a.robot.Name == r.Name && (id == "" && until == 0 || a.ID == id || until > 0 && a.Stamp.Nanoseconds() <= until)
-	})
-	return nil
+	if t.Use == ActionGoal && json.Unmarshal(text, &goal) == nil {
+		m.RejectGoal(t.Robot, goal.GoalID.ID, why)
+	}
 }
 
 // FollowGoals has the member's Speaker sent the GoalEnded events that a topic needs, if any.

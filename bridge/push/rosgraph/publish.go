@@ -27,15 +27,21 @@ func (t *Topic) Takes(kind *ros.Type) bool {
 
 // Publish does what a message on a topic asks for, which the topic takes, and answers
 // once the robot was told. The error says that it was not asked at all.
-// The topics of the move_base action answer on move_base/result instead.
+// Goals of the move_base action are answered on move_base/result instead.
 func (m *Member) Publish(ctx context.Context, t *Topic, message ros.Message, done attach.Answer) error {
+	if err := message.CheckFinite(); err != nil {
+		if t.Use == ActionGoal {
+			m.RejectGoal(t.Robot, message.Text("goal_id", "id"), err)
+		}
+		return refused("%v", err)
+	}
 	switch t.Use {
 	case Goal:
 		return m.goTo(ctx, t, message, done)
 	case ActionGoal:
 		return m.moveBase(ctx, t.Robot, message)
 	case ActionCancel:
-		return m.cancelMoveBase(t.Robot, message)
+		return m.cancelMoveBase(ctx, t.Robot, message, done)
 	case Estimate:
 		return m.estimate(ctx, t, message, done)
 	}
@@ -79,8 +85,17 @@ func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done a
 		command.Name, foreign = "goto", mapFrame
 	}
 	command.Args = []any{goal.X, goal.Y, goal.Yaw}
-	s := &step{kind: heading, ctx: ctx, command: command, done: done}
-	if frameOf(message) == foreign && m.Conn.Grant().Command { // Conn.Command refuses other clients
+	if err := m.mayCommand(r); err != nil {
+		return err
+	}
+	withdraw := m.noteSimpleGoal(r)
+	s := &step{kind: heading, simple: true, ctx: ctx, command: command, done: func(result any, err error) {
+		if err != nil {
+			withdraw()
+		}
+		done(result, err)
+	}}
+	if frameOf(message) == foreign {
 		m.Halt(ctx, r) // now, so that no release has to wait for the pose
 		s.prepare = func(ctx context.Context) ([]any, error) {
 			correction, err := m.graph.awaitCorrection(ctx, r)
@@ -94,7 +109,10 @@ func (m *Member) goTo(ctx context.Context, t *Topic, message ros.Message, done a
 			return []any{at.X, at.Y, at.Yaw}, nil
 		}
 	}
-	return m.submit(s)
+	if err = m.submit(s); err != nil {
+		withdraw()
+	}
+	return err
 }
 
 // estimate tells a robot's localizer where it is, and how sure that is.

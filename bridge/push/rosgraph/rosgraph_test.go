@@ -134,6 +134,9 @@ func (c *commanded) Command(ctx context.Context, _ attach.Grant, m protocol.Comm
 	if sender.From(ctx).Release {
 		m.Name = "release"
 	}
+	if sender.From(ctx).GoalsOnly {
+		m.Name = "cancel"
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = append(c.all, strings.TrimSpace(fmt.Sprint(m.Robot, " ", m.Name, " ", m.Args)))

@@ -74,12 +74,28 @@ func (t *trip) run(ctx context.Context) Outcome {
 			o.Text = "the broker is shutting down"
 		}
 	}
+	if o == goalReplaced && errors.Is(context.Cause(ctx), goalCanceled) { // by the cancel's own stop
+		o = goalCanceled
+	}
 	if t.commanded {
-		if _, err := t.command(released(context.WithoutCancel(ctx)), "stop"); err != nil {
+		if err := t.halt(ctx); err != nil {
 			return Outcome{State: ros.GoalAborted, Text: o.Text + "; the stop is not confirmed: " + Explain(err)}
 		}
 	}
 	return o
+}
+
+// halt releases the goal. The release does nothing if the stop of a cancel came first, so
+// the result of that stop counts too.
+func (t *trip) halt(ctx context.Context) error {
+	_, err := t.command(released(context.WithoutCancel(ctx)), "stop")
+	t.member.graph.mu.Lock()
+	stop := t.stop
+	t.member.graph.mu.Unlock()
+	if err != nil || stop == nil {
+		return err
+	}
+	return stop.wait()
 }
 
 // Explain returns the text of an error for a client.
@@ -112,6 +128,7 @@ func (t *trip) drive(ctx context.Context) error {
 	if err := t.send(ctx); err != nil {
 		return err
 	}
+	t.member.graph.replaceSimpleGoal(t.robot.Name, t.follows, nil)
 	return t.follow(ctx)
 }
 
