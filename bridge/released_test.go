@@ -55,7 +55,7 @@ type storedStream struct {
 // TestReleasedStores starts brokers on the data of each release; see testdata/releases/README.md.
 func TestReleasedStores(t *testing.T) {
 	files, _ := filepath.Glob("testdata/releases/*/*.zip")
-	if len(files) < 6 {
+	if len(files) < 10 {
 		t.Fatalf("found only %v", files)
 	}
 	for _, file := range files {
@@ -63,22 +63,27 @@ func TestReleasedStores(t *testing.T) {
 		run := func(name string, test func(*deployment)) {
 			t.Run(release+"/"+kind+"/"+name, func(t *testing.T) {
 				d := newDeployment(t, release, kind)
-				archive, err := zip.OpenReader(file)
-				d.must(err)
-				d.must(errors.Join(os.CopyFS(d.dir, archive), archive.Close()))
-				boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-				d.must(err)
-				for _, side := range d.sides {
-					if kind != "stopped" {
-						d.setBoot(filepath.Join(d.dir, side), strings.TrimSpace(string(boot)))
-					}
-				}
+				d.unpack(file)
 				test(d)
 			})
 		}
 		run("inboxes", (*deployment).checkInboxes)
 		if release != firstRelease {
 			run("tasks", (*deployment).checkTasks)
+		}
+	}
+}
+
+// unpack extracts an archive. The stores of killed brokers get this machine's boot ID.
+func (d *deployment) unpack(file string) {
+	archive, err := zip.OpenReader(file)
+	d.must(err)
+	d.must(errors.Join(os.CopyFS(d.dir, archive), archive.Close()))
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	d.must(err)
+	for _, side := range d.sides {
+		if d.kind != "stopped" {
+			d.setBoot(filepath.Join(d.dir, side), strings.TrimSpace(string(boot)))
 		}
 	}
 }

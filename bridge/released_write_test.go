@@ -56,16 +56,21 @@ func TestWriteReleasedStores(t *testing.T) {
 				}
 			}
 			d.writeJSON(filepath.Join(out, "clients.json"), clients)
-			for _, side := range d.sides {
-				d.setBoot(filepath.Join(out, side), "another boot")
-				d.must(os.Remove(filepath.Join(out, side, "lock")))
-			}
-			var packed bytes.Buffer
-			archive, dir := zip.NewWriter(&packed), filepath.Join("testdata/releases", release)
-			d.must(errors.Join(archive.AddFS(os.DirFS(out)), archive.Close(), os.MkdirAll(dir, 0o755)))
-			d.must(os.WriteFile(filepath.Join(dir, kind+".zip"), packed.Bytes(), 0o644))
+			d.pack(out, filepath.Join("testdata/releases", release))
 		})
 	}
+}
+
+// pack writes the archive of the data in out to the directory dir.
+func (d *deployment) pack(out, dir string) {
+	for _, side := range d.sides {
+		d.setBoot(filepath.Join(out, side), "another boot")
+		d.must(os.Remove(filepath.Join(out, side, "lock")))
+	}
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	d.must(errors.Join(archive.AddFS(os.DirFS(out)), archive.Close(), os.MkdirAll(dir, 0o755)))
+	d.must(os.WriteFile(filepath.Join(dir, d.kind+".zip"), packed.Bytes(), 0o644))
 }
 
 func (d *deployment) writeJSON(path string, v any) {
@@ -102,13 +107,7 @@ func (d *deployment) populate() []*storedClient {
 	stop := d.startRelease(player0 + player1)
 	d.must(benchtest.Up(d.ctx, "http://"+d.address, 2))
 	if d.kind == "pair" {
-		d.until("the standby is in sync", func() bool {
-			response, err := http.Get("http://" + d.address + "/api/standby")
-			d.must(err)
-			defer response.Body.Close()
-			var status wireObject
-			return json.NewDecoder(response.Body).Decode(&status) == nil && status["in_step"] == true
-		})
+		d.awaitSync(d.address)
 	}
 	var clients []*storedClient
 	join := func(name string, subscription wireObject) *wireClient {
@@ -152,6 +151,16 @@ func (d *deployment) populate() []*storedClient {
 		d.t.Fatal("the broker committed before it was killed; run again")
 	}
 	return clients
+}
+
+func (d *deployment) awaitSync(address string) {
+	d.until("the standby is in sync", func() bool {
+		response, err := http.Get("http://" + address + "/api/standby")
+		d.must(err)
+		defer response.Body.Close()
+		var status wireObject
+		return json.NewDecoder(response.Body).Decode(&status) == nil && status["in_step"] == true
+	})
 }
 
 func (d *deployment) tailBytes() (n int64) {

@@ -1,0 +1,125 @@
+//go:build linux
+
+package bridge_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"callboard/bridge/benchtest"
+)
+
+var besideBinary = flag.String("beside", "", "run brokers beside this `binary` of the last release; see .ci/released-clients")
+
+// eachOrder runs a test with the release as the first of two brokers, and then as the
+// second. start runs broker i on a configuration file, and returns a function that kills it.
+func eachOrder(t *testing.T, test func(t *testing.T, start func(i int, file string) (kill func()))) {
+	if *besideBinary == "" {
+		t.Skip("needs -beside")
+	}
+	for released, name := range []string{"release first", "release second"} {
+		t.Run(name, func(t *testing.T) {
+			test(t, func(i int, file string) func() {
+				if i != released {
+					return startProcess(t, file).Kill
+				}
+				cmd := exec.Command(*besideBinary, "serve", "--config", file)
+				cmd.Stderr = t.Output()
+				if err := cmd.Start(); err != nil {
+					t.Fatal(err)
+				}
+				kill := func() { _, _ = cmd.Process.Kill(), cmd.Wait() } // it may have been killed already
+				t.Cleanup(kill)
+				return kill
+			})
+		})
+	}
+}
+
+// configure writes the configuration file of a broker. more continues the [broker] table.
+func (d *deployment) configure(id, address, more string) (file string) {
+	file = filepath.Join(d.t.TempDir(), "callboard.toml")
+	text := fmt.Sprintf("[beacon]\nannounce = false\n[broker]\nid = %q\nlisten = %q\ndata = \"data\"\n%s", id, address, more)
+	d.must(os.WriteFile(file, []byte(text), 0o600))
+	return file
+}
+
+// awaitRobot waits until the broker at address has a robot, and makes it the one that hello dials.
+func (d *deployment) awaitRobot(address string) {
+	d.address = address
+	d.until("the robot is up", func() bool { return benchtest.Up(d.ctx, "http://"+address, 1) == nil })
+}
+
+// Notifications and commands cross a link between the two versions.
+func TestBesideReleaseLink(t *testing.T) {
+	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+		d := newDeployment(t, "", "link")
+		r0, player := d.runaway("r0")
+		edge, links := freeAddress(t), []string{freeAddress(t), freeAddress(t)}
+		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
+		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
+		d.awaitRobot(edge)
+		c := d.hello(wireObject{"client": "c"})
+		c.send("subscribe", wireObject{"id": "a", "condition": "position.x == 0"})
+		for seq := 1.0; seq <= 5; seq++ {
+			if m := c.next("notify", "gap"); m["op"] != "notify" || m["seq"] != seq || m["robot"] != "r0" {
+				t.Fatalf("got %v; expected notification %v", m, seq)
+			}
+		}
+		c.velocity("r0", 0.5, 0, 0, 600)
+		r0.awaitSpeed(0.5)
+		c.send("command", wireObject{"id": "s", "robot": "r0", "name": "stop"})
+		r0.awaitSpeed(0)
+	})
+}
+
+// One version takes over from the other, and sends the stop that it owed.
+func TestBesideReleaseTakeover(t *testing.T) {
+	for _, kind := range []string{"pair", "stream", "fleet"} {
+		t.Run(kind, func(t *testing.T) {
+			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+				d := newDeployment(t, "", kind)
+				r0 := &succession{TB: t, ctx: t.Context()}
+				robot := r0.serveRobot()
+				player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
+				ids, outer := []string{"b1", "b1"}, []string{freeAddress(t), freeAddress(t)}
+				var tables [2]string
+				switch kind {
+				case "pair":
+					inner := []string{freeAddress(t), freeAddress(t)}
+					for i, side := range d.sides {
+						tables[i] = player + fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.5\n", side, inner[i], inner[1-i], outer[1-i])
+					}
+				case "stream":
+					tables[0] = player + d.store + "lease = 2\n"
+					tables[1] = tables[0]
+				case "fleet":
+					ids[1], tables[0] = "b2", r0.createFleet(robot)
+					tables[1] = tables[0]
+				}
+				kill := start(0, d.configure(ids[0], outer[0], tables[0]))
+				if kind != "pair" { // side A of a pair waits for side B
+					d.awaitRobot(outer[0])
+				}
+				start(1, d.configure(ids[1], outer[1], tables[1]))
+				d.awaitRobot(outer[0])
+				if kind == "pair" {
+					d.awaitSync(outer[0])
+					d.awaitSync(outer[1])
+				}
+				d.hello(wireObject{}).velocity("r0", 0.5, 0, 0, 600)
+				r0.awaitSpeed(0.5)
+				kill()
+				r0.awaitSpeed(0)
+				d.awaitRobot(outer[1])
+				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0)
+				r0.awaitSpeed(0.2)
+			})
+		})
+	}
+}
