@@ -130,6 +130,9 @@ func (c Config) defaulted() (Config, error) {
 	if c.Anonymous && (c.Client != "" || c.Resume != nil) {
 		return c, errors.New("callboard: an anonymous client cannot have an id or a state to resume")
 	}
+	if err := c.checkLimits(); err != nil {
+		return c, err
+	}
 	positive(&c.ConnectTimeout, 10*time.Second)
 	positive(&c.BackoffMin, 100*time.Millisecond)
 	positive(&c.BackoffMax, 5*time.Second)

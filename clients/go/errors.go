@@ -20,7 +20,7 @@ var ErrLost = errors.New("callboard: the connection was lost before the reply ar
 // ErrOvertaken answers a Move that another Move has replaced before it ended.
 var ErrOvertaken = errors.New("callboard: another move has replaced this one")
 
-// Error is an error that a broker sent.
+// Error is an error that a broker sent, or would send for a call with a wrong option.
 type Error struct {
 	ID         string // of the subscription or request, "" if of none
 	Code       protocol.Code

@@ -125,6 +125,11 @@ func (c *Client) sendStep() ([]StepCommand, error) {
 	}
 	sent := l.batch
 	l.conn, l.batch = c.conn, nil
+	for _, command := range sent {
+		if err := checkStepCommand(command); err != nil {
+			return nil, fmt.Errorf("callboard: %q for robot %q: %w", command.Name, command.Robot, err)
+		}
+	}
 	text, err := encode(protocol.Step{Op: protocol.OpStep, Commands: sent})
 	if err != nil {
 		return nil, err

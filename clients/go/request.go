@@ -30,6 +30,9 @@ type request struct {
 // is ErrLost, since a command is never sent twice; unless it has a Key: then it is
 // carried out once, over as many connections as it takes.
 func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage, error) {
+	if err := checkCommand(command); err != nil {
+		return nil, err
+	}
 	command.Op, command.Issued = protocol.OpCommand, 0
 	if command.Key != "" {
 		return c.commandOnce(ctx, command)

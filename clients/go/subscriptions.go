@@ -102,6 +102,9 @@ func (c *Client) Subscribe(ctx context.Context, s Subscription) (Subscribed, err
 	if err := checkID(s.ID); err != nil {
 		return Subscribed{}, err
 	}
+	if err := invalidOption(s.Validate()); err != nil {
+		return Subscribed{}, err
+	}
 	message := protocol.Subscribe{Op: protocol.OpSubscribe, Subscription: s}
 	if err := checkSize(message); err != nil {
 		return Subscribed{}, fmt.Errorf("subscription %q: %w", s.ID, err)
@@ -118,6 +121,9 @@ func (c *Client) Subscribe(ctx context.Context, s Subscription) (Subscribed, err
 // Update changes a subscription and waits until that is in force. Nothing is
 // missed, nothing comes twice; after an error all is as it was.
 func (c *Client) Update(ctx context.Context, u Update) (Subscribed, error) {
+	if err := invalidOption(u.Validate()); err != nil {
+		return Subscribed{}, err
+	}
 	u.Op = protocol.OpUpdate
 	if err := checkSize(u); err != nil {
 		return Subscribed{}, fmt.Errorf("subscription %q: %w", u.ID, err)

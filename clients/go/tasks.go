@@ -119,6 +119,9 @@ func (a *asked) release() {
 // task is cancelled. An *Error says how it has ended otherwise: failed (the server's
 // own error), expired, cancelled, unavailable, overloaded.
 func (c *Client) Request(ctx context.Context, r Request) (json.RawMessage, error) {
+	if r.TTL < 0 {
+		return nil, badOption("request: ttl is %v; expected a positive duration, or 0 for the default", r.TTL)
+	}
 	body, err := encodeBody(r.Body)
 	if err != nil {
 		return nil, fmt.Errorf("callboard: encoding the task body: %w", err)

@@ -257,6 +257,7 @@ export class Subscription {
 export interface Command {
   robot: string;
   name: string;
+  /** Finite numbers, strings and booleans. The duration of a velocity is its fourth argument. */
   args?: unknown[];
   interface?: string;
   index?: number;

@@ -17,6 +17,7 @@
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
 import { Lockstep } from "./lockstep.js";
+import { checkSurplus, checked, shapes } from "./options.js";
 import { Queue } from "./queue.js";
 import { Roamer } from "./roam.js";
 import { Roster, brokerURL } from "./roster.js";
@@ -40,9 +41,9 @@ export class Client extends Emitter {
   #reader = null; // of events()
   #status = { name: "closed" };
 
-  constructor(config = {}) {
+  constructor(config = {}, ...surplus) {
     super();
-    const given = Object.fromEntries(Object.entries(config).filter(([, v]) => v !== undefined));
+    const given = checked(shapes.config, config, surplus);
     const whole = { ...defaults, WebSocket: globalThis.WebSocket, ...given };
     if (!whole.brokers?.length && globalThis.process?.env?.CALLBOARD_URL) whole.brokers = [globalThis.process.env.CALLBOARD_URL];
     if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given, and CALLBOARD_URL is not set");
@@ -60,8 +61,8 @@ export class Client extends Emitter {
     this.#roamer = new Roamer({ config: whole, session: this.#session, roster: this.#roster, queue: this.#queue, status: (s) => this.#told(s) });
   }
 
-  static async dial(config) {
-    const client = new Client(config);
+  static async dial(config, ...surplus) {
+    const client = new Client(config, ...surplus);
     const first = client.#roamer.first();
     client.connect();
     try {
@@ -94,7 +95,8 @@ export class Client extends Emitter {
     this.#told({ name: "closed" });
   }
 
-  on(name, handler) {
+  on(name, handler, ...surplus) {
+    checked(shapes.on, { type: name, handler }, surplus);
     if (name !== "status" && name !== "state") this.#queue.open();
     return super.on(name, handler);
   }
@@ -120,32 +122,43 @@ export class Client extends Emitter {
     if (this.#status.error) throw this.#status.error;
   }
 
-  steps() { return this.#lockstep.steps(this.events()); }
+  steps(...surplus) {
+    checkSurplus(shapes.steps, surplus);
+    return this.#lockstep.steps(this.events());
+  }
 
-  async subscribe(spec, handlers = {}) {
-    if (handlers.notify) this.#queue.open();
+  async subscribe(spec, handlers = {}, ...surplus) {
+    spec = checked(shapes.subscribe, spec, surplus);
+    if (checked(shapes.handlers, handlers).notify) this.#queue.open();
     return this.#session.subscribe({ ...spec, id: spec.id ?? this.#freeId() }, handlers);
   }
 
-  async command(command, { signal } = {}) {
+  async command(command, options = {}, ...surplus) {
+    command = checked(shapes.command, command, surplus);
+    const { signal } = checked(shapes.commandOptions, options);
     if (!command.key) return this.#session.request({ op: "command", ...command }, signal);
     return this.#session.tasks.ask({ op: "command", ...command }, { ttl: command.ttl, signal });
   }
 
-  async publish(reading, { confirm = true, signal } = {}) {
-    const { confirmed } = await this.#session.publisher.start(reading, confirm, signal);
+  async publish(reading, options = {}, ...surplus) {
+    const { confirm = true, signal } = checked(shapes.publishOptions, options);
+    const { confirmed } = await this.#session.publisher.start(checked(shapes.publish, reading, surplus), confirm, signal);
     await confirmed;
   }
 
-  startPublish(reading, { signal } = {}) { return this.#session.publisher.start(reading, true, signal); }
-
-  async request(queue, body, { key, ...options } = {}) {
-    return this.#session.tasks.ask({ op: "request", queue, body: body ?? null, key }, options);
+  async startPublish(reading, options = {}, ...surplus) {
+    const { signal } = checked(shapes.startPublishOptions, options);
+    return this.#session.publisher.start(checked(shapes.publish, reading, surplus), true, signal);
   }
 
-  serve(queue, handler, options) { return this.#session.servers.serve(queue, handler, options); }
+  async request(queue, body, options = {}, ...surplus) {
+    const { key, ...others } = checked(shapes.request, options, surplus);
+    return this.#session.tasks.ask({ op: "request", queue, body: body ?? null, key }, others);
+  }
 
-  async list(what, { signal } = {}) { return this.#session.request({ op: "list", what }, signal); }
+  serve(queue, handler, options = {}, ...surplus) { return this.#session.servers.serve(queue, handler, checked(shapes.serve, options, surplus)); }
+
+  async list(what, options = {}, ...surplus) { return this.#session.request({ op: "list", what }, checked(shapes.list, options, surplus).signal); }
   move(url) { return this.#roamer.move(url); }
 
   #freeId() {

@@ -1,5 +1,6 @@
 import { CallboardError } from "./errors.js";
 import { checkSize } from "./messages.js";
+import { checked, shapes } from "./options.js";
 
 /** @typedef {import("./callboard.js").Step} Step */
 /** @typedef {import("./callboard.js").StepCommand} StepCommand */
@@ -72,8 +73,11 @@ export class Lockstep {
           this.#done = Boolean(event.done);
           return {
             number: event.step, time: event.time, done: this.#done, notifications,
-            command: (command) => { this.#batch.push(structuredClone(command)); },
-            velocity: (robot, forward, sideways, turn) => { this.#batch.push({ robot, name: "velocity", args: [forward, sideways, turn] }); },
+            command: (command, ...surplus) => { this.#batch.push(checked(shapes.stepCommand, command, surplus)); },
+            velocity: (robot, forward, sideways, turn, ...surplus) => {
+              checked(shapes.velocity, { robot, forward, sideways, turn }, surplus);
+              this.#batch.push({ robot, name: "velocity", args: [forward, sideways, turn] });
+            },
           };
         case "attached":
           if (this.#session.connection && this.#session.connection !== this.#connection) throw lost();

@@ -16,6 +16,7 @@ export class Requests {
 
   /** Sends a message once attached, and resolves with its reply. */
   ask(message, signal) {
+    if (signal?.aborted) return Promise.reject(signal.reason);
     const id = requestPrefix + ++this.#counter;
     const r = { message: { ...message, id }, ticket: this.#commands.ticket() };
     const answer = new Promise((resolve, reject) => Object.assign(r, { resolve, reject }));

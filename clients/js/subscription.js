@@ -1,5 +1,6 @@
 import { CallboardError } from "./errors.js";
 import { guarded } from "./emitter.js";
+import { checked, shapes } from "./options.js";
 
 /** A subscription of a Client; what Client.subscribe resolves to. */
 export class Subscription {
@@ -25,7 +26,11 @@ export class Subscription {
   get done() { return this.#change?.done; }
 
   /** Changes what is given; nothing missed, nothing twice. A bad update changes nothing. */
-  update(changes) { return this.change("update", changes); }
+  async update(changes = {}, ...surplus) {
+    changes = checked(shapes.update, changes, surplus);
+    if ((changes.id ?? this.id) !== this.id) throw new CallboardError({ code: "bad_message", message: `update: id is "${changes.id}"; expected "${this.id}", since an id cannot change`, id: this.id });
+    return this.change("update", changes);
+  }
 
   /** Ends it. */
   unsubscribe() { return this.change("unsubscribe"); }

@@ -59,6 +59,8 @@ func TestPython(t *testing.T) {
 	}
 }
 
+func TestOptions(t *testing.T) { run(t, python(t), "testdata/options_test.py") }
+
 // TestInstalls: pip takes the folder as it is.
 func TestInstalls(t *testing.T) {
 	program := python(t)

@@ -25,6 +25,7 @@ from . import serve as asynchronous_serve
 from .errors import CallboardError, closed
 from .events import Event, State, Subscribed
 from .lockstep import Step
+from .options import checked
 
 T = TypeVar("T")
 
@@ -129,6 +130,7 @@ class Client:
         """callboard.Client.request. accepted and progress are called in the client's thread, and must not block."""
         return self._do(self._client.request(queue, body, **options))
 
+    @checked
     def serve(self, queue: str, handler: Callable[[Task], Any], *, at_once: int = 1) -> Server:
         """Does the tasks of a queue, each by a call of handler in a thread of its own, until stop."""
 

@@ -12,6 +12,7 @@ from typing import Any, Callable, Self, cast
 from .errors import CallboardError, closed
 from .events import Event, State, Subscribed
 from .lockstep import Step, Steps
+from .options import checked
 from .queue import Item, Queue
 from .roam import Roamer
 from .roster import Broker, broker_url
@@ -65,6 +66,7 @@ class Client:
     ``run`` waits patiently.
     """
 
+    @checked
     def __init__(
         self,
         *brokers: str,
@@ -192,6 +194,7 @@ class Client:
         if self._over.is_set():
             raise self._error or closed()
 
+    @checked
     async def subscribe(
         self,
         id: str,
@@ -220,6 +223,7 @@ class Client:
         fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial)
         return await self._session.subscribe({"id": id, "condition": condition, **fields})
 
+    @checked
     async def update(
         self,
         id: str,
@@ -244,6 +248,7 @@ class Client:
         self._open()
         await self._session.change(id, "unsubscribe", {})
 
+    @checked
     async def command(
         self,
         robot: str,
@@ -266,6 +271,7 @@ class Client:
         message = {"op": "command", "robot": robot, "name": name, **fields}
         return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
 
+    @checked
     async def publish(
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, confirm: bool = True
     ) -> None:
@@ -283,12 +289,14 @@ class Client:
         result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), confirm)
         await result
 
+    @checked
     async def start_publish(
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None
     ) -> asyncio.Future[None]:
         """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
         return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), True)
 
+    @checked
     async def request(
         self,
         queue: str,
@@ -315,6 +323,7 @@ class Client:
         self._open()
         return await self._session.tasks.ask({"op": "request", "queue": queue, "body": body, **_fields(key=key)}, ttl, accepted, progress)
 
+    @checked
     def serve(self, queue: str, handler: Handler, *, at_once: int = 1) -> Server:
         """Does the tasks of a queue, up to at_once at a time (at most 1,000), until stop.
 

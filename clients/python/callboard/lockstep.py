@@ -10,6 +10,7 @@ from .connection import Connection
 from .errors import CallboardError, closed
 from .events import Attached, Detached, Failure, Fault, Gap, Notification, Stepped
 from .messages import Message, check_size
+from .options import checked
 from .queue import Queue
 from .session import Session
 
@@ -24,6 +25,7 @@ class Step:
     notifications: list[Notification]
     _batch: list[Message] = field(repr=False)
 
+    @checked
     def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
         """Queues a command, which takes effect before the next step."""
         command: Message = {"robot": robot, "name": name, "args": list(args)}
@@ -33,6 +35,7 @@ class Step:
             command["index"] = index
         self._batch.append(command)
 
+    @checked
     def velocity(self, robot: str, forward: float, sideways: float, turn: float) -> None:
         """Queues a velocity command, in m/s and rad/s."""
         self.command(robot, "velocity", float(forward), float(sideways), float(turn))

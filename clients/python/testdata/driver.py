@@ -166,6 +166,8 @@ async def main() -> None:
             emit({"result": m["tag"], "value": await do(m["tag"], m["do"], m["args"])})
         except callboard.CallboardError as error:
             emit({"result": m["tag"], "error": shown(error)})
+        except TypeError as error:  # an unknown keyword
+            emit({"result": m["tag"], "error": {"code": "bad_message", "message": str(error)}})
 
     async def listen() -> None:
         nonlocal held
