@@ -44,7 +44,7 @@ func askServer(ctx context.Context, address string) ([]client.Device, error) {
 	defer cancel()
 	l := &listing{end: cancel}
 	c, err := client.New(client.Config{
-		Address: address, Handler: l, Open: func(d player.Addr) bool { return slices.Contains(known, d.Interf) },
+		Address: address, Handler: l, Passive: true, Open: func(d player.Addr) bool { return slices.Contains(known, d.Interf) },
 		SetupTimeout: askTime, // a list without the slow devices would pass for a whole one
 	})
 	if err != nil {

@@ -32,6 +32,10 @@ type Config struct {
 	// Twin says which of those to open even if they show what another device shows
 	// that is opened too (player.TwinDriver). Default: none.
 	Twin func(player.Addr) bool
+	// Passive leaves a device closed if starting its driver powers the motors or moves
+	// the robot, as with wavefront. Up lists it as Dormant. It opens on Client.Open, or
+	// once another client has started the driver. Default: false.
+	Passive bool
 
 	ConnectTimeout time.Duration // for connecting and for the banner; default 5 s
 	RequestTimeout time.Duration // for the answer to a request, and for a write; default 5 s
@@ -97,6 +101,7 @@ type Device struct {
 	Config   *player.RangerConfig // rangers only
 
 	Annotation player.Annotation // as the server sent it; see Config.Annotations
+	Dormant    bool              // it is not open yet; see Config.Passive
 }
 
 // Handler takes what a session brings. Calls come one at a time, from the goroutine

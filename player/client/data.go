@@ -45,7 +45,7 @@ func (s *session) deliver(h player.Header, body []byte) error {
 		return nil
 	}
 	if d.state == opening { // the data has overtaken the answer
-		d.state = opened
+		d.state, d.Dormant = opened, false
 		d.opened()
 		s.changed(d)
 	}

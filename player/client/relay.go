@@ -17,7 +17,7 @@ type waiter struct {
 	done chan error // holds one
 }
 
-// Open opens a device for Config.Relay, once more, beyond those that the
+// Open opens a dormant device, or one for Config.Relay, once more, beyond those that the
 // session opens by itself, and waits until its data flows. From then on it is
 // to be open, in later sessions too, until Close was called as often. An error
 // is as if it had not been called: ErrAway without a session, ErrTimeout or
@@ -204,7 +204,7 @@ func (s *session) reconcile(now time.Time) error {
 		return nil
 	}
 	for _, d := range s.devices {
-		wish := d.wanted || s.client.demanded(d.Addr)
+		wish := d.needed() || s.client.demanded(d.Addr)
 		switch {
 		case wish && d.state == closed && (d.opener == nil || d.opener.done):
 			s.addOpener(d)

@@ -97,7 +97,9 @@ func (s *session) revive(now time.Time) error {
 		default:
 			continue
 		}
-		d.revived = now
+		if d.revived = now; d.acts {
+			continue
+		}
 		if err := s.closeDevice(now, d, false); err != nil {
 			return err
 		}

@@ -19,7 +19,9 @@ type device struct {
 	tasks     []*task // what was asked of it, the newest of each kind
 	opener    *task   // that opens it; nil: none yet
 	wanted    bool    // by Config.Open; else it is opened only on demand
-	undecided bool    // it will be wanted unless it is a twin
+	undecided bool    // its driver's name decides whether it is opened
+	started   bool    // its driver runs, although it is dormant
+	acts      bool    // opening it can move the robot, so it is never reopened
 	slots     []slot  // by subtype of DATA
 
 	askedAt  time.Time // when the request to open it was last sent
@@ -60,6 +62,7 @@ type setup struct {
 	tasks     []*task
 	inAir     int
 	undecided int       // devices that may be twins
+	joystick  bool      // see mayJoystickDrive
 	listed    bool      // the device list is here
 	until     time.Time // Up comes no later
 }
@@ -110,7 +113,7 @@ func (s *session) list(a answer) error {
 	if err := iface.Decode(a.body, &list); err != nil {
 		return fmt.Errorf("device list: %w", err)
 	}
-	s.listed = list.Devices
+	s.listed, s.setup.joystick = list.Devices, mayJoystickDrive(list.Devices)
 	if err := s.askPace(list.Devices); err != nil {
 		return err
 	}
@@ -129,7 +132,7 @@ func (s *session) list(a answer) error {
 		}
 		s.devices = append(s.devices, d)
 		s.byID[id(addr)] = d
-		if wanted && s.mayBeTwin(addr, list.Devices) {
+		if wanted && (s.mayBeTwin(addr, list.Devices) || s.mayAct(addr)) {
 			d.wanted, d.undecided = false, true
 			s.setup.undecided++
 			s.addTask(d, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo)
@@ -256,6 +259,9 @@ func (s *session) tried(t *task, a answer) error {
 	decides := t.device.undecided && t.subtype == player.PlayerDriverinfo && t.addr.Interf == player.InterfacePlayer
 	if decides {
 		s.decide(t.device)
+		if err := s.watchDormant(t.device); err != nil {
+			return err
+		}
 	}
 	switch {
 	case errors.Is(err, errLostStep):
@@ -335,7 +341,7 @@ func (s *session) openAnswer(d *device, a answer) error {
 
 // open notes that a device is open and asks for what is to be known of it.
 func (s *session) open(d *device) {
-	d.state = opened
+	d.state, d.Dormant = opened, false
 	d.opened()
 	if d.Driver == "" {
 		s.addTask(d, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo)
@@ -365,7 +371,7 @@ func (s *session) up(now time.Time) error {
 	for _, d := range s.devices {
 		switch {
 		case !d.wanted:
-		case d.state == opened:
+		case d.state == opened || d.Dormant:
 			list = append(list, d.Device)
 		case d.state == opening:
 			s.log.Warn("device is not open yet", "device", d.Addr.String())
@@ -374,7 +380,7 @@ func (s *session) up(now time.Time) error {
 	s.log.Debug("up", "devices", len(list))
 	s.unlisted = true
 	s.tellList()
-	s.mail.Store(s.cfg.Relay != nil) // what is to be open may have changed since
+	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive) // what is to be open may have changed since
 	s.cfg.Handler.Up(list)
 	for s.earlyAt < len(s.early) {
 		h, err := player.ParseHeader(s.early[s.earlyAt:])

@@ -21,6 +21,8 @@ func (s *session) decide(d *device) {
 	of, twin := player.TwinOf(d.Driver)
 	other := s.byID[id(of)]
 	d.wanted = !twin || other == nil || !other.wanted
+	d.acts = s.mayAct(d.Addr) && actsWhenOpened(d.Device)
+	d.Dormant = d.acts
 	if s.setup.undecided == 0 {
 		s.openWanted()
 	}
@@ -30,7 +32,7 @@ func (s *session) decide(d *device) {
 // begins with the first one.
 func (s *session) openWanted() {
 	for _, d := range s.devices {
-		if d.wanted || s.client.demanded(d.Addr) {
+		if d.needed() || s.client.demanded(d.Addr) {
 			s.addOpener(d)
 		}
 	}

@@ -74,7 +74,7 @@ type device struct {
 // New returns an Annotator with its client; Run connects.
 func New(c Config) (*Annotator, error) {
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
-	c.Client.Handler, c.Client.Silent, c.Client.Annotations = a, a.silent, true
+	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}
 	}
