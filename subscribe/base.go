@@ -96,6 +96,10 @@ func (s *Session) PoseSource() (player.PoseSource, bool) {
 	return player.PoseSource(max(n, 1) - 1), n > 0
 }
 
+// Correction returns the pose of the base's odometry frame in the world frame. It reports
+// false while that is not known.
+func (s *Session) Correction() (player.Transform, bool) { return s.robot.Correction() }
+
 // publishSource updates what PoseSource returns.
 func (s *Session) publishSource() {
 	var n uint32

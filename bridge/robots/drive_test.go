@@ -128,7 +128,7 @@ func TestGoalCommands(t *testing.T) {
 				d.t.Error(err)
 			}
 		}
-		d.at(60, goes, stops, "CMD 2 of position2d:0: {1 2 3} 1", "CMD 1 of planner:0: {1 2 3}",
+		d.at(60, goes, stops, "CMD 2 of position2d:0: {1 2 3} 1", stops, "CMD 1 of planner:0: {1 2 3}", "REQ 2 of planner:0: 1",
 			"REQ 1 of localize:0: {1 2 3} [0.25 0.25 0.07 0 0 0]", "REQ 1 of localize:0: {1 2 3} [0.1 0.2 0.3 0 0 0]")
 	})
 }

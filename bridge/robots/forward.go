@@ -37,7 +37,13 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		err = fmt.Errorf("%w: %v", client.ErrForbidden, err)
 		r.comings.Warn("refused a message of a Player program", "robot", robot, "error", err)
 	}
-	t.send = func() error { return one.session.client.Pass(h, body, answer) }
+	t.send = func() error {
+		if req, ok := t.body.(*iface.PlannerEnableReq); ok && !p.guides.Load().Switch(c.Device, c.From.ID, req.State != 0) {
+			answer(player.Header{Addr: h.Addr, Type: player.Ack, Subtype: h.Subtype, Timestamp: h.Timestamp}, nil, nil)
+			return nil
+		}
+		return one.session.client.Pass(h, body, answer)
+	}
 	t.done = func(err error) {
 		if err != nil && answer != nil {
 			answer(player.Header{}, nil, passError(err))
@@ -64,8 +70,10 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 // inspect classifies a forwarded message, and returns a copy of its body within the limits.
 func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte, error) {
 	known, ok := iface.Lookup(h.Interf, h.Type, h.Subtype)
-	moves := h.Type == player.Command && movable(h.Interf) && (h.Interf != player.InterfacePlanner || h.Subtype == iface.CmdPlannerGoal)
-	powers := h.Type == player.Request && h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower
+	moves := h.Type == player.Command && movable(h.Interf) &&
+		(h.Interf != player.InterfacePlanner || h.Subtype == iface.CmdPlannerGoal && !p.guides.Load().Offline(c.Device))
+	powers := h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
+		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
 	if !ok || !moves && !powers {
 		return slices.Clone(body), nil
 	}
@@ -75,9 +83,6 @@ func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	}
 	kind, changed, err := p.limits.apply(decoded, true)
 	c.Kind, c.Payload.(*task).body = kind, decoded
-	if h.Interf == player.InterfacePlanner {
-		c.Base = p.robot.base()
-	}
 	if changed {
 		return iface.Append(nil, decoded)
 	}

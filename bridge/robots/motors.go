@@ -5,31 +5,18 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
-	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
 
 // configured is the sender of the request that motor_power = true causes.
 var configured = sender.Sender{ID: "motor_power"}
 
-// zeroVelocity returns the command that stops a position device, or a nil body.
-func zeroVelocity(i player.Interface) (subtype uint8, body any) {
-	switch i {
-	case player.InterfacePosition1D:
-		return iface.CmdPosition1DVel, &iface.Position1DCmdVel{State: 1}
-	case player.InterfacePosition2D:
-		return iface.CmdPosition2DVel, &iface.Position2DCmdVel{State: 1}
-	case player.InterfacePosition3D:
-		return iface.CmdPosition3DSetVel, &iface.Position3DCmdVel{State: 1}
-	}
-	return 0, nil
-}
-
 func movable(i player.Interface) bool {
-	_, body := zeroVelocity(i)
+	_, body := guide.ZeroVelocity(i)
 	return body != nil || i == player.InterfacePlanner
 }
 
@@ -44,6 +31,15 @@ func (r *robot) base() player.Addr {
 		return local(base.Addr)
 	}
 	return player.Addr{}
+}
+
+// movesWithoutPosition2D reports whether the robot has only other devices that can move.
+func (r *robot) movesWithoutPosition2D() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	served := r.served()
+	return slices.ContainsFunc(served, func(d *player.Device) bool { return movable(d.Interf) }) &&
+		!slices.ContainsFunc(served, func(d *player.Device) bool { return d.Interf == player.InterfacePosition2D })
 }
 
 // connectPilots reports a new connection with the server's devices to the pilots.
@@ -61,7 +57,11 @@ func (s *session) connectPilots(listed []player.Addr) {
 	}
 	for _, r := range s.robots {
 		r.pilot.opened(r.base())
-		r.pilot.update(func(m *motion.Machine) { m.Connected(devices[r]) })
+		base, guides := r.base(), r.pilot.guides.Load().Addrs()
+		r.pilot.update(func(m *motion.Machine) {
+			m.Guides(base, guides)
+			m.Connected(devices[r])
+		})
 	}
 }
 
@@ -73,20 +73,31 @@ func (p *pilot) opened(a player.Addr) {
 	if power := p.robot.session.server.Settings[p.robot.name].MotorPower; power != nil && *power && a == p.robot.base() {
 		p.wantPower.Store(true)
 	}
-	p.update(func(m *motion.Machine) { m.Opened(a) })
+	base, guides := p.robot.base(), p.guides.Load().Addrs()
+	p.update(func(m *motion.Machine) {
+		m.Guides(base, guides)
+		m.Opened(a)
+	})
 }
 
 // drain waits until the drivers have handled the last commands. Player discards a
 // driver's queue when its last client leaves, and a request is answered in queue order.
 func (p *pilot) drain(ctx context.Context) {
-	geometry := map[player.Interface]uint8{
-		player.InterfacePosition1D: iface.ReqPosition1DGetGeom,
-		player.InterfacePosition2D: iface.ReqPosition2DGetGeom,
-		player.InterfacePosition3D: iface.ReqPosition3DGetGeom,
-	}
 	for a := range p.driven {
-		if subtype, ok := geometry[a.Interf]; ok && p.fence(ctx) == nil {
-			_ = p.robot.session.client.Request(ctx, a, subtype, nil, nil) // a refusal serves as well
+		_ = guide.Drain(ctx, &link{pilot: p}, a) // the stop is confirmed, or still owed
+	}
+}
+
+// wakeAll opens the robot's dormant devices. With the motors on, they have no further effect.
+func (p *pilot) wakeAll(ctx context.Context) {
+	s := p.robot.session
+	listed, _ := s.client.Devices() // none, if the connection has ended
+	for _, a := range listed {
+		if s.robotOf(a) != p.robot || !s.isDormant(a) {
+			continue
+		}
+		if err := (&link{pilot: p}).Wake(ctx, a); err != nil {
+			s.owner.log.Warn("could not open a device", "robot", p.robot.name, "device", a.String(), "error", err)
 		}
 	}
 }
@@ -100,6 +111,7 @@ func (p *pilot) powerOn(ctx context.Context) {
 			return
 		}
 		if _, err = p.do(sender.With(ctx, configured), known, args, nil, 0); err == nil {
+			p.wakeAll(ctx)
 			return
 		}
 		select {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
 	"callboard/player"
 	"callboard/player/iface"
@@ -27,10 +28,13 @@ type pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
+	guides atomic.Pointer[guide.Set] // of the current connection
+
 	// These belong to run.
-	disabled map[player.Addr]bool // planners that an automatic stop disabled
-	driven   map[player.Addr]bool // devices that were sent a motion or a stop
-	failing  bool                 // the last stop failed
+	guiding    chan struct{}        // closed when the last operation on the guides has ended
+	endGuiding func()               // cancels it
+	driven     map[player.Addr]bool // devices that were sent a motion or a stop
+	failing    bool                 // the last stop failed
 
 	mu        sync.Mutex // taken before robot.mu
 	machine   motion.Machine
@@ -42,11 +46,13 @@ type pilot struct {
 
 func newPilot(r *robot) *pilot {
 	settings := r.session.server.Settings[r.name]
-	return &pilot{
+	p := &pilot{
 		robot: r, limits: limits{settings.MaxSpeed, settings.MaxTurnRate}, wake: make(chan struct{}, 1),
 		machine: motion.Machine{CommandTimeout: duration(settings.CommandTimeout)},
-		driven:  map[player.Addr]bool{}, disabled: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
+		driven:  map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
 	}
+	p.guides.Store(&guide.Set{})
+	return p
 }
 
 // duration rounds a positive time up to 1 ns, because zero means unlimited.
@@ -147,11 +153,18 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 	case motion.Reply:
 		p.reply(a)
 	case motion.Send:
-		if a.Command.Awaited {
+		switch {
+		case a.Command.Guided():
+			p.sendGoal(ctx, a.Command)
+		case a.Command.Awaited:
 			p.running.Go(func() { p.send(a.Command) })
-		} else {
+		default:
 			p.send(a.Command)
 		}
+	case motion.Recall:
+		p.recall(ctx, a)
+	case motion.Park:
+		p.park(ctx)
 	case motion.Halt:
 		p.halt(ctx, a)
 	case motion.Confirm:
@@ -166,10 +179,11 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 
 // task is the payload of a motion.Command.
 type task struct {
-	body any // decoded, if it concerns motion or motor power
-	size int // counted against forwardQueue; 0 for a named command
-	send func() error
-	done func(error)
+	body     any       // decoded, if it concerns motion or motor power
+	size     int       // counted against forwardQueue; 0 for a named command
+	deadline time.Time // of a named command's ttl
+	send     func() error
+	done     func(error)
 }
 
 func (p *pilot) reply(a motion.Action) {
@@ -189,22 +203,15 @@ func (p *pilot) send(c *motion.Command) {
 	if err == nil && c.Kind != motion.Other {
 		p.driven[c.Device] = true
 		p.watch.expect(c.Device, t.body)
-		if p.disabled[c.Device] {
-			err = p.enablePlanner(c.Device, 1)
-		}
 	}
-	p.update(func(m *motion.Machine) { m.Sent(c, err) })
+	p.update(func(m *motion.Machine) { m.Sent(time.Now(), c, err) })
 }
 
 func (p *pilot) halt(ctx context.Context, a motion.Action) {
 	ctx, cancel := context.WithTimeout(ctx, stopTime)
 	defer cancel()
-	var err error
-	if subtype, body := zeroVelocity(a.Device.Interf); body != nil {
-		err = p.robot.session.client.Send(ctx, a.Device, subtype, body)
-	} else {
-		err = p.enablePlanner(a.Device, 0)
-	}
+	subtype, body := guide.ZeroVelocity(a.Device.Interf)
+	err := p.robot.session.client.Send(ctx, a.Device, subtype, body)
 	if err != nil && !p.failing {
 		p.robot.session.owner.log.Warn("could not stop a robot; retrying", "robot", p.robot.name, "reason", a.Reason, "error", err)
 	}
@@ -213,23 +220,16 @@ func (p *pilot) halt(ctx context.Context, a motion.Action) {
 	p.update(func(m *motion.Machine) {
 		m.Halted(time.Now(), a, err)
 		if err == nil {
-			p.stops[a.Reason]++
+			p.countStop(a.Reason)
 		}
 	})
 }
 
-// enablePlanner switches a planner on (1) or off (0). Player cannot cancel a goal otherwise.
-func (p *pilot) enablePlanner(a player.Addr, state uint8) error {
-	body, err := iface.Append(nil, &iface.PlannerEnableReq{State: state})
-	if err != nil {
-		return err
+// countStop requires p.mu.
+func (p *pilot) countStop(why motion.Reason) {
+	if why != motion.Requested {
+		p.stops[why]++
 	}
-	h := player.Header{Addr: a, Type: player.Request, Subtype: iface.ReqPlannerEnable}
-	if err := p.robot.session.client.Pass(h, body, func(player.Header, []byte, error) {}); err != nil {
-		return err
-	}
-	p.disabled[a] = state == 0
-	return nil
 }
 
 // driver describes the current motion, or returns nil.

@@ -169,9 +169,9 @@ func TestTiedPlannerGoal(t *testing.T) {
 		if _, err := d.Command(tied("a"), protocol.Command{Robot: "r0", Name: "goal", Args: []any{1.0, 2.0, 3.0}}); err != nil {
 			d.t.Error(err)
 		}
-		d.at(5, goes, stops, goal)
+		d.at(5, goes, stops, goal, "REQ 2 of planner:0: 1")
 		d.Release(tied("a"), "r0")
-		d.at(5, "REQ 2 of planner:0: 0")
+		d.at(5, stops, "REQ 2 of planner:0: 0", stops, "REQ 2 of planner:0: 0", stops)
 		d.send("", "goal", 1.0, 2.0, 3.0)
 		d.at(60, goal, "REQ 2 of planner:0: 1")
 	})
@@ -205,4 +205,16 @@ func TestStandstillWarning(t *testing.T) {
 		report(1, 0)
 		report(0, 1)
 	}, func(c *robots.Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+}
+
+func TestStopReachesEveryPositionDevice(t *testing.T) {
+	inBubble(t, func(d *driven) {
+		d.send("", "stop")
+		d.at(0, stops, "CMD 1 of position2d:1: {0 0 0} 1")
+	})
+	b := &base{has: []server.DeviceInfo{{Interf: player.InterfacePlanner, Driver: "base"}}}
+	inBubbleWith(t, b, func(d *driven) {
+		d.send("", "stop")
+		d.at(0, "REQ 2 of planner:0: 0", "REQ 2 of planner:0: 0")
+	})
 }

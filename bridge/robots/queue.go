@@ -52,12 +52,17 @@ func (p *pilot) do(ctx context.Context, known *command, args []float64, index *i
 	if lasts := known.lasts(args); lasts > 0 && c.Kind == motion.Velocity {
 		c.Until = time.Now().Add(duration(lasts))
 	}
-	err = p.await(c, &task{body: body, send: func() error {
+	switch {
+	case known.name == "stop" && index == nil:
+		c.Scope = motion.Robot
+	case known.name == "stop":
+		c.Scope = motion.Device
+	}
+	err = p.await(c, &task{body: body, deadline: c.Expires, send: func() error {
 		return translate(c.send(subtype, body, answer), c.session, name, known)
 	}})
-	if err == nil && !known.request && c.session.client.Native() {
-		// A step on another socket must not overtake a command that was answered.
-		if c.session.client.Sync(ctx) != nil {
+	if err == nil && !known.request && p.confirms(c) {
+		if r.session.client.Sync(ctx) != nil {
 			err = p.expired(c)
 		}
 	}
@@ -65,6 +70,14 @@ func (p *pilot) do(ctx context.Context, known *command, args []float64, index *i
 		return nil, err
 	}
 	return known.result(answer), nil
+}
+
+// confirms reports whether a command is answered only once the server has read it. That
+// makes the ok of a stop true, and keeps a step on another socket from overtaking a command.
+func (p *pilot) confirms(c *call) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return c.Started() && (c.Scope != motion.Known || p.robot.session.client.Native())
 }
 
 // await submits a call and returns its outcome.
@@ -113,13 +126,17 @@ func (c *call) route() (ready bool, err error) {
 	if err := c.ctx.Err(); err != nil || !c.robot.isUp() {
 		return false, err
 	}
+	if c.Kind == motion.Stop && (c.From.GoalsOnly || c.Scope == motion.Robot && c.robot.movesWithoutPosition2D()) { // it needs no device
+		c.session = c.robot.session
+		return c.session.stands.isOpen(), nil
+	}
 	var index int
 	if c.session, index, err = c.robot.target(c.known, c.index); err != nil {
 		return false, err
 	}
 	c.Device = player.Addr{Interf: c.known.interf, Index: uint16(index)}
-	if c.known.interf == player.InterfacePlanner {
-		c.Base = c.robot.base()
+	if p := c.robot.pilot; p.motorsOff.Load() && p.guides.Load().Dormant(c.Device) {
+		return false, fail(protocol.Unavailable, "%s: its motors were switched off, and starting its planner would switch them on; send motor_power on first", c.robot.name)
 	}
 	return c.session.stands.isOpen(), nil
 }

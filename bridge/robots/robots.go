@@ -227,10 +227,6 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sender.From(ctx).Release {
-		r.Release(ctx, c.Robot)
-		return nil, nil
-	}
 	return one.pilot.do(ctx, known, args, c.Index, c.TTL)
 }
 

@@ -196,7 +196,7 @@ func TestCommands(t *testing.T) {
 	}{
 		{command: protocol.Command{Name: "velocity", Args: []any{0.5, 0.0, -0.2}}, told: "CMD 1 of position2d:0: {0.5 0 -0.2} 1"},
 		{command: protocol.Command{Name: "velocity", Args: []any{0.5}, Index: &one}, told: "CMD 1 of position2d:1: {0.5 0 0} 1"},
-		{command: protocol.Command{Name: "stop"}, told: "CMD 1 of position2d:0: {0 0 0} 1"},
+		{command: protocol.Command{Name: "stop", Index: new(0)}, told: "CMD 1 of position2d:0: {0 0 0} 1"},
 		{command: protocol.Command{Name: "motor_power", Args: []any{"on"}}, told: "REQ 2 of position2d:0: 1"},
 		{command: protocol.Command{Name: "motor_power", Args: []any{false}}, told: "REQ 2 of position2d:0: 0"},
 		{command: protocol.Command{Name: "set_odometry", Args: []any{1.0, 2.0, 3.0}}, told: "REQ 5 of position2d:0: {1 2 3}"},

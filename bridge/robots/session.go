@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -62,8 +63,17 @@ type device struct {
 
 // opened is a device that readings may come from.
 type opened struct {
-	robot *robot
-	known *player.Device
+	robot   *robot
+	known   *player.Device
+	guide   bool
+	dormant bool // see client.Config.Passive
+}
+
+func (s *session) isDormant(a player.Addr) bool {
+	s.testing.Lock()
+	defer s.testing.Unlock()
+	o := s.devices[device{a.Interf, a.Index}]
+	return o != nil && o.dormant
 }
 
 func newSession(owner *Robots, server Server) (*session, error) {
@@ -173,11 +183,14 @@ func (s *session) Up(devices []client.Device) {
 	s.devices = make(map[device]*opened, len(devices))
 	listed, _ := s.client.Devices() // none, if it has gone away again
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
+	for _, r := range s.robots {
+		r.pilot.guides.Store(&guide.Set{})
+	}
 	byRobot := map[*robot][]*player.Device{}
 	for _, d := range devices {
 		if r := s.robotOf(d.Addr); r != nil {
 			known := s.describe(r, d)
-			s.devices[device{d.Interf, d.Index}] = &opened{r, known}
+			s.devices[device{d.Interf, d.Index}] = &opened{r, known, r.pilot.noteDevice(d), d.Dormant}
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
@@ -225,7 +238,7 @@ func (s *session) Changed(d client.Device) {
 		defer o.robot.pilot.opened(local(d.Addr))
 	}
 	r, known := o.robot, s.describe(o.robot, d)
-	o.known = known
+	o.known, o.guide, o.dormant = known, r.pilot.noteDevice(d), d.Dormant
 	if d.Annotation.Silent { // no reading follows that would carry the change
 		s.decoded = time.Now()
 		r.past.add(entry{at: s.decoded, device: known, silent: true})
@@ -255,6 +268,9 @@ func (s *session) Message(h player.Header, payload any) {
 	}
 	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
+	if o.guide {
+		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
+	}
 	if state, ok := payload.(*iface.Position2DData); ok {
 		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
 			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)

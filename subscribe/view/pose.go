@@ -106,3 +106,13 @@ func (r *Robot) PoseSource() (player.PoseSource, bool) {
 	v := r.byKind[KindPosition][r.base]
 	return v.annotation().Source, true
 }
+
+// Correction returns the base's correction. It reports false if the robot has no
+// position device, or the source of the correction has not answered yet.
+func (r *Robot) Correction() (player.Transform, bool) {
+	if r.Positions() == 0 {
+		return player.Transform{}, false
+	}
+	a := r.byKind[KindPosition][r.base].annotation()
+	return a.Correction, !a.Pending
+}

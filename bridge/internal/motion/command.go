@@ -19,22 +19,33 @@ const (
 	Goal
 )
 
+// Scope says which motions a Stop ends, besides the known ones that drive its device.
+type Scope uint8
+
+// The scopes.
+const (
+	Known  Scope = iota // no others, as for a velocity of zero
+	Device              // also goals that drive its device and did not pass through this machine
+	Robot               // everything on all of the robot's devices
+)
+
 // Command is a message for the robot. Its times are on the clock passed to Next.
 type Command struct {
 	From     sender.Sender
 	Kind     Kind
 	Device   player.Addr
-	Base     player.Addr // the device that a planner's goal drives; zero otherwise
-	Expires  time.Time   // it never starts at or after this time
-	Until    time.Time   // end of the motion; zero: none
-	Awaited  bool        // the sender's later commands wait until Sent is called
-	Streamed bool        // its sender expects no reply, and it does not survive a disconnect
-	// Route, if set, fills in Device and Base and reports whether the device is
+	Scope    Scope     // of a Stop
+	Expires  time.Time // it never starts at or after this time
+	Until    time.Time // end of the motion; zero: none
+	Awaited  bool      // the sender's later commands wait until Sent is called
+	Streamed bool      // its sender expects no reply, and it does not survive a disconnect
+	// Route, if set, fills in Device and reports whether the device is
 	// reachable. An error rejects the command. It must not block.
 	Route   func() (bool, error)
 	Payload any // for the caller
 
 	started  bool
+	guided   bool // it is a goal for a guide
 	released bool // its sender left while it was queued
 	timeout  bool // Until comes from the command timeout
 }
@@ -44,8 +55,14 @@ func (c *Command) Started() bool { return c.started }
 
 func (c *Command) moves() bool { return c.Kind == Velocity || c.Kind == Goal }
 
-// bounded reports whether c is a motion that must end with a stop.
-func (c *Command) bounded() bool { return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero()) }
+// Guided reports whether c is a goal for a guide. Its Send runs in the background.
+func (c *Command) Guided() bool { return c.guided }
+
+// bounded reports whether c is a motion that must end with a stop. A guide's goal is one,
+// because a guide that is closed leaves its base with the last velocity.
+func (c *Command) bounded() bool {
+	return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero() || c.guided)
+}
 
 // Reason is the cause of an automatic stop.
 type Reason string
@@ -60,6 +77,8 @@ const (
 	Shutdown   Reason = "shutdown"
 	BeforeGoal Reason = "goal"
 	Failure    Reason = "failure"
+	Preempted  Reason = "preempted" // a guide's base got another command
+	Requested  Reason = "stop"      // part of a stop command, so not counted
 )
 
 // Errors with which the machine rejects a command.
@@ -75,7 +94,8 @@ var (
 type Op uint8
 
 // The operations. The caller finishes Fence, Halt, and Send of a command that is not
-// Awaited, before it calls Next again. The others may run in the background.
+// Awaited, before it calls Next again. The others may run in the background. Recall, Park and
+// the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
 	Wait    Op = iota // until At, if set, or the next event
 	Reply             // answer Command with Err
@@ -84,6 +104,8 @@ const (
 	Halt              // write a stop for Device, then call Halted
 	Confirm           // make a round trip to the Player server, then call Confirmed
 	Record            // store Owed durably, then call Recorded
+	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
+	Park              // make recalled guides ready for any program's next goal, then call Parked
 	Exit              // the machine has ended
 )
 
@@ -93,6 +115,7 @@ type Action struct {
 	Command *Command
 	Err     error
 	Device  player.Addr
+	Devices []player.Addr
 	Reason  Reason
 	Owed    bool
 	At      time.Time

@@ -7,9 +7,6 @@ import (
 	"callboard/bridge/internal/sender"
 )
 
-// Preempted is the reason for disabling a planner whose base gets another command.
-const Preempted Reason = "preempted"
-
 // maxPreempted bounds the senders that can still learn that their goal was replaced.
 const maxPreempted = 16
 
@@ -38,26 +35,9 @@ func (m *Machine) leaseOf(now time.Time, id string) *Command {
 	return nil
 }
 
-// rival returns the planner whose leased goal would fight c for its device, or nil.
-func (m *Machine) rival(c *Command) *device {
-	for _, d := range m.devices {
-		if c.Kind != Other && d.motion.leased() && d.motion.Base == c.Device {
-			return d
-		}
-	}
-	return nil
-}
-
-// notePreemption remembers the sender of a leased goal that the action replaces.
-func (m *Machine) notePreemption(a Action) {
-	var old *Command
-	switch {
-	case a.Op == Send && a.Command.Kind != Other && !a.Command.From.Amend:
-		old = m.device(a.Command.Device).motion
-	case a.Op == Halt && (a.Reason == BeforeGoal || a.Reason == Preempted):
-		old = m.device(a.Device).motion
-	}
-	if old.leased() {
-		m.preempted = append(m.preempted[max(0, len(m.preempted)+1-maxPreempted):], old.From.ID)
+// notePreemption remembers the sender of a leased goal that another command ends.
+func (m *Machine) notePreemption(d *device) {
+	if d.motion.leased() {
+		m.preempted = append(m.preempted[max(0, len(m.preempted)+1-maxPreempted):], d.motion.From.ID)
 	}
 }

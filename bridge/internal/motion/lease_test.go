@@ -11,7 +11,7 @@ import (
 )
 
 func TestLease(t *testing.T) {
-	base, planner := player.Addr{Interf: player.InterfacePosition2D}, player.Addr{Interf: player.InterfacePlanner}
+	base := wheels
 	from := sender.Sender{ID: "goal", Tied: true, Lease: time.Second}
 	amending := from
 	amending.Amend = true
@@ -32,16 +32,13 @@ func TestLease(t *testing.T) {
 		{planner, "release", []string{"planner disconnect"}, sender.Lapsed},
 		{planner, "request", []string{"other"}, sender.Held},
 		{planner, "drive", []string{"planner preempted", "other"}, sender.Replaced},
-		{planner, "stop", []string{"planner preempted", "other"}, sender.Replaced},
+		{planner, "stop", []string{"other", "planner preempted"}, sender.Replaced},
 	} {
 		var m Machine
 		var writes []string
 		now, other := time.Unix(1, 0), sender.Sender{ID: "other"}
 		submit := func(from sender.Sender, kind Kind, device player.Addr) {
 			c := &Command{From: from, Kind: kind, Device: device, Expires: now.Add(time.Second)}
-			if device == planner {
-				c.Base = base
-			}
 			m.Submit(now, c)
 		}
 		settle := func() {
@@ -51,7 +48,12 @@ func TestLease(t *testing.T) {
 					m.Recorded(now, a.Owed, nil)
 				case Send:
 					writes = append(writes, a.Command.From.ID)
-					m.Sent(a.Command, nil)
+					m.Sent(now, a.Command, nil)
+				case Recall:
+					writes = append(writes, "planner "+string(a.Reason))
+					m.Recalled(now, a, nil)
+				case Park:
+					m.Parked()
 				case Halt:
 					writes = append(writes, a.Device.Interf.String()+" "+string(a.Reason))
 				}
@@ -68,6 +70,7 @@ func TestLease(t *testing.T) {
 			"stop":      func() { submit(other, Stop, base) },
 			"plan":      func() { submit(other, Goal, planner) },
 		}
+		m.Guides(base, nil)
 		m.Connected(nil)
 		submit(from, Goal, tt.device)
 		settle()

@@ -35,6 +35,7 @@ type device struct {
 	halted  Reason   // of the last message, if that was an automatic stop
 	neutral bool     // the last message on this connection was a stop or a goal
 	exposed bool     // a bounded motion may be running: its end is not confirmed
+	guided  bool     // it is a guide that may have a goal
 	covered bool     // the confirmation in flight follows the last message
 }
 
@@ -47,10 +48,12 @@ type Machine struct {
 	queue   []*Command
 	awaited []*Command // sent and not yet answered
 	held    *Command   // an unbounded motion whose reply waits for the record to be cleared
+	stops   []*Command // whose reply waits for the stops that they made due
 	replies []Action
 	devices []*device
 	listed  []player.Addr // of the current connection
 
+	guidance
 	preempted []string // senders whose leased goals were replaced, oldest first
 
 	connected, inherited, ending bool
@@ -90,8 +93,12 @@ func (m *Machine) Disconnected() {
 	m.connected = false
 	for _, d := range m.devices {
 		d.doubt(Reconnect)
+		if (m.parking || m.unparked) && m.isGuide(d.addr) && !m.driven() { // it may be left disabled
+			d.due, d.guided = cmp.Or(d.due, Reconnect), true
+		}
 	}
 	m.answerHeld(ErrUnsettled)
+	m.answerStops(ErrAway, func(*Command) bool { return true })
 	m.reject(ErrAway, func(c *Command) bool { return c.Streamed })
 }
 
@@ -105,6 +112,11 @@ func (d *device) doubt(why Reason) {
 
 // Submit queues a command. Each command gets exactly one Reply.
 func (m *Machine) Submit(now time.Time, c *Command) {
+	if c.From.Release {
+		m.Release(c.From.ID, Disconnect)
+		m.awaitStops(c)
+		return
+	}
 	if c.Kind == Velocity && c.Until.IsZero() && m.CommandTimeout > 0 {
 		c.Until, c.timeout = now.Add(m.CommandTimeout), true
 	}
@@ -148,12 +160,19 @@ func (m *Machine) End() {
 }
 
 // Sent reports the outcome of a Send.
-func (m *Machine) Sent(c *Command, err error) {
+func (m *Machine) Sent(now time.Time, c *Command, err error) {
 	m.awaited = slices.DeleteFunc(m.awaited, func(o *Command) bool { return o == c })
-	if err != nil && c.Kind != Other {
+	switch {
+	case c.guided && err != nil:
+		m.Finished(now, c, err)
+	case c.guided && c.leased(): // its sender could not renew it meanwhile
+		c.Until = now.Add(c.From.Lease)
+	case c.Kind != Other && err != nil:
 		m.device(c.Device).doubt(Failure)
-	}
-	if err == nil && c.moves() && m.record != cleared && !m.bounded() {
+	case c.Kind == Stop:
+		m.awaitStops(c)
+		return
+	case c.moves() && !c.guided && m.record != cleared && !m.bounded():
 		m.held, m.clearAt = c, time.Time{}
 		return
 	}
@@ -164,6 +183,7 @@ func (m *Machine) Sent(c *Command, err error) {
 func (m *Machine) Halted(now time.Time, a Action, err error) {
 	if err != nil {
 		m.device(a.Device).doubt(a.Reason)
+		m.answerStops(err, func(*Command) bool { return true })
 		m.haltAt = now.Add(retry)
 	}
 }
@@ -234,7 +254,7 @@ func (m *Machine) reject(err error, matches func(*Command) bool) {
 			return false
 		}
 		for _, d := range m.devices {
-			if c.Kind == Stop && c.From.Tied && d.addr == c.Device && d.motion != nil && d.motion.From == c.From {
+			if c.Kind == Stop && c.From.Tied && (d.addr == c.Device || m.fights(d, c)) && d.motion != nil && d.motion.From == c.From {
 				d.due = cmp.Or(d.due, Failure)
 			}
 		}

@@ -1,7 +1,6 @@
 package motion
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -9,10 +8,10 @@ import (
 	"callboard/player"
 )
 
-// Next returns the next action. Send and Halt only ever come from Fenced.
+// Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == Record {
+	if a.Op == Send || a.Op == Halt || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -28,7 +27,7 @@ func (m *Machine) Fenced(now time.Time, err error) Action {
 		return m.stopOnly(now, err)
 	}
 	m.reject(err, func(*Command) bool { return true })
-	m.haltAt, m.settleAt = now.Add(retry), now.Add(settleRetry)
+	m.haltAt, m.recallAt, m.settleAt = now.Add(retry), now.Add(retry), now.Add(settleRetry)
 	return m.Next(now)
 }
 
@@ -39,12 +38,15 @@ func (m *Machine) choose(now time.Time) Action {
 	if m.connected {
 		a = m.work(now)
 	}
+	if len(m.stops) > 0 && !m.stopping() {
+		m.answerStops(nil, func(*Command) bool { return true })
+	}
 	switch {
 	case len(m.replies) > 0:
 		return m.replies[0]
 	case a.Op != Wait:
 		return a
-	case m.ending && !m.recording && !m.confirming && !(m.connected && m.Owes()):
+	case m.ending && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && m.Owes()):
 		return Action{Op: Exit}
 	}
 	return Action{At: m.wake(now)}
@@ -55,6 +57,7 @@ func (m *Machine) expire(now time.Time) {
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && m.leaseOf(now, c.From.ID) == nil })
+	m.answerStops(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	if m.held != nil && !now.Before(m.held.Expires) {
 		m.answerHeld(ErrUnsettled)
 	}
@@ -62,7 +65,7 @@ func (m *Machine) expire(now time.Time) {
 		m.inherited = false
 		for _, a := range m.listed {
 			d := m.device(a)
-			d.due, d.exposed = Takeover, true
+			d.due, d.exposed, d.guided = Takeover, true, m.isGuide(a)
 		}
 	}
 	for _, d := range m.devices {
@@ -70,7 +73,7 @@ func (m *Machine) expire(now time.Time) {
 		case c == nil || d.due != "":
 		case c.released:
 			d.due = Disconnect
-		case c.Until.IsZero() || now.Before(c.Until):
+		case c.Until.IsZero() || now.Before(c.Until) || c.leased() && slices.Contains(m.awaited, c):
 		case c.timeout:
 			d.due = Timeout
 		default:
@@ -82,24 +85,32 @@ func (m *Machine) expire(now time.Time) {
 // work prefers stops to commands, and commands to bookkeeping.
 func (m *Machine) work(now time.Time) Action {
 	for _, d := range m.devices {
-		if d.due != "" {
+		if d.due != "" && !d.needsRecall() {
 			return m.halt(now, d, d.due)
 		}
 	}
-	if c := m.runnable(); c != nil {
+	if why := m.recallDue(); why != "" && !m.recalling && !now.Before(m.recallAt) {
+		return Action{Op: Recall, Reason: why}
+	}
+	if c := m.runnable(); c != nil && c.Kind == Stop && (c.From.GoalsOnly || c.Device == player.Addr{}) {
+		m.stopWithoutMessage(c)
+		return m.work(now)
+	} else if c != nil {
 		return m.prepare(now, c)
 	}
 	switch {
 	case now.Before(m.settleAt):
-	case !m.confirming && slices.ContainsFunc(m.devices, (*device).unconfirmed):
+	case !m.confirming && !m.recalling && slices.ContainsFunc(m.devices, (*device).unconfirmed):
 		return Action{Op: Confirm}
-	case !m.recording && m.record != cleared && !m.Owes() && (m.ending || !now.Before(m.clearAt)):
+	case m.mayPark():
+		return Action{Op: Park}
+	case !m.recording && !m.parking && m.record != cleared && !m.Owes() && (m.ending || !now.Before(m.clearAt)):
 		return Action{Op: Record}
 	}
 	return Action{}
 }
 
-func (d *device) unconfirmed() bool { return d.exposed && !d.motion.bounded() }
+func (d *device) unconfirmed() bool { return d.exposed && !d.guided && !d.motion.bounded() }
 
 func (m *Machine) halt(now time.Time, d *device, why Reason) Action {
 	if now.Before(m.haltAt) {
@@ -108,7 +119,8 @@ func (m *Machine) halt(now time.Time, d *device, why Reason) Action {
 	return Action{Op: Halt, Device: d.addr, Reason: why}
 }
 
-// runnable returns the oldest command that does not wait for another of its sender.
+// runnable returns the oldest command that waits neither for another of its sender nor
+// for an operation in flight.
 func (m *Machine) runnable() *Command {
 	blocked := map[string]bool{}
 	for _, c := range m.awaited {
@@ -123,6 +135,9 @@ func (m *Machine) runnable() *Command {
 				return nil
 			}
 		}
+		if c.guided = c.Kind == Goal && m.isGuide(c.Device); c.bounded() && m.recording || m.waitsForRecall(c) {
+			ready = false
+		}
 		if ready && !blocked[c.From.ID] {
 			return c
 		}
@@ -134,17 +149,11 @@ func (m *Machine) runnable() *Command {
 // prepare returns the Send of c, or an action that must precede it.
 func (m *Machine) prepare(now time.Time, c *Command) Action {
 	if c.bounded() && m.record != set {
-		if m.recording {
-			return Action{}
-		}
 		return Action{Op: Record, Owed: true}
 	}
-	if d := m.rival(c); d != nil {
-		return m.halt(now, d, Preempted)
-	}
-	if base := cmp.Or(c.Base, c.Device); c.Kind == Goal && base.Interf != player.InterfacePlanner {
-		if d := m.device(base); !d.neutral || base != c.Device && d.motion.bounded() {
-			return m.halt(now, d, BeforeGoal)
+	if c.moves() {
+		if a, needed := m.clearWay(now, c); needed {
+			return a
 		}
 	}
 	return Action{Op: Send, Command: c}
@@ -152,14 +161,20 @@ func (m *Machine) prepare(now time.Time, c *Command) Action {
 
 // begin updates the state for an action that the caller is about to perform.
 func (m *Machine) begin(now time.Time, a Action) Action {
-	m.notePreemption(a)
 	switch a.Op {
 	case Reply:
 		m.replies = slices.Delete(m.replies, 0, 1)
 	case Send:
 		m.start(now, a.Command)
 	case Halt:
+		if a.Reason == BeforeGoal {
+			m.notePreemption(m.device(a.Device))
+		}
 		m.replace(now, a.Device, nil).halted = a.Reason
+	case Recall:
+		return m.beginRecall(now, a)
+	case Park:
+		m.unparked, m.parking = false, true
 	case Confirm:
 		m.confirming = true
 		for _, d := range m.devices {
@@ -176,17 +191,30 @@ func (m *Machine) start(now time.Time, c *Command) {
 	overtaken := slices.Clone(m.queue[:i])
 	m.queue = slices.Delete(m.queue, i, i+1)
 	c.started = true
-	if c.Awaited {
+	if c.Awaited || c.guided {
 		m.awaited = append(m.awaited, c)
 	}
 	if c.Kind == Other {
 		return
 	}
 	m.answerHeld(nil)
-	m.reject(ErrReplaced, func(o *Command) bool { return o.moves() && o.Device == c.Device && slices.Contains(overtaken, o) })
-	if c.Kind == Stop {
-		m.replace(now, c.Device, nil)
-	} else {
+	m.reject(ErrReplaced, func(o *Command) bool {
+		rivals := o.Device == c.Device || c.Scope == Robot || m.drives(o.Device) && m.drives(c.Device)
+		return o.moves() && rivals && slices.Contains(overtaken, o)
+	})
+	d := m.device(c.Device)
+	if !c.From.Amend {
+		m.notePreemption(d)
+	}
+	switch {
+	case c.Kind == Stop:
+		if m.widen(c); !d.guided {
+			m.replace(now, c.Device, nil)
+		}
+	case c.guided:
+		m.unparked, m.parking = m.unparked || m.parking, false
+		m.replace(now, c.Device, c).guided = true
+	default:
 		m.replace(now, c.Device, c)
 	}
 }
@@ -197,7 +225,7 @@ func (m *Machine) replace(now time.Time, a player.Addr, c *Command) *device {
 	if d.exposed {
 		m.clearAt = now.Add(idle)
 	}
-	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded()}
+	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided}
 	return d
 }
 
@@ -210,7 +238,10 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 			}
 		}
 	}
-	consider(m.haltAt, m.settleAt, m.clearAt)
+	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt)
+	for _, c := range m.stops {
+		consider(c.Expires)
+	}
 	for _, c := range m.queue {
 		consider(c.Expires, now.Add(retry)) // its route may become ready
 	}

@@ -22,7 +22,7 @@ func TestSimulation(t *testing.T) {
 			stops[reason] += n
 		}
 	}
-	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure} {
+	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure, Preempted, Requested} {
 		if stops[reason] == 0 {
 			t.Errorf("no schedule had a stop for %s", reason)
 		}
@@ -55,6 +55,10 @@ func TestMutantsAreCaught(t *testing.T) {
 		}},
 		{"4", "answers before the record is cleared", func(m *Machine) { m.answerHeld(nil) }},
 		{"5", "sends no zero velocity", func(m *Machine) { m.device(wheels).neutral = true }},
+		{"9", "forgets the planner's goal", func(m *Machine) { m.device(planner).guided = false }},
+		{"9", "answers before the recall is over", func(m *Machine) { m.answerStops(nil, func(*Command) bool { return true }) }},
+		{"10", "never parks", func(m *Machine) { m.unparked = false }},
+		{"10", "drives while it parks", func(m *Machine) { m.parking = false }},
 		{"7", "ignores the fence", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

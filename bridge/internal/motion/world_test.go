@@ -26,15 +26,16 @@ type order struct {
 	from           sender.Sender
 	number         int
 	kind           Kind
+	planned, all   bool // it is a goal for the planner; it is a stop for the whole robot
 	expires, until time.Duration
 	link           *link // on which it was written
-	replies        int
-	abandoned      bool // its tied sender asked for a stop, which failed
+	replies, sent  int   // sent: its place among the messages written
+	abandoned      bool  // its tied sender asked for a stop, which failed
 	// granted: it was answered ok, and no replacement has begun to be recorded.
 	granted bool
 }
 
-func (o *order) bounded() bool { return o.kind != Stop && (o.from.Tied || o.until > 0) }
+func (o *order) bounded() bool { return o.kind != Stop && (o.from.Tied || o.until > 0 || o.planned) }
 
 // link is a connection to the robot, with the messages in flight.
 type link struct {
@@ -54,6 +55,7 @@ type broker struct {
 	link                          *link
 	events                        []event
 	orders                        []*order
+	guiding                       *guiding
 	stalled                       time.Duration // until
 	sleep                         Action        // the last Wait
 	woken, fencing, leaving, dead bool
@@ -75,6 +77,9 @@ type world struct {
 
 	written, running *order        // the last motion sent, and the last one received
 	since            time.Duration // when running was received
+	plan             *order        // the planner's goal, which overrides any velocity
+	hasPlanner       bool
+	disabledBy       *broker // nil: the planner is enabled, or could not be parked
 	received         map[string]int
 	stops            map[Reason]int
 	broken           map[string]string // the first violation of each rule
@@ -109,6 +114,7 @@ func simulate(seed uint64, m mutant) *world {
 	for i := range w.senders {
 		w.replaceSender(i)
 	}
+	w.hasPlanner = seed%2 == 1
 	w.takeOver()
 	for pace := 2 + w.IntN(100); w.now < 20*time.Second; w.step() {
 		for w.IntN(pace) == 0 {
@@ -119,10 +125,11 @@ func simulate(seed uint64, m mutant) *world {
 	for i := range w.senders {
 		w.replaceSender(i)
 	}
-	for w.now < 28*time.Second {
+	for w.now < 30*time.Second {
 		w.step()
 	}
 	w.require(!w.running.bounded(), "3", "the robot never stopped")
+	w.require(w.disabledBy != w.active || w.running.kind != Stop, "10", "the planner stays disabled")
 	w.require(!w.owed, "record", "it was never cleared")
 	for _, o := range w.active.orders {
 		w.require(o.replies == 1, "replies", "a command did not get exactly one")
@@ -149,6 +156,12 @@ func (w *world) command() {
 	o := &order{from: w.senders[w.IntN(len(w.senders))], number: w.serial, expires: w.now + w.upTo(time.Second)}
 	o.kind = []Kind{Other, Stop, Velocity, Velocity, Velocity, Goal}[w.IntN(6)]
 	c := &Command{From: o.from, Kind: o.kind, Device: wheels, Expires: b.epoch.Add(o.expires), Awaited: o.kind == Other, Streamed: o.from.Tied, Payload: o}
+	if o.planned = w.hasPlanner && o.kind == Goal && w.IntN(3) > 0; o.planned {
+		c.Device = planner
+	}
+	if o.all = o.kind == Stop && w.IntN(2) == 0; o.all {
+		c.Scope = Robot
+	}
 	if o.kind == Velocity && w.IntN(2) == 0 {
 		o.until = w.now + w.upTo(time.Second)
 		c.Until = b.epoch.Add(o.until)
@@ -205,7 +218,10 @@ func (w *world) cut(l *link) {
 func (w *world) connect(b *broker) {
 	w.after(b, w.trouble()-w.now, func() {
 		b.link = &link{}
-		b.Connected([]player.Addr{wheels})
+		b.Guides(wheels, nil)
+		if b.Connected([]player.Addr{wheels}); w.hasPlanner {
+			b.Connected([]player.Addr{wheels, planner})
+		}
 	})
 }
 
@@ -243,6 +259,9 @@ func (w *world) step() {
 		}
 		l.flight = nil
 	}
+	if w.plan != nil {
+		w.running = w.plan
+	}
 	w.require(w.owed || !w.running.bounded(), "3", "a bounded motion runs without a record")
 	// A motion that was queued when its sender left is late only if it stays running.
 	late := w.over(w.running, w.now-target) && w.now > max(w.troubled, w.since)+target
@@ -252,13 +271,16 @@ func (w *world) step() {
 
 // run calls the machine only after an event or at the time that it asked for.
 func (w *world) run(b *broker) {
-	b.events = slices.DeleteFunc(b.events, func(e event) bool {
+	events := b.events
+	b.events = nil
+	events = slices.DeleteFunc(events, func(e event) bool {
 		if e.at <= w.now {
 			e.do()
 			b.woken = true
 		}
 		return e.at <= w.now
 	})
+	b.events = append(events, b.events...)
 	now := w.clock(b)
 	b.woken = b.woken || !b.sleep.At.IsZero() && !now.Before(b.sleep.At)
 	for b.woken && !b.dead {
@@ -305,12 +327,21 @@ func (w *world) perform(b *broker, a Action) {
 	case Send:
 		o := a.Command.Payload.(*order)
 		w.require(w.now < o.expires, "2", "an expired command was sent")
+		if o.planned {
+			w.sendGoal(b, a.Command, o)
+			return
+		}
+		w.require(o.kind == Other || o.kind == Stop || b.guiding == nil || !b.guiding.active, "10", "a motion started during an operation on the planner")
 		w.write(b, o)
 		if a.Command.Awaited {
-			w.after(b, w.upTo(time.Second/2), func() { b.Sent(a.Command, nil) })
+			w.after(b, w.upTo(time.Second/2), func() { b.Sent(w.clock(b), a.Command, nil) })
 		} else {
-			b.Sent(a.Command, nil)
+			b.Sent(w.clock(b), a.Command, nil)
 		}
+	case Recall:
+		w.recall(b, a)
+	case Park:
+		w.park(b)
 	case Halt:
 		w.stops[a.Reason]++
 		w.require(w.mayStop(b), "4", "a stop for "+string(a.Reason)+" ended another motion")
@@ -328,6 +359,7 @@ func (w *world) perform(b *broker, a Action) {
 func (w *world) reply(o *order, err error) {
 	o.replies++
 	o.granted = err == nil
+	w.require(!o.granted || o.kind != Stop || w.plan == nil || w.plan.sent > o.sent, "9", "a stop was answered ok while the planner drives")
 	if err != nil && o.kind == Stop && o.from.Tied && o.from == w.written.from {
 		w.written.abandoned = true
 	}
@@ -360,7 +392,9 @@ func (w *world) mayStop(b *broker) bool {
 func (w *world) write(b *broker, o *order) {
 	w.require(b == w.active, "7", "a deposed broker sent a message")
 	w.require(w.now >= w.storeDown || o.kind == Stop, "7", "a broker in doubt sent more than a stop")
-	if o.link = b.link; o.kind != Other {
+	w.serial++
+	o.sent = w.serial
+	if o.link = b.link; o.kind != Other && !o.planned {
 		w.written = o
 	}
 	b.link.flight = append(b.link.flight, func(lost error) {
@@ -369,6 +403,10 @@ func (w *world) write(b *broker, o *order) {
 		}
 		w.require(o.number >= w.received[o.from.ID], "1", "a sender's commands were reordered")
 		w.require(o.kind != Goal || w.running.kind != Velocity, "5", "a goal followed a velocity")
+		w.require(w.plan == nil || o.planned || o.kind == Other || o.kind == Stop, "9", "a motion fights the planner")
+		if o.planned {
+			w.plan, w.disabledBy = o, nil
+		}
 		if w.received[o.from.ID] = o.number; o.kind != Other {
 			w.running, w.since = o, w.now
 		}

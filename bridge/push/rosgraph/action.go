@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/push/ros"
 	"callboard/player"
@@ -122,7 +123,11 @@ func newCourse(r *Robot, pose ros.Message) (course, error) {
 	odom, base, footprint := r.Frames+ros.FrameOdom, r.Frames+ros.FrameBase, r.Frames+ros.FrameFootprint
 	x, y, yaw, err := place(pose, pose.At("pose"), []string{mapFrame, odom, base, footprint})
 	frame := map[string]goalFrame{odom: inOdometry, base: inBase, footprint: inBase}[frameOf(pose)]
-	return course{target: player.Transform{X: x, Y: y, Yaw: yaw}, frame: frame, planned: r.has(player.InterfacePlanner)}, err
+	c := course{target: player.Transform{X: x, Y: y, Yaw: yaw}, frame: frame}
+	if i := slices.IndexFunc(r.Devices, func(d *Device) bool { return d.known.Interf == player.InterfacePlanner }); i >= 0 {
+		c.planned, c.odometric = true, guide.TakesOdometry(r.Devices[i].known.Driver)
+	}
+	return c, err
 }
 
 // startTrip preempts the robot's latest goal, and runs t once that has ended.

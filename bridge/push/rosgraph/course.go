@@ -45,9 +45,10 @@ type fix struct {
 
 // course compares a robot's readings with its goal. It has no clock or socket.
 type course struct {
-	target  player.Transform
-	frame   goalFrame
-	planned bool // a planner drives, instead of the base's own controller
+	target    player.Transform
+	frame     goalFrame
+	planned   bool // a planner drives, instead of the base's own controller
+	odometric bool // the planner keeps its goal in odometry, as vfh does
 
 	last             fix
 	plan             *iface.PlannerData // the planner's latest state for this goal
@@ -86,6 +87,22 @@ func (c *course) aim() player.Transform {
 	return c.target
 }
 
+// command returns the name of the command that takes aim.
+func (c *course) command() string {
+	if c.planned {
+		return "goal"
+	}
+	return "goto"
+}
+
+// held returns the goal in the frame in which the driver keeps it.
+func (c *course) held() player.Transform {
+	if c.odometric {
+		return c.last.correction.Inverse().Apply(c.target)
+	}
+	return c.aim()
+}
+
 // position returns the robot's pose in the frame of the goal.
 func (c *course) position() player.Transform {
 	if c.frame == inMap {
@@ -102,7 +119,11 @@ func (c *course) remaining() float64 {
 
 // notePlan keeps a planner's state unless it is about another goal.
 func (c *course) notePlan(p *iface.PlannerData) {
-	if near(player.Transform{X: p.Goal.Px, Y: p.Goal.Py, Yaw: p.Goal.Pa}, c.target, 1e-3) {
+	tolerance := 1e-3
+	if c.odometric {
+		tolerance = 2 * driftTolerance
+	}
+	if near(player.Transform{X: p.Goal.Px, Y: p.Goal.Py, Yaw: p.Goal.Pa}, c.held(), tolerance) {
 		c.plan = p
 	}
 }

@@ -32,7 +32,7 @@ type trip struct {
 	sent     chan error // the lane's answer
 
 	commanded bool             // the goal may have reached the robot
-	aimed     player.Transform // as last commanded
+	aimed     player.Transform // as the driver keeps it
 }
 
 func newTrip(a *actionGoal, c course, from sender.Sender) *trip {
@@ -41,12 +41,8 @@ func newTrip(a *actionGoal, c course, from sender.Sender) *trip {
 
 // step returns the goal's place in the member's lane, which orders it with cmd_vel.
 func (t *trip) step(ctx context.Context) *step {
-	name := "goto"
-	if t.robot.has(player.InterfacePlanner) {
-		name = "goal"
-	}
 	return &step{
-		kind: heading, ctx: sender.With(ctx, t.from), command: protocol.Command{Robot: t.robot.Name, Name: name},
+		kind: heading, ctx: sender.With(ctx, t.from), command: protocol.Command{Robot: t.robot.Name, Name: t.course.command()},
 		done: func(_ any, err error) { t.sent <- err },
 		prepare: func(waiting context.Context) ([]any, error) {
 			select {
@@ -177,11 +173,12 @@ func (t *trip) read(ctx context.Context, n protocol.Notify) (fix, bool) {
 
 // send passes the goal to the lane, which does not answer for a step that it drops.
 func (t *trip) send(ctx context.Context) error {
-	t.aimed = t.course.aim()
+	aim := t.course.aim()
+	t.aimed = t.course.held()
 	args, interrupted, timeout := t.args, ctx.Done(), time.After(sendTimeout)
 	for {
 		select {
-		case args <- []any{t.aimed.X, t.aimed.Y, t.aimed.Yaw}:
+		case args <- []any{aim.X, aim.Y, aim.Yaw}:
 			t.commanded, args, interrupted = true, nil, nil // the stop must not overtake the goal
 		case n := <-t.readings: // it precedes the goal
 			t.ack(ctx, n)
@@ -246,14 +243,14 @@ func (t *trip) publishPose() ros.StampedPose {
 	return pose
 }
 
-// correct sends the goto again if the odometry has drifted against the map.
+// correct sends the goal again if the odometry has drifted against the map.
 func (t *trip) correct(ctx context.Context) error {
 	aim, from := t.course.aim(), t.from
-	if near(aim, t.aimed, driftTolerance) {
+	if near(t.course.held(), t.aimed, driftTolerance) {
 		return nil
 	}
-	t.aimed, from.Amend = aim, true
-	_, err := t.command(sender.With(ctx, from), "goto", aim.X, aim.Y, aim.Yaw)
+	t.aimed, from.Amend = t.course.held(), true
+	_, err := t.command(sender.With(ctx, from), t.course.command(), aim.X, aim.Y, aim.Yaw)
 	return err
 }
 
