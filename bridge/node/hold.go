@@ -88,7 +88,8 @@ func (n *Node) storeSays() error {
 	return n.release()
 }
 
-// awaitStored calls store between two steps, and waits until its batch is durable.
+// awaitStored calls store between two steps, and waits until its batch is kept.
+// A Disk may have failed to write it even so.
 func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) error {
 	kept := make(chan struct{})
 	err := n.queue.post(ctx, item{ask: func() {

@@ -93,6 +93,12 @@ func (b *Begun) Kept() (batch uint64, refused error) {
 	return b.kept, nil
 }
 
+// Err implements node.Disk. The standby may lack a batch, so this side's disk decides.
+func (b *Begun) Err() error { return b.pair.cfg.Store.Err() }
+
+// Sync implements node.Disk.
+func (b *Begun) Sync() error { return b.pair.cfg.Store.Sync() }
+
 // Changed implements node.Store.
 func (b *Begun) Changed() <-chan struct{} { return b.changed }
 
