@@ -50,6 +50,8 @@ type life struct {
 
 	tenure tenure                        // of a pair's side or a store's process; otherwise nil
 	claims func(robot string) fleetClaim // nil without a fleet
+
+	allClaims func() []fleetClaim // those that claims returns; nil without a fleet
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
@@ -142,7 +144,7 @@ func (b *life) newRobots() error {
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
-		Owe: b.owe, Owed: b.owed, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
+		Stops: stopStore{b}, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
 	}
 	var err error
 	b.robots, err = robots.New(c)

@@ -23,6 +23,14 @@ func (b *life) newMember() (func(context.Context) error, error) {
 		}
 		return nil
 	}
+	b.allClaims = func() (all []fleetClaim) {
+		for _, h := range member.Holdings() {
+			if !b.settings.Load().lists(h.Player) {
+				all = append(all, h)
+			}
+		}
+		return all
+	}
 	return member.Run, nil
 }
 

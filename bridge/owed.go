@@ -1,13 +1,18 @@
 package bridge
 
-import "context"
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/robots"
+)
 
 // fleetClaim is the claim under which a broker reads a robot of its fleet. It stores
 // the robot's owed stop, since the next broker cannot read this one's store.
 type fleetClaim interface {
 	tenure
-	Owe(ctx context.Context, robot string, owed bool) error
-	Owed(robot string) bool
+	OweStops(ctx context.Context, stops []robots.OwedStop, owed bool) error
+	OwedStops() []robots.OwedStop
 }
 
 // claim returns a robot's claim, or nil if the robot is the broker's own.
@@ -18,30 +23,37 @@ func (b *life) claim(robot string) fleetClaim {
 	return b.claims(robot)
 }
 
-// owe implements robots.Config.Owe.
-func (b *life) owe(ctx context.Context, robot string, owed bool) error {
+// stopStore implements robots.StopStore.
+type stopStore struct{ *life }
+
+func (b stopStore) Record(ctx context.Context, robot string, stops []robots.OwedStop, owed bool) error {
 	if err := b.checkActive(); err != nil {
 		return err
 	}
 	claim := b.claim(robot)
 	if claim == nil {
-		return b.node.Owe(ctx, robot, owed)
+		return b.node.OweStops(ctx, stops, owed)
 	}
 	if b.tenure != nil { // a successor with the same broker id shares the claim
 		if err := b.tenure.Confirm(ctx); err != nil {
 			return err
 		}
 	}
-	if !owed && b.node.Owed(robot) { // from before the robot joined the fleet
-		if err := b.node.Owe(ctx, robot, false); err != nil {
+	among := func(s robots.OwedStop) bool { return slices.Contains(stops, s) }
+	if !owed && slices.ContainsFunc(b.node.OwedStops(), among) { // from before the robot joined the fleet
+		if err := b.node.OweStops(ctx, stops, false); err != nil {
 			return err
 		}
 	}
-	return claim.Owe(ctx, robot, owed)
+	return claim.OweStops(ctx, stops, owed)
 }
 
-// owed implements robots.Config.Owed.
-func (b *life) owed(robot string) bool {
-	claim := b.claim(robot)
-	return b.node.Owed(robot) || claim != nil && claim.Owed(robot)
+func (b stopStore) Owed() []robots.OwedStop {
+	stops := b.node.OwedStops()
+	if b.allClaims != nil {
+		for _, claim := range b.allClaims() {
+			stops = append(stops, claim.OwedStops()...)
+		}
+	}
+	return stops
 }

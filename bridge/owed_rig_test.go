@@ -28,7 +28,8 @@ import (
 
 // runaway is a base without a watchdog: it keeps its velocity when its clients leave.
 type runaway struct {
-	pub server.Publisher
+	pub   server.Publisher
+	index uint16
 
 	mu       sync.Mutex
 	received []wheelCommand
@@ -43,7 +44,7 @@ type wheelCommand struct {
 }
 
 func (r *runaway) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "runaway"}}
+	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Index: r.index, Driver: "runaway"}}
 }
 func (r *runaway) Attach(pub server.Publisher) { r.pub = pub }
 func (r *runaway) Close(player.Addr)           {}
@@ -74,7 +75,7 @@ func (r *runaway) Handle(c *server.Call) {
 
 func (r *runaway) Run(ctx context.Context) error {
 	for began, ticks := time.Now(), time.Tick(50*time.Millisecond); ctx.Err() == nil; <-ticks {
-		r.pub.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, time.Since(began).Seconds(), &iface.Position2DData{})
+		r.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: r.index}, iface.DataPosition2DState, time.Since(began).Seconds(), &iface.Position2DData{})
 	}
 	return nil
 }
@@ -95,6 +96,11 @@ type succession struct {
 	data   string                    // directory of a broker that restarts
 	nats   enginetest.Servers
 	claims jetstream.KeyValue // of a fleet
+	bucket *fleet.Bucket
+
+	address string // of the robot
+	file    string // the successor's configuration, except in a pair
+	twins   *twins
 }
 
 // newSuccession starts the deployment "restart", "pair", "store" or "fleet".
@@ -102,13 +108,15 @@ func newSuccession(t testing.TB, deployment string) *succession {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	s := &succession{TB: t, ctx: ctx}
-	address := s.serveRobot()
+	address := s.serve(&s.robot)
+	s.address = address
 	tables := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", address)
 	var first, second string
 	switch deployment {
 	case "pair":
 		w := newTwinsAt(t, true, address)
 		i := w.inStep(ctx)
+		s.twins = w
 		s.active, s.next = w.sides[i], func() *benchtest.Process { return w.sides[1-i] }
 		return s
 	case "restart":
@@ -122,6 +130,7 @@ func newSuccession(t testing.TB, deployment string) *succession {
 		tables = s.createFleet(address)
 		first, second = s.configure("a", tables), s.configure("b", tables)
 	}
+	s.file = second
 	s.active, s.next = startProcess(t, first), func() *benchtest.Process { return startProcess(t, second) }
 	return s
 }
@@ -142,10 +151,10 @@ func (s *succession) until(what string, ok func() bool) {
 	}
 }
 
-func (s *succession) serveRobot() (address string) {
+func (s *succession) serve(drivers ...server.Driver) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
-	robot, err := server.New(server.Config{Listener: l, Drivers: []server.Driver{&s.robot}})
+	robot, err := server.New(server.Config{Listener: l, Drivers: drivers})
 	s.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = robot.Run(s.ctx) })
@@ -161,6 +170,7 @@ func (s *succession) createFleet(address string) (table string) {
 	bucket, err := fleet.Create(s.ctx, conn, "lab", 1)
 	s.must(err)
 	s.must(bucket.Add(s.ctx, []config.Player{{Address: address, Robot: "r0"}}))
+	s.bucket = bucket
 	js, err := jetstream.New(conn)
 	s.must(err)
 	s.claims, err = js.KeyValue(s.ctx, "callboard-fleet-lab")

@@ -35,7 +35,7 @@ type claim struct {
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
 	Configured bool `json:"configured,omitempty"`
-	// Owed lists the robots that are owed a stop. Each new claim inherits it.
+	// Owed lists the keys of the stops that are owed; see package owed. Each new claim inherits it.
 	Owed []string `json:"owed,omitempty"`
 
 	revision uint64 // 0: there was never one

@@ -2,9 +2,7 @@ package fleet
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -34,9 +32,11 @@ type Holding struct {
 	Share
 	member  *Member
 	key     string
-	owed    sync.Map // robot → bool
 	writing sync.Mutex
 	lost    atomic.Pointer[claim] // that has replaced this one
+
+	mu    sync.Mutex
+	debts map[string]debt // by the key of their claim
 }
 
 // Holding returns the claim under which the broker reads a robot, or nil. It exists
@@ -48,6 +48,17 @@ func (m *Member) Holding(robot string) *Holding {
 	return nil
 }
 
+// Holdings returns all claims under which the broker reads robots.
+func (m *Member) Holdings() (all []*Holding) {
+	seen := map[*Holding]bool{}
+	for _, value := range m.holdings.Range {
+		if h := value.(*Holding); !seen[h] {
+			all, seen[h] = append(all, h), true
+		}
+	}
+	return all
+}
+
 // updateHoldings makes the holdings match m.reads.
 func (m *Member) updateHoldings(removed []string, added []Share) {
 	previous := map[string]*Holding{}
@@ -57,14 +68,11 @@ func (m *Member) updateHoldings(removed []string, added []Share) {
 			m.holdings.Delete(robot)
 		}
 	}
+	abandoned := m.board.abandoned()
 	for _, s := range added {
 		h := &Holding{Share: s, member: m, key: engine.Key(s.Address)}
+		h.inheritDebts(m.board, abandoned, previous[h.key])
 		for _, robot := range s.Names() {
-			owed := slices.Contains(m.board.claims[h.key].Owed, robot)
-			if old := previous[h.key]; old != nil && old.Turn == s.Turn { // may be newer than the board
-				owed = old.Owed(robot)
-			}
-			h.owed.Store(robot, owed)
 			m.holdings.LoadOrStore(robot, h)
 		}
 	}
@@ -107,52 +115,4 @@ func (h *Holding) Confirm(ctx context.Context) error {
 func (h *Holding) Deposed() bool {
 	c := h.lost.Load()
 	return c != nil && !c.Configured
-}
-
-// Owed reports whether a robot is owed a stop, by this broker or an earlier one.
-func (h *Holding) Owed(robot string) bool {
-	owed, _ := h.owed.Load(robot)
-	return owed == true
-}
-
-// Owe records in the claim whether a robot is owed a stop. Claims are written by
-// revision, so either the next broker inherits the record or Owe fails.
-func (h *Holding) Owe(ctx context.Context, robot string, owed bool) error {
-	ctx, cancel := context.WithTimeout(ctx, engine.OpenWait)
-	defer cancel()
-	h.writing.Lock() // robots of one server would conflict
-	defer h.writing.Unlock()
-	for {
-		stale, err := h.writeOwed(ctx, robot, owed)
-		if err == nil {
-			h.owed.Store(robot, owed)
-			return nil
-		}
-		if !stale || !deadline.Pause(ctx, retryEach) {
-			return fmt.Errorf("updating the fleet's claim to %s: %w", h.Address, err)
-		}
-	}
-}
-
-// writeOwed makes one attempt. stale means that it read an outdated claim.
-func (h *Holding) writeOwed(ctx context.Context, robot string, owed bool) (stale bool, err error) {
-	keys := h.member.bucket.keys
-	entry, err := keys.Get(ctx, claimKey+h.key)
-	if err != nil {
-		return false, err
-	}
-	var c claim
-	if err := json.Unmarshal(entry.Value(), &c); err != nil {
-		return false, err
-	}
-	if c.Turn != h.Turn || c.Broker != h.member.config.Broker {
-		return c.Turn < h.Turn, errMoved
-	}
-	c.Owed = slices.DeleteFunc(c.Owed, func(name string) bool { return name == robot })
-	if owed {
-		c.Owed = append(c.Owed, robot)
-	}
-	value, _ := json.Marshal(c) // strings and numbers
-	_, err = keys.Update(ctx, claimKey+h.key, value, entry.Revision())
-	return engine.IsConflict(err), err
 }

@@ -74,7 +74,8 @@ type Member struct {
 	written uint64 // revision of its last claim: an older board would have it claim too much
 	pulse   pulse
 	settled settled
-	reads   map[string]Share // by key
+	reads   map[string]Share  // by key
+	warned  map[string]uint64 // by key: the turn of a claim that warnAbandoned has logged
 	failing bool
 
 	up, brokers, servers *metric.Gauge
@@ -212,6 +213,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	m.brokers.Set(float64(len(now.brokers)))
 	changes := m.changes(now.brokers)
 	m.read(changes)
+	m.warnAbandoned(now.brokers)
 	if len(changes) == 0 {
 		m.settled = now
 	}

@@ -105,7 +105,7 @@ type Node struct {
 	asking    context.Context // of those: until Run ends
 	running   sync.WaitGroup  // those that are being answered
 
-	owed sync.Map // robot → bool: whether it is owed a stop; absent if it never was
+	owed owedStops
 
 	odometryAt atomic.Pointer[time.Time] // see learnOdometry
 
@@ -162,6 +162,7 @@ func New(c Config) (*Node, error) {
 		compiled:   map[*overlay.Subscription]*subscribe.Subscription{},
 		conns:      map[overlay.Conn]*conn{},
 		lost:       map[string]uint64{},
+		owed:       owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}},
 	}
 	n.store(c.Store)
 	n.rests.Store(c.Sides != nil)

@@ -6,7 +6,7 @@ package overlay
 const stopsSource BrokerID = "\x01stops"
 
 // NewStopRecord returns the record that stores whether a robot is owed a stop.
-// A store keeps the last one for each robot. The Broker ignores them.
+// A store keeps the last one for each robot, which may be any key of package owed. The Broker ignores them.
 func NewStopRecord(robot string, owed bool) Record {
 	return &ToldRecord{Source: stopsSource, Version: 1, Robot: robot, Away: owed}
 }

@@ -93,6 +93,9 @@ type Config struct {
 	// robot's own goroutine after Run, Add or Replace starts its session, or after
 	// GoOn on a standby. Default: false.
 	Owed func(robot string) bool
+	// Stops records owed stops by device, so that they survive a change of names.
+	// It makes Owe and Owed unnecessary. Default: nothing is recorded.
+	Stops StopStore
 	// Fence is called before each command, stop or forwarded message is sent. An
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
@@ -141,6 +144,7 @@ type Robots struct {
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
 
+	ledger    ledger
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
 
@@ -162,6 +166,7 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
+	r.ledger.held, r.ledger.warned = map[*robot][]OwedStop{}, map[OwedStop]bool{}
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Logger: c.Logger})
 	if !c.Shadow {
 		r.active.open()

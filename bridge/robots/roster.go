@@ -70,6 +70,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
+	polling.Go(func() { r.reviewStops(ctx) })
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {
@@ -131,7 +132,7 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 			}
 		}
 	}
-	r.publish(all)
+	r.handOver(all, gone)
 	for _, one := range removed {
 		one.tell(Event{Removed: true})
 	}
