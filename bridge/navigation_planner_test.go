@@ -1,6 +1,7 @@
 package bridge_test
 
 import (
+	"context"
 	"net"
 	"sync"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/plannertest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -89,5 +91,59 @@ func TestNavigationWithPlanner(t *testing.T) {
 		p.say(`{"op":"publish","topic":"` + topic + `"}`)
 		p.goalEnds(text, 2, text)
 		p.stands("/odom")
+	}
+}
+
+// withPlanner starts a broker for a robot with Player's planners. With vfh alone, its odometry begins at -6, 0.
+func withPlanner(t *testing.T, robot *plannertest.Robot) *bridge.Bridge {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{robot}, Version: plannertest.Version, AnswerTimeout: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	ctx, cancel := context.WithCancel(context.Background())
+	t.Cleanup(cancel) // after the broker has sent its last stops
+	running.Go(func() { _ = s.Run(ctx) })
+	c := config.Default()
+	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "b1", "127.0.0.1:0", t.TempDir()
+	c.Players = []config.Player{{Address: listener.Addr().String(), Robot: "r0"}}
+	if !robot.Wavefront {
+		c.Robots = map[string]config.Robot{"r0": {Origin: []float64{-6, 0, 0}}}
+	}
+	return startAs(t, bridge.Config{Config: c})
+}
+
+func TestCancelWithPlayersPlanners(t *testing.T) {
+	for name, robot := range map[string]*plannertest.Robot{"vfh": {}, "wavefront": {Wavefront: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := navigator(t, withPlanner(t, robot), "")
+			if robot.State().Powered {
+				t.Error("reading the robot switched its motors on")
+			}
+			p.say(moveBaseGoal("far", 9))
+			p.speed("/odom", 0.5)
+			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
+			if p.goalEnds("far", 2, "canceled"); robot.State().Moving() {
+				t.Errorf("the goal is canceled, and the robot is %+v", robot.State())
+			}
+			p.stands("/odom")
+			p.say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
+			p.speed("/odom", 0.5)
+			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
+			p.stands("/odom")
+			if robot.Wavefront {
+				p.say(moveBaseGoal("outside", 50))
+				p.goalEnds("outside", 4, "no path")
+			} else {
+				p.say(moveBaseGoal("near", robot.State().Pose.Px-6+0.6))
+				p.goalEnds("near", 3, "reached")
+			}
+		})
 	}
 }

@@ -85,7 +85,7 @@ func TestBesideReleaseTakeover(t *testing.T) {
 			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 				d := newDeployment(t, "", kind)
 				r0 := &succession{TB: t, ctx: t.Context()}
-				robot := r0.serveRobot()
+				robot := r0.serve(&r0.robot)
 				player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
 				ids, outer := []string{"b1", "b1"}, []string{freeAddress(t), freeAddress(t)}
 				var tables [2]string

@@ -85,7 +85,7 @@ func TestWriteReleasedOwedStops(t *testing.T) {
 // runaway starts a base without a watchdog, and returns it with its [[player]] table.
 func (d *deployment) runaway(name string) (s *succession, table string) {
 	s = &succession{TB: d.t, ctx: d.t.Context()}
-	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", s.serveRobot(), name)
+	return s, fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", s.serve(&s.robot), name)
 }
 
 // velocity sends the command and waits for its reply.

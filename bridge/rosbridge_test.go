@@ -126,6 +126,11 @@ func TestRosbridgeDrives(t *testing.T) {
 	watcher.message("/odom", "nav_msgs/Odometry")
 	watcher.say(`{"op":"subscribe","topic":"/odom"}`)
 	p := speak(t, b, "/rosbridge", nil)
+	go func() { // answers pings
+		for err := error(nil); err == nil; {
+			_, _, err = p.ReadMessage()
+		}
+	}()
 	const faster = `{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":%v}}}`
 	p.say(`{"op":"advertise","topic":"/cmd_vel","type":"geometry_msgs/Twist","id":"a"}`)
 	began := time.Now()

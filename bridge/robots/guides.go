@@ -14,9 +14,20 @@ import (
 )
 
 const (
-	recallTime = 5 * time.Second  // limit for one attempt to end a robot's goals
-	wakeTime   = 10 * time.Second // for a planner to start, when a Player program's goal needs it
+	recallTime  = 5 * time.Second  // limit for one attempt to end a robot's goals
+	parkingTime = 3 * time.Second  // for the last stops, if they include a planner's
+	wakeTime    = 10 * time.Second // for a planner to start, when a Player program's goal needs it
 )
+
+// lastStopsTime returns how long a closing session waits for its pilots.
+func (s *session) lastStopsTime() time.Duration {
+	for _, r := range s.robots {
+		if len(r.pilot.guides.Load().Addrs()) > 0 {
+			return parkingTime
+		}
+	}
+	return stopTime
+}
 
 // link is a pilot's connection for one operation on its guides. It checks the fence
 // before each message but the first, which the machine has fenced.
@@ -155,8 +166,12 @@ func (p *pilot) startGoal(ctx context.Context, limit time.Time, guides *guide.Se
 	defer cancel()
 	if cmd, ok := goal.Command.(*iface.PlannerCmd); ok && goal.Program == "" && guide.TakesOdometry(guides.Driver(goal.Device)) {
 		correction, known := p.robot.correction()
-		if !known {
-			return errors.New("the robot's pose on the map is not known yet, and its planner takes goals in odometry")
+		for ; !known; correction, known = p.robot.correction() {
+			select {
+			case <-time.After(50 * time.Millisecond):
+			case <-ctx.Done():
+				return errors.New("the robot's pose on the map is not known yet, and its planner takes goals in odometry")
+			}
 		}
 		at := correction.Inverse().Apply(player.Transform{X: cmd.Goal.Px, Y: cmd.Goal.Py, Yaw: cmd.Goal.Pa})
 		cmd.Goal = iface.Pose2D{Px: at.X, Py: at.Y, Pa: at.Yaw}

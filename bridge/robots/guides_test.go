@@ -291,6 +291,23 @@ func TestGoalWithoutPathRevivesNothing(t *testing.T) {
 	}
 }
 
+func TestHungAvoider(t *testing.T) {
+	withGuide(t, "vfh", func(g *guided) {
+		g.start()
+		g.drive(9)
+		g.Hung.Store(true)
+		if err := g.try(sender.Sender{}, "stop"); !strings.Contains(fmt.Sprint(err), "position2d:1 hangs") {
+			g.t.Errorf("got %v", err)
+		}
+		g.stands()
+		g.do("velocity", -0.25, 0.0, 0.0, 2.0)
+		g.heads(-1)
+		g.pass(2)
+		g.Hung.Store(false)
+		g.stands()
+	})
+}
+
 func TestReadingLeavesMotorsOff(t *testing.T) {
 	withGuide(t, "wavefront", func(g *guided) {
 		g.start()

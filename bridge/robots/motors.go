@@ -49,10 +49,7 @@ func (s *session) connectPilots(listed []player.Addr) {
 		if !movable(a.Interf) {
 			continue
 		}
-		r := s.robotOf(a)
-		if r == nil && len(s.robots) == 1 && (len(s.robots[0].patterns) == 0 || slices.Contains(s.robots[0].patterns, "*")) {
-			r = s.robots[0] // the gateway also serves devices that conditions cannot use
-		}
+		r := s.stopperOf(a)
 		devices[r] = append(devices[r], local(a))
 	}
 	for _, r := range s.robots {

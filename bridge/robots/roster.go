@@ -187,7 +187,7 @@ func (s *session) start() {
 		for _, one := range s.robots {
 			one.pilot.update((*motion.Machine).End)
 		}
-		limit := time.AfterFunc(stopTime, abandon)
+		limit := time.AfterFunc(s.lastStopsTime(), abandon)
 		pilots.Wait()
 		limit.Stop()
 		disconnect()

@@ -17,6 +17,7 @@ import (
 const (
 	restTime     = 3 * time.Second // for a stopped robot to come to rest
 	parkTime     = time.Second     // for a planner to report that it is at its parking goal
+	hangTime     = time.Second     // for an avoider to answer or report
 	restDistance = 0.03            // m or rad between two reports
 )
 
@@ -47,6 +48,7 @@ func (s *Set) Recall(ctx context.Context, l Link, base player.Addr, goals []play
 // brake sends zero velocity to the avoiders, which ends their goals, and then to the base.
 func (s *Set) brake(ctx context.Context, l Link, base player.Addr, confirm bool) error {
 	wheels := slices.DeleteFunc(s.Addrs(), func(a player.Addr) bool { return a.Interf == player.InterfacePlanner || a == base })
+	var hung error
 	for _, a := range append(wheels, base) {
 		subtype, zero := ZeroVelocity(a.Interf)
 		if zero == nil {
@@ -55,16 +57,36 @@ func (s *Set) brake(ctx context.Context, l Link, base player.Addr, confirm bool)
 		if err := l.Send(ctx, a, subtype, zero); err != nil {
 			return err
 		}
-		if confirm {
-			if err := Drain(ctx, l, a); err != nil {
-				return err
-			}
+		if !confirm {
+			continue
+		}
+		switch err := s.drain(ctx, l, a, a != base); {
+		case errors.Is(err, motion.ErrRefused):
+			hung = err
+		case err != nil:
+			return err
 		}
 	}
 	for _, g := range s.all() {
 		g.running = g.running && g.addr.Interf == player.InterfacePlanner
 	}
-	return nil
+	return hung
+}
+
+// drain is Drain, but gives up on an avoider that neither answers nor reports. It cannot
+// be driving, and it will find zero velocity in its queue if it recovers.
+func (s *Set) drain(ctx context.Context, l Link, a player.Addr, avoider bool) error {
+	if !avoider {
+		return Drain(ctx, l, a)
+	}
+	before := s.status(s.guide(a)).reports
+	asking, cancel := context.WithTimeout(ctx, hangTime)
+	defer cancel()
+	err := Drain(asking, l, a)
+	if err != nil && ctx.Err() == nil && asking.Err() != nil && s.status(s.guide(a)).reports == before {
+		return fmt.Errorf("%s hangs: %w", a, motion.ErrRefused)
+	}
+	return err
 }
 
 // end makes one guide give up its goal, unless zero velocity has done that.

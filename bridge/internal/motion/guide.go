@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRefused marks the failure of a Recall that another attempt would not change.
-var ErrRefused = errors.New("the driver offers no way to end its goal")
+var ErrRefused = errors.New("the end of its goal cannot be confirmed")
 
 // guidance is the state of a robot's guides: the planners and obstacle avoiders, which
 // drive its base by themselves once they have a goal.

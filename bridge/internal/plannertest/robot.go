@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/player"
@@ -36,6 +37,8 @@ var (
 type Robot struct {
 	Wavefront bool // the planner is wavefront's, driving vfh; otherwise it is vfh's own
 	NoAvoider bool // vfh has no position2d device
+
+	Hung atomic.Bool // vfh does nothing, as after a failed restart of its thread
 
 	pub server.Publisher
 
@@ -188,7 +191,7 @@ func (r *Robot) step() {
 	r.ticks++
 	r.state.Pose.Px += r.state.Velocity.Px * tick.Seconds()
 	r.state.Pose.Py += r.state.Velocity.Py * tick.Seconds()
-	if r.open[Planner] || r.open[Avoider] {
+	if (r.open[Planner] || r.open[Avoider]) && !r.Hung.Load() {
 		r.stepVFH()
 	}
 	if r.wavefront.runs {
@@ -198,7 +201,9 @@ func (r *Robot) step() {
 		return
 	}
 	odometry := &iface.Position2DData{Pos: r.state.Pose, Vel: r.state.Velocity}
-	r.publish(Base, odometry)
+	if r.publish(Base, odometry); r.Hung.Load() {
+		return
+	}
 	if !r.NoAvoider {
 		r.publish(Avoider, odometry)
 	}
