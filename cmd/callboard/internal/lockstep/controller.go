@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"time"
 
+	"callboard/bridge/config"
 	"callboard/player"
 	"callboard/sim"
 	"callboard/subscribe"
@@ -32,6 +33,10 @@ type Config struct {
 	Matching subscribe.Config // zones and proximity settings of its subscriptions
 	World    string           // the world's name
 	Robots   []Robot
+	// Settings returns a robot's base, speed limits and command timeout. Nil means the defaults.
+	Settings func(robot string) config.Robot
+	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
+	Limits config.Limits
 	// Commanded is called when a command has set the motion of a robot. It may be nil.
 	Commanded func(*sim.Model)
 }
