@@ -94,11 +94,12 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/bench callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/phrase callboard/internal/procgroup callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/internal/taskbody callboard/relay",
+		"callboard":                     "callboard/bench callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/phrase callboard/internal/procgroup callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/taskbody callboard/relay",
 		"callboard/internal/demo":       "callboard/bench/twins",
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
 		"callboard/internal/check":      "callboard/internal/bundled callboard/internal/phrase",
 		"callboard/internal/experiment": "callboard/internal/cores callboard/internal/lockstep callboard/internal/rules callboard/internal/safetext",
+		"callboard/internal/scenario":   "callboard/internal/bundled",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
 		"callboard/bench":               "callboard/bench/lan callboard/bench/network callboard/bench/twins callboard/internal/cores",

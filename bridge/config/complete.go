@@ -19,7 +19,7 @@ func (c *Config) Complete() {
 		c.Broker.Data = stateDir(c.Broker.ID)
 	}
 	if c.Limits.Memory == 0 {
-		c.Limits.Memory = machineMemory() / 2
+		c.Limits.Memory = DefaultMemory()
 	}
 	if c.Registry.Mode == "" {
 		c.Registry.Mode = RegistryOne

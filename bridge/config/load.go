@@ -43,7 +43,7 @@ func Load(path string, override func(*Config)) (*Config, problem.List) {
 // Parse does as Load with the text of a file called name; relative paths in
 // it are relative to name's directory.
 func Parse(name, text string, override func(*Config)) (*Config, problem.List) {
-	c, problems := decode(name, text)
+	c, problems := decode(name, text, (*reader).document)
 	return finish(c, problems, override)
 }
 
@@ -99,7 +99,7 @@ func (c *Config) forget(before Broker) {
 }
 
 // decode reads what can be read of the text.
-func decode(name, text string) (*Config, problem.List) {
+func decode(name, text string, read func(*reader, *table, *Config)) (*Config, problem.List) {
 	c := Default()
 	src, excess := scan(name, text)
 	c.source = src
@@ -117,7 +117,7 @@ func decode(name, text string) (*Config, problem.List) {
 		return c, problem.List{syntaxProblem(name, err)}
 	}
 	r := &reader{source: src, dir: filepath.Dir(name)}
-	r.table("", document, func(t *table) { r.document(t, c) })
+	r.table("", document, func(t *table) { read(r, t, c) })
 	return c, r.problems
 }
 
@@ -169,7 +169,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("subscription_bytes", &c.Limits.SubscriptionBytes)
 	})
 	t.each("player", func(t *table) { c.Players = append(c.Players, r.player(t)) })
-	t.sub("robot", func(t *table) { c.Robots = byName(t, (*table).robot) })
+	r.scenarioTables(t, c)
 	t.each("neighbour", func(t *table) {
 		var n Neighbour
 		t.text("id", &n.ID)
@@ -224,7 +224,6 @@ func (r *reader) document(t *table, c *Config) {
 	t.sub("store", func(t *table) { c.Store = r.store(t) })
 	t.sub("fleet", func(t *table) { c.Fleet = r.fleet(t, c.Store) })
 	t.sub("gateway", func(t *table) { t.text("listen", &c.Gateway.Listen) })
-	t.sub("zones", func(t *table) { c.Zones = r.zones(t) })
 	t.each("queue", func(t *table) {
 		q := Queue{Count: 10_000, Bytes: 64 << 20, Tries: 3}
 		t.text("name", &q.Name)
@@ -233,7 +232,6 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("tries", &q.Tries)
 		c.Queues = append(c.Queues, q)
 	})
-	t.sub("proximity", c.Proximity.read)
 	t.each("token", func(t *table) { c.Tokens = append(c.Tokens, r.token(t)) })
 }
 

@@ -13,6 +13,7 @@ import (
 type reader struct {
 	source   *source
 	dir      string // that relative paths start from
+	lenient  bool   // unknown keys are warnings
 	problems problem.List
 }
 
@@ -23,6 +24,16 @@ func (r *reader) problem(key, format string, args ...any) {
 		r.problems = append(r.problems, r.source.problem(key, fmt.Sprintf(format, args...)))
 	case n == maxProblems:
 		r.problems = append(r.problems, r.source.problem(key, fmt.Sprintf("too many problems to show; expected fewer than %d", maxProblems)))
+	}
+}
+
+// warn notes something tolerable. Warnings take at most half of the list, so that
+// they cannot crowd out an error.
+func (r *reader) warn(key, text string) {
+	if len(r.problems) < maxProblems/2 {
+		p := r.source.problem(key, text)
+		p.Warning = true
+		r.problems = append(r.problems, p)
 	}
 }
 
@@ -200,17 +211,19 @@ func (t *table) each(key string, read func(*table)) {
 func (r *reader) table(path string, keys map[string]any, read func(*table)) {
 	t := &table{r: r, path: path, keys: keys}
 	read(t)
+	known := slices.Sorted(slices.Values(t.known))
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		if slices.Contains(t.known, key) {
+		if _, found := slices.BinarySearch(known, key); found {
 			continue
 		}
 		if len(r.problems) > maxProblems {
 			return
 		}
-		if near := problem.Nearest(key, t.known); near != "" {
+		if r.lenient {
+			r.warn(join(path, key), "unknown key, which is ignored; a later release may have written it")
+		} else if near := problem.Nearest(key, t.known); near != "" {
 			r.problem(join(path, key), "unknown key; expected perhaps %s", near)
 		} else {
-			known := slices.Sorted(slices.Values(t.known))
 			r.problem(join(path, key), "unknown key; expected one of %s", listed(known))
 		}
 	}

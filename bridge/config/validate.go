@@ -144,6 +144,8 @@ func certificatesProblem(path string) string {
 	return ""
 }
 
+const minMemory = 16 << 20 // bytes
+
 func (k *checks) limits() {
 	l := k.c.Limits
 	k.within("limits.condition_length", l.ConditionLength, 1, 1<<20, "characters")
@@ -153,7 +155,7 @@ func (k *checks) limits() {
 	if s := l.Inbox.Seconds; !(s > 0 && s <= 1e9) {
 		k.say("limits.inbox.seconds", fmt.Sprintf("is %v; expected more than 0 s", s))
 	}
-	k.within64("limits.memory", l.Memory, 16<<20, 1<<50, "bytes")
+	k.within64("limits.memory", l.Memory, minMemory, 1<<50, "bytes")
 	k.within64("limits.disk", l.Disk, 16<<20, 1<<50, "bytes")
 	k.within("limits.clients", l.Clients, 1, 10_000_000, "clients")
 	k.within("limits.connections", l.Connections, 1, 10_000_000, "connections")

@@ -7,12 +7,14 @@ import (
 	"io"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/scenario"
 )
 
 // program is one run of the binary: what it reads, where it writes and logs.
@@ -25,6 +27,9 @@ type program struct {
 
 	reading atomic.Bool // it only reads: it may end at once
 	reloads atomic.Bool // the command handles SIGHUP itself
+
+	scenarios scenario.Cache
+	warned    sync.Map // of the warnings that resolve has printed
 }
 
 // command is a subcommand: what urfave/cli needs, and what its help says.

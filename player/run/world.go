@@ -65,6 +65,9 @@ func (w *World) Plans() [][]byte {
 	return all
 }
 
+// ScenarioFile is the name of the file that holds a recording's zones and settings.
+const ScenarioFile = "callboard-scenario.toml"
+
 // Open returns the bytes of a file, as worldfile.Load asks for them. A name that
 // is absolute, as it was where the run was recorded, is looked for by its end.
 func (w *World) Open(name string) ([]byte, error) {

@@ -1,0 +1,184 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"callboard/cmd/callboard/internal/bundled"
+	"callboard/player/playercfg"
+	"callboard/player/problem"
+	"callboard/player/regular"
+	"callboard/player/run"
+	"callboard/sim/worldfile"
+	"callboard/worlds"
+)
+
+// maxFile bounds a file that is read whole, in bytes.
+const maxFile = 256 << 20
+
+// ReadFile reads a world, a Player configuration or a file that one of them names.
+func ReadFile(name string) ([]byte, error) { return regular.Read(name, maxFile) }
+
+// WorldName returns the name of the world in a file, as conditions see it.
+func WorldName(file string) string {
+	return strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+}
+
+// Stored returns what a recorder attaches: the world's files, then the scenario.
+func (s *Scenario) Stored() (*run.World, error) {
+	file := s.worldFile
+	for _, p := range s.Config.Players {
+		file = cmp.Or(file, p.WorldFile)
+	}
+	w, err := collectWorld(file, s.playerConfigs)
+	if err != nil {
+		return nil, fmt.Errorf("collecting the world: %w", err)
+	}
+	text, err := s.settings.Text()
+	if err != nil {
+		return nil, err
+	}
+	return Attach(cmp.Or(w, s.recordedFiles), text), nil
+}
+
+// Attach returns the files of w, which may be nil, with text as their only scenario.
+func Attach(w *run.World, text []byte) *run.World {
+	var files []run.WorldFile
+	if w != nil {
+		files = slices.DeleteFunc(slices.Clone(w.Files), func(f run.WorldFile) bool { return f.Name == run.ScenarioFile })
+	}
+	return &run.World{Files: append(files, run.WorldFile{Name: run.ScenarioFile, Data: text})}
+}
+
+// collected are the files that loading a world has read.
+type collected struct {
+	names []string          // absolute where there is a disk, in the order of reading
+	data  map[string][]byte // by name
+}
+
+// open reads a file and keeps it. What is not there may be bundled.
+func (c *collected) open(name string) ([]byte, error) {
+	data, err := ReadFile(name)
+	if misnamed, ok := errors.AsType[*problem.MisnamedError](err); ok {
+		// Store it under the name that the world uses, where a replay looks for it.
+		data, err = ReadFile(misnamed.Actual)
+		name = strings.ReplaceAll(name, `\`, "/")
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		if builtIn, missing := worlds.Open(name); missing == nil {
+			data, err = builtIn, nil
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	absolute, err := filepath.Abs(name)
+	if err != nil {
+		return nil, err
+	}
+	if _, had := c.data[absolute]; !had {
+		c.names = append(c.names, absolute)
+		c.data[absolute] = data
+	}
+	return data, nil
+}
+
+// collectWorld reads a world, or those of Player configurations, with all
+// that belongs to them.
+func collectWorld(file string, cfgs []string) (*run.World, error) {
+	if bundle, ok := bundled.Find(file); ok {
+		return collectBundled(bundle, cfgs)
+	}
+	c := &collected{data: map[string][]byte{}}
+	configured, err := c.readConfigurations(cfgs)
+	if err != nil {
+		return nil, err
+	}
+	first := slices.Clone(cfgs) // the world file, then the configurations
+	if file = cmp.Or(file, configured); file != "" {
+		_, problems := worldfile.Load(c.open, file)
+		if err := problems.First(); err != nil {
+			return nil, err
+		}
+		first = slices.Insert(first, 0, file)
+	}
+	return c.world(first)
+}
+
+// collectBundled returns the files of a bundled world. Those of Player configurations
+// go in a subfolder, since their names may be the same.
+func collectBundled(bundle worlds.Bundle, cfgs []string) (*run.World, error) {
+	_, files, err := bundled.Load(bundle)
+	if err != nil {
+		return nil, err
+	}
+	c := &collected{data: map[string][]byte{}}
+	if _, err := c.readConfigurations(cfgs); err != nil {
+		return nil, err
+	}
+	configured, err := c.world(cfgs)
+	if configured != nil {
+		for _, f := range configured.Files {
+			files = append(files, run.WorldFile{Name: "player/" + f.Name, Data: f.Data})
+		}
+	}
+	return &run.World{Files: files}, err
+}
+
+// readConfigurations collects Player configurations, and returns the first world file that they name.
+func (c *collected) readConfigurations(cfgs []string) (file string, err error) {
+	for _, name := range cfgs {
+		cfg, _ := playercfg.Load(playercfg.Config{Name: name, Open: c.open})
+		if cfg == nil {
+			return "", fmt.Errorf("cannot read %s; run callboard check %s for details", name, name)
+		}
+		if world, _, ok := cfg.Worldfile(); ok && file == "" {
+			file = world
+		}
+	}
+	return file, nil
+}
+
+// world names the files relative to the folder that has all of them.
+func (c *collected) world(first []string) (*run.World, error) {
+	if len(c.names) == 0 {
+		return nil, nil
+	}
+	root := filepath.Dir(c.names[0])
+	for _, name := range c.names {
+		for !strings.HasPrefix(name, strings.TrimSuffix(root, string(filepath.Separator))+string(filepath.Separator)) {
+			root = filepath.Dir(root)
+		}
+	}
+	order := []string{}
+	for _, name := range first {
+		absolute, err := filepath.Abs(name)
+		if err != nil {
+			return nil, err
+		}
+		order = append(order, absolute)
+	}
+	for _, name := range c.names {
+		if !slices.Contains(order, name) {
+			order = append(order, name)
+		}
+	}
+	w := &run.World{}
+	for _, name := range order {
+		data, ok := c.data[name]
+		relative, err := filepath.Rel(root, name)
+		if err != nil || !ok {
+			continue
+		}
+		if len(w.Files) == 0 && worldfile.IsROSMap(data) { // World.File finds it by this extension
+			relative = strings.TrimSuffix(relative, filepath.Ext(relative)) + ".yaml"
+		}
+		w.Files = append(w.Files, run.WorldFile{Name: filepath.ToSlash(relative), Data: data})
+	}
+	return w, nil
+}

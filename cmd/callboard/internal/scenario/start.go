@@ -1,0 +1,62 @@
+package scenario
+
+import (
+	"cmp"
+
+	"callboard/bridge/config"
+	"callboard/sim/worldfile"
+)
+
+// startPoses maps the names of a world's position models to their odometry frames.
+type startPoses map[string]*config.Start
+
+// startPosesOf returns the start poses of a world, which may be nil.
+func startPosesOf(w *worldfile.World) startPoses {
+	if w == nil {
+		return nil
+	}
+	all := startPoses{}
+	var ordinal uint32
+	for _, m := range w.All() {
+		if m.Position != nil {
+			all[m.Name] = startOf(m)
+			ordinal++
+			all[m.Name].Ordinal = ordinal
+			all[m.Auto] = cmp.Or(all[m.Auto], all[m.Name])
+		}
+	}
+	return all
+}
+
+// startOf returns the odometry frame of a position model. With gps localization,
+// Stage ignores localization_origin.
+func startOf(m *worldfile.Model) *config.Start {
+	if !m.Position.Odometry {
+		return &config.Start{GPS: true}
+	}
+	origin := m.OdometryOrigin()
+	return &config.Start{Origin: [3]float64{origin.X, origin.Y, origin.A}}
+}
+
+// addStartPoses gives the robots of all Player servers their start poses, from the
+// world file of their Player configuration or else from the scenario's world. A world
+// that does not load has none.
+func (s *Scenario) addStartPoses() {
+	loaded := map[string]startPoses{}
+	for i := range s.Config.Players {
+		p := &s.Config.Players[i]
+		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
+			w, _ := worldfile.Load(ReadFile, p.WorldFile)
+			loaded[p.WorldFile] = startPosesOf(w)
+		}
+		starts := loaded[p.WorldFile]
+		if p.WorldFile == "" && (p.World == "" || p.World == s.Name) {
+			starts = s.starts
+		}
+		p.Settings = s.Config.Settings(*p)
+		for name, r := range p.Settings {
+			r.Start = starts[cmp.Or(r.Model, name)]
+			p.Settings[name] = r
+		}
+	}
+}
