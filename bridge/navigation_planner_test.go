@@ -123,20 +123,21 @@ func TestCancelWithPlayersPlanners(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := navigator(t, withPlanner(t, robot), "")
+			p.say(`{"op":"subscribe","topic":"/odom_0"}`)
 			if robot.State().Powered {
 				t.Error("reading the robot switched its motors on")
 			}
 			p.say(moveBaseGoal("far", 9))
-			p.speed("/odom", 0.5)
+			p.speed("/odom_0", 0.5)
 			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
 			if p.goalEnds("far", 2, "canceled"); robot.State().Moving() {
 				t.Errorf("the goal is canceled, and the robot is %+v", robot.State())
 			}
-			p.stands("/odom")
+			p.stands("/odom_0")
 			p.say(`{"op":"publish","topic":"/move_base_simple/goal","msg":{"header":{"frame_id":"map"},"pose":{"position":{"x":9},"orientation":{"w":1}}}}`)
-			p.speed("/odom", 0.5)
+			p.speed("/odom_0", 0.5)
 			p.say(`{"op":"publish","topic":"/move_base/cancel"}`)
-			p.stands("/odom")
+			p.stands("/odom_0")
 			if robot.Wavefront {
 				p.say(moveBaseGoal("outside", 50))
 				p.goalEnds("outside", 4, "no path")
