@@ -94,11 +94,11 @@ var siblings = map[string]map[string]string{
 		"web":                "js",
 	},
 	"cmd": {
-		"callboard":                     "callboard/bench callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/phrase callboard/internal/procgroup callboard/internal/readingtext callboard/internal/rules callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/taskbody callboard/relay",
+		"callboard":                     "callboard/bench callboard/internal/bundled callboard/internal/chart callboard/internal/check callboard/internal/cores callboard/internal/demo callboard/internal/experiment callboard/internal/phrase callboard/internal/procgroup callboard/internal/readingtext callboard/internal/runs callboard/internal/safetext callboard/internal/scanmap callboard/internal/scenario callboard/internal/taskbody callboard/relay",
 		"callboard/internal/demo":       "callboard/bench/twins",
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
 		"callboard/internal/check":      "callboard/internal/bundled callboard/internal/phrase",
-		"callboard/internal/experiment": "callboard/internal/cores callboard/internal/lockstep callboard/internal/rules callboard/internal/safetext",
+		"callboard/internal/experiment": "callboard/internal/cores callboard/internal/lockstep callboard/internal/safetext callboard/internal/scenario",
 		"callboard/internal/scenario":   "callboard/internal/bundled",
 		"callboard/internal/lockstep":   "callboard/internal/procgroup",
 		"callboard/relay":               "callboard/internal/taskbody",
@@ -123,11 +123,12 @@ var siblings = map[string]map[string]string{
 		"simdriver": ". worldfile",
 	},
 	"subscribe": {
-		".":         "condition internal/temporal protocol proximity view",
-		"condition": "condition/internal/notation internal/temporal protocol view",
-		"query":     ". condition protocol proximity view",
-		"protocol":  "internal/decimal protocol/cbor",
-		"view":      "internal/decimal protocol proximity",
+		".":              "condition internal/temporal protocol proximity view",
+		"condition":      "condition/internal/notation internal/temporal protocol view",
+		"query":          ". condition internal/judge protocol proximity view",
+		"internal/judge": ". condition protocol view",
+		"protocol":       "internal/decimal protocol/cbor",
+		"view":           "internal/decimal protocol proximity",
 	},
 }
 

@@ -117,9 +117,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 // reportExceeded notifies the owner, once, that a memory limit was reached.
 func (h *history) reportExceeded() {
 	s, sub := h.session, h.entry.sub
-	if h.exceeded != "" && !s.mute && s.config.Failed != nil && h.entry.report(reportedCost) {
+	if h.exceeded != "" && !s.mute && s.config.Failed != nil && (s.config.FailsEach || h.entry.report(reportedCost)) {
 		s.counts.failures++
-		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly})
+		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly, Time: s.env.Time})
 	}
 }
 

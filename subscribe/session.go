@@ -22,6 +22,9 @@ type SessionConfig struct {
 	// Failed is told once per subscription that its condition, or a selected
 	// expression, failed while it ran; nil means nobody is told.
 	Failed func(Failure)
+	// FailsEach has Failed called for this robot even if it has been for another, and
+	// perhaps repeatedly. Default: once per subscription, for all robots together.
+	FailsEach bool
 	// Bare leaves Matched.Reading nil: nobody wants the reading itself.
 	Bare bool
 	// Initial tests a new subscription on the latest readings if it asks for that
@@ -43,6 +46,7 @@ type Failure struct {
 	ID      string
 	Message string
 	Code    protocol.Code // TooCostly if history reached a memory limit; else empty
+	Time    float64       // s, of the reading
 }
 
 // Session tests the readings of one robot, across reconnections. All methods

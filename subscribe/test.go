@@ -174,8 +174,8 @@ func (s *Session) fail(g *group) {
 
 // failed informs a subscription's owner that it failed, unless it has done so.
 func (s *Session) failed(e *entry, message string) {
-	if s.config.Failed != nil && e.report(reportedError) {
-		s.config.Failed(Failure{Key: e.key, ID: e.sub.Spec.ID, Message: message})
+	if s.config.Failed != nil && (s.config.FailsEach || e.report(reportedError)) {
+		s.config.Failed(Failure{Key: e.key, ID: e.sub.Spec.ID, Message: message, Time: s.env.Time})
 	}
 }
 

@@ -61,9 +61,10 @@ type Result struct {
 	First, Last   float64 // s, least and greatest time of them; NaN is none
 	Problems      uint64
 	Warnings      uint64
-	Lost          uint64   // messages that recorders told they missed
-	Lacking       bool     // a recorder missed some, without telling how many
-	Caveats       []string // see query.Run.Warnings
+	Lost          uint64        // messages that recorders told they missed
+	Lacking       bool          // a recorder missed some, without telling how many
+	Caveats       []string      // see query.Run.Warnings
+	Verdict       query.Verdict // on the query's rules and measures
 }
 
 // Search is a search that may run.
@@ -157,9 +158,11 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 
 // finish sums up.
 func (s *Search) finish() *Result {
+	var robots []*query.Robot
 	for _, r := range s.order {
-		s.result.Robots = append(s.result.Robots, r.Tally())
+		s.result.Robots, robots = append(s.result.Robots, r.Tally()), append(robots, r.Robot)
 	}
+	s.result.Verdict = s.config.Query.Verdict(robots, s.config.Query.End(s.result.Last))
 	query.Sort(s.result.Robots)
 	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures

@@ -9,13 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/config"
 	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/check"
-	"callboard/cmd/callboard/internal/rules"
+	"callboard/cmd/callboard/internal/runs"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
 	"callboard/player/replay"
-	"callboard/player/run"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
@@ -35,12 +33,14 @@ the notifications that watch would have printed live with the same options. Resu
 are in recording order, regardless of the number of CPUs. Problems in a file are
 reported on stderr, and the search continues.
 
-Multiple files are merged by timestamp. NAME=FILE renames the robot in a file, or
-adds the prefix NAME- if the file has several robots. Data before --from is still read.
+Multiple files are merged by timestamp. If two cover the same time of one robot, each
+is searched by itself, and results name the file. NAME=FILE renames the robot in a file,
+or adds the prefix NAME- if the file has several robots. Data before --from is still read.
 
 Without --select, --csv prints the latest values of each interface in the condition.
---summary reports how often and how long the condition was true. --plot draws a
-timeline of matches, the selected values and the robots' paths.
+--summary reports how often and how long the condition was true. --episodes lists each
+interval in which it was, with the range of each --select. --plot draws a timeline
+of matches, the selected values and the robots' paths.
 
 --never and --eventually take the place of CONDITION. The command then prints the
 outcome of each rule, and exits with status 1 unless all pass.
@@ -52,6 +52,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query monday.log tuesday.mcap 'position.stall' --robot 'r*' --json",
 			"callboard query run.log 'sonar.min < 1' --select x=position.x --select y=position.y --csv",
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
+			"callboard query run.log 'laser.min < 0.5' --select laser.min --episodes",
 			"callboard query run.log --never 'position.speed > 2'",
 		},
 		flags: slices.Concat([]cli.Flag{
@@ -62,20 +63,30 @@ Run callboard help conditions for the condition language.`,
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
 			&cli.GenericFlag{Name: "to", Value: to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
-			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary one JSON object per line"},
+			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary, --episodes\nor rules, one JSON object per line"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
+			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			required := rules.New(textsOf(c, "never"), textsOf(c, "eventually"))
-			if err := filesAndCondition(args); err != nil && required == nil {
+			judges := c.IsSet("never") || c.IsSet("eventually")
+			if err := filesAndCondition(args); err != nil && !judges {
 				return err
 			}
-			q := &querier{p: p, rules: required, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), plot: c.String("plot"), world: c.String("world"), from: from.v, to: to.v}
+			q := &querier{
+				p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
+				inputs: scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world")},
+				from:   from.v, to: to.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
+			}
+			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
+				if q.episodes && c.IsSet(flag) {
+					return usagef("--%s cannot be combined with --episodes", flag)
+				}
+			}
 			if quick && q.plot != "" {
 				return fmt.Errorf("--plot is %w", errLeftOut)
 			}
@@ -83,16 +94,13 @@ Run callboard help conditions for the condition language.`,
 				return usagef("--json and --csv cannot be combined")
 			}
 			var err error
-			if required != nil {
+			if judges {
 				err = q.askRules(c, hold.v)
 			} else {
 				err = q.ask(c, args[len(args)-1], minInterval, hold)
 				args = args[:len(args)-1]
 			}
 			if err != nil {
-				return err
-			}
-			if err := q.settings(c.String("config")); err != nil {
 				return err
 			}
 			defer q.close()
@@ -118,19 +126,47 @@ func filesAndCondition(args []string) error {
 
 // querier is a query that is carried out.
 type querier struct {
-	p                  *program
-	json, csv, summary bool
-	plot, world        string
-	from, to           replay.Point
+	p                            *program
+	json, csv, summary, episodes bool
+	plot                         string
+	inputs                       scenario.Inputs // without the recordings
+	from, to                     replay.Point
+	robots, devices              []string // patterns
 
-	rules      []rules.Rule
-	settingsOf *config.Config
-	robots     *recordedRobots
-	asked      []protocol.Subscription
-	names      []string // that are selected, in order
-	sources    []search.Source
-	query      *query.Query
-	faults     faults
+	rules   []query.Rule
+	asked   []protocol.Subscription
+	names   []string // that are selected, in order
+	files   []scenario.Recording
+	several bool // results name their file
+	apart   bool // the files are separate runs
+
+	// These belong to the run that is being searched.
+	number   int
+	current  runs.Run
+	scenario *scenario.Scenario
+	query    *query.Query
+
+	out         *queryOutput
+	faults      faults
+	summaryRows []summaryRow
+	episodeRows []episodeRow
+	broken      bool // a rule did not pass
+}
+
+// label returns the name of the run's file, if there are several runs.
+func (q *querier) label() string {
+	if q.apart {
+		return q.current.Name()
+	}
+	return ""
+}
+
+// fileOf returns the name of the file with a robot's reading, if there are several files.
+func (q *querier) fileOf(robot string, time float64) string {
+	if q.several {
+		return q.current.FileOf(robot, time)
+	}
+	return ""
 }
 
 // ask makes the subscriptions of the flags.
@@ -172,50 +208,68 @@ func momentOf(p replay.Point, first float64) *float64 {
 	return &p.Seconds
 }
 
-// settings takes zones, limits and robots of a configuration.
-func (q *querier) settings(file string) (err error) {
-	settings, problems := config.Load(file, nil)
-	if err := problems.Err(); err != nil && file != "" {
-		return &problemsError{lines: problems.Lines(false)}
-	}
-	q.settingsOf = settings
-	q.robots, err = newRecordedRobots(settings, q.world)
-	return err
-}
-
 func (q *querier) run(ctx context.Context, files []string) error {
-	if err := q.open(ctx, files); err != nil {
+	all, err := q.open(ctx, files)
+	if err != nil {
 		return err
 	}
+	q.several, q.apart = len(q.files) > 1, len(all) > 1
+	if q.apart && q.plot != "" {
+		return usagef("--plot draws one run, and these files cover the same time of a robot; rename the robots with NAME=FILE")
+	} else if q.apart {
+		fmt.Fprintf(q.p.stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs\n", len(all))
+	}
+	for q.number, q.current = range all {
+		if err := q.search(ctx); err != nil && q.apart {
+			return fmt.Errorf("%s: %w", q.label(), err)
+		} else if err != nil {
+			return err
+		}
+	}
+	switch {
+	case q.broken:
+		return errQuiet
+	case q.summary:
+		return q.printSummary()
+	case q.episodes:
+		return q.printEpisodes()
+	}
+	return nil
+}
+
+// search searches the current run.
+func (q *querier) search(ctx context.Context) error {
 	first, err := q.begin(ctx)
 	if err != nil {
 		return err
 	}
-	out, err := q.compile(first)
-	if err != nil {
+	if err := q.compile(first); err != nil {
 		return err
 	}
 	drawn, err := q.drawing()
 	if err != nil {
 		return err
 	}
-	c := search.Config{Sources: q.sources, Query: q.query, Problem: func(p *problem.Problem) { q.faults.add(q.p, p) }, Format: out.format, Write: out.write}
+	var found episodes
+	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: func(p *problem.Problem) { q.faults.add(q.p, p) }, Format: q.out.format, Write: q.out.write}
 	if drawn != nil {
 		c.Sink = drawn.Sink
+	} else if q.episodes {
+		c.Sink = found.sink
 	}
 	s, err := search.New(c)
 	if err != nil {
 		return err
 	}
-	done := q.p.progress("reading", !out.lines(), func(took time.Duration) string {
+	done := q.p.progress("reading", !q.out.lines(), func(took time.Duration) string {
 		read, all := s.Consumed()
 		return bytesText(read, all, took)
 	})
 	result, err := s.Run(ctx)
 	done()
-	err = errors.Join(err, out.end())
+	err = errors.Join(err, q.out.end())
 	q.faults.end(q.p)
-	if err != nil {
+	if q.faults = (faults{}); err != nil {
 		return err
 	}
 	if from := momentOf(q.from, first); from != nil && *from > result.Last {
@@ -225,146 +279,75 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	if err := q.answerable(ctx, result); err != nil {
 		return err
 	}
-	if q.rules != nil {
-		return q.verdicts(result, momentOf(q.to, first))
-	}
-	if q.summary {
-		if err := q.summarise(result); err != nil {
-			return err
-		}
-	}
+	q.out.written += result.Notifications
+	q.addSummary(result)
+	q.addEpisodes(found.all)
 	if drawn != nil {
 		return drawn.Save(q.plot, result.First, result.Last)
+	} else if q.rules != nil {
+		return q.verdicts(result.Verdict)
 	}
 	return nil
-}
-
-// open opens the files.
-func (q *querier) open(ctx context.Context, files []string) error {
-	for _, arg := range files {
-		name, path := namedFile(arg)
-		f, err := run.Open(path)
-		if err != nil {
-			return fileError(path, err)
-		}
-		f.Until(ctx)
-		if name == "" && q.has(path) {
-			f.Close()
-			return usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
-		}
-		source := search.Source{File: f}
-		q.sources = append(q.sources, source)
-		q.robots.add(f)
-		if name == "" {
-			continue
-		}
-		survey, err := q.p.survey(ctx, f)
-		if err != nil {
-			return err
-		}
-		several := len(survey.Robots) > 1
-		q.sources[len(q.sources)-1].Name = func(robot string) string {
-			if several {
-				return name + "-" + robot
-			}
-			return name
-		}
-		q.robots.rename(survey.Robots, q.sources[len(q.sources)-1].Name)
-	}
-	return nil
-}
-
-// has reports whether a file is open already under the robots' own names.
-func (q *querier) has(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && slices.ContainsFunc(q.sources, func(s search.Source) bool {
-		other, err := os.Stat(s.File.Name())
-		return err == nil && s.Name == nil && os.SameFile(info, other)
-	})
-}
-
-func (q *querier) close() {
-	for _, s := range q.sources {
-		s.File.Close()
-	}
-}
-
-// begin finds the time of the first message.
-func (q *querier) begin(ctx context.Context) (first float64, err error) {
-	for i, s := range q.sources {
-		t, found, err := search.First(ctx, s.File)
-		switch {
-		case err != nil:
-			return 0, err
-		case !found:
-			survey, err := q.p.survey(ctx, s.File)
-			if err != nil {
-				return 0, err
-			}
-			return 0, check.NoMessages(s.File, survey)
-		case i == 0 || t < first:
-			first = t
-		}
-	}
-	return first, nil
 }
 
 // compile compiles the conditions, and says how to print what is found.
-func (q *querier) compile(first float64) (*queryOutput, error) {
+func (q *querier) compile(first float64) (err error) {
+	m := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Zones: q.settingsOf.Zones, ConditionLength: q.settingsOf.Limits.ConditionLength,
-		HistoryMemory: q.settingsOf.Limits.History(),
-		From:          momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.plot != "", Annotate: q.robots.annotate,
-		Proximity: q.settingsOf.Proximity.Stage(),
+		Subscriptions: q.asked, Rules: q.rules, Annotate: q.scenario.Annotate,
+		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
+		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.episodes || q.plot != "",
 	}
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition, view.KindLaser}
 	}
-	out := &queryOutput{p: q.p, several: len(q.asked) > 1}
+	kind := printNothing
 	switch {
-	case q.rules != nil:
-		c.Bare = true
-	case q.csv && !q.summary:
-		out.kind = printCSV
-		c.Bare = true
-	case q.json && !q.summary:
-		out.kind = printJSON
-	case q.summary || q.plot != "":
-		c.Bare = true
-	default:
-		out.kind = printLines
+	case q.rules != nil || q.summary || q.episodes:
+	case q.csv:
+		kind = printCSV
+	case q.json:
+		kind = printJSON
+	case q.plot == "":
+		kind = printLines
 	}
-	var err error
+	c.Bare = kind == printNothing || kind == printCSV
 	if q.query, err = query.New(c); err != nil {
-		return nil, q.wrong(err)
+		return q.wrong(err)
 	}
-	for i := range len(c.Subscriptions) - len(q.rules) { // the rules' probes would repeat the warnings
-		for _, warning := range q.query.Warnings(i) {
+	if q.number == 0 {
+		q.out = &queryOutput{p: q.p, kind: kind, several: len(q.asked) > 1, columns: q.names}
+		warnings := q.query.RuleWarnings()
+		for i := range q.asked {
+			warnings = append(warnings, q.query.Warnings(i)...)
+		}
+		for _, warning := range warnings {
 			fmt.Fprintf(q.p.stderr, "warning: %s\n", warning)
 		}
 	}
-	if out.kind == printCSV {
-		if len(q.names) == 0 {
-			if err := q.selectAll(&c, out); err != nil {
-				return nil, err
-			}
+	if kind == printCSV && len(q.names) == 0 {
+		if err := q.selectAll(&c, q.out); err != nil {
+			return err
 		}
-		out.columns = q.names
 	}
-	return out, out.begin()
+	if q.out.file = q.label(); q.number > 0 {
+		return nil
+	}
+	return q.out.begin()
 }
 
 // selectAll selects what a table has when nothing is chosen: all single values
 // of what the conditions name. Of a condition that names nothing, the reading.
 func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
+	out.columns = nil
 	for _, k := range q.query.Kinds() {
-		q.names = append(q.names, scalars(k)...)
+		out.columns = append(out.columns, scalars(k)...)
 	}
-	if len(q.names) == 0 {
+	if len(out.columns) == 0 {
 		c.Bare, out.readings = false, true
 	}
 	selected := map[string]string{}
-	for _, name := range q.names {
+	for _, name := range out.columns {
 		selected[name] = name
 	}
 	c.Subscriptions = slices.Clone(q.asked)
@@ -382,6 +365,9 @@ func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
 
 // wrong shows where a condition is wrong.
 func (q *querier) wrong(err error) error {
+	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+		return wrongRule(bad)
+	}
 	var problem *query.Problem
 	if !errors.As(err, &problem) {
 		return err

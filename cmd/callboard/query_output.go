@@ -34,6 +34,9 @@ type queryOutput struct {
 	columns  []string // of a table: what is selected
 	readings bool     // of a table: the readings are its last column
 
+	file    string // of the run; "" if there is only one
+	written uint64 // notifications of earlier runs
+
 	out     *bufio.Writer
 	head    []byte // of a notify object
 	printer *notificationPrinter
@@ -62,6 +65,9 @@ func (o *queryOutput) begin() error {
 		}
 		if o.readings {
 			line = append(line, ",reading"...)
+		}
+		if o.file != "" {
+			line = append(line, ",file"...)
 		}
 		_, err := o.out.Write(append(line, '\n'))
 		return err
@@ -92,10 +98,16 @@ func (o *queryOutput) write(seq uint64, text []byte) error {
 	if o.kind == printNothing {
 		return nil
 	}
+	if seq += o.written; o.kind == printLines && o.file != "" {
+		o.out.WriteString(safetext.Line(o.file) + ": ")
+	}
 	switch {
 	case o.kind == printJSON:
 		o.out.Write(o.head)
 		o.out.Write(strconv.AppendUint(nil, seq, 10))
+		if o.file != "" {
+			o.out.Write(protocol.AppendText([]byte(`,"file":`), o.file))
+		}
 		o.out.Write(text)
 	case o.kind == printCSV:
 		number := strconv.AppendUint(nil, seq, 10)
@@ -154,6 +166,9 @@ func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
 		}
 		if o.readings {
 			dst = appendCell(append(dst, ','), safetext.Line(string(n.Reading)))
+		}
+		if o.file != "" {
+			dst = appendCell(append(dst, ','), safetext.Cell(o.file))
 		}
 		dst = append(dst, '\n')
 	}

@@ -7,10 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/chart"
 	"callboard/sim"
-	"callboard/sim/worldfile"
 )
 
 // drawing prepares for the picture; nil if none is asked for.
@@ -32,11 +30,11 @@ func (q *querier) drawing() (*chart.Chart, error) {
 			c.Values = append(c.Values, chart.Value{Name: name, Expression: text})
 		}
 	}
-	w, err := q.recordedWorld()
-	if err != nil {
-		return nil, err
-	}
-	if w != nil {
+	if q.scenario.World != nil {
+		w, err := sim.New(sim.Config{World: q.scenario.World})
+		if err != nil {
+			return nil, err
+		}
 		c.Walls = w.Still()
 	} else {
 		c.Walls = q.recordedPlan()
@@ -47,10 +45,10 @@ func (q *querier) drawing() (*chart.Chart, error) {
 
 // recordedPlan returns the first floor plan that is stored without a world file.
 func (q *querier) recordedPlan() (walls []sim.Outline) {
-	for _, s := range q.sources {
+	for _, s := range q.current.Sources {
 		w, err := s.File.World()
 		if err != nil || w == nil || len(w.Plans()) == 0 {
-			continue // recordedWorld has reported the error
+			continue // the scenario has reported the error
 		}
 		var plan floorPlan
 		if err := json.Unmarshal(w.Plans()[0], &plan); err != nil {
@@ -72,30 +70,4 @@ func (q *querier) recordedPlan() (walls []sim.Outline) {
 		return walls
 	}
 	return nil
-}
-
-// recordedWorld returns the world to draw in, nil if there is none.
-func (q *querier) recordedWorld() (*sim.World, error) {
-	open, name := bundled.Resolve(openFile, q.world)
-	if name == "" {
-		for _, s := range q.sources {
-			w, err := s.File.World()
-			if err != nil {
-				fmt.Fprintf(q.p.stderr, "callboard query: %v; the picture is drawn without its world\n", err)
-				continue
-			}
-			if w != nil && w.File() != "" {
-				open, name = w.Open, w.File()
-				break
-			}
-		}
-	}
-	if name == "" {
-		return nil, nil
-	}
-	file, problems := worldfile.Load(open, name)
-	if err := q.p.problems(problems); err != nil {
-		return nil, err
-	}
-	return sim.New(sim.Config{World: file})
 }

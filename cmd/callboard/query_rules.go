@@ -1,23 +1,20 @@
 package main
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"os"
 	"time"
 
-	"callboard/bridge/search"
-	"callboard/cmd/callboard/internal/rules"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )
 
-// askRules subscribes to each rule's condition, and then to a probe for each that
-// matches whenever the condition can be evaluated.
+// askRules makes the rules of the flags.
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
-	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "plot"} {
+	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
 		if c.IsSet(flag) {
 			return usagef("--%s cannot be combined with --never or --eventually", flag)
 		}
@@ -29,90 +26,63 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
 		return usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
 	}
-	var probes []protocol.Subscription
+	q.rules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
 	for _, rule := range q.rules {
-		sub, err := subscription(c, rule.Condition, 0, hold)
-		if err != nil {
+		if _, err := subscription(c, rule.When, 0, hold); err != nil {
 			return err
 		}
-		sub.ID = rule.ID
-		q.asked = append(q.asked, sub)
-		sub.ID, sub.For, sub.Condition = "probe-"+rule.ID, 0, "("+rule.Condition+"\n) ? true : true"
-		probes = append(probes, sub)
 	}
-	q.asked = append(q.asked, probes...)
 	return nil
 }
 
-// ruleRow is a rule that passed, or one robot's failure.
+// ruleRow is a rule that passed or was not tested, or one robot's failure.
 type ruleRow struct {
-	Rule    string   `json:"rule"`
-	Outcome string   `json:"outcome"` // pass, fail, or error if it was never evaluated
-	Robot   string   `json:"robot,omitempty"`
-	Time    *float64 `json:"time,omitempty"`
+	Rule    string        `json:"rule"`
+	Outcome query.Outcome `json:"outcome"`
+	Robot   string        `json:"robot,omitempty"`
+	Time    *float64      `json:"time,omitempty"`
+	Message string        `json:"message,omitempty"` // of an error
+	File    string        `json:"file,omitempty"`    // if there are several
+
+	text string
 }
 
-// ruleRows judges rule number i.
-func (q *querier) ruleRows(i int, r *search.Result, end float64) (rows []ruleRow) {
-	rule, judge := q.rules[i], rules.NewJudge(q.rules[i:i+1])
-	var robots []string
-	evaluated := false
-	for _, robot := range r.Robots {
-		if !q.query.WantsRobot(robot.Robot) {
-			continue
-		}
-		robots = append(robots, robot.Robot)
-		held, probe := robot.Conditions[i], robot.Conditions[len(q.rules)+i]
-		if held.Notifications > 0 {
-			judge.Held(rule.ID, robot.Robot, held.First)
-		}
-		evaluated = evaluated || held.Notifications+probe.Notifications > 0
-	}
-	if !evaluated {
-		return []ruleRow{{Rule: rule.String(), Outcome: "error"}}
-	}
-	for _, f := range judge.Failures(robots, end) {
-		rows = append(rows, ruleRow{rule.String(), "fail", f.Robot, &f.Time})
+func (q *querier) ruleRows(r *query.Result) (rows []ruleRow) {
+	row := ruleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), text: r.Reason}
+	for _, f := range r.Failures {
+		row.Robot, row.Time, row.File, row.text = f.Robot, &f.Time, q.fileOf(f.Robot, f.Time), r.Explain(f, fmt.Sprintf("%.3f", f.Time))
+		rows = append(rows, row)
 	}
 	if rows == nil {
-		return []ruleRow{{Rule: rule.String(), Outcome: "pass"}}
+		return []ruleRow{row}
 	}
 	return rows
 }
 
-// verdicts prints the outcome of each rule, and fails unless all pass.
-func (q *querier) verdicts(r *search.Result, to *float64) (failed error) {
-	end := r.Last
-	if to != nil {
-		end = min(end, *to)
+// verdicts prints the outcome of each rule.
+func (q *querier) verdicts(v query.Verdict) (err error) {
+	if q.csv && q.number == 0 {
+		q.csvRow(q.withFile(q.several, "file", "rule", "outcome", "robot", "time")...)
 	}
-	if q.csv {
-		q.csvRow("rule", "outcome", "robot", "time")
-	}
-	for i, rule := range q.rules {
-		for _, row := range q.ruleRows(i, r, end) {
-			if row.Outcome != "pass" {
-				failed = errQuiet
-			}
+	for i := range v.Rules {
+		q.broken = q.broken || v.Rules[i].Outcome != query.Pass
+		for _, row := range q.ruleRows(&v.Rules[i]) {
 			switch {
 			case q.json:
-				out := json.NewEncoder(q.p.stdout)
-				out.SetEscapeHTML(false)
-				if err := out.Encode(row); err != nil {
-					return err
-				}
+				err = cmp.Or(err, q.jsonRow(row))
 			case q.csv:
-				q.csvRow(safetext.Cell(row.Rule), row.Outcome, safetext.Cell(row.Robot), numberCell(row.Time))
-			case row.Outcome == "pass":
-				fmt.Fprintf(q.p.stdout, "pass   %s\n", row.Rule)
-			case row.Outcome == "error":
-				fmt.Fprintf(q.p.stdout, "error  %s: no reading could be tested\n", row.Rule)
-			case rule.Kind == rules.Never:
-				fmt.Fprintf(q.p.stdout, "fail   %s: held for %s at %.3f s\n", row.Rule, safetext.Line(row.Robot), *row.Time)
+				q.csvRow(q.withFile(q.several, safetext.Cell(row.File), safetext.Cell(row.Rule), string(row.Outcome), safetext.Cell(row.Robot), numberCell(row.Time))...)
 			default:
-				fmt.Fprintf(q.p.stdout, "fail   %s: had not held for %s by %.3f s\n", row.Rule, safetext.Line(row.Robot), *row.Time)
+				line := fmt.Sprintf("%-6s %s", row.Outcome, row.Rule)
+				if row.text != "" {
+					line += ": " + row.text
+				}
+				if row.File != "" {
+					line += " (" + row.File + ")"
+				}
+				fmt.Fprintln(q.p.stdout, safetext.Line(line))
 			}
 		}
 	}
-	return failed
+	return err
 }

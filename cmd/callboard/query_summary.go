@@ -1,7 +1,7 @@
 package main
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -11,10 +11,8 @@ import (
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/phrase"
-	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player/problem"
 	"callboard/subscribe"
-	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
 )
@@ -30,6 +28,7 @@ type summaryRow struct {
 	Held        float64  `json:"held"`  // s, in all
 	Longest     float64  `json:"longest"`
 	LongestFrom *float64 `json:"longest_from"`
+	File        string   `json:"file,omitempty"` // if there are several runs
 }
 
 func newSummaryRow(id, robot string, c *query.Count) summaryRow {
@@ -46,9 +45,13 @@ func newSummaryRow(id, robot string, c *query.Count) summaryRow {
 // allRobots stands for all robots in a summary.
 const allRobots = "*"
 
-// summarise prints how often and how long conditions held.
-func (q *querier) summarise(r *search.Result) error {
-	var rows []summaryRow
+// addSummary notes how often and how long conditions held in a run.
+func (q *querier) addSummary(r *search.Result) {
+	add := func(id, robot string, c *query.Count) {
+		row := newSummaryRow(id, robot, c)
+		row.File = q.label()
+		q.summaryRows = append(q.summaryRows, row)
+	}
 	for i, s := range q.asked {
 		var all query.Count
 		robots := 0
@@ -59,55 +62,38 @@ func (q *querier) summarise(r *search.Result) error {
 			c := &r.Robots[k].Conditions[i]
 			all.Add(*c)
 			robots++
-			rows = append(rows, newSummaryRow(s.ID, r.Robots[k].Robot, c))
+			add(s.ID, r.Robots[k].Robot, c)
 		}
 		if robots != 1 {
-			rows = append(rows, newSummaryRow(s.ID, allRobots, &all))
+			add(s.ID, allRobots, &all)
 		}
 	}
-	if q.csv {
-		q.csvRow("condition", "robot", "count", "first", "last", "spans", "held", "longest", "longest_from")
-		for _, row := range rows {
-			q.csvRow(safetext.Cell(row.ID), safetext.Cell(row.Robot), fmt.Sprint(row.Count), numberCell(row.First), numberCell(row.Last),
-				fmt.Sprint(row.Spans), numberCell(&row.Held), numberCell(&row.Longest), numberCell(row.LongestFrom))
-		}
-		return nil
-	}
-	if q.json {
-		for _, row := range rows {
-			line, err := json.Marshal(row)
-			if err != nil {
-				return fmt.Errorf("the summary: %w", err)
-			}
-			fmt.Fprintln(q.p.stdout, string(line))
-		}
-		return nil
-	}
-	t := table{headings: []string{"CONDITION", "ROBOT", "COUNT", "FIRST", "LAST", "SPANS", "HELD", "LONGEST", "FROM"},
-		right: map[int]bool{2: true, 3: true, 4: true, 5: true, 6: true, 7: true, 8: true},
-		spare: []int{8, 7, 4, 3}}
-	for _, row := range rows {
-		t.add(row.ID, row.Robot, fmt.Sprint(row.Count), moment(row.First), moment(row.Last), fmt.Sprint(row.Spans),
-			fmt.Sprintf("%.3f", row.Held), fmt.Sprintf("%.3f", row.Longest), moment(row.LongestFrom))
-	}
-	if !q.p.terminal(q.p.stdout) {
-		t.lines(q.p.stdout, "summary")
-		return nil
-	}
-	q.p.printTable(&t)
-	return nil
 }
 
-func moment(t *float64) string {
-	if t == nil {
-		return "-"
+func (q *querier) printSummary() (err error) {
+	from := "from"
+	if q.csv {
+		from = "longest_from"
 	}
-	return fmt.Sprintf("%.3f", *t)
+	out := q.newRows("summary", q.withFile(q.apart, "file", "condition", "robot", "count", "first", "last", "spans", "held", "longest", from), 2, 9)
+	out.table.spare = []int{8, 7, 4, 3}
+	for _, row := range q.summaryRows {
+		cells := []any{row.ID, row.Robot, row.Count, row.First, row.Last, row.Spans, &row.Held, &row.Longest, row.LongestFrom}
+		if q.apart {
+			cells = append(cells, row.File)
+		}
+		err = cmp.Or(err, out.add(row, cells...))
+	}
+	out.end()
+	return err
 }
 
 // tell prints what people should know of a search.
 func (q *querier) tell(r *search.Result) {
 	note := func(format string, values ...any) {
+		if q.apart {
+			format, values = "%s: "+format, append([]any{q.label()}, values...)
+		}
 		fmt.Fprintf(q.p.stderr, "callboard query: "+format+"\n", values...)
 	}
 	for _, f := range r.Failures {
@@ -131,22 +117,22 @@ func (q *querier) tell(r *search.Result) {
 			}
 		}
 	}
-	for _, s := range q.sources {
+	for _, s := range q.current.Sources {
 		for _, topic := range s.File.Objects() {
 			fmt.Fprintf(q.p.stderr, "%s: warning: %s\n", s.File.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	q.unmatchedRobots(r)
 	if tested == 0 {
-		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), robotsAsked(q.asked), q.there())
-	} else if patterns := q.asked[0].Devices; r.Notifications == 0 && !q.anyDevice(patterns) {
+		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), q.robotsAsked(), q.there())
+	} else if patterns := q.devices; r.Notifications == 0 && !q.anyDevice(patterns) {
 		note("--device %s matches no device; %s", strings.Join(patterns, ", "), q.there())
 	}
 }
 
 // anyDevice reports whether the patterns name a device that the files begin with.
 func (q *querier) anyDevice(patterns []string) bool {
-	for _, s := range q.sources {
+	for _, s := range q.current.Sources {
 		list, err := s.File.Begins()
 		if err != nil {
 			return true // told by the search
@@ -163,7 +149,7 @@ func (q *querier) anyDevice(patterns []string) bool {
 // there returns what the files begin with.
 func (q *querier) there() string {
 	var robots, devices []string
-	for _, s := range q.sources {
+	for _, s := range q.current.Sources {
 		list, err := s.File.Begins()
 		if err != nil {
 			continue // told by the search
@@ -194,13 +180,13 @@ func (q *querier) reads() []string {
 	return names
 }
 
-func robotsAsked(subs []protocol.Subscription) string {
+func (q *querier) robotsAsked() string {
 	who := "any robot"
-	if len(subs[0].Robots) > 0 {
-		who = strings.Join(subs[0].Robots, ", ")
+	if len(q.robots) > 0 {
+		who = strings.Join(q.robots, ", ")
 	}
-	if len(subs[0].Devices) > 0 {
-		who += ", device " + strings.Join(subs[0].Devices, ", ")
+	if len(q.devices) > 0 {
+		who += ", device " + strings.Join(q.devices, ", ")
 	}
 	return who
 }
@@ -259,26 +245,9 @@ func (f *faults) end(p *program) {
 	}
 }
 
-// csvRow prints one row of CSV.
-func (q *querier) csvRow(cells ...string) {
-	var line []byte
-	for _, cell := range cells {
-		line = append(appendCell(line, cell), ',')
-	}
-	fmt.Fprintf(q.p.stdout, "%s\n", line[:len(line)-1])
-}
-
-// numberCell formats a number for CSV; nil is empty.
-func numberCell(v *float64) string {
-	if v == nil {
-		return ""
-	}
-	return string(protocol.AppendFloat(nil, *v))
-}
-
 // unmatchedRobots warns of each --robot pattern that matches no robot.
 func (q *querier) unmatchedRobots(r *search.Result) {
-	for _, pattern := range q.asked[0].Robots {
+	for _, pattern := range q.robots {
 		if !slices.ContainsFunc(r.Robots, func(t query.Tally) bool {
 			matches, _ := path.Match(pattern, t.Robot) // the flag was validated
 			return matches

@@ -46,7 +46,7 @@ func (q *querier) answerable(ctx context.Context, r *search.Result) error {
 	}
 	var usable []*player.Device
 	var missing error
-	for _, source := range q.sources {
+	for _, source := range q.current.Sources {
 		s, err := q.p.survey(ctx, source.File)
 		if err != nil {
 			return err

@@ -9,12 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/config"
-	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/experiment"
-	"callboard/cmd/callboard/internal/rules"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/subscribe"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 
@@ -52,7 +49,7 @@ that repeats it.`,
 			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits and [proximity]"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
@@ -73,19 +70,20 @@ that repeats it.`,
 			plan := experiment.Config{
 				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
 				Controller: c.String("controller"), Timeout: timeout.v,
-				Rules: rules.New(textsOf(c, "never"), textsOf(c, "eventually")), Robots: textsOf(c, "robot"), RecordFailures: c.String("record-failures"),
+				Robots: textsOf(c, "robot"), RecordFailures: c.String("record-failures"),
 			}
+			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
 			for _, text := range textsOf(c, "measure") {
 				name, expression := selection(text)
 				if slices.ContainsFunc(plan.Measures, func(m experiment.Measure) bool { return m.Name == name }) {
 					return usagef("two measures are named %q, expected different names", name)
 				}
-				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression})
+				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression, Robots: plan.Robots})
 			}
-			if err := p.loadExperiment(&plan, args[0], c.String("config")); err != nil {
+			if plan.Scenario, err = p.resolve(scenario.Inputs{ConfigFile: c.String("config"), World: args[0]}); err != nil {
 				return err
 			}
-			if plan.Duration = lasting(duration, plan.World); plan.Duration <= 0 {
+			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
 				plan.Duration = time.Minute
 			}
 			return p.runExperiment(ctx, c, plan)
@@ -93,24 +91,9 @@ that repeats it.`,
 	}
 }
 
-// loadExperiment adds a world and the settings of a configuration file to a plan.
-func (p *program) loadExperiment(plan *experiment.Config, name, file string) error {
-	settings, problems := config.Load(file, nil)
-	if problems.Err() != nil && file != "" {
-		return &problemsError{lines: problems.Lines(false)}
-	}
-	world, _, err := p.namedWorld(name)
-	if err != nil {
-		return err
-	}
-	zones := bundled.WithZones(name, settings.Zones)
-	plan.World, plan.Name = world, worldName(world.File)
-	plan.Matching = subscribe.Config{Zones: zones, ConditionLength: settings.Limits.ConditionLength, HistoryMemory: settings.Limits.History(), Proximity: settings.Proximity.Stage()}
-	plan.Matching.Proximity.Arrival = false // all robots share the simulated clock
-	if plan.RecordFailures != "" {
-		plan.Files, err = collectWorld(name, nil)
-	}
-	return err
+// wrongRule shows where a rule or measure is wrong.
+func wrongRule(bad *query.RuleProblem) error {
+	return usagef("--%s: %v", bad.Of, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
 }
 
 func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
@@ -118,8 +101,8 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 		plan.Output = safetext.Raw(p.stderr) // the user's own program may use colours
 	}
 	e, err := experiment.New(plan)
-	if bad, ok := errors.AsType[*experiment.ExpressionError](err); ok {
-		return usagef("--%s: %v", bad.Flag, explainCondition(protocol.Subscription{Condition: bad.Text}, clientError(&query.Problem{Problem: bad.Problem})))
+	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+		return wrongRule(bad)
 	} else if err != nil {
 		return err
 	}
@@ -150,7 +133,7 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 		p.addCommands(c, plan, &results[i])
 	}
 	if junit != nil {
-		if err := errors.Join(experiment.WriteJUnit(junit, plan.Name, plan.Measures, results), junit.Close()); err != nil {
+		if err := errors.Join(experiment.WriteJUnit(junit, plan.Scenario.Name, plan.Measures, results), junit.Close()); err != nil {
 			return fmt.Errorf("--junit: %w", err)
 		}
 	}

@@ -28,8 +28,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	if plan.Timeout > 0 {
 		r.Repeat += shellFlag("timeout", plan.Timeout.String())
 	}
-	config := shellFlag("config", c.String("config"))
-	r.Repeat += shellFlag("controller", plan.Controller) + config
+	r.Repeat += shellFlag("controller", plan.Controller) + shellFlag("config", c.String("config"))
 	for _, name := range []string{"never", "eventually", "measure", "robot"} {
 		for _, text := range textsOf(c, name) {
 			r.Repeat += shellFlag(name, text)
@@ -37,7 +36,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	}
 	r.Repeat += shellFlag("record-failures", plan.RecordFailures)
 	if r.Recording != "" {
-		r.View = fmt.Sprintf("%s view %s --at %s%s", program, shellPath(r.Recording), r.Moment(), config)
+		r.View = fmt.Sprintf("%s view %s --at %s", program, shellPath(r.Recording), r.Moment())
 	}
 }
 

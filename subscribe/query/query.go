@@ -15,10 +15,12 @@ package query
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/judge"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
@@ -27,12 +29,17 @@ import (
 // Config says what is asked.
 type Config struct {
 	// Subscriptions are the conditions with their options, each with an id of
-	// its own; at least one. Keep has no effect: nothing waits.
+	// its own; at least one, unless there are rules or measures. Keep has no effect: nothing waits.
 	Subscriptions   []protocol.Subscription
 	Zones           map[string][][2]float64 // polygons for inside(), in m; default none
 	ConditionLength int                     // characters that a condition may have; default 4096
 	HistoryMemory   int64                   // see subscribe.Config
 	Proximity       proximity.Config        // Lateness has no effect
+	Rules           []Rule                  // for Query.Verdict; default none
+	Measures        []Measure               // likewise
+	// Stepped says that the caller calls Run.Settle after each step of a simulation, so
+	// ticks need not be looked for after each reading.
+	Stepped bool
 	// From and To bound the readings' times, in s; nil: no bound. What is
 	// outside is as if it had not been recorded.
 	From, To *float64
@@ -41,7 +48,7 @@ type Config struct {
 	// Also are kinds of readings that Sink.Observe is to be told, beside those
 	// that the conditions and what they select name.
 	Also []view.Kind
-	// Spans says that Sink.Span is to be told how long conditions held.
+	// Spans says that Sink.Span and Sink.Episode are to be told how long conditions held.
 	Spans bool
 	// Annotate returns a recorded device with the configuration applied. It may be
 	// called from several goroutines. Default: devices stay as recorded.
@@ -67,21 +74,24 @@ const (
 // Query is what is asked. It is immutable and safe for concurrent use; its
 // Robots are not.
 type Query struct {
-	config  Config
-	matcher *subscribe.Matcher
-	subs    []*subscribe.Subscription
-	ids     map[string]int
-	choices map[player.Interface]Choice
+	config   Config
+	matcher  *subscribe.Matcher
+	subs     []*subscribe.Subscription
+	criteria *judge.Criteria
+	all      []*subscribe.Subscription // subs and the judge's
+	ids      map[string]int
+	choices  map[player.Interface]Choice
 }
 
-// New compiles what is asked. A wrong condition is a *Problem.
+// New compiles what is asked. A wrong condition is a *Problem, and a wrong rule or
+// measure a *RuleProblem.
 func New(c Config) (*Query, error) {
 	m, err := subscribe.New(subscribe.Config{Zones: c.Zones, ConditionLength: c.ConditionLength, HistoryMemory: c.HistoryMemory, Proximity: c.Proximity})
 	if err != nil {
 		return nil, err
 	}
 	q := &Query{config: c, matcher: m, ids: map[string]int{}}
-	if len(c.Subscriptions) == 0 {
+	if len(c.Subscriptions)+len(c.Rules)+len(c.Measures) == 0 {
 		return nil, fmt.Errorf("query: no conditions given, expected Config.Subscriptions")
 	}
 	var watch []*subscribe.Subscription
@@ -106,6 +116,10 @@ func New(c Config) (*Query, error) {
 	if c.Spans {
 		m.Install(spans, watch)
 	}
+	if q.criteria, err = judge.Install(m, c.Rules, c.Measures); err != nil {
+		return nil, err
+	}
+	q.all = slices.Concat(q.subs, q.criteria.Subscriptions())
 	q.choose()
 	return q, nil
 }
@@ -119,7 +133,7 @@ type Problem struct {
 // choose says what is needed of each interface that conditions know.
 func (q *Query) choose() {
 	rest := Nothing
-	for _, sub := range q.subs {
+	for _, sub := range q.all {
 		// A scan may be held until another message shows that it is complete.
 		scans := sub.Kinds() == 0 || sub.Kinds().Has(view.KindLaser.Set())
 		if scans || sub.Policed() || q.config.Spans {
@@ -132,14 +146,14 @@ func (q *Query) choose() {
 			q.choices[code] = rest
 		}
 	}
-	for _, sub := range q.subs {
+	for _, sub := range q.all {
 		for _, name := range sub.Reads() {
 			if code, ok := player.ParseInterface(name); ok {
 				q.choices[code] = Whole
 			}
 		}
 	}
-	for _, k := range q.config.Also {
+	for _, k := range slices.Concat(q.config.Also, q.criteria.Kinds()) {
 		for _, code := range k.Interfaces() {
 			q.choices[code] = Whole
 		}
@@ -169,19 +183,19 @@ func (q *Query) Choose(i player.Interface) Choice {
 
 // WantsRobot reports whether anything is asked of a robot.
 func (q *Query) WantsRobot(name string) bool {
-	for _, sub := range q.subs {
+	for _, sub := range q.all {
 		if sub.WantsRobot(name) {
 			return true
 		}
 	}
-	return false
+	return q.criteria.Measures(name)
 }
 
 // Kinds returns the kinds of views that the conditions name, in order; none if
 // one of them names none, so that every reading tests it.
 func (q *Query) Kinds() (kinds []view.Kind) {
 	var all view.Kinds
-	for _, sub := range q.subs {
+	for _, sub := range q.all {
 		if sub.Kinds() == 0 {
 			return nil
 		}
@@ -195,6 +209,14 @@ func (q *Query) Kinds() (kinds []view.Kind) {
 	return kinds
 }
 
+// End returns the end of a run whose last reading has a time, in s, limited by Config.To.
+func (q *Query) End(last float64) float64 {
+	if q.config.To != nil {
+		return min(last, *q.config.To)
+	}
+	return last
+}
+
 // inside reports whether a time is asked for. One that is no number is.
 func (q *Query) inside(time float64) bool {
 	return !(q.config.From != nil && time < *q.config.From) && !(q.config.To != nil && time > *q.config.To)
@@ -202,8 +224,9 @@ func (q *Query) inside(time float64) bool {
 
 // span is a stretch of time in which a condition held, or may hold still.
 type span struct {
-	open bool
-	from float64
+	open   bool
+	from   float64
+	values map[string]Range // for Sink.Episode
 }
 
 // never is a time before all others.

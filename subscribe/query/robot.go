@@ -6,6 +6,7 @@ import (
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/judge"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -20,6 +21,8 @@ type Sink struct {
 	// that has ended: from the reading that made it true to the one that made it
 	// false, or to the robot's last.
 	Span func(condition int, from, to float64)
+	// Episode takes the same stretch, with the ranges of the values that were selected in it.
+	Episode func(Episode)
 	// Observe takes each reading after it was tested; holds reports whether a
 	// condition (its index) holds now.
 	Observe func(a *view.Arrival, holds func(condition int) bool)
@@ -38,6 +41,7 @@ type Robot struct {
 	name      string
 	wanted    bool
 	session   *subscribe.Session
+	judged    *judge.Robot
 	up        bool
 	devices   []*player.Device                  // of the session
 	annotated map[player.Addr][2]*player.Device // the latest as recorded, and with Config.Annotate applied
@@ -64,7 +68,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	if r.session == nil {
-		r.session = r.run.newSession(r, r.config(world))
+		r.session = r.judged.Follow(r.config(world), func(c subscribe.SessionConfig) *subscribe.Session { return r.run.newSession(r, c) })
 	}
 	if r.up && (continued || !r.covers(devices)) {
 		for _, d := range devices {
@@ -72,6 +76,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		}
 		return
 	}
+	r.judged.Review()
 	r.up = true
 	r.devices = slices.Clone(devices)
 	for i, d := range devices {
@@ -157,9 +162,18 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 	}
 }
 
+// Flush tests a scan that is held for completion.
+func (r *Robot) Flush() {
+	if r.up && r.session.Holding() {
+		r.session.Flush()
+	}
+}
+
 // Down ends the session: the robot has gone away.
 func (r *Robot) Down() {
 	if r.up {
+		r.Flush()
+		r.judged.Review()
 		r.up = false
 		r.session.Down()
 	}
@@ -172,8 +186,9 @@ func (r *Robot) End() {
 	if r.up {
 		r.session.Flush()
 	}
+	r.judged.Review()
 	for i := range r.held {
-		r.close(i, r.clockOf(i).latest)
+		r.close(i, r.clockOf(i).latest, true)
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())
@@ -209,7 +224,7 @@ func (r *Robot) emit(m *subscribe.Matched) {
 	if m.Interface == view.Proximity {
 		r.ticks.set(m.Time)
 	}
-	for i := range m.Matches {
+	for i := range slices.Backward(m.Matches) { // a span begins before it gets its first values
 		switch k := &m.Matches[i]; k.Key {
 		case asked:
 			r.found(m, k.Subscriptions)
@@ -229,6 +244,9 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 		s := &matches[i]
 		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values)})
 		whole = whole || s.Values == nil
+		if span := &r.held[r.query.ids[s.ID]]; span.open && r.sink.Episode != nil {
+			span.widen(s.Values)
+		}
 		r.tally.notified(r.query.ids[s.ID], m.Time)
 	}
 	if r.sink.Notify == nil {
@@ -246,17 +264,17 @@ func (r *Robot) changed(condition int, time float64, holds bool) {
 	s := &r.held[condition]
 	switch {
 	case holds && s.open: // time ran back: it is told anew
-		r.close(condition, r.clockOf(condition).peak)
-		*s = span{true, time}
+		r.close(condition, r.clockOf(condition).peak, false)
+		*s = span{open: true, from: time}
 	case holds:
-		*s = span{true, time}
+		*s = span{open: true, from: time}
 	default:
-		r.close(condition, time)
+		r.close(condition, time, false)
 	}
 }
 
 // close ends a span. If time has run back since it began, it ended there.
-func (r *Robot) close(condition int, to float64) {
+func (r *Robot) close(condition int, to float64, ongoing bool) {
 	s := &r.held[condition]
 	if !s.open {
 		return
@@ -268,5 +286,8 @@ func (r *Robot) close(condition int, to float64) {
 	r.tally.held(condition, s.from, to)
 	if r.sink.Span != nil {
 		r.sink.Span(condition, s.from, to)
+	}
+	if r.sink.Episode != nil {
+		r.sink.Episode(Episode{r.name, condition, s.from, to, ongoing, s.values})
 	}
 }

@@ -24,7 +24,7 @@ func (q *Query) NewRun() *Run {
 	run := &Run{query: q}
 	if q.UsesProximity() {
 		run.offline = q.matcher.NewOffline()
-		run.offline.Patient = q.OnTicks() // else ticks must stay in order with other notifications
+		run.offline.Patient = q.OnTicks() && !q.config.Stepped // else ticks must stay in order with other notifications
 	}
 	return run
 }
@@ -37,14 +37,14 @@ func (q *Query) UsesArrival() bool { return q.config.Proximity.Arrival && q.Uses
 
 // OnTicks reports whether all conditions are tested on ticks.
 func (q *Query) OnTicks() bool {
-	return !slices.ContainsFunc(q.subs, func(s *subscribe.Subscription) bool { return !s.OnTicks() })
+	return !slices.ContainsFunc(q.all, func(s *subscribe.Subscription) bool { return !s.OnTicks() })
 }
 
 // NewRobot adds a robot. It is safe for concurrent use. Call End on a robot only
 // after the last reading of all of them.
 func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
-	return &Robot{query: q, run: run, sink: sink, name: name, wanted: q.WantsRobot(name),
+	return &Robot{query: q, run: run, judged: q.criteria.NewRobot(name), sink: sink, name: name, wanted: q.WantsRobot(name),
 		readings: clock{never, never}, ticks: clock{never, never},
 		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 }
@@ -72,7 +72,16 @@ func (run *Run) advance(r *Robot) {
 	if run.offline != nil {
 		source, known := r.session.PoseSource()
 		r.uncorrected = known && source == player.SourceOdometry
-		run.offline.Advance()
+		if !run.query.config.Stepped {
+			run.offline.Advance()
+		}
+	}
+}
+
+// Settle tests the ticks up to the latest readings; see Config.Stepped. Call Robot.Flush first.
+func (run *Run) Settle() {
+	if run.offline != nil {
+		run.offline.Settle()
 	}
 }
 

@@ -14,10 +14,10 @@ type controller = *lockstep.Controller
 func (t *trial) startController(ctx context.Context) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
-		Matching: t.config.Matching, World: t.config.Name, Commanded: t.stepper.Commanded,
+		Matching: t.config.matching(), World: t.config.Scenario.Name, Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Commanded: t.stepper.Commanded,
 	}
 	for i, name := range t.stepper.Robots() {
-		c.Robots = append(c.Robots, lockstep.Robot{Name: name, Model: t.world.Find(name), Devices: t.stepper.Devices(i)})
+		c.Robots = append(c.Robots, lockstep.Robot{Name: name, Model: t.world.Find(name), Devices: t.devices(i)})
 	}
 	return lockstep.Start(ctx, c)
 }

@@ -19,7 +19,7 @@ func runControlled(t *testing.T, c Config) []Result {
 	if err := problems.First(); err != nil {
 		t.Fatal(err)
 	}
-	c.World, c.Duration, c.Scatter = world, 10*time.Second, true
+	c.Scenario, c.Duration, c.Scatter = in(world), 10*time.Second, true
 	e, err := New(c)
 	if err != nil {
 		t.Fatal(err)

@@ -13,18 +13,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/cmd/callboard/internal/rules"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/simdriver"
-	"callboard/sim/worldfile"
 	"callboard/subscribe"
+	"callboard/subscribe/query"
 )
 
 // Config describes an experiment.
 type Config struct {
-	World    *worldfile.World
-	Name     string // of the world, as conditions see it
+	Scenario *scenario.Scenario // with a world
 	Seeds    []uint64
 	Duration time.Duration // simulated; rounded up to whole steps
 	Jobs     int           // trials at a time; default 1
@@ -35,31 +34,39 @@ type Config struct {
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
-	Matching subscribe.Config // zones, limits and proximity settings
-	Rules    []rules.Rule
+	Rules    []query.Rule
 	Measures []Measure
-	Robots   []string // patterns that narrow rules and measures; default all
+	Robots   []string // the patterns of --robot, each of which must match a robot
 
-	RecordFailures string     // folder for recordings of trials that do not pass; default none
-	Files          *run.World // attached to recordings
+	RecordFailures string // folder for recordings of trials that do not pass; default none
+}
+
+// Measure is a named expression whose values are summarised.
+type Measure = query.Measure
+
+func (c *Config) matching() subscribe.Config {
+	m := c.Scenario.Matching()
+	m.Proximity.Arrival = false // all robots share the simulated clock
+	return m
 }
 
 // Experiment is a validated Config.
 type Experiment struct {
 	config   Config
-	criteria *criteria
+	files    *run.World // attached to recordings
+	warnings []string
 	floor    *floor // nil without Scatter
 	steps    int64  // of one trial
 
 	stepped, finished, failed atomic.Int64
 }
 
-// New validates c. The error for a bad rule or measure is an *ExpressionError.
+// New validates c. The error for a bad rule or measure is a *query.RuleProblem.
 func New(c Config) (*Experiment, error) {
 	if c.Duration <= 0 || len(c.Seeds) == 0 {
 		return nil, errors.New("an experiment needs a duration and a seed")
 	}
-	world, err := sim.New(sim.Config{World: c.World})
+	world, err := sim.New(sim.Config{World: c.Scenario.World})
 	if err != nil {
 		return nil, err
 	}
@@ -68,11 +75,21 @@ func New(c Config) (*Experiment, error) {
 		return nil, err
 	}
 	if len(simulation.Robots()) == 0 {
-		return nil, fmt.Errorf("%s has no robots; expected a position model", c.World.File)
+		return nil, fmt.Errorf("%s has no robots; expected a position model", c.Scenario.World.File)
 	}
 	e := &Experiment{config: c, steps: int64((c.Duration-1)/world.Interval()) + 1}
-	if e.criteria, err = compile(&c, simulation.Robots()); err != nil {
+	if err := checkPatterns(&c, simulation.Robots()); err != nil {
 		return nil, err
+	}
+	if q, err := compile(&c); err != nil {
+		return nil, err
+	} else if q != nil {
+		e.warnings = q.RuleWarnings()
+	}
+	if c.RecordFailures != "" {
+		if e.files, err = c.Scenario.Stored(); err != nil {
+			return nil, err
+		}
 	}
 	if c.Scatter {
 		e.floor = newFloor(world)
@@ -116,7 +133,7 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
 	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
 	result := e.runTrial(ctx, seed, record && controlled)
-	if record && !controlled && result.Outcome == Fail {
+	if record && !controlled && result.Rule != "" {
 		e.stepped.Add(-e.steps)
 		return e.runTrial(ctx, seed, true)
 	}
@@ -129,11 +146,19 @@ func (e *Experiment) Progress() (share float64, finished, failed int64) {
 	return float64(e.stepped.Load()) / float64(e.steps) / float64(len(e.config.Seeds)), e.finished.Load(), e.failed.Load()
 }
 
+// maxWarnings bounds the warnings of single trials that Warnings repeats.
+const maxWarnings = 20
+
 // Warnings lists why the results may not mean what the user expects.
 func (e *Experiment) Warnings(results []Result) []string {
-	all := slices.Clone(e.criteria.warnings)
+	all := slices.Clone(e.warnings)
 	digests, complete := map[string]bool{}, 0
 	for _, r := range results {
+		for _, w := range r.Warnings {
+			if !slices.Contains(all, w) && len(all) < maxWarnings {
+				all = append(all, w)
+			}
+		}
 		if r.Outcome == Pass || r.Outcome == Fail {
 			digests[r.Digest] = true
 			complete++

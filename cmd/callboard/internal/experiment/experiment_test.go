@@ -10,11 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"callboard/cmd/callboard/internal/rules"
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim"
 	"callboard/sim/worldfile"
+	"callboard/subscribe/query"
 	"callboard/worlds"
 
 	"github.com/google/go-cmp/cmp"
@@ -39,6 +41,10 @@ func testWorld(t testing.TB, source string) *worldfile.World {
 	return w
 }
 
+func in(w *worldfile.World) *scenario.Scenario {
+	return &scenario.Scenario{Config: config.Default(), World: w}
+}
+
 func runAll(t testing.TB, c Config) ([]Result, string) {
 	t.Helper()
 	e, err := New(c)
@@ -53,8 +59,8 @@ func runAll(t testing.TB, c Config) ([]Result, string) {
 }
 
 func TestSameResultsAtAnyJobs(t *testing.T) {
-	c := Config{World: testWorld(t, "cave.world"), Seeds: []uint64{1, 2, 3, 4}, Duration: 10 * time.Second, Wander: true, Scatter: true,
-		Rules: rules.New([]string{"nearest.distance < 3"}, nil), Measures: []Measure{{"clearance", "laser.min"}}}
+	c := Config{Scenario: in(testWorld(t, "cave.world")), Seeds: []uint64{1, 2, 3, 4}, Duration: 10 * time.Second, Wander: true, Scatter: true,
+		Rules: query.Rule{}.Rules([]string{"nearest.distance < 3"}, nil), Measures: []Measure{{Name: "clearance", Expression: "laser.min"}}}
 	want, warnings := runAll(t, c)
 	if want[0].Digest == want[1].Digest || warnings != "" {
 		t.Fatalf("results %v, warnings %q", want, warnings)
@@ -88,8 +94,8 @@ func TestVerdicts(t *testing.T) {
 		{"laser.min<9&&time>=1", "", "", "fail a 1"},
 		{"laser.min<9", "", "b", "error  1"},
 	} {
-		got, warnings := runAll(t, Config{World: testWorld(t, parked), Seeds: []uint64{1, 2}, Duration: time.Second,
-			Rules: rules.New(strings.Fields(c.never), strings.Fields(c.eventually)), Robots: strings.Fields(c.robot)})
+		got, warnings := runAll(t, Config{Scenario: in(testWorld(t, parked)), Seeds: []uint64{1, 2}, Duration: time.Second,
+			Rules: query.Rule{Robots: strings.Fields(c.robot)}.Rules(strings.Fields(c.never), strings.Fields(c.eventually)), Robots: strings.Fields(c.robot)})
 		r := got[0]
 		if string(r.Outcome)+" "+r.Robot+" "+r.Moment() != c.want || strings.Contains(warnings, "no difference") == (r.Outcome == Error) {
 			t.Errorf("%v: got %+v, warnings %q", c, r, warnings)
@@ -98,17 +104,17 @@ func TestVerdicts(t *testing.T) {
 }
 
 func TestMeasureStatistics(t *testing.T) {
-	for text, want := range map[string]*Statistics{
-		"pose.x":                        {1, 2.5, 4, 2.5, 20},
-		"pose.x > 3":                    {0, 0.5, 1, 0.5, 20},
-		"time":                          {0.1, 0.55, 1, 1, 20},
-		"nearest.distance":              {3, 3, 3, 3, 20},
-		"moved(0.5)":                    {0, 0, 0, 0, 10},
-		"elapsed(laser.min < 100)":      {0, 0, 0, 0, 10},
-		"moved(0.5) + nearest.distance": {3, 3, 3, 3, 10},
+	for text, want := range map[string]*query.Statistics{
+		"pose.x":                        {Min: 1, Mean: 2.5, Max: 4, Last: 2.5, Count: 20},
+		"pose.x > 3":                    {Min: 0, Mean: 0.5, Max: 1, Last: 0.5, Count: 20},
+		"time":                          {Min: 0.1, Mean: 0.55, Max: 1, Last: 1, Count: 20},
+		"nearest.distance":              {Min: 3, Mean: 3, Max: 3, Last: 3, Count: 20},
+		"moved(0.5)":                    {Min: 0, Mean: 0, Max: 0, Last: 0, Count: 10},
+		"elapsed(laser.min < 100)":      {Min: 0, Mean: 0, Max: 0, Last: 0, Count: 10},
+		"moved(0.5) + nearest.distance": {Min: 3, Mean: 3, Max: 3, Last: 3, Count: 10},
 		"robot":                         nil,
 	} {
-		got, _ := runAll(t, Config{World: testWorld(t, parked), Seeds: []uint64{1}, Duration: time.Second, Measures: []Measure{{"m", text}}})
+		got, _ := runAll(t, Config{Scenario: in(testWorld(t, parked)), Seeds: []uint64{1}, Duration: time.Second, Measures: []Measure{{Name: "m", Expression: text}}})
 		if diff := cmp.Diff(want, got[0].Measures["m"], cmpopts.EquateApprox(0, 1e-9)); diff != "" {
 			t.Errorf("%s: %s", text, diff)
 		}
@@ -151,8 +157,8 @@ func TestDigestCoversEveryBeam(t *testing.T) {
 }
 
 func TestReportsKeepTextAsText(t *testing.T) {
-	measures := []Measure{{"-x", "-x"}}
-	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measures: map[string]*Statistics{"-x": {Min: -2}}}}
+	measures := []Measure{{Name: "-x", Expression: "-x"}}
+	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measures: map[string]*query.Statistics{"-x": {Min: -2}}}}
 	var b bytes.Buffer
 	WriteCSV(&b, measures, results)
 	rows, err := csv.NewReader(&b).ReadAll()
@@ -185,9 +191,9 @@ func FuzzParseSeeds(f *testing.F) {
 // BenchmarkWander alternates trials with the bare simulator, which has the same
 // wanderers and sensors, and reports the ratio of their speeds.
 func BenchmarkWander(b *testing.B) {
-	plain := Config{World: testWorld(b, "warehouse.world"), Seeds: []uint64{1}, Duration: 20 * time.Second, Wander: true}
+	plain := Config{Scenario: in(testWorld(b, "warehouse.world")), Seeds: []uint64{1}, Duration: 20 * time.Second, Wander: true}
 	judged := plain
-	judged.Rules, judged.Measures = rules.New([]string{"nearest.distance < 0.3"}, nil), []Measure{{"clearance", "laser.min"}}
+	judged.Rules, judged.Measures = query.Rule{}.Rules([]string{"nearest.distance < 0.3"}, nil), []Measure{{Name: "clearance", Expression: "laser.min"}}
 	b.Run("plain", func(b *testing.B) { compareWithBare(b, plain) })
 	b.Run("judged", func(b *testing.B) { compareWithBare(b, judged) })
 }
@@ -197,7 +203,7 @@ func compareWithBare(b *testing.B, c Config) {
 	steps := 0
 	for b.Loop() {
 		began := time.Now()
-		w, _ := sim.New(sim.Config{World: c.World, Seed: 1})
+		w, _ := sim.New(sim.Config{World: c.Scenario.World, Seed: 1})
 		wanderers, robots := sim.NewWanderers(w, 1), w.Robots()
 		for _, robot := range robots {
 			for _, ranger := range robot.Rangers() {

@@ -18,12 +18,12 @@ type recording struct {
 	err    error // the first
 }
 
-func newRecording(c *Config, seed uint64) (*recording, error) {
-	r := &recording{path: filepath.Join(c.RecordFailures, fmt.Sprintf("%s-seed-%d.mcap", c.Name, seed))}
+func newRecording(c *Config, files *run.World, seed uint64) (*recording, error) {
+	r := &recording{path: filepath.Join(c.RecordFailures, fmt.Sprintf("%s-seed-%d.mcap", c.Scenario.Name, seed))}
 	if r.file, r.err = os.Create(fmt.Sprintf("%s.%d.part", r.path, os.Getpid())); r.err != nil {
 		return nil, r.err
 	}
-	if r.writer, r.err = run.NewMCAPWriter(run.MCAPConfig{W: r.file, World: c.Files, Plain: true}); r.err != nil {
+	if r.writer, r.err = run.NewMCAPWriter(run.MCAPConfig{W: r.file, World: files, Plain: true}); r.err != nil {
 		return nil, r.close(false)
 	}
 	return r, nil

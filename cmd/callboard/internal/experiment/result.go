@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
 )
 
 // Outcome is how a trial ended.
@@ -20,10 +21,10 @@ const (
 
 // Result is the result of one seed.
 type Result struct {
-	Seed     uint64                 `json:"seed"`
-	Outcome  Outcome                `json:"outcome"`
-	Digest   string                 `json:"digest"`
-	Measures map[string]*Statistics `json:"measures"` // nil for a measure without values
+	Seed     uint64                       `json:"seed"`
+	Outcome  Outcome                      `json:"outcome"`
+	Digest   string                       `json:"digest"`
+	Measures map[string]*query.Statistics `json:"measures"` // nil for a measure without values
 
 	Rule      string   `json:"rule,omitempty"`
 	Robot     string   `json:"robot,omitempty"`
@@ -31,6 +32,8 @@ type Result struct {
 	Message   string   `json:"message,omitempty"`
 	Stderr    string   `json:"stderr,omitempty"` // of the controller
 	Recording string   `json:"recording,omitempty"`
+
+	Warnings []string `json:"warnings,omitempty"`
 
 	// Repeat and View are command lines, which the caller fills in.
 	Repeat string `json:"repeat,omitempty"`

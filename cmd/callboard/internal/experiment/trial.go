@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cores"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/simdriver"
+	"callboard/subscribe/query"
 )
 
 // trial is the run of one seed. It distributes the readings of its stepper.
@@ -19,7 +21,8 @@ type trial struct {
 	seed       uint64
 	world      *sim.World
 	stepper    *simdriver.Stepper
-	judge      *judge
+	judge      judging
+	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	digest     digest
 	controller controller // nil without one
 	recording  *recording // nil without one
@@ -30,16 +33,16 @@ type trial struct {
 func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Result {
 	began := time.Now()
 	t := &trial{config: &e.config, seed: seed}
-	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*Statistics{}}
+	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}}
 	now := 0.0
 	err := t.prepare(e, record)
 	if err == nil {
 		err = t.run(ctx, e)
 		now = t.world.Seconds()
-		t.judge.measured(&r)
-	}
-	if err == nil {
-		err = t.judge.decide(&r, now)
+		verdict := t.judge.verdict(now)
+		if r.measured(verdict); err == nil {
+			r.decide(verdict, now)
+		}
 	}
 	if err != nil {
 		r.abort(err)
@@ -59,7 +62,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Res
 }
 
 func (t *trial) prepare(e *Experiment, record bool) (err error) {
-	if t.world, err = sim.New(sim.Config{World: t.config.World, Seed: t.seed}); err != nil {
+	if t.world, err = sim.New(sim.Config{World: t.config.Scenario.World, Seed: t.seed}); err != nil {
 		return err
 	}
 	t.world.SetWorkers(cores.All() / cores.Count(max(min(t.config.Jobs, len(t.config.Seeds)), 1))) // those that other trials leave free
@@ -68,17 +71,20 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 			return err
 		}
 	}
-	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Name); err != nil {
+	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Scenario.Name); err != nil {
 		return err
 	}
-	if t.judge, err = newJudge(t.config, t.stepper); err != nil || !record {
+	for _, name := range t.stepper.Robots() {
+		t.settings = append(t.settings, annotator(t.config.Scenario, name))
+	}
+	if t.judge, err = newJudging(t.config, t.stepper, t.devices); err != nil || !record {
 		return err
 	}
-	if t.recording, err = newRecording(t.config, t.seed); err != nil {
+	if t.recording, err = newRecording(t.config, e.files, t.seed); err != nil {
 		return fmt.Errorf("cannot record: %w", err)
 	}
 	for i := range t.stepper.Robots() {
-		devices := t.stepper.Devices(i)
+		devices := t.devices(i)
 		t.recording.write(devices[0], run.Record{Kind: run.Up, Devices: devices})
 	}
 	return nil
@@ -97,7 +103,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		t.judge.settle()
 		t.steps++
 		e.stepped.Add(1)
-		if err = cmp.Or(t.err, t.judge.err, ctx.Err()); err == nil && t.controller != nil {
+		if err = cmp.Or(t.err, ctx.Err()); err == nil && t.controller != nil {
 			t.controller.Stepped(t.world.Seconds(), t.steps == e.steps)
 			err = t.controller.Await(ctx)
 		}
@@ -105,9 +111,34 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	return err
 }
 
+// devices returns a robot's devices with its settings applied.
+func (t *trial) devices(robot int) []*player.Device {
+	all := t.stepper.Devices(robot)
+	for i, d := range all {
+		all[i] = t.settings[robot](d)
+	}
+	return all
+}
+
+// annotator returns a function that applies a robot's settings to its devices, as a broker
+// would. It gives the same pointer until a device changes.
+func annotator(s *scenario.Scenario, robot string) func(*player.Device) *player.Device {
+	if r := s.Robot(robot); r.Origin == nil && r.Base == "" && r.PoseSource == "" && len(r.Devices) == 0 {
+		return func(d *player.Device) *player.Device { return d }
+	}
+	latest := map[player.Addr][2]*player.Device{} // as simulated, and annotated
+	return func(d *player.Device) *player.Device {
+		if latest[d.Addr][0] != d {
+			latest[d.Addr] = [2]*player.Device{d, s.Annotate(d)}
+		}
+		return latest[d.Addr][1]
+	}
+}
+
 // Changed implements simdriver.Receiver.
 func (t *trial) Changed(robot int, d *player.Device) {
-	t.judge.sessions[robot].Changed(d)
+	d = t.settings[robot](d)
+	t.judge.changed(robot, d)
 	if t.controller != nil {
 		t.controller.Changed(d)
 	}
@@ -121,6 +152,7 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 	if err := t.digest.add(robot, r); err != nil {
 		t.err = cmp.Or(t.err, err)
 	}
+	r.Device = t.settings[robot](r.Device)
 	t.judge.arrive(robot, r)
 	if t.controller != nil {
 		t.controller.Arrive(r)

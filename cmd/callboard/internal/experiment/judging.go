@@ -1,0 +1,126 @@
+package experiment
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"callboard/player"
+	"callboard/sim/simdriver"
+	"callboard/subscribe/query"
+)
+
+// judging passes the readings of one trial to the judge, as a query passes those of a
+// recording. It does nothing without rules and measures.
+type judging struct {
+	query  *query.Query
+	run    *query.Run
+	robots []*query.Robot
+}
+
+// compile returns nil if there is nothing to judge. Each trial has its own query, because
+// the robots of one share its memory limit.
+func compile(c *Config) (*query.Query, error) {
+	if len(c.Rules)+len(c.Measures) == 0 {
+		return nil, nil
+	}
+	m := c.matching()
+	return query.New(query.Config{
+		Rules: c.Rules, Measures: c.Measures, Stepped: true, Bare: true,
+		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
+	})
+}
+
+// checkPatterns refuses a robot pattern that matches no robot.
+func checkPatterns(c *Config, robots []string) error {
+	var patterns []string
+	for _, rule := range c.Rules {
+		patterns = append(patterns, rule.Robots...)
+	}
+	for _, pattern := range slices.Concat(patterns, c.Robots) {
+		if _, err := path.Match(pattern, ""); err != nil {
+			return fmt.Errorf("--robot %q is not a valid pattern; expected a name with optional * and ? wildcards", pattern)
+		}
+		if !slices.ContainsFunc(robots, func(name string) bool { ok, _ := path.Match(pattern, name); return ok || name == pattern }) {
+			return fmt.Errorf("--robot %q matches no robot; expected a name such as %q", pattern, robots[0])
+		}
+	}
+	return nil
+}
+
+func newJudging(c *Config, stepper *simdriver.Stepper, devices func(robot int) []*player.Device) (j judging, err error) {
+	if j.query, err = compile(c); j.query == nil {
+		return j, err
+	}
+	j.run = j.query.NewRun()
+	for i, name := range stepper.Robots() {
+		j.robots = append(j.robots, j.run.NewRobot(name, query.Sink{}))
+		j.robots[i].Up(c.Scenario.Name, devices(i), false)
+	}
+	return j, nil
+}
+
+func (j *judging) changed(robot int, d *player.Device) {
+	if j.query != nil {
+		j.robots[robot].Known(d)
+	}
+}
+
+// arrive skips readings of which only the time matters, since a simulation's never runs backwards.
+func (j *judging) arrive(robot int, r player.Reading) {
+	if j.query != nil && j.query.Choose(r.Device.Interf) == query.Whole {
+		j.robots[robot].Arrive(r)
+	}
+}
+
+// settle ends a step.
+func (j *judging) settle() {
+	for _, r := range j.robots {
+		r.Flush()
+	}
+	if j.query != nil {
+		j.run.Settle()
+	}
+}
+
+// verdict judges a trial that ended at a time in s.
+func (j *judging) verdict(end float64) query.Verdict {
+	if j.query == nil {
+		return query.Verdict{}
+	}
+	for _, r := range j.robots {
+		r.End()
+	}
+	return j.query.Verdict(j.robots, end)
+}
+
+// measured adds the measures of a verdict to a result.
+func (r *Result) measured(v query.Verdict) {
+	for _, m := range v.Measures {
+		if r.Measures[m.Name] = m.Statistics; m.Failure != "" {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("measure %q skipped values that could not be evaluated: %s", m.Name, m.Failure))
+		}
+	}
+}
+
+// decide sets the outcome of a trial that ran to its end, at a time in s.
+func (r *Result) decide(v query.Verdict, end float64) {
+	first := v.Decisive()
+	if first == nil {
+		return
+	}
+	r.Outcome, r.Rule, r.Time = Outcome(first.Outcome), first.Rule.String(), &end
+	if len(first.Failures) == 0 {
+		r.Message = r.Rule + ": " + first.Reason
+		return
+	}
+	f, failures := first.Failures[0], 0
+	r.Robot, r.Time = f.Robot, &f.Time
+	r.Message = r.Rule + ": " + first.Explain(f, r.Moment())
+	for _, rule := range v.Rules {
+		failures += len(rule.Failures)
+	}
+	if failures > 1 {
+		r.Message += fmt.Sprintf(" (first of %d failures)", failures)
+	}
+}

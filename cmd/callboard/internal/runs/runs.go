@@ -1,0 +1,158 @@
+// Package runs divides recordings into runs. Files form one run, merged by time, unless
+// that would interleave the readings of one device.
+package runs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"callboard/bridge/search"
+	"callboard/player"
+	"callboard/player/problem"
+	"callboard/player/run"
+)
+
+// Run is recordings that belong on one timeline.
+type Run struct {
+	Sources []search.Source
+	files   []*file // nil for a single source, which is not scanned
+}
+
+// file is what a source holds.
+type file struct {
+	search.Source
+	spans     map[device]span
+	continued bool // it is a later part of a rotated recording
+}
+
+type device struct {
+	robot  string
+	interf player.Interface
+	index  uint16
+}
+
+// span is the least and greatest reading time, in s.
+type span struct{ first, last float64 }
+
+// Split returns one run, unless two files have readings of the same device of a robot for
+// the same time. Then each recording, with its rotated parts, is a run of its own. It reads
+// the files if there are several, and calls scanned after each.
+func Split(ctx context.Context, sources []search.Source, scanned func()) ([]Run, error) {
+	if len(sources) == 1 {
+		return []Run{{Sources: sources}}, nil
+	}
+	var files []*file
+	for _, s := range sources {
+		f, err := scan(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+		scanned()
+	}
+	if !overlap(files) {
+		return []Run{{sources, files}}, nil
+	}
+	var all []Run
+	taken := map[*file]bool{}
+	for _, later := range []bool{false, true} { // a part that is left over begins a run too
+		for _, f := range files {
+			if f.continued == later && !taken[f] {
+				all = append(all, withParts(f, files, taken))
+			}
+		}
+	}
+	return all, nil
+}
+
+// withParts returns the run of a file and the parts that follow it.
+func withParts(first *file, files []*file, taken map[*file]bool) (r Run) {
+	for next, n := first, 2; ; n++ {
+		r.Sources, r.files, taken[next] = append(r.Sources, next.Source), append(r.files, next), true
+		name := run.PartName(first.File.Name(), n)
+		i := slices.IndexFunc(files, func(f *file) bool { return f.continued && !taken[f] && f.File.Name() == name })
+		if i < 0 || overlap(append(slices.Clone(r.files), files[i])) {
+			return r
+		}
+		next = files[i]
+	}
+}
+
+func scan(ctx context.Context, s search.Source) (*file, error) {
+	r, err := s.File.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	f := &file{Source: s, spans: map[device]span{}}
+	for ctx.Err() == nil {
+		rec, err := r.Next()
+		switch {
+		case err == io.EOF:
+			return f, nil
+		case errors.As(err, new(*problem.Problem)): // the search reports it
+		case err != nil:
+			return f, nil // likewise, after the results before it
+		case rec.Kind == run.Up:
+			f.continued = f.continued || rec.Continued
+		case rec.Kind == run.Data:
+			f.add(rec)
+		}
+	}
+	return nil, ctx.Err()
+}
+
+func (f *file) add(rec *run.Record) {
+	d, t := device{rec.Robot, rec.Header.Interf, rec.Header.Index}, rec.Header.Timestamp
+	if t != t {
+		return
+	}
+	if f.Name != nil {
+		d.robot = f.Name(d.robot)
+	}
+	s, had := f.spans[d]
+	if !had {
+		s = span{t, t}
+	}
+	f.spans[d] = span{min(s.first, t), max(s.last, t)}
+}
+
+// overlap reports whether two files cover the same time of a device. Parts may touch,
+// because one scan can be several messages with the same time.
+func overlap(files []*file) bool {
+	byDevice := map[device][]span{}
+	for _, f := range files {
+		for d, s := range f.spans {
+			byDevice[d] = append(byDevice[d], s)
+		}
+	}
+	for _, spans := range byDevice {
+		slices.SortFunc(spans, func(a, b span) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.last, b.last)) })
+		for i := 1; i < len(spans); i++ {
+			if spans[i].first < spans[i-1].last || spans[i] == spans[i-1] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Name returns the name of the run's first file.
+func (r Run) Name() string { return r.Sources[0].File.Name() }
+
+// FileOf returns the name of the file that has a robot's readings at a time, or else its
+// last ones before that time.
+func (r Run) FileOf(robot string, time float64) string {
+	name, found, latest := r.Name(), false, 0.0
+	for _, f := range r.files {
+		for d, s := range f.spans {
+			if at := min(s.last, time); d.robot == robot && s.first <= time && (!found || at > latest) {
+				name, found, latest = f.File.Name(), true, at
+			}
+		}
+	}
+	return name
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/runs"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
+)
+
+// open opens the files, and divides them into runs.
+func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
+	var sources []search.Source
+	for _, arg := range args {
+		name, path := namedFile(arg)
+		if name == "" && q.has(path) {
+			return nil, usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
+		}
+		f, err := run.Open(path)
+		if err != nil {
+			return nil, fileError(path, err)
+		}
+		f.Until(ctx)
+		q.files = append(q.files, scenario.Recording{File: f})
+		file := &q.files[len(q.files)-1]
+		if name != "" {
+			survey, err := q.p.survey(ctx, f)
+			if err != nil {
+				return nil, err
+			}
+			file.Robots, file.Name = survey.Robots, func(robot string) string {
+				if len(survey.Robots) > 1 {
+					return name + "-" + robot
+				}
+				return name
+			}
+		}
+		sources = append(sources, search.Source{File: f, Name: file.Name})
+	}
+	var scanned atomic.Int64
+	defer q.p.progress("scanning", true, func(time.Duration) string { return fmt.Sprintf("%d of %d files", scanned.Load(), len(sources)) })()
+	return runs.Split(ctx, sources, func() { scanned.Add(1) })
+}
+
+// has reports whether a file is open already under the robots' own names.
+func (q *querier) has(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && slices.ContainsFunc(q.files, func(f scenario.Recording) bool {
+		other, err := os.Stat(f.File.Name())
+		return err == nil && f.Name == nil && os.SameFile(info, other)
+	})
+}
+
+func (q *querier) close() {
+	for _, f := range q.files {
+		f.File.Close()
+	}
+}
+
+// begin resolves the scenario of the current run, and finds the time of its first message.
+func (q *querier) begin(ctx context.Context) (first float64, err error) {
+	in := q.inputs
+	for i, s := range q.current.Sources {
+		in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File })])
+		t, found, err := search.First(ctx, s.File)
+		switch {
+		case err != nil:
+			return 0, err
+		case !found:
+			survey, err := q.p.survey(ctx, s.File)
+			if err != nil {
+				return 0, err
+			}
+			return 0, check.NoMessages(s.File, survey)
+		case i == 0 || t < first:
+			first = t
+		}
+	}
+	q.scenario, err = q.p.resolve(in)
+	return first, err
+}

@@ -1,0 +1,113 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// The judge's keys in a matcher. They are far from those of clients.
+const (
+	ruleKey subscribe.Key = 1<<31 + iota
+	measureKey
+)
+
+// Problem is a rule or measure that does not compile.
+type Problem struct {
+	Of   string // "never", "eventually" or "measure"
+	Name string
+	Text string
+	*protocol.Problem
+}
+
+// Criteria are compiled rules and measures. They are immutable.
+type Criteria struct {
+	rules    []Rule
+	subs     []*subscribe.Subscription // by rule
+	index    map[string]int            // of a rule, by name
+	measures []Measure
+	programs []*condition.Program      // by measure
+	feeds    []*subscribe.Subscription // that give measures their history and ticks
+	fed      map[string]int            // the measure of each of those, by id
+}
+
+// Install compiles rules and measures, and installs them in a matcher. A wrong expression
+// is a *Problem.
+func Install(m *subscribe.Matcher, rules []Rule, measures []Measure) (*Criteria, error) {
+	c := &Criteria{rules: rules, measures: measures, index: map[string]int{}, fed: map[string]int{}}
+	for i, rule := range rules {
+		if _, twice := c.index[rule.Name]; twice {
+			return nil, fmt.Errorf("two rules are named %q", rule.Name)
+		}
+		sub, problem := m.Compile(rule.Subscription())
+		if problem != nil {
+			return nil, &Problem{string(rule.Expect), rule.Name, rule.When, problem}
+		}
+		c.index[rule.Name], c.subs = i, append(c.subs, sub)
+	}
+	for _, measure := range measures {
+		if err := c.addMeasure(m, measure); err != nil {
+			return nil, err
+		}
+	}
+	m.Install(ruleKey, c.subs)
+	m.Install(measureKey, c.feeds)
+	return c, nil
+}
+
+// addMeasure compiles a measure. One that needs history or ticks gets them from a
+// subscription that selects it and never matches.
+func (c *Criteria) addMeasure(m *subscribe.Matcher, measure Measure) error {
+	p, problem := m.Expression(measure.Expression)
+	if problem != nil {
+		return &Problem{"measure", measure.Name, measure.Expression, problem}
+	}
+	if err := p.ZoneError(); err != nil {
+		return fmt.Errorf("--measure %q: %w", measure.Name, err)
+	}
+	c.programs = append(c.programs, p)
+	spec := protocol.Subscription{ID: fmt.Sprint("measure-", len(c.programs)), Condition: "time < 0", Robots: measure.Robots, Select: map[string]string{"value": measure.Expression}}
+	if p.UsesProximity() {
+		spec.Condition = "nearest.distance < 0"
+	} else if len(p.Operators()) == 0 {
+		return nil
+	}
+	sub, problem := m.Compile(spec)
+	if problem != nil {
+		return &Problem{"measure", measure.Name, measure.Expression, problem}
+	}
+	c.feeds, c.fed[spec.ID] = append(c.feeds, sub), len(c.programs)-1
+	return nil
+}
+
+// Subscriptions returns what is installed: first one for each rule, then those of measures.
+func (c *Criteria) Subscriptions() []*subscribe.Subscription { return slices.Concat(c.subs, c.feeds) }
+
+// Kinds returns the kinds of readings that the measures need.
+func (c *Criteria) Kinds() (kinds []view.Kind) {
+	for _, p := range c.programs {
+		for k := range view.Kind(view.NumKinds) {
+			if k == view.KindPosition || (p.Named() | p.Mentioned()).Has(k.Set()) {
+				kinds = append(kinds, k)
+			}
+		}
+	}
+	return kinds
+}
+
+// Measures reports whether any measure concerns a robot.
+func (c *Criteria) Measures(robot string) bool {
+	return slices.ContainsFunc(c.measures, func(m Measure) bool { return subscribe.MatchesAny(m.Robots, robot) })
+}
+
+// Warnings lists the likely mistakes in the rules, such as an angle in degrees.
+func (c *Criteria) Warnings() (all []string) {
+	for _, sub := range c.subs {
+		all = append(all, sub.Warnings()...)
+	}
+	return all
+}

@@ -1,0 +1,111 @@
+package judge
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/view"
+)
+
+// Measure is a named expression whose values are summarised.
+type Measure struct {
+	Name, Expression string
+	Robots           []string // patterns; default all
+}
+
+// Statistics summarises the finite values of a measure over all selected robots.
+type Statistics struct {
+	Min   float64 `json:"min"`
+	Mean  float64 `json:"mean"`
+	Max   float64 `json:"max"`
+	Last  float64 `json:"last"` // the mean of each robot's last value
+	Count int64   `json:"count"`
+}
+
+// Summary is the result of a measure.
+type Summary struct {
+	Name       string
+	Statistics *Statistics // nil without values
+	Failure    string      // why some samples could not be evaluated; "": all could
+}
+
+// meter samples one measure on one robot.
+type meter struct {
+	min, sum, max, last float64
+	count               int64
+	failure             string
+	machine             condition.Machine
+	text                []byte
+}
+
+func (m *meter) fail(message string) { m.failure = cmp.Or(m.failure, message) }
+
+// samples reports whether an arrival gives a measure a new value: a tick if it compares
+// robots, else a reading that it names, or a position if it names none.
+func samples(p *condition.Program, a *view.Arrival) bool {
+	if tick := a.Kind == view.KindNearest; tick || p.UsesProximity() {
+		return tick && p.UsesProximity()
+	}
+	return p.Named().Has(a.Kind.Set()) || p.Named() == 0 && a.IsBase()
+}
+
+func (r *Robot) measure(a *view.Arrival) {
+	for i, p := range r.criteria.programs {
+		if samples(p, a) && subscribe.MatchesAny(r.criteria.measures[i].Robots, r.name) {
+			r.env.Take(a)
+			r.env.History = r.session.History(measureKey, p.Text())
+			r.meters[i].sample(p, &r.env)
+		}
+	}
+}
+
+func (m *meter) sample(p *condition.Program, env *condition.Env) {
+	var err error
+	if m.text, err = p.AppendValue(m.text[:0], &m.machine, env); err != nil {
+		m.fail(err.Error())
+		return
+	}
+	v, ok := Number(m.text)
+	if !ok {
+		return
+	}
+	if m.count++; m.count == 1 {
+		m.min, m.max = v, v
+	}
+	m.min, m.sum, m.max, m.last = min(m.min, v), m.sum+v, max(m.max, v), v
+}
+
+// Number returns a JSON value as a finite number, if it is one. True is 1 and false is 0.
+func Number(value []byte) (float64, bool) {
+	switch string(value) {
+	case "null":
+		return 0, false
+	case "true":
+		return 1, true
+	case "false":
+		return 0, true
+	}
+	v, err := strconv.ParseFloat(string(value), 64)
+	return v, err == nil && !math.IsNaN(v) && !math.IsInf(v, 0)
+}
+
+func (c *Criteria) summarise(i int, robots []*Robot) Summary {
+	out, s := Summary{Name: c.measures[i].Name}, Statistics{Min: math.Inf(1), Max: math.Inf(-1)}
+	sampled := 0.0
+	for _, r := range robots {
+		m := &r.meters[i]
+		if out.Failure = cmp.Or(out.Failure, m.failure); m.count > 0 {
+			s = Statistics{min(s.Min, m.min), s.Mean + m.sum, max(s.Max, m.max), s.Last + m.last, s.Count + m.count}
+			sampled++
+		}
+	}
+	if s.Count > 0 {
+		clamp := func(v float64) float64 { return min(max(v, s.Min), s.Max) } // a sum rounds, and can overflow
+		s.Mean, s.Last = clamp(s.Mean/float64(s.Count)), clamp(s.Last/sampled)
+		out.Statistics = &s
+	}
+	return out
+}

@@ -1,0 +1,49 @@
+// Package judge decides whether readings satisfy rules, and summarises measures of them.
+// It is pure, and is the only place that defines an outcome. See DESIGN.md.
+package judge
+
+import (
+	"fmt"
+
+	"callboard/subscribe/protocol"
+)
+
+// Expect is what a rule requires of its condition.
+type Expect string
+
+// The requirements.
+const (
+	Never      Expect = "never"      // it must not hold for any robot
+	Eventually Expect = "eventually" // it must hold at least once for each robot
+)
+
+// Rule is a requirement on a run.
+type Rule struct {
+	Name    string // unique among the rules
+	When    string // the condition
+	Expect  Expect
+	Robots  []string // patterns; default all
+	Devices []string // patterns; default all
+	For     float64  // s for which the condition must stay true; default 0
+}
+
+// String returns the rule as the flags --never and --eventually state it.
+func (r Rule) String() string { return string(r.Expect) + " " + r.When }
+
+// Subscription returns the subscription that notifies when the rule's condition begins to hold.
+func (r Rule) Subscription() protocol.Subscription {
+	return protocol.Subscription{ID: r.Name, Condition: r.When, Robots: r.Robots, Devices: r.Devices, For: r.For, Trigger: protocol.TriggerRising}
+}
+
+// Rules returns a copy of r for each condition, named "never-1" and so on.
+func (r Rule) Rules(never, eventually []string) (all []Rule) {
+	add := func(expect Expect, conditions []string) {
+		for i, text := range conditions {
+			r.Name, r.When, r.Expect = fmt.Sprintf("%s-%d", expect, i+1), text, expect
+			all = append(all, r)
+		}
+	}
+	add(Never, never)
+	add(Eventually, eventually)
+	return all
+}

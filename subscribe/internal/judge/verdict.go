@@ -1,0 +1,119 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Outcome is the result of a rule or a run.
+type Outcome string
+
+// The outcomes.
+const (
+	Pass  Outcome = "pass"
+	Fail  Outcome = "fail"  // a rule was broken
+	Error Outcome = "error" // a rule was not tested, or could not be evaluated
+)
+
+// Failure is a robot that broke a rule, or on which it could not be evaluated.
+type Failure struct {
+	Robot string
+	Time  float64 // s: the first match for Never, the end of the run for Eventually
+}
+
+// Result is the outcome of one rule.
+type Result struct {
+	Rule     Rule
+	Outcome  Outcome
+	Failures []Failure // by time, then robot; none if the rule passed or was never tested
+	Reason   string    // of an Error
+}
+
+// Verdict is the judgement of a run.
+type Verdict struct {
+	Rules    []Result
+	Measures []Summary
+}
+
+// Verdict judges a run that ended at a time in s. The order of the robots does not matter.
+func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
+	robots = slices.SortedFunc(slices.Values(robots), func(a, b *Robot) int { return cmp.Compare(a.name, b.name) })
+	var v Verdict
+	for i := range c.rules {
+		v.Rules = append(v.Rules, c.result(i, robots, end))
+	}
+	for i := range c.measures {
+		v.Measures = append(v.Measures, c.summarise(i, robots))
+	}
+	return v
+}
+
+func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
+	r := Result{Rule: c.rules[i], Outcome: Pass}
+	var failed *Failure
+	tested := false
+	for _, robot := range robots {
+		if !c.subs[i].WantsRobot(robot.name) {
+			continue
+		}
+		f := robot.findings[i]
+		if tested = tested || f.tested; f.failed != nil && (failed == nil || f.failed.Time < failed.Time) {
+			failed, r.Reason = &Failure{robot.name, f.failed.Time}, f.failed.Message
+		}
+		switch {
+		case r.Rule.Expect == Never && f.held != nil:
+			r.Failures = append(r.Failures, Failure{robot.name, *f.held})
+		case r.Rule.Expect == Eventually && f.held == nil:
+			r.Failures = append(r.Failures, Failure{robot.name, end})
+		}
+	}
+	switch {
+	case failed != nil:
+		r.Outcome, r.Failures = Error, []Failure{*failed}
+	case !tested:
+		r.Outcome, r.Failures, r.Reason = Error, nil, "no robot has the readings that this rule needs"
+	case len(r.Failures) > 0:
+		r.Outcome = Fail
+		slices.SortStableFunc(r.Failures, func(a, b Failure) int { return cmp.Compare(a.Time, b.Time) })
+	}
+	return r
+}
+
+// Decisive returns the result that decides the run, or nil if all rules passed. That is
+// the first evaluation that failed, else the earliest broken rule, else an untested one.
+func (v Verdict) Decisive() (first *Result) {
+	rank := func(r *Result) (int, float64) {
+		switch {
+		case len(r.Failures) == 0:
+			return 2, 0
+		case r.Outcome == Fail:
+			return 1, r.Failures[0].Time
+		}
+		return 0, r.Failures[0].Time
+	}
+	for i := range v.Rules {
+		r := &v.Rules[i]
+		if r.Outcome == Pass {
+			continue
+		}
+		if first == nil {
+			first = r
+		}
+		class, time := rank(r)
+		if firstClass, firstTime := rank(first); cmp.Or(cmp.Compare(class, firstClass), cmp.Compare(time, firstTime)) < 0 {
+			first = r
+		}
+	}
+	return first
+}
+
+// Explain describes one of the result's failures, given its time as text.
+func (r *Result) Explain(f Failure, time string) string {
+	switch {
+	case r.Outcome == Error:
+		return "could not be evaluated for " + f.Robot + " at " + time + " s: " + r.Reason
+	case r.Rule.Expect == Never:
+		return "held for " + f.Robot + " at " + time + " s"
+	}
+	return "had not held for " + f.Robot + " by " + time + " s"
+}

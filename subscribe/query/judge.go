@@ -1,0 +1,46 @@
+package query
+
+import "callboard/subscribe/internal/judge"
+
+// The judge's inputs and results.
+type (
+	// Rule is a requirement on a run.
+	Rule = judge.Rule
+	// Measure is a named expression whose values are summarised.
+	Measure = judge.Measure
+	// RuleProblem is a rule or measure that does not compile.
+	RuleProblem = judge.Problem
+	// Verdict is the judgement of a run.
+	Verdict = judge.Verdict
+	// Result is the outcome of one rule.
+	Result = judge.Result
+	// Failure is a robot that broke a rule.
+	Failure = judge.Failure
+	// Outcome is pass, fail or error.
+	Outcome = judge.Outcome
+	// Statistics summarises the values of a measure.
+	Statistics = judge.Statistics
+)
+
+// What a rule can require, and its outcomes.
+const (
+	Never      = judge.Never
+	Eventually = judge.Eventually
+
+	Pass  = judge.Pass
+	Fail  = judge.Fail
+	Error = judge.Error
+)
+
+// RuleWarnings lists the likely mistakes in Config.Rules.
+func (q *Query) RuleWarnings() []string { return q.criteria.Warnings() }
+
+// Verdict judges the robots of a run by Config.Rules and Config.Measures. Call it after
+// Robot.End, with the time in s at which the run ended.
+func (q *Query) Verdict(robots []*Robot, end float64) Verdict {
+	judged := make([]*judge.Robot, len(robots))
+	for i, r := range robots {
+		judged[i] = r.judged
+	}
+	return q.criteria.Verdict(judged, end)
+}
