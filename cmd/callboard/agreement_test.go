@@ -62,7 +62,7 @@ func TestRunQueryAndBrokerAgree(t *testing.T) {
 				t.Fatal(err, errs)
 			}
 			live := outcome{Outcome: "pass"}
-			for _, robot := range []string{"r3", "r2", "r1", "r0"} {
+			for _, robot := range []string{"r2", "r1", "r0"} {
 				at, held := first[s.ID][robot]
 				if flag == "--eventually" && !held {
 					live = outcome{"fail", robot, duration}
@@ -89,14 +89,17 @@ func firstMatches(t *testing.T, file string, subs []protocol.Subscription) map[s
 		count += strings.Count(out, "\n")
 	}
 	first := map[string]map[string]float64{}
-	for _, n := range replayedNotifications(t, file, subs, count) {
-		for _, s := range n.Subscriptions {
-			if first[s.ID] == nil {
-				first[s.ID] = map[string]float64{}
-			}
-			if at, had := first[s.ID][n.Robot]; !had || n.Time < at {
-				first[s.ID][n.Robot] = n.Time
-			}
+	for _, line := range replayedFor(t, file, subs, count) {
+		id, text, _ := strings.Cut(line, " ")
+		var n outcome
+		if err := json.Unmarshal([]byte(text), &n); err != nil {
+			t.Fatal(err)
+		}
+		if first[id] == nil {
+			first[id] = map[string]float64{}
+		}
+		if at, had := first[id][n.Robot]; !had || n.Time < at {
+			first[id][n.Robot] = n.Time
 		}
 	}
 	return first

@@ -29,7 +29,7 @@ type Range struct {
 // widen adds the selected values of a notification to the ranges of a span.
 func (s *span) widen(values []byte) {
 	var all map[string]json.RawMessage
-	if values == nil || json.Unmarshal(protocol.JSON(values), &all) != nil { // the matcher wrote it
+	if !s.open || values == nil || json.Unmarshal(protocol.JSON(values), &all) != nil { // the matcher wrote it
 		return
 	}
 	for name, text := range all {

@@ -224,7 +224,7 @@ func (r *Robot) emit(m *subscribe.Matched) {
 	if m.Interface == view.Proximity {
 		r.ticks.set(m.Time)
 	}
-	for i := range slices.Backward(m.Matches) { // a span begins before it gets its first values
+	for i := range m.Matches {
 		switch k := &m.Matches[i]; k.Key {
 		case asked:
 			r.found(m, k.Subscriptions)
@@ -232,6 +232,11 @@ func (r *Robot) emit(m *subscribe.Matched) {
 			for _, s := range k.Subscriptions {
 				r.changed(r.query.ids[s.ID], m.Time, *s.State)
 			}
+		}
+	}
+	if first := &m.Matches[0]; first.Key == asked && r.sink.Episode != nil { // after its span has begun
+		for _, s := range first.Subscriptions {
+			r.held[r.query.ids[s.ID]].widen(s.Values)
 		}
 	}
 }
@@ -244,9 +249,6 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 		s := &matches[i]
 		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values)})
 		whole = whole || s.Values == nil
-		if span := &r.held[r.query.ids[s.ID]]; span.open && r.sink.Episode != nil {
-			span.widen(s.Values)
-		}
 		r.tally.notified(r.query.ids[s.ID], m.Time)
 	}
 	if r.sink.Notify == nil {
