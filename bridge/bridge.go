@@ -171,6 +171,13 @@ func (b *Bridge) words() any {
 	}{condition.Vocabulary(), b.settings.Load().Zones, slices.Sorted(maps.Keys(b.config.Extra))}
 }
 
+// scenario answers GET /api/scenario.
+func (b *Bridge) scenario(grant attach.Grant) ([]byte, error) {
+	s := b.settings.Load().Scenario()
+	maps.DeleteFunc(s.Robots, func(name string, _ config.Robot) bool { return !grant.Allows(name) })
+	return s.Text()
+}
+
 func (b *Bridge) newPush(broker attach.Broker) error {
 	c := b.config.Config
 	usesProximity := func(condition string) bool {
@@ -180,7 +187,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}

@@ -44,6 +44,9 @@ func (s *Server) handler() http.Handler {
 			answerJSON(w, http.StatusOK, append(protocol.AppendJSON(nil, s.config.Words()), '\n'))
 		}))
 	}
+	if s.config.Scenario != nil {
+		api("scenario", http.HandlerFunc(s.scenario))
+	}
 	for name, give := range s.config.Extra {
 		api(name, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !grantOf(r).AllRobots() {
@@ -70,6 +73,17 @@ func (s *Server) handler() http.Handler {
 		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page)))))
 	}
 	return s.routeUpgrades(mux)
+}
+
+func (s *Server) scenario(w http.ResponseWriter, r *http.Request) {
+	body, err := s.config.Scenario(grantOf(r))
+	if err != nil {
+		refuse(w, http.StatusConflict, protocol.Conflict, err.Error())
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	text(w, http.StatusOK, string(body))
 }
 
 func commandsAll(g *attach.Grant) bool { return g.Command && g.AllRobots() }

@@ -56,6 +56,9 @@ type Config struct {
 	Grid func(world string) *floorplan.Grid
 	// Words returns what conditions may name, at /api/words; nil: there is nothing.
 	Words func() any
+	// Scenario returns the TOML at /api/scenario, with the settings of only those robots
+	// that the grant covers; nil: there is none.
+	Scenario func(grant attach.Grant) ([]byte, error)
 	// Schema returns the JSON Schema of what an expression selects; nil: Foxglove is not
 	// told of selected values before they come.
 	Schema func(expression string) map[string]any

@@ -104,4 +104,3 @@ func firstMatches(t *testing.T, file string, subs []protocol.Subscription) map[s
 	}
 	return first
 }
-

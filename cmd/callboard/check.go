@@ -9,11 +9,10 @@ import (
 	"os"
 	"strings"
 
-	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
-	"callboard/player/regular"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
 
@@ -27,7 +26,10 @@ func (p *program) check() command {
 recordings (MCAP, ROS bags, CARMEN logs), ROS maps (.yaml), bundled worlds,
 Callboard configurations (.toml) and conditions. Prints each
 problem with its file:line:column. Mistakes that Player and Stage tolerate or
-produce themselves are warnings. Exits with status 1 only if there are errors.`,
+produce themselves are warnings. Exits with status 1 only if there are errors.
+
+Conditions can use the zones of --config, and of the recordings and the bundled
+world among the files.`,
 		examples: []string{
 			"callboard check callboard.toml",
 			"callboard check cave",
@@ -47,13 +49,15 @@ produce themselves are warnings. Exits with status 1 only if there are errors.`,
 			}
 			p.reading.Store(true)
 			out := &checkOutput{p: p, json: c.Bool("json")}
-			k := &check.Checker{Open: openFile, Report: out.print}
+			k := &check.Checker{Open: scenario.ReadFile, Report: out.print}
 			if len(texts) > 0 {
-				settings, problems := config.Load(c.String("config"), nil)
-				if wrong := problems.Lines(false); wrong != nil && c.String("config") != "" {
-					return &problemsError{lines: wrong}
+				s, err := k.Scenario(c.String("config"), files)
+				if wrong, ok := errors.AsType[*scenario.Error](err); ok {
+					return &problemsError{lines: wrong.Problems.Lines(false)}
+				} else if err != nil {
+					return err
 				}
-				if err := k.Conditions(settings, texts); err != nil {
+				if err := k.Conditions(s.Config, texts); err != nil {
 					return err
 				}
 			}
@@ -153,14 +157,6 @@ func (o *checkOutput) end(checked, failures, warnings int) error {
 		fmt.Fprintf(o.p.stdout, "%s checked: all is well\n", things)
 	}
 	return nil
-}
-
-// maxFile bounds a file that is read whole, in bytes.
-const maxFile = 256 << 20
-
-// openFile reads a file for those who must not open any themselves.
-func openFile(name string) ([]byte, error) {
-	return regular.Read(name, maxFile)
 }
 
 // problems makes an error of what is wrong, and prints the warnings.

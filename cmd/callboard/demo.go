@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/demo"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -210,20 +213,26 @@ func (d *demoRun) run(ctx context.Context) error {
 
 // served describes the simulation to the demo's brokers.
 func (d *demoRun) served(s *simulation) demo.World {
-	name := worldName(s.file.File)
+	name := scenario.WorldName(s.file.File)
 	return demo.World{Name: name, Model: s.world, Driver: s.driver, Players: s.ports.players(name), Zones: d.bundle.Zones}
 }
 
 // cluster creates the brokers that the flags ask for.
 func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Cluster, error) {
 	world := d.served(s)
-	plan, err := newFloorPlan(world.Name, s.world)
+	plan, err := worldmap.Draw(world.Name, s.world)
 	if err != nil {
 		return nil, fmt.Errorf("drawing the floor plan: %w", err)
 	}
 	c := demo.Config{
 		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger,
-		Settings: func(change func(*config.Config)) (*config.Config, error) { return d.p.configuration(d.c, change) },
+		Settings: func(change func(*config.Config)) (*config.Config, error) {
+			resolved, err := d.p.resolve(brokerInputs(d.c, change))
+			if err != nil {
+				return nil, err
+			}
+			return resolved.Config, nil
+		},
 	}
 	switch {
 	case d.roam:
@@ -240,8 +249,12 @@ func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Clust
 // are on rounds that their programs know.
 func (d *demoRun) world() (file *worldfile.World, patrols bool, err error) {
 	if name := d.c.String("world"); name != "" {
-		file, d.bundle, err = d.p.namedWorld(name)
-		return file, false, err
+		s, err := d.p.resolve(scenario.Inputs{World: name})
+		if err != nil {
+			return nil, false, err
+		}
+		d.bundle, _ = bundled.Find(name)
+		return s.World, false, nil
 	}
 	if !d.roam {
 		file, err = d.p.bundledWorld(d.robots)

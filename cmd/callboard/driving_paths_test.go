@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -127,9 +128,13 @@ func TestKilledGatewayProgramStopsItsRobot(t *testing.T) {
 func TestWorldFileGivesOrdinals(t *testing.T) {
 	r := newReloadRig(t)
 	r.write("w.world", `model ( name "wall" ) position ( name "rover" ) position ( name "crate" )`)
-	settings := &config.Config{Players: []config.Player{{Robot: "crate"}}}
-	addStartPoses(settings, filepath.Join(r.dir, "w.world"))
-	if a := settings.Robot("crate").Annotate(player.Addr{Interf: player.InterfacePosition2D}, player.Annotation{}); a.Ordinal != 2 {
+	s, err := scenario.Resolve(scenario.Inputs{World: filepath.Join(r.dir, "w.world"), Flags: func(c *config.Config) {
+		c.Players = []config.Player{{Robot: "crate", Address: "localhost:6665"}}
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a := s.Config.Robot("crate").Annotate(player.Addr{Interf: player.InterfacePosition2D}, player.Annotation{}); a.Ordinal != 2 {
 		t.Errorf("got ordinal %d, want 2", a.Ordinal)
 	}
 }

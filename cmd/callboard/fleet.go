@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
 	"callboard/bridge/fleet"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/deadline"
 
 	"github.com/urfave/cli/v2"
@@ -89,7 +90,7 @@ as possible are reassigned.`,
 func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 	f := config.Fleet{Replicas: 1}
 	if file := c.String("config"); file != "" {
-		settings, err := p.configuration(c, func(*config.Config) {})
+		settings, err := p.load(file, nil)
 		if err != nil {
 			return f, err
 		}
@@ -200,7 +201,7 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 	}
 	file, _ := config.Load(c.String("config"), nil) // fleetOf reports its problems
 	settings.Robots = file.Robots
-	addStartPoses(settings, "")
+	scenario.AddStartPoses(settings)
 	moveTo := func(address *string) {
 		_, port, _ := net.SplitHostPort(*address)
 		*address = net.JoinHostPort(c.String("host"), port)

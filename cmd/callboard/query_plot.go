@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/sim"
 )
 
@@ -50,7 +51,7 @@ func (q *querier) recordedPlan() (walls []sim.Outline) {
 		if err != nil || w == nil || len(w.Plans()) == 0 {
 			continue // the scenario has reported the error
 		}
-		var plan floorPlan
+		var plan worldmap.Plan
 		if err := json.Unmarshal(w.Plans()[0], &plan); err != nil {
 			fmt.Fprintf(q.p.stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
 			continue

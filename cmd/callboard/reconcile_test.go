@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/engine/enginetest"
 	callboard "callboard/clients/go"
 	processes "callboard/cmd/callboard/bench/network"
+	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
 
@@ -260,7 +261,7 @@ func TestOutageOrderInRecording(t *testing.T) {
 	o.must(err)
 	defer c.Close()
 	var disk sync.Mutex // locked while it stalls
-	source := fromBroker(c, toRecord("run.log", nil, nil), slog.New(slog.DiscardHandler))
+	source := brokerfeed.Source(c, brokerfeed.Subscriptions("run.log", nil, nil), slog.New(slog.DiscardHandler))
 	go source(o.ctx, func(r *run.Record) {
 		disk.Lock()
 		defer disk.Unlock()

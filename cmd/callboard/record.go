@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/record"
-	"callboard/player/run"
+	"callboard/cmd/callboard/internal/scenario"
 
 	"github.com/urfave/cli/v2"
 )
@@ -27,8 +26,8 @@ given by -o. A Player log (.log) can be replayed by Player's readlog driver. It 
 values to three decimals, which can affect conditions. MCAP (.mcap) stores exact values
 and opens in Foxglove and Lichtblick. Both store robot names, device geometry and losses.
 
-The world from the Player configuration or --world is saved too: inside an MCAP
-file, or as lab.world.zip next to lab.log.
+The world, zones and settings are saved too, so that query and view need no flags:
+inside an MCAP file, or as lab.world.zip next to lab.log.
 
 With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
 so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
@@ -43,7 +42,7 @@ prints a line for each completed file.`,
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			repeated("player-cfg", "record the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record, zones and settings"},
 		}, recordBrokerFlags(), []cli.Flag{
 			repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to save with the recording (default that of --player-cfg)"},
@@ -72,18 +71,12 @@ prints a line for each completed file.`,
 				Duration: duration.v, RotateTime: rotateTime.v, RotateSize: rotateSize.v,
 				Closed: p.recorded, Answer: timeout.v,
 			}
-			if err := checkWorldName(c.String("world")); err != nil {
+			if err := p.recordFrom(ctx, c, &r, devices); err != nil {
 				return err
 			}
-			worldFile, err := p.recordFrom(ctx, c, &r, devices)
-			if err != nil {
-				return err
+			if !strings.EqualFold(path.Ext(r.Output), ".mcap") && scenario.IsEmpty(r.World) {
+				r.World = nil // no archive beside the log
 			}
-			world, err := p.recordedWorld(cmp.Or(c.String("world"), worldFile), textsOf(c, "player-cfg"))
-			if err != nil {
-				return err
-			}
-			r.World = cmp.Or(world, r.World)
 			recorder, err := record.New(r)
 			if err != nil {
 				return err
@@ -100,39 +93,40 @@ prints a line for each completed file.`,
 	}
 }
 
-// recordFrom fills in where the recording comes from. It returns the first world
-// file that a Player configuration names, or "".
-func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) (worldFile string, err error) {
+// recordFrom fills in where the recording comes from, and what is stored with it.
+func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) error {
 	players, err := playerFlags(c)
 	switch {
 	case err != nil:
-		return "", err
+		return err
 	case len(players) > 0 && c.IsSet("broker"):
-		return "", usagef("--player and --broker cannot be combined")
+		return usagef("--player and --broker cannot be combined")
 	case c.IsSet("config") && c.IsSet("broker"):
-		return "", usagef("--config and --broker cannot be combined: the broker's own configuration applies")
+		return usagef("--config and --broker cannot be combined: the broker's own configuration applies")
 	case c.IsSet("broker"):
-		return "", p.recordBroker(ctx, c, r, devices)
+		return p.recordBroker(ctx, c, r, devices)
 	}
-	settings, err := p.configuration(c, func(s *config.Config) { s.Players = append(s.Players, players...) })
+	s, err := p.resolve(scenario.Inputs{
+		ConfigFile: c.String("config"), World: c.String("world"), PlayerConfigs: textsOf(c, "player-cfg"),
+		Flags: func(s *config.Config) { s.Players = append(s.Players, players...) },
+	})
 	if err != nil {
-		return "", err
+		return err
 	}
-	if len(settings.Players) == 0 {
-		return "", usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
+	if len(s.Config.Players) == 0 {
+		return usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
 	}
-	addStartPoses(settings, c.String("world"))
-	for _, player := range settings.Players {
+	for _, player := range s.Config.Players {
 		if len(devices) > 0 {
 			player.Devices = devices
 		}
-		worldFile = cmp.Or(worldFile, player.WorldFile)
 		r.Servers = append(r.Servers, record.Server{
 			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: player.Devices,
 			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
 		})
 	}
-	return worldFile, nil
+	r.World, err = s.Stored()
+	return err
 }
 
 // addresses lists where Player servers are.
@@ -193,16 +187,4 @@ func progressLine(s record.Status, rate float64, elapsed time.Duration) string {
 		line += fmt.Sprintf("  %d lost", s.Lost)
 	}
 	return line
-}
-
-// recordedWorld collects the world that goes with the run.
-func (p *program) recordedWorld(file string, cfgs []string) (*run.World, error) {
-	if file == "" && len(cfgs) == 0 {
-		return nil, nil
-	}
-	w, err := collectWorld(file, cfgs)
-	if err != nil {
-		return nil, fmt.Errorf("collecting the world: %w", err)
-	}
-	return w, nil
 }

@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/record"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/run"
@@ -38,7 +39,7 @@ func TestRecordAnnotationsOfABroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	output := filepath.Join(t.TempDir(), "broker.log")
-	r, err := record.New(record.Config{Output: output, Source: fromBroker(client, toRecord(output, nil, nil), slog.New(slog.DiscardHandler))})
+	r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/worldmap"
 
 	"github.com/urfave/cli/v2"
 )
@@ -21,10 +22,10 @@ type reloader struct {
 	program *program
 	flags   *cli.Context
 	logger  *slog.Logger
-	plans   atomic.Pointer[floorPlans]
+	plans   atomic.Pointer[worldmap.Plans]
 }
 
-func (r *reloader) plan(world string) ([]byte, bool) { return r.plans.Load().of(world) }
+func (r *reloader) plan(world string) ([]byte, bool) { return r.plans.Load().Of(world) }
 
 // run runs the broker until ctx ends, and reloads it on each signal.
 func (r *reloader) run(ctx context.Context, b *bridge.Bridge, hangups <-chan os.Signal) error {
@@ -42,7 +43,7 @@ func (r *reloader) run(ctx context.Context, b *bridge.Bridge, hangups <-chan os.
 
 func (r *reloader) reload(b *bridge.Bridge) {
 	ports := b.GatewayPorts()
-	var plans *floorPlans
+	var plans *worldmap.Plans
 	restart, err := b.Reload(func() (settings *config.Config, err error) {
 		// A pipe would now read as an empty configuration, which has no tokens.
 		file := r.flags.String("config")

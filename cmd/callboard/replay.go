@@ -16,6 +16,7 @@ import (
 
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/floorplan"
 	"callboard/player/listener"
 	"callboard/player/replay"
@@ -62,7 +63,7 @@ starting late in a large file takes longer.`,
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(r, runMaps(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
@@ -189,7 +190,7 @@ func replayServers(r *replay.Replay, maps []*floorplan.Driver, listen string, lo
 			return nil, errors.Join(err, servers.close())
 		}
 		made, err := server.New(server.Config{
-			Listener: socket, Drivers: withMap(port, maps), Clock: port.Clock, Limit: limit, Logger: logger,
+			Listener: socket, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Limit: limit, Logger: logger,
 			WriteTimeout: replayWriteTimeout,
 		})
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/record"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
@@ -59,7 +60,7 @@ func TestRecordOfARobotThatIsUp(t *testing.T) {
 	output := filepath.Join(t.TempDir(), "broker.mcap")
 	r, err := record.New(record.Config{
 		Output: output,
-		Source: fromBroker(client, toRecord(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)),
+		Source: brokerfeed.Source(client, brokerfeed.Subscriptions(output, []string{"r*"}, nil), slog.New(slog.DiscardHandler)),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +102,7 @@ func TestSameAnswersOfEveryInterface(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			config.Source = fromBroker(client, toRecord(name, nil, nil), slog.New(slog.DiscardHandler))
+			config.Source = brokerfeed.Source(client, brokerfeed.Subscriptions(name, nil, nil), slog.New(slog.DiscardHandler))
 		}
 		r, err := record.New(config)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/record"
 	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/brokerfeed"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -28,7 +29,7 @@ func TestSameAnswersOfPublishedReadings(t *testing.T) {
 				}
 			}
 			publish("oven", "custom", 0, nil)
-			r, err := record.New(record.Config{Output: output, Source: fromBroker(subscribedTo(t, b, nil), toRecord(output, nil, nil), slog.New(slog.DiscardHandler))})
+			r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(subscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,7 +69,7 @@ func TestRecordOfBriefPublishers(t *testing.T) {
 		}
 	}
 	publish(events, "probe", 0)
-	r, err := record.New(record.Config{Output: output, Source: fromBroker(subscribedTo(t, b, nil), toRecord(output, nil, nil), slog.New(slog.DiscardHandler))})
+	r, err := record.New(record.Config{Output: output, Source: brokerfeed.Source(subscribedTo(t, b, nil), brokerfeed.Subscriptions(output, nil, nil), slog.New(slog.DiscardHandler))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/subscribe/protocol"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -217,7 +218,7 @@ func waitPlan(ts *testscript.TestScript, neg bool, args []string) {
 		if answer.StatusCode != http.StatusOK {
 			return false, nil
 		}
-		var plan floorPlan
+		var plan worldmap.Plan
 		if err := json.NewDecoder(answer.Body).Decode(&plan); err != nil {
 			return false, err
 		}

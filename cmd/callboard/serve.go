@@ -15,8 +15,8 @@ import (
 	"callboard/bridge/gateway"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
-	"callboard/cmd/callboard/internal/bundled"
-	"callboard/player/problem"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 
 	"github.com/urfave/cli/v2"
 )
@@ -93,22 +93,12 @@ SIGHUP reloads the configuration.`,
 }
 
 // serveConfiguration reads the configuration and the worlds that serve's flags name.
-func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*config.Config, *floorPlans, error) {
+func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*config.Config, *worldmap.Plans, error) {
 	players, err := playerFlags(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	plans := floorPlans{by: map[string][]byte{}}
-	if file := c.String("world"); file != "" {
-		world, _, err := p.namedWorld(file)
-		if err != nil {
-			return nil, nil, err
-		}
-		if err := plans.add(worldName(file), world); err != nil {
-			return nil, nil, err
-		}
-	}
-	settings, err := p.configuration(c, func(s *config.Config) {
+	s, err := p.resolve(brokerInputs(c, func(s *config.Config) {
 		if c.IsSet("data") {
 			s.Broker.Data = c.String("data")
 		}
@@ -116,21 +106,18 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 			s.Gateway.Listen = c.String("gateway")
 		}
 		s.Players = append(s.Players, players...)
-		if file := c.String("world"); file != "" {
-			s.Zones = bundled.WithZones(file, s.Zones)
-			for i := range s.Players {
-				if s.Players[i].World == "" && s.Players[i].CFG == "" {
-					s.Players[i].World = worldName(file)
-				}
-			}
-		}
-	})
+	}))
 	if err != nil {
 		return nil, nil, err
 	}
-	addStartPoses(settings, c.String("world"))
-	plans.read(settings.Players, logger)
-	return settings, &plans, nil
+	plans := worldmap.Plans{}
+	if s.World != nil {
+		if err := plans.Add(s.Name, s.World); err != nil {
+			return nil, nil, err
+		}
+	}
+	plans.Read(s.Config.Players, logger)
+	return s.Config, &plans, nil
 }
 
 // printGateway prints a line for each port where Player programs find robots.
@@ -165,10 +152,10 @@ func playerFlags(c *cli.Context) ([]config.Player, error) {
 	return players, nil
 }
 
-// configuration loads the file that --config names, if any, and lets the
-// flags change it. Warnings are told at once.
-func (p *program) configuration(c *cli.Context, flags func(*config.Config)) (*config.Config, error) {
-	return p.load(c.String("config"), func(s *config.Config) {
+// brokerInputs returns the scenario inputs of a command that runs a broker. flags applies
+// the command's other flags.
+func brokerInputs(c *cli.Context, flags func(*config.Config)) scenario.Inputs {
+	return scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), Flags: func(s *config.Config) {
 		if c.IsSet("id") {
 			s.Broker.ID = c.String("id")
 		}
@@ -176,15 +163,11 @@ func (p *program) configuration(c *cli.Context, flags func(*config.Config)) (*co
 			s.Broker.Listen = c.String("listen")
 		}
 		flags(s)
-	})
+	}}
 }
 
-// load does so for any file; "" is none.
+// load reads a configuration file, which may be "", and prints its warnings.
 func (p *program) load(file string, flags func(*config.Config)) (*config.Config, error) {
 	settings, problems := config.Load(file, flags)
-	if err := p.problems(problems); err != nil {
-		onlyFlags := !slices.ContainsFunc(problems, func(one problem.Problem) bool { return !one.Warning && one.File != "" })
-		return nil, &problemsError{problems.Lines(false), onlyFlags}
-	}
-	return settings, nil
+	return settings, p.configProblems(problems)
 }

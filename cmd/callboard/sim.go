@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/cmd/callboard/internal/picture"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -64,7 +65,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 				if err != nil {
 					return err
 				}
-				return shoot(world, shot)
+				return picture.Save(world, shot)
 			}
 			s, err := newSimulation(simulationConfig{
 				file: file, player: plan, seed: c.Uint64("seed"), listen: c.String("listen"), plan: true, logger: logger,
@@ -119,7 +120,7 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		return p.loadPlayerPlan(args[0], c.String("listen"))
 	case len(args) == 1:
-		file, _, err = p.namedWorld(args[0])
+		file, err = p.namedWorld(args[0])
 	case robots > 0:
 		file, err = p.swarm(robots)
 	default:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"callboard/cmd/callboard/internal/check"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/playercfg"
 	"callboard/player/regular"
@@ -28,7 +29,7 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 	if _, text, err := net.SplitHostPort(listen); err == nil {
 		port, _ = strconv.Atoi(text) // what is wrong with it listenNext tells
 	}
-	f, problems := playercfg.Load(playercfg.Config{Open: openFile, Name: name, Port: port})
+	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: port})
 	if err := p.problems(problems); err != nil {
 		return nil, nil, err
 	}
@@ -39,7 +40,7 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 	if _, err := regular.Stat(file); err != nil {
 		return nil, nil, fmt.Errorf("%s: %s", pos, check.NoWorldfile(file, err))
 	}
-	world, err := p.loadWorld(openFile, file)
+	world, err := p.loadWorld(scenario.ReadFile, file)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/cores"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
 	"callboard/player/listener"
 	"callboard/player/server"
@@ -88,7 +90,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 	}
 	beside := []server.Driver{s.driver.World()}
 	if c.plan {
-		plan, err := worldMap(worldName(c.file.File), s.world)
+		plan, err := worldmap.Driver(scenario.WorldName(c.file.File), s.world)
 		if err != nil {
 			c.logger.Warn("the world is served without its floor plan", slog.Any("error", err))
 		} else {

@@ -12,6 +12,9 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/viewer"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/replay"
 
 	"github.com/urfave/cli/v2"
@@ -40,7 +43,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
@@ -57,15 +60,15 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
 			}
-			robots, err := p.viewedRobots(c.String("config"), c.String("world"), sources)
+			resolved, err := p.viewScenario(c, sources)
 			if err != nil {
 				return err
 			}
-			maps, err := p.viewMaps(ctx, c.String("world"), sources, robots, logger)
+			maps, err := p.viewMaps(ctx, c.String("world") != "", sources, resolved, logger)
 			if err != nil {
 				return err
 			}
-			plans := runPlans(sources)
+			plans := worldmap.RecordedPlans(sources)
 			if c.String("world") != "" {
 				plans = nil
 			}
@@ -81,14 +84,15 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			settings, err := p.load("", func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = servers.players("")
-				robots.configure(s)
+				resolved.Configure(s)
 			})
 			if err != nil {
 				return errors.Join(err, servers.close())
 			}
-			page := &viewed{replay: r, sources: sources, settings: settings, robots: robots}
+			bridge.TuneCollector(settings.Limits.Memory)
+			page := viewer.New(r, sources, resolved)
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: plans, Extra: map[string]func() any{"replay": page.state}, Actions: page.actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -120,19 +124,28 @@ func timestamp() *flagValue[replay.Point] {
 	}}
 }
 
-// viewedRobots reads the robots' settings from a configuration file, which may be "".
-func (p *program) viewedRobots(file, world string, sources []replay.Source) (*recordedRobots, error) {
-	settings, problems := config.Load(file, nil)
-	if problems.Err() != nil && file != "" {
-		return nil, &problemsError{lines: problems.Lines(false)}
+// viewScenario resolves the scenario of view, and warns about the broker keys in --config
+// that view does not apply.
+func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
+	in := scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world")}
+	for _, s := range sources {
+		in.Recordings = append(in.Recordings, scenario.Recording{File: s.File, Robots: s.Survey.Robots, Name: s.RobotName})
 	}
-	robots, err := newRecordedRobots(settings, world)
+	s, err := p.resolve(in)
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range sources {
-		robots.add(s.File)
-		robots.rename(s.Survey.Robots, s.RobotName)
+	var ignored []string
+	for _, key := range []string{"broker.listen", "broker.url", "broker.origins", "broker.insecure", "tls.cert", "gateway.listen"} {
+		if s.Config.Sets(key) {
+			ignored = append(ignored, key)
+		}
 	}
-	return robots, nil
+	if len(s.Config.Tokens) > 0 {
+		ignored = append(ignored, "[[token]]")
+	}
+	if ignored != nil {
+		p.say(p.stderr, "%s: warning: view ignores %s; it uses only zones, limits, proximity and robot settings", in.ConfigFile, strings.Join(ignored, ", "))
+	}
+	return s, nil
 }

@@ -8,47 +8,36 @@ import (
 
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/scanmap"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/floorplan"
 	"callboard/player/replay"
-	"callboard/sim"
 )
 
 // viewMaps returns a map for each source: the world file if there is one, else
 // the recorded worlds, else the accumulated scans.
-func (p *program) viewMaps(ctx context.Context, world string, sources []replay.Source, robots *recordedRobots, logger *slog.Logger) ([]*floorplan.Driver, error) {
+func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []replay.Source, resolved *scenario.Scenario, logger *slog.Logger) ([]*floorplan.Driver, error) {
 	var shared *floorplan.Driver
 	var err error
-	if world != "" {
-		shared, err = p.fileMap(world, worldNameOf(world, sources[0].Survey))
-	} else if maps := runMaps(sources, logger); slices.ContainsFunc(maps, func(m *floorplan.Driver) bool { return m != nil }) {
+	if givenWorld {
+		shared, err = worldmap.OfWorld(resolved.World, sources[0].Survey)
+	} else if maps := worldmap.Recorded(sources, logger); slices.ContainsFunc(maps, func(m *floorplan.Driver) bool { return m != nil }) {
 		return maps, nil
-	} else if shared, err = p.scanMap(ctx, sources, robots); err != nil && ctx.Err() == nil {
+	} else if shared, err = p.scanMap(ctx, sources, resolved); err != nil && ctx.Err() == nil {
 		logger.Warn("cannot draw the recorded scans", slog.Any("error", err))
 		err = nil
 	}
 	return slices.Repeat([]*floorplan.Driver{shared}, len(sources)), err
 }
 
-func (p *program) fileMap(file, name string) (*floorplan.Driver, error) {
-	loaded, _, err := p.namedWorld(file)
-	if err != nil {
-		return nil, err
-	}
-	world, err := sim.New(sim.Config{World: loaded})
-	if err != nil {
-		return nil, err
-	}
-	return worldMap(name, world)
-}
-
 // scanMap returns nil if the sources have no scan with a pose.
-func (p *program) scanMap(ctx context.Context, sources []replay.Source, robots *recordedRobots) (*floorplan.Driver, error) {
+func (p *program) scanMap(ctx context.Context, sources []replay.Source, resolved *scenario.Scenario) (*floorplan.Driver, error) {
 	var files []search.Source
 	for _, s := range sources {
 		files = append(files, search.Source{File: s.File, Name: s.RobotName})
 	}
 	var scans scanmap.Map
-	s, err := scans.Search(files, robots.annotate)
+	s, err := scans.Search(files, resolved.Annotate)
 	if err != nil {
 		return nil, err
 	}
@@ -63,6 +52,6 @@ func (p *program) scanMap(ctx context.Context, sources []replay.Source, robots *
 	if len(plan.Outlines) == 0 {
 		return nil, nil
 	}
-	plan.World = worldNameOf("scans", sources[0].Survey)
+	plan.World = worldmap.NameOf("scans", sources[0].Survey)
 	return floorplan.NewDriver(plan)
 }

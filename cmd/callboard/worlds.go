@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -25,15 +26,12 @@ func (p *program) bundledWorld(n int) (*worldfile.World, error) {
 	return p.loadWorld(worlds.Robots(n))
 }
 
-// namedWorld loads a world file, or else the bundled world of that name. The bundle
-// is zero for a file.
-func (p *program) namedWorld(name string) (*worldfile.World, worlds.Bundle, error) {
+// namedWorld loads a world file, or else the bundled world of that name.
+func (p *program) namedWorld(name string) (*worldfile.World, error) {
 	if err := checkWorldName(name); err != nil {
-		return nil, worlds.Bundle{}, err
+		return nil, err
 	}
-	bundle, _ := bundled.Find(name)
-	world, err := p.loadWorld(bundled.Resolve(openFile, name))
-	return world, bundle, err
+	return p.loadWorld(bundled.Resolve(scenario.ReadFile, name))
 }
 
 // checkWorldName rejects a plain word that names neither a file nor a bundled world.

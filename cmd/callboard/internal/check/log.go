@@ -29,6 +29,7 @@ func (k *Checker) log(name string) {
 			k.recordedRun(name)
 			return
 		}
+		defer k.recordedWorld(name, recording)
 	}
 	refused := false
 	remark := func(text []byte) error {

@@ -123,11 +123,16 @@ func (k *Checker) recordedWorld(name string, f *run.File) {
 	case err != nil:
 		k.fault(name, err)
 	case w != nil:
-		names := make([]string, len(w.Files))
-		for i, file := range w.Files {
-			names[i] = file.Name
+		var names []string
+		for _, file := range w.Files {
+			if file.Name != run.ScenarioFile {
+				names = append(names, file.Name)
+			}
 		}
-		k.more(name, "with its world: %s", strings.Join(names, ", "))
+		if names != nil {
+			k.more(name, "with its world: %s", strings.Join(names, ", "))
+		}
+		k.storedScenario(name, w)
 	}
 }
 

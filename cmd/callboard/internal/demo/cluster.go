@@ -57,7 +57,6 @@ func NewCluster(d Config) (*Cluster, error) {
 			World: func(asked string) ([]byte, bool) { return d.FloorPlan, asked == w.Name },
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(d.Dir, n.ids[i])
-			c.Zones = d.zones(c.Zones)
 			for k := i; k < len(w.Players); k += d.Brokers {
 				c.Players = append(c.Players, w.Players[k])
 			}

@@ -4,7 +4,6 @@ package demo
 
 import (
 	"log/slog"
-	"maps"
 
 	"callboard/bridge/config"
 	"callboard/sim"
@@ -19,8 +18,8 @@ type World struct {
 	Name    string
 	Model   *sim.World
 	Driver  *simdriver.Simulation
-	Players []config.Player // one per Player server
-	Zones   map[string][][2]float64
+	Players []config.Player         // one per Player server
+	Zones   map[string][][2]float64 // for a Pair; a Cluster has those of Config.Settings
 }
 
 // Mode selects how a cluster's brokers are linked and which clients run.
@@ -49,12 +48,4 @@ type Config struct {
 
 	// Settings loads a new broker configuration and applies change before validating it.
 	Settings func(change func(*config.Config)) (*config.Config, error)
-}
-
-// zones returns the world's zones, overridden by the configured ones.
-func (d *Config) zones(configured map[string][][2]float64) map[string][][2]float64 {
-	all := map[string][][2]float64{}
-	maps.Copy(all, d.World.Zones)
-	maps.Copy(all, configured)
-	return all
 }

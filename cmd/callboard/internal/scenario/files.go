@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/player/playercfg"
 	"callboard/player/problem"
@@ -53,6 +55,12 @@ func Attach(w *run.World, text []byte) *run.World {
 		files = slices.DeleteFunc(slices.Clone(w.Files), func(f run.WorldFile) bool { return f.Name == run.ScenarioFile })
 	}
 	return &run.World{Files: append(files, run.WorldFile{Name: run.ScenarioFile, Data: text})}
+}
+
+// IsEmpty reports whether w holds nothing but a scenario that sets no key.
+func IsEmpty(w *run.World) bool {
+	empty, _ := config.Scenario{}.Text()
+	return w == nil || len(w.Files) == 1 && bytes.Equal(w.Files[0].Data, empty)
 }
 
 // collected are the files that loading a world has read.

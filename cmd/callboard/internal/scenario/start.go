@@ -38,6 +38,10 @@ func startOf(m *worldfile.Model) *config.Start {
 	return &config.Start{Origin: [3]float64{origin.X, origin.Y, origin.A}}
 }
 
+// AddStartPoses gives the robots of Player configurations their start poses. It is for
+// Player servers that are stored in a fleet; Resolve does this itself.
+func AddStartPoses(c *config.Config) { (&Scenario{Config: c}).addStartPoses() }
+
 // addStartPoses gives the robots of all Player servers their start poses, from the
 // world file of their Player configuration or else from the scenario's world. A world
 // that does not load has none.

@@ -1,4 +1,4 @@
-package main
+package viewer
 
 import (
 	"bytes"
@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/playerlog"
@@ -61,9 +61,13 @@ func TestViewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &viewed{replay: r, sources: []replay.Source{source}, settings: config.Default(), robots: &recordedRobots{settings: config.Default()}}
+	defaults, err := scenario.Resolve(scenario.Inputs{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := New(r, []replay.Source{source}, defaults)
 	ask := func(name, body string) (string, error) {
-		answer, err := v.actions()[name](t.Context(), []byte(body))
+		answer, err := v.Actions()[name](t.Context(), []byte(body))
 		if err != nil {
 			return "", err
 		}

@@ -1,4 +1,5 @@
-package main
+// Package picture draws a simulated world as a PNG image.
+package picture
 
 import (
 	"cmp"
@@ -23,8 +24,8 @@ type canvas struct {
 	scale float64   // pixels per m
 }
 
-// shoot writes a picture of a world as it is now.
-func shoot(w *sim.World, name string) error {
+// Save writes a picture of a world as it is now.
+func Save(w *sim.World, name string) error {
 	c, err := newCanvas(w.Bounds())
 	if err != nil {
 		return err

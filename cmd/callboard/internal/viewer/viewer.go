@@ -1,4 +1,5 @@
-package main
+// Package viewer lets the web UI control a replay and search its recordings.
+package viewer
 
 import (
 	"bytes"
@@ -9,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge"
-	"callboard/bridge/config"
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/replay"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -19,18 +20,22 @@ import (
 // maxMarks bounds what a condition is said to have found in a run.
 const maxMarks = 20_000
 
-// viewed is a replay as its broker's page controls it: /api/replay says how it goes,
+// Viewer is a replay as its broker's page controls it: /api/replay says how it goes,
 // and takes what is to change; /api/replay/found says what a condition found in the
 // whole run.
-type viewed struct {
+type Viewer struct {
 	replay   *replay.Replay
 	sources  []replay.Source
-	settings *config.Config
-	robots   *recordedRobots
+	scenario *scenario.Scenario
 }
 
-// viewState is how a replay goes. Times are in s, since the beginning of the run.
-type viewState struct {
+// New returns the viewer of a replay of sources.
+func New(r *replay.Replay, sources []replay.Source, s *scenario.Scenario) *Viewer {
+	return &Viewer{replay: r, sources: sources, scenario: s}
+}
+
+// state is how a replay goes. Times are in s, since the beginning of the run.
+type state struct {
 	Files   []string `json:"files"`
 	Start   float64  `json:"start"` // reading time at which the run begins
 	At      float64  `json:"at"`
@@ -40,13 +45,13 @@ type viewState struct {
 	Ended   bool     `json:"ended"`
 }
 
-// actions are what a page may ask for.
-func (v *viewed) actions() map[string]bridge.Action {
+// Actions are what a page may ask for.
+func (v *Viewer) Actions() map[string]bridge.Action {
 	return map[string]bridge.Action{"replay": v.control, "replay/found": v.found}
 }
 
 // start returns the lowest timestamp of the run.
-func (v *viewed) start() float64 {
+func (v *Viewer) start() float64 {
 	first := math.Inf(1)
 	for _, s := range v.sources {
 		if s.Survey.Messages > 0 {
@@ -59,9 +64,10 @@ func (v *viewed) start() float64 {
 	return first
 }
 
-func (v *viewed) state() any {
+// State returns the object at /api/replay.
+func (v *Viewer) State() any {
 	p := v.replay.Progress()
-	s := &viewState{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended}
+	s := &state{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended}
 	for _, source := range v.sources {
 		s.Files = append(s.Files, source.File.Name())
 	}
@@ -69,7 +75,7 @@ func (v *viewed) state() any {
 }
 
 // control changes what of the replay is asked for, and returns how it goes.
-func (v *viewed) control(_ context.Context, body []byte) (any, error) {
+func (v *Viewer) control(_ context.Context, body []byte) (any, error) {
 	var want struct {
 		At      *float64 `json:"at"`
 		Speed   *float64 `json:"speed"`
@@ -94,7 +100,7 @@ func (v *viewed) control(_ context.Context, body []byte) (any, error) {
 	if want.Playing != nil {
 		v.replay.Play(*want.Playing)
 	}
-	return v.state(), nil
+	return v.State(), nil
 }
 
 // mark is a stretch of the run in which a condition found something of a robot.
@@ -106,13 +112,14 @@ type mark struct {
 }
 
 // found searches the run for what a subscription would have been told.
-func (v *viewed) found(ctx context.Context, body []byte) (any, error) {
+func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 	var asked protocol.Subscription
 	if err := decodeStrictly(body, &asked); err != nil {
 		return nil, err
 	}
-	asked.ID = queryID
-	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: v.settings.Zones, ConditionLength: v.settings.Limits.ConditionLength, Proximity: v.settings.Proximity.Stage(), Bare: true, Annotate: v.robots.annotate})
+	asked.ID = "query"
+	m := v.scenario.Matching()
+	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity, Bare: true, Annotate: v.scenario.Annotate})
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}

@@ -1,12 +1,13 @@
-package main
+// Package worldmap draws the floor plans of simulated and recorded worlds, for the web UI
+// and as Player map devices.
+package worldmap
 
 import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"path/filepath"
-	"strings"
 
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/floorplan"
 	"callboard/player/replay"
 	"callboard/player/run"
@@ -15,8 +16,8 @@ import (
 	"callboard/sim/worldfile"
 )
 
-// worldMap serves a world's floor plan as the device map:0.
-func worldMap(name string, w *sim.World) (*floorplan.Driver, error) {
+// Driver serves a world's floor plan as the device map:0.
+func Driver(name string, w *sim.World) (*floorplan.Driver, error) {
 	low, high := w.Bounds()
 	plan := floorplan.Plan{World: name, Min: [2]float64{low.X, low.Y}, Max: [2]float64{high.X, high.Y}}
 	for _, o := range w.Still() {
@@ -29,10 +30,10 @@ func worldMap(name string, w *sim.World) (*floorplan.Driver, error) {
 	return floorplan.NewDriver(plan)
 }
 
-// runMaps makes the maps of the worlds that were recorded with the runs, nil
+// Recorded makes the maps of the worlds that were recorded with the runs, nil
 // where there is none. A world that cannot be read is told, and the run is
 // replayed without it.
-func runMaps(sources []replay.Source, logger *slog.Logger) []*floorplan.Driver {
+func Recorded(sources []replay.Source, logger *slog.Logger) []*floorplan.Driver {
 	maps := make([]*floorplan.Driver, len(sources))
 	for i, s := range sources {
 		m, err := runMap(s.File, s.Survey)
@@ -57,22 +58,27 @@ func runMap(file *run.File, survey *run.Survey) (*floorplan.Driver, error) {
 	if err := problems.First(); err != nil {
 		return nil, err
 	}
+	return OfWorld(world, survey)
+}
+
+// OfWorld returns the map of a world, under the name that the recorded robots use.
+func OfWorld(world *worldfile.World, survey *run.Survey) (*floorplan.Driver, error) {
 	made, err := sim.New(sim.Config{World: world})
 	if err != nil {
 		return nil, err
 	}
-	return worldMap(worldNameOf(recorded.File(), survey), made)
+	return Driver(NameOf(world.File, survey), made)
 }
 
 // planMap makes a map of a floor plan that was recorded from a broker: of the first
 // robot's world, nil if there is none.
 func planMap(recorded *run.World, survey *run.Survey) (*floorplan.Driver, error) {
 	for _, data := range recorded.Plans() {
-		var drawn floorPlan
+		var drawn Plan
 		if err := json.Unmarshal(data, &drawn); err != nil {
 			return nil, fmt.Errorf("the floor plan: %w", err)
 		}
-		if drawn.Name != worldNameOf(drawn.Name, survey) {
+		if drawn.Name != NameOf(drawn.Name, survey) {
 			continue
 		}
 		plan := floorplan.Plan{World: drawn.Name, Min: [2]float64(drawn.Bounds[:2]), Max: [2]float64(drawn.Bounds[2:])}
@@ -87,17 +93,17 @@ func planMap(recorded *run.World, survey *run.Survey) (*floorplan.Driver, error)
 	return nil, nil
 }
 
-// runPlans returns the floor plans that were recorded from brokers, by world, as
+// RecordedPlans returns the floor plans that were recorded from brokers, by world, as
 // pages draw them: with the worlds' colours.
-func runPlans(sources []replay.Source) func(world string) ([]byte, bool) {
+func RecordedPlans(sources []replay.Source) func(world string) ([]byte, bool) {
 	plans := map[string][]byte{}
 	for _, s := range sources {
 		recorded, err := s.File.World()
 		if err != nil || recorded == nil {
-			continue // runMaps has told
+			continue // Recorded has told
 		}
 		for _, data := range recorded.Plans() {
-			var drawn floorPlan
+			var drawn Plan
 			if err := json.Unmarshal(data, &drawn); err == nil { // likewise
 				plans[drawn.Name] = data
 			}
@@ -106,24 +112,19 @@ func runPlans(sources []replay.Source) func(world string) ([]byte, bool) {
 	return func(world string) ([]byte, bool) { plan := plans[world]; return plan, plan != nil }
 }
 
-// worldNameOf is the name that the recorded robots' world had, or else its
+// NameOf is the name that the recorded robots' world had, or else its
 // file's.
-func worldNameOf(file string, survey *run.Survey) string {
+func NameOf(file string, survey *run.Survey) string {
 	for _, r := range survey.Robots {
 		if r.World != "" {
 			return r.World
 		}
 	}
-	return worldName(file)
+	return scenario.WorldName(file)
 }
 
-// worldName is the name of a world: that of its file.
-func worldName(file string) string {
-	return strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-}
-
-// withMap adds the map to a port's driver, unless it has one of its own.
-func withMap(port *replay.Port, maps []*floorplan.Driver) []server.Driver {
+// WithMap adds the map to a port's driver, unless it has one of its own.
+func WithMap(port *replay.Port, maps []*floorplan.Driver) []server.Driver {
 	drivers := []server.Driver{port}
 	m := maps[port.Source]
 	if m == nil {

@@ -1,7 +1,6 @@
-package main
+package picture
 
 import (
-	"encoding/json"
 	"image/color"
 	"image/png"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"callboard/sim"
 	"callboard/sim/worldfile"
 
-	"github.com/google/go-cmp/cmp"
 )
 
 // testWorld is a robot beside a wall with a window.
@@ -34,32 +32,10 @@ model ( name "wall" color "blue" size [ 2 2 1 ] pose [ 1 0 0 0 ]
 	return world
 }
 
-func TestFloorPlan(t *testing.T) {
-	text, err := newFloorPlan("test", testWorld(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got floorPlan
-	if err := json.Unmarshal(text, &got); err != nil {
-		t.Fatal(err)
-	}
-	blue := "#0000ff"
-	want := []planOutline{ // without the robot
-		{Points: [][2]float64{{0, -1}, {2, -1}, {2, 1}, {0, 1}}, Closed: true, Color: blue},
-		{Points: [][2]float64{{0.5, -0.5}, {1.5, -0.5}, {1.5, 0.5}, {0.5, 0.5}}, Closed: true, Color: blue},
-	}
-	if diff := cmp.Diff(want, got.Outlines); diff != "" {
-		t.Error(diff)
-	}
-	if b := got.Bounds; got.Name != "test" || b[0] > -2.5 || b[2] < 2 || b[1] > -1 || b[3] < 1 {
-		t.Errorf("%s, bounds %v", got.Name, b)
-	}
-}
-
 func TestShot(t *testing.T) {
 	world := testWorld(t)
 	name := filepath.Join(t.TempDir(), "shot.png")
-	if err := shoot(world, name); err != nil {
+	if err := Save(world, name); err != nil {
 		t.Fatal(err)
 	}
 	file, err := os.Open(name)

@@ -1,0 +1,151 @@
+package brokerfeed
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"callboard/bridge/config"
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
+)
+
+const (
+	maxAnswer     = 64 << 20         // bytes
+	answerTimeout = 10 * time.Second // in which a broker is to answer
+)
+
+// Files returns what to store with a recording of a broker: its scenario, and its floor
+// plans unless a world is given. The broker's zones override those of the given world.
+// The result is nil if there is nothing to store.
+func Files(ctx context.Context, client *callboard.Client, config callboard.Config, given *run.World, log *slog.Logger) (*run.World, error) {
+	files, err := given, error(nil)
+	if given == nil {
+		if files, err = brokerPlans(ctx, client, config, log); err != nil {
+			return nil, err
+		}
+	}
+	text, err := brokerScenario(ctx, config, given)
+	if err != nil {
+		log.Warn("the broker's zones and settings are not recorded; use --config with query and view", "err", err)
+		return files, nil
+	}
+	return scenario.Attach(files, text), nil
+}
+
+// brokerScenario returns the broker's scenario with the zones of a world, which may be nil.
+func brokerScenario(ctx context.Context, c callboard.Config, world *run.World) ([]byte, error) {
+	text, err := get(ctx, c, "scenario", "")
+	if err != nil {
+		return nil, err
+	}
+	if text == nil {
+		return nil, errors.New("the broker has no /api/scenario; it may run an earlier release")
+	}
+	s, problems := config.ParseScenario("/api/scenario", text)
+	if err := problems.First(); err != nil {
+		return nil, err
+	}
+	given, _ := scenario.Read("--world", world) // Stored has just written it
+	if given == nil || len(given.Zones) == 0 {
+		return text, nil // unchanged, so that the keys of a later release are kept
+	}
+	maps.Copy(given.Zones, s.Zones)
+	s.Zones = given.Zones
+	return s.Text()
+}
+
+// brokerPlans returns the floor plans that a broker has of its robots' worlds, to be
+// kept with what is recorded; nil: there are none.
+func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, log *slog.Logger) (*run.World, error) {
+	answer, err := client.List(ctx, "robots")
+	if err != nil {
+		return nil, fmt.Errorf("asking for the robots: %w", err)
+	}
+	var robots []struct{ World string }
+	if err := json.Unmarshal(answer, &robots); err != nil {
+		return nil, fmt.Errorf("the list of robots: %w", err)
+	}
+	var worlds []string
+	for _, r := range robots {
+		if r.World != "" {
+			worlds = append(worlds, r.World)
+		}
+	}
+	slices.Sort(worlds)
+	var kept run.World
+	for _, world := range slices.Compact(worlds) {
+		plan, err := get(ctx, config, "worlds/", world)
+		switch {
+		case err != nil:
+			log.Warn("the floor plan of a world is not recorded", "world", world, "err", err)
+		case plan != nil:
+			kept.Files = append(kept.Files, run.PlanFile(world, plan))
+		}
+	}
+	if len(kept.Files) == 0 {
+		return nil, nil
+	}
+	return &kept, nil
+}
+
+// get returns /api/ROUTE+NAME of the first broker that answers, or nil if it has none.
+func get(ctx context.Context, config callboard.Config, route, name string) (body []byte, err error) {
+	for _, broker := range config.Brokers {
+		if body, err = getFrom(ctx, config, broker, route, name); err == nil {
+			return body, nil
+		}
+	}
+	return nil, err
+}
+
+func getFrom(ctx context.Context, config callboard.Config, broker, route, name string) ([]byte, error) {
+	address, err := callboard.BrokerURL(broker)
+	if err != nil {
+		return nil, err
+	}
+	at, err := url.Parse(address)
+	if err != nil {
+		return nil, err
+	}
+	at.Scheme = strings.Replace(at.Scheme, "ws", "http", 1)
+	at = at.ResolveReference(&url.URL{Path: "api/" + route + name, RawPath: "api/" + route + url.PathEscape(name)})
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, at.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+	if config.Token != "" {
+		r.Header.Set("Authorization", "Bearer "+config.Token)
+	}
+	transport := http.Transport{TLSClientConfig: config.TLS}
+	defer transport.CloseIdleConnections()
+	answer, err := (&http.Client{Transport: &transport}).Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	switch answer.StatusCode {
+	case http.StatusOK:
+	case http.StatusNotFound:
+		return nil, nil
+	default:
+		return nil, fmt.Errorf("the broker returned %s", answer.Status)
+	}
+	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer+1))
+	if err == nil && len(body) > maxAnswer {
+		err = fmt.Errorf("larger than %d MB", maxAnswer>>20)
+	}
+	return body, err
+}

@@ -1,0 +1,30 @@
+package brokerfeed
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	callboard "callboard/clients/go"
+	"callboard/player/run"
+)
+
+func TestBrokerWithoutUsableScenario(t *testing.T) {
+	for want, handler := range map[string]http.HandlerFunc{
+		"earlier release": http.NotFound,
+		"expected TOML":   func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") },
+	} {
+		broker := httptest.NewServer(handler)
+		defer broker.Close()
+		var log strings.Builder
+		given := &run.World{}
+		config := callboard.Config{Brokers: []string{"ws://" + broker.Listener.Addr().String() + "/ws"}}
+		got, err := Files(t.Context(), nil, config, given, slog.New(slog.NewTextHandler(&log, nil)))
+		if got != given || err != nil || !strings.Contains(log.String(), want) {
+			t.Errorf("got %v, %v and log %q, want the given world and %q", got, err, log.String(), want)
+		}
+	}
+}
