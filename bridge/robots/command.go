@@ -188,19 +188,19 @@ func fail(code protocol.Code, format string, args ...any) error {
 }
 
 // translate words a session's error for the client that asked.
-func translate(err error, s *session, robot string, c *command) error {
+func translate(err error, server, robot string, c *command) error {
 	var nack *client.NackError
 	switch {
 	case err == nil:
 		return nil
 	case errors.As(err, &nack) && c.property:
-		return fail(protocol.NotFound, "%s: the simulation of the Player server %s refused %s; expected %s", robot, s.server.Address, c.name, c.args)
+		return fail(protocol.NotFound, "%s: the simulation of the Player server %s refused %s; expected %s", robot, server, c.name, c.args)
 	case errors.As(err, &nack) && c.interf == player.InterfaceSimulation:
-		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, s.server.Address, c.name, robot)
+		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, server, c.name, robot)
 	case errors.As(err, &nack):
 		return fail(protocol.Unavailable, "%s: the Player server refused %s", robot, c.name)
 	case errors.Is(err, client.ErrAway):
-		return fail(protocol.Unavailable, "%s: the Player server %s is not connected", robot, s.server.Address)
+		return fail(protocol.Unavailable, "%s: the Player server %s is not connected", robot, server)
 	}
 	return fail(protocol.Unavailable, "%s: %s: %v", robot, c.name, err)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"callboard/bridge/config"
 	"callboard/bridge/internal/motion"
 	"callboard/player/iface"
 )
@@ -17,6 +18,8 @@ const (
 
 // limits are a robot's max_speed (m/s) and max_turn_rate (rad/s); 0: none.
 type limits struct{ speed, turn float64 }
+
+func newLimits(settings config.Robot) limits { return limits{settings.MaxSpeed, settings.MaxTurnRate} }
 
 // demand points at the numbers of a motion command.
 type demand struct {

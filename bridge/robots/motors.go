@@ -102,12 +102,12 @@ func (p *pilot) wakeAll(ctx context.Context) {
 // powerOn enables the motors as configured, unless a client has switched them off.
 func (p *pilot) powerOn(ctx context.Context) {
 	const attempts = 3
-	known, args, err := lookup(protocol.Command{Name: "motor_power", Args: []any{true}})
+	var err error
 	for range attempts {
 		if p.motorsOff.Load() {
 			return
 		}
-		if _, err = p.do(sender.With(ctx, configured), known, args, nil, 0); err == nil {
+		if _, err = p.do(sender.With(ctx, configured), protocol.Command{Robot: p.robot.name, Name: "motor_power", Args: []any{true}}); err == nil {
 			p.wakeAll(ctx)
 			return
 		}

@@ -5,8 +5,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// ParseCommand checks a command as a broker does, without sending it. It returns the
-// command's canonical name and its arguments.
+// ParseCommand checks a command's name and arguments, but not a robot's limits. It returns
+// the command's canonical name and its arguments.
 func ParseCommand(c protocol.Command) (name string, args []float64, err error) {
 	known, args, err := lookup(c)
 	if err != nil {

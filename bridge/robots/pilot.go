@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
 	"callboard/player"
@@ -47,12 +48,15 @@ type pilot struct {
 func newPilot(r *robot) *pilot {
 	settings := r.session.server.Settings[r.name]
 	p := &pilot{
-		robot: r, limits: limits{settings.MaxSpeed, settings.MaxTurnRate}, wake: make(chan struct{}, 1),
-		machine: motion.Machine{CommandTimeout: duration(settings.CommandTimeout)},
-		driven:  map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
+		robot: r, limits: newLimits(settings), machine: newMachine(settings), wake: make(chan struct{}, 1),
+		driven: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
 	}
 	p.guides.Store(&guide.Set{})
 	return p
+}
+
+func newMachine(settings config.Robot) motion.Machine {
+	return motion.Machine{CommandTimeout: duration(settings.CommandTimeout)}
 }
 
 // duration rounds a positive time up to 1 ns, because zero means unlimited.

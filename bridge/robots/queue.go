@@ -1,7 +1,6 @@
 package robots
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -20,46 +19,26 @@ const (
 
 // call is a named command on its way to a robot.
 type call struct {
-	motion.Command
+	*order
 	robot   *robot
 	ctx     context.Context // ends with the ttl
-	known   *command
-	index   *int
-	ttl     time.Duration
-	session *session // set by route, under pilot.mu
+	session *session        // set by route, under pilot.mu
 }
 
-// do queues a command and waits for its answer. seconds is its ttl; 0: the default.
-func (p *pilot) do(ctx context.Context, known *command, args []float64, index *int, seconds float64) (any, error) {
-	if !(seconds >= 0 && seconds <= longestTTL.Seconds()) {
-		return nil, fail(protocol.BadMessage, "ttl is %v; expected seconds from 0 to %v", seconds, longestTTL.Seconds())
-	}
+// do queues a command and waits for its answer.
+func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 	r := p.robot
-	c := &call{robot: r, known: known, index: index, ttl: cmp.Or(duration(seconds), defaultTTL)}
-	ctx, cancel := context.WithTimeout(ctx, c.ttl)
+	o, err := newOrder(time.Now(), sender.From(ctx), m, r.session.server.Settings[r.name].Model, p.limits)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithDeadline(ctx, o.Expires)
 	defer cancel()
-	c.ctx, c.From, c.Awaited, c.Route = ctx, sender.From(ctx), known.request, c.route
+	c, known := &call{order: o, robot: r, ctx: ctx}, o.known
+	c.Route = c.route
 	c.Expires, _ = ctx.Deadline()
-	name := r.name
-	if known.interf == player.InterfaceSimulation {
-		name = cmp.Or(r.session.server.Settings[name].Model, name)
-	}
-	subtype, body, answer := known.build(name, args)
-	var err error
-	if c.Kind, _, err = p.limits.apply(body, c.From.Tied); err != nil {
-		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)
-	}
-	if lasts := known.lasts(args); lasts > 0 && c.Kind == motion.Velocity {
-		c.Until = time.Now().Add(duration(lasts))
-	}
-	switch {
-	case known.name == "stop" && index == nil:
-		c.Scope = motion.Robot
-	case known.name == "stop":
-		c.Scope = motion.Device
-	}
-	err = p.await(c, &task{body: body, deadline: c.Expires, send: func() error {
-		return translate(c.send(subtype, body, answer), c.session, name, known)
+	err = p.await(c, &task{body: c.body, deadline: c.Expires, send: func() error {
+		return translate(c.send(), c.session.server.Address, c.name, known)
 	}})
 	if err == nil && !known.request && p.confirms(c) {
 		if r.session.client.Sync(ctx) != nil {
@@ -69,7 +48,7 @@ func (p *pilot) do(ctx context.Context, known *command, args []float64, index *i
 	if err != nil || known.result == nil {
 		return nil, err
 	}
-	return known.result(answer), nil
+	return known.result(c.answer), nil
 }
 
 // confirms reports whether a command is answered only once the server has read it. That
@@ -141,14 +120,14 @@ func (c *call) route() (ready bool, err error) {
 	return c.session.stands.isOpen(), nil
 }
 
-func (c *call) send(subtype uint8, body, answer any) error {
+func (c *call) send() error {
 	if c.known.places {
 		defer c.robot.session.annotator.Moved(c.robot.name)
 	}
 	if c.known.request {
-		return c.session.client.Request(c.ctx, c.Device, subtype, body, answer)
+		return c.session.client.Request(c.ctx, c.Device, c.subtype, c.body, c.answer)
 	}
-	return c.session.client.Send(c.ctx, c.Device, subtype, body)
+	return c.session.client.Send(c.ctx, c.Device, c.subtype, c.body)
 }
 
 // expired explains the end of a call's ttl.

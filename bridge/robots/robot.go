@@ -1,13 +1,10 @@
 package robots
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -169,37 +166,18 @@ func (r *robot) tell(e Event) {
 	r.session.owner.config.Sink.Robot(e)
 }
 
-// target returns the session and the index of the device that a command is for:
-// the index asked for, else the base, else the robot's lowest of that interface.
+// target returns the session and the index of the device that a command is for.
 func (r *robot) target(c *command, asked *int) (*session, int, error) {
 	if c.interf == player.InterfaceSimulation {
 		return r.simulation(c, asked)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if base := r.session.server.Settings[r.name].Base; asked == nil && strings.HasPrefix(base, c.interf.String()+":") {
-		// No other device stands in for a configured base that is missing.
-		if index, err := strconv.Atoi(base[len(c.interf.String())+1:]); err == nil {
-			asked = &index
-		}
+	index, err := c.target(r.name, r.session.server.Settings[r.name].Base, r.served(), asked)
+	if err != nil {
+		return nil, 0, err
 	}
-	served := r.served()
-	if base := player.Base(served); asked == nil && base != nil && base.Interf == c.interf {
-		return r.session, int(base.Index), nil
-	}
-	index, ok := pick(served, func(d *player.Device) player.Addr { return d.Addr }, c.interf, asked)
-	switch {
-	case ok:
-		return r.session, index, nil
-	case asked != nil:
-		return nil, 0, fail(protocol.NotFound, "%s has no device %s:%d; it has %s", r.name, c.interf, *asked, r.deviceNames())
-	}
-	return nil, 0, fail(protocol.NotFound, "%s has no device of interface %s; it has %s", r.name, c.interf, r.deviceNames())
-}
-
-// deviceNames lists the robot's devices for an error. r.mu is held.
-func (r *robot) deviceNames() string {
-	return cmp.Or(strings.Join(addresses(r.served()), " "), "none")
+	return r.session, index, nil
 }
 
 func (r *robot) describe() Robot {

@@ -220,7 +220,7 @@ func (r *Robots) Reads(robot string) bool { return r.now().byName[robot] != nil 
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	one := r.now().byName[c.Robot]
 	if one == nil {
-		return nil, fail(protocol.NotFound, "no robot is named %q here", c.Robot)
+		return nil, noRobot(c.Robot)
 	}
 	if one.session.client == nil {
 		return nil, fail(protocol.NotFound, "%s has only published devices, which take no commands", c.Robot)
@@ -228,11 +228,7 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if c.Name == sender.Renew && sender.From(ctx).Lease > 0 {
 		return one.pilot.renew(ctx)
 	}
-	known, args, err := lookup(c)
-	if err != nil {
-		return nil, err
-	}
-	return one.pilot.do(ctx, known, args, c.Index, c.TTL)
+	return one.pilot.do(ctx, c)
 }
 
 // Device is one device as lists show it.

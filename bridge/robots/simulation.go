@@ -47,7 +47,7 @@ func (r *robot) simulation(c *command, asked *int) (*session, int, error) {
 	own := r.session
 	devices, err := own.client.Devices()
 	if err != nil { // it went away just now
-		return nil, 0, translate(err, own, r.name, c)
+		return nil, 0, translate(err, own.server.Address, r.name, c)
 	}
 	index, ok := pick(devices, func(a player.Addr) player.Addr { return a }, c.interf, asked)
 	at := own.server.Simulation
@@ -57,10 +57,14 @@ func (r *robot) simulation(c *command, asked *int) (*session, int, error) {
 	case at != nil && (asked == nil || *asked == int(at.Index)):
 		return own.simulation.Load(), int(at.Index), nil
 	case asked != nil:
-		return nil, 0, fail(protocol.NotFound, "%s has no device %s:%d", r.name, c.interf, *asked)
+		return nil, 0, noSimulation(r.name, *asked)
 	}
 	return nil, 0, fail(protocol.NotFound, "%s needs a simulation, and the Player server %s of %s has none; "+
 		"expected one there, or a Player configuration (--player-cfg) that says where it is", c.name, own.server.Address, r.name)
+}
+
+func noSimulation(robot string, index int) error {
+	return fail(protocol.NotFound, "%s has no device %s:%d", robot, player.InterfaceSimulation, index)
 }
 
 // pick returns the index of the device that is asked for, else the lowest of an

@@ -25,6 +25,7 @@ type Receiver interface {
 type Stepper struct {
 	simulation *Simulation
 	ports      []*localPort
+	world      *devices // simulation:0
 	receiver   Receiver // nil before the first step
 }
 
@@ -35,7 +36,7 @@ func NewStepper(cfg Config, world string) (*Stepper, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Stepper{simulation: simulation}
+	s := &Stepper{simulation: simulation, world: simulation.World().(*devices)}
 	for i, name := range simulation.names {
 		driver, err := simulation.driver(name, 0, false)
 		if err != nil {

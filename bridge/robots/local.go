@@ -1,0 +1,158 @@
+package robots
+
+import (
+	"errors"
+	"time"
+
+	"callboard/bridge/config"
+	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+	"callboard/player/client"
+	"callboard/subscribe/protocol"
+)
+
+// localServer completes "the Player server" in errors.
+const localServer = "of this run"
+
+// Local commands robots of a simulation in the same process. It applies a broker's checks
+// and runs its motion owner, synchronously and on simulated time. The zero value has no
+// robots and is at time 0. It is not safe for concurrent use.
+type Local struct {
+	now    time.Duration
+	robots []*localRobot // a fixed order keeps runs deterministic
+	byName map[string]*localRobot
+}
+
+// localRobot is the synchronous counterpart of pilot.
+type localRobot struct {
+	settings config.Robot
+	limits   limits
+	devices  []*player.Device
+	handle   func(player.Header, any) (any, bool)
+	machine  motion.Machine
+	due      time.Time // when the machine next has work; zero: never
+}
+
+// Add adds a robot, which must have no planner. handle applies a Player command or request
+// at once. It returns the decoded answer, and false for a refusal.
+func (l *Local) Add(name string, settings config.Robot, devices []*player.Device, handle func(h player.Header, body any) (answer any, ok bool)) {
+	r := &localRobot{settings: settings, limits: newLimits(settings), devices: devices, handle: handle, machine: newMachine(settings)}
+	var moving []player.Addr
+	for _, d := range devices {
+		if movable(d.Interf) {
+			moving = append(moving, local(d.Addr))
+		}
+	}
+	if base := player.Base(devices); base != nil {
+		r.machine.Guides(local(base.Addr), nil)
+	}
+	r.machine.Connected(moving)
+	if l.byName == nil {
+		l.byName = map[string]*localRobot{}
+	}
+	l.robots, l.byName[name] = append(l.robots, r), r
+}
+
+// clock returns the simulated time in the form that machines take.
+func (l *Local) clock() time.Time { return time.Unix(0, int64(l.now)) }
+
+// Advance sets the simulated time, and sends the automatic stops that are due.
+func (l *Local) Advance(to time.Duration) {
+	l.now = to
+	now := l.clock()
+	for _, r := range l.robots {
+		if !r.due.IsZero() && !now.Before(r.due) {
+			r.run(now)
+		}
+	}
+}
+
+// Command carries out a command of a connection, with the results and errors of
+// Robots.Command. It never waits, so a valid ttl has no effect.
+func (l *Local) Command(connection string, m protocol.Command) (any, error) {
+	r, now := l.byName[m.Robot], l.clock()
+	if r == nil {
+		return nil, noRobot(m.Robot)
+	}
+	o, err := newOrder(now, sender.Sender{ID: connection}, m, r.settings.Model, r.limits)
+	if err != nil {
+		return nil, err
+	}
+	index := 0
+	if o.known.interf != player.InterfaceSimulation {
+		index, err = o.known.target(m.Robot, r.settings.Base, r.devices, m.Index)
+	} else if m.Index != nil && *m.Index != 0 {
+		err = noSimulation(m.Robot, *m.Index)
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Device = player.Addr{Interf: o.known.interf, Index: uint16(index)}
+	h := player.Header{Addr: o.Device, Type: player.Command, Subtype: o.subtype}
+	if o.known.request {
+		h.Type = player.Request
+	}
+	answer, err := r.submit(now, &o.Command, h, o.body)
+	if err != nil || o.known.result == nil {
+		return nil, translate(err, localServer, o.name, o.known)
+	}
+	return o.known.result(answer), nil
+}
+
+var errUnanswered = errors.New("the motion owner did not answer it")
+
+// submit passes a Player message through the machine, and returns the outcome.
+func (r *localRobot) submit(now time.Time, c *motion.Command, h player.Header, body any) (answer any, err error) {
+	err = errUnanswered
+	t := &task{body: body, done: func(outcome error) { err = outcome }}
+	t.send = func() (refused error) {
+		answer, refused = r.send(h, t.body)
+		return refused
+	}
+	c.Payload = t
+	r.machine.Submit(now, c)
+	r.run(now)
+	r.machine.Cancel(c) // a command that was reported as failed must not start later
+	return answer, err
+}
+
+func (r *localRobot) send(h player.Header, body any) (any, error) {
+	answer, ok := r.handle(h, body)
+	if !ok {
+		return nil, &client.NackError{}
+	}
+	return answer, nil
+}
+
+// run performs the machine's actions until it waits. No successor can take the robot over
+// and no message is ever in flight, so fences, records and confirmations succeed at once.
+func (r *localRobot) run(now time.Time) {
+	m := &r.machine
+	for {
+		a := m.Next(now)
+		for a.Op == motion.Fence {
+			a = m.Fenced(now, nil)
+		}
+		switch a.Op {
+		case motion.Wait:
+			r.due = a.At
+			return
+		case motion.Reply:
+			a.Command.Payload.(*task).done(a.Err)
+		case motion.Send:
+			m.Sent(now, a.Command, a.Command.Payload.(*task).send())
+		case motion.Halt:
+			subtype, body := guide.ZeroVelocity(a.Device.Interf)
+			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: subtype}, body)
+			m.Halted(now, a, err)
+		case motion.Confirm:
+			m.Confirmed(now, nil)
+		case motion.Record:
+			m.Recorded(now, a.Owed, nil)
+		default:
+			panic("robots: a local robot has no guides and never ends")
+		}
+	}
+}

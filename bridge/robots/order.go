@@ -1,0 +1,81 @@
+package robots
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+	"callboard/subscribe/protocol"
+)
+
+// order is a named command that has been checked, with its Player message. Its Device is
+// not set yet.
+type order struct {
+	motion.Command
+	known *command
+	index *int // of the device that was asked for
+	ttl   time.Duration
+	name  string // of the robot, or for a simulation command of its model
+
+	subtype      uint8
+	body, answer any
+}
+
+// newOrder checks a command that arrives at the time now. model is the robot's name in
+// a simulation, if that differs.
+func newOrder(now time.Time, from sender.Sender, m protocol.Command, model string, l limits) (*order, error) {
+	known, args, err := lookup(m)
+	if err != nil {
+		return nil, err
+	}
+	if !(m.TTL >= 0 && m.TTL <= longestTTL.Seconds()) {
+		return nil, fail(protocol.BadMessage, "ttl is %v; expected seconds from 0 to %v", m.TTL, longestTTL.Seconds())
+	}
+	o := &order{known: known, index: m.Index, ttl: cmp.Or(duration(m.TTL), defaultTTL), name: m.Robot}
+	o.From, o.Awaited, o.Expires = from, known.request, now.Add(o.ttl)
+	if known.interf == player.InterfaceSimulation {
+		o.name = cmp.Or(model, m.Robot)
+	}
+	o.subtype, o.body, o.answer = known.build(o.name, args)
+	if o.Kind, _, err = l.apply(o.body, from.Tied); err != nil {
+		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)
+	}
+	if lasts := known.lasts(args); lasts > 0 && o.Kind == motion.Velocity {
+		o.Until = now.Add(duration(lasts))
+	}
+	switch {
+	case known.name == "stop" && m.Index == nil:
+		o.Scope = motion.Robot
+	case known.name == "stop":
+		o.Scope = motion.Device
+	}
+	return o, nil
+}
+
+// target returns the index of the device that a command is for: the index asked for,
+// else the base, else the robot's lowest of that interface. base is the setting of that name.
+func (c *command) target(robot, base string, served []*player.Device, asked *int) (int, error) {
+	if number, ok := strings.CutPrefix(base, c.interf.String()+":"); ok && asked == nil {
+		// No other device stands in for a configured base that is missing.
+		if index, err := strconv.Atoi(number); err == nil {
+			asked = &index
+		}
+	}
+	if base := player.Base(served); asked == nil && base != nil && base.Interf == c.interf {
+		return int(base.Index), nil
+	}
+	if index, ok := pick(served, func(d *player.Device) player.Addr { return d.Addr }, c.interf, asked); ok {
+		return index, nil
+	}
+	has := cmp.Or(strings.Join(addresses(served), " "), "none")
+	if asked != nil {
+		return 0, fail(protocol.NotFound, "%s has no device %s:%d; it has %s", robot, c.interf, *asked, has)
+	}
+	return 0, fail(protocol.NotFound, "%s has no device of interface %s; it has %s", robot, c.interf, has)
+}
+
+func noRobot(name string) error { return fail(protocol.NotFound, "no robot is named %q here", name) }
