@@ -223,6 +223,10 @@ func (s *session) List(ctx context.Context, m protocol.List, answer attach.Answe
 
 // later runs a job in a lane and answers with what comes of it.
 func (s *session) later(ctx context.Context, lane string, answer attach.Answer, job func(context.Context) (any, error)) error {
+	if s.server.lockstep != nil { // lanes would make the order depend on the scheduler
+		answer(job(ctx))
+		return nil
+	}
 	ok := s.lanes.add(ctx, lane, func(ctx context.Context) {
 		if s.revoked.Load() != nil {
 			return
@@ -239,7 +243,12 @@ func (s *session) later(ctx context.Context, lane string, answer attach.Answer, 
 }
 
 // Send sends a message behind what waits.
-func (s *session) Send(m any) { s.outbox.Send(m) }
+func (s *session) Send(m any) {
+	if s.server.lockstep != nil {
+		s.server.lockstep.Answered(m)
+	}
+	s.outbox.Send(m)
+}
 
 // Close ends the connection behind what waits.
 func (s *session) Close(code protocol.Code, reason string) { s.outbox.Close(code, reason) }
@@ -247,7 +256,7 @@ func (s *session) Close(code protocol.Code, reason string) { s.outbox.Close(code
 // fail tells the client what is wrong with a message of its.
 func (s *session) fail(err error) {
 	p := protocol.ProblemOf(err)
-	s.outbox.Send(&protocol.Error{ID: p.ID, Code: p.Code, Message: p.Message, Position: p.Position, Attachment: p.Attachment})
+	s.Send(&protocol.Error{ID: p.ID, Code: p.Code, Message: p.Message, Position: p.Position, Attachment: p.Attachment})
 }
 
 func badMessage(format string, args ...any) *protocol.Problem {

@@ -188,8 +188,11 @@ func (o *outbox) Send(m any) {
 
 // operation returns a message's operation, "" if it is no message.
 func operation(m any) string {
-	if said, ok := m.(attach.Said); ok {
-		return said.Op()
+	switch m := m.(type) {
+	case attach.Said:
+		return m.Op()
+	case *protocol.Stepped:
+		return protocol.OpStepped
 	}
 	return protocol.Operation(m)
 }

@@ -141,6 +141,7 @@ func (c Config) withDefaults() (Config, error) {
 // Server serves one broker's clients.
 type Server struct {
 	config       Config
+	lockstep     Lockstep // config.Broker, if it is one
 	access       atomic.Pointer[Access]
 	metrics      *metrics
 	buffers      buffers
@@ -183,6 +184,9 @@ func New(c Config) (*Server, error) {
 		maxLarge: min(max(c.Memory/8, minLarge), maxLarge), decoded: semaphore.NewWeighted(maxDecoded), sessions: map[*session]struct{}{},
 	}
 	s.access.Store(access)
+	if s.lockstep, _ = c.Broker.(Lockstep); s.lockstep != nil {
+		s.config.dialects = map[string]attach.Dialect{"/ws": lockstepDialect{callboardv1.New(c.MaxSubscriptions)}}
+	}
 	if s.config.dialects == nil {
 		s.graph = rosgraph.New(rosgraph.Config{Broker: c.Broker, World: c.World, Grid: c.Grid, UsesProximity: c.UsesProximity, Logger: c.Logger})
 		s.config.dialects = map[string]attach.Dialect{

@@ -97,7 +97,7 @@ func dialectFor(d attach.Dialect, r *http.Request) attach.Dialect {
 // upgrade does the WebSocket handshake.
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, subprotocol string) (*session, error) {
 	upgrader := websocket.Upgrader{
-		EnableCompression: true,
+		EnableCompression: s.lockstep == nil,                        // on loopback it only costs time
 		WriteBufferPool:   &s.writeBuffers,                          // the library writes nothing but the handshake; it reads through the hijacker's buffer
 		CheckOrigin:       func(*http.Request) bool { return true }, // webSocket has looked
 	}

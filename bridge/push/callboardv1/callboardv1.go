@@ -85,10 +85,17 @@ func (c *client) decode(binary bool, message []byte) (m any, text []byte, proble
 	default: // the session has looked at the encoding of a text frame
 		m, invalid = protocol.DecodeUTF8(text)
 	}
+	if _, steps := c.conn.(stepConn); steps && isStep(invalid) {
+		m, invalid = decodeStep(text)
+	}
 	if invalid != nil {
-		return nil, text, &protocol.Problem{ID: invalid.ID, Code: invalid.Code, Message: invalid.Error()}
+		return nil, text, problemOf(invalid)
 	}
 	return m, text, nil
+}
+
+func problemOf(invalid *protocol.Invalid) *protocol.Problem {
+	return &protocol.Problem{ID: invalid.ID, Code: invalid.Code, Message: invalid.Error()}
 }
 
 func badMessage(format string, args ...any) *protocol.Problem {
@@ -110,6 +117,8 @@ func (c *client) dispatch(ctx context.Context, m any) {
 		c.failed(ctx, "", c.conn.Ack(ctx, *m))
 	case *protocol.Command:
 		c.refused(ctx, m.ID, c.conn.Command(ctx, *m, c.replyTo(m.ID)))
+	case step:
+		c.failed(ctx, "", c.conn.(stepConn).Step(ctx, m.commands))
 	case *protocol.List:
 		c.refused(ctx, m.ID, c.conn.List(ctx, *m, c.replyTo(m.ID)))
 	case *protocol.Publish:
@@ -190,6 +199,10 @@ const largeBody = 64 << 10
 
 // Send sends any other message.
 func (c *client) Send(to attach.Messages, m any) {
+	if stepped, ok := m.(*protocol.Stepped); ok {
+		c.sendStepped(to, stepped)
+		return
+	}
 	if !c.cbor {
 		if body := protocol.Body(m); len(body) >= largeBody {
 			to.EndWith(protocol.AppendMessageHead(to.Begin(false), m), protocol.JSON(body), behind)
