@@ -11,15 +11,13 @@ import (
 type controller = *lockstep.Controller
 
 // startController starts Config.Controller.
-func (t *trial) startController(ctx context.Context) (controller, error) {
+func (t *trial) startController(context.Context) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
-		Matching: t.config.matching(), World: t.config.Scenario.Name, Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Commanded: t.stepper.Commanded,
+		Matching: t.config.matching(), World: t.config.Scenario.Name,
+		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper,
 	}
-	for i, name := range t.stepper.Robots() {
-		c.Robots = append(c.Robots, lockstep.Robot{Name: name, Model: t.world.Find(name), Devices: t.devices(i)})
-	}
-	return lockstep.Start(ctx, c)
+	return lockstep.Start(c)
 }
 
 // abort records the error that ended a trial.

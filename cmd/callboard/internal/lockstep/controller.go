@@ -1,6 +1,9 @@
 // Package lockstep runs the controller of an experiment: a process that connects as an
 // ordinary client and advances the simulation with step messages.
 //
+// A broker's own parts check the controller: push the handshake, frames and messages,
+// overlay the sessions, subscriptions and keys, and robots the commands.
+//
 // The caller's goroutine handles all messages, in order and between steps, so a run
 // depends only on what the controller sends. The wall clock only detects a hang.
 package lockstep
@@ -10,13 +13,17 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
+	"math"
 	"slices"
 	"strconv"
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
 	"callboard/player"
-	"callboard/sim"
+	"callboard/sim/simdriver"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -26,26 +33,24 @@ const DefaultTimeout = 30 * time.Second
 
 // Config describes a controller and its world.
 type Config struct {
-	Command  string           // a shell command line
-	Seed     uint64           // passed as CALLBOARD_SEED
-	Timeout  time.Duration    // wall time for starting, for each step and for exiting
-	Output   io.Writer        // receives the process's stdout and stderr; default: nobody
-	Matching subscribe.Config // zones and proximity settings of its subscriptions
-	World    string           // the world's name
-	Robots   []Robot
+	Command  string             // a shell command line
+	Seed     uint64             // passed as CALLBOARD_SEED
+	Timeout  time.Duration      // wall time for starting, for each step and for exiting
+	Output   io.Writer          // receives the process's stdout and stderr; default: nobody
+	Matching subscribe.Config   // zones and proximity settings of its subscriptions
+	World    string             // the world's name
+	Stepper  *simdriver.Stepper // its robots take the commands
 	// Settings returns a robot's base, speed limits and command timeout. Nil means the defaults.
 	Settings func(robot string) config.Robot
 	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
 	Limits config.Limits
-	// Commanded is called when a command has set the motion of a robot. It may be nil.
-	Commanded func(*sim.Model)
 }
 
-// Robot is a simulated robot that the controller can read and command.
-type Robot struct {
-	Name    string
-	Model   *sim.Model // its base
-	Devices []*player.Device
+// robot is a simulated robot that the controller can read and command.
+type robot struct {
+	name    string
+	devices []*player.Device
+	session *subscribe.Session
 }
 
 // Failure is the error of a controller that crashed, exited early or hung.
@@ -65,30 +70,27 @@ type Controller struct {
 	process  *process
 	matcher  *subscribe.Matcher
 	offline  *subscribe.Offline
-	robots   map[string]*robot
+	overlay  *overlay.Broker
+	motion   robots.Local
+	robots   []*robot
+	byName   map[string]*robot
+	refusals refusals
+	now      time.Duration // simulated
 
-	clients []*client // connected and welcomed
-	hellos  int
-	stepper *client          // the client that sent the first step
-	stepped protocol.Stepped // the last step, and the errors of the next
+	clients  map[overlay.Conn]*client
+	keys     map[subscribe.Key]*client
+	welcomed bool             // a client has said hello
+	stepper  *client          // the client that sent the first step
+	stepping bool             // the world owes it a step
+	stepCall call             // that step's, which Stepped ends
+	stepped  protocol.Stepped // the last step, and the errors of the next
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
-func Start(ctx context.Context, config Config) (*Controller, error) {
-	config.Timeout = cmp.Or(config.Timeout, DefaultTimeout)
-	matcher, err := subscribe.New(config.Matching)
+func Start(config Config) (*Controller, error) {
+	c, err := open(config)
 	if err != nil {
 		return nil, err
-	}
-	c := &Controller{config: config, matcher: matcher, offline: matcher.NewOffline(), robots: map[string]*robot{}}
-	for _, r := range config.Robots {
-		s := c.offline.NewSession(subscribe.SessionConfig{Robot: r.Name, World: config.World, Initial: true, Emit: c.notify, Failed: c.failed})
-		s.Up(r.Devices)
-		r.Devices = slices.Clone(r.Devices)
-		c.robots[r.Name] = &robot{Robot: r, session: s}
-	}
-	if c.endpoint, err = listen(ctx, config.Timeout); err != nil {
-		return nil, fmt.Errorf("listening for the controller: %w", err)
 	}
 	c.process, err = startProcess(config.Command, config.Output, "CALLBOARD_URL="+c.endpoint.url, "CALLBOARD_SEED="+strconv.FormatUint(config.Seed, 10))
 	if err != nil {
@@ -98,36 +100,96 @@ func Start(ctx context.Context, config Config) (*Controller, error) {
 	return c, nil
 }
 
+// open returns a Controller without a process.
+func open(cfg Config) (*Controller, error) {
+	cfg.Timeout = cmp.Or(cfg.Timeout, DefaultTimeout)
+	cfg.Matching.ConditionLength = cmp.Or(cfg.Limits.ConditionLength, cfg.Matching.ConditionLength)
+	matcher, err := subscribe.New(cfg.Matching)
+	if err != nil {
+		return nil, err
+	}
+	c := &Controller{
+		config: cfg, matcher: matcher, offline: matcher.NewOffline(),
+		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
+	}
+	for i, name := range cfg.Stepper.Robots() {
+		r := &robot{name: name, devices: cfg.Stepper.Devices(i)}
+		r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: cfg.World, Initial: true, Emit: c.notify, Failed: c.failed})
+		r.session.Up(cfg.Stepper.Devices(i))
+		c.robots, c.byName[name] = append(c.robots, r), r
+		var settings config.Robot
+		if cfg.Settings != nil {
+			settings = cfg.Settings(name)
+		}
+		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) { return cfg.Stepper.Handle(i, h, body) })
+	}
+	if err := c.startOverlay(); err != nil {
+		return nil, err
+	}
+	if c.endpoint, err = listen(c); err != nil {
+		return nil, fmt.Errorf("listening for the controller: %w", err)
+	}
+	return c, nil
+}
+
 // Arrive tests a reading against the controller's subscriptions.
 func (c *Controller) Arrive(reading player.Reading) {
-	if r := c.robots[reading.Device.Robot]; r != nil {
+	if r := c.byName[reading.Device.Robot]; r != nil {
 		r.session.Arrive(reading)
 	}
 }
 
 // Changed replaces the description of a device.
 func (c *Controller) Changed(d *player.Device) {
-	r := c.robots[d.Robot]
+	r := c.byName[d.Robot]
 	if r == nil {
 		return
 	}
 	r.session.Changed(d)
-	if i := slices.IndexFunc(r.Devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
-		r.Devices[i] = d
+	if i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
+		r.devices[i] = d
 	}
 }
 
-// Stepped ends the step that reached the simulated time now, in s. The next Await sends
-// its notifications.
+// command applies a command at once, so one sender stands for all connections.
+func (c *Controller) command(m protocol.Command) (any, error) { return c.motion.Command(source, m) }
+
+// step applies the commands of a step message and lets the world advance.
+func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, error]) error {
+	switch {
+	case c.stepped.Done:
+		return problem(protocol.Unavailable, "no step is left: the run is over")
+	case c.stepper != nil && c.stepper != from:
+		return problem(protocol.Conflict, "another connection steps this run")
+	}
+	c.stepper, c.stepping = from, true
+	i := 0
+	for m, err := range commands {
+		if err == nil {
+			_, err = c.command(m)
+		}
+		if err != nil {
+			p := protocol.ProblemOf(err)
+			c.stepped.Errors = append(c.stepped.Errors, protocol.StepError{Index: i, Code: p.Code, Message: p.Message})
+			c.refusals.add(p.Code, p.Message)
+		}
+		i++
+	}
+	return nil
+}
+
+// Stepped ends the step that reached the simulated time now, in s. It sends the step's
+// notifications, and stops the robots whose velocity has ended.
 func (c *Controller) Stepped(now float64, last bool) {
 	c.offline.Settle()
+	c.now = time.Duration(math.Round(now*1e6)) * time.Microsecond // the simulator's resolution
+	c.motion.Advance(c.now)
+	c.refusals.advance(now, last)
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
 	c.stepped.Step++
-	c.stepper.sendJSON(protocol.AppendJSON(nil, &c.stepped))
-	c.stepped.Errors = nil
-	for _, r := range c.robots {
-		r.expire(now)
-	}
+	c.stepper.out.Send(new(c.stepped))
+	c.stepped.Errors, c.stepping = nil, false
+	c.stepCall.done <- nil
 }
 
 // Await serves the controller and applies its commands until it asks for a step. After
@@ -136,14 +198,14 @@ func (c *Controller) Await(ctx context.Context) error {
 	timer := time.NewTimer(c.config.Timeout)
 	defer timer.Stop()
 	for {
-		for _, client := range c.clients {
-			client.flush()
-		}
 		select {
-		case m := <-c.endpoint.inbox:
-			if c.receive(m) {
+		case call := <-c.endpoint.calls:
+			err := call.run()
+			if c.stepping {
+				c.stepCall = call
 				return nil
 			}
+			call.done <- err
 		case <-c.process.exited:
 			return cmp.Or(ctx.Err(), c.exited())
 		case <-timer.C:
@@ -181,7 +243,7 @@ func (c *Controller) exited() error {
 		message += fmt.Sprintf(" at %.6g s, before the end of the run", c.stepped.Time)
 	case !state.Success():
 		message += " before its first step"
-	case c.hellos == 0:
+	case !c.welcomed:
 		message += " without connecting; " + connectHint
 	default:
 		message += " before its first step; " + stepHint
@@ -194,11 +256,11 @@ func (c *Controller) hung() error {
 	switch limit := c.config.Timeout; {
 	case c.stepped.Done:
 		message = fmt.Sprintf("the controller did not exit within %v of the last step", limit)
-	case c.hellos == 0:
+	case !c.welcomed:
 		message = fmt.Sprintf("the controller did not connect within %v; %s", limit, connectHint)
 	case c.stepper == nil:
 		message = fmt.Sprintf("the controller connected but sent no step within %v; %s", limit, stepHint)
-	case !slices.Contains(c.clients, c.stepper):
+	case c.clients[c.stepper.conn] == nil:
 		message = fmt.Sprintf("the controller disconnected at %.6g s and did not exit within %v", c.stepped.Time, limit)
 	default:
 		message = fmt.Sprintf("the controller hung at %.6g s: it sent no step for %v", c.stepped.Time, limit)

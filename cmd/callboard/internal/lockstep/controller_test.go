@@ -22,7 +22,6 @@ import (
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
-	"callboard/subscribe/protocol"
 )
 
 // TestMain doubles as the controller that LOCKSTEP_ROLE names.
@@ -88,8 +87,8 @@ func run(ctx context.Context, config Config) error {
 	file, problems := worldfile.Load(func(string) ([]byte, error) { return []byte(`position(name "r0" localization "gps")`), nil }, "one.world")
 	world := must(sim.New(sim.Config{World: must(file, problems.First())}))
 	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "one"))
-	config.Robots = []Robot{{Name: "r0", Model: world.Find("r0"), Devices: stepper.Devices(0)}}
-	c := must(Start(ctx, config))
+	config.Stepper = stepper
+	c := must(Start(config))
 	defer c.Close()
 	for i := range 8 {
 		if err := c.Await(ctx); err != nil {
@@ -153,7 +152,7 @@ func TestFailures(t *testing.T) {
 		{"kill -9 $$", "signal: killed", "", false},
 		{"true", "without connecting", "", false},
 		{as("quit"), "status 0 at 0.1 s", "", false},
-		{as("stranger"), "status 2 at 0.2 s", `no robot "nobody"`, false},
+		{as("stranger"), "status 2 at 0.2 s", `no robot is named "nobody"`, false},
 		{as("json") + "; false", "status 1 after the last step", "", false},
 		{"echo waiting >&2; wait", "did not connect", "waiting", true},
 		{as("idle"), "lockstep loop", "", true},
@@ -195,17 +194,4 @@ func TestKilledParentLeavesNoProcess(t *testing.T) {
 	<-started
 	must(0, parent.Process.Kill())
 	_ = parent.Wait()
-}
-
-func FuzzDecode(f *testing.F) {
-	step := []byte(`{"op":"step","commands":[{"robot":"r0","name":"velocity","args":[1]}]}`)
-	f.Add(step, false)
-	f.Add(protocol.AppendCBOR(nil, step), true)
-	f.Add([]byte(`{"commands":7,"op":"step"}`), false)
-	f.Add([]byte{}, false)
-	f.Fuzz(func(t *testing.T, text []byte, cbor bool) {
-		if m, invalid := decode(text, cbor); (m == nil) == (invalid == nil) {
-			t.Errorf("got message %v and error %v, want exactly one", m, invalid)
-		}
-	})
 }

@@ -2,90 +2,169 @@ package lockstep
 
 import (
 	"context"
+	"iter"
 	"net"
-	"net/http"
-	"slices"
-	"strings"
-	"sync"
-	"time"
+	"sync/atomic"
 
-	"github.com/gorilla/websocket"
-
+	"callboard/bridge/attach"
+	"callboard/bridge/overlay"
+	"callboard/bridge/push"
 	"callboard/subscribe/protocol"
 )
 
-// endpoint accepts WebSocket connections on loopback and queues their messages.
+// endpoint is a broker's push.Server on loopback. As the server's push.Lockstep, it hands
+// each call to the goroutine in Await and waits until that has finished it.
 type endpoint struct {
-	url     string
-	inbox   chan message
-	timeout time.Duration // of a write
-	server  *http.Server
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	controller *Controller
+	url        string
+	calls      chan call
+	lastConn   atomic.Uint64
+	closed     <-chan struct{}
+	close      func()
 }
 
-// message is a client's message or, if closed is set, the end of its connection.
-type message struct {
-	from   *client
-	body   []byte
-	closed bool
+// call is work for the goroutine in Await.
+type call struct {
+	run  func() error
+	done chan error // holds one
 }
 
-func listen(ctx context.Context, timeout time.Duration) (*endpoint, error) {
+var (
+	errClosed      = problem(protocol.Unavailable, "the run is over")
+	errUnsupported = problem(protocol.Forbidden, "callboard run does not support tasks or published readings")
+)
+
+func problem(code protocol.Code, message string) error {
+	return &protocol.Problem{Code: code, Message: message}
+}
+
+func listen(c *Controller) (*endpoint, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	e := &endpoint{url: "ws://" + listener.Addr().String() + "/ws", inbox: make(chan message, 16), timeout: timeout}
-	ctx, e.cancel = context.WithCancel(ctx)
-	e.server = &http.Server{
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { e.serve(ctx, w, r) }),
-		// Counting starts on accept, so that close also waits for a handler that starts late.
-		ConnState: func(_ net.Conn, state http.ConnState) {
-			switch state {
-			case http.StateNew:
-				e.running.Add(1)
-			case http.StateHijacked, http.StateClosed:
-				e.running.Done()
-			}
-		},
+	e := &endpoint{controller: c, url: "ws://" + listener.Addr().String() + "/ws", calls: make(chan call)}
+	limits, patience := c.config.Limits, 2*c.config.Timeout // Await reports a hang first
+	server, err := push.New(push.Config{
+		Broker: e, ID: source, Listener: listener, HelloTimeout: patience, StallTimeout: patience, PingInterval: patience,
+		MaxSessions: limits.Connections, MaxSubscriptions: limits.ClientSubscriptions, Memory: limits.Memory,
+	})
+	if err != nil {
+		_ = listener.Close()
+		return nil, err
 	}
-	e.running.Go(func() { _ = e.server.Serve(listener) })
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	e.closed, e.close = ctx.Done(), func() { cancel(); <-ended }
+	go func() {
+		defer close(ended)
+		_ = server.Run(ctx) // Await reports that the controller does not connect
+	}()
 	return e, nil
 }
 
-func (e *endpoint) close() {
-	e.cancel()
-	_ = e.server.Close()
-	e.running.Wait()
+func (e *endpoint) do(run func() error) error {
+	c := call{run, make(chan error, 1)}
+	select {
+	case e.calls <- c:
+	case <-e.closed:
+		return errClosed
+	}
+	select {
+	case err := <-c.done:
+		return err
+	case <-e.closed:
+		return errClosed
+	}
 }
 
-func (e *endpoint) serve(ctx context.Context, w http.ResponseWriter, r *http.Request) {
-	e.running.Add(1)
-	defer e.running.Done()
-	const offers = "Sec-Websocket-Protocol" // the library reads only its first line
-	r.Header.Set(offers, strings.Join(r.Header.Values(offers), ","))
-	upgrader := websocket.Upgrader{Subprotocols: slices.DeleteFunc(websocket.Subprotocols(r), func(s string) bool {
-		return s != protocol.Subprotocol && s != protocol.SubprotocolCBOR
-	})}
-	ws, err := upgrader.Upgrade(w, r, nil)
-	if err != nil {
-		return // Upgrade has replied
-	}
-	defer ws.Close()
-	defer context.AfterFunc(ctx, func() { _ = ws.Close() })()
-	ws.SetReadLimit(protocol.MaxMessage)
-	ws.SetPingHandler(func(body string) error { // the default would shorten the deadline of a flush
-		return ws.WriteControl(websocket.PongMessage, []byte(body), time.Now().Add(e.timeout))
-	})
-	from := &client{conn: ws.NetConn(), cbor: ws.Subprotocol() == protocol.SubprotocolCBOR, timeout: e.timeout}
-	for err == nil {
-		var body []byte
-		_, body, err = ws.ReadMessage()
-		select {
-		case e.inbox <- message{from: from, body: body, closed: err != nil}:
-		case <-ctx.Done():
-			return
-		}
-	}
+// with runs f for a connection.
+func (e *endpoint) with(conn uint64, f func(*client) error) error {
+	return e.do(func() error { return f(e.controller.clients[overlay.Conn(conn)]) })
 }
+
+// input passes a connection's message to the overlay, which answers it.
+func (e *endpoint) input(conn uint64, in overlay.Input) error {
+	return e.with(conn, func(from *client) error {
+		e.controller.input(from, in)
+		return nil
+	})
+}
+
+func (e *endpoint) Connect(out attach.Outbox, _ string) uint64 {
+	conn := overlay.Conn(e.lastConn.Add(1))
+	_ = e.do(func() error { // after the end, later calls fail too
+		e.controller.clients[conn] = &client{conn: conn, out: out}
+		return nil
+	})
+	return uint64(conn)
+}
+
+// Disconnect ends the client's session, because no notification is kept for a resume.
+func (e *endpoint) Disconnect(conn uint64, how attach.Ending) {
+	_ = e.with(conn, func(from *client) error {
+		e.controller.input(from, &overlay.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
+		delete(e.controller.clients, from.conn)
+		return nil
+	})
+}
+
+func (e *endpoint) Hello(_ context.Context, conn uint64, m protocol.Hello, _ attach.Grant) error {
+	return e.with(conn, func(from *client) error {
+		e.controller.hello(from, m)
+		return nil
+	})
+}
+
+func (e *endpoint) Subscribe(_ context.Context, conn uint64, m protocol.Subscribe) error {
+	return e.with(conn, func(from *client) error { return e.controller.subscribe(from, m.Subscription) })
+}
+
+func (e *endpoint) Update(_ context.Context, conn uint64, m protocol.Update) error {
+	return e.with(conn, func(from *client) error { return e.controller.update(from, m) })
+}
+
+func (e *endpoint) Unsubscribe(_ context.Context, conn uint64, m protocol.Unsubscribe) error {
+	return e.input(conn, &overlay.Unsubscribe{Conn: overlay.Conn(conn), ID: m.ID})
+}
+
+func (e *endpoint) Ack(_ context.Context, conn uint64, m protocol.Ack) error {
+	return e.with(conn, func(from *client) error { return e.controller.ack(from, m) })
+}
+
+func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
+	switch m := m.(type) {
+	case *protocol.Command:
+		return e.input(conn, keyed(overlay.Conn(conn), m))
+	case *protocol.Cancel:
+		return e.input(conn, &overlay.CancelTask{Conn: overlay.Conn(conn), Key: m.Key})
+	}
+	return errUnsupported
+}
+
+func (e *endpoint) Publish(context.Context, uint64, *protocol.Publish) error { return errUnsupported }
+
+func (e *endpoint) Command(_ context.Context, _ attach.Grant, m protocol.Command) (any, error) {
+	return e.ask(func() (any, error) { return e.controller.command(m) })
+}
+
+func (e *endpoint) List(_ context.Context, what string, _ attach.Grant) (any, error) {
+	return e.ask(func() (any, error) { return e.controller.list(what), nil })
+}
+
+// ask is do for a call with a result.
+func (e *endpoint) ask(f func() (any, error)) (any, error) {
+	var result any
+	if err := e.do(func() (err error) { result, err = f(); return err }); err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+func (e *endpoint) Step(_ context.Context, conn uint64, commands iter.Seq2[protocol.Command, error]) error {
+	return e.with(conn, func(from *client) error { return e.controller.step(from, commands) })
+}
+
+func (e *endpoint) Answered(message any) { e.controller.refusals.note(message) }
+
+func (e *endpoint) RobotNews() <-chan struct{} { return nil }

@@ -2,9 +2,12 @@ package lockstep
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"callboard/bridge/overlay"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -24,61 +27,97 @@ func (c *client) without(id string) []*subscribe.Subscription {
 	return slices.DeleteFunc(slices.Clone(c.subscriptions), func(s *subscribe.Subscription) bool { return s.Spec.ID == id })
 }
 
-func (c *Controller) subscribe(from *client, spec protocol.Subscription) error {
-	if from.find(spec.ID) != nil {
-		return problem(protocol.Conflict, "subscription %q already exists", spec.ID)
+// load returns what the client's subscriptions cost per reading, apart from one.
+func (c *client) load(except string) (sum int) {
+	for _, s := range c.without(except) {
+		sum += s.Load()
 	}
-	return c.install(from, spec, nil)
+	return sum
 }
 
-func (c *Controller) update(from *client, m *protocol.Update) error {
-	old := from.find(m.ID)
-	if old == nil {
-		return problem(protocol.NotFound, "no subscription %q", m.ID)
+// warning joins the overlay's warning for a subscription with those of its condition.
+func (c *client) warning(m *protocol.Subscribed) string {
+	all := []string{m.Warning}
+	if s := c.find(m.ID); s != nil {
+		all = append(all, s.Warnings()...)
 	}
-	return c.install(from, m.Apply(old.Spec), old)
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 }
 
-func (c *Controller) unsubscribe(from *client, id string) error {
-	if from.find(id) == nil {
-		return problem(protocol.NotFound, "no subscription %q", id)
-	}
-	from.subscriptions = from.without(id)
-	c.matcher.Install(from.key, from.subscriptions)
-	return nil
-}
-
-// install adds a subscription, or replaces old, and confirms it.
-func (c *Controller) install(from *client, spec protocol.Subscription, old *subscribe.Subscription) error {
+// admit checks a subscription of a client whose others have a load, and returns its own load.
+func (c *Controller) admit(spec protocol.Subscription, load int) (*overlay.Subscription, int, *protocol.Problem) {
 	s, refused := c.matcher.Compile(spec)
+	if refused == nil {
+		refused = c.matcher.Admit(load, s)
+	}
+	if refused != nil {
+		return nil, 0, refused
+	}
+	return &overlay.Subscription{Subscription: spec, Needs: s.Needs(), Compares: s.UsesProximity()}, s.Load(), nil
+}
+
+func (c *Controller) subscribe(from *client, spec protocol.Subscription) error {
+	s, _, refused := c.admit(spec, from.load(spec.ID))
 	if refused != nil {
 		return refused
 	}
-	if old != nil {
-		s = s.Updating(old)
+	c.input(from, &overlay.Subscribe{Conn: from.conn, Subscription: s})
+	return nil
+}
+
+func (c *Controller) update(from *client, m protocol.Update) error {
+	old, found := c.overlay.Subscription(from.conn, m.ID)
+	if !found {
+		return problem(protocol.NotFound, fmt.Sprintf("no subscription has the id %q", m.ID))
 	}
-	from.subscriptions = append(from.without(spec.ID), s)
-	c.matcher.Install(from.key, from.subscriptions)
-	covered, warnings := 0, s.Warnings()
-	for _, r := range c.robots {
-		if r.canMatch(s) {
-			covered++
+	s, _, refused := c.admit(m.Apply(old.Subscription), from.load(m.ID))
+	if refused != nil {
+		return refused
+	}
+	c.input(from, &overlay.Update{Conn: from.conn, Subscription: s})
+	return nil
+}
+
+// install applies a change that the overlay has accepted from a client.
+func (c *Controller) install(from *client, in *overlay.Install) *overlay.Installed {
+	key := subscribe.Key(in.Handle)
+	if before := c.keys[key]; in.Whole {
+		from.subscriptions = nil
+	} else if before != nil { // it differs if a connection has taken the session over
+		from.subscriptions = before.subscriptions
+	}
+	c.keys[key] = from
+	for _, id := range in.Drop {
+		from.subscriptions = from.without(id)
+	}
+	for _, put := range in.Put {
+		s, refused := c.matcher.Compile(put.Subscription)
+		if refused != nil { // admit has compiled it before
+			c.failed(subscribe.Failure{Key: key, ID: put.ID, Code: refused.Code, Message: refused.Message})
+			continue
+		}
+		if old := from.find(put.ID); old != nil {
+			s = s.Updating(old)
+		}
+		from.subscriptions = append(from.without(put.ID), s)
+	}
+	c.matcher.Install(key, from.subscriptions)
+	covered := map[string]int{}
+	for _, id := range in.Count {
+		s := from.find(id)
+		for _, r := range c.robots {
+			if s != nil && r.canMatch(s) {
+				covered[id]++
+			}
 		}
 	}
-	if covered == 0 {
-		warnings = append(warnings, "no robot of this world has the names and devices that the subscription needs")
-	}
-	from.send(&protocol.Subscribed{ID: spec.ID, Sources: []string{source}, Robots: covered, Warning: strings.Join(warnings, "; ")})
-	for _, r := range c.config.Robots {
-		c.robots[r.Name].session.Prime()
-	}
-	return nil
+	return &overlay.Installed{Handle: in.Handle, Set: in.Set, Robots: covered}
 }
 
 // canMatch decides by the robot's devices, as there are no readings before the first step.
 func (r *robot) canMatch(s *subscribe.Subscription) bool {
 	has := func(patterns []string) bool {
-		return slices.ContainsFunc(r.Devices, func(d *player.Device) bool {
+		return slices.ContainsFunc(r.devices, func(d *player.Device) bool {
 			return subscribe.WantsDevice(patterns, d.Interf.String(), d.Addr.String())
 		})
 	}
@@ -87,25 +126,17 @@ func (r *robot) canMatch(s *subscribe.Subscription) bool {
 			return false
 		}
 	}
-	return s.WantsRobot(r.Name) && has(s.Spec.Devices)
-}
-
-func (c *Controller) client(key subscribe.Key) *client {
-	for _, client := range c.clients {
-		if client.key == key {
-			return client
-		}
-	}
-	return nil
+	return s.WantsRobot(r.name) && has(s.Spec.Devices)
 }
 
 func (c *Controller) notify(m *subscribe.Matched) {
 	for _, matches := range m.Matches {
-		to := c.client(matches.Key)
+		to := c.keys[matches.Key]
 		if to == nil {
 			continue
 		}
-		n := protocol.Notify{Robot: m.Device.Robot, Interface: m.Interface, Index: m.Index, Time: m.Time}
+		to.seq++
+		n := protocol.Notify{Source: to.sequence, Seq: to.seq, Robot: m.Device.Robot, Interface: m.Interface, Index: m.Index, Time: m.Time}
 		for _, s := range matches.Subscriptions {
 			n.Subscriptions = append(n.Subscriptions, protocol.Matched{ID: s.ID, State: s.State, Values: s.Values})
 		}
@@ -115,12 +146,12 @@ func (c *Controller) notify(m *subscribe.Matched) {
 		if protocol.WantsMessages(n.Subscriptions) {
 			n.Messages = m.Messages
 		}
-		to.notify(&n)
+		to.out.Notify(n, time.Time{})
 	}
 }
 
 func (c *Controller) failed(f subscribe.Failure) {
-	if to := c.client(f.Key); to != nil {
-		to.send(&protocol.Error{ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message})
+	if to := c.keys[f.Key]; to != nil {
+		to.out.Send(&protocol.Error{ID: f.ID, Code: cmp.Or(f.Code, protocol.BadCondition), Message: f.Message})
 	}
 }

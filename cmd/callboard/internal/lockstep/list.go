@@ -1,0 +1,36 @@
+package lockstep
+
+import (
+	"cmp"
+	"slices"
+
+	"callboard/bridge/node"
+	"callboard/bridge/robots"
+	"callboard/subscribe/protocol"
+)
+
+// list answers a list message, whose subject the server has checked.
+func (c *Controller) list(what string) any {
+	switch what {
+	case "robots":
+		all := []node.Robot{}
+		for _, r := range c.robots {
+			all = append(all, node.Robot{Broker: source, Source: c.overlay.Source(), Robot: robots.Robot{
+				Robot: r.name, World: c.config.World, Simulated: true, State: protocol.RobotUp, Devices: robots.ListDevices(r.devices),
+			}})
+		}
+		return all
+	case "subscriptions":
+		all := []node.Subscription{}
+		for _, client := range c.overlay.Clients() {
+			for _, s := range client.Subscriptions {
+				all = append(all, node.Subscription{
+					Client: client.Client, Subscription: s.Subscription.Subscription, Broker: source, Attached: true, Matching: s.Robots, Sequence: []node.Sequence{},
+				})
+			}
+		}
+		slices.SortStableFunc(all, func(a, b node.Subscription) int { return cmp.Compare(a.Client, b.Client) })
+		return all
+	}
+	return []protocol.BrokerURL{{ID: source, URL: c.endpoint.url}}
+}

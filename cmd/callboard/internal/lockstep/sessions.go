@@ -1,0 +1,144 @@
+package lockstep
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/overlay"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// A broker's overlay decides on hello, subscriptions and command keys, on simulated time.
+// Notifications bypass it, so that they never wait for an acknowledgement.
+
+const (
+	source    = "run"                 // the id of the broker
+	window    = 1 << 30               // announced in welcome
+	heartbeat = 3600 * overlay.Second // the longest that clients accept; none is sent
+)
+
+// client is one connection of the controller.
+type client struct {
+	conn          overlay.Conn
+	out           attach.Outbox
+	subscriptions []*subscribe.Subscription
+	sequence      string // the source of its notifications, as subscribed has named it
+	seq           uint64 // of the last notification
+}
+
+// ack checks an acknowledgement. The overlay has not seen the notifications, so it cannot.
+func (c *Controller) ack(from *client, m protocol.Ack) error {
+	switch {
+	case m.Key != "":
+		c.input(from, &overlay.AckTask{Conn: from.conn, Key: m.Key})
+	case m.Source != from.sequence:
+		c.input(from, &overlay.Ack{Conn: from.conn, Source: m.Source, Num: m.Num})
+	case m.Num > from.seq:
+		return problem(protocol.BadMessage, fmt.Sprintf("ack: num is %d, but the last of source %s is %d", m.Num, m.Source, from.seq))
+	}
+	return nil
+}
+
+// startOverlay starts the overlay with all robots up.
+func (c *Controller) startOverlay() (err error) {
+	limits := c.config.Limits
+	c.overlay, err = overlay.New(overlay.Config{
+		ID: source, Heartbeat: heartbeat, Brokers: []protocol.BrokerURL{},
+		Subscriptions: limits.ClientSubscriptions, Clients: limits.Clients, SetBytes: limits.SubscriptionBytes, Memory: limits.Memory,
+	})
+	if err != nil {
+		return err
+	}
+	c.input(nil, &overlay.Start{})
+	for _, r := range c.robots {
+		in := &overlay.Advertise{Robot: r.name, World: c.config.World}
+		for _, d := range r.devices {
+			in.Devices = append(in.Devices, d.Addr.String())
+		}
+		c.input(nil, in)
+		c.input(nil, &overlay.RobotState{Robot: r.name, State: protocol.RobotUp})
+	}
+	return nil
+}
+
+// input steps the overlay until it has no more work. from is the client that caused in, if any.
+func (c *Controller) input(from *client, in overlay.Input) {
+	installed := false
+	for queue := []overlay.Input{in}; len(queue) > 0; queue = queue[1:] {
+		c.overlay.Step(overlay.Instant(c.now.Microseconds()), queue[0])
+		for _, out := range c.overlay.Outputs() {
+			switch out := out.(type) {
+			case *overlay.Send:
+				c.send(c.clients[out.Conn], out.Message)
+			case *overlay.Close:
+				c.clients[out.Conn].out.Close(out.Code, out.Reason)
+			case *overlay.Install:
+				queue, installed = append(queue, c.install(from, out)), installed || len(out.Put) > 0
+			case *overlay.Uninstall:
+				c.matcher.Remove(subscribe.Key(out.Handle))
+				delete(c.keys, subscribe.Key(out.Handle))
+			case *overlay.Execute:
+				queue = append(queue, c.execute(out))
+			}
+		}
+	}
+	if installed {
+		for _, r := range c.robots {
+			r.session.Prime()
+		}
+	}
+}
+
+// send passes a message of the overlay to a client.
+func (c *Controller) send(to *client, message any) {
+	switch m := message.(type) {
+	case *protocol.Welcome:
+		c.welcomed, m.Window = true, window
+	case *protocol.Subscribed:
+		if m.Warning = to.warning(m); len(m.Sources) > 0 {
+			to.sequence = m.Sources[0]
+		}
+	}
+	c.refusals.note(message)
+	to.out.Send(message)
+}
+
+func (c *Controller) hello(from *client, m protocol.Hello) {
+	in := &overlay.Hello{
+		Conn: from.conn, Client: m.Client, Attachment: m.Attachment, Session: m.Session, Num: m.Num,
+		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
+	}
+	load := 0
+	for _, spec := range m.Subscriptions {
+		s, own, p := c.admit(spec, load)
+		if p != nil {
+			in.Refused = append(in.Refused, protocol.Error{ID: spec.ID, Code: p.Code, Message: p.Message, Position: p.Position})
+			continue
+		}
+		in.Subscriptions, load = append(in.Subscriptions, s), load+own
+	}
+	c.input(from, in)
+}
+
+// keyed returns the task of a command with a key.
+func keyed(conn overlay.Conn, m *protocol.Command) overlay.Input {
+	ttl := overlay.Duration(min(m.TTL, protocol.MaxTTL) * float64(overlay.Second))
+	return &overlay.RequestTask{Conn: conn, ID: m.ID, Robot: m.Robot, Key: m.Key, Body: protocol.AppendJSON(nil, m), TTL: ttl}
+}
+
+// execute carries out the task of a command with a key.
+func (c *Controller) execute(task *overlay.Execute) *overlay.Executed {
+	var m protocol.Command
+	var result any
+	err := json.Unmarshal(task.Body, &m)
+	if err == nil {
+		result, err = c.command(m)
+	}
+	if err != nil {
+		p := protocol.ProblemOf(err)
+		return &overlay.Executed{Task: task.Task, Code: p.Code, Message: p.Message}
+	}
+	return &overlay.Executed{Task: task.Task, Body: protocol.AppendJSON(nil, result)}
+}
