@@ -70,3 +70,20 @@ func TestRunPrintsWorkingCommands(t *testing.T) {
 		t.Errorf("%s opened at %+v: %v", r.View, state, err)
 	}
 }
+
+func TestRunAppliesLimitsAndReportsRefusals(t *testing.T) {
+	folder := t.TempDir()
+	avoid, file := filepath.Join(folder, "avoid"), filepath.Join(folder, "slow.toml")
+	if out, err := exec.Command("go", "build", "-o", avoid, "callboard/clients/go/examples/avoid").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	if err := os.WriteFile(file, []byte("[robot.r0]\nmax_speed = 0.01\n[robot.typo]\nmax_speed = 1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, _, stderr := runProgram(t.Context(), "run", "cave", "--duration", "1", "--controller", avoid, "--config", file)
+	for _, want := range []string{"commands were refused, the first at 0.1 s", "max_speed", "[robot.typo]"} {
+		if !strings.Contains(stderr, want) {
+			t.Errorf("stderr lacks %q:\n%s", want, stderr)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -85,6 +86,11 @@ func New(c Config) (*Experiment, error) {
 		return nil, err
 	} else if q != nil {
 		e.warnings = q.RuleWarnings()
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Scenario.Config.Robots)) {
+		if !slices.Contains(simulation.Robots(), name) {
+			e.warnings = append(e.warnings, fmt.Sprintf("[robot.%s] of the configuration matches no robot of this world", name))
+		}
 	}
 	if c.RecordFailures != "" {
 		if e.files, err = c.Scenario.Stored(); err != nil {

@@ -39,6 +39,11 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Res
 	if err == nil {
 		err = t.run(ctx, e)
 		now = t.world.Seconds()
+		if t.controller != nil {
+			if count, first := t.controller.Refusals(); count > 0 {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %d of the controller's commands were refused, the first %s", seed, count, first))
+			}
+		}
 		verdict := t.judge.verdict(now)
 		if r.measured(verdict); err == nil {
 			r.decide(verdict, now)
