@@ -25,6 +25,11 @@ type comparing struct {
 // Poses returns the hub that collects the robots' poses.
 func (r *Robots) Poses() *poses.Hub { return r.comparing.hub }
 
+// Unplaced returns, sorted, the robots that are missing from a world's latest tick although
+// they have or had a position device. It is empty unless a subscription compares the world's
+// robots. It is safe for concurrent use. The caller must not change the result.
+func (r *Robots) Unplaced(world string) []string { return r.comparing.hub.Unplaced(world) }
+
 // Compare takes all installed subscriptions that use proximity, and whether another broker
 // needs poses. When it returns, the hub has the pose of every robot that is needed.
 func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) {

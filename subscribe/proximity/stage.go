@@ -221,6 +221,9 @@ func (s *Stage) Latest() (all []Report) {
 	return all
 }
 
+// Unplaced returns, sorted, the robots that are missing from the world's latest tick.
+func (s *Stage) Unplaced() []string { return s.Stats().Adrift }
+
 // Stats returns the stage's counts. It visits every robot.
 func (s *Stage) Stats() Stats {
 	stats, main := s.stats, s.main()

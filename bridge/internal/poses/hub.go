@@ -172,6 +172,16 @@ func (h *Hub) Stages() (all []*Stage) {
 	return all
 }
 
+// Unplaced returns the robots that a world's stage cannot place; see proximity.Stage.Unplaced.
+func (h *Hub) Unplaced(world string) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if w := h.worlds[world]; w != nil && w.stage != nil {
+		return w.stage.stage.Unplaced()
+	}
+	return nil
+}
+
 // Run delivers frames until ctx ends.
 func (h *Hub) Run(ctx context.Context) {
 	defer h.log.Close()
