@@ -19,7 +19,6 @@ import (
 	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
-
 )
 
 // Subscriptions asks for the messages that readings came of, and for an MCAP file for

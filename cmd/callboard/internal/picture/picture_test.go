@@ -9,7 +9,6 @@ import (
 
 	"callboard/sim"
 	"callboard/sim/worldfile"
-
 )
 
 // testWorld is a robot beside a wall with a window.
