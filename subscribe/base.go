@@ -66,7 +66,7 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return a.Kind == view.KindNearest && slices.Equal(sub.Spec.Devices, s.ticker.patterns)
-	case !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame():
+	case !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false
 	case s.pass == onlyPass:
 		return true

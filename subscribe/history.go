@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
@@ -34,16 +35,42 @@ type history struct {
 type series struct {
 	devices []deviceID
 	temporal.Series
+	// sampled has the times at which a past-time interval that ends before the present holds
+	// a sample. It is nil for other operators. A standby does not get it.
+	sampled *temporal.Series
 }
 
 // Value implements condition.History.
 func (h *history) Value(operator int, e *condition.Env) float64 {
 	var room [4]deviceID
-	s := h.find(operator, h.devices(room[:0], operator, e))
+	devices := h.devices(room[:0], operator, e)
+	s := h.find(operator, devices)
 	if s == nil {
 		s = new(series)
 	}
-	return s.Value(&h.operators[operator].Window, temporal.Micros(e.Time))
+	return s.Value(&h.operators[operator].Window, h.time(devices, e))
+}
+
+// Filled implements condition.Windows.
+func (h *history) Filled(operator int, e *condition.Env) bool {
+	var room [4]deviceID
+	devices, w := h.devices(room[:0], operator, e), h.operators[operator].Window
+	s := h.find(operator, devices)
+	if s != nil && s.sampled != nil {
+		w.Function = temporal.Once
+		return s.sampled.Value(&w, h.time(devices, e)) != 0
+	}
+	return w.Function == temporal.Age || s != nil && s.Filled(&w, h.time(devices, e))
+}
+
+// time returns the time of a reading in µs, on the clock of a series' first device, or on
+// the robot's if it has none.
+func (h *history) time(devices []deviceID, e *condition.Env) float64 {
+	offset := e.Offset
+	if len(devices) > 0 {
+		offset -= h.session.robot.Offset(player.Addr{Interf: devices[0].interf, Index: devices[0].index})
+	}
+	return temporal.Micros(e.Time + offset)
 }
 
 // devices appends the devices whose readings an operator's arguments see.
@@ -87,8 +114,13 @@ func (h *history) open(operator int, devices []deviceID) *series {
 func (h *history) add(operator int, x, y float64) {
 	var room [4]deviceID
 	e := &h.session.env
-	s := h.open(operator, h.devices(room[:0], operator, e))
-	if s == nil || !s.Add(&h.operators[operator].Window, temporal.Micros(e.Time), x, y, h) {
+	devices, w := h.devices(room[:0], operator, e), h.operators[operator].Window
+	s, t := h.open(operator, devices), h.time(devices, e)
+	if s != nil && w.Near > 0 && s.sampled == nil && !s.Started() {
+		s.sampled = new(temporal.Series)
+	}
+	ok := s != nil && s.Add(&w, t, x, y, h)
+	if w.Function = temporal.Once; !ok || s.sampled != nil && !s.sampled.Add(&w, t, 1, 0, h) {
 		h.release()
 	}
 }

@@ -62,20 +62,8 @@ func makeKindsInText() *regexp.Regexp {
 
 func newPlain(t *rapid.T, key Key, sub *Subscription) *plainSubscription {
 	p := &plainSubscription{key: key, sub: sub}
-	for _, m := range kindsInText.FindAllStringSubmatch(sub.Spec.Condition, -1) {
-		kind := view.KindPosition.Set()
-		for k := range view.Kind(view.NumKinds) {
-			if m[2] == k.String() {
-				kind = k.Set()
-			}
-		}
-		p.named |= kind
-		if m[1] != "" {
-			p.prev |= kind
-		} else {
-			p.now |= kind
-		}
-	}
+	p.now, p.prev = plainKinds(sub.Spec.Condition)
+	p.named = p.now | p.prev
 	env := conditiontest.Plain{Now: conditiontest.Full()}.Env()
 	var err error
 	if p.program, err = expr.Compile(sub.Spec.Condition, expr.Env(env)); err != nil {
@@ -92,10 +80,11 @@ func newNaive(robot string) *naive {
 }
 
 func (n *naive) holds(p *plainSubscription, a *view.Arrival) bool {
-	if !a.Have.Has(p.now) || !a.HavePrev.Has(p.prev) {
-		return false
-	}
 	env := conditiontest.Plain{Now: a.Now, Prev: a.Prev, Robot: n.robot, World: "cave", Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time}.Env()
+	if !a.Have.Has(p.now) || !a.HavePrev.Has(p.prev) {
+		value, failed := plainLogic(p.sub.Spec.Condition, a, env)
+		return value == 2 && !failed
+	}
 	v, err := expr.Run(p.program, env)
 	return err == nil && v == true
 }

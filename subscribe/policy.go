@@ -31,6 +31,15 @@ type state struct {
 	dev *player.Device // that tested it last
 }
 
+// timeOf returns a reading's time for the policy: on the robot's clock, unless only one
+// kind of reading tests the condition.
+func (s *Subscription) timeOf(a *view.Arrival) float64 {
+	if k := s.Kinds(); a.Offset == 0 || k != 0 && k&(k-1) == 0 {
+		return a.Time
+	}
+	return a.Time + a.Offset
+}
+
 // step takes a reading's time and what the condition gave, and says whether
 // to notify, and with which state.
 func (st *state) step(s *protocol.Subscription, time float64, truth bool) (notify, held bool) {

@@ -132,7 +132,13 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 		return
 	}
 	// A device with a series of its own cannot disturb the selected ones.
-	if !o.Ready(&s.env) || o.Kinds != a.Kind.Set() && !h.selects(a, o.Kinds) {
+	if o.Kinds != a.Kind.Set() && !h.selects(a, o.Kinds) {
+		return
+	}
+	if !o.Ready(&s.env) {
+		if x, ok := o.Decides(&s.machine, &s.env); ok {
+			h.add(i, x, 0)
+		}
 		return
 	}
 	x, y, err := o.Sample(&s.machine, &s.env)

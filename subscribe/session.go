@@ -33,6 +33,8 @@ type SessionConfig struct {
 	// Observe is told of each reading after it was tested; what it points to is
 	// valid during the call. nil means nobody is told.
 	Observe func(*view.Arrival)
+	// Sight takes what the robot supplies, whenever that may have changed. nil: nobody does.
+	Sight func(view.Sight)
 	// Report takes the robot's reports for its world's stage while poses are needed.
 	// It must not call the session. nil: the robot takes no part in ticks.
 	Report func(proximity.Report)
@@ -62,6 +64,7 @@ type Session struct {
 	ticker          *ticker     // nil while no poses are needed
 	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
 	epoch           uint32      // see proximity.Report
+	sighted         uint64      // the robot's Changes when Sight was last called
 	offline         bool        // it belongs to an Offline
 
 	robot   *view.Robot
@@ -215,19 +218,21 @@ func (s *Session) begin() {
 
 func (s *Session) end() {
 	s.have.Store(uint32(s.robot.Have()))
-	s.publishSource()
+	if s.publishSource(); s.config.Sight != nil {
+		s.publishSight()
+	}
 	s.count()
 }
 
 // Counts reports whether the robot counts among those that sub matches now: it
 // is one of its robots, has a device that sub asks for, and all interfaces
-// that the condition names have given a reading. Safe for concurrent use.
+// that the condition requires have given a reading. Safe for concurrent use.
 func (s *Session) Counts(sub *Subscription) bool {
 	if sub.OnTicks() {
-		needs := sub.program.Mentioned()&^view.KindNearest.Set() | view.KindPosition.Set()
+		needs := sub.program.Mentioned()&sub.required()&^view.KindNearest.Set() | view.KindPosition.Set()
 		return view.Kinds(s.have.Load()).Has(needs) && sub.wantsRobot(s.config.Robot)
 	}
-	if !view.Kinds(s.have.Load()).Has(sub.program.Named()) || !sub.wantsRobot(s.config.Robot) {
+	if !view.Kinds(s.have.Load()).Has(sub.program.Required()) || !sub.wantsRobot(s.config.Robot) {
 		return false
 	}
 	return slices.ContainsFunc(*s.devices.Load(), func(a player.Addr) bool {

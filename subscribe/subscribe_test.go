@@ -287,7 +287,7 @@ func TestSelect(t *testing.T) {
 		t.Errorf("%s, expected %s", got, want)
 	}
 	r.sees(laser0, 2, 0.5)
-	if diff := cmp.Diff([]Failure{{Key: 1, ID: "a", Message: "select bad: index out of range: 9 (array length is 1)"}}, r.failed); diff != "" {
+	if diff := cmp.Diff([]Failure{{Key: 1, ID: "a", Message: "select bad: index out of range: 9 (array length is 1)", Time: 1}}, r.failed); diff != "" {
 		t.Error(diff)
 	}
 	m.Install(2, []*Subscription{compile(t, m, protocol.Subscription{ID: "b", Condition: "laser.min < 1", Keep: "latest"})})
@@ -309,7 +309,7 @@ func TestFailureIsFalseAndToldOnce(t *testing.T) {
 	r.sees(laser0, 2, 0.5)
 	q.sees(laser0, 2, 0.5)
 	message := "index out of range: 3 (array length is 1)"
-	if diff := cmp.Diff([]Failure{{Key: 1, ID: "a", Message: message}, {Key: 1, ID: "b", Message: message}}, r.failed); diff != "" || len(q.failed) != 0 {
+	if diff := cmp.Diff([]Failure{{Key: 1, ID: "a", Message: message, Time: 1}, {Key: 1, ID: "b", Message: message, Time: 1}}, r.failed); diff != "" || len(q.failed) != 0 {
 		t.Error(diff, q.failed)
 	}
 	expect(t, r, "laser:0@1 1[b=false]")

@@ -60,11 +60,19 @@ func (s *Subscription) Needs() [][]string {
 	}
 	var out [][]string
 	for k := range view.Kind(view.NumKinds) {
-		if s.program.Named().Has(k.Set()) {
+		if s.program.Required().Has(k.Set()) {
 			out = append(out, names(k.Interfaces()))
 		}
 	}
 	return out
+}
+
+// required returns the kinds that a partial condition cannot do without; of others, all kinds.
+func (s *Subscription) required() view.Kinds {
+	if s.program.Partial() {
+		return s.program.Required()
+	}
+	return ^view.Kinds(0)
 }
 
 // Requires returns what must hold of a robot for it to be of any concern; nothing

@@ -159,7 +159,7 @@ func (s *Session) step(e *entry, st *state, a *view.Arrival, truth bool) {
 	if e.sub.stateful() {
 		s.judge(e.sub, st, a, truth)
 	}
-	if notify, held := st.step(&e.sub.Spec, a.Time, truth); notify {
+	if notify, held := st.step(&e.sub.Spec, e.sub.timeOf(a), truth); notify {
 		s.found = append(s.found, found{e.key, e, held})
 	}
 }

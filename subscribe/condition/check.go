@@ -5,6 +5,7 @@ import (
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
 )
 
 // checker walks a parsed text: it knows the schema, assigns types to all parts,
@@ -29,6 +30,11 @@ type checker struct {
 	history  float64        // bytes that their windows need
 	ages     bool           // age is called
 	argument bool           // the tree is an argument of one of the calls
+
+	within part                          // the part of the text that the tree is
+	term   bool                          // the tree is one of the Terms of that part
+	tree   *parser.Tree                  // set by reparse
+	lets   []*ast.VariableDeclaratorNode // each after those in its value
 
 	custom   customUses
 	patterns int
@@ -297,7 +303,7 @@ func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 	if c.taken(n.Name) {
 		return t, c.wrong(n, "the name %s is already in use", quoted(n.Name))
 	}
-	c.locals = append(c.locals, local{n.Name, t, &n.Value})
+	c.locals, c.lets = append(c.locals, local{n.Name, t, &n.Value}), append(c.lets, n)
 	t, err = c.value(n.Expr)
 	c.locals = c.locals[:len(c.locals)-1]
 	return t, err

@@ -96,8 +96,9 @@ type Program struct {
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
-	past *past // nil without temporal operators
-	ages bool  // it uses age
+	past    *past    // nil without temporal operators
+	partial *partial // nil: it needs all of its inputs
+	ages    bool     // it uses age
 
 	base, world bool // see UsesBase and UsesWorldFrame
 }
@@ -164,7 +165,6 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 		return nil, problem
 	}
 	warnings := k.lint(tree.Node, condition)
-	ast.Walk(&tree.Node, resolver{k})
 	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings, zones: k.zones}
 	if p.world = k.named.Has(view.KindPose.Set()); p.world { // a pose arrives with a position
 		p.named = k.named&^view.KindPose.Set() | view.KindPosition.Set()
@@ -179,6 +179,8 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if k.custom.names != nil {
 		p.custom = new(k.custom.names)
 	}
+	c.findPartial(k, p, tree.Node, condition)
+	ast.Walk(&tree.Node, resolver{k})
 	b := builder{compiler: c, types: k.types}
 	if condition {
 		if !b.condition(p, tree.Node) {
@@ -201,8 +203,8 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 // assumedRanges is how many ranges a scan has, for costs.
 const assumedRanges = 181
 
-// Ready reports whether all that the program names has a reading; while not, a
-// condition is false and a selected expression null.
+// Ready reports whether all that the program names has a reading. While not, its value is
+// unknown, unless it is Partial. An unknown condition is false, and a selected expression null.
 func (p *Program) Ready(e *Env) bool {
 	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil)
 }
@@ -211,6 +213,13 @@ func (p *Program) Ready(e *Env) bool {
 // error. slots say where e keeps the program's own values (see Env.Value), in
 // the order of Own; nil means that it does not keep them.
 func (p *Program) Test(m *Machine, e *Env, slots []uint32) (bool, error) {
+	if p.partial != nil && !p.complete(e) {
+		if p.partial.required&^e.inputs() != 0 {
+			return false, nil
+		}
+		result, err := p.decide(m, e)
+		return result == isTrue, err
+	}
 	if !p.Ready(e) {
 		return false, nil
 	}
@@ -240,6 +249,13 @@ func (p *Program) Test(m *Machine, e *Env, slots []uint32) (bool, error) {
 // AppendValue evaluates an expression and appends its value as text for
 // protocol.Seal. What fails while it runs, or names what has no reading, is null.
 func (p *Program) AppendValue(dst []byte, m *Machine, e *Env) ([]byte, error) {
+	if p.partial != nil && !p.complete(e) {
+		result, err := p.decide(m, e)
+		if result == unknown {
+			return append(dst, "null"...), err
+		}
+		return strconv.AppendBool(dst, result == isTrue), nil
+	}
 	if !p.Ready(e) {
 		return append(dst, "null"...), nil
 	}

@@ -19,6 +19,9 @@ type Env struct {
 	Have     view.Kinds `expr:"-"`
 	HavePrev view.Kinds `expr:"-"`
 
+	// Offset puts Time on the robot's clock; see view.Arrival.
+	Offset float64 `expr:"-"`
+
 	// History belongs to the program being evaluated, if that has temporal operators.
 	History History `expr:"-"`
 
@@ -66,5 +69,5 @@ func (e *Env) grow(at int) {
 func (e *Env) Take(a *view.Arrival) {
 	e.stamp++
 	e.State, e.Prev, e.Have, e.HavePrev = a.Now, a.Prev, a.Have, a.HavePrev
-	e.Interface, e.Index, e.Time = a.Interface, int(a.Device.Index), a.Time
+	e.Interface, e.Index, e.Time, e.Offset = a.Interface, int(a.Device.Index), a.Time, a.Offset
 }

@@ -43,10 +43,11 @@ var impossible = math.Inf(1)
 // planner finds the accesses of a program that meet the fewest readings: a
 // set of edges of its tests such that every way to true takes one of them.
 type planner struct {
-	program *Program
-	robot   string
-	known   bool
-	cuts    [maxTests]float64 // weight of the best set below a test; 0 if not yet known
+	program  *Program
+	robot    string
+	known    bool
+	bothWays bool              // the accesses include both outcomes of a test
+	cuts     [maxTests]float64 // weight of the best set below a test; 0 if not yet known
 }
 
 // Plan plans for readings of one robot, or of any if it is not known.
@@ -61,6 +62,9 @@ func (p *Program) Plan(robot string, known bool) Plan {
 	}
 	var out Plan
 	exact := pl.take(start, &out.Accesses, map[uint8]bool{})
+	if pl.bothWays && p.partial != nil { // a missing value would meet neither
+		return Plan{}
+	}
 	out.Exact = exact && len(out.Accesses) == 1 && p.needsOnly(p.value(uint16(out.Accesses[0].Value)))
 	if !out.Exact {
 		out.Guards = pl.guards(start, out.Accesses)
@@ -149,7 +153,7 @@ func (pl *planner) take(at uint8, dst *[]Access, done map[uint8]bool) (exact boo
 	done[at] = true
 	t := &pl.program.tests[at]
 	yes, no := pl.weights(t)
-	exact = true
+	exact, taken := true, 0
 	for _, e := range []struct {
 		to     uint8
 		weight float64
@@ -160,12 +164,13 @@ func (pl *planner) take(at uint8, dst *[]Access, done map[uint8]bool) (exact boo
 		case to == endFalse:
 		case e.weight <= pl.cut(to):
 			*dst = appendAccess(*dst, t, e.holds)
-			exact = exact && to == endTrue
+			exact, taken = exact && to == endTrue, taken+1
 		default:
 			pl.take(to, dst, done)
 			exact = false
 		}
 	}
+	pl.bothWays = pl.bothWays || taken == 2
 	return exact
 }
 

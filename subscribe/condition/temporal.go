@@ -2,7 +2,6 @@ package condition
 
 import (
 	"math"
-	"slices"
 
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
@@ -62,6 +61,21 @@ func (o *Operator) Ready(e *Env) bool {
 		}
 	}
 	return true
+}
+
+// Decides returns the sample that decides once or historically, if the argument has that
+// value although Ready is false.
+func (o *Operator) Decides(m *Machine, e *Env) (x float64, ok bool) {
+	once := o.Window.Function == temporal.Once
+	if !once && o.Window.Function != temporal.Historically || o.args[0].partial == nil {
+		return 0, false
+	}
+	if result, _ := o.args[0].decide(m, e); result != truthOf(once) {
+		return 0, false
+	} else if once {
+		return 1, true
+	}
+	return 0, true
 }
 
 // Sample evaluates the arguments. One that fails is false or NaN.
@@ -128,31 +142,18 @@ func (c *Compiler) compileOperators(p *Program, calls []temporalCall) *Error {
 	return nil
 }
 
-// compileArgument compiles argument j of a program's call i. It parses the text again
-// because compiling rewrites a tree, and arguments share the values of locals.
+// compileArgument compiles argument j of a program's call i.
 func (c *Compiler) compileArgument(p *Program, i, j int) (*Program, *Error) {
-	tree, problem := parse(p.text, -1, c.names)
+	of := part{i + 1, j}
+	whole, n, problem := c.reparse(p.text, of)
 	if problem != nil {
-		return nil, problem
-	}
-	whole := c.newChecker(p.text)
-	if _, problem = whole.root(tree.Node, false); problem != nil {
 		return nil, problem
 	}
 	t := whole.calls[i]
 	if t.window.Function == temporal.Moved {
-		tree.Node = &ast.MemberNode{Node: &ast.IdentifierNode{Value: "pose"}, Property: &ast.StringNode{Value: "xy"[j : j+1]}}
-	} else {
-		tree.Node = t.sampled[j]
+		n = &ast.MemberNode{Node: &ast.IdentifierNode{Value: "pose"}, Property: &ast.StringNode{Value: "xy"[j : j+1]}}
 	}
-	for _, l := range slices.Backward(t.locals) {
-		if ast.Find(tree.Node, func(n node) bool { return whole.bound[n] == l.value }) != nil {
-			tree.Node = &ast.VariableDeclaratorNode{Name: l.name, Value: *l.value, Expr: tree.Node}
-		}
-	}
-	k := c.newChecker(p.text)
-	k.calls, k.argument = whole.calls, true
-	return c.build(k, tree, t.truth)
+	return c.compilePart(whole, n, func(k *checker) { k.argument, k.within = true, of }, t.truth)
 }
 
 // recallName is the function that replaces a temporal call of some type. Its

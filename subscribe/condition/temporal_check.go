@@ -46,7 +46,6 @@ type temporalCall struct {
 	window  temporal.Window
 	sampled []node
 	truth   bool       // the sampled arguments are conditions
-	locals  []local    // in scope at the call
 	aged    view.Kinds // the argument of age
 }
 
@@ -135,7 +134,7 @@ func (c *checker) temporalCall(k call, f temporal.Function, sampled int, of Type
 	if w.Near > w.Far || math.IsInf(w.Near, 1) {
 		return c.wrong(bounds[0], "the first bound of %s must be finite and no greater than the second", quoted(k.name))
 	}
-	return c.addCall(k, temporalCall{window: w, sampled: k.args[:sampled], truth: of == Bool, locals: slices.Clone(c.locals)})
+	return c.addCall(k, temporalCall{window: w, sampled: k.args[:sampled], truth: of == Bool})
 }
 
 // addCall records a call once, although a chained comparison visits it twice.

@@ -37,6 +37,7 @@ type device struct {
 	scan    scan
 	time    float64 // s, of its latest reading
 	hasTime bool
+	offset  float64 // s; see clock.go
 
 	// Derived from all of the above by resolve.
 	minRange float64 // m

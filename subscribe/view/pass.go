@@ -19,13 +19,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) (back bool) 
 	if !v.usable || !givesReading(d.Interf, subtype) {
 		return false
 	}
-	if back = v.hasTime && time < v.time; back {
-		for _, o := range r.sorted {
-			o.hasTime = false
-		}
-	}
-	v.time, v.hasTime = time, true
-	return back
+	return r.note(v, time)
 }
 
 // givesReading reports whether messages of a subtype are readings: not those

@@ -17,6 +17,7 @@ type Arrival struct {
 	Name      string // the device's address: laser:0
 	Kind      Kind
 	Time      float64 // s
+	Offset    float64 // s that put Time on the robot's clock; 0 unless its devices' clocks differ
 	View      View    // the reading's
 	// Now has the views that stand: of the arriving device its own; of other
 	// kinds the latest of the device with the same index, else of the lowest.
@@ -51,6 +52,10 @@ type Robot struct {
 	arrival Arrival
 	rebased Arrival
 	keeps   bool // the messages that readings came of
+
+	clock    float64 // s; see clock.go
+	hasClock bool
+	changes  uint64 // see Changes
 }
 
 type address struct {
@@ -66,6 +71,7 @@ func NewRobot(give func(*Arrival)) *Robot {
 // Up begins a session with these devices; nothing of before stands.
 func (r *Robot) Up(devices []*player.Device) {
 	clear(r.devices)
+	r.hasClock = false
 	r.sorted, r.held, r.have = r.sorted[:0], r.held[:0], 0
 	for _, d := range devices {
 		r.add(d)
@@ -174,6 +180,7 @@ func (r *Robot) add(d *player.Device) *device {
 
 // assign assigns all devices their roles anew.
 func (r *Robot) assign() {
+	r.changes++
 	hasLaser, hasSonar := false, false
 	all := make([]*player.Device, len(r.sorted))
 	for i, v := range r.sorted {
@@ -264,15 +271,8 @@ func noReading(payload any) bool {
 // give makes the view that was filled the device's latest and hands it over.
 func (r *Robot) give(v *device) {
 	v.commit()
-	time := v.scan.time
-	back := v.hasTime && time < v.time
-	if back {
-		// All other clocks have run back too: each is told once.
-		for _, o := range r.sorted {
-			o.hasTime = false
-		}
-	}
-	v.time, v.hasTime = time, true
+	r.noteSight(v)
+	back := r.note(v, v.scan.time)
 	r.have |= v.kind.Set()
 	a := r.arrive(v)
 	a.Back = back
@@ -291,7 +291,7 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 // arrive describes a device's latest reading and what stands beside it.
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, View: v.latest, Messages: v.messages}
+	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset, View: v.latest, Messages: v.messages}
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
 		from := v

@@ -215,3 +215,18 @@ func (s *Series) aggregate(w *Window, t float64) float64 {
 	}
 	return v
 }
+
+// Started reports whether the series has a sample.
+func (s *Series) Started() bool { return s.started }
+
+// Filled reports whether the window has the samples that its value needs at time t. Of a
+// past-time interval it knows only whether it lies between the first and the latest sample.
+func (s *Series) Filled(w *Window, t float64) bool {
+	switch {
+	case w.Function <= Moved:
+		return !math.IsNaN(s.Value(w, t))
+	case w.Function == Elapsed:
+		return s.started
+	}
+	return s.started && s.first <= max(t, s.last)-w.Near && s.last >= t-w.Far
+}

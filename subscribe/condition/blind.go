@@ -1,0 +1,107 @@
+package condition
+
+import (
+	"math/bits"
+	"path"
+	"slices"
+
+	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
+)
+
+// Windows is a History that knows how complete it is.
+type Windows interface {
+	// Filled reports whether an operator has the samples that its value needs.
+	Filled(operator int, e *Env) bool
+}
+
+// Lack returns the input without which the condition's result for a reading is not known,
+// or the zero Lack. silent are the kinds whose readings are outdated. A missing reading
+// is NoReading; the caller knows whether the robot has such a device.
+func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
+	lacks := func(n *termNode) Lack { return n.lack(e, operators, silent) }
+	for i := range t.nodes {
+		if t.nodes[i].op != opTest || lacks(&t.nodes[i]) == (Lack{}) {
+			continue
+		}
+		v, root := evaluation{Terms: t, machine: m, env: e, lacks: lacks}, len(t.nodes)-1
+		if v.value(root) != unknown {
+			break
+		}
+		if l := lacks(&t.nodes[v.blame[root]]); l != (Lack{}) {
+			return l
+		}
+		return lacks(&t.nodes[i]) // another term failed
+	}
+	return Lack{}
+}
+
+func (n *termNode) lack(e *Env, operators []Operator, silent view.Kinds) Lack {
+	p := n.program
+	first := func(k view.Kinds) string { return view.Kind(bits.TrailingZeros32(uint32(k))).String() }
+	switch missing, pose := (p.inputs() &^ e.inputs()).kinds(), view.KindPose.Set(); {
+	case missing == pose && e.Have.Has(view.KindPosition.Set()) && !e.Have.Has(pose):
+		return Lack{Cause: NoPose}
+	case missing != 0:
+		return Lack{NoReading, first(asReadings(missing))}
+	case p.Inputs()&silent != 0:
+		return Lack{Silent, first(p.Inputs() & silent)}
+	}
+	if p.custom != nil && e.Custom != nil {
+		for _, name := range *p.custom {
+			if e.Custom.Field(name).Type == 0 {
+				return Lack{NoReading, "custom." + name}
+			}
+		}
+	}
+	if l := n.unplaced(e); l != (Lack{}) {
+		return l
+	}
+	windows, _ := e.History.(Windows)
+	for i, operator := range n.operators {
+		switch {
+		case windows != nil && windows.Filled(operator, e):
+		case operators[operator].Window.Function <= temporal.Moved:
+			return Lack{Filling, n.names[i]}
+		default:
+			return Lack{NoSample, n.names[i]}
+		}
+	}
+	return Lack{}
+}
+
+// unplaced returns a robot that the term compares and that is missing in the tick.
+func (n *termNode) unplaced(e *Env) Lack {
+	if len(n.others) == 0 || e.Nearest == nil {
+		return Lack{}
+	}
+	f, _ := e.Nearest.Frame()
+	if name := firstMatch(n.others, f.Unplaced); name != "" {
+		return Lack{OtherRobot, name}
+	}
+	for _, pattern := range n.targets {
+		if d := distanceTo(e.Nearest, pattern); d != d {
+			return Lack{OtherRobot, pattern}
+		}
+	}
+	return Lack{}
+}
+
+// Others returns the patterns of the robots that the condition compares its own with, and
+// those of them that must match some robot, as the argument of distance_to must.
+func (t *Terms) Others() (compared, named []string) {
+	for i := range t.nodes {
+		compared, named = append(compared, t.nodes[i].others...), append(named, t.nodes[i].targets...)
+	}
+	return compared, named
+}
+
+// firstMatch returns the first name that matches a pattern, or "".
+func firstMatch(patterns, names []string) string {
+	for _, name := range names {
+		if slices.ContainsFunc(patterns, func(p string) bool { ok, _ := path.Match(p, name); return ok || p == "*" || p == name }) {
+			return name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,51 @@
+package condition
+
+// Cause is why a condition lacks an input.
+type Cause string
+
+// The causes. Lack.Of names the input where it is given in brackets.
+const (
+	NoDevice   Cause = "no_device"   // the robot has no such device (interface or patterns)
+	NoReading  Cause = "no_reading"  // it has not sent one (interface or field)
+	Silent     Cause = "silent"      // it has stopped sending (device or interface; "": the robot)
+	Away       Cause = "away"        // the robot is not connected
+	NoPose     Cause = "no_pose"     // the robot's own pose is not known
+	OtherRobot Cause = "other_robot" // a robot that is named or compared cannot be placed (name or pattern)
+	Filling    Cause = "filling"     // a window is still filling (function)
+	NoSample   Cause = "no_sample"   // a past-time interval holds no sample (function)
+	Failed     Cause = "failed"      // the evaluation failed (message)
+)
+
+// Lack is an input that a condition lacks, which makes it blind. The zero value is none.
+type Lack struct {
+	Cause Cause
+	Of    string
+}
+
+// String describes the lack for people, such as "no bumper".
+func (l Lack) String() string {
+	switch l.Cause {
+	case NoDevice:
+		return "no " + l.Of
+	case NoReading:
+		return "no reading of " + l.Of
+	case Silent:
+		if l.Of == "" {
+			return "the robot is silent"
+		}
+		return l.Of + " is silent"
+	case Away:
+		return "the robot is away"
+	case NoPose:
+		return "its pose is not known"
+	case OtherRobot:
+		return l.Of + " cannot be placed"
+	case Filling:
+		return "the window of " + l.Of + " is still filling"
+	case NoSample:
+		return "the interval of " + l.Of + " holds no sample"
+	case Failed:
+		return "the evaluation failed: " + l.Of
+	}
+	return ""
+}

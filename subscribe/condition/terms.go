@@ -1,0 +1,250 @@
+package condition
+
+import (
+	"slices"
+
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// Terms is a condition as &&, || and ! over terms, each of which can be unknown. It is
+// slower than the Program, which uses it only while an input is missing.
+type Terms struct {
+	nodes []termNode // each after its operands; the last is the root
+}
+
+type termNode struct {
+	op   operator // opAnd, opOr, opNot or opTest
+	x, y int      // the operands
+
+	program   *Program
+	operators []int    // the temporal operators in it, also nested ones
+	names     []string // of their functions
+	decider   int      // see checker.decider
+	decides   bool
+	others    []string // patterns of the robots that it compares
+	targets   []string // patterns given to distance_to
+}
+
+// truth is a value of three-valued logic.
+type truth uint8
+
+const (
+	unasked truth = iota
+	unknown
+	isFalse
+	isTrue
+)
+
+func truthOf(b bool) truth {
+	if b {
+		return isTrue
+	}
+	return isFalse
+}
+
+// part names a condition within a text: argument arg of temporal call number call − 1, or
+// the whole text if call is 0.
+type part struct{ call, arg int }
+
+// reparse checks a text again and returns a part of it. Compiling rewrites a tree, so each
+// program needs its own.
+func (c *Compiler) reparse(text string, of part) (*checker, node, *Error) {
+	tree, problem := parse(text, -1, c.names)
+	if problem != nil {
+		return nil, nil, problem
+	}
+	whole := c.newChecker(text)
+	if _, problem = whole.root(tree.Node, false); problem != nil {
+		return nil, nil, problem
+	}
+	if whole.tree = tree; of.call > 0 && of.arg < len(whole.calls[of.call-1].sampled) {
+		return whole, whole.calls[of.call-1].sampled[of.arg], nil
+	}
+	return whole, tree.Node, nil
+}
+
+// compilePart compiles a node of a reparsed text, with the locals that it uses.
+func (c *Compiler) compilePart(whole *checker, n node, configure func(*checker), condition bool) (*Program, *Error) {
+	for _, let := range slices.Backward(whole.lets) {
+		inside := ast.Find(n, func(n node) bool { return n == node(let) }) != nil
+		if !inside && ast.Find(n, func(n node) bool { return whole.bound[n] == &let.Value }) != nil {
+			n = &ast.VariableDeclaratorNode{Name: let.Name, Value: let.Value, Expr: n}
+		}
+	}
+	k := c.newChecker(whole.place.text)
+	k.calls, whole.tree.Node = whole.calls, n
+	configure(k)
+	return c.build(k, whole.tree, condition)
+}
+
+// Terms takes a condition apart. It fails only if a zone has been removed since p was compiled.
+func (c *Compiler) Terms(p *Program) (*Terms, *Error) { return c.terms(p.text, part{}) }
+
+func (c *Compiler) terms(text string, of part) (*Terms, *Error) {
+	whole, root, problem := c.reparse(text, of)
+	if problem != nil {
+		return nil, problem
+	}
+	t, _ := whole.split(root)
+	for i := range t.nodes {
+		if t.nodes[i].op != opTest {
+			continue
+		}
+		if whole, root, problem = c.reparse(text, of); problem != nil {
+			return nil, problem
+		}
+		_, trees := whole.split(root)
+		whole.describe(&t.nodes[i], trees[i])
+		if t.nodes[i].program, problem = c.compilePart(whole, trees[i], func(k *checker) { k.term = true }, true); problem != nil {
+			return nil, problem
+		}
+	}
+	return t, nil
+}
+
+// split returns the structure of a condition, and the tree of each of its nodes.
+func (c *checker) split(root node) (t *Terms, trees []node) {
+	t = &Terms{}
+	var add func(n node) int
+	add = func(n node) int {
+		n = c.unwrap(n)
+		if i := slices.Index(trees, n); i >= 0 {
+			return i
+		}
+		out := termNode{op: logicOf(n)}
+		switch out.op {
+		case opNot:
+			out.x = add(n.(*ast.UnaryNode).Node)
+		case opAnd, opOr:
+			out.x, out.y = add(n.(*ast.BinaryNode).Left), add(n.(*ast.BinaryNode).Right)
+		}
+		t.nodes, trees = append(t.nodes, out), append(trees, n)
+		return len(trees) - 1
+	}
+	add(root)
+	return t, trees
+}
+
+// describe notes what a term depends on besides readings.
+func (c *checker) describe(t *termNode, term node) {
+	t.decider, t.decides = c.decider(term)
+	pattern := func(k *ast.CallNode, i int) string {
+		if i < len(k.Arguments) {
+			if s, ok := k.Arguments[i].(*ast.StringNode); ok {
+				return s.Value
+			}
+		}
+		return "*"
+	}
+	c.visitTerm(term, func(n node) {
+		if of := c.types[n]; of.base == baseView && of.kind == view.KindNearest {
+			t.others = append(t.others, "*")
+		}
+		k, ok := n.(*ast.CallNode)
+		if !ok {
+			return
+		}
+		name := k.Callee.String()
+		if i := callAt(c.calls, k.Callee.Location().From); i >= 0 {
+			t.operators, t.names = append(t.operators, i), append(t.names, name)
+		}
+		switch {
+		case name == "distance_to":
+			t.others, t.targets = append(t.others, pattern(k, 0)), append(t.targets, pattern(k, 0))
+		case implicitViews[name] == "nearest":
+			t.others = append(t.others, pattern(k, 1))
+		}
+	})
+}
+
+// evaluation is one run through Terms.
+type evaluation struct {
+	*Terms
+	machine *Machine
+	env     *Env
+	lacks   func(*termNode) Lack // nil: only missing readings make a term unknown
+	values  [MaxNodes + 1]truth
+	blame   [MaxNodes + 1]uint8 // the term that makes a node unknown
+	err     error
+}
+
+// value evaluates a node from left to right, and stops where the result is decided.
+func (v *evaluation) value(i int) truth {
+	if v.values[i] == unasked {
+		v.blame[i] = uint8(i)
+		v.values[i] = v.compute(i)
+	}
+	return v.values[i]
+}
+
+func (v *evaluation) compute(i int) truth {
+	n := &v.nodes[i]
+	if n.op == opTest {
+		return v.term(n)
+	}
+	x, decisive := v.value(n.x), truthOf(n.op == opOr)
+	switch v.blame[i] = v.blame[n.x]; {
+	case n.op == opNot && x == unknown:
+		return unknown
+	case n.op == opNot:
+		return truthOf(x == isFalse)
+	case x == decisive:
+		return x
+	}
+	before := v.err
+	y := v.value(n.y)
+	if x == unknown {
+		v.err = before // the left side may be the guard of the right
+	}
+	if y == decisive || x != unknown {
+		v.blame[i] = v.blame[n.y]
+		return y
+	}
+	return unknown
+}
+
+func (v *evaluation) term(n *termNode) truth {
+	e := v.env
+	if !n.program.complete(e) || v.lacks != nil && v.lacks(n) != (Lack{}) {
+		// One sample decides once and historically, whatever else is missing.
+		if n.decider >= 0 && e.History != nil && (v.lacks == nil || !n.program.complete(e)) && (e.History.Value(n.decider, e) != 0) == n.decides {
+			return truthOf(n.decides)
+		}
+		return unknown
+	}
+	holds, err := n.program.Test(v.machine, e, nil)
+	if err != nil {
+		if v.err == nil {
+			v.err = err
+		}
+		return unknown
+	}
+	return truthOf(holds)
+}
+
+// complete reports whether all inputs of the program exist.
+func (p *Program) complete(e *Env) bool {
+	return p.inputs()&^e.inputs() == 0 && (p.past == nil || e.History != nil)
+}
+
+// decide evaluates a partial condition that lacks some of its inputs.
+func (p *Program) decide(m *Machine, e *Env) (truth, error) {
+	if err := p.ZoneError(); err != nil {
+		return unknown, err
+	}
+	t := p.partial.terms.Load()
+	if t == nil {
+		var problem *Error
+		if t, problem = p.partial.compiler.terms(p.text, p.partial.root); problem != nil {
+			return unknown, problem
+		}
+		p.partial.terms.Store(t)
+	}
+	v := evaluation{Terms: t, machine: m, env: e}
+	if result := v.value(len(t.nodes) - 1); v.err == nil {
+		return result, nil
+	}
+	return unknown, v.err
+}
