@@ -19,8 +19,8 @@ var (
 	robotReadings = family("readings_total", "Readings tested.", "robot")
 	robotMatched  = family("readings_matched_total", "Readings that some subscription matched.", "robot")
 	robotFailures = family("condition_failures_total", "Conditions that failed during evaluation.", "robot")
-	robotSilences = family("device_silences_total", "Times that a device fell silent while the robot's other devices kept sending.", "robot")
-	robotSilent   = family("devices_silent", "Devices that are silent while the robot's other devices keep sending.", "robot")
+	robotSilences = family("device_silences_total", "Times that a device fell silent.", "robot")
+	robotSilent   = family("devices_silent", "Devices that are silent.", "robot")
 	robotSkipped  = family("messages_skipped_total", "Messages that gave no reading, by reason.", "robot", "reason")
 	robotStops    = family("automatic_stops_total", "Stops that the broker sent by itself, by reason.", "robot", "reason")
 

@@ -191,9 +191,7 @@ func (r *robot) listPublished(x *shadow.Published) *player.Device {
 	} else {
 		r.up([]*player.Device{d})
 	}
-	if wasSilent := old != nil && old.Annotation.Silent; x.Silent != wasSilent {
-		r.silence(d.Addr.String(), x.Silent)
-	}
+	r.noteSilence(d)
 	return d
 }
 

@@ -45,6 +45,7 @@ type robot struct {
 	// silent in a session is up with the next one.
 	silent   map[string]float64
 	silences uint64
+	mute     bool // it is up, but reported as away; written with the testing lock, too
 	err      error
 }
 
@@ -68,7 +69,7 @@ func (r *robot) up(devices []*player.Device) {
 // tellAgain tells what has become of the robot as if it had just happened.
 func (r *robot) tellAgain() {
 	r.mu.Lock()
-	up, devices, silent := r.state == protocol.RobotUp, r.devices, sortedKeys(r.silent)
+	up, devices, silent, mute := r.state == protocol.RobotUp, r.devices, sortedKeys(r.silent), r.mute
 	r.mu.Unlock()
 	if !up {
 		return
@@ -76,6 +77,9 @@ func (r *robot) tellAgain() {
 	r.tell(Event{State: protocol.RobotUp, Devices: addresses(devices), Bounds: r.bounds.of(devices)})
 	for _, device := range silent {
 		r.tell(Event{State: protocol.RobotAway, Device: device})
+	}
+	if mute {
+		r.tell(Event{State: protocol.RobotAway})
 	}
 }
 
@@ -100,7 +104,7 @@ func (r *robot) away(err error) {
 	r.mu.Lock()
 	changed := r.state == protocol.RobotUp
 	if changed {
-		r.state, r.since, r.devices = protocol.RobotAway, r.session.now(), nil
+		r.state, r.since, r.devices, r.mute = protocol.RobotAway, r.session.now(), nil, false
 	}
 	news := err != nil && (r.err == nil || r.err.Error() != err.Error())
 	r.err = err
@@ -214,6 +218,9 @@ func (r *robot) describe() Robot {
 	}
 	if r.err != nil {
 		out.Error = r.err.Error()
+	}
+	if r.mute {
+		out.State, out.Error = protocol.RobotAway, allSilent
 	}
 	return out
 }

@@ -91,7 +91,6 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Open:    func(a player.Addr) bool { return s.robotOf(a) != nil || a.Interf == player.InterfaceMap },
 		Twin:    s.named,
 		Handler: s,
-		Silent:  s.silent,
 		Group: func(a player.Addr) string {
 			if r := s.robotOf(a); r != nil {
 				return r.name
@@ -201,6 +200,9 @@ func (s *session) Up(devices []client.Device) {
 		}
 		r.begin(byRobot[r])
 		r.up(byRobot[r])
+		for _, d := range byRobot[r] {
+			r.noteSilence(d)
+		}
 	}
 	s.stands.open()
 	s.connectPilots(listed)
@@ -238,6 +240,7 @@ func (s *session) Changed(d client.Device) {
 		defer o.robot.pilot.opened(local(d.Addr))
 	}
 	r, known := o.robot, s.describe(o.robot, d)
+	news := o.known == nil || o.known.Annotation.Silent != d.Annotation.Silent
 	o.known, o.guide, o.dormant = known, r.pilot.noteDevice(d), d.Dormant
 	if d.Annotation.Silent { // no reading follows that would carry the change
 		s.decoded = time.Now()
@@ -246,10 +249,13 @@ func (s *session) Changed(d client.Device) {
 	if r.isUp() {
 		r.changed(known)
 		r.learned(known)
-		return
+	} else {
+		r.begin([]*player.Device{known})
+		r.up([]*player.Device{known})
 	}
-	r.begin([]*player.Device{known})
-	r.up([]*player.Device{known})
+	if news {
+		r.noteSilence(known)
+	}
 }
 
 // Message takes one reading.
@@ -262,6 +268,9 @@ func (s *session) Message(h player.Header, payload any) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.decoded = time.Now()
+	if o.robot.mute {
+		o.robot.reviewSilence(o.known)
+	}
 	o.robot.playerTime, o.robot.hasTime = h.Timestamp, true
 	if h.Interf == player.InterfaceCustom {
 		s.owner.fields.note(payload)
@@ -275,13 +284,6 @@ func (s *session) Message(h player.Header, payload any) {
 		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
 			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)
 		}
-	}
-}
-
-// silent notes that a device has fallen silent, or is heard again.
-func (s *session) silent(a player.Addr, silent bool) {
-	if o := s.devices[device{a.Interf, a.Index}]; o != nil {
-		o.robot.silence(a.String(), silent)
 	}
 }
 

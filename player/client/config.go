@@ -72,6 +72,9 @@ type Config struct {
 	// while another of its group goes on, and when it is heard again; it is opened
 	// anew meanwhile. It is called where the Handler is. Default: nobody is told.
 	Silent func(a player.Addr, silent bool)
+	// WatchGroups also reports to Silent the devices of a group that has sent nothing
+	// at all for three to ten periods while the server's clock ran. Default: false.
+	WatchGroups bool
 	// Group returns the same word for the devices of one robot, which may fall
 	// silent as a whole. Default: all are of one.
 	Group func(player.Addr) string

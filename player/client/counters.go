@@ -20,7 +20,7 @@ type Counters struct {
 	Commands    uint64 // sent
 	Nacks       uint64 // requests that were refused
 	Timeouts    uint64 // requests that were not answered in time
-	Silences    uint64 // devices that fell silent while others of their group went on
+	Silences    uint64 // devices that fell silent
 }
 
 // counters are Counters while they are counted.

@@ -51,7 +51,15 @@ func (s *session) deliver(h player.Header, body []byte) error {
 	}
 	s.endOpening(d)
 	s.findOverflow(d, h)
-	s.hear(d, h)
+	var slot *slot
+	var unfit error
+	if d.wanted || s.cfg.Relay == nil {
+		slot = d.slot(h.Interf, h.Subtype)
+		unfit = slot.decode(body)
+	}
+	if unfit == nil { // a device that sends nothing usable is silent
+		s.hear(d, h)
+	}
 	if s.cfg.Relay != nil {
 		s.burst = true
 		s.cfg.Relay.Data(h, body)
@@ -63,10 +71,9 @@ func (s *session) deliver(h player.Header, body []byte) error {
 	if err := s.hold(); err != nil {
 		return err
 	}
-	slot := d.slot(h.Interf, h.Subtype)
-	if err := slot.decode(body); err != nil {
+	if unfit != nil {
 		s.count.undecodable.Add(1)
-		s.warn(id(h.Addr), 0, h.Subtype, "message is skipped", "device", h.Addr.String(), "subtype", h.Subtype, "err", err)
+		s.warn(id(h.Addr), 0, h.Subtype, "message is skipped", "device", h.Addr.String(), "subtype", h.Subtype, "err", unfit)
 		return nil
 	}
 	s.learn(d, slot.payload)

@@ -53,6 +53,8 @@ type fake struct {
 	pulls    chan struct{} // a DATA request was acknowledged
 	stopped  atomic.Bool   // drivers do not run: what a session asks to see what they are past goes to on, too
 
+	clock func() float64 // of acknowledgements and refusals; nil: 0
+
 	mu   sync.Mutex // one message at a time is written
 	done chan struct{}
 	end  error // why serve ended; set when done is closed
@@ -177,6 +179,9 @@ func (f *fake) write(b []byte) {
 }
 
 func (f *fake) send(h player.Header, payload any) {
+	if f.clock != nil && h.Type != player.Data {
+		h.Timestamp = f.clock()
+	}
 	b, err := iface.AppendMessage(nil, h, payload)
 	if err != nil {
 		f.t.Errorf("fake: %v", err)

@@ -28,6 +28,9 @@ type hearing struct {
 	silent  bool      // it has fallen silent, which was told
 	revived time.Time // when it was opened again for that
 	pause   time.Duration
+
+	irregular bool // it has no rhythm, and is silent only as long as its group is
+	excused   bool // its next gap was its whole robot's, and says nothing about its rhythm
 }
 
 // opened begins to listen. To be silent while it was closed was no silence.
@@ -46,7 +49,17 @@ func (s *session) closedOne(now time.Time) {
 // hear takes a message of a device.
 func (s *session) hear(d *device, h player.Header) {
 	now := s.lastRead
+	if d.peers.quiet && d.wanted {
+		s.resumeGroup(d, now)
+	}
 	switch gap := now.Sub(d.heard); {
+	case d.excused:
+		d.excused = false
+		d.rhythm.resume(now, h.Timestamp)
+		if d.silent {
+			d.silent = false
+			s.tellSilent(d)
+		}
 	case d.silent:
 		// If it is not for having been opened again, it can be that silent.
 		if now.Sub(d.revived) > max(silentFor, 3*d.rhythm.period) {
@@ -97,7 +110,7 @@ func (s *session) revive(now time.Time) error {
 		default:
 			continue
 		}
-		if d.revived = now; d.acts {
+		if d.revived = now; !s.mayReopen(d) {
 			continue
 		}
 		if err := s.closeDevice(now, d, false); err != nil {

@@ -50,6 +50,15 @@ func (r *rhythm) maxSilence() time.Duration {
 	return max(minSilence, silentBeats*r.period, 2*r.longest)
 }
 
+// patience is how many periods a whole robot may miss: three for an exact rhythm, and up
+// to silentBeats for one that may be chance.
+func (r *rhythm) patience() float64 { return min(3+20*r.deviation/r.step, silentBeats) }
+
+// resume continues the rhythm after a gap that does not count.
+func (r *rhythm) resume(now time.Time, stamp float64) {
+	r.since, r.newest, r.stamp = now.Add(-r.period*time.Duration(r.beats)), now, stamp
+}
+
 // beat takes a message's arrival and its own time.
 func (r *rhythm) beat(subtype uint8, now time.Time, stamp float64) {
 	interval := stamp - r.stamp

@@ -66,6 +66,10 @@ type session struct {
 	heard    time.Time   // when the newest DATA came
 	closedAt time.Time   // when a device was last closed for good; zero: looked after
 
+	groups      map[string]*group
+	clockAt     time.Time // when the server's clock was last asked for
+	askingClock bool      // the answer is to come
+
 	slowOpenAt   time.Time // when a slow open was last answered
 	timedOut     bool      // the server's silence has ended this session
 	afterTimeout bool      // it ended the previous one
@@ -77,6 +81,7 @@ func newSession(c *Client, conn net.Conn) *session {
 		conn: conn, in: newReader(conn), out: newWriter(conn, c.cfg.RequestTimeout),
 		pending: pending{grace: c.cfg.RequestTimeout},
 		byID:    map[uint32]*device{},
+		groups:  map[string]*group{},
 		warned:  map[uint64]bool{},
 
 		afterTimeout: c.timedOut,
@@ -214,6 +219,9 @@ func (s *session) tick(now time.Time) error {
 		return err
 	}
 	if err := s.advance(now); err != nil {
+		return err
+	}
+	if err := s.watchGroups(now); err != nil {
 		return err
 	}
 	if err := s.revive(now); err != nil {

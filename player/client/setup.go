@@ -15,6 +15,7 @@ type device struct {
 	Device
 	hearing
 	group     string // Config.Group
+	peers     *group
 	state     deviceState
 	tasks     []*task // what was asked of it, the newest of each kind
 	opener    *task   // that opens it; nil: none yet
@@ -130,6 +131,7 @@ func (s *session) list(a answer) error {
 		if s.cfg.Group != nil {
 			d.group = s.cfg.Group(addr)
 		}
+		s.join(d)
 		s.devices = append(s.devices, d)
 		s.byID[id(addr)] = d
 		if wanted && (s.mayBeTwin(addr, list.Devices) || s.mayAct(addr)) {

@@ -75,6 +75,7 @@ type device struct {
 func New(c Config) (*Annotator, error) {
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
+	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}
 	}
