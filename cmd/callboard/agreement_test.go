@@ -49,7 +49,11 @@ func TestRunQueryAndBrokerAgree(t *testing.T) {
 		file := run("--never", "true", "--record-failures", folder).Recording
 		var subs []protocol.Subscription
 		for i := range 14 {
-			subs = append(subs, protocol.Subscription{ID: fmt.Sprint("rule", i), Condition: randomCondition(random, 2), Trigger: protocol.TriggerRising})
+			text := randomCondition(random, 2)
+			if i%2 == 1 { // a match while a window is filling notifies, but does not satisfy --eventually
+				text += " && time > 1.2"
+			}
+			subs = append(subs, protocol.Subscription{ID: fmt.Sprint("rule", i), Condition: text, Trigger: protocol.TriggerRising})
 		}
 		first := firstMatches(t, file, subs)
 		for i, s := range subs {

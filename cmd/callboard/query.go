@@ -25,7 +25,7 @@ import (
 const queryID = "query"
 
 func (p *program) query() command {
-	minInterval, hold, from, to := seconds(), seconds(), point(), point()
+	minInterval, hold, from, to, coverage := seconds(), seconds(), point(), point(), fraction()
 	return command{
 		name: "query", summary: "search recordings with a condition", args: "FILE… CONDITION",
 		about: `Evaluates a condition over recordings (Player, CARMEN, ROS bag or MCAP) and prints
@@ -59,6 +59,7 @@ Run callboard help conditions for the condition language.`,
 			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
 			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
+			minCoverageFlag(coverage),
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
@@ -80,7 +81,7 @@ Run callboard help conditions for the condition language.`,
 			q := &querier{
 				p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
 				inputs: scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world")},
-				from:   from.v, to: to.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
+				from:   from.v, to: to.v, minCoverage: coverage.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
 				if q.episodes && c.IsSet(flag) {
@@ -89,6 +90,9 @@ Run callboard help conditions for the condition language.`,
 			}
 			if quick && q.plot != "" {
 				return fmt.Errorf("--plot is %w", errLeftOut)
+			}
+			if coverage.set && !judges {
+				return usagef("--min-coverage needs a rule, such as --never CONDITION")
 			}
 			if q.json && q.csv {
 				return usagef("--json and --csv cannot be combined")
@@ -133,12 +137,13 @@ type querier struct {
 	from, to                     replay.Point
 	robots, devices              []string // patterns
 
-	rules   []query.Rule
-	asked   []protocol.Subscription
-	names   []string // that are selected, in order
-	files   []scenario.Recording
-	several bool // results name their file
-	apart   bool // the files are separate runs
+	rules       []query.Rule
+	minCoverage float64
+	asked       []protocol.Subscription
+	names       []string // that are selected, in order
+	files       []scenario.Recording
+	several     bool // results name their file
+	apart       bool // the files are separate runs
 
 	// These belong to the run that is being searched.
 	number   int
@@ -294,7 +299,7 @@ func (q *querier) search(ctx context.Context) error {
 func (q *querier) compile(first float64) (err error) {
 	m := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Rules: q.rules, Annotate: q.scenario.Annotate,
+		Subscriptions: q.asked, Rules: q.rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.episodes || q.plot != "",
 	}

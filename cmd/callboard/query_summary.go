@@ -99,6 +99,16 @@ func (q *querier) tell(r *search.Result) {
 	for _, f := range r.Failures {
 		note("condition %s failed during evaluation and was treated as false: %s", f.ID, f.Message)
 	}
+	for i, c := range r.Verdict.Conditions {
+		for _, cause := range c.Causes() {
+			note("warning: condition %s was blind: %s", q.asked[i].ID, cause)
+		}
+	}
+	for _, rule := range r.Verdict.Rules {
+		for _, cause := range rule.Coverage.Causes() {
+			note("warning: %s was blind: %s", rule.Rule, cause)
+		}
+	}
 	for _, caveat := range r.Caveats {
 		note("warning: %s", caveat)
 	}

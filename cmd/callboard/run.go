@@ -7,6 +7,8 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"callboard/cmd/callboard/internal/experiment"
@@ -20,6 +22,7 @@ import (
 
 func (p *program) runCommand() command {
 	duration, timeout, jobs := seconds(), seconds(), count()
+	coverage := fraction()
 	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
 	return command{
 		name: "run", summary: "run a repeatable experiment on many seeds", args: "WORLD",
@@ -47,6 +50,7 @@ that repeats it.`,
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
 			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
+			minCoverageFlag(coverage),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
@@ -69,7 +73,7 @@ that repeats it.`,
 			}
 			plan := experiment.Config{
 				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
-				Controller: c.String("controller"), Timeout: timeout.v,
+				Controller: c.String("controller"), Timeout: timeout.v, MinCoverage: coverage.v,
 				Robots: textsOf(c, "robot"), RecordFailures: c.String("record-failures"),
 			}
 			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
@@ -89,6 +93,25 @@ that repeats it.`,
 			return p.runExperiment(ctx, c, plan)
 		},
 	}
+}
+
+// fraction is the value of a flag that takes a number from 0 to 1, or a percentage.
+func fraction() *flagValue[float64] {
+	return &flagValue[float64]{parse: func(text string) (float64, error) {
+		number, percent := strings.CutSuffix(text, "%")
+		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+		if percent {
+			v /= 100
+		}
+		if err != nil || !(v >= 0 && v <= 1) {
+			return 0, errors.New("expected a number from 0 to 1, such as 0.95, or a percentage, such as 95%")
+		}
+		return v, nil
+	}}
+}
+
+func minCoverageFlag(value *flagValue[float64]) cli.Flag {
+	return &cli.GenericFlag{Name: "min-coverage", Value: value, Usage: "a rule is an error if it was tested for less than this `SHARE` of the time, from 0 to 1\n(default: only if it was never tested)"}
 }
 
 // wrongRule shows where a rule or measure is wrong.

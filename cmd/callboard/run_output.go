@@ -34,6 +34,9 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 			r.Repeat += shellFlag(name, text)
 		}
 	}
+	if plan.MinCoverage > 0 {
+		r.Repeat += shellFlag("min-coverage", fmt.Sprint(plan.MinCoverage))
+	}
 	r.Repeat += shellFlag("record-failures", plan.RecordFailures)
 	if r.Recording != "" {
 		r.View = fmt.Sprintf("%s view %s --at %s", program, shellPath(r.Recording), r.Moment())
@@ -111,12 +114,18 @@ func runsTable(measures []experiment.Measure, results []experiment.Result) *tabl
 		t.right[len(t.headings)] = true
 		t.headings = append(t.headings, name)
 	}
+	t.right[len(t.headings)], t.right[len(t.headings)+1] = true, true
+	t.headings = append(t.headings, "COVERAGE", "DRIVEN")
 	for _, r := range results {
 		row := []string{fmt.Sprint(r.Seed), string(r.Outcome), r.Digest}
 		for _, cell := range r.Cells(measures, 3) {
 			row = append(row, cmp.Or(cell, "-"))
 		}
-		t.add(row...)
+		coverage := "-"
+		if c, ok := r.Coverage(); ok {
+			coverage = c.Percent()
+		}
+		t.add(append(row, coverage, fmt.Sprintf("%.1f m", r.Distance))...)
 	}
 	return t
 }

@@ -333,7 +333,7 @@ func TestTooCostly(t *testing.T) {
 func TestMissing(t *testing.T) {
 	c, m := newCompiler(t), &Machine{}
 	for text, kinds := range map[string]view.Kinds{
-		"!(laser.min > 1)": view.KindLaser.Set(), "true || inside(\"dock\")": view.KindPosition.Set(), "distance(0, 0) >= 0": view.KindPosition.Set(),
+		"!(laser.min > 1)": view.KindLaser.Set(), "true && inside(\"dock\")": view.KindPosition.Set(), "distance(0, 0) >= 0": view.KindPosition.Set(),
 		"sector(sonar, 0, 1) >= 0": view.KindSonar.Set(), "!(laser.ranges[0] < 0)": view.KindLaser.Set(),
 	} {
 		p, problem := c.Condition(text)

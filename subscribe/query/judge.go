@@ -18,6 +18,10 @@ type (
 	Failure = judge.Failure
 	// Outcome is pass, fail or error.
 	Outcome = judge.Outcome
+	// Coverage says how much of the time a condition was not blind.
+	Coverage = judge.Coverage
+	// Blind is a cause for which a condition had no result for a robot.
+	Blind = judge.Blind
 	// Statistics summarises the values of a measure.
 	Statistics = judge.Statistics
 )

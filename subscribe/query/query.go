@@ -37,6 +37,10 @@ type Config struct {
 	Proximity       proximity.Config        // Lateness has no effect
 	Rules           []Rule                  // for Query.Verdict; default none
 	Measures        []Measure               // likewise
+	// MinCoverage is the share of time, from 0 to 1, for which a rule must be tested to pass.
+	MinCoverage float64
+	// Coverage asks for the coverage of the Subscriptions, too.
+	Coverage bool
 	// Stepped says that the caller calls Run.Settle after each step of a simulation, so
 	// ticks need not be looked for after each reading.
 	Stepped bool
@@ -116,7 +120,11 @@ func New(c Config) (*Query, error) {
 	if c.Spans {
 		m.Install(spans, watch)
 	}
-	if q.criteria, err = judge.Install(m, c.Rules, c.Measures); err != nil {
+	judged := judge.Config{Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Tick: c.Proximity.WithDefaults().Tick}
+	if c.Coverage {
+		judged.Conditions = q.subs
+	}
+	if q.criteria, err = judge.Install(m, judged); err != nil {
 		return nil, err
 	}
 	q.all = slices.Concat(q.subs, q.criteria.Subscriptions())
@@ -136,7 +144,7 @@ func (q *Query) choose() {
 	for _, sub := range q.all {
 		// A scan may be held until another message shows that it is complete.
 		scans := sub.Kinds() == 0 || sub.Kinds().Has(view.KindLaser.Set())
-		if scans || sub.Policed() || q.config.Spans {
+		if scans || sub.Policed() || q.config.Spans || q.config.Coverage {
 			rest = Time
 		}
 	}

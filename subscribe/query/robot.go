@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"slices"
 
 	"callboard/player"
@@ -52,8 +53,10 @@ type Robot struct {
 	arrival         float64 // s; see SetArrival
 	uncorrected     bool    // its pose is plain odometry
 
-	held  []span // by condition
-	tally Tally
+	pacer  player.Addr     // see advance
+	states map[string]bool // that were last notified, by id
+	held   []span          // by condition
+	tally  Tally
 }
 
 // NewRobot returns a robot that is alone in a Run.
@@ -76,7 +79,8 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		}
 		return
 	}
-	r.judged.Review()
+	r.Flush()
+	r.judged.Up()
 	r.up = true
 	r.devices = slices.Clone(devices)
 	for i, d := range devices {
@@ -151,6 +155,7 @@ func (r *Robot) Arrive(m player.Reading) {
 		r.session.Arrive(m)
 		r.run.advance(r)
 	}
+	r.advance(m.Device, m.Time)
 }
 
 // Pass takes a message of which only the time is needed, see Query.Choose.
@@ -159,6 +164,21 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 		r.readings.set(time)
 		r.session.Pass(r.annotate(d), subtype, time)
 		r.run.advance(r)
+	}
+	r.advance(d, time)
+}
+
+// advance gives the judge the robot's time after a message. Without a session, that is the
+// time of one device, since the others may have other clocks.
+func (r *Robot) advance(d *player.Device, time float64) {
+	if r.up {
+		if now, ok := r.session.Clock(); ok {
+			r.judged.Advance(now)
+		}
+	} else if r.session == nil && r.query.inside(time) {
+		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
+			r.judged.Advance(time)
+		}
 	}
 }
 
@@ -173,7 +193,7 @@ func (r *Robot) Flush() {
 func (r *Robot) Down() {
 	if r.up {
 		r.Flush()
-		r.judged.Review()
+		r.judged.Down()
 		r.up = false
 		r.session.Down()
 	}
@@ -186,7 +206,6 @@ func (r *Robot) End() {
 	if r.up {
 		r.session.Flush()
 	}
-	r.judged.Review()
 	for i := range r.held {
 		r.close(i, r.clockOf(i).latest, true)
 	}
@@ -247,11 +266,14 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 	whole := false
 	for i := range matches {
 		s := &matches[i]
+		if r.repeats(s) {
+			continue
+		}
 		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values)})
 		whole = whole || s.Values == nil
 		r.tally.notified(r.query.ids[s.ID], m.Time)
 	}
-	if r.sink.Notify == nil {
+	if r.sink.Notify == nil || len(r.matched) == 0 {
 		return
 	}
 	r.notify = protocol.Notify{Op: protocol.OpNotify, Robot: r.name, Interface: m.Interface, Index: m.Index, Time: m.Time, Subscriptions: r.matched}
@@ -259,6 +281,20 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 		r.notify.Reading = protocol.JSON(m.Reading)
 	}
 	r.sink.Notify(&r.notify)
+}
+
+// repeats reports whether a match has the state that was last notified. The matcher reports
+// a state again after a reset or reconnect, and a broker does not pass that on.
+func (r *Robot) repeats(m *subscribe.Match) bool {
+	if m.State == nil {
+		return false
+	}
+	last, had := r.states[m.ID]
+	if r.states == nil {
+		r.states = map[string]bool{}
+	}
+	r.states[m.ID] = *m.State
+	return had && last == *m.State
 }
 
 // changed takes that a condition begins or ceases to hold.

@@ -21,7 +21,10 @@ func (r *Robot) note(v *device, time float64) (back bool) {
 		}
 		r.hasClock = false
 	}
-	first := !v.hasTime
+	first, step := !v.hasTime, time-v.time
+	if first || !(step <= maxLag) {
+		step = 0
+	}
 	v.time, v.hasTime = time, true
 	switch lead := time + v.offset - r.clock; {
 	case math.IsNaN(time) || math.IsInf(time, 0):
@@ -29,7 +32,7 @@ func (r *Robot) note(v *device, time float64) (back bool) {
 	case !r.hasClock:
 		r.clock, r.hasClock = time, true
 	case lead < -maxLag, first && lead > maxLead:
-		v.offset = r.clock - time
+		v.offset = r.clock - time + step // the other clock was read after this device's last reading
 	case lead > maxLag && v.offset > 0: // it was late, and has caught up
 		v.offset = max(0, r.clock-time)
 	}

@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -26,20 +27,33 @@ type Problem struct {
 
 // Criteria are compiled rules and measures. They are immutable.
 type Criteria struct {
-	rules    []Rule
-	subs     []*subscribe.Subscription // by rule
-	index    map[string]int            // of a rule, by name
-	measures []Measure
-	programs []*condition.Program      // by measure
-	feeds    []*subscribe.Subscription // that give measures their history and ticks
-	fed      map[string]int            // the measure of each of those, by id
+	rules       []Rule
+	subs        []*subscribe.Subscription // by rule
+	index       map[string]int            // of a rule, by name
+	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions
+	minCoverage float64
+	tick        float64 // s
+	measures    []Measure
+	programs    []*condition.Program      // by measure
+	feeds       []*subscribe.Subscription // that give measures their history and ticks
+	fed         map[string]int            // the measure of each of those, by id
+}
+
+// Config says what is judged.
+type Config struct {
+	Rules    []Rule
+	Measures []Measure
+	// Conditions are installed subscriptions whose coverage is wanted, too.
+	Conditions  []*subscribe.Subscription
+	MinCoverage float64       // of a rule that is to pass; default: more than 0
+	Tick        time.Duration // of the matcher's proximity settings; required
 }
 
 // Install compiles rules and measures, and installs them in a matcher. A wrong expression
 // is a *Problem.
-func Install(m *subscribe.Matcher, rules []Rule, measures []Measure) (*Criteria, error) {
-	c := &Criteria{rules: rules, measures: measures, index: map[string]int{}, fed: map[string]int{}}
-	for i, rule := range rules {
+func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
+	c := &Criteria{rules: config.Rules, measures: config.Measures, minCoverage: config.MinCoverage, tick: config.Tick.Seconds(), index: map[string]int{}, fed: map[string]int{}}
+	for i, rule := range c.rules {
 		if _, twice := c.index[rule.Name]; twice {
 			return nil, fmt.Errorf("two rules are named %q", rule.Name)
 		}
@@ -49,7 +63,14 @@ func Install(m *subscribe.Matcher, rules []Rule, measures []Measure) (*Criteria,
 		}
 		c.index[rule.Name], c.subs = i, append(c.subs, sub)
 	}
-	for _, measure := range measures {
+	for _, sub := range slices.Concat(c.subs, config.Conditions) {
+		probe, problem := m.NewProbe(sub)
+		if problem != nil {
+			return nil, problem
+		}
+		c.probes = append(c.probes, probe)
+	}
+	for _, measure := range c.measures {
 		if err := c.addMeasure(m, measure); err != nil {
 			return nil, err
 		}

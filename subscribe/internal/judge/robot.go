@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"math"
+
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
@@ -12,27 +14,49 @@ type Robot struct {
 	name     string
 	session  *subscribe.Session // nil until Follow
 	findings []finding          // by rule
+	sights   []sight            // by probe; without one if that does not select the robot
 	meters   []meter            // by measure
 	env      condition.Env
+
+	timeline
+	supplied  view.Sight
+	away      bool // since Down
+	returning bool // it was away, and has sent nothing since
 }
 
 // finding is the evidence about one rule on one robot.
 type finding struct {
-	tested bool
+	holds  bool
 	held   *float64           // s, the earliest time at which the condition held
+	seen   bool               // it held at a moment that was not blind
 	failed *subscribe.Failure // the first evaluation that failed
 }
 
 // NewRobot returns a robot that has had no reading.
 func (c *Criteria) NewRobot(name string) *Robot {
-	return &Robot{criteria: c, name: name, findings: make([]finding, len(c.rules)), meters: make([]meter, len(c.measures))}
+	r := &Robot{criteria: c, name: name, findings: make([]finding, len(c.rules)), sights: make([]sight, len(c.probes)), meters: make([]meter, len(c.measures))}
+	for i, p := range c.probes {
+		if p.WantsRobot(name) {
+			r.sights[i] = sight{probe: p, lack: condition.Lack{Cause: condition.Away}, examined: math.NaN()}
+		}
+	}
+	return r
 }
 
 // Follow creates the robot's session with open, and judges the readings that it gets. The
 // callbacks of config do not see the judge's failures, and must ignore its matches.
 func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.SessionConfig) *subscribe.Session) *subscribe.Session {
-	next := config
+	next, measures := config, r.criteria.Measures(r.name)
 	r.env.Robot, r.env.World = config.Robot, config.World
+	config.Sight = r.supply
+	config.Observe = func(a *view.Arrival) {
+		if r.examine(a); measures {
+			r.measure(a)
+		}
+		if next.Observe != nil {
+			next.Observe(a)
+		}
+	}
 	if len(r.findings) > 0 || len(r.meters) > 0 {
 		config.FailsEach = true
 		config.Emit = func(m *subscribe.Matched) {
@@ -42,13 +66,6 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 		config.Failed = func(f subscribe.Failure) {
 			if !r.failed(f) && next.Failed != nil {
 				next.Failed(f)
-			}
-		}
-	}
-	if r.criteria.Measures(r.name) {
-		config.Observe = func(a *view.Arrival) {
-			if r.measure(a); next.Observe != nil {
-				next.Observe(a)
 			}
 		}
 	}
@@ -63,10 +80,17 @@ func (r *Robot) matched(m *subscribe.Matched) {
 		}
 		for _, match := range key.Subscriptions {
 			f := &r.findings[r.criteria.index[match.ID]]
-			if f.tested = true; f.held == nil || m.Time < *f.held {
+			if f.holds = *match.State; f.holds && (f.held == nil || m.Time < *f.held) {
 				f.held = new(m.Time)
 			}
 		}
+	}
+}
+
+// tested follows the test of the condition with a probe's number.
+func (r *Robot) tested(probe int, sighted bool) {
+	if probe < len(r.findings) && sighted && r.findings[probe].holds {
+		r.findings[probe].seen = true
 	}
 }
 
@@ -81,12 +105,4 @@ func (r *Robot) failed(f subscribe.Failure) bool {
 		r.meters[r.criteria.fed[f.ID]].fail(f.Message)
 	}
 	return f.Key == ruleKey || f.Key == measureKey
-}
-
-// Review notes which rules the robot's readings can test. Call it before its session
-// ends or restarts, and before Verdict.
-func (r *Robot) Review() {
-	for i, sub := range r.criteria.subs {
-		r.findings[i].tested = r.findings[i].tested || r.session != nil && r.session.Counts(sub)
-	}
 }

@@ -30,9 +30,9 @@ type Rule struct {
 // String returns the rule as the flags --never and --eventually state it.
 func (r Rule) String() string { return string(r.Expect) + " " + r.When }
 
-// Subscription returns the subscription that notifies when the rule's condition begins to hold.
+// Subscription returns the subscription that notifies when the rule's condition begins or ceases to hold.
 func (r Rule) Subscription() protocol.Subscription {
-	return protocol.Subscription{ID: r.Name, Condition: r.When, Robots: r.Robots, Devices: r.Devices, For: r.For, Trigger: protocol.TriggerRising}
+	return protocol.Subscription{ID: r.Name, Condition: r.When, Robots: r.Robots, Devices: r.Devices, For: r.For, Trigger: protocol.TriggerChange}
 }
 
 // Rules returns a copy of r for each condition, named "never-1" and so on.

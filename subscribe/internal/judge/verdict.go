@@ -2,7 +2,10 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+
+	"callboard/subscribe/condition"
 )
 
 // Outcome is the result of a rule or a run.
@@ -27,12 +30,14 @@ type Result struct {
 	Outcome  Outcome
 	Failures []Failure // by time, then robot; none if the rule passed or was never tested
 	Reason   string    // of an Error
+	Coverage Coverage
 }
 
 // Verdict is the judgement of a run.
 type Verdict struct {
-	Rules    []Result
-	Measures []Summary
+	Rules      []Result
+	Measures   []Summary
+	Conditions []Coverage // of Config.Conditions
 }
 
 // Verdict judges a run that ended at a time in s. The order of the robots does not matter.
@@ -42,6 +47,9 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 	for i := range c.rules {
 		v.Rules = append(v.Rules, c.result(i, robots, end))
 	}
+	for i := len(c.rules); i < len(c.probes); i++ {
+		v.Conditions = append(v.Conditions, c.coverage(i, robots))
+	}
 	for i := range c.measures {
 		v.Measures = append(v.Measures, c.summarise(i, robots))
 	}
@@ -49,32 +57,34 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 }
 
 func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
-	r := Result{Rule: c.rules[i], Outcome: Pass}
+	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots)}
 	var failed *Failure
-	tested := false
 	for _, robot := range robots {
 		if !c.subs[i].WantsRobot(robot.name) {
 			continue
 		}
 		f := robot.findings[i]
-		if tested = tested || f.tested; f.failed != nil && (failed == nil || f.failed.Time < failed.Time) {
+		if f.failed != nil && (failed == nil || f.failed.Time < failed.Time) {
 			failed, r.Reason = &Failure{robot.name, f.failed.Time}, f.failed.Message
 		}
 		switch {
 		case r.Rule.Expect == Never && f.held != nil:
 			r.Failures = append(r.Failures, Failure{robot.name, *f.held})
-		case r.Rule.Expect == Eventually && f.held == nil:
+		case r.Rule.Expect == Eventually && !f.seen:
 			r.Failures = append(r.Failures, Failure{robot.name, end})
 		}
 	}
 	switch {
 	case failed != nil:
 		r.Outcome, r.Failures = Error, []Failure{*failed}
-	case !tested:
-		r.Outcome, r.Failures, r.Reason = Error, nil, "no robot has the readings that this rule needs"
+		r.Coverage.Blind = append(r.Coverage.Blind, Blind{Robot: failed.Robot, Cause: condition.Lack{Cause: condition.Failed, Of: r.Reason}.String(), Code: condition.Failed})
+	case r.Coverage.Share == 0 && (r.Rule.Expect == Eventually || len(r.Failures) == 0):
+		r.Outcome, r.Failures, r.Reason = Error, nil, "it was never tested: "+r.Coverage.Summary()
 	case len(r.Failures) > 0:
 		r.Outcome = Fail
 		slices.SortStableFunc(r.Failures, func(a, b Failure) int { return cmp.Compare(a.Time, b.Time) })
+	case r.Coverage.Share < c.minCoverage:
+		r.Outcome, r.Reason = Error, fmt.Sprintf("its coverage is %s, below %g %%: %s", r.Coverage.Percent(), 100*c.minCoverage, r.Coverage.Summary())
 	}
 	return r
 }

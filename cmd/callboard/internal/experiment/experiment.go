@@ -35,9 +35,10 @@ type Config struct {
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
-	Rules    []query.Rule
-	Measures []Measure
-	Robots   []string // the patterns of --robot, each of which must match a robot
+	Rules       []query.Rule
+	MinCoverage float64 // of a rule that is to pass
+	Measures    []Measure
+	Robots      []string // the patterns of --robot, each of which must match a robot
 
 	RecordFailures string // folder for recordings of trials that do not pass; default none
 }

@@ -26,7 +26,7 @@ func compile(c *Config) (*query.Query, error) {
 	}
 	m := c.matching()
 	return query.New(query.Config{
-		Rules: c.Rules, Measures: c.Measures, Stepped: true, Bare: true,
+		Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 	})
 }
@@ -66,10 +66,15 @@ func (j *judging) changed(robot int, d *player.Device) {
 	}
 }
 
-// arrive skips readings of which only the time matters, since a simulation's never runs backwards.
 func (j *judging) arrive(robot int, r player.Reading) {
-	if j.query != nil && j.query.Choose(r.Device.Interf) == query.Whole {
+	if j.query == nil {
+		return
+	}
+	switch j.query.Choose(r.Device.Interf) {
+	case query.Whole:
 		j.robots[robot].Arrive(r)
+	case query.Time:
+		j.robots[robot].Pass(r.Device, r.Subtype, r.Time)
 	}
 }
 
@@ -105,6 +110,12 @@ func (r *Result) measured(v query.Verdict) {
 
 // decide sets the outcome of a trial that ran to its end, at a time in s.
 func (r *Result) decide(v query.Verdict, end float64) {
+	for _, rule := range v.Rules {
+		r.Rules = append(r.Rules, NewRuleResult(rule))
+		for _, cause := range rule.Coverage.Causes() {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s was blind: %s", rule.Rule, cause))
+		}
+	}
 	first := v.Decisive()
 	if first == nil {
 		return

@@ -47,9 +47,14 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 	for _, name := range Columns(measures) {
 		rows[0] = append(rows[0], safetext.Cell(name))
 	}
+	rows[0] = append(rows[0], "coverage", "distance")
 	for _, r := range results {
 		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, safetext.Cell(r.Rule), safetext.Cell(r.Robot), r.Moment(), safetext.Cell(r.Message)}
-		rows = append(rows, append(row, r.Cells(measures, -1)...))
+		coverage := ""
+		if c, ok := r.Coverage(); ok {
+			coverage = strconv.FormatFloat(c.Share, 'f', -1, 64)
+		}
+		rows = append(rows, append(append(row, r.Cells(measures, -1)...), coverage, strconv.FormatFloat(r.Distance, 'f', -1, 64)))
 	}
 	return csv.NewWriter(w).WriteAll(rows)
 }

@@ -25,6 +25,8 @@ type Result struct {
 	Outcome  Outcome                      `json:"outcome"`
 	Digest   string                       `json:"digest"`
 	Measures map[string]*query.Statistics `json:"measures"` // nil for a measure without values
+	Rules    []RuleResult                 `json:"rules"`    // none if the run did not reach its end
+	Distance float64                      `json:"distance"` // m, driven by the selected robots together
 
 	Rule      string   `json:"rule,omitempty"`
 	Robot     string   `json:"robot,omitempty"`
@@ -40,6 +42,29 @@ type Result struct {
 	View   string `json:"view,omitempty"`
 
 	Took time.Duration `json:"-"` // wall time
+}
+
+// RuleResult is the outcome of one rule.
+type RuleResult struct {
+	Name     string        `json:"name"`
+	Rule     string        `json:"rule"`
+	Outcome  query.Outcome `json:"outcome"`
+	Coverage float64       `json:"coverage"` // from 0 to 1
+	Blind    []query.Blind `json:"blind"`
+}
+
+// NewRuleResult returns a rule's outcome as run and query print it.
+func NewRuleResult(r query.Result) RuleResult {
+	return RuleResult{r.Rule.Name, r.Rule.String(), r.Outcome, r.Coverage.Share, append([]query.Blind{}, r.Coverage.Blind...)}
+}
+
+// Coverage returns the lowest coverage of the rules. It reports false if there are none.
+func (r *Result) Coverage() (lowest query.Coverage, ok bool) {
+	lowest.Share = 1
+	for _, rule := range r.Rules {
+		lowest.Share = min(lowest.Share, rule.Coverage)
+	}
+	return lowest, len(r.Rules) > 0
 }
 
 // Details returns the lines that follow the Message of a trial that did not pass.

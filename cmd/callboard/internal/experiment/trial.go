@@ -23,6 +23,7 @@ type trial struct {
 	stepper    *simdriver.Stepper
 	judge      judging
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
+	odometer   odometer
 	digest     digest
 	controller controller // nil without one
 	recording  *recording // nil without one
@@ -33,7 +34,7 @@ type trial struct {
 func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Result {
 	began := time.Now()
 	t := &trial{config: &e.config, seed: seed}
-	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}}
+	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}, Rules: []RuleResult{}}
 	now := 0.0
 	err := t.prepare(e, record)
 	if err == nil {
@@ -44,6 +45,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Res
 				r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %d of the controller's commands were refused, the first %s", seed, count, first))
 			}
 		}
+		t.odometer.report(&r, err == nil && len(t.config.Rules) > 0)
 		verdict := t.judge.verdict(now)
 		if r.measured(verdict); err == nil {
 			r.decide(verdict, now)
@@ -79,6 +81,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Scenario.Name); err != nil {
 		return err
 	}
+	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
 	for _, name := range t.stepper.Robots() {
 		t.settings = append(t.settings, annotator(t.config.Scenario, name))
 	}
@@ -106,6 +109,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	for err == nil && t.steps < e.steps {
 		t.stepper.Step(t)
 		t.judge.settle()
+		t.odometer.step(t.world.Interval().Seconds())
 		t.steps++
 		e.stepped.Add(1)
 		if err = cmp.Or(t.err, ctx.Err()); err == nil && t.controller != nil {
