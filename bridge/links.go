@@ -28,6 +28,8 @@ func (b *life) newLinks() error {
 		Handler:    handler,
 		Served:     handler.Served,
 		Logger:     b.config.Logger,
+
+		RegistryBroker: overlay.BrokerID(c.Registry.Broker),
 	}
 	if b.votes != nil {
 		l.Votes = b.votes

@@ -48,6 +48,8 @@ type hello struct {
 	Compress  bool   `cbor:"compress"`  // the sender asks for compression
 	Registry  string `cbor:"registry"`  // the sender's overlay.Mode, "one" if left out
 
+	RegistryBroker string `cbor:"registry_broker,omitempty"` // that holds the sender's registry; "": all do, or not stated
+
 	Groups []string `cbor:"groups,omitempty"` // of segments that the sender is on
 
 	Term   uint64 `cbor:"term,omitempty"`   // of the sender, a side of a pair
@@ -96,7 +98,7 @@ func (l *Links) hello(to Neighbour, attempt, served uint64) []byte {
 		Protocol: Protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
-		Term: l.term.Load(), Served: served,
+		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker),
 	})
 	if err != nil {
 		panic(err) // a flat struct of texts and numbers
@@ -253,6 +255,16 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 	}
 	_, err = o.expect(pieceBegin)
 	return p, h, err
+}
+
+// registryProblem describes a disagreement about the registry's place, or returns "". The
+// link is not refused for it, because brokers are reconfigured one at a time.
+func (l *Links) registryProblem(h hello) string {
+	own := string(l.cfg.RegistryBroker)
+	if own == "" || h.RegistryBroker == "" || h.RegistryBroker == own {
+		return ""
+	}
+	return fmt.Sprintf("broker %q has registry.broker = %q, and broker %q has %.64q, so neither sees the other's robots; expected the same on all brokers", l.cfg.Self, own, h.ID, h.RegistryBroker)
 }
 
 // checkPeer refuses a neighbour that is another than the one expected, or that

@@ -55,6 +55,9 @@ type Config struct {
 	// Served is told before each Up the last term that the neighbour has had of this
 	// broker's id (Announce); 0: none. It may be nil.
 	Served func(neighbour overlay.BrokerID, term uint64)
+	// RegistryBroker holds the registry. A neighbour that names another is reported.
+	// Default: it is not compared.
+	RegistryBroker overlay.BrokerID
 }
 
 // Links are a broker's links with its neighbours.

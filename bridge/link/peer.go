@@ -167,10 +167,13 @@ func (p *peer) dial(ctx context.Context, n Neighbour, address string) (*session,
 func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 	s.number = p.links.sessions.Add(1)
 	p.mu.Lock()
-	p.current, p.problem = s, ""
+	p.current, p.problem = s, s.problem
 	p.mu.Unlock()
 	log := p.log.With("session", s.number)
 	log.Info("link up", "remote", s.raw.RemoteAddr().String(), "compressed", s.compress)
+	if s.problem != "" {
+		log.Error("brokers disagree about the registry", "error", s.problem)
+	}
 	handler := p.links.cfg.Handler
 	if s.segment != nil {
 		s.segment.up(s) // before anything can be sent

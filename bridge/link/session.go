@@ -33,6 +33,8 @@ const byeTime = 200 * time.Millisecond
 
 // session is one life of a link: a connection with its two goroutines.
 type session struct {
+	problem string // see registryProblem
+
 	number   uint64
 	attempt  uint64    // of the dialing side
 	served   uint64    // as the neighbour's hello says
@@ -81,7 +83,7 @@ func newSession(p *peer, n Neighbour, o *opening, h hello, attempt uint64) *sess
 	ended := make(chan struct{})
 	o.raw.SetDeadline(time.Time{})
 	s := &session{
-		attempt: attempt, served: h.Served, version: h.agreed, peer: p, raw: o.raw, r: o.r,
+		attempt: attempt, served: h.Served, version: h.agreed, peer: p, raw: o.raw, r: o.r, problem: p.links.registryProblem(h),
 		conn:  &idleTimeoutConn{Conn: o.conn, deadline: max(cfg.Deadline, 3*beat), ended: ended},
 		since: time.Now(), beat: cfg.Heartbeat, maxFrame: int(min(h.MaxFrame, maxMaxFrame)),
 		compress: p.links.compresses(n) && h.Compress, ended: ended, wake: make(chan struct{}, 1),

@@ -18,7 +18,7 @@ type Status struct {
 	Since      time.Time // when it began
 	Compressed bool
 	Waiting    int            // bytes that wait to be sent, about
-	Problem    string         // why there is no session, or why the last one ended; "" if there is one
+	Problem    string         // why there is no session, or why the last one ended; while up, a disagreement about the registry or ""
 	Segment    *SegmentStatus // how the neighbour gets what others want, too; nil: no segment
 	Sent       Traffic
 	Received   Traffic

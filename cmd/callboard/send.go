@@ -69,7 +69,7 @@ func commandArguments(texts []string) []any {
 	args := make([]any, len(texts))
 	for i, text := range texts {
 		var number float64
-		if json.Unmarshal([]byte(text), &number) == nil {
+		if json.Unmarshal([]byte(text), &number) == nil && strings.TrimSpace(text) != "null" {
 			args[i] = number
 		} else if f, err := strconv.ParseFloat(text, 64); err == nil && f-f == 0 { // "+1", ".5": not JSON
 			args[i] = f

@@ -206,6 +206,9 @@ func (p *program) printStatus(l lists, show shown) error {
 	if drivers := driverTable(n.robots); len(drivers.rows) > 0 {
 		parts = append(parts, part{"driver", "Drivers", drivers})
 	}
+	if warnings := warningTable(n.brokers, n.robots); len(warnings.rows) > 0 {
+		parts = append(parts, part{"warning", "Warnings", warnings})
+	}
 	if show.routes {
 		parts = append(parts, part{"route", "Routes", routeTable(n.brokers)})
 	}

@@ -67,8 +67,11 @@ func (k *Checker) File(name string) error {
 	case ".world", ".inc":
 		k.world(name)
 	case ".toml":
-		_, problems := config.Load(name, nil)
+		c, problems := config.Load(name, nil)
 		k.report(problems...)
+		if problems.Err() == nil {
+			k.report(c.Advice()...)
+		}
 	default:
 		if !k.rosMap(name) {
 			return ErrUnknownType

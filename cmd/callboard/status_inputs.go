@@ -1,0 +1,42 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"callboard/bridge/node"
+	"callboard/subscribe/view"
+)
+
+// unusable lists the reasons for which a skipped message is a missing reading, with their causes.
+var unusable = []struct {
+	reason view.Reason
+	cause  string
+}{
+	{view.NoGeometry, "the device's geometry was unknown"},
+	{view.NoConfig, "the ranger's configuration was unknown"},
+	{view.BadPayload, "the payload did not fit the device's interface"},
+}
+
+// warningTable lists what keeps readings from reaching conditions, although robots and links are up.
+func warningTable(brokers []node.Broker, robots []node.Robot) table {
+	t := table{headings: []string{"ABOUT", "PROBLEM"}}
+	var holders, choices []string
+	for _, b := range brokers {
+		if b.Registry != "" {
+			holders, choices = append(holders, b.Registry), append(choices, b.ID+" uses "+b.Registry)
+		}
+	}
+	if len(slices.Compact(holders)) > 1 {
+		slices.Sort(choices)
+		t.add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
+	}
+	for _, r := range robots {
+		for _, u := range unusable {
+			if n := r.Skipped[u.reason.String()]; n > 0 {
+				t.add(r.Robot.Robot, plural(int(n), "message")+" produced no reading: "+u.cause)
+			}
+		}
+	}
+	return t
+}
