@@ -124,6 +124,8 @@ func (q *querier) tell(r *search.Result) {
 		for _, why := range slices.Sorted(maps.Keys(robot.Skipped)) {
 			if why == "no_geometry" || why == "no_configuration" {
 				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
+			} else if why == view.BadPayload.String() {
+				note("%s: %s produced no reading: the payload does not fit the device's interface", robot.Robot, plural(int(robot.Skipped[why]), "message"))
 			}
 		}
 	}

@@ -39,6 +39,7 @@ var cases = [][3]string{
 	{"sonar", `{"ranges":[1,2],"bearings":[0]}`, "`reading.bearings`: its length is 1"},
 	{"sonar", `{"ranges":[1],"bearings":[null]}`, "`reading.bearings`: NaN"},
 	{"position", `{"x":1e999}`, "`reading.x`: +Inf"},
+	{"position", `{"x":1,"y":null}`, "`reading.y`: null"},
 	{"position", `{"stall":1}`, "true or false"},
 	{"power", `{"charging":2}`, "expected 1, 0 or -1"},
 	{"power", `{"volts":12,"watts":null}`, `"valid":1,`},

@@ -121,6 +121,11 @@ func ranges(o *object, limit int) (all []float32) {
 func position(o *object) (player.Interface, any) {
 	o.allow(view.KindPosition, "pose")
 	v := func(name string) float64 { return o.finite(name, 0) }
+	for _, name := range []string{"x", "y"} {
+		if o.values[name] != nil && !o.has(name) { // 0 would place the robot at the origin
+			o.fail(name, "null; expected metres")
+		}
+	}
 	var stall uint8
 	if o.boolean("stall") {
 		stall = 1
