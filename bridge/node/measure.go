@@ -52,7 +52,7 @@ var (
 		gauge("subscriptions", "Subscriptions.", func(s *overlay.Stats) float64 { return float64(s.Subscriptions) }),
 		gauge("waiting", "Notifications that are not acknowledged.", func(s *overlay.Stats) float64 { return float64(s.Waiting) }),
 		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *overlay.Stats) float64 { return float64(s.HeldBytes) }),
-		gauge("memory_bytes", "Memory of inboxes, sessions, sets and connections (approximate).", func(s *overlay.Stats) float64 { return float64(s.Memory) }),
+		gauge("memory_bytes", "Memory of inboxes, sessions, sets, connections and published robots (approximate).", func(s *overlay.Stats) float64 { return float64(s.Memory) }),
 		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *overlay.Stats) float64 { return float64(s.MemoryLimit) }),
 		gauge("disk_bytes", "Bytes of client state in the store (approximate).", func(s *overlay.Stats) float64 { return float64(s.Disk) }),
 		gauge("disk_limit_bytes", "Value of limits.disk.", func(s *overlay.Stats) float64 { return float64(s.DiskLimit) }),

@@ -27,6 +27,9 @@ func (n *Node) accept(ctx context.Context, p *parcel, create bool) (outcomes, er
 		if len(n.publishing.fresh(p, results)) == 0 {
 			return results, nil // duplicates do not revive a forgotten robot
 		}
+		if !n.hasRoom(p.Readings[0]) {
+			return nil, errPublishedMemory
+		}
 		if err := n.robots.AddPublished(p.Robot); err != nil {
 			return nil, err
 		}
@@ -50,8 +53,13 @@ func (n *Node) accept(ctx context.Context, p *parcel, create bool) (outcomes, er
 // openDevices opens a parcel's devices, and reports whether any is new.
 func (n *Node) openDevices(h *host, p *parcel, results outcomes) (added bool) {
 	for i, x := range p.Readings {
+		if err := n.reserve(h, p.Session, x); err != nil {
+			results[i] = errorInfo(err)
+			continue
+		}
 		isNew, err := n.robots.OpenPublished(p.Robot, x)
 		if err != nil {
+			n.unreserve(h, p.Session, x)
 			results[i] = errorInfo(err)
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/internal/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/player"
 )
 
 // publishing is a broker's state of published readings. Receipts and publishers are stored.
@@ -28,6 +29,7 @@ type publishing struct {
 
 	mu     sync.Mutex // taken last
 	ledger published.Ledger
+	memory int64            // bytes of all hosts
 	hosts  map[string]*host // by robot
 	busy   map[string]int   // workers, by session
 }
@@ -47,6 +49,8 @@ type host struct {
 	publishers map[string]*publisher // by session
 	contested  time.Time             // since when another broker wants the name; zero: none does
 	removed    bool
+	memory     int64                 // bytes
+	devices    map[player.Addr]int64 // bytes of each
 }
 
 // publisher is a session that has published for a robot.
@@ -71,6 +75,7 @@ func publisherKey(robot, device, session string) string {
 // storePublishing runs in the broker's goroutine.
 func (n *Node) storePublishing(key string, value uint64) {
 	n.broker.StorePublishing(key, value)
+	n.countPublishing()
 	n.stepped = true
 }
 
@@ -97,16 +102,25 @@ func (p *publishing) restore(records []overlay.Record) {
 // resumePublishing takes over the receipts and publishers of an earlier incarnation.
 func (n *Node) resumePublishing() {
 	p := &n.publishing
+	p.ledger.Limit = n.config.Overlay.Memory / receiptShare
 	grace := time.Now().Add(3 * p.heartbeat) // for clients and links to reconnect
 	for _, key := range slices.SortedFunc(maps.Keys(p.stored), func(a, b string) int { return cmp.Compare(p.stored[a], p.stored[b]) }) {
 		if r := published.ParseReceipt(key, p.stored[key]); r != nil {
+			p.mu.Lock()
 			n.deleteReceipts(p.ledger.Add(r))
+			p.mu.Unlock()
 		} else if parts := strings.SplitN(key, "\t", 3); len(parts) == 3 {
 			robot, device, session := parts[0], parts[1], parts[2]
 			if p.stored[key] == ofPublishedRobot && !n.robots.Reads(robot) && n.robots.AddPublished(robot) == nil {
 				n.Robot(robots.Event{Robot: robot})
 			}
 			h := p.lockHost(robot)
+			if h.memory == 0 {
+				n.charge(h, robotMemory, false)
+			}
+			if h.publishers[session] == nil {
+				n.charge(h, publisherMemory, false)
+			}
 			one := h.publisher(session)
 			one.seen, one.devices = grace, append(one.devices, device)
 			n.unlockHost(h)
@@ -155,6 +169,7 @@ func (n *Node) unlockHost(h *host) {
 		n.names.Delete(h.robot)
 	}
 	h.removed = true
+	n.charge(h, -h.memory, false)
 	n.publishing.mu.Lock()
 	defer n.publishing.mu.Unlock()
 	delete(n.publishing.hosts, h.robot)
@@ -186,6 +201,7 @@ func (n *Node) dropPublisher(h *host, session string) {
 		n.storeLater(publisherKey(h.robot, device, session), 0)
 	}
 	delete(h.publishers, session)
+	n.charge(h, -publisherMemory, false)
 }
 
 // evict drops all publishers of a robot whose name belongs elsewhere.

@@ -16,6 +16,10 @@ func (b *Broker) StorePublishing(key string, value uint64) {
 	b.record(&ToldRecord{Source: publishSource, Version: value, Robot: key})
 }
 
+// CountPublishing sets the bytes of memory that published robots take. They count toward
+// Config.Memory.
+func (b *Broker) CountPublishing(bytes int64) { b.usage.published = bytes }
+
 // ParsePublishing reads a record of StorePublishing. ok is false for any other record.
 func ParsePublishing(r Record) (key string, value uint64, ok bool) {
 	if told, is := r.(*ToldRecord); is && told.Client == "" && told.Source == publishSource {

@@ -21,6 +21,8 @@ type usage struct {
 	sessions int64
 	keys     int64 // of the local registry, and inboxes of other brokers' keys
 	conns    int64
+
+	published int64 // bytes; see CountPublishing
 }
 
 // What things cost in memory and on the disk, in bytes, beside the texts and
@@ -66,7 +68,7 @@ func (u *usage) fixed() int64 {
 
 // memory is what the broker keeps, about, in bytes of memory.
 func (u *usage) memory() int64 {
-	return u.Readings + u.early + itemMemory*u.Items + u.Own + u.fixed()
+	return u.Readings + u.early + itemMemory*u.Items + u.Own + u.published + u.fixed()
 }
 
 // disk is the same in bytes of the store's files. What is not stored (clients

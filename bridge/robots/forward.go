@@ -25,7 +25,7 @@ const (
 // request, as by client.Pass, and for a command only if it fails. answer may be nil
 // for a command and must not block. Errors include those of client.Pass.
 func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
-	one := r.now().byName[robot]
+	one := r.find(robot)
 	if one == nil || one.session.client == nil {
 		return client.ErrAway
 	}
@@ -103,7 +103,7 @@ func passError(err error) error {
 // Release stops a robot's motions that are tied to the context's sender, without
 // blocking. With devices, it stops only those.
 func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Addr) {
-	one := r.now().byName[robot]
+	one := r.find(robot)
 	if one == nil {
 		return
 	}

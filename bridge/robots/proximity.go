@@ -16,10 +16,10 @@ import (
 type comparing struct {
 	hub    *poses.Hub
 	remote atomic.Pointer[[]Placement]
-	worlds atomic.Pointer[map[string][]*robot] // the local robots by world, while there are subs
 
-	mu   sync.Mutex
-	subs []*subscribe.Subscription
+	mu       sync.Mutex
+	subs     []*subscribe.Subscription
+	selected map[string]int // local robots that subs select, by world
 }
 
 // Poses returns the hub that collects the robots' poses.
@@ -50,18 +50,33 @@ func (r *Robots) arrangeWorlds() {
 	c := &r.comparing
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all, wanted, worlds := r.now(), map[string]bool{}, map[string][]*robot{}
+	c.selected = map[string]int{}
 	if len(c.subs) > 0 {
-		for _, name := range all.names {
-			one := all.byName[name]
-			world := one.session.server.World
-			worlds[world] = append(worlds[world], one)
-			if !wanted[world] && slices.ContainsFunc(c.subs, func(s *subscribe.Subscription) bool { return s.WantsRobot(name) }) {
-				wanted[world] = true
-			}
+		for _, one := range r.now().byName {
+			c.count(one, 1)
 		}
 	}
-	c.worlds.Store(&worlds)
+	c.want()
+}
+
+// count adds a robot to its world's selected ones, or with -1 removes it. It reports whether
+// the world has gained its first or lost its last. It requires c.mu, as want does.
+func (c *comparing) count(one *robot, by int) bool {
+	if !slices.ContainsFunc(c.subs, func(s *subscribe.Subscription) bool { return s.WantsRobot(one.name) }) {
+		return false
+	}
+	world := one.session.server.World
+	c.selected[world] += by
+	return c.selected[world] == max(by, 0)
+}
+
+func (c *comparing) want() {
+	wanted := map[string]bool{}
+	for world, n := range c.selected {
+		if n > 0 {
+			wanted[world] = true
+		}
+	}
 	c.hub.Want(wanted)
 }
 
@@ -88,7 +103,7 @@ func (r *Robots) deliver(world string, f *proximity.Frame) {
 		number = r.config.Recorder.Frame(f)
 	}
 	closed := time.Now()
-	for _, one := range (*r.comparing.worlds.Load())[world] {
+	for _, one := range r.now().inWorld(world) {
 		one.tick(f, number, closed)
 	}
 }

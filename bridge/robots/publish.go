@@ -19,13 +19,13 @@ var errNoPublisher = errors.New("its publishers have disconnected")
 
 // locked calls do with a robot's testing lock held.
 func (r *Robots) locked(name string, do func(*robot) error) error {
-	one := r.now().byName[name]
+	one := r.find(name)
 	if one == nil {
 		return fail(protocol.Unavailable, "%s is no longer at this broker", name)
 	}
 	one.session.testing.Lock()
 	defer one.session.testing.Unlock()
-	if r.now().byName[name] != one {
+	if r.find(name) != one {
 		return fail(protocol.Unavailable, "%s is no longer at this broker", name)
 	}
 	one.session.decoded = time.Now()
@@ -139,7 +139,7 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 // TickRoom returns nil unless a published robot is far ahead of its world's ticks. The channel
 // is closed when that may have changed.
 func (r *Robots) TickRoom(name string) <-chan struct{} {
-	one := r.now().byName[name]
+	one := r.find(name)
 	if one == nil || one.session.client != nil {
 		return nil
 	}

@@ -2,7 +2,6 @@ package robots
 
 import (
 	"context"
-	"slices"
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/published"
@@ -28,7 +27,7 @@ func (r *Robots) AwaitActive(ctx context.Context) error {
 
 // IsPublished reports whether a robot exists here only through its publishers.
 func (r *Robots) IsPublished(name string) bool {
-	one := r.now().byName[name]
+	one := r.find(name)
 	return one != nil && one.session.client == nil
 }
 
@@ -53,7 +52,7 @@ func (r *Robots) AddPublished(name string) error {
 	if r.Reads(name) {
 		return nil
 	}
-	if len(r.now().sessions) >= maxPublishedRobots && len(r.Published()) >= maxPublishedRobots {
+	if r.changes.published >= maxPublishedRobots {
 		return fail(protocol.Overloaded, "this broker has %d published robots, which is the limit", maxPublishedRobots)
 	}
 	s := &session{owner: r, server: Server{Robot: name}}
@@ -64,11 +63,7 @@ func (r *Robots) AddPublished(name string) error {
 		defer s.testing.Unlock()
 		one.unpublish()
 	}
-	all, names := r.now().clone(), r.now().names
-	at, _ := slices.BinarySearch(names, name)
-	all.sessions, all.byName[name], all.names = append(all.sessions, s), one, slices.Insert(slices.Clip(names), at, name)
-	r.roster.Store(all)
-	r.arrangeWorlds()
+	r.changePublished(one, 1)
 	return nil
 }
 
@@ -81,20 +76,14 @@ func (r *Robots) RemovePublished(names ...string) {
 
 // removePublished requires r.changing.
 func (r *Robots) removePublished(names []string) {
-	ending := map[*session]bool{}
+	var gone []*session
 	for _, name := range names {
 		if r.IsPublished(name) {
-			ending[r.now().byName[name].session] = true
+			one := r.find(name)
+			gone = append(gone, one.session)
+			r.changePublished(one, -1)
 		}
 	}
-	if len(ending) == 0 {
-		return
-	}
-	all := r.now().clone()
-	gone := all.remove(func(s *session) bool { return ending[s] })
-	all.names = slices.DeleteFunc(slices.Clone(r.now().names), func(name string) bool { return all.byName[name] == nil })
-	r.roster.Store(all)
-	r.arrangeWorlds()
 	for _, s := range gone {
 		s.stop()
 		one := s.robots[0]
@@ -121,7 +110,7 @@ func (r *Robots) followPublished(name string, x shadow.Item, by func(version uin
 			})
 		}
 	}
-	if one := r.now().byName[name]; one != nil {
+	if one := r.find(name); one != nil {
 		one.follow([]shadow.Item{x}, by)
 	}
 }

@@ -137,6 +137,7 @@ type Event struct {
 type Robots struct {
 	config  Config
 	roster  atomic.Pointer[roster]
+	changes rosterChanges
 	fields  fields
 	grids   grids
 	polls   annotate.Budget
@@ -213,12 +214,12 @@ func (r *Robots) Count(sub *subscribe.Subscription) int {
 }
 
 // Reads reports whether a robot is one of these.
-func (r *Robots) Reads(robot string) bool { return r.now().byName[robot] != nil }
+func (r *Robots) Reads(robot string) bool { return r.find(robot) != nil }
 
 // Command carries one command to its robot, after its sender's earlier ones,
 // and waits for the answer.
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
-	one := r.now().byName[c.Robot]
+	one := r.find(c.Robot)
 	if one == nil {
 		return nil, noRobot(c.Robot)
 	}

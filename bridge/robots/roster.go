@@ -18,6 +18,21 @@ type roster struct {
 	sessions []*session
 	byName   map[string]*robot
 	names    []string // sorted
+
+	grouping sync.Once
+	worlds   map[string][]*robot // see inWorld
+}
+
+// inWorld returns the robots of a world, sorted by name.
+func (all *roster) inWorld(world string) []*robot {
+	all.grouping.Do(func() {
+		all.worlds = map[string][]*robot{}
+		for _, name := range all.names {
+			one := all.byName[name]
+			all.worlds[one.session.server.World] = append(all.worlds[one.session.server.World], one)
+		}
+	})
+	return all.worlds[world]
 }
 
 func (all *roster) clone() *roster {
@@ -41,8 +56,6 @@ func (all *roster) add(owner *Robots, server Server) error {
 	}
 	return nil
 }
-
-func (r *Robots) now() *roster { return r.roster.Load() }
 
 func (r *Robots) publish(all *roster) {
 	all.names = sortedKeys(all.byName)

@@ -134,7 +134,7 @@ func (r *Robots) trail(robot string) *shadow.Trail {
 
 // Tell posts what the session with a robot has come to, for the standby (R8).
 func (r *Robots) Tell(robot string) {
-	one := r.now().byName[robot]
+	one := r.find(robot)
 	if one == nil || one.trail == nil {
 		return
 	}
@@ -167,7 +167,7 @@ func (r *Robots) Follow(items []shadow.Item, by func(version uint64) *subscribe.
 				break
 			}
 		}
-		if one := r.now().byName[name]; one != nil && one.session.client != nil {
+		if one := r.find(name); one != nil && one.session.client != nil {
 			one.follow(items[:n], by)
 		} else {
 			for _, x := range items[:n] {
@@ -185,7 +185,7 @@ func (r *Robots) Given(records []overlay.Record) {
 		if !is {
 			continue
 		}
-		if one := r.now().byName[given.Reading.Robot]; one != nil && one.session.client != nil {
+		if one := r.find(given.Reading.Robot); one != nil && one.session.client != nil {
 			one.session.testing.Lock()
 			if one.behind() {
 				one.shadow.Given(given.Reading)

@@ -48,6 +48,8 @@ func ParseReceipt(key string, at uint64) *Receipt {
 
 // Ledger remembers the latest ids of each stream. The zero value is ready.
 type Ledger struct {
+	Limit int64 // bytes, if that is less than 32 MiB; 0: 32 MiB
+
 	streams map[uint64]*stream
 	order   list.List // of *Receipt, oldest first
 	weight  int
@@ -57,6 +59,9 @@ type stream struct {
 	ids      []uint64
 	receipts []*list.Element
 }
+
+// Memory returns the approximate size of the receipts in bytes.
+func (l *Ledger) Memory() int64 { return 16 * int64(l.weight) }
 
 // Has reports whether an id is a duplicate.
 func (l *Ledger) Has(stream, id uint64) bool {
@@ -79,7 +84,7 @@ func (l *Ledger) Add(r *Receipt) (evicted []*Receipt) {
 	for len(s.ids)-len(s.receipts[0].Value.(*Receipt).IDs) >= window {
 		evicted = append(evicted, l.evict(s.receipts[0]))
 	}
-	for l.weight > ledgerWeight {
+	for l.weight > ledgerWeight || l.Limit > 0 && l.Memory() > l.Limit {
 		evicted = append(evicted, l.evict(l.order.Front()))
 	}
 	return evicted

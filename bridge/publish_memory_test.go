@@ -1,0 +1,84 @@
+package bridge_test
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"callboard/bridge/config"
+)
+
+// publishNames publishes one reading under each of 500 names, and returns how many were refused.
+func publishNames(c *plainClient, prefix, interf, reading string) (refused int) {
+	for batch := range 5 {
+		for i := range 100 {
+			c.say(publishText("1", fmt.Sprint(prefix, "_", batch, "_", i), interf, reading))
+		}
+		for range 100 {
+			if reply := c.expect("reply"); strings.Contains(reply, "raise limits.memory") {
+				refused++
+			} else if !strings.Contains(reply, `"ok":true`) {
+				c.t.Fatal(reply)
+			}
+		}
+	}
+	return refused
+}
+
+func heapNow() (m runtime.MemStats) {
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	return m
+}
+
+func TestPublishedMemoryIsCounted(t *testing.T) {
+	for interf, reading := range map[string]string{"custom": `{"heat":1}`, "laser": `{"ranges":[` + strings.Repeat("1,", 2000) + `1]}`} {
+		t.Run(interf, func(t *testing.T) {
+			b := bare(t, nil)
+			c := plainHello(t, b.WebSocketURL())
+			c.watch("w", "laser.min < 0.5 || laser.bearing > 9")
+			before := heapNow()
+			publishNames(c, "r", interf, reading)
+			used := float64(heapNow().HeapAlloc) - float64(before.HeapAlloc)
+			counted := sum(scrape(t, b), "callboard_overlay_memory_bytes")
+			t.Logf("%.0f bytes are live, %.0f counted", used, counted)
+			if counted < used || counted > 4*used {
+				t.Error("want a count of 1 to 4 times the live heap")
+			}
+		})
+	}
+}
+
+func TestPublishedMemoryIsLimited(t *testing.T) {
+	b := bare(t, func(c *config.Config) { c.Limits.Memory = 16 << 20 })
+	c := plainHello(t, b.WebSocketURL())
+	refused := publishNames(c, "r", "custom", `{"heat":1}`)
+	if n := len(robotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {
+		t.Errorf("%d names were refused and %d are listed, want about 250 each", refused, n)
+	}
+	c.heat("r_0_0", 2) // existing robots continue
+	c.goodbye()
+	until(t, "the memory is released", func() bool { return sum(scrape(t, b), "callboard_overlay_memory_bytes") < 1<<20 })
+	plainHello(t, b.WebSocketURL()).heat("new", 1)
+}
+
+// Allocation stands in for time: it was the roster's copies that took both.
+func TestPublishingNamesIsLinear(t *testing.T) {
+	for _, condition := range []string{"custom.heat > 5", "nearest.distance < 1"} {
+		t.Run(condition, func(t *testing.T) {
+			b := bare(t, func(c *config.Config) { c.Broker.Heartbeat = 30 })
+			c := plainHello(t, b.WebSocketURL())
+			plainHello(t, b.WebSocketURL()).watch("w", condition, `"robots":["r0_0_0"]`)
+			var allocated []uint64
+			for round := range 5 {
+				before := heapNow()
+				publishNames(c, fmt.Sprint("r", round), "custom", `{"heat":1}`)
+				allocated = append(allocated, heapNow().TotalAlloc-before.TotalAlloc)
+			}
+			if min(allocated[3], allocated[4]) > allocated[0]*3/2 {
+				t.Errorf("each 500 names allocated %d bytes, want no growth", allocated)
+			}
+		})
+	}
+}
