@@ -35,13 +35,18 @@ func heapNow() (m runtime.MemStats) {
 func TestPublishedMemoryIsCounted(t *testing.T) {
 	for interf, reading := range map[string]string{"custom": `{"heat":1}`, "laser": `{"ranges":[` + strings.Repeat("1,", 2000) + `1]}`} {
 		t.Run(interf, func(t *testing.T) {
-			b := bare(t, nil)
+			b := bare(t, func(c *config.Config) { c.Limits.Memory = 1 << 30 })
 			c := plainHello(t, b.WebSocketURL())
 			c.watch("w", "laser.min < 0.5 || laser.bearing > 9")
-			before := heapNow()
-			publishNames(c, "r", interf, reading)
-			used := float64(heapNow().HeapAlloc) - float64(before.HeapAlloc)
-			counted := sum(scrape(t, b), "callboard_overlay_memory_bytes")
+			// Memory of earlier tests may be released during a round, which hides some growth.
+			const rounds = 3
+			used := 0.0
+			for round := range rounds {
+				before := heapNow()
+				publishNames(c, fmt.Sprint("r", round), interf, reading)
+				used = max(used, float64(heapNow().HeapAlloc)-float64(before.HeapAlloc))
+			}
+			counted := sum(scrape(t, b), "callboard_overlay_memory_bytes") / rounds
 			t.Logf("%.0f bytes are live, %.0f counted", used, counted)
 			if counted < used || counted > 4*used {
 				t.Error("want a count of 1 to 4 times the live heap")
@@ -67,7 +72,7 @@ func TestPublishedMemoryIsLimited(t *testing.T) {
 func TestPublishingNamesIsLinear(t *testing.T) {
 	for _, condition := range []string{"custom.heat > 5", "nearest.distance < 1"} {
 		t.Run(condition, func(t *testing.T) {
-			b := bare(t, func(c *config.Config) { c.Broker.Heartbeat = 30 })
+			b := bare(t, func(c *config.Config) { c.Broker.Heartbeat, c.Limits.Memory = 30, 1<<30 })
 			c := plainHello(t, b.WebSocketURL())
 			plainHello(t, b.WebSocketURL()).watch("w", condition, `"robots":["r0_0_0"]`)
 			var allocated []uint64
