@@ -26,6 +26,10 @@ type Annotation struct {
 	Pending    bool       // Source has not answered yet, so the robot has no pose
 	Correction Transform  // the pose of the odometry frame in the world frame
 	Ordinal    uint32     // its place among the position models of the world file, from 1; 0: unknown
+	// Replayed readings come from a recording, where they arrived Lag s after their timestamps.
+	// A broker aligns clocks by that, whatever the speed of the replay. 0: it was not recorded.
+	Replayed bool
+	Lag      float64
 }
 
 // PoseSource names where the correction of a robot's odometry comes from. A

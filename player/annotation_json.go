@@ -19,6 +19,7 @@ type annotationJSON struct {
 	Pending    bool      `json:"pending,omitempty"`
 	Correction []float64 `json:"correction,omitempty"`
 	Ordinal    uint32    `json:"ordinal,omitempty"`
+	Lag        *float64  `json:"lag,omitempty"`
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
@@ -27,6 +28,9 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	if a.HasMinRange {
 		j.MinRange = &a.MinRange
+	}
+	if a.Replayed {
+		j.Lag = &a.Lag
 	}
 	if m := a.Mount; a.HasMount {
 		j.Mount = []float64{m.X, m.Y, m.Z, m.Roll, m.Pitch, m.Yaw}
@@ -58,6 +62,9 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	if j.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *j.MinRange
+	}
+	if j.Lag != nil {
+		a.Replayed, a.Lag = true, *j.Lag
 	}
 	if m := j.Mount; m != nil {
 		a.HasMount, a.Mount = true, Pose{m[0], m[1], m[2], m[3], m[4], m[5]}

@@ -39,7 +39,12 @@ func (m *Matcher) NewOffline() *Offline { return &Offline{matcher: m} }
 // NewSession adds a robot to its world. It replaces c.Report.
 func (o *Offline) NewSession(c SessionConfig) *Session {
 	w := o.world(c.World)
-	c.Report = func(r proximity.Report) { w.stage.Report(r, o.now) }
+	c.Report = func(r proximity.Report) {
+		if r.Kind == proximity.Moved && c.Clock != nil {
+			r.Arrived, _ = proximity.Micros(c.Clock()) // 0, for unknown, if it is out of range
+		}
+		w.stage.Report(r, o.now)
+	}
 	s := o.matcher.NewSession(c)
 	s.offline = true
 	at := sort.Search(len(w.sessions), func(i int) bool { return w.sessions[i].config.Robot > c.Robot })
@@ -59,6 +64,7 @@ func (o *Offline) world(name string) *offlineWorld {
 		gather = c.Lateness
 	}
 	w := &offlineWorld{name: name, stage: proximity.NewOfflineStage(c, gather)}
+	w.stage.Tolerate(o.matcher.proximity.Lateness)
 	o.worlds = append(o.worlds, w)
 	return w
 }

@@ -135,10 +135,16 @@ func (s *Session) followDemand(sharing *demand) {
 	s.reportStanding()
 }
 
-// reportStanding reports the latest pose, or that one is expected.
+// reportStanding reports the latest pose, that one is expected, or that the robot is away.
 func (s *Session) reportStanding() {
 	t := s.ticker
-	if t == nil || s.robot.Positions() == 0 {
+	if t == nil {
+		return
+	}
+	if s.robot.Positions() == 0 {
+		if s.mobile {
+			s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Gone})
+		}
 		return
 	}
 	if !t.placed {
@@ -171,9 +177,14 @@ func (s *Session) takePose(a *view.Arrival, at int64) bool {
 	if !a.IsBase() {
 		return false
 	}
-	p, known := a.Now.Position.World()
+	v := a.Now.Position
+	p, known := v.World()
 	if t := s.ticker; known {
 		t.pose = proximity.Report{Robot: s.config.Robot, Time: at, X: p.X, Y: p.Y, Yaw: p.Yaw, Epoch: s.epoch}
+		t.pose.Parked = v.VX == 0 && v.VY == 0 && v.VYaw == 0
+		if n := &a.Device.Annotation; n.Replayed {
+			t.pose.Lag, t.pose.Replayed = proximity.Micros(n.Lag)
+		}
 		t.pose.Through, t.reached, t.placed, t.announced = s.through(), at, true, true
 	}
 	return known
@@ -195,6 +206,10 @@ func (s *Session) contribute(a *view.Arrival) {
 		s.epoch++
 	}
 	at, ok := s.tickTime(a.Time)
+	if t := s.ticker; !t.announced && a.IsBase() { // so that it is missed if no pose comes of this
+		t.announced = true
+		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Expected})
+	}
 	if !ok {
 		return
 	}

@@ -38,7 +38,7 @@ type SessionConfig struct {
 	// Report takes the robot's reports for its world's stage while poses are needed.
 	// It must not call the session. nil: the robot takes no part in ticks.
 	Report func(proximity.Report)
-	// Clock returns the arrival time in s, for proximity.Config.Arrival. nil: timestamps apply.
+	// Clock returns the arrival time in s, for proximity.Config.Arrival and for an Offline. nil: timestamps apply.
 	Clock func() float64
 }
 
@@ -65,6 +65,7 @@ type Session struct {
 	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
 	epoch           uint32      // see proximity.Report
 	sighted         uint64      // the robot's Changes when Sight was last called
+	mobile          bool        // the robot has had a position device
 	offline         bool        // it belongs to an Offline
 
 	robot   *view.Robot

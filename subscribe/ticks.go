@@ -27,6 +27,7 @@ type ticker struct {
 	views       [2]view.Nearest
 	index       int    // in the latest frame
 	epoch       uint32 // of the pose there
+	shift       int64  // µs, of that pose
 
 	ended  uint32        // ticks up to this epoch are ignored
 	ends   []view.Moment // offline: the last ticks of connections that have ended
@@ -69,16 +70,26 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	if i, ok := f.Find(s.config.Robot, t.index); ok {
 		p := f.Poses[i]
 		if p.Epoch = s.epoch - min(epoch-p.Epoch, s.epoch); !p.Passive && p.Epoch > t.ended {
-			t.index, t.epoch = i, p.Epoch
-			s.testFrame(f, view.Moment{Epoch: p.Epoch, Time: f.Time})
+			at := view.Moment{Epoch: p.Epoch, Time: f.Time - p.Shift}
+			if !t.repeats(at, p.Shift) {
+				t.index, t.epoch, t.shift = i, p.Epoch, p.Shift
+				s.testFrame(f, at)
+			}
 		}
 	} else if _, ok := slices.BinarySearch(f.Dropped, s.config.Robot); ok && t.now != nil {
-		t.now.Time, t.dropped = float64(f.Time)/1e6, true
+		t.now.Time, t.dropped = float64(f.Time-t.shift)/1e6, true
 		s.endTickStates()
 	}
 	if s.leaveTick(); s.counts.failures != failures {
 		s.count()
 	}
+}
+
+// repeats reports whether a tick was tested already, because the robot's shift has grown a little.
+// That must not look like a time reset.
+func (t *ticker) repeats(at view.Moment, shift int64) bool {
+	const little = 2_000_000 // µs
+	return shift > t.shift && at.Epoch == t.tested.Epoch && at.Time <= t.tested.Time && t.tested.Time-at.Time <= little
 }
 
 // testFrame tests a frame that contains the robot.
@@ -217,7 +228,7 @@ func (s *Session) endTickStates() {
 		}
 		if len(s.found) > 0 {
 			f, _ := t.now.Frame()
-			a := s.tickArrival(view.Moment{Epoch: t.epoch, Time: f.Time}, selection.patterns)
+			a := s.tickArrival(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift}, selection.patterns)
 			s.env.Take(a)
 			s.emit(a)
 		}
@@ -234,6 +245,7 @@ func (s *Session) restartTicks() {
 // endConnection withdraws the robot from its stage. Offline, its open ticks are
 // still tested, because the input cannot wait for them.
 func (s *Session) endConnection() {
+	s.mobile = s.mobile || s.robot.Positions() > 0
 	if t := s.ticker; t != nil {
 		s.reportGone()
 		if s.offline && s.AwaitsTick() {

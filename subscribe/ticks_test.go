@@ -220,7 +220,7 @@ func TestTickPolicies(t *testing.T) {
 var tooClose = protocol.Subscription{Condition: "nearest.distance < 2", Trigger: "change"}
 
 func TestTickStatesEnd(t *testing.T) {
-	w := newTickWorld(t, 2, proximity.Config{}, false)
+	w := newTickWorld(t, 2, proximity.Config{Stale: time.Second}, false)
 	w.install(tooClose)
 	w.send(0, 0, 0, 0)
 	w.send(1, 0, 0, 1)
@@ -260,4 +260,39 @@ func TestTicksByArrival(t *testing.T) {
 		w.send(1, 0, 1e9+float64(step), 1)
 	}
 	w.expect("a 0.1 true", "b 0.1 true")
+}
+
+func TestTicksOnSeparateClocks(t *testing.T) {
+	w := newTickWorld(t, 2, proximity.Config{}, true)
+	w.install(protocol.Subscription{Condition: "nearest.distance < 0.5 && laser.min < 2", Trigger: "rising"})
+	for step := range 30 {
+		w.wait(100 * time.Millisecond)
+		for robot, at := range []float64{float64(step) / 10, 30 + float64(step)/10} {
+			w.send(robot, 1, at, float64(3-2*(step/20)))
+			w.send(robot, 0, at, 0.2*float64(robot))
+		}
+	}
+	w.expect("a 2", "b 32") // each on its own clock
+}
+
+func TestPassingParkedRobot(t *testing.T) {
+	w := newTickWorld(t, 2, proximity.Config{}, true)
+	w.install(protocol.Subscription{Condition: "nearest.distance < 0.45", Robots: []string{"a"}})
+	for step := range 51 {
+		if step%50 == 0 {
+			w.send(1, 0, float64(step)/10, 4)
+		}
+		w.send(0, 0, float64(step)/10, float64(step)/10)
+	}
+	w.expect("a 3.6", "a 3.7", "a 3.8", "a 3.9", "a 4", "a 4.1", "a 4.2", "a 4.3", "a 4.4")
+}
+
+func TestRobotPatterns(t *testing.T) {
+	w := newTickWorld(t, 4, proximity.Config{}, true)
+	w.install(protocol.Subscription{Condition: `distance_to("[acd]") == 2 && neighbours(2, "[acd]") == 1`, Robots: []string{"a"},
+		Select: map[string]string{"v": `[distance_to("*"), distance_to("a*") >= 0 ? 1 : -1, distance_to("a"), neighbors(9, "[b-c]"), neighbours(9, "x*"), neighbours(9)]`}})
+	for robot := range 4 {
+		w.send(robot, 0, 0, float64(robot))
+	}
+	w.expect(`a 0{"v":[1,-1,0,2,0,3]}`)
 }

@@ -12,15 +12,15 @@ import (
 // Proximity is the table [proximity]. Zero values mean the defaults.
 type Proximity struct {
 	Tick     float64 // s of reading time between ticks; default 0.1
-	Stale    float64 // s; older poses are left out; default 1
+	Stale    float64 // s; older poses are left out; default three periods of the robot, at least 1
 	Lateness float64 // s of wall time that a tick waits for a robot; default 0.25
-	Clock    string  // "reading" (default) or "arrival"
+	Clock    string  // "reading" or "arrival"; default: separate clocks are aligned
 }
 
 // Stage returns the settings with their defaults applied.
 func (p Proximity) Stage() proximity.Config {
 	duration := func(s float64) time.Duration { return time.Duration(math.Round(s*1e6)) * time.Microsecond }
-	return proximity.Config{Tick: duration(p.Tick), Stale: duration(p.Stale), Lateness: duration(p.Lateness), Arrival: p.Clock == "arrival"}.WithDefaults()
+	return proximity.Config{Tick: duration(p.Tick), Stale: duration(p.Stale), Lateness: duration(p.Lateness), Arrival: p.Clock == "arrival", Reading: p.Clock == "reading"}.WithDefaults()
 }
 
 const proximityRange = "is %v; expected 0.001 to 3600 s"

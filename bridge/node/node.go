@@ -108,6 +108,7 @@ type Node struct {
 	owed owedStops
 
 	odometryAt atomic.Pointer[time.Time] // see learnOdometry
+	recheck    chan struct{}             // holds one: see recheckOdometry
 
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
@@ -148,6 +149,7 @@ func New(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
+		recheck:    make(chan struct{}, 1),
 		config:     c,
 		restored:   make(chan struct{}),
 		robotNews:  make(chan struct{}, 1),
@@ -235,6 +237,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.compileAll(beside) })
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
 	n.running.Go(func() { n.fetchPoses(beside) })
+	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.runPublishing(beside) })
 	defer stop()
 	var record <-chan time.Time
@@ -550,7 +553,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 		}
 	case *overlay.Send:
 		if c := n.conn(o.Conn); c != nil {
-			c.out.Send(c.warnings.add(n.termed(o.Message), n.robots))
+			c.out.Send(n.addWarnings(c.warnings, n.termed(o.Message)))
 		}
 	case *overlay.Heartbeat:
 		o.Message.Term = n.term

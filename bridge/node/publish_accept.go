@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,14 +24,21 @@ func (n *Node) accept(ctx context.Context, p *parcel, create bool) (outcomes, er
 	h := n.publishing.lockHost(p.Robot)
 	defer n.unlockHost(h)
 	results := make(outcomes, len(p.Readings))
-	if create && !n.robots.Reads(p.Robot) {
-		if len(n.publishing.fresh(p, results)) == 0 {
+	world := ""
+	for _, x := range p.Readings {
+		world = cmp.Or(world, x.World)
+	}
+	if isNew := create && !n.robots.Reads(p.Robot); isNew || world != "" && n.robots.IsPublished(p.Robot) {
+		if isNew && len(n.publishing.fresh(p, results)) == 0 {
 			return results, nil // duplicates do not revive a forgotten robot
 		}
-		if !n.hasRoom(p.Readings[0]) {
+		if isNew && !n.hasRoom(p.Readings[0]) {
 			return nil, errPublishedMemory
 		}
-		if err := n.robots.AddPublished(p.Robot); err != nil {
+		if isNew && !n.robots.HasWorld() {
+			n.learnPlacements(ctx)
+		}
+		if err := n.robots.PlacePublished(p.Robot, world); err != nil {
 			return nil, err
 		}
 	}

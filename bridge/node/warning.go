@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"callboard/bridge/overlay"
-	"callboard/bridge/robots"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -14,7 +13,12 @@ import (
 // warnings holds a connection's subscriptions that may have warnings, by id. It
 // belongs to the broker's goroutine. Warnings are not stored or replicated,
 // because a client lists its subscriptions again in every hello.
-type warnings map[string]*subscribe.Subscription
+type warnings map[string]*warned
+
+type warned struct {
+	program *subscribe.Subscription
+	answer  *protocol.Subscribed // that was sent, while the warning about odometry may still follow
+}
 
 // noteWarnings updates a connection's warnings after the state machine has
 // processed an input.
@@ -47,21 +51,39 @@ func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program
 	if c.warnings == nil {
 		c.warnings = warnings{}
 	}
-	c.warnings[sub.ID] = program
+	c.warnings[sub.ID] = &warned{program: program}
 	if len(c.warnings)%maxSpare == 0 { // drop subscriptions that the broker has ended
-		maps.DeleteFunc(c.warnings, func(id string, _ *subscribe.Subscription) bool {
+		maps.DeleteFunc(c.warnings, func(id string, _ *warned) bool {
 			_, ok := n.broker.Subscription(from, id)
 			return !ok
 		})
 	}
 }
 
-// add appends a subscription's warnings to its subscribed message, and returns
+// addWarnings appends a subscription's warnings to its subscribed message, and returns
 // other messages unchanged.
-func (w warnings) add(message any, local *robots.Robots) any {
-	if m, ok := message.(*protocol.Subscribed); ok && w[m.ID] != nil {
-		all := slices.Concat([]string{m.Warning}, w[m.ID].Warnings(), []string{local.OdometryWarning(w[m.ID]), fieldWarning(local, w[m.ID])})
+func (n *Node) addWarnings(to warnings, message any) any {
+	recheck := false
+	switch m := message.(type) {
+	case *protocol.Subscribed:
+		w := to[m.ID]
+		if w == nil {
+			break
+		}
+		odometry := n.robots.OdometryWarning(w.program)
+		all := slices.Concat([]string{m.Warning}, w.program.Warnings(), []string{odometry, fieldWarning(n.robots, w.program)})
 		m.Warning = strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
+		if w.answer = nil; odometry == "" && (w.program.UsesWorldFrame() || w.program.UsesProximity()) {
+			w.answer, recheck = m, true
+		}
+	case *protocol.Robot:
+		recheck = len(to) > 0 && m.State == protocol.RobotUp
+	}
+	if recheck {
+		select {
+		case n.recheck <- struct{}{}:
+		default:
+		}
 	}
 	return message
 }

@@ -15,6 +15,8 @@ type Placement struct {
 	World          string `json:"world"`
 	PoseSource     string `json:"pose_source"`
 	SharedOdometry bool   `json:"shared_odometry"`
+	Published      bool   `json:"published"`
+	WorldFromMap   bool   `json:"world_from_map"`
 }
 
 // SetRemotePlacements gives OdometryWarning the robots of other brokers.
@@ -24,6 +26,19 @@ func (r *Robots) SetRemotePlacements(all []Placement) { r.comparing.remote.Store
 // published robots, which cannot have an origin.
 func (r *robot) sharesOdometry() bool {
 	return r.session.client == nil || r.session.server.Settings[r.name].PoseSource == player.SourceOdometry.String()
+}
+
+// HasOdometry reports whether any robot has only odometry, so that OdometryWarning may have a warning.
+func (r *Robots) HasOdometry() bool {
+	for _, one := range r.now().byName {
+		if source, ok := one.matching.PoseSource(); ok && source == player.SourceOdometry && !one.sharesOdometry() {
+			return true
+		}
+	}
+	remote := r.comparing.remote.Load()
+	return remote != nil && slices.ContainsFunc(*remote, func(p Placement) bool {
+		return p.PoseSource == player.SourceOdometry.String() && !p.SharedOdometry
+	})
 }
 
 // OdometryWarning returns a warning if a subscription uses the world frame over
@@ -38,10 +53,15 @@ func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 	var all []Placement
 	if remote := r.comparing.remote.Load(); remote != nil && compares {
 		all = slices.DeleteFunc(slices.Clone(*remote), func(p Placement) bool { return p.PoseSource == "" })
+		for i := range all {
+			if all[i].WorldFromMap { // such robots are compared in one world
+				all[i].World = ""
+			}
+		}
 	}
 	for name, one := range r.now().byName {
 		if source, ok := one.matching.PoseSource(); ok && (compares || source == player.SourceOdometry && sub.WantsRobot(name)) {
-			all = append(all, Placement{name, one.session.worldName(), source.String(), one.sharesOdometry()})
+			all = append(all, Placement{Robot: name, World: one.session.server.World, PoseSource: source.String(), SharedOdometry: one.sharesOdometry()})
 		}
 	}
 	selected, size := map[string]bool{}, map[string]int{} // by world

@@ -82,10 +82,9 @@ func (c *comparing) want() {
 
 // report passes a report of one of the session's robots to the hub.
 func (s *session) report(r proximity.Report) {
-	if r.Kind == proximity.Moved {
-		s.poseTime.Store(r.Time)
+	if at := s.owner.comparing.hub.Report(s.server.World, r); r.Kind == proximity.Moved {
+		s.poseTime.Store(at)
 	}
-	s.owner.comparing.hub.Report(s.server.World, r)
 }
 
 // room holds a replay back while clients or the world's ticks are behind.

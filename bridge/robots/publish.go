@@ -36,6 +36,9 @@ func (r *Robots) locked(name string, do func(*robot) error) error {
 // so that subscriptions may still be on their way to it.
 func (r *Robots) OpenPublished(name string, x *published.Reading) (added bool, err error) {
 	err = r.locked(name, func(one *robot) error {
+		if err := one.checkWorld(x.World); err != nil {
+			return err
+		}
 		if one.publishedDevice(x.Addr()) != nil {
 			return nil
 		}

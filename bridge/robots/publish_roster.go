@@ -43,7 +43,9 @@ func (r *Robots) Published() (names []string) {
 
 // AddPublished adds a published robot, unless a robot has the name. It is away until
 // a device opens.
-func (r *Robots) AddPublished(name string) error {
+func (r *Robots) AddPublished(name string) error { return r.addPublished(name, r.findWorld("")) }
+
+func (r *Robots) addPublished(name string, world worldOf) error {
 	if why := config.RobotNameProblem(name); why != "" {
 		return fail(protocol.BadMessage, "`robot`: %s", why)
 	}
@@ -55,7 +57,7 @@ func (r *Robots) AddPublished(name string) error {
 	if r.changes.published >= maxPublishedRobots {
 		return fail(protocol.Overloaded, "this broker has %d published robots, which is the limit", maxPublishedRobots)
 	}
-	s := &session{owner: r, server: Server{Robot: name}}
+	s := &session{owner: r, server: Server{Robot: name, World: world.configured}, world: world.listed}
 	one := newRobot(s, name, nil)
 	s.robots = []*robot{one}
 	s.stop = func() {
@@ -87,6 +89,7 @@ func (r *Robots) removePublished(names []string) {
 	for _, s := range gone {
 		s.stop()
 		one := s.robots[0]
+		r.comparing.hub.Remove(s.server.World, one.name)
 		one.tell(Event{Removed: true})
 		if one.trail != nil {
 			r.config.Recorder.Drop(one.trail)
@@ -102,7 +105,7 @@ func (r *Robots) followPublished(name string, x shadow.Item, by func(version uin
 	case *shadow.Anew:
 		r.RemovePublished(name)
 	case *shadow.State:
-		if x.NoPlayer && !r.Reads(name) && r.AddPublished(name) == nil {
+		if x.NoPlayer && !r.Reads(name) && r.addPublished(name, worldOf{x.World, x.World}) == nil {
 			_ = r.locked(name, func(one *robot) error { // only a reload can have removed it
 				one.session.devices = map[device]*opened{}
 				one.begin(nil)

@@ -194,6 +194,7 @@ func (r *robot) describe() Robot {
 		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
 	}
+	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)
 		out.Devices[i].Silent = r.silent[d.Addr.String()]

@@ -337,6 +337,9 @@ type Robot struct {
 
 	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
+
+	// WorldFromMap reports that no world is configured, and World is the name of the robot's map.
+	WorldFromMap bool `json:"world_from_map,omitempty"`
 }
 
 // Driver describes the motion that a robot was last commanded to make.

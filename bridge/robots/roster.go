@@ -17,7 +17,8 @@ import (
 type roster struct {
 	sessions []*session
 	byName   map[string]*robot
-	names    []string // sorted
+	names    []string   // sorted
+	players  []*session // those with a Player server and robots
 
 	grouping sync.Once
 	worlds   map[string][]*robot // see inWorld
@@ -36,7 +37,7 @@ func (all *roster) inWorld(world string) []*robot {
 }
 
 func (all *roster) clone() *roster {
-	return &roster{sessions: slices.Clone(all.sessions), byName: maps.Clone(all.byName)}
+	return &roster{sessions: slices.Clone(all.sessions), players: all.players, byName: maps.Clone(all.byName)}
 }
 
 // add adds a session with a server, unless the name of one of its robots is taken.
@@ -59,6 +60,7 @@ func (all *roster) add(owner *Robots, server Server) error {
 
 func (r *Robots) publish(all *roster) {
 	all.names = sortedKeys(all.byName)
+	all.players = slices.DeleteFunc(slices.Clone(all.sessions), func(s *session) bool { return s.client == nil || len(s.robots) == 0 })
 	r.roster.Store(all)
 	r.arrangeWorlds()
 }
@@ -142,6 +144,13 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 				next.silent = maps.Clone(one.silent) // so that these devices are reported as up again
 			} else {
 				removed = append(removed, one)
+			}
+		}
+	}
+	for _, s := range gone {
+		for _, one := range s.robots {
+			if next := all.byName[one.name]; next == nil || next.session.server.World != s.server.World {
+				r.comparing.hub.Remove(s.server.World, one.name)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ type rosterChanges struct {
 	some   atomic.Bool // byName is not empty
 	mu     sync.Mutex
 	byName map[string]*robot // nil: removed
+	worlds map[string]int    // published robots in all, by named world
 
 	published int // robots in all; guarded by Robots.changing
 }
@@ -26,8 +27,20 @@ func (r *Robots) changePublished(one *robot, by int) {
 	} else {
 		r.putPublished(one.name, nil)
 	}
+	r.changes.countWorld(one.session.server.World, by)
 	if c.count(one, by) {
 		c.want()
+	}
+}
+
+func (c *rosterChanges) countWorld(world string, by int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.worlds == nil {
+		c.worlds = map[string]int{}
+	}
+	if c.worlds[world] += by; c.worlds[world] == 0 || world == "" {
+		delete(c.worlds, world)
 	}
 }
 

@@ -151,7 +151,7 @@ func (r *robot) postState() {
 	policies, version := r.matching.Policies()
 	r.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
-	state.NoPlayer = r.session.client == nil
+	state.NoPlayer, state.World = r.session.client == nil, r.session.server.World
 	r.session.owner.config.Post(r.name, nil, r.session.decoded, r.trail.Post(state))
 }
 

@@ -18,17 +18,19 @@ import (
 // file is one of the runs: asleep until the time line comes to its first
 // message, then read block by block.
 type file struct {
-	source  Source
-	run     *run.File
-	begins  float64 // s, its first message
-	asleep  bool
-	ended   bool
-	blocks  atomic.Pointer[run.Blocks]
-	free    chan *block
-	order   chan *block // as they stand in the file
-	current *block
-	records []record // of current
-	next    int      // of them
+	source    Source
+	run       *run.File
+	begins    float64 // s, its first message
+	asleep    bool
+	arrives   float64 // s, when its first message was recorded; 0: unknown
+	byArrival bool    // it is merged by arrival time
+	ended     bool
+	blocks    atomic.Pointer[run.Blocks]
+	free      chan *block
+	order     chan *block // as they stand in the file
+	current   *block
+	records   []record // of current
+	next      int      // of them
 }
 
 // block is a part of a file that is parsed by whoever has time.
@@ -48,30 +50,39 @@ func (f *file) consumed() int64 {
 // First returns the time of a run's first message, in s; found is false if it has
 // none.
 func First(ctx context.Context, f *run.File) (time float64, found bool, err error) {
+	time, _, found, err = first(ctx, f)
+	return time, found, err
+}
+
+// first also returns when that message was recorded, in s, or 0.
+func first(ctx context.Context, f *run.File) (time, arrival float64, found bool, err error) {
 	r, err := f.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
 	if err != nil {
-		return 0, false, err
+		return 0, 0, false, err
 	}
 	defer r.Close()
 	for ctx.Err() == nil {
 		rec, err := r.Next()
 		switch {
 		case err == io.EOF:
-			return 0, false, nil
+			return 0, 0, false, nil
 		case errors.As(err, new(*problem.Problem)):
 		case err != nil:
-			return 0, false, errReading(f, err)
+			return 0, 0, false, errReading(f, err)
 		case rec.Kind == run.Data:
-			return rec.Header.Timestamp, true, nil
+			if !rec.Logged.IsZero() {
+				arrival = float64(rec.Logged.UnixMicro()) / 1e6
+			}
+			return rec.Header.Timestamp, arrival, true, nil
 		}
 	}
-	return 0, false, ctx.Err()
+	return 0, 0, false, ctx.Err()
 }
 
 // peek finds when the file begins.
 func (f *file) peek(ctx context.Context) error {
-	first, found, err := First(ctx, f.run)
-	if f.begins = first; !found {
+	begins, arrives, found, err := first(ctx, f.run)
+	if f.begins, f.arrives = begins, arrives; !found {
 		f.begins = math.Inf(-1)
 	}
 	return err

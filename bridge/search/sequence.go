@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -88,7 +89,7 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)
-		if s.config.Query.UsesArrival() && !rec.Logged.IsZero() {
+		if s.config.Query.UsesProximity() && !rec.Logged.IsZero() {
 			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
 		}
 		if rec.Payload == nil {
@@ -125,10 +126,15 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 	s.result.First, s.result.Last = math.NaN(), math.NaN()
 	for _, f := range s.files {
 		f.asleep = true
-		if len(s.files) > 1 && !s.config.Query.UsesArrival() {
+		if len(s.files) > 1 {
 			if err := f.peek(ctx); err != nil {
 				return err
 			}
+		}
+	}
+	if s.config.Query.UsesArrival() || s.config.Query.AlignsClocks() && simultaneous(s.files) {
+		for _, f := range s.files {
+			f.byArrival, f.begins = true, cmp.Or(f.arrives, f.begins)
 		}
 	}
 	b, err := s.batch(ctx)
@@ -156,6 +162,27 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 	}
 	s.send(b)
 	return nil
+}
+
+// simultaneous reports whether the files have arrival times, and some were recorded side by
+// side. Their clocks can then be aligned, which needs them merged in the order of arrival.
+func simultaneous(files []*file) bool {
+	const together = 10 // s between their beginnings
+	var begins []float64
+	for _, f := range files {
+		if f.arrives == 0 && !math.IsInf(f.begins, -1) {
+			return false
+		} else if f.arrives != 0 {
+			begins = append(begins, f.arrives)
+		}
+	}
+	slices.Sort(begins)
+	for i := 1; i < len(begins); i++ {
+		if begins[i]-begins[i-1] <= together {
+			return true
+		}
+	}
+	return false
 }
 
 // earliest returns the file whose record is next: what tells of sessions at
@@ -194,7 +221,10 @@ func (f *file) when() float64 {
 		return f.begins
 	}
 	if r := &f.records[f.next]; r.kind == data || r.kind == pass {
-		return cmp.Or(r.arrival, r.time)
+		if f.byArrival {
+			return cmp.Or(r.arrival, r.time)
+		}
+		return r.time
 	}
 	return math.Inf(-1)
 }

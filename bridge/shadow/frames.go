@@ -5,11 +5,12 @@ import "callboard/subscribe/proximity"
 // Frame is a proximity tick that the active has closed. The standby cannot compute it: it has
 // no poses of other brokers, and does not know which poses were late.
 type Frame struct {
-	Number  uint64           `wire:"1"`
-	Time    int64            `wire:"2"`
-	Poses   []proximity.Pose `wire:"3"`
-	Dropped []string         `wire:"4"`
-	Preview bool             `wire:"5"`
+	Number   uint64           `wire:"1"`
+	Time     int64            `wire:"2"`
+	Poses    []proximity.Pose `wire:"3"`
+	Dropped  []string         `wire:"4"`
+	Preview  bool             `wire:"5"`
+	Unplaced []string         `wire:"6"`
 }
 
 // Ticked says that a robot was tested on an earlier Frame, by a version of the matcher.
@@ -31,7 +32,7 @@ func (r *Recorder) Frame(f *proximity.Frame) (number uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.frame++; r.on {
-		r.frames = Append(r.frames, &Frame{r.frame, f.Time, f.Poses, f.Dropped, f.Preview})
+		r.frames = Append(r.frames, &Frame{r.frame, f.Time, f.Poses, f.Dropped, f.Preview, f.Unplaced})
 	}
 	return r.frame
 }
@@ -72,7 +73,9 @@ func (f *Frames) Resolve(items []Item) {
 				f.recent[0] = nil
 				f.first, f.recent = f.first+1, f.recent[1:]
 			}
-			f.recent = append(f.recent, proximity.NewFrame(x.Time, x.Poses, x.Dropped, x.Preview))
+			frame := proximity.NewFrame(x.Time, x.Poses, x.Dropped, x.Preview)
+			frame.Unplaced = x.Unplaced
+			f.recent = append(f.recent, frame)
 			f.poses += len(x.Poses)
 		case *Ticked:
 			if i := x.Number - f.first; i < uint64(len(f.recent)) {

@@ -79,6 +79,7 @@ type State struct {
 	Histories []subscribe.History `wire:"6"`
 	Published []Published         `wire:"10"`
 	NoPlayer  bool                `wire:"11"` // the robot exists only through its publishers
+	World     string              `wire:"12"`
 }
 
 // DeviceState is the newest of a device.

@@ -16,6 +16,8 @@ type Reading struct {
 	Robot     string `json:"robot"`
 	Interface string `json:"interface"` // custom (the default), laser, sonar, position or power
 	Index     int    `json:"index"`
+	// World places a new robot. Default: the only world, if there is just one.
+	World string `json:"world,omitempty"`
 	// Time is in s. Default: that of the robot's latest Player reading, else the broker's clock.
 	Time *float64 `json:"time"`
 	// Fields are named as in notifications. NaN and +Inf are sent as null. -Inf is an error.
@@ -32,7 +34,7 @@ func (r Reading) encode(id, publisher string) (text []byte, err error) {
 	}
 	m := protocol.Publish{
 		Op: protocol.OpPublish, ID: id, Publisher: publisher,
-		Robot: r.Robot, Interface: cmp.Or(r.Interface, "custom"), Index: r.Index, Time: r.Time,
+		Robot: r.Robot, Interface: cmp.Or(r.Interface, "custom"), Index: r.Index, Time: r.Time, World: r.World,
 	}
 	if m.Reading, err = json.Marshal(fields); err != nil {
 		return nil, err

@@ -30,9 +30,9 @@ number, true, false, a JSON list or a string. Conditions read the field heat
 as custom.heat.
 
 Without fields, reads one JSON object per line from standard input: either the
-fields, or {"robot", "interface", "index", "time", "reading"}, which overrides
-ROBOT and the flags. Bad lines are reported and skipped, and the exit status
-is then 1.`,
+fields, or {"robot", "interface", "index", "time", "world", "reading"}, which
+overrides ROBOT and the flags. Bad lines are reported and skipped, and the exit
+status is then 1.`,
 		examples: []string{
 			"callboard publish oven heat=41 door=open",
 			"callboard publish cart --interface position x=1 y=2",
@@ -41,6 +41,7 @@ is then 1.`,
 		flags: slices.Concat(connectFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "interface", Value: "custom", Usage: "`NAME` of the interface: custom, laser, sonar, position or power"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` (default 0)"},
+			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that a new robot joins (default the only world)"},
 			&cli.StringFlag{Name: "time", Usage: "reading time in `SECONDS` (default the robot's time, else the broker's clock)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "maximum `TIME` to wait for each confirmation; 0 waits forever (default 1m)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the counts of published and rejected readings as JSON"},
@@ -81,7 +82,7 @@ is then 1.`,
 
 // readingOf returns the reading that the command line describes.
 func readingOf(c *cli.Context, args []string, index *int) (callboard.Reading, error) {
-	r := callboard.Reading{Robot: args[0], Interface: c.String("interface")}
+	r := callboard.Reading{Robot: args[0], Interface: c.String("interface"), World: c.String("world")}
 	if strings.Contains(r.Robot, "=") {
 		return r, fmt.Errorf("ROBOT missing before %q", r.Robot)
 	}
@@ -95,7 +96,7 @@ func readingOf(c *cli.Context, args []string, index *int) (callboard.Reading, er
 		}
 		r.Time = &at
 	}
-	envelope := protocol.Publish{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Reading: []byte("{}")}
+	envelope := protocol.Publish{Robot: r.Robot, Interface: r.Interface, Index: r.Index, World: r.World, Time: r.Time, Reading: []byte("{}")}
 	if invalid := envelope.Validate(); invalid != nil {
 		return r, fmt.Errorf("%s: %s", invalid.Field, invalid.Message)
 	}

@@ -309,6 +309,10 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			w.failure = explainCondition(w.subscription, &e.Error)
 			end(w.failure)
 		}
+	case *callboard.Resubscribed:
+		if e.Warning != "" {
+			w.note("%s", e.Warning)
+		}
 	case *callboard.Fault:
 		w.note("the broker violated the protocol: %s", e)
 	case *callboard.Detached:

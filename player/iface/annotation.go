@@ -19,7 +19,8 @@ const SubtypeAnnotation uint8 = 240
 const WantAnnotations = "callboard:annotations\x00"
 
 // The body is XDR: version, flags and source as 32-bit integers, then doubles.
-// The ordinal follows as a 32-bit integer if it is known.
+// The ordinal follows as a 32-bit integer if it is known or the reading is replayed,
+// and then the lag of a replayed reading as a double.
 const (
 	annotationVersion = 1
 	annotationHead    = 3 * 4
@@ -28,9 +29,9 @@ const (
 )
 
 // annotationFields returns the flags, lowest bit first, and the numbers in wire order.
-func annotationFields(a *player.Annotation) ([8]*bool, [annotationNumbers]*float64) {
+func annotationFields(a *player.Annotation) ([9]*bool, [annotationNumbers]*float64) {
 	m, c := &a.Mount, &a.Correction
-	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published},
+	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed},
 		[...]*float64{&a.MinRange, &m.X, &m.Y, &m.Z, &m.Roll, &m.Pitch, &m.Yaw, &c.X, &c.Y, &c.Yaw}
 }
 
@@ -43,7 +44,9 @@ func IsAnnotation(h player.Header) bool {
 // SubtypeAnnotation with the address, time and sequence number of h.
 func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
-	if a.Ordinal != 0 {
+	if a.Replayed {
+		h.Size += 4 + 8
+	} else if a.Ordinal != 0 {
 		h.Size += 4
 	}
 	flags, numbers := annotationFields(&a)
@@ -59,8 +62,11 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	for _, n := range numbers {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
 	}
-	if a.Ordinal != 0 {
+	if a.Ordinal != 0 || a.Replayed {
 		dst = binary.BigEndian.AppendUint32(dst, a.Ordinal)
+	}
+	if a.Replayed {
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(a.Lag))
 	}
 	return dst
 }
@@ -92,6 +98,12 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 	}
 	if rest := body[annotationSize:]; len(rest) >= 4 {
 		a.Ordinal = binary.BigEndian.Uint32(rest)
+	}
+	if a.Replayed = a.Replayed && len(body) >= annotationSize+4+8; a.Replayed {
+		a.Lag = math.Float64frombits(binary.BigEndian.Uint64(body[annotationSize+4:]))
+		if math.IsNaN(a.Lag) || math.IsInf(a.Lag, 0) {
+			return player.Annotation{}, errors.New("annotation has a lag of NaN or infinity, expected a finite number")
+		}
 	}
 	return a, nil
 }

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"math"
 	"slices"
 
 	"callboard/player"
@@ -28,14 +29,39 @@ func (f *feed) annotate(b *batch, to *device, d *player.Device) {
 	old, a := f.recorded[to].annotation, d.Resolved(to.robot)
 	f.recorded[to] = recorded{d, &a}
 	if old != nil {
+		if !a.Replayed {
+			a.Replayed, a.Lag = old.Replayed, old.Lag
+		}
 		moved := *old
-		if moved.Correction = a.Correction; moved == a {
+		if moved.Correction, moved.Lag = a.Correction, a.Lag; moved == a {
 			return
 		}
 	}
 	if f.started {
 		b.events = append(b.events, event{device: to, answer: &a})
 	}
+}
+
+// noteLag annotates a pose with the time at which it arrived in the recorded run, so that a
+// broker aligns the robots' clocks as it did then. Alignment rests on the least lags, so small
+// increases are not sent. A recording of a replay has the original lags already.
+func (f *feed) noteLag(to *device, rec *run.Record) {
+	const fall, rise = 0.001, 0.05 // s
+	d := rec.Device
+	if d.Interf != player.InterfacePosition2D && d.Interf != player.InterfacePosition3D || d.Annotation.Replayed || !f.several {
+		return
+	}
+	lag := 0.0
+	if !rec.Logged.IsZero() {
+		lag = math.Round(float64(rec.Logged.UnixMicro())-rec.Header.Timestamp*1e6) / 1e6
+	}
+	old := f.recorded[to].annotation
+	if math.IsNaN(lag) || math.IsInf(lag, 0) || old.Replayed && old.Lag-fall < lag && lag < old.Lag+rise {
+		return
+	}
+	a := *old
+	a.Replayed, a.Lag = true, lag
+	f.recorded[to] = recorded{d, &a}
 }
 
 // start adds the annotations in effect at the first replayed message. Clients

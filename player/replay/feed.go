@@ -55,6 +55,7 @@ type feed struct {
 	done    chan struct{}
 
 	recorded map[*device]recorded
+	several  bool // more than one robot is replayed
 	started  bool // a message has been added
 }
 
@@ -75,6 +76,12 @@ const toldFaults = 10
 
 func newFeed(ctx context.Context, r *Replay, seek float64, cued bool) (*feed, error) {
 	f := &feed{replay: r, seek: seek, cued: cued, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
+	robots := map[place]bool{}
+	for p := range r.devices {
+		p.key = key{}
+		robots[p] = true
+	}
+	f.several = len(robots) > 1
 	for i, s := range r.cfg.Sources {
 		reader, err := s.File.Reader(run.Options{Bodies: true})
 		if err != nil {
@@ -280,6 +287,7 @@ func (f *feed) encode(b *batch, s *source, rec *run.Record) {
 	if f.recorded[to].device != rec.Device {
 		f.annotate(b, to, rec.Device)
 	}
+	f.noteLag(to, rec)
 	if !f.started {
 		f.start(b)
 	}

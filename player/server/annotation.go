@@ -15,7 +15,7 @@ type annotation struct {
 
 // Annotate sets the annotation for the readings of dev that are published from
 // now on. Only clients that opened dev with iface.WantAnnotations receive it: a new
-// correction with the next reading, any other change at once. Calls for one device
+// correction or lag with the next reading, any other change at once. Calls for one device
 // must not overlap. A Publisher that is not a Server's gets it if it has an Annotate method.
 func Annotate(pub Publisher, dev player.Addr, a player.Annotation) {
 	p, ok := pub.(publisher)
@@ -40,7 +40,7 @@ func Annotate(pub Publisher, dev player.Addr, a player.Annotation) {
 	}
 	next := &annotation{d.addr, a}
 	d.annotation.Store(next)
-	if old.Correction = a.Correction; old == a {
+	if old.Correction, old.Replayed, old.Lag = a.Correction, a.Replayed, a.Lag; old == a {
 		return
 	}
 	m := next.message()

@@ -1,6 +1,8 @@
 package condition
 
 import (
+	"path"
+
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/ast"
@@ -8,9 +10,9 @@ import (
 
 func proximityFunctions() []Function {
 	return []Function{
-		{"neighbours", "r", "the number of other robots within r metres. Tested once a tick, like nearest", acrossRobots(numbersTo(1, Int))},
-		{"neighbors", "r", "another spelling of neighbours", acrossRobots(numbersTo(1, Int))},
-		{"distance_to", `"robot"`, "the distance to that robot in m; NaN if it is away. Tested once a tick", acrossRobots(textsTo(1, Float))},
+		{"neighbours", `r, "pattern"`, "the number of other robots within r metres; the optional pattern selects them by name. Tested once a tick, like nearest", acrossRobots(checkNeighbours)},
+		{"neighbors", `r, "pattern"`, "another spelling of neighbours", acrossRobots(checkNeighbours)},
+		{"distance_to", `"robot"`, "the distance to that robot in m, or to the nearest other that matches a pattern; NaN if there is none. Tested once a tick", acrossRobots(textsTo(1, Float))},
 		{"occupancy", `"zone"`, "the number of robots in the zone, including this one. Tested once a tick", acrossRobots(checkOccupancy)},
 	}
 }
@@ -31,6 +33,21 @@ func acrossRobots(check func(*checker, call) (Type, *Error)) func(*checker, call
 	}
 }
 
+func checkNeighbours(c *checker, k call) (Type, *Error) {
+	if err := c.arity(k, 1, 2); err != nil {
+		return Type{}, err
+	}
+	if err := c.all(call{k.node, k.name, k.args[:1]}, "numbers", Type.number); err != nil || len(k.args) == 1 {
+		return Int, err
+	}
+	if pattern, ok := k.args[1].(*ast.StringNode); ok {
+		if _, err := path.Match(pattern.Value, ""); err != nil {
+			return Type{}, c.wrong(pattern, "%s is a malformed pattern; expected one such as \"forklift*\"", quoted(pattern.Value))
+		}
+	}
+	return Int, c.all(call{k.node, k.name, k.args[1:]}, "a name pattern after the radius", func(t Type) bool { return t == String })
+}
+
 func checkOccupancy(c *checker, k call) (Type, *Error) { return Int, c.zoneArgument(k) }
 
 // Contains implements proximity.Zone.
@@ -39,6 +56,11 @@ func (z *zone) Contains(x, y float64) bool { return z.has(x, y) }
 func neighbours(n *view.Nearest, radius float64) int {
 	f, self := n.Frame()
 	return f.Neighbours(self, radius)
+}
+
+func neighboursMatching(n *view.Nearest, radius float64, pattern string) int {
+	f, self := n.Frame()
+	return f.NeighboursMatching(self, radius, pattern)
 }
 
 func distanceTo(n *view.Nearest, robot string) float64 {
@@ -55,8 +77,15 @@ func occupancy(n *view.Nearest, z *namedZone) int {
 func (b *builder) robotCount(n *ast.CallNode) intFunc {
 	switch n.Callee.String() {
 	case "neighbours", "neighbors":
-		if radius := b.float(n.Arguments[0]); radius != nil {
+		radius := b.float(n.Arguments[0])
+		if radius == nil {
+			return nil
+		}
+		if len(n.Arguments) == 1 {
 			return func(e *Env) int { return neighbours(e.Nearest, radius(e)) }
+		}
+		if pattern := b.text(n.Arguments[1]); pattern != nil {
+			return func(e *Env) int { return neighboursMatching(e.Nearest, radius(e), pattern(e)) }
 		}
 	case "occupancy":
 		z := b.compiler.zones.Load().byName[n.Arguments[0].(*ast.StringNode).Value]
@@ -76,8 +105,11 @@ func (b *builder) distanceTo(n *ast.CallNode) floatFunc {
 func (c *Compiler) addProximity(add func(name string, fn func(...any) (any, error), types ...any)) {
 	for _, name := range []string{"neighbours", "neighbors"} {
 		add(name, func(a ...any) (any, error) {
+			if len(a) == 3 {
+				return neighboursMatching(a[0].(*view.Nearest), toFloat(a[1]), a[2].(string)), nil
+			}
 			return neighbours(a[0].(*view.Nearest), toFloat(a[1])), nil
-		}, (func(*view.Nearest, any) int)(nil))
+		}, (func(*view.Nearest, any) int)(nil), (func(*view.Nearest, any, string) int)(nil))
 	}
 	add("distance_to", func(a ...any) (any, error) {
 		return distanceTo(a[0].(*view.Nearest), a[1].(string)), nil

@@ -23,7 +23,9 @@ func TestProximityErrors(t *testing.T) {
 		`occupancy("nowhere") > 1`:             "unknown zone",
 		`occupancy(robot) > 1`:                 "`occupancy` takes the name of a zone",
 		`distance_to(2) < 1`:                   "takes strings",
-		`neighbours() > 1`:                     "expected `neighbours(r)`",
+		`neighbours() > 1`:                     "expected `neighbours(r, \"pattern\")`",
+		`neighbours(1, 2) > 1`:                 "a name pattern",
+		`neighbours(1, "[") > 1`:               "malformed pattern",
 		`any(laser.ranges, neighbours(#) > 1)`: "too expensive",
 		`age(nearest) > 1`:                     "name of an interface",
 	} {

@@ -26,6 +26,8 @@ type Publish struct {
 	Robot     string `json:"robot"`
 	Interface string `json:"interface"` // laser, sonar, position, power or custom
 	Index     int    `json:"index,omitempty"`
+	// World places a new robot. Default: the only world, if there is just one.
+	World string `json:"world,omitempty"`
 	// Time is in s. Default: that of the robot's latest Player reading, else the broker's clock.
 	Time    *float64        `json:"time,omitempty"`
 	Reading json.RawMessage `json:"reading"`
@@ -34,7 +36,7 @@ type Publish struct {
 // Validate checks everything but the fields of the reading. It returns nil if all is right.
 func (p *Publish) Validate() *Invalid {
 	i := firstInvalid(
-		validLength("id", p.ID), validLength("publisher", p.Publisher),
+		validLength("id", p.ID), validLength("publisher", p.Publisher), validLength("world", p.World),
 		required("robot", p.Robot), validLength("robot", p.Robot), required("interface", p.Interface), validLength("interface", p.Interface),
 		validChoice("interface", p.Interface, "laser", "sonar", "position", "power", "custom"),
 	)
@@ -61,7 +63,7 @@ func validLength(field, value string) *Invalid {
 func (o *object) publish() (*Publish, *Invalid) {
 	m := &Publish{Op: OpPublish}
 	return m, o.take(true, fields{
-		"id": text(&m.ID), "publisher": text(&m.Publisher), "robot": text(&m.Robot), "interface": text(&m.Interface),
+		"id": text(&m.ID), "publisher": text(&m.Publisher), "world": text(&m.World), "robot": text(&m.Robot), "interface": text(&m.Interface),
 		"index": index(&m.Index), "time": pointer(&m.Time, number),
 		"reading": func(field string, raw json.RawMessage) *Invalid {
 			if raw[0] != '{' {

@@ -15,6 +15,7 @@ type Pose struct {
 	Yaw     float64 `wire:"4"` // rad
 	Epoch   uint32  `wire:"5"` // of its Report
 	Passive bool    `wire:"6"` // only a neighbour: the robot is now tested on another timeline
+	Shift   int64   `wire:"7"` // µs; the robot's own clock shows the frame's time minus this
 }
 
 // Frame is a world at one tick. It is immutable and safe for concurrent use.
@@ -30,6 +31,7 @@ type Frame struct {
 
 	grid   grid
 	counts atomic.Pointer[zoneCount]
+	groups atomic.Pointer[group]
 }
 
 // NewFrame indexes poses, which must be finite. It keeps the slices.
@@ -74,13 +76,15 @@ func (f *Frame) Neighbours(i int, radius float64) int {
 }
 
 // Distance returns the distance from robot i to a named robot, or NaN if that is absent.
+// For a pattern, it is the distance to the nearest other robot that matches.
 func (f *Frame) Distance(i int, robot string) float64 {
 	j, ok := f.Find(robot, -1)
-	if !ok {
+	if !ok && isPattern(robot) {
+		return f.nearestMatching(i, robot)
+	} else if !ok {
 		return math.NaN()
 	}
-	a, b := &f.Poses[i], &f.Poses[j]
-	return math.Sqrt(point{x: a.X, y: a.Y}.square(point{x: b.X, y: b.Y}))
+	return f.between(i, j)
 }
 
 // Zone is an immutable area. Its values must be comparable.

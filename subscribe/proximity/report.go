@@ -12,14 +12,19 @@ import (
 // Config holds the settings of all stages. Durations must not be negative.
 type Config struct {
 	Tick     time.Duration // reading time between ticks; default 0.1 s
-	Stale    time.Duration // age beyond which a pose is left out; default 1 s
+	Stale    time.Duration // age beyond which a pose is left out; default 1 s and Adaptive
 	Lateness time.Duration // wall time that a tick waits for a robot; default 0.25 s
 	Arrival  bool          // readings count at their arrival time instead of their timestamp
+	Reading  bool          // timestamps are taken as they are; default: separate clocks are aligned
+	// Adaptive keeps a pose for three of its robot's periods if that is longer than Stale,
+	// and a parked robot's for as long as the robot is up.
+	Adaptive bool
 }
 
 // WithDefaults returns c with defaults in place of zeros.
 func (c Config) WithDefaults() Config {
 	c.Tick = max(cmp.Or(c.Tick, 100*time.Millisecond), time.Microsecond)
+	c.Adaptive = c.Adaptive || c.Stale == 0
 	c.Stale = cmp.Or(c.Stale, time.Second)
 	c.Lateness = cmp.Or(c.Lateness, 250*time.Millisecond)
 	return c
@@ -57,6 +62,12 @@ type Report struct {
 	Y       float64    `wire:"6"` // m
 	Yaw     float64    `wire:"7"` // rad
 	Epoch   uint32     `wire:"8"` // counts the robot's restarts and time resets
+
+	Parked   bool  `wire:"9"`  // the pose's velocity is zero
+	Removed  bool  `wire:"10"` // with Gone: the robot no longer belongs to the world
+	Replayed bool  `wire:"11"` // the pose comes from a recording, where it arrived at Time + Lag
+	Lag      int64 `wire:"12"` // µs
+	Arrived  int64 `wire:"-"`  // µs on the clock of the stage's owner; 0: unknown
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

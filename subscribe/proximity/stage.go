@@ -16,6 +16,11 @@ type Stage struct {
 	gather      time.Duration // how long a new timeline waits for unknown robots
 	offline     bool
 
+	members map[string]*member
+	sorted  []*member // by name; nil after a change
+	scratch []string
+	aligner aligner
+
 	robots   map[string]*track
 	expected map[string]bool
 	lines    []*timeline // oldest first; usually one
@@ -30,6 +35,8 @@ type Stats struct {
 	LastLate string   // the robot of the latest of them
 	Robots   int      // that have a pose
 	Adrift   []string // robots whose clocks are too far from the majority's to compare them, sorted
+	// Unaligned is the first robot whose clock disagreed with another's in input without arrival times.
+	Unaligned string
 }
 
 // NewStage returns an empty stage for a live world.
@@ -38,6 +45,7 @@ func NewStage(c Config) *Stage {
 	return &Stage{
 		config: c, tick: c.Tick.Microseconds(), stale: c.Stale.Microseconds(),
 		horizon: max(time.Minute, 2*(c.Tick+c.Stale)).Microseconds(), gather: min(c.Lateness, time.Second),
+		members: map[string]*member{}, aligner: newAligner(c),
 		robots: map[string]*track{}, expected: map[string]bool{}, deadline: noDeadline,
 	}
 }
@@ -50,6 +58,10 @@ func NewOfflineStage(c Config, gather time.Duration) *Stage {
 	return s
 }
 
+// Tolerate sets how far clocks may differ without being aligned to what a live stage with
+// this lateness allows.
+func (s *Stage) Tolerate(lateness time.Duration) { s.aligner.tolerance = tolerance(lateness) }
+
 func (s *Stage) ceil(t int64) int64 { return s.config.Floor(t + s.tick - 1) }
 
 // Report takes a robot's next report. It ignores times that Micros would refuse.
@@ -57,10 +69,35 @@ func (s *Stage) Report(r Report, now time.Duration) {
 	if r.Time <= -maxTime || r.Time >= maxTime {
 		return
 	}
-	t := s.robots[r.Robot]
+	m := s.members[r.Robot]
+	if m == nil && (r.Kind == Progress || r.Removed) || r.Kind > Gone {
+		return
+	} else if m == nil {
+		m = s.member(r.Robot, now)
+	}
+	if m.removed = r.Removed; s.aligner.on {
+		s.align(m, &r, now)
+	} else {
+		s.pass(m, &r, 0, now)
+	}
+}
+
+// pass applies a report on the stage's time.
+func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
+	if r.Time, r.Through = r.Time+shift, r.Through+shift; abs(r.Time) >= maxTime {
+		return
+	}
+	t := m.track
+	if t == nil && r.Kind != Progress {
+		s.appear(m)
+		m.away = r.Kind == Gone
+	}
 	switch r.Kind {
 	case Moved, Standing:
-		s.add(s.place(t, &r, now), &r, now)
+		if t == nil || t.newest().shift == shift || !s.rejoin(m, r, now) {
+			s.place(m, r, now)
+		}
+		s.add(m.track, r, shift, now)
 	case Progress:
 		if t != nil {
 			t.through = r.Through
@@ -73,15 +110,28 @@ func (s *Stage) Report(r Report, now time.Duration) {
 	case Gone:
 		delete(s.expected, r.Robot)
 		if t != nil {
-			t.push(sample{time: t.latest + 1, x: math.NaN()}, &s.config)
-			t.leave()
+			s.end(t)
 			delete(s.robots, r.Robot)
 		}
+		m.track, m.away = nil, true
+		s.remove(m)
 	}
 }
 
+// end takes a robot that is away off its timeline. It counts up to its last pose. One that was
+// parked and quiet has been a neighbour until now.
+func (s *Stage) end(t *track) {
+	last, end := *t.newest(), t.latest
+	if last.parked && t.line.front > t.latest+s.stale {
+		last.time, last.passive, end = t.latest+1, true, t.line.front
+		t.push(last, &s.config)
+	}
+	t.push(sample{time: end + 1, x: math.NaN()}, &s.config)
+	t.leave()
+}
+
 // add queues a pose.
-func (s *Stage) add(t *track, r *Report, now time.Duration) {
+func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 	l := t.line
 	if r.Time < t.latest {
 		t.marks = slices.DeleteFunc(t.marks, func(m mark) bool { return m.tick > r.Time })
@@ -94,10 +144,16 @@ func (s *Stage) add(t *track, r *Report, now time.Duration) {
 		if r.Kind == Standing {
 			l.standing = max(l.standing, r.Time)
 		}
+		if r.Time > t.latest && t.latest != Never {
+			t.intervals = [4]int64{r.Time - t.latest, t.intervals[0], t.intervals[1], t.intervals[2]}
+		}
 		t.previous, t.latest, t.advanced = t.latest, r.Time, now
 	}
-	t.through = r.Through
-	t.push(sample{r.Time, r.X, r.Y, r.Yaw, r.Epoch}, &s.config)
+	slow := t.intervals[1] == 0 || 3*max(t.intervals[0], t.intervals[1], t.intervals[2]) > s.stale
+	if t.through, t.valid = r.Through, s.stale; slow && s.config.Adaptive {
+		t.valid = max(s.stale, 3*min(t.period(), s.horizon))
+	}
+	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: r.Parked && s.config.Adaptive}, &s.config)
 	if r.Kind == Standing {
 		l.preview = min(l.preview, now+s.gather)
 		return
@@ -108,31 +164,57 @@ func (s *Stage) add(t *track, r *Report, now time.Duration) {
 	l.reach(t, r.Time, now)
 }
 
-// place returns the track for a pose. It moves the robot to another timeline if
-// its clock calls for that. t is nil for a new robot.
-func (s *Stage) place(t *track, r *Report, now time.Duration) *track {
+// place gives a robot a track for a pose. It moves the robot to another timeline if
+// its clock calls for that.
+func (s *Stage) place(m *member, r *Report, now time.Duration) {
+	t := m.track
 	if t == nil {
 		delete(s.expected, r.Robot)
-		return s.move(nil, s.find(nil, r), r, now)
+		s.move(m, s.find(nil, r), r, now)
+		return
 	}
 	l := t.line
 	t.setBehind(l.begun && r.Kind == Moved && r.Time < l.next-s.tick-s.stale)
 	switch {
 	case r.Time <= t.latest-s.tick && (r.Time <= t.previous || t.previous == Never): // a reset, not one stray timestamp
-		return s.move(t, s.find(l, r), r, now)
+		s.move(m, s.find(l, r), r, now)
 	case r.Time > max(l.front, l.next, t.latest)+s.horizon:
 		l.jumped = max(l.jumped, t.latest+s.stale+s.tick)
-		return s.move(t, s.find(l, r), r, now)
+		s.move(m, s.find(l, r), r, now)
 	case t.behind:
 		if to := s.find(l, r); to != nil || 2*l.behind > l.members {
-			return s.move(t, to, r, now)
+			s.move(m, to, r, now)
 		}
 	case len(s.lines) > 1:
 		if to := s.main(); to != l && to.attracts(r) {
-			return s.move(t, to, r, now)
+			s.move(m, to, r, now)
 		}
 	}
-	return t
+}
+
+// rejoin puts a robot whose shift has changed beside the robots that it now agrees with, and
+// reports whether there are any.
+func (s *Stage) rejoin(m *member, r *Report, now time.Duration) bool {
+	agrees := func(t *track) bool { return t.member != m && !t.left && abs(t.latest-r.Time) <= t.valid }
+	for _, l := range s.lines {
+		if l.begun && r.Time < l.next-s.tick-s.stale || !slices.ContainsFunc(l.tracks, agrees) {
+			continue
+		}
+		if m.track.line != l {
+			s.move(m, l, r, now)
+		}
+		m.track.setBehind(false)
+		if m.track.latest > r.Time+s.tick { // its wrong times must not draw the ticks ahead
+			l.front = r.Time
+			for _, t := range l.tracks {
+				if t != m.track {
+					l.front = max(l.front, t.latest)
+				}
+			}
+		}
+		return true
+	}
+	return false
 }
 
 // find returns the oldest timeline that accepts a pose, or nil.
@@ -156,7 +238,8 @@ func (s *Stage) main() (main *timeline) {
 }
 
 // move moves a robot to a timeline, or to a new one if to is nil.
-func (s *Stage) move(from *track, to *timeline, r *Report, now time.Duration) *track {
+func (s *Stage) move(m *member, to *timeline, r *Report, now time.Duration) {
+	from := m.track
 	if to == nil {
 		to = &timeline{
 			stage: s, byName: map[string]*track{}, born: now, next: s.ceil(r.Time), front: Never,
@@ -169,18 +252,23 @@ func (s *Stage) move(from *track, to *timeline, r *Report, now time.Duration) *t
 			to.parent = from.line
 		}
 	}
-	t := to.join(r.Robot)
+	t := to.join(m)
+	m.track = t
 	if s.robots[r.Robot] = t; from != nil {
+		t.intervals = from.intervals
 		from.leave()
 		from.passive = from.origin == t // it is back from a few faulty timestamps
 		t.origin = from
 	}
-	return t
 }
 
 // Next returns the next frame, or nil if none is ready.
 func (s *Stage) Next(now time.Duration) *Frame {
-	s.deadline = noDeadline
+	if s.deadline = noDeadline; s.aligner.held != nil {
+		if s.deadline = s.release(now, false); s.offline && s.aligner.held != nil {
+			return nil
+		}
+	}
 	for i := 0; i < len(s.lines); i++ {
 		l := s.lines[i]
 		f, due := l.poll(now)
@@ -206,6 +294,7 @@ func (s *Stage) Deadline() (time.Duration, bool) { return s.deadline, s.deadline
 
 // Settle lets Next close all ticks up to the latest report without waiting.
 func (s *Stage) Settle() {
+	s.release(0, true)
 	for _, l := range s.lines {
 		l.settled = l.front
 	}
@@ -213,16 +302,14 @@ func (s *Stage) Settle() {
 
 // Latest returns each robot's newest pose as a Standing report, sorted by name.
 func (s *Stage) Latest() (all []Report) {
+	s.release(0, true)
 	for _, name := range slices.Sorted(maps.Keys(s.robots)) {
 		t := s.robots[name]
 		c := t.newest()
-		all = append(all, Report{name, Standing, c.time, t.through, c.x, c.y, c.yaw, c.epoch})
+		all = append(all, Report{Robot: name, Kind: Standing, Time: c.time - c.shift, Through: t.through - c.shift, X: c.x, Y: c.y, Yaw: c.yaw, Epoch: c.epoch, Parked: c.parked})
 	}
 	return all
 }
-
-// Unplaced returns, sorted, the robots that are missing from the world's latest tick.
-func (s *Stage) Unplaced() []string { return s.Stats().Adrift }
 
 // Stats returns the stage's counts. It visits every robot.
 func (s *Stage) Stats() Stats {

@@ -115,14 +115,14 @@ func TestArbitraryReports(t *testing.T) {
 		for range 200 {
 			now += time.Duration(random.IntN(2e8))
 			at := now.Microseconds() + int64(random.Uint64())>>[]int{0, 30, 39, 44, 63}[random.IntN(5)]
-			s.Report(Report{Robot: string(rune('a' + random.IntN(4))), Kind: ReportKind(max(0, random.IntN(12)-6)), Time: at, Through: at}, now)
+			s.Report(Report{Robot: string(rune('a' + random.IntN(4))), Kind: ReportKind(max(0, random.IntN(12)-6)), Time: at, Through: at, Parked: seed%3 == 0, Arrived: now.Microseconds() * int64(seed%2)}, now)
 			drain()
 		}
 		for _, robot := range "abcd" {
-			s.Report(Report{Robot: string(robot), Kind: Gone}, now)
+			s.Report(Report{Robot: string(robot), Kind: Gone, Removed: true}, now)
 		}
 		now += time.Second
-		if drain(); len(s.lines)+len(s.robots)+len(s.expected) > 0 {
+		if drain(); len(s.lines)+len(s.robots)+len(s.expected)+len(s.members) > 0 {
 			t.Fatalf("seed %d: %d timelines remain", seed, len(s.lines))
 		}
 	}

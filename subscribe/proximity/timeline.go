@@ -23,6 +23,9 @@ type timeline struct {
 	parent *timeline // that its founder left; nil once begun
 	begun  bool      // it no longer waits for robots to join
 
+	unplaced []string // of the latest frame
+
+	first    int64 // the first tick
 	next     int64 // the first open tick
 	front    int64 // the latest time reported
 	standing int64 // the latest time of a Standing pose
@@ -57,13 +60,14 @@ func (l *timeline) attracts(r *Report) bool {
 }
 
 // join makes a robot a member.
-func (l *timeline) join(robot string) *track {
+func (l *timeline) join(m *member) *track {
+	robot := m.name
 	t := l.byName[robot]
 	if t == nil {
 		t = &track{robot: robot, line: l, latest: Never, current: sample{time: Never}}
 		l.tracks, l.byName[robot], l.unsorted = append(l.tracks, t), t, true
 	}
-	t.left, t.passive, t.origin = false, false, nil
+	t.left, t.passive, t.origin, t.member = false, false, nil, m
 	l.members++
 	l.cursor = 0
 	return t
@@ -119,13 +123,14 @@ func (l *timeline) begin() {
 	if l.standing != Never {
 		l.next = max(l.next, l.stage.ceil(l.standing+1))
 	}
+	l.first = l.next
 }
 
 // complete reports whether every live robot has reported up to the next tick.
 func (l *timeline) complete() bool {
-	live := l.next - l.stage.tick - l.stage.stale
+	live := l.next - l.stage.tick
 	for ; l.cursor < len(l.tracks); l.cursor++ {
-		if t := l.tracks[l.cursor]; t.through < l.next && t.latest >= live && !t.left {
+		if t := l.tracks[l.cursor]; t.through < l.next && t.latest+t.valid >= live && !t.left {
 			return false
 		}
 	}
@@ -178,13 +183,16 @@ func (l *timeline) close() *Frame {
 	s, tick := l.stage, l.next
 	poses, kept := make([]Pose, 0, len(l.tracks)), l.tracks[:0]
 	var dropped []string
-	resume := l.front + 1
+	resume, present := l.front+1, 0
 	for _, t := range l.tracks {
 		t.advance(tick)
 		c := &t.current
-		shown := tick-c.time <= s.stale && c.placed()
+		shown := t.holds(c, tick)
 		if shown {
-			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive})
+			poses = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, t.passive || c.passive, c.shift})
+			if t.member.fresh = false; !t.member.removed {
+				present++
+			}
 			if t.origin != nil && !t.passive {
 				t.origin.passive, t.origin = t.origin.left, nil
 			}
@@ -205,7 +213,9 @@ func (l *timeline) close() *Frame {
 		l.next = max(l.next, s.ceil(resume))
 	}
 	s.stats.Ticks++
-	return NewFrame(tick, poses, dropped, false)
+	f := NewFrame(tick, poses, dropped, false)
+	f.Unplaced = l.missing(tick, poses, present)
+	return f
 }
 
 // glance returns a preview of the members' newest poses.
@@ -215,9 +225,11 @@ func (l *timeline) glance() *Frame {
 	newest := max(l.front, l.standing)
 	var poses []Pose
 	for _, t := range l.tracks {
-		if c := t.newest(); !t.left && newest-c.time <= l.stage.stale && c.placed() {
-			poses, t.shown = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, false}), true
+		if c := t.newest(); !t.left && t.holds(c, newest) {
+			poses, t.shown = append(poses, Pose{t.robot, c.x, c.y, c.yaw, c.epoch, false, c.shift}), true
 		}
 	}
-	return NewFrame(l.stage.ceil(newest), poses, nil, true)
+	f := NewFrame(l.stage.ceil(newest), poses, nil, true)
+	f.Unplaced = l.missing(f.Time, poses, -1)
+	return f
 }

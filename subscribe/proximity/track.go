@@ -1,6 +1,7 @@
 package proximity
 
 import (
+	"cmp"
 	"math"
 	"time"
 )
@@ -12,7 +13,11 @@ const maxQueued = 1 << 16
 type sample struct {
 	time      int64
 	x, y, yaw float64
+	shift     int64 // included in time
+	valid     int64 // µs for which it is fresh
 	epoch     uint32
+	parked    bool // it holds beyond that while the robot is up
+	passive   bool // see Pose
 }
 
 // placed reports whether squared distances to the sample are finite.
@@ -26,10 +31,13 @@ type mark struct {
 
 // track is a robot's poses on one timeline.
 type track struct {
-	robot string
-	line  *timeline
+	robot  string
+	member *member
+	line   *timeline
 
 	latest, previous int64         // µs, the times of its last two poses
+	intervals        [4]int64      // µs between its last poses, the newest first; 0: none
+	valid            int64         // of the latest pose
 	through          int64         // µs; see Report
 	advanced         time.Duration // when latest last changed
 
@@ -42,6 +50,28 @@ type track struct {
 	current sample   // the latest at or before the last closed tick
 	queue   []sample // later ones, the last of each tick
 	marks   []mark   // of open ticks
+}
+
+// assumedPeriod, in µs, applies until a robot's second pose.
+const assumedPeriod = 1_000_000
+
+// period returns the time between the robot's poses: the second longest of the last intervals,
+// so that neither one outage nor a burst changes it.
+func (t *track) period() int64 {
+	var longest, second int64
+	for _, v := range t.intervals {
+		longest, second = max(longest, v), max(second, min(longest, v))
+	}
+	return cmp.Or(second, longest, assumedPeriod)
+}
+
+// holds reports whether a sample of the track places the robot at a tick.
+func (t *track) holds(c *sample, tick int64) bool {
+	age := tick - c.time
+	if t.left && len(t.queue) == 0 { // it is on another timeline
+		return age <= t.line.stage.stale && c.placed()
+	}
+	return (age <= c.valid || c.parked) && c.placed()
 }
 
 // push queues a sample. It replaces those of the same tick and of later ones.

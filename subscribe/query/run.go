@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"callboard/player"
@@ -32,8 +33,13 @@ func (q *Query) NewRun() *Run {
 // UsesProximity reports whether a condition or selected expression compares robots.
 func (q *Query) UsesProximity() bool { return q.matcher.UsesProximity() }
 
-// UsesArrival reports whether robots need Robot.SetArrival.
+// UsesArrival reports whether ticks are in arrival time.
 func (q *Query) UsesArrival() bool { return q.config.Proximity.Arrival && q.UsesProximity() }
+
+// AlignsClocks reports whether robots on separate clocks are aligned by their arrival times.
+func (q *Query) AlignsClocks() bool {
+	return !q.config.Proximity.Arrival && !q.config.Proximity.Reading && q.UsesProximity()
+}
 
 // OnTicks reports whether all conditions are tested on ticks.
 func (q *Query) OnTicks() bool {
@@ -50,6 +56,7 @@ func (run *Run) NewRobot(name string, sink Sink) *Robot {
 }
 
 // SetArrival sets the time in s at which the next messages were recorded; 0 if unknown.
+// Queries that compare robots need it to align their clocks.
 func (r *Robot) SetArrival(time float64) { r.arrival = time }
 
 func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Session {
@@ -57,9 +64,12 @@ func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Sessi
 		return run.query.matcher.NewSession(c)
 	}
 	c.Clock = func() float64 {
-		if r.arrival == 0 {
+		switch arrival := run.query.config.Proximity.Arrival; {
+		case r.arrival == 0 && arrival:
 			run.untimed = true
 			return r.readings.latest
+		case !arrival && math.Abs(r.arrival-r.readings.latest) < 1e-6: // MCAP has the timestamp in place of an unknown arrival time
+			return 0
 		}
 		return r.arrival
 	}
@@ -109,7 +119,9 @@ func (run *Run) Warnings() (all []string) {
 		if s.Late > 0 {
 			all = append(all, fmt.Sprintf("late poses, recorded after their tick had closed: %d, the last from %q", s.Late, s.LastLate))
 		}
-		if len(s.Adrift) > 0 {
+		if s.Unaligned != "" {
+			all = append(all, fmt.Sprintf(`some robots, such as %q, were not compared with the others because their clocks differ and the recording has no arrival times; record to MCAP, or set clock = "reading" if the timestamps are right`, s.Unaligned))
+		} else if len(s.Adrift) > 0 {
 			all = append(all, fmt.Sprintf("some robots, such as %q, were not compared with the others because their clocks differ too much", s.Adrift[0]))
 		}
 	}

@@ -16,9 +16,10 @@ type Nearest struct {
 	self  int
 }
 
-// NewNearest returns the view of the robot with index self in a frame.
+// NewNearest returns the view of the robot with index self in a frame. Its time is on the
+// robot's own clock.
 func NewNearest(f *proximity.Frame, self int) Nearest {
-	n := Nearest{frame: f, self: self, Stamp: Stamp{Time: float64(f.Time) / 1e6}}
+	n := Nearest{frame: f, self: self, Stamp: Stamp{Time: float64(f.Time-f.Poses[self].Shift) / 1e6}}
 	n.Robot, n.Distance, n.Bearing = f.Nearest(self)
 	return n
 }

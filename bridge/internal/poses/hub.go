@@ -61,6 +61,9 @@ func New(c Config) *Hub {
 
 func (h *Hub) now() time.Duration { return time.Since(h.started) }
 
+// arrival returns a time as a Report's Arrived, which must not be 0.
+func arrival(now time.Duration) int64 { return now.Microseconds() + 1 }
+
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -75,12 +78,30 @@ func (h *Hub) world(name string) *world {
 	return h.worlds[name]
 }
 
-// Report takes a local robot's next report.
-func (h *Hub) Report(world string, r proximity.Report) {
+// Report takes a local robot's next report. It returns the report's time for Room.
+func (h *Hub) Report(world string, r proximity.Report) (at int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	w := h.world(world)
 	if !h.refused[r.Robot] {
-		h.report(h.world(world), r)
+		h.report(w, r)
+	}
+	if w.stage == nil {
+		return proximity.Never
+	}
+	shift, known := w.stage.stage.Shift(r.Robot)
+	if !known {
+		return proximity.Never
+	}
+	return r.Time + shift
+}
+
+// Remove takes a local robot out of its world, which then no longer misses it.
+func (h *Hub) Remove(world, robot string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if w := h.worlds[world]; w != nil {
+		h.report(w, proximity.Report{Robot: robot, Kind: proximity.Gone, Removed: true})
 	}
 }
 
@@ -91,6 +112,7 @@ func (h *Hub) report(w *world, r proximity.Report) {
 		l.add(r)
 	}
 	if w.stage != nil {
+		r.Arrived = arrival(now)
 		w.stage.report(local, r, now)
 		w.stage.poll(now)
 	}
@@ -106,7 +128,7 @@ func (h *Hub) Refuse(robot string, refused bool) {
 	}
 	h.refused[robot] = true
 	for _, w := range h.worlds {
-		h.report(w, proximity.Report{Robot: robot, Kind: proximity.Gone})
+		h.report(w, proximity.Report{Robot: robot, Kind: proximity.Gone, Removed: true})
 	}
 }
 
@@ -177,7 +199,7 @@ func (h *Hub) Unplaced(world string) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if w := h.worlds[world]; w != nil && w.stage != nil {
-		return w.stage.stage.Unplaced()
+		return w.stage.stage.Unplaced(h.now())
 	}
 	return nil
 }
@@ -216,7 +238,7 @@ func (h *Hub) Run(ctx context.Context) {
 // maxLead is how many ticks a replayed robot may be ahead of its world.
 const maxLead = 100
 
-// Room returns nil if a robot whose clock shows at, in µs, may be read further. Otherwise it
+// Room returns nil if a robot whose last Report returned at may be read further. Otherwise it
 // returns a channel that is closed when that may have changed.
 func (h *Hub) Room(world string, at int64) <-chan struct{} {
 	if !h.running.Load() {

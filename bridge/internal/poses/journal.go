@@ -45,7 +45,7 @@ func (j *journal) since(after int64) []proximity.Report {
 	return maps.Clone(j.base).condense(j.reports, after)
 }
 
-// latest holds a Standing or Expected report for each robot that is up.
+// latest holds a Standing or Expected report for each robot that is up, and Gone for one that is away.
 type latest map[string]proximity.Report
 
 func (l latest) apply(r proximity.Report) {
@@ -61,7 +61,9 @@ func (l latest) apply(r proximity.Report) {
 			l[r.Robot] = old
 		}
 	case proximity.Gone:
-		delete(l, r.Robot)
+		if l[r.Robot] = r; r.Removed {
+			delete(l, r.Robot)
+		}
 	}
 }
 

@@ -41,7 +41,11 @@ func TestJournal(t *testing.T) {
 		}
 	}
 	j.add(proximity.Report{Robot: "r", Kind: proximity.Gone}, 21*time.Second, true)
+	if got := j.since(Present); len(got) != 1 || got[0].Kind != proximity.Gone {
+		t.Errorf("a robot that is away gives %v", got)
+	}
+	j.add(proximity.Report{Robot: "r", Kind: proximity.Gone, Removed: true}, 22*time.Second, true)
 	if got := j.since(Present); len(got) > 0 {
-		t.Errorf("a robot that is gone gives %v", got)
+		t.Errorf("a robot that was removed gives %v", got)
 	}
 }

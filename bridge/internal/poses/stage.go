@@ -43,7 +43,7 @@ func (h *Hub) newStage(world string, j *journal) *Stage {
 	now, wait := h.now(), openTimeout
 	s := &Stage{World: world, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
 	if after, ok := h.resume[world]; ok && now < h.resumed+resumeTimeout {
-		s.After, s.resuming, s.awaited, wait = after.Time, true, map[string]bool{}, resumeTimeout
+		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
 			s.awaited[p.Robot] = true
 		}
@@ -91,6 +91,9 @@ func (s *Stage) Receive(broker string, b *Batch) {
 		reports = latest{}.condense(reports, Present)
 	}
 	for _, r := range reports {
+		if !b.Backlog { // this broker's clock, because the brokers' clocks may differ too
+			r.Arrived = arrival(now)
+		}
 		s.report(broker, r, now)
 	}
 	if !b.Backlog {
@@ -103,6 +106,9 @@ func (s *Stage) Receive(broker string, b *Batch) {
 func (s *Stage) Away(broker, robot string) {
 	s.hub.mu.Lock()
 	defer s.hub.mu.Unlock()
+	if _, known := s.owners[robot]; !known { // it may be of another world
+		return
+	}
 	now := s.hub.now()
 	s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Gone}, now)
 	s.poll(now)
@@ -120,7 +126,8 @@ func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 		r.Kind = proximity.Moved
 	}
 	if r.Kind == proximity.Moved && s.reached == Present {
-		s.reached = r.Time
+		shift, _ := s.stage.Shift(r.Robot)
+		s.reached = r.Time + shift
 	}
 	s.stage.Report(r, now)
 }

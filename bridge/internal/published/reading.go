@@ -31,6 +31,7 @@ type Reading struct {
 	Index     uint16           `json:"index,omitempty"`
 	Time      *float64         `json:"time,omitempty"`     // s; nil: the robot's broker decides
 	Bearings  []float64        `json:"bearings,omitempty"` // rad, of a sonar's elements
+	World     string           `json:"world,omitempty"`
 	Body      []byte           `json:"body"`
 }
 
@@ -61,7 +62,7 @@ func Parse(m *protocol.Publish) (*Reading, error) {
 	if invalid := m.Validate(); invalid != nil {
 		return nil, invalid
 	}
-	r, o := &Reading{Index: uint16(m.Index), Time: m.Time}, readObject(m.Reading)
+	r, o := &Reading{Index: uint16(m.Index), Time: m.Time, World: m.World}, readObject(m.Reading)
 	if m.ID != "" {
 		r.ID = Hash(m.ID)
 	}

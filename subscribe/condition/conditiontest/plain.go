@@ -42,7 +42,7 @@ func (p Plain) Env() map[string]any {
 		"inf":        math.Inf(1),
 	}
 	// A test state has no frame, which stands for a lone robot at the origin.
-	env["neighbours"] = func(any) int { return 0 }
+	env["neighbours"] = func(...any) int { return 0 }
 	env["neighbors"] = env["neighbours"]
 	env["occupancy"] = func(string) int { return 1 }
 	env["distance_to"] = func(robot string) float64 {

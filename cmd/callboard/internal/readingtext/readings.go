@@ -138,6 +138,8 @@ func setKey(r *callboard.Reading, name string, value json.RawMessage) error {
 	switch name {
 	case "robot":
 		into = &r.Robot
+	case "world":
+		into = &r.World
 	case "interface":
 		into = &r.Interface
 	case "index":
@@ -147,7 +149,7 @@ func setKey(r *callboard.Reading, name string, value json.RawMessage) error {
 		r.Time = nil // the default is shared
 		into, expected = &r.Time, "a number of seconds"
 	default:
-		return fmt.Errorf("unknown key %q; expected robot, interface, index, time or reading", name)
+		return fmt.Errorf("unknown key %q; expected robot, interface, index, time, world or reading", name)
 	}
 	if json.Unmarshal(value, into) != nil {
 		return fmt.Errorf("%s is %.40s; expected %s", name, value, expected)

@@ -24,7 +24,7 @@ var lineCases = map[string]string{
 	"\xff\xfe{\x00}\x00\n\x00":                                                        `1 oven custom:0 9 {}`,
 	`{"op":"notify","robot":"r","interface":"position2d","time":1,"reading":{"x":2}}`: `1 r position:0 1 {"x":2}`,
 	`{"interface":"ranger","reading":{"nearest":0}}`:                                  `1 oven sonar:0 9 {"nearest":0}`,
-	`{"robto":"r","reading":{}}`:                                                      `1 unknown key "robto"; expected robot, interface, index, time or reading`,
+	`{"robto":"r","reading":{}}`:                                                      `1 unknown key "robto"; expected robot, interface, index, time, world or reading`,
 	`{"a":[NaN,Infinity],"b":"\"NaN","index":1.0}`:                                    `1 oven custom:1 9 {"a":[null,null],"b":"\"NaN"}`,
 	`{"time":"noon"}`:        `1 time is "noon"; expected a number of seconds`,
 	"null\n{\"a\":\"\xe9\"}": `1 expected one JSON object per line, such as {"heat": 41}|2 invalid UTF-8`,

@@ -127,7 +127,7 @@ func (s *Scenario) merge(sources []source) problem.List {
 	fill(m, "proximity.tick", &own.Proximity.Tick, defaults.Tick.Seconds(), func(r source) float64 { return r.Proximity.Tick })
 	fill(m, "proximity.stale", &own.Proximity.Stale, defaults.Stale.Seconds(), func(r source) float64 { return r.Proximity.Stale })
 	fill(m, "proximity.lateness", &own.Proximity.Lateness, defaults.Lateness.Seconds(), func(r source) float64 { return r.Proximity.Lateness })
-	fill(m, "proximity.clock", &own.Proximity.Clock, "reading", func(r source) string { return r.Proximity.Clock })
+	fill(m, "proximity.clock", &own.Proximity.Clock, "automatic", func(r source) string { return r.Proximity.Clock })
 	own.Zones = m.zones(own.Zones)
 	s.inherited = m.robots(c)
 	for name, recorded := range s.inherited {

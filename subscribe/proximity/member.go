@@ -1,0 +1,114 @@
+package proximity
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// allowance is how long a robot that has come up may take for its first pose.
+const allowance = time.Second
+
+// member is a robot of the world that has or had a position device.
+type member struct {
+	name  string
+	track *track // nil while it is away or has no pose
+	away  bool
+	waits bool // the aligner holds reports of it
+
+	added   time.Duration
+	fresh   bool      // it has not been in a frame, nor away
+	line    *timeline // the main one when it appeared, while it is fresh
+	due     int64     // µs on that timeline, from which it is missed
+	removed bool
+
+	alignment
+}
+
+// member finds or adds a robot.
+func (s *Stage) member(name string, now time.Duration) *member {
+	m := s.members[name]
+	if m == nil {
+		m = &member{name: name, added: now, fresh: true, due: Never}
+		s.members[name], s.sorted = m, nil
+	}
+	return m
+}
+
+// appear starts the allowance of a new robot.
+func (s *Stage) appear(m *member) {
+	if m.due != Never {
+		return
+	}
+	if m.due = Never + 1; len(s.lines) > 0 {
+		m.line = s.main()
+		m.due = max(m.line.front, m.line.standing) + allowance.Microseconds()
+	}
+}
+
+// remove forgets a robot that was removed, unless it has returned since.
+func (s *Stage) remove(m *member) {
+	if m.removed && s.members[m.name] == m {
+		delete(s.members, m.name)
+		s.sorted = nil
+	}
+}
+
+func (s *Stage) sortedMembers() []*member {
+	if s.sorted == nil {
+		for _, name := range slices.Sorted(maps.Keys(s.members)) {
+			s.sorted = append(s.sorted, s.members[name])
+		}
+	}
+	return s.sorted
+}
+
+// missing returns the robots that are not among a tick's poses. present of those are members.
+// The result is the previous tick's slice if nothing has changed.
+func (l *timeline) missing(tick int64, poses []Pose, present int) []string {
+	s := l.stage
+	if present == len(s.members) {
+		l.unplaced = nil
+		return nil
+	}
+	names := s.scratch[:0]
+	for _, m := range s.sortedMembers() {
+		for len(poses) > 0 && poses[0].Robot < m.name {
+			poses = poses[1:]
+		}
+		if (len(poses) == 0 || poses[0].Robot != m.name) && !l.excuses(m, tick) {
+			names = append(names, m.name)
+		}
+	}
+	if s.scratch = names; !slices.Equal(names, l.unplaced) {
+		l.unplaced = append([]string(nil), names...)
+	}
+	return l.unplaced
+}
+
+// excuses reports whether a robot is still starting at a tick.
+func (l *timeline) excuses(m *member, tick int64) bool {
+	if t := l.byName[m.name]; m.doubted || t != nil && t.behind || t == nil && (m.away || m.track != nil) {
+		return m.fresh && m.line == l && tick < m.due-allowance.Microseconds() // it appeared after the tick
+	} else if t != nil && t.current.time != Never {
+		return false
+	}
+	return tick < l.first+allowance.Microseconds() || m.fresh && m.line == l && tick < m.due
+}
+
+// Unplaced returns, sorted, the robots that are missing from the world's latest tick. That includes
+// those on another timeline, and those that are away or have sent no pose while no ticks close.
+func (s *Stage) Unplaced(now time.Duration) (names []string) {
+	main := s.main()
+	for _, m := range s.sortedMembers() {
+		missed := m.away || m.track == nil && now >= m.added+allowance && (s.aligner.running || !m.waits)
+		if t := m.track; t != nil {
+			_, missed = slices.BinarySearch(main.unplaced, m.name)
+			missed = missed || t.line != main && t.line.begun
+		}
+		if missed {
+			names = append(names, m.name)
+		}
+	}
+	return names
+}
