@@ -59,6 +59,10 @@ func (r *Recorder) note(rec *run.Record) *session {
 		s.up = false
 	case run.Lost:
 		r.status.Lost += rec.Count
+		if rec.Count == 0 && !s.lacking {
+			s.lacking = true
+			r.log.Warn("an unknown number of messages were lost before they reached the recorder", "robot", rec.Robot)
+		}
 	case run.Known:
 		at := slices.IndexFunc(s.devices, func(d *player.Device) bool { return d.Addr == rec.Device.Addr })
 		if at < 0 {

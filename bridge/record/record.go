@@ -106,6 +106,8 @@ type Recorder struct {
 
 // session is what is known of a robot.
 type session struct {
+	lacking bool // an uncounted loss was logged
+
 	world, player string
 	up            bool
 	devices       []*player.Device
