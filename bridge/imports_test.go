@@ -54,14 +54,14 @@ var siblings = map[string]map[string]string{
 		"gateway":           "attach config",
 		"link":              "link/frame multicast overlay",
 		"link/frame":        "overlay",
-		"node":              "attach internal/owed internal/poses internal/published link overlay robots shadow",
+		"node":              "attach internal/blind internal/owed internal/poses internal/published link overlay robots shadow",
 		"pair":              "link/frame overlay spool standby standby/format",
 		"push":              "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph",
 		"push/callboardv1":  "attach",
 		"push/foxglove":     "attach push/ros push/rosgraph",
 		"push/rosbridge":    "attach push/ros push/rosgraph",
 		"push/rosgraph":     "attach internal/guide push/ros robots",
-		"robots":            "config internal/annotate internal/guide internal/motion internal/owed internal/poses internal/published overlay shadow",
+		"robots":            "config internal/annotate internal/blind internal/guide internal/motion internal/owed internal/poses internal/published overlay shadow",
 		"internal/guide":    "internal/motion",
 		"internal/poses":    "link/frame",
 		"record":            "config internal/annotate",
@@ -143,7 +143,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/few", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
+var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/few", "bridge/internal/blind", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

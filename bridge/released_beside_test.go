@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"callboard/bridge/benchtest"
@@ -75,6 +76,12 @@ func TestBesideReleaseLink(t *testing.T) {
 		r0.awaitSpeed(0.5)
 		c.send("command", wireObject{"id": "s", "robot": "r0", "name": "stop"})
 		r0.awaitSpeed(0)
+		if strings.HasSuffix(t.Name(), "first") { // the edge works it out from the release's list of robots
+			c.send("subscribe", wireObject{"id": "b", "condition": "bumper.any || position.stall"})
+			if m := fmt.Sprint(c.next("blind")); !strings.Contains(m, "message:no bumper of:bumper robots:[r0]") || !strings.Contains(m, "ids:[b]") {
+				t.Fatalf("got %s; expected that r0 has no bumper", m)
+			}
+		}
 	})
 }
 

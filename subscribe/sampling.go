@@ -117,6 +117,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 // reportExceeded notifies the owner, once, that a memory limit was reached.
 func (h *history) reportExceeded() {
 	s, sub := h.session, h.entry.sub
+	if h.exceeded != "" {
+		s.noteFailure(h.track.program, func() string { return h.exceeded })
+	}
 	if h.exceeded != "" && !s.mute && s.config.Failed != nil && (s.config.FailsEach || h.entry.report(reportedCost)) {
 		s.counts.failures++
 		s.config.Failed(Failure{Key: h.entry.key, ID: sub.Spec.ID, Message: h.exceeded, Code: protocol.TooCostly, Time: s.env.Time})
@@ -144,6 +147,7 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	x, y, err := o.Sample(&s.machine, &s.env)
 	if err != nil {
 		s.counts.failures++
+		s.noteFailure(h.track.program, err.Error)
 		s.failed(h.entry, err.Error())
 	}
 	h.add(i, x, y)
@@ -190,6 +194,7 @@ func (s *Session) verdict(e *entry) result {
 	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
 	if err != nil {
 		s.counts.failures++
+		s.noteFailure(e.sub.program, err.Error)
 		s.failed(e, err.Error())
 	}
 	return result{truth: truth}

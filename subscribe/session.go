@@ -86,6 +86,7 @@ type Session struct {
 	watching   [allKinds][]watched // by kind
 	endedAt    uint64              // ended entries when the states were swept last
 	told       map[*group]bool
+	supplied   supplied
 	sure       []*entry    // that match, found at once
 	candidates []candidate // to be evaluated
 	found      []found     // others that match

@@ -11,6 +11,9 @@ func (s *Session) test(a *view.Arrival) {
 	if s.ticker != nil {
 		s.contribute(a)
 	}
+	if a.Kind == view.KindCustom && s.config.Sight != nil {
+		s.noteFields(a.View.(*view.Custom))
+	}
 	if s.blind {
 		if a.Back {
 			s.resetHistories()
@@ -22,7 +25,9 @@ func (s *Session) test(a *view.Arrival) {
 	if a.Back {
 		s.restart()
 	}
-	s.find(a)
+	if s.find(a); len(s.supplied.failing) > 0 {
+		s.reviewFailures(a)
+	}
 	for _, e := range s.sure {
 		s.found = append(s.found, found{e.key, e, true})
 	}
@@ -109,9 +114,11 @@ func (s *Session) group(g *group, a *view.Arrival) {
 		return
 	}
 	r := s.evaluate(g.program)
-	if r.failed && !s.told[g] {
-		s.told[g] = true
-		s.fail(g)
+	if r.failed {
+		if s.noteFailure(g.program.program, s.counts.err.Error); !s.told[g] {
+			s.told[g] = true
+			s.fail(g)
+		}
 	}
 	if !r.truth {
 		return
@@ -182,6 +189,7 @@ func (s *Session) failed(e *entry, message string) {
 // leave reports that states which were true have ended with the robot's going
 // away, and begins all policies anew.
 func (s *Session) leave() {
+	s.supplied = supplied{}
 	s.endConnection()
 	s.found = s.found[:0]
 	for e, st := range s.states {

@@ -167,6 +167,7 @@ func (s *Session) testTick(a *view.Arrival) {
 		}
 		s.watchers(int(view.KindNearest), a)
 	}
+	s.reviewFailures(a)
 	for _, e := range s.sure {
 		if s.tests(e.sub, a) {
 			s.found = append(s.found, found{e.key, e, true})

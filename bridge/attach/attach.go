@@ -68,13 +68,19 @@ type Outbox interface {
 	Flush()
 	// Send sends any other message: a pointer to one of protocol's structs
 	// (*protocol.Welcome, *protocol.Subscribed, *protocol.Gap,
-	// *protocol.Robot, *protocol.Reply, *protocol.Heartbeat,
+	// *protocol.Robot, *protocol.Blind, *protocol.Reply, *protocol.Heartbeat,
 	// *protocol.Error), or a Said, which must not change any more. Op need not be
 	// set. Of heartbeats that wait only the newest is sent.
 	Send(m any)
 	// Close closes the connection after what was enqueued before has been
 	// written, as far as the client still reads. "" is a normal end.
 	Close(code protocol.Code, reason string)
+}
+
+// PacedOutbox is an Outbox that knows whether its client keeps up.
+type PacedOutbox interface {
+	// Roomy reports whether few messages wait. A message that can be put off should be otherwise.
+	Roomy() bool
 }
 
 // Dialect is a protocol that clients speak over a WebSocket.

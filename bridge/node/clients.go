@@ -15,7 +15,7 @@ import (
 func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 	c := overlay.Conn(n.lastConn.Add(1))
 	n.connsMu.Lock()
-	n.conns[c] = &conn{out: out, remote: remote}
+	n.conns[c] = &conn{id: c, out: out, remote: remote}
 	n.connsMu.Unlock()
 	return uint64(c)
 }
@@ -24,6 +24,9 @@ func (n *Node) Connect(out attach.Outbox, remote string) uint64 {
 func (n *Node) Disconnect(c uint64, how attach.Ending) {
 	n.queue.must(item{in: &overlay.Disconnected{Conn: overlay.Conn(c), Closed: how.Closed, Goodbye: how.Goodbye}})
 	n.closeFeed(n.conn(overlay.Conn(c)))
+	if found := n.conn(overlay.Conn(c)); found != nil {
+		n.blindness.edit(found, func(e *blindEdits) { e.gone = true })
+	}
 	n.connsMu.Lock()
 	delete(n.conns, overlay.Conn(c))
 	n.connsMu.Unlock()
@@ -61,7 +64,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 	if m.Session == "" { // a resuming client has been warned, and should not wait
 		n.learnOdometry(ctx, compiled...)
 	}
-	return n.queue.post(ctx, item{in: in, compiled: compiled})
+	return n.queue.post(ctx, item{in: in, compiled: compiled, repeat: m.Blind})
 }
 
 // seen returns the patterns of the robots that a grant lets be seen: nil means

@@ -141,6 +141,8 @@ type Subscription struct {
 	Matching int        `json:"matching"`         // robots that matched when it was installed
 	Failed   bool       `json:"failed,omitempty"`
 	Sequence []Sequence `json:"sequences"`
+
+	Blind *BlindSummary `json:"blind,omitempty"` // nil: it lacks no input, or its client is away
 }
 
 // Sequence is how far one client's notifications of one source have come.
@@ -494,7 +496,7 @@ func (n *Node) listSubscriptions(ctx context.Context, grant attach.Grant) ([]Sub
 		for _, s := range c.Subscriptions {
 			out = append(out, Subscription{
 				Client: c.Client, Subscription: s.Subscription.Subscription, Broker: string(n.config.Overlay.ID), Attached: c.Attached, Remote: remote,
-				Matching: s.Robots, Failed: s.Failed, Sequence: sequences(c.Sources),
+				Matching: s.Robots, Failed: s.Failed, Sequence: sequences(c.Sources), Blind: n.blindness.summary(c, s.ID),
 			})
 		}
 	}

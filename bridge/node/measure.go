@@ -71,6 +71,7 @@ func (n *Node) measure(to *metric.Set) {
 		families = append(families, f.family)
 	}
 	to.Add(n.figures, families...)
+	to.Add(n.blindness.figures, blindSubscriptions, blindRobots)
 }
 
 // figures returns the state machine's present figures; a broker that does

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/blind"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -30,6 +31,7 @@ type question struct {
 	Token   string    `json:"token,omitempty"`
 
 	Publishing *publishQuestion `json:"publishing,omitempty"`
+	Supplies   *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
 }
 
 // askBroker has another broker answer a question, the one that reads the robot if
@@ -92,6 +94,7 @@ func (n *Node) asked(a *overlay.Asked) {
 
 // refused takes what has become of a robot's name in the network.
 func (n *Node) refused(r *overlay.RobotRefused) {
+	defer n.supplies.events.Add(1)
 	n.names.Store(r.Robot, r)
 	switch {
 	case r.Fleet: // the fleet tells of what moves
@@ -131,6 +134,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
+	}
+	if q.Supplies != nil {
+		return n.answerSupplies(ctx, *q.Supplies)
 	}
 	if q.Publishing != nil {
 		result, err := n.answerPublishing(ctx, q.Publishing)

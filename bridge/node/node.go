@@ -17,6 +17,7 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/clock"
+	"callboard/bridge/few"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -49,6 +50,7 @@ type item struct {
 	piece    *shadow.Piece             // with together: what the session has done
 	robot    string                    // that they are of
 	decoded  overlay.Instant           // when it was decoded from Player's bytes
+	repeat   bool                      // with a hello: see protocol.Hello.Blind
 	ask      func()                    // instead of in: a question to the state machine
 }
 
@@ -113,6 +115,8 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
+	supplies     supplies
+	blindness    blindness
 	publishing   publishing
 	commands     commands
 	backpressure backpressure
@@ -121,6 +125,7 @@ type Node struct {
 
 // conn is a client's connection.
 type conn struct {
+	id     overlay.Conn
 	out    attach.Outbox
 	remote string
 	grant  attach.Grant // set by Hello, in the connection's goroutine
@@ -128,6 +133,9 @@ type conn struct {
 
 	feed     *feed // of that goroutine too; nil until it publishes
 	warnings warnings
+
+	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
+	gone     bool                       // it has ended; under blindness.editsMu
 }
 
 // New makes a node. Attach gives it its robots, Run runs it.
@@ -167,6 +175,7 @@ func New(c Config) (*Node, error) {
 		owed:       owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}},
 	}
 	n.store(c.Store)
+	n.blindness.init(c.Matcher, broker)
 	n.rests.Store(c.Sides != nil)
 	if m := c.Overlay.Memory; m > 0 {
 		n.queue.maxBytes = int(max(m/16, minQueue))
@@ -239,6 +248,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.fetchPoses(beside) })
 	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.runPublishing(beside) })
+	n.running.Go(func() { n.watchBlindness(beside) })
 	defer stop()
 	var record <-chan time.Time
 	if n.terms != nil && n.config.Recorder != nil {
@@ -554,6 +564,7 @@ func (n *Node) do(out overlay.Output, now bool) {
 	case *overlay.Send:
 		if c := n.conn(o.Conn); c != nil {
 			c.out.Send(n.addWarnings(c.warnings, n.termed(o.Message)))
+			n.noteSent(c, o.Message)
 		}
 	case *overlay.Heartbeat:
 		o.Message.Term = n.term

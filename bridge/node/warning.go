@@ -26,24 +26,26 @@ func (n *Node) noteWarnings(it *item) {
 	switch in := it.in.(type) {
 	case *overlay.Hello:
 		for i, sub := range in.Subscriptions {
-			n.noteWarning(in.Conn, sub, it.compiled[i])
+			n.noteWarning(in.Conn, sub, it.compiled[i], it.repeat)
 		}
 	case *overlay.Subscribe:
-		n.noteWarning(in.Conn, in.Subscription, it.compiled[0])
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
 	case *overlay.Update:
-		n.noteWarning(in.Conn, in.Subscription, it.compiled[0])
+		n.noteWarning(in.Conn, in.Subscription, it.compiled[0], false)
 	case *overlay.Unsubscribe:
 		if c := n.conn(in.Conn); c != nil {
 			delete(c.warnings, in.ID)
+			n.untrack(c, in.ID)
 		}
 	}
 }
 
-func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription) {
+func (n *Node) noteWarning(from overlay.Conn, sub *overlay.Subscription, program *subscribe.Subscription, repeat bool) {
 	c := n.conn(from)
 	if current, ok := n.broker.Subscription(from, sub.ID); c == nil || !ok || current.Hash() != sub.Hash() {
 		return // refused
 	}
+	c.accept(program, repeat)
 	if len(program.Warnings()) == 0 && len(program.CustomFields()) == 0 && !program.UsesWorldFrame() && !program.UsesProximity() {
 		delete(c.warnings, sub.ID)
 		return

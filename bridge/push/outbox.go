@@ -13,6 +13,7 @@ import (
 // bounds those).
 const (
 	roomyBelow = 256     // the client's next message is read when fewer wait
+	pacedBelow = 16      // messages that can be put off are sent when fewer wait
 	maxReplies = 1 << 17 // more, and the connection is closed: nobody reads them
 )
 
@@ -299,6 +300,13 @@ func (o *outbox) stop() {
 	o.mu.Unlock()
 	close(o.done)
 	signal(o.room)
+}
+
+// Roomy implements attach.PacedOutbox. It is stricter than roomy, because those messages are large.
+func (o *outbox) Roomy() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.replies < pacedBelow
 }
 
 // roomy reports whether the client's next message may be read.

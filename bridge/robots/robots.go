@@ -145,6 +145,8 @@ type Robots struct {
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
 
+	supplyChanges atomic.Uint64
+
 	ledger    ledger
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow

@@ -215,6 +215,8 @@ func named(event callboard.Event) (string, any) {
 		return "gap", e.Gap
 	case *callboard.Robot:
 		return "robot", e.Robot
+	case *callboard.Blind:
+		return "blind", e.Blind
 	case *callboard.Resubscribed:
 		return "resubscribed", e.Subscribed
 	case *callboard.Failure:

@@ -110,6 +110,7 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		hello.Belief = c.reportBelief()
 	}
 	hello.Subscriptions = c.confirmed()
+	hello.Blind = len(hello.Subscriptions) > 0
 	for _, s := range hello.Subscriptions {
 		conn.resuming[s.ID] = true
 	}

@@ -201,6 +201,14 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 		if err = decode(text, &s, checkSeen); err == nil {
 			err = c.locked(conn, func() error { return c.takeSeen(conn, s) })
 		}
+	case protocol.OpBlind:
+		var b protocol.Blind
+		if err = decode(text, &b, checkBlind); err == nil {
+			size := len(text)
+			err = c.locked(conn, func() error {
+				return c.settle(func() { c.takeBlind(conn, b, size) })
+			})
+		}
 	case protocol.OpSubscribed:
 		var s protocol.Subscribed
 		if err = decode(text, &s, checkSubscribed); err == nil {

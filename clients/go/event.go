@@ -15,8 +15,8 @@ type (
 	Command      = protocol.Command      // for a robot
 )
 
-// Event is what a client delivers: *Notification, *Gap, *Robot, *Failure,
-// *Fault, *Resubscribed, *Attached, *HandedOver, *Stayed or *Detached.
+// Event is what a client delivers: *Notification, *Gap, *Robot, *Blind,
+// *Failure, *Fault, *Resubscribed, *Attached, *HandedOver, *Stayed or *Detached.
 type Event interface{ event() }
 
 // Notification is a reading that matched. Seq is the last one given + 1 +

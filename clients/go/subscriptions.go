@@ -45,6 +45,7 @@ type entry struct {
 	current   Subscription // as the broker last confirmed it
 	confirmed bool
 	op        *op
+	blind     []BlindCause
 }
 
 // ending reports whether the program has unsubscribed.

@@ -33,6 +33,8 @@ export interface Publication {
   index?: number;
   /** s. Default: that of the robot's latest Player reading, else the broker's clock. */
   time?: number;
+  /** The world that a new robot joins. Default: the only world, if there is just one. */
+  world?: string;
   /** Fields, named as in notifications. NaN and Infinity are sent as null. -Infinity is an error. */
   reading: object;
 }
@@ -102,6 +104,24 @@ export interface Fault {
   reason: string;
 }
 
+/** A missing input and the robots that lack it. */
+export interface BlindCause {
+  /** no_device, no_reading, silent, away, no_pose, other_robot or failed. A newer broker may have more. */
+  cause: string;
+  /** The interface, device, field, other robot or error; "" if the cause needs none. */
+  of: string;
+  /** For people, such as "no bumper". */
+  message: string;
+  robots: string[];
+}
+
+/** The robots for which some subscriptions lack an input have changed. causes is their whole new state; empty: they lack nothing. */
+export interface Blind {
+  type: "blind";
+  ids: string[];
+  causes: BlindCause[];
+}
+
 /** A subscription is in force again after a resume. */
 export interface Resubscribed {
   type: "resubscribed";
@@ -135,7 +155,7 @@ export interface Detached {
   error: CallboardError;
 }
 
-export type Event = Notification | Gap | Robot | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
+export type Event = Notification | Gap | Robot | Blind | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
 
 /** How the connection is. It ends with the last three; connect() begins again. */
 export type Status =
@@ -231,7 +251,7 @@ export interface Config {
 /** What a subscription's owner wants to hear besides the client's events. Promises are waited for. */
 export interface Handlers {
   notify?(notification: Notification, match: Match): unknown;
-  /** After each answer of a broker: sources, robots and warning are new. */
+  /** After each answer of a broker: sources, robots and warning are new. Also when blind has changed. */
   changed?(subscription: Subscription): void;
   /** What the broker says later on. */
   error?(error: CallboardError, ended: boolean): void;
@@ -248,6 +268,8 @@ export class Subscription {
   readonly robots: number;
   /** Nobody has registered what it asks for. */
   readonly warning: string;
+  /** The robots for which it lacks an input, as the broker last reported them. */
+  readonly blind: BlindCause[];
   /** Changes what is given; nothing missed, nothing twice. A bad update changes nothing. */
   update(changes: Partial<Omit<Spec, "id">>): Promise<Subscription>;
   unsubscribe(): Promise<null>;

@@ -77,6 +77,10 @@ const fields = {
     ["since", "a number", number],
     ["seen", "an object of positive integers", versions],
   ],
+  blind: [
+    ["ids", "a list of strings", (v) => list(v, text)],
+    ["causes", "a list of objects with cause and robots", (v) => list(v, (c) => object(c) && text(c.cause) && string(c.of) && string(c.message) && list(c.robots, text))],
+  ],
   seen: [
     ["seen", "an object of positive integers", versions],
     ["incarnations", "an object of positive integers by source", (v) => versions(v) && Object.keys(v ?? {}).every(text)],

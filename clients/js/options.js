@@ -103,7 +103,7 @@ export const shapes = {
   velocity: { call: "step.velocity", rules: { robot: string, forward: finite, sideways: finite, turn: finite }, required: ["robot", "forward", "sideways", "turn"] },
   publish: {
     call: "publish", required: ["robot", "reading"],
-    rules: { robot: string, interface: choice("custom", "laser", "sonar", "position", "power"), index, time: seconds, reading: plain },
+    rules: { robot: string, interface: choice("custom", "laser", "sonar", "position", "power"), index, time: seconds, world: string, reading: plain },
   },
   publishOptions: { call: "publish options", rules: { confirm: boolean, signal } },
   startPublishOptions: { call: "startPublish options", rules: { signal } },
@@ -114,7 +114,7 @@ export const shapes = {
   on: {
     call: "on", local: true, required: ["type", "handler"],
     rules: {
-      type: choice("notification", "gap", "robot", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status", "state", "notify", "error"),
+      type: choice("notification", "gap", "robot", "blind", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status", "state", "notify", "error"),
       handler: rule("a function", (v) => typeof v === "function"),
     },
   },

@@ -128,7 +128,7 @@ export class Session {
     const term = this.terms.of(url);
     return {
       op: "hello", clock: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
-      ...(subscriptions.length > 0 && { subscriptions }), ...(tasks.length > 0 && { tasks }),
+      ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }),
     };
   }
 
@@ -254,6 +254,7 @@ export class Session {
       case "subscribed": return this.#subscribed(m, size);
       case "gap": return this.#gapped(m, size);
       case "robot": return this.#robot(m, size);
+      case "blind": return this.#blind(m, size);
       case "seen": return this.#seen(m);
       case "reply": return this.#replied(m);
       case "error": return this.#failed(new CallboardError(m), size);
@@ -335,6 +336,20 @@ export class Session {
     for (const source of m.sources ?? []) this.#sequences.of(source);
     if (this.subscriptions.get(m.id)?.subscribed(m)) this.#push({ event: Object.assign(m, { type: "resubscribed" }), size });
     this.save();
+  }
+
+  /**
+   * Reports a state for those subscriptions that had another.
+   * @param {{ids?: string[], causes?: import("./callboard.js").BlindCause[]}} m
+   * @param {number} size
+   */
+  #blind(m, size) {
+    const causes = (m.causes ?? []).map((c) => ({ cause: c.cause, of: c.of ?? "", message: c.message ?? "", robots: c.robots ?? [] }));
+    const state = JSON.stringify(causes);
+    const changed = (m.ids ?? []).map((id) => this.subscriptions.get(id)).filter((s) => s?.confirmed && !s.ending && JSON.stringify(s.blind) !== state);
+    if (changed.length === 0) return;
+    if (this.#queue.fits(size)) for (const s of changed) s.blinded(causes); // first, for it may be handled at once
+    this.#push({ event: { type: "blind", ids: changed.map((s) => s.id), causes }, size });
   }
 
   #robot(m, size) {

@@ -10,6 +10,8 @@ export class Subscription {
   sources = []; // that it is in force at
   robots = 0; // that match its patterns and have what its condition names
   warning = "";
+  /** @type {import("./callboard.js").BlindCause[]} */
+  blind = [];
   #handlers;
   #session;
   #change = null; // {kind, changes, sent, done, resolve, reject}: what the broker has not answered
@@ -91,6 +93,12 @@ export class Subscription {
     }
     if (this.#handlers.changed) guarded(this.#handlers.changed, this);
     return !answers;
+  }
+
+  /** @param {import("./callboard.js").BlindCause[]} causes */
+  blinded(causes) {
+    this.blind = causes;
+    if (this.#handlers.changed) guarded(this.#handlers.changed, this);
   }
 
   notified(notification, match) {

@@ -37,6 +37,8 @@ func Operation(m any) string {
 		return OpGap
 	case *Robot:
 		return OpRobot
+	case *Blind:
+		return OpBlind
 	case *Seen:
 		return OpSeen
 	case *Reply:

@@ -146,6 +146,8 @@ type Hello struct {
 	Tasks []string `json:"tasks,omitempty"`
 	// Clock asks for the connection's clock in Welcome and Heartbeat.
 	Clock bool `json:"clock,omitempty"`
+	// Blind asks for a Blind for each of Subscriptions, even for those that lack nothing.
+	Blind bool `json:"blind,omitempty"`
 }
 
 // Subscribe asks for notifications.

@@ -59,3 +59,12 @@ func (c *Custom) appendFields(dst []byte) []byte {
 	}
 	return dst
 }
+
+// Names yields the names of the fields.
+func (c *Custom) Names(yield func(string) bool) {
+	for i := range c.fields {
+		if !yield(c.fields[i].Name) {
+			return
+		}
+	}
+}

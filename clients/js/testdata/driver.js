@@ -19,7 +19,7 @@ const client = new Client({
 });
 
 let held = null; // {promise, release}
-const names = ["notification", "gap", "robot", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
+const names = ["notification", "gap", "robot", "blind", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
 for (const name of names) {
   client.on(name, ({ type, error, ...fields }) => {
     print({ event: type, ...fields });

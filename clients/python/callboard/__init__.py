@@ -25,6 +25,8 @@ from .client import Client
 from .errors import CallboardError
 from .events import (
     Attached,
+    Blind,
+    BlindCause,
     Detached,
     Event,
     Failure,
@@ -46,6 +48,8 @@ from .serve import Server, Task
 
 __all__ = [
     "Attached",
+    "Blind",
+    "BlindCause",
     "Blobfinder",
     "Broker",
     "Bumper",

@@ -23,7 +23,7 @@ from typing import Any, Callable, Coroutine, Self, TypeVar
 from . import client as asynchronous
 from . import serve as asynchronous_serve
 from .errors import CallboardError, closed
-from .events import Event, State, Subscribed
+from .events import BlindCause, Event, State, Subscribed
 from .lockstep import Step
 from .options import checked
 
@@ -106,6 +106,9 @@ class Client:
 
     def state(self) -> State:
         return self._client.state()
+
+    def blind(self, id: str) -> list[BlindCause]:
+        return self._client.blind(id)
 
     def subscribe(self, id: str, condition: str, **options: Any) -> Subscribed:
         return self._do(self._client.subscribe(id, condition, **options))

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any, Callable, Self, cast
 
 from .errors import CallboardError, closed
-from .events import Event, State, Subscribed
+from .events import BlindCause, Event, State, Subscribed
 from .lockstep import Step, Steps
 from .options import checked
 from .queue import Item, Queue
@@ -190,6 +190,11 @@ class Client:
         """Returns what a later program needs to go on from here."""
         return self._session.state()
 
+    def blind(self, id: str) -> list[BlindCause]:
+        """Returns the robots for which a subscription lacks an input, as the broker last reported them."""
+        s = self._session.subscriptions.get(id)
+        return list(s.blind) if s else []
+
     def _open(self) -> None:
         if self._over.is_set():
             raise self._error or closed()
@@ -273,7 +278,15 @@ class Client:
 
     @checked
     async def publish(
-        self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, confirm: bool = True
+        self,
+        robot: str,
+        reading: Mapping[str, Any],
+        *,
+        interface: str = "custom",
+        index: int | None = None,
+        time: float | None = None,
+        world: str | None = None,
+        confirm: bool = True,
     ) -> None:
         """Sends a reading, and returns once the broker has tested it.
 
@@ -284,17 +297,18 @@ class Client:
 
         interface is custom, laser, sonar, position or power. time defaults to that of the
         robot's latest Player reading, else the broker's clock. NaN and inf are sent as
-        null. -inf is an error.
+        null. -inf is an error. world places a new robot; it defaults to the only world, if
+        there is just one.
         """
-        result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), confirm)
+        result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), confirm)
         await result
 
     @checked
     async def start_publish(
-        self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None
+        self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, world: str | None = None
     ) -> asyncio.Future[None]:
         """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
-        return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time), True)
+        return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), True)
 
     @checked
     async def request(

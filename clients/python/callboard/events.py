@@ -81,6 +81,24 @@ class Robot:
 
 
 @dataclass(slots=True)
+class BlindCause:
+    """A missing input and the robots that lack it."""
+
+    cause: str  # no_device, no_reading, silent, away, no_pose, other_robot or failed; a newer broker may have more
+    of: str  # the interface, device, field, other robot or error; "" if the cause needs none
+    message: str  # for people, such as "no bumper"
+    robots: list[str]
+
+
+@dataclass(slots=True)
+class Blind:
+    """The robots for which some subscriptions lack an input have changed. causes is their whole new state; empty: they lack nothing."""
+
+    ids: list[str]
+    causes: list[BlindCause]
+
+
+@dataclass(slots=True)
 class Failure:
     """An error that the broker reports later on. ended: the subscription is no more."""
 
@@ -148,4 +166,4 @@ class Stepped:
     errors: list[dict[str, Any]]
 
 
-Event = Union[Notification, Gap, Robot, Failure, Fault, Resubscribed, Attached, Stayed, Detached]
+Event = Union[Notification, Gap, Robot, Blind, Failure, Fault, Resubscribed, Attached, Stayed, Detached]

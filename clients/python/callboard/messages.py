@@ -85,6 +85,10 @@ def _broker(v: Any) -> bool:
     return isinstance(v, dict) and _string(v.get("id")) and _string(v.get("url"))
 
 
+def _blind_cause(v: Any) -> bool:
+    return isinstance(v, dict) and _text(v.get("cause")) and _string(v.get("of")) and _string(v.get("message")) and _list(v.get("robots"), _text)
+
+
 def _from_one(v: Any) -> bool:
     return whole(v, 1)
 
@@ -142,6 +146,10 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("lost", "a non-negative integer", _maybe_whole),
         ("since", "a number", _maybe_number),
         ("seen", "an object of positive integers", _versions),
+    ],
+    "blind": [
+        ("ids", "a list of strings", lambda v: _list(v, _text)),
+        ("causes", "a list of objects with cause and robots", lambda v: _list(v, _blind_cause)),
     ],
     "seen": [
         ("seen", "an object of positive integers", _versions),

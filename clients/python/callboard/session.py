@@ -12,7 +12,7 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import Attached, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .events import Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .identity import Identity
 from .messages import Message, check_size, malformed, read
 from .publish import Publisher
@@ -120,7 +120,7 @@ class Session:
         if self._config.token:
             message["token"] = self._config.token
         if confirmed := self._confirmed():
-            message["subscriptions"] = confirmed
+            message |= {"subscriptions": confirmed, "blind": True}
         if self.client and (words := [*self.tasks.words(), *self.servers.words()]):
             message["tasks"] = words
         if term := self.terms.of(connection.url):
@@ -265,6 +265,7 @@ class Session:
                 "subscribed": self._subscribed,
                 "gap": self._gapped,
                 "robot": self._robot,
+                "blind": self._blind,
                 "seen": self._seen,
                 "reply": self._replied,
                 "error": self._failed,
@@ -344,6 +345,15 @@ class Session:
             return
         s.listed = False  # it answers the hello, not an update that follows it
         self._push(Item(Resubscribed(*fields), size))
+
+    def _blind(self, m: Message, size: int) -> None:
+        """Reports a state for those subscriptions that had another."""
+        causes = [BlindCause(c["cause"], c.get("of") or "", c.get("message") or "", c.get("robots") or []) for c in m.get("causes") or []]
+        changed = [s for id in m.get("ids") or [] if (s := self.subscriptions.get(id)) and s.confirmed and not s.ending and s.blind != causes]
+        if changed:
+            self._push(Item(Blind([s.id for s in changed], causes), size))
+        for s in changed:
+            s.blind = causes
 
     def _robot(self, m: Message, size: int) -> None:
         item = Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size)

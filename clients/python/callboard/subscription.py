@@ -6,7 +6,7 @@ import asyncio
 from dataclasses import dataclass
 from typing import Any
 
-from .events import Subscribed
+from .events import BlindCause, Subscribed
 
 
 @dataclass(slots=True)
@@ -25,6 +25,7 @@ class Subscription:
         self.confirmed = False  # the broker's session has it
         self.listed = False  # a hello has listed it and is not answered yet
         self.change: Change | None = None
+        self.blind: list[BlindCause] = []
 
     @property
     def id(self) -> str:

@@ -153,7 +153,7 @@ func (p peer) say(message string) string {
 	}
 	for {
 		switch m := p.read(); m["op"] {
-		case protocol.OpHeartbeat, protocol.OpNotify, protocol.OpRobot, protocol.OpSeen:
+		case protocol.OpHeartbeat, protocol.OpNotify, protocol.OpRobot, protocol.OpSeen, protocol.OpBlind:
 		case protocol.OpWelcome:
 			return "welcome"
 		default:

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/player"
@@ -75,6 +76,7 @@ type Controller struct {
 	robots   []*robot
 	byName   map[string]*robot
 	refusals refusals
+	blind    *node.LocalBlindness
 	now      time.Duration // simulated
 
 	clients  map[overlay.Conn]*client
@@ -109,12 +111,13 @@ func open(cfg Config) (*Controller, error) {
 		return nil, err
 	}
 	c := &Controller{
-		config: cfg, matcher: matcher, offline: matcher.NewOffline(),
+		config: cfg, matcher: matcher, offline: matcher.NewOffline(), blind: node.NewLocalBlindness(matcher),
 		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
 	}
 	for i, name := range cfg.Stepper.Robots() {
 		r := &robot{name: name, devices: cfg.Stepper.Devices(i)}
-		r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: cfg.World, Initial: true, Emit: c.notify, Failed: c.failed})
+		r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: cfg.World, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted})
+		c.blind.Add(name, r.session)
 		r.session.Up(cfg.Stepper.Devices(i))
 		c.robots, c.byName[name] = append(c.robots, r), r
 		var settings config.Robot
@@ -187,6 +190,7 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.refusals.advance(now, last)
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
 	c.stepped.Step++
+	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[overlay.Conn(conn)].out.Send(m) })
 	c.stepper.out.Send(new(c.stepped))
 	c.stepped.Errors, c.stepping = nil, false
 	c.stepCall.done <- nil

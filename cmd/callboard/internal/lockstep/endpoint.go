@@ -104,6 +104,7 @@ func (e *endpoint) Connect(out attach.Outbox, _ string) uint64 {
 func (e *endpoint) Disconnect(conn uint64, how attach.Ending) {
 	_ = e.with(conn, func(from *client) error {
 		e.controller.input(from, &overlay.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
+		e.controller.blind.Disconnect(conn)
 		delete(e.controller.clients, from.conn)
 		return nil
 	})
@@ -125,7 +126,11 @@ func (e *endpoint) Update(_ context.Context, conn uint64, m protocol.Update) err
 }
 
 func (e *endpoint) Unsubscribe(_ context.Context, conn uint64, m protocol.Unsubscribe) error {
-	return e.input(conn, &overlay.Unsubscribe{Conn: overlay.Conn(conn), ID: m.ID})
+	return e.with(conn, func(from *client) error {
+		e.controller.blind.Remove(conn, m.ID)
+		e.controller.input(from, &overlay.Unsubscribe{Conn: from.conn, ID: m.ID})
+		return nil
+	})
 }
 
 func (e *endpoint) Ack(_ context.Context, conn uint64, m protocol.Ack) error {

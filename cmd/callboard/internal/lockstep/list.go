@@ -26,6 +26,7 @@ func (c *Controller) list(what string) any {
 			for _, s := range client.Subscriptions {
 				all = append(all, node.Subscription{
 					Client: client.Client, Subscription: s.Subscription.Subscription, Broker: source, Attached: true, Matching: s.Robots, Sequence: []node.Sequence{},
+					Blind: c.blind.Summary(uint64(client.Conn), s.ID),
 				})
 			}
 		}

@@ -100,6 +100,7 @@ func (c *Controller) send(to *client, message any) {
 		if m.Warning = to.warning(m); len(m.Sources) > 0 {
 			to.sequence = m.Sources[0]
 		}
+		c.track(to, m.ID)
 	}
 	c.refusals.note(message)
 	to.out.Send(message)

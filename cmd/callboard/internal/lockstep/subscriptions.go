@@ -78,6 +78,15 @@ func (c *Controller) update(from *client, m protocol.Update) error {
 	return nil
 }
 
+// track reports a subscription's blindness from now on. One that no robot can match is not installed.
+func (c *Controller) track(of *client, id string) {
+	if current, found := c.overlay.Subscription(of.conn, id); found {
+		if s, refused := c.matcher.Compile(current.Subscription); refused == nil {
+			c.blind.Put(c.now, uint64(of.conn), s, false)
+		}
+	}
+}
+
 // install applies a change that the overlay has accepted from a client.
 func (c *Controller) install(from *client, in *overlay.Install) *overlay.Installed {
 	key := subscribe.Key(in.Handle)

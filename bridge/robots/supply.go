@@ -1,0 +1,60 @@
+package robots
+
+import (
+	"callboard/bridge/internal/blind"
+	"callboard/player"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// SupplyChanges counts the readings and descriptions that may have changed Supplies. So may
+// each Event.
+func (r *Robots) SupplyChanges() uint64 { return r.supplyChanges.Load() }
+
+func (r *Robots) sighted(view.Sight) { r.supplyChanges.Add(1) }
+
+// Supplies returns what each robot supplies to conditions. It waits for readings that are
+// being tested.
+func (r *Robots) Supplies() []blind.Robot {
+	all := r.now()
+	out := make([]blind.Robot, len(all.names))
+	for i, name := range all.names {
+		out[i] = all.byName[name].supply()
+	}
+	return out
+}
+
+func (r *robot) supply() blind.Robot {
+	s := r.session
+	s.testing.Lock()
+	defer s.testing.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	out := blind.Robot{Name: r.name, World: s.server.World, Supply: r.matching.Supply(), Away: r.state != protocol.RobotUp, Silent: r.mute}
+	out.Starting = s.now()-r.since < blind.Allowance.Seconds() && !out.Silent && (!out.Away || r.matching.Stats().Readings == 0)
+	return out
+}
+
+// ListedSupply returns what a listed robot supplies, as far as its devices show. A broker of
+// release ddb30a9 reports no more.
+func ListedSupply(r Robot) blind.Robot {
+	var devices []*player.Device
+	silent := map[string]bool{}
+	for _, listed := range r.Devices {
+		if d := listed.Device(); d != nil {
+			if d.Interf == player.InterfaceRanger { // lists lack it, and a ranger needs one
+				d.Config = &player.RangerConfig{}
+			}
+			devices, silent[d.Addr.String()] = append(devices, d), listed.Silent != 0
+		}
+	}
+	roles := view.NewRobot(func(*view.Arrival) {})
+	roles.Up(devices)
+	sources := roles.Sight().Devices
+	for i := range sources {
+		sources[i].Read, sources[i].Silent = true, silent[sources[i].Name]
+	}
+	out := blind.Robot{Name: r.Robot, World: r.World, AnyWorld: true, Away: r.State != protocol.RobotUp}
+	out.Devices = sources
+	return out
+}
