@@ -66,6 +66,7 @@ func TestPage(t *testing.T) {
 		"a robot's panel":                testPanel,
 		"completion":                     testCompletion,
 		"a draft":                        testDraft,
+		"blind":                          testBlind,
 		"warnings":                       testWarnings,
 		"proximity":                      testProximity,
 		"published readings":             testPublished,

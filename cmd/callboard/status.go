@@ -200,6 +200,9 @@ func (p *program) printStatus(l lists, show shown) error {
 		parts = []part{{"broker", "Brokers", brokerTable(n.brokers)}, {"link", "Links", linkTable(n.brokers, now)},
 			parts[0], {"queue", "Queues", queueTable(n.brokers)}, {"client", "Clients", clientTable(clients)}, parts[1]}
 	}
+	if blind := blindTable(n.subscriptions); len(blind.rows) > 0 {
+		parts = append(parts, part{"blind", "Blind", blind})
+	}
 	if poses := poseTable(n.robots); len(poses.rows) > 0 {
 		parts = append(parts, part{"pose", "Poses", poses})
 	}

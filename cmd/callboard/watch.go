@@ -29,7 +29,8 @@ func (p *program) watch() command {
 		name: "watch", summary: "subscribe to a condition and print its notifications", args: "CONDITION",
 		about: `Prints a line for each reading that matches the condition: the robot, the device,
 the time in seconds, and the main values or those chosen with --select. Other events,
-such as a disconnected robot or lost notifications, are reported on stderr.
+such as a disconnected robot, lost notifications or a robot for which the condition
+is blind (it lacks an input), are reported on stderr.
 
 If the connection fails, watch resumes at another broker (from --broker or learned
 from the network) or waits, without missing or duplicating notifications. It also
@@ -155,6 +156,7 @@ type watcher struct {
 	most         int           // notifications; 0: no end
 	timeout      time.Duration // 0: none
 	printed      int
+	blind        []callboard.BlindCause
 	failure      error // why printing ended
 
 	broker  string // that it hangs on, or did last
@@ -303,6 +305,11 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	case *callboard.Robot:
 		e.Seen = nil // the library's business
 		w.note("%s", safetext.Line(robotState(e)))
+	case *callboard.Blind:
+		for _, line := range blindChanges(w.blind, e.Causes) {
+			w.note("%s", safetext.Line(line))
+		}
+		w.blind = e.Causes
 	case *callboard.Failure:
 		w.note("%s", e.Error.Error())
 		if e.Ended {

@@ -1,4 +1,5 @@
 import { byId, h, icon, setText } from "./dom.js";
+import { showBlind } from "./blind.js";
 import { coloured } from "./condition.js";
 import { count, rate } from "./format.js";
 import { text } from "./text.js";
@@ -47,6 +48,7 @@ export class Cards {
       robots: h("span", { class: "card-robots" }),
       chart: chart(),
       flood: h("p", { class: "card-flood" }),
+      blind: h("ul", { class: "blind", "aria-live": "polite" }),
       problem: h("p", { class: "problem" }),
     };
     const button = (name, label, action) => h("button", { type: "button", class: "icon", title: label, "aria-label": `${label}: ${watch.spec.condition}`, onclick: action }, icon(name));
@@ -58,7 +60,7 @@ export class Cards {
           button("close", text.cards.unsubscribe, () => this.#remove(watch)))),
       parts.options,
       h("div", { class: "card-foot" }, h("span", { class: "card-counts" }, parts.count, parts.rate, parts.robots), parts.chart.svg),
-      parts.flood, parts.problem);
+      parts.flood, parts.blind, parts.problem);
     return { item, parts };
   }
 
@@ -70,6 +72,7 @@ export class Cards {
     const s = watch.subscription;
     setText(parts.robots, s ? text.cards.count(s.robots) : watch.problem || watch.flood ? "" : text.cards.waiting);
     parts.robots.title = text.cards.robots;
+    showBlind(parts.blind, s?.blind ?? watch.flood?.blind ?? []);
     const problem = watch.problem ? watch.problem.message : s?.warning ?? "";
     parts.problem.hidden = !problem;
     parts.problem.classList.toggle("warning", !watch.problem);

@@ -43,18 +43,18 @@ export class Floods {
     return this.#subscribe({ window, linger: 5 }, { ...slim(spec, this.#words), keep: "latest" }, notify, failed);
   }
 
-  /** Calls take(robot, holds) at first, and whenever that changes. */
-  states(spec, take, failed) {
+  /** Calls take(robot, holds) at first, and whenever that changes; likewise blind(causes), if given. */
+  states(spec, take, failed, blind) {
     const changes = { ...spec, trigger: "change", min_interval: 0.5, keep: "latest", select: { time: "time" } };
-    return this.#subscribe({ anonymous: true }, changes, (n, { state }) => { take(n.robot, state === true); }, failed);
+    return this.#subscribe({ anonymous: true }, changes, (n, { state }) => { take(n.robot, state === true); }, failed, (s) => blind?.(s.blind));
   }
 
-  #subscribe(config, spec, notify, failed) {
+  #subscribe(config, spec, notify, failed, changed) {
     const client = this.#client(config);
     let ended = false;
     const error = (e) => { if (!ended) failed(e); };
     client.connect();
-    client.subscribe(spec, { notify: (n, match) => (ended ? undefined : notify(n, match)), error }).catch(error);
+    client.subscribe(spec, { notify: (n, match) => (ended ? undefined : notify(n, match)), error, changed }).catch(error);
     return () => {
       ended = true;
       client.close();

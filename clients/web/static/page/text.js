@@ -76,6 +76,11 @@ export const text = {
     count: (n) => plural(n, "robot"),
     flood: (unshown, now) => `not shown: ${count(unshown)}${now === undefined ? "" : `. The condition holds for ${plural(now, "robot")} now; the list and timeline show a sample. Set Robots or Trigger under Options to see every notification.`}`,
   },
+  blind: {
+    title: "The condition lacks an input of these robots, so no notification does not mean that all is well.",
+    cause: (robots, more, message) => `Blind for ${robots.join(", ")}${more ? ` and ${count(more)} more` : ""}: ${message}`,
+    others: (n) => `Blind for ${count(n)} more, with other causes`,
+  },
   composer: {
     changing: "editing a subscription",
     moment: "One moment…",

@@ -48,7 +48,7 @@ class Watch {
   subscription = null; // while the broker has it
   problem = null; // why it has not, or what it said last
   removed = false;
-  flood = null; // {since, ends, holding} while only a sample of it is taken (flood.js)
+  flood = null; // {since, ends, holding, blind} while only a sample of it is taken (flood.js)
   unshown = 0; // notifications that were counted, and not taken
 
   constructor(spec, colour) {
@@ -168,9 +168,13 @@ export class Watches extends Emitter {
       holding[holds ? "add" : "delete"](robot);
       this.emit("holds", { watch, robot, holds });
     };
+    const blinded = (causes) => {
+      if (watch.flood) watch.flood.blind = causes;
+      this.emit("list");
+    };
     this.#leave(watch);
     watch.subscription = null;
-    watch.flood = { since: Date.now(), holding, ends: [this.#floods.sample(watch.spec, sample, failed), this.#floods.states(watch.spec, state, failed)] };
+    watch.flood = { since: Date.now(), holding, blind: [], ends: [this.#floods.sample(watch.spec, sample, failed), this.#floods.states(watch.spec, state, failed, blinded)] };
     this.emit("list");
   }
 

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"strconv"
+	"strings"
+
+	"callboard/bridge/node"
+)
+
+// blindTable lists why subscriptions are blind, one row for each cause.
+func blindTable(subscriptions []node.Subscription) table {
+	t := table{headings: []string{"CLIENT", "ID", "COUNT", "ROBOTS", "CAUSE"}, right: numbers(2), spare: []int{0}}
+	for _, s := range subscriptions {
+		for _, row := range blindRows(s.Blind) {
+			t.add(append([]string{dash(s.Client), s.ID}, row...)...)
+		}
+	}
+	t.sort()
+	return t
+}
+
+// blindRows returns the count, robots and message of each cause.
+func blindRows(s *node.BlindSummary) (rows [][]string) {
+	if s == nil {
+		return nil
+	}
+	left := s.Robots
+	for _, c := range s.Causes {
+		robots := strings.Join(c.Robots, ",")
+		if c.Count > len(c.Robots) {
+			robots += ",…"
+		}
+		rows, left = append(rows, []string{strconv.Itoa(c.Count), robots, c.Message}), left-c.Count
+	}
+	if left > 0 {
+		rows = append(rows, []string{strconv.Itoa(left), "…", "other causes"})
+	}
+	return rows
+}
