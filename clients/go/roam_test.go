@@ -29,7 +29,7 @@ func TestMove(t *testing.T) {
 		b := n["b"].accept()
 		hello := expect[protocol.Hello](b, protocol.OpHello)
 		want := protocol.Hello{
-			Op: protocol.OpHello, Clock: true, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
+			Op: protocol.OpHello, Clock: true, Blind: true, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
 			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{},
 			Belief: &protocol.Belief{Cursors: map[string]protocol.Cursor{"s1": {Seq: 3}}, Robots: map[string]string{"r0": "s1"}}, Away: &[]string{},
 		}
