@@ -90,7 +90,9 @@ func locationFix(b []byte, c *Context, p *iface.GPSData) []byte {
 	b = appendHead(b, c, c.Robot)
 	b = appendExact(append(b, `,"latitude":`...), float64(p.Latitude)/1e7)
 	b = appendExact(append(b, `,"longitude":`...), float64(p.Longitude)/1e7)
-	b = appendExact(append(b, `,"altitude":`...), float64(p.Altitude)/1e3)
+	if p.Altitude != iface.UnknownAltitude {
+		b = appendExact(append(b, `,"altitude":`...), float64(p.Altitude)/1e3)
+	}
 	h, v := finite(p.ErrHorz)*finite(p.ErrHorz), finite(p.ErrVert)*finite(p.ErrVert)
 	b = append(b, `,"position_covariance":[`...)
 	for i, x := range [9]float64{0: h, 4: h, 8: v} {

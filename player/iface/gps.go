@@ -12,7 +12,7 @@ type GPSData struct {
 	TimeUsec  uint32  // µs
 	Latitude  int32   // 1e-7 degrees
 	Longitude int32   // 1e-7 degrees
-	Altitude  int32   // mm
+	Altitude  int32   // mm, or UnknownAltitude
 	Speed     float64 // m/s
 	Course    float64 // rad
 	UTME      float64 // m

@@ -2,6 +2,9 @@ package iface
 
 import "math"
 
+// UnknownAltitude is the Altitude of a fix that has only a latitude and a longitude.
+const UnknownAltitude = math.MinInt32
+
 // HasFix reports whether the receiver knows its position.
 func (d *GPSData) HasFix() bool { return d.Quality != 0 }
 
@@ -11,7 +14,11 @@ func (d *GPSData) Coordinates() (latitude, longitude, altitude float64) {
 	if !d.HasFix() {
 		return math.NaN(), math.NaN(), math.NaN()
 	}
-	return float64(d.Latitude) / 1e7, float64(d.Longitude) / 1e7, float64(d.Altitude) / 1e3
+	altitude = math.NaN()
+	if d.Altitude != UnknownAltitude {
+		altitude = float64(d.Altitude) / 1e3
+	}
+	return float64(d.Latitude) / 1e7, float64(d.Longitude) / 1e7, altitude
 }
 
 // Measured returns the battery's values, with NaN for those that are unknown. The

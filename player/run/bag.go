@@ -40,6 +40,7 @@ type bag struct {
 	derived []*player.Device
 	world   string // "" without a floor plan
 	plan    func() (*World, error)
+	scaled  sync.Once // see findScales
 }
 
 type topicKey struct{ name, kind, encoding string }

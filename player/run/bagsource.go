@@ -24,6 +24,8 @@ type bagSource struct {
 	offset    int64 // estimated, in the bag's files
 	decoded   int64 // bytes of messages
 	out       Record
+
+	guesses []*problem.Problem // warnings that precede the first record
 }
 
 func newBagSource(b *bag, o Options) (*bagSource, error) {
@@ -31,7 +33,8 @@ func newBagSource(b *bag, o Options) (*bagSource, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &bagSource{tracker: newTracker(), bag: b, in: in, topics: b.choose(in, converted), converter: b.layout.NewConverter(o.Want)}
+	guesses := b.findScales(in)
+	s := &bagSource{guesses: guesses, tracker: newTracker(), bag: b, in: in, topics: b.choose(in, converted), converter: b.layout.NewConverter(o.Want)}
 	for _, d := range s.converter.Devices() {
 		r := s.robotNamed(d.Robot)
 		r.world, s.devices[place{addr: d.Addr}] = d.World, &tracked{robot: r, device: d}
@@ -40,6 +43,11 @@ func newBagSource(b *bag, o Options) (*bagSource, error) {
 }
 
 func (s *bagSource) next() (*Record, error) {
+	if len(s.guesses) > 0 {
+		p := s.guesses[0]
+		s.guesses = s.guesses[1:]
+		return nil, p
+	}
 	for s.given == len(s.readings) {
 		if err := s.read(); err != nil {
 			return nil, err

@@ -64,7 +64,7 @@ func (c *Converter) Convert(out []player.Reading, t *Topic, received int64, data
 		return c.transforms(out, t, received, &w)
 	}
 	d := c.devices[t]
-	m := w.sensor(t.interf, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
+	m := w.sensor(t, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
 	if w.err != nil {
 		return out, w.err
 	}

@@ -19,6 +19,7 @@ const (
 
 var interfaces = map[string]player.Interface{
 	"sensor_msgs/LaserScan":    player.InterfaceLaser,
+	multiEchoScan:              player.InterfaceLaser,
 	"nav_msgs/Odometry":        player.InterfacePosition2D,
 	"sensor_msgs/Range":        player.InterfaceSonar,
 	"sensor_msgs/Imu":          player.InterfaceIMU,
@@ -45,6 +46,8 @@ type Topic struct {
 	Use    Use
 	Reason string         // why it is skipped
 	Device *player.Device // of its readings, without a mount
+
+	percentage float32 // the highest that FindScale has seen
 
 	interf          player.Interface
 	namespace, tree string
@@ -192,7 +195,7 @@ func (l *Layout) Preview(t *Topic, received int64, data []byte) bool {
 		})
 		return true
 	}
-	switch m, s := w.sensor(t.interf, false), &t.sample; {
+	switch m, s := w.sensor(t, false), &t.sample; {
 	case w.err != nil || s.advances:
 	case !s.seen || s.first.stamp == 0:
 		m.frame, m.child, m.payload = slices.Clone(m.frame), slices.Clone(m.child), nil

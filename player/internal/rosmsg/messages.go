@@ -20,11 +20,11 @@ type message struct {
 
 // sensor decodes the message of a device. Unless whole is set, it skips the
 // ranges of a scan.
-func (w *wire) sensor(i player.Interface, whole bool) (m message) {
+func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	m.stamp, m.frame = w.header()
-	switch i {
+	switch t.interf {
 	case player.InterfaceLaser:
-		w.scan(&m, whole)
+		w.scan(&m, t.Type == multiEchoScan, whole)
 	case player.InterfacePosition2D:
 		w.odometry(&m)
 	case player.InterfaceSonar:
@@ -34,18 +34,24 @@ func (w *wire) sensor(i player.Interface, whole bool) (m message) {
 	case player.InterfaceGPS:
 		w.fix(&m)
 	case player.InterfacePower:
-		w.battery(&m)
+		w.battery(&m, t.percentScale())
 	}
 	return m
 }
 
 func finite[T float32 | float64](v T) bool { return !math.IsNaN(float64(v * 0)) }
 
-func (w *wire) scan(m *message, whole bool) {
+func (w *wire) scan(m *message, multiEcho, whole bool) {
 	first, last, step := w.float32(), w.float32(), w.float32()
 	w.take(8) // time_increment, scan_time
 	m.subtype, m.minRange = iface.DataLaserScan, w.float32()
-	maxRange, ranges, intensities := w.float32(), w.floats(), w.floats()
+	maxRange := w.float32()
+	var ranges, intensities []byte
+	if multiEcho {
+		ranges, intensities = w.nearestEchoes(m.minRange)
+	} else {
+		ranges, intensities = w.floats(), w.floats()
+	}
 	n := len(ranges) / 4
 	if step != 0 && n > 0 { // many drivers set angle_max one step too far
 		last = float32(float64(first) + float64(step)*float64(n-1))
@@ -141,7 +147,7 @@ func (w *wire) fix(m *message) {
 	nan := math.NaN()
 	d := &iface.GPSData{
 		TimeSec: uint32(m.stamp / 1e9), TimeUsec: uint32(m.stamp % 1e9 / 1e3),
-		Speed: nan, Course: nan, UTME: nan, UTMN: nan, ErrHorz: nan, ErrVert: nan,
+		Altitude: iface.UnknownAltitude, Speed: nan, Course: nan, UTME: nan, UTMN: nan, ErrHorz: nan, ErrVert: nan,
 	}
 	if w.uint(1) != 0 { // the covariance is known
 		d.ErrHorz, d.ErrVert = math.Sqrt((east+north)/2), math.Sqrt(up)
@@ -154,57 +160,6 @@ func (w *wire) fix(m *message) {
 		d.Altitude = int32(math.Round(altitude * 1000))
 	}
 	m.subtype, m.payload = iface.DataGPSState, d
-}
-
-// battery reads a BatteryState. Older ROS releases have no temperatures in it,
-// so the layout that fits the message's length is used.
-func (w *wire) battery(m *message) {
-	old := *w
-	m.subtype, m.payload = iface.DataPowerState, w.power(true)
-	if !w.finished() {
-		if d := old.power(false); old.finished() {
-			*w, m.payload = old, d
-		}
-	}
-}
-
-// finished reports whether at most CDR's padding is left.
-func (w *wire) finished() bool { return w.err == nil && len(w.data)-w.at < min(w.align, 4) }
-
-func (w *wire) power(temperatures bool) *iface.PowerData {
-	volts := w.float32()
-	if temperatures {
-		w.float32()
-	}
-	amperes, ampereHours := w.float32(), w.float32()
-	w.take(8) // capacity, design_capacity
-	percent, status := w.float32(), w.uint(1)
-	w.take(3)     // health, technology, present
-	w.sequence(4) // cell_voltage
-	if temperatures {
-		w.sequence(4)
-	}
-	w.sequence(1) // location
-	w.sequence(1) // serial_number
-
-	// ROS specifies a fraction, but some drivers send 0 to 100.
-	if percent <= 1.5 {
-		percent *= 100
-	}
-	d := &iface.PowerData{}
-	set := func(field *float32, mask uint32, v float32) {
-		if finite(v) {
-			*field, d.Valid = v, d.Valid|mask
-		}
-	}
-	set(&d.Volts, iface.PowerMaskVolts, volts)
-	set(&d.Watts, iface.PowerMaskWatts, 0-amperes*volts)
-	set(&d.Joules, iface.PowerMaskJoules, ampereHours*3600*volts)
-	set(&d.Percent, iface.PowerMaskPercent, percent)
-	if status >= 1 && status <= 4 { // charging, discharging, not charging, full
-		d.Charging, d.Valid = [...]int32{1, -1, 0, 0}[status-1], d.Valid|iface.PowerMaskCharging
-	}
-	return d
 }
 
 // Grid decodes an OccupancyGrid into Player's cells: -1 is free, 0 is unknown

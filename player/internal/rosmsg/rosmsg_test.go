@@ -96,6 +96,9 @@ func convert(t *testing.T, encoding string, messages ...sent) (out []player.Read
 	l := NewLayout(list)
 	for i, m := range messages {
 		l.Preview(topics[m.topic], int64(1000+i)*1e9, encode(encoding, m.fields))
+		if topics[m.topic].NeedsScale() {
+			topics[m.topic].FindScale(encode(encoding, m.fields))
+		}
 	}
 	l.Finish()
 	c := l.NewConverter(wantAll)
@@ -127,6 +130,9 @@ var (
 		want any
 	}{
 		{scan(1), &iface.LaserData{MinAngle: 1, MaxAngle: -1, Resolution: -1, MaxRange: 8, Ranges: f32{0, 2, inf}, Intensity: []uint8{0, 47, 255}}},
+		{sent{"/echoes", "sensor_msgs/MultiEchoLaserScan", fields{stamp(1), "a", f32{0, 3, 1, 0, 0, 0.25, 8},
+			4, 2, f32{3, 2}, 3, f32{float32(math.NaN()), 0.1, 5}, 0, 1, f32{0.1}, 4, 2, f32{10, 20}, 3, f32{1, 2, 30}, 0, 1, f32{40}}},
+			&iface.LaserData{MaxAngle: 3, Resolution: 1, MaxRange: 8, Ranges: f32{2, 5, float32(math.NaN()), 0.1}, Intensity: []uint8{20, 30, 0, 40}}},
 		{odom(1), &iface.Position2DData{Pos: iface.Pose2D{Px: 1, Py: 2, Pa: 0.5}, Vel: iface.Pose2D{Px: 3, Py: 4, Pa: 5}}},
 		{sent{"/a", "sensor_msgs/Range", fields{stamp(1), "a", uint8(0), f32{1, 0.5, 4, -inf}}}, &iface.SonarData{Ranges: f32{0.5}}},
 		{sent{"/a", "sensor_msgs/Range", fields{stamp(1), "a", uint8(0), f32{1, 0.5, 4, 0.1}}}, &iface.SonarData{Ranges: f32{4}}},

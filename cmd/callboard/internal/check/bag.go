@@ -10,7 +10,7 @@ import (
 	"callboard/player/run"
 )
 
-const bagTypes = "expected LaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
+const bagTypes = "expected LaserScan, MultiEchoLaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
 
 // bag decodes a ROS bag and lists its mapped and skipped topics.
 func (k *Checker) bag(name string) {
