@@ -158,9 +158,6 @@ func (r *Reader) Notes() (notes []string) {
 	for _, tag := range slices.Sorted(maps.Keys(skipped)) {
 		notes = append(notes, fmt.Sprintf("%s: %d skipped", tag, skipped[tag]))
 	}
-	if s.layout.Untimed {
-		notes = append(notes, fmt.Sprintf("the scans have equal timestamps, so they are placed %g s apart", carmen.ScanPeriod))
-	}
 	if n := s.in.Retimed; n > 0 {
 		notes = append(notes, fmt.Sprintf("ODOM: %d with a backward or implausible timestamp, replaced by the previous time", n))
 	}

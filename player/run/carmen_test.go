@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"callboard/player/iface"
+	"callboard/player/problem"
 	"callboard/player/run"
 )
 
@@ -20,7 +22,7 @@ func TestCARMENPublicLogs(t *testing.T) {
 	if err != nil {
 		t.Skip("the public recordings are not available")
 	}
-	type counts struct{ Scans, Near, Positions int }
+	type counts struct{ Scans, Near, Positions, Warnings int }
 	var expected struct {
 		Files map[string]struct {
 			Lasers   map[string]counts
@@ -41,6 +43,9 @@ func TestCARMENPublicLogs(t *testing.T) {
 		if want.Positions = e.Odometry["ODOM"]; want.Positions == 0 {
 			want.Positions = want.Scans // the scans supply the poses
 		}
+		if strings.Contains(name, "orebro") {
+			want.Warnings = 1 // all its timestamps are 0
+		}
 		f, err := run.Open(folder + name)
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +56,10 @@ func TestCARMENPublicLogs(t *testing.T) {
 			t.Fatal(err)
 		}
 		for rec, err := r.Next(); err != io.EOF; rec, err = r.Next() {
-			if err != nil {
+			if p, ok := errors.AsType[*problem.Problem](err); ok && p.Warning {
+				got.Warnings++
+				continue
+			} else if err != nil {
 				t.Fatal(err)
 			}
 			switch p := rec.Payload.(type) {

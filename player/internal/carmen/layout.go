@@ -24,7 +24,7 @@ const (
 type Layout struct {
 	Lasers   []string // tags, in device order
 	Position bool     // the log has poses
-	Untimed  bool     // all scans have the same timestamps, so times are generated
+	Untimed  bool     // neither timestamp can time the scans, so times are generated
 
 	params     map[string]float64
 	lasers     map[string]*laser
@@ -36,12 +36,12 @@ type Layout struct {
 
 // laser summarizes the first scans with one tag.
 type laser struct {
-	first               *Message
-	scans               int
-	rigid               bool // its pose relative to the robot is constant
-	ipcRuns, loggerRuns bool // that timestamp varies
-	farthest            float32
-	atFarthest          int
+	first        *Message
+	scans        int
+	rigid        bool // its pose relative to the robot is constant
+	sent, logged clock
+	farthest     float32
+	atFarthest   int
 }
 
 // ReadLayout examines the beginning of a log. It leaves errors to the Reader.
@@ -70,9 +70,11 @@ func ReadLayout(r io.Reader) *Layout {
 		if s.first.Scan.posed {
 			l.primary = s.first.Tag
 		}
-		l.Untimed = s.scans > 1 && !s.ipcRuns && !s.loggerRuns
-		l.loggerTime = !s.ipcRuns && s.loggerRuns
-		l.start = l.timestamp(s.first)
+		l.Untimed = s.scans > 1 && !s.sent.runs() && !s.logged.runs()
+		l.loggerTime = !s.sent.runs() && s.logged.runs()
+		if l.start = s.sent.first; l.loggerTime {
+			l.start = s.logged.first
+		}
 	}
 	l.Position = l.odometry || l.primary != ""
 	return l
@@ -88,8 +90,8 @@ func (l *Layout) timestamp(m *Message) float64 {
 func (s *laser) add(m *Message) {
 	s.scans++
 	s.rigid = s.rigid && near(relative(m), relative(s.first), rounding)
-	s.ipcRuns = s.ipcRuns || m.sent != s.first.sent
-	s.loggerRuns = s.loggerRuns || m.logged != s.first.logged
+	s.sent.add(m.sent)
+	s.logged.add(m.logged)
 	for _, r := range m.Scan.Ranges {
 		if r > s.farthest {
 			s.farthest, s.atFarthest = r, 1

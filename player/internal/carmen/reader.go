@@ -4,11 +4,13 @@
 package carmen
 
 import (
+	"fmt"
 	"io"
 	"math"
 	"slices"
 
 	"callboard/player"
+	"callboard/player/problem"
 )
 
 // ScanPeriod is the time between the scans of an untimed log, in seconds.
@@ -18,17 +20,18 @@ const (
 	window  = 12     // lines of lookahead
 	astray  = 0.5    // m and rad; odometry this far from a scan's pose is not merely late
 	maxLag  = 10.0   // s that odometry may be older than the previous line
-	maxLead = 3600.0 // s that it may be newer
+	maxLead = 3600.0 // s that it may be newer, and the largest plausible step between scans
 )
 
 // Reader returns the messages of a log.
 type Reader struct {
 	Retimed int // ODOM lines so far whose timestamp was implausible
 
-	layout *Layout
-	mount  player.Transform // of the primary laser
-	in     *lines
-	queue  []entry
+	layout  *Layout
+	mount   player.Transform // of the primary laser
+	in      *lines
+	queue   []entry
+	warning *problem.Problem // about the time of the previous scan
 
 	time       float64 // s, of the previous message
 	scans      int     // of the first laser
@@ -56,6 +59,10 @@ func (r *Reader) Skipped() map[string]int { return r.in.skipped }
 // Next returns the next message, which the caller may keep, or io.EOF. Reading
 // continues after a *problem.Problem.
 func (r *Reader) Next() (*Message, error) {
+	if p := r.warning; p != nil {
+		r.warning = nil
+		return nil, p
+	}
 	for len(r.queue) < window {
 		m, err := r.in.next()
 		r.queue = append(r.queue, entry{Message: m, err: err})
@@ -84,21 +91,46 @@ func (r *Reader) Next() (*Message, error) {
 func (r *Reader) timeScan(m *Message) {
 	l := r.layout
 	first := len(l.Lasers) > 0 && m.Tag == l.Lasers[0]
-	if !l.Untimed {
-		r.time = l.timestamp(m)
-	} else if first {
-		r.time = l.start + float64(r.scans)/(1/ScanPeriod)
+	switch t := l.timestamp(m); {
+	case l.Untimed:
+		if first && r.scans == 0 {
+			r.warn(m, fmt.Sprintf("%s; scans are placed %g s apart, so durations are estimates. For true durations, use a log with the original timestamps",
+				l.lasers[m.Tag].sent.fault(), ScanPeriod))
+		}
+		if first {
+			r.time = l.start + float64(r.scans)/(1/ScanPeriod)
+		}
+	case wrapped(t):
+		r.warn(m, "the scan's timestamp has wrapped around to 2^32 s; the previous time is used. To override it, correct the timestamp")
+	case math.Abs(t-r.time) <= maxLead:
+		r.time = t
+	case r.resumes():
+		r.warn(m, "the scan's timestamp is more than an hour from those around it; the previous time is used. To override it, correct the timestamp")
+	default:
+		r.warn(m, "the time jumps by more than an hour, which affects durations. If these are separate runs, split the log at this line")
+		r.time = t
 	}
 	if m.Time = r.time; first {
 		r.scans++
 	}
 }
 
+// resumes reports whether a scan soon after queue[0] continues from the previous time.
+func (r *Reader) resumes() bool {
+	return slices.ContainsFunc(r.queue[1:], func(e entry) bool {
+		return e.err == nil && e.Scan != nil && e.Tag == r.queue[0].Tag && math.Abs(r.layout.timestamp(e.Message)-r.time) <= maxLead
+	})
+}
+
+func (r *Reader) warn(m *Message, text string) {
+	r.warning = &problem.Problem{Place: problem.Place{File: r.in.name, Line: m.Line, Column: 1}, Warning: true, Message: text}
+}
+
 // timeOdometry replaces a timestamp that contradicts those of the scans.
 func (r *Reader) timeOdometry(m *Message) {
 	t := r.layout.timestamp(m)
 	switch {
-	case r.layout.Untimed:
+	case r.layout.Untimed, wrapped(t):
 	case len(r.layout.Lasers) > 0 && (math.Abs(t-r.time) > maxLead || r.scans > 0 && (t < r.time-maxLag || t == 0 && r.time > 0)):
 	default:
 		r.time = t
