@@ -36,6 +36,8 @@ func TestROSMap(t *testing.T) {
 		want          [4]float64
 	}{
 		"plain":     {rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
+		"OpenCV":    {"%YAML:1.0\n" + rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
+		"YAML 1.2":  {"\ufeff%YAML 1.2\r\n---\r\n" + rosMapHead, grey, [4]float64{10, 20.5, 10.5, 21}},
 		"negate":    {rosMapHead + "negate: 1", grey, [4]float64{11, 20, 11.5, 20.5}},
 		"threshold": {rosMapHead + "occupied_thresh: 0.55", grey, [4]float64{10, 20, 10.5, 21}},
 		"raw":       {rosMapHead + "mode: raw", grey, [4]float64{10, 20, 10.5, 20.5}},

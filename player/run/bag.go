@@ -52,6 +52,7 @@ func IsBag(name string) bool { return bagSize(name) > 0 }
 
 // bagSize returns the bytes of a bag file or folder, and 0 for anything else.
 func bagSize(name string) int64 {
+	name = rosbag.Resolve(name)
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
 		return bagFileSize(name)
 	}

@@ -7,10 +7,14 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"sync"
 
 	"callboard/player/internal/carmen"
+	"callboard/player/internal/rosbag"
+	"callboard/player/problem"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -51,9 +55,28 @@ func (f *File) detect() error {
 		f.format = CARMEN
 		f.layout = sync.OnceValues(f.readLayout)
 	default:
-		f.unknown = !playerLine.Match(text)
+		if f.unknown = !playerLine.Match(text); f.unknown {
+			return f.notBag(head)
+		}
 	}
 	return nil
+}
+
+// notBag says why a file of unknown format is not the bag that its name
+// suggests. It returns nil for other names.
+func (f *File) notBag(head []byte) error {
+	var cause string
+	switch ending := strings.ToLower(filepath.Ext(f.name)); {
+	case f.zipped && rosbag.Detect(head):
+		cause = "the ROS bag is compressed with gzip or bzip2; decompress it first"
+	case ending != ".bag" && ending != ".db3", rosbag.Detect(head):
+		return nil
+	case len(head) == 0:
+		cause = "the file is empty, expected a ROS bag; the recording or the copy may have failed"
+	default:
+		cause = fmt.Sprintf("the content begins with %.24q, expected a ROS bag", head)
+	}
+	return &problem.Problem{Place: problem.Place{File: f.name}, Message: cause}
 }
 
 // Recognized reports whether the file begins like a supported format. Other

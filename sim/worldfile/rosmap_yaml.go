@@ -18,6 +18,10 @@ const MaxROSMap = 64 << 10
 // rosMapKey matches a line that starts with a key of a map, after any byte order mark.
 var rosMapKey = regexp.MustCompile(`(^|[\r\n])[\x{feff}\x{fffd} \t{"']*(image|resolution|origin|negate|mode|occupied_thresh|free_thresh)["']?[ \t]*:`)
 
+// yamlVersion matches a version directive. The YAML library accepts only
+// "%YAML 1.1", and OpenCV writes "%YAML:1.0".
+var yamlVersion = regexp.MustCompile(`(?m)^(\x{feff}?)%YAML[: ] *1\.\d`)
+
 // IsROSMap reports whether a file's content is the YAML description of a ROS map.
 func IsROSMap(text []byte) bool {
 	return len(text) <= MaxROSMap && rosMapKey.Match(bytes.ReplaceAll(text, []byte{0}, nil)) // YAML may be UTF-16
@@ -36,7 +40,7 @@ type rosMap struct {
 
 func parseROSMap(name string, text []byte) (m rosMap, problems problem.List) {
 	var keys map[string]yaml.Node
-	if err := yaml.Unmarshal(text, &keys); err != nil {
+	if err := yaml.Unmarshal(yamlVersion.ReplaceAll(text, []byte("$1#")), &keys); err != nil {
 		problems.Errorf(problem.Place{File: name}, "invalid ROS map: %s", strings.Join(strings.Fields(err.Error()), " "))
 		return m, problems
 	}

@@ -1,8 +1,10 @@
 package rosbag
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -16,6 +18,18 @@ import (
 )
 
 const maxMetadata = 16 << 20 // bytes of metadata.yaml
+
+// Resolve returns the folder of a bag's metadata.yaml, and any other path unchanged.
+func Resolve(name string) string {
+	if filepath.Base(name) == "metadata.yaml" {
+		text, _ := regular.Read(name, maxMetadata) // the caller reports a file that it cannot open
+		// YAML may be UTF-16.
+		if bytes.Contains(bytes.ReplaceAll(text, []byte{0}, nil), []byte("rosbag2_bagfile_information")) {
+			return filepath.Dir(name)
+		}
+	}
+	return name
+}
 
 // loadFolder adds the files of a bag folder. It fails only if none is readable.
 func (r *Reader) loadFolder() error {
@@ -76,25 +90,33 @@ func listedFiles(dir string) ([]string, error) {
 	return names, nil
 }
 
-// foundFiles returns the split files NAME_0, NAME_1, ... of a bag without
-// metadata.yaml, which the recorder writes only when it stops.
+// foundFiles returns the split files NAME_0, NAME_1, ... or the only file of a
+// bag without metadata.yaml, which the recorder writes only when it stops.
 func foundFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	var names []string
+	var names, all []string
 	bags := map[string]bool{}
 	for _, e := range entries {
 		plain := strings.TrimSuffix(e.Name(), ".zstd")
 		ext := filepath.Ext(plain)
 		stem := strings.TrimRight(strings.TrimSuffix(plain, ext), "0123456789")
-		if (ext == ".db3" || ext == ".mcap" || ext == ".bag") && strings.HasSuffix(stem, "_") && stem[0] != '.' && !slices.Contains(names, plain) {
+		if ext != ".db3" && ext != ".mcap" && ext != ".bag" || plain[0] == '.' || slices.Contains(all, plain) {
+			continue
+		}
+		if all = append(all, e.Name()); strings.HasSuffix(stem, "_") {
 			names, bags[stem+ext] = append(names, e.Name()), true
 		}
 	}
-	if len(bags) != 1 {
-		return nil, inFile(dir, "the folder is not a ROS bag: expected metadata.yaml, or the numbered files of one bag")
+	switch {
+	case len(all) == 0:
+		return nil, inFile(dir, "the folder is not a ROS bag: expected a .db3, .mcap or .bag file, or a metadata.yaml that lists one")
+	case len(all) == 1:
+		return all, nil
+	case len(bags) != 1:
+		return nil, inFile(dir, fmt.Sprintf("the folder has %d files of different bags, from %s to %s, and no metadata.yaml that lists them; name the files to read", len(all), all[0], all[len(all)-1]))
 	}
 	slices.SortStableFunc(names, func(a, b string) int {
 		return cmp.Compare(len(strings.TrimSuffix(a, ".zstd")), len(strings.TrimSuffix(b, ".zstd")))

@@ -77,6 +77,9 @@ func (r *Reader) loadFile(s source) error {
 }
 
 func notBag(name string, head []byte) error {
+	if len(head) == 0 {
+		return inFile(name, "the file is empty")
+	}
 	return atByte(name, 0, fmt.Sprintf("the content begins with %.16q, expected a ROS 1 bag, an MCAP file or an SQLite database", head))
 }
 

@@ -93,7 +93,7 @@ type Reader struct {
 // Open opens a bag file or folder and counts its messages, which takes a pass
 // over each file that has no index.
 func Open(path string) (*Reader, error) {
-	r := &Reader{path: path, topics: catalog{}}
+	r := &Reader{path: Resolve(path), topics: catalog{}}
 	if err := r.load(); err != nil {
 		r.Close()
 		return nil, err

@@ -20,7 +20,10 @@ func (k *Checker) byContent(name, ending string) bool {
 		return false
 	}
 	f, err := run.Open(name)
-	if err != nil {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		k.report(*p)
+		return true
+	} else if err != nil {
 		if ending == ".bz2" {
 			k.wrong(name, problem.OfFile(err))
 		}
