@@ -2,6 +2,7 @@ package view
 
 import (
 	"math"
+	"slices"
 
 	"callboard/player"
 )
@@ -31,7 +32,7 @@ func (r *Robot) note(v *device, time float64) (back bool) {
 		return back
 	case !r.hasClock:
 		r.clock, r.hasClock = time, true
-	case lead < -maxLag, first && lead > maxLead:
+	case lead < -maxLag, first && lead > maxLead && !r.onlyCustom():
 		v.offset = r.clock - time + step // the other clock was read after this device's last reading
 	case lead > maxLag && v.offset > 0: // it was late, and has caught up
 		v.offset = max(0, r.clock-time)
@@ -40,6 +41,12 @@ func (r *Robot) note(v *device, time float64) (back bool) {
 		r.clock = t
 	}
 	return back
+}
+
+// onlyCustom reports whether all devices are custom. Their publisher chooses the times, which
+// may be any distance apart.
+func (r *Robot) onlyCustom() bool {
+	return !slices.ContainsFunc(r.sorted, func(v *device) bool { return v.dev.Interf != player.InterfaceCustom })
 }
 
 // Clock returns the robot's time in s: that of its latest reading, on one clock for all
