@@ -82,7 +82,7 @@ func (c *comparing) want() {
 
 // report passes a report of one of the session's robots to the hub.
 func (s *session) report(r proximity.Report) {
-	if at := s.owner.comparing.hub.Report(s.server.World, r); r.Kind == proximity.Moved {
+	if at := s.owner.comparing.hub.ReportAt(s.server.World, r); r.Kind == proximity.Moved {
 		s.poseTime.Store(at)
 	}
 }

@@ -78,8 +78,11 @@ func (h *Hub) world(name string) *world {
 	return h.worlds[name]
 }
 
-// Report takes a local robot's next report. It returns the report's time for Room.
-func (h *Hub) Report(world string, r proximity.Report) (at int64) {
+// Report takes a local robot's next report.
+func (h *Hub) Report(world string, r proximity.Report) { h.ReportAt(world, r) }
+
+// ReportAt is like Report, and returns the report's time for Room.
+func (h *Hub) ReportAt(world string, r proximity.Report) (at int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.world(world)
