@@ -296,6 +296,8 @@ var wallClock = map[string]string{
 	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
 	"bridge/node/list.go":                   "told: since when a link is up",
 	"bridge/reload.go":                      "a certificate's expiry, as a metric",
+	"bridge/search/file.go":                 "recorded arrival times, to merge files",
+	"player/replay/annotation.go":           "recorded arrival times, beside the stamps",
 	"bridge/search/sequence.go":             "recorded arrival times, for ticks",
 	"bridge/spool/database.go":              "a file's name",
 	"player/client/request.go":              "the time that requests tell",

@@ -77,6 +77,7 @@ func TestManualRecipes(t *testing.T) {
 		`nearest.distance < 1 && abs(nearest.bearing) < deg(30)`: "r0 5-20",
 		`inside("dock") && occupancy("dock") > 3`:                "r0 5-20, r1 5-20, r2 5-20, r3 5-20",
 		`neighbours(2) >= 3`:                                     "r0 5-20, r3 5-20",
+		`distance_to("r*") < 0.5`:                                "r0 5-20, r3 5-20",
 		`distance_to("r2") > 8`:                                  "r3 1-5 20-",
 		`moved(10) < 0.1 && nearest.distance < 0.5`:              "r0 11-20, r3 15-20",
 	})
