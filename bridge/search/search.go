@@ -61,8 +61,8 @@ type Result struct {
 	First, Last   float64 // s, least and greatest time of them; NaN is none
 	Problems      uint64
 	Warnings      uint64
-	Lost          uint64        // messages that recorders told they missed
-	Lacking       bool          // a recorder missed some, without telling how many
+	Lost          uint64        // messages that recorders reported as missed
+	Lacking       bool          // a recorder missed an unknown number of messages
 	Caveats       []string      // see query.Run.Warnings
 	Verdict       query.Verdict // on the query's rules and measures
 }

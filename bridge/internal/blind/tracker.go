@@ -11,7 +11,7 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// Limits of what one call of Report gives a client. The first message may exceed the bytes.
+// Limits of what one call of Report returns for a client. The first message may exceed the bytes.
 const (
 	maxIDs      = 1000 // in one message
 	maxMessages = 64

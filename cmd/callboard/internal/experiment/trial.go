@@ -130,7 +130,7 @@ func (t *trial) devices(robot int) []*player.Device {
 }
 
 // annotator returns a function that applies a robot's settings to its devices, as a broker
-// would. It gives the same pointer until a device changes.
+// would. It returns the same pointer until a device changes.
 func annotator(s *scenario.Scenario, robot string) func(*player.Device) *player.Device {
 	if r := s.Robot(robot); r.Origin == nil && r.Base == "" && r.PoseSource == "" && len(r.Devices) == 0 {
 		return func(d *player.Device) *player.Device { return d }
