@@ -15,6 +15,7 @@ type Matched struct {
 	Interface string // as Player names it: laser, ranger, …
 	Index     int
 	Time      float64 // s, the reading's
+	Slip      float64 // s; see view.Arrival
 	// Reading is the reading as an object (protocol.Seal), encoded once for all; nil if every
 	// matching subscription selects or asks for messages, or nobody wants it.
 	Reading []byte
@@ -57,7 +58,7 @@ func (s *Session) emit(a *view.Arrival) {
 		match [1]Match
 	})
 	m, matches := &one.Matched, slices.Grow(one.match[:0], len(s.found))
-	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Version: s.snapshot.version}
+	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Version: s.snapshot.version}
 	keys, whole, messages := 0, false, false
 	for i, f := range s.found {
 		if i == 0 || f.key != s.found[i-1].key {

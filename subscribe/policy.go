@@ -19,6 +19,7 @@ type state struct {
 	verdicts verdicts
 	holds    bool    // some verdict was true at the last reading
 	since    float64 // s, from when on
+	lasted   bool    // for long enough; a device whose stamps lag cannot undo that
 
 	risen   bool // for rising: it is true, and was told or is pending
 	pending bool // for rising: not told yet
@@ -31,13 +32,13 @@ type state struct {
 	dev *player.Device // that tested it last
 }
 
-// timeOf returns a reading's time for the policy: on the robot's clock, unless only one
+// timeOf returns a reading's steady time for the policy: on the robot's clock, unless only one
 // kind of reading tests the condition.
 func (s *Subscription) timeOf(a *view.Arrival) float64 {
 	if k := s.Kinds(); a.Offset == 0 || k != 0 && k&(k-1) == 0 {
-		return a.Time
+		return a.Steady()
 	}
-	return a.Time + a.Offset
+	return a.Steady() + a.Offset
 }
 
 // step takes a reading's time and what the condition gave, and says whether
@@ -45,10 +46,11 @@ func (s *Subscription) timeOf(a *view.Arrival) float64 {
 func (st *state) step(s *protocol.Subscription, time float64, truth bool) (notify, held bool) {
 	holds := truth || len(st.verdicts) > 0
 	if holds && !st.holds {
-		st.since = time
+		st.since, st.lasted = time, false
 	}
 	st.holds = holds
-	held = holds && (s.For <= 0 || time-st.since >= s.For-slack)
+	held = holds && (s.For <= 0 || st.lasted || time-st.since >= s.For-slack)
+	st.lasted = held
 
 	switch trigger(s) {
 	case protocol.TriggerRising:

@@ -150,7 +150,7 @@ func (s *Session) reportStanding() {
 	if !t.placed {
 		for _, d := range s.robot.Reporting() {
 			a := s.robot.Last(d.Addr)
-			if at, ok := s.tickTime(a.Time); ok {
+			if at, ok := s.tickTime(a.Steady()); ok {
 				s.takePose(a, at)
 			}
 		}
@@ -183,7 +183,7 @@ func (s *Session) takePose(a *view.Arrival, at int64) bool {
 		t.pose = proximity.Report{Robot: s.config.Robot, Time: at, X: p.X, Y: p.Y, Yaw: p.Yaw, Epoch: s.epoch}
 		t.pose.Parked = v.VX == 0 && v.VY == 0 && v.VYaw == 0
 		if n := &a.Device.Annotation; n.Replayed {
-			t.pose.Lag, t.pose.Replayed = proximity.Micros(n.Lag)
+			t.pose.Lag, t.pose.Replayed = proximity.Micros(n.Lag - a.Slip)
 		}
 		t.pose.Through, t.reached, t.placed, t.announced = s.through(), at, true, true
 	}
@@ -205,7 +205,7 @@ func (s *Session) contribute(a *view.Arrival) {
 	if a.Back {
 		s.epoch++
 	}
-	at, ok := s.tickTime(a.Time)
+	at, ok := s.tickTime(a.Steady())
 	if t := s.ticker; !t.announced && a.IsBase() { // so that it is missed if no pose comes of this
 		t.announced = true
 		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Expected})

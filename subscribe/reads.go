@@ -31,8 +31,8 @@ func (s *Subscription) Reads() []string {
 	return out
 }
 
-// Policed reports whether the subscription has state for each robot, which time
-// that runs back ends: then the times of all the robot's readings matter to
+// Policed reports whether the subscription has state for each robot, which a
+// clock reset ends: then the times of all the robot's readings matter to
 // it.
 func (s *Subscription) Policed() bool { return s.policed() || s.temporal() || s.UsesProximity() }
 

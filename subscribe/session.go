@@ -40,6 +40,9 @@ type SessionConfig struct {
 	Report func(proximity.Report)
 	// Clock returns the arrival time in s, for proximity.Config.Arrival and for an Offline. nil: timestamps apply.
 	Clock func() float64
+	// Reset is called at a clock reset, while Session.Clock and Session.Offset still describe
+	// the time before it. nil: nobody is notified.
+	Reset func(view.Reset)
 }
 
 // Failure is an expression that failed while it ran.
@@ -120,6 +123,7 @@ type found struct {
 func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
 	s.robot = view.NewRobot(s.test)
+	s.robot.OnReset(c.Reset)
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
 	return s
@@ -171,6 +175,9 @@ func (s *Session) Arrive(r player.Reading) {
 		s.retract(r.Device)
 	}
 }
+
+// Offset returns the seconds that put a device's times on the robot's clock.
+func (s *Session) Offset(a player.Addr) float64 { return s.robot.Offset(a) }
 
 // Holding reports whether something is held that Flush would return.
 func (s *Session) Holding() bool { return s.robot.Holding() }

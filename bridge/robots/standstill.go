@@ -6,6 +6,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/subscribe/view"
 )
 
 const (
@@ -22,7 +23,8 @@ type standstill struct {
 	seen   bool // pose and since are set
 	pose   iface.Pose2D
 	since  float64
-	warned bool // since the robot last moved
+	stamps view.Stamps // of the device, since seen was set
+	warned bool        // since the robot last moved
 }
 
 // expect notes the last command sent to a device; nil is a stop.
@@ -43,14 +45,19 @@ func (s *standstill) expect(a player.Addr, body any) {
 func (s *standstill) observe(h player.Header, state *iface.Position2DData) (hint string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case s.device != local(h.Addr):
+	if s.device != local(h.Addr) {
+		return ""
+	}
+	if !s.seen {
+		s.stamps = view.Stamps{}
+	}
+	switch now, reset := s.stamps.Take(h.Timestamp); {
 	case s.goal != nil && math.Hypot(s.goal.Px-state.Pos.Px, s.goal.Py-state.Pos.Py) < goalTolerance:
 		s.device = player.Addr{}
-	case !s.seen || state.Pos != s.pose || h.Timestamp < s.since:
+	case !s.seen || state.Pos != s.pose || reset:
 		s.warned = s.warned && !s.seen
-		s.seen, s.pose, s.since = true, state.Pos, h.Timestamp
-	case !s.warned && h.Timestamp-s.since >= standstillTime:
+		s.seen, s.pose, s.since = true, state.Pos, now
+	case !s.warned && now-s.since >= standstillTime:
 		s.warned = true
 		if state.Stall != 0 {
 			return "it reports a stall; check for an obstacle, and that motor_power is on"

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"callboard/player"
+	"callboard/subscribe/condition"
 )
 
 // findings are what a lane found in a batch.
@@ -61,6 +62,10 @@ func (r *record) test() {
 		r.robot.Known(r.device)
 	case down:
 		r.robot.Down()
+	case lost:
+		r.robot.Miss(condition.Lost)
+	case unreadable:
+		r.robot.Miss(condition.Unreadable)
 	case end:
 		r.robot.End()
 	}

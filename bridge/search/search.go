@@ -18,6 +18,7 @@ import (
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )
@@ -63,7 +64,7 @@ type Result struct {
 	Warnings      uint64
 	Lost          uint64        // messages that recorders reported as missed
 	Lacking       bool          // a recorder missed an unknown number of messages
-	Caveats       []string      // see query.Run.Warnings
+	Caveats       []string      // see query.Run.Warnings and query.Query.ResetWarnings
 	Verdict       query.Verdict // on the query's rules and measures
 }
 
@@ -80,6 +81,7 @@ type Search struct {
 	run    *query.Run
 	at     []*findings // by lane: where its notifications go
 	order  []*robot    // as they came
+	unread bool        // a record was unreadable
 
 	mu       sync.Mutex
 	failures []subscribe.Failure
@@ -166,7 +168,7 @@ func (s *Search) finish() *Result {
 	query.Sort(s.result.Robots)
 	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures
-	s.result.Caveats = s.run.Warnings()
+	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)
 	return &s.result
 }
 
@@ -202,6 +204,9 @@ func (s *Search) robot(name string) *robot {
 		}
 	}
 	r.Robot = s.run.NewRobot(name, sink)
+	if s.unread { // its first records may be among them
+		r.Miss(condition.Unreadable)
+	}
 	s.robots[name], s.order = r, append(s.order, r)
 	return r
 }

@@ -41,6 +41,8 @@ const (
 	up
 	known
 	down
+	lost
+	unreadable
 	end
 )
 
@@ -67,6 +69,12 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	if p != nil {
 		s.fault(p)
 	}
+	if p != nil && !p.Warning && (rec == nil || rec.Payload == nil) {
+		s.unread = true
+		for _, r := range s.order { // the record may be of any robot
+			f.records = append(f.records, record{robot: r, kind: unreadable})
+		}
+	}
 	if rec == nil {
 		return
 	}
@@ -85,7 +93,7 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	case run.Lost:
 		s.result.Lost += rec.Count
 		s.result.Lacking = s.result.Lacking || rec.Count == 0
-		return
+		out.kind = lost
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)

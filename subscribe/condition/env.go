@@ -19,7 +19,7 @@ type Env struct {
 	Have     view.Kinds `expr:"-"`
 	HavePrev view.Kinds `expr:"-"`
 
-	// Offset puts Time on the robot's clock; see view.Arrival.
+	// Offset puts Time on the robot's clock, without jitter; see view.Arrival.
 	Offset float64 `expr:"-"`
 
 	// History belongs to the program being evaluated, if that has temporal operators.
@@ -69,5 +69,5 @@ func (e *Env) grow(at int) {
 func (e *Env) Take(a *view.Arrival) {
 	e.stamp++
 	e.State, e.Prev, e.Have, e.HavePrev = a.Now, a.Prev, a.Have, a.HavePrev
-	e.Interface, e.Index, e.Time, e.Offset = a.Interface, int(a.Device.Index), a.Time, a.Offset
+	e.Interface, e.Index, e.Time, e.Offset = a.Interface, int(a.Device.Index), a.Time, a.Offset+a.Slip
 }

@@ -14,6 +14,8 @@ const (
 	Filling    Cause = "filling"     // a window is still filling (function)
 	NoSample   Cause = "no_sample"   // a past-time interval holds no sample (function)
 	Failed     Cause = "failed"      // the evaluation failed (message)
+	Lost       Cause = "lost"        // the recorder missed messages; only for rules on recordings
+	Unreadable Cause = "unreadable"  // records could not be read; likewise
 )
 
 // Lack is an input that a condition lacks, which makes it blind. The zero value is none.
@@ -44,6 +46,10 @@ func (l Lack) String() string {
 		return "the window of " + l.Of + " is still filling"
 	case NoSample:
 		return "the interval of " + l.Of + " holds no sample"
+	case Lost:
+		return "the recorder missed messages"
+	case Unreadable:
+		return "records are unreadable"
 	case Failed:
 		return "the evaluation failed: " + l.Of
 	}

@@ -176,7 +176,7 @@ func (s *Stage) place(m *member, r *Report, now time.Duration) {
 	l := t.line
 	t.setBehind(l.begun && r.Kind == Moved && r.Time < l.next-s.tick-s.stale)
 	switch {
-	case r.Time <= t.latest-s.tick && (r.Time <= t.previous || t.previous == Never): // a reset, not one stray timestamp
+	case r.Time <= t.latest-s.tick && (r.Time <= t.previous || t.previous == Never): // sessions remove jitter, so the clock was reset
 		s.move(m, s.find(l, r), r, now)
 	case r.Time > max(l.front, l.next, t.latest)+s.horizon:
 		l.jumped = max(l.jumped, t.latest+s.stale+s.tick)

@@ -230,12 +230,5 @@ func (q *Query) inside(time float64) bool {
 	return !(q.config.From != nil && time < *q.config.From) && !(q.config.To != nil && time > *q.config.To)
 }
 
-// span is a stretch of time in which a condition held, or may hold still.
-type span struct {
-	open   bool
-	from   float64
-	values map[string]Range // for Sink.Episode
-}
-
 // never is a time before all others.
 var never = math.Inf(-1)

@@ -49,14 +49,20 @@ type Robot struct {
 	notify    protocol.Notify
 	matched   []protocol.Matched
 
-	readings, ticks clock
-	arrival         float64 // s; see SetArrival
-	uncorrected     bool    // its pose is plain odometry
+	stamp       float64 // s, of the latest message
+	ticks       clock
+	arrival     float64 // s; see SetArrival
+	uncorrected bool    // its pose is plain odometry
 
-	pacer  player.Addr     // see advance
-	states map[string]bool // that were last notified, by id
-	held   []span          // by condition
-	tally  Tally
+	pacer      player.Addr // see advance
+	pace       view.Stamps // of pacer
+	resets     int         // of the clock
+	firstReset view.Reset
+	outside    bool            // the latest message was not between Config.From and Config.To
+	missed     condition.Cause // since that message, if it was
+	states     map[string]bool // that were last notified, by id
+	held       []span          // by condition
+	tally      Tally
 }
 
 // NewRobot returns a robot that is alone in a Run.
@@ -87,6 +93,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		r.devices[i] = r.annotate(d)
 	}
 	r.session.Up(r.devices)
+	r.cut()
 }
 
 // annotate applies Config.Annotate, once for each version of a device.
@@ -119,7 +126,7 @@ func has(devices []*player.Device, d *player.Device) bool {
 }
 
 func (r *Robot) config(world string) subscribe.SessionConfig {
-	c := subscribe.SessionConfig{Robot: r.name, World: world, Emit: r.emit, Failed: r.sink.Failed, Bare: r.query.config.Bare || r.sink.Notify == nil}
+	c := subscribe.SessionConfig{Robot: r.name, World: world, Emit: r.emit, Failed: r.sink.Failed, Reset: r.reset, Bare: r.query.config.Bare || r.sink.Notify == nil}
 	if r.sink.Histories != nil {
 		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
 	}
@@ -149,8 +156,9 @@ func (r *Robot) Known(d *player.Device) {
 
 // Arrive takes a message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
+	r.resume(m.Time)
 	if r.up && r.query.inside(m.Time) {
-		r.readings.set(m.Time)
+		r.stamp = m.Time
 		m.Device = r.annotate(m.Device)
 		r.session.Arrive(m)
 		r.run.advance(r)
@@ -160,8 +168,9 @@ func (r *Robot) Arrive(m player.Reading) {
 
 // Pass takes a message of which only the time is needed, see Query.Choose.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
+	r.resume(time)
 	if r.up && r.query.inside(time) {
-		r.readings.set(time)
+		r.stamp = time
 		r.session.Pass(r.annotate(d), subtype, time)
 		r.run.advance(r)
 	}
@@ -177,9 +186,28 @@ func (r *Robot) advance(d *player.Device, time float64) {
 		}
 	} else if r.session == nil && r.query.inside(time) {
 		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
-			r.judged.Advance(time)
+			steady, _ := r.pace.Take(time)
+			r.judged.Advance(steady)
 		}
 	}
+}
+
+// Miss notes that messages which may have been the robot's are missing at this point.
+// The cause is condition.Lost or condition.Unreadable. That lowers the coverage of rules.
+func (r *Robot) Miss(cause condition.Cause) {
+	if r.outside {
+		r.missed = cause
+	} else {
+		r.judged.Miss(cause)
+	}
+}
+
+// resume counts the messages missing before one with this time, unless they are out of range.
+func (r *Robot) resume(time float64) {
+	if r.outside = !r.query.inside(time); !r.outside && r.missed != "" {
+		r.judged.Miss(r.missed)
+	}
+	r.missed = ""
 }
 
 // Flush tests a scan that is held for completion.
@@ -207,36 +235,18 @@ func (r *Robot) End() {
 		r.session.Flush()
 	}
 	for i := range r.held {
-		r.close(i, r.clockOf(i).latest, true)
+		r.close(i, r.present(i), true)
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())
+		if r.tally.Skipped[view.BadPayload.String()] > 0 {
+			r.judged.Miss(condition.Unreadable)
+		}
 	}
 }
 
 // Tally is what was counted of the robot.
 func (r *Robot) Tally() Tally { return r.tally }
-
-// clock follows the times of a robot's readings or ticks, in s.
-type clock struct {
-	latest float64
-	peak   float64 // the latest before time last ran backwards
-}
-
-func (c *clock) set(time float64) {
-	if time < c.latest {
-		c.peak = c.latest
-	}
-	c.latest = time
-}
-
-// clockOf returns the clock on which a condition is tested.
-func (r *Robot) clockOf(condition int) *clock {
-	if r.query.subs[condition].OnTicks() {
-		return &r.ticks
-	}
-	return &r.readings
-}
 
 // emit takes what a reading matched.
 func (r *Robot) emit(m *subscribe.Matched) {
@@ -249,7 +259,7 @@ func (r *Robot) emit(m *subscribe.Matched) {
 			r.found(m, k.Subscriptions)
 		case spans:
 			for _, s := range k.Subscriptions {
-				r.changed(r.query.ids[s.ID], m.Time, *s.State)
+				r.changed(r.query.ids[s.ID], m, *s.State)
 			}
 		}
 	}
@@ -295,37 +305,4 @@ func (r *Robot) repeats(m *subscribe.Match) bool {
 	}
 	r.states[m.ID] = *m.State
 	return had && last == *m.State
-}
-
-// changed takes that a condition begins or ceases to hold.
-func (r *Robot) changed(condition int, time float64, holds bool) {
-	s := &r.held[condition]
-	switch {
-	case holds && s.open: // time ran back: it is told anew
-		r.close(condition, r.clockOf(condition).peak, false)
-		*s = span{open: true, from: time}
-	case holds:
-		*s = span{open: true, from: time}
-	default:
-		r.close(condition, time, false)
-	}
-}
-
-// close ends a span. If time has run back since it began, it ended there.
-func (r *Robot) close(condition int, to float64, ongoing bool) {
-	s := &r.held[condition]
-	if !s.open {
-		return
-	}
-	s.open = false
-	if to < s.from {
-		to = max(s.from, r.clockOf(condition).peak)
-	}
-	r.tally.held(condition, s.from, to)
-	if r.sink.Span != nil {
-		r.sink.Span(condition, s.from, to)
-	}
-	if r.sink.Episode != nil {
-		r.sink.Episode(Episode{r.name, condition, s.from, to, ongoing, s.values})
-	}
 }

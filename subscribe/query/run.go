@@ -51,7 +51,7 @@ func (q *Query) OnTicks() bool {
 func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
 	return &Robot{query: q, run: run, judged: q.criteria.NewRobot(name), sink: sink, name: name, wanted: q.WantsRobot(name),
-		readings: clock{never, never}, ticks: clock{never, never},
+		stamp: never, outside: q.config.From != nil, ticks: clock{never, never},
 		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 }
 
@@ -67,8 +67,8 @@ func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Sessi
 		switch arrival := run.query.config.Proximity.Arrival; {
 		case r.arrival == 0 && arrival:
 			run.untimed = true
-			return r.readings.latest
-		case !arrival && math.Abs(r.arrival-r.readings.latest) < 1e-6: // MCAP has the timestamp in place of an unknown arrival time
+			return r.stamp
+		case !arrival && math.Abs(r.arrival-r.stamp) < 1e-6: // MCAP has the timestamp in place of an unknown arrival time
 			return 0
 		}
 		return r.arrival

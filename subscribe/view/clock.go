@@ -14,22 +14,48 @@ const (
 	maxLead = 60 // s; so is a device's first reading if it is further ahead
 )
 
-// note takes the time of a device's reading, and reports whether that has run backwards.
-func (r *Robot) note(v *device, time float64) (back bool) {
-	if back = v.hasTime && time < v.time; back {
-		for _, o := range r.sorted { // all other clocks have run back too: each is told once
-			o.hasTime, o.offset = false, 0
-		}
-		r.hasClock = false
+// note takes the stamp of a device's reading, and reports whether the clock was reset.
+func (r *Robot) note(v *device, stamp float64) (reset bool) {
+	before, first := v.stamps.highest, !v.stamps.begun
+	time, reset := v.stamps.Take(stamp)
+	if v.time, v.slip = stamp, 0; time > stamp {
+		v.slip = time - stamp
 	}
-	first, step := !v.hasTime, time-v.time
-	if first || !(step <= maxLag) {
+	if lead := time - r.clock; !first && !reset && v.offset == 0 && lead >= -maxLag && lead <= math.MaxFloat64 && r.hasClock {
+		if lead > 0 { // the usual case: the clocks agree
+			r.clock = time
+		}
+		return false
+	}
+	if reset {
+		r.reset(v, Reset{v.name, before, stamp})
+	}
+	step := time - before
+	if first = first || reset; first || !(step <= maxLag) {
 		step = 0
 	}
-	v.time, v.hasTime = time, true
+	r.align(v, time, step, first)
+	return reset
+}
+
+// reset forgets the clocks of the other devices. They have run back too, and that is the same reset.
+func (r *Robot) reset(v *device, how Reset) {
+	if r.onReset != nil {
+		r.onReset(how)
+	}
+	for _, o := range r.sorted {
+		if o.offset = 0; o != v {
+			o.stamps = Stamps{}
+		}
+	}
+	r.hasClock = false
+}
+
+// align puts a device's steady time, which has just advanced by step, on the robot's clock.
+func (r *Robot) align(v *device, time, step float64, first bool) {
 	switch lead := time + v.offset - r.clock; {
 	case math.IsNaN(time) || math.IsInf(time, 0):
-		return back
+		return
 	case !r.hasClock:
 		r.clock, r.hasClock = time, true
 	case lead < -maxLag, first && lead > maxLead && !r.onlyCustom():
@@ -40,7 +66,6 @@ func (r *Robot) note(v *device, time float64) (back bool) {
 	if t := time + v.offset; t > r.clock {
 		r.clock = t
 	}
-	return back
 }
 
 // onlyCustom reports whether all devices are custom. Their publisher chooses the times, which

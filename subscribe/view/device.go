@@ -26,18 +26,19 @@ func (r Reason) String() string { return reasonNames[r] }
 
 // device is what a Robot knows of one of its devices.
 type device struct {
-	dev     *player.Device
-	interf  string // its interface's name
-	name    string // its address
-	kind    Kind
-	usable  bool   // it has readings of its kind
-	reason  Reason // why not
-	geom    *player.Geometry
-	config  *player.RangerConfig
-	scan    scan
-	time    float64 // s, of its latest reading
-	hasTime bool
-	offset  float64 // s; see clock.go
+	dev    *player.Device
+	interf string // its interface's name
+	name   string // its address
+	kind   Kind
+	usable bool   // it has readings of its kind
+	reason Reason // why not
+	geom   *player.Geometry
+	config *player.RangerConfig
+	scan   scan
+	time   float64 // s, of its latest reading
+	slip   float64 // s; see Arrival.Slip
+	stamps Stamps
+	offset float64 // s; see clock.go
 
 	// Derived from all of the above by resolve.
 	minRange float64 // m
@@ -127,7 +128,7 @@ func (v *device) assign(k Kind, usable bool, why Reason) {
 // forget takes all readings of the device away.
 func (v *device) forget() {
 	v.latest, v.previous, v.spare = nil, nil, nil
-	v.scan, v.time, v.hasTime, v.messages = scan{}, 0, false, nil
+	v.scan, v.time, v.slip, v.stamps, v.messages = scan{}, 0, 0, Stamps{}, nil
 }
 
 // keep keeps a message of a reading, behind those before it of the same one. What

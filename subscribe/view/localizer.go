@@ -13,7 +13,9 @@ func (r *Robot) locate(v *device) {
 	switch view := v.spare.(type) {
 	case *Position:
 		if len(localizers) > 0 {
-			v.localizer.Move(view.Time, view.odometry())
+			stamps := v.stamps // a copy: note takes the stamp
+			time, _ := stamps.Take(view.Time)
+			v.localizer.Move(time, view.odometry())
 		}
 		a := v.annotation()
 		view.place(&a)

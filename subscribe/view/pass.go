@@ -6,8 +6,8 @@ import (
 )
 
 // Pass takes a message whose payload nobody looks at, for what it says of
-// time: held scans that it shows to be complete are given, and a clock that
-// runs back is told. The device's readings do not stand, so that only who asks
+// time: held scans that it shows to be complete are given, and a clock
+// reset is reported. The device's readings do not stand, so that only who asks
 // for other kinds may pass them.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) (back bool) {
 	v := r.devices[address{d.Interf, d.Index}]

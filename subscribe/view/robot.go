@@ -26,12 +26,15 @@ type Arrival struct {
 	Prev State
 	// Have and HavePrev are the kinds in Now and Prev.
 	Have, HavePrev Kinds
-	// Back: the device's time has run back.
+	// Back: the device's clock was reset; see Stamps.
 	Back bool
 	// Messages are those that the reading came of, as Player sends them, header
 	// and body, if the Robot keeps them. Before those of a ranger stands the
 	// answer that told its configuration; before a corrected position, its annotation.
 	Messages []byte
+
+	// Slip is how far jitter has put Time before the device's highest stamp, in s; see Steady.
+	Slip float64
 
 	secondary bool // the device is not the base
 }
@@ -55,6 +58,7 @@ type Robot struct {
 
 	clock    float64 // s; see clock.go
 	hasClock bool
+	onReset  func(Reset)
 	changes  uint64 // see Changes
 }
 
@@ -291,7 +295,7 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 // arrive describes a device's latest reading and what stands beside it.
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset, View: v.latest, Messages: v.messages}
+	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset, Slip: v.slip, View: v.latest, Messages: v.messages}
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
 		from := v

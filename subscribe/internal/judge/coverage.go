@@ -28,6 +28,9 @@ type Coverage struct {
 // lastStep is the most time, in s, for which a robot's last reading stands.
 const lastStep = 0.1
 
+// minMissed is the least time, in s, that missing messages count for, so that rounding cannot hide them.
+const minMissed = 0.001
+
 // sight is the blindness of one condition on one robot.
 type sight struct {
 	probe    *subscribe.Probe
@@ -87,15 +90,37 @@ func (r *Robot) pass(dt float64) {
 		if s.probe == nil {
 			continue
 		}
+		missed := r.miss(i, s, dt)
 		if s.lack != (condition.Lack{}) && !s.probe.OnTicks() {
-			s.add(s.lack, dt)
+			s.add(s.lack, dt-missed)
 		} else if t.now+dt > t.deadline {
 			// A reading that tested the condition since may have decided it without the device.
 			if d := r.stalest(s); d != nil && (s.probe.OnTicks() || !(s.examined > d.deadline())) {
-				s.add(condition.Lack{Cause: condition.Silent, Of: d.kind.String()}, min(dt, t.now+dt-d.deadline()))
+				s.add(condition.Lack{Cause: condition.Silent, Of: d.kind.String()}, min(dt, t.now+dt-d.deadline())-missed)
 			}
 		}
 	}
+	r.missed = r.missed[:0]
+}
+
+// Miss reports that messages are missing between the latest one and the next.
+func (r *Robot) Miss(cause condition.Cause) {
+	if !slices.Contains(r.missed, cause) {
+		r.missed = append(r.missed, cause)
+	}
+}
+
+// miss makes a rule blind for the second half of an interval in which messages are missing,
+// and returns those seconds. i is the number of its probe.
+func (r *Robot) miss(i int, s *sight, interval float64) float64 {
+	if len(r.missed) == 0 || i >= len(r.findings) {
+		return 0
+	}
+	seconds := max(interval/2, minMissed)
+	for _, cause := range r.missed {
+		s.add(condition.Lack{Cause: cause}, seconds/float64(len(r.missed)))
+	}
+	return seconds
 }
 
 // stalest returns the condition's device with the earliest deadline, or nil.
@@ -235,8 +260,8 @@ func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, f
 		allowance = max(allowance, d.limit)
 	}
 	lack := s.probe.Subscription.Lack(r.name, r.supplied)
-	if !s.probe.OnTicks() {
-		s.add(s.lack, last)
+	if unread := r.miss(i, &s, last); !s.probe.OnTicks() {
+		s.add(s.lack, last-unread)
 	} else if missed := total - s.ticked; missed > max(2*r.criteria.tick, r.step) || s.ticked == 0 {
 		s.add(cmp.Or(lack, condition.Lack{Cause: condition.NoPose}), missed)
 	}

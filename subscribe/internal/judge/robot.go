@@ -20,8 +20,9 @@ type Robot struct {
 
 	timeline
 	supplied  view.Sight
-	away      bool // since Down
-	returning bool // it was away, and has sent nothing since
+	missed    []condition.Cause // of messages, since the time last advanced
+	away      bool              // since Down
+	returning bool              // it was away, and has sent nothing since
 }
 
 // finding is the evidence about one rule on one robot.

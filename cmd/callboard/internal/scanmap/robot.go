@@ -34,10 +34,10 @@ func (m *Map) Observer() func(*view.Arrival) { return (&robot{into: m}).observe 
 func (r *robot) observe(a *view.Arrival) {
 	switch {
 	case a.Kind == view.KindLaser:
-		r.scan(scan{a.Time, view.AppendHits(make([][2]float64, 0, a.Now.Laser.Count), a.Now.Laser, a.Device.Mount())})
+		r.scan(scan{a.Steady(), view.AppendHits(make([][2]float64, 0, a.Now.Laser.Count), a.Now.Laser, a.Device.Mount())})
 	case a.IsBase():
 		if pose, known := a.Now.Position.World(); known && pose.Finite() {
-			r.move(a.Time, pose)
+			r.move(a.Steady(), pose)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (r *robot) scan(s scan) {
 func (r *robot) move(time float64, pose player.Transform) {
 	for _, s := range r.waiting {
 		switch {
-		case r.located && time < r.time: // the clock ran backwards
+		case r.located && time < r.time: // steady times run backwards only at a reset
 			r.into.add(r.pose, s.hits)
 		case s.time >= time:
 			r.into.add(pose, s.hits)

@@ -1,0 +1,118 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe"
+	"callboard/subscribe/view"
+)
+
+// span is the latest interval in which a condition held. Its times are steady, and on the
+// clock of the device whose reading began it.
+type span struct {
+	open   bool
+	from   float64 // s
+	device player.Addr
+	values map[string]Range
+
+	cut   bool    // the clock has been reset since it began
+	cutAt float64 // s, the time before that
+	ended bool    // the next must not begin before floor
+	floor float64 // s, on the robot's clock
+}
+
+// clock follows the times of a robot's ticks, in s. They run backwards only at a reset.
+type clock struct {
+	latest float64
+	peak   float64 // the latest before the last reset
+}
+
+func (c *clock) set(time float64) {
+	if time < c.latest {
+		c.peak = c.latest
+	}
+	c.latest = time
+}
+
+// present returns the robot's latest time, for a condition's span.
+func (r *Robot) present(condition int) float64 {
+	s := &r.held[condition]
+	if !s.open || r.query.subs[condition].OnTicks() {
+		return r.ticks.latest
+	}
+	if now, ok := r.session.Clock(); ok {
+		return now - r.session.Offset(s.device)
+	}
+	return s.from
+}
+
+// reset takes a reset of the robot's clock.
+func (r *Robot) reset(how view.Reset) {
+	if r.resets++; r.resets == 1 {
+		r.firstReset = how
+	}
+	r.cut()
+}
+
+// cut makes the present the end of the spans that readings test.
+func (r *Robot) cut() {
+	for i := range r.held {
+		s := &r.held[i]
+		if s.ended = false; s.open && !s.cut && !r.query.subs[i].OnTicks() {
+			s.cut, s.cutAt = true, r.present(i)
+		}
+	}
+}
+
+// changed takes that a condition begins or ceases to hold.
+func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
+	s, time, offset := &r.held[condition], m.Time+m.Slip, r.session.Offset(m.Device.Addr)
+	if !holds {
+		r.close(condition, time+(offset-r.session.Offset(s.device)), false)
+		return
+	}
+	r.close(condition, r.ticks.peak, false) // if it is open, the clock was reset
+
+	if s.ended && time+offset < s.floor { // this device lags behind the one that ended the last span
+		time = s.floor - offset
+	}
+	*s = span{open: true, from: time, device: m.Device.Addr}
+}
+
+// close ends a span. If the clock was reset since it began, it ended there.
+func (r *Robot) close(condition int, to float64, ongoing bool) {
+	s, ticks := &r.held[condition], r.query.subs[condition].OnTicks()
+	switch {
+	case !s.open:
+		return
+	case s.cut:
+		to, ongoing = s.cutAt, false
+	case ticks && to < s.from:
+		to = r.ticks.peak
+	}
+	to = max(to, s.from)
+	s.open, s.ended, s.floor = false, !s.cut && !ticks, to+r.session.Offset(s.device)
+	r.tally.held(condition, s.from, to)
+	if r.sink.Span != nil {
+		r.sink.Span(condition, s.from, to)
+	}
+	if r.sink.Episode != nil {
+		r.sink.Episode(Episode{r.name, condition, s.from, to, ongoing, s.values})
+	}
+}
+
+// ResetWarnings describes, after a run, the clock resets that can have changed its results.
+func (q *Query) ResetWarnings(robots []*Robot) []string {
+	robots = slices.DeleteFunc(slices.Clone(robots), func(r *Robot) bool { return r.resets == 0 || !r.wanted })
+	if len(robots) == 0 || !q.config.Spans && !slices.ContainsFunc(q.all, (*subscribe.Subscription).Policed) {
+		return nil
+	}
+	r, all := robots[0], 0
+	for _, o := range robots {
+		all += o.resets
+	}
+	return []string{fmt.Sprintf("clock resets, which restart triggers, `for` and windows: %d, such as %s of %q from %.3f to %.3f s",
+		all, r.firstReset.Device, r.name, r.firstReset.From, r.firstReset.To)}
+}
