@@ -150,7 +150,7 @@ func TestTemporalAgreesWithNaive(t *testing.T) {
 		for step := range 300 {
 			now += []int{0, 1, 50, 100, 100, 100, 99, 700}[random.IntN(8)]
 			if len(all) > 0 && random.IntN(80) == 0 {
-				now, all = all[len(all)-1].ms-1-random.IntN(3000), nil
+				now, all = all[len(all)-1].ms-1001-random.IntN(3000), nil // more than jitter
 			}
 			if random.IntN(20) == 0 {
 				r.SetHistories(r.Histories())

@@ -211,6 +211,7 @@ func TestTickPolicies(t *testing.T) {
 					w.send(0, 0, float64(step)/10, 0)
 					w.send(1, 0, float64(step)/10, x)
 				}
+				w.send(0, 1, 0.55, 6) // from 0, the laser's step back would be jitter
 			}
 			w.expect(append(c.want, c.want...)...)
 		})
