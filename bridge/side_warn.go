@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"callboard/bridge/pair"
-	"callboard/bridge/standby"
 )
 
 // A pair that is not in step for so long, and a witness that is away for so long,
@@ -55,6 +54,4 @@ func (s *side) warn(ctx context.Context) {
 
 // inStep reports whether the other side can go on without this one, or this one
 // without the other.
-func inStep(now pair.Status) bool {
-	return now.Other && now.Fresh && (now.Active && now.Stands == standby.Both || !now.Active && now.Stands == standby.In)
-}
+func inStep(now pair.Status) bool { return now.Other && now.Ready }

@@ -117,6 +117,7 @@ type Status struct {
 	Outer        bool   // the outer line lives
 	Other        bool   // the other side is heard of
 	Fresh        bool   // and has heard this one, in step
+	Ready        bool   // the standby could take over
 	Serves       bool   // the other side is active
 	Witness      bool   // the witness answers, and knows the pair (W4)
 	Given        bool   // its voice is: it may not go on before the other side is heard
@@ -423,6 +424,7 @@ func (p *Pair) Status() (Status, <-chan struct{}) {
 		s.Waiting, s.WaitingBytes = s.Last.Index-p.m.Released(), p.m.WaitingBytes()
 	}
 	s.Other, s.Fresh, s.Serves, s.Witness = p.m.Hears(), p.m.Fresh(), p.m.OtherActive(), p.known
+	s.Ready = p.m.Ready()
 	s.Given, s.Claims, s.Outer = p.m.Given, p.m.Claims(), p.m.OuterUp()
 	return s, p.changed
 }

@@ -176,6 +176,9 @@ func (m *Machine) hear(echo uint64) {
 		if leads { // an acknowledgement may have been lost
 			m.onAcked(&Acked{Term: o.Term, Last: o.Last, Stands: In})
 		}
+		if leads && m.active.greeted == 0 { // J6
+			m.active.greeted = m.number + 1
+		}
 		if !m.active.on && m.Stands == In && o.Active && o.Stands == Alone {
 			m.Stands = Out
 			m.save()

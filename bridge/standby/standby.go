@@ -95,6 +95,7 @@ type active struct {
 	joining Term            // the term that the standby was asked to join; 0: none
 	joinAt  uint64          // the batch with which that begins
 	asked   overlay.Instant // when it first was
+	greeted uint64          // the first beat that echoes one of the standby in this term; 0: none yet
 
 	sent    uint64          // up to where batches were sent
 	sentAt  overlay.Instant // when that was, or the standby last got further
@@ -267,6 +268,14 @@ func (m *Machine) Claims() bool { return m.claim != nil }
 // Fresh reports whether, since this side was started, stood still or joined, a beat
 // of its own has come back from the other side, in step.
 func (m *Machine) Fresh() bool { return m.fresh }
+
+// Ready reports whether the standby could take over unaided, as far as this side knows (J6).
+func (m *Machine) Ready() bool {
+	if a := &m.active; a.on {
+		return m.fresh && m.Stands == Both && a.greeted != 0 && m.other.echo >= a.greeted
+	}
+	return m.fresh && m.Stands == In
+}
 
 // Released returns the batch up to which the outputs of an active side may go.
 func (m *Machine) Released() uint64 { return m.active.released }

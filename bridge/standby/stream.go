@@ -195,7 +195,7 @@ func (m *Machine) askToJoin() {
 func (m *Machine) begun(has uint64) {
 	a := &m.active
 	m.Term, m.Stands, m.Shown = a.joining, Both, max(m.Shown, a.joining) // an accepted join is a voice, too (W2)
-	a.since, a.joining, a.copies, m.claim = m.now, 0, false, nil
+	a.since, a.joining, a.greeted, a.copies, m.claim = m.now, 0, 0, false, nil
 	m.save()
 	m.fresh, m.from = true, m.number+1
 	m.stats.Terms[Joined]++
