@@ -61,6 +61,7 @@ world among the files.`,
 					return err
 				}
 			}
+			defer k.JoinBags(files)()
 			unknown := 0
 			for _, file := range files {
 				if err := k.File(file); err != nil {

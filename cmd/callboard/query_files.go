@@ -17,10 +17,11 @@ import (
 
 // open opens the files, and divides them into runs.
 func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
-	var sources []search.Source
+	var names []string
+	byName := map[string][]*run.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
-		if name == "" && q.has(path) {
+		if name == "" && hasFile(byName[""], path) {
 			return nil, usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
 		}
 		f, err := run.Open(path)
@@ -29,7 +30,15 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		}
 		f.Until(ctx)
 		q.files = append(q.files, scenario.Recording{File: f})
-		file := &q.files[len(q.files)-1]
+		names, byName[name] = append(names, name), append(byName[name], f)
+	}
+	for _, files := range byName {
+		run.Join(files...)
+	}
+	var sources []search.Source
+	for i, name := range names {
+		file := &q.files[i]
+		f := file.File
 		if name != "" {
 			survey, err := q.p.survey(ctx, f)
 			if err != nil {
@@ -49,12 +58,12 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	return runs.Split(ctx, sources, func() { scanned.Add(1) })
 }
 
-// has reports whether a file is open already under the robots' own names.
-func (q *querier) has(path string) bool {
+// hasFile reports whether a path is one of the open files.
+func hasFile(files []*run.File, path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && slices.ContainsFunc(q.files, func(f scenario.Recording) bool {
-		other, err := os.Stat(f.File.Name())
-		return err == nil && f.Name == nil && os.SameFile(info, other)
+	return err == nil && slices.ContainsFunc(files, func(f *run.File) bool {
+		other, err := os.Stat(f.Name())
+		return err == nil && os.SameFile(info, other)
 	})
 }
 

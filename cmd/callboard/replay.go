@@ -104,6 +104,7 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 // openRuns opens recorded runs and looks at what is in them.
 func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source, error) {
 	var sources []replay.Source
+	byName := map[string][]*run.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
 		file, err := run.Open(path)
@@ -112,6 +113,13 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		}
 		file.Until(ctx)
 		sources = append(sources, replay.Source{File: file, Name: name})
+		byName[name] = append(byName[name], file)
+	}
+	for _, files := range byName {
+		run.Join(files...)
+	}
+	for i, s := range sources {
+		file := s.File
 		survey, err := p.survey(ctx, file)
 		if err != nil {
 			return sources, err
@@ -119,9 +127,12 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		if err := p.playable(file, survey); err != nil {
 			return sources, err
 		}
-		sources[len(sources)-1].Survey = survey
+		sources[i].Survey = survey
+		for _, guess := range file.Guesses() {
+			p.say(p.stderr, "%v", guess)
+		}
 		for _, topic := range file.Objects() {
-			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", path, check.ObjectsOnly(topic))
+			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	return sources, nil

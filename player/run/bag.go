@@ -3,7 +3,6 @@ package run
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -22,12 +21,6 @@ import (
 // Bag is a ROS 1 or ROS 2 bag, as a file or a folder. Only Open reads bags.
 const Bag Format = "bag"
 
-// Limits of the preview, which finds mounts and clocks before the first reading.
-const (
-	previewTime  = 5e9 // ns
-	previewBytes = 16 << 20
-)
-
 // bag is what all readers of a ROS bag share.
 type bag struct {
 	name    string
@@ -38,9 +31,9 @@ type bag struct {
 	topics  map[topicKey]*rosmsg.Topic
 	layout  *rosmsg.Layout
 	derived []*player.Device
-	world   string // "" without a floor plan
 	plan    func() (*World, error)
 	scaled  sync.Once // see findScales
+	group   *bagGroup
 }
 
 type topicKey struct{ name, kind, encoding string }
@@ -112,31 +105,8 @@ func openBag(name string, size int64) (*File, error) {
 		topics = append(topics, b.topics[keyOf(t)])
 	}
 	b.layout = rosmsg.NewLayout(topics)
-	b.world = b.layout.World
-	b.preview(in)
-	b.derived = b.layout.Finish()
+	b.group = &bagGroup{bags: []*bag{b}}
 	return &File{name: name, size: size, format: Bag, bag: b, close: func() error { return nil }}, nil
-}
-
-// preview leaves errors for the main pass to report.
-func (b *bag) preview(in *rosbag.Reader) {
-	topics := b.choose(in, converted)
-	var start int64
-	for read := 0; read < previewBytes; read += 64 {
-		m, err := in.Next()
-		if errors.As(err, new(*problem.Problem)) {
-			continue
-		} else if err != nil {
-			return
-		}
-		t := topics[m.Topic]
-		if start == 0 && t.Use == rosmsg.Readings {
-			start = m.Time
-		}
-		if read += len(m.Data); !b.layout.Preview(t, m.Time, m.Data) || start != 0 && m.Time-start > previewTime {
-			return
-		}
-	}
 }
 
 func converted(t *rosmsg.Topic) bool { return t.Use == rosmsg.Readings || t.Use == rosmsg.Transforms }
@@ -187,6 +157,7 @@ func (f *File) Topics() (topics []Topic, fromTF []*player.Device) {
 	if f.bag == nil {
 		return nil, nil
 	}
+	_ = f.bag.group.survey() // a Reader reports the error
 	for _, listed := range f.bag.listed {
 		t := f.bag.topics[keyOf(listed)]
 		out := Topic{Name: t.Name, Type: t.Type, Messages: listed.Count, Use: string(t.Use), Reason: t.Reason}

@@ -13,8 +13,8 @@ import (
 // readPlan makes a floor plan of the bag's last valid OccupancyGrid, which is
 // the most complete one of a mapping run.
 func (b *bag) readPlan() (*World, error) {
-	if b.world == "" {
-		return nil, nil
+	if err := b.group.survey(); err != nil || b.layout.World == "" {
+		return nil, err
 	}
 	in, err := b.acquire()
 	if err != nil {
@@ -29,7 +29,7 @@ func (b *bag) readPlan() (*World, error) {
 		case err == io.EOF && last == nil:
 			return nil, invalid
 		case err == io.EOF:
-			return planWorld(b.world, last.Trace())
+			return planWorld(b.layout.World, last.Trace())
 		case errors.As(err, new(*problem.Problem)): // the main pass reports it
 		case err != nil:
 			return nil, err

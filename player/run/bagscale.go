@@ -31,7 +31,7 @@ func (b *bag) findScales(in *rosbag.Reader) []*problem.Problem {
 	var warnings []*problem.Problem
 	for _, t := range b.listed {
 		if text := b.topics[keyOf(t)].ScaleWarning(); text != "" {
-			warnings = append(warnings, &problem.Problem{Place: problem.Place{File: b.name}, Warning: true, Message: text})
+			warnings = append(warnings, b.warning(text))
 		}
 	}
 	return warnings

@@ -18,22 +18,25 @@ type bagSource struct {
 	in        *rosbag.Reader
 	topics    map[*rosbag.Topic]*rosmsg.Topic
 	converter *rosmsg.Converter
-	readings  []player.Reading // of the latest message
+	readings  []rosmsg.Reading // that the latest message released
 	given     int              // of readings
-	logged    time.Time
-	offset    int64 // estimated, in the bag's files
-	decoded   int64 // bytes of messages
+	ending    error            // follows the readings
+	offset    int64            // estimated, in the bag's files
+	decoded   int64            // bytes of messages
 	out       Record
 
 	guesses []*problem.Problem // warnings that precede the first record
 }
 
 func newBagSource(b *bag, o Options) (*bagSource, error) {
+	if err := b.group.survey(); err != nil {
+		return nil, err
+	}
 	in, err := b.acquire()
 	if err != nil {
 		return nil, err
 	}
-	guesses := b.findScales(in)
+	guesses := append(b.layoutWarnings(), b.findScales(in)...)
 	s := &bagSource{guesses: guesses, tracker: newTracker(), bag: b, in: in, topics: b.choose(in, converted), converter: b.layout.NewConverter(o.Want)}
 	for _, d := range s.converter.Devices() {
 		r := s.robotNamed(d.Robot)
@@ -68,7 +71,7 @@ func (s *bagSource) next() (*Record, error) {
 		h := player.Header{Addr: at.addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
 		s.out = d.robot.about(Record{Kind: Data, Device: r.Device, Header: h, Payload: r.Payload})
 	}
-	s.out.Logged, s.out.Offset = s.logged, s.offset
+	s.out.Logged, s.out.Offset = time.Unix(0, r.Received), s.offset
 	return &s.out, nil
 }
 
@@ -80,11 +83,18 @@ func (s *bagSource) read() error {
 	if err := s.bag.ctx.Err(); err != nil {
 		return err
 	}
-	m, err := s.in.Next()
-	if err != nil {
+	if err := s.ending; err != nil {
+		s.ending = nil
 		return err
 	}
-	s.given, s.logged, s.offset = 0, time.Unix(0, m.Time), int64(s.in.Progress()*float64(s.bag.size))
+	m, err := s.in.Next()
+	if p, ok := errors.AsType[*problem.Problem](err); ok && !p.Ends {
+		return err
+	} else if err != nil {
+		s.readings, s.given, s.ending = s.converter.Flush(s.readings[:0]), 0, err
+		return nil
+	}
+	s.given, s.offset = 0, int64(s.in.Progress()*float64(s.bag.size))
 	s.decoded += int64(len(m.Data))
 	if s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data); err != nil {
 		return undecodable(s.in, m, err)

@@ -1,30 +1,49 @@
 package rosmsg
 
 import (
-	"maps"
+	"slices"
 
 	"callboard/player"
 	"callboard/player/iface"
 )
 
+// A reading waits tfWindow for later transforms, or until maxAhead bytes follow it.
+const (
+	maxAhead    = 16 << 20
+	messageCost = 256 // bytes that a waiting message needs besides its data
+)
+
+// Reading is a converted message.
+type Reading struct {
+	player.Reading
+	Received int64 // ns
+}
+
 // Converter makes one pass over the messages of a bag.
 type Converter struct {
-	layout  *Layout
-	want    func(*player.Device, uint8) bool
-	frames  forest
-	devices map[*Topic]*device
-	bases   map[*robot]string
-	version int // changes with frames and bases
+	layout    *Layout
+	want      func(*player.Device, uint8) bool
+	histories map[frame]*history // of the edges that some device depends on
+	waits     bool               // some of those edges change
+	devices   map[*Topic]*device
+	queue     []waiting
+	read      int64 // bytes so far
+}
+
+// waiting is a message whose transforms may still be to come.
+type waiting struct {
+	topic *Topic
+	message
+	mount          chain
+	received, read int64
 }
 
 type device struct {
-	current *player.Device
-	mount   transform
-	clock   topicClock
-	// The inputs of the latest description, which holds until one of them changes.
-	version  int
-	frame    string
-	minRange float32
+	current   *player.Device
+	mount     transform
+	mounts    map[string]chain // by frame
+	placement *placement       // of a position
+	clock     topicClock
 	// The latest reading of a position that comes from tf, and its time in s.
 	previous *iface.Position2DData
 	time     float64
@@ -32,17 +51,45 @@ type device struct {
 
 // NewConverter starts a pass. Readings that want refuses have no payload.
 func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *Converter {
-	c := &Converter{layout: l, want: want, version: 1, frames: maps.Clone(l.frames), devices: map[*Topic]*device{}, bases: map[*robot]string{}}
+	c := &Converter{layout: l, want: want, histories: map[frame]*history{}, devices: map[*Topic]*device{}}
 	for _, r := range l.robots {
-		c.bases[r] = r.base
 		clock := clockOf(r)
 		for _, t := range r.topics {
-			d := &device{current: t.Device, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
+			d := &device{current: t.Device, mounts: map[string]chain{}, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
 			c.devices[t] = d
-			c.describe(t, d, &t.sample.first)
+			switch t.interf {
+			case player.InterfacePosition2D:
+				d.placement, d.current = c.newPlacement(t), new(*t.Device)
+				d.current.Annotation.Source = d.placement.source
+			case player.InterfaceLaser, player.InterfaceSonar:
+				for _, name := range t.frames {
+					d.mounts[name] = c.chain(l.mountRoute(t, name))
+				}
+			}
+			first := waiting{topic: t, message: t.sample.first, mount: d.mounts[t.frame()]}
+			d.describe(&first, moment{first.stamp, t.sample.received})
 		}
 	}
 	return c
+}
+
+func (c *Converter) history(f frame) *history {
+	if c.histories[f] == nil {
+		e := c.layout.frames[f]
+		c.histories[f], c.waits = newHistory(e), c.waits || !e.static
+	}
+	return c.histories[f]
+}
+
+func (c *Converter) chain(r route) chain {
+	out := chain{found: r.found}
+	for _, f := range r.up {
+		out.up = append(out.up, c.history(f))
+	}
+	for _, f := range r.down {
+		out.down = append(out.down, c.history(f))
+	}
+	return out
 }
 
 // Devices returns the devices of all robots, as they are now.
@@ -55,95 +102,125 @@ func (c *Converter) Devices() (all []*player.Device) {
 	return all
 }
 
-// Convert appends the readings of a message, received at a time in ns, from a
-// topic used for Readings or Transforms. Payloads are not reused. A reading has
+// Convert takes a message, received at a time in ns, from a topic used for
+// Readings or Transforms. It appends the readings that wait for no more
+// transforms, in their order of arrival. Payloads are not reused. A reading has
 // a new Device whenever the mount, minimum range or correction has changed.
-func (c *Converter) Convert(out []player.Reading, t *Topic, received int64, data []byte) ([]player.Reading, error) {
+func (c *Converter) Convert(out []Reading, t *Topic, received int64, data []byte) ([]Reading, error) {
 	w := newWire(data, t.Encoding)
+	c.read += int64(len(data)) + messageCost
 	if t.Use == Transforms {
-		return c.transforms(out, t, received, &w)
+		c.transforms(t, received, &w)
+	} else {
+		c.sensor(t, received, &w)
 	}
-	d := c.devices[t]
-	m := w.sensor(t, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
 	if w.err != nil {
 		return out, w.err
 	}
-	return append(out, c.reading(t, d, &m, received)), nil
+	for len(c.queue) > 0 && (!c.waits || received-c.queue[0].received > tfWindow || c.read-c.queue[0].read > maxAhead) {
+		out = append(out, c.release())
+	}
+	return out, nil
 }
 
-func (c *Converter) reading(t *Topic, d *device, m *message, received int64) player.Reading {
-	c.describe(t, d, m)
-	r := player.Reading{Device: d.current, Subtype: m.subtype, Time: d.clock.time(m.stamp, received)}
+// Flush appends the readings that still wait at the end of the bag.
+func (c *Converter) Flush(out []Reading) []Reading {
+	for out = slices.Grow(out, len(c.queue)); len(c.queue) > 0; {
+		out = append(out, c.release())
+	}
+	return out
+}
+
+func (c *Converter) sensor(t *Topic, received int64, w *wire) {
+	d := c.devices[t]
+	m := w.sensor(t, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
+	if w.err == nil {
+		mount := d.mounts[string(m.frame)]
+		m.frame, m.child = nil, nil // they point into the message
+		c.queue = append(c.queue, waiting{t, m, mount, received, c.read})
+	}
+}
+
+// transforms stores a tf message, and queues the positions derived from it.
+func (c *Converter) transforms(t *Topic, received int64, w *wire) {
+	horizon := received - tfWindow
+	if len(c.queue) > 0 {
+		horizon = c.queue[0].received - tfWindow
+	}
+	checked := *w
+	if checked.transforms(t, received, func(frame, string, stamped) {}); checked.err != nil {
+		w.err = checked.err
+		return
+	}
+	w.transforms(t, received, func(child frame, parent string, s stamped) {
+		e := c.layout.frames[child]
+		if e == nil && len(c.layout.frames) >= maxFrames {
+			w.fail("tf has more than %d frames", maxFrames)
+		}
+		if e == nil || e.parent != parent {
+			return
+		}
+		if h := c.histories[child]; h != nil {
+			h.add(s, horizon)
+		}
+		if position := c.layout.derived[child]; position != nil {
+			m := message{stamp: s.stamp, subtype: iface.DataPosition2DState, payload: &iface.Position2DData{Pos: pose2D(s.pose.planar())}}
+			c.queue = append(c.queue, waiting{topic: position, message: m, received: received, read: c.read})
+		}
+	})
+}
+
+// release returns the oldest waiting reading.
+func (c *Converter) release() Reading {
+	m := c.queue[0]
+	c.queue[0], c.queue = waiting{}, c.queue[1:]
+	d := c.devices[m.topic]
+	time := d.clock.time(m.stamp, m.received)
+	if m.topic.Use != Readings {
+		d.differentiate(m.payload.(*iface.Position2DData), time)
+	}
+	d.describe(&m, moment{d.clock.last, m.received})
+	r := player.Reading{Device: d.current, Subtype: m.subtype, Time: time}
 	if c.want(r.Device, r.Subtype) {
 		r.Payload = m.payload
 	}
-	return r
+	return Reading{r, m.received}
 }
 
-// transforms applies a tf message, and appends the positions derived from it.
-func (c *Converter) transforms(out []player.Reading, t *Topic, received int64, w *wire) ([]player.Reading, error) {
-	again, moved := *w, false
-	w.transforms(t, c.frames, func(child frame, e edge, _ int64) {
-		if c.frames[child] != e {
-			c.version++
-		}
-		c.frames[child], moved = e, moved || c.layout.derived[child] != nil
-	})
-	if !moved {
-		return out, w.err
+// differentiate sets the velocity of a position that comes from tf.
+func (d *device) differentiate(p *iface.Position2DData, time float64) {
+	if dt := time - d.time; d.previous != nil && dt > 0 {
+		step := planar(d.previous.Pos).Inverse().Apply(planar(p.Pos))
+		p.Vel = iface.Pose2D{Px: step.X / dt, Py: step.Y / dt, Pa: step.Yaw / dt}
+	} else if d.previous != nil {
+		p.Vel = d.previous.Vel
 	}
-	// A second pass, because the correction may come later in the same message.
-	again.transforms(t, c.frames, func(child frame, e edge, stamp int64) {
-		position := c.layout.derived[child]
-		if position == nil {
-			return
-		}
-		d, p := c.devices[position], &iface.Position2DData{Pos: pose2D(e.pose.planar())}
-		r := c.reading(position, d, &message{stamp: stamp, frame: []byte(e.parent), subtype: iface.DataPosition2DState, payload: p}, received)
-		if dt := r.Time - d.time; d.previous != nil && dt > 0 {
-			step := planar(d.previous.Pos).Inverse().Apply(planar(p.Pos))
-			p.Vel = iface.Pose2D{Px: step.X / dt, Py: step.Y / dt, Pa: step.Yaw / dt}
-		} else if d.previous != nil {
-			p.Vel = d.previous.Vel
-		}
-		d.previous, d.time, out = p, r.Time, append(out, r)
-	})
-	return out, w.err
+	d.previous, d.time = new(*p), time
 }
 
 func planar(p iface.Pose2D) player.Transform { return player.Transform{X: p.Px, Y: p.Py, Yaw: p.Pa} }
 
 // describe updates a device with what a message and tf say about it.
-func (c *Converter) describe(t *Topic, d *device, m *message) {
-	if d.version == c.version && d.frame == string(m.frame) && d.minRange == m.minRange {
-		return
-	}
-	if m != &t.sample.first { // the preview lacks the payload
-		d.version, d.frame, d.minRange = c.version, string(m.frame), m.minRange
-	}
+func (d *device) describe(m *waiting, at moment) {
 	next := *d.current
 	a := &next.Annotation
-	switch t.interf {
+	switch m.topic.interf {
 	case player.InterfacePosition2D:
-		if c.bases[t.robot] == "" {
-			c.bases[t.robot] = string(m.child)
-			c.version++
-		}
-		if correction, ok := c.correction(t, m); ok {
-			a.Source, a.Correction = player.SourceLocalize, correction
+		if p, ok := m.payload.(*iface.Position2DData); ok {
+			d.placement.annotate(a, planar(p.Pos), at)
 		}
 	case player.InterfaceLaser:
 		a.HasMinRange, a.MinRange = false, 0
 		if m.minRange > 0 && finite(m.minRange) {
 			a.HasMinRange, a.MinRange = true, float64(m.minRange)
 		}
-		if mount := c.mount(t, m); mount != d.mount {
-			d.mount, a.HasMount, a.Mount = mount, true, mount.pose()
+		if d.remount(m.mount, at) {
+			a.HasMount, a.Mount = true, d.mount.pose()
 			next.Geometry = &player.Geometry{Pose: a.Mount}
 		}
 	case player.InterfaceSonar:
-		if mount := c.mount(t, m); mount != d.mount {
-			d.mount, next.Geometry = mount, &player.Geometry{Elements: []player.Pose{mount.pose()}}
+		if d.remount(m.mount, at) {
+			next.Geometry = &player.Geometry{Elements: []player.Pose{d.mount.pose()}}
 		}
 	}
 	if next != *d.current {
@@ -151,29 +228,10 @@ func (c *Converter) describe(t *Topic, d *device, m *message) {
 	}
 }
 
-// mount returns the pose of a sensor on its robot, or the identity if tf lacks it.
-func (c *Converter) mount(t *Topic, m *message) transform {
-	if len(c.frames) == 0 {
-		return identity
-	}
-	sensor := frame{t.tree, string(m.frame)}
-	mount, found := c.frames.lookup(sensor, c.bases[t.robot])
-	if !found {
-		mount, _ = c.frames.lookup(sensor, c.frames.highest(sensor, isBase))
-	}
-	return mount
-}
-
-// correction returns the pose of an odometry message's frame in the world.
-func (c *Converter) correction(t *Topic, m *message) (player.Transform, bool) {
-	if correction, found := c.frames.inWorld(frame{t.tree, string(m.frame)}); found {
-		return correction, true
-	}
-	// Some localizers publish the base's pose in the map directly.
-	world, found := c.frames.inWorld(frame{t.tree, string(m.child)})
-	if p, ok := m.payload.(*iface.Position2DData); ok && found {
-		correction := player.Correction(world, planar(p.Pos))
-		return correction, correction.Finite()
-	}
-	return player.Transform{}, false
+// remount looks up the mount, which is the identity if tf lacks it, and reports
+// whether it has changed.
+func (d *device) remount(c chain, at moment) bool {
+	old := d.mount
+	d.mount, _ = c.at(at)
+	return d.mount != old
 }

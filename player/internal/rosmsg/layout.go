@@ -3,7 +3,6 @@ package rosmsg
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ const (
 	FloorPlan  Use = "floor_plan"
 )
 
-// Topic is a topic of a bag. NewLayout sets the fields from Use on.
+// Topic is a topic of a bag. NewLayout and Finish set the fields from Use on.
 type Topic struct {
 	Name, Type, Encoding string
 	Empty                bool // it is known to have no messages
@@ -50,9 +49,20 @@ type Topic struct {
 	percentage float32 // the highest that FindScale has seen
 
 	interf          player.Interface
-	namespace, tree string
+	namespace, tree string // of the robot that its name suggests, and of its tf topics
 	robot           *robot
 	sample          sample
+	frames          []string // in its headers, up to maxTopicFrames
+	child           string   // of its first Odometry message
+	span            span
+}
+
+// frame returns the first frame in the topic's headers.
+func (t *Topic) frame() string {
+	if len(t.frames) == 0 {
+		return ""
+	}
+	return t.frames[0]
 }
 
 // sample is what the start of the bag shows of a topic.
@@ -63,29 +73,35 @@ type sample struct {
 }
 
 type robot struct {
-	name, world, namespace, tree string
-	port                         uint32
-	topics                       []*Topic
-	base                         string // its frame, if the start of the bag shows it
+	name, namespace, tree string
+	port                  uint32
+	topics                []*Topic
+	base                  string // its frame, or ""
+	root                  string // the frame that its pose is in, or ""
+	placed                bool   // tf identifies it; otherwise topic names do
+	ambiguous             bool   // another robot has the same frames
 }
 
 // Layout assigns the topics of a bag to robots and devices. It is immutable
 // after Finish.
 type Layout struct {
-	World string // of all robots; "" without a floor plan
+	World    string   // of the floor plan; "" without one
+	Warnings []string // about what Finish had to guess
 
+	sensors []*Topic
+	grid    *Topic // the floor plan, or nil
 	robots  []*robot
-	frames  forest           // the first transform of each frame
-	stamps  map[frame]sample // of those transforms
-	derived map[frame]*Topic // positions that come from tf, by base frame
+	frames  forest
+	fixed   map[frame]bool   // the frames that odometry is measured in
+	derived map[frame]*Topic // positions that come from tf, by the frame that moves
 	hasTF   bool
 	waiting int // sensor topics whose stamps have not advanced yet
 }
 
-// NewLayout decides on the use of each topic. Call Preview with the first
-// messages of the bag, then Finish.
+// NewLayout decides on the use of each topic. Call Survey with the messages of
+// the bag, then Finish.
 func NewLayout(topics []*Topic) *Layout {
-	l := &Layout{frames: forest{}, stamps: map[frame]sample{}, derived: map[frame]*Topic{}}
+	l := &Layout{frames: forest{}, fixed: map[frame]bool{}, derived: map[frame]*Topic{}}
 	var sensors, grids []*Topic
 	trees := map[string]bool{}
 	for _, t := range topics {
@@ -120,9 +136,15 @@ func NewLayout(topics []*Topic) *Layout {
 		t := slices.MinFunc(grids, func(a, b *Topic) int {
 			return cmp.Or(before(isMap(a.Name), isMap(b.Name)), len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
 		})
-		t.Use, t.Reason, l.World = FloorPlan, "", "map"
+		t.Use, t.Reason, l.World, l.grid = FloorPlan, "", "map", t
 	}
-	l.assign(sensors, trees)
+	group(sensors)
+	for _, t := range sensors {
+		for t.tree = namespace(t.Name); t.tree != "/" && !trees[t.tree]; {
+			t.tree = path.Dir(t.tree)
+		}
+	}
+	l.sensors, l.waiting = sensors, len(sensors)
 	return l
 }
 
@@ -140,42 +162,28 @@ func before(a, b bool) int {
 // is reports whether the topic has a name within its robot's namespace.
 func (t *Topic) is(name string) bool { return path.Join("/", t.Name) == path.Join(t.namespace, name) }
 
-// assign makes the robots and numbers their devices.
-func (l *Layout) assign(sensors []*Topic, trees map[string]bool) {
-	group(sensors)
-	slices.SortStableFunc(sensors, func(a, b *Topic) int {
-		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.interf, b.interf),
-			before(a.is("scan") || a.is("odom"), b.is("scan") || b.is("odom")), cmp.Compare(a.Name, b.Name))
-	})
-	var r *robot
-	for _, t := range sensors {
-		if r == nil || r.namespace != t.namespace {
-			r = l.addRobot(t.namespace)
-			for r.tree != "/" && !trees[r.tree] {
-				r.tree = path.Dir(r.tree)
-			}
+// Finish ends the survey and makes the robots. It returns the position devices
+// that it adds for robots that move in tf but have no odometry topic.
+func (l *Layout) Finish() (derived []*player.Device) {
+	l.makeRobots()
+	for _, r := range l.robots {
+		if t := l.derive(r); t != nil {
+			derived = append(derived, t.Device)
 		}
-		r.add(t)
-		// With robot_localization, tf corrects the filtered odometry, not the wheels'.
-		t.Device.Annotation.Base = t.interf == player.InterfacePosition2D && t.is("odometry/filtered")
+		l.findRoot(r)
 	}
-	l.waiting = len(sensors)
-}
-
-func (l *Layout) addRobot(ns string) *robot {
-	r := &robot{name: robotName(ns), world: l.World, namespace: ns, tree: ns, port: uint32(firstPort + len(l.robots))}
-	for slices.ContainsFunc(l.robots, func(o *robot) bool { return o.name == r.name }) {
-		r.name += fmt.Sprint("-", len(l.robots)+1)
-	}
-	l.robots = append(l.robots, r)
-	return r
+	l.nameWorlds()
+	l.warn()
+	return derived
 }
 
 func (r *robot) add(t *Topic) {
-	t.robot, t.tree = r, r.tree
-	t.Device = &player.Device{Addr: player.Addr{Robot: r.port, Interf: t.interf}, Robot: r.name, World: r.world, Driver: "rosbag"}
+	t.robot = r
+	t.Device = &player.Device{Addr: player.Addr{Robot: r.port, Interf: t.interf}, Robot: r.name, Driver: "rosbag"}
 	if t.interf == player.InterfacePosition2D {
 		t.Device.Geometry = &player.Geometry{} // clients of a replay ask for it; a bag has no size
+		// With robot_localization, tf corrects the filtered odometry, not the wheels'.
+		t.Device.Annotation.Base = t.namespace == r.namespace && t.is("odometry/filtered")
 	}
 	if n := len(r.topics); n > 0 && r.topics[n-1].interf == t.interf {
 		t.Device.Index = r.topics[n-1].Device.Index + 1
@@ -183,59 +191,15 @@ func (r *robot) add(t *Topic) {
 	r.topics = append(r.topics, t)
 }
 
-// Preview takes an early message, so that mounts and clocks are known from the
-// first reading on. It reports whether more messages could help.
-func (l *Layout) Preview(t *Topic, received int64, data []byte) bool {
-	w := newWire(data, t.Encoding)
-	if t.Use == Transforms {
-		w.transforms(t, l.frames, func(child frame, e edge, stamp int64) {
-			if _, known := l.frames[child]; !known {
-				l.frames[child], l.stamps[child] = e, sample{seen: true, first: message{stamp: stamp}, received: received}
-			}
-		})
-		return true
-	}
-	switch m, s := w.sensor(t, false), &t.sample; {
-	case w.err != nil || s.advances:
-	case !s.seen || s.first.stamp == 0:
-		m.frame, m.child, m.payload = slices.Clone(m.frame), slices.Clone(m.child), nil
-		*s = sample{seen: true, first: m, received: received}
-	case m.stamp != s.first.stamp:
-		s.advances, s.repeats = true, false
-		l.waiting--
-	default:
-		s.repeats = true
-	}
-	return l.hasTF || l.waiting > 0
-}
-
-// Finish ends the preview. It returns the position devices that it adds for
-// robots that move in tf but have no odometry topic.
-func (l *Layout) Finish() (derived []*player.Device) {
-	if len(l.robots) == 0 {
-		l.addRobot("/")
-	}
-	for _, r := range l.robots {
-		if i := slices.IndexFunc(r.topics, func(t *Topic) bool { return t.interf == player.InterfacePosition2D }); i >= 0 {
-			r.base = string(r.topics[i].sample.first.child)
+// positions returns the robot's position topics, and the one that is its base.
+func (r *robot) positions() (all []*Topic, base *Topic) {
+	for _, t := range r.topics {
+		if t.interf != player.InterfacePosition2D {
 			continue
 		}
-		var names []string
-		for _, t := range r.topics {
-			names = append(names, string(t.sample.first.frame))
-		}
-		prefix := strings.Trim(strings.TrimPrefix(r.namespace, r.tree), "/")
-		for _, name := range append(names, path.Join(prefix, "base_link"), path.Join(prefix, "base_footprint")) {
-			base := frame{r.tree, l.frames.highest(frame{r.tree, name}, isBase)}
-			if e, found := l.frames[base]; found && !e.static && l.derived[base] == nil {
-				t := &Topic{interf: player.InterfacePosition2D, sample: l.stamps[base]}
-				r.add(t)
-				r.base, l.derived[base], derived = base.name, t, append(derived, t.Device)
-				break
-			}
+		if all = append(all, t); base == nil || t.Device.Annotation.Base {
+			base = t
 		}
 	}
-	// A localizer's correction applies only from the time it was published.
-	maps.DeleteFunc(l.frames, func(_ frame, e edge) bool { return !e.static && (isMap(e.parent) || isWorld(e.parent)) })
-	return derived
+	return all, base
 }

@@ -83,7 +83,7 @@ func tf(s stamp, parent, child string, pose f64) sent {
 func wantAll(*player.Device, uint8) bool { return true }
 
 // convert reads a bag whose messages were received a second apart, from 1000 s.
-func convert(t *testing.T, encoding string, messages ...sent) (out []player.Reading) {
+func convert(t *testing.T, encoding string, messages ...sent) (out []Reading) {
 	t.Helper()
 	var list []*Topic
 	topics := map[string]*Topic{}
@@ -95,7 +95,7 @@ func convert(t *testing.T, encoding string, messages ...sent) (out []player.Read
 	}
 	l := NewLayout(list)
 	for i, m := range messages {
-		l.Preview(topics[m.topic], int64(1000+i)*1e9, encode(encoding, m.fields))
+		l.Survey(topics[m.topic], int64(1000+i)*1e9, encode(encoding, m.fields), true)
 		if topics[m.topic].NeedsScale() {
 			topics[m.topic].FindScale(encode(encoding, m.fields))
 		}
@@ -112,7 +112,7 @@ func convert(t *testing.T, encoding string, messages ...sent) (out []player.Read
 			t.Fatal(err)
 		}
 	}
-	return out
+	return c.Flush(out)
 }
 
 func expect(t *testing.T, want string, values ...any) {
@@ -171,7 +171,7 @@ func TestMountAndCorrection(t *testing.T) {
 	yaw, upsideDown := mount.Heading()
 	expect(t, "1 2 1.571 true 0.25", mount.X, mount.Y, yaw, upsideDown, r[0].Device.MinRange())
 	early, late := r[1].Device.Annotation, r[2].Device.Annotation
-	expect(t, "true true {5 6 1}", early == player.Annotation{}, late.Source == player.SourceLocalize, late.Correction)
+	expect(t, "true true {5 6 1}", early.Pending, late.Source == player.SourceLocalize, late.Correction)
 }
 
 func TestPositionFromTF(t *testing.T) {
@@ -216,7 +216,7 @@ func TestNamespaces(t *testing.T) {
 			}
 			topics = append(topics, &Topic{Name: name, Type: kind, Encoding: "cdr"})
 		}
-		NewLayout(topics)
+		NewLayout(topics).Finish()
 		var got []string
 		for _, topic := range topics {
 			got = append(got, fmt.Sprintf("%s:%d", topic.Device.Robot, topic.Device.Index))
@@ -244,13 +244,13 @@ func FuzzConvert(f *testing.F) {
 		for _, s := range samples {
 			tree, sensor := &Topic{Name: "/tf", Type: "tf/tfMessage", Encoding: encoding}, &Topic{Name: s.topic, Type: s.kind, Encoding: encoding}
 			l := NewLayout([]*Topic{tree, sensor})
-			l.Preview(tree, 1, transforms)
-			l.Preview(sensor, 2, data)
+			l.Survey(tree, 1, transforms, true)
+			l.Survey(sensor, 2, data, true)
 			l.Finish()
 			c := l.NewConverter(wantAll)
 			out, _ := c.Convert(nil, tree, 1, transforms)
 			out, _ = c.Convert(out, sensor, 2, data)
-			for _, r := range out {
+			for _, r := range c.Flush(out) {
 				body := iface.AppendAnnotation(nil, player.Header{}, r.Device.Annotation)[player.HeaderSize:]
 				if _, err := iface.ParseAnnotation(body); err != nil || r.Payload == nil {
 					t.Errorf("%s: payload %v, error %v", s.kind, r.Payload, err)

@@ -12,14 +12,38 @@ import (
 
 const bagTypes = "expected LaserScan, MultiEchoLaserScan, Odometry, Range, Imu, NavSatFix or BatteryState messages"
 
+// JoinBags makes the ROS bags among some files share their transforms, as they
+// do in a query. It returns a function that closes them.
+func (k *Checker) JoinBags(names []string) (closeAll func()) {
+	k.bags = map[string]*run.File{}
+	var files []*run.File
+	for _, name := range names {
+		if k.bags[name] != nil || !run.IsBag(name) {
+			continue
+		}
+		if f, err := run.Open(name); err == nil { // File reports the error
+			k.bags[name], files = f, append(files, f)
+		}
+	}
+	run.Join(files...)
+	return func() {
+		for _, f := range files {
+			_ = f.Close()
+		}
+	}
+}
+
 // bag decodes a ROS bag and lists its mapped and skipped topics.
 func (k *Checker) bag(name string) {
-	f, err := run.Open(name)
-	if err != nil {
-		k.fault(name, err)
-		return
+	f := k.bags[name]
+	if f == nil {
+		var err error
+		if f, err = run.Open(name); err != nil {
+			k.fault(name, err)
+			return
+		}
+		defer func() { _ = f.Close() }()
 	}
-	defer func() { _ = f.Close() }()
 	s, err := k.bagReadings(f)
 	switch {
 	case err != nil:

@@ -31,6 +31,7 @@ type Checker struct {
 	Report func(Finding)
 
 	errors, warnings int
+	bags             map[string]*run.File // see JoinBags
 }
 
 // ErrUnknownType means that neither the name nor the content of a file identifies its type.

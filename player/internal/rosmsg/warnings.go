@@ -1,0 +1,162 @@
+package rosmsg
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/player"
+)
+
+// lateChain is the time in ns without a pose from which a robot gets a warning.
+const lateChain = 2e9
+
+func (l *Layout) warnf(format string, values ...any) {
+	if text := fmt.Sprintf(format, values...); !slices.Contains(l.Warnings, text) {
+		l.Warnings = append(l.Warnings, text)
+	}
+}
+
+// list joins the first few names.
+func list(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// table returns the robot's table in a configuration file.
+func (r *robot) table() string {
+	if strings.ContainsFunc(r.name, func(c rune) bool { return c > 127 }) {
+		return fmt.Sprintf("robot.%q", r.name)
+	}
+	return "robot." + r.name
+}
+
+// warn describes each guess, with the setting that overrides it.
+func (l *Layout) warn() {
+	l.warnOfRobots()
+	for _, r := range l.robots {
+		for _, t := range r.topics {
+			if t.interf == player.InterfaceLaser || t.interf == player.InterfaceSonar {
+				l.warnOfMount(t)
+			}
+		}
+		if all, base := r.positions(); base != nil {
+			l.warnOfOdometry(r, all, base)
+			l.warnOfChain(r, base)
+		}
+	}
+}
+
+func (l *Layout) warnOfRobots() {
+	var named, ambiguous, adrift, located []string
+	trees := map[frame]bool{}
+	for _, r := range l.robots {
+		switch {
+		case r.ambiguous:
+			ambiguous = append(ambiguous, r.name)
+		case !r.placed:
+			named = append(named, r.name)
+		}
+		if l.localized(r) {
+			located, trees[frame{r.tree, r.root}] = append(located, r.name), true
+		} else if r.root != "" {
+			adrift = append(adrift, r.name)
+		}
+	}
+	if len(named) > 0 && len(l.robots) > 1 {
+		l.warnf("tf has no base frame for %s, so topic namespaces divide the bag into %d robots. No setting changes this; record /tf and /tf_static", list(named), len(l.robots))
+	}
+	if len(ambiguous) > 0 {
+		l.warnf("%s share their tf frames, so topic namespaces tell them apart and their poses follow their Odometry topics. Set origin = [x, y, yaw] in [robot.NAME] to place each", list(ambiguous))
+	}
+	if len(adrift) > 0 && len(adrift)+len(located) > 1 {
+		l.warnf("tf has no map frame for %s, so poses of different robots may not share a frame. Set origin = [x, y, yaw] in [robot.NAME] for each", list(adrift))
+	}
+	if maps := l.maps(); len(maps) > 1 {
+		l.warnf("the frames %s are not connected in tf, so each is a world of its own and robots in different ones have no distance. No setting joins them; record a transform between them", list(maps))
+	} else if len(trees) > 1 {
+		l.warnf("%s have separate tf topics, whose frames named %s are taken as one. If they differ, set origin = [x, y, yaw] in [robot.NAME]", list(located), maps[0])
+	}
+}
+
+func (l *Layout) warnOfMount(t *Topic) {
+	r := t.robot
+	advice := fmt.Sprintf("Set mount = [x, y, yaw] in [%s.device.%q]", r.table(), t.Device.Addr.String())
+	if t.interf == player.InterfaceSonar {
+		advice = "No setting changes a sonar's mount; record /tf_static"
+	}
+	const guess = "so the sensor is assumed to face forward from the robot's centre"
+	switch {
+	case len(t.frames) == 0 && t.span.known:
+		l.warnf("%s has no frame_id, %s. %s", t.Name, guess, advice)
+	case len(t.frames) == maxTopicFrames:
+		l.warnf("%s has %d or more frames; for any further frame, tf is not used, %s. %s", t.Name, maxTopicFrames, guess, advice)
+	}
+	for _, name := range t.frames {
+		to := l.mountRoute(t, name)
+		if !to.found {
+			base := r.base
+			if base == "" {
+				base = "a base frame"
+			}
+			l.warnf("tf has no path from %s to %s, the frame of %s, %s. %s", base, name, t.Name, guess, advice)
+		}
+		l.warnOfRivals(slices.Concat(to.up, to.down), advice)
+	}
+}
+
+func (l *Layout) warnOfRivals(frames []frame, advice string) {
+	for _, f := range frames {
+		if e := l.frames[f]; e.rival != "" {
+			l.warnf("the tf frame %s has two parents; %s is used and %s is ignored. %s", f.name, e.parent, e.rival, advice)
+		}
+	}
+}
+
+func (l *Layout) warnOfOdometry(r *robot, all []*Topic, base *Topic) {
+	if len(all) > 1 {
+		var names []string
+		for _, t := range all {
+			names = append(names, fmt.Sprintf("%s is %s", t.Name, t.Device.Addr))
+		}
+		other := all[slices.IndexFunc(all, func(t *Topic) bool { return t != base })]
+		l.warnf("%s has several Odometry topics (%s), and %s is taken as its base. To choose another, set base = %q in [%s]", r.name, list(names), base.Name, other.Device.Addr.String(), r.table())
+	}
+	if l.localized(r) && !isMap(r.root) && !isWorld(r.root) {
+		l.warnf("tf has no frame named map or world above %s, so its pose is in the root frame %s. To use odometry instead, set pose_source = \"odometry\" or origin = [x, y, yaw] in [%s]", r.name, r.root, r.table())
+	}
+}
+
+// warnOfChain reports a pose that is unknown for long, or rests on an old transform.
+func (l *Layout) warnOfChain(r *robot, t *Topic) {
+	from, moves := l.mover(r)
+	if !moves {
+		from = frame{r.tree, t.frame()}
+	}
+	advice := fmt.Sprintf("To use odometry instead, set pose_source = \"odometry\" in [%s]", r.table())
+	frames, readings := l.frames.route(from, r.root).up, t.span
+	l.warnOfRivals(frames, advice)
+	if t.Use != Readings {
+		readings = span{true, l.frames[from].first.stamp, l.frames[from].last.stamp}
+	}
+	for _, f := range frames {
+		e := l.frames[f]
+		if e.byReceipt() || !readings.known || t.sample.repeats {
+			continue
+		}
+		late, old := e.first.stamp-readings.first, readings.last-e.last.stamp
+		if distant(late) && distant(old) && (late > 0) != (old > 0) {
+			l.warnf("the stamps of %s -> %s in tf are from another clock than the odometry of %s, so receive times pair them. %s", e.parent, f.name, r.name, advice)
+			continue
+		}
+		if late > lateChain {
+			l.warnf("%s has no pose for its first %.1f s, until tf has %s -> %s. %s", r.name, float64(late)/1e9, e.parent, f.name, advice)
+		}
+		if old > tfWindow {
+			l.warnf("%s -> %s ends in tf %.1f s before the odometry of %s, whose pose continues from the last transform. %s", e.parent, f.name, float64(old)/1e9, r.name, advice)
+		}
+	}
+}

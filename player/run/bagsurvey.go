@@ -1,0 +1,110 @@
+package run
+
+import (
+	"errors"
+	"sync"
+
+	"callboard/player/internal/rosmsg"
+	"callboard/player/problem"
+)
+
+// Limits of the start of a bag, which shows the clocks of its topics.
+const (
+	previewTime  = 5e9 // ns
+	previewBytes = 16 << 20
+)
+
+// bagGroup is bags that share their transforms.
+type bagGroup struct {
+	bags     []*bag
+	once     sync.Once
+	surveyed bool
+	err      error
+}
+
+// Join makes the ROS bags among some files share their static transforms, which
+// a recorder writes only to the first file of a split bag. Bags that have a topic
+// for the same time share nothing. Call Join before reading: it skips bags that
+// have been read, and files of other formats.
+func Join(files ...*File) {
+	g := &bagGroup{}
+	for _, f := range files {
+		if b := f.bag; b != nil && b.group != g && len(b.group.bags) == 1 && !b.group.surveyed {
+			g.bags, b.group = append(g.bags, b), g
+		}
+	}
+}
+
+// survey completes the layouts of the bags, once.
+func (g *bagGroup) survey() error {
+	g.once.Do(func() {
+		g.surveyed = true
+		var layouts []*rosmsg.Layout
+		hasTF := false
+		for _, b := range g.bags {
+			layouts, hasTF = append(layouts, b.layout), hasTF || b.layout.HasTF()
+		}
+		for _, b := range g.bags {
+			if g.err = b.survey(hasTF); g.err != nil {
+				return
+			}
+		}
+		rosmsg.Join(layouts)
+		for _, b := range g.bags {
+			b.derived = b.layout.Finish()
+		}
+	})
+	return g.err
+}
+
+// survey reads the whole bag or its start. It leaves damage for the main pass to report.
+func (b *bag) survey(whole bool) error {
+	in, err := b.acquire()
+	if err != nil {
+		return err
+	}
+	defer b.release(in)
+	topics := b.choose(in, func(t *rosmsg.Topic) bool { return converted(t) || whole && t.Use == rosmsg.FloorPlan })
+	var start, read int64
+	for early := true; b.ctx.Err() == nil && (whole || !b.layout.Settled()); {
+		m, err := in.Next()
+		if errors.As(err, new(*problem.Problem)) {
+			continue
+		} else if err != nil {
+			break
+		}
+		t := topics[m.Topic]
+		b.layout.Survey(t, m.Time, m.Data, early)
+		if start == 0 && t.Use == rosmsg.Readings {
+			start = m.Time
+		}
+		if converted(t) {
+			read += int64(len(m.Data)) + 64
+		}
+		early = early && read < previewBytes && (start == 0 || m.Time-start <= previewTime)
+		if !early && !whole && b.layout.Seen() {
+			break
+		}
+	}
+	return b.ctx.Err()
+}
+
+func (b *bag) warning(text string) *problem.Problem {
+	return &problem.Problem{Place: problem.Place{File: b.name}, Warning: true, Message: text}
+}
+
+func (b *bag) layoutWarnings() (all []*problem.Problem) {
+	for _, text := range b.layout.Warnings {
+		all = append(all, b.warning(text))
+	}
+	return all
+}
+
+// Guesses returns the warnings about a ROS bag's robots, mounts and frames, which
+// a Reader also reports before the first record. Other formats have none.
+func (f *File) Guesses() []*problem.Problem {
+	if f.bag == nil || f.bag.group.survey() != nil { // a Reader reports the error
+		return nil
+	}
+	return f.bag.layoutWarnings()
+}
