@@ -24,11 +24,11 @@ func (c *Converter) newPlacement(t *Topic) *placement {
 	l, r := c.layout, t.robot
 	base := frame{r.tree, r.base}
 	p := &placement{drift: identity}
-	if to := l.frames.route(base, t.child); !slices.ContainsFunc(slices.Concat(to.up, to.down), func(f frame) bool { return l.isFixed(frame{f.tree, l.frames[f].parent}) }) {
+	if to := l.frames.route(base, t.child); t.Use != Readings || !slices.ContainsFunc(slices.Concat(to.up, to.down), func(f frame) bool { return l.isFixed(frame{f.tree, l.frames[f].parent}) }) {
 		p.child = c.chain(to)
 	}
 	odom := frame{r.tree, t.frame()}
-	if mover, moves := l.mover(r); moves && slices.Contains(l.frames.chain(mover)[1:], r.root) && !l.isFixed(mover) {
+	if mover, moves := l.mover(r); moves && slices.Contains(l.frames.chain(mover)[1:], r.root) {
 		odom.name = l.frames[mover].parent
 		p.motion, p.below = c.history(mover), c.chain(l.frames.route(base, mover.name))
 	}

@@ -76,7 +76,7 @@ func (l *Layout) warnOfRobots() {
 		l.warnf("tf has no map frame for %s, so poses of different robots may not share a frame. Set origin = [x, y, yaw] in [robot.NAME] for each", list(adrift))
 	}
 	if maps := l.maps(); len(maps) > 1 {
-		l.warnf("the frames %s are not connected in tf, so each is a world of its own and robots in different ones have no distance. No setting joins them; record a transform between them", list(maps))
+		l.warnf("the map frames %s are not connected in tf, so each is a world of its own and robots in different ones have no distance. No setting joins them; record a transform between them", list(maps))
 	} else if len(trees) > 1 {
 		l.warnf("%s have separate tf topics, whose frames named %s are taken as one. If they differ, set origin = [x, y, yaw] in [robot.NAME]", list(located), maps[0])
 	}
@@ -85,9 +85,6 @@ func (l *Layout) warnOfRobots() {
 func (l *Layout) warnOfMount(t *Topic) {
 	r := t.robot
 	advice := fmt.Sprintf("Set mount = [x, y, yaw] in [%s.device.%q]", r.table(), t.Device.Addr.String())
-	if t.interf == player.InterfaceSonar {
-		advice = "No setting changes a sonar's mount; record /tf_static"
-	}
 	const guess = "so the sensor is assumed to face forward from the robot's centre"
 	switch {
 	case len(t.frames) == 0 && t.span.known:
@@ -137,6 +134,9 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 		from = frame{r.tree, t.frame()}
 	}
 	advice := fmt.Sprintf("To use odometry instead, set pose_source = \"odometry\" in [%s]", r.table())
+	if !l.localized(r) {
+		advice = fmt.Sprintf("To use the Odometry topic instead, set origin = [0, 0, 0] in [%s]", r.table())
+	}
 	frames, readings := l.frames.route(from, r.root).up, t.span
 	l.warnOfRivals(frames, advice)
 	if t.Use != Readings {
