@@ -63,7 +63,7 @@ starting late in a large file takes longer.`,
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(r, sources, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
@@ -187,7 +187,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(r *replay.Replay, maps []*floorplan.Driver, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(r *replay.Replay, sources []replay.Source, maps []*floorplan.Driver, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
@@ -200,8 +200,12 @@ func replayServers(r *replay.Replay, maps []*floorplan.Driver, listen string, lo
 		if err != nil {
 			return nil, errors.Join(err, servers.close())
 		}
+		drivers := []server.Driver{port}
+		if _, first := bagWorld(port, sources); first {
+			drivers = worldmap.WithMap(port, maps)
+		}
 		made, err := server.New(server.Config{
-			Listener: socket, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Limit: limit, Logger: logger,
+			Listener: socket, Drivers: drivers, Clock: port.Clock, Limit: limit, Logger: logger,
 			WriteTimeout: replayWriteTimeout,
 		})
 		if err != nil {

@@ -77,13 +77,16 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 				return err
 			}
 			defer os.RemoveAll(data)
-			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
+			servers, err := replayServers(r, sources, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err
 			}
 			settings, err := p.load("", func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = servers.players("")
+				for i, port := range r.Ports() {
+					s.Players[i].World, _ = bagWorld(port, sources)
+				}
 				resolved.Configure(s)
 			})
 			if err != nil {
