@@ -63,7 +63,7 @@ starting late in a large file takes longer.`,
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(r, sources, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
@@ -104,6 +104,7 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 // openRuns opens recorded runs and looks at what is in them.
 func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source, error) {
 	var sources []replay.Source
+	byName := map[string][]*run.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
 		file, err := run.Open(path)
@@ -112,6 +113,13 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		}
 		file.Until(ctx)
 		sources = append(sources, replay.Source{File: file, Name: name})
+		byName[name] = append(byName[name], file)
+	}
+	for _, files := range byName {
+		run.Join(files...)
+	}
+	for i, s := range sources {
+		file := s.File
 		survey, err := p.survey(ctx, file)
 		if err != nil {
 			return sources, err
@@ -119,9 +127,12 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 		if err := p.playable(file, survey); err != nil {
 			return sources, err
 		}
-		sources[len(sources)-1].Survey = survey
+		sources[i].Survey = survey
+		for _, guess := range file.Guesses() {
+			p.say(p.stderr, "%v", guess)
+		}
 		for _, topic := range file.Objects() {
-			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", path, check.ObjectsOnly(topic))
+			fmt.Fprintf(p.stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
 		}
 	}
 	return sources, nil
@@ -176,7 +187,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(r *replay.Replay, maps []*floorplan.Driver, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(r *replay.Replay, sources []replay.Source, maps []*floorplan.Driver, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
@@ -189,8 +200,12 @@ func replayServers(r *replay.Replay, maps []*floorplan.Driver, listen string, lo
 		if err != nil {
 			return nil, errors.Join(err, servers.close())
 		}
+		drivers := []server.Driver{port}
+		if _, first := bagWorld(port, sources); first {
+			drivers = worldmap.WithMap(port, maps)
+		}
 		made, err := server.New(server.Config{
-			Listener: socket, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Limit: limit, Logger: logger,
+			Listener: socket, Drivers: drivers, Clock: port.Clock, Limit: limit, Logger: logger,
 			WriteTimeout: replayWriteTimeout,
 		})
 		if err != nil {
