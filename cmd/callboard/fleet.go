@@ -201,7 +201,9 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 	}
 	file, _ := config.Load(c.String("config"), nil) // fleetOf reports its problems
 	settings.Robots = file.Robots
-	scenario.AddStartPoses(settings)
+	if err := p.problems(scenario.AddStartPoses(settings)); err != nil {
+		return nil, err
+	}
 	moveTo := func(address *string) {
 		_, port, _ := net.SplitHostPort(*address)
 		*address = net.JoinHostPort(c.String("host"), port)

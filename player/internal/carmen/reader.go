@@ -195,7 +195,7 @@ func (r *Reader) world(scan *Message) player.Transform {
 
 // move notes a position, and corrects it to the pose of its scan, if it has one.
 func (r *Reader) move(m, scan *Message) {
-	// Time that runs backwards resets all triggers and windows, so remove jitter.
+	// Odometry can lag the scans by more than jitter, which would look like a clock reset.
 	if r.located && m.Tag == Odometry && m.Time < r.moved && m.Time > r.moved-maxLag {
 		m.Time = r.moved
 	}

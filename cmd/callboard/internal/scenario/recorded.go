@@ -53,7 +53,7 @@ func (s *Scenario) addRecordings(recordings []Recording) (problems problem.List)
 				problems.Warnf(problem.Place{}, "%s: cannot read the recorded world and scenario, so their zones and settings do not apply: %v", r.File.Name(), err)
 			}
 		}
-		s.addWorld(r, w)
+		problems = append(problems, s.addWorld(r, w)...)
 		stored, more := Read(r.File.Name(), w)
 		if problems = append(problems, more...); stored != nil {
 			stored.Robots = r.rename(stored.Robots)
@@ -67,12 +67,13 @@ func (s *Scenario) addRecordings(recordings []Recording) (problems problem.List)
 }
 
 // addWorld notes the start poses of a recording. A recorded world that does not load
-// has none.
-func (s *Scenario) addWorld(r Recording, w *run.World) {
+// has none, which is a warning.
+func (s *Scenario) addWorld(r Recording, w *run.World) (warnings problem.List) {
 	starts := s.starts
 	s.recordedFiles = cmp.Or(s.recordedFiles, w)
 	if starts == nil && w != nil && w.File() != "" {
-		loaded, _ := worldfile.Load(w.Open, w.File())
+		loaded, problems := worldfile.Load(w.Open, w.File())
+		warnings = unloaded(r.File.Name(), problems)
 		if starts = startPosesOf(loaded); s.World == nil && loaded != nil {
 			s.World, s.Name, s.recordedFiles = loaded, WorldName(w.File()), w
 		}
@@ -83,6 +84,7 @@ func (s *Scenario) addWorld(r Recording, w *run.World) {
 			s.renamed[r.Name(robot.Name)] = recordedRobot{robot.Name, starts}
 		}
 	}
+	return warnings
 }
 
 // rename returns the stored settings under the robots' new names.

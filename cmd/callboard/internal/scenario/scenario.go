@@ -85,7 +85,7 @@ func Resolve(in Inputs) (*Scenario, error) {
 	}
 	s.Config = settings
 	s.Config.Zones = bundled.WithZones(in.World, s.Config.Zones)
-	s.addStartPoses()
+	problems = slices.Concat(problems, s.addStartPoses())
 	s.settings = s.Config.Scenario()
 	if problems = slices.Concat(problems, s.addRecordings(in.Recordings)); problems.Err() != nil {
 		return nil, &Error{problems}

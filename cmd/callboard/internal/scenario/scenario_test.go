@@ -147,3 +147,16 @@ func TestConfigurePassesAllLimits(t *testing.T) {
 		t.Errorf("got %+v", c.Limits)
 	}
 }
+
+func TestWorldThatDoesNotLoad(t *testing.T) {
+	name := configFile(t, "[[player]]\ncfg = 'a.cfg'\n")
+	for file, text := range map[string]string{
+		"a.cfg":   `driver(name "stage" provides ["simulation:0"] worldfile "a.world") driver(name "stage" provides ["position2d:0"] model "r0")`,
+		"a.world": `position(name "r0"`,
+	} {
+		if err := os.WriteFile(filepath.Join(filepath.Dir(name), file), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	resolve(t, Inputs{ConfigFile: name}, "a.world: the world does not load")
+}

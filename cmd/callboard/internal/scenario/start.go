@@ -2,8 +2,10 @@ package scenario
 
 import (
 	"cmp"
+	"slices"
 
 	"callboard/bridge/config"
+	"callboard/player/problem"
 	"callboard/sim/worldfile"
 )
 
@@ -40,17 +42,18 @@ func startOf(m *worldfile.Model) *config.Start {
 
 // AddStartPoses gives the robots of Player configurations their start poses. It is for
 // Player servers that are stored in a fleet; Resolve does this itself.
-func AddStartPoses(c *config.Config) { (&Scenario{Config: c}).addStartPoses() }
+func AddStartPoses(c *config.Config) problem.List { return (&Scenario{Config: c}).addStartPoses() }
 
 // addStartPoses gives the robots of all Player servers their start poses, from the
 // world file of their Player configuration or else from the scenario's world. A world
-// that does not load has none.
-func (s *Scenario) addStartPoses() {
+// that does not load has none, which is a warning.
+func (s *Scenario) addStartPoses() (warnings problem.List) {
 	loaded := map[string]startPoses{}
 	for i := range s.Config.Players {
 		p := &s.Config.Players[i]
 		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
-			w, _ := worldfile.Load(ReadFile, p.WorldFile)
+			w, problems := worldfile.Load(ReadFile, p.WorldFile)
+			warnings = append(warnings, unloaded(p.WorldFile, problems)...)
 			loaded[p.WorldFile] = startPosesOf(w)
 		}
 		starts := loaded[p.WorldFile]
@@ -63,4 +66,13 @@ func (s *Scenario) addStartPoses() {
 			p.Settings[name] = r
 		}
 	}
+	return warnings
+}
+
+// unloaded returns a warning if the problems of a world kept it from loading.
+func unloaded(name string, problems problem.List) (warnings problem.List) {
+	if i := slices.IndexFunc(problems, func(p problem.Problem) bool { return !p.Warning }); i >= 0 {
+		warnings.Warnf(problem.Place{}, "%s: the world does not load, so the start poses of its robots are not known: %v", name, problems[i:i+1].Err())
+	}
+	return warnings
 }
