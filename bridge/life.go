@@ -28,14 +28,15 @@ import (
 // process, as long as one side of a pair is active, or for a term of a stream.
 type life struct {
 	*Bridge
-	metrics  *metric.Set
-	matcher  *subscribe.Matcher
-	node     *node.Node
-	robots   *robots.Robots
-	recorder *shadow.Recorder // of a side of a pair: what is tested; nil: of none
-	sound    []string         // robots with which it goes on in the active's place
-	missed   bool             // of others it has missed readings
-	reads    func() error     // ends the reading of the robots that has begun before; nil: run begins it
+	metrics     *metric.Set
+	matcher     *subscribe.Matcher
+	ruleMatcher *subscribe.Matcher
+	node        *node.Node
+	robots      *robots.Robots
+	recorder    *shadow.Recorder // of a side of a pair: what is tested; nil: of none
+	sound       []string         // robots with which it goes on in the active's place
+	missed      bool             // of others it has missed readings
+	reads       func() error     // ends the reading of the robots that has begun before; nil: run begins it
 
 	gateway      *gateway.Gateway // nil: none
 	linkListener net.Listener     // nil: no broker connects here
@@ -63,7 +64,11 @@ func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, shares: map[string]share{}}
+	ruleMatcher, err := b.newMatcher()
+	if err != nil {
+		return nil, err
+	}
+	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, ruleMatcher: ruleMatcher, shares: map[string]share{}}
 	if b.side != nil {
 		l.recorder = shadow.NewRecorder()
 	}
@@ -145,6 +150,7 @@ func (b *life) newRobots() error {
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
 		Stops: stopStore{b}, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
+		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 	}
 	var err error
 	b.robots, err = robots.New(c)

@@ -36,6 +36,9 @@ func (b *Bridge) reload(file *config.Config) (restart []string, err error) {
 			return restart, fmt.Errorf("invalid until a restart applies %s: %w", strings.Join(restart, ", "), err)
 		}
 	}
+	if err := merged.CheckConditions().Err(); err != nil {
+		return restart, err
+	}
 	next, err := newSettings(merged, old.ports)
 	if err != nil {
 		return restart, err
@@ -55,7 +58,7 @@ func (b *Bridge) reload(file *config.Config) (restart []string, err error) {
 		return restart, nil
 	}
 	l.node.Reconfigure(next.queues)
-	return restart, errors.Join(l.matcher.SetZones(next.Zones), l.reloadLinks(old, next), l.reloadRobots(old, next, kept))
+	return restart, errors.Join(l.matcher.SetZones(next.Zones), l.reloadRules(next), l.reloadLinks(old, next), l.reloadRobots(old, next, kept))
 }
 
 // warnOfPorts names the robots whose gateway port would change with a restart.
@@ -69,6 +72,14 @@ func (b *Bridge) warnOfPorts(s *settings) {
 	if len(moved) > 0 && s.Gateway.Listen != "" && !strings.HasSuffix(s.Gateway.Listen, ":0") {
 		b.config.Logger.Warn("gateway ports are not in configuration order; a restart will renumber them", "robots", moved)
 	}
+}
+
+// reloadRules precedes reloadRobots, so that a new robot is never without its rules.
+func (b *life) reloadRules(next *settings) error {
+	if err := b.ruleMatcher.SetZones(next.Zones); err != nil || b.robots == nil {
+		return err
+	}
+	return b.robots.SetRules(next.Rules)
 }
 
 func (b *life) reloadLinks(old, next *settings) error {

@@ -96,6 +96,15 @@ func (s *Session) reviewFailures(a *view.Arrival) {
 	}
 }
 
+// Fails returns the error of a subscription's condition, if it has failed within the last second
+// of readings. It needs SessionConfig.Sight.
+func (s *Session) Fails(sub *Subscription) (message string, failed bool) {
+	if f := s.supplied.failing[sub.program.Text()]; f != nil {
+		return f.message, true
+	}
+	return "", false
+}
+
 func digest(text string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(text))

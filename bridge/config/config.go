@@ -24,6 +24,7 @@ type Config struct {
 	Fleet      *Fleet // nil: it reads only the Player servers that Players lists
 	Queues     []Queue
 	Proximity  Proximity
+	Rules      []Rule
 
 	source *source // where keys stand in the file; nil without one
 }

@@ -70,6 +70,9 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 	}
 	if problems.Err() == nil {
 		problems = append(problems, c.unusedRobots()...)
+		if c.Fleet == nil { // the robots of a fleet are not known yet
+			problems = append(problems, c.UnusedRules(c.RobotNames())...)
+		}
 	}
 	slices.SortStableFunc(problems, func(a, b problem.Problem) int {
 		if a.Line != b.Line {
@@ -232,6 +235,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("tries", &q.Tries)
 		c.Queues = append(c.Queues, q)
 	})
+	t.each("rule", func(t *table) { c.Rules = append(c.Rules, t.rule()) })
 	t.each("token", func(t *table) { c.Tokens = append(c.Tokens, r.token(t)) })
 }
 

@@ -27,9 +27,8 @@ const proximityRange = "is %v; expected 0.001 to 3600 s"
 
 func (p *Proximity) read(t *table) {
 	seconds := func(key string, into *float64) {
-		t.number(key, into)
-		if v, ok := asFloat(t.keys[key]); ok && v == 0 {
-			t.r.problem(join(t.path, key), proximityRange, v)
+		if t.number(key, into); t.isZero(key) {
+			t.r.problem(join(t.path, key), proximityRange, 0)
 		}
 	}
 	seconds("tick", &p.Tick)

@@ -14,6 +14,7 @@ func (c *Config) Reloaded(file *Config) (next *Config, restart []string) {
 	n := *c
 	n.source = file.source
 	n.Zones, n.Tokens, n.Queues, n.Neighbours = file.Zones, file.Tokens, file.Queues, file.Neighbours
+	n.Rules = file.Rules
 	n.Broker.Origins, n.Broker.Insecure = file.Broker.Origins, file.Broker.Insecure
 	// On a shared gateway port, device indexes depend on all robots.
 	if c.Gateway.Listen == "" || max(len(c.RobotNames()), len(file.RobotNames())) <= MaxGatewayPorts {

@@ -45,6 +45,7 @@ func (c *Config) Validate() problem.List {
 	k.fleet()
 	k.queues()
 	k.proximity()
+	k.rules()
 	return k.problems
 }
 

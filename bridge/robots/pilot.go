@@ -39,6 +39,7 @@ type pilot struct {
 
 	mu        sync.Mutex // taken before robot.mu
 	machine   motion.Machine
+	holds     []Hold
 	ended     bool
 	named     int // commands that have no reply yet
 	forwarded int // size of the forwarded messages in the queue

@@ -17,9 +17,13 @@ type comparing struct {
 	hub    *poses.Hub
 	remote atomic.Pointer[[]Placement]
 
+	changing       sync.Mutex // guards the three below
+	clients, rules []*subscribe.Subscription
+	share          bool // another broker needs poses
+
 	mu       sync.Mutex
-	subs     []*subscribe.Subscription
-	selected map[string]int // local robots that subs select, by world
+	subs     []*subscribe.Subscription // of clients and rules
+	selected map[string]int            // local robots that subs select, by world
 }
 
 // Poses returns the hub that collects the robots' poses.
@@ -34,6 +38,27 @@ func (r *Robots) Unplaced(world string) []string { return r.comparing.hub.Unplac
 // needs poses. When it returns, the hub has the pose of every robot that is needed.
 func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) {
 	c := &r.comparing
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	c.clients, c.share = subs, share
+	r.compare()
+}
+
+// compareFor takes the subscriptions of all rules.
+func (r *Robots) compareFor(rules []*subscribe.Subscription) {
+	c := &r.comparing
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	rules = slices.DeleteFunc(rules, func(s *subscribe.Subscription) bool { return !s.OnTicks() })
+	if len(rules)+len(c.rules) > 0 {
+		c.rules = rules
+		r.compare()
+	}
+}
+
+func (r *Robots) compare() {
+	c := &r.comparing
+	subs, share := slices.Concat(c.clients, c.rules), c.share || len(c.rules) > 0
 	r.config.Matcher.SharePoses(share)
 	r.Prime()
 	c.mu.Lock()
@@ -115,6 +140,7 @@ func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
 		return
 	}
 	r.resumed = nil
+	r.guard.tick(f, r.matching.Epoch())
 	decoded := s.decoded
 	s.decoded = closed
 	r.matching.Tick(f)

@@ -165,6 +165,7 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 	old := r.publishedDevice(x.Addr)
 	d := r.listPublished(x)
 	if d != old {
+		r.guard.known(d)
 		r.matching.Changed(d)
 		r.past.add(entry{at: r.session.decoded, device: d, silent: true})
 	}
@@ -173,7 +174,9 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 		r.countReading(d.Addr, m.Subtype, m.Time)
 		r.session.owner.fields.note(payload)
 		r.past.add(entry{at: r.session.decoded, device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
-		r.matching.Arrive(player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body})
+		reading := player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body}
+		r.guard.arrive(reading)
+		r.matching.Arrive(reading)
 	}
 	if r.trail != nil {
 		x.Version = r.matching.Version()

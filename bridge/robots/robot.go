@@ -25,6 +25,7 @@ type robot struct {
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
 	pilot    *pilot
+	guard    guard
 	bounds   bounds
 	past     past
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
@@ -185,14 +186,14 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 }
 
 func (r *robot) describe() Robot {
-	stats, driver := r.matching.Stats(), r.pilot.driver()
+	stats, driver, rules := r.matching.Stats(), r.pilot.driver(), r.guard.describe()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Robot{
 		Robot: r.name, World: r.session.worldName(), Player: r.session.server.Address,
 		Simulated: r.session.simulated.Load(), Driver: driver, Published: r.session.client == nil,
 		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
-		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped,
+		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped, Rules: rules,
 	}
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {

@@ -28,6 +28,7 @@ import (
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
+	"callboard/subscribe/query"
 )
 
 // Server is one Player server to read.
@@ -102,6 +103,10 @@ type Config struct {
 	Fence func(ctx context.Context, robot string) error
 	// Proximity configures the worlds' stages. It must equal the Matcher's.
 	Proximity proximity.Config
+	// Rules are enforced on the robots that they select; see SetRules. Default: none.
+	Rules []config.Rule
+	// RuleMatcher tests the rules. It is configured like Matcher, and used for nothing else.
+	RuleMatcher *subscribe.Matcher
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -147,6 +152,10 @@ type Robots struct {
 
 	supplyChanges atomic.Uint64
 
+	rulebook atomic.Pointer[rulebook]
+	ruled    chan struct{} // holds one: the rulebook has changed
+	ruleLog  *lograte.Log
+
 	ledger    ledger
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
@@ -174,14 +183,20 @@ func New(c Config) (*Robots, error) {
 	if !c.Shadow {
 		r.active.open()
 	}
+	r.ruled, r.ruleLog = make(chan struct{}, 1), lograte.New(c.Logger)
+	r.rulebook.Store(&rulebook{criteria: new(query.Criteria)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
 		return nil, err
 	}
 	r.publish(all)
+	if err := r.SetRules(c.Rules); err != nil {
+		return nil, err
+	}
 	if c.Metrics != nil {
 		r.measure(c.Metrics)
 		r.measureProximity(c.Metrics)
+		r.measureRules(c.Metrics)
 	}
 	return r, nil
 }
@@ -336,6 +351,8 @@ type Robot struct {
 	PoseSource string    `json:"pose_source,omitempty"` // as in pose.source; "" without a base
 	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
 	Driver     *Driver   `json:"driver,omitempty"`      // nil: nobody is driving it
+
+	Rules []RuleState `json:"rules,omitempty"` // that select it
 
 	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server

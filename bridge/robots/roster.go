@@ -82,10 +82,12 @@ func (all *roster) extend(r *Robots, servers []Server) (added []*session, err er
 // Run keeps the sessions until ctx ends.
 func (r *Robots) Run(ctx context.Context) error {
 	defer r.comings.Close()
+	defer r.ruleLog.Close()
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
 	polling.Go(func() { r.reviewStops(ctx) })
+	polling.Go(func() { r.reviewRules(ctx) })
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {

@@ -275,7 +275,9 @@ func (s *session) Message(h player.Header, payload any) {
 	if h.Interf == player.InterfaceCustom {
 		s.owner.fields.note(payload)
 	}
-	s.holds = o.robot.arrive(player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw})
+	reading := player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw}
+	held := o.robot.guard.arrive(reading)
+	s.holds = o.robot.arrive(reading) || held
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if o.guide {
 		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
@@ -292,6 +294,7 @@ func (s *session) Round() {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	for _, r := range s.robots {
+		r.guard.flush()
 		r.flush()
 	}
 }
@@ -347,6 +350,10 @@ func newRobot(s *session, name string, patterns []string) *robot {
 	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
+	}
+	r.guard.robot = r
+	if book := s.owner.rulebook.Load(); book.selects(name) {
+		r.guard.open(book)
 	}
 	return r
 }

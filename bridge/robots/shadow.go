@@ -16,6 +16,7 @@ import (
 // begin begins a session with the robot's Player server.
 func (r *robot) begin(devices []*player.Device) {
 	r.published = nil
+	r.guard.up(devices)
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)
 		return
@@ -27,6 +28,7 @@ func (r *robot) begin(devices []*player.Device) {
 // end ends it.
 func (r *robot) end() {
 	r.published = nil
+	r.guard.down()
 	r.past.add(entry{at: time.Now(), down: true})
 	if r.follows() {
 		r.shadow.Down()
@@ -53,6 +55,7 @@ func (r *robot) follows() bool {
 }
 
 func (r *robot) changed(d *player.Device) {
+	r.guard.known(d)
 	if r.shadow != nil {
 		r.shadow.Changed(d)
 	} else {

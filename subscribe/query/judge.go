@@ -6,6 +6,16 @@ import "callboard/subscribe/internal/judge"
 type (
 	// Rule is a requirement on a run.
 	Rule = judge.Rule
+	// Expect is what a rule requires of its condition.
+	Expect = judge.Expect
+	// RuleState is what a rule says about a robot at present.
+	RuleState = judge.State
+	// Criteria are compiled rules. The zero value has none.
+	Criteria = judge.Criteria
+	// Monitor follows the present state of each rule on one robot.
+	Monitor = judge.Monitor
+	// MonitorConfig configures a Monitor.
+	MonitorConfig = judge.MonitorConfig
 	// Measure is a named expression whose values are summarised.
 	Measure = judge.Measure
 	// RuleProblem is a rule or measure that does not compile.

@@ -32,6 +32,9 @@ type Sink struct {
 	Histories func(of func(text string) condition.History)
 	// Failed is told once of a condition that failed while it ran.
 	Failed func(subscribe.Failure)
+	// Rule takes each new state of one of Config.Rules, by index, and the reading time in s at
+	// which it began. Before the first, the rule is blind.
+	Rule func(rule int, s RuleState, at float64)
 }
 
 // Robot is the state of one robot of a run.
@@ -43,6 +46,7 @@ type Robot struct {
 	wanted    bool
 	session   *subscribe.Session
 	judged    *judge.Robot
+	monitor   *judge.Monitor // nil without Sink.Rule
 	up        bool
 	devices   []*player.Device                  // of the session
 	annotated map[player.Addr][2]*player.Device // the latest as recorded, and with Config.Annotate applied
@@ -77,7 +81,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	if r.session == nil {
-		r.session = r.judged.Follow(r.config(world), func(c subscribe.SessionConfig) *subscribe.Session { return r.run.newSession(r, c) })
+		r.session = r.judged.Follow(r.config(world), r.open)
 	}
 	if r.up && (continued || !r.covers(devices)) {
 		for _, d := range devices {
@@ -86,7 +90,9 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	r.Flush()
-	r.judged.Up()
+	if r.judged.Up(); r.monitor != nil {
+		r.monitor.Up()
+	}
 	r.up = true
 	r.devices = slices.Clone(devices)
 	for i, d := range devices {
@@ -94,6 +100,16 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	}
 	r.session.Up(r.devices)
 	r.cut()
+}
+
+// open creates the robot's session, with a monitor if the sink wants the states of rules.
+func (r *Robot) open(c subscribe.SessionConfig) *subscribe.Session {
+	open := func(c subscribe.SessionConfig) *subscribe.Session { return r.run.newSession(r, c) }
+	if r.sink.Rule == nil {
+		return open(c)
+	}
+	r.monitor = r.query.criteria.NewMonitor(r.name, judge.MonitorConfig{Changed: r.sink.Rule})
+	return r.monitor.Follow(c, open)
 }
 
 // annotate applies Config.Annotate, once for each version of a device.
@@ -182,7 +198,9 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 func (r *Robot) advance(d *player.Device, time float64) {
 	if r.up {
 		if now, ok := r.session.Clock(); ok {
-			r.judged.Advance(now)
+			if r.judged.Advance(now); r.monitor != nil {
+				r.monitor.Review(now)
+			}
 		}
 	} else if r.session == nil && r.query.inside(time) {
 		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
@@ -223,7 +241,9 @@ func (r *Robot) Down() {
 		r.Flush()
 		r.judged.Down()
 		r.up = false
-		r.session.Down()
+		if r.session.Down(); r.monitor != nil {
+			r.monitor.Down()
+		}
 	}
 }
 

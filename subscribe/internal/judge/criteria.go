@@ -1,7 +1,9 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -19,7 +21,7 @@ const (
 
 // Problem is a rule or measure that does not compile.
 type Problem struct {
-	Of   string // "never", "eventually" or "measure"
+	Of   string // "never", "eventually", "rule" or "measure"
 	Name string
 	Text string
 	*protocol.Problem
@@ -52,18 +54,12 @@ type Config struct {
 // Install compiles rules and measures, and installs them in a matcher. A wrong expression
 // is a *Problem.
 func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
-	c := &Criteria{rules: config.Rules, measures: config.Measures, minCoverage: config.MinCoverage, tick: config.Tick.Seconds(), index: map[string]int{}, fed: map[string]int{}}
-	for i, rule := range c.rules {
-		if _, twice := c.index[rule.Name]; twice {
-			return nil, fmt.Errorf("two rules are named %q", rule.Name)
-		}
-		sub, problem := m.Compile(rule.Subscription())
-		if problem != nil {
-			return nil, &Problem{string(rule.Expect), rule.Name, rule.When, problem}
-		}
-		c.index[rule.Name], c.subs = i, append(c.subs, sub)
+	c, err := new(Criteria).Revise(m, config.Rules)
+	if err != nil {
+		return nil, err
 	}
-	for _, sub := range slices.Concat(c.subs, config.Conditions) {
+	c.measures, c.minCoverage, c.tick, c.fed = config.Measures, config.MinCoverage, config.Tick.Seconds(), map[string]int{}
+	for _, sub := range config.Conditions {
 		probe, problem := m.NewProbe(sub)
 		if problem != nil {
 			return nil, problem
@@ -75,9 +71,36 @@ func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
 			return nil, err
 		}
 	}
-	m.Install(ruleKey, c.subs)
-	m.Install(measureKey, c.feeds)
+	c.Apply(m)
 	return c, nil
+}
+
+// Revise compiles other rules for the same matcher. Those that c has too keep their trigger
+// state and history when the result is applied. The zero Criteria has no rules.
+func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error) {
+	next := &Criteria{rules: rules, index: map[string]int{}}
+	for i, rule := range rules {
+		if _, twice := next.index[rule.Name]; twice {
+			return nil, fmt.Errorf("two rules are named %q", rule.Name)
+		}
+		var probe *subscribe.Probe
+		sub, problem := m.Compile(rule.Subscription())
+		if old, had := c.index[rule.Name]; problem == nil && had && reflect.DeepEqual(c.subs[old].Spec, sub.Spec) {
+			probe = c.probes[old]
+		} else if problem == nil {
+			probe, problem = m.NewProbe(sub)
+		}
+		if problem != nil {
+			return nil, &Problem{cmp.Or(string(rule.Expect), "rule"), rule.Name, rule.When, problem}
+		}
+		next.index[rule.Name], next.subs, next.probes = i, append(next.subs, probe.Subscription), append(next.probes, probe)
+	}
+	return next, nil
+}
+
+// Apply installs the criteria in their matcher, in place of any others.
+func (c *Criteria) Apply(m *subscribe.Matcher) {
+	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.feeds}}).Publish()
 }
 
 // addMeasure compiles a measure. One that needs history or ticks gets them from a

@@ -18,6 +18,7 @@ const (
 type rhythm struct {
 	kind         view.Kind
 	interf, name string
+	base         bool // it is the robot's base; only a Monitor sets this
 	last         float64
 	gaps         [8]float64 // the latest; a ring
 	count        int

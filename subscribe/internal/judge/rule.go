@@ -19,16 +19,22 @@ const (
 
 // Rule is a requirement on a run.
 type Rule struct {
-	Name    string // unique among the rules
-	When    string // the condition
-	Expect  Expect
+	Name    string   // unique among the rules
+	When    string   // the condition
+	Expect  Expect   // "": it cannot be broken
 	Robots  []string // patterns; default all
 	Devices []string // patterns; default all
 	For     float64  // s for which the condition must stay true; default 0
+	Timeout float64  // s after which a Monitor takes an input as silent; default: by its rhythm
 }
 
-// String returns the rule as the flags --never and --eventually state it.
-func (r Rule) String() string { return string(r.Expect) + " " + r.When }
+// String returns the rule as the flags --never and --eventually state it, or else its name.
+func (r Rule) String() string {
+	if r.Expect == "" {
+		return "rule " + r.Name
+	}
+	return string(r.Expect) + " " + r.When
+}
 
 // Subscription returns the subscription that notifies when the rule's condition begins or ceases to hold.
 func (r Rule) Subscription() protocol.Subscription {

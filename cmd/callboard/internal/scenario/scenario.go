@@ -87,7 +87,7 @@ func Resolve(in Inputs) (*Scenario, error) {
 	s.Config.Zones = bundled.WithZones(in.World, s.Config.Zones)
 	problems = slices.Concat(problems, s.addStartPoses())
 	s.settings = s.Config.Scenario()
-	if problems = slices.Concat(problems, s.addRecordings(in.Recordings)); problems.Err() != nil {
+	if problems = slices.Concat(problems, s.addRecordings(in.Recordings), s.Config.CheckConditions()); problems.Err() != nil {
 		return nil, &Error{problems}
 	}
 	s.Warnings = problems

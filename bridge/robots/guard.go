@@ -1,0 +1,233 @@
+package robots
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"callboard/bridge/config"
+	"callboard/player"
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
+	"callboard/subscribe/query"
+)
+
+// blindFor is how long, in s, a rule may be blind before that is logged.
+const blindFor = 1
+
+// guard tests one robot's readings against the rules, before any client's subscriptions. It has
+// a session of its own, so clients can neither delay it nor use up its memory for history, and
+// a standby's guard is up to date at a takeover.
+type guard struct {
+	robot    *robot
+	on       atomic.Bool   // a rule selects the robot
+	deadline atomic.Uint64 // the bits of the monitor's
+
+	mu      sync.Mutex // taken after session.testing, and before pilot.mu
+	book    *rulebook
+	session *subscribe.Session // nil while no rule selects the robot
+	monitor *query.Monitor
+	notes   []ruleNote // by rule
+	holds   []Hold
+}
+
+// ruleNote is the past of one rule on the robot.
+type ruleNote struct {
+	state  query.RuleState
+	since  float64 // s, Unix
+	count  uint64
+	logged condition.Lack
+}
+
+// open creates the guard's session, unless it has one. It requires the testing lock.
+func (g *guard) open(book *rulebook) {
+	r := g.robot
+	r.mu.Lock()
+	up, devices := r.state == protocol.RobotUp, r.devices
+	r.mu.Unlock()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.session != nil {
+		return
+	}
+	g.monitor = book.criteria.NewMonitor(r.name, query.MonitorConfig{Changed: g.changed, Clock: r.session.now})
+	g.session = g.monitor.Follow(subscribe.SessionConfig{
+		Robot: r.name, World: r.session.server.World, Bare: true, Clock: r.session.now,
+		Report: func(proximity.Report) {}, // the robot's other session reports its poses
+	}, r.session.owner.config.RuleMatcher.NewSession)
+	g.take(book)
+	g.on.Store(true)
+	if up {
+		g.monitor.Up()
+		g.session.Up(devices)
+	}
+}
+
+// adopt switches to other rules. It requires g.mu, as the methods up to describe do.
+func (g *guard) adopt(book *rulebook) {
+	if g.session == nil {
+		return
+	}
+	g.monitor.Adopt(book.criteria)
+	g.take(book)
+	if !book.selects(g.robot.name) {
+		g.on.Store(false)
+		g.session.Down() // frees its history
+		g.session, g.monitor = nil, nil
+	}
+}
+
+// take starts from the monitor's states. A rule keeps its count while it keeps its name.
+func (g *guard) take(book *rulebook) {
+	notes, now := make([]ruleNote, len(book.rules)), g.robot.session.now()
+	for i := range notes {
+		if g.book != nil {
+			if old := slices.IndexFunc(g.book.rules, func(r config.Rule) bool { return r.Name == book.rules[i].Name }); old >= 0 {
+				notes[i] = g.notes[old]
+			}
+		}
+		if s, _ := g.monitor.State(i); s != notes[i].state {
+			notes[i].state, notes[i].since = s, now
+		}
+	}
+	g.book, g.notes = book, notes
+	g.restrict()
+	g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
+}
+
+// changed takes a rule's new state from the monitor.
+func (g *guard) changed(i int, s query.RuleState, at float64) {
+	rule, n := &g.book.rules[i], &g.notes[i]
+	rose := s.Holds && !n.state.Holds
+	if stateName(s) != stateName(n.state) {
+		n.since = at
+	}
+	if n.state = s; rule.Limit != nil {
+		g.restrict()
+	}
+	if owner := g.robot.session.owner; rose && owner.active.isOpen() {
+		if n.count++; query.Expect(rule.Expect) == query.Never {
+			owner.ruleLog.Warn("rule broken", "rule", rule.Name, "robot", g.robot.name, "when", rule.When)
+		}
+	}
+}
+
+func stateName(s query.RuleState) string {
+	switch {
+	case s.Blind():
+		return RuleBlind
+	case s.Holds:
+		return RuleActive
+	}
+	return RuleClear
+}
+
+// restrict passes the limits in force to the pilot, if they have changed.
+func (g *guard) restrict() {
+	holds := Holds(g.book.rules, func(rule int) query.RuleState { return g.notes[rule].state })
+	if !slices.Equal(holds, g.holds) {
+		g.holds = holds
+		g.robot.pilot.restrict(holds)
+	}
+}
+
+// logBlindness logs each cause that has lasted, and its end.
+func (g *guard) logBlindness(now float64) {
+	owner := g.robot.session.owner
+	for i := range g.notes {
+		rule, n := &g.book.rules[i], &g.notes[i]
+		switch lack := n.state.Lack; {
+		case lack == n.logged || now-n.since < blindFor || lack.Cause == condition.Away || lack.Cause == condition.Filling || !owner.active.isOpen():
+			continue
+		case lack.Cause == "":
+			owner.ruleLog.Info("rule is no longer blind", "rule", rule.Name, "robot", g.robot.name)
+		default:
+			owner.ruleLog.Warn("rule is blind", "rule", rule.Name, "robot", g.robot.name, "cause", lack.String(), "limiting", rule.Limits(n.state))
+		}
+		n.logged = n.state.Lack
+	}
+}
+
+// describe returns the states of the rules that select the robot.
+func (g *guard) describe() (all []RuleState) {
+	g.with(func() {
+		for i, n := range g.notes {
+			if _, selected := g.monitor.State(i); selected {
+				rule := &g.book.rules[i]
+				all = append(all, RuleState{
+					Name: rule.Name, When: rule.When, Expect: rule.Expect, Limit: rule.Limit, Record: rule.Record != nil,
+					State: stateName(n.state), Cause: n.state.Lack.String(), Code: string(n.state.Lack.Cause),
+					Limiting: rule.Limits(n.state), Since: n.since, Count: n.count,
+				})
+			}
+		}
+	})
+	return all
+}
+
+// with calls do under g.mu, if a rule selects the robot.
+func (g *guard) with(do func()) {
+	if !g.on.Load() {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.session != nil {
+		do()
+		g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
+	}
+}
+
+// review notices the inputs that are silent at a time in s, Unix.
+func (g *guard) review(now float64, log bool) {
+	if log || now > math.Float64frombits(g.deadline.Load()) {
+		g.with(func() {
+			if g.monitor.Review(g.robot.session.now()); log {
+				g.logBlindness(now)
+			}
+		})
+	}
+}
+
+// The remaining methods pass on what the robot's other session gets, under the testing lock.
+
+func (g *guard) up(devices []*player.Device) {
+	g.with(func() {
+		g.monitor.Up()
+		g.session.Up(devices)
+	})
+}
+
+func (g *guard) down() {
+	g.with(func() {
+		g.session.Down()
+		g.monitor.Down()
+	})
+}
+
+func (g *guard) known(d *player.Device) { g.with(func() { g.session.Changed(d) }) }
+
+// arrive reports whether the reading is held for completion.
+func (g *guard) arrive(x player.Reading) (held bool) {
+	g.with(func() {
+		g.session.Arrive(x)
+		held = g.session.Holding()
+	})
+	return held
+}
+
+func (g *guard) flush() {
+	g.with(func() {
+		if g.session.Holding() {
+			g.session.Flush()
+		}
+	})
+}
+
+// tick tests a frame whose epochs are those of the robot's other session.
+func (g *guard) tick(f *proximity.Frame, epoch uint32) {
+	g.with(func() { g.session.FollowTick(f, epoch) })
+}
