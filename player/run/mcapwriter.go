@@ -105,10 +105,7 @@ func (w *MCAPWriter) stream(c mcap.Channel) (*stream, error) {
 
 // Write writes a record; see Writer.
 func (w *MCAPWriter) Write(rec *Record) error {
-	log := nanoseconds(rec.Header.Timestamp)
-	if !rec.Logged.IsZero() {
-		log = uint64(max(0, rec.Logged.UnixNano()))
-	}
+	log := logTime(rec)
 	if rec.Kind != Data {
 		w.drawnRobot(rec)
 		text, err := eventOf(rec).text()
@@ -142,6 +139,14 @@ func (w *MCAPWriter) Write(rec *Record) error {
 		return nil
 	}
 	return w.draw(rec, channels, log, published)
+}
+
+// logTime returns when a record was recorded, or else its timestamp, in ns.
+func logTime(rec *Record) uint64 {
+	if rec.Logged.IsZero() {
+		return nanoseconds(rec.Header.Timestamp)
+	}
+	return uint64(max(0, rec.Logged.UnixNano()))
 }
 
 // object writes a reading as a broker told it.
