@@ -71,6 +71,7 @@ func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
 	l := &life{Bridge: b, metrics: metric.New(), matcher: matcher, ruleMatcher: ruleMatcher, shares: map[string]share{}}
 	if b.side != nil {
 		l.recorder = shadow.NewRecorder()
+		l.recorder.SetLimits(b.settings.Load().limits)
 	}
 	if l.node, err = l.newNode(records); err != nil {
 		return nil, err

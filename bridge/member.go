@@ -15,6 +15,7 @@ func (b *life) newMember() (func(context.Context) error, error) {
 	c := b.settings.Load()
 	member := fleet.New(fleet.Config{
 		Fleet: *c.Fleet, Broker: c.Broker.ID, Own: c.Players, Reader: shareReader{b}, Clock: b.clock, Metrics: b.metrics, Logger: b.config.Logger,
+		Limits: func() string { return b.settings.Load().limits },
 	})
 	b.setOwn = member.SetOwn
 	b.claims = func(robot string) fleetClaim {

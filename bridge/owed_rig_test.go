@@ -105,16 +105,21 @@ type succession struct {
 
 // newSuccession starts the deployment "restart", "pair", "store" or "fleet".
 func newSuccession(t testing.TB, deployment string) *succession {
+	return newSuccessionWith(t, deployment, "")
+}
+
+// newSuccessionWith appends tables to the configuration of each broker that may read the robot.
+func newSuccessionWith(t testing.TB, deployment, more string) *succession {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	s := &succession{TB: t, ctx: ctx}
 	address := s.serve(&s.robot)
 	s.address = address
-	tables := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", address)
+	tables := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", address) + more
 	var first, second string
 	switch deployment {
 	case "pair":
-		w := newTwinsAt(t, true, address)
+		w := newTwinsWith(t, true, address, more, "")
 		i := w.inStep(ctx)
 		s.twins = w
 		s.active, s.next = w.sides[i], func() *benchtest.Process { return w.sides[1-i] }
@@ -127,7 +132,7 @@ func newSuccession(t testing.TB, deployment string) *succession {
 		tables += "[store]\nlease = 1\n" + s.nats.TOML()
 		first, second = s.configure("a", tables), s.configure("a", tables)
 	case "fleet":
-		tables = s.createFleet(address)
+		tables = s.createFleet(address) + more
 		first, second = s.configure("a", tables), s.configure("b", tables)
 	}
 	s.file = second

@@ -28,11 +28,12 @@ type settings struct {
 	expiry      time.Time // the earliest in the certificate's chain
 	linkTLS     *link.TLS // nil without tls.client_ca
 	transport   link.Transport
+	limits      string // see config.Config.LimitsDigest
 }
 
 // newSettings prepares a configuration. Robots in ports keep their gateway port.
 func newSettings(c *config.Config, ports map[string]int) (s *settings, err error) {
-	s = &settings{Config: c, ports: gateway.AssignPorts(c.RobotNames(), ports), transport: link.TCP{}}
+	s = &settings{Config: c, ports: gateway.AssignPorts(c.RobotNames(), ports), transport: link.TCP{}, limits: c.LimitsDigest()}
 	if s.compiler, err = condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength}); err != nil {
 		return nil, err
 	}

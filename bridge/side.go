@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/link"
+	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/pair"
 	"callboard/bridge/spool"
@@ -41,6 +42,8 @@ type side struct {
 	cold   atomic.Int64   // calls of rebuild that are not done
 	behind atomic.Int64   // robots that do not follow the active, of a standby
 	moving sync.WaitGroup // what has the network find the active side
+
+	activeLimits atomic.Pointer[string] // see shadow.Limits; nil: not known
 
 	addressResult atomic.Pointer[error] // of the last attempt to hold the virtual address; nil: none since becoming active
 	commandResult atomic.Pointer[error] // of standby.on_active; nil unless it failed since becoming active
@@ -81,6 +84,7 @@ func (b *Bridge) newSide() error {
 	}
 	s.next.node.Restore(restored.Records)
 	s.at = b.store.Position().Number
+	b.metrics.Func("callboard_standby_limits_differ", "1 if this standby's rules set other limits than the active side's.", func() float64 { return metric.Bool(s.limitsDiffer()) })
 	b.metrics.Func("callboard_standby_robots_unaligned", "Robots whose state would be reset if this standby took over now.", func() float64 { return float64(s.behind.Load()) })
 	s.monitorAddress()
 	return b.newPush(s.gate)
@@ -286,6 +290,7 @@ func (s *side) begin(ctx context.Context, b *pair.Begun) error {
 	l := s.next
 	s.next = nil
 	s.behind.Store(0)
+	s.activeLimits.Store(nil)
 	if !b.StoreLost {
 		l.sound = l.robots.Sound()
 	}
@@ -364,6 +369,9 @@ type Standing struct {
 	Witness string `json:"witness,omitempty"`
 	Answers bool   `json:"witness_answers,omitempty"`
 
+	// LimitsDiffer reports that this standby's rules set other limits than the active side's.
+	LimitsDiffer bool `json:"limits_differ,omitempty"`
+
 	// AddressError says why standby.address or standby.on_active failed, or would fail after a takeover.
 	AddressError string `json:"address_error,omitempty"`
 }
@@ -375,6 +383,7 @@ func (s *side) standing() any {
 		InStep: inStep(now) && s.cold.Load() == 0, Other: s.otherURL(), Heard: now.Other, Index: now.Last.Index, Waiting: now.Waiting,
 		Behind: int(s.behind.Load()), Given: now.Given, Claims: now.Claims,
 		Witness: s.config.Config.Standby.Witness, Answers: now.Witness, AddressError: s.addressProblem(),
+		LimitsDiffer: s.limitsDiffer(),
 	}
 }
 

@@ -22,6 +22,7 @@ func (s *side) follow(b standby.Batch) {
 	l := s.next
 	if b.ID != s.term {
 		s.term, s.told = b.ID, map[string]time.Time{}
+		s.activeLimits.Store(nil)
 		l.node.ForgetSets()
 		l.robots.Forget()
 		s.lookBehind()
@@ -37,15 +38,24 @@ func (s *side) follow(b standby.Batch) {
 	from := 0 // the robots' items go together, up to a change of sets
 	for i, item := range items {
 		switch x := item.(type) {
+		case *shadow.Limits:
+			s.activeLimits.Store(&x.Digest)
 		case *shadow.Roster:
 			l.node.FollowRoster(x)
 		case *shadow.Sets:
 			l.robots.Follow(items[from:i], l.node.By)
 			l.node.FollowSets(x)
+			s.activeLimits.CompareAndSwap(nil, new("")) // an earlier release has none
 			from = i + 1
 		}
 	}
 	l.robots.Follow(items[from:], l.node.By)
+}
+
+// limitsDiffer reports whether this standby would enforce other limits than the active does.
+func (s *side) limitsDiffer() bool {
+	active := s.activeLimits.Load()
+	return active != nil && *active != s.settings.Load().limits
 }
 
 // askAgain asks the active for what is lacking.

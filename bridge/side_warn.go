@@ -19,7 +19,7 @@ func (s *side) warn(ctx context.Context) {
 	ticks := time.NewTicker(warnEach)
 	defer ticks.Stop()
 	stepped, answered := time.Now(), time.Now()
-	toldStep, toldWitness := false, false
+	toldStep, toldWitness, toldLimits := false, false, false
 	counted, asked := time.Now(), uint64(0)
 	for {
 		select {
@@ -35,6 +35,11 @@ func (s *side) warn(ctx context.Context) {
 			}
 			counted, asked = time.Now(), now.Stats.AskedAgain
 		}
+		differ := s.limitsDiffer()
+		if differ && !toldLimits {
+			s.log.Warn("the active side enforces different limits, which a takeover would change; give both the same [[rule]] tables and zones")
+		}
+		toldLimits = differ
 		if inStep(now) {
 			stepped, toldStep = time.Now(), false
 		}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -64,6 +65,28 @@ func (r *Rule) Judged() query.Rule {
 // Limits reports whether the rule's limit applies in a state.
 func (r *Rule) Limits(s query.RuleState) bool {
 	return r.Limit != nil && (s.Holds || s.Blind() && r.Blind != BlindIgnore)
+}
+
+// LimitsDigest identifies the rules that have a limit, with the zones that they name, so that
+// brokers can compare theirs. It is "" if there are none.
+func (c *Config) LimitsDigest() string {
+	var lines []string
+	for _, r := range c.Rules {
+		if r.Limit == nil {
+			continue
+		}
+		lines = append(lines, fmt.Sprintf("%q %q %q %v %v %v %v", r.When, r.Robots, r.Devices, r.For, r.Timeout, r.Blind == BlindIgnore, r.Limit))
+		for name, polygon := range c.Zones {
+			if strings.Contains(r.When, name) {
+				lines = append(lines, fmt.Sprintf("%q %v", name, polygon))
+			}
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	slices.Sort(lines)
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(lines, "\n"))))
 }
 
 // bound is one key of a Limit.

@@ -19,6 +19,7 @@ type Board struct {
 	players  map[string]*player
 	claims   map[string]claim
 	beats    map[string]beat
+	limits   map[string]string
 }
 
 // player is a Player server in the bucket.
@@ -48,7 +49,7 @@ type beat struct {
 }
 
 func newBoard() *Board {
-	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}}
+	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}}
 }
 
 // take takes in a change of the bucket. A key without a value is gone.
@@ -60,6 +61,8 @@ func (b *Board) take(key string, value []byte, revision uint64) {
 		if delete(b.beats, name); len(value) > 0 {
 			b.beats[name] = beat{string(value), revision}
 		}
+	case limitsKey:
+		b.limits[name] = string(value)
 	case playerKey:
 		b.edited = revision
 		if delete(b.players, name); len(value) > 0 {

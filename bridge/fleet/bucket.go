@@ -24,6 +24,7 @@ import (
 const (
 	playerKey = "player." // a config.Player, as JSON
 	claimKey  = "claim."  // a claim, as JSON
+	limitsKey = "limits." // config.Config.LimitsDigest of the broker
 	brokerKey = "broker." // the broker's id; it is written at each beat, and lives for brokerTTL
 )
 

@@ -35,6 +35,7 @@ type Config struct {
 	Fleet   config.Fleet    // completed and valid
 	Broker  string          // this broker's id
 	Own     []config.Player // that its configuration lists
+	Limits  func() string   // returns its present config.Config.LimitsDigest; default: it has no limits
 	Reader  Reader
 	Clock   clock.Clock  // turns are no lower than its time in µs
 	Metrics *metric.Set  // callboard_fleet_* are added
@@ -78,6 +79,9 @@ type Member struct {
 	warned  map[string]uint64 // by key: the turn of a claim that warnAbandoned has logged
 	failing bool
 
+	differing []string // brokers with other limits
+	differ    *metric.Gauge
+
 	up, brokers, servers *metric.Gauge
 	added, removed       *metric.Counter
 }
@@ -96,6 +100,7 @@ func New(c Config) *Member {
 		up:      c.Metrics.Gauge(p+"up", "1 while the fleet's bucket can be written."),
 		brokers: c.Metrics.Gauge(p+"brokers", "Live brokers in the fleet."),
 		servers: c.Metrics.Gauge(p+"servers", "Player servers of the fleet that this broker reads."),
+		differ:  c.Metrics.Gauge(p+"limits_differ", "Live brokers in the fleet whose rules set other limits than this broker's."),
 		added:   c.Metrics.Counter(p+"added_total", "Player servers that this broker has started to read."),
 		removed: c.Metrics.Counter(p+"removed_total", "Player servers that this broker has released or lost."),
 	}
@@ -208,7 +213,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	}
 	now := settled{m.board.edited, m.pulse.living(m.config.Broker)}
 	if now.edited == m.settled.edited && slices.Equal(now.brokers, m.settled.brokers) {
-		return false, nil
+		return false, m.compareLimits(ctx, now.brokers)
 	}
 	m.brokers.Set(float64(len(now.brokers)))
 	changes := m.changes(now.brokers)

@@ -75,6 +75,7 @@ func (g *guard) adopt(book *rulebook) {
 	g.take(book)
 	if !book.selects(g.robot.name) {
 		g.on.Store(false)
+		g.monitor.Down()
 		g.session.Down() // frees its history
 		g.session, g.monitor = nil, nil
 	}
@@ -203,8 +204,9 @@ func (g *guard) up(devices []*player.Device) {
 
 func (g *guard) down() {
 	g.with(func() {
-		g.session.Down()
+		g.session.Flush()
 		g.monitor.Down()
+		g.session.Down()
 	})
 }
 

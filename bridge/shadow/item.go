@@ -96,6 +96,13 @@ type Message struct {
 	Body    []byte  `wire:"3"`
 }
 
+// Limits is the config.Config.LimitsDigest of the active. One that sends none has no limits.
+type Limits struct {
+	Digest string `wire:"1"`
+}
+
+func (*Limits) item() {}
+
 func (*Sets) item() {}
 
 func (*Roster) item() {}
@@ -122,6 +129,7 @@ var codec = frame.NewCodec(frame.Types{
 	10: reflect.TypeFor[Frame](),
 	11: reflect.TypeFor[Ticked](),
 	12: reflect.TypeFor[Published](),
+	13: reflect.TypeFor[Limits](),
 })
 
 // Append appends an item.

@@ -23,6 +23,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Roster{From: 1, Version: 2, Robots: []overlay.Availability{{Robot: "r", Up: true, Since: 5}}},
 		&Frame{Number: 2, Time: 100, Poses: []proximity.Pose{{Robot: "r", X: 1, Epoch: 1}}, Dropped: []string{"s"}},
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
+		&Limits{"0a1b"},
 	}
 	var current [][]byte
 	var later []byte

@@ -17,6 +17,9 @@ type Recorder struct {
 	trails []*Trail
 	frame  uint64 // the number of the last Frame
 	frames []byte // those not taken yet
+
+	limits    string // see Limits
+	limitsDue bool
 }
 
 // Trail is what one robot's session has done. Its methods are for the session's
@@ -63,13 +66,20 @@ func (r *Recorder) Trail(robot string) *Trail {
 func (r *Recorder) Want(on bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.on == on {
+	if r.limitsDue = true; r.on == on {
 		return
 	}
 	r.on, r.frames = on, nil
 	for _, t := range r.trails {
 		t.pending, t.fence, t.written = nil, 0, nil
 	}
+}
+
+// SetLimits has the standby be told the digest of the active's limits.
+func (r *Recorder) SetLimits(digest string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.limits, r.limitsDue = digest, true
 }
 
 // Wanted reports whether it notes anything.
@@ -201,6 +211,9 @@ func (p *Piece) Dropped() {
 func (r *Recorder) Take(b []byte) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.limitsDue {
+		b, r.limitsDue = Append(b, &Limits{r.limits}), false
+	}
 	b = r.takeFrames(b)
 	for _, t := range r.trails {
 		if t.posted == t.stepped {

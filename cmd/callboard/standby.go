@@ -164,6 +164,9 @@ func describeSide(broker string, s bridge.Standing) string {
 	if s.Witness != "" && !s.Answers {
 		text += "; the witness " + s.Witness + " does not answer"
 	}
+	if s.LimitsDiffer {
+		text += "; its rules set other limits than the active side's"
+	}
 	if s.AddressError != "" {
 		text += fmt.Sprintf("; virtual address error: %q", s.AddressError)
 	}

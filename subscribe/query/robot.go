@@ -239,11 +239,11 @@ func (r *Robot) Flush() {
 func (r *Robot) Down() {
 	if r.up {
 		r.Flush()
-		r.judged.Down()
-		r.up = false
-		if r.session.Down(); r.monitor != nil {
+		if r.judged.Down(); r.monitor != nil {
 			r.monitor.Down()
 		}
+		r.up = false
+		r.session.Down()
 	}
 }
 

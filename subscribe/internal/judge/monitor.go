@@ -49,6 +49,7 @@ type Monitor struct {
 type watch struct {
 	probe *subscribe.Probe // nil: the rule does not select the robot
 	state State            // as last reported
+	never bool             // the robot's name makes it false
 
 	told, holds bool
 	examined    condition.Lack // by the latest reading that tested it
@@ -75,7 +76,7 @@ func (m *Monitor) Adopt(c *Criteria) {
 		if kept := slices.IndexFunc(old, func(w watch) bool { return w.probe == p }); kept >= 0 {
 			m.watches[i] = old[kept]
 		} else if p.WantsRobot(m.name) {
-			m.watches[i] = watch{probe: p, state: State{Lack: untested}}
+			m.watches[i] = watch{probe: p, state: State{Lack: untested}, never: p.Excludes(m.name)}
 		}
 		if w := &m.watches[i]; w.probe != nil && !m.up {
 			w.state = m.derive(i)
@@ -118,7 +119,7 @@ func (m *Monitor) State(rule int) (State, bool) {
 // Up reports the start of a session. Call it before subscribe.Session.Up.
 func (m *Monitor) Up() { m.restart(true) }
 
-// Down reports the end of a session. Call it after subscribe.Session.Down.
+// Down reports the end of a session. Call it before subscribe.Session.Down.
 func (m *Monitor) Down() {
 	m.restart(false)
 	m.update(m.now)
@@ -131,7 +132,7 @@ func (m *Monitor) restart(up bool) {
 	}
 	for i := range m.watches {
 		w := &m.watches[i]
-		*w = watch{probe: w.probe, state: w.state}
+		*w = watch{probe: w.probe, state: w.state, never: w.never}
 	}
 }
 
@@ -266,8 +267,6 @@ func kindNamed(name string) (k view.Kind) {
 // needs reports whether a rule is blind while a device is silent.
 func (m *Monitor) needs(p *subscribe.Probe, d *rhythm) bool {
 	switch {
-	case p.Excludes(m.name):
-		return false
 	case d.kind == view.KindNearest || d.base && p.OnTicks():
 		return p.OnTicks()
 	case d.kind == view.KindPosition && !d.base && len(p.Spec.Devices) == 0: // such as an idle planner's
@@ -297,6 +296,9 @@ func (m *Monitor) derive(rule int) State {
 	w := &m.watches[rule]
 	if !m.up {
 		return State{Lack: condition.Lack{Cause: condition.Away}}
+	}
+	if w.never {
+		return State{}
 	}
 	s := State{Holds: w.holds, Lack: w.examined}
 	if !w.told && !s.Blind() {
