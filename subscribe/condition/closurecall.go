@@ -25,6 +25,9 @@ func (b *builder) call(n *ast.CallNode) floatFunc {
 	if id.Value == "distance_to" {
 		return b.distanceTo(n)
 	}
+	if id.Value == "corridor" {
+		return b.corridor(n)
+	}
 	var first viewFunc
 	numbers := n.Arguments
 	if id.Value == "sector" {

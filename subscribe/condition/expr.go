@@ -59,6 +59,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 	}
 	add("sector", exprSector,
 		(func(*view.Laser, any, any) float64)(nil), (func(*view.Sonar, any, any) float64)(nil))
+	add("corridor", exprCorridor, (func(*view.Laser, any) float64)(nil))
 	add("distance", exprDistance, (func(*view.Position, any, any) float64)(nil))
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
 	addRecall(add)

@@ -10,15 +10,15 @@ import (
 // failure is what went wrong first while closures ran. Its text is made only
 // if somebody asks.
 type failure struct {
-	failed   bool
-	division bool
-	at, of   int // an index, and the length of its list
+	failed bool
+	other  error // nil: an index is out of range
+	at, of int   // an index, and the length of its list
 }
 
 // Error words the failure as expr's machine would.
 func (f *failure) Error() string {
-	if f.division {
-		return errDivision.Error()
+	if f.other != nil {
+		return f.other.Error()
 	}
 	return fmt.Sprintf("index out of range: %d (array length is %d)", f.at, f.of)
 }
@@ -60,7 +60,7 @@ func remainder(x, y intFunc) intFunc {
 	return func(e *Env) int {
 		a, b := x(e), y(e)
 		if b == 0 {
-			e.fail(failure{division: true})
+			e.fail(failure{other: errDivision})
 			return 0
 		}
 		return a % b

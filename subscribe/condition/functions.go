@@ -21,6 +21,7 @@ type Function struct {
 func functionTable() []Function {
 	return append([]Function{
 		{"sector", "laser, from, to", "the nearest range between two bearings in degrees, counter-clockwise; max_range if there is none. Takes laser, sonar, prev.laser or prev.sonar", checkSector},
+		{"corridor", "laser, w", "the distance along the robot's heading from its origin to the nearest return ahead, within a strip w metres wide, with the mount applied; max_range if there is none. Takes laser or prev.laser", checkCorridor},
 		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", checkDistance},
 		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", checkInside},
 		{"deg", "a", "converts degrees to radians", numbersTo(1, Float)},
@@ -72,7 +73,7 @@ func findFunction(name string) *Function {
 // ours are the functions that are not the language's own.
 func ours(name string) bool {
 	switch name {
-	case "sector", "distance", "inside":
+	case "sector", "corridor", "distance", "inside":
 		return true
 	}
 	return isMath(name)

@@ -14,6 +14,7 @@ func Examples() []Example {
 	return []Example{
 		{`laser.min < 1`, "an obstacle is closer than 1 m"},
 		{`laser.front < 0.5 && position.vx > 0`, "the robot is driving towards a close obstacle"},
+		{`corridor(laser, 0.6) < 0.5`, "an obstacle is in the path of a robot that is 0.6 m wide"},
 		{`sector(laser, 150, -150) < 0.3`, "an obstacle is close behind the robot; the sector wraps around at 180 degrees"},
 		{`any(laser.ranges, # < 0.4)`, "some range is below 0.4 m"},
 		{`count(laser.ranges, # < 1) >= 10`, "ten ranges or more are below 1 m"},

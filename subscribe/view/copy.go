@@ -19,6 +19,7 @@ func copyView(k Kind, dst, src View) View {
 		from.Ranges = append(to.Ranges[:0], from.Ranges...)
 		from.Intensities = append(to.Intensities[:0], from.Intensities...)
 		from.angles = append(to.angles[:0], from.angles...)
+		from.units = append(to.units[:0], from.units...)
 		*to = from
 	case *Custom:
 		from := src.(*Custom)

@@ -43,6 +43,7 @@ type device struct {
 	// Derived from all of the above by resolve.
 	minRange float64 // m
 	axes     axes
+	plane    scanPlane
 	elements []player.Pose // of a ring; each yaw is a bearing in the robot's axes
 
 	localizer player.Localizer // of a position device
@@ -76,6 +77,7 @@ func (v *device) resolve(robot []*player.Device) {
 		v.minRange = d.RingLimits().Min
 	}
 	v.axes.yaw, v.axes.upsideDown = d.Mount().Heading()
+	v.plane = newScanPlane(d.Mount())
 	for i, e := range v.elements {
 		v.elements[i].Yaw, _ = e.Heading()
 	}
@@ -185,7 +187,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	}
 	switch view := v.spare.(type) {
 	case *Laser:
-		view.minRange, view.axes = v.minRange, v.axes
+		view.minRange, view.axes, view.plane = v.minRange, v.axes, v.plane
 		switch p := m.Payload.(type) {
 		case *iface.LaserData:
 			view.readLaser(p)

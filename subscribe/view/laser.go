@@ -29,8 +29,10 @@ type Laser struct {
 	Stamp
 
 	angles   []float64 // rad, of each range, when they are not at equal steps
+	units    []vector  // of angles
 	minRange float64   // m
 	axes     axes
+	plane    scanPlane
 }
 
 // limits returns the limits that the scan's ranges were cleaned with.
@@ -79,10 +81,7 @@ func (l *Laser) readLaser(d *iface.LaserData) {
 // readAngles takes a scan with a bearing for each range.
 func (l *Laser) readAngles(d *iface.LaserDataScanangle) {
 	l.AngleMin, l.AngleMax, l.MaxRange = 0, 0, maximum(float64(d.MaxRange))
-	l.angles = l.angles[:0]
-	for _, a := range d.Angles {
-		l.angles = append(l.angles, float64(a))
-	}
+	l.takeAngles(d.Angles)
 	if n := len(l.angles); n > 0 {
 		l.AngleMin, l.AngleMax = l.angles[0], l.angles[n-1]
 	}

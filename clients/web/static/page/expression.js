@@ -57,7 +57,7 @@ export function thresholds(expression, conditions) {
   return [...new Set(conditions.flatMap(comparisons).filter((c) => compact(tokenize(c.expression)) === wanted).map((c) => c.threshold))];
 }
 
-const functionUnits = new Map(Object.entries({ sector: "m", distance: "m", distance_to: "m", moved: "m", elapsed: "s", age: "s", deg: "rad", angle_diff: "rad", atan2: "rad" }));
+const functionUnits = new Map(Object.entries({ sector: "m", corridor: "m", distance: "m", distance_to: "m", moved: "m", elapsed: "s", age: "s", deg: "rad", angle_diff: "rad", atan2: "rad" }));
 const likeFirstArgument = /^(?:abs|floor|ceil|round|mean|median|delta|(?:avg|min|max)_over)$/;
 const likeAllArguments = /^(?:min|max|hypot)$/;
 

@@ -1,0 +1,61 @@
+package condition
+
+import (
+	"errors"
+	"math"
+
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+var errWidth = errors.New("`corridor` takes a finite width of more than 0 m")
+
+func validWidth(w float64) bool { return w > 0 && w <= math.MaxFloat64 }
+
+func checkCorridor(c *checker, k call) (Type, *Error) {
+	if err := c.arity(k, 2, 2); err != nil {
+		return Type{}, err
+	}
+	t, err := c.visit(k.args[0])
+	if err != nil {
+		return t, err
+	}
+	if t.base != baseView || t.kind != view.KindLaser {
+		return t, c.wrong(k.args[0], "`corridor` takes `laser`, got %s", t)
+	}
+	if err := c.loop(k.node, 1); err != nil {
+		return t, err
+	}
+	if err := c.all(call{k.node, k.name, k.args[1:]}, "a width in metres", Type.number); err != nil {
+		return t, err
+	}
+	if w, fixed := constant(k.args[1]); fixed && !validWidth(w) {
+		return t, c.wrong(k.args[1], "%v, got %g", errWidth, w)
+	}
+	return Float, nil
+}
+
+// corridor builds a call of corridor. One with a computed width may fail.
+func (b *builder) corridor(n *ast.CallNode) floatFunc {
+	scan, width := b.view(n.Arguments[0]), b.float(n.Arguments[1])
+	if w, fixed := constant(n.Arguments[1]); scan == nil || width == nil || !(fixed && validWidth(w)) && !b.fallible {
+		return nil
+	}
+	return func(e *Env) float64 {
+		w := width(e)
+		if !validWidth(w) {
+			e.fail(failure{other: errWidth})
+			return 0
+		}
+		return scan(e).(*view.Laser).Corridor(w)
+	}
+}
+
+func exprCorridor(args ...any) (any, error) {
+	w := toFloat(args[1])
+	if !validWidth(w) {
+		return nil, errWidth
+	}
+	return args[0].(*view.Laser).Corridor(w), nil
+}
