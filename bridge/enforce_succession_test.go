@@ -51,7 +51,7 @@ func TestDifferentLimitsAreReported(t *testing.T) {
 				rule string
 				want float64
 			}{{"", 1}, {slowRule, 0}, {strings.Replace(slowRule, "0.25", "0.5", 1), 1}} {
-				s.must(other.Terminate())
+				other.Kill()
 				s.must(os.WriteFile(file, []byte(strings.Replace(string(text), slowRule, c.rule, 1)), 0o600))
 				other = startProcess(t, file)
 				asked := s.active

@@ -17,6 +17,8 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	"callboard/player"
+	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
 
@@ -59,7 +61,9 @@ func newRuled(t *testing.T, rules ...config.Rule) *ruled {
 				if i == 1 && r.lost.Load() {
 					continue
 				}
-				if r.puppets.move(i, time.Since(began).Seconds(), float64(r.x[i].Load()), 0); !r.dark.Load() {
+				moving := &iface.Position2DData{Pos: iface.Pose2D{Px: float64(r.x[i].Load())}, Vel: iface.Pose2D{Pa: 1}} // a parked robot would keep its pose
+				r.puppets.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: uint16(i)}, iface.DataPosition2DState, time.Since(began).Seconds(), moving)
+				if !r.dark.Load() {
 					r.puppets.scan(i, time.Since(began).Seconds())
 				}
 			}

@@ -29,9 +29,14 @@ type Broker struct {
 // Start starts the fleet and a broker that reads it, with its data in dir, and
 // waits until all robots are up.
 func Start(ctx context.Context, fleet *Fleet, dir string) (*Broker, error) {
+	return StartWith(ctx, fleet, dir, nil)
+}
+
+// StartWith is Start with rules.
+func StartWith(ctx context.Context, fleet *Fleet, dir string, rules []config.Rule) (*Broker, error) {
 	c := config.Default()
 	c.Broker.ID, c.Broker.Listen, c.Broker.Data = "bench", "127.0.0.1:0", dir
-	c.Players = fleet.Players()
+	c.Players, c.Rules = fleet.Players(), rules
 	c.Complete()
 	if err := c.Validate().Err(); err != nil {
 		return nil, err

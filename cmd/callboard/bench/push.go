@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/bridge/config"
 )
 
 // push measures a whole broker.
@@ -20,6 +21,7 @@ func push() Workload {
   robots     throughput and CPU time with many in-process robots on in-memory pipes.
              10 % of the readings match. A control run measures the CPU time of the
              robots, which is subtracted
+  rules      CPU time of the same load with five limits on each robot, over that with none
   latency    from the Player server's write to the kernel timestamp at the subscriber's
              socket, and to when the subscriber reads the frame ("read", which includes
              waiting for a CPU). The broker is a separate process, and robots use TCP.
@@ -37,7 +39,7 @@ code pages with the benchmark, which saves it about 3 % of latency; list a copy 
 			"callboard bench push --only robots --robots 200",
 		},
 		Parameters: []Parameter{
-			{"only", "`PART` to measure: robots, latency or subscribe (default all)", ""},
+			{"only", "`PART` to measure: robots, rules, latency or subscribe (default all)", ""},
 			{"beams", "number `N` of ranges per scan", 181},
 			{"robots", "number `N` of concurrent robots", 1000},
 			{"rate", "reading rate per robot, in `HZ`", 10.0},
@@ -59,6 +61,7 @@ var parts = []struct {
 	run  func(ctx context.Context, v Values, report func(Result)) error
 }{
 	{"robots", runRobots},
+	{"rules", runRuled},
 	{"latency", runLatency},
 	{"subscribe", runSubscribe},
 }
@@ -83,19 +86,19 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("--only is %q, expected robots, latency or subscribe", only)
+		return fmt.Errorf("--only is %q, expected robots, rules, latency or subscribe", only)
 	}
 	return nil
 }
 
 // withBroker runs a broker that reads the fleet in this process while f runs.
-func withBroker(ctx context.Context, fleet *benchtest.Fleet, f func(*benchtest.Broker) error) error {
+func withBroker(ctx context.Context, fleet *benchtest.Fleet, f func(*benchtest.Broker) error, rules ...config.Rule) error {
 	dir, err := os.MkdirTemp("", "callboard-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	b, err := benchtest.Start(ctx, fleet, dir)
+	b, err := benchtest.StartWith(ctx, fleet, dir, rules)
 	if err != nil {
 		return err
 	}

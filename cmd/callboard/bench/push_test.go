@@ -114,3 +114,10 @@ func TestNotificationTime(t *testing.T) {
 		}
 	}
 }
+
+func TestRuledLoad(t *testing.T) {
+	got := figures(t, runRuled, Values{"robots": 5, "robots-time": 100 * time.Millisecond})
+	if _, reported := got["5 robots, 5 rules each: with rules, over without (median of 3)"]; !reported {
+		t.Errorf("no ratio in %v", got)
+	}
+}
