@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/internal/motion"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -199,6 +200,8 @@ func translate(err error, server, robot string, c *command) error {
 		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, server, c.name, robot)
 	case errors.As(err, &nack):
 		return fail(protocol.Unavailable, "%s: the Player server refused %s", robot, c.name)
+	case errors.As(err, new(*motion.LimitError)):
+		return fail(protocol.Conflict, "%s: %s: %v", robot, c.name, err)
 	case errors.Is(err, client.ErrAway):
 		return fail(protocol.Unavailable, "%s: the Player server %s is not connected", robot, server)
 	}

@@ -30,14 +30,19 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		return client.ErrAway
 	}
 	p := one.pilot
-	t := &task{size: forwardOverhead + len(body)}
+	t := &task{subtype: h.Subtype, size: forwardOverhead + len(body)}
 	c := &motion.Command{From: sender.From(ctx), Device: local(h.Addr), Expires: time.Now().Add(defaultTTL), Streamed: true, Payload: t}
 	body, err := p.inspect(c, h, body)
 	if err != nil {
 		err = fmt.Errorf("%w: %v", client.ErrForbidden, err)
 		r.comings.Warn("refused a message of a Player program", "robot", robot, "error", err)
 	}
-	t.send = func() error {
+	t.send = func(decoded any) (err error) {
+		if t.limitedBy != nil {
+			if body, err = iface.Append(nil, decoded); err != nil {
+				return err
+			}
+		}
 		if req, ok := t.body.(*iface.PlannerEnableReq); ok && !p.guides.Load().Switch(c.Device, c.From.ID, req.State != 0) {
 			answer(player.Header{Addr: h.Addr, Type: player.Ack, Subtype: h.Subtype, Timestamp: h.Timestamp}, nil, nil)
 			return nil
@@ -75,6 +80,7 @@ func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	powers := h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
 		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
 	if !ok || !moves && !powers {
+		c.Opaque = h.Type == player.Command && movable(h.Interf) && !p.guides.Load().Offline(c.Device)
 		return slices.Clone(body), nil
 	}
 	decoded := known.New()
@@ -83,7 +89,7 @@ func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	}
 	kind, changed, err := p.limits.apply(decoded, true)
 	c.Kind, c.Payload.(*task).body = kind, decoded
-	if changed {
+	if characterize(c, decoded); changed {
 		return iface.Append(nil, decoded)
 	}
 	return slices.Clone(body), err
@@ -96,6 +102,8 @@ func passError(err error) error {
 		return client.ErrAway
 	case errors.Is(err, motion.ErrExpired), errors.Is(err, motion.ErrReplaced):
 		return client.ErrBusy
+	case errors.As(err, new(*motion.LimitError)):
+		return fmt.Errorf("%w: %v", client.ErrForbidden, err)
 	}
 	return err
 }

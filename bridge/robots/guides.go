@@ -54,7 +54,10 @@ func (l *link) Send(ctx context.Context, a player.Addr, subtype uint8, cmd any) 
 	if err != nil {
 		return err
 	}
-	return c.Send(ctx, a, subtype, cmd)
+	if err = c.Send(ctx, a, subtype, cmd); err == nil {
+		l.pilot.report(a, subtype, cmd)
+	}
+	return err
 }
 
 func (l *link) Request(ctx context.Context, a player.Addr, subtype uint8, req, resp any) error {
@@ -106,6 +109,9 @@ func (p *pilot) guideInBackground(ctx context.Context, run func(context.Context,
 
 func (p *pilot) recall(ctx context.Context, a motion.Action) {
 	p.watch.expect(p.robot.base(), nil)
+	for _, guide := range a.Devices {
+		p.watch.expect(guide, nil)
+	}
 	p.guideInBackground(ctx, func(ctx context.Context, guides *guide.Set, base player.Addr) {
 		ctx, cancel := context.WithTimeout(ctx, recallTime)
 		defer cancel()

@@ -15,6 +15,11 @@ func (p *pilot) renew(ctx context.Context) (any, error) {
 		return nil, fail(protocol.Unavailable, "%s: %v", p.robot.name, err)
 	}
 	var r sender.Renewal
-	p.update(func(m *motion.Machine) { r.State = m.Renew(time.Now(), sender.From(ctx)) })
+	p.update(func(m *motion.Machine) {
+		from := sender.From(ctx)
+		if r.State = m.Renew(time.Now(), from); r.State == sender.Limited {
+			r.Reason = m.EndedBy(from.ID).Error()
+		}
+	})
 	return r, nil
 }

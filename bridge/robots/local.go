@@ -49,6 +49,7 @@ func (l *Local) Add(name string, settings config.Robot, devices []*player.Device
 		r.machine.Guides(local(base.Addr), nil)
 	}
 	r.machine.Connected(moving)
+	r.machine.AtRest()
 	if l.byName == nil {
 		l.byName = map[string]*localRobot{}
 	}
@@ -94,9 +95,13 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 	if o.known.request {
 		h.Type = player.Request
 	}
-	answer, err := r.submit(now, &o.Command, h, o.body)
-	if err != nil || o.known.result == nil {
+	t := &task{body: o.body, subtype: o.subtype}
+	answer, err := r.submit(now, &o.Command, h, t)
+	if err != nil {
 		return nil, translate(err, localServer, o.name, o.known)
+	}
+	if o.known.result == nil {
+		return t.result(), nil
 	}
 	return o.known.result(answer), nil
 }
@@ -104,11 +109,11 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 var errUnanswered = errors.New("the motion owner did not answer it")
 
 // submit passes a Player message through the machine, and returns the outcome.
-func (r *localRobot) submit(now time.Time, c *motion.Command, h player.Header, body any) (answer any, err error) {
+func (r *localRobot) submit(now time.Time, c *motion.Command, h player.Header, t *task) (answer any, err error) {
 	err = errUnanswered
-	t := &task{body: body, done: func(outcome error) { err = outcome }}
-	t.send = func() (refused error) {
-		answer, refused = r.send(h, t.body)
+	t.done = func(outcome error) { err = outcome }
+	t.send = func(body any) (refused error) {
+		answer, refused = r.send(h, body)
 		return refused
 	}
 	c.Payload = t
@@ -142,7 +147,13 @@ func (r *localRobot) run(now time.Time) {
 		case motion.Reply:
 			a.Command.Payload.(*task).done(a.Err)
 		case motion.Send:
-			m.Sent(now, a.Command, a.Command.Payload.(*task).send())
+			t := a.Command.Payload.(*task)
+			t.limitedBy = a.LimitedBy
+			m.Sent(now, a.Command, t.send(t.bodyFor(a)))
+		case motion.Reduce:
+			t := a.Command.Payload.(*task)
+			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: t.subtype}, t.bodyFor(a))
+			m.Reduced(a, err)
 		case motion.Halt:
 			subtype, body := guide.ZeroVelocity(a.Device.Interf)
 			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: subtype}, body)

@@ -23,6 +23,8 @@ var (
 	robotSilent   = family("devices_silent", "Devices that are silent.", "robot")
 	robotSkipped  = family("messages_skipped_total", "Messages that gave no reading, by reason.", "robot", "reason")
 	robotStops    = family("automatic_stops_total", "Stops that the broker sent by itself, by reason.", "robot", "reason")
+	ruleReduced   = metric.NewFamily("callboard_rule_reductions_total", "Velocities that were sent to the robot reduced by the rule.", "rule", "robot")
+	ruleRefused   = metric.NewFamily("callboard_rule_refusals_total", "Commands that were refused because the rule's limit could not bound their speed.", "rule", "robot")
 
 	playerFigures = []struct {
 		family *metric.Family
@@ -39,7 +41,7 @@ var (
 
 // measure adds the metrics.
 func (r *Robots) measure(to *metric.Set) {
-	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped, robotStops}
+	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped, robotStops, ruleReduced, ruleRefused}
 	for _, f := range playerFigures {
 		families = append(families, f.family)
 	}
@@ -76,6 +78,12 @@ func (r *Robots) figures(to *metric.Scrape) {
 		p.mu.Lock()
 		for _, reason := range slices.Sorted(maps.Keys(p.stops)) {
 			count(robotStops, p.stops[reason], name, string(reason))
+		}
+		for _, rule := range sortedKeys(p.reductions) {
+			count(ruleReduced, p.reductions[rule], rule, name)
+		}
+		for _, rule := range sortedKeys(p.refusals) {
+			count(ruleRefused, p.refusals[rule], rule, name)
 		}
 		p.mu.Unlock()
 	}

@@ -44,6 +44,7 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	if o.Kind, _, err = l.apply(o.body, from.Tied); err != nil {
 		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)
 	}
+	characterize(&o.Command, o.body)
 	if lasts := known.lasts(args); lasts > 0 && o.Kind == motion.Velocity {
 		o.Until = now.Add(duration(lasts))
 	}

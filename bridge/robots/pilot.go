@@ -3,6 +3,7 @@ package robots
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,19 +32,25 @@ type pilot struct {
 
 	guides atomic.Pointer[guide.Set] // of the current connection
 
+	// sent, if set before run, is called with each motion command and stop once it is written.
+	// Calls may overlap. It must not block or change the body.
+	sent func(player.Header, any)
+
 	// These belong to run.
 	guiding    chan struct{}        // closed when the last operation on the guides has ended
 	endGuiding func()               // cancels it
 	driven     map[player.Addr]bool // devices that were sent a motion or a stop
 	failing    bool                 // the last stop failed
+	logged     map[string]limitLine // by message
 
 	mu        sync.Mutex // taken before robot.mu
 	machine   motion.Machine
-	holds     []Hold
 	ended     bool
 	named     int // commands that have no reply yet
 	forwarded int // size of the forwarded messages in the queue
 	stops     map[motion.Reason]uint64
+
+	reductions, refusals map[string]uint64 // by rule
 }
 
 func newPilot(r *robot) *pilot {
@@ -51,6 +58,7 @@ func newPilot(r *robot) *pilot {
 	p := &pilot{
 		robot: r, limits: newLimits(settings), machine: newMachine(settings), wake: make(chan struct{}, 1),
 		driven: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
+		logged: map[string]limitLine{}, reductions: map[string]uint64{}, refusals: map[string]uint64{},
 	}
 	p.guides.Store(&guide.Set{})
 	return p
@@ -162,9 +170,9 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 		case a.Command.Guided():
 			p.sendGoal(ctx, a.Command)
 		case a.Command.Awaited:
-			p.running.Go(func() { p.send(a.Command) })
+			p.running.Go(func() { p.send(a) })
 		default:
-			p.send(a.Command)
+			p.send(a)
 		}
 	case motion.Recall:
 		p.recall(ctx, a)
@@ -172,6 +180,8 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 		p.park(ctx)
 	case motion.Halt:
 		p.halt(ctx, a)
+	case motion.Reduce:
+		p.reduce(ctx, a)
 	case motion.Confirm:
 		p.running.Go(func() {
 			err := p.robot.session.client.Sync(ctx)
@@ -184,11 +194,14 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 
 // task is the payload of a motion.Command.
 type task struct {
-	body     any       // decoded, if it concerns motion or motor power
-	size     int       // counted against forwardQueue; 0 for a named command
-	deadline time.Time // of a named command's ttl
-	send     func() error
+	body     any // decoded, if it concerns motion or motor power
+	subtype  uint8
+	size     int                  // counted against forwardQueue; 0 for a named command
+	deadline time.Time            // of a named command's ttl
+	send     func(body any) error // body is this one, or a reduced copy
 	done     func(error)
+
+	limitedBy []string // the rules that reduced it before it was sent
 }
 
 func (p *pilot) reply(a motion.Action) {
@@ -196,18 +209,20 @@ func (p *pilot) reply(a motion.Action) {
 	p.mu.Lock()
 	p.forwarded -= t.size
 	p.mu.Unlock()
+	p.noteRefusal(a.Command, a.Err)
 	t.done(a.Err)
 }
 
-func (p *pilot) send(c *motion.Command) {
-	t := c.Payload.(*task)
+func (p *pilot) send(a motion.Action) {
+	c, t := a.Command, a.Command.Payload.(*task)
 	if power, ok := t.body.(*iface.Position2DPowerConfig); ok && c.From != configured {
 		p.motorsOff.Store(power.State == 0)
 	}
-	err := t.send()
+	body := t.bodyFor(a)
+	t.limitedBy = a.LimitedBy
+	err := t.send(body)
 	if err == nil && c.Kind != motion.Other {
-		p.driven[c.Device] = true
-		p.watch.expect(c.Device, t.body)
+		p.wrote(a, t.subtype, body)
 	}
 	p.update(func(m *motion.Machine) { m.Sent(time.Now(), c, err) })
 }
@@ -217,7 +232,9 @@ func (p *pilot) halt(ctx context.Context, a motion.Action) {
 	defer cancel()
 	subtype, body := guide.ZeroVelocity(a.Device.Interf)
 	err := p.robot.session.client.Send(ctx, a.Device, subtype, body)
-	if err != nil && !p.failing {
+	if err == nil {
+		p.report(a.Device, subtype, body)
+	} else if !p.failing {
 		p.robot.session.owner.log.Warn("could not stop a robot; retrying", "robot", p.robot.name, "reason", a.Reason, "error", err)
 	}
 	p.failing, p.driven[a.Device] = err != nil, true
@@ -250,6 +267,9 @@ func (p *pilot) driver() *Driver {
 		d.Command = "goal"
 	} else if c.Kind == motion.Goal {
 		d.Command = "goto"
+	}
+	if rules := slices.Clone(c.LimitedBy()); rules != nil {
+		d.LimitedBy = &rules
 	}
 	if !c.Until.IsZero() {
 		d.Until = p.robot.session.now() + time.Until(c.Until).Seconds()

@@ -37,16 +37,20 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 	c, known := &call{order: o, robot: r, ctx: ctx}, o.known
 	c.Route = c.route
 	c.Expires, _ = ctx.Deadline()
-	err = p.await(c, &task{body: c.body, deadline: c.Expires, send: func() error {
-		return translate(c.send(), c.session.server.Address, c.name, known)
-	}})
+	t := &task{body: c.body, subtype: c.subtype, deadline: c.Expires, send: func(body any) error {
+		return translate(c.send(body), c.session.server.Address, c.name, known)
+	}}
+	err = p.await(c, t)
 	if err == nil && !known.request && p.confirms(c) {
 		if r.session.client.Sync(ctx) != nil {
 			err = p.expired(c)
 		}
 	}
-	if err != nil || known.result == nil {
+	if err != nil {
 		return nil, err
+	}
+	if known.result == nil {
+		return t.result(), nil
 	}
 	return known.result(c.answer), nil
 }
@@ -94,6 +98,8 @@ func (p *pilot) await(c *call, t *task) (err error) {
 		return err
 	case errors.Is(err, motion.ErrEnded):
 		return fail(protocol.Unavailable, "%s: the broker that reads it is stopping or releasing it", p.robot.name)
+	case errors.As(err, new(*motion.LimitError)):
+		return translate(err, "", p.robot.name, c.known)
 	case !time.Now().Before(deadline):
 		return p.expired(c)
 	}
@@ -120,14 +126,14 @@ func (c *call) route() (ready bool, err error) {
 	return c.session.stands.isOpen(), nil
 }
 
-func (c *call) send() error {
+func (c *call) send(body any) error {
 	if c.known.places {
 		defer c.robot.session.annotator.Moved(c.robot.name)
 	}
 	if c.known.request {
-		return c.session.client.Request(c.ctx, c.Device, c.subtype, c.body, c.answer)
+		return c.session.client.Request(c.ctx, c.Device, c.subtype, body, c.answer)
 	}
-	return c.session.client.Send(c.ctx, c.Device, c.subtype, c.body)
+	return c.session.client.Send(c.ctx, c.Device, c.subtype, body)
 }
 
 // expired explains the end of a call's ttl.

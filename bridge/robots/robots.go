@@ -367,6 +367,9 @@ type Driver struct {
 	Command string  `json:"command"`         // "velocity", "goto" or "goal"
 	Until   float64 `json:"until,omitempty"` // s, Unix; 0: it has no deadline
 	Tied    bool    `json:"tied,omitempty"`  // it stops when the sender disconnects
+	// LimitedBy names the rules that have reduced the velocity; nil: none. The pointer keeps
+	// Driver comparable.
+	LimitedBy *[]string `json:"limited_by,omitempty"`
 }
 
 // List describes all robots, by name.

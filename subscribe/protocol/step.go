@@ -29,6 +29,14 @@ type Stepped struct {
 	Time   float64     `json:"time"` // s, simulated
 	Done   bool        `json:"done"` // the run is over, and the controller should exit
 	Errors []StepError `json:"errors,omitempty"`
+
+	Limited []StepLimit `json:"limited,omitempty"`
+}
+
+// StepLimit reports a velocity of a Step that rules reduced.
+type StepLimit struct {
+	Robot     string   `json:"robot"`
+	LimitedBy []string `json:"limited_by"` // names of rules
 }
 
 // StepError reports a refused command of a Step.

@@ -39,6 +39,10 @@ type Command struct {
 	Until    time.Time // end of the motion; zero: none
 	Awaited  bool      // the sender's later commands wait until Sent is called
 	Streamed bool      // its sender expects no reply, and it does not survive a disconnect
+	Twist    Twist     // of a Velocity; after Submit, the machine lowers it
+	Steering Steering  // of a Velocity
+	Opaque   bool      // of kind Other: it may move the robot in an unknown way
+	Disables bool      // of kind Other: it switches the motors off
 	// Route, if set, fills in Device and reports whether the device is
 	// reachable. An error rejects the command. It must not block.
 	Route   func() (bool, error)
@@ -48,6 +52,9 @@ type Command struct {
 	guided   bool // it is a goal for a guide
 	released bool // its sender left while it was queued
 	timeout  bool // Until comes from the command timeout
+
+	limitedBy []string
+	endedBy   *LimitError // of a goal
 }
 
 // Started reports whether the command may have reached the robot.
@@ -77,8 +84,10 @@ const (
 	Shutdown   Reason = "shutdown"
 	BeforeGoal Reason = "goal"
 	Failure    Reason = "failure"
-	Preempted  Reason = "preempted" // a guide's base got another command
-	Requested  Reason = "stop"      // part of a stop command, so not counted
+	Preempted  Reason = "preempted"            // a guide's base got another command
+	Limited    Reason = "limit"                // the motion could not be reduced
+	Unknown    Reason = "limit_unknown_motion" // a limit applies, and the robot may be doing anything
+	Requested  Reason = "stop"                 // part of a stop command, so not counted
 )
 
 // Errors with which the machine rejects a command.
@@ -93,8 +102,8 @@ var (
 // Op is an operation that the machine asks its caller to perform.
 type Op uint8
 
-// The operations. The caller finishes Fence, Halt, and Send of a command that is not
-// Awaited, before it calls Next again. The others may run in the background. Recall, Park and
+// The operations. The caller finishes Fence, Halt, Reduce, and Send of a command that is
+// not Awaited, before it calls Next again. The others may run in the background. Recall, Park and
 // the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
 	Wait    Op = iota // until At, if set, or the next event
@@ -102,6 +111,7 @@ const (
 	Fence             // check that this broker is in charge, then call Fenced
 	Send              // write Command, then call Sent
 	Halt              // write a stop for Device, then call Halted
+	Reduce            // write Command again with Twist, then call Reduced
 	Confirm           // make a round trip to the Player server, then call Confirmed
 	Record            // store Owed durably, then call Recorded
 	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
@@ -119,4 +129,8 @@ type Action struct {
 	Reason  Reason
 	Owed    bool
 	At      time.Time
+
+	// If LimitedBy names rules, a Send or Reduce writes Twist as the velocity.
+	Twist     Twist
+	LimitedBy []string
 }

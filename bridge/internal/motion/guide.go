@@ -123,8 +123,9 @@ func (m *Machine) Recalled(now time.Time, a Action, err error) {
 }
 
 // mayPark reports whether recalled guides can be parked without disturbing a motion.
+// Parking takes a goal, which no limit allows.
 func (m *Machine) mayPark() bool {
-	return m.unparked && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
+	return m.unparked && len(m.limits) == 0 && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
 }
 
 // driven reports whether the base or a guide may have a motion.

@@ -19,6 +19,9 @@ func (m *Machine) Renew(now time.Time, from sender.Sender) sender.LeaseState {
 		c.Until = now.Add(from.Lease)
 		return sender.Held
 	}
+	if m.EndedBy(from.ID) != nil {
+		return sender.Limited
+	}
 	if slices.Contains(m.preempted, from.ID) {
 		return sender.Replaced
 	}

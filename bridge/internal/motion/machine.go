@@ -37,6 +37,10 @@ type device struct {
 	exposed bool     // a bounded motion may be running: its end is not confirmed
 	guided  bool     // it is a guide that may have a goal
 	covered bool     // the confirmation in flight follows the last message
+
+	certain  bool // motion is what the device was last told, by anybody
+	opaque   bool // its last message had an unknown effect
+	reducing bool // the velocity of motion has been lowered, and must be sent again
 }
 
 // Machine owns the motion of one robot. The zero value is disconnected and owes no stop.
@@ -54,6 +58,7 @@ type Machine struct {
 	listed  []player.Addr // of the current connection
 
 	guidance
+	restriction
 	preempted []string // senders whose leased goals were replaced, oldest first
 
 	connected, inherited, ending bool
@@ -104,7 +109,7 @@ func (m *Machine) Disconnected() {
 
 // doubt notes that the last message may not have arrived.
 func (d *device) doubt(why Reason) {
-	d.neutral, d.covered, d.halted = false, false, ""
+	d.neutral, d.covered, d.halted, d.certain = false, false, "", false
 	if d.exposed {
 		d.due = cmp.Or(d.due, why)
 	}
@@ -167,6 +172,8 @@ func (m *Machine) Sent(now time.Time, c *Command, err error) {
 		m.Finished(now, c, err)
 	case c.guided && c.leased(): // its sender could not renew it meanwhile
 		c.Until = now.Add(c.From.Lease)
+	case c.limitedBy != nil && err != nil:
+		m.device(c.Device).mustStop(Limited)
 	case c.Kind != Other && err != nil:
 		m.device(c.Device).doubt(Failure)
 	case c.Kind == Stop:
@@ -182,7 +189,11 @@ func (m *Machine) Sent(now time.Time, c *Command, err error) {
 // Halted reports the outcome of a Halt.
 func (m *Machine) Halted(now time.Time, a Action, err error) {
 	if err != nil {
-		m.device(a.Device).doubt(a.Reason)
+		if d := m.device(a.Device); a.Reason == Limited || a.Reason == Unknown {
+			d.mustStop(a.Reason)
+		} else {
+			d.doubt(a.Reason)
+		}
 		m.answerStops(err, func(*Command) bool { return true })
 		m.haltAt = now.Add(retry)
 	}
@@ -236,6 +247,9 @@ func (m *Machine) Driving() (c *Command) {
 }
 
 func (m *Machine) reply(c *Command, err error) {
+	if c.endedBy != nil {
+		err = c.endedBy
+	}
 	m.replies = append(m.replies, Action{Op: Reply, Command: c, Err: err})
 }
 

@@ -11,7 +11,7 @@ import (
 // Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == Record || a.Op == Recall || a.Op == Park {
+	if a.Op == Send || a.Op == Halt || a.Op == Reduce || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -23,6 +23,7 @@ func (m *Machine) Fenced(now time.Time, err error) Action {
 	if err == nil {
 		return m.begin(now, m.choose(now))
 	}
+	m.last = player.Addr{} // another broker may have slowed the robot, so a reduction becomes a stop
 	if errors.Is(err, ErrInDoubt) {
 		return m.stopOnly(now, err)
 	}
@@ -80,6 +81,8 @@ func (m *Machine) expire(now time.Time) {
 			d.due = Deadline
 		}
 	}
+	m.active = true
+	m.enforce()
 }
 
 // work prefers stops to commands, and commands to bookkeeping.
@@ -88,6 +91,9 @@ func (m *Machine) work(now time.Time) Action {
 		if d.due != "" && !d.needsRecall() {
 			return m.halt(now, d, d.due)
 		}
+	}
+	if a, due := m.reduction(now); due {
+		return a
 	}
 	if why := m.recallDue(); why != "" && !m.recalling && !now.Before(m.recallAt) {
 		return Action{Op: Recall, Reason: why}
@@ -135,6 +141,9 @@ func (m *Machine) runnable() *Command {
 				return nil
 			}
 		}
+		if ready && !blocked[c.From.ID] && m.refuse(c) {
+			return nil
+		}
 		if c.guided = c.Kind == Goal && m.isGuide(c.Device); c.bounded() && m.recording || m.waitsForRecall(c) {
 			ready = false
 		}
@@ -166,6 +175,9 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.replies = slices.Delete(m.replies, 0, 1)
 	case Send:
 		m.start(now, a.Command)
+		return m.admit(a)
+	case Reduce:
+		m.device(a.Device).reducing = false
 	case Halt:
 		if a.Reason == BeforeGoal {
 			m.notePreemption(m.device(a.Device))
@@ -225,7 +237,10 @@ func (m *Machine) replace(now time.Time, a player.Addr, c *Command) *device {
 	if d.exposed {
 		m.clearAt = now.Add(idle)
 	}
-	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided}
+	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided, certain: true}
+	if limitable(a) {
+		m.last = a
+	}
 	return d
 }
 

@@ -6,7 +6,8 @@ const Renew = "renew"
 
 // Renewal is the result of Renew.
 type Renewal struct {
-	State LeaseState `json:"state"`
+	State  LeaseState `json:"state"`
+	Reason string     `json:"reason,omitempty"` // of Limited, with the names of the rules
 }
 
 // LeaseState is the state of a sender's leased goal.
@@ -16,5 +17,6 @@ type LeaseState string
 const (
 	Held     LeaseState = "held"
 	Replaced LeaseState = "replaced" // by another command
+	Limited  LeaseState = "limited"  // a rule's limit ended it
 	Lapsed   LeaseState = "lapsed"   // it ended with an automatic stop, or never started
 )

@@ -259,26 +259,27 @@ func (t *trip) hold(ctx context.Context) error {
 	if err := t.member.checkAlive(t.robot); err != nil {
 		return err
 	}
-	switch state, err := t.renew(ctx); {
-	case err != nil || state == sender.Held:
+	switch r, err := t.renew(ctx); {
+	case err != nil || r.State == sender.Held:
 		return err
-	case state == sender.Replaced:
+	case r.State == sender.Replaced:
 		return goalReplaced
+	case r.State == sender.Limited:
+		return errors.New(r.Reason)
 	}
 	return errors.New("the connection to the robot was interrupted")
 }
 
-func (t *trip) renew(ctx context.Context) (sender.LeaseState, error) {
+func (t *trip) renew(ctx context.Context) (r sender.Renewal, err error) {
 	answer, err := t.command(ctx, sender.Renew)
 	if err != nil {
 		if protocol.ProblemOf(err).Code == protocol.BadMessage {
 			err = errors.New("the robot's broker does not support navigation actions; upgrade it")
 		}
-		return "", err
+		return r, err
 	}
-	var r sender.Renewal
 	err = json.Unmarshal(protocol.AppendJSON(nil, answer), &r)
-	return r.State, err
+	return r, err
 }
 
 // command bypasses the member's connection, which may have ended.

@@ -168,8 +168,12 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 	c.stepper, c.stepping = from, true
 	i := 0
 	for m, err := range commands {
+		var result any
 		if err == nil {
-			_, err = c.command(m)
+			result, err = c.command(m)
+		}
+		if l, ok := result.(protocol.Limited); ok {
+			c.stepped.Limited = append(c.stepped.Limited, protocol.StepLimit{Robot: m.Robot, LimitedBy: l.LimitedBy})
 		}
 		if err != nil {
 			p := protocol.ProblemOf(err)
@@ -192,7 +196,7 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.stepped.Step++
 	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[overlay.Conn(conn)].out.Send(m) })
 	c.stepper.out.Send(new(c.stepped))
-	c.stepped.Errors, c.stepping = nil, false
+	c.stepped.Errors, c.stepped.Limited, c.stepping = nil, nil, false
 	c.stepCall.done <- nil
 }
 
