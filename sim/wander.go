@@ -42,9 +42,10 @@ type wanderer struct {
 	eyes   *Model // its best ranger, nil without one
 	random *rand.Rand
 	views  []view
-	half   float64 // m, of the way that the body needs
-	nose   float64 // m, from the pose to the front
-	pause  int64   // µs, until then a client drives
+	half   float64                                      // m, of the way that the body needs
+	nose   float64                                      // m, from the pose to the front
+	pause  int64                                        // µs, until then a client drives
+	limit  func(speed, turn float64) (float64, float64) // nil: none
 
 	drift float64 // rad/s, of the stroll
 	spin  float64 // rad/s, of a turn on the spot; 0: none
@@ -79,6 +80,13 @@ func NewWanderers(w *World, seed uint64) *Wanderers {
 func (ws *Wanderers) Pause(m *Model, until time.Duration) {
 	if d := ws.of[m]; d != nil {
 		d.pause, d.spin, d.back = until.Microseconds(), 0, 0
+	}
+}
+
+// Limit passes a robot's later commands, in m/s and rad/s, through a function. nil removes it.
+func (ws *Wanderers) Limit(m *Model, limit func(speed, turn float64) (float64, float64)) {
+	if d := ws.of[m]; d != nil {
+		d.limit = limit
 	}
 }
 
@@ -237,6 +245,9 @@ func (d *wanderer) command(speed, turn float64) {
 			speed, turn = -0.2, -turn // it cannot turn on the spot
 		}
 		turn = math.Max(-0.6, math.Min(0.6, turn))
+	}
+	if d.limit != nil {
+		speed, turn = d.limit(speed, turn)
 	}
 	p.SetVelocity(speed, 0, turn)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"callboard/cmd/callboard/internal/check"
@@ -29,7 +30,8 @@ problem with its file:line:column. Mistakes that Player and Stage tolerate or
 produce themselves are warnings. Exits with status 1 only if there are errors.
 
 Conditions can use the zones of --config, and of the recordings and the bundled
-world among the files.`,
+world among the files. So can the rules of a configuration. A rule that matches no
+robot of these files is a warning.`,
 		examples: []string{
 			"callboard check callboard.toml",
 			"callboard check cave",
@@ -40,18 +42,19 @@ world among the files.`,
 		flags: []cli.Flag{
 			repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` whose zones and limits apply to --condition"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` to check, whose zones and limits apply to --condition"},
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), textsOf(c, "condition")
-			if len(files)+len(texts) == 0 {
+			settings := c.String("config")
+			if len(files)+len(texts) == 0 && settings == "" {
 				return usagef("FILE or --condition TEXT missing")
 			}
 			p.reading.Store(true)
 			out := &checkOutput{p: p, json: c.Bool("json")}
-			k := &check.Checker{Open: scenario.ReadFile, Report: out.print}
+			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files}
 			if len(texts) > 0 {
-				s, err := k.Scenario(c.String("config"), files)
+				s, err := k.Scenario(settings, files)
 				if wrong, ok := errors.AsType[*scenario.Error](err); ok {
 					return &problemsError{lines: wrong.Problems.Lines(false)}
 				} else if err != nil {
@@ -62,7 +65,11 @@ world among the files.`,
 				}
 			}
 			defer k.JoinBags(files)()
-			unknown := 0
+			checked, unknown := len(files)+len(texts), 0
+			if settings != "" && !slices.Contains(files, settings) && (len(texts) == 0 || k.HasRules(settings)) {
+				k.Configuration(settings)
+				checked++
+			}
 			for _, file := range files {
 				if err := k.File(file); err != nil {
 					unknown++
@@ -70,7 +77,7 @@ world among the files.`,
 				}
 			}
 			failures, warnings := k.Totals()
-			return out.end(len(files)+len(texts), failures+unknown, warnings)
+			return out.end(checked, failures+unknown, warnings)
 		},
 	}
 }

@@ -227,11 +227,7 @@ func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Clust
 	c := demo.Config{
 		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger,
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
-			resolved, err := d.p.resolve(brokerInputs(d.c, change))
-			if err != nil {
-				return nil, err
-			}
-			return resolved.Config, nil
+			return d.settings(change, s.driver.Robots(), !patrols)
 		},
 	}
 	switch {

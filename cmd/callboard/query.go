@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -42,8 +41,9 @@ Without --select, --csv prints the latest values of each interface in the condit
 interval in which it was, with the range of each --select. --plot draws a timeline
 of matches, the selected values and the robots' paths.
 
---never and --eventually take the place of CONDITION. The command then prints the
-outcome of each rule, and exits with status 1 unless all pass.
+--never, --eventually and the [[rule]] tables of --config take the place of CONDITION.
+The command then prints the outcome of each rule and when each limit would have acted,
+and exits with status 1 unless all pass. With a CONDITION, rules are not evaluated.
 
 Run callboard help conditions for the condition language.`,
 		examples: []string{
@@ -70,17 +70,17 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			judges := c.IsSet("never") || c.IsSet("eventually")
+			judges := c.IsSet("never") || c.IsSet("eventually") || c.String("config") != "" && endsWithFile(args)
 			if err := filesAndCondition(args); err != nil && !judges {
 				return err
 			}
 			q := &querier{
 				p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
-				inputs: scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world")},
+				inputs: scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), OtherRobots: true},
 				from:   from.v, to: to.v, minCoverage: coverage.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
@@ -98,7 +98,7 @@ Run callboard help conditions for the condition language.`,
 				return usagef("--json and --csv cannot be combined")
 			}
 			var err error
-			if judges {
+			if q.judges = judges; judges {
 				err = q.askRules(c, hold.v)
 			} else {
 				err = q.ask(c, args[len(args)-1], minInterval, hold)
@@ -113,21 +113,6 @@ Run callboard help conditions for the condition language.`,
 	}
 }
 
-// filesAndCondition returns what is missing in the arguments of a query.
-func filesAndCondition(args []string) error {
-	if len(args) == 0 {
-		return usagef("FILE… CONDITION missing")
-	}
-	last := args[len(args)-1]
-	if _, err := os.Stat(last); err == nil {
-		return usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, last)
-	}
-	if len(args) == 1 {
-		return usagef("FILE missing before the condition %q", last)
-	}
-	return nil
-}
-
 // querier is a query that is carried out.
 type querier struct {
 	p                            *program
@@ -137,7 +122,9 @@ type querier struct {
 	from, to                     replay.Point
 	robots, devices              []string // patterns
 
-	rules       []query.Rule
+	judges      bool // rules take the place of conditions
+	flagRules   []query.Rule
+	misfit      error // why the flags do not fit the rules of --config, if it has any
 	minCoverage float64
 	asked       []protocol.Subscription
 	names       []string // that are selected, in order
@@ -256,11 +243,14 @@ func (q *querier) search(ctx context.Context) error {
 		return err
 	}
 	var found episodes
+	states := &ruleStates{rules: q.scenario.Config.Rules}
 	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: func(p *problem.Problem) { q.faults.add(q.p, p) }, Format: q.out.format, Write: q.out.write}
 	if drawn != nil {
 		c.Sink = drawn.Sink
 	} else if q.episodes {
 		c.Sink = found.sink
+	} else if q.judges && len(states.rules) > 0 {
+		c.Sink = states.sink
 	}
 	s, err := search.New(c)
 	if err != nil {
@@ -289,17 +279,21 @@ func (q *querier) search(ctx context.Context) error {
 	q.addEpisodes(found.all)
 	if drawn != nil {
 		return drawn.Save(q.plot, result.First, result.Last)
-	} else if q.rules != nil {
-		return q.verdicts(result.Verdict)
+	} else if q.judges {
+		return q.verdicts(result, states)
 	}
 	return nil
 }
 
 // compile compiles the conditions, and says how to print what is found.
 func (q *querier) compile(first float64) (err error) {
+	rules, err := q.rules()
+	if err != nil {
+		return err
+	}
 	m := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Rules: q.rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
+		Subscriptions: q.asked, Rules: rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.episodes || q.plot != "",
 	}
@@ -308,7 +302,7 @@ func (q *querier) compile(first float64) (err error) {
 	}
 	kind := printNothing
 	switch {
-	case q.rules != nil || q.summary || q.episodes:
+	case q.judges || q.summary || q.episodes:
 	case q.csv:
 		kind = printCSV
 	case q.json:

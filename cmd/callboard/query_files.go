@@ -95,3 +95,28 @@ func (q *querier) begin(ctx context.Context) (first float64, err error) {
 	q.scenario, err = q.p.resolve(in)
 	return first, err
 }
+
+// filesAndCondition returns what is missing in the arguments of a query.
+func filesAndCondition(args []string) error {
+	if len(args) == 0 {
+		return usagef("FILE… CONDITION missing")
+	}
+	last := args[len(args)-1]
+	if _, err := os.Stat(last); err == nil {
+		return usagef("CONDITION missing after %s, as in callboard query %s 'laser.min < 0.5'", last, last)
+	}
+	if len(args) == 1 {
+		return usagef("FILE missing before the condition %q", last)
+	}
+	return nil
+}
+
+// endsWithFile reports whether the arguments of a query have no condition.
+func endsWithFile(args []string) bool {
+	if len(args) == 0 {
+		return false
+	}
+	_, last := namedFile(args[len(args)-1])
+	_, err := os.Stat(last)
+	return err == nil || len(args) == 1
+}

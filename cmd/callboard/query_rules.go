@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
+	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
@@ -17,6 +19,9 @@ import (
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
 		if c.IsSet(flag) {
+			if !c.IsSet("never") && !c.IsSet("eventually") {
+				return usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
+			}
 			return usagef("--%s cannot be combined with --never or --eventually", flag)
 		}
 	}
@@ -27,13 +32,38 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
 		return usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
 	}
-	q.rules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
-	for _, rule := range q.rules {
+	for _, flag := range []struct{ name, key string }{{"robot", "robots"}, {"device", "devices"}, {"for", "for"}} {
+		if c.IsSet(flag.name) {
+			q.misfit = usagef("--%s does not apply to the rules of --config; set %s in each rule", flag.name, flag.key)
+		}
+	}
+	q.flagRules = query.Rule{Robots: q.robots, Devices: q.devices, For: hold.Seconds()}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
+	for _, rule := range q.flagRules {
 		if _, err := subscription(c, rule.When, 0, hold); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// rules returns the rules that the current run is judged by.
+func (q *querier) rules() ([]query.Rule, error) {
+	configured := len(q.scenario.Config.Rules)
+	switch {
+	case configured == 0 && q.judges && q.flagRules == nil:
+		return nil, usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFile)
+	case configured == 0:
+	case !q.judges:
+		if q.number == 0 {
+			q.p.say(q.p.stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFile)
+		}
+		return nil, nil
+	case q.misfit != nil && q.flagRules == nil:
+		return nil, q.misfit
+	case q.misfit != nil && q.number == 0:
+		q.p.say(q.p.stderr, "callboard query: warning: %v", q.misfit)
+	}
+	return q.scenario.Rules(q.flagRules)
 }
 
 // ruleRow is a rule that passed or was not tested, or one robot's failure.
@@ -53,6 +83,18 @@ type ruleRow struct {
 	text string
 }
 
+// line returns the row as text.
+func (row ruleRow) line(coverage query.Coverage) string {
+	line := fmt.Sprintf("%-6s %s", row.Outcome, row.Rule)
+	if row.text != "" {
+		line += ": " + row.text
+	}
+	if line += " (coverage " + coverage.Percent(); row.File != "" {
+		line += ", " + row.File
+	}
+	return line + ")"
+}
+
 func (q *querier) ruleRows(r *query.Result) (rows []ruleRow) {
 	row := ruleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
 	for _, f := range r.Failures {
@@ -65,16 +107,25 @@ func (q *querier) ruleRows(r *query.Result) (rows []ruleRow) {
 	return rows
 }
 
-// verdicts prints the outcome of each rule.
-func (q *querier) verdicts(v query.Verdict) (err error) {
-	if q.csv && q.number == 0 {
-		q.csvRow(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage")...)
+// verdicts prints the outcome of each rule, and when each limit would have acted.
+func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
+	var robots, more []string
+	for _, r := range result.Robots {
+		robots = append(robots, r.Robot)
 	}
-	var all []experiment.RuleResult
+	err := q.p.problems(q.p.fresh(q.scenario.Config.UnusedRules(robots)))
+	v := result.Verdict
+	all := experiment.RuleResults(v, states.rules, states.limits)
+	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {
+		more = limitColumns
+	}
+	if q.csv && q.number == 0 {
+		q.csvRow(append(q.withFile(q.several, "file", "rule", "outcome", "robot", "time", "coverage"), more...)...)
+	}
+	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
-		q.broken = q.broken || v.Rules[i].Outcome != query.Pass
 		rows := q.ruleRows(&v.Rules[i])
-		if all = append(all, experiment.NewRuleResult(v.Rules[i])); len(all) == len(v.Rules) {
+		if i == len(v.Rules)-1 {
 			rows[len(rows)-1].Rules = all
 		}
 		for _, row := range rows {
@@ -82,18 +133,15 @@ func (q *querier) verdicts(v query.Verdict) (err error) {
 			case q.json:
 				err = cmp.Or(err, q.jsonRow(row))
 			case q.csv:
-				q.csvRow(q.withFile(q.several, safetext.Cell(row.File), safetext.Cell(row.Rule), string(row.Outcome), safetext.Cell(row.Robot), numberCell(row.Time), numberCell(&row.Coverage))...)
+				cells := q.withFile(q.several, safetext.Cell(row.File), safetext.Cell(row.Rule), string(row.Outcome), safetext.Cell(row.Robot), numberCell(row.Time), numberCell(&row.Coverage))
+				q.csvRow(append(cells, make([]string, len(more))...)...)
 			default:
-				line := fmt.Sprintf("%-6s %s", row.Outcome, row.Rule)
-				if row.text != "" {
-					line += ": " + row.text
-				}
-				if line += " (coverage " + v.Rules[i].Coverage.Percent(); row.File != "" {
-					line += ", " + row.File
-				}
-				fmt.Fprintln(q.p.stdout, safetext.Line(line+")"))
+				fmt.Fprintln(q.p.stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
 		}
+	}
+	if !q.json {
+		q.printLimits(all)
 	}
 	return err
 }

@@ -33,11 +33,15 @@ same seed and a deterministic controller give the same digest of all readings.
 A controller is a client that advances the world with its library's lockstep loop.
 It finds CALLBOARD_URL and CALLBOARD_SEED in its environment.
 
+The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
+restricts the controller's commands and --wander.
+
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
 		examples: []string{
 			"callboard run cave --wander --scatter --seeds 1-20 --measure clearance=laser.min",
 			"callboard run cave --wander --never position.stall --record-failures failed",
+			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
 		},
 		flags: []cli.Flag{
@@ -53,7 +57,7 @@ that repeats it.`,
 			minCoverageFlag(coverage),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
@@ -84,7 +88,7 @@ that repeats it.`,
 				}
 				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression, Robots: plan.Robots})
 			}
-			if plan.Scenario, err = p.resolve(scenario.Inputs{ConfigFile: c.String("config"), World: args[0]}); err != nil {
+			if plan.Scenario, err = p.resolve(scenario.Inputs{ConfigFile: c.String("config"), World: args[0], OtherRobots: true}); err != nil {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {

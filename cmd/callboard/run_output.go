@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/limiting"
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 )
@@ -88,6 +90,7 @@ func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, resul
 	default:
 		notes = p.stdout
 		runsTable(measures, results).print(p.stdout, style{p.colours(p.stdout)}, 0)
+		p.printConfiguredRules(results)
 	}
 	passed, unrecorded := 0, false
 	for _, r := range results {
@@ -106,6 +109,41 @@ func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, resul
 		p.say(notes, "\n%d of %d passed (%d %%)", passed, len(results), 100*passed/len(results))
 	}
 	return err
+}
+
+// printConfiguredRules prints a line for each rule of --config, over all runs that reached their end.
+func (p *program) printConfiguredRules(results []experiment.Result) {
+	var byRule [][]experiment.RuleResult
+	for _, r := range results {
+		for i, rule := range r.Rules {
+			if rule.Rule != rule.Name { // those of flags follow
+				break
+			}
+			if i == len(byRule) {
+				byRule = append(byRule, nil)
+			}
+			byRule[i] = append(byRule[i], rule)
+		}
+	}
+	if len(byRule) == 0 {
+		return
+	}
+	t := &table{headings: []string{"RULE", "PASSED", "COVERAGE", "LIMIT ACTED"}, right: numbers(1, 2)}
+	for _, runs := range byRule {
+		passed, lowest, acted, sum := 0, query.Coverage{Share: 1}, "-", limiting.Report{}
+		for _, r := range runs {
+			if lowest.Share = min(lowest.Share, r.Coverage); r.Outcome == query.Pass {
+				passed++
+			}
+			if r.Limit != nil {
+				sum.Add(*r.Limit)
+				acted = limitText(sum)
+			}
+		}
+		t.add(runs[0].Name, fmt.Sprintf("%d of %d", passed, len(runs)), lowest.Percent(), acted)
+	}
+	fmt.Fprintln(p.stdout)
+	t.print(p.stdout, style{p.colours(p.stdout)}, 0)
 }
 
 func runsTable(measures []experiment.Measure, results []experiment.Result) *table {

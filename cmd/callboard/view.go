@@ -31,7 +31,10 @@ were live. Without a recorded world or --world, the scans form the floor plan.
 
 Playback starts immediately unless --at is set, and loops unless --once is set. In the
 web UI you can pause, seek and change the speed. The timeline marks the matches in
-the whole recording. NAME=FILE renames the robot in a file.`,
+the whole recording. NAME=FILE renames the robot in a file.
+
+The web UI shows the state of the rules in --config, and their outcomes over the whole
+recording are printed on stderr. They never command the replay or write clips.`,
 		examples: []string{
 			"callboard view run.mcap",
 			"callboard view a=monday.log b=tuesday.log --speed 4",
@@ -43,7 +46,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with zones, limits, [proximity] and robot settings"},
+			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
@@ -92,6 +95,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			if err != nil {
 				return errors.Join(err, servers.close())
 			}
+			settings.Rules = shownRules(resolved.Config.Rules)
 			bridge.TuneCollector(settings.Limits.Memory)
 			page := viewer.New(r, sources, resolved)
 			b, err := bridge.New(bridge.Config{
@@ -111,6 +115,7 @@ the whole recording. NAME=FILE renames the robot in a file.`,
 			group, running := errgroup.WithContext(ctx)
 			group.Go(func() error { return servers.run(running, r) })
 			group.Go(func() error { return b.Run(running) })
+			group.Go(func() error { p.printOutcomes(running, page); return nil })
 			return group.Wait()
 		},
 	}
@@ -130,7 +135,7 @@ func timestamp() *flagValue[replay.Point] {
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config
 // that view does not apply.
 func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
-	in := scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world")}
+	in := scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), OtherRobots: true}
 	for _, s := range sources {
 		in.Recordings = append(in.Recordings, scenario.Recording{File: s.File, Robots: s.Survey.Robots, Name: s.RobotName})
 	}
@@ -148,7 +153,7 @@ func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenar
 		ignored = append(ignored, "[[token]]")
 	}
 	if ignored != nil {
-		p.say(p.stderr, "%s: warning: view ignores %s; it uses only zones, limits, proximity and robot settings", in.ConfigFile, strings.Join(ignored, ", "))
+		p.say(p.stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFile, strings.Join(ignored, ", "))
 	}
-	return s, nil
+	return s, p.problems(s.Config.UnusedRules(replayedRobots(sources)))
 }

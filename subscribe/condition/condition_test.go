@@ -460,7 +460,8 @@ var examples = map[string]struct{ yes, no func(*Env) }{
 	`fiducial.range < 2 && abs(fiducial.bearing) < deg(10)`: {
 		func(e *Env) { e.Fiducial.Range, e.Fiducial.Bearing = 1, -0.1 },
 		func(e *Env) { e.Fiducial.Range, e.Fiducial.Bearing = math.Inf(1), math.NaN() }},
-	`nearest.distance < 0.5`: {func(e *Env) { amid(e, 0.4) }, func(e *Env) { amid(e, 0.5) }},
+	`corridor(laser, 0.6) < 0.5`: {func(e *Env) { wallAhead(e, 0.4) }, func(e *Env) { wallAhead(e, 0.5) }},
+	`nearest.distance < 0.5`:     {func(e *Env) { amid(e, 0.4) }, func(e *Env) { amid(e, 0.5) }},
 	`neighbours(2) >= 3 && position.speed > 0.5`: {
 		func(e *Env) { e.Position.Speed = 1; amid(e, -1, 1, 2) },
 		func(e *Env) { e.Position.Speed = 1; amid(e, -1, 1, 3) }},

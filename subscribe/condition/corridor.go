@@ -30,8 +30,8 @@ func checkCorridor(c *checker, k call) (Type, *Error) {
 	if err := c.all(call{k.node, k.name, k.args[1:]}, "a width in metres", Type.number); err != nil {
 		return t, err
 	}
-	if w, fixed := constant(k.args[1]); fixed && !validWidth(w) {
-		return t, c.wrong(k.args[1], "%v, got %g", errWidth, w)
+	if w := (&linter{checker: c, known: map[node]quantity{}}).quantityOf(k.args[1]); w.fixed && !validWidth(w.value) {
+		return t, c.wrong(k.args[1], "%v, got %g", errWidth, w.value)
 	}
 	return Float, nil
 }

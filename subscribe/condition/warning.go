@@ -41,6 +41,12 @@ func (c *checker) lint(root node, condition bool) []Warning {
 	return l.warnings
 }
 
+// quantityOf returns what is known of an expression's value.
+func (l *linter) quantityOf(n node) quantity {
+	ast.Walk(&n, l)
+	return l.known[n]
+}
+
 // Visit inspects a node after its children.
 func (l *linter) Visit(at *node) {
 	if q := l.infer(*at); q != (quantity{}) {

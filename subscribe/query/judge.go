@@ -44,6 +44,7 @@ const (
 	Pass  = judge.Pass
 	Fail  = judge.Fail
 	Error = judge.Error
+	Skip  = judge.Skip
 )
 
 // RuleWarnings lists the likely mistakes in Config.Rules.

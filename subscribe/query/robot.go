@@ -35,6 +35,8 @@ type Sink struct {
 	// Rule takes each new state of one of Config.Rules, by index, and the reading time in s at
 	// which it began. Before the first, the rule is blind.
 	Rule func(rule int, s RuleState, at float64)
+	// End takes the robot's last time in s, after everything else, if it had a message.
+	End func(at float64)
 }
 
 // Robot is the state of one robot of a run.
@@ -54,6 +56,7 @@ type Robot struct {
 	matched   []protocol.Matched
 
 	stamp       float64 // s, of the latest message
+	clocked     float64 // s, the session's clock at that message
 	ticks       clock
 	arrival     float64 // s; see SetArrival
 	uncorrected bool    // its pose is plain odometry
@@ -198,6 +201,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 func (r *Robot) advance(d *player.Device, time float64) {
 	if r.up {
 		if now, ok := r.session.Clock(); ok {
+			r.clocked = now
 			if r.judged.Advance(now); r.monitor != nil {
 				r.monitor.Review(now)
 			}
@@ -262,6 +266,9 @@ func (r *Robot) End() {
 		if r.tally.Skipped[view.BadPayload.String()] > 0 {
 			r.judged.Miss(condition.Unreadable)
 		}
+	}
+	if r.sink.End != nil && r.stamp != never {
+		r.sink.End(r.clocked)
 	}
 }
 

@@ -15,9 +15,13 @@ func mountedScan(t *testing.T, mount player.Pose, payloads ...any) (last *Laser)
 	d := dev(player.InterfaceLaser, 0)
 	d.Geometry = &player.Geometry{Pose: mount}
 	r := NewRobot(func(a *Arrival) { last = copyView(KindLaser, nil, a.View).(*Laser) })
-	r.Reset([]*player.Device{d})
+	r.Up([]*player.Device{d})
 	for i, p := range payloads {
-		r.Arrive(player.Reading{Device: d, Time: float64(i + 1), Payload: p})
+		subtype := uint8(iface.DataLaserScan)
+		if _, listed := p.(*iface.LaserDataScanangle); listed {
+			subtype = iface.DataLaserScanangle
+		}
+		r.Arrive(player.Reading{Device: d, Subtype: subtype, Time: float64(i + 1), Payload: p})
 	}
 	if r.Flush(); last == nil {
 		t.Fatal("no reading")

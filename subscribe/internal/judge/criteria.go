@@ -148,10 +148,13 @@ func (c *Criteria) Measures(robot string) bool {
 	return slices.ContainsFunc(c.measures, func(m Measure) bool { return subscribe.MatchesAny(m.Robots, robot) })
 }
 
-// Warnings lists the likely mistakes in the rules, such as an angle in degrees.
+// Warnings lists the likely mistakes in the rules, such as an angle in degrees. Those of
+// a Named rule are left to the reader of its file, which knows the line.
 func (c *Criteria) Warnings() (all []string) {
-	for _, sub := range c.subs {
-		all = append(all, sub.Warnings()...)
+	for i, sub := range c.subs {
+		if !c.rules[i].Named {
+			all = append(all, sub.Warnings()...)
+		}
 	}
 	return all
 }

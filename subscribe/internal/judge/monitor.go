@@ -278,10 +278,11 @@ func (m *Monitor) needs(p *subscribe.Probe, d *rhythm) bool {
 
 // update reports the states that have changed.
 func (m *Monitor) update(at float64) {
-	m.deadline = math.Inf(1)
-	if math.IsNaN(at) {
+	if math.IsNaN(at) { // they are due as soon as there is a time
+		m.deadline = math.Inf(-1)
 		return
 	}
+	m.deadline = math.Inf(1)
 	for i := range m.watches {
 		if w := &m.watches[i]; w.probe != nil {
 			if s := m.derive(i); s != w.state {

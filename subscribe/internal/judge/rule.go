@@ -26,10 +26,14 @@ type Rule struct {
 	Devices []string // patterns; default all
 	For     float64  // s for which the condition must stay true; default 0
 	Timeout float64  // s after which a Monitor takes an input as silent; default: by its rhythm
+	Named   bool     // a user has chosen Name, so it stands for the rule in messages
 }
 
 // String returns the rule as the flags --never and --eventually state it, or else its name.
 func (r Rule) String() string {
+	if r.Named {
+		return r.Name
+	}
 	if r.Expect == "" {
 		return "rule " + r.Name
 	}

@@ -16,6 +16,7 @@ const (
 	Pass  Outcome = "pass"
 	Fail  Outcome = "fail"  // a rule was broken
 	Error Outcome = "error" // a rule was not tested, or could not be evaluated
+	Skip  Outcome = "skip"  // a rule without an expectation selects no robot
 )
 
 // Failure is a robot that broke a rule, or on which it could not be evaluated.
@@ -29,7 +30,7 @@ type Result struct {
 	Rule     Rule
 	Outcome  Outcome
 	Failures []Failure // by time, then robot; none if the rule passed or was never tested
-	Reason   string    // of an Error
+	Reason   string    // of an Error or a Skip
 	Coverage Coverage
 }
 
@@ -59,11 +60,13 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
 	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots)}
 	var failed *Failure
+	selected := false
 	for _, robot := range robots {
 		if !c.subs[i].WantsRobot(robot.name) {
 			continue
 		}
 		f := robot.findings[i]
+		selected = true
 		if f.failed != nil && (failed == nil || f.failed.Time < failed.Time) {
 			failed, r.Reason = &Failure{robot.name, f.failed.Time}, f.failed.Message
 		}
@@ -75,6 +78,8 @@ func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
 		}
 	}
 	switch {
+	case !selected && r.Rule.Expect == "":
+		r.Outcome, r.Reason = Skip, "it selects no robot"
 	case failed != nil:
 		r.Outcome, r.Failures = Error, []Failure{*failed}
 		r.Coverage.Blind = append(r.Coverage.Blind, Blind{Robot: failed.Robot, Cause: condition.Lack{Cause: condition.Failed, Of: r.Reason}.String(), Code: condition.Failed})
@@ -103,7 +108,7 @@ func (v Verdict) Decisive() (first *Result) {
 	}
 	for i := range v.Rules {
 		r := &v.Rules[i]
-		if r.Outcome == Pass {
+		if r.Outcome == Pass || r.Outcome == Skip {
 			continue
 		}
 		if first == nil {

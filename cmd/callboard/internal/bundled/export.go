@@ -61,9 +61,9 @@ func create(name string, data []byte) error {
 	return nil
 }
 
-// configurations returns a world's Player and broker configurations, if it has any.
+// configurations returns a world's Player and broker configurations, rules and zones, if it has any.
 func configurations(b worlds.Bundle) (files []run.WorldFile) {
-	for _, name := range []string{nameOf(b) + ".cfg", nameOf(b) + ".toml"} {
+	for _, name := range []string{nameOf(b) + ".cfg", nameOf(b) + ".toml", nameOf(b) + "-rules.toml"} {
 		if data, err := worlds.Open(name); err == nil {
 			files = append(files, run.WorldFile{Name: name, Data: data})
 		}

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/condition"
@@ -29,7 +30,9 @@ type Finding struct {
 type Checker struct {
 	Open   func(name string) ([]byte, error) // reads worlds, Player configurations and their includes
 	Report func(Finding)
+	Files  []string // all that are checked together; see Configuration
 
+	cache            scenario.Cache
 	errors, warnings int
 	bags             map[string]*run.File // see JoinBags
 }
@@ -68,11 +71,7 @@ func (k *Checker) File(name string) error {
 	case ".world", ".inc":
 		k.world(name)
 	case ".toml":
-		c, problems := config.Load(name, nil)
-		k.report(problems...)
-		if problems.Err() == nil {
-			k.report(c.Advice()...)
-		}
+		k.Configuration(name)
 	default:
 		if !k.rosMap(name) {
 			return ErrUnknownType

@@ -35,8 +35,8 @@ type Config struct {
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
-	Rules       []query.Rule
-	MinCoverage float64 // of a rule that is to pass
+	Rules       []query.Rule // beside those of the scenario
+	MinCoverage float64      // of a rule that is to pass
 	Measures    []Measure
 	Robots      []string // the patterns of --robot, each of which must match a robot
 
@@ -83,10 +83,17 @@ func New(c Config) (*Experiment, error) {
 	if err := checkPatterns(&c, simulation.Robots()); err != nil {
 		return nil, err
 	}
+	for _, unused := range c.Scenario.Config.UnusedRules(simulation.Robots()) {
+		unused.Warning = false // the caller adds the word
+		e.warnings = append(e.warnings, unused.Error())
+	}
+	if len(c.Robots) > 0 && len(c.Scenario.Config.Rules) > 0 {
+		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")
+	}
 	if q, err := compile(&c); err != nil {
 		return nil, err
 	} else if q != nil {
-		e.warnings = q.RuleWarnings()
+		e.warnings = append(e.warnings, q.RuleWarnings()...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Scenario.Config.Robots)) {
 		if !slices.Contains(simulation.Robots(), name) {

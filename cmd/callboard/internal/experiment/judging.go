@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/limiting"
 	"callboard/player"
 	"callboard/sim/simdriver"
 	"callboard/subscribe/query"
@@ -16,17 +18,20 @@ type judging struct {
 	query  *query.Query
 	run    *query.Run
 	robots []*query.Robot
+	rules  []config.Rule     // of the scenario; they come first in the query
+	limits []*limiting.Robot // by robot; none without those
 }
 
 // compile returns nil if there is nothing to judge. Each trial has its own query, because
 // the robots of one share its memory limit.
 func compile(c *Config) (*query.Query, error) {
-	if len(c.Rules)+len(c.Measures) == 0 {
-		return nil, nil
+	rules, err := c.Scenario.Rules(c.Rules)
+	if len(rules)+len(c.Measures) == 0 || err != nil {
+		return nil, err
 	}
 	m := c.matching()
 	return query.New(query.Config{
-		Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true,
+		Rules: rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 	})
 }
@@ -52,12 +57,23 @@ func newJudging(c *Config, stepper *simdriver.Stepper, devices func(robot int) [
 	if j.query, err = compile(c); j.query == nil {
 		return j, err
 	}
-	j.run = j.query.NewRun()
+	j.run, j.rules = j.query.NewRun(), c.Scenario.Config.Rules
 	for i, name := range stepper.Robots() {
-		j.robots = append(j.robots, j.run.NewRobot(name, query.Sink{}))
+		j.robots = append(j.robots, j.run.NewRobot(name, j.sink(name)))
 		j.robots[i].Up(c.Scenario.Name, devices(i), false)
 	}
 	return j, nil
+}
+
+// sink takes each state of the scenario's rules on the next robot.
+func (j *judging) sink(robot string) query.Sink {
+	if len(j.rules) == 0 {
+		return query.Sink{}
+	}
+	r := limiting.NewRobot(robot, j.rules)
+	r.Start(0)
+	j.limits = append(j.limits, r)
+	return query.Sink{Rule: r.Change}
 }
 
 func (j *judging) changed(robot int, d *player.Device) {
@@ -96,6 +112,9 @@ func (j *judging) verdict(end float64) query.Verdict {
 	for _, r := range j.robots {
 		r.End()
 	}
+	for _, r := range j.limits {
+		r.End(end)
+	}
 	return j.query.Verdict(j.robots, end)
 }
 
@@ -109,9 +128,12 @@ func (r *Result) measured(v query.Verdict) {
 }
 
 // decide sets the outcome of a trial that ran to its end, at a time in s.
-func (r *Result) decide(v query.Verdict, end float64) {
-	for _, rule := range v.Rules {
-		r.Rules = append(r.Rules, NewRuleResult(rule))
+func (r *Result) decide(j *judging, v query.Verdict, end float64) {
+	r.Rules = RuleResults(v, j.rules, j.limits)
+	for i, rule := range v.Rules {
+		if limit := r.Rules[i].Limit; limit != nil {
+			limit.Intervals = nil // thousands for each seed
+		}
 		for _, cause := range rule.Coverage.Causes() {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s was blind: %s", rule.Rule, cause))
 		}

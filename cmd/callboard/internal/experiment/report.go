@@ -41,6 +41,23 @@ func (r *Result) Moment() string {
 	return strconv.FormatFloat(*r.Time, 'f', -1, 64)
 }
 
+func exact(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
+// limitNames returns the rules with a limit, or none if no run reached its end.
+func limitNames(results []Result) (names []string) {
+	for _, r := range results {
+		for _, rule := range r.Rules {
+			if rule.Limit != nil {
+				names = append(names, rule.Name)
+			}
+		}
+		if names != nil {
+			break
+		}
+	}
+	return names
+}
+
 // WriteCSV writes a header and one row for each result.
 func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 	rows := [][]string{{"seed", "outcome", "digest", "rule", "robot", "time", "message"}}
@@ -48,13 +65,24 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 		rows[0] = append(rows[0], safetext.Cell(name))
 	}
 	rows[0] = append(rows[0], "coverage", "distance")
+	for _, name := range limitNames(results) {
+		for _, column := range []string{".count", ".seconds", ".blind_count", ".blind_seconds"} {
+			rows[0] = append(rows[0], safetext.Cell(name+column))
+		}
+	}
 	for _, r := range results {
 		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, safetext.Cell(r.Rule), safetext.Cell(r.Robot), r.Moment(), safetext.Cell(r.Message)}
 		coverage := ""
 		if c, ok := r.Coverage(); ok {
 			coverage = strconv.FormatFloat(c.Share, 'f', -1, 64)
 		}
-		rows = append(rows, append(append(row, r.Cells(measures, -1)...), coverage, strconv.FormatFloat(r.Distance, 'f', -1, 64)))
+		row = append(append(row, r.Cells(measures, -1)...), coverage, exact(r.Distance))
+		for _, rule := range r.Rules {
+			if l := rule.Limit; l != nil {
+				row = append(row, strconv.Itoa(l.Count), exact(l.Seconds), strconv.Itoa(l.BlindCount), exact(l.BlindSeconds))
+			}
+		}
+		rows = append(rows, append(row, make([]string, len(rows[0])-len(row))...))
 	}
 	return csv.NewWriter(w).WriteAll(rows)
 }

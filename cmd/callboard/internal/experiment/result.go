@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/limiting"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
 )
@@ -46,25 +48,36 @@ type Result struct {
 
 // RuleResult is the outcome of one rule.
 type RuleResult struct {
-	Name     string        `json:"name"`
-	Rule     string        `json:"rule"`
-	Outcome  query.Outcome `json:"outcome"`
-	Coverage float64       `json:"coverage"` // from 0 to 1
-	Blind    []query.Blind `json:"blind"`
+	Name     string           `json:"name"`
+	Rule     string           `json:"rule"`
+	Outcome  query.Outcome    `json:"outcome"`
+	Coverage float64          `json:"coverage"` // from 0 to 1
+	Blind    []query.Blind    `json:"blind"`
+	Limit    *limiting.Report `json:"limit,omitempty"` // nil for a rule without one
 }
 
-// NewRuleResult returns a rule's outcome as run and query print it.
-func NewRuleResult(r query.Result) RuleResult {
-	return RuleResult{r.Rule.Name, r.Rule.String(), r.Outcome, r.Coverage.Share, append([]query.Blind{}, r.Coverage.Blind...)}
+// RuleResults returns the outcomes as run and query print them. The verdict's first rules are
+// the configured ones, whose limits the robots have followed.
+func RuleResults(v query.Verdict, configured []config.Rule, robots []*limiting.Robot) []RuleResult {
+	all := make([]RuleResult, len(v.Rules))
+	for i, r := range v.Rules {
+		all[i] = RuleResult{Name: r.Rule.Name, Rule: r.Rule.String(), Outcome: r.Outcome, Coverage: r.Coverage.Share, Blind: append([]query.Blind{}, r.Coverage.Blind...)}
+		if i < len(configured) && configured[i].Limit != nil {
+			all[i].Limit = limiting.NewReport(i, robots)
+		}
+	}
+	return all
 }
 
 // Coverage returns the lowest coverage of the rules. It reports false if there are none.
 func (r *Result) Coverage() (lowest query.Coverage, ok bool) {
 	lowest.Share = 1
 	for _, rule := range r.Rules {
-		lowest.Share = min(lowest.Share, rule.Coverage)
+		if rule.Outcome != query.Skip {
+			lowest.Share, ok = min(lowest.Share, rule.Coverage), true
+		}
 	}
-	return lowest, len(r.Rules) > 0
+	return lowest, ok
 }
 
 // Details returns the lines that follow the Message of a trial that did not pass.

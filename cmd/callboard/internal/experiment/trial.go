@@ -45,10 +45,10 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Res
 				r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %d of the controller's commands were refused, the first %s", seed, count, first))
 			}
 		}
-		t.odometer.report(&r, err == nil && len(t.config.Rules) > 0)
+		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
 		if r.measured(verdict); err == nil {
-			r.decide(verdict, now)
+			r.decide(&t.judge, verdict, now)
 		}
 	}
 	if err != nil {
@@ -104,6 +104,8 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 			return err
 		}
 		defer t.controller.Close()
+	}
+	if t.restrict(); t.controller != nil {
 		err = t.controller.Await(ctx)
 	}
 	for err == nil && t.steps < e.steps {
@@ -112,8 +114,13 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		t.odometer.step(t.world.Interval().Seconds())
 		t.steps++
 		e.stepped.Add(1)
-		if err = cmp.Or(t.err, ctx.Err()); err == nil && t.controller != nil {
+		if err = cmp.Or(t.err, ctx.Err()); err != nil {
+			break
+		}
+		if t.controller != nil {
 			t.controller.Stepped(t.world.Seconds(), t.steps == e.steps)
+		}
+		if t.restrict(); t.controller != nil {
 			err = t.controller.Await(ctx)
 		}
 	}

@@ -154,6 +154,9 @@ func (c *Controller) Changed(d *player.Device) {
 	}
 }
 
+// Restrict replaces the limits on a robot's commands, and reduces its running velocity.
+func (c *Controller) Restrict(robot string, holds []robots.Hold) { c.motion.Restrict(robot, holds) }
+
 // command applies a command at once, so one sender stands for all connections.
 func (c *Controller) command(m protocol.Command) (any, error) { return c.motion.Command(source, m) }
 

@@ -22,6 +22,11 @@ func (c *Cache) world(name string) (*worldfile.World, problem.List) {
 	})
 }
 
+// Configuration reads a configuration file once.
+func (c *Cache) Configuration(file string) (*config.Config, problem.List) {
+	return c.configuration(file, nil)
+}
+
 // configuration returns a configuration whose fields and Players the caller may change.
 // One with flags is not kept.
 func (c *Cache) configuration(file string, flags func(*config.Config)) (*config.Config, problem.List) {

@@ -28,7 +28,10 @@ type Inputs struct {
 	World         string               // a world file, a ROS map or the name of a bundled world
 	PlayerConfigs []string             // Player configuration files to store with the world
 	Recordings    []Recording
-	Cache         *Cache // nil: all files are read again
+	// OtherRobots says that the rules apply to other robots than those of the configuration's
+	// Player servers, so the caller checks config.Config.UnusedRules.
+	OtherRobots bool
+	Cache       *Cache // nil: all files are read again
 }
 
 // Recording is an open recording.
@@ -79,6 +82,9 @@ func Resolve(in Inputs) (*Scenario, error) {
 	settings, more := cache.configuration(in.ConfigFile, s.flags(in.Flags))
 	if in.ConfigFile != "" || in.Flags != nil { // the defaults can fail only on a broker's keys
 		problems = slices.Concat(problems, more)
+	}
+	if in.OtherRobots {
+		problems = WithoutUnusedRules(problems)
 	}
 	if problems.Err() != nil {
 		return nil, &Error{problems}

@@ -124,15 +124,7 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
 	marks := &marks{first: v.start(), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
-	c := search.Config{Query: q, Format: formatMark, Write: marks.add}
-	for _, s := range v.sources {
-		c.Sources = append(c.Sources, search.Source{File: s.File, Name: s.RobotName})
-	}
-	s, err := search.New(c)
-	if err != nil {
-		return nil, err
-	}
-	result, err := s.Run(ctx)
+	result, err := v.search(ctx, search.Config{Query: q, Format: formatMark, Write: marks.add})
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,75 @@
+package check
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/bundled"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
+	"callboard/sim/worldfile"
+)
+
+// Configuration checks a Callboard configuration. Its rules can use the zones of the worlds
+// and recordings in Checker.Files, and should select robots of those or of its own.
+func (k *Checker) Configuration(name string) {
+	c, problems := k.cache.Configuration(name)
+	if problems.Err() != nil || len(c.Rules) == 0 {
+		if k.report(problems...); problems.Err() == nil {
+			k.report(c.Advice()...)
+		}
+		return
+	}
+	k.report(scenario.WithoutUnusedRules(problems)...)
+	k.report(c.Advice()...)
+	k.rules(c)
+}
+
+func (k *Checker) rules(c *config.Config) {
+	if s, _ := (&Checker{Report: func(Finding) {}}).Scenario("", k.Files); s != nil { // the files report their own problems
+		zones := map[string][][2]float64{}
+		maps.Copy(zones, s.Config.Zones)
+		maps.Copy(zones, c.Zones)
+		c.Zones = zones
+	}
+	k.report(c.CheckConditions()...)
+	if c.Fleet == nil { // the robots of a fleet are not known
+		k.report(c.UnusedRules(slices.Concat(c.RobotNames(), k.robots()))...)
+	}
+}
+
+// robots returns the robots of the worlds and recordings in Checker.Files.
+func (k *Checker) robots() (names []string) {
+	for _, name := range k.Files {
+		if _, ok := bundled.Find(name); ok || strings.EqualFold(filepath.Ext(name), ".world") {
+			if w, _ := worldfile.Load(bundled.Resolve(k.Open, name)); w != nil {
+				for _, m := range w.All() {
+					if m.Position != nil {
+						names = append(names, m.Name)
+					}
+				}
+			}
+		} else if info, err := os.Stat(name); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
+			continue // a pipe can be read only once
+		} else if f, err := run.Open(name); err == nil {
+			if f.Recognized() {
+				devices, _ := f.Begins() // File reports the error
+				for _, d := range devices {
+					names = append(names, d.Robot)
+				}
+			}
+			f.Close()
+		}
+	}
+	return names
+}
+
+// HasRules reports whether a configuration file has rules.
+func (k *Checker) HasRules(name string) bool {
+	c, _ := k.cache.Configuration(name)
+	return len(c.Rules) > 0
+}

@@ -1,0 +1,138 @@
+// Package limiting follows when the limits of rules apply in a simulation or a recording.
+package limiting
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"callboard/bridge/config"
+	"callboard/bridge/robots"
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/query"
+)
+
+// Why a limit applies.
+const (
+	Held  = "held"  // its condition holds
+	Blind = "blind" // it lacks an input
+)
+
+// Interval is a time in which a limit applied to a robot for one reason. Times are in s.
+type Interval struct {
+	Robot   string  `json:"robot"`
+	From    float64 `json:"from"`
+	To      float64 `json:"to"`
+	State   string  `json:"state"`           // Held or Blind
+	Cause   string  `json:"cause,omitempty"` // of blindness
+	Ongoing bool    `json:"ongoing,omitempty"`
+}
+
+// Duration returns the length in s, in whole microseconds.
+func (i Interval) Duration() float64 { return round(i.To - i.From) }
+
+func round(seconds float64) float64 { return math.Round(seconds*1e6) / 1e6 }
+
+// Robot follows the limits of one robot. It is not safe for concurrent use.
+type Robot struct {
+	name    string
+	rules   []config.Rule
+	tracks  []track // by rule
+	changed bool    // since Holds
+}
+
+type track struct {
+	state query.RuleState
+	open  Interval // its State is "" unless the limit applies
+	past  []Interval
+}
+
+// NewRobot returns a robot that no limit applies to yet.
+func NewRobot(name string, rules []config.Rule) *Robot {
+	return &Robot{name: name, rules: rules, tracks: make([]track, len(rules))}
+}
+
+// Start makes the rules that select the robot blind from a time in s, before its first reading.
+func (r *Robot) Start(at float64) {
+	for i, rule := range r.rules {
+		if subscribe.MatchesAny(rule.Robots, r.name) {
+			r.Change(i, query.RuleState{Lack: condition.Lack{Cause: condition.NoReading, Of: "the robot"}}, at)
+		}
+	}
+}
+
+// Change is a query.Sink.Rule. It ignores rules that follow the robot's own.
+func (r *Robot) Change(rule int, s query.RuleState, at float64) {
+	if rule >= len(r.rules) || r.rules[rule].Limit == nil {
+		return
+	}
+	t, next := &r.tracks[rule], Interval{Robot: r.name, From: round(at)}
+	switch t.state, r.changed = s, true; {
+	case s.Holds:
+		next.State = Held
+	case r.rules[rule].Limits(s):
+		next.State, next.Cause = Blind, s.Lack.String()
+	}
+	if next.State != t.open.State || next.Cause != t.open.Cause {
+		t.close(at)
+		t.open = next
+	}
+}
+
+// close ends the open interval. Blindness between readings of the same time is left out.
+func (t *track) close(at float64) {
+	if t.open.To = max(round(at), t.open.From); t.open.State == Held || t.open.State == Blind && t.open.Duration() > 0 {
+		t.past = append(t.past, t.open)
+	}
+	t.open = Interval{}
+}
+
+// End ends the intervals at the robot's last time, in s.
+func (r *Robot) End(at float64) {
+	for i := range r.tracks {
+		r.tracks[i].open.Ongoing = true
+		r.tracks[i].close(at)
+	}
+}
+
+// Holds returns the limits that apply, if a state has changed since the last call.
+func (r *Robot) Holds() (holds []robots.Hold, changed bool) {
+	if !r.changed {
+		return nil, false
+	}
+	r.changed = false
+	return robots.Holds(r.rules, func(rule int) query.RuleState { return r.tracks[rule].state }), true
+}
+
+// Report says how often and how long a limit applied, summed over the robots.
+type Report struct {
+	Count        int        `json:"count"` // times that its condition held
+	Seconds      float64    `json:"seconds"`
+	BlindCount   int        `json:"blind_count"` // times that it applied only because it was blind
+	BlindSeconds float64    `json:"blind_seconds"`
+	Intervals    []Interval `json:"intervals,omitzero"` // by start, then robot
+}
+
+// Add adds the totals of another report.
+func (r *Report) Add(other Report) {
+	r.Count, r.Seconds = r.Count+other.Count, round(r.Seconds+other.Seconds)
+	r.BlindCount, r.BlindSeconds = r.BlindCount+other.BlindCount, round(r.BlindSeconds+other.BlindSeconds)
+}
+
+// NewReport sums up a rule, by index, over robots that have ended.
+func NewReport(rule int, all []*Robot) *Report {
+	report := &Report{Intervals: []Interval{}}
+	for _, r := range all {
+		report.Intervals = append(report.Intervals, r.tracks[rule].past...)
+	}
+	slices.SortStableFunc(report.Intervals, func(a, b Interval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Robot, b.Robot)) })
+	for _, i := range report.Intervals {
+		if i.State == Held {
+			report.Add(Report{Count: 1, Seconds: i.Duration()})
+		} else {
+			report.Add(Report{BlindCount: 1, BlindSeconds: i.Duration()})
+		}
+	}
+	return report
+}

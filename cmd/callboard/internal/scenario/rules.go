@@ -1,0 +1,32 @@
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/player/problem"
+	"callboard/subscribe/query"
+)
+
+// Rules returns the configuration's rules, at their own indexes, followed by those of flags.
+func (s *Scenario) Rules(flags []query.Rule) ([]query.Rule, error) {
+	var all []query.Rule
+	for i := range s.Config.Rules {
+		rule := s.Config.Rules[i].Judged()
+		if n := slices.IndexFunc(flags, func(f query.Rule) bool { return f.Name == rule.Name }); n >= 0 {
+			return nil, fmt.Errorf("two rules are named %q: one in --config, and --%s; rename the one in the file", rule.Name, flags[n])
+		}
+		rule.Named = true
+		all = append(all, rule)
+	}
+	return append(all, flags...), nil
+}
+
+// WithoutUnusedRules removes the warnings of config.Config.UnusedRules, which loading gives
+// for the robots of the file's own Player servers.
+func WithoutUnusedRules(problems problem.List) problem.List {
+	return slices.DeleteFunc(problems, func(p problem.Problem) bool {
+		return p.Warning && strings.HasPrefix(p.Key, "rule[") && strings.Contains(p.Key, "].robots")
+	})
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"sync"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
+)
+
+// ruleStates follows the rules of --config on the robots of one run.
+type ruleStates struct {
+	rules  []config.Rule
+	mu     sync.Mutex
+	limits []*limiting.Robot
+}
+
+// sink takes each state of each rule on a robot. Robots run on several goroutines.
+func (s *ruleStates) sink(robot string) query.Sink {
+	r := limiting.NewRobot(robot, s.rules)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.limits = append(s.limits, r)
+	return query.Sink{Rule: r.Change, End: r.End}
+}
+
+// limitColumns follow the other columns of CSV if a rule has a limit.
+var limitColumns = []string{"from", "to", "state", "cause"}
+
+// printLimits prints when each limit would have acted. JSON has that among the rules.
+func (q *querier) printLimits(rules []experiment.RuleResult) {
+	t := &table{headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), right: numbers(2, 3, 4)}
+	var totals []string
+	rows := 0
+	for _, rule := range rules {
+		if rule.Limit == nil {
+			continue
+		}
+		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, limitText(*rule.Limit)))
+		for _, i := range rule.Limit.Intervals {
+			file, state := q.fileOf(i.Robot, i.From), i.State
+			if q.csv {
+				cells := q.withFile(q.several, safetext.Cell(file), safetext.Cell(rule.Rule), "limit", safetext.Cell(i.Robot), "", "")
+				q.csvRow(append(cells, numberCell(&i.From), numberCell(&i.To), state, safetext.Cell(i.Cause))...)
+				continue
+			}
+			if rows++; i.Cause != "" {
+				state += ": " + i.Cause
+			}
+			t.add(q.withFile(q.several, file, rule.Name, i.Robot, fmt.Sprintf("%.3f", i.From), fmt.Sprintf("%.3f", i.To), fmt.Sprintf("%.3f", i.Duration()), state)...)
+		}
+	}
+	if q.csv || totals == nil {
+		return
+	}
+	if fmt.Fprintln(q.p.stdout); rows > 0 {
+		t.print(q.p.stdout, style{q.p.colours(q.p.stdout)}, 0)
+		fmt.Fprintln(q.p.stdout)
+	}
+	for _, line := range totals {
+		fmt.Fprintln(q.p.stdout, line)
+	}
+}
+
+// limitText completes "the limit acted".
+func limitText(r limiting.Report) string {
+	text := fmt.Sprintf("%s for %.1f s", plural(r.Count, "time"), r.Seconds)
+	if r.BlindCount > 0 {
+		text += fmt.Sprintf(", and %s for %.1f s while blind", plural(r.BlindCount, "time"), r.BlindSeconds)
+	}
+	return text
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/viewer"
+	"callboard/player/replay"
+)
+
+// shownRules returns rules as the broker of view runs them: they write no clips.
+func shownRules(rules []config.Rule) []config.Rule {
+	rules = slices.Clone(rules)
+	for i := range rules {
+		rules[i].Record = nil
+	}
+	return rules
+}
+
+// replayedRobots returns the robots of recordings, under their new names.
+func replayedRobots(sources []replay.Source) (names []string) {
+	for _, s := range sources {
+		for _, r := range s.Survey.Robots {
+			name := r.Name
+			if s.RobotName != nil {
+				name = s.RobotName(name)
+			}
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// printOutcomes judges the whole recording by the rules, and prints each outcome on stderr.
+func (p *program) printOutcomes(ctx context.Context, page *viewer.Viewer) {
+	verdict, err := page.Judge(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if p.clearLine(); err != nil {
+		p.say(p.stderr, "warning: the rules could not be judged: %v", err)
+	}
+	for i := range verdict.Rules {
+		r := &verdict.Rules[i]
+		for _, row := range (&querier{}).ruleRows(r) {
+			p.say(p.stderr, "%s", safetext.Line(row.line(r.Coverage)))
+		}
+	}
+}
