@@ -49,6 +49,8 @@ var siblings = map[string]map[string]string{
 	"bridge": {
 		".":                 "adhoc attach beacon config fleet gateway link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":             "overlay",
+		"clip":              "config",
+		"clip/folder":       "clip",
 		"engine":            "config",
 		"fleet":             "config engine internal/owed",
 		"gateway":           "attach config",
@@ -61,7 +63,7 @@ var siblings = map[string]map[string]string{
 		"push/foxglove":     "attach push/ros push/rosgraph",
 		"push/rosbridge":    "attach push/ros push/rosgraph",
 		"push/rosgraph":     "attach internal/guide push/ros robots",
-		"robots":            "config internal/annotate internal/blind internal/guide internal/motion internal/owed internal/poses internal/published overlay shadow",
+		"robots":            "clip clip/folder config internal/annotate internal/blind internal/guide internal/motion internal/owed internal/poses internal/published overlay shadow",
 		"internal/guide":    "internal/motion",
 		"internal/poses":    "link/frame",
 		"record":            "config internal/annotate",
@@ -143,7 +145,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/few", "bridge/internal/blind", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
+var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}
@@ -296,6 +298,7 @@ var wallClock = map[string]string{
 	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
 	"bridge/node/list.go":                   "told: since when a link is up",
 	"bridge/reload.go":                      "a certificate's expiry, as a metric",
+	"bridge/robots/clips.go":                "the time of a clip, for listings",
 	"bridge/search/file.go":                 "recorded arrival times, to merge files",
 	"player/replay/annotation.go":           "recorded arrival times, beside the stamps",
 	"bridge/search/sequence.go":             "recorded arrival times, for ticks",

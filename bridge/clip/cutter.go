@@ -23,14 +23,14 @@ type Rule struct {
 }
 
 // Rules returns, by index, those of all that record a robot; the others are nil. It returns
-// nil if there is none. subs are the compiled conditions, in the same order.
-func Rules(all []config.Rule, subs []*subscribe.Subscription, robot string) (rules []*Rule) {
+// nil if there is none. compares reports whether a rule, by index, compares robots.
+func Rules(all []config.Rule, compares func(rule int) bool, robot string) (rules []*Rule) {
 	for i, r := range all {
 		if r.Record != nil && subscribe.MatchesAny(r.Robots, robot) {
 			if rules == nil {
 				rules = make([]*Rule, len(all))
 			}
-			rules[i] = &Rule{r.Name, r.When, *r.Record, subs[i].OnTicks()}
+			rules[i] = &Rule{r.Name, r.When, *r.Record, compares(i)}
 		}
 	}
 	return rules
@@ -67,7 +67,7 @@ const (
 	Away     Cause = "the robot went away"
 	Silent   Cause = "the robot fell silent"
 	Reloaded Cause = "the rules were reloaded"
-	Stopped  Cause = "the broker stopped"
+	Stopped  Cause = "the broker stopped reading the robot"
 	Finished Cause = "the run ended"
 )
 
@@ -256,7 +256,7 @@ func (c *Cutter) Lost(count uint64) {
 
 // Rose notes that a rule, by index, has become true in the test that Observe reports next.
 func (c *Cutter) Rose(rule int) {
-	if c.config.Rules[rule] != nil {
+	if rule < len(c.config.Rules) && c.config.Rules[rule] != nil {
 		c.risen = append(c.risen, rule)
 	}
 }

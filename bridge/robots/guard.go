@@ -56,7 +56,8 @@ func (g *guard) open(book *rulebook) {
 	g.monitor = book.criteria.NewMonitor(r.name, query.MonitorConfig{Changed: g.changed, Clock: r.session.now})
 	g.session = g.monitor.Follow(subscribe.SessionConfig{
 		Robot: r.name, World: r.session.server.World, Bare: true, Clock: r.session.now,
-		Report: func(proximity.Report) {}, // the robot's other session reports its poses
+		Report:  func(proximity.Report) {}, // the robot's other session reports its poses
+		Observe: r.box.observe,
 	}, r.session.owner.config.RuleMatcher.NewSession)
 	g.take(book)
 	g.on.Store(true)
@@ -95,6 +96,7 @@ func (g *guard) take(book *rulebook) {
 		}
 	}
 	g.book, g.notes = book, notes
+	g.robot.box.setRules(book)
 	g.restrict()
 	g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
 }
@@ -110,6 +112,7 @@ func (g *guard) changed(i int, s query.RuleState, at float64) {
 		g.restrict()
 	}
 	if owner := g.robot.session.owner; rose && owner.active.isOpen() {
+		g.robot.box.rose(i)
 		if n.count++; query.Expect(rule.Expect) == query.Never {
 			owner.ruleLog.Warn("rule broken", "rule", rule.Name, "robot", g.robot.name, "when", rule.When)
 		}
@@ -188,6 +191,7 @@ func (g *guard) review(now float64, log bool) {
 		g.with(func() {
 			if g.monitor.Review(g.robot.session.now()); log {
 				g.logBlindness(now)
+				g.robot.box.review(now, func(rule int) bool { return g.notes[rule].state.Lack.Cause == condition.Silent })
 			}
 		})
 	}
@@ -196,6 +200,7 @@ func (g *guard) review(now float64, log bool) {
 // The remaining methods pass on what the robot's other session gets, under the testing lock.
 
 func (g *guard) up(devices []*player.Device) {
+	g.robot.box.up(devices)
 	g.with(func() {
 		g.monitor.Up()
 		g.session.Up(devices)
@@ -208,13 +213,20 @@ func (g *guard) down() {
 		g.monitor.Down()
 		g.session.Down()
 	})
+	g.robot.box.down()
 }
 
-func (g *guard) known(d *player.Device) { g.with(func() { g.session.Changed(d) }) }
+func (g *guard) known(d *player.Device) {
+	g.with(func() {
+		g.robot.box.known(d)
+		g.session.Changed(d)
+	})
+}
 
 // arrive reports whether the reading is held for completion.
 func (g *guard) arrive(x player.Reading) (held bool) {
 	g.with(func() {
+		g.robot.box.arrive(x)
 		g.session.Arrive(x)
 		held = g.session.Holding()
 	})

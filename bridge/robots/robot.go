@@ -26,6 +26,7 @@ type robot struct {
 	matched  []*subscribe.Matched // by what is being tested, of a pair
 	pilot    *pilot
 	guard    guard
+	box      blackBox
 	bounds   bounds
 	past     past
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
@@ -126,6 +127,7 @@ func (r *robot) overflow(lost uint64) {
 	r.mu.Lock()
 	r.lost += lost
 	r.mu.Unlock()
+	r.box.lost(lost)
 	r.tell(Event{State: protocol.RobotOverflow, Lost: lost})
 }
 

@@ -25,6 +25,7 @@ import (
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -107,6 +108,10 @@ type Config struct {
 	Rules []config.Rule
 	// RuleMatcher tests the rules. It is configured like Matcher, and used for nothing else.
 	RuleMatcher *subscribe.Matcher
+	// ClipMemory bounds the bytes of clips in memory; default 256 MiB.
+	ClipMemory int64
+	// ClipFiles returns what to attach to a clip in a world. Default: nothing.
+	ClipFiles func(world string) (*run.World, error)
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -155,6 +160,7 @@ type Robots struct {
 	rulebook atomic.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
+	clips    *clipWriter
 
 	ledger    ledger
 	comparing comparing
@@ -184,6 +190,7 @@ func New(c Config) (*Robots, error) {
 		r.active.open()
 	}
 	r.ruled, r.ruleLog = make(chan struct{}, 1), lograte.New(c.Logger)
+	r.clips = newClipWriter(r)
 	r.rulebook.Store(&rulebook{criteria: new(query.Criteria)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
@@ -197,6 +204,7 @@ func New(c Config) (*Robots, error) {
 		r.measure(c.Metrics)
 		r.measureProximity(c.Metrics)
 		r.measureRules(c.Metrics)
+		r.clips.measure(c.Metrics)
 	}
 	return r, nil
 }

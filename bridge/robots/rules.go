@@ -27,6 +27,8 @@ func (b *rulebook) selects(robot string) bool {
 	return slices.ContainsFunc(b.rules, func(r config.Rule) bool { return subscribe.MatchesAny(r.Robots, robot) })
 }
 
+func (b *rulebook) compares(rule int) bool { return b.criteria.Subscriptions()[rule].OnTicks() }
+
 // revise compiles rules. They are not in force until the result is applied.
 func (b *rulebook) revise(matcher *subscribe.Matcher, rules []config.Rule) (*rulebook, error) {
 	if matcher == nil {
@@ -70,6 +72,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		one.guard.adopt(next)
 		one.guard.mu.Unlock()
 	}
+	r.clips.signal()
 	r.compareFor(next.criteria.Subscriptions())
 	select {
 	case r.ruled <- struct{}{}:

@@ -351,7 +351,7 @@ func newRobot(s *session, name string, patterns []string) *robot {
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}
-	r.guard.robot = r
+	r.guard.robot, r.box.robot, r.pilot.sent = r, r, r.box.sent
 	if book := s.owner.rulebook.Load(); book.selects(name) {
 		r.guard.open(book)
 	}
