@@ -25,6 +25,8 @@ type Rule struct {
 	Limit   *Limit   // nil: none
 	Blind   string   // BlindApply or BlindIgnore; "" means BlindApply
 	Record  *Record  // nil: none
+	// Passive shows the limit without enforcing it, as for a replay. It has no key.
+	Passive bool
 }
 
 // What a Limit does while its rule is blind.

@@ -27,7 +27,7 @@ type Hold struct {
 // Holds returns the rules that limit a robot, given their states by index.
 func Holds(rules []config.Rule, state func(rule int) query.RuleState) (holds []Hold) {
 	for i := range rules {
-		if s := state(i); rules[i].Limits(s) {
+		if s := state(i); rules[i].Limits(s) && !rules[i].Passive {
 			holds = append(holds, Hold{rules[i].Name, *rules[i].Limit, s.Lack.String()})
 		}
 	}

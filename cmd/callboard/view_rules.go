@@ -10,11 +10,11 @@ import (
 	"callboard/player/replay"
 )
 
-// shownRules returns rules as the broker of view runs them: they write no clips.
+// shownRules returns rules as the broker of view runs them: they send no commands and write no clips.
 func shownRules(rules []config.Rule) []config.Rule {
 	rules = slices.Clone(rules)
 	for i := range rules {
-		rules[i].Record = nil
+		rules[i].Passive, rules[i].Record = true, nil
 	}
 	return rules
 }

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -14,12 +15,12 @@ func wallAhead(e *Env, distance float64) {
 
 func TestCorridorErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		`corridor(laser) < 1`:       "expected `corridor(laser, w)`",
-		`corridor(sonar, 1) < 1`:    "takes `laser`",
-		`corridor(laser, "a") < 1`:  "a width in metres",
-		`corridor(laser, 0) < 1`:    "more than 0 m, got 0",
-		`corridor(laser, -0.5) < 1`: "more than 0 m, got -0.5",
-		`corridor(laser, inf) < 1`:  "finite width",
+		`corridor(laser) < 1`:        "expected `corridor(laser, w)`",
+		`corridor(sonar, 1) < 1`:     "takes `laser`",
+		`corridor(laser, "a") < 1`:   "a width in metres",
+		`corridor(laser, 0) < 1`:     "more than 0 m, got 0",
+		`corridor(laser, -0.5) < 1`:  "more than 0 m, got -0.5",
+		`corridor(laser, 1 - 1) < 1`: "more than 0 m, got 0",
 	} {
 		if _, err := newCompiler(t).Condition(text); err == nil || !strings.Contains(err.Message, want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
@@ -39,9 +40,10 @@ func TestCorridorComputedWidth(t *testing.T) {
 		if got, err := p.AppendValue(nil, &Machine{}, e); err != nil || string(got) != "true" {
 			t.Errorf("%s = %s, %v", text, got, err)
 		}
-		e.Position.X = -1
-		if _, err := p.AppendValue(nil, &Machine{}, e); err == nil || !strings.Contains(err.Error(), "more than 0 m") {
-			t.Errorf("%s with a negative width: %v", text, err)
+		for _, e.Position.X = range []float64{-1, 0, math.Inf(1), math.NaN()} {
+			if _, err := p.AppendValue(nil, &Machine{}, e); err == nil || !strings.Contains(err.Error(), "more than 0 m") {
+				t.Errorf("%s with a width of %g: %v", text, e.Position.X, err)
+			}
 		}
 	}
 }

@@ -170,7 +170,7 @@ func runError(err error) error {
 		return errFailed
 	}
 	switch m := e.Message; {
-	case strings.HasPrefix(m, "index out of range"):
+	case strings.HasPrefix(m, "index out of range"), m == errWidth.Error():
 		return errors.New(m)
 	case strings.Contains(m, "divide by zero"):
 		return errors.New("division by zero")

@@ -15,8 +15,7 @@ func (t *trial) restrict() {
 		}
 		if t.config.Wander {
 			t.stepper.LimitWandering(i, func(forward, turn float64) (float64, float64) {
-				forward, _, turn = robots.Reduce(holds, forward, 0, turn)
-				return forward, turn
+				return robots.Reduce(holds, forward, turn)
 			})
 		}
 	}
