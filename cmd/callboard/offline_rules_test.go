@@ -3,14 +3,20 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"callboard/bridge/config"
+	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/subscribe/query"
 )
 
 func blindController(t *testing.T) string {
@@ -84,6 +90,34 @@ func TestRunEnforcesLimits(t *testing.T) {
 		}
 		if r, again := run("when = 'position.speed > 0.1'"), run("when = 'position.speed > 0.1'"); r.Distance == 0 || r.Digest != again.Digest || r.Rules[0].Limit.Count < 6 {
 			t.Errorf("%v, intermittent: %+v, then %+v", driver, r, again)
+		}
+	}
+}
+
+func TestViewOnlyShowsRules(t *testing.T) {
+	rules := []config.Rule{{Name: "a", Limit: &config.Limit{Speed: new(0.0)}, Record: &config.Record{}}}
+	holding := func(int) query.RuleState { return query.RuleState{Holds: true} }
+	if shown := shownRules(rules); robots.Holds(shown, holding) != nil || shown[0].Record != nil || !shown[0].Limits(holding(0)) || robots.Holds(rules, holding) == nil {
+		t.Errorf("view runs %+v for %+v", shown, rules)
+	}
+
+	file := rulesFile(t, "[[rule]]\nname = 'late'\nwhen = 'position.time > 0.45'\nrobots = ['r1', 'x']\nexpect = 'never'")
+	recording := runResults(t, "cave", "--duration", "1", "--config", file, "--record-failures", t.TempDir())[0].Recording
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	view := exec.CommandContext(ctx, "callboard", "view", recording, "--listen", "127.0.0.1:0", "--config", file)
+	view.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+	stderr, _ := view.StderrPipe()
+	if err := view.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer view.Wait()
+	defer cancel()
+	lines := bufio.NewScanner(stderr)
+	for _, want := range []string{`"x" matches no robot`, "fail   late: held for r1 at 0.500 s"} {
+		for !strings.Contains(lines.Text(), want) {
+			if !lines.Scan() {
+				t.Fatalf("view did not print %q", want)
+			}
 		}
 	}
 }

@@ -23,11 +23,7 @@ func shownRules(rules []config.Rule) []config.Rule {
 func replayedRobots(sources []replay.Source) (names []string) {
 	for _, s := range sources {
 		for _, r := range s.Survey.Robots {
-			name := r.Name
-			if s.RobotName != nil {
-				name = s.RobotName(name)
-			}
-			names = append(names, name)
+			names = append(names, s.RobotName(r.Name))
 		}
 	}
 	return names
