@@ -152,7 +152,7 @@ func (b *life) newRobots() error {
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil,
 		Stops: stopStore{b}, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
-		ClipMemory: b.config.Config.Limits.Memory / 4, ClipFiles: b.clipFiles,
+		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles,
 	}
 	var err error
 	b.robots, err = robots.New(c)

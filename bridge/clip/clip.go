@@ -19,7 +19,7 @@ import (
 // Clip is a finished clip in memory. It may be passed to another goroutine.
 type Clip struct {
 	run.Clip
-	World string // the robot's
+	World string // the robot's, which the caller sets
 	Bytes int    // of memory that it holds
 
 	rule            *Rule

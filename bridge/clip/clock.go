@@ -32,6 +32,8 @@ type moment struct {
 	logged      int64   // µs, Unix
 }
 
+func (d *device) sending() bool { return d.heard && !d.known.Annotation.Silent }
+
 // place puts a steady stamp on the robot's clock, which shows now, or NaN before the first reading.
 func (d *device) place(steady, now float64) float64 {
 	switch {

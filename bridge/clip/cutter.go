@@ -49,10 +49,10 @@ func (p *Pool) Used() int64 { return p.used.Load() }
 
 // Config configures a Cutter.
 type Config struct {
-	Robot, World string
-	Rules        []*Rule // see Rules
-	Pool         *Pool
-	Arrival      bool // ticks are in arrival time
+	Robot   string
+	Rules   []*Rule // see Rules
+	Pool    *Pool
+	Arrival bool // ticks are in arrival time
 	// Annotate returns a device with the robot's settings applied. Default: it has them.
 	Annotate func(*player.Device) *player.Device
 	// Cut takes each finished clip. It must not call the Cutter.
@@ -149,9 +149,12 @@ func (c *Cutter) restart(why Cause, devices []*player.Device) {
 	c.charge()
 }
 
-// Known takes a device that is new or has changed.
+// Known takes a device that is new or has changed. The open clips end once all devices are silent.
 func (c *Cutter) Known(d *player.Device) {
 	c.slot(d)
+	if d.Annotation.Silent && !slices.ContainsFunc(c.devices, (*device).sending) {
+		c.End(Silent)
+	}
 	c.fit()
 }
 

@@ -25,8 +25,8 @@ func (c *Cutter) event(rule *Rule, at moment, buffered bool) {
 		break
 	}
 	clip := &Clip{
-		Clip:  run.Clip{Rule: rule.Name, When: rule.When, Robot: c.config.Robot, Events: []float64{at.stamp}, Happened: unix(at.logged)},
-		World: c.config.World, rule: rule, from: at.time - rule.Before, first: at.time, to: at.time + rule.After,
+		Clip: run.Clip{Rule: rule.Name, When: rule.When, Robot: c.config.Robot, Events: []float64{at.stamp}, Happened: unix(at.logged)},
+		rule: rule, from: at.time - rule.Before, first: at.time, to: at.time + rule.After,
 	}
 	if !buffered {
 		clip.Notes = []string{"lacks the readings of its event, which came before a clock reset or a reconnect"}
@@ -58,9 +58,7 @@ func (c *Cutter) complete(clip *Clip) bool {
 	if clip.rule.Compares && !(c.ticked > end) && !(c.now > end+maxTickLag) {
 		return false
 	}
-	return c.now > end+maxSkew || c.now > end && !slices.ContainsFunc(c.devices, func(d *device) bool {
-		return d.heard && !d.known.Annotation.Silent && d.latest[0].time <= end
-	})
+	return c.now > end+maxSkew || c.now > end && !slices.ContainsFunc(c.devices, func(d *device) bool { return d.sending() && d.latest[0].time <= end })
 }
 
 // cut passes on the open clips that are due.

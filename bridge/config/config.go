@@ -65,6 +65,9 @@ type Limits struct {
 // History returns the bytes of Memory that temporal operators may hold.
 func (l Limits) History() int64 { return l.Memory / 4 }
 
+// Clips returns the bytes that the clips of rules may use in memory.
+func (l Limits) Clips() int64 { return l.Memory / 4 }
+
 // Inbox bounds what is kept for one client and source broker.
 type Inbox struct {
 	Count   int     // notifications; default 10,000

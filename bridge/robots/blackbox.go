@@ -48,7 +48,7 @@ func (b *blackBox) change(why clip.Cause, do func()) {
 	case wanted && b.cutter == nil:
 		w := s.owner.clips
 		b.cutter = clip.New(clip.Config{
-			Robot: b.robot.name, World: s.server.World, Rules: b.rules, Pool: &w.pool, Arrival: s.owner.config.Proximity.Arrival,
+			Robot: b.robot.name, Rules: b.rules, Pool: &w.pool, Arrival: s.owner.config.Proximity.Arrival,
 			Cut: func(c *clip.Clip) { w.put(c, s) },
 		})
 		b.cutter.Up(b.devices)
@@ -108,8 +108,6 @@ func (b *blackBox) lost(count uint64) { b.with(func(c *clip.Cutter) { c.Lost(cou
 func (b *blackBox) rose(rule int) { b.with(func(c *clip.Cutter) { c.Rose(rule) }) }
 
 func (b *blackBox) observe(a *view.Arrival) { b.with(func(c *clip.Cutter) { c.Observe(a) }) }
-
-func (b *blackBox) silent() { b.with(func(c *clip.Cutter) { c.End(clip.Silent) }) }
 
 // review ends the clips of a robot that has stopped sending, at a time in s, Unix. That covers
 // publishers and finished replays, which nobody reports as silent. A simulation may only be paused.

@@ -48,7 +48,6 @@ func (r *robot) reviewSilence(sending *player.Device) {
 	r.mu.Unlock()
 	switch comings := r.session.owner.comings; {
 	case changed && mute:
-		r.box.silent()
 		comings.Warn("robot away", "robot", r.name, "player", r.session.server.Address, "error", allSilent)
 		r.tell(Event{State: protocol.RobotAway})
 	case changed:

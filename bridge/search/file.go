@@ -89,22 +89,20 @@ func (f *file) peek(ctx context.Context) error {
 }
 
 // choose returns what is to be read of an interface.
-func choose(q *query.Query) func(player.Interface) run.Choice {
-	return func(i player.Interface) run.Choice {
-		switch q.Choose(i) {
-		case query.Whole:
-			return run.Whole
-		case query.Time:
-			return run.HeaderOnly
-		}
-		return run.Nothing
+func (s *Search) choose(i player.Interface) run.Choice {
+	switch needed := s.config.Query.Choose(i); {
+	case needed == query.Whole || s.config.Tap != nil:
+		return run.Whole
+	case needed == query.Time:
+		return run.HeaderOnly
 	}
+	return run.Nothing
 }
 
 // wake begins to read a file.
 func (s *Search) wake(ctx context.Context, group *errgroup.Group, f *file) error {
 	f.asleep = false
-	blocks, err := f.run.Blocks(run.BlockOptions{Choose: choose(s.config.Query)})
+	blocks, err := f.run.Blocks(run.BlockOptions{Choose: s.choose})
 	if err != nil {
 		return err
 	}

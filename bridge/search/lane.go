@@ -2,6 +2,7 @@ package search
 
 import (
 	"context"
+	"math"
 
 	"callboard/player"
 	"callboard/subscribe/condition"
@@ -51,6 +52,11 @@ func (r *record) test() {
 	if r.kind == data || r.kind == pass {
 		r.robot.SetArrival(r.arrival)
 	}
+	if tap := r.robot.tap; tap != nil && r.payload != nil {
+		tap.Arrive(player.Reading{Device: r.device, Subtype: r.subtype, Time: r.time, Payload: r.payload}, int64(math.Round(r.arrival*1e6)))
+	} else if tap != nil {
+		defer r.tell(tap)
+	}
 	switch r.kind {
 	case data:
 		r.robot.Arrive(player.Reading{Device: r.device, Subtype: r.subtype, Time: r.time, Payload: r.payload})
@@ -68,6 +74,20 @@ func (r *record) test() {
 		r.robot.Miss(condition.Unreadable)
 	case end:
 		r.robot.End()
+	}
+}
+
+// tell passes a record other than a reading to a tap.
+func (r *record) tell(tap Tap) {
+	switch r.kind {
+	case up:
+		tap.Up(r.up.world, r.up.devices, r.up.goesOn)
+	case known:
+		tap.Known(r.device)
+	case down:
+		tap.Down()
+	case lost:
+		tap.Lost(r.count)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"callboard/player"
 	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe"
@@ -42,8 +43,21 @@ type Config struct {
 	// is called once a robot, and its result for one robot from one goroutine
 	// at a time. nil: nothing does.
 	Sink func(robot string) query.Sink
+	// Tap returns what else takes a robot's records, or nil. It is called once a robot, after
+	// Sink. With it, all payloads are read. nil: nothing does.
+	Tap func(robot string) Tap
 	// Problem takes the faults of a file, in order. nil: they are counted only.
 	Problem func(*problem.Problem)
+}
+
+// Tap takes one robot's records, on the goroutine that tests them. Arrive precedes the test of
+// a reading; the other methods follow their counterparts of query.Robot.
+type Tap interface {
+	Up(world string, devices []*player.Device, continued bool)
+	Known(d *player.Device)
+	Arrive(r player.Reading, logged int64) // µs since 1970; 0: unknown
+	Lost(count uint64)
+	Down()
 }
 
 // Source is a run.
@@ -176,6 +190,7 @@ func (s *Search) finish() *Result {
 type robot struct {
 	*query.Robot
 	lane int
+	tap  Tap // nil: none
 }
 
 // robot returns a robot by name.
@@ -204,6 +219,9 @@ func (s *Search) robot(name string) *robot {
 		}
 	}
 	r.Robot = s.run.NewRobot(name, sink)
+	if s.config.Tap != nil {
+		r.tap = s.config.Tap(name)
+	}
 	if s.unread { // its first records may be among them
 		r.Miss(condition.Unreadable)
 	}

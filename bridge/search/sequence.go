@@ -20,7 +20,8 @@ type record struct {
 	kind    kind
 	subtype uint8
 	time    float64 // s
-	arrival float64 // s; 0 unless it is recorded and the query uses it
+	arrival float64 // s; 0 unless it is recorded and the query or a Tap uses it
+	count   uint64  // of lost messages
 	device  *player.Device
 	payload any
 	up      *session
@@ -38,6 +39,7 @@ type kind uint8
 const (
 	data kind = iota
 	pass
+	tapped // only a Tap needs it
 	up
 	known
 	down
@@ -93,11 +95,11 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	case run.Lost:
 		s.result.Lost += rec.Count
 		s.result.Lacking = s.result.Lacking || rec.Count == 0
-		out.kind = lost
+		out.kind, out.count = lost, rec.Count
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)
-		if s.config.Query.UsesProximity() && !rec.Logged.IsZero() {
+		if (s.config.Query.UsesProximity() || s.config.Tap != nil) && !rec.Logged.IsZero() {
 			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
 		}
 		if rec.Payload == nil {
@@ -105,6 +107,8 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 				return // a line without payload was sent to nobody
 			}
 			out.kind = pass
+		} else if s.config.Tap != nil {
+			out.kind = [...]kind{query.Whole: data, query.Time: pass, query.Nothing: tapped}[s.config.Query.Choose(rec.Header.Interf)]
 		}
 	}
 	f.records = append(f.records, out)
@@ -228,7 +232,7 @@ func (f *file) when() float64 {
 	if f.asleep {
 		return f.begins
 	}
-	if r := &f.records[f.next]; r.kind == data || r.kind == pass {
+	if r := &f.records[f.next]; r.kind == data || r.kind == pass || r.kind == tapped {
 		if f.byArrival {
 			return cmp.Or(r.arrival, r.time)
 		}

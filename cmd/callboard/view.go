@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/spool"
 	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
@@ -29,9 +30,10 @@ func (p *program) view() command {
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. Without a recorded world or --world, the scans form the floor plan.
 
-Playback starts immediately unless --at is set, and loops unless --once is set. In the
-web UI you can pause, seek and change the speed. The timeline marks the matches in
-the whole recording. NAME=FILE renames the robot in a file.
+Playback starts immediately unless --at is set, and loops unless --once is set. A clip
+of a rule opens paused at its event. In the web UI you can pause, seek and change the
+speed. The timeline marks the matches in the whole recording. NAME=FILE renames the
+robot in a file.
 
 The web UI shows the state of the rules in --config, and their outcomes over the whole
 recording are printed on stderr. They never command the replay or write clips.`,
@@ -62,6 +64,8 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				if err := r.Cue(at.v.Seconds); err != nil {
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
+			} else if !c.IsSet("from") && !c.IsSet("to") {
+				p.cueClip(r, sources)
 			}
 			resolved, err := p.viewScenario(c, sources)
 			if err != nil {
@@ -118,6 +122,22 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			group.Go(func() error { p.printOutcomes(running, page); return nil })
 			return group.Wait()
 		},
+	}
+}
+
+// cueClip makes a replay start at the event of the first clip among its files, if there is one.
+func (p *program) cueClip(r *replay.Replay, sources []replay.Source) {
+	for _, s := range sources {
+		clip, err := s.File.Clip()
+		if clip != nil {
+			if err = r.Cue(clip.Events[0]); err == nil {
+				p.say(p.stderr, "paused at %.3f s, where rule %s became true for %s", clip.Events[0], safetext.Line(clip.Rule), safetext.Line(clip.Robot))
+				return
+			}
+		}
+		if err != nil {
+			p.say(p.stderr, "%s: warning: cannot open the clip at its event: %v", s.File.Name(), err)
+		}
 	}
 }
 
