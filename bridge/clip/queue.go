@@ -7,7 +7,7 @@ import (
 
 // A block has about a 32nd of its queue's bytes, within these bounds, so that little is unused.
 const (
-	minBlock = 128
+	minBlock = 512
 	maxBlock = 64 << 10
 )
 
