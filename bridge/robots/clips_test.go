@@ -1,0 +1,83 @@
+package robots_test
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"callboard/bridge/config"
+	"callboard/bridge/internal/published"
+	"callboard/bridge/metric"
+	"callboard/bridge/robots"
+	"callboard/bridge/shadow"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/run"
+	"callboard/subscribe"
+)
+
+type noSink struct{}
+
+func (noSink) Matched(string, *subscribe.Matched, time.Time) {}
+func (noSink) Robot(robots.Event)                            {}
+func (noSink) Failed(subscribe.Failure)                      {}
+
+// recordEvents publishes readings that make a rule true 100 times, then calls done and shuts down.
+func recordEvents(t *testing.T, c robots.Config, dir string, done func()) *robots.Robots {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var err error
+	c.Matcher, err = subscribe.New(subscribe.Config{})
+	must(err)
+	c.RuleMatcher, err = subscribe.New(subscribe.Config{})
+	must(err)
+	c.Sink, c.Rules = noSink{}, []config.Rule{{Name: "stall", When: "position.stall", Record: &config.Record{Dir: dir, Keep: 1e9}}}
+	r, err := robots.New(c)
+	must(err)
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = r.Run(ctx) })
+	defer running.Wait()
+	defer cancel()
+	defer done()
+	must(r.AddPublished("r0"))
+	for at := range 202 {
+		x := &published.Reading{Interface: player.InterfacePosition2D, Time: new(float64(at))}
+		x.Body, err = iface.Append(nil, &iface.Position2DData{Stall: uint8(at % 2 * min(1, 201-at))})
+		must(err)
+		_, err = r.OpenPublished("r0", x)
+		must(err)
+		must(r.Publish("r0", []*published.Reading{x}, func([]*subscribe.Matched, *shadow.Piece) {}))
+	}
+	return r
+}
+
+func TestSlowDiskLosesClipsButDelaysNoReading(t *testing.T) {
+	dir, disk, metrics := t.TempDir(), make(chan struct{}), metric.New()
+	hang := func(string) (*run.World, error) { <-disk; return nil, nil }
+	r := recordEvents(t, robots.Config{ClipMemory: 40_000, ClipFiles: hang, Metrics: metrics}, dir, func() { close(disk) })
+	page := httptest.NewRecorder()
+	metrics.Handler(func(*http.Request) func(string, string) bool { return nil }).ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+	count := func(name string) int {
+		n, err := strconv.Atoi(string(regexp.MustCompile(name + ` (\d+)`).FindSubmatch(page.Body.Bytes())[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n
+	}
+	written, lost := count(`clips_written_total\{rule="stall"\}`), count(`reason="slow"\}`)
+	if written == 0 || lost == 0 || written+lost != 100 || len(r.Clips()) != written {
+		t.Errorf("of 100 clips, %d were written, %d listed and %d lost", written, len(r.Clips()), lost)
+	}
+	if standby := recordEvents(t, robots.Config{Shadow: true}, dir, func() {}); len(standby.Clips()) != written {
+		t.Errorf("a standby lists %d clips, want only the %d of the earlier process", len(standby.Clips()), written)
+	}
+}
