@@ -29,6 +29,7 @@ func (p Plain) Env() map[string]any {
 				Sector(from, to float64) float64
 			}).Sector(number(from), number(to))
 		},
+		"corridor":   func(v *view.Laser, w any) float64 { return v.Corridor(number(w)) },
 		"distance":   func(x, y any) float64 { return math.Hypot(at.X-number(x), at.Y-number(y)) },
 		"inside":     func(string) bool { return at.X >= 0 && at.X <= 2 && at.Y >= 0 && at.Y <= 1 },
 		"deg":        func(a any) float64 { return number(a) * (math.Pi / 180) },
