@@ -54,6 +54,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
 			"callboard query run.log 'laser.min < 0.5' --select laser.min --episodes",
 			"callboard query run.log --never 'position.speed > 2'",
+			"callboard query run.mcap --config rules.toml --clips",
 		},
 		flags: slices.Concat([]cli.Flag{
 			repeated("condition", "additional condition, `TEXT` or NAME=TEXT (repeatable)"),
@@ -68,6 +69,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
 			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
+			&cli.BoolFlag{Name: "clips", Usage: "write the clips of the rules in --config that have record"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
@@ -93,6 +95,12 @@ Run callboard help conditions for the condition language.`,
 			}
 			if coverage.set && !judges {
 				return usagef("--min-coverage needs a rule, such as --never CONDITION")
+			}
+			if c.Bool("clips") {
+				if !judges || c.String("config") == "" {
+					return usagef("--clips needs the rules of --config, and no CONDITION")
+				}
+				q.clips = &queryClips{}
 			}
 			if q.json && q.csv {
 				return usagef("--json and --csv cannot be combined")
@@ -139,6 +147,7 @@ type querier struct {
 	query    *query.Query
 
 	out         *queryOutput
+	clips       *queryClips // nil without --clips
 	faults      faults
 	summaryRows []summaryRow
 	episodeRows []episodeRow
@@ -219,7 +228,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		}
 	}
 	switch {
-	case q.broken:
+	case q.broken || q.clips != nil && q.clips.lost:
 		return errQuiet
 	case q.summary:
 		return q.printSummary()
@@ -252,6 +261,9 @@ func (q *querier) search(ctx context.Context) error {
 	} else if q.judges && len(states.rules) > 0 {
 		c.Sink = states.sink
 	}
+	if err := q.beginClips(&c, first); err != nil {
+		return err
+	}
 	s, err := search.New(c)
 	if err != nil {
 		return err
@@ -262,6 +274,7 @@ func (q *querier) search(ctx context.Context) error {
 	})
 	result, err := s.Run(ctx)
 	done()
+	q.endClips()
 	err = errors.Join(err, q.out.end())
 	q.faults.end(q.p)
 	if q.faults = (faults{}); err != nil {

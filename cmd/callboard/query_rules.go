@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/search"
+	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
@@ -79,6 +80,7 @@ type ruleRow struct {
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
 	// that programs written for earlier releases can read.
 	Rules []experiment.RuleResult `json:"rules,omitempty"`
+	Clips []clips.File            `json:"clips,omitempty"` // likewise
 
 	text string
 }
@@ -126,7 +128,7 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 	for i := range v.Rules {
 		rows := q.ruleRows(&v.Rules[i])
 		if i == len(v.Rules)-1 {
-			rows[len(rows)-1].Rules = all
+			rows[len(rows)-1].Rules, rows[len(rows)-1].Clips = all, q.writtenClips()
 		}
 		for _, row := range rows {
 			switch {
@@ -142,6 +144,7 @@ func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
 	}
 	if !q.json {
 		q.printLimits(all)
+		q.printClips()
 	}
 	return err
 }

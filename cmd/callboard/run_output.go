@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 
@@ -87,10 +88,12 @@ func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, resul
 		}
 	case c.Bool("csv"):
 		err = experiment.WriteCSV(p.stdout, measures, results)
+		p.printRunClips(p.stderr, results)
 	default:
 		notes = p.stdout
 		runsTable(measures, results).print(p.stdout, style{p.colours(p.stdout)}, 0)
 		p.printConfiguredRules(results)
+		p.printRunClips(p.stdout, results)
 	}
 	passed, unrecorded := 0, false
 	for _, r := range results {
@@ -144,6 +147,21 @@ func (p *program) printConfiguredRules(results []experiment.Result) {
 	}
 	fmt.Fprintln(p.stdout)
 	t.print(p.stdout, style{p.colours(p.stdout)}, 0)
+}
+
+// printRunClips prints a line for each clip.
+func (p *program) printRunClips(to io.Writer, results []experiment.Result) {
+	t, some := &table{headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, right: numbers(1)}, false
+	for _, r := range results {
+		for _, f := range r.Clips {
+			t.add(fmt.Sprint(r.Seed), fmt.Sprintf("%.3f", f.Time), f.File, cmp.Or(f.Note(), "-"))
+			some = true
+		}
+	}
+	if some {
+		fmt.Fprintln(to)
+		t.print(to, style{p.colours(to)}, 0)
+	}
 }
 
 func runsTable(measures []experiment.Measure, results []experiment.Result) *table {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/problem"
@@ -40,6 +41,7 @@ func (k *Checker) recordedRun(name string) {
 				k.geometry(f)
 			}
 			k.recordedWorld(name, f)
+			k.clip(name, f)
 			for _, topic := range f.Objects() {
 				k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: ObjectsOnly(topic)})
 			}
@@ -114,6 +116,27 @@ func (s *runSurvey) summarize(k *Checker, name string) {
 		k.more(name, "%s lost while it was recorded", phrase.Plural(int(s.lost), "message"))
 	}
 	k.devices(name, s.devices)
+}
+
+// clip reports the rule and the events of a clip.
+func (k *Checker) clip(name string, f *run.File) {
+	c, err := f.Clip()
+	if err != nil {
+		k.fault(name, err)
+	}
+	if c == nil {
+		return
+	}
+	k.more(name, "a clip of rule %s (%s) on %s, with its event at %.3f s", safetext.Line(c.Rule), safetext.Line(c.When), safetext.Line(c.Robot), c.Events[0])
+	if n := len(c.Events); n > 1 {
+		k.more(name, "and %s, the last at %.3f s", phrase.Plural(n-1, "later event"), c.Events[n-1])
+	}
+	if c.Commands > 0 {
+		k.more(name, "with %s", phrase.Plural(c.Commands, "command"))
+	}
+	for _, note := range c.Notes {
+		k.more(name, "the clip %s", safetext.Line(note))
+	}
 }
 
 // recordedWorld reports the world that was recorded with the run.

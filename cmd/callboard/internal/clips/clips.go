@@ -37,6 +37,11 @@ func Kept(all []File) (kept []File, deleted int) {
 	return kept, len(all) - len(kept)
 }
 
+// Deleted returns the warning for that number.
+func Deleted(n int) string {
+	return fmt.Sprintf("%d of the new clips were deleted again to stay within keep; raise it to keep them", n)
+}
+
 // Writer writes the clips of a scenario's rules. It is safe for concurrent use.
 type Writer struct {
 	scenario *scenario.Scenario

@@ -15,7 +15,7 @@ func (t *trial) startController(context.Context) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
 		Matching: t.config.matching(), World: t.config.Scenario.Name,
-		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper,
+		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent,
 	}
 	return lockstep.Start(c)
 }

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/clip/folder"
+	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/run"
 	"callboard/sim"
@@ -55,7 +57,8 @@ func (c *Config) matching() subscribe.Config {
 // Experiment is a validated Config.
 type Experiment struct {
 	config   Config
-	files    *run.World // attached to recordings
+	files    *run.World    // attached to recordings
+	clips    *clips.Writer // nil unless a rule records
 	warnings []string
 	floor    *floor // nil without Scatter
 	steps    int64  // of one trial
@@ -105,6 +108,9 @@ func New(c Config) (*Experiment, error) {
 			return nil, err
 		}
 	}
+	if e.clips, err = clips.New(c.Scenario, &folder.Store{}); err != nil {
+		return nil, err
+	}
 	if c.Scatter {
 		e.floor = newFloor(world)
 	}
@@ -139,6 +145,14 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 		})
 	}
 	workers.Wait()
+	deleted := 0
+	for i := range results {
+		kept, n := clips.Kept(results[i].Clips)
+		results[i].Clips, deleted = kept, deleted+n
+	}
+	if deleted > 0 {
+		e.warnings = append(e.warnings, clips.Deleted(deleted))
+	}
 	return slices.DeleteFunc(results, func(r Result) bool { return r.Outcome == "" }), ctx.Err()
 }
 
@@ -146,10 +160,12 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 // a controller, which is certain to repeat, is recorded only after it has failed.
 func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
 	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
-	result := e.runTrial(ctx, seed, record && controlled)
+	result := e.runTrial(ctx, seed, record && controlled, e.clips)
 	if record && !controlled && result.Rule != "" {
 		e.stepped.Add(-e.steps)
-		return e.runTrial(ctx, seed, true)
+		again := e.runTrial(ctx, seed, true, nil)
+		again.Clips, again.LostClips = result.Clips, result.LostClips
+		return again
 	}
 	return result
 }
@@ -168,7 +184,7 @@ func (e *Experiment) Warnings(results []Result) []string {
 	all := slices.Clone(e.warnings)
 	digests, complete := map[string]bool{}, 0
 	for _, r := range results {
-		for _, w := range r.Warnings {
+		for _, w := range slices.Concat(r.LostClips, r.Warnings) {
 			if !slices.Contains(all, w) && len(all) < maxWarnings {
 				all = append(all, w)
 			}

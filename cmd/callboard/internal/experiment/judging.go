@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/limiting"
 	"callboard/player"
 	"callboard/sim/simdriver"
@@ -20,6 +21,7 @@ type judging struct {
 	robots []*query.Robot
 	rules  []config.Rule     // of the scenario; they come first in the query
 	limits []*limiting.Robot // by robot; none without those
+	clips  []*clips.Robot    // by robot, if there is a query; nil unless a rule records it
 }
 
 // compile returns nil if there is nothing to judge. Each trial has its own query, because
@@ -53,13 +55,22 @@ func checkPatterns(c *Config, robots []string) error {
 	return nil
 }
 
-func newJudging(c *Config, stepper *simdriver.Stepper, devices func(robot int) []*player.Device) (j judging, err error) {
+// newJudging cuts clips unless cutting is nil.
+func newJudging(c *Config, cutting *clips.Run, stepper *simdriver.Stepper, devices func(robot int) []*player.Device) (j judging, err error) {
 	if j.query, err = compile(c); j.query == nil {
 		return j, err
 	}
 	j.run, j.rules = j.query.NewRun(), c.Scenario.Config.Rules
 	for i, name := range stepper.Robots() {
-		j.robots = append(j.robots, j.run.NewRobot(name, j.sink(name)))
+		sink := j.sink(name)
+		if j.clips = append(j.clips, nil); cutting != nil {
+			j.clips[i] = cutting.NewRobot(name)
+		}
+		if r := j.clips[i]; r != nil {
+			sink = r.Sink(sink)
+			r.Up(c.Scenario.Name, devices(i), false)
+		}
+		j.robots = append(j.robots, j.run.NewRobot(name, sink))
 		j.robots[i].Up(c.Scenario.Name, devices(i), false)
 	}
 	return j, nil
@@ -78,13 +89,25 @@ func (j *judging) sink(robot string) query.Sink {
 
 func (j *judging) changed(robot int, d *player.Device) {
 	if j.query != nil {
-		j.robots[robot].Known(d)
+		if j.robots[robot].Known(d); j.clips[robot] != nil {
+			j.clips[robot].Known(d)
+		}
+	}
+}
+
+// sent takes a command of the controller.
+func (j *judging) sent(robot int, h player.Header, body any) {
+	if j.query != nil && j.clips[robot] != nil {
+		j.clips[robot].Sent(h, body)
 	}
 }
 
 func (j *judging) arrive(robot int, r player.Reading) {
 	if j.query == nil {
 		return
+	}
+	if j.clips[robot] != nil {
+		j.clips[robot].Arrive(r, 0)
 	}
 	switch j.query.Choose(r.Device.Interf) {
 	case query.Whole:

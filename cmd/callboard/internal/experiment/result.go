@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/limiting"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/query"
@@ -36,6 +37,9 @@ type Result struct {
 	Message   string   `json:"message,omitempty"`
 	Stderr    string   `json:"stderr,omitempty"` // of the controller
 	Recording string   `json:"recording,omitempty"`
+
+	Clips     []clips.File `json:"clips,omitempty"`      // that keep has not deleted
+	LostClips []string     `json:"lost_clips,omitempty"` // why clips, or parts of them, were not written
 
 	Warnings []string `json:"warnings,omitempty"`
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/cores"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
@@ -27,14 +28,19 @@ type trial struct {
 	digest     digest
 	controller controller // nil without one
 	recording  *recording // nil without one
+	clips      *clips.Run // nil without any
 	steps      int64
 	err        error // the first within a step
 }
 
-func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Result {
+// runTrial writes clips unless w is nil.
+func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *clips.Writer) Result {
 	began := time.Now()
 	t := &trial{config: &e.config, seed: seed}
 	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}, Rules: []RuleResult{}}
+	if c := &e.config; w != nil {
+		t.clips = w.NewRun(clips.Config{Label: fmt.Sprint(c.Scenario.Name, "-seed-", seed), Jobs: max(min(c.Jobs, len(c.Seeds)), 1)})
+	}
 	now := 0.0
 	err := t.prepare(e, record)
 	if err == nil {
@@ -54,6 +60,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool) Res
 	if err != nil {
 		r.abort(err)
 		r.Time = &now
+	}
+	if t.clips != nil {
+		r.Clips, r.LostClips = t.clips.End()
 	}
 	if t.recording != nil {
 		keep := r.Outcome != Pass && t.steps > 0 && ctx.Err() == nil
@@ -85,7 +94,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	for _, name := range t.stepper.Robots() {
 		t.settings = append(t.settings, annotator(t.config.Scenario, name))
 	}
-	if t.judge, err = newJudging(t.config, t.stepper, t.devices); err != nil || !record {
+	if t.judge, err = newJudging(t.config, t.clips, t.stepper, t.devices); err != nil || !record {
 		return err
 	}
 	if t.recording, err = newRecording(t.config, e.files, t.seed); err != nil {

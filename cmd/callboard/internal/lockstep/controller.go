@@ -43,6 +43,8 @@ type Config struct {
 	Stepper  *simdriver.Stepper // its robots take the commands
 	// Settings returns a robot's base, speed limits and command timeout. Nil means the defaults.
 	Settings func(robot string) config.Robot
+	// Sent takes each command that a robot, by index, has accepted. Default: nobody does.
+	Sent func(robot int, h player.Header, body any)
 	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
 	Limits config.Limits
 }
@@ -124,7 +126,13 @@ func open(cfg Config) (*Controller, error) {
 		if cfg.Settings != nil {
 			settings = cfg.Settings(name)
 		}
-		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) { return cfg.Stepper.Handle(i, h, body) })
+		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) {
+			answer, ok := cfg.Stepper.Handle(i, h, body)
+			if ok && h.Type == player.Command && cfg.Sent != nil {
+				cfg.Sent(i, h, body)
+			}
+			return answer, ok
+		})
 	}
 	if err := c.startOverlay(); err != nil {
 		return nil, err
