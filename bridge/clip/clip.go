@@ -41,7 +41,7 @@ func unix(logged int64) time.Time {
 // Encode writes the clip as an MCAP file with a world and scenario, which may be nil. It
 // completes Commands and Notes, and may be called once.
 func (c *Clip) Encode(to io.Writer, files *run.World) (err error) {
-	w := &encoder{clip: c, others: others{clip: c, unplaced: map[string]bool{}}}
+	w := &encoder{clip: c, others: others{clip: c, unplaced: map[string]bool{}, ports: map[string]uint32{}}}
 	if c.rule.Compares {
 		if files, w.others.settings, err = aligned(files); err != nil {
 			return err

@@ -60,6 +60,20 @@ type others struct {
 	settings map[string]config.Robot
 	up       map[string]*player.Device
 	unplaced map[string]bool
+	ports    map[string]uint32
+	port     uint32 // the latest of those
+}
+
+// portOf gives each robot a Player port of its own, because a replay serves robots by their ports.
+func (o *others) portOf(robot string) uint32 {
+	const firstPort = 6665
+	for o.ports[robot] == 0 {
+		o.port = max(o.port+1, firstPort)
+		if !slices.ContainsFunc(o.clip.tape.devices, func(d *player.Device) bool { return d != nil && d.Addr.Robot == o.port }) {
+			o.ports[robot] = o.port
+		}
+	}
+	return o.ports[robot]
 }
 
 // write passes on the records of one tick.
@@ -71,7 +85,7 @@ func (o *others) write(t tick, put func(run.Record)) {
 		}
 		d := o.up[p.Robot]
 		if d == nil {
-			d = &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: p.Robot, World: o.clip.World, Driver: poseDriver}
+			d = &player.Device{Addr: player.Addr{Robot: o.portOf(p.Robot), Interf: player.InterfacePosition2D}, Robot: p.Robot, World: o.clip.World, Driver: poseDriver}
 			// The pose stays right if the robot's settings are applied once more.
 			d.Annotation = o.settings[p.Robot].Annotate(d.Addr, player.Annotation{Source: player.SourceOrigin})
 			put(run.Record{Kind: run.Up, Robot: p.Robot, Devices: []*player.Device{d}})

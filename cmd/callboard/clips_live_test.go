@@ -71,7 +71,7 @@ func TestClipHasCommandsAndSurvivesReloadAndShutdown(t *testing.T) {
 	b := r.serve("a", "127.0.0.1:0", players+recordingRule("moves", "position.speed > 0.05", "before = 600, after = 600"))
 	drive := func(events int) {
 		b.shows("/api/robots", `"state":"clear"`, true)
-		r.output("send", "r0", "velocity", "vx=0.1", "--broker", b.url)
+		r.output("send", "r0", "velocity", "0.1", "--broker", b.url)
 		b.shows("/metrics", fmt.Sprintf(`rule_events_total\S+ %d\n`, events), true)
 		r.output("send", "r0", "stop", "--broker", b.url)
 	}
@@ -105,7 +105,7 @@ func TestClipsOfAPublishedRobotAndAnUnusableFolder(t *testing.T) {
 	c := b.client("")
 	for at, heat := range []int{20, 30, 40, 45, 60, 70} {
 		c.send(`{"op":"publish","id":"p%d","robot":"oven","interface":"custom","time":%[1]d,"reading":{"heat":%d}}`, at, heat)
-		c.await(1, fmt.Sprintf(`"id":"p%d".*"op":"ok"`, at))
+		c.await(1, fmt.Sprintf(`"id":"p%d","ok":true`, at))
 	}
 	file := b.clip(1) // the publisher stays, but falls silent
 	r.contains(r.output("check", file), "4 messages of 1 robot, 2.000 to 5.000 s", "has 1.000 of 60 s after the event: the robot fell silent")
@@ -119,10 +119,11 @@ func TestClipsOfAPublishedRobotAndAnUnusableFolder(t *testing.T) {
 
 func TestClipHasThePosesOfAnotherBroker(t *testing.T) {
 	r := newReloadRig(t)
-	players, links := r.players(), r.address()
+	players, links := r.players(), []string{r.address(), r.address()}
+	const neighbour = "links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = %q\naddress = %q\n"
 	const world, when = "world = \"cave\"\n", `distance_to("r1") < 100`
-	r.serve("b", r.address(), fmt.Sprintf("links = %q\n[[neighbour]]\nid = \"a\"\n", links)+players[1]+world)
-	a := r.serve("a", r.address(), fmt.Sprintf("[[neighbour]]\nid = \"b\"\naddress = %q\n", links)+players[0]+world+recordingRule("near", when, "before = 0.2, after = 0.3"))
+	r.serve("b", r.address(), fmt.Sprintf(neighbour, links[1], "a", links[0])+players[1]+world)
+	a := r.serve("a", r.address(), fmt.Sprintf(neighbour, links[0], "b", links[1])+players[0]+world+recordingRule("near", when, "before = 0.2, after = 0.3"))
 	file := a.clip(1)
 	c, _ := r.readClip(file)
 	r.contains(r.output("query", file, when, "--robot", "r0", "--trigger", "every", "--json"), fmt.Sprintf(`"time":%g,`, c.Events[0]))

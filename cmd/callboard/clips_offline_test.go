@@ -75,6 +75,28 @@ func TestRunQueryAndBrokerCutTheSameClips(t *testing.T) {
 	}
 }
 
+func TestViewShowsTheOthersOfAClipAtItsEvent(t *testing.T) {
+	r := newReloadRig(t)
+	const when = "time > 2 && neighbours(100) == 2"
+	settings := "[robot.r2]\norigin = [1, 2, 3]\n" // which must not move r2 twice
+	file := rulesFile(t, settings+recordingRule("all", when, "before = 1, after = 1")+`robots = ["r0"]`)
+	ran := runResults(t, "cave", "--wander", "--duration", "4", "--config", file, "--never", "true", "--record-failures", r.dir)[0]
+	distance := func(recording string) (value float64) {
+		out := r.output("query", recording, "--config", file, when, "--robot", "r0", "--trigger", "rising", "--select", `d=distance_to("r2")`)
+		_, err := fmt.Sscan(out[strings.Index(out, "d=")+2:], &value)
+		r.must(err)
+		return value
+	}
+	if got, want := distance(ran.Clips[0].File), distance(ran.Recording); got != want {
+		t.Errorf("r2 is %g m away in the clip, and %g m in the recording", got, want)
+	}
+	_, view := r.start("view", ran.Clips[0].File, "--listen", "127.0.0.1:0")
+	page := &reloadable{reloadRig: r, url: view.await(1, `(?m)^(http\S+)\n`)}
+	c := page.client("")
+	c.subscribe("all", "r0", when+" && time < 2.15")
+	c.state(1, "all", true)
+}
+
 func TestRunKeepsClipsWithinKeep(t *testing.T) {
 	r := newReloadRig(t)
 	const keep = 300_000
