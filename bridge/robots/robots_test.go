@@ -57,6 +57,8 @@ func (b *base) Handle(c *server.Call) {
 		b.note(c, fmt.Sprint(p.Vel, p.State))
 	case *iface.Position2DCmdPos:
 		b.note(c, fmt.Sprint(p.Pos, p.State))
+	case *iface.Position2DCmdCar, *iface.Position2DCmdVelHead, *iface.Position3DCmdVel, *iface.Position3DCmdPos, *iface.Position1DCmdVel:
+		b.note(c, fmt.Sprint(p))
 	case *iface.PlannerEnableReq:
 		b.note(c, fmt.Sprint(p.State))
 		c.Ack(nil)

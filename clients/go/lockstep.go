@@ -20,6 +20,8 @@ type Step struct {
 	Time          float64 // simulated seconds
 	Done          bool    // this is the last step, so its commands are not sent
 	Notifications []*Notification
+	// LimitedBy lists by robot the rules that reduced a velocity queued in the previous step.
+	LimitedBy map[string][]string
 
 	client *Client
 }
@@ -101,6 +103,7 @@ func (c *Client) step(ctx context.Context) (*Step, error) {
 				step.Notifications = append(step.Notifications, e)
 			case *stepped:
 				step.Number, step.Time, step.Done = e.Step, e.Time, e.Done
+				step.LimitedBy = e.limitedBy()
 				c.lockstep.done = e.Done
 				return step, e.refusal(sent)
 			default:
@@ -162,6 +165,17 @@ func (c *Client) stepFailure(event Event) error {
 		}
 	}
 	return nil
+}
+
+func (s *stepped) limitedBy() map[string][]string {
+	if len(s.Limited) == 0 {
+		return nil
+	}
+	rules := map[string][]string{}
+	for _, l := range s.Limited {
+		rules[l.Robot] = l.LimitedBy
+	}
+	return rules
 }
 
 // refusal returns the error of the first refused command, or nil.

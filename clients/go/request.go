@@ -43,6 +43,10 @@ func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage,
 	})
 }
 
+// LimitedBy returns the rules that reduced a velocity, given the result of its Command.
+// It returns nil if the velocity was sent unchanged.
+func LimitedBy(result json.RawMessage) []string { return protocol.LimitedBy(result) }
+
 // List asks for "robots", "brokers" or "subscriptions": JSON, as GET
 // /api/robots and its kin give it.
 func (c *Client) List(ctx context.Context, what string) (json.RawMessage, error) {

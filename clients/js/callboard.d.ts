@@ -301,6 +301,8 @@ export interface Step {
   /** This is the last step, so its commands are not sent. */
   readonly done: boolean;
   readonly notifications: Notification[];
+  /** By robot, the rules that reduced a velocity queued in the previous step. */
+  readonly limitedBy: ReadonlyMap<string, string[]>;
   /** Queues a command, which takes effect before the next step. */
   command(command: StepCommand): void;
   /** Queues a velocity command, in m/s and rad/s. */
@@ -404,6 +406,7 @@ export class Client {
   /**
    * Sends a command, once attached. It is never sent twice: a connection that is
    * lost before the answer is an error (lost); unless it has a key.
+   * A velocity that rules reduced resolves to `{limited_by: [names]}`.
    */
   command(command: Command, options?: { signal?: AbortSignal }): Promise<any>;
   /**

@@ -73,6 +73,7 @@ export class Lockstep {
           this.#done = Boolean(event.done);
           return {
             number: event.step, time: event.time, done: this.#done, notifications,
+            limitedBy: new Map((event.limited ?? []).map((/** @type {any} */ l) => [l.robot, l.limited_by])),
             command: (command, ...surplus) => { this.#batch.push(checked(shapes.stepCommand, command, surplus)); },
             velocity: (robot, forward, sideways, turn, ...surplus) => {
               checked(shapes.velocity, { robot, forward, sideways, turn }, surplus);

@@ -109,6 +109,7 @@ const fields = {
     ["time", "a number", Number.isFinite],
     ["done", "true or false", truth],
     ["errors", "a list of objects with index, code and message", (v) => list(v, (e) => object(e) && failure(e) && whole(e.index, 0))],
+    ["limited", "a list of objects with robot and limited_by", (v) => list(v, (e) => object(e) && string(e.robot) && Array.isArray(e.limited_by) && e.limited_by.every(string))],
   ],
   cancelled: [["task", "a string", string]],
   progress: [

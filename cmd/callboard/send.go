@@ -96,11 +96,13 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 		}
 		return explainCommand(err)
 	}
-	switch {
+	switch rules := protocol.LimitedBy(result); {
 	case asJSON && len(result) == 0:
 		fmt.Fprintln(p.stdout, "null")
 	case asJSON:
 		fmt.Fprintln(p.stdout, string(result))
+	case rules != nil:
+		fmt.Fprintln(p.stdout, "ok, limited by rule", strings.Join(rules, ", "))
 	case len(result) == 0 || string(result) == "null":
 		fmt.Fprintln(p.stdout, "ok")
 	default:

@@ -85,6 +85,7 @@ func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
 // Connected reports a new connection, with the robot's devices that can move.
 func (m *Machine) Connected(devices []player.Addr) {
 	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
+	m.enforce()
 }
 
 // Opened reports a device that opened late, and so may have missed its stop.

@@ -12,17 +12,21 @@ const schedules = 1000
 
 // TestSimulation checks the rules of DESIGN.md under random commands and faults.
 func TestSimulation(t *testing.T) {
-	first, stops := soaktest.FirstSeed(t), map[Reason]int{}
+	first, stops, reductions := soaktest.FirstSeed(t), map[Reason]int{}, 0
 	for seed := first; seed < first+schedules; seed++ {
 		w := simulate(seed, mutant{})
 		if len(w.broken) > 0 {
 			t.Fatalf("seed %d breaks rules: %v", seed, w.broken)
 		}
+		reductions += w.reductions
 		for reason, n := range w.stops {
 			stops[reason] += n
 		}
 	}
-	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure, Preempted, Requested} {
+	if reductions == 0 {
+		t.Error("no schedule reduced a running velocity")
+	}
+	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure, Preempted, Requested, Limited, Unknown} {
 		if stops[reason] == 0 {
 			t.Errorf("no schedule had a stop for %s", reason)
 		}
@@ -59,6 +63,21 @@ func TestMutantsAreCaught(t *testing.T) {
 		{"9", "answers before the recall is over", func(m *Machine) { m.answerStops(nil, func(*Command) bool { return true }) }},
 		{"10", "never parks", func(m *Machine) { m.unparked = false }},
 		{"10", "drives while it parks", func(m *Machine) { m.parking = false }},
+		{"11", "forgets the limits", func(m *Machine) { m.limits = nil }},
+		{"11", "obeys only the first limit", func(m *Machine) { m.limits = m.limits[:min(1, len(m.limits))] }},
+		{"12", "leaves the running velocity", func(m *Machine) { m.device(wheels).reducing = false }},
+		{"12", "takes an unknown motion for rest", func(m *Machine) { m.AtRest() }},
+		{"12", "gives up after a failed write", func(m *Machine) {
+			if d := m.device(wheels); d.due == Limited && !d.certain && m.connected {
+				d.due, d.certain = "", true
+			}
+		}},
+		{"13", "repeats a velocity after a reconnect", func(m *Machine) { m.device(wheels).certain = true }},
+		{"13", "restores the velocity when the limit ends", func(m *Machine) {
+			if d := m.device(wheels); len(m.limits) == 0 && d.motion != nil && d.motion.limitedBy != nil {
+				d.motion.Twist, d.motion.limitedBy, d.reducing = d.motion.Payload.(*order).twist, nil, true
+			}
+		}},
 		{"7", "ignores the fence", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

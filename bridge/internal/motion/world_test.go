@@ -26,6 +26,7 @@ type order struct {
 	from           sender.Sender
 	number         int
 	kind           Kind
+	twist          Twist
 	planned, all   bool // it is a goal for the planner; it is a stop for the whole robot
 	expires, until time.Duration
 	link           *link // on which it was written
@@ -59,12 +60,15 @@ type broker struct {
 	stalled                       time.Duration // until
 	sleep                         Action        // the last Wait
 	woken, fencing, leaving, dead bool
+	told                          []Limit // the limits that it has been given
+	wasLimited                    bool
 }
 
 // world is one robot, its senders, its brokers and their store.
 type world struct {
 	*rand.Rand
 	mutant
+	limiting
 	now     time.Duration
 	brokers []*broker // deposed ones keep running
 	active  *broker
@@ -82,6 +86,7 @@ type world struct {
 	disabledBy       *broker // nil: the planner is enabled, or could not be parked
 	received         map[string]int
 	stops            map[Reason]int
+	reductions       int
 	broken           map[string]string // the first violation of each rule
 }
 
@@ -114,14 +119,16 @@ func simulate(seed uint64, m mutant) *world {
 	for i := range w.senders {
 		w.replaceSender(i)
 	}
-	w.hasPlanner = seed%2 == 1
+	w.hasPlanner, w.hasRules = seed%2 == 1, seed%4 >= 2
 	w.takeOver()
 	for pace := 2 + w.IntN(100); w.now < 20*time.Second; w.step() {
 		for w.IntN(pace) == 0 {
 			w.command()
 		}
 		w.fault()
+		w.changeLimits()
 	}
+	w.restrict(nil)
 	for i := range w.senders {
 		w.replaceSender(i)
 	}
@@ -156,6 +163,10 @@ func (w *world) command() {
 	o := &order{from: w.senders[w.IntN(len(w.senders))], number: w.serial, expires: w.now + w.upTo(time.Second)}
 	o.kind = []Kind{Other, Stop, Velocity, Velocity, Velocity, Goal}[w.IntN(6)]
 	c := &Command{From: o.from, Kind: o.kind, Device: wheels, Expires: b.epoch.Add(o.expires), Awaited: o.kind == Other, Streamed: o.from.Tied, Payload: o}
+	if o.kind == Velocity {
+		o.twist = w.twist()
+		c.Twist = o.twist
+	}
 	if o.planned = w.hasPlanner && o.kind == Goal && w.IntN(3) > 0; o.planned {
 		c.Device = planner
 	}
@@ -193,6 +204,7 @@ func (w *world) fault() {
 		if !b.link.closed {
 			w.after(b, 0, b.Disconnected)
 			w.cut(b.link)
+			w.restartPlayer()
 			w.connect(b)
 		}
 	case 7:
@@ -238,6 +250,7 @@ func (w *world) takeOver() {
 		b.Inherit()
 	}
 	w.active, w.brokers = b, append(w.brokers, b)
+	w.tellLimits(b)
 	w.connect(b)
 }
 
@@ -266,6 +279,7 @@ func (w *world) step() {
 	// A motion that was queued when its sender left is late only if it stays running.
 	late := w.over(w.running, w.now-target) && w.now > max(w.troubled, w.since)+target
 	w.require(!late, "3", "the stop is late")
+	w.checkSpeed()
 	w.now += tick
 }
 
@@ -327,6 +341,7 @@ func (w *world) perform(b *broker, a Action) {
 	case Send:
 		o := a.Command.Payload.(*order)
 		w.require(w.now < o.expires, "2", "an expired command was sent")
+		w.checkSend(b, a, o)
 		if o.planned {
 			w.sendGoal(b, a.Command, o)
 			return
@@ -342,8 +357,13 @@ func (w *world) perform(b *broker, a Action) {
 		w.recall(b, a)
 	case Park:
 		w.park(b)
+	case Reduce:
+		w.reduce(b, a)
 	case Halt:
-		w.stops[a.Reason]++
+		if w.stops[a.Reason]++; a.Reason == Limited || a.Reason == Unknown {
+			w.haltForLimit(b, a)
+			return
+		}
 		w.require(w.mayStop(b), "4", "a stop for "+string(a.Reason)+" ended another motion")
 		w.write(b, &order{kind: Stop})
 		b.Halted(w.clock(b), a, nil)
@@ -359,6 +379,7 @@ func (w *world) perform(b *broker, a Action) {
 func (w *world) reply(o *order, err error) {
 	o.replies++
 	o.granted = err == nil
+	w.require(!isLimit(err) || o.kind == Goal, "11", "a limit refused a velocity or a stop")
 	w.require(!o.granted || o.kind != Stop || w.plan == nil || w.plan.sent > o.sent, "9", "a stop was answered ok while the planner drives")
 	if err != nil && o.kind == Stop && o.from.Tied && o.from == w.written.from {
 		w.written.abandoned = true
@@ -383,7 +404,9 @@ func (w *world) mayStop(b *broker) bool {
 	case o.kind == Stop, slices.ContainsFunc(b.orders, func(o *order) bool { return o.kind == Goal && o.replies == 0 && o.link == nil }):
 		return true
 	case o.bounded():
-		return w.over(o, w.now) || b.leaving || o.abandoned
+		return w.over(o, w.now) || b.leaving || o.abandoned || slices.ContainsFunc(b.replies, func(a Action) bool {
+			return a.Err != nil && a.Command.Kind == Stop && o.from.Tied && a.Command.From == o.from // in doubt, the stop precedes this reply
+		})
 	default: // nobody can know whether the robot runs o or a bounded motion
 		return o.link.closed && !o.granted
 	}
@@ -408,7 +431,7 @@ func (w *world) write(b *broker, o *order) {
 			w.plan, w.disabledBy = o, nil
 		}
 		if w.received[o.from.ID] = o.number; o.kind != Other {
-			w.running, w.since = o, w.now
+			w.running, w.since, w.velocity = o, w.now, o.twist
 		}
 	})
 }

@@ -86,9 +86,14 @@ func (c *client) publish(ctx context.Context, id uint32, b []byte) error {
 		c.member.RejectMalformedGoal(t, b, err)
 		return wrong("Topic %.64s: %v", p.topic, err)
 	}
-	return c.member.Publish(ctx, t, said, func(_ any, err error) {
-		if err != nil && ctx.Err() == nil {
+	return c.member.Publish(ctx, t, said, func(result any, err error) {
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
 			c.status(levelError, protocol.ProblemOf(err).Message)
+		} else if warning := c.member.Limited(t, result); warning != "" {
+			c.status(levelWarning, warning)
 		}
 	})
 }

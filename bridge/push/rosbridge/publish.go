@@ -110,9 +110,14 @@ func (c *client) publish(ctx context.Context, m message) error {
 		return wrong("msg: %v", err)
 	}
 	id := m.id()
-	return c.member.Publish(ctx, t, said, func(_ any, err error) {
-		if err != nil && ctx.Err() == nil {
+	return c.member.Publish(ctx, t, said, func(result any, err error) {
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
 			c.status(id, levelError, err)
+		} else if warning := c.member.Limited(t, result); warning != "" {
+			c.status(id, levelWarning, wrong("%s", warning))
 		}
 	})
 }

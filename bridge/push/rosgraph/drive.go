@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"time"
 
 	"callboard/bridge/attach"
@@ -34,6 +36,23 @@ func (m *Member) Drive(ctx context.Context, r *Robot, twist ros.Message, done at
 		s.kind, s.ctx, s.command.Args = moving, sender.With(ctx, from), append(s.command.Args, DriveTime.Seconds())
 	}
 	return m.submit(s)
+}
+
+// Limited takes the result of a Publish. It returns a warning if other rules reduced it
+// than the member's last velocity for the robot, and otherwise "".
+func (m *Member) Limited(t *Topic, result any) string {
+	if t.Use != Velocity {
+		return ""
+	}
+	rules := protocol.LimitedBy(result)
+	m.lanes.mu.Lock()
+	defer m.lanes.mu.Unlock()
+	l := m.lanes.byRobot[t.Robot.Name]
+	known := slices.Equal(l.limited, rules)
+	if l.limited = rules; known || rules == nil {
+		return ""
+	}
+	return fmt.Sprintf("the velocity of robot %s is limited by rule %s", t.Robot.Name, strings.Join(rules, ", "))
 }
 
 // Halt ends the member's own velocity of a robot. A newer command from another client

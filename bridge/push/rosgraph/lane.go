@@ -52,6 +52,7 @@ type lane struct {
 	waiting []*step
 	from    sender.Sender // of the last velocity
 	until   time.Time     // after this, no velocity of the member needs a release
+	limited []string      // the rules that reduced the last velocity
 }
 
 type lanes struct {

@@ -270,6 +270,8 @@ class Client:
         error (lost). ttl is how many seconds it may wait for the robot. With a key,
         a lasting name that is unique for this client, it is carried out once,
         whatever becomes of connections and brokers meanwhile.
+
+        A velocity that rules reduced returns {"limited_by": [names]}.
         """
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key)

@@ -164,6 +164,7 @@ class Stepped:
     time: float
     done: bool
     errors: list[dict[str, Any]]
+    limited: list[dict[str, Any]]
 
 
 Event = Union[Notification, Gap, Robot, Blind, Failure, Fault, Resubscribed, Attached, Stayed, Detached]

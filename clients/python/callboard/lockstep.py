@@ -24,6 +24,8 @@ class Step:
     done: bool  # this is the last step, so its commands are not sent
     notifications: list[Notification]
     _batch: list[Message] = field(repr=False)
+    # By robot, the rules that reduced a velocity queued in the previous step.
+    limited_by: dict[str, list[str]] = field(default_factory=dict)
 
     @checked
     def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
@@ -101,7 +103,7 @@ class Steps:
     def _finish(self, end: Stepped) -> Step:
         if end.errors:
             raise _refused(end.errors[0], self._sent or [])
-        step = Step(end.number, end.time, end.done, self._notifications, self._batch)
+        step = Step(end.number, end.time, end.done, self._notifications, self._batch, {e["robot"]: e["limited_by"] for e in end.limited})
         self._sent, self._notifications, self._done = None, [], end.done
         return step
 

@@ -179,6 +179,7 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("time", "a number", _number),
         ("done", "true or false", _truth),
         ("errors", "a list of objects with index, code and message", lambda v: _list(v, lambda e: e is not None and _failure(e) and whole(e.get("index"), 0))),
+        ("limited", "a list of objects with robot and limited_by", lambda v: _list(v, lambda e: isinstance(e, dict) and _string(e.get("robot")) and isinstance(e.get("limited_by"), list) and all(map(_string, e["limited_by"])))),
     ],
     "cancelled": [("task", "a string", _string)],
     "progress": [

@@ -288,7 +288,7 @@ class Session:
 
     def _stepped(self, m: Message, size: int) -> None:
         if self._queue.lockstep:
-            self._tell(Stepped(int(m["step"]), m["time"], bool(m.get("done")), m.get("errors") or []))
+            self._tell(Stepped(int(m["step"]), m["time"], bool(m.get("done")), m.get("errors") or [], m.get("limited") or []))
 
     def _again(self, m: Message, size: int) -> None:
         raise malformed("duplicate welcome")
