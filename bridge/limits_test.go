@@ -120,17 +120,6 @@ func (r *scanningBase) client(b *bridge.Bridge) *callboard.Client {
 	return c
 }
 
-// clears shows the robot a free way, and waits until the rule of its broker has seen that.
-func (r *scanningBase) clears(b *bridge.Bridge) {
-	r.sees(5)
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
-	defer cancel()
-	r.must(benchtest.Until(ctx, "the limit ends", func() (bool, error) {
-		limiting, err := benchtest.Metric(b.URL(), "callboard_rule_limiting")
-		return limiting == 0, err
-	}))
-}
-
 func nearRule(forward float64) []config.Rule {
 	return []config.Rule{{Name: "near", When: "laser.front < 0.8", Timeout: 600, Limit: &config.Limit{Forward: &forward}}}
 }
@@ -149,6 +138,11 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 	})
 	far := r.broker("far", func(c *config.Config) { link(c, "home") })
 	r.gets(0) // the rule is blind, and the motion unknown
+
+	clears := func() {
+		r.sees(5)
+		until(t, "the limit ends", func() bool { return sum(scrape(t, home), "callboard_rule_limiting") == 0 })
+	}
 
 	// Each driver returns a function that sends the velocity, and checks the reply if it is limited.
 	keys := 0
@@ -198,7 +192,7 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 			r.must(err)
 			h := player.Header{Addr: player.Addr{Interf: player.InterfacePosition2D}, Type: player.Command, Subtype: iface.CmdPosition2DVel, Size: uint32(len(body))}
 			return func(bool) {
-				_, err := program.Write(append(player.AppendHeader(nil, h), body...))
+				_, err := program.Write(append(h.Append(nil), body...))
 				r.must(err)
 			}
 		},
@@ -207,7 +201,7 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 			if name == "gateway" && b == far {
 				continue
 			}
-			r.clears(home)
+			clears()
 			r.client(b)
 			t.Run(name+" at "+at, func(sub *testing.T) {
 				r.TB = sub
@@ -219,7 +213,7 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 				r.gets(0.25)
 				drive(true)
 				r.gets(0.25)
-				r.clears(home)
+				clears()
 				if name == "callboard.v1" || name == "keyed" {
 					_, err := r.client(b).Command(sub.Context(), callboard.Command{Robot: "r0", Name: "stop"})
 					r.must(err)

@@ -29,6 +29,9 @@ func main() {
 				log.Fatal(err)
 			}
 			fmt.Println(step.Number, step.Time, len(step.Notifications))
+			for robot, rules := range step.LimitedBy {
+				fmt.Println(robot, "is limited by", rules[0])
+			}
 			step.Velocity("r0", float64(step.Number), 0, -1)
 			step.Command(callboard.StepCommand{Robot: "r1", Name: "stop", Interface: "position2d", Index: new(0)})
 			if step.Number == 1 {
