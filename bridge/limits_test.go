@@ -167,7 +167,10 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 		"rosbridge": func(t *testing.T, b *bridge.Bridge) func(bool) {
 			p := speak(t, b, "/rosbridge", nil)
 			p.say(`{"op":"set_level","level":"warning"}`)
-			p.knows("r0")
+			until(t, "the robot has topics", func() bool {
+				topics, _ := p.answer("/rosapi/topics", "{}")
+				return strings.Contains(fmt.Sprint(topics), "/r0/odom")
+			})
 			return func(limited bool) {
 				if p.say(`{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":1}}}`); limited {
 					p.hearsText(`"warning"`, "limited by rule near")

@@ -273,3 +273,16 @@ func TestLocalLimits(t *testing.T) {
 	l.Advance(3 * time.Second)
 	expect("0")
 }
+
+// BenchmarkUnlimited is the cost of a velocity in the motion owner of a robot without limits.
+func BenchmarkUnlimited(b *testing.B) {
+	var l robots.Local
+	l.Add("r0", config.Robot{}, []*player.Device{{Addr: wheels}}, func(player.Header, any) (any, bool) { return nil, true })
+	c := protocol.Command{Robot: "r0", Name: "velocity", Args: []any{1.0, 0.0, 0.5, 1.0}}
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := l.Command("c", c); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
