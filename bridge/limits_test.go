@@ -140,8 +140,10 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 	r.gets(0) // the rule is blind, and the motion unknown
 
 	clears := func() {
-		r.sees(5)
-		until(t, "the limit ends", func() bool { return sum(scrape(t, home), "callboard_rule_limiting") == 0 })
+		until(t, "the limit ends", func() bool {
+			r.sees(5) // the laser may not be open yet
+			return sum(scrape(t, home), "callboard_rule_limiting") == 0
+		})
 	}
 
 	// Each driver returns a function that sends the velocity, and checks the reply if it is limited.
@@ -169,7 +171,7 @@ func TestLimitsOnEveryProtocol(t *testing.T) {
 			p.say(`{"op":"set_level","level":"warning"}`)
 			until(t, "the robot has topics", func() bool {
 				topics, _ := p.answer("/rosapi/topics", "{}")
-				return strings.Contains(fmt.Sprint(topics), "/r0/odom")
+				return strings.Contains(fmt.Sprint(topics), "/odom")
 			})
 			return func(limited bool) {
 				if p.say(`{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":1}}}`); limited {
@@ -272,8 +274,8 @@ func BenchmarkLimit(b *testing.B) {
 		}
 	}()
 	measure := func(r *scanningBase, c *callboard.Client) time.Duration {
-		r.sees(5)
 		for limited := true; limited; {
+			r.sees(5)
 			result, err := c.Command(b.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}})
 			r.must(err)
 			limited = callboard.LimitedBy(result) != nil
