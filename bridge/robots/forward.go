@@ -85,6 +85,9 @@ func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	}
 	decoded := known.New()
 	if err := known.Decode(body, decoded); err != nil {
+		if moves {
+			c.Kind = motion.Velocity // so that its refusal ends the program's motion
+		}
 		return nil, err
 	}
 	kind, changed, err := p.limits.apply(decoded, true)

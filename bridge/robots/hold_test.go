@@ -184,6 +184,18 @@ func TestLimitOnPlayerMessages(t *testing.T) {
 	}
 }
 
+func TestUndecodableMotionStops(t *testing.T) {
+	inBubbleWith(t, baseWith(), func(d *driven) {
+		d.forward("a", 1, 0, nil)
+		d.at(1, goes)
+		h := player.Header{Addr: wheels, Type: player.Command, Subtype: iface.CmdPosition2DVel}
+		if err := d.Forward(tied("a"), "r0", h, []byte{1}, nil); err == nil {
+			t.Error("a velocity of one byte was accepted")
+		}
+		d.at(2, stops)
+	})
+}
+
 func TestLimitEndsGoals(t *testing.T) {
 	inBubbleWith(t, baseWith(), func(d *driven) {
 		d.send("", "goto", 1.0, 2.0, 3.0)
