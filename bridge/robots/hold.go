@@ -84,11 +84,11 @@ func (p *pilot) wrote(a motion.Action, subtype uint8, body any) {
 	c := a.Command
 	p.driven[c.Device] = true
 	p.report(c.Device, subtype, body)
-	if a.LimitedBy != nil && math.Hypot(a.Twist.Linear[0], a.Twist.Linear[1]) < visibleRate {
+	if a.Reduction != nil && math.Hypot(a.Twist.Linear[0], a.Twist.Linear[1]) < visibleRate {
 		body = nil // a rule holds the robot, and a car cannot turn on the spot
 	}
 	p.watch.expect(c.Device, body)
-	if a.LimitedBy == nil {
+	if a.Reduction == nil {
 		return
 	}
 	p.mu.Lock()

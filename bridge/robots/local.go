@@ -148,7 +148,7 @@ func (r *localRobot) run(now time.Time) {
 			a.Command.Payload.(*task).done(a.Err)
 		case motion.Send:
 			t := a.Command.Payload.(*task)
-			t.limitedBy = a.LimitedBy
+			t.limitedBy = a.Rules()
 			m.Sent(now, a.Command, t.send(t.bodyFor(a)))
 		case motion.Reduce:
 			t := a.Command.Payload.(*task)

@@ -219,7 +219,7 @@ func (p *pilot) send(a motion.Action) {
 		p.motorsOff.Store(power.State == 0)
 	}
 	body := t.bodyFor(a)
-	t.limitedBy = a.LimitedBy
+	t.limitedBy = a.Rules()
 	err := t.send(body)
 	if err == nil && c.Kind != motion.Other {
 		p.wrote(a, t.subtype, body)

@@ -25,7 +25,7 @@ func characterize(c *motion.Command, body any) {
 
 // bodyFor returns the message that a Send or Reduce writes.
 func (t *task) bodyFor(a motion.Action) any {
-	if a.LimitedBy == nil {
+	if a.Reduction == nil {
 		return t.body
 	}
 	v, w := a.Twist.Linear, a.Twist.Angular

@@ -130,7 +130,19 @@ type Action struct {
 	Owed    bool
 	At      time.Time
 
-	// If LimitedBy names rules, a Send or Reduce writes Twist as the velocity.
+	*Reduction // of a Reduce, or of a Send whose velocity is reduced; else nil
+}
+
+// Reduction is the velocity to write instead of a command's own.
+type Reduction struct {
 	Twist     Twist
-	LimitedBy []string
+	LimitedBy []string // names of rules
+}
+
+// Rules returns the rules that caused r, which may be nil.
+func (r *Reduction) Rules() []string {
+	if r == nil {
+		return nil
+	}
+	return r.LimitedBy
 }

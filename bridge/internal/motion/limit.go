@@ -112,9 +112,9 @@ func (m *Machine) refuse(c *Command) bool {
 	return true
 }
 
-// admit completes a Send with the velocity that the limits allow now.
-func (m *Machine) admit(a Action) Action {
-	switch c := a.Command; {
+// admit notes a command that is being sent, and returns its reduction or nil.
+func (m *Machine) admit(c *Command) *Reduction {
+	switch {
 	case !limitable(c.Device):
 	case c.Opaque:
 		d := m.device(c.Device)
@@ -122,11 +122,12 @@ func (m *Machine) admit(a Action) Action {
 	case c.Disables:
 		m.last = player.Addr{}
 	case c.Kind == Velocity && len(m.limits) > 0:
-		within, rules, _ := reduce(c.Twist, c.Steering, m.limits)
-		c.lower(within, rules)
-		a.Twist, a.LimitedBy = c.Twist, c.limitedBy
+		if within, rules, _ := reduce(c.Twist, c.Steering, m.limits); rules != nil {
+			c.lower(within, rules)
+			return &Reduction{c.Twist, c.limitedBy}
+		}
 	}
-	return a
+	return nil
 }
 
 // reduction returns the Reduce that is due, if there is one.
@@ -135,7 +136,7 @@ func (m *Machine) reduction(now time.Time) (a Action, due bool) {
 		if c := d.motion; d.reducing && now.Before(m.haltAt) {
 			return Action{}, true
 		} else if d.reducing {
-			return Action{Op: Reduce, Command: c, Device: d.addr, Twist: c.Twist, LimitedBy: c.limitedBy}, true
+			return Action{Op: Reduce, Command: c, Device: d.addr, Reduction: &Reduction{c.Twist, c.limitedBy}}, true
 		}
 	}
 	return Action{}, false

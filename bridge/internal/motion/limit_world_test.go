@@ -72,8 +72,8 @@ func (w *world) checkSend(b *broker, a Action, o *order) {
 	if o.kind != Velocity {
 		return
 	}
-	w.require((a.LimitedBy == nil) == within(o.twist, b.told), "11", "the reply does not show whether the velocity was reduced")
-	if a.LimitedBy != nil {
+	w.require((a.Reduction == nil) == within(o.twist, b.told), "11", "the reply does not show whether the velocity was reduced")
+	if a.Reduction != nil {
 		w.require(noFaster(a.Twist, o.twist), "13", "a limit raised a new velocity")
 		o.twist = a.Twist
 	}

@@ -175,7 +175,7 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.replies = slices.Delete(m.replies, 0, 1)
 	case Send:
 		m.start(now, a.Command)
-		return m.admit(a)
+		a.Reduction = m.admit(a.Command)
 	case Reduce:
 		m.device(a.Device).reducing = false
 	case Halt:
