@@ -40,6 +40,11 @@ type Config struct {
 	// World returns a world's floor plan as JSON, for the page; nil: only what the
 	// Player servers tell, as maps.
 	World func(name string) ([]byte, bool)
+	// ViewClip shows a clip below /clips/; nil: clips can only be downloaded.
+	ViewClip ClipViewer
+	// Listener is where clients connect, instead of Config.Broker.Listen; nil: that.
+	// The Bridge closes it.
+	Listener net.Listener
 	// LinkListener is where other brokers connect, instead of
 	// Config.Broker.Links; nil: that. The Bridge closes it.
 	LinkListener net.Listener
@@ -78,6 +83,7 @@ type Bridge struct {
 	store    *spool.Store
 	metrics  *metric.Set
 	push     *push.Server
+	clips    clips
 	tls      bool
 	life     atomic.Pointer[life]  // nil: another process is the broker, or none
 	role     role                  // nil: this process is the broker as long as it runs
@@ -104,6 +110,7 @@ func New(c Config) (*Bridge, error) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	b := &Bridge{config: c, clock: clock.New(), metrics: metric.New(), tls: c.Config.TLS.Cert != "", extra: map[string]func() any{}}
+	b.listener, b.clips.bridge = c.Listener, b
 	maps.Copy(b.extra, c.Extra)
 	if err := b.build(); err != nil {
 		return nil, errors.Join(err, b.Close())
@@ -119,8 +126,10 @@ func (b *Bridge) build() error {
 	}
 	b.settings.Store(initial)
 	b.measureReloads()
-	if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
-		return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
+	if b.listener == nil {
+		if b.listener, err = net.Listen("tcp", c.Broker.Listen); err != nil {
+			return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
+		}
 	}
 	if b.store, err = spool.Open(spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}); err != nil {
 		return err
@@ -189,7 +198,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
 		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
-		WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
+		Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}
 	if b.side != nil {
 		p.Pair, p.PairPath = b.side.pair, pair.Path
@@ -288,6 +297,7 @@ func (b *Bridge) ready() error {
 
 // Close lets go of the address and the data directory. Run does it by itself.
 func (b *Bridge) Close() error {
+	b.clips.viewers.Close()
 	var errs []error
 	if b.listener != nil {
 		errs = append(errs, closed(b.listener))

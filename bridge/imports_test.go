@@ -47,7 +47,7 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                 "adhoc attach beacon config fleet gateway link node overlay pair push robots segment shadow spool standby stream virtual witness",
+		".":                 "adhoc attach beacon config fleet gateway internal/clipview link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":             "overlay",
 		"engine":            "config",
 		"fleet":             "config engine internal/owed",
@@ -56,7 +56,7 @@ var siblings = map[string]map[string]string{
 		"link/frame":        "overlay",
 		"node":              "attach internal/blind internal/owed internal/poses internal/published link overlay robots shadow",
 		"pair":              "link/frame overlay spool standby standby/format",
-		"push":              "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph",
+		"push":              "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph robots",
 		"push/callboardv1":  "attach",
 		"push/foxglove":     "attach push/ros push/rosgraph",
 		"push/rosbridge":    "attach push/ros push/rosgraph",

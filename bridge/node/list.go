@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
@@ -268,6 +269,11 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 	for _, r := range n.robots.List() {
 		if grant.Allows(r.Robot) {
 			one := Robot{Robot: r, Broker: string(n.config.Overlay.ID), Source: source}
+			for i, rule := range r.Rules {
+				if rule.Code == string(condition.OtherRobot) && !grant.AllRobots() {
+					r.Rules[i].Cause = condition.Lack{Cause: condition.OtherRobot, Of: "another robot"}.String()
+				}
+			}
 			switch name := n.name(r.Robot); {
 			case name == nil:
 			case name.Refused:

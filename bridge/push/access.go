@@ -38,6 +38,9 @@ func (s *Server) SetAccess(a *Access) {
 	for _, session := range open {
 		session.checkAccess()
 	}
+	for _, check := range s.viewing.Range {
+		check.(func())()
+	}
 }
 
 // credential is a presented secret and the rights that it had at the time.

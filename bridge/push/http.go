@@ -47,6 +47,9 @@ func (s *Server) handler() http.Handler {
 	if s.config.Scenario != nil {
 		api("scenario", http.HandlerFunc(s.scenario))
 	}
+	if s.config.Clips != nil {
+		s.routeClips(mux, api)
+	}
 	for name, give := range s.config.Extra {
 		api(name, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !grantOf(r).AllRobots() {

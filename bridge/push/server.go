@@ -67,6 +67,8 @@ type Config struct {
 	// LookBack answers POST /api/lookback as one of Actions does, but for all who may
 	// subscribe; nil: nothing does.
 	LookBack func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
+	// Clips are served at /api/clips and /clips/; nil: there are none.
+	Clips Clips
 	// Extra adds objects at /api/NAME, for those who may see all robots: what to
 	// give when asked; nil: none.
 	Extra map[string]func() any
@@ -152,6 +154,7 @@ type Server struct {
 	parking      parking
 	keys         atomic.Uint64 // the last session.key
 	writeBuffers sync.Pool
+	viewing      sync.Map            // request to a clip's viewer → func() that ends it if its access has changed
 	graph        *rosgraph.Graph     // of the dialects for ROS programs; nil: there are none
 	limit        *listener.Limit     // of connections
 	wide         atomic.Int32        // connections that are

@@ -225,7 +225,7 @@ func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Clust
 		return nil, fmt.Errorf("drawing the floor plan: %w", err)
 	}
 	c := demo.Config{
-		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger,
+		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
 			resolved, err := d.p.resolve(brokerInputs(d.c, change))
 			if err != nil {

@@ -70,7 +70,7 @@ SIGHUP reloads the configuration.`,
 			bridge.TuneCollector(settings.Limits.Memory)
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: r.plan, Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger,
 				Serves: func() { printGateway(p, b) },
 			})
 			switch {

@@ -26,7 +26,8 @@ func (p *program) status() command {
 		name: "status", summary: "show brokers, links, robots, queues, clients and subscriptions",
 		about: `Shows the state of a running broker and all brokers reachable from it: links, robots,
 task queues, clients, pending notifications and subscriptions. Each robot and client
-is listed with the broker that it is connected to.`,
+is listed with the broker that it is connected to. Robots on which a rule has the
+same state share a row under Rules; select one with --robot.`,
 		examples: []string{
 			"callboard status",
 			"callboard status --robot 'r1*'",
@@ -199,6 +200,13 @@ func (p *program) printStatus(l lists, show shown) error {
 	if !show.robots {
 		parts = []part{{"broker", "Brokers", brokerTable(n.brokers)}, {"link", "Links", linkTable(n.brokers, now)},
 			parts[0], {"queue", "Queues", queueTable(n.brokers)}, {"client", "Clients", clientTable(clients)}, parts[1]}
+	}
+	named := 0 // a program that reads the lines gets every name
+	if p.terminal(p.stdout) {
+		named = 5
+	}
+	if rules := ruleTable(n.robots, named); len(rules.rows) > 0 {
+		parts = append(parts, part{"rule", "Rules", rules})
 	}
 	if blind := blindTable(n.subscriptions); len(blind.rows) > 0 {
 		parts = append(parts, part{"blind", "Blind", blind})

@@ -37,12 +37,18 @@ from the network) or waits, without missing or duplicating notifications. It als
 waits for a broker that has not started yet. Without --broker, it tries the default
 address, then brokers that announce themselves on loopback or --beacon-interface.
 
+With --exec, watch runs a shell command for each notification instead of printing it,
+one at a time and in order. The command gets the notification as JSON on stdin and
+the robot's name in CALLBOARD_ROBOT. A failed command is reported, and watch continues
+but later exits with status 1.
+
 Run callboard help conditions for the condition language.`,
 		examples: []string{
 			"callboard watch 'laser.min < 1'",
 			"callboard watch 'position.speed > 0.2 && sonar.min < 0.5' --robot 'r*' --trigger rising",
 			"callboard watch 'laser.min < 1' --select nearest=laser.min --select 'deg(10) > laser.bearing' --count 3",
 			"callboard watch true --json | head -1",
+			`callboard watch position.stall --trigger rising --exec 'echo "$CALLBOARD_ROBOT stalled"'`,
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
 		},
 		flags: slices.Concat(connectFlags(), beaconFlags(), []cli.Flag{
@@ -50,6 +56,7 @@ Run callboard help conditions for the condition language.`,
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
+			&cli.StringFlag{Name: "exec", Usage: "run the shell `COMMAND` for each notification"},
 			&cli.GenericFlag{Name: "count", Value: most, Usage: "exit after `N` notifications"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "exit after `TIME`, with status 1 if --count was not reached or no broker answered"},
 		}, logFlags("error")),
@@ -75,7 +82,12 @@ Run callboard help conditions for the condition language.`,
 			if timeout.set {
 				w.timeout = timeout.v
 			}
-			return w.run(ctx)
+			if c.IsSet("exec") {
+				if w.exec = (&execution{line: c.String("exec")}); strings.TrimSpace(w.exec.line) == "" {
+					return usagef("--exec is empty, expected a shell command")
+				}
+			}
+			return errors.Join(w.run(ctx), w.exec.err())
 		},
 	}
 }
@@ -153,6 +165,7 @@ type watcher struct {
 	where        beacon.ListenConfig // where brokers are heard
 	given        bool                // the broker was named
 	out          *notificationPrinter
+	exec         *execution    // nil without --exec
 	most         int           // notifications; 0: no end
 	timeout      time.Duration // 0: none
 	printed      int
@@ -177,7 +190,11 @@ func (w *watcher) run(ctx context.Context) error {
 		timer := time.AfterFunc(w.timeout, func() { end(errTimeout) })
 		defer timer.Stop()
 	}
-	w.config.Handle = func(e callboard.Event) { w.handle(e, end) }
+	if w.exec != nil {
+		w.config.HandleMany = func(events []callboard.Event) bool { return w.execute(ctx, events, end) }
+	} else {
+		w.config.Handle = func(e callboard.Event) { w.handle(e, end) }
+	}
 	client, err := w.dial(ctx)
 	if err == nil {
 		err = w.attached(ctx, client)
@@ -195,6 +212,9 @@ func (w *watcher) run(ctx context.Context) error {
 		}
 		if w.most == 0 {
 			return nil
+		}
+		if w.exec != nil {
+			return fmt.Errorf("the command ran for %d of %d notifications within %s", w.printed, w.most, w.timeout)
 		}
 		return fmt.Errorf("%d of %d notifications arrived within %s", w.printed, w.most, w.timeout)
 	case errors.Is(cause, context.Canceled) && ctx.Err() != nil:

@@ -21,6 +21,11 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "A robot is disconnected."}
+      - alert: CallboardLimitBlind
+        expr: max without (cause) (callboard_rule_blind{cause!="away"}) == 1 and callboard_rule_limiting == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A rule lacks an input and holds a robot back. Run callboard status."}
       - alert: CallboardReadingsDropped
         expr: increase(callboard_node_readings_dropped_total[5m]) > 0
         labels: {severity: warning}

@@ -201,3 +201,18 @@ tests:
         exp_alerts:
           - exp_labels: {job: callboard, instance: bad, severity: warning}
             exp_annotations: {summary: "The NATS bucket of the fleet is unavailable."}
+  - interval: 1m
+    input_series:
+      - {series: 'callboard_rule_blind{job="callboard",instance="bad",rule="clear",robot="r0",cause="silent"}', values: '1+0x20'}
+      - {series: 'callboard_rule_limiting{job="callboard",instance="bad",rule="clear",robot="r0"}', values: '1+0x20'}
+      - {series: 'callboard_rule_blind{job="callboard",instance="good",rule="clear",robot="r0"}', values: '0+0x20'}
+      - {series: 'callboard_rule_limiting{job="callboard",instance="good",rule="clear",robot="r0"}', values: '1+0x20'}
+      - {series: 'callboard_rule_blind{job="callboard",instance="good",rule="clear",robot="r1",cause="away"}', values: '1+0x20'}
+      - {series: 'callboard_rule_limiting{job="callboard",instance="good",rule="clear",robot="r1"}', values: '1+0x20'}
+      - {series: 'callboard_rule_blind{job="callboard",instance="good",rule="bump",robot="r0",cause="no_device"}', values: '1+0x20'}
+    alert_rule_test:
+      - alertname: CallboardLimitBlind
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: callboard, instance: bad, severity: warning, rule: clear, robot: r0}
+            exp_annotations: {summary: "A rule lacks an input and holds a robot back. Run callboard status."}

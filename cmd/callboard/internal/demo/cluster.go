@@ -53,7 +53,7 @@ func NewCluster(d Config) (*Cluster, error) {
 	}
 	for i := range d.Brokers {
 		b, err := d.broker(n, i, links, bridge.Config{
-			Page: web.FS(), Logger: d.Logger.With("broker", n.ids[i]),
+			Page: web.FS(), ViewClip: d.ViewClip, Logger: d.Logger.With("broker", n.ids[i]),
 			World: func(asked string) ([]byte, bool) { return d.FloorPlan, asked == w.Name },
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(d.Dir, n.ids[i])

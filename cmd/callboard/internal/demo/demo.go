@@ -5,6 +5,7 @@ package demo
 import (
 	"log/slog"
 
+	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -45,6 +46,7 @@ type Config struct {
 	Sight     bool    // with Adhoc, walls block beacons
 	Dir       string  // parent of the brokers' data directories
 	Logger    *slog.Logger
+	ViewClip  bridge.ClipViewer
 
 	// Settings loads a new broker configuration and applies change before validating it.
 	Settings func(change func(*config.Config)) (*config.Config, error)

@@ -1,6 +1,7 @@
 package lockstep
 
 import (
+	"context"
 	"io"
 	"os"
 	"os/exec"
@@ -21,7 +22,7 @@ type process struct {
 }
 
 func startProcess(line string, output io.Writer, env ...string) (*process, error) {
-	p := &process{cmd: shell(line), exited: make(chan struct{})}
+	p := &process{cmd: procgroup.Shell(context.Background(), line), exited: make(chan struct{})}
 	p.cmd.Env = append(os.Environ(), env...)
 	p.cmd.Stderr = &p.stderr
 	if output != nil {

@@ -1,0 +1,115 @@
+package bridge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"slices"
+	"sync"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/clipview"
+	"callboard/bridge/push"
+	"callboard/bridge/robots"
+	"callboard/player/run"
+	"callboard/subscribe/protocol"
+)
+
+// ClipViewer serves the web UI of a clip until ctx ends. The broker checks tokens for it.
+type ClipViewer func(ctx context.Context, clip ClipView) error
+
+// ClipView is a clip to show, and where.
+type ClipView struct {
+	Path     string
+	Listener net.Listener
+}
+
+// maxSurveyed bounds the clips whose robots are remembered.
+const maxSurveyed = 64
+
+// clips gives clients the broker's clips, as far as their tokens allow. It implements push.Clips.
+type clips struct {
+	bridge  *Bridge
+	viewers clipview.Pool
+
+	mu       sync.Mutex // held during a survey, so that surveys use at most one CPU
+	surveyed map[robots.Clip][]string
+}
+
+func (c *clips) List(grant attach.Grant) ([]robots.Clip, error) {
+	l := c.bridge.life.Load()
+	switch {
+	case !grant.Subscribe:
+		return nil, &protocol.Problem{Code: protocol.Forbidden, Message: "the token does not allow subscriptions, which clips need"}
+	case l == nil:
+		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: "this broker is not active"}
+	}
+	return slices.DeleteFunc(append([]robots.Clip{}, l.robots.Clips()...), func(one robots.Clip) bool { return !grant.Allows(one.Robot) }), nil
+}
+
+func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robots.Clip, error) {
+	all, err := c.List(grant)
+	if err != nil {
+		return robots.Clip{}, err
+	}
+	i := slices.IndexFunc(all, func(one robots.Clip) bool { return one.Name == name })
+	if i < 0 {
+		return robots.Clip{}, push.ErrNoClip
+	}
+	if grant.AllRobots() {
+		return all[i], nil
+	}
+	inside, err := c.robotsIn(ctx, all[i])
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return robots.Clip{}, push.ErrNoClip
+	case err != nil:
+		return robots.Clip{}, fmt.Errorf("reading the clip: %w", err)
+	case slices.ContainsFunc(inside, func(robot string) bool { return !grant.Allows(robot) }):
+		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes robots that the token does not allow"}
+	}
+	return all[i], nil
+}
+
+// robotsIn reads the file, because the rule may have changed since it was written.
+func (c *clips) robotsIn(ctx context.Context, clip robots.Clip) ([]string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if names, ok := c.surveyed[clip]; ok {
+		return names, nil
+	}
+	file, err := run.Open(clip.Path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	survey, err := file.Survey(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, r := range survey.Robots {
+		names = append(names, r.Name)
+	}
+	if c.surveyed == nil || len(c.surveyed) == maxSurveyed {
+		c.surveyed = map[robots.Clip][]string{}
+	}
+	c.surveyed[clip] = names
+	return names, nil
+}
+
+func (c *clips) View(ctx context.Context, clip robots.Clip, opening string) (net.Conn, error) {
+	view := c.bridge.config.ViewClip
+	if view == nil {
+		return nil, &protocol.Problem{Code: protocol.NotFound, Message: "this broker has no viewer; download the clip and open it with callboard view"}
+	}
+	return c.viewers.Dial(ctx, clip.Name+"/"+opening, func(ctx context.Context, listener net.Listener) error {
+		err := view(ctx, ClipView{Path: clip.Path, Listener: listener})
+		if err != nil && ctx.Err() == nil {
+			c.bridge.config.Logger.Warn("cannot show a clip", "clip", clip.Name, "error", err)
+		}
+		return err
+	})
+}

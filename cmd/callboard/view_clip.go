@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	"callboard/clients/web"
+	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/viewer"
+	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/player/pipe"
+	"callboard/player/server"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// Limits of the broker that shows one clip.
+const (
+	clipViewerMemory      = 64 << 20 // bytes
+	clipViewerConnections = 256
+)
+
+// clipViewer returns a bridge.Config.ViewClip that works like view. It opens no socket, so it
+// can neither reach a robot nor be reached without the broker's token checks.
+func clipViewer(logger *slog.Logger) bridge.ClipViewer {
+	return func(ctx context.Context, clip bridge.ClipView) error {
+		// The file's warnings and the replay's events would read as the live broker's.
+		p, quiet := &program{stdout: io.Discard, stderr: io.Discard, getenv: os.Getenv}, slog.New(slog.DiscardHandler)
+		r, sources, err := p.openReplay(ctx, []string{clip.Path}, newPlayback(), false, quiet)
+		defer closeRuns(sources)
+		if err != nil {
+			return err
+		}
+		if err := r.Cue(sources[0].Survey.First); err != nil {
+			return err
+		}
+		resolved, err := p.resolve(scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
+		if err != nil {
+			return err
+		}
+		maps, err := p.viewMaps(ctx, false, sources, resolved, logger)
+		if err != nil {
+			return err
+		}
+		var servers playerServers
+		pipes := map[string]*pipe.Listener{}
+		for i, port := range r.Ports() {
+			address, listener := fmt.Sprintf("clip:%d", i+1), pipe.Listen()
+			made, err := server.New(server.Config{Listener: listener, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Logger: quiet, WriteTimeout: replayWriteTimeout})
+			if err != nil {
+				return err
+			}
+			pipes[address] = listener
+			servers = append(servers, robotPort{server: made, address: address, robots: port.Robots, devices: port.RobotDevices()})
+		}
+		data, err := os.MkdirTemp("", "callboard-clip-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(data)
+		settings, err := p.load("", func(s *config.Config) {
+			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
+			s.Players = servers.players("")
+			resolved.Configure(s)
+			s.Limits.Memory, s.Limits.Disk, s.Limits.Connections = clipViewerMemory, clipViewerMemory, clipViewerConnections
+		})
+		if err != nil {
+			return err
+		}
+		page := viewer.New(r, sources, resolved)
+		b, err := bridge.New(bridge.Config{
+			Config: settings, Listener: clip.Listener, Page: web.FS(), World: worldmap.RecordedPlans(sources),
+			Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(),
+			Dial: func(ctx context.Context, address string) (net.Conn, error) {
+				if pipes[address] == nil {
+					return nil, errors.New("the clip has no such Player server")
+				}
+				return pipes[address].Dial(ctx)
+			},
+		})
+		if err != nil {
+			return err
+		}
+		group, running := errgroup.WithContext(ctx)
+		group.Go(func() error { return servers.run(running, r) })
+		group.Go(func() error { return b.Run(running) })
+		return group.Wait()
+	}
+}
