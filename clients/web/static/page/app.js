@@ -16,6 +16,8 @@ import { Composer } from "./composer.js";
 import { Cards } from "./cards.js";
 import { Notices } from "./notices.js";
 import { Roster } from "./roster.js";
+import { Rules } from "./rules.js";
+import { Clips } from "./clips.js";
 import { Draft } from "./draft.js";
 import { Drive } from "./drive.js";
 import { Fleet } from "./fleet.js";
@@ -75,7 +77,9 @@ async function start() {
   const address = new Address({ views, robots, watches, map, timeline, replay, plot });
   new Keys({ views });
   new RobotPanel({ robots, sensors, views, theme, words, past, watch: watchRobot, show: showPast });
-  new Drive({ client, robots });
+  new Drive({ client, robots, words, refresh: () => list() });
+  new Rules({ robots, views, words });
+  new Clips({ robots, views, words });
   new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
   new Fleet({ client: viewer, network, views });
@@ -91,12 +95,13 @@ async function start() {
       if (viewer.status.name === "attached") console.warn("callboard: cannot list robots:", error.message);
     }
   });
-  // No event reports a new driver. Large fleets have long lists, so they are polled less often.
+  // No event reports a new driver or a rule's state. Large fleets have long lists, so they are polled less often.
   const pollDriver = () => {
-    if (views.current === "robot" && robots.selected !== null && !document.hidden) list();
+    if (!document.hidden && (views.current === "rules" || (views.current === "robot" && robots.selected !== null))) list();
     setTimeout(pollDriver, Math.max(1000, 5 * robots.size));
   };
   pollDriver();
+  views.on("show", (name) => { if (name === "rules") list(); });
   watchNetwork(viewer, network, layers);
   robots.on("select", (name) => network.setFocus(network.guideOf(name)?.name ?? null));
   viewer.on("status", (s) => { if (s.name === "attached") list(); });

@@ -23,8 +23,15 @@ export class Drive {
   #stick = null; // {drive, turn} from -1 to 1, while it is held
   #timer = 0;
   #forbidden = false;
+  #words;
+  #refresh;
+  #reducedBy = []; // rules that the latest reply named
 
-  constructor({ client, robots }) {
+  /** @param {{client: object, robots: object, words: object, refresh: function}} parts refresh asks for the list of robots */
+  constructor({ client, robots, words, refresh }) {
+    this.#words = words;
+    this.#refresh = refresh;
+    words.on("change", () => this.#showLimits());
     this.#client = client;
     this.#robots = robots;
     robots.on("select", (name) => this.#select(name));
@@ -51,6 +58,7 @@ export class Drive {
 
   #select(name) {
     this.#letAll();
+    this.#reducedBy = [];
     this.#equipped();
     setText(byId("drive-robot"), name ?? "");
     setText(byId("drive-answer"), "");
@@ -63,6 +71,25 @@ export class Drive {
     this.#panel.hidden = !robot || (robot.devices.length > 0 && !robot.devices.some((d) => d.interface === "position2d" && d.driver !== "published"));
     const driver = robot?.driver;
     setText(byId("drive-driver"), driver ? text.drive.driver(driver, driver.until ? clock(driver.until * 1000) : "") : text.drive.nobody);
+    this.#showLimits();
+  }
+
+  /** Names the rules that hold the robot back. A reply reports one sooner than the list does. */
+  #showLimits() {
+    const rules = this.#robots.get(this.#robots.selected)?.rules ?? [];
+    const limiting = rules.filter((rule) => rule.limiting || this.#reducedBy.includes(rule.name));
+    const strip = byId("drive-limit");
+    strip.hidden = !rules.some((rule) => rule.limit);
+    strip.classList.toggle("limiting", limiting.length > 0);
+    setText(strip, text.drive.limits(limiting, this.#words.extras.includes("replay")));
+  }
+
+  /** @param {string[]} rules that reduced the latest command */
+  #reduced(rules) {
+    if (String(rules) === String(this.#reducedBy)) return;
+    this.#reducedBy = rules;
+    this.#showLimits();
+    this.#refresh();
   }
 
   #allow() {
@@ -161,10 +188,12 @@ export class Drive {
     const answer = byId("drive-answer");
     try {
       if (this.#client.status.name !== "attached") throw new Error(text.drive.detached); // what waits for one would come late
-      await this.#client.command({ robot, name, args, ttl: 1 });
+      const result = await this.#client.command({ robot, name, args, ttl: 1 });
+      if (robot === this.#robots.selected) this.#reduced(result?.limited_by ?? []);
       answer.classList.remove("bad");
-      setText(answer, done);
+      setText(answer, result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
     } catch (error) {
+      this.#reduced([]);
       answer.classList.add("bad");
       setText(answer, error.code === "forbidden" ? text.drive.forbidden : error.message);
       this.#forbidden ||= error.code === "forbidden";

@@ -1,6 +1,7 @@
 /** Where this tab keeps what it needs to come back after a reload. */
-const stateKey = "callboard.session";
-const watchesKey = "callboard.subscriptions";
+const scope = location.pathname.replace(/[^/]*$/, "").slice(1); // a clip's viewer shares its broker's origin
+const stateKey = `${scope}callboard.session`;
+const watchesKey = `${scope}callboard.subscriptions`;
 
 function load(key) {
   try {

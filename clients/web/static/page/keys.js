@@ -13,6 +13,7 @@ export class Keys {
       1: () => views.show("conditions"),
       2: () => views.show("robot"),
       3: () => views.show("fleet"),
+      4: () => views.show("rules"),
       "?": () => dialog.showModal(),
     };
     document.addEventListener("keydown", (e) => {

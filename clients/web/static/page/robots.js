@@ -46,6 +46,7 @@ export class Robot {
   base = ""; // "position2d:0"; empty until the broker lists it
   poseSource = ""; // as conditions see pose.source
   driver = null; // {name, command, until, tied} of its current motion
+  rules = []; // the state of each rule that selects it
   poses = []; // {time, x, y, yaw}, oldest first
   trail = new Trail();
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
@@ -62,6 +63,7 @@ export class Robot {
   constructor(name) { this.name = name; }
 
   get placed() { return this.position !== null; }
+  get limited() { return this.rules.some((rule) => rule.limiting); }
   get away() { return this.state === "away"; }
   /** Its body's Mount, or null: not told, or without a size. */
   get body() {
@@ -198,7 +200,7 @@ function between(a, b, t, into) {
 
 /**
  * All robots that the page knows, and which one is selected.
- * Events: list (came, went, state, devices), told (a `robot` message), pose (something moved), select,
+ * Events: list (came, went, state, devices), listed (the broker's list arrived), told (a `robot` message), pose (something moved), select,
  * pick (by somebody, on the map or in the list).
  */
 export class Robots extends Emitter {
@@ -231,11 +233,12 @@ export class Robots extends Emitter {
       names.add(o.robot);
       const robot = this.know(o.robot);
       Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
-      Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null });
+      Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null, rules: o.rules ?? [] });
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }
     for (const name of this.#robots.keys()) if (!names.has(name)) this.#forget(name);
     this.emit("list");
+    this.emit("listed");
   }
 
   #forget(name) {

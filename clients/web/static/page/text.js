@@ -3,6 +3,8 @@ import { count, degrees, fixed, minutes, plural, since } from "./format.js";
 
 const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
+/** A rule's limit: "forward ≤ 0 m/s, turn ≤ 0.5 rad/s". */
+const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${v} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
 
 export const text = {
   plot: {
@@ -81,6 +83,20 @@ export const text = {
     cause: (robots, more, message) => `Blind for ${robots.join(", ")}${more ? ` and ${count(more)} more` : ""}: ${message}`,
     others: (n) => `Blind for ${count(n)} more, with other causes`,
   },
+  rules: {
+    actions: ({ limit, expect, record }) => [bounds(limit), expect && `expect ${expect}`, record && "records clips"].filter(Boolean).join(" · "),
+    state: ({ state, cause, limiting }, replay) => `${state}${cause ? ` (${cause})` : ""}${limiting ? (replay ? ", the limit would apply" : ", limiting") : ""}`,
+    events: (n) => plural(n, "event"),
+    more: (n) => `and ${n} more`,
+    none: "No rule selects a robot.",
+    noMatch: "No rule matches the filter.",
+  },
+  clips: {
+    open: "Open",
+    download: "Download",
+    count: (n, most) => (n > most ? `the newest ${most} of ${count(n)} on this broker` : `${n || "none"} on this broker`),
+    failed: (why) => `Cannot list the clips: ${why}`,
+  },
   composer: {
     changing: "editing a subscription",
     moment: "One moment…",
@@ -135,6 +151,9 @@ export const text = {
     nobody: "The broker reports no driver.",
     /** @type {(driver: {name: string, command: string, tied?: boolean}, deadline: string) => string} */
     driver: ({ name, command, tied }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.`,
+    limits: (rules, replay) => (rules.length === 0 ? `No limit ${replay ? "would apply" : "applies"}.`
+      : `${replay ? "Would be limited" : "Limited"} by ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit)})`).join(", ")}`),
+    reduced: (requested, rules) => `${requested} requested; reduced by ${rules.join(", ")}`,
     stopped: "stopped",
     motors: (on) => (on ? "motors on" : "motors off"),
     moves: (speed, turn) => `${fixed(speed, 1)} m/s, ${fixed(turn, 0)}°/s`,
@@ -152,6 +171,7 @@ export const text = {
     custom: "custom readings",
     away: "away",
     stalled: "stalled",
+    limited: "limited",
     overflow: (lost) => `lost ${lost || "some"}`,
     count: (all, shown, away) => `${shown === null ? count(all) : `${count(shown)} of ${count(all)}`}${away ? `, ${count(away)} away` : ""}`,
     silent: "no data",

@@ -1,22 +1,24 @@
 import { Emitter } from "../emitter.js";
 import { byId } from "./dom.js";
 
-const names = ["conditions", "robot", "fleet"];
+const names = ["conditions", "robot", "fleet", "rules"];
 
 /** What the board shows: one of several panels, chosen by tabs. Event: show. */
 export class Views extends Emitter {
   current = names[0];
+  #unoffered = new Set(["rules"]); // their tabs are hidden unless they are current
 
   constructor() {
     super();
-    for (const [i, name] of names.entries()) {
+    for (const name of names) {
       const tab = byId(`tab-${name}`);
       tab.addEventListener("click", () => this.show(name));
       tab.addEventListener("keydown", (e) => {
         const step = { ArrowRight: 1, ArrowLeft: -1 }[e.key];
         if (!step) return;
         e.preventDefault();
-        const next = names[(i + step + names.length) % names.length];
+        const shown = names.filter((n) => !byId(`tab-${n}`).hidden);
+        const next = shown.at((shown.indexOf(name) + step) % shown.length);
         this.show(next);
         byId(`tab-${next}`).focus();
       });
@@ -31,12 +33,20 @@ export class Views extends Emitter {
     this.emit("show", name);
   }
 
+  /** Shows or hides a tab. @param {string} name @param {boolean} offered */
+  offer(name, offered) {
+    if (offered) this.#unoffered.delete(name);
+    else this.#unoffered.add(name);
+    this.#arrange();
+  }
+
   #arrange() {
     document.body.dataset.view = this.current;
     for (const name of names) {
       const chosen = name === this.current;
       byId(`view-${name}`).hidden = !chosen;
       byId(`tab-${name}`).setAttribute("aria-selected", String(chosen));
+      byId(`tab-${name}`).hidden = !chosen && this.#unoffered.has(name);
       byId(`tab-${name}`).tabIndex = chosen ? 0 : -1;
     }
   }

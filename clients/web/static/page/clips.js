@@ -1,0 +1,73 @@
+import { api } from "./api.js";
+import { byId, h, setText } from "./dom.js";
+import { clock, size } from "./format.js";
+import { text } from "./text.js";
+
+const period = 2000; // ms between requests while the tab is open, for each 1,000 clips
+const most = 100; // clips shown
+
+/** The clips of the broker that served the web UI, with links that open and download them. */
+export class Clips {
+  #robots;
+  #views;
+  #words;
+  #clips = []; // {name, rule, robot, time, bytes}, newest first
+  #items = new Map(); // name → element
+  #asking = false;
+
+  /** @param {{robots: object, views: object, words: object}} parts */
+  constructor({ robots, views, words }) {
+    this.#robots = robots;
+    this.#views = views;
+    this.#words = words;
+    views.on("show", () => this.#ask());
+    byId("rules-filter").addEventListener("input", () => this.#show());
+    const poll = () => {
+      this.#ask();
+      setTimeout(poll, period * Math.max(1, this.#clips.length / 1000));
+    };
+    poll();
+  }
+
+  async #ask() {
+    if (this.#views.current !== "rules" || document.hidden || this.#asking) return;
+    this.#asking = true;
+    let problem = "";
+    try {
+      const answer = await api("clips", { signal: AbortSignal.timeout(30_000) });
+      const result = await answer.json();
+      if (!answer.ok) throw new Error(result.message);
+      this.#clips = result;
+    } catch (error) {
+      problem = text.clips.failed(error.message);
+    }
+    this.#asking = false;
+    setText(byId("clips-problem"), problem);
+    byId("clips-problem").hidden = !problem;
+    this.#show();
+  }
+
+  #show() {
+    const records = this.#robots.all.some((r) => r.rules.some((rule) => rule.record)) && !this.#words.extras.includes("replay");
+    byId("clips-section").hidden = !records && this.#clips.length === 0;
+    const words = byId("rules-filter").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const found = this.#clips.filter((c) => words.every((w) => `${c.robot} ${c.rule}`.toLowerCase().includes(w)));
+    setText(byId("clips-count"), text.clips.count(found.length, most));
+    const list = byId("clips");
+    const before = this.#items;
+    this.#items = new Map(found.slice(0, most).map((clip) => [clip.name, before.get(clip.name) ?? item(clip)]));
+    for (const [name, element] of before) if (!this.#items.has(name)) element.remove();
+    [...this.#items.values()].forEach((element, i) => {
+      if (list.children[i] !== element) list.insertBefore(element, list.children[i] ?? null);
+    });
+  }
+}
+
+/** @param {{name: string, rule: string, robot: string, time: number, bytes: number}} clip */
+function item(clip) {
+  const name = encodeURIComponent(clip.name);
+  return h("li", { "data-clip": clip.name },
+    h("span", { class: "what" }, h("strong", {}, clip.robot), ` ${clip.rule} `, h("span", { class: "hint" }, `${clock(clip.time * 1000)} · ${size(clip.bytes)}`)),
+    h("a", { class: "quiet", href: `clips/${name}/`, target: "_blank", rel: "noopener", "aria-label": `${text.clips.open} ${clip.name}` }, text.clips.open),
+    h("a", { class: "quiet", href: `api/clips/${name}`, download: true, "aria-label": `${text.clips.download} ${clip.name}` }, text.clips.download));
+}

@@ -1,0 +1,95 @@
+import { byId, h, setText } from "./dom.js";
+import { count } from "./format.js";
+import { text } from "./text.js";
+
+const maxGroups = 8; // of one rule
+const maxRobots = 8; // named in a group
+const order = ["blind", "active", "clear"];
+const natural = new Intl.Collator("en", { numeric: true }).compare;
+
+/**
+ * One rule on one robot, as the broker lists it.
+ * @typedef {{name: string, when: string, expect?: string, limit?: Record<string, number>, record?: boolean,
+ *   state: string, cause?: string, limiting?: boolean, since: number, count: number}} RuleState
+ */
+
+/** The states of the rules: for the whole fleet in their own tab, and for the selected robot in its panel. */
+export class Rules {
+  #robots;
+  #views;
+  #words;
+  #shown = new Map(); // list → key of its content
+
+  /** @param {{robots: object, views: object, words: object}} parts */
+  constructor({ robots, views, words }) {
+    this.#robots = robots;
+    this.#views = views;
+    this.#words = words;
+    const show = () => this.#show();
+    robots.on("listed", () => views.offer("rules", robots.all.some((r) => r.rules.length > 0)));
+    robots.on("listed", show);
+    robots.on("select", show);
+    views.on("show", show);
+    words.on("change", show);
+    byId("rules-filter").addEventListener("input", show);
+  }
+
+  #show() {
+    if (this.#views.current === "robot") this.#showRobot();
+    if (this.#views.current === "rules") this.#showFleet();
+  }
+
+  #showRobot() {
+    const rules = this.#robots.get(this.#robots.selected)?.rules ?? [];
+    byId("robot-rules-section").hidden = rules.length === 0;
+    this.#fill(byId("robot-rules"), rules.map((rule) => ({ ...heading(rule), groups: [this.#group(rule, [])] })));
+  }
+
+  /** Robots that agree on a rule share a line. Brokers may define one name differently. */
+  #showFleet() {
+    const words = byId("rules-filter").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const pairs = this.#robots.all.flatMap((robot) => robot.rules.map((rule) => ({ robot: robot.name, rule })))
+      .filter(({ robot, rule }) => words.every((w) => [robot, rule.name, rule.state, rule.cause].join(" ").toLowerCase().includes(w)));
+    const byRule = Map.groupBy(pairs, ({ rule }) => JSON.stringify([rule.name, rule.when, rule.limit, rule.expect, rule.record]));
+    const all = [...byRule.values()].map((ofRule) => {
+      const groups = [...Map.groupBy(ofRule, ({ rule }) => `${rule.state} ${rule.limiting} ${rule.cause}`).values()]
+        .map((same) => this.#group({ ...same[0].rule, count: same.reduce((sum, p) => sum + p.rule.count, 0) }, same.map((p) => p.robot)))
+        .sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || natural(a.label, b.label));
+      const others = groups.filter((g) => g.state === "blind").slice(maxGroups);
+      return { ...heading(ofRule[0].rule), groups: groups.filter((g) => !others.includes(g)), others: others.reduce((sum, g) => sum + g.size, 0) };
+    });
+    byId("rules-empty").hidden = all.length > 0;
+    setText(byId("rules-empty"), words.length ? text.rules.noMatch : text.rules.none);
+    this.#fill(byId("rules"), all);
+  }
+
+  /** @param {RuleState} rule @param {string[]} robots */
+  #group(rule, robots) {
+    const label = text.rules.state(rule, this.#words.extras.includes("replay"));
+    return { state: rule.state, label, events: rule.count, size: robots.length, robots: robots.sort(natural).slice(0, maxRobots) };
+  }
+
+  /** Replaces a list's items if they differ, and keeps the focus on the same robot. */
+  #fill(list, rules) {
+    const key = JSON.stringify(rules);
+    if (this.#shown.get(list) === key) return;
+    this.#shown.set(list, key);
+    const focused = list.contains(document.activeElement) ? document.activeElement.dataset.key : null;
+    list.replaceChildren(...rules.map((rule) => h("li", { "data-rule": rule.name },
+      h("p", {}, h("strong", {}, rule.name), " ", h("span", { class: "hint" }, rule.actions)),
+      h("code", {}, rule.when),
+      h("ul", {}, ...rule.groups.map((group) => this.#line(rule, group)), rule.others ? h("li", { "data-state": "blind" }, text.blind.others(rule.others)) : null))));
+    if (focused) [...list.querySelectorAll("button")].find((b) => b.dataset.key === focused)?.focus();
+  }
+
+  #line(rule, { state, label, events, size, robots }) {
+    const pick = (name) => h("button", { type: "button", "data-key": `${rule.name} ${name}`, onclick: () => this.#robots.pick(name) }, name);
+    return h("li", { "data-state": state },
+      h("span", { class: "lamp" }), h("span", { class: "rule-state" }, label), ...robots.map(pick),
+      size > robots.length ? h("span", {}, text.rules.more(count(size - robots.length))) : null,
+      events ? h("span", { class: "hint" }, text.rules.events(events)) : null);
+  }
+}
+
+/** @param {RuleState} rule */
+function heading(rule) { return { name: rule.name, when: rule.when, actions: text.rules.actions(rule) }; }
