@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/config"
 	"callboard/bridge/internal/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
@@ -24,6 +25,7 @@ type ClipViewer func(ctx context.Context, clip ClipView) error
 type ClipView struct {
 	Path     string
 	Listener net.Listener
+	Rules    []config.Rule // the broker's, at present
 }
 
 // maxSurveyed bounds the clips whose robots are remembered.
@@ -106,7 +108,7 @@ func (c *clips) View(ctx context.Context, clip robots.Clip, opening string) (net
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: "this broker has no viewer; download the clip and open it with callboard view"}
 	}
 	return c.viewers.Dial(ctx, clip.Name+"/"+opening, func(ctx context.Context, listener net.Listener) error {
-		err := view(ctx, ClipView{Path: clip.Path, Listener: listener})
+		err := view(ctx, ClipView{Path: clip.Path, Listener: listener, Rules: c.bridge.settings.Load().Rules})
 		if err != nil && ctx.Err() == nil {
 			c.bridge.config.Logger.Warn("cannot show a clip", "clip", clip.Name, "error", err)
 		}

@@ -15,10 +15,6 @@ import (
 // testAccessible: axe-core has nothing to say against any part of the page, light or
 // dark, wide or narrow.
 func testAccessible(t *testing.T, chromium context.Context) {
-	source, err := os.ReadFile(filepath.Join(nodetest.Install(t, "axe-1", "axe-core@4.11.1"), "node_modules", "axe-core", "axe.min.js"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	b := newBroker(t, three()...)
 	b.do(func() {
 		b.brokers = row(1, 1)
@@ -35,14 +31,7 @@ func testAccessible(t *testing.T, chromium context.Context) {
 		b.step()
 	}
 	p.until(`callboard.notifications.total === 3 && callboard.timeline.rows === 1 && callboard.network.brokers.length === 3`)
-	p.run(chromedp.Evaluate[chromedp.Void](string(source) + "; 0"))
-	look := func(part string) {
-		t.Helper()
-		found := value[[]string](p, `axe.run(document, {resultTypes: ["violations"]}).then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.target.join(" ") + ": " + n.failureSummary.split("\n").slice(1).join(";").slice(0, 240))))`)
-		for _, violation := range found {
-			t.Errorf("%s: %s", part, violation)
-		}
-	}
+	look := p.accessible
 	for _, width := range []int64{1440, 390} {
 		for _, dark := range []bool{false, true} {
 			p.look(width, 900, 1, dark)
@@ -73,4 +62,21 @@ func testAccessible(t *testing.T, chromium context.Context) {
 	b.cut()
 	p.until(`callboard.connection === "waiting" && callboard.viewing === "waiting"`)
 	look("the broker is gone")
+}
+
+// accessible checks the page as it is now with axe-core.
+func (p *page) accessible(part string) {
+	t := p.t
+	t.Helper()
+	if !value[bool](p, `"axe" in window`) {
+		source, err := os.ReadFile(filepath.Join(nodetest.Install(t, "axe-1", "axe-core@4.11.1"), "node_modules", "axe-core", "axe.min.js"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.run(chromedp.Evaluate[chromedp.Void](string(source) + "; 0"))
+	}
+	found := value[[]string](p, `axe.run(document, {resultTypes: ["violations"]}).then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.target.join(" ") + ": " + n.failureSummary.split("\n").slice(1).join(";").slice(0, 240))))`)
+	for _, violation := range found {
+		t.Errorf("%s: %s", part, violation)
+	}
 }

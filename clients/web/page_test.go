@@ -88,6 +88,7 @@ func TestPage(t *testing.T) {
 		"sensors where they sit":         testSensors,
 		"a flood":                        testFlood,
 		"the driver":                     testDriver,
+		"rules and clips":                testRules,
 		"a simulation":                   testSimulation,
 		"a crowd":                        testCrowd,
 		"a map of its own":               testViewer,

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -38,7 +40,11 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		if err != nil {
 			return err
 		}
-		if err := r.Cue(sources[0].Survey.First); err != nil {
+		about, err := sources[0].File.Clip()
+		if about == nil {
+			return cmp.Or(err, errors.New("the clip has lost its index"))
+		}
+		if err := r.Cue(min(max(about.Events[0], sources[0].Survey.First), sources[0].Survey.Last)); err != nil {
 			return err
 		}
 		resolved, err := p.resolve(scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
@@ -73,6 +79,11 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		})
 		if err != nil {
 			return err
+		}
+		// Other rules may need inputs that the clip does not have.
+		settings.Rules = slices.DeleteFunc(shownRules(clip.Rules), func(r config.Rule) bool { return r.Name != about.Rule || r.When != about.When })
+		for i := range settings.Rules {
+			settings.Rules[i].Robots = []string{about.Robot}
 		}
 		page := viewer.New(r, sources, resolved)
 		b, err := bridge.New(bridge.Config{

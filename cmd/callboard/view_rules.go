@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"callboard/bridge/config"
@@ -10,11 +11,12 @@ import (
 	"callboard/player/replay"
 )
 
-// shownRules returns rules as the broker of view runs them: they write no clips.
+// shownRules returns rules as the broker of view runs them: they write no clips, and a pause
+// does not make their inputs silent.
 func shownRules(rules []config.Rule) []config.Rule {
 	rules = slices.Clone(rules)
 	for i := range rules {
-		rules[i].Record = nil
+		rules[i].Record, rules[i].Timeout = nil, math.MaxInt32
 	}
 	return rules
 }
