@@ -11,12 +11,12 @@ import (
 	"callboard/player/replay"
 )
 
-// shownRules returns rules as the broker of view runs them: they write no clips, and a pause
-// does not make their inputs silent.
+// shownRules returns rules as the broker of view runs them: they send no commands and write no clips,
+// and a pause does not make their inputs silent.
 func shownRules(rules []config.Rule) []config.Rule {
 	rules = slices.Clone(rules)
 	for i := range rules {
-		rules[i].Record, rules[i].Timeout = nil, math.MaxInt32
+		rules[i].Passive, rules[i].Record, rules[i].Timeout = true, nil, math.MaxInt32
 	}
 	return rules
 }
@@ -25,11 +25,7 @@ func shownRules(rules []config.Rule) []config.Rule {
 func replayedRobots(sources []replay.Source) (names []string) {
 	for _, s := range sources {
 		for _, r := range s.Survey.Robots {
-			name := r.Name
-			if s.RobotName != nil {
-				name = s.RobotName(name)
-			}
-			names = append(names, name)
+			names = append(names, s.RobotName(r.Name))
 		}
 	}
 	return names
