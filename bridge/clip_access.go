@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/config"
@@ -35,9 +38,15 @@ const maxSurveyed = 64
 type clips struct {
 	bridge  *Bridge
 	viewers clipview.Pool
+	found   atomic.Pointer[foundClip]
 
 	mu       sync.Mutex // held during a survey, so that surveys use at most one CPU
 	surveyed map[robots.Clip][]string
+}
+
+type foundClip struct {
+	clip robots.Clip
+	at   time.Time
 }
 
 func (c *clips) List(grant attach.Grant) ([]robots.Clip, error) {
@@ -52,18 +61,11 @@ func (c *clips) List(grant attach.Grant) ([]robots.Clip, error) {
 }
 
 func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robots.Clip, error) {
-	all, err := c.List(grant)
-	if err != nil {
-		return robots.Clip{}, err
+	clip, err := c.lookUp(name, grant)
+	if err != nil || grant.AllRobots() {
+		return clip, err
 	}
-	i := slices.IndexFunc(all, func(one robots.Clip) bool { return one.Name == name })
-	if i < 0 {
-		return robots.Clip{}, push.ErrNoClip
-	}
-	if grant.AllRobots() {
-		return all[i], nil
-	}
-	inside, err := c.robotsIn(ctx, all[i])
+	inside, err := c.robotsIn(ctx, clip)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return robots.Clip{}, push.ErrNoClip
@@ -72,7 +74,21 @@ func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robo
 	case slices.ContainsFunc(inside, func(robot string) bool { return !grant.Allows(robot) }):
 		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes robots that the token does not allow"}
 	}
-	return all[i], nil
+	return clip, nil
+}
+
+// lookUp reuses a recent result, because a viewer makes many requests and List reads folders.
+func (c *clips) lookUp(name string, grant attach.Grant) (robots.Clip, error) {
+	const reuseFor = time.Second
+	if last := c.found.Load(); last != nil && last.clip.Name == name && time.Since(last.at) < reuseFor && grant.Subscribe && grant.Allows(last.clip.Robot) {
+		return last.clip, nil
+	}
+	all, err := c.List(grant)
+	if i := slices.IndexFunc(all, func(one robots.Clip) bool { return one.Name == name }); i >= 0 {
+		c.found.Store(&foundClip{all[i], time.Now()})
+		return all[i], nil
+	}
+	return robots.Clip{}, cmp.Or(err, push.ErrNoClip)
 }
 
 // robotsIn reads the file, because the rule may have changed since it was written.

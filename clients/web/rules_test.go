@@ -95,6 +95,7 @@ func testRules(t *testing.T, chromium context.Context) {
 	key("keydown", "ArrowUp")
 	says("#drive-answer", "requested; reduced by turning")
 	says("#drive-limit", "Limited by turning (forward ≤ 0 m/s)")
+	says("#drive-driver", "Reduced by turning.")
 	if after := value[float64](p, padTop); after != before {
 		t.Errorf("the pad moved from %v to %v under the finger", before, after)
 	}
@@ -121,8 +122,9 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.run(chromedp.Navigate(value[string](p, `document.querySelector("#clips a").href`)))
 	p.until(`window.callboard?.connection === "attached" && callboard.replay?.playing === false && callboard.robots[0]?.scans === 1`)
 	says("#drive-limit", "Would be limited by turning (forward")
-	if at, want := value[float64](p, `callboard.replay.start + callboard.replay.at`), eventOf(t, path); math.Abs(at-want) > 0.01 {
-		t.Errorf("the clip opens at %v, want its event at %v", at, want)
+	event := eventOf(t, path)
+	if at := value[float64](p, `callboard.replay.start + callboard.replay.at`); math.Abs(at-event) > 0.01 {
+		t.Errorf("the clip opens at %v, want its event at %v", at, event)
 	}
 	if id := value[string](p, `callboard.client.id`); id == session {
 		t.Error("the viewer took the live page's session")
@@ -135,7 +137,7 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.click("#replay-play")
 	p.until(`callboard.replay.ended`)
 
-	p.run(chromedp.Navigate(command(t, dir, 1, "view", path, "--config", "rules.toml", "--listen", "127.0.0.1:0")[0] + "/#view=robot&robot=r0"))
+	p.run(chromedp.Navigate(command(t, dir, 1, "view", path, "--at", fmt.Sprint(event), "--config", "rules.toml", "--listen", "127.0.0.1:0")[0] + "/#view=robot&robot=r0"))
 	says("#drive-limit", "Would be limited by turning (forward")
 }
 

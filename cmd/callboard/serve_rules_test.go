@@ -108,6 +108,7 @@ record = { before = 1, after = 0.5 }
 		{"", own, 401}, {"driver", own, 403}, {"one", names["own r0"], 404}, {"one", names["near r1"], 403},
 		{"admin", "other.mcap", 404}, {"admin", "..%2Fadmin", 404},
 	} {
+		b.get("/api/clips/" + c.name) // an earlier request with more rights changes nothing
 		for _, path := range []string{"/api/clips/%s", "/clips/%s/", "/clips/%s/a/", "/clips/%s/a/ws", "/clips/%s/a/api/replay"} {
 			if got, body, _ := b.request("GET", fmt.Sprintf(path, c.name), c.token, ""); got != c.want {
 				t.Errorf("%s of %s with the token %q: %d %.80q, want %d", path, c.name, c.token, got, body, c.want)

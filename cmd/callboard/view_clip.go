@@ -17,7 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/player/pipe"
+	"callboard/player/listener"
 	"callboard/player/server"
 
 	"golang.org/x/sync/errgroup"
@@ -56,14 +56,14 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		var servers playerServers
-		pipes := map[string]*pipe.Listener{}
+		pipes := map[string]*listener.Pipe{}
 		for i, port := range r.Ports() {
-			address, listener := fmt.Sprintf("clip:%d", i+1), pipe.Listen()
-			made, err := server.New(server.Config{Listener: listener, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Logger: quiet, WriteTimeout: replayWriteTimeout})
+			address, pipe := fmt.Sprintf("clip:%d", i+1), listener.NewPipe()
+			made, err := server.New(server.Config{Listener: pipe, Drivers: worldmap.WithMap(port, maps), Clock: port.Clock, Logger: quiet, WriteTimeout: replayWriteTimeout})
 			if err != nil {
 				return err
 			}
-			pipes[address] = listener
+			pipes[address] = pipe
 			servers = append(servers, robotPort{server: made, address: address, robots: port.Robots, devices: port.RobotDevices()})
 		}
 		data, err := os.MkdirTemp("", "callboard-clip-")

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/player/pipe"
+	"callboard/player/listener"
 )
 
 // Max is the number of viewers at a time.
@@ -38,7 +38,7 @@ type Pool struct {
 }
 
 type viewer struct {
-	listener *pipe.Listener
+	listener *listener.Pipe
 	cancel   context.CancelFunc
 	done     chan struct{}
 	err      error // set before done is closed
@@ -87,7 +87,7 @@ func (p *Pool) acquire(key string, serve Serve) (*viewer, error) {
 
 func (p *Pool) start(key string, serve Serve) *viewer {
 	ctx, cancel := context.WithCancel(context.Background())
-	v := &viewer{listener: pipe.Listen(), cancel: cancel, done: make(chan struct{})}
+	v := &viewer{listener: listener.NewPipe(), cancel: cancel, done: make(chan struct{})}
 	v.timer = time.AfterFunc(idleFor, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -149,8 +149,8 @@ export const text = {
   },
   drive: {
     nobody: "The broker reports no driver.",
-    /** @type {(driver: {name: string, command: string, tied?: boolean}, deadline: string) => string} */
-    driver: ({ name, command, tied }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.`,
+    /** @type {(driver: {name: string, command: string, tied?: boolean, limited_by?: string[]}, deadline: string) => string} */
+    driver: ({ name, command, tied, limited_by: rules }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.${rules ? ` Reduced by ${rules.join(", ")}.` : ""}`,
     limits: (rules, replay) => (rules.length === 0 ? `No limit ${replay ? "would apply" : "applies"}.`
       : `${replay ? "Would be limited" : "Limited"} by ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit)})`).join(", ")}`),
     reduced: (requested, rules) => `${requested} requested; reduced by ${rules.join(", ")}`,

@@ -1,5 +1,4 @@
-// Package pipe is a net.Listener that only its own process can connect to.
-package pipe
+package listener
 
 import (
 	"context"
@@ -7,18 +6,18 @@ import (
 	"sync"
 )
 
-// Listener accepts the connections that Dial makes.
-type Listener struct {
+// Pipe is a net.Listener that only its own process can connect to.
+type Pipe struct {
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
 }
 
-// Listen returns an open Listener.
-func Listen() *Listener { return &Listener{conns: make(chan net.Conn), closed: make(chan struct{})} }
+// NewPipe returns an open Pipe.
+func NewPipe() *Pipe { return &Pipe{conns: make(chan net.Conn), closed: make(chan struct{})} }
 
 // Dial waits until the connection is accepted. It returns net.ErrClosed after Close.
-func (l *Listener) Dial(ctx context.Context) (net.Conn, error) {
+func (l *Pipe) Dial(ctx context.Context) (net.Conn, error) {
 	client, server := net.Pipe()
 	select {
 	case l.conns <- server:
@@ -31,7 +30,7 @@ func (l *Listener) Dial(ctx context.Context) (net.Conn, error) {
 }
 
 // Accept implements net.Listener.
-func (l *Listener) Accept() (net.Conn, error) {
+func (l *Pipe) Accept() (net.Conn, error) {
 	select {
 	case conn := <-l.conns:
 		return conn, nil
@@ -41,10 +40,10 @@ func (l *Listener) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (l *Listener) Close() error {
+func (l *Pipe) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return nil
 }
 
 // Addr returns port 0 of the loopback, so that a URL made of it leads nowhere.
-func (l *Listener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
+func (l *Pipe) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
