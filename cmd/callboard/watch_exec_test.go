@@ -33,12 +33,12 @@ func newExecRig(t *testing.T, command string, flags ...string) *execRig {
 	return r
 }
 
-// publish sends readings with n from 0 on, and a field of padding bytes.
-func (r *execRig) publish(robot string, count, padding int) {
+// publish sends readings with n from 0 on.
+func (r *execRig) publish(robot string, count int) {
 	r.Helper()
 	var lines strings.Builder
 	for n := range count {
-		fmt.Fprintf(&lines, `{"n": %d, "pad": %q}`+"\n", n, strings.Repeat("x", padding))
+		fmt.Fprintf(&lines, `{"n": %d}`+"\n", n)
 	}
 	cmd := exec.Command("callboard", "publish", robot, "--broker", r.ws)
 	cmd.Stdin = strings.NewReader(lines.String())
@@ -63,7 +63,7 @@ func (r *execRig) read(name string) string {
 func TestExecRunsInOrderAndOneAtATime(t *testing.T) {
 	r := newExecRig(t, `mkdir lock && cat >> got && echo "ran $CALLBOARD_ROBOT" && rmdir lock`, "--count", "20")
 	const hostile = "$(touch${IFS}owned);`id`'"
-	r.publish(hostile, 25, 0)
+	r.publish(hostile, 25)
 	r.exits(0)
 	lines := strings.Split(strings.TrimSpace(r.read("got")), "\n")
 	for i, line := range lines {
@@ -95,7 +95,7 @@ func TestExecFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newExecRig(t, c.command, "--count", "3")
-			r.publish("oven", 3, 200)
+			r.publish("oven", 3)
 			r.exits(c.status)
 			r.out.await(1, c.want)
 		})
@@ -104,7 +104,7 @@ func TestExecFailures(t *testing.T) {
 
 func TestExecSlowCommand(t *testing.T) {
 	r := newExecRig(t, "until test -e go; do sleep 0.05; done; cat >> got", "--client", "slow", "--count", "250")
-	r.publish("oven", 250, 0)
+	r.publish("oven", 250)
 	r.shows("/api/subscriptions", `"num":0,"last":250`, true)
 	r.write("go", "")
 	r.exits(0)
@@ -117,7 +117,7 @@ func TestExecSlowCommand(t *testing.T) {
 
 func TestExecInterrupted(t *testing.T) {
 	r := newExecRig(t, `sleep 600 & echo "child $!"; wait`, "--client", "durable")
-	r.publish("oven", 1, 0)
+	r.publish("oven", 1)
 	child, err := strconv.Atoi(r.out.await(1, `child (\d+)\n`))
 	r.must(err)
 	r.must(r.watch.Process.Signal(os.Interrupt))
