@@ -60,6 +60,18 @@ type others struct {
 	settings map[string]config.Robot
 	up       map[string]*player.Device
 	unplaced map[string]bool
+	hosts    map[string]uint32
+}
+
+// host returns a made-up host of a robot. In a replay, two robots cannot share a device address.
+func (o *others) host(robot string) uint32 {
+	if o.hosts == nil {
+		o.hosts = map[string]uint32{}
+	}
+	if o.hosts[robot] == 0 {
+		o.hosts[robot] = uint32(len(o.hosts) + 1)
+	}
+	return o.hosts[robot]
 }
 
 // write passes on the records of one tick.
@@ -71,7 +83,7 @@ func (o *others) write(t tick, put func(run.Record)) {
 		}
 		d := o.up[p.Robot]
 		if d == nil {
-			d = &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: p.Robot, World: o.clip.World, Driver: poseDriver}
+			d = &player.Device{Addr: player.Addr{Host: o.host(p.Robot), Interf: player.InterfacePosition2D}, Robot: p.Robot, World: o.clip.World, Driver: poseDriver}
 			// The pose stays right if the robot's settings are applied once more.
 			d.Annotation = o.settings[p.Robot].Annotate(d.Addr, player.Annotation{Source: player.SourceOrigin})
 			put(run.Record{Kind: run.Up, Robot: p.Robot, Devices: []*player.Device{d}})

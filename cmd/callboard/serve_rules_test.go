@@ -71,6 +71,7 @@ func TestClipRoutes(t *testing.T) {
 	players := r.players()
 	const rules = `[[rule]]
 name = "own"
+robots = ["r0", "r1"]
 when = "position.x > -999"
 record = { before = 1, after = 0.5 }
 [[rule]]
@@ -79,7 +80,7 @@ robots = ["r1"]
 when = "nearest.distance < 999"
 record = { before = 1, after = 0.5 }
 `
-	base := players[0] + players[1] + rules + r.token("admin") + r.token("driver") + "may = [\"command\"]\n"
+	base := strings.Join(players, "") + rules + r.token("admin") + r.token("driver") + "may = [\"command\"]\n"
 	b := r.serve("b", r.address(), base+r.token("one")+"robots = [\"r1\"]\nmay = [\"subscribe\"]\n")
 	list := func(token string) map[string]string {
 		var all []robots.Clip
@@ -130,6 +131,7 @@ record = { before = 1, after = 0.5 }
 	if status, _, _ := b.request("POST", viewer+"api/replay", "one", "https://elsewhere.example"); status != 403 {
 		t.Errorf("a foreign origin gets %d, want 403", status)
 	}
+	b.shows("/clips/"+names["near r1"]+"/a/api/robots", `^200 OK\n.*"r0".*"r1".*"r2"`, true)
 	c := b.dial(viewer+"ws", http.Header{"Authorization": {"Bearer one"}})
 	c.send(`{"op":"hello"}`)
 	c.await(1, `"broker":"clip"`)
