@@ -298,3 +298,18 @@ func BenchmarkUnlimited(b *testing.B) {
 		}
 	}
 }
+
+// A watchdog has stopped the robot, so sending the reduced velocity would start it again.
+func TestLimitDoesNotRestartRobot(t *testing.T) {
+	b := baseWith()
+	inBubbleWith(t, b, func(d *driven) {
+		d.goes(5.0)
+		d.at(0.1, goes)
+		for _, speed := range []float64{1, 0} {
+			b.pub.Publish(wheels, iface.DataPosition2DState, 1-speed, &iface.Position2DData{Vel: iface.Pose2D{Px: speed}})
+		}
+		d.at(0.2)
+		d.Restrict("r0", holdSlow)
+		d.at(0.3, stops)
+	})
+}

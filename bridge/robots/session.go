@@ -67,6 +67,15 @@ type opened struct {
 	known   *player.Device
 	guide   bool
 	dormant bool // see client.Config.Passive
+	moving  bool // its latest reading had a velocity
+}
+
+// noteVelocity tells the pilot when the device comes to rest.
+func (o *opened) noteVelocity(v iface.Pose2D) {
+	was := o.moving
+	if o.moving = v != (iface.Pose2D{}); was && !o.moving {
+		o.robot.pilot.update(func(m *motion.Machine) { m.Rested(local(o.known.Addr)) })
+	}
 }
 
 func (s *session) isDormant(a player.Addr) bool {
@@ -189,7 +198,7 @@ func (s *session) Up(devices []client.Device) {
 	for _, d := range devices {
 		if r := s.robotOf(d.Addr); r != nil {
 			known := s.describe(r, d)
-			s.devices[device{d.Interf, d.Index}] = &opened{r, known, r.pilot.noteDevice(d), d.Dormant}
+			s.devices[device{d.Interf, d.Index}] = &opened{robot: r, known: known, guide: r.pilot.noteDevice(d), dormant: d.Dormant}
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
@@ -275,6 +284,10 @@ func (s *session) Message(h player.Header, payload any) {
 	if h.Interf == player.InterfaceCustom {
 		s.owner.fields.note(payload)
 	}
+	state, isPosition := payload.(*iface.Position2DData)
+	if isPosition {
+		o.noteVelocity(state.Vel)
+	}
 	reading := player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw}
 	held := o.robot.guard.arrive(reading)
 	s.holds = o.robot.arrive(reading) || held
@@ -282,7 +295,7 @@ func (s *session) Message(h player.Header, payload any) {
 	if o.guide {
 		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
 	}
-	if state, ok := payload.(*iface.Position2DData); ok {
+	if isPosition {
 		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
 			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)
 		}

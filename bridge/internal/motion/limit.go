@@ -35,6 +35,14 @@ func (m *Machine) AtRest() {
 	}
 }
 
+// Rested reports that a device has come to rest, perhaps because of a watchdog or another
+// program. Its velocity is no longer known to be running.
+func (m *Machine) Rested(a player.Addr) {
+	if m.last == a {
+		m.last = player.Addr{}
+	}
+}
+
 // enforce makes the reductions and stops due that the limits require.
 func (m *Machine) enforce() {
 	limited := len(m.limits) > 0
