@@ -1,21 +1,25 @@
 import { api } from "./api.js";
 import { byId, h, setText } from "./dom.js";
 import { clock, size } from "./format.js";
+import { filterWords } from "./rules.js";
 import { text } from "./text.js";
 
 const period = 2000; // ms between requests while the tab is open, for each 1,000 clips
 const most = 100; // clips shown
+
+/** @typedef {{name: string, rule: string, robot: string, time: number, bytes: number}} Clip */
 
 /** The clips of the broker that served the web UI, with links that open and download them. */
 export class Clips {
   #robots;
   #views;
   #words;
-  #clips = []; // {name, rule, robot, time, bytes}, newest first
+  /** @type {Clip[]} */
+  #clips = []; // newest first
   #items = new Map(); // name → element
   #asking = false;
 
-  /** @param {{robots: object, views: object, words: object}} parts */
+  /** @param {import("./rules.js").Parts} parts */
   constructor({ robots, views, words }) {
     this.#robots = robots;
     this.#views = views;
@@ -39,7 +43,7 @@ export class Clips {
       if (!answer.ok) throw new Error(result.message);
       this.#clips = result;
     } catch (error) {
-      problem = text.clips.failed(error.message);
+      problem = text.clips.failed(/** @type {Error} */ (error).message);
     }
     this.#asking = false;
     setText(byId("clips-problem"), problem);
@@ -48,9 +52,9 @@ export class Clips {
   }
 
   #show() {
-    const records = this.#robots.all.some((r) => r.rules.some((rule) => rule.record)) && !this.#words.extras.includes("replay");
+    const records = /** @type {import("./rules.js").RuledRobot[]} */ (this.#robots.all).some((r) => r.rules.some((rule) => rule.record)) && !this.#words.extras.includes("replay");
     byId("clips-section").hidden = !records && this.#clips.length === 0;
-    const words = byId("rules-filter").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const words = filterWords();
     const found = this.#clips.filter((c) => words.every((w) => `${c.robot} ${c.rule}`.toLowerCase().includes(w)));
     setText(byId("clips-count"), text.clips.count(found.length, most));
     const list = byId("clips");
@@ -63,7 +67,7 @@ export class Clips {
   }
 }
 
-/** @param {{name: string, rule: string, robot: string, time: number, bytes: number}} clip */
+/** @param {Clip} clip */
 function item(clip) {
   const name = encodeURIComponent(clip.name);
   return h("li", { "data-clip": clip.name },

@@ -11,7 +11,31 @@ const natural = new Intl.Collator("en", { numeric: true }).compare;
  * One rule on one robot, as the broker lists it.
  * @typedef {{name: string, when: string, expect?: string, limit?: Record<string, number>, record?: boolean,
  *   state: string, cause?: string, limiting?: boolean, since: number, count: number}} RuleState
+ * @typedef {{name: string, rules: RuleState[]}} RuledRobot
+ * @typedef {{robots: import("./robots.js").Robots, views: import("./views.js").Views, words: import("./words.js").Words}} Parts
+ * @typedef {{state: string, label: string, events: number, size: number, robots: string[]}} Group
+ * @typedef {{name: string, when: string, actions: string, groups: Group[], others?: number}} Item
  */
+
+/** Returns the words of the filter, in lower case. */
+export function filterWords() {
+  return /** @type {HTMLInputElement} */ (byId("rules-filter")).value.toLowerCase().split(/\s+/).filter(Boolean);
+}
+
+/**
+ * Groups items in the order of their first members.
+ * @template T
+ * @param {T[]} items @param {(item: T) => string} keyOf
+ */
+function groupBy(items, keyOf) {
+  /** @type {Map<string, T[]>} */
+  const groups = new Map();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (!groups.get(key)?.push(item)) groups.set(key, [item]);
+  }
+  return [...groups.values()];
+}
 
 /** The states of the rules: for the whole fleet in their own tab, and for the selected robot in its panel. */
 export class Rules {
@@ -20,7 +44,7 @@ export class Rules {
   #words;
   #shown = new Map(); // list → key of its content
 
-  /** @param {{robots: object, views: object, words: object}} parts */
+  /** @param {Parts} parts */
   constructor({ robots, views, words }) {
     this.#robots = robots;
     this.#views = views;
@@ -40,6 +64,7 @@ export class Rules {
   }
 
   #showRobot() {
+    /** @type {RuleState[]} */
     const rules = this.#robots.get(this.#robots.selected)?.rules ?? [];
     byId("robot-rules-section").hidden = rules.length === 0;
     this.#fill(byId("robot-rules"), rules.map((rule) => ({ ...heading(rule), groups: [this.#group(rule, [])] })));
@@ -47,12 +72,12 @@ export class Rules {
 
   /** Robots that agree on a rule share a line. Brokers may define one name differently. */
   #showFleet() {
-    const words = byId("rules-filter").value.toLowerCase().split(/\s+/).filter(Boolean);
-    const pairs = this.#robots.all.flatMap((robot) => robot.rules.map((rule) => ({ robot: robot.name, rule })))
+    const words = filterWords();
+    const pairs = /** @type {RuledRobot[]} */ (this.#robots.all).flatMap((robot) => robot.rules.map((rule) => ({ robot: robot.name, rule })))
       .filter(({ robot, rule }) => words.every((w) => [robot, rule.name, rule.state, rule.cause].join(" ").toLowerCase().includes(w)));
-    const byRule = Map.groupBy(pairs, ({ rule }) => JSON.stringify([rule.name, rule.when, rule.limit, rule.expect, rule.record]));
-    const all = [...byRule.values()].map((ofRule) => {
-      const groups = [...Map.groupBy(ofRule, ({ rule }) => `${rule.state} ${rule.limiting} ${rule.cause}`).values()]
+    const byRule = groupBy(pairs, ({ rule }) => JSON.stringify([rule.name, rule.when, rule.limit, rule.expect, rule.record]));
+    const all = byRule.map((ofRule) => {
+      const groups = groupBy(ofRule, ({ rule }) => `${rule.state} ${rule.limiting} ${rule.cause}`)
         .map((same) => this.#group({ ...same[0].rule, count: same.reduce((sum, p) => sum + p.rule.count, 0) }, same.map((p) => p.robot)))
         .sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || natural(a.label, b.label));
       const others = groups.filter((g) => g.state === "blind").slice(maxGroups);
@@ -69,12 +94,12 @@ export class Rules {
     return { state: rule.state, label, events: rule.count, size: robots.length, robots: robots.sort(natural).slice(0, maxRobots) };
   }
 
-  /** Replaces a list's items if they differ, and keeps the focus on the same robot. */
+  /** Replaces a list's items if they differ, and keeps the focus on the same robot. @param {HTMLElement} list @param {Item[]} rules */
   #fill(list, rules) {
     const key = JSON.stringify(rules);
     if (this.#shown.get(list) === key) return;
     this.#shown.set(list, key);
-    const focused = list.contains(document.activeElement) ? document.activeElement.dataset.key : null;
+    const focused = list.querySelector(":focus")?.getAttribute("data-key");
     list.replaceChildren(...rules.map((rule) => h("li", { "data-rule": rule.name },
       h("p", {}, h("strong", {}, rule.name), " ", h("span", { class: "hint" }, rule.actions)),
       h("code", {}, rule.when),
@@ -82,8 +107,9 @@ export class Rules {
     if (focused) [...list.querySelectorAll("button")].find((b) => b.dataset.key === focused)?.focus();
   }
 
+  /** @param {Item} rule @param {Group} group */
   #line(rule, { state, label, events, size, robots }) {
-    const pick = (name) => h("button", { type: "button", "data-key": `${rule.name} ${name}`, onclick: () => this.#robots.pick(name) }, name);
+    const pick = (/** @type {string} */ name) => h("button", { type: "button", "data-key": `${rule.name} ${name}`, onclick: () => this.#robots.pick(name) }, name);
     return h("li", { "data-state": state },
       h("span", { class: "lamp" }), h("span", { class: "rule-state" }, label), ...robots.map(pick),
       size > robots.length ? h("span", {}, text.rules.more(count(size - robots.length))) : null,

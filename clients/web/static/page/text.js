@@ -84,8 +84,8 @@ export const text = {
     others: (n) => `Blind for ${count(n)} more, with other causes`,
   },
   rules: {
-    actions: ({ limit, expect, record }) => [bounds(limit), expect && `expect ${expect}`, record && "records clips"].filter(Boolean).join(" · "),
-    state: ({ state, cause, limiting }, replay) => `${state}${cause ? ` (${cause})` : ""}${limiting ? (replay ? ", the limit would apply" : ", limiting") : ""}`,
+    actions: (/** @type {import("./rules.js").RuleState} */ { limit, expect, record }) => [bounds(limit), expect && `expect ${expect}`, record && "records clips"].filter(Boolean).join(" · "),
+    state: (/** @type {import("./rules.js").RuleState} */ { state, cause, limiting }, replay) => `${state}${cause ? ` (${cause})` : ""}${limiting ? (replay ? ", the limit would apply" : ", limiting") : ""}`,
     events: (n) => plural(n, "event"),
     more: (n) => `and ${n} more`,
     none: "No rule selects a robot.",
