@@ -125,8 +125,9 @@ var siblings = map[string]map[string]string{
 		"internal/rosbag": "mcap regular",
 	},
 	"sim": {
-		".":         "worldfile",
-		"simdriver": ". worldfile",
+		".":            "worldfile",
+		"simdriver":    ". worldfile internal/nav",
+		"internal/nav": "worldfile",
 	},
 	"subscribe": {
 		".":              "condition internal/temporal protocol proximity view",
@@ -277,7 +278,7 @@ func TestSharedImportNothing(t *testing.T) {
 func TestPureRoomsImportNoWorld(t *testing.T) {
 	for _, p := range packages(t) {
 		path := strings.TrimPrefix(p.ImportPath, "callboard/")
-		isPure := slices.Contains(pure, path) || strings.HasPrefix(path, "subscribe/") || strings.HasPrefix(path, "bridge/overlay/internal/") || path == "sim/worldfile"
+		isPure := slices.Contains(pure, path) || strings.HasPrefix(path, "subscribe/") || strings.HasPrefix(path, "bridge/overlay/internal/") || path == "sim/worldfile" || path == "sim/internal/nav"
 		for _, imported := range p.Imports {
 			if path == "subscribe/protocol" && imported == "sync" {
 				continue // it remembers the fields of types

@@ -19,7 +19,7 @@ type Example struct{ Title, Condition string }
 
 var descriptions = map[string]string{
 	"cave":      "seven halls and crooked tunnels; the demo's default",
-	"office":    "rooms with desks along a corridor",
+	"office":    "rooms with desks along a corridor; the robots have planners",
 	"patrol":    "six connected halls",
 	"swarm":     "an open floor with walls around it",
 	"warehouse": "racks and aisles; zones dock, crossing and packing",

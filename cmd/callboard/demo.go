@@ -44,14 +44,15 @@ const (
 func (p *program) demo() command {
 	robots, brokers, every := count(), count(), seconds()
 	return command{
-		name: "demo", summary: "run simulated robots, a broker and the web UI in one process",
+		name: "demo", summary: "run simulated robots, a broker and the web UI in one process", args: "[WORLD]",
 		about: `Simulates robots in a bundled world, serves them over the Player protocol on
 loopback, and connects a broker to them. Prints the address of the web UI and a
 watch command to try in another terminal. If a port is in use, the demo picks a
 free one. All data is temporary.
 
---world takes a world file or the name of a bundled world: cave, office, patrol,
-swarm or warehouse. The warehouse has 100 robots, zones and example conditions.
+WORLD, or --world, is a world file or the name of a bundled world: cave, office,
+patrol, swarm or warehouse. The warehouse has 100 robots, zones and example
+conditions. In the office, each robot has a planner that drives to a goal.
 
 With --brokers, several linked brokers share the robots. With --roam, each broker
 also covers part of the floor. A client steers each robot from its sensor readings
@@ -77,7 +78,7 @@ and exits with status 1 if there were any.`,
 			"callboard demo",
 			"callboard demo --robots 20 --listen 127.0.0.1:0",
 			"callboard demo --world warehouse",
-			"callboard demo --world office",
+			"callboard demo office",
 			"callboard demo --brokers 6 --roam",
 			"callboard demo --segment",
 			"callboard demo --adhoc --robots 12 --range 5",
@@ -99,7 +100,14 @@ and exits with status 1 if there were any.`,
 			&cli.GenericFlag{Name: "every", Value: every, Usage: "`TIME` between kills with --standby (default 10 s)"},
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
-			if _, err := arguments(c, 0, 0, ""); err != nil {
+			args, err := arguments(c, 0, 1, "")
+			if err == nil && len(args) == 1 {
+				if c.IsSet("world") {
+					return usagef("WORLD and --world cannot be combined")
+				}
+				err = c.Set("world", args[0])
+			}
+			if err != nil {
 				return err
 			}
 			d := demoRun{p: p, c: c, brokers: brokers.v, robots: robots.v, roam: c.Bool("roam"), segment: c.Bool("segment"), adhoc: c.Bool("adhoc"), registry: c.String("registry"), standby: c.Bool("standby"), every: every.v}
@@ -121,9 +129,10 @@ type demoRun struct {
 	segment  bool
 	adhoc    bool
 	standby  bool
-	every    time.Duration // of standby: the active side is killed; 0: the default
-	registry string        // the mode; "": the default
-	bundle   worlds.Bundle // zero unless --world names a bundled world
+	every    time.Duration                 // of standby: the active side is killed; 0: the default
+	registry string                        // the mode; "": the default
+	bundle   worlds.Bundle                 // zero unless --world names a bundled world
+	planners map[string][]simdriver.Device // of the bundled world, by robot
 	logger   *slog.Logger
 }
 
@@ -183,8 +192,11 @@ func (d *demoRun) run(ctx context.Context) error {
 			return usagef("%s has %d robots; with --adhoc each carries a broker, and the demo runs %d at most", file.File, d.brokers, maxBrokers)
 		}
 	}
+	if d.planners, err = bundled.Planners(d.bundle, file); err != nil {
+		return err
+	}
 	s, err := newSimulation(simulationConfig{
-		file: file, listen: "127.0.0.1:6665", other: true, logger: d.logger,
+		file: file, planners: d.planners, listen: "127.0.0.1:6665", other: true, logger: d.logger,
 		driver: simdriver.Config{Speed: 1, Wander: !patrols},
 	})
 	if err != nil {

@@ -46,6 +46,10 @@ func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
 	}
 	p.say(p.stdout, "%s watch 'laser.min < 1'%s", p.commandName(), broker)
 	d.suggest(broker)
+	if len(d.planners) > 0 {
+		p.say(p.stderr, "The robots have planners, which are the simulator's stand-ins for Player's wavefront and vfh. Send one to a goal:")
+		p.say(p.stdout, "%s send r0 goal 3 3 0%s", p.commandName(), broker)
+	}
 }
 
 // suggest prints the bundled world's examples as watch commands that end in flags.

@@ -48,14 +48,15 @@ type robotPort struct {
 
 // simulationConfig says what is simulated and where it is served.
 type simulationConfig struct {
-	file   *worldfile.World
-	player *playerPlan // what a Player configuration serves of it; nil: all robots
-	seed   uint64
-	driver simdriver.Config // its World is made here
-	listen string           // HOST:PORT of the first robot
-	other  bool             // a taken port: take a free one
-	plan   bool             // each port of robots has the floor plan, too
-	logger *slog.Logger
+	file     *worldfile.World
+	player   *playerPlan                   // what a Player configuration serves of it; nil: all robots
+	planners map[string][]simdriver.Device // served beside the devices of a robot, by its name
+	seed     uint64
+	driver   simdriver.Config // its World is made here
+	listen   string           // HOST:PORT of the first robot
+	other    bool             // a taken port: take a free one
+	plan     bool             // each port of robots has the floor plan, too
+	logger   *slog.Logger
 }
 
 // newSimulation makes the world and listens for each robot.
@@ -125,6 +126,13 @@ func (s *simulation) serveRobots(c simulationConfig, socket net.Listener, robots
 	devices := map[string][]string{}
 	for n, d := range drivers {
 		devices[robots[n]] = readOf(d.Devices())
+	}
+	if planners := c.planners[robots[0]]; len(planners) > 0 && len(robots) == 1 {
+		d, err := s.driver.Serve(planners)
+		if err != nil {
+			return err
+		}
+		drivers = append(drivers, d)
 	}
 	return s.serve(c, socket, slices.Concat(drivers, beside), robotPort{robots: robots, devices: devices})
 }

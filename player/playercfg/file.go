@@ -21,7 +21,11 @@ type File struct {
 	Interfaces map[string]int // those that the file adds, by name: their codes
 
 	port int
+	open Open
 }
+
+// ReadFile reads a file that an option names, through Config.Open. See Section.FileName.
+func (f *File) ReadFile(name string) ([]byte, error) { return f.open(name) }
 
 func (f *File) newSection(typ string, pos problem.Place, parent *Section) *Section {
 	return &Section{Type: typ, Pos: pos, Parent: parent, byName: map[string]*Field{}, file: f}
@@ -42,7 +46,7 @@ func Load(c Config) (*File, problem.List) {
 }
 
 func parse(c Config) (*File, *reporter) {
-	f := &File{Name: c.Name, port: c.Port}
+	f := &File{Name: c.Name, port: c.Port, open: c.Open}
 	if f.port == 0 {
 		f.port = defaultPort
 	}

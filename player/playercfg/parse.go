@@ -20,7 +20,7 @@ const (
 )
 
 // Open returns the bytes of a file, by the name that it has in messages. Only
-// Load calls it, while it runs.
+// Load and File.ReadFile call it.
 type Open func(name string) ([]byte, error)
 
 // macro is a definition: where the body of its section begins.

@@ -2,9 +2,11 @@ package simdriver
 
 import (
 	"math"
+	"sync"
 
 	"callboard/player/iface"
 	"callboard/player/server"
+	"callboard/sim/internal/nav"
 	"callboard/sim/worldfile"
 )
 
@@ -27,7 +29,7 @@ func (e *mapEndpoint) handle(c *server.Call) {
 	ok := false
 	switch c.Header.Subtype {
 	case iface.ReqMapGetInfo:
-		reply, ok = e.info()
+		reply, ok = outlineInfo(e.model.Spec())
 	case iface.ReqMapGetData:
 		if req, given := c.Payload.(*iface.MapData); given {
 			reply, ok = e.tile(req)
@@ -42,9 +44,8 @@ func (e *mapEndpoint) handle(c *server.Call) {
 	}
 }
 
-// info returns what the map covers; false: it would have too many cells.
-func (e *mapEndpoint) info() (*iface.MapInfo, bool) {
-	spec := e.model.Spec()
+// outlineInfo returns what a model's map covers; false: it would have too many cells.
+func outlineInfo(spec *worldfile.Model) (*iface.MapInfo, bool) {
 	scale := spec.MapResolution
 	width, height := math.Floor(spec.Size.X/scale+1e-9), math.Floor(spec.Size.Y/scale+1e-9)
 	if !(scale > 0) || width > maxMapSide || height > maxMapSide {
@@ -58,17 +59,40 @@ func (e *mapEndpoint) info() (*iface.MapInfo, bool) {
 
 // tile draws the outlines into a part of the map.
 func (e *mapEndpoint) tile(req *iface.MapData) (*iface.MapData, bool) {
-	info, ok := e.info()
-	if !ok || uint64(req.Col)+uint64(req.Width) > uint64(info.Width) || uint64(req.Row)+uint64(req.Height) > uint64(info.Height) ||
-		uint64(req.Width)*uint64(req.Height) > iface.MaxTile {
+	info, ok := outlineInfo(e.model.Spec())
+	if !ok || !tileFits(req, info.Width, info.Height) {
 		return nil, false
 	}
+	tile := &iface.MapData{Col: req.Col, Row: req.Row, Width: req.Width, Height: req.Height, DataRange: mapOccupied}
+	return tile, tile.SetCells(outlineCells(e.model.Spec(), info, req)) == nil
+}
+
+// tileFits reports whether a tile lies within a map, and fits in a message.
+func tileFits(req *iface.MapData, width, height uint32) bool {
+	return uint64(req.Col)+uint64(req.Width) <= uint64(width) && uint64(req.Row)+uint64(req.Height) <= uint64(height) &&
+		uint64(req.Width)*uint64(req.Height) <= iface.MaxTile
+}
+
+// outlineGrid returns a model's map for planners, made on first use; nil: it has too many cells.
+func outlineGrid(spec *worldfile.Model) func() *nav.Grid {
+	info, ok := outlineInfo(spec)
+	if !ok || uint64(info.Width)*uint64(info.Height) > 8*iface.MaxTile {
+		return nil
+	}
+	return sync.OnceValue(func() *nav.Grid {
+		return nav.NewGrid(&nav.Map{
+			Width: int(info.Width), Height: int(info.Height), Scale: spec.MapResolution, Origin: nav.Point{X: info.Origin.Px, Y: info.Origin.Py},
+			Cells: outlineCells(spec, info, &iface.MapData{Width: info.Width, Height: info.Height}),
+		})
+	})
+}
+
+func outlineCells(spec *worldfile.Model, info *iface.MapInfo, req *iface.MapData) []int8 {
 	g := grid{col: int(req.Col), row: int(req.Row), width: int(req.Width), height: int(req.Height), columns: int(info.Width), rows: int(info.Height)}
 	g.cells = make([]int8, g.width*g.height)
 	for i := range g.cells {
 		g.cells[i] = mapFree
 	}
-	spec := e.model.Spec()
 	at := func(p worldfile.Point) (x, y float64) {
 		return (p.X + spec.Size.X/2) / spec.MapResolution, (p.Y + spec.Size.Y/2) / spec.MapResolution
 	}
@@ -79,8 +103,7 @@ func (e *mapEndpoint) tile(req *iface.MapData) (*iface.MapData, bool) {
 			g.line(ax, ay, bx, by)
 		}
 	}
-	tile := &iface.MapData{Col: req.Col, Row: req.Row, Width: req.Width, Height: req.Height, DataRange: mapOccupied}
-	return tile, tile.SetCells(g.cells) == nil
+	return g.cells
 }
 
 // vector returns the outlines as lines in the map's frame.

@@ -95,12 +95,10 @@ func (m *mailbox) opened(b *binding, open bool) error {
 func (n *note) apply() {
 	b := n.b
 	if n.shut && b.subscribed {
-		b.model.Unsubscribe()
-		b.subscribed = false
+		b.subscribe(false)
 	}
 	if n.open && !b.subscribed {
-		b.model.Subscribe()
-		b.subscribed = true
+		b.subscribe(true)
 	}
 }
 

@@ -3,7 +3,6 @@ package simdriver
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"callboard/player"
 	"callboard/player/playercfg"
@@ -25,9 +24,10 @@ type PlannedPort struct {
 // plug-in each device of a section takes, in order, the first model of its type
 // on the named one that no device has taken yet; old interfaces are served as
 // older plug-ins did. What has no model is an Error; devices and drivers that
-// are not served are Warnings.
+// are not served are Warnings, and so are the differences of the simulator's
+// stand-ins for Player's own drivers. It reads the images of mapfile drivers.
 func NewPlan(f *playercfg.File, w *worldfile.World) (*Plan, problem.List) {
-	p := &planner{plan: &Plan{}, byName: map[string]*worldfile.Model{}, taken: map[*worldfile.Model]bool{}, shown: map[shown]*worldfile.Model{}}
+	p := &planner{plan: &Plan{}, byName: map[string]*worldfile.Model{}, taken: map[*worldfile.Model]bool{}, shown: map[shown]Device{}, explained: map[string]bool{}}
 	for _, m := range w.All() {
 		p.byName[m.Auto] = m
 	}
@@ -35,17 +35,13 @@ func NewPlan(f *playercfg.File, w *worldfile.World) (*Plan, problem.List) {
 		p.byName[m.Name] = m
 		p.names = append(p.names, m.Name)
 	}
-	p.world = w.File
+	p.file, p.world, p.resolution = f, w.File, w.Resolution
 	for _, d := range f.Drivers {
 		if d.Name == "stage" {
 			p.stage(d)
 		}
 	}
-	for _, d := range f.Drivers {
-		if d.Name != "stage" {
-			p.other(d)
-		}
-	}
+	p.others()
 	return p.plan, p.List
 }
 
@@ -56,7 +52,11 @@ type planner struct {
 	byName map[string]*worldfile.Model
 	names  []string
 	taken  map[*worldfile.Model]bool
-	shown  map[shown]*worldfile.Model // what stands behind a device
+	shown  map[shown]Device
+
+	file       *playercfg.File
+	resolution float64         // of the world, m
+	explained  map[string]bool // drivers whose differences were reported
 	problem.List
 }
 
@@ -75,7 +75,7 @@ func (p *planner) add(a playercfg.Address, d Device) {
 		p.plan.Ports = append(p.plan.Ports, PlannedPort{Port: a.Port})
 	}
 	p.plan.Ports[i].Devices = append(p.plan.Ports[i].Devices, d)
-	p.shown[shown{a.Port, d.Interf, d.Index}] = d.Model
+	p.shown[shown{a.Port, d.Interf, d.Index}] = d
 }
 
 // stage plans a section of the driver stage.
@@ -186,27 +186,3 @@ func fits(interf player.Interface, m *worldfile.Model) bool {
 	}
 	return true
 }
-
-// other plans a section of another driver. Of those only the one that makes a
-// laser of a ranger is served.
-func (p *planner) other(d *playercfg.Driver) {
-	if d.Name == "rangertolaser" && len(d.Provides) == 1 && len(d.Requires) == 1 && d.Requires[0].Local() {
-		from, a := d.Requires[0], d.Provides[0]
-		code, _ := a.Code()
-		if m := p.shown[shown{from.Port, player.InterfaceRanger, from.Index}]; m != nil && code == player.InterfaceLaser {
-			p.add(a, Device{Interf: player.InterfaceLaser, Index: a.Index, Model: m, Driver: d.Name})
-			return
-		}
-	}
-	if len(d.Provides) == 0 {
-		p.Warnf(d.Pos, "driver %q does not run here", problem.Short(d.Name))
-		return
-	}
-	what := make([]string, len(d.Provides))
-	for i, a := range d.Provides {
-		what[i] = a.String()
-	}
-	p.Warnf(d.Pos, "driver %q does not run here; not served: %s", problem.Short(d.Name), problem.Cut(strings.Join(what, " "), 60))
-}
-
-// cut keeps a text from the file short.

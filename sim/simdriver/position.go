@@ -19,13 +19,17 @@ type positionEndpoint struct {
 // publish sends the reported pose, the velocity as commanded after its bounds,
 // and the stall of the move just made.
 func (e *positionEndpoint) publish(now float64) {
+	e.measure()
+	e.correct()
+	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
+}
+
+func (e *positionEndpoint) measure() {
 	p := e.model.Position()
 	e.state = iface.Position2DData{Pos: pose2D(p.Reported()), Vel: pose2D(p.Velocity())}
 	if p.Stalled() {
 		e.state.Stall = 1
 	}
-	e.correct()
-	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
 }
 
 func (e *positionEndpoint) handle(c *server.Call) {
@@ -87,6 +91,11 @@ func (e *localizeEndpoint) publish(now float64) {
 }
 
 func (e *localizeEndpoint) handle(c *server.Call) {
+	if c.Header.Subtype == iface.ReqLocalizeSetPose { // acknowledged, as by Player's fakelocalize
+		e.simulation.log.Warn("the simulated localizer ignores the pose that a client has set", "model", e.model.Name())
+		c.Ack(nil)
+		return
+	}
 	at := pose2D(e.model.Global())
 	c.Ack(&iface.LocalizeGetParticles{Mean: at, Particles: []iface.LocalizeParticle{{Pose: at, Alpha: 1}}})
 }

@@ -17,11 +17,13 @@ type Device struct {
 	Interf player.Interface
 	Index  uint16
 	// Model is what the device shows, one of the world's file. It is nil for the
-	// simulation itself.
+	// simulation itself, and for the map of a mapfile driver.
 	Model *worldfile.Model
 	// Driver is the name that clients are told. Default stage, as with Stage's
 	// plug-in.
 	Driver string
+
+	standIn *standIn // set by NewPlan for drivers other than stage
 }
 
 // address is what tells devices on a port apart.
@@ -45,12 +47,13 @@ func (s *Simulation) Serve(list []Device) (server.Driver, error) {
 	for _, device := range list {
 		at := address{device.Interf, device.Index}
 		b := &binding{simulation: s, addr: player.Addr{Interf: device.Interf, Index: device.Index}}
-		if device.Interf != player.InterfaceSimulation {
+		b.standIn = device.standIn
+		if device.Interf != player.InterfaceSimulation && (b.standIn == nil || b.standIn.base != nil) {
 			if b.model = s.models[device.Model]; b.model == nil {
 				return nil, fmt.Errorf("simdriver: %s shows a model that is not in world %s", b.addr, s.world.File().Name)
 			}
 		}
-		service, ok := services[device.Interf]
+		service, ok := b.service()
 		if !ok {
 			return nil, fmt.Errorf("simdriver: %s is not served", b.addr)
 		}
@@ -59,6 +62,11 @@ func (s *Simulation) Serve(list []Device) (server.Driver, error) {
 		}
 		if d.bindings[at] != nil {
 			return nil, fmt.Errorf("simdriver: %s is given twice", b.addr)
+		}
+		if b.standIn != nil && b.standIn.output.Model != nil {
+			s.mu.Lock()
+			b.guide = s.guideOf(b.standIn)
+			s.mu.Unlock()
 		}
 		b.endpoint = service.make(b)
 		d.bindings[at] = b
@@ -218,7 +226,7 @@ func (d *devices) Attach(pub server.Publisher) {
 		if b.model == nil {
 			continue
 		}
-		if position, ok := b.endpoint.(*positionEndpoint); ok {
+		if position, ok := b.endpoint.(interface{ announce() }); ok {
 			position.announce()
 		}
 		d.simulation.mail.attach(func() {
@@ -258,6 +266,9 @@ func (d *devices) Handle(c *server.Call) {
 // Handles reports whether a message is answered or obeyed.
 func (d *devices) Handles(a player.Addr, t player.Type, subtype uint8) bool {
 	service := services[a.Interf]
+	if b := d.bindings[addressOf(a)]; b != nil {
+		service, _ = b.service()
+	}
 	known := service.requests
 	if t == player.Command {
 		known = service.commands

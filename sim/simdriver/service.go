@@ -11,12 +11,36 @@ import (
 // binding is a model that is served as a device.
 type binding struct {
 	simulation *Simulation
-	model      *sim.Model // nil for the simulation itself
+	model      *sim.Model // nil for the simulation itself, and for mapfile
+	standIn    *standIn   // nil for Stage's own devices
+	guide      *guide     // nil unless the driver is an avoider or planner
 	addr       player.Addr
 	pub        server.Publisher
 	endpoint   endpoint
 	subscribed bool  // the model, for this device; belongs to Run
 	note       *note // the last one in the mail, behind which there is no command; belongs to the mailbox
+}
+
+// service returns how the device is served.
+func (b *binding) service() (service, bool) {
+	table := services
+	if b.standIn != nil && b.standIn.services != nil {
+		table = b.standIn.services
+	}
+	s, ok := table[b.addr.Interf]
+	return s, ok
+}
+
+// subscribe starts or ends the updates of the model, and the driver behind the device.
+func (b *binding) subscribe(open bool) {
+	switch b.subscribed = open; {
+	case b.guide != nil:
+		b.guide.use(open)
+	case open:
+		b.model.Subscribe()
+	default:
+		b.model.Unsubscribe()
+	}
 }
 
 // endpoint makes messages of what a model does. Its methods are called by the

@@ -65,11 +65,13 @@ type Simulation struct {
 	served    [][]*binding // by model index
 	due       []*binding   // of the present step
 	wanderers *sim.Wanderers
+	guides    []*guide
 	paused    bool
 	errands   []errand // steps that are owed while paused
 
-	mu      sync.Mutex
-	running bool
+	mu        sync.Mutex
+	running   bool
+	instances map[*standIn]*guide
 }
 
 // New checks cfg and looks the world's robots up.
@@ -88,12 +90,13 @@ func New(cfg Config) (*Simulation, error) {
 	}
 	s := &Simulation{
 		cfg: cfg, log: cfg.Logger, world: cfg.World,
-		ended:  make(chan struct{}),
-		robots: map[string]*sim.Model{},
-		models: map[*worldfile.Model]*sim.Model{},
-		most:   map[player.Interface]int{},
-		paused: cfg.Paused,
-		served: make([][]*binding, len(cfg.World.Models())),
+		ended:     make(chan struct{}),
+		robots:    map[string]*sim.Model{},
+		models:    map[*worldfile.Model]*sim.Model{},
+		most:      map[player.Interface]int{},
+		paused:    cfg.Paused,
+		instances: map[*standIn]*guide{},
+		served:    make([][]*binding, len(cfg.World.Models())),
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -197,6 +200,9 @@ func (s *Simulation) Run(ctx context.Context) error {
 
 // step makes one step and publishes what it brought.
 func (s *Simulation) step() {
+	for _, g := range s.guides {
+		g.drive()
+	}
 	if s.wanderers != nil {
 		s.wanderers.Drive()
 	}

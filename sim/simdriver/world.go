@@ -23,6 +23,9 @@ func (e *simulationEndpoint) handle(c *server.Call) {
 			s.pause(!s.paused)
 		case iface.CmdSimulationReset:
 			s.world.Reset()
+			for _, g := range s.guides {
+				g.forget()
+			}
 		}
 		return
 	}

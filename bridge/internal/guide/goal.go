@@ -141,6 +141,8 @@ func (s *Set) follows(ctx context.Context, l Link, g *guide, goal iface.Pose2D) 
 		return answered(err)
 	}
 	switch n := len(path.Waypoints); {
+	case path.WaypointsDistance < 0: // the simulator's planner says so outright
+		return ErrNoPath
 	case n > 0 && distance(path.Waypoints[n-1], goal) <= tolerance:
 		return nil
 	case n != 0 && n != 2:

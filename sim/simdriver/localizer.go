@@ -1,0 +1,54 @@
+package simdriver
+
+import (
+	"fmt"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/problem"
+	"callboard/player/server"
+)
+
+var localizerServices = map[player.Interface]service{
+	player.InterfaceLocalize: {
+		make:     func(b *binding) endpoint { return &localizeEndpoint{binding: b} },
+		requests: []uint8{iface.ReqLocalizeGetParticles, iface.ReqLocalizeSetPose},
+	},
+	player.InterfacePosition2D: {
+		make:     func(b *binding) endpoint { return &truthEndpoint{positionEndpoint{binding: b}} },
+		requests: []uint8{iface.ReqPosition2DGetGeom},
+	},
+}
+
+func (p *planner) fakelocalize(o *options, s *standIn) error {
+	o.used["model"] = true
+	name := o.Text("model", 0, "")
+	if s.base, s.services = p.byName[name], localizerServices; s.base == nil {
+		return fmt.Errorf("%s has no model %q", p.world, problem.Short(name))
+	}
+	return nil
+}
+
+func (p *planner) amcl(o *options, s *standIn) error {
+	odometry, err := p.required(o, player.InterfacePosition2D, "odometry")
+	s.base, s.services = odometry.Model, localizerServices
+	return err
+}
+
+// localizes reports whether a position device shows the true pose instead of a base.
+func (d Device) localizes() bool { return d.Driver == "amcl" || d.Driver == "fakelocalize" }
+
+// truthEndpoint is a localizer's position2d. It takes no commands.
+type truthEndpoint struct{ positionEndpoint }
+
+func (e *truthEndpoint) announce() {
+	server.Annotate(e.pub, e.addr, player.Annotation{Source: player.SourceSimulation})
+}
+
+func (e *truthEndpoint) publish(now float64) {
+	e.state = iface.Position2DData{Pos: pose2D(e.model.Global())}
+	if p := e.model.Position(); p != nil {
+		e.state.Vel, e.state.Stall = pose2D(p.Velocity()), uint8(flag(p.Stalled()))
+	}
+	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
+}

@@ -1,0 +1,72 @@
+package simdriver
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/problem"
+	"callboard/player/server"
+	"callboard/sim/internal/nav"
+	"callboard/sim/worldfile"
+)
+
+var mapfileServices = map[player.Interface]service{
+	player.InterfaceMap: {
+		make:     func(b *binding) endpoint { return mapfileEndpoint{b.standIn.image} },
+		requests: []uint8{iface.ReqMapGetInfo, iface.ReqMapGetData},
+	},
+}
+
+func (p *planner) mapfile(o *options, s *standIn) error {
+	o.used["filename"] = true
+	if o.Len("filename") == 0 || o.Len("resolution") == 0 {
+		return errors.New("expected the options filename and resolution")
+	}
+	name := problem.Short(o.Text("filename", 0, ""))
+	data, err := p.file.ReadFile(o.FileName("filename", 0, ""))
+	if err != nil {
+		return fmt.Errorf("image %q: %s", name, problem.OfFile(err))
+	}
+	m := &nav.Map{Scale: o.length("resolution", 0, positive, 1)}
+	if m.Width, m.Height, m.Cells, err = worldfile.DecodeOccupancy(data, o.number("negate", 0, 1, 0, 0) != 0); err != nil {
+		return fmt.Errorf("image %q %w", name, err)
+	}
+	m.Origin.X = o.length("origin", 0, -maxOption, -float64(m.Width)*m.Scale/2)
+	m.Origin.Y = o.length("origin", 1, -maxOption, -float64(m.Height)*m.Scale/2)
+	if o.turn("origin", 2, -maxOption, 0) != 0 {
+		p.Warnf(o.Field("origin").Pos, "mapfile ignores the angle of origin")
+	}
+	s.image, s.services = m, mapfileServices
+	s.grid = sync.OnceValue(func() *nav.Grid { return nav.NewGrid(m) })
+	return nil
+}
+
+// mapfileEndpoint serves an image as a map.
+type mapfileEndpoint struct{ *nav.Map }
+
+func (mapfileEndpoint) publish(float64) {}
+
+func (e mapfileEndpoint) handle(c *server.Call) {
+	if c.Header.Subtype == iface.ReqMapGetInfo {
+		c.Ack(&iface.MapInfo{Scale: float32(e.Scale), Width: uint32(e.Width), Height: uint32(e.Height), Origin: iface.Pose2D{Px: e.Origin.X, Py: e.Origin.Y}})
+		return
+	}
+	req, ok := c.Payload.(*iface.MapData)
+	if !ok || !tileFits(req, uint32(e.Width), uint32(e.Height)) {
+		c.Nack(nil)
+		return
+	}
+	var cells []int8
+	for row := range int(req.Height) {
+		cells = append(cells, e.Cells[(int(req.Row)+row)*e.Width+int(req.Col):][:req.Width]...)
+	}
+	tile := &iface.MapData{Col: req.Col, Row: req.Row, Width: req.Width, Height: req.Height, DataRange: mapOccupied}
+	if tile.SetCells(cells) != nil {
+		c.Nack(nil)
+		return
+	}
+	c.Ack(tile)
+}
