@@ -161,7 +161,16 @@ func (p *pilot) sendGoal(ctx context.Context, c *motion.Command) {
 		if !sent {
 			p.update(func(m *motion.Machine) { m.Sent(time.Now(), c, err) })
 		}
-		if err != nil || guides.Arrival(ctx, goal) {
+		arrived := false
+		if err == nil {
+			if arrived, err = guides.Arrival(ctx, goal); err != nil {
+				p.robot.session.owner.comings.Warn("a robot's goal failed", "robot", p.robot.name, "error", err)
+				if c.From.Lease > 0 {
+					return // the holder of a lease ends the goal, and reports why
+				}
+			}
+		}
+		if err != nil || arrived {
 			p.update(func(m *motion.Machine) { m.Finished(time.Now(), c, err) })
 		}
 	})

@@ -11,6 +11,10 @@ const (
 	ReqPlannerEnable       uint8 = 2
 )
 
+// PlannerGaveUp is the WaypointIdx with which Callboard's simulated planners report a goal
+// that has failed. Player allows any negative index without a plan; its own drivers send -1.
+const PlannerGaveUp int32 = -2
+
 // PlannerData is what the planner does.
 type PlannerData struct {
 	Valid          uint8  // 1: there is a plan

@@ -73,6 +73,8 @@ func (e *plannerEndpoint) publish(now float64) {
 		Valid: uint8(flag(g.active || g.done)), Done: uint8(flag(g.done)), Pos: pose2D(g.pose()), Goal: pose2D(g.goal), WaypointIdx: -1,
 	}
 	switch {
+	case g.refused:
+		e.state.WaypointIdx = iface.PlannerGaveUp
 	case g.route != nil:
 		if e.state.WaypointsCount = uint32(g.route.Len()); g.active {
 			e.state.WaypointIdx, e.state.Waypoint = int32(g.route.Next()), pose2D(g.route.Waypoint(g.route.Next()))
@@ -102,12 +104,10 @@ func (e *plannerEndpoint) handle(c *server.Call) {
 	}
 }
 
-// waypoints returns the path. Its length is -1 if the goal has failed.
+// waypoints returns the path. It is empty if the goal has failed.
 func (g *guide) waypoints() *iface.PlannerWaypointsReq {
 	path := &iface.PlannerWaypointsReq{}
 	switch {
-	case g.refused:
-		path.WaypointsDistance = -1
 	case g.route != nil:
 		path.WaypointsDistance = g.route.Length(0)
 		for i := range g.route.Len() {

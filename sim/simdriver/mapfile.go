@@ -1,8 +1,11 @@
 package simdriver
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"image"
+	imagecolor "image/color"
 	"sync"
 
 	"callboard/player"
@@ -33,6 +36,9 @@ func (p *planner) mapfile(o *options, s *standIn) error {
 	m := &nav.Map{Scale: o.length("resolution", 0, positive, 1)}
 	if m.Width, m.Height, m.Cells, err = worldfile.DecodeOccupancy(data, o.number("negate", 0, 1, 0, 0) != 0); err != nil {
 		return fmt.Errorf("image %q %w", name, err)
+	}
+	if c, _, err := image.DecodeConfig(bytes.NewReader(data)); err == nil && (c.ColorModel == imagecolor.NRGBAModel || c.ColorModel == imagecolor.NRGBA64Model) {
+		p.Warnf(o.Field("filename").Pos, "the simulator's mapfile ignores the alpha channel of %q; Player averages it with the colours", name)
 	}
 	m.Origin.X = o.length("origin", 0, -maxOption, -float64(m.Width)*m.Scale/2)
 	m.Origin.Y = o.length("origin", 1, -maxOption, -float64(m.Height)*m.Scale/2)

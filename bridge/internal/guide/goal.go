@@ -19,6 +19,9 @@ const (
 // ErrNoPath is wavefront's refusal of a goal.
 var ErrNoPath = errors.New("the planner found no path to the goal")
 
+// ErrGaveUp is the end of a goal that a simulated planner had accepted.
+var ErrGaveUp = errors.New("the planner gave up its goal")
+
 // Goal is a goal for a guide.
 type Goal struct {
 	Device, Base player.Addr
@@ -141,8 +144,6 @@ func (s *Set) follows(ctx context.Context, l Link, g *guide, goal iface.Pose2D) 
 		return answered(err)
 	}
 	switch n := len(path.Waypoints); {
-	case path.WaypointsDistance < 0: // the simulator's planner says so outright
-		return ErrNoPath
 	case n > 0 && distance(path.Waypoints[n-1], goal) <= tolerance:
 		return nil
 	case n != 0 && n != 2:
@@ -153,6 +154,7 @@ func (s *Set) follows(ctx context.Context, l Link, g *guide, goal iface.Pose2D) 
 	switch {
 	case !ok:
 		return cmp.Or(ctx.Err(), fmt.Errorf("%s has stopped reporting", g.addr))
+	case st.state.WaypointIdx == iface.PlannerGaveUp:
 	case st.active() && st.state.WaypointIdx == 0, !st.active() && distance(st.state.Pos, goal) <= tolerance:
 		return nil
 	}
@@ -161,15 +163,20 @@ func (s *Set) follows(ctx context.Context, l Link, g *guide, goal iface.Pose2D) 
 
 // Arrival waits until a guide reports that it has reached the goal that Start gave it,
 // and reports whether it has. Only vfh's planner and wavefront are known to do so reliably.
-func (s *Set) Arrival(ctx context.Context, goal Goal) bool {
+// The error is ErrGaveUp if the guide has abandoned the goal.
+func (s *Set) Arrival(ctx context.Context, goal Goal) (bool, error) {
 	g := s.guide(goal.Device)
 	before := s.status(g)
 	if g.addr.Interf != player.InterfacePlanner || before.driver != vfh && before.driver != wavefront || before.pausedBy != "" {
-		return false
+		return false, nil
 	}
-	_, done := s.await(ctx, g, time.Time{}, func(st status) bool {
-		return st.reports > before.reports && st.state.Done != 0 && distance(st.state.Goal, *target(goal.Command)) < nudge/2
+	st, done := s.await(ctx, g, time.Time{}, func(st status) bool {
+		return st.reports > before.reports && (st.state.Done != 0 || st.state.WaypointIdx == iface.PlannerGaveUp) &&
+			distance(st.state.Goal, *target(goal.Command)) < nudge/2
 	})
+	if done && st.state.Done == 0 {
+		return false, ErrGaveUp
+	}
 	g.running, g.vetted = !done, done
-	return done
+	return done, nil
 }

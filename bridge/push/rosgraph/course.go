@@ -52,6 +52,7 @@ type course struct {
 
 	last             fix
 	plan             *iface.PlannerData // the planner's latest state for this goal
+	abandoned        bool               // the planner has given it up
 	anchor           player.Transform   // the odometry when the robot last moved
 	resting, stalled float64            // s
 }
@@ -124,6 +125,8 @@ func (c *course) notePlan(p *iface.PlannerData) {
 		tolerance = 2 * driftTolerance
 	}
 	if near(player.Transform{X: p.Goal.Px, Y: p.Goal.Py, Yaw: p.Goal.Pa}, c.held(), tolerance) {
+		// A failure counts only after a valid plan, because it may belong to an earlier, equal goal.
+		c.abandoned = c.abandoned || c.plan != nil && c.plan.Valid != 0 && p.WaypointIdx == iface.PlannerGaveUp
 		c.plan = p
 	}
 }
@@ -144,6 +147,8 @@ func (c *course) advance(f fix, elapsed float64) (arrived bool, err error) {
 	switch {
 	case !f.stalled && near(c.position(), c.target, c.tolerance()): // the odometry of a stalled base may keep counting
 		return true, nil
+	case c.abandoned:
+		return false, fmt.Errorf("the planner gave up %.2f m from the goal", c.remaining())
 	case c.stalled >= progressTime || c.stalled >= stallTime && !c.planned: // a planner may recover
 		return false, fmt.Errorf("the robot stalled %.2f m from the goal", c.remaining())
 	case c.resting < progressTime:
