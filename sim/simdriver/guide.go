@@ -21,9 +21,10 @@ type guide struct {
 	model      *sim.Model
 	users      int // open devices, and planners that command it
 
-	goal                  sim.Pose // in the frame of its input
-	active, done, refused bool     // it follows the goal, has reached it, has given it up
-	driving               bool     // the base has a command of this guide
+	goal                  sim.Pose  // in the frame of its input
+	active, done, refused bool      // it follows the goal, has reached it, has given it up
+	logged                *sim.Pose // the last goal whose failure was logged
+	driving               bool      // the base has a command of this guide
 
 	// Of a planner.
 	below    *guide // its avoider; nil: it commands the base
@@ -135,6 +136,10 @@ func (g *guide) halt() {
 func (g *guide) fail(why error) {
 	g.cancel()
 	g.refused = true
+	if g.logged != nil && *g.logged == g.goal { // programs repeat their goal
+		return
+	}
+	g.logged = new(g.goal)
 	g.simulation.log.Warn("a goal is unreachable", "driver", g.name, "model", g.model.Name(), "x", g.goal.X, "y", g.goal.Y, "reason", why)
 }
 
