@@ -58,6 +58,7 @@ that repeats it.`,
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
 			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
+			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
@@ -70,6 +71,10 @@ that repeats it.`,
 				return err
 			case c.Bool("json") && c.Bool("csv"):
 				return usagef("--json and --csv cannot be combined")
+			case c.IsSet("record") && c.IsSet("record-failures"):
+				return usagef("--record and --record-failures cannot be combined; --record keeps failures too")
+			case c.IsSet("record") && c.String("record") == "":
+				return usagef("--record is empty; expected a directory")
 			case duration.set && duration.v <= 0:
 				return usagef("--duration must be greater than 0")
 			case timeout.set && timeout.v <= 0:
@@ -78,7 +83,7 @@ that repeats it.`,
 			plan := experiment.Config{
 				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
 				Controller: c.String("controller"), Timeout: timeout.v, MinCoverage: coverage.v,
-				Robots: textsOf(c, "robot"), RecordFailures: c.String("record-failures"),
+				Robots: textsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
 			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
 			for _, text := range textsOf(c, "measure") {

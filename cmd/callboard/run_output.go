@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiment"
@@ -16,12 +17,15 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// addCommands adds the repeat and view commands to a result that did not pass.
+// addCommands adds the repeat and view commands to a result. One that passed has no repeat command.
 func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experiment.Result) {
+	program := shellWord(p.commandName())
 	if r.Outcome == experiment.Pass {
+		if r.Recording != "" {
+			r.View = fmt.Sprintf("%s view %s", program, shellPath(r.Recording))
+		}
 		return
 	}
-	program := shellWord(p.commandName())
 	r.Repeat = fmt.Sprintf("%s run %s --seeds %d --duration %s", program, shellPath(c.Args().First()), r.Seed, plan.Duration)
 	for _, name := range []string{"wander", "scatter"} {
 		if c.Bool(name) {
@@ -40,7 +44,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	if plan.MinCoverage > 0 {
 		r.Repeat += shellFlag("min-coverage", fmt.Sprint(plan.MinCoverage))
 	}
-	r.Repeat += shellFlag("record-failures", plan.RecordFailures)
+	r.Repeat += shellFlag("record", c.String("record")) + shellFlag("record-failures", c.String("record-failures"))
 	if r.Recording != "" {
 		r.View = fmt.Sprintf("%s view %s --at %s", program, shellPath(r.Recording), r.Moment())
 	}
@@ -102,8 +106,11 @@ func (p *program) printRuns(c *cli.Context, measures []experiment.Measure, resul
 			continue
 		}
 		err = cmp.Or(err, errQuiet)
-		unrecorded = unrecorded || r.Outcome == experiment.Fail && c.String("record-failures") == ""
+		unrecorded = unrecorded || r.Outcome == experiment.Fail && c.String("record")+c.String("record-failures") == ""
 		p.say(notes, "\nseed %d: %s: %s\n  %s", r.Seed, r.Outcome, safetext.Line(r.Message), strings.Join(r.Details(), "\n  "))
+	}
+	if i := slices.IndexFunc(results, func(r experiment.Result) bool { return r.Recording != "" }); i >= 0 && c.IsSet("record") {
+		p.say(notes, "\nThe recordings are in %s. To open the first:\n  %s", c.String("record"), results[i].View)
 	}
 	if unrecorded {
 		p.say(notes, "\nAdd --record-failures DIR to get a recording to view.")

@@ -43,6 +43,15 @@ func (w *MCAPWriter) Describe(c *Clip) error {
 // Clip returns the description of a clip. It returns nil for any other file, and for a clip
 // that has lost its index.
 func (f *File) Clip() (*Clip, error) {
+	c, err := readMetadata[Clip](f, clipMetadata, "clip")
+	if c != nil && len(c.Events) == 0 {
+		return nil, fmt.Errorf("run: the clip description in %s has no event", f.name)
+	}
+	return c, err
+}
+
+// readMetadata decodes the first metadata record with a name. It returns nil if the index lists none.
+func readMetadata[T any](f *File, name, what string) (*T, error) {
 	if f.format != MCAP {
 		return nil, nil
 	}
@@ -51,20 +60,18 @@ func (f *File) Clip() (*Clip, error) {
 		return nil, err
 	}
 	for _, x := range s.Metadata {
-		if x.Name != clipMetadata {
+		if x.Name != name {
 			continue
 		}
 		m, err := s.ReadMetadata(x)
 		if err != nil {
 			return nil, err
 		}
-		var c Clip
-		if err := json.Unmarshal([]byte(m.Metadata[clipKey]), &c); err != nil {
-			return nil, fmt.Errorf("run: the clip description in %s: %w", f.name, err)
-		} else if len(c.Events) == 0 {
-			return nil, fmt.Errorf("run: the clip description in %s has no event", f.name)
+		var v T
+		if err := json.Unmarshal([]byte(m.Metadata[clipKey]), &v); err != nil {
+			return nil, fmt.Errorf("run: the %s description in %s: %w", what, f.name, err)
 		}
-		return &c, nil
+		return &v, nil
 	}
 	return nil, nil
 }

@@ -43,6 +43,7 @@ type Config struct {
 	Robots      []string // the patterns of --robot, each of which must match a robot
 
 	RecordFailures string // folder for recordings of trials that do not pass; default none
+	RecordPasses   bool   // trials that pass are kept there too
 }
 
 // Measure is a named expression whose values are summarised.
@@ -123,7 +124,7 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 	c := &e.config
 	if c.RecordFailures != "" {
 		if err := os.MkdirAll(c.RecordFailures, 0o777); err != nil {
-			return nil, fmt.Errorf("cannot record failures: %w", err)
+			return nil, fmt.Errorf("cannot record: %w", err)
 		}
 	}
 	results := make([]Result, len(c.Seeds))
@@ -160,6 +161,9 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 // a controller, which is certain to repeat, is recorded only after it has failed.
 func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
 	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
+	if e.config.RecordPasses {
+		return e.runTrial(ctx, seed, true, e.clips)
+	}
 	result := e.runTrial(ctx, seed, record && controlled, e.clips)
 	if record && !controlled && result.Rule != "" {
 		e.stepped.Add(-e.steps)

@@ -37,6 +37,26 @@ func (r *recording) write(d *player.Device, record run.Record) {
 	}
 }
 
+// end closes the recording of a result. A file that is kept describes the failure, if there is one.
+// A run that passes without the recording that was asked for is an error.
+func (r *recording) end(result *Result, keep bool) {
+	if keep && result.Outcome != Pass && r.err == nil {
+		r.err = r.writer.DescribeFailure(&run.Failure{
+			Seed: result.Seed, Rule: result.broken.Name, When: result.broken.When,
+			Robot: result.Robot, Time: *result.Time, Message: result.Message,
+		})
+	}
+	switch err := r.close(keep); {
+	case !keep:
+	case err == nil:
+		result.Recording = r.path
+	case result.Outcome == Pass:
+		result.Outcome, result.Time, result.Message = Error, new(float64), fmt.Sprintf("passed, but not recorded: %v", err)
+	default:
+		result.Message += fmt.Sprintf("; not recorded: %v", err)
+	}
+}
+
 func (r *recording) close(keep bool) error {
 	if r.writer != nil {
 		r.err = cmp.Or(r.err, r.writer.Close())

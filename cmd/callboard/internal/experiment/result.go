@@ -48,6 +48,8 @@ type Result struct {
 	View   string `json:"view,omitempty"`
 
 	Took time.Duration `json:"-"` // wall time
+
+	broken query.Rule // that decided the outcome, if any
 }
 
 // RuleResult is the outcome of one rule.

@@ -65,12 +65,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		r.Clips, r.LostClips = t.clips.End()
 	}
 	if t.recording != nil {
-		keep := r.Outcome != Pass && t.steps > 0 && ctx.Err() == nil
-		if err := t.recording.close(keep); keep && err != nil {
-			r.Message += fmt.Sprintf("; not recorded: %v", err)
-		} else if keep {
-			r.Recording = t.recording.path
-		}
+		t.recording.end(&r, (r.Outcome != Pass || t.config.RecordPasses) && t.steps > 0 && ctx.Err() == nil)
 	}
 	e.stepped.Add(e.steps - t.steps)
 	r.Digest, r.Took = t.digest.sum(), time.Since(began)

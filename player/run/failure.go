@@ -1,0 +1,35 @@
+package run
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"callboard/player/mcap"
+)
+
+// Failure describes why a recorded experiment did not pass.
+type Failure struct {
+	Seed    uint64  `json:"seed"`
+	Rule    string  `json:"rule,omitempty"`  // its name; empty if no rule decided, as after a controller's crash
+	When    string  `json:"when,omitempty"`  // the rule's condition
+	Robot   string  `json:"robot,omitempty"` // empty if the failure is not one robot's
+	Time    float64 `json:"time"`            // reading time in s
+	Message string  `json:"message"`
+}
+
+// failureMetadata names the metadata record. Readers that do not know it skip it.
+const failureMetadata = "callboard.failure"
+
+// DescribeFailure stores a failure in the file. Call it at most once, before Close.
+func (w *MCAPWriter) DescribeFailure(f *Failure) error {
+	text, err := json.Marshal(f)
+	if err != nil {
+		return fmt.Errorf("run: describing the failure: %w", err)
+	}
+	return w.out.WriteMetadata(mcap.Metadata{Name: failureMetadata, Metadata: map[string]string{clipKey: string(text)}})
+}
+
+// Failure returns the stored failure. It returns nil if there is none, or the file has lost its index.
+func (f *File) Failure() (*Failure, error) {
+	return readMetadata[Failure](f, failureMetadata, "failure")
+}
