@@ -101,7 +101,7 @@ var siblings = map[string]map[string]string{
 		"callboard/internal/chart":      "callboard/internal/phrase callboard/internal/scanmap",
 		"callboard/internal/check":      "callboard/internal/bundled callboard/internal/phrase callboard/internal/safetext callboard/internal/scenario",
 		"callboard/internal/clips":      "callboard/internal/scenario",
-		"callboard/internal/experiment": "callboard/internal/clips callboard/internal/cores callboard/internal/limiting callboard/internal/lockstep callboard/internal/safetext callboard/internal/scenario",
+		"callboard/internal/experiment": "callboard/internal/clips callboard/internal/cores callboard/internal/limiting callboard/internal/lockstep callboard/internal/safetext callboard/internal/scenario callboard/internal/worldmap",
 		"callboard/internal/brokerfeed": "callboard/internal/scenario",
 		"callboard/internal/viewer":     "callboard/internal/scenario",
 		"callboard/internal/worldmap":   "callboard/internal/scenario",

@@ -75,10 +75,8 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 // inspect classifies a forwarded message, and returns a copy of its body within the limits.
 func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte, error) {
 	known, ok := iface.Lookup(h.Interf, h.Type, h.Subtype)
-	moves := h.Type == player.Command && movable(h.Interf) &&
-		(h.Interf != player.InterfacePlanner || h.Subtype == iface.CmdPlannerGoal && !p.guides.Load().Offline(c.Device))
-	powers := h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
-		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
+	moves, powers := effectOf(h)
+	moves = moves && (h.Interf != player.InterfacePlanner || !p.guides.Load().Offline(c.Device))
 	if !ok || !moves && !powers {
 		c.Opaque = h.Type == player.Command && movable(h.Interf) && !p.guides.Load().Offline(c.Device)
 		return slices.Clone(body), nil
@@ -96,6 +94,14 @@ func (p *pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 		return iface.Append(nil, decoded)
 	}
 	return slices.Clone(body), err
+}
+
+// effectOf reports whether a message starts a motion, or switches motors or a planner.
+func effectOf(h player.Header) (moves, powers bool) {
+	moves = h.Type == player.Command && movable(h.Interf) && (h.Interf != player.InterfacePlanner || h.Subtype == iface.CmdPlannerGoal)
+	powers = h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
+		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
+	return moves, powers
 }
 
 // passError maps the machine's errors to those of client.Pass.

@@ -33,20 +33,27 @@ type localRobot struct {
 	handle   func(player.Header, any) (any, bool)
 	machine  motion.Machine
 	due      time.Time // when the machine next has work; zero: never
+
+	wheels   []player.Addr        // the obstacle avoiders, then the base
+	disabled map[player.Addr]bool // planners that recall has disabled
 }
 
-// Add adds a robot, which must have no planner. handle applies a Player command or request
+// Add adds a robot. handle applies a Player command or request
 // at once. It returns the decoded answer, and false for a refusal.
 func (l *Local) Add(name string, settings config.Robot, devices []*player.Device, handle func(h player.Header, body any) (answer any, ok bool)) {
-	r := &localRobot{settings: settings, limits: newLimits(settings), devices: devices, handle: handle, machine: newMachine(settings)}
+	r := &localRobot{settings: settings, limits: newLimits(settings), devices: devices, handle: handle, machine: newMachine(settings), disabled: map[player.Addr]bool{}}
 	var moving []player.Addr
 	for _, d := range devices {
 		if movable(d.Interf) {
 			moving = append(moving, local(d.Addr))
 		}
+		if d.Interf == player.InterfacePosition2D && guide.Is(d.Addr, d.Driver) {
+			r.wheels = append(r.wheels, local(d.Addr))
+		}
 	}
 	if base := player.Base(devices); base != nil {
-		r.machine.Guides(local(base.Addr), nil)
+		r.machine.Guides(local(base.Addr), r.wheels)
+		r.wheels = append(r.wheels, local(base.Addr))
 	}
 	r.machine.Connected(moving)
 	r.machine.AtRest()
@@ -149,7 +156,15 @@ func (r *localRobot) run(now time.Time) {
 		case motion.Send:
 			t := a.Command.Payload.(*task)
 			t.limitedBy = a.Rules()
-			m.Sent(now, a.Command, t.send(t.bodyFor(a)))
+			err := t.send(t.bodyFor(a))
+			if err == nil && a.Command.Guided() {
+				err = r.resume(a.Command.Device)
+			}
+			m.Sent(now, a.Command, err)
+		case motion.Recall:
+			m.Recalled(now, a, r.recall(a.Devices))
+		case motion.Park:
+			m.Parked()
 		case motion.Reduce:
 			t := a.Command.Payload.(*task)
 			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: t.subtype}, t.bodyFor(a))
@@ -163,7 +178,7 @@ func (r *localRobot) run(now time.Time) {
 		case motion.Record:
 			m.Recorded(now, a.Owed, nil)
 		default:
-			panic("robots: a local robot has no guides and never ends")
+			panic("robots: a local robot never ends")
 		}
 	}
 }

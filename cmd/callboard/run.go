@@ -13,7 +13,6 @@ import (
 
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/cmd/callboard/internal/scenario"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 
@@ -21,17 +20,22 @@ import (
 )
 
 func (p *program) runCommand() command {
-	duration, timeout, jobs := seconds(), seconds(), count()
+	duration, timeout, jobs, port := seconds(), seconds(), count(), count()
 	coverage := fraction()
 	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
 	return command{
 		name: "run", summary: "run a repeatable experiment on many seeds", args: "WORLD",
-		about: `Simulates a world file or a bundled world once for each seed, as fast as possible,
-and checks rules on each run. The seed drives noise, --wander and --scatter. The
-same seed and a deterministic controller give the same digest of all readings.
+		about: `Simulates a world file, a Player configuration (.cfg) or a bundled world once for
+each seed, as fast as possible, and checks rules on each run. The seed drives noise,
+--wander and --scatter. The same seed and a deterministic controller give the same
+digest of all readings.
 
 A controller is a client that advances the world with its library's lockstep loop.
 It finds CALLBOARD_URL and CALLBOARD_SEED in its environment.
+
+--player-controller starts an unmodified Player program instead. It finds its port in
+CALLBOARD_PLAYER_PORT, and all ports in CALLBOARD_PLAYER_PORTS. The world advances
+when every program waits for data, and the programs are ended with the run.
 
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.
@@ -43,12 +47,16 @@ that repeats it.`,
 			"callboard run cave --wander --never position.stall --record-failures failed",
 			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
+			`callboard run cave --player-controller './avoid -p $CALLBOARD_PLAYER_PORT' --each-robot`,
 		},
 		flags: []cli.Flag{
 			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
 			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "run `N` seeds at a time (default the number of CPUs)"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
+			&cli.StringFlag{Name: "player-controller", Usage: "shell `COMMAND` that starts a Player program for each run"},
+			&cli.BoolFlag{Name: "each-robot", Usage: "start one copy of the Player program for each robot"},
+			&cli.GenericFlag{Name: "player-port", Value: port, Usage: "serve the first robot on `PORT`, with one job (default free ports)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "real `TIME` that the controller may take for one step (default 30)"},
 			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
@@ -93,7 +101,10 @@ that repeats it.`,
 				}
 				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression, Robots: plan.Robots})
 			}
-			if plan.Scenario, err = p.resolve(scenario.Inputs{ConfigFile: c.String("config"), World: args[0], OtherRobots: true}); err != nil {
+			if err := programFlags(c, port.v, &plan); err != nil {
+				return err
+			}
+			if err := p.runWorld(args[0], c.String("config"), &plan); err != nil {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
@@ -146,7 +157,7 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 		defer junit.Close()
 	}
 	if !plan.Wander && plan.Controller == "" {
-		p.say(p.stderr, "warning: nothing drives the robots; use --controller or --wander")
+		p.say(p.stderr, "warning: nothing drives the robots; use --controller, --player-controller or --wander")
 	}
 	done := p.progress("running", true, func(took time.Duration) string {
 		share, finished, failed := e.Progress()

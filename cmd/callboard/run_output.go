@@ -27,7 +27,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 		return
 	}
 	r.Repeat = fmt.Sprintf("%s run %s --seeds %d --duration %s", program, shellPath(c.Args().First()), r.Seed, plan.Duration)
-	for _, name := range []string{"wander", "scatter"} {
+	for _, name := range []string{"wander", "scatter", "each-robot"} {
 		if c.Bool(name) {
 			r.Repeat += " --" + name
 		}
@@ -35,7 +35,11 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	if plan.Timeout > 0 {
 		r.Repeat += shellFlag("timeout", plan.Timeout.String())
 	}
-	r.Repeat += shellFlag("controller", plan.Controller) + shellFlag("config", c.String("config"))
+	r.Repeat += shellFlag("controller", c.String("controller")) + shellFlag("player-controller", c.String("player-controller"))
+	if plan.Player != nil && plan.Player.Port != 0 {
+		r.Repeat += shellFlag("player-port", fmt.Sprint(plan.Player.Port))
+	}
+	r.Repeat += shellFlag("config", c.String("config"))
 	for _, name := range []string{"never", "eventually", "measure", "robot"} {
 		for _, text := range textsOf(c, name) {
 			r.Repeat += shellFlag(name, text)

@@ -60,10 +60,14 @@ func newConn(s *Server, nc *listener.Conn) *conn {
 		direct:  newDirect(nc.Conn),
 		writing: true, // the banner
 	}
-	c.q = queue{limit: s.cfg.QueueLength, maxBytes: s.cfg.QueueBytes, annotations: sentAnnotations{}}
+	c.init()
+	return c
+}
+
+func (c *conn) init() {
+	c.q = queue{limit: c.server.cfg.QueueLength, maxBytes: c.server.cfg.QueueBytes, annotations: sentAnnotations{}}
 	c.wake.L = &c.mu
 	c.capacity.L = &c.mu
-	return c
 }
 
 // serve runs the connection to its end. A client that half-closes still gets

@@ -35,19 +35,22 @@ func (c *conn) read() error {
 				slog.String("message", h.String()), slog.Uint64("size", uint64(h.Size)), slog.Uint64("limit", uint64(c.server.cfg.MaxBody)))
 			return errBadSize
 		}
-		h.Host, h.Robot = c.server.host, c.server.port
-		counters.messagesIn.Add(1)
-		counters.bytesIn.Add(uint64(player.HeaderSize) + uint64(h.Size))
-		if h.Interf == player.InterfacePlayer {
-			err = c.toServer(h, r)
-		} else {
-			err = c.toDevice(h, r)
-		}
-		if err != nil {
+		if err := c.dispatch(h, r); err != nil {
 			return err
 		}
 		c.heard()
 	}
+}
+
+// dispatch handles the message whose body comes next in r.
+func (c *conn) dispatch(h player.Header, r *bufio.Reader) error {
+	h.Host, h.Robot = c.server.host, c.server.port
+	c.server.counters.messagesIn.Add(1)
+	c.server.counters.bytesIn.Add(uint64(player.HeaderSize) + uint64(h.Size))
+	if h.Interf == player.InterfacePlayer {
+		return c.toServer(h, r)
+	}
+	return c.toDevice(h, r)
 }
 
 // heard tells the listener's limit of a client that has just sent something: it

@@ -67,6 +67,7 @@ func (s *Stepper) Devices(robot int) []*player.Device { return slices.Clone(s.po
 // Step advances the world by one interval and passes its readings to r.
 func (s *Stepper) Step(r Receiver) {
 	s.receiver = r
+	s.simulation.mail.drain() // devices of Serve that were opened or closed
 	s.simulation.step()
 }
 

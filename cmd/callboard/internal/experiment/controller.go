@@ -3,21 +3,68 @@ package experiment
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/lockstep"
+	"callboard/player"
+	"callboard/sim/simdriver"
 )
 
 // controller drives the robots of a trial.
-type controller = *lockstep.Controller
+type controller interface {
+	Await(context.Context) error
+	Arrive(player.Reading)
+	Changed(*player.Device)
+	Stepped(now float64, last bool)
+	Restrict(robot string, holds []robots.Hold)
+	Refusals() (count int, first string)
+	Close()
+}
+
+// Player describes a Config.Controller that is an unmodified Player program.
+type Player struct {
+	Plan      *simdriver.Plan // the ports of a Player configuration; nil: one for each robot
+	EachRobot bool            // start one copy for each robot
+	Port      int             // the first port, which needs Jobs of 1; 0: free ones
+}
 
 // startController starts Config.Controller.
-func (t *trial) startController(context.Context) (controller, error) {
+func (t *trial) startController(e *Experiment) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
 		Matching: t.config.matching(), World: t.config.Scenario.Name,
 		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent,
 	}
-	return lockstep.Start(c)
+	if p := t.config.Player; p != nil {
+		return started(lockstep.StartPrograms(lockstep.PlayerConfig{
+			Config: c, Plan: p.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Interval: t.world.Interval(),
+		}))
+	}
+	return started(lockstep.Start(c))
+}
+
+// started keeps the nil pointer of a failed start out of the interface.
+func started(c controller, err error) (controller, error) {
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// controllerWarnings returns the warnings about a controller that has been closed.
+func (t *trial) controllerWarnings() (all []string) {
+	what := "the controller's commands"
+	if programs, ok := t.controller.(*lockstep.Programs); ok {
+		what = "the Player program's messages"
+		for _, w := range programs.Warnings() {
+			all = append(all, fmt.Sprintf("seed %d: %s", t.seed, w))
+		}
+	}
+	if count, first := t.controller.Refusals(); count > 0 {
+		all = append(all, fmt.Sprintf("seed %d: %d of %s were refused, the first %s", t.seed, count, what, first))
+	}
+	return all
 }
 
 // abort records the error that ended a trial.

@@ -17,7 +17,9 @@ import (
 	"callboard/bridge/clip/folder"
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/run"
+	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/subscribe"
@@ -34,6 +36,7 @@ type Config struct {
 	Scatter  bool          // start poses are random
 
 	Controller string        // a shell command line; default none
+	Player     *Player       // set if Controller is a Player program
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
@@ -61,8 +64,9 @@ type Experiment struct {
 	files    *run.World    // attached to recordings
 	clips    *clips.Writer // nil unless a rule records
 	warnings []string
-	floor    *floor // nil without Scatter
-	steps    int64  // of one trial
+	floor    *floor          // nil without Scatter
+	beside   []server.Driver // on each port of a Player program
+	steps    int64           // of one trial
 
 	stepped, finished, failed atomic.Int64
 }
@@ -111,6 +115,13 @@ func New(c Config) (*Experiment, error) {
 	}
 	if e.clips, err = clips.New(c.Scenario, &folder.Store{}); err != nil {
 		return nil, err
+	}
+	if c.Player != nil && c.Player.Plan == nil {
+		if plan, err := worldmap.Driver(c.Scenario.Name, world); err != nil {
+			e.warnings = append(e.warnings, fmt.Sprintf("map:0 is not served: %v", err))
+		} else {
+			e.beside = []server.Driver{plan}
+		}
 	}
 	if c.Scatter {
 		e.floor = newFloor(world)

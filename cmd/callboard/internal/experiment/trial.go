@@ -47,9 +47,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		err = t.run(ctx, e)
 		now = t.world.Seconds()
 		if t.controller != nil {
-			if count, first := t.controller.Refusals(); count > 0 {
-				r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %d of the controller's commands were refused, the first %s", seed, count, first))
-			}
+			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
 		}
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
@@ -104,7 +102,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 
 func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	if t.config.Controller != "" {
-		if t.controller, err = t.startController(ctx); err != nil {
+		if t.controller, err = t.startController(e); err != nil {
 			return err
 		}
 		defer t.controller.Close()

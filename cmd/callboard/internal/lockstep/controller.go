@@ -1,5 +1,6 @@
 // Package lockstep runs the controller of an experiment: a process that connects as an
-// ordinary client and advances the simulation with step messages.
+// ordinary client and advances the simulation with step messages. Programs does the same for
+// unmodified Player programs, which advance it by reading.
 //
 // A broker's own parts check the controller: push the handshake, frames and messages,
 // overlay the sessions, subscriptions and keys, and robots the commands.
@@ -47,6 +48,19 @@ type Config struct {
 	Sent func(robot int, h player.Header, body any)
 	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
 	Limits config.Limits
+}
+
+// handle passes a message to a robot of the Stepper.
+func (c *Config) handle(robot int, h player.Header, body any) (answer any, ok bool) {
+	if answer, ok = c.Stepper.Handle(robot, h, body); ok && h.Type == player.Command && c.Sent != nil {
+		c.Sent(robot, h, body)
+	}
+	return answer, ok
+}
+
+// microseconds rounds a time in s to the simulator's resolution.
+func microseconds(s float64) time.Duration {
+	return time.Duration(math.Round(s*1e6)) * time.Microsecond
 }
 
 // robot is a simulated robot that the controller can read and command.
@@ -126,13 +140,7 @@ func open(cfg Config) (*Controller, error) {
 		if cfg.Settings != nil {
 			settings = cfg.Settings(name)
 		}
-		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) {
-			answer, ok := cfg.Stepper.Handle(i, h, body)
-			if ok && h.Type == player.Command && cfg.Sent != nil {
-				cfg.Sent(i, h, body)
-			}
-			return answer, ok
-		})
+		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) { return cfg.handle(i, h, body) })
 	}
 	if err := c.startOverlay(); err != nil {
 		return nil, err
@@ -200,7 +208,7 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 // notifications, and stops the robots whose velocity has ended.
 func (c *Controller) Stepped(now float64, last bool) {
 	c.offline.Settle()
-	c.now = time.Duration(math.Round(now*1e6)) * time.Microsecond // the simulator's resolution
+	c.now = microseconds(now)
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
@@ -251,10 +259,7 @@ func (c *Controller) exited() error {
 	if state.Success() && c.stepped.Done {
 		return nil
 	}
-	message := fmt.Sprintf("the controller exited with status %d", state.ExitCode())
-	if !state.Exited() {
-		message = fmt.Sprintf("the controller was terminated (%v)", state)
-	}
+	message := "the controller " + ending(state)
 	switch {
 	case c.stepped.Done:
 		message += " after the last step"

@@ -2,6 +2,7 @@ package lockstep
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -48,6 +49,14 @@ func (p *process) stop() string {
 	p.kill()
 	<-p.exited
 	return strings.ToValidUTF8(string(p.stderr), "")
+}
+
+// ending describes how a process has ended.
+func ending(state *os.ProcessState) string {
+	if !state.Exited() {
+		return fmt.Sprintf("was terminated (%v)", state)
+	}
+	return fmt.Sprintf("exited with status %d", state.ExitCode())
 }
 
 const maxStderr = 8 << 10

@@ -26,6 +26,7 @@ type Inputs struct {
 	ConfigFile    string
 	Flags         func(*config.Config) // changes the configuration before it is validated
 	World         string               // a world file, a ROS map or the name of a bundled world
+	Loaded        *worldfile.World     // World, if the caller has loaded it
 	PlayerConfigs []string             // Player configuration files to store with the world
 	Recordings    []Recording
 	// OtherRobots says that the rules apply to other robots than those of the configuration's
@@ -76,7 +77,9 @@ func Resolve(in Inputs) (*Scenario, error) {
 	cache := cmp.Or(in.Cache, &Cache{})
 	var problems problem.List
 	if in.World != "" {
-		s.World, problems = cache.world(in.World)
+		if s.World = in.Loaded; s.World == nil {
+			s.World, problems = cache.world(in.World)
+		}
 		s.Name, s.starts = WorldName(in.World), startPosesOf(s.World)
 	}
 	settings, more := cache.configuration(in.ConfigFile, s.flags(in.Flags))

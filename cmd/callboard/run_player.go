@@ -1,0 +1,55 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/scenario"
+
+	"github.com/urfave/cli/v2"
+)
+
+// programFlags checks the flags for Player programs and applies them to plan.
+func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
+	if !c.IsSet("player-controller") {
+		for _, name := range []string{"each-robot", "player-port"} {
+			if c.IsSet(name) {
+				return usagef("--%s needs --player-controller", name)
+			}
+		}
+		return nil
+	}
+	switch {
+	case c.IsSet("controller"):
+		return usagef("--controller and --player-controller cannot be combined")
+	case strings.TrimSpace(c.String("player-controller")) == "":
+		return usagef("--player-controller is empty; expected a shell command")
+	case port > 65535:
+		return usagef("--player-port is %d; expected 1 to 65535", port)
+	case port != 0 && c.IsSet("jobs") && plan.Jobs > 1:
+		return usagef("--player-port needs --jobs 1, because runs cannot share a port")
+	case port != 0:
+		plan.Jobs = 1
+	}
+	plan.Controller = c.String("player-controller")
+	plan.Player = &experiment.Player{EachRobot: c.Bool("each-robot"), Port: port}
+	return nil
+}
+
+// runWorld gives plan the scenario of a world or of a Player configuration.
+func (p *program) runWorld(name, configFile string, plan *experiment.Config) (err error) {
+	in := scenario.Inputs{ConfigFile: configFile, World: name, OtherRobots: true}
+	if strings.EqualFold(filepath.Ext(name), ".cfg") {
+		world, served, err := p.loadPlayerPlan(name, "")
+		if err != nil {
+			return err
+		}
+		in.World, in.Loaded, in.PlayerConfigs = world.File, world, []string{name}
+		if plan.Player != nil {
+			plan.Player.Plan = served.Plan
+		}
+	}
+	plan.Scenario, err = p.resolve(in)
+	return err
+}
