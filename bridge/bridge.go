@@ -40,6 +40,8 @@ type Config struct {
 	// World returns a world's floor plan as JSON, for the page; nil: only what the
 	// Player servers tell, as maps.
 	World func(name string) ([]byte, bool)
+	// Recorded says that the robots are replayed, so commands are refused.
+	Recorded bool
 	// ViewClip shows a clip below /clips/; nil: clips can only be downloaded.
 	ViewClip ClipViewer
 	// Listener is where clients connect, instead of Config.Broker.Listen; nil: that.

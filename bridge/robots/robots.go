@@ -102,6 +102,8 @@ type Config struct {
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
 	Fence func(ctx context.Context, robot string) error
+	// Recorded says that the servers replay a recording, so Command refuses everything.
+	Recorded bool
 	// Proximity configures the worlds' stages. It must equal the Matcher's.
 	Proximity proximity.Config
 	// Rules are enforced on the robots that they select; see SetRules. Default: none.
@@ -250,6 +252,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	}
 	if one.session.client == nil {
 		return nil, fail(protocol.NotFound, "%s has only published devices, which take no commands", c.Robot)
+	}
+	if r.config.Recorded {
+		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)
 	}
 	if c.Name == sender.Renew && sender.From(ctx).Lease > 0 {
 		return one.pilot.renew(ctx)

@@ -97,6 +97,8 @@ func TestPage(t *testing.T) {
 		"at another broker":              testLeave,
 		"a replay in its world":          testReplay,
 		"a replay is controlled":         testReplayBar,
+		"a failure explains itself":      testFailure,
+		"goals":                          testGoals,
 		"screen readers and contrast":    testAccessible,
 		"pictures":                       testPictures,
 		"modules":                        testModules,

@@ -30,10 +30,10 @@ func (p *program) view() command {
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. Without a recorded world or --world, the scans form the floor plan.
 
-Playback starts immediately unless --at is set, and loops unless --once is set. A clip
-of a rule opens paused at its event. In the web UI you can pause, seek and change the
-speed. The timeline marks the matches in the whole recording. NAME=FILE renames the
-robot in a file.
+Playback starts immediately unless --at is set, and loops unless --once is set. A failed
+run or a rule's clip opens paused at its event, with the rule, the robots' paths and
+plots of the rule's values. In the web UI you can pause, seek and change the speed.
+Plots and marks cover the whole recording. NAME=FILE renames the robot in a file.
 
 The web UI shows the state of the rules in --config, and their outcomes over the whole
 recording are printed on stderr. They never command the replay or write clips.`,
@@ -60,12 +60,19 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return err
 			}
+			failure, err := viewer.FirstFailure(sources)
+			if err != nil {
+				p.say(p.stderr, "warning: cannot show the recorded failure: %v", err)
+			}
 			if at.v.Set {
 				if err := r.Cue(at.v.Seconds); err != nil {
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
-			} else if !c.IsSet("from") && !c.IsSet("to") {
-				p.cueClip(r, sources)
+			} else if failure != nil && !c.IsSet("from") && !c.IsSet("to") {
+				if err := r.Cue(failure.Cue); err != nil {
+					return fmt.Errorf("cannot open the recording at its failure: %w", err)
+				}
+				p.say(p.stderr, "paused at %.3f s, where %s", failure.Cue, safetext.Line(failure.Cause()))
 			}
 			resolved, err := p.viewScenario(c, sources)
 			if err != nil {
@@ -102,8 +109,9 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			settings.Rules = shownRules(resolved.Config.Rules)
 			bridge.TuneCollector(settings.Limits.Memory)
 			page := viewer.New(r, sources, resolved)
+			page.Failure = failure
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), Recorded: true, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -122,22 +130,6 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			group.Go(func() error { p.printOutcomes(running, page); return nil })
 			return group.Wait()
 		},
-	}
-}
-
-// cueClip makes a replay start at the event of the first clip among its files, if there is one.
-func (p *program) cueClip(r *replay.Replay, sources []replay.Source) {
-	for _, s := range sources {
-		clip, err := s.File.Clip()
-		if clip != nil {
-			if err = r.Cue(clip.Events[0]); err == nil {
-				p.say(p.stderr, "paused at %.3f s, where rule %s became true for %s", clip.Events[0], safetext.Line(clip.Rule), safetext.Line(clip.Robot))
-				return
-			}
-		}
-		if err != nil {
-			p.say(p.stderr, "%s: warning: cannot open the clip at its event: %v", s.File.Name(), err)
-		}
 	}
 }
 

@@ -40,11 +40,11 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 		if err != nil {
 			return err
 		}
-		about, err := sources[0].File.Clip()
+		about, err := viewer.FirstFailure(sources)
 		if about == nil {
 			return cmp.Or(err, errors.New("the clip has lost its index"))
 		}
-		if err := r.Cue(min(max(about.Events[0], sources[0].Survey.First), sources[0].Survey.Last)); err != nil {
+		if err := r.Cue(about.Cue); err != nil {
 			return err
 		}
 		resolved, err := p.resolve(scenario.Inputs{Recordings: []scenario.Recording{{File: sources[0].File, Robots: sources[0].Survey.Robots, Name: sources[0].RobotName}}})
@@ -86,8 +86,9 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			settings.Rules[i].Robots = []string{about.Robot}
 		}
 		page := viewer.New(r, sources, resolved)
+		page.Failure = about
 		b, err := bridge.New(bridge.Config{
-			Config: settings, Listener: clip.Listener, Page: web.FS(), World: worldmap.RecordedPlans(sources),
+			Config: settings, Listener: clip.Listener, Page: web.FS(), Recorded: true, World: worldmap.RecordedPlans(sources),
 			Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(),
 			Dial: func(ctx context.Context, address string) (net.Conn, error) {
 				if pipes[address] == nil {

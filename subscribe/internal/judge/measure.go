@@ -14,6 +14,9 @@ import (
 type Measure struct {
 	Name, Expression string
 	Robots           []string // patterns; default all
+	// Sample takes each value with its reading time in s; NaN if it is not a finite number.
+	// Calls for different robots may be concurrent. Default: nothing does.
+	Sample func(robot string, time, value float64)
 }
 
 // Statistics summarises the finite values of a measure over all selected robots.
@@ -57,25 +60,30 @@ func (r *Robot) measure(a *view.Arrival) {
 		if samples(p, a) && subscribe.MatchesAny(r.criteria.measures[i].Robots, r.name) {
 			r.env.Take(a)
 			r.env.History = r.session.History(measureKey, p.Text())
-			r.meters[i].sample(p, &r.env)
+			v := r.meters[i].sample(p, &r.env)
+			if take := r.criteria.measures[i].Sample; take != nil {
+				take(r.name, a.Time, v)
+			}
 		}
 	}
 }
 
-func (m *meter) sample(p *condition.Program, env *condition.Env) {
+// sample returns the value that it has counted, or NaN.
+func (m *meter) sample(p *condition.Program, env *condition.Env) float64 {
 	var err error
 	if m.text, err = p.AppendValue(m.text[:0], &m.machine, env); err != nil {
 		m.fail(err.Error())
-		return
+		return math.NaN()
 	}
 	v, ok := Number(m.text)
 	if !ok {
-		return
+		return math.NaN()
 	}
 	if m.count++; m.count == 1 {
 		m.min, m.max = v, v
 	}
 	m.min, m.sum, m.max, m.last = min(m.min, v), m.sum+v, max(m.max, v), v
+	return v
 }
 
 // Number returns a JSON value as a finite number, if it is one. True is 1 and false is 0.

@@ -39,7 +39,7 @@ export class Address {
     if (Number.isFinite(until)) timeline.look(until);
     const at = Number(said.get("at") ?? NaN);
     if (Number.isFinite(at)) replay.begin(at);
-    if (said.get("plot")) plot.show(said.get("plot"), said.get("plot-robots") ?? "");
+    if (said.get("plot")) plot.restore(said.getAll("plot").slice(0, mostConditions), said.get("plot-robots") ?? "");
     for (const text of said.getAll("condition").slice(0, mostConditions)) watches.want(spec(text));
   }
 
@@ -54,9 +54,9 @@ export class Address {
       said.set("map", [view.x.toFixed(2), view.y.toFixed(2), view.scale.toPrecision(4)].join());
     }
     if (!timeline.window.following) said.set("until", new Date(timeline.window.to).toISOString());
-    if (replay.view && !replay.view.playing) said.set("at", replay.view.at.toFixed(1));
-    if (plot.query) said.set("plot", plot.query.source);
-    if (plot.query?.robots) said.set("plot-robots", plot.query.robots);
+    if (replay.view && !replay.view.playing) said.set("at", replay.view.at.toFixed(3).replace(/0{1,2}$/, ""));
+    for (const source of plot.sources) said.append("plot", source);
+    if (plot.sources.length && plot.patterns) said.set("plot-robots", plot.patterns);
     for (const { spec: s } of watches.all.slice(0, mostConditions)) said.append("condition", words(s));
     this.#written = said.size ? `#${said}` : "";
     if (location.hash !== this.#written) history.replaceState(null, "", this.#written || location.pathname + location.search);

@@ -22,9 +22,11 @@ import { Draft } from "./draft.js";
 import { Drive } from "./drive.js";
 import { Fleet } from "./fleet.js";
 import { Ghost } from "./ghost.js";
+import { Goals } from "./goals.js";
 import { Address } from "./address.js";
 import { Keys } from "./keys.js";
 import { Past } from "./past.js";
+import { Paths } from "./paths.js";
 import { Plot } from "./plot.js";
 import { RobotPanel } from "./panel.js";
 import { Sensors } from "./sensors.js";
@@ -73,11 +75,13 @@ async function start() {
   const showPast = (entry) => ghost.show(entry);
   const timeline = new TimeLine({ past, theme, show: showPast });
   const replay = new Replay({ watches, theme, words });
-  const plot = new Plot({ client: () => newClient({ anonymous: true }), robots, watches, words, theme });
+  const paths = new Paths({ replay, robots, map, layers });
+  const plot = new Plot({ client: () => newClient({ anonymous: true }), robots, watches, words, theme, replay, paths });
   const address = new Address({ views, robots, watches, map, timeline, replay, plot });
-  new Keys({ views });
+  new Keys({ views, replay });
   new RobotPanel({ robots, sensors, views, theme, words, past, watch: watchRobot, show: showPast });
-  new Drive({ client, robots, words, refresh: () => list() });
+  const drive = new Drive({ client, robots, words, refresh: () => list() });
+  const goals = new Goals({ client, robots, map, words, zones, drive });
   new Rules({ robots, views, words });
   new Clips({ robots, views, words });
   new Simulation({ client, robots, map });
@@ -97,7 +101,7 @@ async function start() {
   });
   // No event reports a new driver or a rule's state. Large fleets have long lists, so they are polled less often.
   const pollDriver = () => {
-    if (!document.hidden && (views.current === "rules" || (views.current === "robot" && robots.selected !== null))) list();
+    if (!document.hidden && (goals.running || views.current === "rules" || (views.current === "robot" && robots.selected !== null))) list();
     setTimeout(pollDriver, Math.max(1000, 5 * robots.size));
   };
   pollDriver();
@@ -121,7 +125,7 @@ async function start() {
   watches.restore();
   address.take();
   words.load();
-  expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot });
+  expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot, paths, goals });
   viewer.connect();
   client.connect();
 }
@@ -164,7 +168,7 @@ async function watchNetwork(viewer, network, layers) {
 }
 
 /** window.callboard: what the page knows, to read, for tests and the curious. */
-function expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot }) {
+function expose({ client, viewer, robots, watches, notices, map, network, sensors, zones, timeline, ghost, replay, plot, paths, goals }) {
   const view = {
     get connection() { return client.status.name; },
     get viewing() { return viewer.status.name; },
@@ -188,6 +192,8 @@ function expose({ client, viewer, robots, watches, notices, map, network, sensor
     get pairs() { return map.pairs.names; },
     get timeline() { return timeline.window; },
     get plot() { return plot.view; },
+    get paths() { return paths.view; },
+    get goals() { return goals.view; },
     get replay() { return replay.view; },
     get past() { return ghost.entry && { robot: ghost.entry.robot, time: ghost.entry.time }; },
     get map() { return { ...map.view, frames: map.frames }; },

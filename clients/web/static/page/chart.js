@@ -2,15 +2,18 @@ import uPlot from "../lib/uplot/uPlot.esm.js";
 import { timeAxis } from "./timeaxis.js";
 
 /** @import { Trace } from "./trace.js" */
-/** @typedef {{lines: {trace: Trace, colour: number}[], thresholds: number[], unit: string}} Content */
+/** @typedef {{lines: {trace: Trace, colour: number}[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
 
 /** @param {number} v */
 const label = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");
 
-/** Draws traces on the shared time axis with uPlot, and pans, zooms and moves the cursor. */
+/** Draws traces on a time axis with uPlot, and pans, zooms and moves the cursor. */
 export class Chart {
   #element;
   #theme;
+  #axis;
+  #seek;
+  #unlisten;
   /** @type {any} a uPlot, whose module has no type declarations */
   #plot = null;
   #key = "";
@@ -19,37 +22,56 @@ export class Chart {
   /** @type {{at: number, value: number, colour: number}[]} samples without a neighbour to draw a line to */
   #dots = [];
 
-  /** @param {HTMLElement} element @param {Record<string, any>} theme */
-  constructor(element, theme) {
+  /**
+   * @param {HTMLElement} element
+   * @param {Record<string, any>} theme
+   * @param {import("./timeaxis.js").TimeAxis} axis
+   * @param {((at: number) => void) | null} seek takes the time of a click
+   */
+  constructor(element, theme, axis = timeAxis, seek = null) {
+    this.#axis = axis;
+    this.#seek = seek;
     this.#element = element;
     this.#theme = theme;
     let lastX = 0;
+    let dragged = false;
+    element.addEventListener("click", (e) => { if (!dragged) seek?.(this.#timeAt(e.clientX)); });
     element.addEventListener("pointerdown", (e) => {
       element.setPointerCapture(e.pointerId);
       lastX = e.clientX;
-      timeAxis.setCursor(this.#timeAt(e.clientX));
+      dragged = false;
+      this.#axis.setCursor(this.#timeAt(e.clientX));
     });
     element.addEventListener("pointermove", (e) => {
-      if (!element.hasPointerCapture(e.pointerId)) timeAxis.setCursor(this.#timeAt(e.clientX));
+      if (!element.hasPointerCapture(e.pointerId)) this.#axis.setCursor(this.#timeAt(e.clientX));
       else if (Math.abs(e.clientX - lastX) > 3) {
-        timeAxis.pan(this.#timeAt(lastX) - this.#timeAt(e.clientX));
+        dragged = true;
+        this.#axis.pan(this.#timeAt(lastX) - this.#timeAt(e.clientX));
         lastX = e.clientX;
       }
     });
-    element.addEventListener("pointerleave", (e) => { if (e.pointerType === "mouse") timeAxis.setCursor(null); });
-    element.addEventListener("blur", () => timeAxis.setCursor(null));
+    element.addEventListener("pointerleave", (e) => { if (e.pointerType === "mouse") this.#axis.setCursor(null); });
+    element.addEventListener("blur", () => this.#axis.setCursor(null));
     element.addEventListener("wheel", (e) => {
       e.preventDefault();
-      timeAxis.zoom(Math.exp(Math.max(-240, Math.min(240, e.deltaY)) * 0.003), this.#timeAt(e.clientX));
+      this.#axis.zoom(Math.exp(Math.max(-240, Math.min(240, e.deltaY)) * 0.003), this.#timeAt(e.clientX));
     }, { passive: false });
     element.addEventListener("keydown", (e) => this.#keydown(e));
-    timeAxis.on("cursor", () => { if (element.clientWidth && this.#plot?.status) this.#plot.redraw(false); });
+    this.#unlisten = axis.on("cursor", () => this.redraw());
+  }
+
+  /** Draws the cursor and the marks again. */
+  redraw() { if (this.#element.clientWidth && this.#plot?.status) this.#plot.redraw(false); }
+
+  destroy() {
+    this.#unlisten();
+    this.#plot?.destroy();
   }
 
   /** @param {Content} content */
   draw(content) {
     this.#content = content;
-    const { from, to } = timeAxis.range;
+    const { from, to } = this.#axis.range;
     const tables = content.lines.map(({ trace }) => trace.columns(from, to));
     this.#dots = tables.flatMap(([times, values], line) => values.flatMap((value, i) => (
       value !== null && (values[i - 1] ?? values[i + 1] ?? null) === null ? [{ at: times[i], value, colour: content.lines[line].colour }] : [])));
@@ -68,7 +90,7 @@ export class Chart {
     const theme = this.#theme;
     const font = `500 11px ${theme.font}`;
     const axis = { font, stroke: theme["ink-2"], grid: { stroke: theme["grid-strong"], width: 1 }, ticks: { show: false } };
-    const ticks = () => timeAxis.ticks((this.#element.clientWidth - 68) / 76);
+    const ticks = () => this.#axis.ticks((this.#element.clientWidth - 68) / 76);
     /** @param {unknown} _ @param {number | null} min @param {number | null} max */
     const range = (_, min, max) => {
       const all = [min, max, ...this.#content.thresholds].filter((v) => v !== null);
@@ -79,11 +101,11 @@ export class Chart {
     return {
       width: this.#element.clientWidth, height: this.#element.clientHeight, padding: [8, 8, 0, 0],
       legend: { show: false }, cursor: { show: false },
-      scales: { x: { time: false, range: () => [timeAxis.range.from, timeAxis.range.to] }, y: { range } },
+      scales: { x: { time: false, range: () => [this.#axis.range.from, this.#axis.range.to] }, y: { range } },
       axes: [
         { ...axis, size: 22, splits: () => ticks().map((t) => t.at), values: () => ticks().map((t) => (this.#fits(t.at) ? t.label : "")) },
         {
-          ...axis, label: this.#content.unit, labelFont: font, labelSize: 14, space: 24,
+          ...axis, label: this.#content.unit || " ", labelFont: font, labelSize: 14, space: this.#seek ? 14 : 24,
           values: (/** @type {unknown} */ _, /** @type {number[]} */ splits) => splits.map(label),
           size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
         },
@@ -95,7 +117,7 @@ export class Chart {
 
   /** Reports whether a tick's label ends before the right edge. @param {number} at */
   #fits(at) {
-    const { from, to } = timeAxis.range;
+    const { from, to } = this.#axis.range;
     return ((to - at) / (to - from)) * this.#element.clientWidth > 20;
   }
 
@@ -118,26 +140,32 @@ export class Chart {
       for (let x = left; x < left + width; x += 9 * px) c.fillRect(x, y, 5 * px, px);
       c.fillText(`${label(threshold)} ${this.#content.unit}`, left + 4 * px, y - px);
     }
-    if (timeAxis.cursor !== null) c.fillRect(Math.round(plot.valToPos(timeAxis.cursor, "x", true)), top, px, height);
+    if (this.#axis.cursor !== null) c.fillRect(Math.round(plot.valToPos(this.#axis.cursor, "x", true)), top, px, height);
+    for (const { at, colour } of this.#content.marks?.() ?? []) {
+      c.fillStyle = this.#theme[colour];
+      const wide = colour === "danger" ? 3 : 1;
+      c.fillRect(Math.round(plot.valToPos(at, "x", true) - ((wide - 1) * px) / 2), top, wide * px, height);
+    }
     c.restore();
   }
 
   /** @param {number} clientX @returns {number} */
-  #timeAt(clientX) { return this.#plot?.posToVal(clientX - this.#plot.over.getBoundingClientRect().left, "x") ?? timeAxis.now; }
+  #timeAt(clientX) { return this.#plot?.posToVal(clientX - this.#plot.over.getBoundingClientRect().left, "x") ?? this.#axis.now; }
 
   /** @param {KeyboardEvent} e */
   #keydown(e) {
-    const { from, to } = timeAxis.range;
+    const { from, to } = this.#axis.range;
     const action = {
-      ArrowLeft: () => timeAxis.pan((from - to) / 8),
-      ArrowRight: () => timeAxis.pan((to - from) / 8),
-      "+": () => timeAxis.zoom(0.7),
-      "=": () => timeAxis.zoom(0.7),
-      "-": () => timeAxis.zoom(1 / 0.7),
-      0: () => timeAxis.look(null),
+      ArrowLeft: () => this.#axis.pan((from - to) / 8),
+      ArrowRight: () => this.#axis.pan((to - from) / 8),
+      "+": () => this.#axis.zoom(0.7),
+      "=": () => this.#axis.zoom(0.7),
+      "-": () => this.#axis.zoom(1 / 0.7),
+      0: () => this.#axis.look(null),
       "[": () => this.#step(-1),
       "]": () => this.#step(1),
-      Escape: () => timeAxis.setCursor(null),
+      Enter: () => this.#axis.cursor !== null && this.#seek?.(this.#axis.cursor),
+      Escape: () => this.#axis.setCursor(null),
     }[e.key];
     if (!action || e.ctrlKey || e.metaKey || e.altKey) return;
     e.preventDefault();
@@ -146,13 +174,13 @@ export class Chart {
 
   /** Moves the cursor to the previous or next sample. @param {number} direction */
   #step(direction) {
-    const { from, to } = timeAxis.range;
-    const start = timeAxis.cursor ?? (direction < 0 ? to + 1 : from);
+    const { from, to } = this.#axis.range;
+    const start = this.#axis.cursor ?? (direction < 0 ? to + 1 : from);
     const times = this.#content.lines.flatMap(({ trace: { samples } }) => (
       (direction < 0 ? samples.findLast((s) => s.at < start) : samples.find((s) => s.at > start))?.at ?? []));
     if (!times.length) return;
     const at = direction < 0 ? Math.max(...times) : Math.min(...times);
-    if (at < from || at > to) timeAxis.pan(at - (from + to) / 2);
-    timeAxis.setCursor(at);
+    if (at < from || at > to) this.#axis.pan(at - (from + to) / 2);
+    this.#axis.setCursor(at);
   }
 }

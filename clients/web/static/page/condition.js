@@ -52,18 +52,17 @@ export const examples = [
 ];
 
 /**
- * Returns examples over time and across robots. Those about a zone use "dock", or else the first zone.
+ * Returns examples over time and across robots. Those about a zone use "dock", or else the first zone, and need one to exist.
  * @param {string[]} zones the broker's
  * @returns {{condition: string, title: string}[]}
  */
 export function fleetExamples(zones) {
-  const zone = JSON.stringify(zones.includes("dock") ? "dock" : zones[0] ?? "dock");
-  const note = zones.length ? "" : text.examples.needsZone;
+  const zone = JSON.stringify(zones.includes("dock") ? "dock" : zones[0]);
   return [
     { condition: "nearest.distance < 0.5", title: text.examples.close },
-    { condition: `inside(${zone}) && occupancy(${zone}) > 3`, title: text.examples.crowded + note },
+    zone && { condition: `inside(${zone}) && occupancy(${zone}) > 3`, title: text.examples.crowded },
     { condition: "moved(10) < 0.1", title: text.examples.still },
-    { condition: `elapsed(inside(${zone})) > 60`, title: text.examples.overdue + note },
+    zone && { condition: `elapsed(inside(${zone})) > 60`, title: text.examples.overdue },
     { condition: "age(laser) > 2", title: text.examples.silent },
-  ];
+  ].filter(Boolean);
 }

@@ -1,3 +1,4 @@
+import { Emitter } from "../emitter.js";
 import { byId, setText } from "./dom.js";
 import { clock } from "./format.js";
 import { Stick } from "./stick.js";
@@ -13,8 +14,8 @@ const moves = {
   right: { turn: -1, keys: ["ArrowRight", "d"] },
 };
 
-/** Velocity commands for the selected robot: sent while a button or key is held, zero when all are let go. */
-export class Drive {
+/** Velocity commands for the selected robot: sent while a button or key is held, zero when all are let go. Event: stopped (a robot). */
+export class Drive extends Emitter {
   #client;
   #robots;
   #panel = byId("drive");
@@ -29,6 +30,7 @@ export class Drive {
 
   /** @param {{client: object, robots: object, words: object, refresh: function}} parts refresh asks for the list of robots */
   constructor({ client, robots, words, refresh }) {
+    super();
     this.#words = words;
     this.#refresh = refresh;
     words.on("change", () => this.#showLimits());
@@ -78,6 +80,7 @@ export class Drive {
   #showLimits() {
     const rules = this.#robots.get(this.#robots.selected)?.rules ?? [];
     const limiting = rules.filter((rule) => rule.limiting || this.#reducedBy.includes(rule.name));
+    this.#panel.classList.toggle("recorded", this.#words.extras.includes("replay"));
     const strip = byId("drive-limit");
     strip.hidden = !rules.some((rule) => rule.limit);
     strip.classList.toggle("limiting", limiting.length > 0);
@@ -190,6 +193,7 @@ export class Drive {
       if (this.#client.status.name !== "attached") throw new Error(text.drive.detached); // what waits for one would come late
       const result = await this.#client.command({ robot, name, args, ttl: 1 });
       if (robot === this.#robots.selected) this.#reduced(result?.limited_by ?? []);
+      if (name === "stop") this.emit("stopped", robot);
       answer.classList.remove("bad");
       setText(answer, result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
     } catch (error) {

@@ -29,8 +29,11 @@ function constant(tokens) {
   return Number(literal?.replaceAll("_", "")) * (sign ? -1 : 1) * (angle ? Math.PI / 180 : 1);
 }
 
-/** @param {string} source @returns {Comparison[]} the comparisons with a constant, outermost first */
-export function comparisons(source) {
+/** @param {string} source @param {Token[]} tokens */
+const slice = (source, tokens) => source.slice(tokens[0].from, tokens[tokens.length - 1].from + tokens[tokens.length - 1].text.length);
+
+/** @param {string} source @returns {Token[][][]} the two sides of each comparison, outermost first */
+function operands(source) {
   const tokens = tokenize(source);
   /** @param {number} at @param {number} step */
   const operand = (at, step) => {
@@ -42,12 +45,15 @@ export function comparisons(source) {
     return unwrap(step < 0 ? tokens.slice(end + 1, at) : tokens.slice(at + 1, end));
   };
   const operators = [...tokens.keys()].filter((i) => comparing.test(tokens[i].text)).sort((a, b) => tokens[a].depth - tokens[b].depth);
-  return operators.flatMap((at) => {
-    const sides = [operand(at, -1), operand(at, 1)];
+  return operators.map((at) => [operand(at, -1), operand(at, 1)]);
+}
+
+/** @param {string} source @returns {Comparison[]} the comparisons with a constant, outermost first */
+export function comparisons(source) {
+  return operands(source).flatMap((sides) => {
     const [value, limit] = Number.isFinite(constant(sides[0])) ? sides.reverse() : sides;
-    const last = value.at(-1);
-    if (!last || !Number.isFinite(constant(limit))) return [];
-    return [{ expression: source.slice(value[0].from, last.from + last.text.length), threshold: constant(limit) }];
+    if (!value.length || !Number.isFinite(constant(limit))) return [];
+    return [{ expression: slice(source, value), threshold: constant(limit) }];
   });
 }
 
@@ -95,4 +101,20 @@ export function unitOf(expression, fieldUnit) {
     return likeAllArguments.test(name) ? common(args) : functionUnits.get(name) ?? "";
   };
   return unit(tokenize(expression));
+}
+
+/** Reports whether an expression is a comparison, or joins conditions. @param {string} source */
+export function isCondition(source) {
+  const outer = tokenize(source).filter((t) => t.depth === 0).map((t) => t.text);
+  return !outer.includes("?") && outer.some((t) => comparing.test(t) || /^(?:&&|\|\||and|or)$/.test(t));
+}
+
+/** @param {string} source @returns {string[]} the compared values, without constants, strings and the elements of lists */
+export function compared(source) {
+  const values = operands(source)
+    .filter((sides) => !sides.some((side) => side.length === 1 && /^["']/.test(side[0].text)))
+    .flat()
+    .filter((side) => side.length && Number.isNaN(constant(side)) && !/^(?:true|false|nil)$/.test(compact(side)))
+    .filter((side) => !side.some((t) => t.text === "#") || /^(?:count|sum|len|max|min|mean)$/.test(side[0].text));
+  return [...new Set(values.map((side) => slice(source, side)))];
 }

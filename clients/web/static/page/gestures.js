@@ -29,7 +29,7 @@ export class Gestures {
     if (e.pointerType === "mouse" && e.button !== 0) return;
     this.#canvas.setPointerCapture(e.pointerId);
     this.#pointers.set(e.pointerId, { x: e.offsetX, y: e.offsetY });
-    if (this.#pointers.size === 1) this.#dragged = 0;
+    this.#dragged = this.#pointers.size === 1 ? 0 : slack; // two fingers are never a click
     if (this.#carries) this.#target.drop(false); // a second finger
     this.#carries = this.#pointers.size === 1 && this.#target.grab(e.offsetX, e.offsetY);
   }
@@ -89,6 +89,7 @@ export class Gestures {
       0: () => this.#target.fit(),
       f: () => this.#target.follow(),
     };
+    if (e.repeat && e.key === "Enter") return e.preventDefault(); // it is still held from the button that focused the map
     if (this.#target.key(e.key.length === 1 ? e.key.toLowerCase() : e.key)) return e.preventDefault();
     const action = actions[e.key] ?? actions[e.key.toLowerCase()];
     if (!action) return;

@@ -2,7 +2,7 @@ import { byId } from "./dom.js";
 
 /** Keys that work wherever nobody types: to the search, to the condition, to the tabs, and help on all keys. */
 export class Keys {
-  constructor({ views }) {
+  constructor({ views, replay }) {
     const dialog = byId("keys");
     const actions = {
       "/": () => byId("robots-filter").focus(),
@@ -18,6 +18,7 @@ export class Keys {
     };
     document.addEventListener("keydown", (e) => {
       if (e.ctrlKey || e.metaKey || e.altKey || e.defaultPrevented || dialog.open) return;
+      if (e.key === " " && !e.target.matches("input:not([type=range]), textarea, select, button, summary, [contenteditable]") && (e.repeat ? replay.view : replay.toggle())) e.preventDefault();
       if (e.target.matches("input, textarea, select, [contenteditable]")) return;
       const action = actions[e.key];
       if (!action) return;

@@ -12,6 +12,8 @@ import { paintCoverage, paintNetwork } from "./coverage.js";
 import { Pairs } from "./pairs.js";
 import { paintZones } from "./zones.js";
 
+/** @typedef {{c: CanvasRenderingContext2D, camera: Camera, theme: any, ratio: number, world: string | null}} Frame */
+
 const few = 60; // robots in view that are painted one by one, with trails and names
 
 /**
@@ -43,6 +45,11 @@ export class WorldMap extends Emitter {
   #inView = []; // see #seen
   frames = 0;
   pairs = new Pairs();
+  /** @type {((frame: Frame) => void)[]} painted below the robots */
+  overlays = [];
+  trails = true; // false once an overlay draws whole paths
+  /** @type {import("./goals.js").Goals | null} takes clicks on the floor while it is active */
+  tool = null;
 
   constructor({ robots, theme, layers, plans, network, zones }) {
     super();
@@ -128,6 +135,7 @@ export class WorldMap extends Emitter {
 
   pick(x, y) {
     if (this.#zones.drawing) return this.#zones.corner(...this.#camera.toWorld(x, y), this.#camera.scale);
+    if (this.tool?.active && !this.#at(x, y)) return this.tool.place(...this.#camera.toWorld(x, y));
     this.#robots.pick(this.#at(x, y)?.name ?? null);
   }
 
@@ -152,7 +160,7 @@ export class WorldMap extends Emitter {
   }
 
   double(x, y) {
-    if (this.#zones.drawing || this.#zones.drawn) return; // its clicks were corners
+    if (this.#zones.drawing || this.#zones.drawn || this.tool?.active) return; // its clicks were corners or a goal
     if (this.#at(x, y)) this.#follow(true);
     else this.zoom(1.6, x, y);
   }
@@ -160,6 +168,7 @@ export class WorldMap extends Emitter {
   /** A key while the map has the focus. Returns whether it means something here. */
   key(key) {
     const zones = this.#zones;
+    if (this.tool?.key(key, this.#camera.x, this.#camera.y)) return true;
     if (key === "z") zones.toggle();
     else if (key === "p" && this.#movable) this.emit("put", { robot: this.#movable, x: this.#camera.x, y: this.#camera.y });
     else if (!zones.drawing) return false;
@@ -302,6 +311,7 @@ export class WorldMap extends Emitter {
     c.setTransform(1, 0, 0, 1, 0, 0);
     c.drawImage(this.#under, 0, 0);
     this.#paintZones();
+    for (const overlay of this.overlays) overlay({ c, camera: this.#camera, theme: this.#theme, ratio: this.#ratio, world: this.#world });
     const networked = this.#paintNetwork(robots, now);
     const shown = this.#seen(robots, now);
     const moving = shown.some(({ robot }) => robot.moving(now));
@@ -367,7 +377,7 @@ export class WorldMap extends Emitter {
     const crowded = shown.length > few;
     const selected = shown.find(({ robot }) => robot.name === this.#robots.selected);
     const single = crowded ? (selected ? [selected] : []) : shown;
-    if (this.#layers.shows("trails")) for (const { robot } of single) paint.paintTrail(c, camera, theme, ratio, robot);
+    if (this.trails && this.#layers.shows("trails")) for (const { robot } of single) paint.paintTrail(c, camera, theme, ratio, robot);
     const senses = { sonar: this.#layers.shows("sonar"), scans: this.#layers.shows("scans") };
     shown.forEach(({ robot }) => { if (robot.sonars.size || robot.scans.size) this.#paintSenses(robot, senses, now); });
     this.#paintGhost();

@@ -4,8 +4,10 @@ import { offsetOf, wordEnd } from "./condition.js";
 import { downloadCSV } from "./csv.js";
 import { byId, h, setText, throttled } from "./dom.js";
 import { comparisons, thresholds, unitOf } from "./expression.js";
+import { exactly } from "./feed.js";
 import { value as formatValue } from "./format.js";
 import { byName, message, PlotFeed } from "./plotfeed.js";
+import { RecordedPlots } from "./recordedplots.js";
 import { text } from "./text.js";
 import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
@@ -13,11 +15,11 @@ import { Trace } from "./trace.js";
 
 /** @import { Client, Notification } from "../callboard.js" */
 /** @typedef {{robot: string, devices: Map<string, number>, colour: number, trace: Trace}} Line devices maps an interface to its index */
-/** @typedef {{client: () => Client, robots: any, watches: any, words: any, theme: any}} Parts */
+/** @typedef {{client: () => Client, robots: any, watches: any, words: any, theme: any, replay: any, paths: any}} Parts */
 
 const maxLines = 16;
 
-/** The plot panel: its form, lines, legend and export. Event: change (of `query`). */
+/** The plot panel: its form, lines, legend and export. In a recording, RecordedPlots draws instead. Event: change (of `sources`). */
 export class Plot extends Emitter {
   /** @type {{source: string, robots: string} | null} the form's values for the current plot */
   query = null;
@@ -33,6 +35,12 @@ export class Plot extends Emitter {
   /** @type {Line[]} */
   #lines = [];
   #incomplete = false;
+  /** @type {Promise<RecordedPlots> | null} */
+  #recording = null;
+  /** @type {RecordedPlots | null} once it is loaded */
+  #recorded = null;
+  /** @type {string[]} from the address, until it is known whether this is a recording */
+  #restored = [];
   #draw = throttled(150, () => this.#paint());
 
   /** @param {Parts} parts */
@@ -43,7 +51,8 @@ export class Plot extends Emitter {
     byId("plot-open").addEventListener("click", () => (byId("plot").hidden ? this.#open() : this.#close()));
     byId("plot-close").addEventListener("click", () => this.#close());
     byId("plot-now").addEventListener("click", () => timeAxis.look(null));
-    byId("plot-export").addEventListener("click", () => this.#export());
+    byId("plot-export").addEventListener("click", () => (this.#recorded ? this.#recorded.export() : this.#export()));
+    parts.replay.on("ready", () => this.#enterRecording());
     byId("plot-form").addEventListener("submit", (e) => {
       e.preventDefault();
       this.show(this.#source.value, this.#robots.value);
@@ -60,7 +69,49 @@ export class Plot extends Emitter {
 
   /** The state, for tests. */
   get view() {
+    if (this.#recorded) return this.#recorded.view;
     return this.#feed && { ...this.#content(), lines: this.#lines.map((l) => ({ name: this.#name(l), samples: l.trace.samples })) };
+  }
+
+  /** The plotted expressions, for the address. @returns {string[]} */
+  get sources() { return this.#recorded?.sources ?? (this.query ? [this.query.source] : []); }
+
+  /** The patterns of the plotted robots. */
+  get patterns() { return this.#recorded?.patterns ?? this.query?.robots ?? ""; }
+
+  /** Plots the expressions of an address. A live plot shows only the first. @param {string[]} sources @param {string} robots */
+  async restore(sources, robots) {
+    this.#restored = sources;
+    this.#recorded?.clear();
+    for (const source of this.#recording ? sources : sources.slice(0, 1)) await this.show(source, robots);
+  }
+
+  /** Replaces the live plot, and starts with the address's expressions or the broken rule's. */
+  async #enterRecording() {
+    const { replay } = this.#parts;
+    const restored = this.#restored;
+    this.#pending?.close();
+    this.#use(null, null);
+    this.#source.required = false;
+    this.#recording = this.#library().then((Chart) => new RecordedPlots({ ...this.#parts, Chart, unit: (e) => this.#unit(e), conditions: () => this.#conditions() }));
+    this.#recorded = await this.#recording;
+    this.#recorded.on("change", () => this.emit("change"));
+    const { failure } = replay.view;
+    if (restored.length) return this.restore(restored, this.#robots.value);
+    if (!failure?.when) return;
+    this.#reveal(true);
+    this.#robots.value = exactly(failure.robot).replace(/[\s,]/g, "?");
+    this.#recorded.explain(failure, this.#robots.value);
+  }
+
+  /** @param {string} source @param {string} robots */
+  async #addRecorded(source, robots) {
+    try {
+      await (await this.#recording)?.add(source, robots);
+      if (this.#source.value === source) this.#source.value = "";
+    } catch (error) {
+      this.#reject(/** @type {Error} */ (error));
+    }
   }
 
   /** Plots an expression. After an error, the previous plot continues. @param {string} source @param {string} robots patterns */
@@ -69,6 +120,7 @@ export class Plot extends Emitter {
     this.#source.value = source;
     this.#robots.value = robots;
     this.#report("");
+    if (this.#recording) return this.#addRecorded(source, robots);
     this.#pending?.close();
     const feed = this.#pending = new PlotFeed(this.#parts.client(), () => this.#parts.robots.selected);
     feed.on("problem", (/** @type {string} */ problem) => this.#report(problem));
@@ -82,11 +134,16 @@ export class Plot extends Emitter {
     }
   }
 
-  async #load() {
+  /** Loads the chart module and its style sheet. */
+  async #library() {
     const { Chart } = await import("./chart.js");
-    if (this.#chart) return;
-    document.head.append(h("link", { rel: "stylesheet", href: new URL("../lib/uplot/uPlot.min.css", import.meta.url) }));
-    this.#chart = new Chart(byId("plot-chart"), this.#parts.theme);
+    if (!document.getElementById("uplot")) document.head.append(h("link", { id: "uplot", rel: "stylesheet", href: new URL("../lib/uplot/uPlot.min.css", import.meta.url) }));
+    return Chart;
+  }
+
+  async #load() {
+    const Chart = await this.#library();
+    this.#chart ??= new Chart(byId("plot-chart"), this.#parts.theme);
   }
 
   /** @param {PlotFeed | null} feed @param {Plot["query"]} query */
@@ -108,12 +165,14 @@ export class Plot extends Emitter {
   /** Opens with the previous expression, or the newest condition that has a threshold. */
   #open() {
     this.#reveal(true);
-    const source = this.#source.value || this.#conditions().findLast((c) => !c.includes("\n") && comparisons(c).length);
+    const source = this.#source.value || this.#parts.replay.view?.failure?.when || this.#conditions().findLast((c) => !c.includes("\n") && comparisons(c).length);
     if (source) this.show(source, this.#robots.value);
     this.#source.focus();
   }
 
   #close() {
+    this.#restored = [];
+    this.#recorded?.clear();
     this.#pending?.close();
     this.#use(null, null);
     this.#reveal(false);
@@ -170,16 +229,20 @@ export class Plot extends Emitter {
   /** @returns {string[]} */
   #conditions() { return this.#parts.watches.all.map((/** @type {{spec: {condition: string}}} */ w) => w.spec.condition); }
 
-  #content() {
+  /** @param {string} expression @returns {string} */
+  #unit(expression) {
     /** @typedef {{name: string, unit?: string}} Field */
     /** @type {{variables: Field[], kinds: {name: string, fields: Field[]}[]}} */
     const { variables, kinds } = this.#parts.words;
-    const expression = this.#feed?.expression ?? "";
-    const unit = unitOf(expression, (name) => {
+    return unitOf(expression, (name) => {
       const [kind, field] = name.split(".");
       return (field ? kinds.find((k) => k.name === kind)?.fields : variables)?.find((f) => f.name === (field ?? kind))?.unit ?? "";
     });
-    return { expression, unit, lines: this.#lines, thresholds: thresholds(expression, [this.query?.source ?? "", ...this.#conditions()]) };
+  }
+
+  #content() {
+    const expression = this.#feed?.expression ?? "";
+    return { expression, unit: this.#unit(expression), lines: this.#lines, thresholds: thresholds(expression, [this.query?.source ?? "", ...this.#conditions()]) };
   }
 
   #paint() {

@@ -12,7 +12,8 @@ const mostRows = 8;
 /**
  * The recorded run that the broker replays, if it does: play, pause, a slider to
  * seek with, the speed; and below the slider what the user's conditions found in
- * the whole run. Event: change.
+ * the whole run. Events: change, state (after each answer), ready (once, if the
+ * viewer can plot the recording).
  */
 export class Replay extends Emitter {
   #watches;
@@ -34,7 +35,7 @@ export class Replay extends Emitter {
     words.on("change", () => this.#look());
     watches.on("list", () => this.#search());
     theme.on("change", () => this.#paint());
-    byId("replay-play").addEventListener("click", () => this.#change({ playing: !this.#state?.playing }));
+    byId("replay-play").addEventListener("click", () => this.toggle());
     this.#slider.addEventListener("input", () => { this.#held = true; this.#tell(Number(this.#slider.value)); this.#seek(); });
     this.#slider.addEventListener("change", () => { this.#held = false; });
     byId("replay-speed").append(...speeds.map((s) => h("option", { value: String(s) }, text.replay.speed(s))));
@@ -53,14 +54,27 @@ export class Replay extends Emitter {
     if (this.#state) this.#arrive();
   }
 
+  /** The playback position as a reading time, in s. */
+  get time() { return (this.#state.start ?? 0) + this.#state.at; }
+
+  /** Goes to a reading time. @param {number} time in s @param {boolean} [playing] default: as before */
+  seek(time, playing) { this.#change({ at: Math.max(0, time - this.#state.start), playing }); }
+
+  /** Plays or pauses. @returns {boolean} whether there is a recording */
+  toggle() {
+    if (this.#state) this.#change({ playing: !this.#state.playing });
+    return this.#state !== null;
+  }
+
   #arrive() {
     const at = this.#wanted;
     this.#wanted = null;
     if (at !== null) this.#change({ at, playing: false });
   }
 
-  async #ask(path, body) {
-    const answer = await api(path, body && { method: "POST", body: JSON.stringify(body) });
+  /** @param {string} path below /api @param {object} [body] @param {AbortSignal} [signal] */
+  async ask(path, body, signal) {
+    const answer = await api(path, body && { method: "POST", body: JSON.stringify(body), signal });
     const result = await answer.json();
     if (!answer.ok) throw new Error(result.message ?? answer.statusText);
     return result;
@@ -69,7 +83,7 @@ export class Replay extends Emitter {
   async #look() {
     if (!this.#words.extras.includes("replay")) return;
     try {
-      this.#take(await this.#ask("replay"));
+      this.#take(await this.ask("replay"));
     } catch {
       // the broker is gone; the masthead says so
     }
@@ -77,7 +91,7 @@ export class Replay extends Emitter {
 
   async #change(what) {
     try {
-      this.#take(await this.#ask("replay", what));
+      this.#take(await this.ask("replay", what));
       setText(byId("replay-problem"), "");
     } catch (error) {
       setText(byId("replay-problem"), error.message);
@@ -101,11 +115,14 @@ export class Replay extends Emitter {
       play.querySelector("use").setAttribute("href", state.playing ? "#i-pause" : "#i-play");
     }
     if (document.activeElement !== byId("replay-speed")) byId("replay-speed").value = String(state.speed);
-    setText(byId("replay-files"), state.files.map((f) => f.split(/[\\/]/).at(-1)).join(", "));
+    const files = state.files.map((f) => f.split(/[\\/]/).at(-1)).join(", ");
+    setText(byId("replay-files"), state.searched < 1 ? `${files} · ${text.recorded.reading(state.searched)}` : files);
     if (first) {
       this.#search();
       this.#arrive();
+      if (timeAxis.seekable && state.searched !== undefined) this.emit("ready");
     }
+    this.emit("state");
     if (before?.at !== state.at || before?.playing !== state.playing) this.emit("change");
     this.#paint();
   }
@@ -135,7 +152,7 @@ export class Replay extends Emitter {
   async #searchFor(watch, key, asked) {
     let found;
     try {
-      const { marks, notifications, more } = await this.#ask("replay/found", asked);
+      const { marks, notifications, more } = await this.ask("replay/found", asked);
       found = { key, marks, notifications, more };
     } catch (error) {
       found = { key, marks: [], notifications: 0, error: error.message };

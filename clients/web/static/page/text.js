@@ -17,6 +17,35 @@ export const text = {
       incomplete && "some values were dropped",
     ].filter(Boolean).join(" · "),
   },
+  recorded: {
+    failure: ({ clip, rule, robot, times, message, notes }) => [
+      clip ? `Rule ${rule} became true for ${robot} at ${fixed(times[0], 3)} s${times.length > 1 ? ` (first of ${times.length} events)` : ""}` : `Run failed: ${message}`,
+      ...notes ?? [],
+    ].join(" · "),
+    seek: (time) => `Go to ${time}`,
+    reading: (share) => `Reading the recording…${share < 1 ? ` ${Math.floor(100 * share)} %` : ""}`,
+    noPaths: (why) => `Cannot draw the paths: ${why}`,
+    remove: (expression) => `Remove the plot of ${expression}`,
+    tooMany: (most) => `At most ${most} expressions can be plotted. Remove one first.`,
+    missing: (lines) => [...new Set(lines.map((l) => l.missing))].map((why) => `No values for ${lines.filter((l) => l.missing === why).map((l) => l.robot).join(", ")}: ${why}`).join(" · "),
+    status: ({ time, shown, matching, reduced, warnings, patterns }) => (matching === 0 ? `No robot of the recording matches ${patterns}` : [
+      `Values at ${time}`,
+      "click to seek, scroll to zoom",
+      shown < matching && `${shown} of ${count(matching)} robots; select or name others`,
+      reduced && "reduced to extremes; zoom in for all values",
+      ...warnings ?? [],
+    ].filter(Boolean).join(" · ")),
+  },
+  goal: {
+    armed: (robot) => `Click the map to send ${robot} there, or press Enter for the crosshair. Escape cancels.`,
+    otherWorld: (robot) => `${robot} is in another world.`,
+    sending: "Sending the goal…",
+    running: (robot, x, y) => `${robot} is driving to ${fixed(x, 2)}, ${fixed(y, 2)} m.`,
+    refused: (why) => `Goal refused: ${why}`,
+    ended: (distance, rules) => `The goal ended with the robot ${fixed(distance, 1)} m from it.${rules.length ? ` Limited by ${rules.join(", ")}.` : ""}`,
+    stopped: "Stopped.",
+    notStopped: (why) => `Cannot stop the robot: ${why}`,
+  },
   link: {
     closed: "Not connected",
     connecting: "Connecting…",
@@ -107,7 +136,6 @@ export const text = {
   examples: {
     near: "obstacle nearby", fast: "approaching an obstacle fast", ahead: "obstacle straight ahead", stuck: "robot stalled", sonar: "obstacle detected by sonar",
     close: "two robots are too close", crowded: "a zone is crowded", still: "a robot is stuck", overdue: "a robot left the zone and is not back", silent: "a laser is silent",
-    needsZone: " (needs a zone in the broker's configuration)",
   },
   options: {
     interval: "Min. interval",

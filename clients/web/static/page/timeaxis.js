@@ -109,7 +109,7 @@ export class TimeAxis extends Emitter {
   /** Round times in the visible range. @param {number} most @returns {{at: number, label: string}[]} */
   ticks(most) {
     const { from, to } = this.range;
-    const step = steps.find((s) => this.#span / s <= most) ?? maxSpan / 2;
+    const step = steps.find((s) => (to - from) / s <= most) ?? maxSpan / 2;
     const zero = to - this.seconds(to) * 1000;
     const ticks = [];
     for (let at = zero + Math.ceil((from - zero) / step) * step; at <= to; at += step) {
@@ -122,3 +122,39 @@ export class TimeAxis extends Emitter {
 }
 
 export const timeAxis = new TimeAxis();
+
+/** An axis that shows a whole recording, or the part that is zoomed in on. `range.following` means the whole. */
+export class RecordingAxis extends TimeAxis {
+  #whole;
+  #range;
+
+  /** @param {{start: number, length: number}} state in s */
+  constructor({ start, length }) {
+    super();
+    this.replaying({ start, length, at: length, playing: false });
+    this.#range = this.#whole = { from: start * 1000, to: start * 1000 + Math.max(minSpan, length * 1000), following: true };
+  }
+
+  get range() { return this.#range; }
+
+  /** Shows the whole recording. */
+  look() { this.#show(0, Infinity); }
+
+  /** @param {number} ms */
+  pan(ms) { this.#show(this.#range.from + ms, this.#range.to - this.#range.from); }
+
+  /** @param {number} factor @param {number} about stays in place */
+  zoom(factor, about = this.cursor ?? (this.#range.from + this.#range.to) / 2) {
+    const { from, to } = this.#range;
+    const span = Math.max(minSpan, (to - from) * factor);
+    this.#show(about - ((about - from) * span) / (to - from), span);
+  }
+
+  /** @param {number} start @param {number} span */
+  #show(start, span) {
+    const [whole, before] = [this.#whole, this.#range];
+    const from = Math.max(whole.from, Math.min(start, whole.to - span));
+    this.#range = span >= whole.to - whole.from ? whole : { from, to: from + span, following: false };
+    if (this.#range !== before) this.emit("range", this.#range);
+  }
+}

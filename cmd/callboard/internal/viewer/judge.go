@@ -37,5 +37,37 @@ func (v *Viewer) search(ctx context.Context, c search.Config) (*search.Result, e
 	if err != nil {
 		return nil, err
 	}
+	v.running.Store(s, nil)
+	defer v.running.Delete(s)
 	return s.Run(ctx)
+}
+
+// searched returns the progress of the slowest search, from 0 to 1.
+func (v *Viewer) searched() float64 {
+	least := 1.0
+	for s := range v.running.Range {
+		if read, all := s.(*search.Search).Consumed(); all > 0 {
+			least = min(least, float64(read)/float64(all))
+		}
+	}
+	return least
+}
+
+// measuring returns a query for measures under the scenario's settings.
+func (v *Viewer) measuring(measures ...query.Measure) (*query.Query, error) {
+	m := v.scenario.Matching()
+	return query.New(query.Config{
+		Measures: measures, Bare: true, Annotate: v.scenario.Annotate,
+		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
+	})
+}
+
+// wait takes the turn. The caller must call done unless there is an error.
+func (v *Viewer) wait(ctx context.Context) (done func(), err error) {
+	select {
+	case v.turn <- struct{}{}:
+		return func() { <-v.turn }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"math"
 	"strconv"
+	"sync"
 	"time"
 
 	"callboard/bridge"
@@ -22,8 +23,14 @@ const maxMarks = 20_000
 
 // Viewer is a replay as its broker's page controls it: /api/replay says how it goes,
 // and takes what is to change; /api/replay/found says what a condition found in the
-// whole run.
+// whole run, and /api/replay/plots and /api/replay/paths give its values.
 type Viewer struct {
+	// Failure is shown by the web UI. Set it before the viewer is served; nil: none.
+	Failure *Failure
+
+	turn     chan struct{} // held while plots or paths are computed, which bounds their memory
+	running  sync.Map      // the keys are the searches in progress
+	traced   []robotPath   // nil until computed; guarded by turn
 	replay   *replay.Replay
 	sources  []replay.Source
 	scenario *scenario.Scenario
@@ -31,7 +38,7 @@ type Viewer struct {
 
 // New returns the viewer of a replay of sources.
 func New(r *replay.Replay, sources []replay.Source, s *scenario.Scenario) *Viewer {
-	return &Viewer{replay: r, sources: sources, scenario: s}
+	return &Viewer{replay: r, sources: sources, scenario: s, turn: make(chan struct{}, 1)}
 }
 
 // state is how a replay goes. Times are in s, since the beginning of the run.
@@ -43,11 +50,14 @@ type state struct {
 	Speed   float64  `json:"speed"` // multiple of the recording's; 0: as fast as possible
 	Playing bool     `json:"playing"`
 	Ended   bool     `json:"ended"`
+
+	Searched float64  `json:"searched"` // share of the files that the slowest search has read; 1 without one
+	Failure  *Failure `json:"failure"`
 }
 
 // Actions are what a page may ask for.
 func (v *Viewer) Actions() map[string]bridge.Action {
-	return map[string]bridge.Action{"replay": v.control, "replay/found": v.found}
+	return map[string]bridge.Action{"replay": v.control, "replay/found": v.found, "replay/plots": v.plots, "replay/paths": v.paths}
 }
 
 // start returns the lowest timestamp of the run.
@@ -67,7 +77,7 @@ func (v *Viewer) start() float64 {
 // State returns the object at /api/replay.
 func (v *Viewer) State() any {
 	p := v.replay.Progress()
-	s := &state{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended}
+	s := &state{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended, Searched: v.searched(), Failure: v.Failure}
 	for _, source := range v.sources {
 		s.Files = append(s.Files, source.File.Name())
 	}

@@ -1,0 +1,197 @@
+import { Emitter } from "../emitter.js";
+import { downloadCSV } from "./csv.js";
+import { byId, h, icon, setText } from "./dom.js";
+import { compared, isCondition, thresholds } from "./expression.js";
+import { value as formatValue } from "./format.js";
+import { text } from "./text.js";
+import { RecordingAxis } from "./timeaxis.js";
+import { Trace } from "./trace.js";
+
+/** @typedef {{robot: string, colour: number, trace: Trace, reduced: boolean, missing?: string}} Line */
+/** @typedef {{expression: string, source: string, lines: Line[], element: HTMLElement, legend: HTMLElement, problem: HTMLElement, chart: import("./chart.js").Chart}} Row */
+/** @typedef {{replay: any, paths: any, robots: any, theme: any, Chart: any, unit: (expression: string) => string, conditions: () => string[]}} Parts */
+
+const maxRows = 8;
+const settle = 250; // ms after a pan or zoom until the visible range is fetched
+
+/** Plots over a whole recording, one row per expression. The viewer computes the values. Event: change (of `sources`). */
+export class RecordedPlots extends Emitter {
+  /** @type {Row[]} */
+  #rows = [];
+  patterns = "";
+  #parts;
+  #axis;
+  /** @type {AbortController | null} set while values are being fetched */
+  #loading = null;
+  #timer = 0;
+  #answer = { matching: 0, warnings: /** @type {string[] | null} */ (null) };
+  #error = "";
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    super();
+    this.#parts = parts;
+    this.#axis = new RecordingAxis(parts.replay.view);
+    this.#axis.on("cursor", () => this.#legends());
+    this.#axis.on("range", () => {
+      this.#paint();
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.#load(), settle);
+    });
+    parts.replay.on("change", () => { for (const row of this.#rows) row.chart.redraw(); });
+    parts.replay.on("state", () => this.#legends());
+    parts.theme.on("change", () => this.#paint());
+    parts.paths.on("change", () => this.#paint());
+    parts.robots.on("select", () => { if (this.#answer.matching > this.#plotted.length) this.#load(); });
+    byId("plot-all").addEventListener("click", () => this.#axis.look(null));
+    new ResizeObserver(() => this.#paint()).observe(byId("plot-rows"));
+  }
+
+  /** The plotted expressions, with their thresholds where they were entered as a comparison. */
+  get sources() { return this.#rows.map((r) => (isCondition(r.source) && compared(r.source).length === 1 && r.source !== r.expression ? r.source : `(${r.expression})`)); }
+
+  /** The state, for tests. */
+  get view() {
+    return { ...this.#axis.range, loading: this.#loading !== null, rows: this.#rows.map((r) => ({ ...this.#content(r), marks: null, lines: r.lines.map((l) => ({ name: l.robot, samples: l.trace.samples })) })) };
+  }
+
+  get #plotted() { return this.#rows.find((r) => r.lines.length)?.lines.map((l) => l.robot) ?? []; }
+
+  /**
+   * Adds what a user has entered. A condition adds the values that it compares.
+   * @param {string} source may be empty, to change only the robots
+   * @param {string} patterns
+   * @throws {Error} with the position in source, if it has one
+   */
+  async add(source, patterns) {
+    if (source.trim()) {
+      const { plots: [{ problem }] } = await this.#parts.replay.ask("replay/plots", { expressions: [source], check: true });
+      if (problem) throw Object.assign(new Error(problem.message), { position: problem.position });
+      const values = isCondition(source) ? compared(source) : [];
+      const added = values.length ? values : [source.trim().replace(/^\(([^]*)\)$/, (all, inner) => (balanced(inner) ? inner : all))];
+      if (new Set([...this.#rows.map((r) => r.expression), ...added]).size > maxRows) throw new Error(text.recorded.tooMany(maxRows));
+      for (const expression of added) this.#addRow(expression, source);
+    }
+    this.#changed(patterns);
+  }
+
+  /** Plots the values that a rule compares, then its condition. @param {{when: string}} failure @param {string} patterns */
+  explain({ when }, patterns) {
+    for (const expression of [...compared(when).slice(0, maxRows - 1), when]) this.#addRow(expression, when);
+    this.#changed(patterns);
+  }
+
+  clear() {
+    for (const row of this.#rows) this.#remove(row);
+  }
+
+  export() {
+    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, r.expression, s.value])));
+    downloadCSV("callboard-plot.csv", [["time", "robot", "expression", "value"], ...rows]);
+  }
+
+  /** @param {string} expression @param {string} source */
+  #addRow(expression, source) {
+    const old = this.#rows.find((r) => r.expression === expression);
+    if (old) return void (old.source = source);
+    const { Chart, theme, replay } = this.#parts;
+    const area = h("div", { class: "plot-area", tabindex: 0, role: "img", "aria-label": expression, "aria-describedby": "plot-keys" });
+    const [legend, problem] = [h("ul"), h("p", { class: "error", role: "alert" })];
+    const label = text.recorded.remove(expression);
+    const remove = h("button", { class: "icon", type: "button", title: label, "aria-label": label, onclick: () => { this.#remove(row); byId("plot-expression").focus(); } }, icon("close"));
+    const element = h("li", {}, h("div", { class: "plot-name" }, h("code", {}, expression), legend, remove), problem, area);
+    const row = { expression, source, lines: [], element, legend, problem, chart: new Chart(area, theme, this.#axis, (/** @type {number} */ at) => replay.seek(at / 1000)) };
+    this.#rows.push(row);
+    byId("plot-rows").append(element);
+    if (!this.#loading) byId("plot-rows").scrollTop = byId("plot-rows").scrollHeight;
+  }
+
+  /** @param {Row} row */
+  #remove(row) {
+    this.#rows = this.#rows.filter((r) => r !== row);
+    row.chart.destroy();
+    row.element.remove();
+    if (!this.#rows.length) this.#loading?.abort();
+    this.#legends();
+    this.emit("change");
+  }
+
+  /** @param {string} patterns */
+  #changed(patterns) {
+    this.patterns = patterns;
+    this.emit("change");
+    this.#load();
+  }
+
+  async #load() {
+    this.#loading?.abort();
+    const rows = [...this.#rows];
+    if (!rows.length) return;
+    const loading = this.#loading = new AbortController();
+    const { from, to, following } = this.#axis.range;
+    const margin = (to - from) / 20; // so that lines reach the edges
+    const { replay, robots } = this.#parts;
+    this.#error = "";
+    this.#legends();
+    try {
+      const answer = await replay.ask("replay/plots", {
+        expressions: rows.map((r) => r.expression), robots: this.patterns.split(/[\s,]+/).filter(Boolean),
+        prefer: robots.selected ?? "", range: following ? null : [(from - margin) / 1000, (to + margin) / 1000],
+      }, loading.signal);
+      this.#answer = answer;
+      rows.forEach((row, i) => take(row, answer.plots[i]));
+      this.#parts.paths.plotted = this.#plotted;
+    } catch (error) {
+      if (!loading.signal.aborted) this.#error = /** @type {Error} */ (error).message;
+    }
+    if (this.#loading === loading) this.#loading = null;
+    this.#paint();
+  }
+
+  /** @param {Row} row */
+  #content({ expression, source, lines }) {
+    const { replay, unit, conditions, paths } = this.#parts;
+    const { failure } = replay.view;
+    for (const line of lines) line.colour = paths.colour(line.robot) ?? 0;
+    const marks = () => [...(failure?.times ?? []).map((/** @type {number} */ t) => ({ at: t * 1000, colour: "danger" })), { at: replay.time * 1000, colour: "ink-2" }];
+    return { expression, unit: unit(expression), lines, marks, thresholds: thresholds(expression, [source, failure?.when ?? "", ...conditions()]) };
+  }
+
+  #paint() {
+    for (const row of this.#rows) row.chart.draw(this.#content(row));
+    this.#legends();
+  }
+
+  /** Shows the values at the cursor, or at the playback position. */
+  #legends() {
+    const { replay } = this.#parts;
+    const at = this.#axis.cursor ?? replay.time * 1000;
+    for (const { legend, lines } of this.#rows) {
+      legend.replaceChildren(...lines.filter((l) => !l.missing).map((l) => h("li", { "data-colour": l.colour }, `${l.robot} ${l.reduced ? "≈ " : ""}${formatValue(l.trace.valueAt(at))}`)));
+    }
+    for (const id of ["plot-status", "plot-export"]) byId(id).hidden = !this.#rows.length;
+    byId("plot-all").hidden = this.#axis.range.following;
+    const time = this.#axis.format(at, 2);
+    const reduced = this.#rows.some((r) => r.lines.some((l) => l.reduced));
+    setText(byId("plot-status"), this.#loading ? text.recorded.reading(replay.view.searched)
+      : this.#error || text.recorded.status({ ...this.#answer, time, reduced, shown: this.#plotted.length, patterns: this.patterns }));
+    const focused = this.#axis.cursor !== null && this.#rows.find((r) => r.element.contains(document.activeElement));
+    if (focused) setText(byId("plot-said"), [time, ...[...focused.legend.children].map((li) => li.textContent)].join(", "));
+  }
+}
+
+/** Reports whether no closing parenthesis comes before its opening one. @param {string} source */
+function balanced(source) {
+  let depth = 0;
+  return [...source].every((c) => (depth += Number(c === "(") - Number(c === ")")) >= 0);
+}
+
+/** Stores the viewer's answer for a row. @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}} plot */
+function take(row, { problem, failure, lines }) {
+  row.lines = lines.map(({ robot, points, reduced, missing }) => {
+    const trace = new Trace();
+    trace.samples = points.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
+    return { robot, colour: 0, trace, reduced, missing };
+  });
+  setText(row.problem, [problem?.message, failure, text.recorded.missing(row.lines.filter((l) => l.missing))].filter(Boolean).join(" · "));
+}

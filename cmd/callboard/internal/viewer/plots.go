@@ -1,0 +1,199 @@
+package viewer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"callboard/bridge/search"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+)
+
+// Limits of one request for plots.
+const (
+	maxPlots    = 8
+	maxLines    = 8 // robots
+	plotBuckets = 1000
+)
+
+// plotRequest asks for the values of expressions.
+type plotRequest struct {
+	Expressions []string    `json:"expressions"`
+	Robots      []string    `json:"robots"` // patterns; default all
+	Prefer      string      `json:"prefer"` // a robot to keep if too many match
+	Range       *[2]float64 `json:"range"`  // reading times in s; default all. Earlier readings still count as history.
+	Check       bool        `json:"check"`  // only compile the expressions
+}
+
+type plotAnswer struct {
+	Plots    []*plot  `json:"plots"`
+	Matching int      `json:"matching"` // robots, of which maxLines are plotted
+	Warnings []string `json:"warnings"`
+}
+
+// plot is one expression. It has a problem or lines.
+type plot struct {
+	Problem *problem `json:"problem,omitempty"`
+	Failure string   `json:"failure,omitempty"` // why some values could not be evaluated
+	Lines   []*line  `json:"lines"`
+	inputs  view.Kinds
+}
+
+// problem is why an expression does not compile.
+type problem struct {
+	Message  string             `json:"message"`
+	Position *protocol.Position `json:"position,omitempty"`
+}
+
+// line is one robot's values of an expression.
+type line struct {
+	Robot   string       `json:"robot"`
+	Points  [][2]float64 `json:"points"`            // time and value; null is a gap
+	Reduced bool         `json:"reduced"`           // only the extremes of short intervals are given
+	Missing string       `json:"missing,omitempty"` // why the whole recording has no value
+	kept    extremes
+	valued  bool
+}
+
+// plots samples expressions as the measures of run and query do.
+func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
+	var asked plotRequest
+	if err := decodeStrictly(body, &asked); err != nil {
+		return nil, err
+	}
+	if n := len(asked.Expressions); n < 1 || n > maxPlots {
+		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: fmt.Sprintf("got %d expressions; expected 1 to %d", n, maxPlots)}
+	}
+	blank := v.newExtremes(plotBuckets)
+	if r := asked.Range; r != nil {
+		if blank.from, blank.to = r[0], r[1]; !(r[0] < r[1]) || math.IsInf(r[1]-r[0], 0) {
+			return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "range: expected two increasing reading times"}
+		}
+	}
+	names, matching := v.choose(asked.Robots, asked.Prefer)
+	answer := &plotAnswer{Matching: matching}
+	var measures []query.Measure
+	var measured []*plot
+	for i, expression := range asked.Expressions {
+		p := v.newPlot(expression)
+		if answer.Plots = append(answer.Plots, p); p.Problem != nil || asked.Check || matching == 0 {
+			continue
+		}
+		for _, name := range names {
+			p.Lines = append(p.Lines, &line{Robot: name, kept: blank})
+		}
+		measured = append(measured, p)
+		measures = append(measures, query.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
+			if i := slices.Index(names, robot); i >= 0 {
+				p.Lines[i].kept.add(point{time, value})
+				p.Lines[i].valued = p.Lines[i].valued || !math.IsNaN(value)
+			}
+		}})
+	}
+	if measures == nil {
+		return answer, nil
+	}
+	result, have, err := v.sample(ctx, measures, names)
+	if err != nil {
+		return nil, err
+	}
+	for i, p := range measured {
+		p.Failure = result.Verdict.Measures[i].Failure
+		for j, l := range p.Lines {
+			l.finish(p.inputs &^ have[j])
+		}
+	}
+	if answer.Warnings = result.Caveats; result.Problems > 0 || result.Lost > 0 || result.Lacking {
+		answer.Warnings = append(answer.Warnings, "the recording has lost or unreadable messages; see callboard check")
+	}
+	return answer, nil
+}
+
+// sample runs measures over the whole recording. It also returns the inputs that each named robot had.
+func (v *Viewer) sample(ctx context.Context, measures []query.Measure, names []string) (*search.Result, []view.Kinds, error) {
+	q, err := v.measuring(measures...)
+	if err != nil {
+		return nil, nil, err
+	}
+	done, err := v.wait(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer done()
+	have := make([]view.Kinds, len(names))
+	result, err := v.search(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+		i := slices.Index(names, robot)
+		if i < 0 {
+			return query.Sink{}
+		}
+		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) { have[i] |= a.Have }}
+	}})
+	return result, have, err
+}
+
+// newPlot compiles an expression alone, so that a bad one does not affect the others.
+func (v *Viewer) newPlot(expression string) *plot {
+	p := &plot{Lines: []*line{}}
+	q, err := v.measuring(query.Measure{Name: expression, Expression: expression})
+	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
+		p.Problem = &problem{bad.Problem.Message, bad.Problem.Position}
+		return p
+	}
+	if err == nil {
+		program, failed := q.Expression(expression)
+		if err = failed; err == nil {
+			p.inputs = program.Inputs()
+			return p
+		}
+	}
+	if inner := errors.Unwrap(err); inner != nil { // without the flag's name
+		err = inner
+	}
+	p.Problem = &problem{Message: err.Error()}
+	return p
+}
+
+// choose returns the robots to plot, and how many match.
+func (v *Viewer) choose(patterns []string, prefer string) (names []string, matching int) {
+	all := slices.DeleteFunc(v.robots(), func(name string) bool { return !subscribe.MatchesAny(patterns, name) })
+	if slices.Index(all, prefer) >= maxLines {
+		all[maxLines-1] = prefer
+	}
+	return all[:min(len(all), maxLines)], len(all)
+}
+
+var wildcards = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
+
+// literal returns patterns that match only these names.
+func literal(names []string) (patterns []string) {
+	for _, name := range names {
+		patterns = append(patterns, wildcards.Replace(name))
+	}
+	return patterns
+}
+
+// finish fills in the line of a robot that never had some inputs.
+func (l *line) finish(lacking view.Kinds) {
+	var points []point
+	points, l.Reduced = l.kept.points()
+	l.Points, l.kept = make([][2]float64, len(points)), extremes{}
+	for i, p := range points {
+		l.Points[i] = [2]float64{p[0], p[1]}
+	}
+	if l.valued {
+		return
+	}
+	l.Missing = "no finite number"
+	for k := range view.Kind(view.NumKinds) {
+		if lacking.Has(k.Set()) {
+			l.Missing = "no " + k.String() + " readings"
+			return
+		}
+	}
+}
