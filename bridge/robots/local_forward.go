@@ -44,8 +44,8 @@ func (r *localRobot) recall(goals []player.Addr) (refused error) {
 		var err error
 		if subtype, zero := guide.ZeroVelocity(a.Interf); zero != nil {
 			_, err = r.send(player.Header{Addr: a, Type: player.Command, Subtype: subtype}, zero)
-		} else {
-			err = r.enable(a, false)
+		} else if err = r.enable(a, false); len(r.wheels) > 1 {
+			continue // only an avoider's own planner refuses, and zero velocity ends its goal
 		}
 		if err != nil {
 			refused = cmp.Or(refused, fmt.Errorf("%s: %w", a, motion.ErrRefused))

@@ -46,9 +46,7 @@ func (p *program) runWorld(name, configFile string, plan *experiment.Config) (er
 			return err
 		}
 		in.World, in.Loaded, in.PlayerConfigs = world.File, world, []string{name}
-		if plan.Player != nil {
-			plan.Player.Plan = served.Plan
-		}
+		plan.Plan = served.Plan
 	}
 	plan.Scenario, err = p.resolve(in)
 	return err

@@ -32,13 +32,23 @@ type Stepper struct {
 // NewStepper opens the devices of all robots, and labels them with a world name.
 // Speed, Duration and Paused of cfg have no effect.
 func NewStepper(cfg Config, world string) (*Stepper, error) {
+	return NewPlannedStepper(cfg, world, nil)
+}
+
+// NewPlannedStepper is NewStepper with the avoiders, planners and localizers of a plan, which
+// may be nil. Each becomes a device of its robot, at the lowest free index.
+func NewPlannedStepper(cfg Config, world string, plan *Plan) (*Stepper, error) {
 	simulation, err := New(cfg)
 	if err != nil {
 		return nil, err
 	}
 	s := &Stepper{simulation: simulation, world: simulation.World().(*devices)}
 	for i, name := range simulation.names {
-		driver, err := simulation.driver(name, 0, false)
+		list, err := simulation.devicesOf(name, 0, false)
+		if err != nil {
+			return nil, err
+		}
+		driver, err := simulation.Serve(s.withNavigation(list, i, plan))
 		if err != nil {
 			return nil, err
 		}

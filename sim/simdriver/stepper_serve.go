@@ -29,6 +29,26 @@ func (s *Stepper) RobotOf(d Device) (robot int, base bool) {
 	return -1, false
 }
 
+// withNavigation appends the navigation devices that a plan has for a robot.
+func (s *Stepper) withNavigation(list []Device, robot int, plan *Plan) []Device {
+	if plan == nil {
+		return list
+	}
+	for _, port := range plan.Ports {
+		for _, d := range port.Devices {
+			guides := d.standIn != nil && d.standIn.output.Model != nil
+			if of, _ := s.RobotOf(d); of != robot || !guides && d.Interf != player.InterfaceLocalize {
+				continue
+			}
+			for d.Index = 0; slices.ContainsFunc(list, func(o Device) bool { return o.Interf == d.Interf && o.Index == d.Index }); {
+				d.Index++
+			}
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
 // Apply is Handle for a driver from Serve.
 func (s *Stepper) Apply(d server.Driver, h player.Header, payload any) (answer any, ok bool) {
 	if h.Interf == player.InterfaceSimulation && paces(h, payload) || !d.(server.Capable).Handles(h.Addr, h.Type, h.Subtype) {

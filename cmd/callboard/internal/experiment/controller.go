@@ -8,7 +8,6 @@ import (
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/lockstep"
 	"callboard/player"
-	"callboard/sim/simdriver"
 )
 
 // controller drives the robots of a trial.
@@ -24,9 +23,8 @@ type controller interface {
 
 // Player describes a Config.Controller that is an unmodified Player program.
 type Player struct {
-	Plan      *simdriver.Plan // the ports of a Player configuration; nil: one for each robot
-	EachRobot bool            // start one copy for each robot
-	Port      int             // the first port, which needs Jobs of 1; 0: free ones
+	EachRobot bool // start one copy for each robot
+	Port      int  // the first port, which needs Jobs of 1; 0: free ones
 }
 
 // startController starts Config.Controller.
@@ -38,7 +36,7 @@ func (t *trial) startController(e *Experiment) (controller, error) {
 	}
 	if p := t.config.Player; p != nil {
 		return started(lockstep.StartPrograms(lockstep.PlayerConfig{
-			Config: c, Plan: p.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Interval: t.world.Interval(),
+			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Interval: t.world.Interval(),
 		}))
 	}
 	return started(lockstep.Start(c))

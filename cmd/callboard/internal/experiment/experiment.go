@@ -29,6 +29,7 @@ import (
 // Config describes an experiment.
 type Config struct {
 	Scenario *scenario.Scenario // with a world
+	Plan     *simdriver.Plan    // of a Player configuration for that world; default none
 	Seeds    []uint64
 	Duration time.Duration // simulated; rounded up to whole steps
 	Jobs     int           // trials at a time; default 1
@@ -116,7 +117,7 @@ func New(c Config) (*Experiment, error) {
 	if e.clips, err = clips.New(c.Scenario, &folder.Store{}); err != nil {
 		return nil, err
 	}
-	if c.Player != nil && c.Player.Plan == nil {
+	if c.Player != nil && c.Plan == nil {
 		if plan, err := worldmap.Driver(c.Scenario.Name, world); err != nil {
 			e.warnings = append(e.warnings, fmt.Sprintf("map:0 is not served: %v", err))
 		} else {

@@ -191,6 +191,7 @@ var behaviours = map[string]func(){
 	"second": func() { time.Sleep(50 * time.Millisecond); connect(allPorts()[1], position0, laser0).drive() },
 
 	"forward": func() { c := ownRobot(); c.velocity(0.5, 0); c.idle() },
+	"insist":  func() { ownRobot().forwardFor(1000) },
 	"leave":   func() { ownRobot().forwardFor(10) },
 	"crash":   func() { ownRobot().forwardFor(10); fmt.Fprint(os.Stderr, "oops"); os.Exit(3) },
 	"hang":    func() { ownRobot().forwardFor(10); hang() },

@@ -17,8 +17,9 @@ import (
 )
 
 const twoRovers = `include "rover.inc"
-model ( pose [ 9 0 0 0 ] size [ 0.2 20 1 ] )
-model ( pose [ -9 0 0 0 ] size [ 0.2 20 1 ] )
+model ( name "room" size [ 18 18 1 ]
+  block ( points 3 point[0] [ 9 -9 ] point[1] [ 9 9 ] point[2] [ 8.5 0 ] z [ 0 1 ] )
+  block ( points 3 point[0] [ -9 -9 ] point[1] [ -9 9 ] point[2] [ -8.5 0 ] z [ 0 1 ] ) )
 rover ( name "a" pose [ 0 0 0 0 ] )
 rover ( name "b" pose [ 2 3 0 0 ] )`
 
@@ -117,14 +118,20 @@ func TestPlayerProgramsThatRace(t *testing.T) {
 
 func TestPlayerProgramKeepsLimits(t *testing.T) {
 	for name, set := range map[string]func(*config.Config){
-		"max_speed":       func(c *config.Config) { c.Robots = map[string]config.Robot{"a": {Driving: config.Driving{MaxSpeed: 0.25}}} },
-		"command_timeout": func(c *config.Config) { c.Robots = map[string]config.Robot{"a": {Driving: config.Driving{CommandTimeout: 2}}} },
+		"max_speed": func(c *config.Config) {
+			c.Robots = map[string]config.Robot{"a": {Driving: config.Driving{MaxSpeed: 0.25}}}
+		},
+		"command_timeout": func(c *config.Config) {
+			c.Robots = map[string]config.Robot{"a": {Driving: config.Driving{CommandTimeout: 2}}}
+		},
 		"rule": func(c *config.Config) {
 			c.Rules = []config.Rule{{Name: "fence", When: "pose.x > 0.97", Limit: &config.Limit{Forward: new(0.0)}}}
 		},
 	} {
 		c := withPlayer(t, playerProgram("forward"))
-		set(c.Scenario.Config)
+		if set(c.Scenario.Config); name == "rule" { // it is blind at first, and a stopped robot needs a new command
+			c.Controller = playerProgram("insist")
+		}
 		if r, text := runOne(t, c); r.Outcome != Pass || math.Abs(r.Distance-1) > 0.06 {
 			t.Errorf("%s: %s after %v m, want a pass after 1 m: %s", name, r.Outcome, r.Distance, text)
 		}
@@ -138,14 +145,15 @@ func withConfiguration(t *testing.T, command, text string) Config {
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
-	if c.Player.Plan, problems = simdriver.NewPlan(f, c.Scenario.World); problems.Err() != nil {
+	if c.Plan, problems = simdriver.NewPlan(f, c.Scenario.World); problems.Err() != nil {
 		t.Fatal(problems.Err())
 	}
 	return c
 }
 
 func TestGoalEndsWithItsPlayerProgram(t *testing.T) {
-	const navigation = `driver ( name "stage" provides [ "position2d:0" "laser:0" "map:0" "localize:0" ] model "a" )
+	const navigation = `driver ( name "stage" provides [ "position2d:0" "laser:0" ] model "a" )
+driver ( name "stage" provides [ "map:0" ] model "room" )
 driver ( name "vfh" provides [ "position2d:1" ] requires [ "position2d:0" "laser:0" ] )
 driver ( name "wavefront" provides [ "planner:0" ] requires [ "output:::position2d:1" "input:::position2d:0" "map:0" ] )`
 	distances := map[string]float64{}
@@ -158,6 +166,9 @@ driver ( name "wavefront" provides [ "planner:0" ] requires [ "output:::position
 			t.Errorf("%s: %s after %v m, and %v m in a longer run: %s", behaviour, short.Outcome, short.Distance, long.Distance, text)
 		}
 		distances[behaviour] = short.Distance
+	}
+	if _, text := runOne(t, withConfiguration(t, playerProgram("plan"), strings.Replace(navigation, `"room"`, `"b"`, 1))); !strings.Contains(text, "a goal is unreachable") {
+		t.Errorf("a goal beyond the map: %s", text)
 	}
 	if distances["plan"] < 1.5*distances["goal"] {
 		t.Errorf("the planner's second goal did not move the robot: %v", distances)
@@ -182,7 +193,7 @@ func TestPlayerPorts(t *testing.T) {
 	}
 
 	c = withConfiguration(t, `[ $CALLBOARD_ROBOT = a ] || { set -- $CALLBOARD_PLAYER_PORTS; [ $2 = $CALLBOARD_PLAYER_PORT ] && echo $# $CALLBOARD_PLAYER_INDEX >&2; false; }`,
-		`driver ( name "stage" provides [ "6000:simulation:0" ] )
+		`driver ( name "stage" provides [ "6000:simulation:0" ] worldfile "test.world" )
 driver ( name "stage" provides [ "position2d:0" ] model "a" )
 driver ( name "stage" provides [ "position2d:4" ] model "b" )`)
 	c.Player.EachRobot = true

@@ -26,6 +26,7 @@ type trial struct {
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	odometer   odometer
 	digest     digest
+	log        simulatorLog
 	controller controller // nil without one
 	recording  *recording // nil without one
 	clips      *clips.Run // nil without any
@@ -49,6 +50,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		if t.controller != nil {
 			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
 		}
+		t.log.report(&r)
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
 		if r.measured(verdict); err == nil {
@@ -80,7 +82,8 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 			return err
 		}
 	}
-	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Scenario.Name); err != nil {
+	simulation := simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed, Logger: t.log.logger()}
+	if t.stepper, err = simdriver.NewPlannedStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
 		return err
 	}
 	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
