@@ -104,6 +104,8 @@ func (c *libplayerc) next() player.Type {
 }
 
 func (c *libplayerc) request(a player.Addr, subtype uint8, payload any) {
+	must(c.SetReadDeadline(time.Now().Add(5 * time.Second)))
+	defer c.SetReadDeadline(time.Time{})
 	c.send(a, player.Request, subtype, payload)
 	for t := c.next(); t != player.Ack && t != player.Nack; {
 		t = c.next()
@@ -162,6 +164,12 @@ func hang() { time.Sleep(time.Hour) }
 var behaviours = map[string]func(){
 	"drive": func() { ownRobot().drive() },
 	"late":  func() { time.Sleep(rand.N(200 * time.Millisecond)); ownRobot().drive() },
+	"slow": func() {
+		if os.Getenv("CALLBOARD_ROBOT") == "b" {
+			time.Sleep(5500 * time.Millisecond) // longer than the other copy waits for a reply
+		}
+		ownRobot().drive()
+	},
 	"peek": func() {
 		for c := ownRobot(); ; c.steer() {
 			if c.peek() {

@@ -43,8 +43,9 @@ func TestPlayerProgramsRepeat(t *testing.T) {
 	if alone.Distance < 0.5 || want.Distance < alone.Distance+0.5 {
 		t.Fatalf("one program drove %v m, and one for each robot %v m", alone.Distance, want.Distance)
 	}
-	for name, each := range map[string]bool{"drive": true, "late": true, "peek": true, "ask": true, "in-turn": false, "threads": false, "second": false} {
+	for name, each := range map[string]bool{"drive": true, "late": true, "slow": true, "peek": true, "ask": true, "in-turn": false, "threads": false, "second": false} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			c := withPlayer(t, playerProgram(name))
 			if name == "second" {
 				c.Controller += " & " + playerProgram("drive")

@@ -18,6 +18,9 @@ import (
 const (
 	// maxHeld bounds the commands that one connection holds for a step. More are applied early.
 	maxHeld = 1024
+	// maxWithheld is the most programs for which replies are withheld. libplayerc wakes every
+	// 10 ms while it waits for a reply, and hundreds of copies would use up the CPUs.
+	maxWithheld = 64
 	// sleepTime is the pause after a command from which a program is taken to have slept.
 	sleepTime = 900 * time.Millisecond
 )
@@ -133,7 +136,7 @@ func (l *link) handle(m player.Message, now time.Time) {
 		}
 	}
 	l.program.opened = l.program.opened || l.session.Opened()
-	if l.withheld, l.asked = (time.Time{}), l.session.Waiting(); l.asked && !early {
+	if l.withheld, l.asked = (time.Time{}), l.session.Waiting(); l.asked && !early && len(l.programs) <= maxWithheld {
 		l.withheld = now
 	}
 	l.flush(now)

@@ -87,7 +87,8 @@ func (p *Programs) start() (err error) {
 			<-g.process.exited
 			p.post(func() { p.exited(g) })
 		})
-		p.poll() // libplayerc waits only 2 s for the banner, and many copies take longer to start
+		p.poll() // libplayerc waits only 2 s for the banner and 5 s for a reply, and many copies take longer to start
+		p.flush(time.Now())
 	}
 	return nil
 }
@@ -128,9 +129,18 @@ func (p *Programs) Stepped(now float64, last bool) {
 	p.motion.Advance(microseconds(now))
 	p.refusals.advance(now, last)
 	p.steps, p.over, p.stepped = p.steps+1, last, time.Now()
+	p.flush(p.stepped)
+}
+
+// flush sends what is due on all connections. It returns when a withheld reply is due at the latest.
+func (p *Programs) flush(now time.Time) (next time.Time) {
+	next = now.Add(patience)
 	for _, l := range p.links {
-		l.flush(p.stepped)
+		if l.flush(now); !l.withheld.IsZero() {
+			next = earlier(next, l.withheld.Add(patience))
+		}
 	}
+	return next
 }
 
 // Await serves the programs until all wait for data, and then applies their commands.
@@ -153,15 +163,11 @@ func (p *Programs) Await(ctx context.Context) error {
 		case !now.Before(limit):
 			return late.hung(p.config.Timeout, p.now())
 		}
-		for _, l := range p.links {
-			if l.flush(now); !l.withheld.IsZero() {
-				wake = earlier(wake, l.withheld.Add(patience))
-			}
-		}
-		p.timer.Reset(wake.Sub(now))
+		p.timer.Reset(earlier(wake, p.flush(now)).Sub(now))
 		select {
 		case event := <-p.events:
 			event()
+			p.poll()
 		case <-p.timer.C:
 		case <-ctx.Done():
 			return ctx.Err()
