@@ -49,7 +49,7 @@ func testFailure(t *testing.T, chromium context.Context) {
 	const rows = `callboard.plot?.loading === false && callboard.plot.rows.map((r) => r.expression + " " + r.thresholds)`
 	p.until(rows + `.slice(0, 3).join() === "laser.min 0.7,position.speed 0.2,time 15" && callboard.selected === "r1"`)
 	const near = `callboard.plot.rows[0].lines[0].samples`
-	whole := fmt.Sprintf(`%s.length === 400 && Math.min(...%[1]s.map((s) => s.value)) === %v && Math.max(...%[1]s.map((s) => s.value)) === %v`, near, failed.Measures.Near.Min, failed.Measures.Near.Max)
+	whole := fmt.Sprintf(`%s.length === 400 && Math.min(...%[1]s.map((s) => s.value)) === %[2]v && Math.max(...%[1]s.map((s) => s.value)) === %[3]v`, near, failed.Measures.Near.Min, failed.Measures.Near.Max)
 	p.until(whole)
 	p.until(fmt.Sprintf(`callboard.plot.rows[3].lines[0].samples.find((s) => s.value === 1).time === %v`, failed.Time))
 	// Each path ends where its robot is drawn.
@@ -86,6 +86,7 @@ func testFailure(t *testing.T, chromium context.Context) {
 	p.until(`location.hash.includes("bumper.any")`)
 	p.run(chromedp.Reload())
 	p.until(`window.callboard !== undefined && ` + rows + `.length === 5 && callboard.plot.rows[0].lines.length === 1`)
+	p.until(fmt.Sprintf(joined, failed.Time, 0.001))
 
 	// The plots outlast a loop.
 	p.do(`fetch("api/replay", {method: "POST", body: '{"at": 39.5}'})`)
@@ -101,7 +102,7 @@ func testFailure(t *testing.T, chromium context.Context) {
 	p.until(`!["#drive-pad", "#drive-stick", "#motors-on", "#goal"].some((s) => document.querySelector(s).checkVisibility())`)
 	for protocol, messages := range map[string]string{
 		`"callboard.v1"`: `{op: "hello"}, {op: "command", id: "c", robot: "r1", name: "velocity", args: [1]}`,
-		`[]`:             `{op: "publish", id: "c", topic: "/r1/cmd_vel", msg: {linear: {x: 1}}}`,
+		`[]`:             `{op: "set_level", level: "error"}, {op: "publish", id: "c", topic: "/r1/cmd_vel", msg: {linear: {x: 1}}}`,
 	} {
 		p.do(fmt.Sprintf(`window.heard = ""; const ws = new WebSocket("ws://" + location.host + (Array.isArray(%s) ? "/" : "/ws"), %[1]s);
 			ws.onopen = () => [%s].forEach((m) => ws.send(JSON.stringify(m))); ws.onmessage = ({data}) => { heard += data; };`, protocol, messages))

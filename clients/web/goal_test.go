@@ -78,7 +78,7 @@ func testGoals(t *testing.T, chromium context.Context) {
 		return b.top >= 0 && b.bottom <= innerHeight && e.contains(document.elementFromPoint(b.left + b.width / 2, b.top + b.height / 2)); })`)
 	p.until(`callboard.map.width === 390 && Math.abs(callboard.map.height - document.querySelector("#map").clientHeight) < 1`)
 	p.click("#goal-set")
-	p.tap(-9.9, 5.9)
+	p.tap(4, 5.95)
 	p.says("#goal-said", "Goal refused")
 	p.says("#goal-said", "parked")
 	p.shot("goal-phone")

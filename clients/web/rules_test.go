@@ -55,10 +55,7 @@ func command(t *testing.T, dir string, lines int, args ...string) (printed []str
 
 // testRules drives a robot into a rule at a real broker with a token, and opens the clip.
 func testRules(t *testing.T, chromium context.Context) {
-	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, "callboard"), "callboard/cmd/callboard").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	dir := built(t)
 	configuration := testedRules + "[beacon]\nannounce = false\n[[token]]\nname = \"page\"\nsecret_file = \"token\"\n"
 	for _, line := range command(t, dir, 3, "sim", "cave", "--listen", "127.0.0.1:0") {
 		address, robot, _ := strings.Cut(strings.TrimPrefix(line, "player://"), " ")
@@ -71,10 +68,7 @@ func testRules(t *testing.T, chromium context.Context) {
 	}
 	url := command(t, dir, 1, "serve", "--config", "callboard.toml", "--listen", "127.0.0.1:0", "--data", "data")[0]
 	p := open(t, chromium, strings.Replace(url, "://", "://any:secret@", 1))
-	says := func(selector, want string) {
-		t.Helper()
-		p.until(fmt.Sprintf(`document.querySelector(%q)?.checkVisibility() && document.querySelector(%[1]q).textContent.includes(%q)`, selector, want))
-	}
+	says := p.says
 	key := func(event, key string) {
 		p.do(fmt.Sprintf(`document.querySelector("#drive-pad").dispatchEvent(new KeyboardEvent(%q, {key: %q}))`, event, key))
 	}
@@ -122,6 +116,8 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.run(chromedp.Navigate(value[string](p, `document.querySelector("#clips a").href`)))
 	p.until(`window.callboard?.connection === "attached" && callboard.replay?.playing === false && callboard.robots[0]?.scans === 1`)
 	says("#drive-limit", "Would be limited by turning (forward")
+	says("#failure", "Rule turning became true for r0")
+	p.until(`callboard.plot?.rows[0]?.lines[0]?.samples.length > 1 && callboard.paths.r0?.length > 0`)
 	event := eventOf(t, path)
 	if at := value[float64](p, `callboard.replay.start + callboard.replay.at`); math.Abs(at-event) > 0.01 {
 		t.Errorf("the clip opens at %v, want its event at %v", at, event)

@@ -13,8 +13,8 @@ const (
 	cueSettle = 5
 )
 
-// Cue makes the replay start paused at a timestamp of the recording, in seconds.
-// Clients receive the readings up to and including that time. Call it before Run.
+// Cue pauses the replay at a timestamp of the recording, in seconds.
+// Clients receive the readings up to and including that time. It may be called before Run.
 func (r *Replay) Cue(timestamp float64) error {
 	from, to := max(r.first, r.cfg.From.at(r.first, r.first)), r.first+r.length
 	if !(timestamp >= from-before && timestamp <= to+before) {
@@ -22,6 +22,7 @@ func (r *Replay) Cue(timestamp float64) error {
 	}
 	r.change(func() {
 		r.playing, r.state.cued = false, true
+		r.state.rewind, r.state.ended = true, false
 		r.at = min(max(timestamp, from), to) - r.first
 		r.state.seek = r.at
 	})

@@ -116,7 +116,7 @@ export class Goals {
   /** @param {boolean} armed */
   #arm(armed) {
     this.#armed = armed;
-    if (armed) byId("map").focus();
+    if (armed) byId("map").focus({ preventScroll: true });
     this.#show();
   }
 

@@ -47,7 +47,7 @@ export class RecordedPlots extends Emitter {
     new ResizeObserver(() => this.#paint()).observe(byId("plot-rows"));
   }
 
-  /** The plotted expressions, with their thresholds where they were entered as a comparison. */
+  /** What to enter for the same rows: a single comparison keeps its threshold, and parentheses keep a condition whole. */
   get sources() { return this.#rows.map((r) => (isCondition(r.source) && compared(r.source).length === 1 && r.source !== r.expression ? r.source : `(${r.expression})`)); }
 
   /** The state, for tests. */
@@ -71,6 +71,7 @@ export class RecordedPlots extends Emitter {
       const added = values.length ? values : [source.trim().replace(/^\(([^]*)\)$/, (all, inner) => (balanced(inner) ? inner : all))];
       if (new Set([...this.#rows.map((r) => r.expression), ...added]).size > maxRows) throw new Error(text.recorded.tooMany(maxRows));
       for (const expression of added) this.#addRow(expression, source);
+      byId("plot-rows").scrollTop = byId("plot-rows").scrollHeight;
     }
     this.#changed(patterns);
   }
@@ -103,7 +104,6 @@ export class RecordedPlots extends Emitter {
     const row = { expression, source, lines: [], element, legend, problem, chart: new Chart(area, theme, this.#axis, (/** @type {number} */ at) => replay.seek(at / 1000)) };
     this.#rows.push(row);
     byId("plot-rows").append(element);
-    if (!this.#loading) byId("plot-rows").scrollTop = byId("plot-rows").scrollHeight;
   }
 
   /** @param {Row} row */

@@ -16,6 +16,7 @@ type extremes struct {
 	size     int
 	buckets  []bucket // allocated with the first point
 	count    int      // of points in the range
+	last     point
 }
 
 type bucket struct {
@@ -37,7 +38,10 @@ func (e *extremes) add(p point) {
 		b.gap, b.hasGap = p[0], true
 		return
 	}
-	e.count++
+	if e.count == 0 || p != e.last { // the devices of one step can repeat a value
+		e.count++
+	}
+	e.last = p
 	for i := range b.kept {
 		value := 1 + i/2
 		if old := b.kept[i][value]; !b.filled || i%2 == 0 && p[value] < old || i%2 == 1 && p[value] >= old {

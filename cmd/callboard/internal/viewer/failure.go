@@ -20,14 +20,6 @@ type Failure struct {
 	Clip    bool      `json:"clip"`
 }
 
-// Cause describes the event as a clause.
-func (f *Failure) Cause() string {
-	if f.Clip {
-		return fmt.Sprintf("rule %s became true for %s", f.Rule, f.Robot)
-	}
-	return "the run failed: " + f.Message
-}
-
 // FirstFailure returns the failure of the first source that has one, or nil. The error
 // concerns the sources before it.
 func FirstFailure(sources []replay.Source) (*Failure, error) {

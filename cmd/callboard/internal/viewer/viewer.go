@@ -102,6 +102,10 @@ func (v *Viewer) control(_ context.Context, body []byte) (any, error) {
 	switch before := v.replay.Progress(); {
 	case want.At != nil && !(*want.At >= 0):
 		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "at: expected seconds since the start of the recording"}
+	case want.At != nil && want.Playing != nil && !*want.Playing && v.Failure != nil && math.Abs(v.start()+*want.At-v.Failure.Cue) < 1e-3:
+		if err := v.replay.Cue(v.Failure.Cue); err != nil { // unlike a seek, it includes the readings of that moment
+			return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "the failure is outside the replayed part: " + err.Error()}
+		}
 	case want.At != nil:
 		v.replay.Seek(time.Duration(min(*want.At, before.Length.Seconds()) * float64(time.Second)))
 	case want.Playing != nil && *want.Playing && before.Ended:

@@ -78,9 +78,9 @@ func TestViewed(t *testing.T) {
 		return strings.ReplaceAll(string(text), source.File.Name(), "run.log"), nil
 	}
 	for _, tt := range []struct{ name, body, want string }{
-		{"replay", `{}`, `{"files":["run.log"],"start":1000,"at":0,"length":40,"speed":1,"playing":false,"ended":false}`},
-		{"replay", `{"at": 12.5, "speed": 4, "playing": true}`, `{"files":["run.log"],"start":1000,"at":12.5,"length":40,"speed":4,"playing":false,"ended":false}`},
-		{"replay", `{"at": 1e300}`, `{"files":["run.log"],"start":1000,"at":40,"length":40,"speed":4,"playing":false,"ended":false}`},
+		{"replay", `{}`, `{"files":["run.log"],"start":1000,"at":0,"length":40,"speed":1,"playing":false,"ended":false,"searched":1,"failure":null}`},
+		{"replay", `{"at": 12.5, "speed": 4, "playing": true}`, `{"files":["run.log"],"start":1000,"at":12.5,"length":40,"speed":4,"playing":false,"ended":false,"searched":1,"failure":null}`},
+		{"replay", `{"at": 1e300}`, `{"files":["run.log"],"start":1000,"at":40,"length":40,"speed":4,"playing":false,"ended":false,"searched":1,"failure":null}`},
 		{"replay/found", `{"condition": "position.x > 8"}`, `{"marks":[{"robot":"r0","from":8.5,"to":8.5,"count":1},{"robot":"r0","from":9,"to":9,"count":1},{"robot":"r0","from":9.5,"to":9.5,"count":1},`},
 		{"replay/found", `{"condition": "position.x > 8", "trigger": "change"}`, `{"marks":[{"robot":"r0","from":8.5,"to":8.5,"count":1},{"robot":"r0","from":18.5,"to":18.5,"count":1},`},
 		{"replay/found", `{"condition": "position.x > 8", "trigger": "rising"}`, `{"marks":[{"robot":"r0","from":8.5,"to":8.5,"count":1},{"robot":"r0","from":18.5,"to":18.5,"count":1},{"robot":"r0","from":28.5,"to":28.5,"count":1},{"robot":"r0","from":38.5,"to":38.5,"count":1}],"notifications":4,"more":false}`},
