@@ -145,7 +145,7 @@ func (l *link) handle(m player.Message, now time.Time) {
 // flush sends what is due. The reply to a request for data is withheld until there is data,
 // so that a program that only peeks at its socket waits for the step too.
 func (l *link) flush(now time.Time) {
-	if l.closed || !l.withheld.IsZero() && now.Sub(l.withheld) < patience && l.session.Waiting() {
+	if l.closed || !l.withheld.IsZero() && now.Sub(l.withheld) < graceTime && l.session.Waiting() {
 		return
 	}
 	l.withheld = time.Time{}

@@ -14,9 +14,9 @@ const (
 	settleTime = 500 * time.Millisecond
 	// portTime is the silence after which a program is taken to leave its other ports unused.
 	portTime = 100 * time.Millisecond
-	// patience is how long a reader that has gone is waited for. It is also the longest that
+	// graceTime is how long a reader that has gone is waited for. It is also the longest that
 	// a reply is withheld, and must stay below libplayerc's request timeout of 5 s.
-	patience = 2 * time.Second
+	graceTime = 2 * time.Second
 )
 
 const (
@@ -76,7 +76,7 @@ func (p *Programs) readyAt(g *program) (at time.Time, ok bool) {
 	case pushed:
 		return at, true
 	case g.connected && len(g.links) == 0:
-		return g.heard.Add(patience), true
+		return g.heard.Add(graceTime), true
 	case waiting == 0:
 		return at, false
 	case g.unsettled && waiting < len(g.links), p.steps == 0 && background.MatchString(p.config.Command):
@@ -84,7 +84,7 @@ func (p *Programs) readyAt(g *program) (at time.Time, ok bool) {
 	case p.steps == 0 && len(g.links) < g.ports:
 		return g.heard.Add(portTime), true
 	case waiting < min(g.readers, len(g.links)):
-		return g.heard.Add(patience), true
+		return g.heard.Add(graceTime), true
 	}
 	return at, true
 }
@@ -102,7 +102,7 @@ func (p *Programs) learn(g *program) {
 		p.unrepeatable(g, "began to read in another thread or process")
 		g.readers = waiting
 	case waiting < min(g.readers, len(g.links)):
-		p.unrepeatable(g, fmt.Sprintf("has a thread or process that did not read for %v, so the world advanced without it", patience))
+		p.unrepeatable(g, fmt.Sprintf("has a thread or process that did not read for %v, so the world advanced without it", graceTime))
 		fallthrough
 	default:
 		g.readers = waiting

@@ -134,10 +134,10 @@ func (p *Programs) Stepped(now float64, last bool) {
 
 // flush sends what is due on all connections. It returns when a withheld reply is due at the latest.
 func (p *Programs) flush(now time.Time) (next time.Time) {
-	next = now.Add(patience)
+	next = now.Add(graceTime)
 	for _, l := range p.links {
 		if l.flush(now); !l.withheld.IsZero() {
-			next = earlier(next, l.withheld.Add(patience))
+			next = earlier(next, l.withheld.Add(graceTime))
 		}
 	}
 	return next
@@ -148,7 +148,7 @@ func (p *Programs) flush(now time.Time) (next time.Time) {
 func (p *Programs) Await(ctx context.Context) error {
 	limit := time.Now().Add(p.config.Timeout)
 	if p.over { // only to let the programs handle their last readings
-		limit = time.Now().Add(min(p.config.Timeout, patience))
+		limit = time.Now().Add(min(p.config.Timeout, graceTime))
 	}
 	for p.poll(); p.failure == nil; {
 		now := time.Now()
