@@ -24,8 +24,8 @@ const (
 	readHint = "the world advances only while every program waits for data, as in playerc_client_read"
 )
 
-// background matches a shell command line that starts a process in the background.
-var background = regexp.MustCompile(`[^&<>|]&[^&>]`)
+// backgroundJob matches a shell command line that starts a process in the background.
+var backgroundJob = regexp.MustCompile(`[^&<>|]&[^&>]`)
 
 // program is a shell command, and the connections to its ports.
 type program struct {
@@ -79,7 +79,7 @@ func (p *Programs) readyAt(g *program) (at time.Time, ok bool) {
 		return g.heard.Add(graceTime), true
 	case waiting == 0:
 		return at, false
-	case g.unsettled && waiting < len(g.links), p.steps == 0 && background.MatchString(p.config.Command):
+	case g.unsettled && waiting < len(g.links), p.steps == 0 && backgroundJob.MatchString(p.config.Command):
 		return g.heard.Add(settleTime), true
 	case p.steps == 0 && len(g.links) < g.ports:
 		return g.heard.Add(portTime), true

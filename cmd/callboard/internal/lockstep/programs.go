@@ -124,12 +124,11 @@ func (p *Programs) Changed(*player.Device) {}
 // Restrict replaces the limits on a robot's commands, and reduces its running velocity.
 func (p *Programs) Restrict(robot string, holds []robots.Hold) { p.motion.Restrict(robot, holds) }
 
-// Stepped ends the step that reached the simulated time now, in s, and sends its readings.
+// Stepped ends the step that reached the simulated time now, in s. Await sends its readings.
 func (p *Programs) Stepped(now float64, last bool) {
 	p.motion.Advance(microseconds(now))
 	p.refusals.advance(now, last)
 	p.steps, p.over, p.stepped = p.steps+1, last, time.Now()
-	p.flush(p.stepped)
 }
 
 // flush sends what is due on all connections. It returns when a withheld reply is due at the latest.
@@ -149,6 +148,10 @@ func (p *Programs) Await(ctx context.Context) error {
 	limit := time.Now().Add(p.config.Timeout)
 	if p.over { // only to let the programs handle their last readings
 		limit = time.Now().Add(min(p.config.Timeout, graceTime))
+	}
+	for _, l := range slices.Clone(p.links) {
+		l.flush(p.stepped)
+		p.poll() // with many programs, the first would otherwise wait too long for a reply
 	}
 	for p.poll(); p.failure == nil; {
 		now := time.Now()
