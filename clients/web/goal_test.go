@@ -76,9 +76,10 @@ func testGoals(t *testing.T, chromium context.Context) {
 	p.do(`document.querySelector("#drive-pad").scrollIntoView({block: "end"}); scrollBy(0, 150)`)
 	p.until(`["#map", "#drive-forward", "#drive-back"].every((s) => { const e = document.querySelector(s), b = e.getBoundingClientRect();
 		return b.top >= 0 && b.bottom <= innerHeight && e.contains(document.elementFromPoint(b.left + b.width / 2, b.top + b.height / 2)); })`)
+	p.until(`((b) => document.elementFromPoint(b.left + 5, b.top + 5)?.id !== "tab-robot" || b.top >= document.querySelector("#map").getBoundingClientRect().bottom)(document.querySelector("#tab-robot").getBoundingClientRect())`)
 	p.until(`callboard.map.width === 390 && Math.abs(callboard.map.height - document.querySelector("#map").clientHeight) < 1`)
 	p.click("#goal-set")
-	p.tap(4, 5.95)
+	p.tap(3, 8) // outside, where no robot can take the tap
 	p.says("#goal-said", "Goal refused")
 	p.says("#goal-said", "parked")
 	p.shot("goal-phone")

@@ -165,7 +165,7 @@ func (r *Result) decide(j *judging, v query.Verdict, end float64) {
 	if first == nil {
 		return
 	}
-	r.Broken = first.Rule
+	r.broken = first.Rule
 	r.Outcome, r.Rule, r.Time = Outcome(first.Outcome), first.Rule.String(), &end
 	if len(first.Failures) == 0 {
 		r.Message = r.Rule + ": " + first.Reason

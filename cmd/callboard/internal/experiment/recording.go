@@ -42,7 +42,7 @@ func (r *recording) write(d *player.Device, record run.Record) {
 func (r *recording) end(result *Result, keep bool) {
 	if keep && result.Outcome != Pass && r.err == nil {
 		r.err = r.writer.DescribeFailure(&run.Failure{
-			Seed: result.Seed, Rule: result.Broken.Name, When: result.Broken.When,
+			Seed: result.Seed, Rule: result.broken.Name, When: result.broken.When,
 			Robot: result.Robot, Time: *result.Time, Message: result.Message,
 		})
 	}

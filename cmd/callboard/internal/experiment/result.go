@@ -49,7 +49,7 @@ type Result struct {
 
 	Took time.Duration `json:"-"` // wall time
 
-	Broken query.Rule `json:"-"` // that decided the outcome, if any
+	broken query.Rule // that decided the outcome, if any
 }
 
 // RuleResult is the outcome of one rule.
