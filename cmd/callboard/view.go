@@ -31,9 +31,10 @@ prints the address of its web UI. Conditions and clients see the robots as if th
 were live. Without a recorded world or --world, the scans form the floor plan.
 
 Playback starts immediately unless --at is set, and loops unless --once is set. A clip
-of a rule opens paused at its event. In the web UI you can pause, seek and change the
-speed. The timeline marks the matches in the whole recording. NAME=FILE renames the
-robot in a file.
+of a rule opens paused at its event. For a clip or a failed run, the web UI shows the
+rule, the robots' paths and plots of the rule's values. You can pause, seek and change
+the speed. Plots and marks cover the whole recording. NAME=FILE renames the robot in
+a file.
 
 The web UI shows the state of the rules in --config, and their outcomes over the whole
 recording are printed on stderr. They never command the replay or write clips.`,
@@ -60,12 +61,20 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return err
 			}
+			failure, err := viewer.FirstFailure(sources)
+			if err != nil {
+				p.say(p.stderr, "warning: cannot show the recorded failure: %v", err)
+			}
 			if at.v.Set {
 				if err := r.Cue(at.v.Seconds); err != nil {
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
-			} else if !c.IsSet("from") && !c.IsSet("to") {
-				p.cueClip(r, sources)
+			} else if failure != nil && failure.Clip && !c.IsSet("from") && !c.IsSet("to") {
+				if err := r.Cue(failure.Times[0]); err != nil {
+					p.say(p.stderr, "warning: cannot open the clip at its event: %v", err)
+				} else {
+					p.say(p.stderr, "paused at %.3f s, where rule %s became true for %s", failure.Times[0], safetext.Line(failure.Rule), safetext.Line(failure.Robot))
+				}
 			}
 			resolved, err := p.viewScenario(c, sources)
 			if err != nil {
@@ -102,8 +111,9 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			settings.Rules = shownRules(resolved.Config.Rules)
 			bridge.TuneCollector(settings.Limits.Memory)
 			page := viewer.New(r, sources, resolved)
+			page.Failure = failure
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), Recorded: true, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):
@@ -122,22 +132,6 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			group.Go(func() error { p.printOutcomes(running, page); return nil })
 			return group.Wait()
 		},
-	}
-}
-
-// cueClip makes a replay start at the event of the first clip among its files, if there is one.
-func (p *program) cueClip(r *replay.Replay, sources []replay.Source) {
-	for _, s := range sources {
-		clip, err := s.File.Clip()
-		if clip != nil {
-			if err = r.Cue(clip.Events[0]); err == nil {
-				p.say(p.stderr, "paused at %.3f s, where rule %s became true for %s", clip.Events[0], safetext.Line(clip.Rule), safetext.Line(clip.Robot))
-				return
-			}
-		}
-		if err != nil {
-			p.say(p.stderr, "%s: warning: cannot open the clip at its event: %v", s.File.Name(), err)
-		}
 	}
 }
 

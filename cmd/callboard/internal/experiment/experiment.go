@@ -17,7 +17,9 @@ import (
 	"callboard/bridge/clip/folder"
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/run"
+	"callboard/player/server"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/subscribe"
@@ -27,6 +29,7 @@ import (
 // Config describes an experiment.
 type Config struct {
 	Scenario *scenario.Scenario // with a world
+	Plan     *simdriver.Plan    // of a Player configuration for that world; default none
 	Seeds    []uint64
 	Duration time.Duration // simulated; rounded up to whole steps
 	Jobs     int           // trials at a time; default 1
@@ -34,6 +37,7 @@ type Config struct {
 	Scatter  bool          // start poses are random
 
 	Controller string        // a shell command line; default none
+	Player     *Player       // set if Controller is a Player program
 	Timeout    time.Duration // wall time that the controller may take for a step
 	Output     io.Writer     // receives what the controller prints; needs Jobs or Seeds of 1; default none
 
@@ -43,6 +47,7 @@ type Config struct {
 	Robots      []string // the patterns of --robot, each of which must match a robot
 
 	RecordFailures string // folder for recordings of trials that do not pass; default none
+	RecordPasses   bool   // trials that pass are kept there too
 }
 
 // Measure is a named expression whose values are summarised.
@@ -60,8 +65,9 @@ type Experiment struct {
 	files    *run.World    // attached to recordings
 	clips    *clips.Writer // nil unless a rule records
 	warnings []string
-	floor    *floor // nil without Scatter
-	steps    int64  // of one trial
+	floor    *floor          // nil without Scatter
+	beside   []server.Driver // on each port of a Player program
+	steps    int64           // of one trial
 
 	stepped, finished, failed atomic.Int64
 }
@@ -111,6 +117,13 @@ func New(c Config) (*Experiment, error) {
 	if e.clips, err = clips.New(c.Scenario, &folder.Store{}); err != nil {
 		return nil, err
 	}
+	if c.Player != nil && c.Plan == nil {
+		if plan, err := worldmap.Driver(c.Scenario.Name, world); err != nil {
+			e.warnings = append(e.warnings, fmt.Sprintf("map:0 is not served: %v", err))
+		} else {
+			e.beside = []server.Driver{plan}
+		}
+	}
 	if c.Scatter {
 		e.floor = newFloor(world)
 	}
@@ -123,7 +136,7 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 	c := &e.config
 	if c.RecordFailures != "" {
 		if err := os.MkdirAll(c.RecordFailures, 0o777); err != nil {
-			return nil, fmt.Errorf("cannot record failures: %w", err)
+			return nil, fmt.Errorf("cannot record: %w", err)
 		}
 	}
 	results := make([]Result, len(c.Seeds))
@@ -160,6 +173,9 @@ func (e *Experiment) Run(ctx context.Context) ([]Result, error) {
 // a controller, which is certain to repeat, is recorded only after it has failed.
 func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
 	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
+	if e.config.RecordPasses {
+		return e.runTrial(ctx, seed, true, e.clips)
+	}
 	result := e.runTrial(ctx, seed, record && controlled, e.clips)
 	if record && !controlled && result.Rule != "" {
 		e.stepped.Add(-e.steps)

@@ -26,6 +26,7 @@ type trial struct {
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	odometer   odometer
 	digest     digest
+	log        simulatorLog
 	controller controller // nil without one
 	recording  *recording // nil without one
 	clips      *clips.Run // nil without any
@@ -47,10 +48,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		err = t.run(ctx, e)
 		now = t.world.Seconds()
 		if t.controller != nil {
-			if count, first := t.controller.Refusals(); count > 0 {
-				r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %d of the controller's commands were refused, the first %s", seed, count, first))
-			}
+			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
 		}
+		t.log.report(&r)
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
 		if r.measured(verdict); err == nil {
@@ -65,12 +65,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		r.Clips, r.LostClips = t.clips.End()
 	}
 	if t.recording != nil {
-		keep := r.Outcome != Pass && t.steps > 0 && ctx.Err() == nil
-		if err := t.recording.close(keep); keep && err != nil {
-			r.Message += fmt.Sprintf("; not recorded: %v", err)
-		} else if keep {
-			r.Recording = t.recording.path
-		}
+		t.recording.end(&r, (r.Outcome != Pass || t.config.RecordPasses) && t.steps > 0 && ctx.Err() == nil)
 	}
 	e.stepped.Add(e.steps - t.steps)
 	r.Digest, r.Took = t.digest.sum(), time.Since(began)
@@ -87,7 +82,8 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 			return err
 		}
 	}
-	if t.stepper, err = simdriver.NewStepper(simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed}, t.config.Scenario.Name); err != nil {
+	simulation := simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed, Logger: t.log.logger()}
+	if t.stepper, err = simdriver.NewPlannedStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
 		return err
 	}
 	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
@@ -109,7 +105,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 
 func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	if t.config.Controller != "" {
-		if t.controller, err = t.startController(ctx); err != nil {
+		if t.controller, err = t.startController(e); err != nil {
 			return err
 		}
 		defer t.controller.Close()
