@@ -40,6 +40,7 @@ var table = append([]command{
 			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: v, State: 1}, nil
 		},
 	},
+	extendCommand,
 	{
 		name: "stop", args: "no arguments", interf: player.InterfacePosition2D,
 		build: func(string, []float64) (uint8, any, any) {

@@ -90,6 +90,10 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.extends() {
+		defer r.run(now) // finds the new deadline
+		return nil, o.extend(now, &r.machine, index)
+	}
 	o.Device = player.Addr{Interf: o.known.interf, Index: uint16(index)}
 	h := player.Header{Addr: o.Device, Type: player.Command, Subtype: o.subtype}
 	if o.known.request {

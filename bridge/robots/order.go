@@ -40,6 +40,10 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	if known.interf == player.InterfaceSimulation {
 		o.name = cmp.Or(model, m.Robot)
 	}
+	if o.extends() {
+		o.Until = now.Add(duration(args[0]))
+		return o, nil
+	}
 	o.subtype, o.body, o.answer = known.build(o.name, args)
 	if o.Kind, _, err = l.apply(o.body, from.Tied); err != nil {
 		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)

@@ -32,6 +32,9 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.extends() {
+		return nil, p.extend(o)
+	}
 	ctx, cancel := context.WithDeadline(ctx, o.Expires)
 	defer cancel()
 	c, known := &call{order: o, robot: r, ctx: ctx}, o.known

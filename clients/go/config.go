@@ -84,7 +84,8 @@ type Config struct {
 	// dropped and resumed when half is handled. Default 65,536 and 64 MiB.
 	QueueCount int
 	QueueBytes int
-	// Logger gets what happens to the connection. Default: none.
+	// Logger gets what happens to the connection. Default: none, except that
+	// the warnings of a live Steps loop go to slog.Default.
 	Logger *slog.Logger
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"sync"
 
 	"callboard/subscribe/protocol"
@@ -14,14 +15,20 @@ import (
 // StepCommand is a command that is sent with a step.
 type StepCommand = protocol.StepCommand
 
-// Step is one step of a simulation. Its methods may be called from any goroutine.
+// Step is one step of a simulation, or of live robots. Its methods may be called from any goroutine.
 type Step struct {
 	Number        uint64  // from 1
-	Time          float64 // simulated seconds
-	Done          bool    // this is the last step, so its commands are not sent
+	Time          float64 // simulated seconds; live: real seconds since the first loop began
+	Done          bool    // this is the last step, so its commands are not sent; never live
 	Notifications []*Notification
 	// LimitedBy lists by robot the rules that reduced a velocity queued in the previous step.
+	// Live, it covers the answers that have arrived since then.
 	LimitedBy map[string][]string
+	// Skipped counts the live readings since the previous step that newer ones replaced,
+	// or that the broker lost.
+	Skipped uint64
+	// Interrupted says by robot why a live velocity ended early or did not start.
+	Interrupted map[string]string
 
 	client *Client
 }
@@ -43,10 +50,24 @@ func (s *Step) Velocity(robot string, forward, sideways, turn float64) {
 type lockstep struct {
 	batch []StepCommand // guarded by Client.mu
 
-	loop sync.Mutex // held by the running loop; guards the rest
-	conn *connection
-	done bool
-	err  error
+	loop   sync.Mutex // held by the running loop; guards the rest
+	conn   *connection
+	live   *live  // nil unless the broker is a live one
+	number uint64 // of the last step
+	done   bool
+	err    error
+}
+
+// takeBatch empties the batch and returns its commands. Client.mu is held.
+func (l *lockstep) takeBatch() ([]StepCommand, error) {
+	batch := l.batch
+	l.batch = nil
+	for _, command := range batch {
+		if err := checkStepCommand(command); err != nil {
+			return nil, fmt.Errorf("callboard: %q for robot %q: %w", command.Name, command.Robot, err)
+		}
+	}
+	return batch, nil
 }
 
 // stepped marks the end of a step in the event queue.
@@ -57,6 +78,9 @@ func (*stepped) event() {}
 // Steps drives the simulation of `callboard run`. Each iteration sends the queued
 // commands, advances the world by one step and yields all of that step's
 // notifications. A loop that was left can be resumed.
+//
+// Against a live broker, the readings pace the loop and it survives a lost connection. A
+// velocity ends 0.5 s after the loop last advanced, and leaving the loop stops the robots.
 //
 // An error is final: a refused command or failed subscription (*Error), a lost
 // connection (ErrLost), or the end of ctx. Steps consumes Events, so the program
@@ -69,15 +93,20 @@ func (c *Client) Steps(ctx context.Context) iter.Seq2[*Step, error] {
 			return
 		}
 		defer l.loop.Unlock()
-		c.queue.lockstep.Store(true)
+		c.queue.lockstep.Store(l.live == nil)
 		defer c.queue.lockstep.Store(false)
+		defer func() { l.live.leave() }()
 		for !l.done && l.err == nil {
 			var step *Step
-			if step, l.err = c.step(ctx); l.err == nil && !yield(step, nil) {
+			if step, l.err = c.step(ctx); l.err != nil {
+				break
+			}
+			if l.number = step.Number; !yield(step, nil) {
 				return
 			}
 		}
 		if l.err != nil {
+			l.live.leave() // first, because the program may exit on the error
 			yield(nil, l.err)
 		}
 	}
@@ -87,6 +116,13 @@ func (c *Client) Steps(ctx context.Context) iter.Seq2[*Step, error] {
 func (c *Client) step(ctx context.Context) (*Step, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	if l := &c.lockstep; l.live != nil {
+		step, err := l.live.step(ctx)
+		if err == nil {
+			step.Number = l.number + 1
+		}
+		return step, err
 	}
 	sent, err := c.sendStep()
 	if err != nil {
@@ -107,12 +143,23 @@ func (c *Client) step(ctx context.Context) (*Step, error) {
 				c.lockstep.done = e.Done
 				return step, e.refusal(sent)
 			default:
+				if c.lockstep.number == 0 && refusesSteps(event) {
+					c.queue.lockstep.Store(false)
+					c.lockstep.live = newLive(c, step.Notifications)
+					return c.step(ctx)
+				}
 				if err := c.stepFailure(event); err != nil {
 					return nil, err
 				}
 			}
 		}
 	}
+}
+
+// refusesSteps recognizes a live broker's answer to a step message.
+func refusesSteps(event Event) bool {
+	f, ok := event.(*Failure)
+	return ok && f.ID == "" && f.Code == protocol.BadMessage && strings.Contains(f.Message, `"step"`)
 }
 
 // sendStep requests a step and returns the commands that were sent with it.
@@ -126,12 +173,10 @@ func (c *Client) sendStep() ([]StepCommand, error) {
 	if c.conn == nil || l.conn != nil && l.conn != c.conn {
 		return nil, ErrLost
 	}
-	sent := l.batch
-	l.conn, l.batch = c.conn, nil
-	for _, command := range sent {
-		if err := checkStepCommand(command); err != nil {
-			return nil, fmt.Errorf("callboard: %q for robot %q: %w", command.Name, command.Robot, err)
-		}
+	l.conn = c.conn
+	sent, err := l.takeBatch()
+	if err != nil {
+		return nil, err
 	}
 	text, err := encode(protocol.Step{Op: protocol.OpStep, Commands: sent})
 	if err != nil {

@@ -292,17 +292,21 @@ export interface Command {
 /** A command that is sent with a step. */
 export type StepCommand = Omit<Command, "ttl" | "key">;
 
-/** One step of a simulation. */
+/** One step of a simulation, or of live robots. */
 export interface Step {
   /** From 1. */
   readonly number: number;
-  /** Simulated seconds. */
+  /** Simulated seconds. Live: real seconds since the first loop began. */
   readonly time: number;
-  /** This is the last step, so its commands are not sent. */
+  /** This is the last step, so its commands are not sent. Never live. */
   readonly done: boolean;
   readonly notifications: Notification[];
-  /** By robot, the rules that reduced a velocity queued in the previous step. */
+  /** By robot, the rules that reduced a velocity queued in the previous step. Live: of the answers since then. */
   readonly limitedBy: ReadonlyMap<string, string[]>;
+  /** The live readings since the previous step that newer ones replaced, or that the broker lost. */
+  readonly skipped: number;
+  /** By robot, why a live velocity ended early or did not start. */
+  readonly interrupted: ReadonlyMap<string, string>;
   /** Queues a command, which takes effect before the next step. */
   command(command: StepCommand): void;
   /** Queues a velocity command, in m/s and rad/s. */
@@ -398,6 +402,9 @@ export class Client {
    * advances the world by one step and yields all of that step's notifications. A refused
    * command, a failed subscription or a lost connection throws a CallboardError, which is
    * final. The loop is the one reader of events().
+   *
+   * Against a live broker, the readings pace the loop and it survives a lost connection. A
+   * velocity ends 0.5 s after the loop last advanced, and leaving the loop stops the robots.
    */
   steps(): AsyncGenerator<Step, void, void>;
 

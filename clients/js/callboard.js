@@ -101,19 +101,23 @@ export class Client extends Emitter {
     return super.on(name, handler);
   }
 
-  async *events() {
+  events() { return this.#events({ waiting: null, next: null, ended: false, left: false }); }
+
+  async *#events(reader) {
     if (this.#reader) throw new TypeError("callboard: the event stream already has a reader");
-    const reader = { waiting: null, next: null, ended: this.#ended };
+    reader.ended = this.#ended;
     this.#reader = reader;
     this.#queue.open();
     try {
       for (;;) {
-        while (!reader.next && !reader.ended) await new Promise((resolve) => { reader.waiting = resolve; });
+        while (!reader.next && !reader.ended && !reader.left) await new Promise((resolve) => { reader.waiting = resolve; });
         if (!reader.next) break;
         yield reader.next.event;
+        const last = reader.left;
         const { done } = reader.next;
         reader.next = null;
         done();
+        if (last) break;
       }
     } finally {
       this.#reader = null;
@@ -124,7 +128,11 @@ export class Client extends Emitter {
 
   steps(...surplus) {
     checkSurplus(shapes.steps, surplus);
-    return this.#lockstep.steps(this.events());
+    const reader = { waiting: null, next: null, ended: false, left: false };
+    return this.#lockstep.steps(this.#events(reader), () => {
+      reader.left = true;
+      reader.waiting?.();
+    });
   }
 
   async subscribe(spec, handlers = {}, ...surplus) {

@@ -1,11 +1,12 @@
 import { CallboardError } from "./errors.js";
+import { Live } from "./live.js";
 import { checkSize } from "./messages.js";
 import { checked, shapes } from "./options.js";
 
 /** @typedef {import("./callboard.js").Step} Step */
 /** @typedef {import("./callboard.js").StepCommand} StepCommand */
 
-/** The lockstep loop of a controller under `callboard run`. A loop that was left can be resumed. */
+/** The steps loop: in lockstep under `callboard run`, and otherwise live. A loop that was left can be resumed. */
 export class Lockstep {
   #session;
   #queue;
@@ -13,6 +14,9 @@ export class Lockstep {
   #connection = null;
   /** @type {StepCommand[]} */
   #batch = [];
+  /** @type {Live | null} */
+  #live = null;
+  #number = 0; // of the last step
   #done = false;
   /** @type {unknown} */
   #error = null;
@@ -28,19 +32,44 @@ export class Lockstep {
 
   /**
    * @param {AsyncGenerator<any, void, void>} events
+   * @param {() => void} endEvents ends events, even while it waits
    * @returns {AsyncGenerator<Step, void, void>}
    */
-  async *steps(events) {
+  async *steps(events, endEvents) {
     if (this.#error) throw this.#error;
     try {
-      while (!this.#done) yield await this.#receive(events, this.#send());
+      while (!this.#done) yield await (this.#live ? this.#liveStep(this.#live, events) : this.#receive(events, this.#send()));
     } catch (error) {
       this.#error = error;
       this.#queue.lockstep = false;
       throw error;
     } finally {
+      await this.#live?.leave(endEvents);
       await events.return();
     }
+  }
+
+  /**
+   * @param {Live} live
+   * @param {AsyncGenerator<any, void, void>} events
+   * @returns {Promise<Step>}
+   */
+  async #liveStep(live, events) { return this.#step({ number: this.#number + 1, ...await live.step(events, this.#batch.splice(0)) }); }
+
+  /**
+   * @param {Omit<Step, "command" | "velocity">} fields
+   * @returns {Step}
+   */
+  #step(fields) {
+    this.#number = fields.number;
+    return {
+      ...fields,
+      command: (command, ...surplus) => { this.#batch.push(checked(shapes.stepCommand, command, surplus)); },
+      velocity: (robot, forward, sideways, turn, ...surplus) => {
+        checked(shapes.velocity, { robot, forward, sideways, turn }, surplus);
+        this.#batch.push({ robot, name: "velocity", args: [forward, sideways, turn] });
+      },
+    };
   }
 
   /** @returns {StepCommand[]} the commands that were sent */
@@ -71,19 +100,18 @@ export class Lockstep {
         case "stepped":
           if (event.errors?.length) throw refused(event.errors[0], sent);
           this.#done = Boolean(event.done);
-          return {
-            number: event.step, time: event.time, done: this.#done, notifications,
+          return this.#step({
+            number: event.step, time: event.time, done: this.#done, notifications, skipped: 0, interrupted: new Map(),
             limitedBy: new Map((event.limited ?? []).map((/** @type {any} */ l) => [l.robot, l.limited_by])),
-            command: (command, ...surplus) => { this.#batch.push(checked(shapes.stepCommand, command, surplus)); },
-            velocity: (robot, forward, sideways, turn, ...surplus) => {
-              checked(shapes.velocity, { robot, forward, sideways, turn }, surplus);
-              this.#batch.push({ robot, name: "velocity", args: [forward, sideways, turn] });
-            },
-          };
+          });
         case "attached":
           if (this.#session.connection && this.#session.connection !== this.#connection) throw lost();
           break;
-        case "failure": throw event.error;
+        case "failure":
+          if (this.#number > 0 || !refusesSteps(event.error)) throw event.error;
+          this.#queue.lockstep = false;
+          this.#live = new Live(this.#session, notifications);
+          return this.#liveStep(this.#live, events);
         case "detached": throw Object.assign(lost(), { cause: event.error });
         case "gap":
         case "fault": throw new CallboardError({ code: "lost", message: `notifications from ${event.source} are missing or out of sequence` });
@@ -91,6 +119,12 @@ export class Lockstep {
     }
   }
 }
+
+/**
+ * @param {CallboardError} error
+ * @returns {boolean} whether it is a live broker's answer to a step message
+ */
+function refusesSteps({ id, code, message }) { return !id && code === "bad_message" && message.includes('"step"'); }
 
 /** @returns {CallboardError} */
 function lost() { return new CallboardError({ code: "lost", message: "the connection to the simulation was lost" }); }

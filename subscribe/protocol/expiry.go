@@ -39,7 +39,7 @@ func (c Command) After(wait time.Duration) Command {
 	}
 	if d := c.duration(); d > 0 {
 		c.Args = slices.Clone(c.Args)
-		c.Args[3] = max(d-wait.Seconds(), time.Microsecond.Seconds())
+		c.Args[len(c.Args)-1] = max(d-wait.Seconds(), time.Microsecond.Seconds())
 	}
 	return c
 }
@@ -54,12 +54,12 @@ func (c Command) ttl() time.Duration {
 	return commandTTL
 }
 
-// duration returns the duration of a timed velocity in seconds, and otherwise 0.
+// duration returns the duration of a timed velocity or an extension in seconds, and otherwise 0.
 func (c Command) duration() float64 {
-	if c.Name != "velocity" || len(c.Args) != 4 {
+	if (c.Name != "velocity" || len(c.Args) != 4) && (c.Name != "extend" || len(c.Args) != 1) {
 		return 0
 	}
-	switch v := reflect.ValueOf(c.Args[3]); {
+	switch v := reflect.ValueOf(c.Args[len(c.Args)-1]); {
 	case v.CanFloat():
 		return v.Float()
 	case v.CanInt():

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/internal/sender"
+	"callboard/player"
 )
 
 // maxPreempted bounds the senders that can still learn that their goal was replaced.
@@ -26,6 +27,18 @@ func (m *Machine) Renew(now time.Time, from sender.Sender) sender.LeaseState {
 		return sender.Replaced
 	}
 	return sender.Lapsed
+}
+
+// Extend moves the deadline of a sender's running velocity, which keeps any reduction. It
+// reports false, and changes nothing, if that velocity has ended or has no deadline.
+func (m *Machine) Extend(now time.Time, id string, a player.Addr, until time.Time) bool {
+	for _, d := range m.devices {
+		if c := d.motion; d.addr == a && c != nil && c.Kind == Velocity && c.From.ID == id && d.due == "" && !c.released && now.Before(c.Until) {
+			c.Until, c.timeout = until, false
+			return true
+		}
+	}
+	return false
 }
 
 // leaseOf returns the running leased goal of a sender, or nil.

@@ -1,7 +1,8 @@
 /**
- * Steers every robot of a simulation around obstacles, in lockstep:
+ * Steers every robot around obstacles, in a lockstep simulation or live:
  *
  *     callboard run warehouse --duration 60 --controller 'node avoid.js'
+ *     CALLBOARD_URL=ws://127.0.0.1:8800/ws node avoid.js
  */
 import { Client } from "../callboard.js";
 

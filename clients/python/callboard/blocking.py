@@ -15,6 +15,7 @@ It runs in a thread of its own::
 from __future__ import annotations
 
 import asyncio
+import sys
 import threading
 from collections.abc import Iterator, Mapping
 from concurrent.futures import Future
@@ -92,13 +93,18 @@ class Client:
             return None
 
     def steps(self) -> Iterator[Step]:
-        """Drives the simulation of `callboard run`. See callboard.Client.steps."""
+        """Drives the simulation of `callboard run`. See callboard.Client.steps. Leaving a live loop stops the robots."""
 
         async def advance() -> Step | None:
             return await anext(self._client.steps(), None)
 
-        while step := self._do(advance()):
-            yield step
+        try:
+            while step := self._do(advance()):
+                yield step
+        finally:
+            # The garbage collector can close a generator in any thread, and during shutdown.
+            if not (self._loop.is_closed() or sys.is_finalizing() or threading.current_thread() is self._thread):
+                self._do(self._client._steps.leave())
 
     @property
     def id(self) -> str:

@@ -98,7 +98,7 @@ class Client:
         self._config = config
         self._queue = Queue(queue_count, queue_bytes)
         self._session = Session(config, self._queue)
-        self._steps = Steps(self._session, self._queue, self)
+        self._steps = Steps(self._session, self._queue, self._next_event, self._step_command)
         self._roamer: Roamer | None = None
         self._item: Item | None = None  # in the program's hands
         self._over: asyncio.Event = asyncio.Event()
@@ -139,6 +139,7 @@ class Client:
     async def close(self) -> None:
         """Ends it: what was handled is acknowledged, and the subscriptions of a random id end."""
         if self._roamer and not self._over.is_set():
+            await self._steps.leave()
             await self._roamer.stop()
             self._session.end(closed())
             self._ended(None)
@@ -153,6 +154,14 @@ class Client:
 
     async def __anext__(self) -> Event:
         """Returns the next event; the one before is handled by now, and so acknowledged. What ended the client is raised."""
+        await self._steps.leave()
+        return await self._next_event()
+
+    async def _step_command(self, command: dict[str, Any]) -> Any:
+        self._open()
+        return await self._session.request({"op": "command", **command})
+
+    async def _next_event(self) -> Event:
         self._handled()
         self._item = await self._queue.take()
         if self._item is None:
@@ -168,6 +177,10 @@ class Client:
         yields all of that step's notifications. A refused command, a failed subscription
         or a lost connection raises CallboardError, which is final. The loop consumes the
         client's events, so do not iterate over the client at the same time.
+
+        Against a live broker, the readings pace the loop and it survives a lost connection.
+        A velocity ends 0.5 s after the loop last advanced. An error, closing the client
+        or reading its events stops the robots at once.
         """
         return self._steps
 

@@ -1,14 +1,17 @@
-"""The lockstep loop of a controller under `callboard run`."""
+"""The steps loop: in lockstep under `callboard run`, and otherwise live."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+import time
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any, Self
 
 from .connection import Connection
+from .drive import Send
 from .errors import CallboardError, closed
 from .events import Attached, Detached, Failure, Fault, Gap, Notification, Stepped
+from .live import Live
 from .messages import Message, check_size
 from .options import checked
 from .queue import Queue
@@ -17,15 +20,17 @@ from .session import Session
 
 @dataclass(slots=True)
 class Step:
-    """One step of the simulation."""
+    """One step of a simulation, or of live robots."""
 
     number: int  # from 1
-    time: float  # simulated seconds
-    done: bool  # this is the last step, so its commands are not sent
+    time: float  # simulated seconds; live: real seconds since the first loop began
+    done: bool  # this is the last step, so its commands are not sent; never live
     notifications: list[Notification]
     _batch: list[Message] = field(repr=False)
-    # By robot, the rules that reduced a velocity queued in the previous step.
+    # By robot, the rules that reduced a velocity queued in the previous step. Live: of the answers since then.
     limited_by: dict[str, list[str]] = field(default_factory=dict)
+    skipped: int = 0  # live readings since the previous step that newer ones replaced, or that the broker lost
+    interrupted: dict[str, str] = field(default_factory=dict)  # by robot, why a live velocity ended early or did not start
 
     @checked
     def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
@@ -46,8 +51,10 @@ class Step:
 class Steps:
     """Iterates over steps. A loop that was left or cancelled can be resumed."""
 
-    def __init__(self, session: Session, queue: Queue, events: AsyncIterator[object]) -> None:
-        self._session, self._queue, self._events = session, queue, events
+    def __init__(self, session: Session, queue: Queue, next_event: Callable[[], Awaitable[object]], command: Send) -> None:
+        self._session, self._queue, self._next_event, self._command = session, queue, next_event, command
+        self._live: Live | None = None
+        self._number = 0  # of the last step
         self._connection: Connection | None = None
         self._batch: list[Message] = []
         self._sent: list[Message] | None = None  # the commands of the step in flight
@@ -64,13 +71,26 @@ class Steps:
         if self._done:
             raise StopAsyncIteration
         try:
-            if self._sent is None:
+            if not self._live and self._sent is None:
                 self._send()
-            return await self._receive()
+            step = await (self._live_step(self._live) if self._live else self._receive())
+            self._number = step.number
+            return step
         except CallboardError as error:
             self._error = error
             self._queue.lockstep = False
+            await self.leave()
             raise
+
+    async def leave(self) -> None:
+        """Stops the robots that a live loop drives."""
+        if self._live:
+            await self._live.leave()
+
+    async def _live_step(self, live: Live) -> Step:
+        notifications, skipped = await live.step(self._batch)
+        limited_by, interrupted = live.drive.report()
+        return Step(self._number + 1, time.monotonic() - live.started, False, notifications, self._batch, limited_by, skipped, interrupted)
 
     def _send(self) -> None:
         self._connection = self._connection or self._session.connection
@@ -84,12 +104,21 @@ class Steps:
         self._batch.clear()
 
     async def _receive(self) -> Step:
-        async for event in self._events:
+        while True:
+            try:
+                event = await self._next_event()
+            except StopAsyncIteration:
+                raise closed() from None
             match event:
                 case Notification():
                     self._notifications.append(event)
                 case Stepped():
                     return self._finish(event)
+                case Failure() if self._number == 0 and _refuses_steps(event.error):
+                    self._queue.lockstep = False
+                    self._session.acknowledge()
+                    self._live = Live(self._session, self._next_event, self._command, self._notifications)
+                    return await self._live_step(self._live)
                 case Failure():
                     raise event.error
                 case Detached():
@@ -98,7 +127,6 @@ class Steps:
                     raise _lost()
                 case Gap() | Fault():
                     raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
-        raise closed()
 
     def _finish(self, end: Stepped) -> Step:
         if end.errors:
@@ -106,6 +134,11 @@ class Steps:
         step = Step(end.number, end.time, end.done, self._notifications, self._batch, {e["robot"]: e["limited_by"] for e in end.limited})
         self._sent, self._notifications, self._done = None, [], end.done
         return step
+
+
+def _refuses_steps(error: CallboardError) -> bool:
+    """Recognizes a live broker's answer to a step message."""
+    return error.id is None and error.code == "bad_message" and '"step"' in error.message
 
 
 def _lost() -> CallboardError:

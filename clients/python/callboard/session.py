@@ -423,6 +423,11 @@ class Session:
             s.bytes += item.size
             self._ack_soon(item.source, s)
 
+    def acknowledge(self) -> None:
+        """Acknowledges all that is handled."""
+        if self.attached and self.client:
+            self._acks.flush(True)
+
     def _ack_soon(self, source: str, s: Sequence) -> None:
         if self._queue.lockstep:  # a run keeps nothing to resend
             return

@@ -1,6 +1,7 @@
-"""Steers every robot of a simulation around obstacles, in lockstep.
+"""Steers every robot around obstacles, in a lockstep simulation or live.
 
     callboard run warehouse --duration 60 --controller 'python3 avoid.py'
+    CALLBOARD_URL=ws://127.0.0.1:8800/ws python3 avoid.py
 """
 
 from callboard.blocking import Client

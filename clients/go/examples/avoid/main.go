@@ -1,7 +1,8 @@
-// Avoid steers every robot of a simulation around obstacles, in lockstep:
+// Avoid steers every robot around obstacles, in a lockstep simulation or live:
 //
 //	go build ./clients/go/examples/avoid
 //	callboard run warehouse --duration 60 --controller ./avoid
+//	CALLBOARD_URL=ws://127.0.0.1:8800/ws ./avoid
 package main
 
 import (
@@ -21,7 +22,7 @@ func main() {
 	if _, err := client.Subscribe(ctx, callboard.Subscription{ID: "scan", Condition: "laser.count > 0"}); err != nil {
 		log.Fatal(err)
 	}
-	turning := map[string]bool{} // a robot keeps its direction of turn until the path is clear
+	turns := map[string]float64{} // a robot keeps its direction of turn until the path is clear
 	for step, err := range client.Steps(ctx) {
 		if err != nil {
 			log.Fatal(err)
@@ -31,17 +32,17 @@ func main() {
 			if !ok {
 				continue
 			}
-			blocked := scan.Front <= 0.8
+			forward := 0.0
 			switch {
-			case !blocked:
-				step.Velocity(n.Robot, 0.5, 0, 0)
-			case turning[n.Robot]:
+			case scan.Front > 0.8:
+				forward, turns[n.Robot] = 0.5, 0
+			case turns[n.Robot] != 0:
 			case scan.Left > scan.Right:
-				step.Velocity(n.Robot, 0, 0, 1)
+				turns[n.Robot] = 1
 			default:
-				step.Velocity(n.Robot, 0, 0, -1)
+				turns[n.Robot] = -1
 			}
-			turning[n.Robot] = blocked
+			step.Velocity(n.Robot, forward, 0, turns[n.Robot])
 		}
 	}
 }

@@ -1,0 +1,258 @@
+package callboard
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/subscribe/protocol"
+)
+
+// Times are in seconds.
+const (
+	velocityBound   = 0.5  // that a velocity outlasts the step that sent or extended it
+	extendBelow     = 0.4  // left
+	longestVelocity = 3600 // that a broker accepts
+	driveInFlight   = 32   // commands; a broker accepts 64 from one client
+	haltTTL         = 1
+	warnEvery       = 10 // for each robot
+	tooSlow         = "the loop did not renew it within 0.5 s"
+)
+
+// drive sends the commands of live steps. A velocity is bounded, and extended while the
+// loop advances.
+type drive struct {
+	client  *Client
+	log     *slog.Logger
+	epoch   time.Time
+	room    chan struct{} // holds one for each command in flight
+	workers sync.WaitGroup
+
+	mu          sync.Mutex
+	lanes       map[string]*lane
+	refusal     error // the first
+	limitedBy   map[string][]string
+	interrupted map[string]string
+}
+
+// lane holds one robot's commands, which are sent one at a time.
+type lane struct {
+	robot   string
+	jobs    []job
+	working bool
+	running *velocity
+	goal    bool // one may be running
+	warned  float64
+}
+
+type velocity struct {
+	index *int    // of its device
+	until float64 // the broker's deadline
+	end   float64 // of the duration that the controller gave
+	why   string  // it is no longer extended
+}
+
+type job struct {
+	command  Command
+	velocity *velocity // that the command starts or extends
+	until    float64   // with velocity: gives the command's last argument
+}
+
+func newDrive(c *Client) *drive {
+	log := c.log
+	if !log.Enabled(context.Background(), slog.LevelError) {
+		log = slog.Default() // a refusal after the loop was left has no other route to the user
+	}
+	return &drive{client: c, log: log, epoch: time.Now(), room: make(chan struct{}, driveInFlight), lanes: map[string]*lane{}}
+}
+
+func (d *drive) now() float64 { return time.Since(d.epoch).Seconds() }
+
+// turn starts a step's commands, and extends the velocities that they leave running.
+func (d *drive) turn(batch []StepCommand, silent map[string]string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.now()
+	for _, l := range d.lanes {
+		if v := l.running; v != nil && now >= v.until {
+			if l.running = nil; v.until < v.end {
+				d.interrupt(l, cmp.Or(v.why, tooSlow))
+			}
+		}
+	}
+	for _, c := range batch {
+		d.start(Command{Robot: c.Robot, Interface: c.Interface, Index: c.Index, Name: c.Name, Args: c.Args}, now)
+	}
+	for _, l := range d.lanes {
+		if v := l.running; v != nil && !l.working && v.until < min(v.end, now+extendBelow) {
+			if v.why = cmp.Or(v.why, silent[l.robot]); v.why == "" {
+				d.queue(l, job{Command{Robot: l.robot, Index: v.index, Name: "extend"}, v, min(v.end, now+velocityBound)})
+			}
+		}
+	}
+}
+
+func (d *drive) refused() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.refusal
+}
+
+// report returns the reductions and interruptions since the last call.
+func (d *drive) report() (limitedBy map[string][]string, interrupted map[string]string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	limitedBy, interrupted = d.limitedBy, d.interrupted
+	d.limitedBy, d.interrupted = nil, nil
+	return limitedBy, interrupted
+}
+
+// halt stops the robots that the loop drives, and waits for all answers.
+func (d *drive) halt() {
+	d.mu.Lock()
+	now := d.now()
+	for _, l := range d.lanes {
+		if l.goal || l.running != nil && now < l.running.until {
+			d.start(Command{Robot: l.robot, Name: "stop", TTL: haltTTL}, now)
+		}
+	}
+	d.mu.Unlock()
+	d.workers.Wait()
+}
+
+// start requires d.mu, as do queue, succeeded, failed and interrupt.
+func (d *drive) start(c Command, now float64) {
+	l := d.lanes[c.Robot]
+	if l == nil {
+		l = &lane{robot: c.Robot, warned: math.Inf(-1)}
+		d.lanes[c.Robot] = l
+	}
+	j := job{command: c}
+	if speeds, lasts := splitVelocity(c); lasts > 0 {
+		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
+		j.command.Args, j.velocity, j.until = speeds, v, v.until
+		if l.running = nil; slices.ContainsFunc(speeds, func(s any) bool { return s != 0.0 }) {
+			l.running = v
+		}
+		if n := len(l.jobs) - 1; n >= 0 && l.jobs[n].velocity != nil && sameIndex(l.jobs[n].velocity.index, c.Index) {
+			l.jobs = l.jobs[:n] // it would be replaced at once
+		}
+	} else if c.Name == "stop" || c.Name == "goto" || c.Name == "goal" {
+		l.running, l.goal = nil, l.goal || c.Name != "stop"
+	}
+	d.queue(l, j)
+}
+
+func sameIndex(a, b *int) bool { return a == b || a != nil && b != nil && *a == *b }
+
+// splitVelocity returns a velocity's three speeds and how long it should last. That is 0
+// for another command, and if the broker has to judge the arguments.
+func splitVelocity(c Command) (speeds []any, lasts float64) {
+	if c.Name != "velocity" {
+		return nil, 0
+	}
+	var args []any // as the broker sees them, with numbers of any type as float64
+	if text, err := json.Marshal(c.Args); err != nil || json.Unmarshal(text, &args) != nil || len(args) < 1 || len(args) > 4 {
+		return nil, 0
+	}
+	if len(args) < 4 {
+		return append(args, 0.0, 0.0)[:3], math.Inf(1)
+	}
+	if lasts, _ = args[3].(float64); lasts > longestVelocity {
+		return nil, 0
+	}
+	return args[:3], lasts
+}
+
+func (d *drive) queue(l *lane, j job) {
+	l.jobs = append(l.jobs, j)
+	if !l.working {
+		l.working = true
+		d.workers.Go(func() { d.work(l) })
+	}
+}
+
+func (d *drive) work(l *lane) {
+	for more := true; more; {
+		d.room <- struct{}{}
+		d.mu.Lock()
+		j := l.jobs[0]
+		l.jobs = l.jobs[1:]
+		d.mu.Unlock()
+		result, err := d.send(j)
+		<-d.room
+		d.mu.Lock()
+		if err == nil {
+			d.succeeded(l, j, result)
+		} else {
+			d.failed(l, j, err)
+		}
+		more = len(l.jobs) > 0
+		l.working = more
+		d.mu.Unlock()
+	}
+}
+
+func (d *drive) send(j job) (json.RawMessage, error) {
+	if j.velocity != nil {
+		left := j.until - d.now()
+		if left <= 0 {
+			return nil, &Error{Code: protocol.Unavailable, Message: "the velocity expired behind earlier commands"}
+		}
+		j.command.Args = append(j.command.Args, left)
+	}
+	return d.client.Command(context.Background(), j.command)
+}
+
+func (d *drive) succeeded(l *lane, j job, result json.RawMessage) {
+	if j.velocity != nil {
+		j.velocity.until = j.until
+	}
+	if c := j.command; (c.Name == "velocity" || c.Name == "stop") && c.Index == nil && len(l.jobs) == 0 {
+		l.goal = false
+	}
+	if rules := LimitedBy(result); rules != nil {
+		if d.limitedBy == nil {
+			d.limitedBy = map[string][]string{}
+		}
+		d.limitedBy[l.robot] = rules
+	}
+}
+
+func (d *drive) failed(l *lane, j job, err error) {
+	e := &Error{Message: err.Error()}
+	errors.As(err, &e)
+	switch v := j.velocity; {
+	case v != nil && j.command.Name == "extend":
+		v.why = "the broker did not extend it: " + e.Message
+		if e.Code == protocol.Conflict && l.running == v {
+			l.running = nil
+			d.interrupt(l, v.why)
+		}
+	case v != nil && (e.Code == protocol.Unavailable || e.Code == protocol.Overloaded || errors.Is(err, ErrLost)):
+		v.why = e.Message
+		d.interrupt(l, v.why)
+	default:
+		err = fmt.Errorf("command %q for robot %q: %w", j.command.Name, l.robot, err)
+		d.log.Warn("a step's command failed", "error", err) // the loop may have been left
+		d.refusal = cmp.Or(d.refusal, err)
+	}
+}
+
+func (d *drive) interrupt(l *lane, why string) {
+	if d.interrupted == nil {
+		d.interrupted = map[string]string{}
+	}
+	d.interrupted[l.robot] = why
+	if now := d.now(); now-l.warned >= warnEvery {
+		l.warned = now
+		d.log.Warn("a velocity was interrupted", "robot", l.robot, "reason", why)
+	}
+}

@@ -1,0 +1,187 @@
+import { CallboardError, unavailable } from "./errors.js";
+
+const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
+const extendBelow = 0.4; // s left
+const longest = 3600; // s, of a duration that a broker accepts
+const inFlight = 32; // commands; a broker accepts 64 from one client
+const stopTTL = 1; // s
+const warnEvery = 10; // s, for each robot
+const tooSlow = `the loop did not renew it within ${bound} s`;
+
+/** @typedef {import("./callboard.js").Command} Command */
+/**
+ * @typedef {object} Velocity
+ * @property {number | undefined} index of its device
+ * @property {number} until the broker's deadline
+ * @property {number} end of the duration that the controller gave
+ * @property {string} why it is no longer extended
+ */
+/**
+ * A command, and the velocity that it starts or extends. `until` then gives its last argument.
+ * @typedef {{command: Command, velocity?: Velocity, until: number}} Job
+ */
+/**
+ * One robot's commands, which are sent one at a time. `goal` says that one may be running.
+ * @typedef {{robot: string, jobs: Job[], worker: Promise<void> | null, running: Velocity | null, goal: boolean, warned: number}} Lane
+ */
+
+/** @returns {number} local time in s */
+export function now() { return performance.now() / 1000; }
+
+/** Sends the commands of live steps. A velocity is bounded, and extended while the loop advances. */
+export class Drive {
+  /** @type {CallboardError | null} the first */
+  refusal = null;
+  #send;
+  /** @type {Map<string, Lane>} */
+  #lanes = new Map();
+  #room = inFlight;
+  /** @type {((value?: unknown) => void)[]} */
+  #waiting = [];
+  /** @type {Map<string, string[]>} */
+  #limitedBy = new Map();
+  /** @type {Map<string, string>} */
+  #interrupted = new Map();
+
+  /** @param {(command: Command) => Promise<any>} send */
+  constructor(send) { this.#send = send; }
+
+  /**
+   * Starts a step's commands, and extends the velocities that they leave running.
+   * @param {Command[]} batch
+   * @param {Map<string, string>} silent
+   */
+  turn(batch, silent) {
+    const time = now();
+    for (const lane of this.#lanes.values()) {
+      const v = lane.running;
+      if (!v || time < v.until) continue;
+      lane.running = null;
+      if (v.until < v.end) this.#interrupt(lane, v.why || tooSlow);
+    }
+    for (const command of batch) this.#start(command, time);
+    for (const lane of this.#lanes.values()) {
+      const v = lane.running;
+      if (!v || lane.worker || v.until >= Math.min(v.end, time + extendBelow)) continue;
+      v.why ||= silent.get(lane.robot) ?? "";
+      if (!v.why) this.#queue(lane, { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: Math.min(v.end, time + bound) });
+    }
+  }
+
+  /** Returns the reductions and interruptions since the last call. */
+  report() {
+    const result = { limitedBy: this.#limitedBy, interrupted: this.#interrupted };
+    this.#limitedBy = new Map();
+    this.#interrupted = new Map();
+    return result;
+  }
+
+  /** Stops the robots that the loop drives, and waits for all answers. */
+  async halt() {
+    const time = now();
+    const lanes = [...this.#lanes.values()];
+    for (const { robot, goal, running } of lanes) if (goal || (running && time < running.until)) this.#start({ robot, name: "stop", ttl: stopTTL }, time);
+    await Promise.all(lanes.map((lane) => lane.worker));
+  }
+
+  /**
+   * @param {Command} command
+   * @param {number} time
+   */
+  #start(command, time) {
+    const { robot, name, index, args = [] } = command;
+    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, running: null, goal: false, warned: -Infinity };
+    this.#lanes.set(robot, lane);
+    const lasts = name === "velocity" ? duration(args) : 0;
+    if (lasts) {
+      const speeds = [...args, 0, 0].slice(0, 3);
+      const velocity = { index, until: time + Math.min(lasts, bound), end: time + lasts, why: "" };
+      lane.running = speeds.some(Boolean) ? velocity : null;
+      const last = lane.jobs.at(-1)?.velocity;
+      if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
+      this.#queue(lane, { command: { ...command, args: speeds }, velocity, until: velocity.until });
+      return;
+    }
+    if (["stop", "goto", "goal"].includes(name)) {
+      lane.running = null;
+      lane.goal ||= name !== "stop";
+    }
+    this.#queue(lane, { command, until: 0 });
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Job} job
+   */
+  #queue(lane, job) {
+    lane.jobs.push(job);
+    lane.worker ??= this.#work(lane);
+  }
+
+  /** @param {Lane} lane */
+  async #work(lane) {
+    while (lane.jobs.length > 0) {
+      await (this.#room-- > 0 ? null : new Promise((resolve) => { this.#waiting.push(resolve); }));
+      const job = /** @type {Job} */ (lane.jobs.shift());
+      await this.#do(lane, job).catch((error) => this.#failed(lane, job, error));
+      this.#room++;
+      this.#waiting.shift()?.();
+    }
+    lane.worker = null;
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Job} job
+   */
+  async #do(lane, { command, velocity, until }) {
+    const left = until - now();
+    if (velocity && left <= 0) throw unavailable("the velocity expired behind earlier commands");
+    const result = await this.#send(velocity ? { ...command, args: [...command.args ?? [], left] } : command);
+    if (velocity) velocity.until = until;
+    if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.jobs.length === 0) lane.goal = false;
+    if (result?.limited_by) this.#limitedBy.set(lane.robot, result.limited_by);
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Job} job
+   * @param {CallboardError} error
+   */
+  #failed(lane, { command: { name }, velocity: v }, { code, message }) {
+    if (v && name === "extend") {
+      v.why = `the broker did not extend it: ${message}`;
+      if (code !== "conflict" || lane.running !== v) return;
+      lane.running = null;
+      this.#interrupt(lane, v.why);
+    } else if (v && ["unavailable", "overloaded", "lost"].includes(code)) {
+      v.why = message;
+      this.#interrupt(lane, v.why);
+    } else {
+      const refusal = new CallboardError({ code, message: `command "${name}" for robot "${lane.robot}": ${message}` });
+      console.warn(`callboard: ${refusal.message}`); // the loop may have been left
+      this.refusal ??= refusal;
+    }
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {string} why
+   */
+  #interrupt(lane, why) {
+    this.#interrupted.set(lane.robot, why);
+    if (now() - lane.warned < warnEvery) return;
+    lane.warned = now();
+    console.warn(`callboard: the velocity of robot "${lane.robot}" was interrupted: ${why}`);
+  }
+}
+
+/**
+ * @param {readonly unknown[]} args
+ * @returns {number} how long a velocity should last, or 0 if the broker has to judge its arguments
+ */
+function duration(args) {
+  if (args.length >= 1 && args.length <= 3) return Infinity;
+  const seconds = args[3];
+  return args.length === 4 && typeof seconds === "number" && seconds > 0 && seconds <= longest ? seconds : 0;
+}

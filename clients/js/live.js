@@ -1,0 +1,118 @@
+import { Drive, now } from "./drive.js";
+import { CallboardError } from "./errors.js";
+
+/** @typedef {import("./callboard.js").Notification} Notification */
+
+const idle = 0.15; // s after which a step is due, even without notifications
+const quiet = 0.01; // s without a notification that complete a step
+
+/** The steps loop against a live broker: forms steps from the readings as they arrive. */
+export class Live {
+  #session;
+  #drive;
+  #started = now();
+  /** @type {Map<string | number, Notification>} */
+  #pending = new Map();
+  #skipped = 0;
+  #arrivals = 0;
+  /** @type {unknown} */
+  #error = null;
+  /** @type {Promise<void> | null} */
+  #reader = null;
+
+  /**
+   * @param {import("./session.js").Session} session
+   * @param {Notification[]} first
+   */
+  constructor(session, first) {
+    this.#session = session;
+    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }));
+    for (const n of first) this.#add(n);
+  }
+
+  /**
+   * Sends the batch, and waits for the next step.
+   * @param {AsyncGenerator<any, void, void>} events
+   * @param {import("./callboard.js").StepCommand[]} batch
+   */
+  async step(events, batch) {
+    this.#check();
+    this.#reader ??= this.#read(events);
+    this.#drive.turn(batch, this.#silent());
+    for (const due = now() + idle; ;) {
+      const before = this.#arrivals;
+      await new Promise((resolve) => { setTimeout(resolve, 1000 * quiet); });
+      this.#check();
+      if ((this.#pending.size > 0 && this.#arrivals === before) || now() >= due) break;
+    }
+    const step = { time: now() - this.#started, done: false, notifications: [...this.#pending.values()], skipped: this.#skipped, ...this.#drive.report() };
+    this.#pending.clear();
+    this.#skipped = 0;
+    return step;
+  }
+
+  /**
+   * Stops the robots, and leaves the client's events to the program.
+   * @param {() => void} endEvents ends the stream that step was given
+   */
+  async leave(endEvents) {
+    const error = this.#error;
+    endEvents();
+    await this.#reader;
+    this.#reader = null;
+    this.#error = error; // the end of the stream is none
+    await this.#drive.halt();
+  }
+
+  #check() {
+    const error = this.#drive.refusal ?? this.#error;
+    if (error) throw error;
+  }
+
+  /** @returns {Map<string, string>} the robots whose readings have stopped, with the cause */
+  #silent() {
+    const silent = new Map();
+    for (const s of this.#session.subscriptions.values()) {
+      for (const c of s.blind) if (c.cause === "silent" || c.cause === "away") for (const robot of c.robots) silent.set(robot, c.message || c.cause);
+    }
+    return silent;
+  }
+
+  /**
+   * Also runs while the loop's body awaits, so that no backlog forms at the broker.
+   * @param {AsyncGenerator<any, void, void>} events
+   */
+  async #read(events) {
+    try {
+      for await (const event of events) {
+        switch (event.type) {
+          case "notification":
+            this.#add(event);
+            break;
+          case "robot":
+            this.#skipped += event.lost ?? 0;
+            break;
+          case "failure": throw event.error;
+          case "gap":
+          case "fault": throw new CallboardError({ code: "lost", message: `notifications from ${event.source} are missing or out of sequence` });
+        }
+      }
+      throw new CallboardError({ code: "closed", message: "the client is closed" });
+    } catch (error) {
+      this.#error = error;
+    }
+  }
+
+  /**
+   * Replaces the device's older notification, unless either reports a transition.
+   * @param {Notification} n
+   */
+  #add(n) {
+    this.#arrivals++;
+    const ids = (n.subscriptions ?? []).map((match) => match.id);
+    const transition = ids.some((id) => ["rising", "change"].includes(this.#session.subscriptions.get(id)?.spec.trigger));
+    const key = transition ? this.#arrivals : JSON.stringify([n.robot, n.interface, n.index, ids]);
+    this.#skipped += (n.skipped ?? 0) + Number(this.#pending.delete(key));
+    this.#pending.set(key, n);
+  }
+}

@@ -1,0 +1,170 @@
+"""Sends the commands of live steps. A velocity is bounded, and extended while the loop advances."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections import deque
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from .errors import CallboardError, unavailable
+from .messages import Message
+
+BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
+EXTEND_BELOW = 0.4  # s left
+LONGEST = 3600  # s, of a duration that a broker accepts
+IN_FLIGHT = 32  # commands; a broker accepts 64 from one client
+STOP_TTL = 1.0  # s
+WARN_EVERY = 10.0  # s, for each robot
+TOO_SLOW = f"the loop did not renew it within {BOUND} s"
+
+Send = Callable[[Message], Awaitable[Any]]
+
+_log = logging.getLogger("callboard")
+
+
+@dataclass(slots=True)
+class _Velocity:
+    device: Message  # the fields of a command that name it
+    until: float  # the broker's deadline
+    end: float  # of the duration that the controller gave
+    why: str = ""  # it is no longer extended
+
+
+@dataclass(slots=True)
+class _Job:
+    command: Message
+    velocity: _Velocity | None = None  # that the command starts or extends
+    until: float = 0  # with velocity: gives the command's last argument
+
+
+@dataclass(slots=True)
+class _Lane:
+    """One robot's commands, which are sent one at a time."""
+
+    robot: str
+    jobs: deque[_Job] = field(default_factory=deque)
+    worker: asyncio.Task[None] | None = None
+    running: _Velocity | None = None
+    goal: bool = False  # one may be running
+    warned: float = -math.inf
+
+
+class Drive:
+    def __init__(self, send: Send) -> None:
+        self.refusal: CallboardError | None = None  # the first
+        self._send = send
+        self._lanes: dict[str, _Lane] = {}
+        self._room = asyncio.Semaphore(IN_FLIGHT)
+        self._limited_by: dict[str, list[str]] = {}
+        self._interrupted: dict[str, str] = {}
+
+    def turn(self, batch: list[Message], silent: dict[str, str]) -> None:
+        """Starts a step's commands, and extends the velocities that they leave running."""
+        now = time.monotonic()
+        for lane in self._lanes.values():
+            if (v := lane.running) and now >= v.until:
+                lane.running = None
+                if v.until < v.end:
+                    self._interrupt(lane, v.why or TOO_SLOW)
+        for command in batch:
+            self._start(command, now)
+        for lane in self._lanes.values():
+            if (v := lane.running) and not lane.worker and v.until < min(v.end, now + EXTEND_BELOW):
+                v.why = v.why or silent.get(lane.robot, "")
+                if not v.why:
+                    self._queue(lane, _Job({**v.device, "name": "extend", "args": []}, v, min(v.end, now + BOUND)))
+
+    def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
+        """Returns the reductions and interruptions since the last call."""
+        result = self._limited_by, self._interrupted
+        self._limited_by, self._interrupted = {}, {}
+        return result
+
+    async def halt(self) -> None:
+        """Stops the robots that the loop drives, and waits for all answers."""
+        now = time.monotonic()
+        for lane in self._lanes.values():
+            if lane.goal or (lane.running and now < lane.running.until):
+                self._start({"robot": lane.robot, "name": "stop", "ttl": STOP_TTL}, now)
+        if workers := [lane.worker for lane in self._lanes.values() if lane.worker]:
+            await asyncio.wait(workers)
+
+    def _start(self, command: Message, now: float) -> None:
+        robot, name, args = command["robot"], command["name"], command.get("args", [])
+        lane = self._lanes.setdefault(robot, _Lane(robot))
+        job = _Job(command)
+        if name == "velocity" and (duration := _duration(args)):
+            speeds = [*args, 0, 0][:3]
+            device = {k: v for k, v in command.items() if k not in ("name", "args")}
+            v = _Velocity(device, now + min(duration, BOUND), now + duration)
+            job = _Job({**command, "args": speeds}, v, v.until)
+            lane.running = v if any(speeds) else None
+            if lane.jobs and (last := lane.jobs[-1].velocity) and last.device == device:
+                lane.jobs.pop()  # it would be replaced at once
+        elif name in ("stop", "goto", "goal"):
+            lane.running, lane.goal = None, lane.goal or name != "stop"
+        self._queue(lane, job)
+
+    def _queue(self, lane: _Lane, job: _Job) -> None:
+        lane.jobs.append(job)
+        lane.worker = lane.worker or asyncio.create_task(self._work(lane))
+
+    async def _work(self, lane: _Lane) -> None:
+        while lane.jobs:
+            async with self._room:
+                job = lane.jobs.popleft()
+                try:
+                    await self._do(lane, job)
+                except CallboardError as error:
+                    self._failed(lane, job, error)
+        lane.worker = None
+
+    async def _do(self, lane: _Lane, job: _Job) -> None:
+        command = job.command
+        if job.velocity:
+            if (left := job.until - time.monotonic()) <= 0:
+                raise unavailable("the velocity expired behind earlier commands")
+            command = {**command, "args": [*command["args"], left]}
+        result = await self._send(command)
+        if job.velocity:
+            job.velocity.until = job.until
+        if command["name"] in ("velocity", "stop") and "index" not in command and not lane.jobs:
+            lane.goal = False
+        if isinstance(result, dict) and result.get("limited_by"):
+            self._limited_by[lane.robot] = result["limited_by"]
+
+    def _failed(self, lane: _Lane, job: _Job, error: CallboardError) -> None:
+        v, name = job.velocity, job.command["name"]
+        if v and name == "extend":
+            v.why = f"the broker did not extend it: {error.message}"
+            if error.code == "conflict" and lane.running is v:
+                lane.running = None
+                self._interrupt(lane, v.why)
+            return
+        if v and error.code in ("unavailable", "overloaded", "lost"):
+            v.why = error.message
+            self._interrupt(lane, v.why)
+            return
+        refusal = CallboardError(error.code, f'command "{name}" for robot "{lane.robot}": {error.message}')
+        _log.warning("callboard: %s", refusal)  # the loop may have been left
+        self.refusal = self.refusal or refusal
+
+    def _interrupt(self, lane: _Lane, why: str) -> None:
+        self._interrupted[lane.robot] = why
+        if (now := time.monotonic()) - lane.warned >= WARN_EVERY:
+            lane.warned = now
+            _log.warning("callboard: the velocity of robot %r was interrupted: %s", lane.robot, why)
+
+
+def _duration(args: list[Any]) -> float:
+    """Returns how long a velocity should last, or 0 if the broker has to judge its arguments."""
+    if 1 <= len(args) <= 3:
+        return math.inf
+    if len(args) == 4 and isinstance(args[3], int | float) and 0 < args[3] <= LONGEST:
+        return float(args[3])
+    return 0

@@ -1,0 +1,91 @@
+"""The steps loop against a live broker: forms steps from the readings as they arrive."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+
+from .drive import Drive, Send
+from .errors import CallboardError, closed
+from .events import Failure, Fault, Gap, Notification, Robot
+from .messages import Message
+from .session import Session
+
+IDLE = 0.15  # s after which a step is due, even without notifications
+QUIET = 0.01  # s without a notification that complete a step
+
+
+class Live:
+    def __init__(self, session: Session, next_event: Callable[[], Awaitable[object]], send: Send, first: list[Notification]) -> None:
+        self.started = time.monotonic()
+        self.drive = Drive(send)
+        self._session, self._next_event = session, next_event
+        self._reader: asyncio.Task[None] | None = None
+        self._pending: dict[object, Notification] = {}
+        self._skipped = 0
+        self._arrivals = 0
+        self._error: CallboardError | None = None
+        for n in first:
+            self._add(n)
+
+    async def step(self, batch: list[Message]) -> tuple[list[Notification], int]:
+        """Sends and empties the batch. Returns the next step's notifications, and the number skipped."""
+        self._check()
+        self._reader = self._reader or asyncio.create_task(self._read())
+        self.drive.turn(batch, self._silent())
+        batch.clear()
+        due = time.monotonic() + IDLE
+        while True:
+            before = self._arrivals
+            await asyncio.sleep(QUIET)
+            self._check()
+            if (self._pending and self._arrivals == before) or time.monotonic() >= due:
+                break
+        result = list(self._pending.values()), self._skipped
+        self._pending, self._skipped = {}, 0
+        return result
+
+    async def leave(self) -> None:
+        """Stops the robots, and leaves the client's events to the program."""
+        reader, self._reader = self._reader, None
+        if reader:
+            reader.cancel()
+            await asyncio.wait([reader])
+            await self.drive.halt()
+
+    def _check(self) -> None:
+        if error := self.drive.refusal or self._error:
+            raise error
+
+    def _silent(self) -> dict[str, str]:
+        """Returns the robots whose readings have stopped, with the cause."""
+        causes = (c for s in self._session.subscriptions.values() for c in s.blind if c.cause in ("silent", "away"))
+        return {robot: c.message or c.cause for c in causes for robot in c.robots}
+
+    async def _read(self) -> None:
+        """Also runs during the loop's body, so that no backlog forms at the broker."""
+        try:
+            while True:
+                match event := await self._next_event():
+                    case Notification():
+                        self._add(event)
+                    case Robot():
+                        self._skipped += event.lost or 0
+                    case Failure():
+                        raise event.error
+                    case Gap() | Fault():
+                        raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
+        except StopAsyncIteration:
+            self._error = closed()
+        except CallboardError as error:
+            self._error = error
+
+    def _add(self, n: Notification) -> None:
+        """Replaces the device's older notification, unless either reports a transition."""
+        self._arrivals += 1
+        ids = [m.id for m in n.subscriptions]
+        transition = any((s := self._session.subscriptions.get(id)) and s.spec.get("trigger") in ("rising", "change") for id in ids)
+        key = self._arrivals if transition else (n.robot, n.interface, n.index, *ids)
+        self._skipped += n.skipped + (self._pending.pop(key, None) is not None)
+        self._pending[key] = n
