@@ -67,7 +67,8 @@ class Live:
         """Also runs during the loop's body, so that no backlog forms at the broker."""
         try:
             while True:
-                match event := await self._next_event():
+                event = await self._next_event()
+                match event:
                     case Notification():
                         self._add(event)
                     case Robot():
