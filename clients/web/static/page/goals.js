@@ -149,7 +149,8 @@ export class Goals {
     const { robots } = this.#parts;
     for (const [name, { x, y, state }] of this.#goals) {
       const shown = state === "refused" ? name === robots.selected : state !== "ended";
-      if (shown && robots.get(name)?.world === world) cross(...camera.toScreen(x, y), state === "refused" ? theme["ink-3"] : theme.accent, 7);
+      const [left, top] = camera.toScreen(x, y);
+      if (shown && robots.get(name)?.world === world) cross(left, top, state === "refused" ? theme["ink-3"] : theme.accent, 7);
     }
     if (this.#armed) cross(camera.width / 2, camera.height / 2, theme["ink-2"], 0);
   }

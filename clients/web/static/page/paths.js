@@ -97,7 +97,8 @@ export class Paths extends Emitter {
     c.strokeStyle = theme.danger;
     c.lineWidth = 2;
     c.beginPath();
-    c.arc(...camera.toScreen(place[1], place[2]), Math.max(18, 0.6 * camera.scale), 0, 2 * Math.PI);
+    const [left, top] = camera.toScreen(place[1], place[2]);
+    c.arc(left, top, Math.max(18, 0.6 * camera.scale), 0, 2 * Math.PI);
     c.stroke();
   }
 }

@@ -36,14 +36,14 @@ export class RecordedPlots extends Emitter {
     this.#axis.on("range", () => {
       this.#paint();
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => this.#load(), settle);
+      this.#timer = window.setTimeout(() => this.#load(), settle);
     });
     parts.replay.on("change", () => { for (const row of this.#rows) row.chart.redraw(); });
     parts.replay.on("state", () => this.#legends());
     parts.theme.on("change", () => this.#paint());
     parts.paths.on("change", () => this.#paint());
     parts.robots.on("select", () => { if (this.#answer.matching > this.#plotted.length) this.#load(); });
-    byId("plot-all").addEventListener("click", () => this.#axis.look(null));
+    byId("plot-all").addEventListener("click", () => this.#axis.look());
     new ResizeObserver(() => this.#paint()).observe(byId("plot-rows"));
   }
 
