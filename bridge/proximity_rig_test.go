@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +27,14 @@ type puppets struct {
 	player config.Player
 	pub    server.Publisher
 	stop   func()
+	time   atomic.Pointer[float64] // s; if set, the server's clock, so that a stalled test is a paused simulation
+}
+
+func (p *puppets) clock() float64 {
+	if t := p.time.Load(); t != nil {
+		return *t
+	}
+	return float64(time.Now().UnixMicro()) / 1e6
 }
 
 func newPuppets(t *testing.T, names ...string) *puppets {
@@ -38,7 +47,7 @@ func newPuppets(t *testing.T, names ...string) *puppets {
 	for i, name := range names {
 		p.player.Robots[name] = []string{fmt.Sprint("position2d:", i), fmt.Sprint("laser:", i)}
 	}
-	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{p}, QueueLength: 1 << 16})
+	s, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{p}, QueueLength: 1 << 16, Clock: p.clock})
 	if err != nil {
 		t.Fatal(err)
 	}

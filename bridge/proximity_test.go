@@ -73,6 +73,9 @@ func askFleet(t *testing.T, b *bridge.Bridge) func() fleetAnswers {
 // the dock, some get stuck and some lose their laser.
 func driveFleet(servers []*puppets) (messages uint64) {
 	for step := 1; step <= 4*fleetSeconds+1; step++ {
+		for _, p := range servers {
+			p.time.Store(new(min(float64(step)/4, fleetSeconds)))
+		}
 		for i := range fleetSize {
 			p, index := servers[i%len(servers)], i/len(servers)
 			at := min(float64(step*250-i%7*30)/1000, fleetSeconds)
