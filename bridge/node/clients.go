@@ -43,7 +43,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 		Linger: overlay.Duration(min(m.Linger, math.MaxInt32)) * overlay.Second,
 	}
 	if n.terms != nil {
-		in.Foreign = !n.terms.Served(m.Term)
+		in.Paired, in.Foreign = true, !n.terms.Served(m.Term)
 	}
 	var compiled []*subscribe.Subscription
 	for _, s := range m.Subscriptions {

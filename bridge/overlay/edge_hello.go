@@ -22,6 +22,14 @@ type resumed struct {
 	num     uint64
 	cursor  protocol.Cursor
 	foreign bool // it may have been given numbers of this broker's that this broker does not know
+	paired  bool // see Hello.Paired
+}
+
+// unproven reports whether a client may have had other readings under an ended inbox's
+// numbers. A lost start can lose the hello that ended a forked sequence, after its welcome has
+// told the client a term of this side. Only a cursor then shows which side served it.
+func (r *resumed) unproven(in *inbox) bool {
+	return r.paired && in.ended && r.cursor.Incarnation == 0 && r.num > in.buf.Num
 }
 
 // hello attaches a client: it resumes its session, or begins another one. A
@@ -144,7 +152,7 @@ func (b *edge) readHello(h *Hello) (birth Session, nums []resumed, refusal *prot
 			return bad("num: %d of source %q was not issued by a broker; expected the seq of its last notification", num, api.Clip(word))
 		}
 		if word != protocol.Corrections {
-			nums = append(nums, resumed{source, stamp, num, cursorOf(h, word), h.Foreign && source == b.cfg.ID})
+			nums = append(nums, resumed{source, stamp, num, cursorOf(h, word), h.Foreign && source == b.cfg.ID, h.Paired})
 		}
 	}
 	slices.SortFunc(nums, func(a, b resumed) int {
@@ -316,7 +324,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case at < 0: // the client has not been told of it yet, or of what it acknowledged last
 			in.resumeAt(in.buf.Num, protocol.Cursor{})
 			b.goOn(s, in, before, change)
-		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
+		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].unproven(in) || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
 			b.dropKey(in) // numbers were given that the store has lost
 			b.forgotten(s, in.key, nums[at].num)
 		case in.diverges(nums[at].cursor): // the source decides which history holds

@@ -153,7 +153,7 @@ func New(c Config) (*Pair, error) {
 	if err == nil {
 		p.m, err = standby.New(standby.Config{
 			Side: c.Side, Life: life, Heartbeat: overlay.Duration(c.Heartbeat.Microseconds()),
-			Rest: overlay.Duration(restAlone.Microseconds()), Patience: overlay.Second,
+			Rest: overlay.Duration(restAlone.Microseconds()), Patience: overlay.Second, JoinEchoes: true,
 			Witness: c.Witness != nil, Reference: c.Reference != "", TakeOverAfter: overlay.Duration(c.TakeOverAfter.Microseconds()),
 		}, p.left(), p.now())
 	}

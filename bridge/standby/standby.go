@@ -26,6 +26,7 @@ type Config struct {
 	Again         overlay.Duration // after which they are sent again, if the standby has got no further; default 2 T
 	Rest          overlay.Duration // of a term alone before a join, which would hold outputs just when clients arrive; default none
 	Patience      overlay.Duration // for the voices to a number, while neither side is active; at least T
+	JoinEchoes    bool             // an accepted join counts as an echo (H5); otherwise a join right after an outage can end at once
 }
 
 // State is what a side stores at once, in a file of its own (S1). It is not lost

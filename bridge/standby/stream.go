@@ -198,6 +198,9 @@ func (m *Machine) begun(has uint64) {
 	a.since, a.joining, a.greeted, a.copies, m.claim = m.now, 0, 0, false, nil
 	m.save()
 	m.fresh, m.from = true, m.number+1
+	if m.cfg.JoinEchoes { // the link has carried the Join, whatever became of the heartbeats before it
+		m.echoed[Inner] = max(m.echoed[Inner], a.asked)
+	}
 	m.stats.Terms[Joined]++
 	m.put(&Announce{Term: m.Term, Index: a.joinAt})
 	if has = max(has, m.window.before.Index); has < m.Last().Index {

@@ -69,7 +69,7 @@ func (w *world) settle() {
 	heap.Init(&w.events)
 	for _, s := range w.sides {
 		w.begin(s)
-		s.step(&standby.Switch{Cancel: true})
+		s.obey(&standby.Switch{Cancel: true})
 	}
 	if !w.until(w.now+60*period, w.sound) {
 		failf("it does not come back: %v; witness %v; %v", w.sides, w.witness.w.Vote(), w.clients)
@@ -244,7 +244,7 @@ func (w *world) fault() string {
 		w.heal(long, w.revive)
 		return "witness"
 	case u == 99 && w.Faults == Many:
-		if s.up && !s.on {
+		if s.up && !s.on && s.still == 0 {
 			w.marks["ordered"]++
 			w.ordered = true
 			w.forked = w.forked || s.other().on // the operator is wrong, and two are active
@@ -252,7 +252,7 @@ func (w *world) fault() string {
 		}
 	case s.up && s.on:
 		w.marks["switches"]++
-		s.step(&standby.Switch{})
+		s.obey(&standby.Switch{})
 	}
 	return ""
 }

@@ -81,7 +81,7 @@ func (s *side) boot() {
 	var err error
 	s.m, err = standby.New(standby.Config{
 		Side: standby.Side(s.at), Life: s.life, Heartbeat: period, Witness: w.Witness, TakeOverAfter: w.after,
-		MaxBatches: s.most, Burst: 40, Rest: period, Patience: 8 * period,
+		MaxBatches: s.most, Burst: 40, Rest: period, Patience: 8 * period, JoinEchoes: true,
 	}, left, w.now)
 	if err != nil {
 		failf("%v", err)
@@ -117,6 +117,16 @@ func (s *side) restored(log []stored) *overlay.Broker {
 // in has something happen in the process's present life, when it does not stand still.
 func (s *side) in(delay overlay.Instant, do func()) {
 	s.w.put(&event{at: s.w.now + delay, of: s, life: s.life, do: do})
+}
+
+// obey hands the rules an operator's order. A stalled process takes it when it resumes: a step
+// during the stall would hide the stall from the rules (H4).
+func (s *side) obey(in standby.Input) {
+	if s.still > 0 {
+		s.in(0, func() { s.step(in) })
+		return
+	}
+	s.step(in)
 }
 
 // turn is the turn that comes each T/4.
@@ -169,6 +179,9 @@ func (s *side) step(in standby.Input, log ...stored) {
 		return
 	}
 	w := s.w
+	if s.still > 0 {
+		failf("%s takes a step while it is stalled", s.name)
+	}
 	before := s.m.Stats().Terms
 	s.m.Step(w.now, in)
 	if w.Log != nil {
@@ -383,7 +396,7 @@ func (s *side) fromClient(x *ofClient) {
 	case is && (!s.on || x.seen > s.m.Term): // a client's word stops nobody
 		s.w.send(way{s.at, c.at, standby.Outer}, &toClient{conn: x.conn, refused: true}, s)
 	case is:
-		hello.Foreign = !s.m.Served(x.seen)
+		hello.Paired, hello.Foreign = true, !s.m.Served(x.seen)
 		if hello.Foreign {
 			s.w.marks["foreign"]++
 		}

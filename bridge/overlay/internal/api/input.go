@@ -64,6 +64,7 @@ type Hello struct {
 	Refused       []protocol.Error  // those listed that did not compile: told after welcome; they do not go on
 	Tasks         []string          // keys whose answers it waits for, and words of tasks that it has in hand
 	Foreign       bool              // a broker with this one's id has served it, and this one does not know all that it gave: what is numbered here ends by a gap
+	Paired        bool              // this broker is a side of a pair, so another side may have given the same numbers
 }
 
 // Subscribe asks for notifications. The condition has been compiled.

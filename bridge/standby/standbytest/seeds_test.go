@@ -1,0 +1,28 @@
+package standbytest
+
+import (
+	"testing"
+
+	"callboard/bridge/overlay/overlaytest"
+)
+
+// TestHardSeeds runs schedules that have found faults.
+func TestHardSeeds(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		kind int
+		seed uint64
+	}{
+		{"a power cut loses the hello that ended a forked sequence", 3, 1894329981669},
+		{"the active loses power right after a join", 2, 770000001371},
+		{"the active loses power at the moment of a join", 2, 770000014890},
+		{"an order arrives while the standby is stalled", 5, 1894329982665},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			k := kinds[c.kind]
+			if _, err := Run(overlaytest.Seed(c.seed), Config{Faults: k.faults, Witness: k.witness}); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
