@@ -69,6 +69,7 @@ func (s *Stream) Follow(ctx context.Context, f Follower) (*Term, error) {
 type watch struct {
 	begun              bool
 	sequence, revision uint64
+	counted            header
 	// silent counts only rounds in which NATS answered: a holder is not blamed for an
 	// election, nor for a follower that stood still.
 	silent time.Duration
@@ -94,7 +95,8 @@ func (s *Stream) round(ctx context.Context, f Follower, w *watch) (*Term, error)
 	switch {
 	case !w.begun:
 	case s.at.sequence > w.sequence:
-		s.lost = false
+		// A term's first batch has the new stamp; its opening message or a stray has none.
+		s.lost = s.lost && (s.at.counted.kind != kindBatch || s.at.counted == w.counted)
 		fallthrough
 	case s.lease.revision > w.revision:
 		w.silent = 0
@@ -102,7 +104,7 @@ func (s *Stream) round(ctx context.Context, f Follower, w *watch) (*Term, error)
 	default:
 		w.silent += followEach
 	}
-	w.begun, w.sequence, w.revision = true, s.at.sequence, s.lease.revision
+	w.begun, w.sequence, w.revision, w.counted = true, s.at.sequence, s.lease.revision, s.at.counted
 	if w.silent < s.length {
 		return nil, nil
 	}

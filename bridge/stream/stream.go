@@ -47,6 +47,8 @@ type Stream struct {
 	lease     lease
 	opened    bool // the stream and its buckets were there at the last look
 
+	reconnects uint64 // of the connection, when the last message was last compared
+
 	origin string // identifies the stream to the cache
 	quota  quota
 
@@ -185,6 +187,13 @@ func (s *Stream) read(ctx context.Context) error {
 		return errWentBack
 	case state.FirstSeq > s.at.sequence+1:
 		return errPurged
+	}
+	// After an outage, a stream of the same length may hold other messages.
+	if n := s.js.Conn().Stats().Reconnects; n != s.reconnects {
+		if _, err := engine.Read(ctx, s.js, s.config.Store.Stream, max(s.at.sequence, 1), s.readOne); err != nil {
+			return fmt.Errorf("reading after message %d: %w", s.at.sequence, err)
+		}
+		s.reconnects = n
 	}
 	for tries := 0; s.at.sequence < state.LastSeq; {
 		before := s.at.sequence
