@@ -25,6 +25,7 @@ type beliefs struct {
 	watches []SourceBroker  // of believed robots, even if the session has no key there
 	since   uint64          // where a feed starts that the hello does not name
 	turns   map[string]Turn // by robot of a fleet: the latest that the client has readings of
+	helloAt Instant         // when the hello arrived
 
 	corrections corrections
 
@@ -86,7 +87,7 @@ func cursorOf(h *Hello, word string) (c protocol.Cursor) {
 func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	old := s.beliefs
 	defer b.unwatch(old.watches)
-	s.beliefs = beliefs{reports: h.Belief != nil && !s.anonymous, versions: h.Seen != nil && !s.anonymous, touched: old.touched}
+	s.beliefs = beliefs{reports: h.Belief != nil && !s.anonymous, versions: h.Seen != nil && !s.anonymous, touched: old.touched, helloAt: b.now}
 	if h.Session != "" {
 		s.corrections = corrections{told: h.Num[protocol.Corrections], last: cursorOf(h, protocol.Corrections).Seq}
 		if h.Belief == nil {
@@ -102,7 +103,8 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	for _, name := range base.SortedKeys(h.Seen) {
 		id := BrokerID(name)
 		if b.rosters[id] != nil || b.network.Knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
-			s.feed(id).At = h.Seen[name]
+			f := s.feed(id)
+			f.At, f.Hello = h.Seen[name], h.Seen[name]
 		}
 	}
 	s.belief.Keep(s.wants)

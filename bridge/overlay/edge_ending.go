@@ -164,6 +164,9 @@ func (b *edge) OnTold(m *Told) {
 		for _, source := range m.Named {
 			b.nameSource(s, source)
 		}
+		if b.cfg.Fleet { // see awaitsSources
+			b.retry(s)
+		}
 	}
 	if m.Blind && !s.reports && s.belief.OfStates != reconcile.Unknown {
 		s.distrust()

@@ -24,6 +24,9 @@ func (b *edge) LookUpAll() {
 		if s.looksUp() {
 			all = append(all, s)
 		}
+		if b.cfg.Fleet { // ends the wait of awaitsSources
+			b.retry(s)
+		}
 	}
 	b.registry.lookUpAll(all)
 }
@@ -97,6 +100,9 @@ func (b *edge) onSources(m *Sources) {
 				}
 			}
 			b.settlePending(s)
+			if b.cfg.Fleet { // see awaitsSources
+				b.retry(s)
+			}
 		}
 	}
 }

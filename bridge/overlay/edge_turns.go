@@ -59,7 +59,7 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 				return true, false
 			}
 			if a := v.robots[r.Robot]; a != nil && v.broker == believed && v.known() && !v.out {
-				had = a.Turn
+				had = s.lastTurnAt(v, a)
 			}
 		}
 		if a := b.rosters[in.key.Source].robots[r.Robot]; had == 0 && (a == nil || a.Left || a.Turn > r.Turn) {
@@ -68,6 +68,10 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 	}
 	if r.Turn <= had {
 		return false, r.Turn < had
+	}
+	if b.awaitsSources(s, r) {
+		in.yields, s.waits = true, true
+		return true, false
 	}
 	if !b.sendEarlier(in, r) {
 		s.waits = true
@@ -79,13 +83,51 @@ func (b *edge) inTurn(in *inbox, r *Reading) (wait, late bool) {
 	return false, false
 }
 
+// awaitsSources reports whether a source that a returning client has never heard of may hold an
+// earlier turn than r's. The registry or the client's previous edge names it soon, if at all.
+func (b *edge) awaitsSources(s *session, r *Reading) bool {
+	believed := s.belief.Source(r.Robot)
+	if !b.networked || believed == "" || b.now >= s.helloAt+Instant(b.cfg.Heartbeat) {
+		return false
+	}
+	had := s.turns[r.Robot]
+	if v := b.rosters[believed]; had == 0 && v != nil && v.robots[r.Robot] != nil {
+		had = s.lastTurnAt(v, v.robots[r.Robot])
+	}
+	return had != r.Turn && b.registry.lacksTurn(s, r, had)
+}
+
+// lastTurnAt returns the latest turn of which the client can have had readings from a source.
+// The robot may have left that source and returned while the client was absent.
+func (s *session) lastTurnAt(v *roster, a *Availability) Turn {
+	if seen := s.feed(v.broker).Hello; seen != 0 && seen < a.Regained {
+		return a.Prior
+	}
+	return a.Turn
+}
+
+// mayBringEarlier reports whether readings of a robot's turns before r's may be in flight to an inbox.
+func (b *edge) mayBringEarlier(in *inbox, r *Reading) bool {
+	if !b.expects(in) || slices.ContainsFunc(in.buf.Items[in.buf.Next:], func(it buffer.Item) bool {
+		return it.Reading != nil && it.Reading.Robot == r.Robot && it.Reading.Turn > r.Turn
+	}) {
+		return false
+	}
+	if in.key.Source == in.session.belief.Source(r.Robot) {
+		return true
+	}
+	v := b.rosters[in.key.Source] // the robot may have passed through while the client was absent
+	a := v.robots[r.Robot]
+	return !in.yields && (!v.known() || a != nil && (api.TurnBefore(a.Turn, r.Turn) || api.TurnBefore(a.Prior, r.Turn)))
+}
+
 // sendEarlier sends the readings of a robot's earlier turns from the session's other inboxes.
 // It reports whether that is done. Of an inbox that waits itself only the next item counts,
 // so no two wait for each other.
 func (b *edge) sendEarlier(in *inbox, r *Reading) bool {
 	s := in.session
 	waits := func(other *inbox) bool {
-		if other != in && other.key.Source == s.belief.Source(r.Robot) && b.expects(other) {
+		if other != in && b.mayBringEarlier(other, r) {
 			other.watched = true
 			return true
 		}

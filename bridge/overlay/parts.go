@@ -100,6 +100,10 @@ type edgeToRegistry interface {
 	clientWith(id string) string
 	newestAttachment(client string) (newest uint64, known bool)
 	remembersNamed() bool // source brokers, wherever the client goes (G1)
+
+	// lacksTurn reports whether a session may have no key yet at a broker that read
+	// r's robot in a turn between had and r's.
+	lacksTurn(s *session, r *Reading, had Turn) bool
 }
 
 // registryToEdge is what the registry answers, and tells it.

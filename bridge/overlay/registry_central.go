@@ -35,6 +35,10 @@ func (b *central) lookUp(s *session) {
 	b.network.Route(b.cfg.Registry, &Lookup{Clients: []ClientLookup{b.edge.clientLookup(s, true)}})
 }
 
+func (b *central) lacksTurn(s *session, _ *Reading, _ Turn) bool {
+	return !s.lookedUp && b.network.Reaches(b.cfg.Registry)
+}
+
 // lookUpAll asks for all, once a period.
 func (b *central) lookUpAll(sessions []*session) {
 	m := &Lookup{Clients: make([]ClientLookup, 0, len(sessions))}

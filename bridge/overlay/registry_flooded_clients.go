@@ -39,6 +39,16 @@ func (b *flooded) lookUp(s *session) {
 	b.edge.tested(s, settled, func(sub *sub) bool { return !b.anyCanMatch(sub) })
 }
 
+func (b *flooded) lacksTurn(s *session, r *Reading, had Turn) bool {
+	between := func(t Turn) bool { return had < t && t < r.Turn }
+	for id, e := range b.bulletins { // order does not matter
+		if a := e.states[r.Robot]; a != nil && (between(a.Turn) || between(a.Prior)) && id != b.cfg.ID && !s.hasKeyAt(id) && b.network.Reaches(id) {
+			return true
+		}
+	}
+	return false
+}
+
 // lookUpAll looks up those again that are not settled.
 func (b *flooded) lookUpAll(sessions []*session) {
 	for _, s := range sessions {

@@ -115,6 +115,9 @@ func (b *source) appear(r *robot) {
 	a.Changed = b.ownVersion()
 	if old != nil {
 		a.Gone, a.Before = max(a.Gone, old.Gone), old.Since
+		if a.Prior, a.Regained = old.Prior, old.Regained; api.TurnBefore(old.Turn, a.Turn) {
+			a.Prior, a.Regained = old.Turn, a.Changed
+		}
 	}
 	if !a.Up {
 		a.Gone = a.Changed
@@ -134,6 +137,7 @@ func (b *source) disappear(r *robot) {
 	b.endStates(r.name)
 	version := b.ownVersion()
 	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
+	gone.Prior, gone.Regained = old.Prior, old.Regained
 	if !old.Up && old.Before == 0 {
 		b.own.remove(r.name)
 		b.ownWhole = version

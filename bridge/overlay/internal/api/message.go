@@ -437,6 +437,8 @@ type Availability struct {
 	Uncounted bool    `wire:"9"`  // the last time it was not known how many
 	Turn      Turn    `wire:"10"` // in which its broker reads the robot, or did last
 	Left      bool    `wire:"11"` // that broker, of a fleet, does not read it now: another may
+	Prior     Turn    `wire:"12"` // that broker's turn before Turn; 0: none is known
+	Regained  uint64  `wire:"13"` // the version with which Turn began, if there is a Prior
 }
 
 // Told goes from a client's previous edge to its new one. It names the session's
