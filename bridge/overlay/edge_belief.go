@@ -30,6 +30,7 @@ type beliefs struct {
 
 	reports   bool // the client reports its belief
 	versions  bool // it keeps roster versions
+	skips     bool // its hello names numbers that were skipped
 	unsettled bool // it does not report, and may believe other than its sequences say
 	touched   bool // it is in edge.touched
 	woken     bool // something has changed that reconciling may wait for
@@ -102,7 +103,9 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	for _, name := range base.SortedKeys(h.Seen) {
 		id := BrokerID(name)
 		if b.rosters[id] != nil || b.network.Knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
-			s.feed(id).At = h.Seen[name]
+			f := s.feed(id)
+			f.At, f.Skipped = h.Seen[name], readSkipped(h.Seen, id)
+			s.skips = s.skips || f.Skipped != reconcile.Range{}
 		}
 	}
 	s.belief.Keep(s.wants)

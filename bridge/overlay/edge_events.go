@@ -151,11 +151,11 @@ func (b *edge) advance(s *session, v *roster, version uint64) {
 			continue
 		}
 		if m := b.tellEvent(s, v, e); m != nil && s.versions && (i+1 == len(due) || due[i+1].Version > e.Version) {
-			m.Seen, untold = protocol.Versions{string(v.broker): e.Version}, false
+			m.Seen, untold = s.seenAt(v.broker, e.Version), false
 		}
 	}
 	if untold && s.versions {
-		b.send(s.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: protocol.Versions{string(v.broker): f.At}})
+		b.send(s.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: s.seenAt(v.broker, f.At)})
 	}
 	if f.At != before {
 		b.wake(s)

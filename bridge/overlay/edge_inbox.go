@@ -129,6 +129,11 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 		case !s.conn.rights.allow(it.Reading.Robot) || !b.alive(in.sequence, buf.Next):
 			b.pass(in.sequence, buf.Next)
 			continue
+		case s.skips && in.wasSkipped(it):
+			s.work.Mark(it.Reading.Robot)
+			b.touch(s)
+			b.pass(in.sequence, buf.Next)
+			continue
 		case in.far != nil && len(s.pending) > 0 && slices.ContainsFunc(it.Names, func(n protocol.Matched) bool { return s.awaitsSubscribed(n.ID) }):
 			in.yields, s.waits = true, true
 			return false

@@ -193,7 +193,8 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		}
 		if st, due := s.belief.Correct(robot, id, t); due {
 			early := up && t.State == nil && b.behind(s, v) // its false may be in the backlog
-			done = !early && !s.awaitsSubscribed(id) && b.correct(s, st) && done
+			waits := s.awaitsSubscribed(id) && (up || !s.belief.Outlived(robot, id))
+			done = !early && !waits && b.correct(s, st) && done
 		}
 	}
 	return done

@@ -41,6 +41,7 @@ type believed[R any] struct {
 	State[R]
 	repeat   bool // the next state is sent even if it is equal
 	replayed bool // its sequence has nothing left that the client may drop
+	ended    bool // its robot has been away since, so it is false even if no state follows
 }
 
 func (b *Belief[R]) edit(name string) *robot[R] {
@@ -85,6 +86,11 @@ func (b *Belief[R]) SetAway(name string, away, event bool) (news bool) {
 	}
 	r := b.edit(of)
 	r.wasAway = r.wasAway || away && name == of && !event
+	if away && name == of {
+		for _, s := range r.states { // order does not matter
+			s.ended = true
+		}
+	}
 	if put(&r.away, name, away); !away && b.OfRobots == Exact {
 		if delete(r.away, name); len(r.away) == 0 {
 			r.away = nil
@@ -102,7 +108,8 @@ func (b *Belief[R]) Set(s State[R]) {
 	if r.states[s.ID] == nil {
 		put(&r.states, s.ID, &believed[R]{})
 	}
-	r.states[s.ID].State, r.states[s.ID].repeat = s, false
+	had := r.states[s.ID]
+	had.State, had.repeat, had.ended = s, false, r.away[s.Robot]
 }
 
 // Accept takes the next state of a sequence, and reports whether it is news.
@@ -130,7 +137,7 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 	r := b.view(robot)
 	had := r.states[id]
 	if t.State == nil {
-		if had == nil || !had.Value || t.Up && had.repeat && !b.Replaying { // an update awaits its first state
+		if had == nil || !had.Value || t.Up && had.repeat && !had.ended && !b.Replaying { // an update awaits its first state
 			return s, false
 		}
 		s = had.State
@@ -144,6 +151,7 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 	switch {
 	case had != nil:
 		due, had.replayed = had.Value != want || had.repeat, had.replayed || t.Up
+		had.ended = had.ended && !want
 	case b.OfStates == Assumed && s.Seq <= t.Resumed:
 		if due = s.Value && (!t.Up || r.wasAway); !due {
 			b.Set(s)
@@ -153,6 +161,13 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 	}
 	s.Value = want
 	return s, due
+}
+
+// Outlived reports whether a state from before an update is believed true of a robot that has
+// been away since. Its false must not wait for the update to be confirmed.
+func (b *Belief[R]) Outlived(robot, id string) bool {
+	s := b.view(robot).states[id]
+	return s != nil && s.Value && s.repeat && s.ended
 }
 
 // Repeat lets the next states of an updated subscription pass even if they are no news.

@@ -27,7 +27,15 @@ type Feed struct {
 	Start  uint64 // where a client that was new started
 	Loaded bool   // all later events are queued; otherwise they must be derived from the roster
 	events []Event
+
+	Skipped Range // the numbers that were skipped just before version At, as the client has them
 }
+
+// Range is the sequence numbers from From up to, but not including, To.
+type Range struct{ From, To uint64 }
+
+// Has reports whether a number is in the range.
+func (r Range) Has(seq uint64) bool { return r.From <= seq && seq < r.To }
 
 // Add queues an event, in order. A feed that exceeds the limit must be loaded again.
 func (f *Feed) Add(e Event, limit int) {
