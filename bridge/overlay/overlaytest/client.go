@@ -74,6 +74,7 @@ type attempt struct {
 	at    int
 	queue []any
 	wire  map[string]uint64
+	told  []string // robots and devices whose availability was written to it
 }
 
 // asked is a subscription as the client has it.
@@ -284,7 +285,7 @@ func (p *client) newConn() overlay.Conn {
 
 // push takes what a broker sends on a connection.
 func (p *client) push(conn overlay.Conn, m any) {
-	p.writtenState(m)
+	p.writtenState(conn, m)
 	p.answered(conn, m)
 	for _, o := range p.owed[conn] {
 		if o.end {

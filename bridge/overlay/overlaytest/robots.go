@@ -200,17 +200,26 @@ func (p *client) takeSeen() {
 	}
 }
 
-// writtenState takes what a broker writes to a connection.
-func (p *client) writtenState(m any) {
+// writtenState takes what a broker writes to a connection. Two connections have no common
+// order: once the newer one has reported a robot, the one that it replaces says nothing more.
+func (p *client) writtenState(conn overlay.Conn, m any) {
 	r, is := m.(*protocol.Robot)
 	if !is {
 		return
+	}
+	superseded := false
+	if p.next != nil && r.State != protocol.RobotOverflow {
+		if conn == p.next.conn {
+			p.next.told = append(p.next.told, r.Name())
+		} else {
+			superseded = slices.Contains(p.next.told, r.Name())
+		}
 	}
 	p.knew[r] = p.c.heardOf()
 	for p.knew[r] > 0 && p.c.departed[p.knew[r]-1].Seconds() >= r.Since { // it may have waited behind readings
 		p.knew[r]--
 	}
-	if !p.written.loose && p.c.calmRobots && !p.lists && !p.anonymous {
+	if !superseded && !p.written.loose && p.c.calmRobots && !p.lists && !p.anonymous {
 		p.toldState(&p.written, r)
 	}
 }
