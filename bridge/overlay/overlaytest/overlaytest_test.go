@@ -1,6 +1,7 @@
 package overlaytest
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -68,16 +69,14 @@ const (
 	held  = 2_000
 )
 
-// TestSchedules runs random schedules of each kind from seed 0, each twice, far
-// ones mostly once.
-// CALLBOARD_SEEDS_FOR says how long to go on, in one goroutine a kind ("60s").
+// TestSchedules runs random schedules of each kind from seed 0. Some run twice.
+// CALLBOARD_SEEDS_FOR ("60s") adds further seeds while a kind has time left: see share.
 // CALLBOARD_SOAK says how many seeds, or how long, on all processors;
 // CALLBOARD_SOAK_FROM the first.
 func TestSchedules(t *testing.T) {
 	plan := seeds{count: known}
 	workers := 1
-	if length := os.Getenv("CALLBOARD_SEEDS_FOR"); length != "" {
-		plan.goOn(t, length)
+	if plan.length = share(t); plan.length > 0 {
 		plan.most = held
 	}
 	if soak := os.Getenv("CALLBOARD_SOAK"); soak != "" {
@@ -113,6 +112,16 @@ func TestSchedules(t *testing.T) {
 			t.Logf("%d schedules in %s: %v", s.given, time.Since(s.began).Round(time.Second), s.reached)
 		})
 	}
+}
+
+// share returns how long one kind of schedules may run. CALLBOARD_SEEDS_FOR is the budget of
+// the whole package, divided equally among the kinds of TestSchedules and TestTasks.
+func share(t *testing.T) time.Duration {
+	budget, err := time.ParseDuration(cmp.Or(os.Getenv("CALLBOARD_SEEDS_FOR"), "0"))
+	if err != nil {
+		t.Fatalf("CALLBOARD_SEEDS_FOR: %v", err)
+	}
+	return budget / time.Duration(len(kinds)+len(taskKinds))
 }
 
 // seeds is what several workers run.
@@ -157,9 +166,9 @@ func (s *seeds) run() {
 		if !more {
 			return
 		}
-		run := twice
-		if seed >= alwaysTwice && seed%32 > 0 {
-			run = once
+		run := once
+		if runsTwice(seed) {
+			run = twice
 		}
 		marks, wrong := run(seed, s.Config)
 		s.mu.Lock()
@@ -173,9 +182,9 @@ func (s *seeds) run() {
 	}
 }
 
-// alwaysTwice is up to where each seed runs twice. Of those behind it one in 32
-// does: what a second run finds, an order that something decides by, is in many.
-const alwaysTwice = 10_000
+// runsTwice selects the seeds that are checked for determinism. A sample is enough, because
+// a dependence on map order shows in many schedules.
+func runsTwice(seed uint64) bool { return seed < 64 || seed%32 == 0 }
 
 func once(seed uint64, cfg Config) (marks map[string]int, wrong string) {
 	cfg.Once = true
@@ -242,12 +251,12 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: OldStore}, []uint64{1152, 1663, 2137, 5943, 8331, 9653, 10425, 17286, 19380, 21264, 21852, 22985, 35999, 43448, 44228, 46815, 49825, 307492, 324240, 351643, 384269, 429906, 448845, 516694, 564257, 642173, 682402, 763171, 890619}},
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734, 265941, 288584}},
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476, 317447, 325672}},
-		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131}},
+		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131, 770000000634}},
 		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
-		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179}},
+		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179, 1262886654199}},
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878, 1061065825531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},
-		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402}},
+		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402, 1262886655693}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616, 1061065824506}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605}},

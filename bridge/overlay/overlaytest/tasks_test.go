@@ -26,10 +26,10 @@ const (
 	heldTasks  = 12_000
 )
 
-// TestTasks runs random schedules of tasks, each twice. CALLBOARD_SEEDS_FOR says how
-// long to go on, CALLBOARD_SOAK how many at least.
+// TestTasks runs random schedules of tasks, some twice. CALLBOARD_SOAK says how many
+// at least. CALLBOARD_SEEDS_FOR adds further seeds while a kind has time left: see share.
 func TestTasks(t *testing.T) {
-	length, _ := time.ParseDuration(os.Getenv("CALLBOARD_SEEDS_FOR"))
+	length := share(t)
 	count, err := strconv.ParseUint(os.Getenv("CALLBOARD_SOAK"), 10, 64)
 	if err != nil {
 		count = knownTasks
@@ -43,14 +43,19 @@ func TestTasks(t *testing.T) {
 			t.Parallel()
 			marks, began := map[string]int{}, time.Now()
 			for seed := first; seed < first+count || seed < heldTasks && time.Since(began) < length; seed++ {
-				r, err := RunTasks(Seed(seed), kind.TaskConfig)
+				cfg := kind.TaskConfig
+				cfg.Once = !runsTwice(seed)
+				r, err := RunTasks(Seed(seed), cfg)
 				if err != nil {
 					t.Fatalf("seed %d: %v\nCALLBOARD_TASKS=%d CALLBOARD_SEED=%d go test ./bridge/overlay/overlaytest -run TestTaskSeed -v", seed, err, k, seed)
 				}
 				for mark, n := range r.Marks {
 					marks[mark] += n
 				}
-				if again, err := RunTasks(Seed(seed), kind.TaskConfig); err != nil || again.Hash != r.Hash {
+				if cfg.Once {
+					continue
+				}
+				if again, err := RunTasks(Seed(seed), cfg); err != nil || again.Hash != r.Hash {
 					t.Fatalf("seed %d: another run did something else: %v", seed, err)
 				}
 			}

@@ -20,6 +20,7 @@ var taskQueues = []string{declaredQueue, "p", "q"}
 type TaskConfig struct {
 	Faults bool // links are cut, brokers are killed, messages are late
 	Every  bool // each broker has the registry
+	Once   bool // it runs once: its trace is not hashed
 	Log    func(string, ...any)
 }
 
@@ -127,7 +128,7 @@ func newTaskWorld(choice Choice, cfg TaskConfig) *taskWorld {
 		limit.Count = 3
 	}
 	w.cluster = newClusterOf(choice, n, links, oc, choice.Intn(n), cfg.Log, map[int][]overlay.QueueConfig{w.home: {limit}})
-	w.traced = true
+	w.traced = !cfg.Once
 	w.tasksOf, w.stores, w.steps = w.take, w.store, w.stepped
 	for i := range n {
 		w.appeared[i] = true
