@@ -66,7 +66,9 @@ func TestUpdateInOutage(t *testing.T) {
 		if i > convergePeriods || !believes() {
 			t.Fatalf("period %d: the state is %v, and the robot is not away", i, believes())
 		}
-		s.play(t, "update c a "+[]string{"2", "3"}[i%2]+", period")
+		s.play(t, "wait 1000, update c a "+[]string{"2", "3"}[i%2])
+		s.step(1, &overlay.Tick{})
+		s.play(t, "settle")
 	}
 	if believes() {
 		t.Error("the state is true while the robot is away")
