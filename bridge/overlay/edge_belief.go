@@ -31,6 +31,7 @@ type beliefs struct {
 
 	reports   bool // the client reports its belief
 	versions  bool // it keeps roster versions
+	skips     bool // its hello names numbers that were skipped
 	unsettled bool // it does not report, and may believe other than its sequences say
 	touched   bool // it is in edge.touched
 	woken     bool // something has changed that reconciling may wait for
@@ -104,7 +105,8 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 		id := BrokerID(name)
 		if b.rosters[id] != nil || b.network.Knows(id) || slices.ContainsFunc(nums, func(r resumed) bool { return r.source == id }) { // invented names would take memory
 			f := s.feed(id)
-			f.At, f.Hello = h.Seen[name], h.Seen[name]
+			f.At, f.Hello, f.Skipped = h.Seen[name], h.Seen[name], readSkipped(h.Seen, id)
+			s.skips = s.skips || f.Skipped != reconcile.Range{}
 		}
 	}
 	s.belief.Keep(s.wants)
