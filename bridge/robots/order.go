@@ -50,7 +50,7 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	}
 	characterize(&o.Command, o.body)
 	if lasts := known.lasts(args); lasts > 0 && o.Kind == motion.Velocity {
-		o.Until = now.Add(duration(lasts))
+		o.Until, o.Untimed = now.Add(duration(lasts)), m.Untimed
 	}
 	switch {
 	case known.name == "stop" && m.Index == nil:

@@ -137,7 +137,7 @@ func (d *drive) start(c Command, now float64) {
 	j := job{command: c}
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
 		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
-		j.command.Args, j.velocity, j.until = speeds, v, v.until
+		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
 		if l.running = nil; slices.ContainsFunc(speeds, func(s any) bool { return s != 0.0 }) {
 			l.running = v
 		}

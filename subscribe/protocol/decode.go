@@ -85,6 +85,7 @@ func (o *object) message() (any, *Invalid) {
 		return m, o.take(false, fields{
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
 			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
+			"untimed": truth(&m.Untimed),
 		})
 	case OpStep:
 		return nil, &Invalid{Code: BadMessage, Field: "op", Message: `"step" works only in a controller; start this program with callboard run WORLD --controller COMMAND`}

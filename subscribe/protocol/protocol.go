@@ -201,6 +201,9 @@ type Command struct {
 	// Issued is when the command was issued, in s by the connection's clock. TTL and a
 	// velocity's duration count from then. Client libraries set it. 0: on arrival.
 	Issued float64 `json:"issued,omitempty"`
+	// Untimed says that a velocity's duration only guards against its sender's failure. The
+	// robot's command timeout then applies too, as if it had none.
+	Untimed bool `json:"untimed,omitempty"`
 }
 
 // OfWorld reports whether the command acts on all robots of a simulation, whichever it names.

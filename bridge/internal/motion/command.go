@@ -37,6 +37,7 @@ type Command struct {
 	Scope    Scope     // of a Stop
 	Expires  time.Time // it never starts at or after this time
 	Until    time.Time // end of the motion; zero: none
+	Untimed  bool      // of a Velocity: the command timeout applies although it has an Until
 	Awaited  bool      // the sender's later commands wait until Sent is called
 	Streamed bool      // its sender expects no reply, and it does not survive a disconnect
 	Twist    Twist     // of a Velocity; after Submit, the machine lowers it
@@ -53,8 +54,15 @@ type Command struct {
 	released bool // its sender left while it was queued
 	timeout  bool // Until comes from the command timeout
 
+	latest    time.Time // when the command timeout ends it; zero: none applies
 	limitedBy []string
 	endedBy   *LimitError // of a goal
+}
+
+// endAt sets the end of a velocity, unless the command timeout ends it sooner.
+func (c *Command) endAt(until time.Time) {
+	c.Until = earlier(until, c.latest)
+	c.timeout = c.Until.Equal(c.latest)
 }
 
 // Started reports whether the command may have reached the robot.

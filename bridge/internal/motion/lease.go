@@ -29,12 +29,13 @@ func (m *Machine) Renew(now time.Time, from sender.Sender) sender.LeaseState {
 	return sender.Lapsed
 }
 
-// Extend moves the deadline of a sender's running velocity, which keeps any reduction. It
-// reports false, and changes nothing, if that velocity has ended or has no deadline.
+// Extend moves the deadline of a sender's running velocity, which keeps any reduction, but
+// not past a command timeout that applies to it. It reports false, and changes nothing, if
+// that velocity has ended or has no deadline.
 func (m *Machine) Extend(now time.Time, id string, a player.Addr, until time.Time) bool {
 	for _, d := range m.devices {
 		if c := d.motion; d.addr == a && c != nil && c.Kind == Velocity && c.From.ID == id && d.due == "" && !c.released && now.Before(c.Until) {
-			c.Until, c.timeout = until, false
+			c.endAt(until)
 			return true
 		}
 	}

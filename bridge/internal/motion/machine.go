@@ -123,8 +123,9 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 		m.awaitStops(c)
 		return
 	}
-	if c.Kind == Velocity && c.Until.IsZero() && m.CommandTimeout > 0 {
-		c.Until, c.timeout = now.Add(m.CommandTimeout), true
+	if c.Kind == Velocity && (c.Until.IsZero() || c.Untimed) && m.CommandTimeout > 0 {
+		c.latest = now.Add(m.CommandTimeout)
+		c.endAt(c.Until)
 	}
 	if c.leased() {
 		c.Until = now.Add(c.From.Lease)

@@ -103,6 +103,8 @@ class Drive:
             device = {k: v for k, v in command.items() if k not in ("name", "args")}
             v = _Velocity(device, now + min(duration, BOUND), now + duration)
             job = _Job({**command, "args": speeds}, v, v.until)
+            if duration == math.inf:
+                job.command["untimed"] = True
             lane.running = v if any(speeds) else None
             if lane.jobs and (last := lane.jobs[-1].velocity) and last.device == device:
                 lane.jobs.pop()  # it would be replaced at once
