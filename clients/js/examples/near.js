@@ -10,9 +10,13 @@ const client = await Client.dial({ brokers: [broker] });
 
 // The broker tests every scan; only the first one that matches comes here.
 await client.subscribe({ id: "near", condition: "laser.front < 0.8", robots: [robot], trigger: "rising", select: { front: "laser.front" } });
-await client.command({ robot, name: "velocity", args: [0.5, 0, 0], ttl: 1 });
+// Each velocity lasts 1 s, so the robot stops if this program dies.
+const drive = () => client.command({ robot, name: "velocity", args: [0.5, 0, 0, 1] });
+await drive();
+const renewal = setInterval(drive, 300);
 for await (const event of client.events()) {
   if (event.type !== "notification") continue;
+  clearInterval(renewal);
   await client.command({ robot, name: "stop", ttl: 1 });
   console.log(`${event.robot} stopped, ${event.subscriptions[0].values.front.toFixed(2)} m ahead`);
   break;

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"time"
 
 	callboard "callboard/clients/go"
 )
@@ -37,13 +38,21 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	command("velocity", 0.5, 0, 0)
-	for event := range client.Events() {
-		if n, ok := event.(*callboard.Notification); ok {
-			command("stop")
-			fmt.Printf("%s stopped, %.2f m ahead\n", n.Robot, n.Values("near")["front"])
-			return
+	// Each velocity lasts 1 s, so the robot stops if this program dies.
+	for renew := time.After(0); ; {
+		select {
+		case <-renew:
+			command("velocity", 0.5, 0, 0, 1)
+			renew = time.After(300 * time.Millisecond)
+		case event, open := <-client.Events():
+			if !open {
+				log.Fatal(client.Err())
+			}
+			if n, ok := event.(*callboard.Notification); ok {
+				command("stop")
+				fmt.Printf("%s stopped, %.2f m ahead\n", n.Robot, n.Values("near")["front"])
+				return
+			}
 		}
 	}
-	log.Fatal(client.Err())
 }
