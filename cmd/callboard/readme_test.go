@@ -283,7 +283,7 @@ func (r *reader) begin(t *testing.T, command string) *typed {
 func (c *typed) stays(patterns ...string) {
 	c.t.Helper()
 	if goesOn(c.command) {
-		c.says(append(patterns, `^(http|player)://`)...)
+		c.says(append(patterns, `^(https?|player)://`)...)
 		return
 	}
 	c.says(patterns...)
