@@ -11,7 +11,8 @@ const client = await Client.dial();
 await client.subscribe({ id: "scan", condition: "laser.count > 0", select: { front: "laser.front", left: "laser.left", right: "laser.right" } });
 const turns = new Map(); // a robot keeps its direction of turn until the path is clear
 for await (const step of client.steps()) {
-  for (const { robot, subscriptions: [{ values: scan }] } of step.notifications) {
+  for (const { robot, subscriptions } of step.notifications) {
+    const scan = /** @type {Record<string, number>} */ (subscriptions[0].values);
     if (scan.front > 0.8) {
       turns.delete(robot);
       step.velocity(robot, 0.5, 0, 0);
