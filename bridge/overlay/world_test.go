@@ -221,8 +221,9 @@ func (w *world) step(in Input) {
 			w.t.Logf("  %s", (&script{}).describe(o))
 		}
 	}
-	for _, r := range w.b.Records() {
-		w.observe(r, early)
+	records := w.b.Records()
+	for i, r := range records {
+		w.observe(r, early, records[i+1:])
 		w.records = append(w.records, keepRecord(r))
 	}
 	outputs := w.b.Outputs()
@@ -257,8 +258,8 @@ func (w *world) deliver(conn Conn, m message) {
 	}
 }
 
-// observe learns the truth from the records.
-func (w *world) observe(r Record, early map[Handle]bool) {
+// observe learns the truth from a record. later are those that follow in its step.
+func (w *world) observe(r Record, early map[Handle]bool, later []Record) {
 	switch r := r.(type) {
 	case *EntryRecord:
 		k := w.keys[r.Handle]
@@ -287,7 +288,13 @@ func (w *world) observe(r Record, early map[Handle]bool) {
 		}
 		k.last = max(k.last, r.To)
 		in := w.b.source.entries[r.Handle]
-		full := in.buf.Count >= w.cfg.Inbox.Count-1 || in.buf.Bytes+400 > w.b.cfg.Inbox.Bytes || w.cfg.Disk > 0
+		waited := in.buf.Count // at the gap: later readings of the step may have replaced some
+		for _, l := range later {
+			if p, ok := l.(*PassedRecord); ok && p.Handle == r.Handle {
+				waited += int(p.To - p.From + 1)
+			}
+		}
+		full := waited >= w.cfg.Inbox.Count-1 || in.buf.Bytes+400 > w.b.cfg.Inbox.Bytes || w.cfg.Disk > 0
 		if r.Why == WhyOverflow && !full && !early[r.Handle] {
 			w.t.Fatalf("a gap %d…%d although only %d (%d bytes) wait", r.From, r.To, in.buf.Count, in.buf.Bytes)
 		}
