@@ -112,7 +112,8 @@ type load struct{ busy, over time.Duration }
 
 func (l load) cores() float64 { return l.busy.Seconds() / l.over.Seconds() }
 
-// controlRun sends what the robots send to readers that skip it.
+// controlRun sends what the robots send to readers that skip it. They use push mode, as the
+// broker does.
 func controlRun(ctx context.Context, v Values) (load, error) {
 	fleet, err := benchtest.NewFleet(v.Int("robots"), v.Int("beams"))
 	if err != nil {
@@ -128,7 +129,7 @@ func controlRun(ctx context.Context, v Values) (load, error) {
 		if err != nil {
 			return load{}, errors.Join(err, finish(stop, group))
 		}
-		r := &reader{conn: conn, mode: pullMode, buffer: 4096, opened: make(chan struct{})}
+		r := &reader{conn: conn, mode: pushMode, buffer: 4096, opened: make(chan struct{})}
 		readers = append(readers, r)
 		group.Go(func() error {
 			defer context.AfterFunc(running, func() { conn.Close() })()

@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 )
 
@@ -31,6 +32,12 @@ func extract(ctx context.Context, commit, dir string) error {
 
 func (b build) compile(ctx context.Context) error {
 	_, err := b.goCommand(ctx, "build", "-o", b.program, "./cmd/callboard")
+	return err
+}
+
+// compileNATS builds nats-server beside the program, where bench tasks looks for it.
+func (b build) compileNATS(ctx context.Context) error {
+	_, err := b.goCommand(ctx, "build", "-o", filepath.Join(filepath.Dir(b.program), "nats-server"), "github.com/nats-io/nats-server/v2")
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"runtime"
 	"strconv"
+	"strings"
 )
 
 // part measures some rows once.
@@ -15,7 +16,10 @@ type part struct {
 	measure func(context.Context, pair, *table) error
 }
 
-var parts = []part{{"latency", latency}, {"cpu", cpu}, {"subscribe", subscribe}, {"idle", idle}, {"sim", simulator}}
+var parts = []part{
+	{"latency", latency}, {"cpu", cpu}, {"match", match}, {"proximity", proximity}, {"tasks", tasks},
+	{"subscribe", subscribe}, {"idle", idle}, {"sim", simulator},
+}
 
 // pair is the two builds in one round.
 type pair struct {
@@ -56,11 +60,54 @@ func latency(ctx context.Context, p pair, t *table) error {
 	return err
 }
 
+// cpu subtracts the tree's control run from both builds, because theirs may differ in method.
 func cpu(ctx context.Context, p pair, t *table) error {
-	return p.inTurn(t, "CPU per reading at 1,000 robots, µs", func(b build) (float64, error) {
-		all, err := b.bench(ctx, nil, "push", "--only", "robots")
-		return all.value("", "processor time per reading"), err
+	ref, tree, err := both(p, func(b build) (figures, error) { return b.bench(ctx, nil, "push", "--only", "robots") })
+	control := tree.value("", "processor time of the robots (control run)")
+	t.add("CPU per reading at 1,000 robots, µs", ref.perReading(control), tree.perReading(control))
+	t.add("the same with the robots' CPU time, µs", ref.perReading(0), tree.perReading(0))
+	return err
+}
+
+// perReading returns the CPU time of a reading in µs, less that of a control run in cores.
+func (all figures) perReading(control float64) float64 {
+	return (all.value("", "processor time of all") - control) / all.value("", "scans sent per second") * 1e6
+}
+
+func match(ctx context.Context, p pair, t *table) error {
+	return p.inTurn(t, "match 10,000 subscriptions of two predicates, ns", func(b build) (float64, error) {
+		all, err := b.bench(ctx, nil, "match", "--subscriptions", "10000")
+		return all.value("", "indexed"), err
 	})
+}
+
+func proximity(ctx context.Context, p pair, t *table) error {
+	ref, tree, err := both(p, func(b build) (figures, error) { return b.bench(ctx, nil, "match", "--workload", "proximity") })
+	for _, robots := range []string{"100", "1000", "10000"} {
+		name := "proximity, " + robots + " robots"
+		t.add(name+", added ns per pose", ref.value(name, "added"), tree.value(name, "added"))
+	}
+	return err
+}
+
+// tasks reports times, so 1 or less means that a declared queue reaches JetStream's rate.
+func tasks(ctx context.Context, p pair, t *table) error {
+	if err := p.tree.compileNATS(ctx); err != nil {
+		return err
+	}
+	const relative = "declared / JetStream, "
+	for _, part := range []string{"bodies", "large", "crowd"} {
+		ref, tree, err := both(p, func(b build) (figures, error) { return b.bench(ctx, nil, "tasks", "--only", part, "--rounds", "9") })
+		if err != nil {
+			return err
+		}
+		for _, f := range tree {
+			if size, ok := strings.CutPrefix(f.Case, relative); ok && f.Metric == "requests" {
+				t.add("time of tasks over JetStream's, "+size, 1/ref.value(f.Case, f.Metric), 1/f.Value)
+			}
+		}
+	}
+	return nil
 }
 
 func subscribe(ctx context.Context, p pair, t *table) error {
