@@ -19,11 +19,11 @@ type Windows interface {
 // or the zero Lack. silent are the kinds whose readings are outdated. A missing reading
 // is NoReading; the caller knows whether the robot has such a device.
 func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
-	lacks := func(n *termNode) Lack { return n.lack(e, operators, silent) }
 	for i := range t.nodes {
-		if t.nodes[i].op != opTest || lacks(&t.nodes[i]) == (Lack{}) {
+		if t.nodes[i].op != opTest || t.nodes[i].lack(e, operators, silent) == (Lack{}) {
 			continue
 		}
+		lacks := func(n *termNode) Lack { return n.lack(e, operators, silent) } // allocates, so it is not made sooner
 		v, root := evaluation{Terms: t, machine: m, env: e, lacks: lacks}, len(t.nodes)-1
 		if v.value(root) != unknown {
 			break

@@ -73,7 +73,7 @@ func (d *Delay) queue(r *Robot, dev *player.Device, k Kind) *delayQueue {
 			return q
 		}
 	}
-	v := r.devices[address{dev.Interf, dev.Index}]
+	v := r.devices.get(dev.Addr)
 	q := &delayQueue{device: device{dev: dev, interf: v.interf, name: v.name, kind: k, usable: true}}
 	d.queues = append(d.queues, q)
 	d.index()

@@ -10,6 +10,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+type address struct {
+	interf player.Interface
+	index  uint16
+}
+
 // again hands the messages that readings came of to a robot that knows nothing
 // yet but the devices' geometry, as a recording does.
 type again struct {

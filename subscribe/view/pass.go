@@ -10,7 +10,7 @@ import (
 // reset is reported. The device's readings do not stand, so that only who asks
 // for other kinds may pass them.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) (back bool) {
-	v := r.devices[address{d.Interf, d.Index}]
+	v := r.devices.get(d.Addr)
 	if v == nil {
 		v = r.add(d)
 		r.assign()

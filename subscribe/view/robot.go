@@ -45,7 +45,7 @@ type Arrival struct {
 // allocate once the views have grown to their size.
 type Robot struct {
 	out     func(*Arrival)
-	devices map[address]*device
+	devices deviceTable
 	sorted  []*device           // by interface and index
 	byKind  [NumKinds][]*device // those that give readings, by index, then interface
 	held    []*device           // with a held scan, in the order of arrival
@@ -62,19 +62,14 @@ type Robot struct {
 	changes  uint64 // see Changes
 }
 
-type address struct {
-	interf player.Interface
-	index  uint16
-}
-
 // NewRobot makes a Robot that hands its readings to give, in order.
 func NewRobot(give func(*Arrival)) *Robot {
-	return &Robot{out: give, devices: map[address]*device{}}
+	return &Robot{out: give}
 }
 
 // Up begins a session with these devices; nothing of before stands.
 func (r *Robot) Up(devices []*player.Device) {
-	clear(r.devices)
+	r.devices = nil
 	r.hasClock = false
 	r.sorted, r.held, r.have = r.sorted[:0], r.held[:0], 0
 	for _, d := range devices {
@@ -90,7 +85,7 @@ func (r *Robot) Changed(d *player.Device) {
 
 // know returns the state of a device, updated with what d says.
 func (r *Robot) know(d *player.Device) *device {
-	v := r.devices[address{d.Interf, d.Index}]
+	v := r.devices.get(d.Addr)
 	switch {
 	case v == nil:
 		v = r.add(d)
@@ -107,7 +102,7 @@ func (r *Robot) know(d *player.Device) *device {
 
 // Reports reports whether a device is a source of readings at present.
 func (r *Robot) Reports(a player.Addr) bool {
-	v := r.devices[address{a.Interf, a.Index}]
+	v := r.devices.get(a)
 	return v != nil && v.usable && !v.dev.Annotation.Silent
 }
 
@@ -157,7 +152,7 @@ func (r *Robot) Devices() int { return len(r.sorted) }
 
 // Device returns what is known of a device, nil if there is none.
 func (r *Robot) Device(a player.Addr) *player.Device {
-	if v := r.devices[address{a.Interf, a.Index}]; v != nil {
+	if v := r.devices.get(a); v != nil {
 		return v.dev
 	}
 	return nil
@@ -174,7 +169,7 @@ func (r *Robot) skip(why Reason) { r.skipped[why]++ }
 func (r *Robot) add(d *player.Device) *device {
 	v := &device{interf: d.Interf.String(), name: d.Addr.String()}
 	v.learn(d)
-	r.devices[address{d.Interf, d.Index}] = v
+	r.devices.put(d.Addr, v)
 	r.sorted = append(r.sorted, v)
 	slices.SortStableFunc(r.sorted, func(a, b *device) int {
 		return cmp.Or(cmp.Compare(a.dev.Interf, b.dev.Interf), cmp.Compare(a.dev.Index, b.dev.Index))
@@ -285,7 +280,7 @@ func (r *Robot) give(v *device) {
 
 // Last returns the latest reading of a device again, nil if none stands.
 func (r *Robot) Last(of player.Addr) *Arrival {
-	v := r.devices[address{of.Interf, of.Index}]
+	v := r.devices.get(of)
 	if v == nil || v.latest == nil {
 		return nil
 	}

@@ -19,7 +19,7 @@ func (r *Robot) Source(s *State, k Kind) *player.Device {
 
 // Gives reports whether a device gives readings of one of the kinds.
 func (r *Robot) Gives(a player.Addr, kinds Kinds) bool {
-	v := r.devices[address{a.Interf, a.Index}]
+	v := r.devices.get(a)
 	return v != nil && v.usable && kinds.Has(v.kind.Set())
 }
 
