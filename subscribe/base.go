@@ -52,7 +52,9 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 		for _, r := range s.indexes[k] {
 			s.look(r, a)
 		}
-		s.watchers(k, a)
+		if len(s.watching[k]) > 0 {
+			s.watchers(k, a)
+		}
 	}
 	if pass != onlyPass || s.unplaced {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })

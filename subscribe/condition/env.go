@@ -68,6 +68,8 @@ func (e *Env) grow(at int) {
 // World stay as they are.
 func (e *Env) Take(a *view.Arrival) {
 	e.stamp++
-	e.State, e.Prev, e.Have, e.HavePrev = a.Now, a.Prev, a.Have, a.HavePrev
+	e.State = a.Now // one assignment of both would copy them through temporaries
+	e.Prev = a.Prev
+	e.Have, e.HavePrev = a.Have, a.HavePrev
 	e.Interface, e.Index, e.Time, e.Offset = a.Interface, int(a.Device.Index), a.Time, a.Offset+a.Slip
 }
