@@ -276,6 +276,9 @@ func (b *Bridge) Run(ctx context.Context) error {
 	defer stopStore()
 	var stores errgroup.Group
 	stores.Go(func() error { return b.store.Run(storing) })
+	if b.tls {
+		stores.Go(func() error { b.watchCertificates(storing); return nil })
+	}
 	var err error
 	if b.role != nil {
 		err = b.role.run(ctx)

@@ -47,11 +47,12 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                 "adhoc attach beacon config fleet gateway internal/clipview link node overlay pair push robots segment shadow spool standby stream virtual witness",
+		".":                 "adhoc attach beacon config fleet gateway internal/certdates internal/clipview link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":             "overlay",
 		"clip":              "config",
 		"clip/folder":       "clip",
 		"engine":            "config",
+		"config":            "internal/certdates",
 		"fleet":             "config engine internal/owed",
 		"gateway":           "attach config",
 		"link":              "link/frame multicast overlay",

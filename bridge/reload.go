@@ -123,7 +123,7 @@ func (b *Bridge) measureReloads() {
 	b.reloads.record(b.clock, nil, nil)
 	if b.tls {
 		b.metrics.Func("callboard_tls_certificate_expiry_timestamp_seconds", "Unix time of the earliest expiry in the loaded tls.cert chain.",
-			func() float64 { return float64(b.settings.Load().expiry.Unix()) })
+			func() float64 { return float64(b.settings.Load().chain.Expiry().Unix()) })
 	}
 }
 

@@ -2,13 +2,12 @@ package bridge
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"slices"
-	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
+	"callboard/bridge/internal/certdates"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay"
 	"callboard/bridge/push"
@@ -25,8 +24,9 @@ type settings struct {
 	queues      *overlay.Reconfigure
 	ports       map[string]int // each robot's offset from the gateway's first port
 	certificate tls.Certificate
-	expiry      time.Time // the earliest in the certificate's chain
-	linkTLS     *link.TLS // nil without tls.client_ca
+	chain       certdates.Set // of tls.cert
+	authorities certdates.Set // of tls.client_ca
+	linkTLS     *link.TLS     // nil without tls.client_ca
 	transport   link.Transport
 	limits      string // see config.Config.LimitsDigest
 }
@@ -52,7 +52,11 @@ func newSettings(c *config.Config, ports map[string]int) (s *settings, err error
 		if s.linkTLS, err = link.LoadTLS(c.TLS.Cert, c.TLS.Key, c.TLS.ClientCA); err != nil {
 			return nil, err
 		}
-		s.transport = s.linkTLS
+		text, err := regular.ReadText(c.TLS.ClientCA, regular.MaxPEM)
+		if err != nil {
+			return nil, err
+		}
+		s.transport, s.authorities = s.linkTLS, certdates.Authorities(text)
 	}
 	if c.Adhoc != nil {
 		s.transport, err = link.NewKeyed(c.Adhoc.Key, s.linkTLS)
@@ -64,12 +68,7 @@ func (s *settings) loadCertificate() (err error) {
 	if s.certificate, err = regular.KeyPair(s.TLS.Cert, s.TLS.Key); err != nil {
 		return err
 	}
-	for _, der := range s.certificate.Certificate {
-		// KeyPair has parsed the leaf. The rest of the chain is for clients to judge.
-		if c, err := x509.ParseCertificate(der); err == nil && (s.expiry.IsZero() || c.NotAfter.Before(s.expiry)) {
-			s.expiry = c.NotAfter
-		}
-	}
+	s.chain = certdates.Chain(s.certificate.Certificate)
 	return nil
 }
 

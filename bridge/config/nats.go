@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"callboard/player/problem"
-	"callboard/player/regular"
 )
 
 // NATS says how the servers of NATS are reached. It stands among the keys of the
@@ -119,7 +118,7 @@ func (k *checks) nats(name string, n NATS) {
 	k.say(name+".max_bytes", NATSMaxBytesProblem(n.MaxBytes))
 	t := n.TLS
 	if t.CAFile != "" {
-		k.say(name+".tls.ca_file", certificatesProblem(t.CAFile))
+		k.authorities(name+".tls.ca_file", t.CAFile)
 	}
 	switch {
 	case t.CertFile != "" && t.KeyFile == "":
@@ -127,9 +126,7 @@ func (k *checks) nats(name string, n NATS) {
 	case t.CertFile == "" && t.KeyFile != "":
 		k.say(name+".tls.key_file", fmt.Sprintf("is set without its certificate; expected %s.tls.cert_file too", name))
 	case t.CertFile != "":
-		if _, err := regular.KeyPair(t.CertFile, t.KeyFile); err != nil {
-			k.say(name+".tls.cert_file", fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
-		}
+		k.keyPair(name+".tls.cert_file", t.CertFile, t.KeyFile)
 	}
 }
 

@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"callboard/bridge/internal/certdates"
 	"callboard/player/problem"
 	"callboard/player/regular"
 )
@@ -120,9 +122,7 @@ func (k *checks) tls() {
 	case t.Cert == "" && t.Key != "":
 		k.say("tls.key", "is set without its certificate; expected tls.cert too")
 	case t.Cert != "":
-		if _, err := regular.KeyPair(t.Cert, t.Key); err != nil {
-			k.say("tls.cert", fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
-		}
+		k.keyPair("tls.cert", t.Cert, t.Key)
 	}
 	if t.ClientCA == "" {
 		return
@@ -130,19 +130,36 @@ func (k *checks) tls() {
 	if t.Cert == "" {
 		k.say("tls.client_ca", "is set without a certificate for this broker; expected tls.cert and tls.key, since both ends of a link present a certificate")
 	}
-	k.say("tls.client_ca", certificatesProblem(t.ClientCA))
+	k.authorities("tls.client_ca", t.ClientCA)
 }
 
-// certificatesProblem returns what is wrong with a file of certificates to trust.
-func certificatesProblem(path string) string {
+// keyPair checks a certificate chain and its private key.
+func (k *checks) keyPair(key, certFile, keyFile string) {
+	pair, err := regular.KeyPair(certFile, keyFile)
+	if err != nil {
+		k.say(key, fmt.Sprintf("cannot be used with its key: %v; expected PEM files that belong together", err))
+	}
+	k.dates(key, certdates.Chain(pair.Certificate))
+}
+
+// authorities checks a file of certificates to trust.
+func (k *checks) authorities(key, path string) {
 	text, err := regular.ReadText(path, regular.MaxPEM)
 	switch {
 	case err != nil:
-		return problem.Expecting(problem.OfNamedFile(path, err), "a PEM file")
+		k.say(key, problem.Expecting(problem.OfNamedFile(path, err), "a PEM file"))
 	case !x509.NewCertPool().AppendCertsFromPEM(text):
-		return fmt.Sprintf("%s holds no certificate; expected a PEM file", path)
+		k.say(key, fmt.Sprintf("%s holds no certificate; expected a PEM file", path))
+	default:
+		k.dates(key, certdates.Authorities(text))
 	}
-	return ""
+}
+
+// dates only warns: a broker whose clock is not set yet must still start and stop its robots.
+func (k *checks) dates(key string, s certdates.Set) {
+	if text := s.Problem(time.Now()); text != "" {
+		k.warn(key, text)
+	}
 }
 
 const minMemory = 16 << 20 // bytes

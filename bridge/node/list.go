@@ -119,7 +119,8 @@ type Session struct {
 	Remote        string     `json:"remote,omitempty"` // the client's network address
 	Since         float64    `json:"since,omitempty"`  // s, Unix: when it went away
 	Subscriptions int        `json:"subscriptions"`
-	Sequences     []Sequence `json:"sequences"` // its inboxes
+	Sequences     []Sequence `json:"sequences"`      // its inboxes
+	Lost          *uint64    `json:"lost,omitempty"` // notifications in its gaps at this broker; nil from an older broker
 }
 
 // Route is a step of the way of one client's notifications of one source.
@@ -416,7 +417,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		}
 		b.Sessions = append(b.Sessions, Session{
 			Client: c.Client, Attached: c.Attached, Attachment: c.Attachment, Remote: n.remote(c), Since: c.Seen.Seconds(),
-			Subscriptions: len(c.Subscriptions), Sequences: sequences(c.Sources),
+			Subscriptions: len(c.Subscriptions), Sequences: sequences(c.Sources), Lost: new(c.Lost),
 		})
 	}
 	for _, r := range routes[:min(len(routes), maxListed)] {

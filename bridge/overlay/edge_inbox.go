@@ -14,6 +14,7 @@ type inbox struct {
 	session *session
 	resumed uint64          // what the client had processed when it said hello
 	told    uint64          // the highest number that the client has been told of on this connection
+	lostTo  uint64          // gaps up to this number are counted in the session's lost
 	endTold bool            // that the sequence has ended it was told on this connection
 	yields  bool            // the next item waits for its turn, a roster or a subscribed
 	next    Stamp           // of the key that follows one that has ended; 0: not known
@@ -216,6 +217,10 @@ func (b *edge) tellGap(in *inbox, to uint64, why Why) {
 	}
 	b.tellIncarnation(in)
 	from := in.told + 1
+	if why != api.WhyAcknowledged && to > max(in.told, in.lostTo) {
+		in.session.lost += to - max(in.told, in.lostTo)
+		in.lostTo = to
+	}
 	b.markTold(in, to)
 	b.stats.Gaps++
 	b.send(in.session.conn.id, &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: from, To: &to, Why: why.String()})

@@ -37,6 +37,7 @@ type session struct {
 	began     Instant // to be kept here
 	settled   bool    // the registry has let it in
 	claims    bool    // and knows its client as the one that has the id
+	lost      uint64  // numbers in the gaps that its client was sent
 	birth     Session
 	epoch     Epoch    // the newest attachment, and the revision of the set
 	conn      *conn    // nil: absent

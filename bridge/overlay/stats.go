@@ -47,13 +47,25 @@ func infoOf(s *session) ClientInfo {
 	for _, sub := range s.sorted() {
 		info.Subscriptions = append(info.Subscriptions, SubscriptionInfo{Subscription: sub.Subscription, Robots: sub.robots(), Failed: sub.failed})
 	}
+	info.Lost = s.lost
 	for _, in := range s.inboxes {
+		info.Lost += in.unannounced()
 		info.Sources = append(info.Sources, SourceInfo{
 			Source: in.word, Num: in.buf.Num, Last: in.buf.Last, Ended: in.ended, Bytes: in.buf.Bytes,
 			Sent: in.buf.Flight.Count, Waiting: in.buf.Count - in.buf.Flight.Count,
 		})
 	}
 	return info
+}
+
+// unannounced counts the numbers of the gaps that are next in line and were never sent.
+func (in *inbox) unannounced() uint64 {
+	from := max(in.told, in.lostTo)
+	to := from
+	for i, ok := in.buf.Waits(in.buf.Next); ok && in.buf.Items[i].Gap(); i, ok = in.buf.Waits(i + 1) {
+		to = max(to, in.buf.Items[i].To())
+	}
+	return to - from
 }
 
 // Robots describes all robots that are registered, by name.

@@ -133,6 +133,9 @@ func goReadings() string {
 		for _, f := range k.Fields() {
 			fmt.Fprintf(&b, "\t%s %s `json:%q` // %s\n", camel(f.Name), types(f, "float64", "int", "bool", "string", "Floats", "[]string"), f.Name, doc(f))
 		}
+		if k == view.KindLaser {
+			fmt.Fprintf(&b, "\tBearings Floats `json:\"bearings,omitempty\"` // %s\n", bearingsDoc)
+		}
 		fmt.Fprintf(&b, "}\n\n// %s returns the reading if it is a %s.\nfunc (n *Notification) %s() (r %s, ok bool) {\n\tok = n.read(&r, %q, %s)\n\treturn r, ok\n}\n\n",
 			name, name, name, name, mark(k), quoted(interfaces(k)))
 	}

@@ -152,6 +152,9 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	run, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
 	first := make(chan error, 1)
@@ -171,6 +174,9 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 	}
 	if err != nil {
 		c.Close()
+		if errors.Is(ctx.Err(), context.Canceled) { // select may have chosen a failure that came with it
+			err = ctx.Err()
+		}
 		return nil, err
 	}
 	return c, nil

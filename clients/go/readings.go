@@ -4,23 +4,24 @@ package callboard
 
 // Laser is a reading: scans from lasers, and from rangers with one element.
 type Laser struct {
-	Ranges      Floats  `json:"ranges"`      // m; the ranges; one that is invalid or beyond the maximum is max_range
-	Intensities Floats  `json:"intensities"` // the intensities, if the device gives any
-	Count       int     `json:"count"`       // number of ranges
-	Min         float64 `json:"min"`         // m; the nearest range; max_range for an empty scan
-	Max         float64 `json:"max"`         // m; the farthest range; max_range for an empty scan
-	Bearing     float64 `json:"bearing"`     // rad; the bearing of the nearest range in the sensor's frame; 0 for an empty scan
-	AngleMin    float64 `json:"angle_min"`   // rad; the bearing of the first range
-	AngleMax    float64 `json:"angle_max"`   // rad; the bearing of the last range
-	Resolution  float64 `json:"resolution"`  // rad; the angle between consecutive ranges
-	MaxRange    float64 `json:"max_range"`   // m; the device's maximum range
-	Front       float64 `json:"front"`       // m; the nearest range within ±30° of the robot's heading
-	Left        float64 `json:"left"`        // m; the nearest range from 30° to 90°, in the robot's axes
-	Right       float64 `json:"right"`       // m; the nearest range from -90° to -30°, in the robot's axes
-	Direction   float64 `json:"direction"`   // rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan
-	Invalid     int     `json:"invalid"`     // number of ranges that were NaN, negative or below the device's minimum
-	Time        float64 `json:"time"`        // s; the time of the reading
-	Index       int     `json:"index"`       // the index of the device
+	Ranges      Floats  `json:"ranges"`             // m; the ranges; one that is invalid or beyond the maximum is max_range
+	Intensities Floats  `json:"intensities"`        // the intensities, if the device gives any
+	Count       int     `json:"count"`              // number of ranges
+	Min         float64 `json:"min"`                // m; the nearest range; max_range for an empty scan
+	Max         float64 `json:"max"`                // m; the farthest range; max_range for an empty scan
+	Bearing     float64 `json:"bearing"`            // rad; the bearing of the nearest range in the sensor's frame; 0 for an empty scan
+	AngleMin    float64 `json:"angle_min"`          // rad; the bearing of the first range
+	AngleMax    float64 `json:"angle_max"`          // rad; the bearing of the last range
+	Resolution  float64 `json:"resolution"`         // rad; the angle between consecutive ranges
+	MaxRange    float64 `json:"max_range"`          // m; the device's maximum range
+	Front       float64 `json:"front"`              // m; the nearest range within ±30° of the robot's heading
+	Left        float64 `json:"left"`               // m; the nearest range from 30° to 90°, in the robot's axes
+	Right       float64 `json:"right"`              // m; the nearest range from -90° to -30°, in the robot's axes
+	Direction   float64 `json:"direction"`          // rad; the bearing of the nearest range in the robot's axes; 0 for an empty scan
+	Invalid     int     `json:"invalid"`            // number of ranges that were NaN, negative or below the device's minimum
+	Time        float64 `json:"time"`               // s; the time of the reading
+	Index       int     `json:"index"`              // the index of the device
+	Bearings    Floats  `json:"bearings,omitempty"` // rad; of each range, if the device sends them; they may be uneven
 }
 
 // Laser returns the reading if it is a Laser.

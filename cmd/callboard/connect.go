@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -27,21 +28,28 @@ const defaultBroker = "ws://127.0.0.1:8800/ws"
 // connectFlags are those of every command that attaches to a broker.
 func connectFlags() []cli.Flag {
 	return []cli.Flag{
-		repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default "+defaultBroker+")"),
+		repeated("broker", "`URL` of a broker, ws://HOST:PORT/ws; repeat to add fallback brokers (default $CALLBOARD_URL, or "+defaultBroker+")"),
 		&cli.StringFlag{Name: "token-file", Usage: "`FILE` containing the access token for the broker"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the certificates to trust for wss:// (PEM; default the system's)"},
 	}
 }
 
+// brokerVariable replaces defaultBroker, as in the client libraries.
+const brokerVariable = "CALLBOARD_URL"
+
+// impliedBroker is the broker of a command without --broker.
+func (p *program) impliedBroker() string { return cmp.Or(p.getenv(brokerVariable), defaultBroker) }
+
 // connection makes the client's configuration of those flags.
-func connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
+func (p *program) connection(c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
 	config := callboard.Config{Brokers: textsOf(c, "broker"), Logger: logger}
+	from := "--broker"
 	if len(config.Brokers) == 0 {
-		config.Brokers = []string{defaultBroker}
+		config.Brokers, from = []string{p.impliedBroker()}, brokerVariable
 	}
 	for _, url := range config.Brokers {
 		if _, err := callboard.BrokerURL(url); err != nil {
-			return config, usagef("--broker: %s", strings.TrimPrefix(err.Error(), "callboard: "))
+			return config, usagef("%s: %s", from, strings.TrimPrefix(err.Error(), "callboard: "))
 		}
 	}
 	if file := c.String("token-file"); file != "" {
@@ -69,7 +77,7 @@ func (p *program) attaching(c *cli.Context, least, most int, what string) ([]str
 	if err != nil {
 		return nil, callboard.Config{}, err
 	}
-	config, err := connection(c, logger)
+	config, err := p.connection(c, logger)
 	return args, config, err
 }
 

@@ -24,7 +24,7 @@ func (d *demoRun) announce(n *demo.Cluster, s *simulation) {
 		printGateway(p, b)
 	}
 	broker := ""
-	if url := n.Brokers()[0].WebSocketURL(); url != defaultBroker {
+	if url := n.Brokers()[0].WebSocketURL(); url != p.impliedBroker() {
 		broker = " --broker " + url
 	}
 	robots := 0

@@ -22,7 +22,7 @@ func recordBrokerFlags() []cli.Flag {
 
 // recordBroker makes a broker what the recording comes from.
 func (p *program) recordBroker(ctx context.Context, c *cli.Context, r *record.Config, devices []string) error {
-	config, err := connection(c, r.Logger)
+	config, err := p.connection(c, r.Logger)
 	if err != nil {
 		return err
 	}

@@ -240,7 +240,8 @@ type clientTotals struct {
 	attached               bool
 	subscriptions, sources int
 	waiting                int
-	last, num              uint64 // notifications that it was given, and that it has acknowledged
+	last, num              uint64  // notifications that it was given, and that it has acknowledged
+	lost                   *uint64 // nil: its broker does not say
 }
 
 // behind is how many notifications the client has not acknowledged.
@@ -272,7 +273,8 @@ func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[cli
 		told[b.ID] = len(b.Sessions) > 0
 		for _, s := range b.Sessions {
 			if s.Subscriptions > 0 || s.Client != "" {
-				take(clientName{s.Client, b.ID, s.Remote}, s.Attached, s.Sequences).subscriptions = s.Subscriptions
+				c := take(clientName{s.Client, b.ID, s.Remote}, s.Attached, s.Sequences)
+				c.subscriptions, c.lost = s.Subscriptions, s.Lost
 			}
 		}
 	}
@@ -291,11 +293,15 @@ func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[cli
 
 // clientTable lists the clients, and where they are.
 func clientTable(clients map[clientName]*clientTotals) table {
-	t := table{headings: []string{"CLIENT", "BROKER", "STATE", "ADDRESS", "SUBSCRIPTIONS", "SOURCES", "NOTIFICATIONS", "UNACKNOWLEDGED", "WAITING"}, right: numbers(4, 5, 6, 7, 8),
+	t := table{headings: []string{"CLIENT", "BROKER", "STATE", "ADDRESS", "SUBSCRIPTIONS", "SOURCES", "NOTIFICATIONS", "UNACKNOWLEDGED", "WAITING", "LOST"}, right: numbers(4, 5, 6, 7, 8, 9),
 		spare: []int{3, 5, 6, 7}}
 	for k, c := range clients {
+		lost := "-"
+		if c.lost != nil {
+			lost = strconv.FormatUint(*c.lost, 10)
+		}
 		t.add(dash(k.name), dash(k.broker), c.state(), dash(k.remote), strconv.Itoa(c.subscriptions), strconv.Itoa(c.sources),
-			strconv.FormatUint(c.last, 10), strconv.FormatUint(c.behind(), 10), strconv.Itoa(c.waiting))
+			strconv.FormatUint(c.last, 10), strconv.FormatUint(c.behind(), 10), strconv.Itoa(c.waiting), lost)
 	}
 	t.sort()
 	return t

@@ -34,7 +34,7 @@ func TestStatus(t *testing.T) {
 	err := p.printStatus(lists{
 		Brokers: json.RawMessage(`[{"id":"b1","url":"ws://x/ws","robots":2,"up":1,"clients":2,"attached":1,"subscriptions":3,"waiting":4,"memory":123456789,"memory_limit":8000000000,"disk":2500000,"disk_limit":8000000000,"gave_way":1,"links":["b2","b3"],"here":true,"source":"b1.7","registry":"b1","lost":2,"route_count":1,
 			"neighbours":[{"id":"b2","up":true,"since":1,"sent":12345,"received":7,"compressed":true,"cost":1.25,"segment":{"group":"239.1.2.3:5","multicast":true,"since":1}},{"id":"b3","up":false,"problem":"connection refused","segment":{"multicast":false,"why":"it lost too much"}},{"id":"b4","up":false}],
-			"sessions":[{"client":"c1","attached":true,"remote":"127.0.0.1:5","subscriptions":2,"sequences":[{"source":"b1.7","num":5,"last":9,"waiting":1}]},{"client":"","attached":true,"subscriptions":0}],
+			"sessions":[{"client":"c1","attached":true,"remote":"127.0.0.1:5","subscriptions":2,"lost":3,"sequences":[{"source":"b1.7","num":5,"last":9,"waiting":1}]},{"client":"","attached":true,"subscriptions":0}],
 			"routes":[{"client":"c2","source":"b1.7","from":"b1","down":"b2","up":"","num":3},{"client":"c3","source":"b3.1","from":"b3","down":"b1","up":"","num":0}]},
 			{"id":"b2","url":"ws://y/ws","links":["b1"],"source":"b2.1","registry":"b1","neighbours":[{"id":"b1","up":true}],
 			"sessions":[{"client":"c2","attached":false,"since":1,"subscriptions":1,"sequences":[]}],
@@ -64,8 +64,8 @@ robot r0 state=up for=` + ago(time.Now(), 1) + ` broker=b1 player=127.0.0.1:6665
 robot r1 state=away for=- broker=b1 player=x:6665 gateway="127.0.0.1:7001 index 0" world=- readings=0 matched=0 lost=0 devices="connection refused"
 robot r2 state=away for=- broker=b1 player=y:1 gateway="127.0.0.1:7001 index 1" world=- readings=0 matched=0 lost=0 devices=-
 robot r3 state=away for=- broker=b1 player=y:1 gateway=- world=- readings=0 matched=0 lost=0 devices=-
-client c1 broker=b1 state=attached address=127.0.0.1:5 subscriptions=2 sources=1 notifications=9 unacknowledged=4 waiting=1
-client c2 broker=b2 state=away address=- subscriptions=1 sources=0 notifications=0 unacknowledged=0 waiting=0
+client c1 broker=b1 state=attached address=127.0.0.1:5 subscriptions=2 sources=1 notifications=9 unacknowledged=4 waiting=1 lost=3
+client c2 broker=b2 state=away address=- subscriptions=1 sources=0 notifications=0 unacknowledged=0 waiting=0 lost=-
 subscription - id=x robots=* matching=0 options=- condition=true
 subscription c1 id=far robots=* matching=2 options=- condition="laser.min > 7"
 subscription c1 id=near robots=r* matching=1 options=rising,for=0.5,latest condition="laser.min < 1"

@@ -19,6 +19,7 @@ func runProgram(ctx context.Context, args ...string) (code int, stdout, stderr s
 
 // Wrong use ends with 2 and says what is right; what fails ends with 1.
 func TestWrongUse(t *testing.T) {
+	nobody := refusingAddress(t)
 	for _, c := range []struct {
 		code int
 		args []string
@@ -56,8 +57,8 @@ func TestWrongUse(t *testing.T) {
 		{2, []string{"help", "me"}, `no help on "me"`},
 		{2, []string{"check"}, "FILE or --condition TEXT missing"},
 		{1, []string{"sim", "absent.world"}, "absent.world: "},
-		{1, []string{"watch", "true", "--broker", "ws://127.0.0.1:1/ws", "--timeout", "0.1"}, "no broker answered at ws://127.0.0.1:1/ws within 100ms"},
-		{1, []string{"status", "--broker", "127.0.0.1:1"}, "no broker answers"},
+		{1, []string{"watch", "true", "--broker", "ws://" + nobody + "/ws", "--timeout", "0.1"}, "no broker answered at ws://" + nobody + "/ws within 100ms"},
+		{1, []string{"status", "--broker", nobody}, "no broker answers"},
 		{1, []string{"watch", "true", "--token-file", "absent"}, "reading the token"},
 	} {
 		code, stdout, stderr := runProgram(t.Context(), c.args...)
@@ -105,7 +106,7 @@ func TestConditionExamples(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	code, stdout, stderr := runProgram(ctx, "status")
+	code, stdout, stderr := runProgram(ctx, "status", "--broker", refusingAddress(t))
 	if code != exitFailed || stdout != "" || stderr != "callboard status: interrupted\n" {
 		t.Errorf("ends with %d: %s%s", code, stdout, stderr)
 	}

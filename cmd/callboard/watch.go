@@ -75,7 +75,7 @@ Run callboard help conditions for the condition language.`,
 				return err
 			}
 			w := &watcher{
-				where: where, given: len(textsOf(c, "broker")) > 0,
+				where: where, given: len(textsOf(c, "broker")) > 0 || p.getenv(brokerVariable) != "",
 				p: p, subscription: s, config: config, most: most.v,
 				out: newNotificationPrinter(p, c.Bool("json")),
 			}

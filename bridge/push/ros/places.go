@@ -159,16 +159,41 @@ func AppendTransforms(b []byte, f Format, time float64, all []Transform) []byte 
 	return e.Bytes()
 }
 
+// Frames are the transforms of one robot at one time, in seconds.
+type Frames struct {
+	Time       float64
+	Transforms []Transform
+}
+
+// AppendFrames appends one TFMessage in which each robot's frames keep their own time.
+func AppendFrames(b []byte, f Format, robots []Frames) []byte {
+	n := 0
+	for _, one := range robots {
+		n += len(one.Transforms)
+	}
+	e := Begin(b, f)
+	e.Array("transforms", n)
+	for _, one := range robots {
+		transformElements(&e, one.Time, one.Transforms)
+	}
+	e.EndArray()
+	return e.Bytes()
+}
+
 // Transforms writes a field of TransformStamped.
 func Transforms(e *Encoder, name string, time float64, all []Transform) {
-	r := Reading{Time: time}
 	e.Array(name, len(all))
+	transformElements(e, time, all)
+	e.EndArray()
+}
+
+func transformElements(e *Encoder, time float64, all []Transform) {
+	r := Reading{Time: time}
 	for i := range all {
 		e.Begin("")
 		transform(e, time, r.seq(), &all[i])
 		e.End()
 	}
-	e.EndArray()
 }
 
 // writeFiducials writes the marks that a finder sees, in the robot's frame: where

@@ -22,11 +22,13 @@ type Dialect struct {
 	maxSubscriptions int
 	rosapi           map[string]*api // by name
 	offers           offers
+	relay            relay
 }
 
 // New returns the dialect. A client may have so many subscriptions.
 func New(graph *rosgraph.Graph, maxSubscriptions int) *Dialect {
-	return &Dialect{graph: graph, maxSubscriptions: maxSubscriptions, rosapi: newRosapi(), offers: offers{kinds: map[string][]string{}}}
+	return &Dialect{graph: graph, maxSubscriptions: maxSubscriptions, rosapi: newRosapi(), offers: offers{kinds: map[string][]string{}},
+		relay: relay{topics: map[string]*relayTopic{}, listeners: map[string]map[*stream]*client{}}}
 }
 
 // Choose selects no subprotocol, as clients of rosbridge expect.
@@ -69,13 +71,14 @@ type client struct {
 	sets      uint64 // messages that went out in fragments
 	log       statusLog
 
-	tasks tasks // has a lock of its own, which may be taken under mu
+	mail  mailbox // guarded by the relay's lock
+	tasks tasks   // has a lock of its own, which may be taken under mu
 }
 
 // hello says who the client is.
 func (c *client) hello(ctx context.Context, token string) {
 	c.conn.Hello(ctx, protocol.Hello{Token: token})
-	if g := c.conn.Grant(); g.Subscribe || g.Command || g.Serve || g.Request {
+	if g := c.conn.Grant(); g.Subscribe || g.Command || g.Serve || g.Request || g.Publish {
 		member := c.dialect.graph.Join(ctx, c.conn)
 		c.mu.Lock()
 		c.member = member
@@ -93,8 +96,12 @@ func (c *client) End() {
 		if s.timer != nil {
 			s.timer.Stop()
 		}
+		c.dialect.relay.ignore(s)
 	}
 	c.mu.Unlock()
+	for topic := range c.advertised {
+		c.forget(topic)
+	}
 	for c.withdraw(func(*offer) bool { return true }) != nil {
 	}
 	if c.member != nil {

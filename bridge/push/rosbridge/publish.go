@@ -15,6 +15,10 @@ const maxAdvertised = 1000
 type advertisement struct {
 	kind *ros.Type
 	ids  map[string]bool
+
+	relayed bool // it is a client topic, and the relay knows this publisher
+	latch   bool // later subscribers get the last message
+	unheard bool // the last message had no subscriber
 }
 
 // advertise notes what the client is going to publish.
@@ -44,7 +48,12 @@ func (c *client) advertise(m message) error {
 		if c.advertised == nil {
 			c.advertised = map[string]*advertisement{}
 		}
-		a = &advertisement{kind: kind, ids: map[string]bool{}}
+		a = &advertisement{kind: kind, ids: map[string]bool{}, latch: string(m["latch"]) == "true"}
+		if a.relayed = c.isClientTopic(topic) && c.mayRelay(); a.relayed {
+			if err := c.dialect.relay.advertise(absolute(topic), kind); err != nil {
+				return err
+			}
+		}
 		c.advertised[topic] = a
 	}
 	if !a.ids[string(m.id())] {
@@ -77,11 +86,19 @@ func (c *client) unadvertise(ctx context.Context, m message) error {
 	if len(a.ids) > 0 {
 		return nil
 	}
-	delete(c.advertised, topic)
+	c.forget(topic)
 	if t := c.member.Find(topic); t != nil {
 		c.member.Abandon(ctx, t)
 	}
 	return nil
+}
+
+// forget removes an advertisement.
+func (c *client) forget(topic string) {
+	if a := c.advertised[topic]; a.relayed {
+		c.dialect.relay.unadvertise(absolute(topic), a)
+	}
+	delete(c.advertised, topic)
 }
 
 // publish takes a message of the client.
@@ -94,6 +111,9 @@ func (c *client) publish(ctx context.Context, m message) error {
 		return c.republishGoal(ctx, strings.TrimPrefix(name, republisherTopic), m)
 	}
 	t := c.member.Find(topic)
+	if t == nil && c.isClientTopic(topic) {
+		return c.relay(topic, m)
+	}
 	if t == nil || !t.Taken() {
 		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base/goal, move_base/cancel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
 	}

@@ -1,6 +1,7 @@
 package rosbridge
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -83,7 +84,9 @@ func getTime(c *client, _ ros.Message) (any, error) {
 }
 
 // topics returns the topics that the client may see.
-func (c *client) topics() []*rosgraph.Topic { return c.member.Snapshot().Seen(c.member.Grant) }
+func (c *client) topics() []*rosgraph.Topic {
+	return append(c.member.Snapshot().Seen(c.member.Grant), c.clientTopics()...)
+}
 
 func (c *client) listTopics(raw bool) object {
 	names, kinds, texts := []string{}, []string{}, []string{}
@@ -102,7 +105,7 @@ func (c *client) listTopics(raw bool) object {
 
 func topicType(c *client, args ros.Message) (any, error) {
 	kind := ""
-	if t := c.member.Find(args.Text("topic")); t != nil {
+	if t := cmp.Or(c.member.Find(args.Text("topic")), c.clientTopic(args.Text("topic"))); t != nil {
 		kind = t.Type
 	}
 	return object{"type": kind}, nil

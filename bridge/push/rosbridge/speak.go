@@ -69,6 +69,10 @@ func (c *client) tell(to attach.Messages, s *stream, n *protocol.Notify, matched
 			body = c.member.Message(t.Kind, f)
 		}
 	case rosgraph.Transforms:
+		if s.throttle > 0 && (len(s.frames) > 0 || len(c.member.Snapshot().Robots) > 1) {
+			c.collectFrames(to, s, n)
+			return
+		}
 		body = c.member.Transforms(f)
 	case rosgraph.Clock:
 		body = c.member.Clock(f)
@@ -177,6 +181,10 @@ func (c *client) Send(to attach.Messages, m any) {
 			c.write(to, m.stream, q.format, q.body)
 		}
 		c.later(m.stream, wait)
+	case *framesDue:
+		c.sendFrames(to, m.stream)
+	case *mailDue:
+		c.deliver(to)
 	case *rosgraph.Changed:
 		for _, s := range c.streams {
 			if s.topic == nil {

@@ -68,6 +68,7 @@ type subscription struct {
 	id       json.RawMessage
 	broker   string
 	stream   *stream
+	kind     *ros.Type // as the client named it, or as the topic was then
 	settings settings
 }
 
@@ -93,6 +94,12 @@ type stream struct {
 	latest []byte         // of a latched topic, as it was written last
 	format ros.Format     // of it
 	plan   *rosgraph.Plan // that was sent last
+
+	frames map[string]ros.Frames // of a throttled /tf: the latest unsent ones, by robot
+
+	relayed bool      // clients may publish on it
+	kind    *ros.Type // that the client expects of them
+	refused bool      // the client was told why it does not get their messages
 }
 
 // queued is a message that waits for its time.
@@ -110,6 +117,9 @@ func (s *stream) settle() {
 		} else {
 			s.settings = s.settings.merge(sub.settings)
 		}
+	}
+	if s.throttle == 0 {
+		s.frames = nil // they would arrive after newer ones
 	}
 	for len(s.queued) > s.queue {
 		s.first()

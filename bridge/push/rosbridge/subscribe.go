@@ -1,6 +1,7 @@
 package rosbridge
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"regexp"
@@ -110,8 +111,12 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 	}
 	topic := c.member.Find(a.bare)
 	named := strings.HasPrefix(a.bare, conditionTopics)
-	if err := checkType(&a, topic, named); err != nil {
+	described := cmp.Or(topic, awaited(a.bare), c.clientTopic(a.bare))
+	if err := checkType(&a, described, named); err != nil {
 		return err
+	}
+	if described != nil {
+		a.kind = described.Type // a client topic may be advertised again with another
 	}
 	if !named && c.dialect.graph.UsesProximity(a.options.Condition) {
 		return wrong("a condition across robots cannot filter the readings of %s; subscribe to %sNAME instead", a.bare, conditionTopics)
@@ -125,14 +130,15 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 	c.mu.Unlock()
 	if s == nil {
 		s = &stream{name: a.name, bare: a.bare, topic: topic, names: named, subs: map[string]*subscription{}, held: &c.held, settings: a.settings}
+		s.relayed = topic == nil && !reserved(a.bare)
 		s.setHead()
 	}
-	sub := &subscription{id: m.id(), stream: s, settings: a.settings}
+	sub := &subscription{id: m.id(), stream: s, kind: ros.Lookup(a.kind), settings: a.settings}
 	old := s.subs[string(sub.id)]
 	if full && old == nil {
 		return wrong("too many subscriptions; expected at most %d, with names of %d bytes in all", c.dialect.maxSubscriptions, maxKept)
 	}
-	asked, needed, err := wants(s, topic, &a)
+	asked, needed, err := wants(s, cmp.Or(topic, awaited(a.bare)), &a)
 	if err != nil {
 		return err
 	}
@@ -151,6 +157,14 @@ func (c *client) subscribe(ctx context.Context, m message) error {
 	return nil
 }
 
+// awaited returns /clock before the snapshot has it, and nil for other names.
+func awaited(bare string) *rosgraph.Topic {
+	if bare != "/clock" {
+		return nil
+	}
+	return &rosgraph.Topic{Name: bare, Type: "rosgraph_msgs/Clock", Use: rosgraph.Clock}
+}
+
 // begin makes a subscription one of its stream's.
 func (c *client) begin(sub *subscription) {
 	c.mu.Lock()
@@ -161,6 +175,10 @@ func (c *client) begin(sub *subscription) {
 	}
 	s.subs[string(sub.id)] = sub
 	c.streams[s.name] = s
+	if s.relayed {
+		s.kind = sub.kind
+		c.dialect.relay.listen(c, s)
+	}
 	s.settle()
 	c.watch(s.topic, true)
 }
@@ -203,7 +221,7 @@ func wants(s *stream, topic *rosgraph.Topic, a *asking) (protocol.Subscription, 
 	if asked.Keep == "" && a.queue == 1 {
 		asked.Keep = protocol.KeepLatest
 	}
-	readings := topic == nil || topic.Use == rosgraph.Readings
+	readings := topic == nil && !s.relayed || topic != nil && topic.Use == rosgraph.Readings
 	switch {
 	case s.names && asked.Condition == "":
 		return asked, false, wrong("topic %s needs a condition", s.bare)
@@ -304,6 +322,8 @@ func (c *client) ended(s *stream) {
 	for len(s.queued) > 0 {
 		s.first()
 	}
+	s.frames = nil
+	c.dialect.relay.ignore(s)
 	c.watch(s.topic, false)
 }
 

@@ -10,6 +10,7 @@ type ClientInfo struct {
 	Elsewhere     bool    // it has attached at another broker since
 	Conn          Conn    // while attached
 	Seen          Instant // while absent: since when
+	Lost          uint64  // numbers in its gaps since this broker took the session, announced or next in line
 	Subscriptions []SubscriptionInfo
 	Sources       []SourceInfo
 }
