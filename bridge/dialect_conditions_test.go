@@ -74,11 +74,22 @@ func TestDialectsConditionTopics(t *testing.T) {
 
 // TestDialectsFilteredTopics filters a sensor's topic by the history of any device.
 func TestDialectsFilteredTopics(t *testing.T) {
-	p := speak(t, simulated(t, nil, "r0", "r1"), "/rosbridge", nil)
+	b := simulated(t, nil, "r0", "r1")
+	p := speak(t, b, "/rosbridge", nil)
 	p.knows("r0", "r1")
 	for _, condition := range []string{"moved(0.3) < 0.1", "min_over(laser.min, 0.3) > 0", "age(laser) < 0.15 && once(true, 0.5, 1)"} {
 		p.message("/r0/base_scan?condition="+url.QueryEscape(condition), "sensor_msgs/LaserScan")
 		p.message("/r0/odom?condition="+url.QueryEscape(condition), "nav_msgs/Odometry")
+	}
+	q := speak(t, b, "/rosbridge", nil)
+	for _, condition := range []string{"moved(0.3) > 5", "min_over(laser.min, 0.3) > 100"} {
+		for _, topic := range []string{"/r0/base_scan", "/r0/odom"} {
+			q.say(fmt.Sprintf(`{"op":"subscribe","topic":%q}`, topic+"?condition="+url.QueryEscape(condition)))
+		}
+	}
+	q.say(`{"op":"subscribe","topic":"/r0/odom"}`)
+	for range 10 { // longer than the conditions' windows
+		q.next(`"topic":"/r0/odom",`)
 	}
 	for _, topic := range []string{"/r0/odom", "/later/odom"} {
 		p.say(fmt.Sprintf(`{"op":"subscribe","topic":%q,"type":"nav_msgs/Odometry","condition":"nearest.distance < 3"}`, topic))

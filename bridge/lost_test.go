@@ -1,7 +1,6 @@
 package bridge_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"testing"
 
@@ -10,7 +9,7 @@ import (
 
 // The list of brokers has each client's lost notifications, also before the client is told.
 func TestListNamesClientsWithLosses(t *testing.T) {
-	b := simulatedAt(t, 20, func(c *config.Config) { c.Limits.Inbox.Count = 8 }, "r0")
+	b := bare(t, func(c *config.Config) { c.Limits.Inbox.Count = 8 })
 	hello := func(name string) *dialectProgram {
 		p := speak(t, b, "/ws", nil, "callboard.v1")
 		p.say(fmt.Sprintf(`{"op":"hello","client":%q,"window":1}`, name))
@@ -29,11 +28,13 @@ func TestListNamesClientsWithLosses(t *testing.T) {
 		t.Fatalf("no count for %s in %v", client, reply)
 		return 0
 	}
-	slow.say(`{"op":"subscribe","id":"all","condition":"position.time >= 0"}`)
+	slow.say(`{"op":"subscribe","id":"all","condition":"custom.heat >= 0"}`)
+	slow.hearsText(`"subscribed"`)
+	for heat := range 20 {
+		operator.say(fmt.Sprintf(`{"op":"publish","robot":"oven","interface":"custom","reading":{"heat":%d}}`, heat))
+	}
 	first := slow.hearsText(`"notify"`)
-	until(t, "a loss", func() bool { return lost("slow") > 0 })
-	operator.say(`{"op":"command","id":"halt","robot":"r0","name":"pause","args":[true]}`)
-	operator.hearsText(`"halt"`)
+	until(t, "the loss of all that the inbox cannot hold", func() bool { return lost("slow") == 20-8 })
 
 	slow.say(fmt.Sprintf(`{"op":"ack","source":%q,"num":%v}`, first["source"], first["seq"]))
 	gap := slow.hearsText(`"gap"`)
@@ -41,8 +42,7 @@ func TestListNamesClientsWithLosses(t *testing.T) {
 	slow.say(`{"op":"list","id":"done","what":"robots"}`)
 	slow.hearsText(`"done"`)
 	if got, want := lost("slow"), gap["to"].(float64)-gap["from"].(float64)+1; got != want {
-		text, _ := json.Marshal(gap)
-		t.Errorf("%v lost after %s", got, text)
+		t.Errorf("%v lost after %v", got, gap)
 	}
 	if got := lost("operator"); got != 0 {
 		t.Errorf("the operator lost %v", got)

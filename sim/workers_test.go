@@ -93,4 +93,31 @@ func TestTogetherAtTheLongestReach(t *testing.T) {
 			alike(t, m.Rangers()[0].ranger)
 		}
 	}
+
+	// Rounding errors are too rare to sample, so the bound itself is checked: a walk
+	// multiplies twice the reach by up to two regions' steps.
+	if product := 2 * maxBundleReach * (2<<regionBits + 1); product > 1<<24 {
+		t.Errorf("a walk reaches %d, which float32 does not hold exactly", product)
+	}
+
+	// The crowd's walls end every ray early. These rays cross empty regions, and some miss.
+	far := func(cells float64) *Ranger {
+		w := loadText(t, fmt.Sprintf(`resolution 0.02
+model ( size [ 0.2 40 1 ] pose [ 100 0 0 20 ] )
+position ( name "r" size [ 0.4 0.4 0.2 ] ranger ( alwayson 1 sensor ( range [ 0 %g ] fov 40 samples 720 ) ) )`, cells*0.02))
+		w.Step()
+		w.Step()
+		return w.Find("r").Rangers()[0].ranger
+	}
+	r := far(maxBundleReach - 1)
+	alike(t, r)
+	if near, longest := slices.Min(r.Ranges(0)), slices.Max(r.Ranges(0)); near < 90 || near > 100 || longest < 1000 {
+		t.Errorf("ranges from %g to %g m, want the wall and the full reach", near, longest)
+	}
+	r = far(maxBundleReach + 1)
+	c, n := &r.model.world.caster, len(r.ranges[0])
+	r.aim(c, 0, n)
+	if c.prepare(); c.together(r.model.root, make([]float64, n, n+lanes), make([]float64, n, n+lanes)) {
+		t.Error("rays beyond the longest reach go together")
+	}
 }

@@ -138,7 +138,9 @@ func TestDialGivesUpWithContext(t *testing.T) {
 
 func TestRunsOnce(t *testing.T) {
 	noLeaks(t)
-	client, err := New(Config{Brokers: []string{"127.0.0.1:1"}, BackoffMin: time.Millisecond})
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	client, err := New(Config{Brokers: []string{server.Listener.Addr().String()}, BackoffMin: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

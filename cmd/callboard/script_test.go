@@ -27,6 +27,7 @@ import (
 )
 
 func TestScripts(t *testing.T) {
+	nobody := refusingAddress(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
@@ -39,6 +40,7 @@ func TestScripts(t *testing.T) {
 				return err
 			}
 			env.Setenv("LOGS", logs)
+			env.Setenv("NOBODY", nobody)
 			env.Values["servers"] = map[string]*serving{}
 			return nil
 		},
