@@ -78,7 +78,7 @@ type client struct {
 // hello says who the client is.
 func (c *client) hello(ctx context.Context, token string) {
 	c.conn.Hello(ctx, protocol.Hello{Token: token})
-	if g := c.conn.Grant(); g.Subscribe || g.Command || g.Serve || g.Request || g.Publish {
+	if g := c.conn.Grant(); g.Subscribe || g.Command || g.Serve || g.Request {
 		member := c.dialect.graph.Join(ctx, c.conn)
 		c.mu.Lock()
 		c.member = member
