@@ -60,20 +60,23 @@ func TestPublicBags(t *testing.T) {
 	for name, e := range expected.Files {
 		kind, _, _ := strings.Cut(name, "-")
 		for _, path := range map[string][]string{"ros1": {name}, "ros2": {name, filepath.Dir(name)}}[kind] {
-			want := [3]int{e.Lasers["/scan"].Scans, e.Lasers["/scan"].Near, e.Odometry["/odom"]}
+			want := [4]int{e.Lasers["/scan"].Scans, e.Lasers["/scan"].Near, e.Odometry["/odom"]}
+			if slices.Contains([]string{"demo.bag", "drive_square_demo.bag", "bag_list_0.mcap"}, filepath.Base(name)) {
+				want[3] = 1 // tf lacks the laser's frame
+			}
 			t.Run(filepath.Base(path), func(t *testing.T) {
 				if strings.HasSuffix(name, ".db3") && len(sql.Drivers()) == 0 {
 					t.Skip("this build has no SQLite driver")
 				}
 				if got := bagCounts(t, openedBag(t, filepath.Join(dir, path))); got != want {
-					t.Errorf("%s: scans, near scans and odometry are %v, want %v", path, got, want)
+					t.Errorf("%s: scans, near scans, odometry and missing mounts are %v, want %v", path, got, want)
 				}
 			})
 		}
 	}
 }
 
-func bagCounts(t *testing.T, f *run.File) (counts [3]int) {
+func bagCounts(t *testing.T, f *run.File) (counts [4]int) {
 	r, err := f.Reader(run.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -83,6 +86,9 @@ func bagCounts(t *testing.T, f *run.File) (counts [3]int) {
 		rec, err := r.Next()
 		if err == io.EOF {
 			return counts
+		} else if err != nil && strings.Contains(err.Error(), "warning: tf has no path") {
+			counts[3]++
+			continue
 		} else if err != nil {
 			t.Fatal(err)
 		}
