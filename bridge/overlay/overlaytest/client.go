@@ -243,7 +243,7 @@ func (p *client) move(y int) {
 	p.c.cutOff(p, y)
 	p.moved = p.moved || p.session != "" && y != p.at
 	p.beginAnew()
-	p.answers, p.doubtful, p.again = nil, false, false
+	p.doubtful, p.again = false, false // answers stay: their connection goes on if this attempt fails too
 	p.next = &attempt{conn: p.newConn(), at: y, wire: maps.Clone(p.nums)}
 	p.c.step(y, p.message(p.next.conn, p.attachment))
 }
