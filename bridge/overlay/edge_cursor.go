@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"math"
+	"slices"
 
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/subscribe/protocol"
@@ -72,4 +73,24 @@ func (b *edge) tellIncarnation(in *inbox) {
 		in.client.Incarnation = now
 		b.send(in.session.conn.id, &protocol.Seen{Op: protocol.OpSeen, Seen: protocol.Versions{}, Incarnations: map[string]uint64{in.word: now}})
 	}
+}
+
+// endRevived ends a session's key at this broker if its hello shows that a rollback has undone
+// the key's end (source_history.go). Only a client that reports its belief is sure to list every sequence.
+func (b *edge) endRevived(s *session, nums []resumed) {
+	q, epoch := b.source.home(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
+	if q == nil || q.inbox == nil && epoch.Compare(s.epoch) >= 0 { // S1
+		return
+	}
+	listed := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp == q.key.Stamp })
+	ahead := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp > b.source.present() })
+	if acknowledged := s.reports && q.buf.Num > 0; listed || !ahead && !acknowledged {
+		return
+	}
+	if q.inbox != nil {
+		b.dropKey(q.inbox)
+	} else {
+		b.source.unsubscribe(q)
+	}
+	b.forgotten(s, q.key, 0)
 }

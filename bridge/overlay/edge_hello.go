@@ -315,6 +315,7 @@ func (b *edge) listed(s *session, list []*Subscription) (ended []string, put, te
 // processed. It reports whether it has made a key here, or taken one back. What
 // the hello changes in the set goes to the source brokers with it.
 func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange) bool {
+	b.endRevived(s, nums)
 	for _, in := range slices.Clone(s.inboxes) {
 		at := slices.IndexFunc(nums, func(r resumed) bool { return r.source == in.key.Source && r.stamp == in.key.Stamp })
 		newer := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == in.key.Source && r.stamp > in.key.Stamp })

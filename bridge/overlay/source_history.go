@@ -3,6 +3,7 @@ package overlay
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"callboard/bridge/overlay/internal/base"
@@ -80,5 +81,17 @@ func (b *source) tellFork(to BrokerID, e *entry, incarnation uint64) {
 	if now := e.history.Current(); incarnation != 0 && incarnation != now {
 		from := protocol.Cursor{Incarnation: incarnation, Seq: e.history.Shared(incarnation, e.next-1)}
 		b.network.Tell(to, &ForkMessage{Key: e.key, From: from, Incarnation: now})
+	}
+}
+
+// A rollback can undo the end of a key. The client has deleted its cursor by then, so A3
+// detects nothing, and the key would repeat its notifications. Two signs remain: a stamp that
+// the store has not reached, and acknowledgements of a key that the client no longer lists.
+
+// endRevived ends a session's key if an edge asks for one with a stamp that the store has lost.
+func (b *source) endRevived(m *SubscribeMessage) {
+	if e := b.live(m.Key); e != nil && m.Key.Stamp > b.stamp && e.epoch.Compare(m.Epoch) < 0 {
+		b.outlive(m.Key)
+		b.HearOf("", e.key, m.Epoch, math.MaxUint64, protocol.Cursor{})
 	}
 }

@@ -10,6 +10,7 @@ import (
 // TakeInFrom takes the set of a key whose edge is elsewhere into the local
 // registry (S7). It reports whether the key goes on.
 func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
+	b.endRevived(m)
 	e := b.keys[m.Key]
 	ended := e != nil && e.ended // its store was lost: it gives no more numbers
 	home := b.live(m.Key)        // an edge that does not know the session's key here asks for another

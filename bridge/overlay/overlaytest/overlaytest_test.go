@@ -252,7 +252,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734, 265941, 288584}},
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476, 317447, 325672}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131, 770000000634, 321821871246}},
-		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527}},
+		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527, 321821871461}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179, 1262886654199}},
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878, 1061065825531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477}},

@@ -1,0 +1,86 @@
+package overlay
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"callboard/subscribe/protocol"
+)
+
+// TestRevivedKey: a source has a key with one notification acknowledged and one retained.
+// A hello that shows that the key has ended gets a gap and a new sequence.
+func TestRevivedKey(t *testing.T) {
+	const old, lost, next = "b1.1000000", "b1.2000000", "b1.3000000"
+	for _, c := range []struct {
+		name   string
+		num    map[string]uint64
+		belief *protocol.Belief
+		want   []string
+	}{
+		{"listed", map[string]uint64{old: 1}, &protocol.Belief{}, []string{old + " #2", old + " #3"}},
+		{"omitted", nil, &protocol.Belief{}, []string{old + " ends, next " + next, next + " #1"}},
+		{"lost stamp", map[string]uint64{lost: 0}, nil, []string{lost + " ends, next " + next, next + " #1"}},
+	} {
+		for _, roamed := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, roamed %t", c.name, roamed), func(t *testing.T) {
+				b, now := newBroker(t, Config{ID: "b1"}), Instant(Second)
+				var session string
+				var got []string
+				var step func(Input)
+				step = func(in Input) {
+					b.Step(now, in)
+					var answers []Input
+					for _, out := range b.Outputs() {
+						switch o := out.(type) {
+						case *Install:
+							answers = append(answers, &Installed{Handle: o.Handle, Set: o.Set})
+						case *Notify:
+							got = append(got, fmt.Sprintf("%s #%d", o.Source, o.Seq))
+						case *Send:
+							switch m := o.Message.(type) {
+							case *protocol.Welcome:
+								session = m.Session
+							case *protocol.Gap:
+								got = append(got, m.Source+" ends, next "+m.Next)
+							}
+						}
+					}
+					for _, answer := range answers {
+						step(answer)
+					}
+				}
+				publish := func() {
+					for _, e := range b.source.entries {
+						step(&Matched{Reading: &Reading{Robot: "r", JSON: []byte("{}")}, Hits: []Hit{{Handle: e.handle, Set: e.set, Names: []protocol.Matched{{ID: "a"}}}}})
+					}
+				}
+				subs := []*Subscription{{Subscription: protocol.Subscription{ID: "a", Condition: "true"}}}
+				step(&Start{})
+				step(&Advertise{Robot: "r"})
+				step(&RobotState{Robot: "r", State: protocol.RobotUp, Since: now})
+				step(&Hello{Conn: 1, Client: "c", Attachment: new(uint64(1)), Subscriptions: subs})
+				publish()
+				publish()
+				step(&Ack{Conn: 1, Source: old, Num: 1})
+				step(&Disconnected{Conn: 1})
+				if roamed {
+					in := b.edge.sessions["c"].local
+					m := &SubscribeMessage{Key: in.key, Epoch: Epoch{Attachment: 2, Edge: "b2"}, Num: 1, Hash: in.session.hash}
+					step(&LinkUp{Neighbour: "b2", Session: 1})
+					step(&FrameReceived{Neighbour: "b2", Session: 1, Messages: []Message{m}})
+					if b.source.retained(m.Key) == nil {
+						t.Fatal("the key has not moved to b2")
+					}
+				}
+				now, got = 3*Instant(Second), nil
+				step(&Hello{Conn: 2, Client: "c", Attachment: new(uint64(3)), Session: session, Num: c.num, Belief: c.belief, Subscriptions: subs})
+				publish()
+				if diff := cmp.Diff(c.want, got); diff != "" {
+					t.Error(diff)
+				}
+			})
+		}
+	}
+}
