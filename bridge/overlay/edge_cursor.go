@@ -76,7 +76,7 @@ func (b *edge) tellIncarnation(in *inbox) {
 }
 
 // endRevived ends a session's key at this broker if its hello shows that a rollback has undone
-// the key's end (source_history.go). Only a client that reports its belief is sure to list every sequence.
+// the key's end (source_history.go). Omitting the key does not: a program may resume from an older saved state.
 func (b *edge) endRevived(s *session, nums []resumed) {
 	q, epoch := b.source.home(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
 	if q == nil || q.inbox == nil && epoch.Compare(s.epoch) >= 0 { // S1
@@ -84,7 +84,7 @@ func (b *edge) endRevived(s *session, nums []resumed) {
 	}
 	listed := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp == q.key.Stamp })
 	ahead := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp > b.source.present() })
-	if acknowledged := s.reports && q.buf.Num > 0; listed || !ahead && !acknowledged {
+	if listed || !ahead {
 		return
 	}
 	if q.inbox != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // TestRevivedKey: a source has a key with one notification acknowledged and one retained.
-// A hello that shows that the key has ended gets a gap and a new sequence.
+// A hello that shows that the key has ended gets a gap and a new sequence. Any other gets the backlog.
 func TestRevivedKey(t *testing.T) {
 	const old, lost, next = "b1.1000000", "b1.2000000", "b1.3000000"
 	for _, c := range []struct {
@@ -20,7 +20,7 @@ func TestRevivedKey(t *testing.T) {
 		want   []string
 	}{
 		{"listed", map[string]uint64{old: 1}, &protocol.Belief{}, []string{old + " #2", old + " #3"}},
-		{"omitted", nil, &protocol.Belief{}, []string{old + " ends, next " + next, next + " #1"}},
+		{"omitted", nil, &protocol.Belief{}, []string{old + " #2", old + " #3"}},
 		{"lost stamp", map[string]uint64{lost: 0}, nil, []string{lost + " ends, next " + next, next + " #1"}},
 	} {
 		for _, roamed := range []bool{false, true} {

@@ -85,8 +85,8 @@ func (b *source) tellFork(to BrokerID, e *entry, incarnation uint64) {
 }
 
 // A rollback can undo the end of a key. The client has deleted its cursor by then, so A3
-// detects nothing, and the key would repeat its notifications. Two signs remain: a stamp that
-// the store has not reached, and acknowledgements of a key that the client no longer lists.
+// detects nothing, and the key would repeat its notifications. One sign remains: a stamp that
+// the store has not reached.
 
 // endRevived ends a session's key if an edge asks for one with a stamp that the store has lost.
 func (b *source) endRevived(m *SubscribeMessage) {
