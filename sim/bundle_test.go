@@ -55,6 +55,9 @@ func togetherLikeSingly(t *rapid.T) {
 	if len(me.children[0].ranger.ranges[0]) < lanes/2 {
 		t.Skip("too few rays to go together")
 	}
+	if w.grid.number == 0 { // a lone robot within one cell
+		t.Skip("nothing is drawn, so there is no window")
+	}
 	for i := range 4 {
 		if i > 0 {
 			m := w.models[rapid.IntRange(0, len(w.models)-1).Draw(t, "moved")].Root()
