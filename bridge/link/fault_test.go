@@ -19,6 +19,7 @@ import (
 	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay"
 	"callboard/player/deadline/deadlinetest"
+	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 )
 
@@ -613,7 +614,7 @@ func TestStopEndsEverything(t *testing.T) {
 		}
 		defer conn.Close()
 	}
-	b1 := start(t, calm(Config{Self: "b1", Neighbours: []Neighbour{{ID: "b2", Address: listener.Addr().String()}, {ID: "b3", Address: "127.0.0.1:1"}}}))
+	b1 := start(t, calm(Config{Self: "b1", Neighbours: []Neighbour{{ID: "b2", Address: listener.Addr().String()}, {ID: "b3", Address: playertest.RefusingAddress(t)}}}))
 	b1.expect(t, "up")
 	b2.expect(t, "up")
 	begun := time.Now()

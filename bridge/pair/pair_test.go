@@ -15,6 +15,7 @@ import (
 
 	"callboard/bridge/spool"
 	"callboard/bridge/standby"
+	"callboard/player/playertest"
 )
 
 // TestSeals: what is said on the outer line is taken as it was said, once, in its
@@ -288,7 +289,7 @@ func newSide(t *testing.T, side standby.Side, heartbeat time.Duration) (*Pair, b
 	}
 	t.Cleanup(func() { inner.Close() })
 	role := begins{make(chan *Begun, 100), new(atomic.Bool)}
-	p, err := New(Config{ID: "p", Side: side, Dir: dir, Store: store, Restored: store.Restored(), Inner: inner, OtherInner: "127.0.0.1:1", OtherOuter: "127.0.0.1:1", Heartbeat: heartbeat, Role: role})
+	p, err := New(Config{ID: "p", Side: side, Dir: dir, Store: store, Restored: store.Restored(), Inner: inner, OtherInner: playertest.RefusingAddress(t), OtherOuter: playertest.RefusingAddress(t), Heartbeat: heartbeat, Role: role})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,28 +2,11 @@ package main
 
 import (
 	"bytes"
-	"net"
 	"strings"
 	"testing"
-)
 
-// refusingAddress returns an address that refuses connections until the test ends.
-// It is the local end of a connection, so nothing else gets its port.
-func refusingAddress(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { listener.Close() })
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
-	conn, err := dialer.Dial("tcp", listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { conn.Close() })
-	return conn.LocalAddr().String()
-}
+	"callboard/player/playertest"
+)
 
 func TestBrokerFromEnvironment(t *testing.T) {
 	run := func(url string, args ...string) string {
@@ -38,7 +21,7 @@ func TestBrokerFromEnvironment(t *testing.T) {
 	if got := run("ftp://x", "status", "--token-file", "absent"); !strings.Contains(got, "CALLBOARD_URL: ") {
 		t.Fatalf("an invalid URL: %s", got)
 	}
-	set, flag := refusingAddress(t), refusingAddress(t)
+	set, flag := playertest.RefusingAddress(t), playertest.RefusingAddress(t)
 	for _, c := range []struct {
 		want string
 		args []string

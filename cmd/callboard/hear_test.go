@@ -51,7 +51,7 @@ func TestWatchHearsABroker(t *testing.T) {
 	p := &program{stdout: &out, stderr: &notes, getenv: os.Getenv}
 	w := &watcher{
 		p: p, subscription: callboard.Subscription{ID: watchID, Condition: "position.x >= 0"}, most: 1, timeout: 30 * time.Second,
-		config: callboard.Config{Brokers: []string{"ws://" + refusingAddress(t) + "/ws"}}, out: newNotificationPrinter(p, false),
+		config: callboard.Config{Brokers: []string{"ws://" + playertest.RefusingAddress(t) + "/ws"}}, out: newNotificationPrinter(p, false),
 		where: beacon.ListenConfig{Network: beacon.Network{Group: netip.MustParseAddrPort(group), Interfaces: beacon.Loopback()}},
 	}
 	if err := w.run(ctx); err != nil {

@@ -21,13 +21,14 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/player/playertest"
 	"callboard/subscribe/protocol"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
 func TestScripts(t *testing.T) {
-	nobody := refusingAddress(t)
+	nobody := playertest.RefusingAddress(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,

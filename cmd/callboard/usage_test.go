@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/player/playertest"
 	"callboard/subscribe/condition"
 )
 
@@ -19,7 +20,7 @@ func runProgram(ctx context.Context, args ...string) (code int, stdout, stderr s
 
 // Wrong use ends with 2 and says what is right; what fails ends with 1.
 func TestWrongUse(t *testing.T) {
-	nobody := refusingAddress(t)
+	nobody := playertest.RefusingAddress(t)
 	for _, c := range []struct {
 		code int
 		args []string
@@ -106,7 +107,7 @@ func TestConditionExamples(t *testing.T) {
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	code, stdout, stderr := runProgram(ctx, "status", "--broker", refusingAddress(t))
+	code, stdout, stderr := runProgram(ctx, "status", "--broker", playertest.RefusingAddress(t))
 	if code != exitFailed || stdout != "" || stderr != "callboard status: interrupted\n" {
 		t.Errorf("ends with %d: %s%s", code, stdout, stderr)
 	}
