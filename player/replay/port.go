@@ -2,6 +2,7 @@ package replay
 
 import (
 	"fmt"
+	"log/slog"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -65,6 +66,9 @@ type device struct {
 
 	mu      sync.Mutex
 	answers map[uint8]any // by subtype of the request; the payloads are not changed
+
+	name      string // of its robot, as served
+	commanded sync.Once
 }
 
 // arrange makes the ports, and finds out what cannot be served together.
@@ -190,7 +194,7 @@ const localhost = 0x0100007f
 func (p *Port) add(at place, robot string, d *player.Device) error {
 	one := p.byKey[at.key]
 	if one == nil {
-		one = &device{port: p, addr: player.Addr{Interf: d.Interf, Index: d.Index}, answers: map[uint8]any{}}
+		one = &device{port: p, addr: player.Addr{Interf: d.Interf, Index: d.Index}, answers: map[uint8]any{}, name: robot}
 		p.byKey[at.key] = one
 		p.infos = append(p.infos, server.DeviceInfo{Interf: d.Interf, Index: d.Index, Driver: driverName})
 		p.of[robot] = append(p.of[robot], one.addr.String())
@@ -255,6 +259,12 @@ func (p *Port) Close(player.Addr) { p.replay.close() }
 // Handle answers from the recording. A recorded robot obeys no command.
 func (p *Port) Handle(c *server.Call) {
 	if c.Header.Type != player.Request {
+		// Player has no reply to a command, so only the log can report it.
+		if d := p.byKey[key{c.Header.Interf, c.Header.Index}]; d != nil {
+			d.commanded.Do(func() {
+				p.replay.log.Warn("a replay ignores commands; the robot moves as recorded", slog.String("robot", d.name), slog.String("device", d.addr.String()))
+			})
+		}
 		return
 	}
 	if c.Header.Interf == logAddr.Interf && c.Header.Index == logAddr.Index {
