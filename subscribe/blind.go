@@ -49,12 +49,15 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 			tested, devices = true, slices.DeleteFunc(devices, func(d view.Source) bool { return !selected(d) })
 		}
 		silent := slices.IndexFunc(devices, func(d view.Source) bool { return d.Silent })
+		stale := slices.IndexFunc(devices, func(d view.Source) bool { return d.Stale && s.NeedsDevice(sight, d) })
 		switch {
 		case len(devices) == 0:
 			return condition.Lack{Cause: condition.NoDevice, Of: k.String()}
 		case later != condition.Lack{}:
 		case silent >= 0:
 			later = condition.Lack{Cause: condition.Silent, Of: devices[silent].Name}
+		case stale >= 0:
+			later = condition.Lack{Cause: condition.Stale, Of: devices[stale].Name}
 		case !slices.ContainsFunc(devices, func(d view.Source) bool { return d.Read }):
 			later = condition.Lack{Cause: condition.NoReading, Of: k.String()}
 		}
@@ -66,6 +69,22 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 		return condition.Lack{Cause: condition.NoPose}
 	}
 	return later
+}
+
+// NeedsDevice reports whether the condition depends on a device of a sight.
+func (s *Subscription) NeedsDevice(sight view.Sight, d view.Source) bool {
+	kind, known := view.KindNamed(d.Kind)
+	switch {
+	case !known || !s.program.Inputs().Has(kind.Set()):
+		return false
+	case kind == view.KindPosition && !d.Secondary && s.OnTicks():
+		return true
+	case s.wantsDevice(d.Interface, d.Name):
+		return !d.Secondary || len(s.Spec.Devices) > 0
+	}
+	return !d.Secondary && !slices.ContainsFunc(sight.Devices, func(other view.Source) bool {
+		return other.Kind == d.Kind && s.wantsDevice(other.Interface, other.Name)
+	})
 }
 
 // Probe finds out whether a subscription's result for a reading is known. It is immutable.

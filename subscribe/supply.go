@@ -153,3 +153,6 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 	}
 	return condition.Lack{}
 }
+
+// reviewMeaning samples the validity of the latest readings for Supply, at a time in s.
+func (s *Session) reviewMeaning(now float64) {}

@@ -1,5 +1,7 @@
 package condition
 
+import "strings"
+
 // Cause is why a condition lacks an input.
 type Cause string
 
@@ -8,6 +10,9 @@ const (
 	NoDevice   Cause = "no_device"   // the robot has no such device (interface or patterns)
 	NoReading  Cause = "no_reading"  // it has not sent one (interface or field)
 	Silent     Cause = "silent"      // it has stopped sending (device or interface; "": the robot)
+	Stale      Cause = "stale"       // its stamp does not advance, or its delay has grown (device)
+	Unseen     Cause = "unseen"      // a scan has too few valid beams where a term looks (device; interface if none faces that way)
+	NoValue    Cause = "no_value"    // a field is not reported, or has another type (field or function)
 	Away       Cause = "away"        // the robot is not connected
 	NoPose     Cause = "no_pose"     // the robot's own pose is not known
 	OtherRobot Cause = "other_robot" // a robot that is named or compared cannot be placed (name or pattern)
@@ -36,6 +41,15 @@ func (l Lack) String() string {
 			return "the robot is silent"
 		}
 		return l.Of + " is silent"
+	case Stale:
+		return l.Of + " is stale"
+	case Unseen:
+		if !strings.Contains(l.Of, ":") {
+			return "no " + l.Of + " covers the sector"
+		}
+		return l.Of + ` has too few valid beams (if 0 or NaN means nothing in range, set invalid = "free")`
+	case NoValue:
+		return l.Of + " has no value"
 	case Away:
 		return "the robot is away"
 	case NoPose:

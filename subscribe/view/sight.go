@@ -8,18 +8,21 @@ type Sight struct {
 
 // Source is a device of a Sight.
 type Source struct {
-	Interface string `json:"interface"`        // such as "ranger"
-	Name      string `json:"name"`             // such as "ranger:0"
-	Kind      string `json:"kind"`             // as conditions name it, such as "laser"
-	Read      bool   `json:"read,omitempty"`   // it has given a reading
-	Silent    bool   `json:"silent,omitempty"` // it has stopped sending
+	Interface string `json:"interface"`           // such as "ranger"
+	Name      string `json:"name"`                // such as "ranger:0"
+	Kind      string `json:"kind"`                // as conditions name it, such as "laser"
+	Read      bool   `json:"read,omitempty"`      // it has given a reading
+	Silent    bool   `json:"silent,omitempty"`    // it has stopped sending
+	Stale     bool   `json:"stale,omitempty"`     // its stamp does not advance, or its delay has grown
+	Secondary bool   `json:"secondary,omitempty"` // a position device that is not the base
 }
 
 // Sight returns what the robot supplies.
 func (r *Robot) Sight() (s Sight) {
 	for _, v := range r.sorted {
 		if v.usable {
-			s.Devices = append(s.Devices, Source{v.interf, v.name, v.kind.String(), v.latest != nil, v.dev.Annotation.Silent})
+			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent,
+				Secondary: v.kind == KindPosition && v != r.byKind[KindPosition][r.base]})
 		}
 	}
 	if r.Positions() > 0 {
@@ -37,4 +40,14 @@ func (r *Robot) noteSight(v *device) {
 	if v.previous == nil || v.kind == KindPosition && v.latest.(*Position).pending != v.previous.(*Position).pending {
 		r.changes++
 	}
+}
+
+// KindNamed returns the kind with a name, such as Source.Kind.
+func KindNamed(name string) (Kind, bool) {
+	for k := range Kind(NumKinds) {
+		if k.String() == name {
+			return k, true
+		}
+	}
+	return 0, false
 }
