@@ -205,7 +205,7 @@ func (s *Session) contribute(a *view.Arrival) {
 	if a.Back {
 		s.epoch++
 	}
-	at, ok := s.tickTime(a.Steady())
+	at, ok := s.tickTime(a.Steady() - s.robot.Lead(a.Device.Addr))
 	if t := s.ticker; !t.announced && a.IsBase() { // so that it is missed if no pose comes of this
 		t.announced = true
 		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Expected})

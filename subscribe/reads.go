@@ -50,6 +50,7 @@ func (m *Matcher) Expression(text string) (*condition.Program, *protocol.Problem
 func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	s.begin()
 	defer s.end()
+	s.noteArrival()
 	if s.robot.Pass(d, subtype, time) {
 		s.epoch++
 		s.restart()

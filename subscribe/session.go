@@ -43,6 +43,12 @@ type SessionConfig struct {
 	// Reset is called at a clock reset, while Session.Clock and Session.Offset still describe
 	// the time before it. nil: nobody is notified.
 	Reset func(view.Reset)
+	// Arrival returns when the message being taken arrived, in s; 0 if unknown. nil: always unknown.
+	Arrival func() float64
+	// Live says that those times are the present; see input.Record.
+	Live bool
+	// Unplaced is called at the first tick that leaves the robot out. nil: nobody is notified.
+	Unplaced func(view.Moment)
 }
 
 // Failure is an expression that failed while it ran.
@@ -90,9 +96,10 @@ type Session struct {
 	endedAt    uint64              // ended entries when the states were swept last
 	told       map[*group]bool
 	supplied   supplied
-	sure       []*entry    // that match, found at once
-	candidates []candidate // to be evaluated
-	found      []found     // others that match
+	outages    map[string]*outage // by input
+	sure       []*entry           // that match, found at once
+	candidates []candidate        // to be evaluated
+	found      []found            // others that match
 	buffer     []byte
 	lengths    [view.NumKinds]int32 // of the last reading, encoded
 
@@ -124,6 +131,7 @@ func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
 	s.robot = view.NewRobot(s.test)
 	s.robot.OnReset(c.Reset)
+	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
 	return s
@@ -135,6 +143,7 @@ func (s *Session) Up(devices []*player.Device) {
 	s.begin()
 	defer s.end()
 	s.leave()
+	s.outages = nil
 	s.robot.Up(devices)
 	s.reportStanding()
 	addrs := make([]player.Addr, 0, len(devices))
@@ -169,6 +178,7 @@ func (s *Session) know(a player.Addr) {
 func (s *Session) Arrive(r player.Reading) {
 	s.begin()
 	defer s.end()
+	s.noteArrival()
 	s.robot.Arrive(r)
 	if s.robot.Devices() != len(*s.devices.Load()) {
 		s.know(r.Device.Addr)

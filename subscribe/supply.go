@@ -44,6 +44,7 @@ type failing struct {
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
 	out := Supply{Sight: s.Sight()}
+	s.markOutages(out.Devices)
 	if len(s.supplied.fields) < maxSuppliedFields {
 		out.Fields = slices.Sorted(maps.Keys(s.supplied.fields))
 	}

@@ -79,6 +79,9 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	} else if _, ok := slices.BinarySearch(f.Dropped, s.config.Robot); ok && t.now != nil {
 		t.now.Time, t.dropped = float64(f.Time-t.shift)/1e6, true
 		s.endTickStates()
+		if s.config.Unplaced != nil {
+			s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
+		}
 	}
 	if s.leaveTick(); s.counts.failures != failures {
 		s.count()

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -93,6 +94,7 @@ type Cutter struct {
 	risen        []int // rules that the test in progress has made true
 	open         []*Clip
 	devices      []*device
+	inputs       input.Record
 	tape         tape
 	ticks        []tick
 	tickBytes    int
@@ -143,6 +145,7 @@ func (c *Cutter) Down() { c.away = true }
 func (c *Cutter) restart(why Cause, devices []*player.Device) {
 	c.tape, c.ticks, c.tickBytes, c.devices, c.away = tape{}, nil, 0, nil, false
 	c.now, c.ticked, c.since, c.sinceBecause = math.NaN(), math.NaN(), math.NaN(), why
+	c.inputs.Clear()
 	for _, d := range devices {
 		c.slot(d)
 	}
@@ -166,7 +169,8 @@ func (c *Cutter) index(a player.Addr) int {
 func (c *Cutter) slot(given *player.Device) int {
 	i := c.index(given.Addr)
 	if i < 0 {
-		i, c.devices = len(c.devices), append(c.devices, &device{})
+		i, c.devices = len(c.devices), append(c.devices, &device{input: input.Of(given)})
+		c.inputs.Add(c.devices[i].input)
 	}
 	if d := c.devices[i]; d.given != given {
 		known := given
@@ -211,7 +215,7 @@ func (c *Cutter) Arrive(r player.Reading, logged int64) (err error) {
 
 // advance returns the time of a device's next reading on the robot's clock.
 func (c *Cutter) advance(slot int, stamp float64, logged int64) float64 {
-	steady, isReset := c.devices[slot].stamps.Take(stamp)
+	steady, isReset := c.inputs.Take(c.devices[slot].input, stamp, 0)
 	if isReset {
 		c.End(reset)
 		devices := make([]*player.Device, len(c.devices))
@@ -219,10 +223,10 @@ func (c *Cutter) advance(slot int, stamp float64, logged int64) float64 {
 			devices[i] = d.given
 		}
 		c.restart(reset, devices)
-		c.devices[slot].stamps.Take(stamp)
+		c.inputs.Take(c.devices[slot].input, stamp, 0)
 	}
 	d := c.devices[slot]
-	at := moment{stamp, d.place(steady, c.now), logged}
+	at := moment{stamp, steady + d.input.Offset(), logged}
 	if !d.heard {
 		d.latest[0] = at
 	}

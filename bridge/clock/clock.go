@@ -27,6 +27,11 @@ func (c Clock) Micro() int64 { return c.MicroAt(time.Now()) }
 // MicroAt returns At in µs since 1970.
 func (c Clock) MicroAt(t time.Time) int64 { return c.At(t).UnixMicro() }
 
+// SecondsAt returns At in s since 1970.
+func (c Clock) SecondsAt(t time.Time) float64 {
+	return float64(c.began.UnixMicro()+t.Sub(c.began).Microseconds()) / 1e6
+}
+
 // Time returns the time that so many µs since 1970 are, as time.Now would have
 // given it then: what has passed since is what time.Since says.
 func (c Clock) Time(micro int64) time.Time {

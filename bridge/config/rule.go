@@ -27,6 +27,8 @@ type Rule struct {
 	Record  *Record  // nil: none
 	// Passive shows the limit without enforcing it, as for a replay. It has no key.
 	Passive bool
+	// Timeouts sets the Timeout of single inputs, by kind, interface or device; default none.
+	Timeouts map[string]float64
 }
 
 // What a Limit does while its rule is blind.
@@ -61,7 +63,7 @@ const (
 
 // Judged returns the part of the rule that the judge evaluates.
 func (r *Rule) Judged() query.Rule {
-	return query.Rule{Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For, Timeout: r.Timeout}
+	return query.Rule{Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For, Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Limit != nil}
 }
 
 // Limits reports whether the rule's limit applies in a state.
@@ -78,6 +80,9 @@ func (c *Config) LimitsDigest() string {
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("%q %q %q %v %v %v %v", r.When, r.Robots, r.Devices, r.For, r.Timeout, r.Blind == BlindIgnore, r.Limit))
+		if len(r.Timeouts) > 0 {
+			lines = append(lines, fmt.Sprintf("%q %v", r.When, r.Timeouts))
+		}
 		for name, polygon := range c.Zones {
 			if strings.Contains(r.When, name) {
 				lines = append(lines, fmt.Sprintf("%q %v", name, polygon))
@@ -118,9 +123,7 @@ func (t *table) rule() (r Rule) {
 	t.texts("robots", &r.Robots)
 	t.texts("devices", &r.Devices)
 	t.number("for", &r.For)
-	if t.number("timeout", &r.Timeout); t.isZero("timeout") {
-		t.r.problem(join(t.path, "timeout"), proximityRange, 0)
-	}
+	t.timeout(&r)
 	t.text("expect", &r.Expect)
 	t.text("blind", &r.Blind)
 	t.sub("limit", func(t *table) {
@@ -185,9 +188,7 @@ func (k *checks) selection(key string, r Rule) {
 		k.each(key+".devices", r.Devices, deviceProblem)
 	}
 	k.between(key+".for", r.For, 0, 86400, "s")
-	if r.Timeout != 0 {
-		k.between(key+".timeout", r.Timeout, 0.001, 3600, "s")
-	}
+	k.timeouts(key+".timeout", r)
 }
 
 // actions checks the keys that say what a rule does.
@@ -249,6 +250,7 @@ func (c *Config) CheckConditions() problem.List {
 		sub, wrong := matcher.Compile(r.Judged().Subscription())
 		switch {
 		case wrong == nil:
+			k.timeoutInputs(element("rule", i)+".timeout", r, sub.InputKinds())
 			for _, text := range sub.Warnings() {
 				k.warn(key, text)
 			}

@@ -31,6 +31,11 @@ func (l *LocalBlindness) Sighted(view.Sight) { l.changed = true }
 
 // Send passes on all messages that are due.
 func (l *LocalBlindness) Send(now time.Duration, send func(conn uint64, m *protocol.Blind)) {
+	if !l.Idle() {
+		for _, s := range l.sessions {
+			s.Review(now.Seconds())
+		}
+	}
 	if l.changed {
 		l.changed = false
 		all := map[string]*blind.Robot{}

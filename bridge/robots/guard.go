@@ -58,6 +58,7 @@ func (g *guard) open(book *rulebook) {
 		Robot: r.name, World: r.session.server.World, Bare: true, Clock: r.session.now,
 		Report:  func(proximity.Report) {}, // the robot's other session reports its poses
 		Observe: r.box.observe,
+		Arrival: r.session.arrival,
 	}, r.session.owner.config.RuleMatcher.NewSession)
 	g.take(book)
 	g.on.Store(true)

@@ -37,6 +37,8 @@ type robot struct {
 	playerTime float64 // s, of the latest Player reading
 	hasTime    bool
 
+	warnedOfClocks bool
+
 	mu      sync.Mutex
 	state   string
 	since   float64 // s, Unix

@@ -89,6 +89,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
 	polling.Go(func() { r.reviewStops(ctx) })
 	polling.Go(func() { r.reviewRules(ctx) })
+	polling.Go(func() { r.reviewInputs(ctx) })
 	r.changing.Lock()
 	r.running = true
 	for _, s := range r.now().sessions {

@@ -43,7 +43,8 @@ type session struct {
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
 
 	// testing is held while readings are tested, see Robots.Barrier.
-	testing sync.Mutex
+	testing   sync.Mutex
+	reviewDue atomic.Bool // reviewInputs could not take that lock
 
 	simulation atomic.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
 	simulated  atomic.Bool             // there is that one, or this server has a simulation
@@ -110,6 +111,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Relay:   server.Relay,
 		Raw:     func(body []byte) { s.raw = body },
 		Room:    s.room,
+		Clock:   s.takeClock,
 		Logger:  owner.log.With("player", server.Address),
 
 		OpenTimeout: server.OpenTimeout,
@@ -292,6 +294,9 @@ func (s *session) Message(h player.Header, payload any) {
 	held := o.robot.guard.arrive(reading)
 	s.holds = o.robot.arrive(reading) || held
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
+	if s.reviewDue.Load() {
+		s.reviewInputs()
+	}
 	if o.guide {
 		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
 	}
@@ -360,7 +365,7 @@ func newRobot(s *session, name string, patterns []string) *robot {
 		r.trail = s.owner.trail(name)
 		emit = func(m *subscribe.Matched) { r.matched = append(r.matched, m) }
 	}
-	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now})
+	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Report: s.report, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}

@@ -79,6 +79,11 @@ type Config struct {
 	// silent as a whole. Default: all are of one.
 	Group func(player.Addr) string
 
+	// Clock takes the server's clock in s, in order with the readings, and when it was asked
+	// for; see Client.AskClock. If the server stamps no replies, the clock is not positive, and
+	// runs in real time unless it may be a simulator. Default: nobody wants it.
+	Clock func(asked time.Time, serverClock float64)
+
 	// Annotations asks the server for annotations, which Handler.Changed reports in
 	// order with the readings. Only our own servers send any. Default: false.
 	Annotations bool

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"callboard/player"
-	"callboard/player/iface"
 )
 
 // clockPause is the least time between two requests for the server's clock.
@@ -92,21 +91,12 @@ func (s *session) watchGroups(now time.Time) error {
 		s.due(next)
 		return nil
 	}
-	s.askingClock, s.clockAt = true, now
 	s.due(now.Add(pause))
-	return s.own(now, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: s.listed[0]}, s.takeClock)
+	return s.askClock(now)
 }
 
-// takeClock reports the groups that have stayed silent while the server's clock ran.
-func (s *session) takeClock(a answer) error {
-	s.askingClock = false
-	if a.err != nil { // watch decides about a server that does not answer
-		return nil
-	}
-	now, clock := s.lastRead, a.header.Timestamp
-	if !(clock > 0) && !s.canPause() { // this server leaves the time out
-		clock = now.Sub(s.upAt).Seconds()
-	}
+// reviewGroups reports the groups that have stayed silent while the server's clock ran.
+func (s *session) reviewGroups(now time.Time, clock float64) {
 	for _, g := range s.groups {
 		if !g.quiet || g.silent {
 			continue
@@ -122,7 +112,6 @@ func (s *session) takeClock(a answer) error {
 			s.silenceGroup(g, now)
 		}
 	}
-	return nil
 }
 
 // canPause reports whether the server may be a simulation or a replay.

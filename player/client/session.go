@@ -67,8 +67,9 @@ type session struct {
 	closedAt time.Time   // when a device was last closed for good; zero: looked after
 
 	groups      map[string]*group
-	clockAt     time.Time // when the server's clock was last asked for
-	askingClock bool      // the answer is to come
+	clockAt     time.Time   // when the server's clock was last asked for
+	askingClock bool        // the answer is to come
+	clockWanted atomic.Bool // by AskClock
 
 	slowOpenAt   time.Time // when a slow open was last answered
 	timedOut     bool      // the server's silence has ended this session
@@ -174,6 +175,11 @@ func (s *session) work() error {
 	}
 	if s.mail.Swap(false) {
 		if err := s.reconcile(now); err != nil {
+			return err
+		}
+	}
+	if s.clockWanted.Load() {
+		if err := s.askClock(now); err != nil {
 			return err
 		}
 	}

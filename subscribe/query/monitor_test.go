@@ -68,7 +68,7 @@ func TestRuleStates(t *testing.T) {
 		"one of two lasers falls silent": {query.Rule{When: near}, two, func(m *monitored) {
 			m.drive(0, 1, 5, frontLaser, rearLaser)
 			m.drive(1, 2, 5, rearLaser)
-		}, []string{"0.0 false no reading of laser", "0.0 false", "1.4 false laser:0 is silent"}},
+		}, []string{"0.0 false no reading of laser", "0.0 false no reading of laser:1", "0.0 false", "1.4 false laser:0 is silent"}},
 		"a laser that is not selected": {query.Rule{When: near, Devices: []string{"laser:1"}}, two, func(m *monitored) { m.drive(0, 2, 5, rearLaser) },
 			[]string{"0.0 false no reading of laser", "0.0 false"}},
 		"a device that is reported silent does not end the state": {query.Rule{When: near, Timeout: 60}, one, func(m *monitored) {
@@ -81,7 +81,7 @@ func TestRuleStates(t *testing.T) {
 			m.Down()
 			m.Up("", one, false)
 			m.drive(2, 3, 5, frontLaser)
-		}, []string{"0.0 false no reading of laser", "0.0 true", "0.9 false the robot is away", "0.9 false no reading of laser", "2.0 false"}},
+		}, []string{"0.0 false no reading of laser", "0.0 true", "0.9 false the robot is away", "2.0 false no reading of laser", "2.0 false"}},
 		"silence after a clock reset": {query.Rule{When: near}, one, func(m *monitored) {
 			m.drive(100, 101, 5, frontLaser)
 			m.drive(0, 1, 5, frontLaser)

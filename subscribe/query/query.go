@@ -120,7 +120,7 @@ func New(c Config) (*Query, error) {
 	if c.Spans {
 		m.Install(spans, watch)
 	}
-	judged := judge.Config{Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Tick: c.Proximity.WithDefaults().Tick}
+	judged := judge.Config{Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Tick: c.Proximity.WithDefaults().Tick, LateTicks: !c.Stepped}
 	if c.Coverage {
 		judged.Conditions = q.subs
 	}

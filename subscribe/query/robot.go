@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"callboard/player"
@@ -48,7 +49,6 @@ type Robot struct {
 	wanted    bool
 	session   *subscribe.Session
 	judged    *judge.Robot
-	monitor   *judge.Monitor // nil without Sink.Rule
 	up        bool
 	devices   []*player.Device                  // of the session
 	annotated map[player.Addr][2]*player.Device // the latest as recorded, and with Config.Annotate applied
@@ -56,7 +56,6 @@ type Robot struct {
 	matched   []protocol.Matched
 
 	stamp       float64 // s, of the latest message
-	clocked     float64 // s, the session's clock at that message
 	ticks       clock
 	arrival     float64 // s; see SetArrival
 	uncorrected bool    // its pose is plain odometry
@@ -65,6 +64,7 @@ type Robot struct {
 	pace       view.Stamps // of pacer
 	resets     int         // of the clock
 	firstReset view.Reset
+	skew       string          // a warning about its devices' clocks
 	outside    bool            // the latest message was not between Config.From and Config.To
 	missed     condition.Cause // since that message, if it was
 	states     map[string]bool // that were last notified, by id
@@ -93,9 +93,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	r.Flush()
-	if r.judged.Up(); r.monitor != nil {
-		r.monitor.Up()
-	}
+	r.judged.Up()
 	r.up = true
 	r.devices = slices.Clone(devices)
 	for i, d := range devices {
@@ -105,15 +103,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	r.cut()
 }
 
-// open creates the robot's session, with a monitor if the sink wants the states of rules.
-func (r *Robot) open(c subscribe.SessionConfig) *subscribe.Session {
-	open := func(c subscribe.SessionConfig) *subscribe.Session { return r.run.newSession(r, c) }
-	if r.sink.Rule == nil {
-		return open(c)
-	}
-	r.monitor = r.query.criteria.NewMonitor(r.name, judge.MonitorConfig{Changed: r.sink.Rule})
-	return r.monitor.Follow(c, open)
-}
+func (r *Robot) open(c subscribe.SessionConfig) *subscribe.Session { return r.run.newSession(r, c) }
 
 // annotate applies Config.Annotate, once for each version of a device.
 func (r *Robot) annotate(d *player.Device) *player.Device {
@@ -200,12 +190,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 // time of one device, since the others may have other clocks.
 func (r *Robot) advance(d *player.Device, time float64) {
 	if r.up {
-		if now, ok := r.session.Clock(); ok {
-			r.clocked = now
-			if r.judged.Advance(now); r.monitor != nil {
-				r.monitor.Review(now)
-			}
-		}
+		r.judged.CatchUp()
 	} else if r.session == nil && r.query.inside(time) {
 		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
 			steady, _ := r.pace.Take(time)
@@ -243,9 +228,8 @@ func (r *Robot) Flush() {
 func (r *Robot) Down() {
 	if r.up {
 		r.Flush()
-		if r.judged.Down(); r.monitor != nil {
-			r.monitor.Down()
-		}
+		r.judged.Down()
+		r.noteClocks()
 		r.up = false
 		r.session.Down()
 	}
@@ -257,6 +241,7 @@ func (r *Robot) End() {
 	r.run.end()
 	if r.up {
 		r.session.Flush()
+		r.noteClocks()
 	}
 	for i := range r.held {
 		r.close(i, r.present(i), true)
@@ -267,8 +252,8 @@ func (r *Robot) End() {
 			r.judged.Miss(condition.Unreadable)
 		}
 	}
-	if r.sink.End != nil && r.stamp != never {
-		r.sink.End(r.clocked)
+	if last := r.judged.End(); r.sink.End != nil && !math.IsNaN(last) {
+		r.sink.End(last)
 	}
 }
 

@@ -50,16 +50,21 @@ func (q *Query) OnTicks() bool {
 // after the last reading of all of them.
 func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
-	return &Robot{query: q, run: run, judged: q.criteria.NewRobot(name), sink: sink, name: name, wanted: q.WantsRobot(name),
+	return &Robot{query: q, run: run, judged: q.criteria.NewWatchedRobot(name, sink.Rule), sink: sink, name: name, wanted: q.WantsRobot(name),
 		stamp: never, outside: q.config.From != nil, ticks: clock{never, never},
 		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 }
 
 // SetArrival sets the time in s at which the next messages were recorded; 0 if unknown.
-// Queries that compare robots need it to align their clocks.
+// It shows late inputs, and aligns the clocks of robots that are compared.
 func (r *Robot) SetArrival(time float64) { r.arrival = time }
 
+// Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
+// after each step, so that rules notice a robot that sends nothing.
+func (r *Robot) Wait(arrival float64) { r.judged.Wait(arrival) }
+
 func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Session {
+	c.Arrival = func() float64 { return r.arrival }
 	if run.offline == nil {
 		return run.query.matcher.NewSession(c)
 	}

@@ -103,8 +103,22 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	}
 }
 
-// ResetWarnings describes, after a run, the clock resets that can have changed its results.
+func (r *Robot) noteClocks() {
+	if r.wanted && r.skew == "" {
+		r.skew = r.session.ClockWarning()
+	}
+}
+
+// ResetWarnings describes, after a run, the clock resets and differences that can have changed its results.
 func (q *Query) ResetWarnings(robots []*Robot) []string {
+	all := q.describeResets(robots)
+	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.skew != "" }); i >= 0 {
+		all = append(all, robots[i].skew)
+	}
+	return all
+}
+
+func (q *Query) describeResets(robots []*Robot) []string {
 	robots = slices.DeleteFunc(slices.Clone(robots), func(r *Robot) bool { return r.resets == 0 || !r.wanted })
 	if len(robots) == 0 || !q.config.Spans && !slices.ContainsFunc(q.all, (*subscribe.Subscription).Policed) {
 		return nil

@@ -22,7 +22,8 @@ type Moment struct {
 	Time  int64 // µs
 }
 
-func (m Moment) compare(o Moment) int {
+// Compare returns -1, 0 or 1 as m is before, at or after o.
+func (m Moment) Compare(o Moment) int {
 	return cmp.Or(cmp.Compare(m.Epoch, o.Epoch), cmp.Compare(m.Time, o.Time))
 }
 
@@ -104,6 +105,9 @@ func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) (oldest Moment,
 	if n := len(q.free); n > 0 {
 		spare, q.free = q.free[n-1], q.free[:n-1]
 	}
+	for i := len(q.waiting) - 1; i >= 0 && q.waiting[i].at.Compare(at) > 0; i-- {
+		q.waiting[i].at = at // the device's clock has since been found to be ahead
+	}
 	d.count++
 	q.waiting, q.newest = append(q.waiting, delayed{at, d.count, copyView(a.Kind, spare, a.View)}), at
 	return q.waiting[0].at, len(q.waiting) > limit
@@ -159,7 +163,7 @@ func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
 		var first *delayQueue
 		best := delayed{at: to, number: math.MaxUint64}
 		for _, q := range d.queues {
-			if len(q.waiting) > 0 && cmp.Or(q.waiting[0].at.compare(best.at), cmp.Compare(q.waiting[0].number, best.number)) < 0 {
+			if len(q.waiting) > 0 && cmp.Or(q.waiting[0].at.Compare(best.at), cmp.Compare(q.waiting[0].number, best.number)) < 0 {
 				first, best = q, q.waiting[0]
 			}
 		}
@@ -178,7 +182,7 @@ func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bo
 	var chosen Kinds
 	for _, q := range d.queues {
 		switch k := q.kind; {
-		case q.latest == nil || q.at.compare(at) > 0 || chosen.Has(k.Set()):
+		case q.latest == nil || q.at.Compare(at) > 0 || chosen.Has(k.Set()):
 		case k == KindPosition:
 			if d.robot.byKind[k][d.robot.Base(selects)] == &q.device {
 				a.Have, a.HavePrev = a.Now.setPosition(q.latest, a.Have), a.Prev.setPosition(q.previous, a.HavePrev)

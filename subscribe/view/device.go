@@ -3,6 +3,7 @@ package view
 import (
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 )
 
 // Reason says why a message gave no reading.
@@ -37,8 +38,9 @@ type device struct {
 	scan   scan
 	time   float64 // s, of its latest reading
 	slip   float64 // s; see Arrival.Slip
-	stamps Stamps
-	offset float64 // s; see clock.go
+
+	input   *input.Input // nil in a Delay
+	arrived float64      // s, of the reading in the spare view
 
 	// Derived from all of the above by resolve.
 	minRange float64 // m
@@ -130,7 +132,8 @@ func (v *device) assign(k Kind, usable bool, why Reason) {
 // forget takes all readings of the device away.
 func (v *device) forget() {
 	v.latest, v.previous, v.spare = nil, nil, nil
-	v.scan, v.time, v.slip, v.stamps, v.messages = scan{}, 0, 0, Stamps{}, nil
+	v.scan, v.time, v.slip, v.messages = scan{}, 0, 0, nil
+	v.input.Forget()
 }
 
 // keep keeps a message of a reading, behind those before it of the same one. What

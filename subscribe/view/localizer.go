@@ -13,7 +13,7 @@ func (r *Robot) locate(v *device) {
 	switch view := v.spare.(type) {
 	case *Position:
 		if len(localizers) > 0 {
-			stamps := v.stamps // a copy: note takes the stamp
+			stamps := v.input.Stamps() // a copy: note takes the stamp
 			time, _ := stamps.Take(view.Time)
 			v.localizer.Move(time, view.odometry())
 		}

@@ -19,7 +19,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) (back bool) 
 	if !v.usable || !givesReading(d.Interf, subtype) {
 		return false
 	}
-	return r.note(v, time)
+	return r.note(v, time, r.arrived)
 }
 
 // givesReading reports whether messages of a subtype are readings: not those

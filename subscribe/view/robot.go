@@ -7,6 +7,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 )
 
 // Arrival is one reading of a robot, with all that conditions may ask about.
@@ -56,10 +57,9 @@ type Robot struct {
 	rebased Arrival
 	keeps   bool // the messages that readings came of
 
-	clock    float64 // s; see clock.go
-	hasClock bool
-	onReset  func(Reset)
-	changes  uint64 // see Changes
+	inputs  input.Record
+	arrived float64 // s; see SetArrival
+	changes uint64  // see Changes
 }
 
 // NewRobot makes a Robot that hands its readings to give, in order.
@@ -70,7 +70,7 @@ func NewRobot(give func(*Arrival)) *Robot {
 // Up begins a session with these devices; nothing of before stands.
 func (r *Robot) Up(devices []*player.Device) {
 	r.devices = nil
-	r.hasClock = false
+	r.inputs.Clear()
 	r.sorted, r.held, r.have = r.sorted[:0], r.held[:0], 0
 	for _, d := range devices {
 		r.add(d)
@@ -168,6 +168,8 @@ func (r *Robot) skip(why Reason) { r.skipped[why]++ }
 
 func (r *Robot) add(d *player.Device) *device {
 	v := &device{interf: d.Interf.String(), name: d.Addr.String()}
+	v.input = input.Of(d)
+	r.inputs.Add(v.input)
 	v.learn(d)
 	r.devices.put(d.Addr, v)
 	r.sorted = append(r.sorted, v)
@@ -249,6 +251,7 @@ func (r *Robot) fill(v *device, m player.Reading) (ok bool, why Reason) {
 		return ok, why
 	}
 	v.spare.stamp(m.Time, int(v.dev.Index))
+	v.arrived = r.arrived
 	r.locate(v)
 	if r.keeps {
 		v.keep(m, true)
@@ -271,7 +274,7 @@ func noReading(payload any) bool {
 func (r *Robot) give(v *device) {
 	v.commit()
 	r.noteSight(v)
-	back := r.note(v, v.scan.time)
+	back := r.note(v, v.scan.time, v.arrived)
 	r.have |= v.kind.Set()
 	a := r.arrive(v)
 	a.Back = back
@@ -290,7 +293,7 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 // arrive describes a device's latest reading and what stands beside it.
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset, Slip: v.slip, View: v.latest, Messages: v.messages}
+	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset(), Slip: v.slip, View: v.latest, Messages: v.messages}
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
 		from := v

@@ -35,6 +35,7 @@ type Criteria struct {
 	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions
 	minCoverage float64
 	tick        float64 // s
+	lateTicks   bool
 	measures    []Measure
 	programs    []*condition.Program      // by measure
 	feeds       []*subscribe.Subscription // that give measures their history and ticks
@@ -49,6 +50,7 @@ type Config struct {
 	Conditions  []*subscribe.Subscription
 	MinCoverage float64       // of a rule that is to pass; default: more than 0
 	Tick        time.Duration // of the matcher's proximity settings; required
+	LateTicks   bool          // ticks may be tested long after their readings
 }
 
 // Install compiles rules and measures, and installs them in a matcher. A wrong expression
@@ -59,6 +61,7 @@ func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
 		return nil, err
 	}
 	c.measures, c.minCoverage, c.tick, c.fed = config.Measures, config.MinCoverage, config.Tick.Seconds(), map[string]int{}
+	c.lateTicks = config.LateTicks
 	for _, sub := range config.Conditions {
 		probe, problem := m.NewProbe(sub)
 		if problem != nil {

@@ -4,82 +4,76 @@ import (
 	"math"
 	"slices"
 
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
 )
-
-// State is what a rule says about a robot at present. A rule can hold and be blind, as when
-// the device that made it true falls silent.
-type State struct {
-	Holds bool
-	Lack  condition.Lack // the zero value unless it is blind
-}
-
-// Blind reports whether the rule lacks an input.
-func (s State) Blind() bool { return s.Lack != condition.Lack{} }
 
 // MonitorConfig configures a Monitor.
 type MonitorConfig struct {
 	// Changed takes each new state of a rule, by index, and the time in s at which it began.
 	// It may call State, but no other method.
 	Changed func(rule int, s State, at float64)
-	// Clock returns the time in s on which silence is measured. Default: the readings' time.
+	// Clock returns the present time in s of a live robot. Default: the readings are recorded.
 	Clock func() float64
 }
 
-// Monitor follows the present state of each rule on one robot. Every rule is blind until its
-// inputs arrive. It belongs to the goroutine of its session.
+// Monitor follows the state of each rule on one robot. Limits, clips and coverage all go by it.
+// Every rule is blind until its inputs arrive. It belongs to the goroutine of its session.
 type Monitor struct {
 	config   MonitorConfig
 	criteria *Criteria
 	name     string
 	session  *subscribe.Session
-	watches  []watch // by rule
+	watches  []watch // by probe: the rules, then the other conditions
 	supplied view.Sight
-	devices  []rhythm
 	pending  []subscribe.Match // of the reading being tested, or of a device that is gone
 	gone     condition.Lack    // of that device
-	up       bool
-	now      float64 // s; NaN before the first reading, without a Clock
-	deadline float64 // s; no state changes by itself until then
+
+	up         bool
+	connection int // counts the calls of Up
+
+	timeline
+	ticks    input.Record // of a robot whose ticks keep up with its readings
+	tick     input.Input
+	marks    []mark  // of a robot whose ticks do not
+	deadline float64 // elapsed s; no state changes by itself until then
 }
-
-// watch is one rule on one robot.
-type watch struct {
-	probe *subscribe.Probe // nil: the rule does not select the robot
-	state State            // as last reported
-	never bool             // the robot's name makes it false
-
-	told, holds bool
-	examined    condition.Lack // by the latest reading that tested it
-	unsupplied  condition.Lack // by the robot's devices
-	inputs      []int          // in Monitor.devices
-}
-
-var untested = condition.Lack{Cause: condition.NoReading, Of: "the robot"}
 
 // NewMonitor returns the monitor of a robot that is away.
 func (c *Criteria) NewMonitor(name string, config MonitorConfig) *Monitor {
-	m := &Monitor{config: config, name: name, now: math.NaN()}
+	m := &Monitor{config: config, name: name}
+	m.now.shown = math.NaN()
+	m.ticks.Live = true
+	m.tick.Published = true
 	m.Adopt(c)
 	return m
 }
 
+func (m *Monitor) isLive() bool { return m.config.Clock != nil }
+
 // Adopt switches to criteria that Revise has made. Unchanged rules keep their state; the others
 // are blind, which is not reported. The session must test nothing between Criteria.Apply and Adopt.
 func (m *Monitor) Adopt(c *Criteria) {
-	m.settle()
+	m.applyMatches()
 	old := m.watches
-	m.criteria, m.watches = c, make([]watch, len(c.rules))
-	for i, p := range c.probes[:len(c.rules)] {
+	m.criteria = c
+	m.watches = make([]watch, len(c.probes))
+	for i, p := range c.probes {
+		w := &m.watches[i]
 		if kept := slices.IndexFunc(old, func(w watch) bool { return w.probe == p }); kept >= 0 {
-			m.watches[i] = old[kept]
+			*w = old[kept]
 		} else if p.WantsRobot(m.name) {
-			m.watches[i] = watch{probe: p, state: State{Lack: untested}, never: p.Excludes(m.name)}
+			w.probe = p
+			w.excluded = p.Excludes(m.name)
+			w.lateTicks = p.OnTicks() && c.lateTicks && !m.isLive()
+			w.supply = supply{up: m.up, connection: m.connection}
+			w.state = w.derive()
 		}
-		if w := &m.watches[i]; w.probe != nil && !m.up {
-			w.state = m.derive(i)
+		w.index = i
+		if i < len(c.rules) {
+			w.rule = &c.rules[i]
 		}
 	}
 	m.findInputs()
@@ -89,22 +83,35 @@ func (m *Monitor) Adopt(c *Criteria) {
 // Follow creates the robot's session with open. The callbacks of config keep working, and may be nil.
 func (m *Monitor) Follow(config subscribe.SessionConfig, open func(subscribe.SessionConfig) *subscribe.Session) *subscribe.Session {
 	next := config
+	config.Live = m.isLive()
+	if config.Arrival == nil {
+		config.Arrival = m.config.Clock
+	}
 	config.Emit = func(x *subscribe.Matched) {
-		if m.matched(x); next.Emit != nil {
+		m.queueMatches(x)
+		if next.Emit != nil {
 			next.Emit(x)
 		}
 	}
 	config.Observe = func(a *view.Arrival) {
-		if m.observe(a); next.Observe != nil {
+		m.observe(a)
+		if next.Observe != nil {
 			next.Observe(a)
 		}
 	}
 	config.Sight = func(s view.Sight) {
 		m.supplied = s
-		m.settle()
+		m.advance()
 		m.findInputs()
-		if m.update(m.now); next.Sight != nil {
+		m.refreshAll()
+		if next.Sight != nil {
 			next.Sight(s)
+		}
+	}
+	config.Unplaced = func(at view.Moment) {
+		m.losePose(at)
+		if next.Unplaced != nil {
+			next.Unplaced(at)
 		}
 	}
 	m.session = open(config)
@@ -117,23 +124,22 @@ func (m *Monitor) State(rule int) (State, bool) {
 }
 
 // Up reports the start of a session. Call it before subscribe.Session.Up.
-func (m *Monitor) Up() { m.restart(true) }
+func (m *Monitor) Up() {
+	m.restartTimeline()
+	m.up = true
+	m.connection++
+	m.pending = nil
+	m.ticks.Clear()
+	m.tick.Forget()
+	m.deadline = math.Inf(-1)
+}
 
 // Down reports the end of a session. Call it before subscribe.Session.Down.
 func (m *Monitor) Down() {
-	m.restart(false)
-	m.update(m.now)
-}
-
-func (m *Monitor) restart(up bool) {
-	m.up, m.devices, m.pending, m.deadline = up, nil, nil, math.Inf(-1)
-	if m.config.Clock != nil {
-		m.now = m.config.Clock()
-	}
-	for i := range m.watches {
-		w := &m.watches[i]
-		*w = watch{probe: w.probe, state: w.state, never: w.never}
-	}
+	m.up = false
+	m.restartTimeline()
+	m.pending = nil
+	m.refreshAll()
 }
 
 // Deadline returns the time in s after which Review has work to do.
@@ -141,190 +147,140 @@ func (m *Monitor) Deadline() float64 {
 	if len(m.pending) > 0 {
 		return math.Inf(-1)
 	}
-	return m.deadline
+	return m.deadline - m.now.elapsed + m.now.shown
 }
 
-// Review reports the inputs that have fallen silent by a time in s.
+// Review reports the inputs that are no longer current at an arrival time in s.
 func (m *Monitor) Review(now float64) {
-	m.settle()
-	m.advance(now)
+	if m.up && m.session != nil {
+		m.session.Inputs().Advance(now)
+	}
+	m.advance()
+	if m.isLive() { // a round trip may have excused an input
+		m.deadline = math.Inf(-1)
+	}
+	m.refreshIfDue()
 }
 
-func (m *Monitor) advance(now float64) {
-	if now < m.now { // a clock reset
-		for i := range m.devices {
-			m.devices[i].last = now
-		}
-		m.now, m.deadline = now, math.Inf(-1)
+func (m *Monitor) refreshIfDue() {
+	if m.now.elapsed >= m.deadline || len(m.pending) > 0 {
+		m.refreshAll()
 	}
-	for now > m.deadline {
-		at := now
-		if m.deadline >= m.now { // report each silence at its own time
-			at = math.Nextafter(m.deadline, now)
-		}
-		m.now = at
-		m.update(at)
-	}
-	m.now = now
 }
 
-func (m *Monitor) matched(x *subscribe.Matched) {
+func (m *Monitor) refreshAll() {
+	m.applyMatches()
+	m.deadline = math.Inf(1)
+	for i := range m.watches {
+		if w := &m.watches[i]; w.probe != nil {
+			m.refresh(w)
+			m.reportPresent(w)
+		}
+	}
+}
+
+func (m *Monitor) queueMatches(x *subscribe.Matched) {
 	for _, key := range x.Matches {
 		if key.Key != ruleKey {
 			continue
 		}
-		m.pending, m.gone = append(m.pending, key.Subscriptions...), condition.Lack{Cause: condition.NoPose}
+		m.pending = append(m.pending, key.Subscriptions...)
+		m.gone = condition.Lack{Cause: condition.NoPose}
 		if x.Interface != view.Proximity {
 			m.gone = condition.Lack{Cause: condition.Silent, Of: x.Device.Addr.String()}
 		}
 	}
 }
 
-// settle takes the pending states. Unless a test follows, they have ended only because a device is gone.
-func (m *Monitor) settle() {
+// applyMatches takes the pending states. Unless a test follows, they have ended only because a device is gone.
+func (m *Monitor) applyMatches() {
 	for _, match := range m.pending {
 		w := &m.watches[m.criteria.index[match.ID]]
-		w.told, w.holds, w.examined, m.deadline = true, *match.State, m.gone, math.Inf(-1)
+		w.test = test{done: true, holds: *match.State, lack: m.gone}
+		m.deadline = math.Inf(-1)
 	}
 	m.pending = m.pending[:0]
 }
 
+// observe takes a reading or tick that the session has tested.
 func (m *Monitor) observe(a *view.Arrival) {
-	tick := a.Kind == view.KindNearest
-	at := a.Time
-	if m.config.Clock != nil {
-		at = m.config.Clock()
-	} else if now, ok := m.session.Clock(); ok && !tick {
-		at = now
-	}
-	if !tick || m.config.Clock != nil { // offline, ticks lag behind the readings
-		m.advance(at)
-		m.hear(a, at)
-	}
-	m.settle()
-	for i := range m.watches {
-		w := &m.watches[i]
-		if w.probe == nil || w.probe.OnTicks() != tick {
-			continue
-		}
-		if lack, tested := m.session.Examine(w.probe, a, 0); tested {
-			w.examined = lack
-			if message, failed := m.session.Fails(w.probe.Subscription); failed {
-				w.examined = condition.Lack{Cause: condition.Failed, Of: message}
-			}
-		}
-	}
-	m.update(at)
-}
-
-// hear notes a reading or tick in its rhythm.
-func (m *Monitor) hear(a *view.Arrival, at float64) {
-	if i := slices.IndexFunc(m.devices, func(d rhythm) bool { return d.name == a.Name && d.kind == a.Kind }); i >= 0 {
-		m.devices[i].beat(at)
+	if a.Kind == view.KindNearest {
+		m.observeTick(a)
 		return
 	}
-	m.devices = append(m.devices, rhythm{kind: a.Kind, interf: a.Interface, name: a.Name, base: a.IsBase(), last: at, limit: minSilence})
-	if a.Kind == view.KindNearest { // the session sees delayed readings during a tick
-		for i := range m.watches {
-			if w := &m.watches[i]; w.probe != nil && w.probe.OnTicks() {
-				w.inputs = append(w.inputs, len(m.devices)-1)
-			}
-		}
-		return
-	}
-	m.findInputs()
-}
-
-// findInputs works out which devices each rule depends on.
-func (m *Monitor) findInputs() {
+	m.advance()
+	m.markPose(a)
+	m.applyMatches()
+	earliest := math.Inf(1)
 	for i := range m.watches {
 		w := &m.watches[i]
-		if w.probe == nil || m.session == nil {
+		if w.probe == nil {
 			continue
 		}
-		w.inputs, w.unsupplied = nil, w.probe.Subscription.Lack(m.name, m.supplied)
-		for n := range m.devices {
-			if m.needs(w.probe, &m.devices[n]) {
-				w.inputs = append(w.inputs, n)
-			}
+		changed := w.kinds.Has(a.Kind.Set()) || m.now.elapsed >= m.deadline
+		if changed {
+			m.refresh(w)
 		}
-		// One of two lasers is not enough: the other may be the one that faces the obstacle.
-		for _, d := range m.supplied.Devices {
-			if kind := kindNamed(d.Kind); !d.Read && kind != view.KindPosition && w.unsupplied == (condition.Lack{}) && m.needs(w.probe, &rhythm{kind: kind, interf: d.Interface, name: d.Name}) {
-				w.unsupplied = condition.Lack{Cause: condition.NoReading, Of: d.Name}
-			}
+		tested := !w.probe.OnTicks() && m.examine(w, a)
+		if changed || tested {
+			m.reportPresent(w)
 		}
+		earliest = min(earliest, w.due)
 	}
+	m.deadline = earliest
 }
 
-func kindNamed(name string) (k view.Kind) {
-	for int(k) < view.NumKinds-1 && k.String() != name {
-		k++
-	}
-	return k
-}
-
-// needs reports whether a rule is blind while a device is silent.
-func (m *Monitor) needs(p *subscribe.Probe, d *rhythm) bool {
-	switch {
-	case d.kind == view.KindNearest || d.base && p.OnTicks():
-		return p.OnTicks()
-	case d.kind == view.KindPosition && !d.base && len(p.Spec.Devices) == 0: // such as an idle planner's
+// examine finds out whether a test had the inputs that it needs. It reports false if the
+// reading or tick did not test the condition.
+func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
+	lack, tested := m.session.Examine(w.probe, a, 0)
+	if !tested {
 		return false
 	}
-	return m.session.Uses(p.Subscription, d.kind, d.interf, d.name)
+	if message, failed := m.session.Fails(w.probe.Subscription); failed {
+		lack = condition.Lack{Cause: condition.Failed, Of: message}
+	}
+	t := &w.test
+	t.lack = lack
+	t.done = t.done || w.rule == nil
+	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
+	t.holdsWithout = 0
+	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 {
+		if lack, _ := m.session.Examine(w.probe, a, outdated); lack == (condition.Lack{}) {
+			t.holdsWithout = outdated
+		}
+	}
+	return true
 }
 
-// update reports the states that have changed.
-func (m *Monitor) update(at float64) {
-	if math.IsNaN(at) { // they are due as soon as there is a time
+// reportPresent reports a change of a watch that is not behind the readings.
+func (m *Monitor) reportPresent(w *watch) {
+	switch {
+	case !m.hasTime(): // it is due as soon as there is one
 		m.deadline = math.Inf(-1)
+	case !w.lateTicks:
+		m.report(w, m.now)
+	}
+}
+
+// report derives a watch's state, and passes it on if it has changed.
+func (m *Monitor) report(w *watch, at instant) {
+	state := w.derive()
+	if state == w.state && (w.reported || m.isLive()) {
 		return
 	}
-	m.deadline = math.Inf(1)
-	for i := range m.watches {
-		if w := &m.watches[i]; w.probe != nil {
-			if s := m.derive(i); s != w.state {
-				w.state = s
-				m.config.Changed(i, s, at)
-			}
-		}
+	if !m.isLive() {
+		w.account(at.elapsed)
+		w.previousLack = w.state.Lack
 	}
+	w.state = state
+	w.reported = true
+	w.heldInSight = w.heldInSight || state == State{Holds: true}
+	m.notify(w, state, at.shown)
 }
 
-// derive returns a rule's state, and lowers the deadline to that of its inputs.
-func (m *Monitor) derive(rule int) State {
-	w := &m.watches[rule]
-	if !m.up {
-		return State{Lack: condition.Lack{Cause: condition.Away}}
+func (m *Monitor) notify(w *watch, s State, at float64) {
+	if w.rule != nil && m.config.Changed != nil {
+		m.config.Changed(w.index, s, at)
 	}
-	if w.never {
-		return State{}
-	}
-	s := State{Holds: w.holds, Lack: w.examined}
-	if !w.told && !s.Blind() {
-		if s.Lack = untested; w.probe.OnTicks() {
-			s.Lack = condition.Lack{Cause: condition.NoPose}
-		}
-	}
-	// The devices give the better cause. Their silence is measured below.
-	if why := w.unsupplied; why.Cause != "" && why.Cause != condition.Silent && (s.Blind() || why.Cause == condition.NoReading && !s.Holds) {
-		s.Lack = why
-	}
-	for _, n := range slices.Backward(w.inputs) {
-		d := &m.devices[n]
-		due := d.deadline()
-		if timeout := m.criteria.rules[rule].Timeout; timeout > 0 {
-			due = d.last + timeout
-		}
-		switch {
-		case m.now <= due:
-			m.deadline = min(m.deadline, due)
-		case d.kind == view.KindNearest:
-			s.Lack = condition.Lack{Cause: condition.NoPose}
-		case s.Lack.Cause != condition.NoDevice:
-			s.Lack = condition.Lack{Cause: condition.Silent, Of: d.name}
-		}
-	}
-	return s
 }

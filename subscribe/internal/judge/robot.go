@@ -3,6 +3,7 @@ package judge
 import (
 	"math"
 
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
@@ -14,44 +15,97 @@ type Robot struct {
 	name     string
 	session  *subscribe.Session // nil until Follow
 	findings []finding          // by rule
-	sights   []sight            // by probe; without one if that does not select the robot
-	meters   []meter            // by measure
+	monitor  *Monitor
+	meters   []meter // by measure
 	env      condition.Env
 
-	timeline
-	supplied  view.Sight
-	missed    []condition.Cause // of messages, since the time last advanced
-	away      bool              // since Down
-	returning bool              // it was away, and has sent nothing since
+	unwatched  instant // the time of a robot that has no session
+	lastExpiry float64 // s from its end until its slowest device would have been silent
 }
 
 // finding is the evidence about one rule on one robot.
 type finding struct {
-	holds  bool
 	held   *float64           // s, the earliest time at which the condition held
-	seen   bool               // it held at a moment that was not blind
 	failed *subscribe.Failure // the first evaluation that failed
 }
 
 // NewRobot returns a robot that has had no reading.
-func (c *Criteria) NewRobot(name string) *Robot {
-	r := &Robot{criteria: c, name: name, findings: make([]finding, len(c.rules)), sights: make([]sight, len(c.probes)), meters: make([]meter, len(c.measures))}
-	for i, p := range c.probes {
-		if p.WantsRobot(name) {
-			r.sights[i] = sight{probe: p, lack: condition.Lack{Cause: condition.Away}, examined: math.NaN()}
-		}
+func (c *Criteria) NewRobot(name string) *Robot { return c.NewWatchedRobot(name, nil) }
+
+// NewWatchedRobot is NewRobot with a MonitorConfig.Changed.
+func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, at float64)) *Robot {
+	return &Robot{
+		criteria:  c,
+		name:      name,
+		monitor:   c.NewMonitor(name, MonitorConfig{Changed: changed}),
+		findings:  make([]finding, len(c.rules)),
+		meters:    make([]meter, len(c.measures)),
+		unwatched: instant{shown: math.NaN()},
 	}
-	return r
 }
+
+// Up reports the start of a session. Call it before subscribe.Session.Up. The time since
+// the last session counts as away if that ended with Down.
+func (r *Robot) Up() { r.monitor.Up() }
+
+// Down reports the end of a session. Call it before subscribe.Session.Down.
+func (r *Robot) Down() {
+	r.noteLastExpiry()
+	r.monitor.Down()
+}
+
+// CatchUp follows a message that the session has taken, even if it tested nothing.
+func (r *Robot) CatchUp() {
+	r.monitor.advance()
+	r.monitor.refreshIfDue()
+}
+
+// Wait lets the time pass without a reading, up to an arrival time in s.
+func (r *Robot) Wait(arrival float64) { r.monitor.Review(arrival) }
+
+// Advance takes the time of a message of a robot that has no session, because the
+// longest time of any robot is the length of the run.
+func (r *Robot) Advance(time float64) {
+	if math.IsNaN(time) || math.IsInf(time, 0) {
+		return
+	}
+	if time > r.unwatched.shown {
+		r.unwatched.elapsed += time - r.unwatched.shown
+	}
+	r.unwatched.shown = time
+}
+
+// End reports the states that wait for ticks, and returns the robot's last time in s, or NaN.
+func (r *Robot) End() float64 {
+	m := r.monitor
+	r.noteLastExpiry()
+	for i := range m.watches {
+		m.applyBacklog(&m.watches[i], math.Inf(1))
+	}
+	return m.now.shown
+}
+
+func (r *Robot) noteLastExpiry() {
+	if !r.monitor.up {
+		return
+	}
+	record := r.session.Inputs()
+	r.lastExpiry = 0
+	for _, in := range record.Inputs() {
+		r.lastExpiry = max(r.lastExpiry, record.Expiry(in, input.Need{First: firstTimeout}).Left)
+	}
+}
+
+// duration returns the seconds from the robot's first message to its last.
+func (r *Robot) duration() float64 { return max(r.monitor.now.elapsed, r.unwatched.elapsed) }
 
 // Follow creates the robot's session with open, and judges the readings that it gets. The
 // callbacks of config do not see the judge's failures, and must ignore its matches.
 func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.SessionConfig) *subscribe.Session) *subscribe.Session {
 	next, measures := config, r.criteria.Measures(r.name)
 	r.env.Robot, r.env.World = config.Robot, config.World
-	config.Sight = r.supply
 	config.Observe = func(a *view.Arrival) {
-		if r.examine(a); measures {
+		if measures {
 			r.measure(a)
 		}
 		if next.Observe != nil {
@@ -70,7 +124,7 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 			}
 		}
 	}
-	r.session = open(config)
+	r.session = r.monitor.Follow(config, open)
 	return r.session
 }
 
@@ -81,17 +135,10 @@ func (r *Robot) matched(m *subscribe.Matched) {
 		}
 		for _, match := range key.Subscriptions {
 			f := &r.findings[r.criteria.index[match.ID]]
-			if f.holds = *match.State; f.holds && (f.held == nil || m.Time < *f.held) {
+			if *match.State && (f.held == nil || m.Time < *f.held) {
 				f.held = new(m.Time)
 			}
 		}
-	}
-}
-
-// tested follows the test of the condition with a probe's number.
-func (r *Robot) tested(probe int, sighted bool) {
-	if probe < len(r.findings) && sighted && r.findings[probe].holds {
-		r.findings[probe].seen = true
 	}
 }
 

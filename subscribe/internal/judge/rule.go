@@ -3,9 +3,11 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
 )
 
 // Expect is what a rule requires of its condition.
@@ -25,8 +27,18 @@ type Rule struct {
 	Robots  []string // patterns; default all
 	Devices []string // patterns; default all
 	For     float64  // s for which the condition must stay true; default 0
-	Timeout float64  // s after which a Monitor takes an input as silent; default: by its rhythm
+	Timeout float64  // s for which a reading is current; default: by its device's period
 	Named   bool     // a user has chosen Name, so it stands for the rule in messages
+
+	// Timeouts replaces Timeout for some inputs, by device ("laser:1"), interface or kind ("custom").
+	Timeouts map[string]float64
+	// Limits says that it restricts the robot. It then holds until readings show it false, and
+	// a paused simulation blinds it.
+	Limits bool
+}
+
+func (r *Rule) timeoutOf(d view.Source) float64 {
+	return cmp.Or(r.Timeouts[d.Name], r.Timeouts[d.Interface], r.Timeouts[d.Kind], r.Timeout)
 }
 
 // String returns the rule as the flags --never and --eventually state it, or else its name.

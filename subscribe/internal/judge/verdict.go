@@ -73,7 +73,7 @@ func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
 		switch {
 		case r.Rule.Expect == Never && f.held != nil:
 			r.Failures = append(r.Failures, Failure{robot.name, *f.held})
-		case r.Rule.Expect == Eventually && !f.seen:
+		case r.Rule.Expect == Eventually && !robot.monitor.watches[i].heldInSight:
 			r.Failures = append(r.Failures, Failure{robot.name, end})
 		}
 	}
@@ -82,7 +82,9 @@ func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
 		r.Outcome, r.Reason = Skip, "it selects no robot"
 	case failed != nil:
 		r.Outcome, r.Failures = Error, []Failure{*failed}
-		r.Coverage.Blind = append(r.Coverage.Blind, Blind{Robot: failed.Robot, Cause: condition.Lack{Cause: condition.Failed, Of: r.Reason}.String(), Code: condition.Failed})
+		if !slices.ContainsFunc(r.Coverage.Blind, func(b Blind) bool { return b.Code == condition.Failed }) {
+			r.Coverage.Blind = append(r.Coverage.Blind, Blind{Robot: failed.Robot, Cause: condition.Lack{Cause: condition.Failed, Of: r.Reason}.String(), Code: condition.Failed})
+		}
 	case r.Coverage.Share == 0 && (r.Rule.Expect == Eventually || len(r.Failures) == 0):
 		r.Outcome, r.Failures, r.Reason = Error, nil, "it was never tested: "+r.Coverage.Summary()
 	case len(r.Failures) > 0:

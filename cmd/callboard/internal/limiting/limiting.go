@@ -69,7 +69,7 @@ func (r *Robot) Change(rule int, s query.RuleState, at float64) {
 	}
 	t, next := &r.tracks[rule], Interval{Robot: r.name, From: round(at)}
 	switch t.state, r.changed = s, true; {
-	case s.Holds:
+	case s.Holds && !s.Blind():
 		next.State = Held
 	case r.rules[rule].Limits(s):
 		next.State, next.Cause = Blind, s.Lack.String()
@@ -109,7 +109,7 @@ func (r *Robot) Holds() (holds []robots.Hold, changed bool) {
 type Report struct {
 	Count        int        `json:"count"` // times that its condition held
 	Seconds      float64    `json:"seconds"`
-	BlindCount   int        `json:"blind_count"` // times that it applied only because it was blind
+	BlindCount   int        `json:"blind_count"` // times that it applied while it was blind
 	BlindSeconds float64    `json:"blind_seconds"`
 	Intervals    []Interval `json:"intervals,omitzero"` // by start, then robot
 }

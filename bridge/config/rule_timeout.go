@@ -1,0 +1,76 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/player"
+	"callboard/player/problem"
+	"callboard/subscribe/view"
+)
+
+// The range of a timeout, in s.
+const (
+	minTimeout = 0.001
+	maxTimeout = 3600
+)
+
+// timeout reads a rule's timeout: a number, or a table of them by input.
+func (t *table) timeout(r *Rule) {
+	if _, byInput := t.keys["timeout"].(map[string]any); !byInput {
+		t.number("timeout", &r.Timeout)
+		if t.isZero("timeout") {
+			t.r.problem(join(t.path, "timeout"), proximityRange, 0)
+		}
+		return
+	}
+	t.sub("timeout", func(t *table) {
+		r.Timeouts = map[string]float64{}
+		for _, name := range slices.Sorted(maps.Keys(t.keys)) {
+			seconds := float64(minTimeout) // so that a wrong type is only one problem
+			t.number(name, &seconds)
+			r.Timeouts[name] = seconds
+		}
+	})
+}
+
+func (k *checks) timeouts(key string, r Rule) {
+	if r.Timeout != 0 {
+		k.between(key, r.Timeout, minTimeout, maxTimeout, "s")
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
+		k.between(join(key, name), r.Timeouts[name], minTimeout, maxTimeout, "s")
+	}
+}
+
+// timeoutInputs checks a rule's timeouts against the kinds of readings that it needs.
+func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind) {
+	var names []string
+	for _, kind := range inputs {
+		names = append(names, kind.String())
+	}
+	if r.Timeout != 0 && len(inputs) > 1 {
+		k.warn(key, fmt.Sprintf("covers each of the rule's inputs (%s); to set only one, write timeout = { %s = %g }", strings.Join(names, ", "), names[len(names)-1], r.Timeout))
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
+		switch {
+		case len(inputs) == 0:
+			k.say(join(key, name), "is not an input of the rule, which reads none; expected timeout to be a number")
+		case !slices.ContainsFunc(inputs, func(kind view.Kind) bool { return namesInput(name, kind) }):
+			k.say(join(key, name), fmt.Sprintf("%q is not an input of the rule; expected %s, or one such device", problem.Short(name), strings.Join(names, " or ")))
+		}
+	}
+}
+
+// namesInput reports whether a name is a kind, or one of its interfaces or devices.
+func namesInput(name string, kind view.Kind) bool {
+	if name == kind.String() {
+		return true
+	}
+	prefix, _, _ := strings.Cut(name, ":")
+	interf, known := player.ParseInterface(prefix)
+	isPattern := strings.ContainsAny(name, `*?[\`)
+	return known && !isPattern && deviceProblem(name) == "" && slices.Contains(kind.Interfaces(), interf)
+}

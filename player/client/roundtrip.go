@@ -1,0 +1,49 @@
+package client
+
+import (
+	"time"
+
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+// unstampedOrigin keeps the clock of a server that stamps no replies negative, and so apart from any stamp.
+const unstampedOrigin = 1 << 32
+
+// AskClock asks the server for its clock, unless an answer is still to come. It does not
+// wait: Config.Clock gets the answer.
+func (c *Client) AskClock() {
+	if s, err := c.current(); err == nil && !s.clockWanted.Swap(true) {
+		s.call()
+	}
+}
+
+// askClock sends a request that the server answers itself, however busy its drivers are.
+func (s *session) askClock(now time.Time) error {
+	if s.askingClock || len(s.listed) == 0 {
+		return nil
+	}
+	s.askingClock = true
+	s.clockAt = now
+	// It never expires, or a backlog's late answer would pass for that of the next request.
+	addr := player.Addr{Interf: player.InterfacePlayer}
+	x := &exchange{id: id(addr), subtype: player.PlayerDriverinfo, fn: s.takeClock}
+	return s.ask(x, addr, &iface.DeviceDriverinfo{Addr: s.listed[0]})
+}
+
+func (s *session) takeClock(a answer) error {
+	s.askingClock = false
+	s.clockWanted.Store(false)
+	if a.err != nil {
+		return nil
+	}
+	clock := a.header.Timestamp
+	if !(clock > 0) && !s.canPause() { // this server leaves the time out
+		clock = s.lastRead.Sub(s.upAt).Seconds() - unstampedOrigin
+	}
+	if s.cfg.Clock != nil {
+		s.cfg.Clock(s.clockAt, clock)
+	}
+	s.reviewGroups(s.lastRead, clock)
+	return nil
+}

@@ -1,0 +1,181 @@
+package input
+
+import "math"
+
+// By default a reading is current for timeoutPeriods of its input's periods, and at least MinTimeout.
+const (
+	timeoutPeriods = 3
+	MinTimeout     = 0.5
+)
+
+const (
+	maxDrift = 1e-3 // s per s by which a healthy clock may lose on the observer's
+	// On the robot's own clock, an input also gains while the others stall. So only its first
+	// readings can lower its usual lag.
+	learningReadings = 16
+)
+
+// Fault is why an input is not current.
+type Fault uint8
+
+// The faults.
+const (
+	Unread Fault = iota // it has had no reading
+	Silent              // nothing arrives
+	Stale               // readings arrive, but their stamps stand still or fall behind
+)
+
+// Need is what a reader asks of an input.
+type Need struct {
+	Timeout float64 // how long a reading is current; default: by the input's period
+	First   float64 // the same while it has no period yet; default MinTimeout
+	// RealTime counts the time in which a simulator is paused. A limit needs that, because it
+	// must act before a pause can be told from a stalled link.
+	RealTime bool
+}
+
+// Expiry says how long an input stays current without another reading. The zero value has expired.
+type Expiry struct {
+	Left  float64 // from the record's present; 0 or less: it has expired
+	Fault Fault   // from then on
+}
+
+// Current reports whether the input is current at present.
+func (e Expiry) Current() bool { return e.Left > 0 }
+
+// freshness is when an input's readings came.
+type freshness struct {
+	heard bool
+	stamp float64 // the latest that advanced
+
+	// A lag is the running time of a reading minus its stamp.
+	usualLag float64
+	lastLag  float64
+	lagCount int
+	delay    float64 // of the latest lag over the usual one
+
+	arrival, running pace
+}
+
+// pace is an input's timing on one scale.
+type pace struct {
+	arrived  float64 // its latest reading
+	advanced float64 // its latest reading with a new stamp
+	repeated float64 // how long the stamp before that one kept arriving
+	period   Period  // between the times at which new readings were taken
+}
+
+// Period returns the input's period, without the time that a simulator has lost.
+func (in *Input) Period() *Period { return &in.running.period }
+
+// take takes a reading. restarted says that its clock may have been reset.
+func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
+	if !in.heard {
+		in.stamp = math.Inf(-1)
+	}
+	if restarted && stamp < in.stamp {
+		in.stamp = math.Inf(-1)
+		in.lagCount = 0
+	}
+	previousDelay := in.delay
+	advances := stamp > in.stamp && finite(stamp)
+	if advances {
+		in.stamp = stamp
+		in.measureDelay(at.running, byStamps)
+	}
+	switch {
+	case !in.heard:
+		in.heard = true
+		in.arrival.advanced = at.arrival
+		in.running.advanced = at.running
+	case advances:
+		in.arrival.advance(at.arrival, in.delay-previousDelay)
+		in.running.advance(at.running, in.delay-previousDelay)
+	}
+	in.arrival.arrived = at.arrival
+	in.running.arrived = at.running
+}
+
+func (in *Input) measureDelay(now float64, byStamps bool) {
+	if in.Published {
+		return
+	}
+	lag := now - in.stamp
+	drift := maxDrift * math.Abs(now-in.running.advanced)
+	switch {
+	case in.lagCount == 0:
+		in.usualLag = lag
+	case lag > in.usualLag:
+		in.usualLag = min(lag, in.usualLag+drift)
+	case byStamps && in.lagCount >= learningReadings:
+		in.usualLag = max(lag, in.usualLag-drift)
+	case in.lastLag < in.usualLag: // one faulty stamp must not make all later ones late
+		in.usualLag = max(lag, in.lastLag)
+	}
+	in.lagCount++
+	in.lastLag = lag
+	in.delay = max(0, lag-in.usualLag)
+}
+
+// advance takes a reading with a new stamp. A growing delay does not lengthen the period.
+func (p *pace) advance(at, addedDelay float64) {
+	p.period.Add(at - p.advanced - addedDelay)
+	p.repeated = p.arrived - p.advanced
+	p.advanced = at
+}
+
+// Expiry returns how long an input stays current.
+func (r *Record) Expiry(in *Input, need Need) Expiry {
+	if r.Live && need.RealTime {
+		return r.ArrivalExpiry(in, need)
+	}
+	if !in.heard {
+		return Expiry{}
+	}
+	expiry := in.running.expiry(r.now.running, in.delay, need)
+	if r.Live { // a simulator that answers only between its steps seems late in running time
+		expiry.Left = max(expiry.Left, r.ArrivalExpiry(in, need).Left)
+	}
+	return expiry
+}
+
+// ArrivalExpiry is Expiry in arrival time. In a recording of a simulation, it also shows the
+// gaps that left no trace in the stamps.
+func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
+	if !in.heard {
+		return Expiry{}
+	}
+	return in.arrival.expiry(r.now.arrival, in.delay, need)
+}
+
+func (p *pace) expiry(now, delay float64, need Need) Expiry {
+	period := p.period.seconds
+	timeout := need.timeout(period)
+	if delay > timeout+rounding {
+		return Expiry{Fault: Stale}
+	}
+	end := p.advanced + timeout
+	if delay > period { // the reading had used up part of its time when it arrived
+		end -= delay - period
+	}
+	if need.Timeout == 0 && p.repeated > 0 && p.repeated < period { // it sends more often than it stamps
+		end = min(end, p.arrived+need.timeout(period-p.repeated))
+	}
+	expiry := Expiry{Left: end - now + rounding/4, Fault: Silent}
+	stillArriving := now-p.arrived < timeout
+	frozen := p.arrived-p.advanced > max(period, timeout/4)
+	if stillArriving && (frozen || delay > timeout/2) {
+		expiry.Fault = Stale
+	}
+	return expiry
+}
+
+func (n Need) timeout(period float64) float64 {
+	switch {
+	case n.Timeout > 0:
+		return n.Timeout
+	case period == 0:
+		return max(MinTimeout, n.First)
+	}
+	return max(MinTimeout, timeoutPeriods*period)
+}

@@ -1,0 +1,88 @@
+// Package input keeps the record of one robot's inputs: their clocks, periods and delays. It
+// alone decides whether a reading is current. It is pure, and all times are in s. See DESIGN.md.
+package input
+
+import (
+	"math"
+
+	"callboard/player"
+)
+
+// Record is the record of one robot's inputs. The zero value is empty, and is for a recording.
+type Record struct {
+	// Live says that arrival times are the present, and that RoundTrip reports the replies
+	// of the robot's server. Set it before the first reading.
+	Live bool
+	// OnReset is called at each clock reset, while Clock and Offset still describe the time before it.
+	OnReset func(in *Input, from, to float64)
+
+	inputs   []*Input
+	readings uint64
+
+	clock    float64 // the latest stamp, with its input's offset
+	hasClock bool
+	leaptAt  uint64 // the reading at which the clock last advanced by more than MaxLag
+
+	timeline
+}
+
+// Input is a device, or any other stream of stamped readings.
+type Input struct {
+	Name string // such as "laser:0"
+	// Published says that a client stamps the readings. No round trip can tell its slow clock
+	// from a backlog, so it has no delay.
+	Published bool
+	// Sparse says that its stamps may be any distance from those of other sparse inputs.
+	Sparse bool
+
+	alignment
+	freshness
+}
+
+// Of returns the input of a device.
+func Of(d *player.Device) *Input {
+	return &Input{Name: d.Addr.String(), Published: d.Annotation.Published, Sparse: d.Interf == player.InterfaceCustom}
+}
+
+// Add adds an input that has had no reading.
+func (r *Record) Add(in *Input) { r.inputs = append(r.inputs, in) }
+
+// Inputs returns the inputs in the order of Add. The caller must not change the slice.
+func (r *Record) Inputs() []*Input { return r.inputs }
+
+// Find returns the input with a name, or nil.
+func (r *Record) Find(name string) *Input {
+	for _, in := range r.inputs {
+		if in.Name == name {
+			return in
+		}
+	}
+	return nil
+}
+
+// Clear forgets all inputs and times, as at the start of a connection.
+func (r *Record) Clear() { *r = Record{Live: r.Live, OnReset: r.OnReset} }
+
+// Forget forgets the input's readings.
+func (in *Input) Forget() {
+	in.alignment = alignment{}
+	in.freshness = freshness{}
+}
+
+// Take takes a reading with its arrival time, which is 0 if unknown. It returns the stamp
+// without jitter, and reports whether it has reset the robot's clock.
+func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset bool) {
+	r.readings++
+	restarted := !in.stamps.begun
+	steady, reset = r.align(in, stamp)
+	at, byStamps := r.place(stamp, arrival, reset)
+	if r.begun {
+		in.take(stamp, at, restarted || reset, byStamps)
+	}
+	return steady, reset
+}
+
+func finite(v float64) bool { return v-v == 0 }
+
+// round rounds seconds to whole microseconds.
+func round(seconds float64) float64 { return math.Round(seconds*1e6) / 1e6 }

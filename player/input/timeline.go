@@ -1,0 +1,159 @@
+package input
+
+import "math"
+
+const (
+	rounding     = 1e-6
+	suspectDelay = 0.1 // a live robot that falls this far behind is asked for its server's clock
+)
+
+// moment is a time on both of a record's scales.
+type moment struct {
+	arrival float64 // the observer's time
+	running float64 // the same from the first reading, without the time that a simulator has lost
+}
+
+// timeline follows the present.
+type timeline struct {
+	begun  bool
+	now    moment
+	timed  bool    // running time follows the arrival times, not the stamps
+	lost   float64 // arrival time minus running time
+	origin float64 // of a recording: reading time minus running time
+
+	replied     bool    // a round trip has ended
+	sharesClock bool    // the server's clock is that of the stamps
+	serverClock float64 // in the latest reply
+	robotClock  float64 // at that reply
+}
+
+// Now returns the time of the latest reading or Advance: the arrival time if the record is
+// live, and else the seconds since the first. It reports false if there is none.
+func (r *Record) Now() (float64, bool) {
+	if r.Live {
+		return r.now.arrival, r.begun
+	}
+	return r.now.running, r.begun
+}
+
+// Origin returns what turns a time of Now into one for people: for a recording, reading time.
+func (r *Record) Origin() float64 { return r.origin }
+
+// Lost returns a value that grows while a simulator is paused or slow.
+func (r *Record) Lost() float64 { return r.lost }
+
+// Arrival returns the latest arrival time.
+func (r *Record) Arrival() float64 { return r.now.arrival }
+
+// Advance lets the time pass without a reading, up to an arrival time.
+func (r *Record) Advance(arrival float64) {
+	if !r.begun {
+		r.begin(arrival, arrival)
+	}
+	r.timed = true
+	if arrival > r.now.arrival {
+		r.now = moment{arrival, arrival - r.lost}
+	}
+}
+
+func (r *Record) begin(arrival, readingTime float64) {
+	r.begun = true
+	r.now = moment{arrival: arrival}
+	r.lost = arrival
+	if !r.Live {
+		r.origin = readingTime
+	}
+}
+
+// place moves the present to a reading that align has taken, and returns when it arrived.
+// byStamps reports that only the robot's clock could tell the running time.
+func (r *Record) place(stamp, arrival float64, reset bool) (at moment, byStamps bool) {
+	if r.Live {
+		r.Advance(arrival)
+		return moment{arrival, arrival - r.lost}, false
+	}
+	if !r.hasClock {
+		return r.now, true
+	}
+	// MCAP has the stamp in place of an unknown arrival time.
+	known := arrival != 0 && finite(arrival) && !(math.Abs(arrival-stamp) < rounding)
+	switch {
+	case !r.begun && known:
+		r.begin(arrival, r.clock)
+	case !r.begun:
+		r.begin(r.clock, r.clock)
+	}
+	if known && (r.timed || math.Abs(arrival-stamp) <= otherClock) {
+		return r.placeByArrival(arrival, reset), false
+	}
+	if reset {
+		r.origin = r.clock - r.now.running
+	}
+	r.now.running = max(r.now.running, r.clock-r.origin)
+	if known {
+		r.lost = max(arrival, r.now.arrival) - r.now.running
+	}
+	r.now.arrival = r.now.running + r.lost
+	return r.now, !r.timed
+}
+
+func (r *Record) placeByArrival(arrival float64, reset bool) moment {
+	if reset && arrival < r.now.arrival { // the recorder's clock has run back too
+		r.lost = arrival - r.now.running
+		r.now.arrival = arrival
+	}
+	r.Advance(arrival)
+	if origin := r.clock - r.now.running; reset || origin > r.origin {
+		r.origin = origin
+	}
+	return moment{arrival, arrival - r.lost}
+}
+
+// front returns the running time at which the server's newest reading was taken, and the shortest
+// step of the stamps. It reports false if the server has sent nothing.
+func (r *Record) front() (taken, step float64, ok bool) {
+	taken = math.Inf(-1)
+	for _, in := range r.inputs {
+		if in.Published || !in.heard {
+			continue
+		}
+		taken = max(taken, in.running.advanced-in.delay)
+		if period := in.running.period.seconds; period > 0 && (step == 0 || period < step) {
+			step = period
+		}
+	}
+	return taken, step, r.hasClock && finite(taken)
+}
+
+// WantsRoundTrip reports whether a live robot has fallen behind. It counts as late until
+// RoundTrip shows that its simulator is slow or paused.
+func (r *Record) WantsRoundTrip() bool {
+	taken, step, ok := r.front()
+	return ok && r.now.running-taken > step+suspectDelay
+}
+
+// RoundTrip takes the reply to a request that was sent at an arrival time, in order with the
+// readings. All that the server had sent by then has arrived, so the time that the stamps lack
+// up to then was lost by its clock, and not on the link. serverClock is the reply's stamp.
+func (r *Record) RoundTrip(sent, serverClock float64) {
+	taken, unsent, ok := r.front()
+	if !ok {
+		return
+	}
+	if !r.replied {
+		r.sharesClock = serverClock > 0 && math.Abs(serverClock-r.clock) <= otherClock
+	}
+	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
+	r.replied = true
+	r.serverClock = serverClock
+	r.robotClock = r.clock
+	if r.sharesClock {
+		unsent = max(unsent, serverClock-r.clock)
+	} else if onlyServerRan {
+		return
+	}
+	if lost := sent - taken - unsent; lost > r.lost {
+		r.lost = lost
+		r.now.running = r.now.arrival - lost
+	}
+}

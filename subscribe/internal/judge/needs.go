@@ -1,0 +1,147 @@
+package judge
+
+import (
+	"math"
+
+	"callboard/player/input"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/view"
+)
+
+// firstTimeout is how long, in s, a recorded device's first reading counts for a rule without a
+// limit. A limit cannot wait that long to learn the period.
+const firstTimeout = 3
+
+// needs are the inputs of a watch, and when the first of them expires.
+type needs struct {
+	inputs  []neededInput
+	kinds   view.Kinds
+	anyOne  bool // it reads none, but only a reading can test it
+	missing condition.Lack
+
+	due        float64 // elapsed s; +Inf if none will
+	dueInput   *neededInput
+	dueFault   input.Fault
+	arrivalDue float64 // the same as an arrival time, for a limit on a recording
+}
+
+type neededInput struct {
+	*input.Input
+	need input.Need
+	kind view.Kind
+}
+
+func (in *neededInput) lack(fault input.Fault) condition.Lack {
+	switch {
+	case in.kind == view.KindNearest:
+		return condition.Lack{Cause: condition.NoPose}
+	case fault == input.Unread:
+		return condition.Lack{Cause: condition.NoReading, Of: in.Name}
+	case fault == input.Stale:
+		return condition.Lack{Cause: condition.Stale, Of: in.Name}
+	}
+	return condition.Lack{Cause: condition.Silent, Of: in.Name}
+}
+
+// findInputs works out which inputs each condition depends on.
+func (m *Monitor) findInputs() {
+	for i := range m.watches {
+		w := &m.watches[i]
+		if w.probe == nil || m.session == nil {
+			continue
+		}
+		sub := w.probe.Subscription
+		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
+		for _, d := range m.supplied.Devices {
+			in := m.session.Inputs().Find(d.Name)
+			if in != nil && (w.anyOne || sub.NeedsDevice(m.supplied, d)) {
+				kind, _ := view.KindNamed(d.Kind)
+				w.inputs = append(w.inputs, neededInput{in, m.need(w, d), kind})
+				w.kinds |= kind.Set()
+			}
+		}
+		if w.limits() && sub.OnTicks() && !w.lateTicks {
+			w.inputs = append(w.inputs, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest})
+		}
+	}
+}
+
+func (m *Monitor) need(w *watch, d view.Source) input.Need {
+	need := input.Need{RealTime: w.limits()}
+	if !w.limits() && !m.isLive() {
+		need.First = firstTimeout
+	}
+	if w.rule != nil {
+		need.Timeout = w.rule.timeoutOf(d)
+	}
+	return need
+}
+
+// refresh reads a watch's supply from the robot's record.
+func (m *Monitor) refresh(w *watch) {
+	s := supply{up: m.up, connection: m.connection, missing: w.missing}
+	w.due = math.Inf(1)
+	w.arrivalDue = math.Inf(1)
+	for i, inputs := 0, m.decidingInputs(w); i < len(inputs); i++ {
+		in := &inputs[i]
+		expiry := m.expiry(in)
+		switch {
+		case expiry.Fault == input.Unread:
+			s.unread = in.lack(input.Unread)
+		case !expiry.Current():
+			s.markOutdated(in, expiry.Fault)
+		case m.now.elapsed+expiry.Left < w.due:
+			w.due = m.now.elapsed + expiry.Left
+			w.dueInput = in
+			w.dueFault = expiry.Fault
+		}
+		if expiry.Current() && w.limits() && !m.isLive() && in.kind != view.KindNearest {
+			record := m.session.Inputs()
+			w.arrivalDue = min(w.arrivalDue, record.Arrival()+record.ArrivalExpiry(in.Input, in.need).Left)
+		}
+	}
+	m.deadline = min(m.deadline, w.due)
+	w.changeSupply(s, m.now)
+}
+
+// decidingInputs returns the inputs that must all be current.
+func (m *Monitor) decidingInputs(w *watch) []neededInput {
+	if !w.anyOne || len(w.inputs) == 0 {
+		return w.inputs
+	}
+	freshest, longest := 0, math.Inf(-1)
+	for i := range w.inputs {
+		if expiry := m.expiry(&w.inputs[i]); expiry.Fault != input.Unread && expiry.Left > longest {
+			freshest = i
+			longest = expiry.Left
+		}
+	}
+	return w.inputs[freshest : freshest+1]
+}
+
+func (m *Monitor) expiry(in *neededInput) input.Expiry {
+	if in.kind == view.KindNearest {
+		m.ticks.Advance(m.now.elapsed)
+		return m.ticks.Expiry(in.Input, in.need)
+	}
+	return m.session.Inputs().Expiry(in.Input, in.need)
+}
+
+func (s *supply) markOutdated(in *neededInput, fault input.Fault) {
+	if s.outdated.Cause == "" {
+		s.outdated = in.lack(fault)
+	}
+	s.outdatedKinds |= in.kind.Set()
+}
+
+// expire reports an input that expired before the recorded reading which shows that.
+func (m *Monitor) expire(w *watch) {
+	at := m.now.after(w.due - m.now.elapsed)
+	s := w.latestSupply()
+	s.markOutdated(w.dueInput, w.dueFault)
+	w.due = math.Inf(1)
+	w.changeSupply(s, at)
+	if !w.lateTicks {
+		m.report(w, at)
+	}
+}

@@ -1,0 +1,116 @@
+package judge
+
+import (
+	"math"
+
+	"callboard/player/input"
+	"callboard/subscribe/condition"
+)
+
+// instant is a time in s on a monitor's two scales. They are the same for a live robot.
+type instant struct {
+	elapsed float64 // from the robot's first reading, across connections and clock resets
+	shown   float64 // reading time
+}
+
+func (t instant) after(seconds float64) instant {
+	return instant{t.elapsed + seconds, t.shown + seconds}
+}
+
+// timeline joins the times of a robot's connections. Its fields are in s.
+type timeline struct {
+	now     instant
+	running bool    // this connection has a time
+	wasAway bool    // the time until then counts
+	start   float64 // elapsed before this connection
+	step    float64 // the latest advance
+
+	arrival float64           // of the latest reading
+	lost    float64           // arrival time that the stamps of a simulation lack
+	missed  []condition.Cause // of messages, since the time last advanced
+}
+
+// hasTime reports whether a state can be given a time.
+func (m *Monitor) hasTime() bool { return m.running || !m.up && !math.IsNaN(m.now.shown) }
+
+func (m *Monitor) restartTimeline() {
+	m.wasAway = !m.up
+	m.running = m.isLive()
+	if m.isLive() {
+		now := m.config.Clock()
+		m.now = instant{now, now}
+	}
+}
+
+// advance moves to the present of the robot's record.
+func (m *Monitor) advance() {
+	if !m.up || m.session == nil {
+		return
+	}
+	record := m.session.Inputs()
+	now, ok := record.Now()
+	if !ok {
+		return
+	}
+	if m.isLive() {
+		m.now = instant{now, now}
+		return
+	}
+	shown := now + record.Origin()
+	if !m.running {
+		m.resume(now, shown)
+	} else if m.start+now > m.now.elapsed || record.Arrival() > m.arrival {
+		m.pass(m.start+now-m.now.elapsed, record.Arrival()-m.arrival)
+	}
+	m.now = instant{m.start + now, shown}
+	m.arrival = record.Arrival()
+}
+
+// resume takes the first time of a connection.
+func (m *Monitor) resume(now, shown float64) {
+	m.running = true
+	m.start = m.now.elapsed - now
+	if m.wasAway && shown > m.now.shown {
+		m.start += shown - m.now.shown
+	}
+}
+
+// pass accounts for the seconds that follow the present, which took longer or shorter to arrive.
+func (m *Monitor) pass(seconds, arrivalSeconds float64) {
+	m.lost += arrivalSeconds - seconds
+	stalled := arrivalSeconds-seconds > input.MinTimeout/2
+	for i := range m.watches {
+		switch w := &m.watches[i]; {
+		case w.probe == nil:
+		case w.due <= m.now.elapsed+seconds:
+			m.expire(w)
+		case stalled && w.dueInput != nil && w.arrivalDue < m.arrival+arrivalSeconds:
+			m.reportStall(w, max(0, w.arrivalDue-m.arrival), arrivalSeconds)
+		}
+	}
+	if seconds > 0 {
+		m.step = seconds
+		m.accountMissed(seconds)
+	}
+}
+
+// reportStall reports a time in which nothing arrived from a simulation, although its stamps have
+// no gap. It was paused or its link stalled, and either blinds a limit. The times are from now.
+func (m *Monitor) reportStall(w *watch, from, to float64) {
+	stall := supplyChange{at: m.now.after(from), supply: w.latestSupply(), stall: to - from, stalled: w.dueInput.lack(input.Silent)}
+	if w.lateTicks {
+		w.backlog = append(w.backlog, stall)
+		return
+	}
+	m.applyStall(w, stall)
+}
+
+func (m *Monitor) applyStall(w *watch, c supplyChange) {
+	if w.state.Blind() || w.excluded {
+		return
+	}
+	w.add(c.stalled, c.stall)
+	w.stalled += c.stall
+	m.notify(w, State{Holds: w.state.Holds, Lack: c.stalled}, c.at.shown)
+	m.notify(w, w.state, c.at.shown+c.stall)
+}
