@@ -31,6 +31,11 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 		sub.selected = append(sub.selected, selection{name, p})
 		sub.addTrack(p)
 	}
+	if sub.tellsFalse() {
+		if sub.probe, problem = m.sharedProbe(sub); problem != nil {
+			return nil, problem
+		}
+	}
 	return sub, nil
 }
 

@@ -39,10 +39,19 @@ type Match struct {
 	State  *bool  // for the trigger "change": the state that it changed to
 	Values []byte // for select: an object; protocol.NoValues: the messages go out; nil: the reading
 	Latest bool   // keep is "latest": of what waits only the newest counts
+	Blind  bool   // State is false only because an input is missing
 }
 
 // emit hands over what was found for a reading.
-func (s *Session) emit(a *view.Arrival) {
+func (s *Session) emit(a *view.Arrival) { s.emitFound(a, false) }
+
+// emitBlind hands over states that have ended because an input is gone, with an earlier reading.
+func (s *Session) emitBlind(a *view.Arrival) {
+	s.env.Take(a)
+	s.emitFound(a, true)
+}
+
+func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 	if s.mute {
 		return
 	}
@@ -66,7 +75,7 @@ func (s *Session) emit(a *view.Arrival) {
 		}
 		whole = whole || f.entry.sub.whole()
 		messages = messages || f.entry.sub.Spec.Messages
-		matches = append(matches, s.content(f, a))
+		matches = append(matches, s.content(f, a, inputLost))
 	}
 	m.Matches = slices.Grow(one.key[:0], keys)
 	for i := 0; i < len(s.found); {
@@ -108,13 +117,15 @@ func (s *Session) encode(a *view.Arrival) []byte {
 var isTrue, isFalse = true, false
 
 // content is what a match sends.
-func (s *Session) content(f found, a *view.Arrival) Match {
+func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 	spec := &f.entry.sub.Spec
 	m := Match{ID: spec.ID, Latest: spec.Keep == protocol.KeepLatest}
 	if trigger(spec) == protocol.TriggerChange {
 		m.State = &isFalse
 		if f.state {
 			m.State = &isTrue
+		} else {
+			m.Blind = inputLost || s.lacksInput(f.entry.sub, a)
 		}
 	}
 	switch {

@@ -36,6 +36,7 @@ type Matcher struct {
 	seed     maphash.Seed
 	snapshot atomic.Pointer[snapshot]
 	recent   [maxRecent]atomic.Pointer[compiled]
+	probes   [maxRecent]atomic.Pointer[Probe] // see sharedProbe
 
 	historyLimit int64
 	historyBytes atomic.Int64

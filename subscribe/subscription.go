@@ -23,6 +23,7 @@ type Subscription struct {
 	program  *condition.Program
 	selected []selection // by name
 	tracks   []*track    // of its temporal expressions
+	probe    *Probe      // for the trigger "change"; see Match.Blind
 }
 
 // selection is a selected expression.

@@ -218,8 +218,7 @@ func (s *Session) leave() {
 		}
 		ended = rest
 		if a := s.robot.Last(dev.Addr); a != nil {
-			s.env.Take(a)
-			s.emit(a)
+			s.emitBlind(a)
 		}
 	}
 	s.restart()

@@ -233,8 +233,7 @@ func (s *Session) endTickStates() {
 		if len(s.found) > 0 {
 			f, _ := t.now.Frame()
 			a := s.tickArrival(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift}, selection.patterns)
-			s.env.Take(a)
-			s.emit(a)
+			s.emitBlind(a)
 		}
 	}
 }

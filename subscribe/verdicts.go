@@ -99,7 +99,6 @@ func (s *Session) retract(d *player.Device) {
 		st.holds, st.risen, st.pending, st.was = false, false, false, false
 	}
 	if len(s.found) > 0 {
-		s.env.Take(last)
-		s.emit(last)
+		s.emitBlind(last)
 	}
 }

@@ -168,7 +168,7 @@ func (n *Node) reading(m *subscribe.Matched, it *item) *overlay.Matched {
 		if t, known := n.tested[h]; known {
 			from := len(names)
 			for _, match := range k.Subscriptions {
-				names = append(names, protocol.Matched{ID: match.ID, State: match.State, Values: match.Values})
+				names = append(names, protocol.Matched{ID: match.ID, State: match.State, Values: match.Values, Blind: match.Blind})
 			}
 			in.Hits = append(in.Hits, overlay.Hit{Handle: h, Set: t.by(m.Version), Names: names[from:len(names):len(names)]})
 		}

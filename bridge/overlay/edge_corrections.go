@@ -25,7 +25,7 @@ func (b *edge) correct(s *session, st state) (sent bool) {
 		}
 		st.Values, _ = json.Marshal(unknown)
 	}
-	names := []protocol.Matched{{ID: st.ID, State: new(st.Value), Values: st.Values}}
+	names := []protocol.Matched{{ID: st.ID, State: new(st.Value), Values: st.Values, Blind: st.Blind}}
 	size := api.ItemSize(r, names)
 	b.setUnsettled(s, true)
 	if len(c.flight) >= s.conn.window || len(c.flight) > 0 && c.bytes+size > b.windowBytes {

@@ -68,7 +68,7 @@ func (b *edge) OnRecalled(m *Recalled) {
 	last := m.Last
 	for _, h := range m.States {
 		if h.Reading != nil && s.subs[h.ID] != nil {
-			part = append(part, state{ID: h.ID, Robot: h.Reading.Robot, Value: !h.False, Seq: h.Seq, Reading: h.Reading, Values: h.Values})
+			part = append(part, state{ID: h.ID, Robot: h.Reading.Robot, Value: !h.False, Blind: h.Blind, Seq: h.Seq, Reading: h.Reading, Values: h.Values})
 		}
 		if m.More {
 			last = h.Seq

@@ -306,7 +306,7 @@ func (q *sequence) noteStates(r *Reading, names []protocol.Matched, seq uint64) 
 }
 
 func stateOf(r *Reading, n protocol.Matched, seq uint64) state {
-	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Seq: seq, Reading: api.ReadingFor(r, []protocol.Matched{n}), Values: n.Values}
+	return state{ID: n.ID, Robot: r.Robot, Value: *n.State, Blind: n.Blind, Seq: seq, Reading: api.ReadingFor(r, []protocol.Matched{n}), Values: n.Values}
 }
 
 // copyOf returns a reading that is sent again.

@@ -23,7 +23,7 @@ func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*Read
 		if !st.Value {
 			continue
 		}
-		named := []protocol.Matched{{ID: id, State: &no, Values: st.Values}}
+		named := []protocol.Matched{{ID: id, State: &no, Values: st.Values, Blind: true}}
 		d := device{st.Reading.Interface, st.Reading.Index, protocol.WantsReading(named), protocol.WantsMessages(named)}
 		i, known := at[d]
 		if !known {
@@ -108,7 +108,7 @@ func (b *source) OnRecall(from BrokerID, ask *Recall) {
 			break
 		}
 		size += api.ItemOverhead + api.ReadingSize(st.Reading) + len(st.Values)
-		m.States = append(m.States, HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value})
+		m.States = append(m.States, HeldState{ID: st.ID, Seq: st.Seq, Reading: st.Reading, Values: st.Values, False: !st.Value, Blind: st.Blind})
 	}
 	b.network.Route(from, m)
 }

@@ -174,6 +174,7 @@ func (d *decoder) names() []protocol.Matched {
 		if state := d.byte(); state != 0 {
 			yes := state == 2
 			m.State = &yes
+			m.Blind = state == stateBlind
 		}
 		if d.byte() != 0 {
 			m.Values = d.bytes()

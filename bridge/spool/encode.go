@@ -214,7 +214,7 @@ func appendHits(b []byte, hits []overlay.GivenHit) []byte {
 // without values of their own.
 func sameNames(names, others []protocol.Matched) bool {
 	return slices.EqualFunc(names, others, func(n, o protocol.Matched) bool {
-		return n.ID == o.ID && n.Values == nil && o.Values == nil && (n.State == nil) == (o.State == nil) && (n.State == nil || *n.State == *o.State)
+		return n.ID == o.ID && n.Blind == o.Blind && n.Values == nil && o.Values == nil && (n.State == nil) == (o.State == nil) && (n.State == nil || *n.State == *o.State)
 	})
 }
 
@@ -232,6 +232,9 @@ func afterReading(encoded []byte) []byte {
 	return d.b
 }
 
+// stateBlind encodes a false state with Blind set. Releases without that field read it as false.
+const stateBlind = 3
+
 func appendNames(b []byte, names []protocol.Matched) []byte {
 	b = binary.AppendUvarint(b, uint64(len(names)))
 	for i := range names {
@@ -242,6 +245,8 @@ func appendNames(b []byte, names []protocol.Matched) []byte {
 			b = append(b, 0)
 		case *n.State:
 			b = append(b, 2)
+		case n.Blind:
+			b = append(b, stateBlind)
 		default:
 			b = append(b, 1)
 		}

@@ -44,6 +44,8 @@ export interface Match {
   id: string;
   /** For trigger change. */
   state?: boolean;
+  /** The state is false only because an input is missing. */
+  blind?: boolean;
   /** For select. A number that is not finite is null. */
   values?: Record<string, any>;
 }
@@ -106,7 +108,7 @@ export interface Fault {
 
 /** A missing input and the robots that lack it. */
 export interface BlindCause {
-  /** no_device, no_reading, silent, away, no_pose, other_robot or failed. A newer broker may have more. */
+  /** no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot or failed. A newer broker may have more. */
   cause: string;
   /** The interface, device, field, other robot or error; "" if the cause needs none. */
   of: string;

@@ -53,7 +53,7 @@ const fields = {
     ["interface", "a string", string],
     ["index", "a number from 0 to 65535", (v) => maybeWhole(v) && (v ?? 0) < 1 << 16],
     ["time", "a number", number],
-    ["subscriptions", "a list of objects with id", (v) => list(v, (s) => object(s) && text(s.id) && truth(s.state))],
+    ["subscriptions", "a list of objects with id", (v) => list(v, (s) => object(s) && text(s.id) && truth(s.state) && truth(s.blind))],
   ],
   gap: [
     ["source", "a string", text],

@@ -61,6 +61,9 @@ func (n *notificationPrinter) line(e *callboard.Notification) string {
 		if s.State != nil {
 			fields = append(fields, n.truth(*s.State))
 		}
+		if s.Blind {
+			fields = append(fields, "(blind)")
+		}
 		if len(s.Values) > 0 {
 			selected = true
 			fields = append(fields, n.values(s.Values, 0)...)

@@ -86,6 +86,9 @@ func appendNotifyParts(dst []byte, n *Notify, words bool) []byte {
 		if m.Values != nil {
 			dst = appendObject(append(dst, `,"values":`...), m.Values, words)
 		}
+		if m.Blind {
+			dst = append(dst, `,"blind":true`...)
+		}
 		dst = append(dst, '}')
 	}
 	dst = append(dst, ']')

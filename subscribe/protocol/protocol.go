@@ -272,6 +272,8 @@ type Matched struct {
 	ID     string          `json:"id" wire:"1,name"`
 	State  *bool           `json:"state,omitempty" wire:"2"`  // for TriggerChange
 	Values json.RawMessage `json:"values,omitempty" wire:"3"` // for Select: an object; for Messages: an empty one
+	// Blind says that State is false only because an input is missing.
+	Blind bool `json:"blind,omitempty" wire:"4"`
 }
 
 // NoValues are the Values of a subscription that asks for Messages.

@@ -291,7 +291,7 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 		if r.repeats(s) {
 			continue
 		}
-		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values)})
+		r.matched = append(r.matched, protocol.Matched{ID: s.ID, State: s.State, Values: protocol.JSON(s.Values), Blind: s.Blind})
 		whole = whole || s.Values == nil
 		r.tally.notified(r.query.ids[s.ID], m.Time)
 	}

@@ -108,6 +108,9 @@ func (d *Decoder) matched(m *protocol.Matched) {
 	if d.has(&left) {
 		m.Values = d.bytes()
 	}
+	if d.has(&left) {
+		m.Blind = d.bool()
+	}
 	d.skip(left)
 }
 
@@ -173,6 +176,7 @@ func (e *Encoder) hit(h *overlay.KeyHit) {
 }
 
 func (e *Encoder) matched(m *protocol.Matched) {
+	head := len(e.b)
 	e.b = append(e.b, cbor.Array|3)
 	if e.name(m.ID); m.State == nil {
 		e.b = append(e.b, cbor.Null)
@@ -180,6 +184,10 @@ func (e *Encoder) matched(m *protocol.Matched) {
 		e.b = appendBool(e.b, *m.State)
 	}
 	e.bytes(m.Values)
+	if m.Blind { // an absent field is false
+		e.b[head] = cbor.Array | 4
+		e.b = appendBool(e.b, true)
+	}
 }
 
 func (e *Encoder) readingFields(r *overlay.Reading) {

@@ -191,6 +191,7 @@ func TestNotifyFollowsItsTags(t *testing.T) {
 	var m overlay.Message = new(overlay.NotifyMessage)
 	fill(reflect.ValueOf(m).Elem(), "")
 	n, fast, tagged := m.(*overlay.NotifyMessage), NewEncoder(), NewEncoder()
+	n.Hits[0].Names[0].Blind = true // the fast encoder leaves out false
 	fast.notify(n)
 	fast.readingFields(n.Reading)
 	messages.encode(tagged, reflect.ValueOf(&m).Elem())

@@ -211,6 +211,7 @@ func (c *condition) schema(selects map[string]string, trigger string, describe f
 	}
 	if trigger == protocol.TriggerChange {
 		properties["state"] = object{"type": "boolean"}
+		properties["blind"] = object{"type": "boolean"}
 	}
 	if len(selects) > 0 {
 		values := object{}

@@ -80,6 +80,9 @@ func notification(n *protocol.Notify, matched *protocol.Matched) []byte {
 	if matched.State != nil {
 		b = strconv.AppendBool(append(b, `,"state":`...), *matched.State)
 	}
+	if matched.Blind {
+		b = append(b, `,"blind":true`...)
+	}
 	switch {
 	case matched.Values != nil:
 		b = append(append(b, `,"values":`...), protocol.JSON(matched.Values)...)

@@ -92,7 +92,7 @@ func (c *client) tell(to attach.Messages, s *stream, n *protocol.Notify, matched
 // under its name.
 func notification(n *protocol.Notify, matched *protocol.Matched, name string) []byte {
 	one := *n
-	one.Messages, one.Subscriptions = nil, []protocol.Matched{{ID: name, State: matched.State, Values: matched.Values}}
+	one.Messages, one.Subscriptions = nil, []protocol.Matched{{ID: name, State: matched.State, Values: matched.Values, Blind: matched.Blind}}
 	if matched.Values != nil {
 		one.Reading = nil
 	}

@@ -36,6 +36,7 @@ class Match:
     id: str
     state: bool | None = None  # for trigger change
     values: dict[str, Any] | None = None  # for select; a number that is not finite is None
+    blind: bool = False  # state is False only because an input is missing
 
 
 @dataclass(slots=True)
@@ -84,7 +85,8 @@ class Robot:
 class BlindCause:
     """A missing input and the robots that lack it."""
 
-    cause: str  # no_device, no_reading, silent, away, no_pose, other_robot or failed; a newer broker may have more
+    # no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot or failed
+    cause: str  # a newer broker may have more
     of: str  # the interface, device, field, other robot or error; "" if the cause needs none
     message: str  # for people, such as "no bumper"
     robots: list[str]

@@ -70,7 +70,7 @@ def _failure(v: Any) -> bool:
 
 
 def _match(v: Any) -> bool:
-    return isinstance(v, dict) and _text(v.get("id")) and _truth(v.get("state"))
+    return isinstance(v, dict) and _text(v.get("id")) and _truth(v.get("state")) and _truth(v.get("blind"))
 
 
 def _truth(v: Any) -> bool:

@@ -376,7 +376,7 @@ class Session:
         s = self._sequences.of(source)
         given = s.given
         fresh, skipped, fault = self._sequences.notify(source, seq, int(m.get("skipped") or 0))
-        matches = [Match(one["id"], one.get("state"), one.get("values")) for one in m.get("subscriptions") or []]
+        matches = [Match(one["id"], one.get("state"), one.get("values"), bool(one.get("blind"))) for one in m.get("subscriptions") or []]
         s.prompt = all((e := self.subscriptions.get(one.id)) is not None and e.spec.get("keep") == "latest" for one in matches)
         event = Notification(
             source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading")

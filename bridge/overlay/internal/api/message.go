@@ -484,6 +484,7 @@ type HeldState struct {
 	// Deprecated: Unused.
 	Outdated bool `wire:"10"`
 	False    bool `wire:"11"`
+	Blind    bool `wire:"12"` // see protocol.Matched
 }
 
 // Recall asks a source broker for a snapshot of a key: its last number, and the current

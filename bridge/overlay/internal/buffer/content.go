@@ -46,7 +46,7 @@ func (c *Content) is(names []protocol.Matched, revision, ends uint64) bool {
 	}
 	for i := range names {
 		n, o := &names[i], &c.Names[i]
-		if n.Values != nil || o.Values != nil || n.ID != o.ID || (n.State == nil) != (o.State == nil) || n.State != nil && *n.State != *o.State {
+		if n.Values != nil || o.Values != nil || n.ID != o.ID || n.Blind != o.Blind || (n.State == nil) != (o.State == nil) || n.State != nil && *n.State != *o.State {
 			return false
 		}
 	}

@@ -142,6 +142,7 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 		}
 		s = had.State
 		s.Value = false
+		s.Blind = true
 		return s, true
 	}
 	if s = *t.State; t.Up && s.Seq > t.Sent { // it comes in sequence
@@ -160,6 +161,7 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 		due = true
 	}
 	s.Value = want
+	s.Blind = s.Blind || !t.Up
 	return s, due
 }
 

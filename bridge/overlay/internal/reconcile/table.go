@@ -10,6 +10,7 @@ import (
 type State[R any] struct {
 	ID, Robot string
 	Value     bool
+	Blind     bool   // Value is false only because an input is missing
 	Seq       uint64 // of the notification that carries it
 	Reading   R
 	Values    []byte // of a subscription that selects

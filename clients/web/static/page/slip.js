@@ -47,7 +47,7 @@ export class Slip {
       h("span", { class: "who" }, n.robot),
       h("span", { class: "device" }, device),
       this.#time,
-      h("span", { class: "what" }, state ? h("b", { class: `state is-${state.state}` }, state.state ? text.slip.true : text.slip.false) : null, what));
+      h("span", { class: "what" }, state ? h("b", { class: `state is-${state.state}` }, state.state ? text.slip.true : state.blind ? text.slip.blind : text.slip.false) : null, what));
     this.item = h("li", { class: "slip", "data-colour": matches[0].watch.colour, "data-robot": n.robot, "data-seq": n.seq }, this.#button);
   }
 

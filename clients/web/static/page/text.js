@@ -170,6 +170,7 @@ export const text = {
   slip: {
     true: "became true",
     false: "became false",
+    blind: "became false (blind)",
     nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.direction ?? r.bearing)}` : ""}`,
     neighbour: (n) => (n.robot ? `${fixed(n.distance, 2)} m from ${n.robot}, at ${degrees(n.bearing)}` : "no other robot"),
     pose: (r) => `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,

@@ -203,11 +203,11 @@ export class Watches extends Emitter {
 
   #notified(notification) {
     const matches = [];
-    for (const { id, state, values } of notification.subscriptions ?? []) {
+    for (const { id, state, values, blind } of notification.subscriptions ?? []) {
       const watch = this.#watches.get(id);
       if (!watch) continue;
       watch.meter.add();
-      matches.push({ watch, state, values });
+      matches.push({ watch, state, values, blind });
     }
     if (!matches.length) return;
     this.meter.add();

@@ -147,7 +147,7 @@ func (c *Controller) notify(m *subscribe.Matched) {
 		to.seq++
 		n := protocol.Notify{Source: to.sequence, Seq: to.seq, Robot: m.Device.Robot, Interface: m.Interface, Index: m.Index, Time: m.Time}
 		for _, s := range matches.Subscriptions {
-			n.Subscriptions = append(n.Subscriptions, protocol.Matched{ID: s.ID, State: s.State, Values: s.Values})
+			n.Subscriptions = append(n.Subscriptions, protocol.Matched{ID: s.ID, State: s.State, Values: s.Values, Blind: s.Blind})
 		}
 		if protocol.WantsReading(n.Subscriptions) {
 			n.Reading = m.Reading

@@ -1,0 +1,39 @@
+package subscribe
+
+import (
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// sharedProbe is NewProbe, but reuses the terms of a recent subscription with the same condition.
+func (m *Matcher) sharedProbe(sub *Subscription) (*Probe, *protocol.Problem) {
+	recent := &m.probes[hash(m.seed, sub.program.Text())%maxRecent]
+	if other := recent.Load(); other != nil && other.program == sub.program {
+		return other, nil
+	}
+	probe, problem := m.NewProbe(&Subscription{program: sub.program})
+	if problem == nil {
+		recent.Store(probe)
+	}
+	return probe, problem
+}
+
+// lacksInput reports whether a change subscription's result for a reading is unknown.
+// As in blind messages, an incomplete window does not count.
+func (s *Session) lacksInput(sub *Subscription, a *view.Arrival) bool {
+	if _, failed := s.Fails(sub); failed {
+		return true
+	}
+	probe := *sub.probe
+	probe.Subscription = sub
+	saved := *a // Examine may reuse the robot's arrival
+	lack, _ := s.Examine(&probe, a, s.silentKinds(sub))
+	*a = saved
+	return lack.Cause != "" && lack.Cause != condition.Filling && lack.Cause != condition.NoSample
+}
+
+// silentKinds returns the kinds of which a subscription reads a silent device.
+func (s *Session) silentKinds(sub *Subscription) view.Kinds {
+	return s.robot.SilentKinds(func(kind view.Kind, interf, name string) bool { return s.Uses(sub, kind, interf, name) })
+}
