@@ -34,6 +34,8 @@ type Position struct {
 	reported Pose
 	errors   [3]float64 // proportions of odometry in x, y, heading
 	stall    bool
+
+	collisions int
 }
 
 func newPosition(m *Model) *Position {
@@ -103,6 +105,10 @@ func (p *Position) Velocity() Pose { return p.velocity }
 
 // Stalled reports whether the last move was undone because something was touched.
 func (p *Position) Stalled() bool { return p.stall }
+
+// Collisions returns how often the base has driven into something. Pushing against an obstacle
+// counts once, until the base has moved again.
+func (p *Position) Collisions() int { return p.collisions }
 
 // halt forgets command and velocity. The reported pose of GPS comes to where the
 // robot has stopped.
@@ -218,6 +224,7 @@ func (p *Position) move() {
 	m := p.model
 	dt := float64(m.world.interval) / 1e6
 	was := m.pose
+	wasStalled := p.stall
 	m.pose = was.Add(Pose{X: v.X * dt, Y: v.Y * dt, Z: v.Z * dt, A: v.A * dt})
 	if p.stall = !within(m.pose); p.stall {
 		m.pose = was
@@ -227,6 +234,9 @@ func (p *Position) move() {
 	layer := m.world.layer()
 	m.world.grid.draw(m.root, layer)
 	if p.stall = m.world.touches(m.root); p.stall {
+		if !wasStalled {
+			p.collisions++
+		}
 		m.pose = was
 		m.replace()
 		m.world.grid.draw(m.root, layer)

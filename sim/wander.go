@@ -90,6 +90,16 @@ func (ws *Wanderers) Limit(m *Model, limit func(speed, turn float64) (float64, f
 	}
 }
 
+// UseRanges makes robots steer by ranges in place of what a sensor of a ranger measures. The
+// caller updates the slice, which has one range for each sample and no NaN.
+func (ws *Wanderers) UseRanges(ranger *Model, sensor int, ranges []float64) {
+	for m := ranger; m != nil; m = m.parent {
+		if d := ws.of[m]; d != nil && d.eyes == ranger {
+			d.views[sensor].ranges = ranges
+		}
+	}
+}
+
 // Drive hands each robot that wanders its command for the next step.
 func (ws *Wanderers) Drive() {
 	for _, d := range ws.all {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/fault"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -40,11 +41,16 @@ when every program waits for data, and the programs are ended with the run.
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.
 
+--fault makes a device fail from one simulated second to another, or to the end. It then
+sends nothing (drop), repeats its last reading (freeze), delivers at half its rate (lag)
+or sends NaN (invalid). Collisions are counted by the simulator, whatever the sensors say.
+
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
 		examples: []string{
 			"callboard run cave --wander --scatter --seeds 1-20 --measure clearance=laser.min",
 			"callboard run cave --wander --never position.stall --record-failures failed",
+			"callboard run cave --wander --fault freeze:laser@5-20",
 			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
 			`callboard run cave --player-controller './avoid -p $CALLBOARD_PLAYER_PORT' --each-robot`,
@@ -60,6 +66,7 @@ that repeats it.`,
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "real `TIME` that the controller may take for one step (default 30)"},
 			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
+			repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
 			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
 			minCoverageFlag(coverage),
@@ -100,6 +107,13 @@ that repeats it.`,
 					return usagef("two measures are named %q, expected different names", name)
 				}
 				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression, Robots: plan.Robots})
+			}
+			for _, text := range textsOf(c, "fault") {
+				f, err := fault.Parse(text)
+				if err != nil {
+					return usagef("--fault %q: %v", text, err)
+				}
+				plan.Faults = append(plan.Faults, f)
 			}
 			if err := programFlags(c, port.v, &plan); err != nil {
 				return err

@@ -40,7 +40,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 		r.Repeat += shellFlag("player-port", fmt.Sprint(plan.Player.Port))
 	}
 	r.Repeat += shellFlag("config", c.String("config"))
-	for _, name := range []string{"never", "eventually", "measure", "robot"} {
+	for _, name := range []string{"never", "eventually", "measure", "robot", "fault"} {
 		for _, text := range textsOf(c, name) {
 			r.Repeat += shellFlag(name, text)
 		}
@@ -183,6 +183,8 @@ func runsTable(measures []experiment.Measure, results []experiment.Result) *tabl
 	}
 	t.right[len(t.headings)], t.right[len(t.headings)+1] = true, true
 	t.headings = append(t.headings, "COVERAGE", "DRIVEN")
+	t.right[len(t.headings)] = true
+	t.headings = append(t.headings, "COLLISIONS")
 	for _, r := range results {
 		row := []string{fmt.Sprint(r.Seed), string(r.Outcome), r.Digest}
 		for _, cell := range r.Cells(measures, 3) {
@@ -192,7 +194,7 @@ func runsTable(measures []experiment.Measure, results []experiment.Result) *tabl
 		if c, ok := r.Coverage(); ok {
 			coverage = c.Percent()
 		}
-		t.add(append(row, coverage, fmt.Sprintf("%.1f m", r.Distance))...)
+		t.add(append(row, coverage, fmt.Sprintf("%.1f m", r.Distance), fmt.Sprint(r.Collisions))...)
 	}
 	return t
 }

@@ -254,7 +254,7 @@ func (g *guide) look() {
 	for i := range g.eyes {
 		e := &g.eyes[i]
 		if r := e.model.Ranger(); g.watching && slices.Contains(world.Updated(), e.model) {
-			e.hits, fresh = g.hits(e.hits[:0], e.before, r.Ranges(e.sensor), r.Bearings(e.sensor), r.Sensors()[e.sensor].MaxRange), true
+			e.hits, fresh = g.hits(e.hits[:0], e.before, g.simulation.sensedRanges(e.model, e.sensor), r.Bearings(e.sensor), r.Sensors()[e.sensor].MaxRange), true
 		}
 		e.before = e.model.Ranger().Place(e.sensor)
 	}

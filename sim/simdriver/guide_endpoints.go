@@ -46,7 +46,7 @@ func (e *avoiderEndpoint) publish(now float64) {
 		e.correct()
 	}
 	e.state.Stall |= uint8(flag(e.guide.refused))
-	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
+	e.send(iface.DataPosition2DState, now, &e.state)
 }
 
 func (e *avoiderEndpoint) handle(c *server.Call) {
@@ -82,7 +82,7 @@ func (e *plannerEndpoint) publish(now float64) {
 	case g.active:
 		e.state.WaypointsCount, e.state.WaypointIdx, e.state.Waypoint = 1, 0, e.state.Goal
 	}
-	e.pub.Publish(e.addr, iface.DataPlannerState, now, &e.state)
+	e.send(iface.DataPlannerState, now, &e.state)
 }
 
 func (e *plannerEndpoint) handle(c *server.Call) {

@@ -29,7 +29,7 @@ func (e *laserEndpoint) publish(now float64) {
 		e.scan.Ranges = append(e.scan.Ranges, float32(r))
 		e.scan.Intensity = append(e.scan.Intensity, uint8(math.Max(0, math.Min(255, e.samples.returned[i]))))
 	}
-	e.pub.Publish(e.addr, iface.DataLaserScan, now, &e.scan)
+	e.send(iface.DataLaserScan, now, &e.scan)
 }
 
 func (e *laserEndpoint) handle(c *server.Call) {
@@ -66,7 +66,7 @@ func (e *sonarEndpoint) publish(now float64) {
 	for _, r := range e.samples.ranges {
 		e.data.Ranges = append(e.data.Ranges, float32(r))
 	}
-	e.pub.Publish(e.addr, iface.DataSonarRanges, now, &e.data)
+	e.send(iface.DataSonarRanges, now, &e.data)
 }
 
 // handle answers with each element's pose on the robot.

@@ -50,5 +50,5 @@ func (e *truthEndpoint) publish(now float64) {
 	if p := e.model.Position(); p != nil {
 		e.state.Vel, e.state.Stall = pose2D(p.Velocity()), uint8(flag(p.Stalled()))
 	}
-	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
+	e.send(iface.DataPosition2DState, now, &e.state)
 }

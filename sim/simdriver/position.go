@@ -21,7 +21,7 @@ type positionEndpoint struct {
 func (e *positionEndpoint) publish(now float64) {
 	e.measure()
 	e.correct()
-	e.pub.Publish(e.addr, iface.DataPosition2DState, now, &e.state)
+	e.send(iface.DataPosition2DState, now, &e.state)
 }
 
 func (e *positionEndpoint) measure() {
@@ -87,7 +87,7 @@ type localizeEndpoint struct {
 func (e *localizeEndpoint) publish(now float64) {
 	e.data.PendingTime = now
 	e.data.Hypoths = append(e.data.Hypoths[:0], iface.LocalizeHypoth{Mean: pose2D(e.model.Global()), Alpha: 1})
-	e.pub.Publish(e.addr, iface.DataLocalizeHypoths, now, &e.data)
+	e.send(iface.DataLocalizeHypoths, now, &e.data)
 }
 
 func (e *localizeEndpoint) handle(c *server.Call) {

@@ -20,8 +20,8 @@ func (e *rangerEndpoint) publish(now float64) {
 		return
 	}
 	e.ranges.Ranges, e.intns.Intensities = e.ring.ranges, e.ring.returned
-	e.pub.Publish(e.addr, iface.DataRangerRange, now, &e.ranges)
-	e.pub.Publish(e.addr, iface.DataRangerIntns, now, &e.intns)
+	e.send(iface.DataRangerRange, now, &e.ranges)
+	e.send(iface.DataRangerIntns, now, &e.intns)
 }
 
 func (e *rangerEndpoint) handle(c *server.Call) {

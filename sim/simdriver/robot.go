@@ -69,6 +69,9 @@ func (s *Simulation) Serve(list []Device) (server.Driver, error) {
 			s.mu.Unlock()
 		}
 		b.endpoint = service.make(b)
+		if newFilter := s.filters[b.source()]; newFilter != nil {
+			b.filter = newFilter()
+		}
 		d.bindings[at] = b
 		name := device.Driver
 		if name == "" {

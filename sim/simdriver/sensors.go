@@ -24,7 +24,7 @@ func (e *fiducialEndpoint) publish(now float64) {
 			ID: int32(f.ID), Pose: iface.Pose3D{Px: f.Range * cos, Py: f.Range * sin, Pyaw: f.Yaw},
 		})
 	}
-	e.pub.Publish(e.addr, iface.DataFiducialScan, now, &e.data)
+	e.send(iface.DataFiducialScan, now, &e.data)
 }
 
 // handle answers as Stage does: the number that is told and set is that on the
@@ -76,7 +76,7 @@ func (e *blobfinderEndpoint) publish(now float64) {
 			Range: float32(b.Range),
 		})
 	}
-	e.pub.Publish(e.addr, iface.DataBlobfinderBlobs, now, &e.data)
+	e.send(iface.DataBlobfinderBlobs, now, &e.data)
 }
 
 // channel returns the place of a blob's colour in the finder's list, 0 without a
@@ -111,7 +111,7 @@ func (e *bumperEndpoint) publish(now float64) {
 		}
 		e.data.Bumpers = append(e.data.Bumpers, state)
 	}
-	e.pub.Publish(e.addr, iface.DataBumperState, now, &e.data)
+	e.send(iface.DataBumperState, now, &e.data)
 }
 
 func (e *bumperEndpoint) handle(c *server.Call) {
@@ -152,7 +152,7 @@ func (e *gripperEndpoint) publish(now float64) {
 	if beams[1] {
 		e.data.Beams |= outerBeam
 	}
-	e.pub.Publish(e.addr, iface.DataGripperState, now, &e.data)
+	e.send(iface.DataGripperState, now, &e.data)
 }
 
 func (e *gripperEndpoint) handle(c *server.Call) {
@@ -178,7 +178,7 @@ func (e *actarrayEndpoint) publish(now float64) {
 	e.data.Actuators = append(e.data.Actuators[:0], iface.ActarrayActuator{
 		Position: float32(e.model.Spec().Actuator.Start), State: iface.ActarrayActstateIdle,
 	})
-	e.pub.Publish(e.addr, iface.DataActarrayState, now, &e.data)
+	e.send(iface.DataActarrayState, now, &e.data)
 }
 
 func (e *actarrayEndpoint) handle(c *server.Call) {
@@ -228,7 +228,7 @@ func (e *powerEndpoint) publish(now float64) {
 	case p.Giving():
 		e.data.Charging = -1
 	}
-	e.pub.Publish(e.addr, iface.DataPowerState, now, &e.data)
+	e.send(iface.DataPowerState, now, &e.data)
 }
 
 func (e *powerEndpoint) handle(*server.Call) {}

@@ -19,6 +19,9 @@ type binding struct {
 	endpoint   endpoint
 	subscribed bool  // the model, for this device; belongs to Run
 	note       *note // the last one in the mail, behind which there is no command; belongs to the mailbox
+
+	filter Filter           // nil: none
+	update []player.Reading // messages that wait for filter
 }
 
 // service returns how the device is served.

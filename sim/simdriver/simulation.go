@@ -60,6 +60,10 @@ type Simulation struct {
 
 	ordinals map[*sim.Model]uint32 // of position models; see player.Annotation
 
+	// Set by Stepper.Filter.
+	filters       map[source]func() Filter
+	filteredScans map[*sim.Model][]filteredScan // by sensor
+
 	// What follows belongs to Run.
 	world     *sim.World
 	served    [][]*binding // by model index
@@ -212,6 +216,7 @@ func (s *Simulation) step() {
 	for _, m := range s.world.Updated() {
 		s.due = append(s.due, s.served[m.Index()]...)
 	}
+	s.filterScans(s.world.Seconds())
 	s.publish(s.world.Seconds())
 }
 
@@ -228,7 +233,7 @@ func (s *Simulation) publish(now float64) {
 		server.Batch(together[0].pub, func() {
 			for _, b := range together {
 				if b.pub.Opened(b.addr) {
-					b.endpoint.publish(now)
+					b.publishUpdate(now)
 				}
 			}
 		})

@@ -16,6 +16,7 @@ import (
 
 	"callboard/bridge/clip/folder"
 	"callboard/cmd/callboard/internal/clips"
+	"callboard/cmd/callboard/internal/fault"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/run"
@@ -35,6 +36,7 @@ type Config struct {
 	Jobs     int           // trials at a time; default 1
 	Wander   bool          // robots without commands drive about
 	Scatter  bool          // start poses are random
+	Faults   []fault.Fault // each must match a device
 
 	Controller string        // a shell command line; default none
 	Player     *Player       // set if Controller is a Player program
@@ -90,6 +92,9 @@ func New(c Config) (*Experiment, error) {
 	}
 	e := &Experiment{config: c, steps: int64((c.Duration-1)/world.Interval()) + 1}
 	if err := checkPatterns(&c, simulation.Robots()); err != nil {
+		return nil, err
+	}
+	if err := e.checkFaults(); err != nil {
 		return nil, err
 	}
 	for _, unused := range c.Scenario.Config.UnusedRules(simulation.Robots()) {

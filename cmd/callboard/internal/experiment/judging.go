@@ -102,13 +102,15 @@ func (j *judging) sent(robot int, h player.Header, body any) {
 	}
 }
 
-func (j *judging) arrive(robot int, r player.Reading) {
+// arrive takes a reading and its arrival time in simulated µs.
+func (j *judging) arrive(robot int, r player.Reading, arrival int64) {
 	if j.query == nil {
 		return
 	}
 	if j.clips[robot] != nil {
-		j.clips[robot].Arrive(r, 0)
+		j.clips[robot].Arrive(r, arrival)
 	}
+	j.robots[robot].SetArrival(float64(arrival) / 1e6)
 	switch j.query.Choose(r.Device.Interf) {
 	case query.Whole:
 		j.robots[robot].Arrive(r)

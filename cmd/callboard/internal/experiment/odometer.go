@@ -44,10 +44,11 @@ func (o odometer) step(seconds float64) {
 	}
 }
 
-// report adds the distance to a result, and with warn a warning about robots that did not move.
+// report adds the distance and the collisions to a result, and with warn a warning about robots that did not move.
 func (o odometer) report(result *Result, warn bool) {
 	var still []string
 	for _, r := range o {
+		result.Collisions += r.model.Position().Collisions()
 		if result.Distance += r.driven; r.driven < stillDistance && r.turned < stillDistance {
 			still = append(still, r.name)
 		}

@@ -170,6 +170,13 @@ var behaviours = map[string]func(){
 		}
 		ownRobot().drive()
 	},
+	"approach": func() {
+		c := ownRobot()
+		for {
+			c.read()
+			c.velocity(min(float64(c.ahead)-1, 0.5), 0)
+		}
+	},
 	"peek": func() {
 		for c := ownRobot(); ; c.steer() {
 			if c.peek() {

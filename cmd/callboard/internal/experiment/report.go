@@ -70,6 +70,7 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 			rows[0] = append(rows[0], safetext.Cell(name+column))
 		}
 	}
+	rows[0] = append(rows[0], "collisions")
 	for _, r := range results {
 		row := []string{strconv.FormatUint(r.Seed, 10), string(r.Outcome), r.Digest, safetext.Cell(r.Rule), safetext.Cell(r.Robot), r.Moment(), safetext.Cell(r.Message)}
 		coverage := ""
@@ -82,7 +83,8 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 				row = append(row, strconv.Itoa(l.Count), exact(l.Seconds), strconv.Itoa(l.BlindCount), exact(l.BlindSeconds))
 			}
 		}
-		rows = append(rows, append(row, make([]string, len(rows[0])-len(row))...))
+		row = append(row, make([]string, len(rows[0])-len(row)-1)...)
+		rows = append(rows, append(row, strconv.Itoa(r.Collisions)))
 	}
 	return csv.NewWriter(w).WriteAll(rows)
 }

@@ -31,6 +31,8 @@ type Result struct {
 	Rules    []RuleResult                 `json:"rules"`    // none if the run did not reach its end
 	Distance float64                      `json:"distance"` // m, driven by the selected robots together
 
+	Collisions int `json:"collisions"` // of the selected robots together, as the simulator counts them
+
 	Rule      string   `json:"rule,omitempty"`
 	Robot     string   `json:"robot,omitempty"`
 	Time      *float64 `json:"time,omitempty"` // simulated s; nil for Pass

@@ -86,6 +86,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	if t.stepper, err = simdriver.NewPlannedStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
 		return err
 	}
+	t.injectFaults()
 	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
 	for _, name := range t.stepper.Robots() {
 		t.settings = append(t.settings, annotator(t.config.Scenario, name))
@@ -174,12 +175,13 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 		t.err = cmp.Or(t.err, err)
 	}
 	r.Device = t.settings[robot](r.Device)
-	t.judge.arrive(robot, r)
+	arrival := t.world.Microseconds() // later than the stamp if the device lags or is frozen
+	t.judge.arrive(robot, r, arrival)
 	if t.controller != nil {
 		t.controller.Arrive(r)
 	}
 	if t.recording != nil {
 		h := player.Header{Addr: r.Device.Addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
-		t.recording.write(r.Device, run.Record{Kind: run.Data, Device: r.Device, Header: h, Payload: r.Payload})
+		t.recording.write(r.Device, run.Record{Kind: run.Data, Device: r.Device, Header: h, Payload: r.Payload, Logged: time.UnixMicro(arrival)})
 	}
 }
