@@ -119,10 +119,11 @@ func (j *judging) arrive(robot int, r player.Reading, arrival int64) {
 	}
 }
 
-// settle ends a step.
-func (j *judging) settle() {
+// settle ends a step, at a time in s.
+func (j *judging) settle(now float64) {
 	for _, r := range j.robots {
 		r.Flush()
+		r.Wait(now)
 	}
 	if j.query != nil {
 		j.run.Settle()

@@ -116,7 +116,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	}
 	for err == nil && t.steps < e.steps {
 		t.stepper.Step(t)
-		t.judge.settle()
+		t.judge.settle(t.world.Seconds())
 		t.odometer.step(t.world.Interval().Seconds())
 		t.steps++
 		e.stepped.Add(1)
