@@ -99,7 +99,7 @@ func (s *Search) take(f *file, rec *run.Record, p *problem.Problem) {
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		s.count(out.time)
-		if (s.config.Query.UsesProximity() || s.config.Tap != nil) && !rec.Logged.IsZero() {
+		if !rec.Logged.IsZero() {
 			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
 		}
 		if rec.Payload == nil {

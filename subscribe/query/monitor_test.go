@@ -34,6 +34,15 @@ func (m *monitored) drive(from, to float64, distance float32, lasers ...*player.
 	}
 }
 
+// pause drives for 5 s of a simulation that stands still for 2 s after the first.
+func pause(m *monitored) {
+	for step := range 50 {
+		at := float64(step) / 10
+		m.SetArrival(1.7e9 + at + float64(2*min(step/10, 1)))
+		m.drive(at, at+0.1, 5, frontLaser)
+	}
+}
+
 func TestRuleStates(t *testing.T) {
 	const near = "laser.min < 1"
 	one, two := []*player.Device{base, frontLaser}, []*player.Device{base, frontLaser, rearLaser}
@@ -82,6 +91,19 @@ func TestRuleStates(t *testing.T) {
 			m.Up("", one, false)
 			m.drive(2, 3, 5, frontLaser)
 		}, []string{"0.0 false no reading of laser", "0.0 true", "0.9 false the robot is away", "2.0 false no reading of laser", "2.0 false"}},
+		"a limit outlasts a reconnect and its for": {query.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) {
+			m.drive(0, 1, 5, frontLaser)
+			m.drive(1, 2, 0.5, frontLaser)
+			m.Down()
+			m.Up("", one, false)
+			m.drive(3, 4, 0.5, frontLaser)
+			m.drive(4, 5, 5, frontLaser)
+		}, []string{"0.0 false no reading of laser", "0.0 false", "1.3 true", "1.9 true the robot is away", "3.0 true no reading of laser", "3.0 true", "4.0 false"}},
+		"a start grants a limit no for": {query.Rule{When: near, For: 0.3, Limits: true}, one, func(m *monitored) { m.drive(0, 1, 0.5, frontLaser) },
+			[]string{"0.0 false no reading of laser", "0.0 false the window of for is still filling", "0.3 true"}},
+		"a recorded pause blinds a limit": {query.Rule{When: near, Limits: true}, one, pause,
+			[]string{"0.0 false no reading of laser", "0.0 false", "1.4 false laser:0 is silent", "3.0 false"}},
+		"and nothing else": {query.Rule{When: near}, one, pause, []string{"0.0 false no reading of laser", "0.0 false"}},
 		"silence after a clock reset": {query.Rule{When: near}, one, func(m *monitored) {
 			m.drive(100, 101, 5, frontLaser)
 			m.drive(0, 1, 5, frontLaser)
