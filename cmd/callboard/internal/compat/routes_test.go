@@ -30,7 +30,11 @@ func routes(t *testing.T, binary string) (served []string) {
 		}
 		status, body := request(t, method, urls[deployment]+path)
 		// A route can itself answer 404, but not in the words used for an unknown path.
-		_, unknown := request(t, method, urls[deployment]+path+"/unknown")
+		unknownPath := path + "/unknown"
+		if strings.HasSuffix(path, "/") { // the route may cover everything below it
+			unknownPath = "/unknown" + path
+		}
+		_, unknown := request(t, method, urls[deployment]+unknownPath)
 		missing := status == http.StatusNotFound && body == strings.ReplaceAll(unknown, "/unknown", "")
 		if !missing && status != http.StatusMethodNotAllowed {
 			served = append(served, strings.TrimSpace(line))
