@@ -156,6 +156,9 @@ func (b *life) newRobots() error {
 	}
 	var err error
 	b.robots, err = robots.New(c)
+	if err == nil && b.config.Config.Broker.Data != "" {
+		b.robots.ListPendingClipsIn(b.config.Config.Broker.Data)
+	}
 	return err
 }
 

@@ -58,6 +58,8 @@ type Config struct {
 	Annotate func(*player.Device) *player.Device
 	// Cut takes each finished clip. It must not call the Cutter.
 	Cut func(*Clip)
+	// Opened, if set, sees each clip at its first event. It must not call the Cutter.
+	Opened func(*Clip)
 }
 
 // Cause is why a clip is shorter than its rule asks.

@@ -32,6 +32,9 @@ func (c *Cutter) event(rule *Rule, at moment, buffered bool) {
 		clip.Notes = []string{"lacks the readings of its event, which came before a clock reset or a reconnect"}
 	}
 	c.open = append(c.open, clip)
+	if c.config.Opened != nil {
+		c.config.Opened(clip)
+	}
 }
 
 // Open reports whether a clip is waiting for readings.

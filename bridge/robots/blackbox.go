@@ -49,7 +49,7 @@ func (b *blackBox) change(why clip.Cause, do func()) {
 		w := s.owner.clips
 		b.cutter = clip.New(clip.Config{
 			Robot: b.robot.name, Rules: b.rules, Pool: &w.pool, Arrival: s.owner.config.Proximity.Arrival,
-			Cut: func(c *clip.Clip) { w.put(c, s) },
+			Cut: func(c *clip.Clip) { w.put(c, s) }, Opened: w.addPending,
 		})
 		b.cutter.Up(b.devices)
 	case !wanted && b.cutter != nil:

@@ -26,6 +26,7 @@ const (
 	lostSlow  = "slow"
 	lostError = "error"
 	lostKeep  = "keep"
+	lostCrash = "crash"
 )
 
 // Clip describes a file that a rule has recorded.
@@ -71,9 +72,13 @@ type clipWriter struct {
 
 	checked *rulebook // whose folders were checked last; it belongs to the goroutine
 
+	pendingPath    string        // of the list of pending clips; "": none is kept
+	pendingChanged chan struct{} // holds one
+
 	mu      sync.Mutex
-	waiting []waitingClip // the first may be being written
-	bytes   int64         // that they hold
+	pending map[*clip.Clip]folder.Pending // open or waiting
+	waiting []waitingClip                 // the first may be being written
+	bytes   int64                         // that they hold
 	counts  map[clipCount]uint64
 }
 
@@ -90,6 +95,8 @@ type clipCount struct {
 
 func newClipWriter(owner *Robots) *clipWriter {
 	w := &clipWriter{owner: owner, wake: make(chan struct{}, 1), counts: map[clipCount]uint64{}}
+	w.pending = map[*clip.Clip]folder.Pending{}
+	w.pendingChanged = make(chan struct{}, 1)
 	w.pool.Bytes = cmp.Or(owner.config.ClipMemory, defaultClipMemory) / 2
 	return w
 }
@@ -104,6 +111,7 @@ func (w *clipWriter) put(c *clip.Clip, s *session) {
 	w.mu.Unlock()
 	if w.signal(); !fits {
 		w.lose(c, lostSlow, errors.New("the disk is too slow"))
+		w.removePending(c)
 	}
 }
 
@@ -129,8 +137,14 @@ func (w *clipWriter) lose(c *clip.Clip, reason string, err error) {
 func (w *clipWriter) start() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
+	tracking, endTracking := context.WithCancel(context.Background())
 	go func() {
 		defer close(done)
+		w.trackPending(tracking)
+		<-tracking.Done()
+	}()
+	go func() {
+		defer endTracking()
 		for last := false; !last; {
 			select {
 			case <-w.wake:
@@ -146,6 +160,7 @@ func (w *clipWriter) start() (stop func()) {
 		select {
 		case <-done:
 		case <-time.After(lastClipsTime):
+			endTracking()
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.owner.log.Warn("clips lost at shutdown because the disk is too slow", "clips", len(w.waiting))
@@ -180,6 +195,7 @@ func (w *clipWriter) writeNext() bool {
 	}
 	c := w.waiting[0]
 	w.mu.Unlock()
+	defer w.removePending(c.Clip)
 	f, err := w.write(c)
 	w.mu.Lock()
 	w.waiting[0] = waitingClip{}
@@ -214,7 +230,7 @@ func (w *clipWriter) write(c waitingClip) (_ *folder.File, err error) {
 var (
 	clipsWritten    = metric.NewFamily("callboard_clips_written_total", "Clips written.", "rule")
 	clipsIncomplete = metric.NewFamily("callboard_clips_incomplete_total", "Clips written with less than their rule asks for.", "rule")
-	clipsLost       = metric.NewFamily("callboard_clips_lost_total", "Clips not written, by reason: slow (disk), error or keep (exceeded by one clip).", "rule", "reason")
+	clipsLost       = metric.NewFamily("callboard_clips_lost_total", "Clips not written, by reason: slow (disk), error, keep (exceeded by one clip) or crash (of the previous process).", "rule", "reason")
 )
 
 func (w *clipWriter) measure(to *metric.Set) {
@@ -226,15 +242,24 @@ func (w *clipWriter) measure(to *metric.Set) {
 	to.Add(func(to *metric.Scrape) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
+		var rules []string
 		for _, r := range w.owner.rulebook.Load().rules {
-			if r.Record == nil {
-				continue
+			if r.Record != nil {
+				rules = append(rules, r.Name)
 			}
+		}
+		for c := range w.counts {
+			if c.reason == lostCrash { // the previous process may have had other rules
+				rules = append(rules, c.rule)
+			}
+		}
+		slices.Sort(rules)
+		for _, rule := range slices.Compact(rules) {
 			for _, f := range []*metric.Family{clipsWritten, clipsIncomplete} {
-				to.Give(f, float64(w.counts[clipCount{family: f, rule: r.Name}]), r.Name)
+				to.Give(f, float64(w.counts[clipCount{family: f, rule: rule}]), rule)
 			}
-			for _, reason := range []string{lostError, lostKeep, lostSlow} {
-				to.Give(clipsLost, float64(w.counts[clipCount{clipsLost, r.Name, reason}]), r.Name, reason)
+			for _, reason := range []string{lostCrash, lostError, lostKeep, lostSlow} {
+				to.Give(clipsLost, float64(w.counts[clipCount{clipsLost, rule, reason}]), rule, reason)
 			}
 		}
 	}, clipsWritten, clipsIncomplete, clipsLost)

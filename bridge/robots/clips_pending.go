@@ -1,0 +1,88 @@
+package robots
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"callboard/bridge/clip"
+	"callboard/bridge/clip/folder"
+)
+
+const (
+	pendingClipsFile = "pending-clips.json"
+	pendingSavePause = 50 * time.Millisecond // between two writes of that file
+)
+
+// ListPendingClipsIn makes Run list the unwritten clips in a directory, and report those that
+// an earlier process left there. Only one process may use the directory. Call it before Run.
+func (r *Robots) ListPendingClipsIn(dir string) {
+	r.clips.pendingPath = filepath.Join(dir, pendingClipsFile)
+}
+
+// addPending notes a clip that has just been opened.
+func (w *clipWriter) addPending(c *clip.Clip) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.pending[c] = folder.Pending{Rule: c.Rule, Robot: c.Robot, Happened: c.Happened, Dir: c.Record().Dir}
+	w.signalPending()
+}
+
+// removePending notes that a clip was written, or reported as lost.
+func (w *clipWriter) removePending(c *clip.Clip) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.pending, c)
+	w.signalPending()
+}
+
+func (w *clipWriter) signalPending() {
+	select {
+	case w.pendingChanged <- struct{}{}:
+	default:
+	}
+}
+
+// trackPending keeps the list on disk up to date until ctx ends. It has its own goroutine,
+// because the list matters most when the writing of clips has stalled.
+func (w *clipWriter) trackPending(ctx context.Context) {
+	if w.pendingPath == "" {
+		return
+	}
+	w.reportEarlierLosses()
+	defer w.savePending()
+	for ctx.Err() == nil {
+		w.savePending()
+		select {
+		case <-time.After(pendingSavePause):
+		case <-ctx.Done():
+		}
+		select {
+		case <-w.pendingChanged:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (w *clipWriter) savePending() {
+	w.mu.Lock()
+	clips := slices.Collect(maps.Values(w.pending))
+	w.mu.Unlock()
+	slices.SortFunc(clips, func(a, b folder.Pending) int { return a.Happened.Compare(b.Happened) })
+	if err := folder.SavePending(w.pendingPath, clips); err != nil {
+		w.owner.ruleLog.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
+	}
+}
+
+func (w *clipWriter) reportEarlierLosses() {
+	lost, err := w.store.Lost(w.pendingPath)
+	if err != nil {
+		w.owner.log.Warn("cannot read the list of pending clips; the previous process may have lost clips", "error", err)
+	}
+	for _, c := range lost {
+		w.count(clipCount{clipsLost, c.Rule, lostCrash})
+		w.owner.log.Warn("clip lost", "rule", c.Rule, "robot", c.Robot, "event", c.Happened.UTC(), "error", "the previous process ended before it wrote the clip")
+	}
+}
