@@ -19,6 +19,11 @@ type Annotation struct {
 	HasMount    bool
 	Mount       Pose // replaces the mount that the device reports
 
+	InvalidFree bool       // an invalid range means that nothing is in range
+	Unreported  Unreported // fields of Player's message that the source does not have
+	// Unopened names the robot's other devices that are listed but not open, such as "laser:0 ir:0".
+	Unopened string
+
 	// The remaining fields apply to position devices.
 	Base       bool       // the device is its robot's base, even if another has a lower index
 	Source     PoseSource // of Correction
@@ -30,7 +35,24 @@ type Annotation struct {
 	// A broker aligns clocks by that, whatever the speed of the replay. 0: it was not recorded.
 	Replayed bool
 	Lag      float64
+	HasTilt  bool
+	Tilt     Tilt // of a position2d whose source is three-dimensional
 }
+
+// Tilt is what a position2d lacks of a pose and velocity in space, in m, rad and s.
+type Tilt struct{ Z, Roll, Pitch, VZ, VRoll, VPitch float64 }
+
+// Unreported is a set of fields that hold a placeholder instead of a measurement.
+type Unreported uint8
+
+// The fields. Recordings store these values.
+const (
+	UnreportedStall Unreported = 1 << iota
+	UnreportedVelocity
+	UnreportedTiltRates
+	UnreportedSatellites
+	UnreportedRanges // of a sonar
+)
 
 // PoseSource names where the correction of a robot's odometry comes from. A
 // greater source takes precedence by default.

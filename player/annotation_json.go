@@ -20,12 +20,23 @@ type annotationJSON struct {
 	Correction []float64 `json:"correction,omitempty"`
 	Ordinal    uint32    `json:"ordinal,omitempty"`
 	Lag        *float64  `json:"lag,omitempty"`
+
+	InvalidFree bool       `json:"invalid_free,omitempty"`
+	Unreported  Unreported `json:"unreported,omitempty"`
+	Unopened    string     `json:"unopened,omitempty"`
+	Tilt        []float64  `json:"tilt,omitempty"`
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
 // [x, y, z, roll, pitch, yaw] and the correction [x, y, yaw], in m and rad.
 func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
+	j.InvalidFree = a.InvalidFree
+	j.Unreported = a.Unreported
+	j.Unopened = a.Unopened
+	if t := a.Tilt; a.HasTilt {
+		j.Tilt = []float64{t.Z, t.Roll, t.Pitch, t.VZ, t.VRoll, t.VPitch}
+	}
 	if a.HasMinRange {
 		j.MinRange = &a.MinRange
 	}
@@ -56,10 +67,19 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 		return fmt.Errorf("annotation: source is %q, expected one of %s", j.Source, strings.Join(sourceNames, ", "))
 	case j.Mount != nil && len(j.Mount) != 6:
 		return fmt.Errorf("annotation: mount has %d numbers, expected [x, y, z, roll, pitch, yaw]", len(j.Mount))
+	case j.Tilt != nil && len(j.Tilt) != 6:
+		return fmt.Errorf("annotation: tilt has %d numbers, expected [z, roll, pitch, vz, vroll, vpitch]", len(j.Tilt))
 	case j.Correction != nil && len(j.Correction) != 3:
 		return fmt.Errorf("annotation: correction has %d numbers, expected [x, y, yaw]", len(j.Correction))
 	}
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
+	a.InvalidFree = j.InvalidFree
+	a.Unreported = j.Unreported
+	a.Unopened = j.Unopened
+	if t := j.Tilt; t != nil {
+		a.HasTilt = true
+		a.Tilt = Tilt{t[0], t[1], t[2], t[3], t[4], t[5]}
+	}
 	if j.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *j.MinRange
 	}

@@ -1,6 +1,7 @@
 package subscribe
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -44,23 +45,17 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 		if !inputs.Has(k.Set()) || k == view.KindPose {
 			continue
 		}
-		devices := slices.DeleteFunc(slices.Clone(sight.Devices), func(d view.Source) bool { return d.Kind != k.String() })
-		if slices.ContainsFunc(devices, selected) {
-			tested, devices = true, slices.DeleteFunc(devices, func(d view.Source) bool { return !selected(d) })
+		present := false
+		for _, d := range sight.Devices {
+			if d.Kind == k.String() {
+				present = true
+				tested = tested || selected(d)
+			}
 		}
-		silent := slices.IndexFunc(devices, func(d view.Source) bool { return d.Silent })
-		stale := slices.IndexFunc(devices, func(d view.Source) bool { return d.Stale && s.NeedsDevice(sight, d) })
-		switch {
-		case len(devices) == 0:
+		if !present {
 			return condition.Lack{Cause: condition.NoDevice, Of: k.String()}
-		case later != condition.Lack{}:
-		case silent >= 0:
-			later = condition.Lack{Cause: condition.Silent, Of: devices[silent].Name}
-		case stale >= 0:
-			later = condition.Lack{Cause: condition.Stale, Of: devices[stale].Name}
-		case !slices.ContainsFunc(devices, func(d view.Source) bool { return d.Read }):
-			later = condition.Lack{Cause: condition.NoReading, Of: k.String()}
 		}
+		later = cmp.Or(later, s.deviceLack(sight, k))
 	}
 	switch {
 	case !tested && len(s.Spec.Devices) > 0:
@@ -71,20 +66,71 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 	return later
 }
 
-// NeedsDevice reports whether the condition depends on a device of a sight.
+// deviceLack returns what the condition lacks of a robot's devices of one kind.
+func (s *Subscription) deviceLack(sight view.Sight, kind view.Kind) (l condition.Lack) {
+	needs := s.program.Needs()
+	for i := range needs {
+		need := &needs[i]
+		covers := func(d view.Source) bool {
+			return d.Kind == kind.String() && d.Directions.Cover(&need.Need) && s.NeedsDevice(sight, d)
+		}
+		if need.Kind == kind && need.IsScan() && !slices.ContainsFunc(sight.Devices, covers) {
+			return need.Uncovered()
+		}
+	}
+	for _, d := range sight.Devices {
+		healthy := d.Read && !d.Silent && !d.Stale
+		switch {
+		case healthy || d.Kind != kind.String() || !s.NeedsDevice(sight, d):
+		case d.Silent:
+			return condition.Lack{Cause: condition.Silent, Of: d.Name}
+		case d.Stale:
+			return condition.Lack{Cause: condition.Stale, Of: d.Name}
+		default:
+			l = cmp.Or(l, unreadLack(sight, d))
+		}
+	}
+	return l
+}
+
+// unreadLack describes a device without a reading, by its kind if that is precise enough.
+func unreadLack(sight view.Sight, d view.Source) condition.Lack {
+	if d.Unready || slices.ContainsFunc(sight.Devices, func(other view.Source) bool { return other.Kind == d.Kind && other.Read }) {
+		return condition.Lack{Cause: condition.NoReading, Of: d.Name}
+	}
+	return condition.Lack{Cause: condition.NoReading, Of: d.Kind}
+}
+
+// NeedsDevice reports whether the condition depends on a device of a sight: it reads the
+// device's kind, selects the device or none of that kind, and looks where the device does.
 func (s *Subscription) NeedsDevice(sight view.Sight, d view.Source) bool {
 	kind, known := view.KindNamed(d.Kind)
 	switch {
-	case !known || !s.program.Inputs().Has(kind.Set()):
+	case !known || !s.program.Inputs().Has(kind.Set()) || s.looksElsewhere(kind, d.Directions):
 		return false
 	case kind == view.KindPosition && !d.Secondary && s.OnTicks():
 		return true
 	case s.wantsDevice(d.Interface, d.Name):
-		return !d.Secondary || len(s.Spec.Devices) > 0
+		return !d.Secondary || len(s.Spec.Devices) > 0 // an idle planner's position is no input
 	}
 	return !d.Secondary && !slices.ContainsFunc(sight.Devices, func(other view.Source) bool {
 		return other.Kind == d.Kind && s.wantsDevice(other.Interface, other.Name)
 	})
+}
+
+// looksElsewhere reports whether the condition reads only sectors outside a field of view.
+func (s *Subscription) looksElsewhere(kind view.Kind, directions view.Directions) (elsewhere bool) {
+	needs := s.program.Needs()
+	for i := range needs {
+		if needs[i].Kind != kind {
+			continue
+		}
+		if directions.Cover(&needs[i].Need) {
+			return false
+		}
+		elsewhere = true
+	}
+	return elsewhere
 }
 
 // Probe finds out whether a subscription's result for a reading is known. It is immutable.
@@ -99,6 +145,9 @@ func (m *Matcher) NewProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 	if err != nil {
 		return nil, &protocol.Problem{Code: err.Code, Message: err.Message}
 	}
+	if i := sub.track(sub.program.Text()); i >= 0 {
+		sub.tracks[i].terms.Store(terms)
+	}
 	return &Probe{sub, terms}, nil
 }
 
@@ -107,8 +156,9 @@ func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) b
 	return sub.program.Inputs().Has(kind.Set()) && (sub.wantsDevice(interf, name) || !s.robot.Selects(kind.Set(), sub.wantsDevice))
 }
 
-// Examine returns the input that leaves an installed subscription's result for a reading
-// unknown, or the zero Lack. It reports false if the reading does not test the subscription.
+// Examine returns the input that leaves an installed subscription's result for the robot
+// unknown after a reading or tick, or the zero Lack. The latest reading of each needed device
+// counts. It reports false if the reading does not test the subscription.
 // silent are the kinds whose readings are outdated. Call it from SessionConfig.Observe.
 func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (condition.Lack, bool) {
 	sub := p.Subscription
@@ -138,5 +188,5 @@ func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (conditi
 			s.env.History = h
 		}
 	}
-	return p.Terms.Lack(&s.machine, &s.env, sub.program.Operators(), silent), true
+	return s.examiner().lack(p, a, silent), true
 }

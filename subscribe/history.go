@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 	"unsafe"
@@ -38,6 +39,7 @@ type series struct {
 	// sampled has the times at which a past-time interval that ends before the present holds
 	// a sample. It is nil for other operators. A standby does not get it.
 	sampled *temporal.Series
+	doubt   *doubt // nil: no sample was found invalid
 }
 
 // Value implements condition.History.
@@ -48,7 +50,13 @@ func (h *history) Value(operator int, e *condition.Env) float64 {
 	if s == nil {
 		s = new(series)
 	}
-	return s.Value(&h.operators[operator].Window, h.time(devices, e))
+	w := &h.operators[operator].Window
+	t := h.time(devices, e)
+	value := s.Value(w, t)
+	if w.Function == temporal.Elapsed && math.IsNaN(value) && h.track.rule.Load() && h.startDecides(operator, s, t) {
+		return s.Span(t)
+	}
+	return value
 }
 
 // Filled implements condition.Windows.
@@ -122,6 +130,8 @@ func (h *history) add(operator int, x, y float64) {
 	ok := s != nil && s.Add(&w, t, x, y, h)
 	if w.Function = temporal.Once; !ok || s.sampled != nil && !s.sampled.Add(&w, t, 1, 0, h) {
 		h.release()
+	} else if terms := h.track.terms.Load(); terms != nil {
+		h.noteValidity(terms, operator, s, t, x)
 	}
 }
 

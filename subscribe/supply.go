@@ -19,6 +19,8 @@ type Supply struct {
 	Fields []string `json:"fields,omitzero"`
 	// Failures are the errors of the conditions that fail at present, by Subscription.Digest.
 	Failures map[uint64]string `json:"failures,omitempty"`
+	// Validity describes recent readings, by device. It is immutable. Older brokers do not send it.
+	Validity map[string]*ValiditySamples `json:"validity,omitempty"`
 }
 
 const (
@@ -31,6 +33,10 @@ const (
 type supplied struct {
 	fields  map[string]bool
 	failing map[string]*failing // by condition
+
+	validity       map[string]*ValiditySamples
+	sampledAt      float64 // s
+	sampledChanges uint64  // of the robot, at the last review
 }
 
 // failing is the latest failure of a condition.
@@ -45,6 +51,7 @@ type failing struct {
 func (s *Session) Supply() Supply {
 	out := Supply{Sight: s.Sight()}
 	s.markOutages(out.Devices)
+	out.Validity = s.supplied.validity
 	if len(s.supplied.fields) < maxSuppliedFields {
 		out.Fields = slices.Sorted(maps.Keys(s.supplied.fields))
 	}
@@ -122,7 +129,7 @@ func (s *Subscription) Shape() string {
 	if !strings.Contains(text, "robot") { // otherwise the robot's name may decide it
 		text = ""
 	}
-	return fmt.Sprintf("%d %d %t %q %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.CustomFields(), s.Spec.Robots, s.Allowed, s.Spec.Devices, text)
+	return fmt.Sprintf("%d %d %t %v %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.Needs(), s.Spec.Robots, s.Allowed, s.Spec.Devices, text)
 }
 
 // Candidates returns names among which are all robots that the subscription concerns. It
@@ -137,7 +144,7 @@ func (s *Subscription) Candidates() ([]string, bool) {
 // Excludes reports whether the robot's name alone makes the condition false.
 func (s *Subscription) Excludes(robot string) bool { return s.program.Plan(robot, true).Never }
 
-// SupplyLack is Lack with unpublished custom fields and failures.
+// SupplyLack is Lack with unpublished custom fields, invalid readings and failures.
 func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 	if l := s.Lack(robot, from.Sight); l != (condition.Lack{}) {
 		return l
@@ -147,6 +154,9 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 			return condition.Lack{Cause: condition.NoReading, Of: "custom." + name}
 		}
 	}
+	if l := s.validityLack(from); l.Cause != "" && !s.Excludes(robot) {
+		return l
+	}
 	if len(from.Failures) > 0 {
 		if message, failed := from.Failures[s.Digest()]; failed {
 			return condition.Lack{Cause: condition.Failed, Of: message}
@@ -154,6 +164,3 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 	}
 	return condition.Lack{}
 }
-
-// reviewMeaning samples the validity of the latest readings for Supply, at a time in s.
-func (s *Session) reviewMeaning(now float64) {}

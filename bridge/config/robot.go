@@ -24,6 +24,7 @@ type Robot struct {
 type Device struct {
 	MinRange *float64  `json:"min_range,omitempty"` // m; shorter ranges are invalid
 	Mount    []float64 `json:"mount,omitempty"`     // x, y, yaw or x, y, z, roll, pitch, yaw, in m and rad
+	Invalid  string    `json:"invalid,omitempty"`   // what an invalid range means: "unseen" (default) or "free"
 }
 
 // Start is what a world file says about a robot's odometry.
@@ -74,6 +75,7 @@ func (r Robot) with(over Robot) Robot {
 
 func (d Device) with(over Device) Device {
 	d.MinRange = cmp.Or(over.MinRange, d.MinRange)
+	d.Invalid = cmp.Or(over.Invalid, d.Invalid)
 	if over.Mount != nil {
 		d.Mount = over.Mount
 	}
@@ -105,6 +107,9 @@ func isPosition(i player.Interface) bool {
 func (d Device) annotate(a player.Annotation) player.Annotation {
 	if d.MinRange != nil {
 		a.HasMinRange, a.MinRange = true, *d.MinRange
+	}
+	if d.Invalid != "" {
+		a.InvalidFree = d.Invalid == "free"
 	}
 	switch m := d.Mount; len(m) {
 	case 3:

@@ -41,6 +41,7 @@ func (t *table) device() (d Device) {
 		d.MinRange = &minimum
 	}
 	t.numbers("mount", &d.Mount)
+	t.text("invalid", &d.Invalid)
 	return d
 }
 
@@ -127,6 +128,9 @@ func (k *checks) device(key, name string, d Device) {
 	}
 	if m := d.MinRange; m != nil && !(*m >= 0 && *m <= maxCoordinate) {
 		k.say(key+".min_range", fmt.Sprintf("is %v; expected a distance of 0 m or more", *m))
+	}
+	if d.Invalid != "" && d.Invalid != "free" && d.Invalid != "unseen" {
+		k.say(key+".invalid", fmt.Sprintf(`is %q; expected "free" or "unseen"`, problem.Short(d.Invalid)))
 	}
 	k.pose(key+".mount", d.Mount, "[x, y, yaw] or [x, y, z, roll, pitch, yaw]", 3, 6)
 }

@@ -112,6 +112,7 @@ func (r Robot) keys() keys {
 	for name, d := range r.Devices {
 		device := keys{}
 		put(device, "min_range", d.MinRange)
+		put(device, "invalid", d.Invalid)
 		if d.Mount != nil {
 			device["mount"] = d.Mount
 		}

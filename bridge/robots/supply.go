@@ -52,7 +52,7 @@ func ListedSupply(r Robot) blind.Robot {
 	roles.Up(devices)
 	sources := roles.Sight().Devices
 	for i := range sources {
-		sources[i].Read, sources[i].Silent = true, silent[sources[i].Name]
+		sources[i].Read, sources[i].Silent = !sources[i].Unready, silent[sources[i].Name]
 	}
 	out := blind.Robot{Name: r.Robot, World: r.World, AnyWorld: true, Away: r.State != protocol.RobotUp}
 	out.Devices = sources

@@ -62,10 +62,11 @@ type task struct {
 type setup struct {
 	tasks     []*task
 	inAir     int
-	undecided int       // devices that may be twins
-	joystick  bool      // see mayJoystickDrive
-	listed    bool      // the device list is here
-	until     time.Time // Up comes no later
+	undecided int                 // devices that may be twins
+	joystick  bool                // see mayJoystickDrive
+	listed    bool                // the device list is here
+	until     time.Time           // Up comes no later
+	unopened  map[string][]string // the names of wanted devices, by group
 }
 
 // geometryRequests are what a device of an interface is asked for when it is
@@ -360,7 +361,8 @@ func (s *session) open(d *device) {
 // changed tells the handler of a device, once the session is up.
 func (s *session) changed(d *device) {
 	if !s.upAt.IsZero() && d.state == opened && d.wanted {
-		s.cfg.Handler.Changed(d.Device)
+		s.cfg.Handler.Changed(s.described(d))
+		s.noteOpened(d)
 	}
 }
 
@@ -369,12 +371,13 @@ func (s *session) changed(d *device) {
 func (s *session) up(now time.Time) error {
 	s.upAt = now
 	s.client.setSession(nil, s)
+	s.findUnopened()
 	list := make([]Device, 0, len(s.devices))
 	for _, d := range s.devices {
 		switch {
 		case !d.wanted:
 		case d.state == opened || d.Dormant:
-			list = append(list, d.Device)
+			list = append(list, s.described(d))
 		case d.state == opening:
 			s.log.Warn("device is not open yet", "device", d.Addr.String())
 		}

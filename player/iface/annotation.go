@@ -20,18 +20,23 @@ const WantAnnotations = "callboard:annotations\x00"
 
 // The body is XDR: version, flags and source as 32-bit integers, then doubles.
 // The ordinal follows as a 32-bit integer if it is known or the reading is replayed,
-// and then the lag of a replayed reading as a double.
+// and then the lag of a replayed reading as a double. With annotationExtended, both are present,
+// and are followed by the tilt as 6 doubles, the unreported fields and the string of unopened devices.
 const (
 	annotationVersion = 1
 	annotationHead    = 3 * 4
 	annotationNumbers = 10
 	annotationSize    = annotationHead + 8*annotationNumbers
+
+	annotationExtended = 1 << 16 // among the flags
+	extensionStart     = annotationSize + 4 + 8
+	extensionSize      = 6*8 + 4 + 4 // without the bytes of the string
 )
 
 // annotationFields returns the flags, lowest bit first, and the numbers in wire order.
-func annotationFields(a *player.Annotation) ([9]*bool, [annotationNumbers]*float64) {
+func annotationFields(a *player.Annotation) ([11]*bool, [annotationNumbers]*float64) {
 	m, c := &a.Mount, &a.Correction
-	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed},
+	return [...]*bool{&a.Simulated, &a.Silent, &a.HasMinRange, &a.HasMount, &a.Base, &a.Pinned, &a.Pending, &a.Published, &a.Replayed, &a.InvalidFree, &a.HasTilt},
 		[...]*float64{&a.MinRange, &m.X, &m.Y, &m.Z, &m.Roll, &m.Pitch, &m.Yaw, &c.X, &c.Y, &c.Yaw}
 }
 
@@ -44,13 +49,17 @@ func IsAnnotation(h player.Header) bool {
 // SubtypeAnnotation with the address, time and sequence number of h.
 func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
-	if a.Replayed {
+	var bits uint32
+	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != ""
+	if extended {
+		bits = annotationExtended
+		h.Size = extensionStart + extensionSize + uint32(len(a.Unopened)+3)&^3
+	} else if a.Replayed {
 		h.Size += 4 + 8
 	} else if a.Ordinal != 0 {
 		h.Size += 4
 	}
 	flags, numbers := annotationFields(&a)
-	var bits uint32
 	for i, set := range flags {
 		if *set {
 			bits |= 1 << i
@@ -62,11 +71,14 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	for _, n := range numbers {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
 	}
-	if a.Ordinal != 0 || a.Replayed {
+	if a.Ordinal != 0 || a.Replayed || extended {
 		dst = binary.BigEndian.AppendUint32(dst, a.Ordinal)
 	}
-	if a.Replayed {
+	if a.Replayed || extended {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(a.Lag))
+	}
+	if extended {
+		dst = appendExtension(dst, &a)
 	}
 	return dst
 }
@@ -105,5 +117,47 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 			return player.Annotation{}, errors.New("annotation has a lag of NaN or infinity, expected a finite number")
 		}
 	}
+	if bits&annotationExtended != 0 {
+		if err := parseExtension(body[min(extensionStart, len(body)):], &a); err != nil {
+			return player.Annotation{}, err
+		}
+	}
 	return a, nil
+}
+
+func tiltFields(t *player.Tilt) [6]*float64 {
+	return [...]*float64{&t.Z, &t.Roll, &t.Pitch, &t.VZ, &t.VRoll, &t.VPitch}
+}
+
+func appendExtension(dst []byte, a *player.Annotation) []byte {
+	for _, n := range tiltFields(&a.Tilt) {
+		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
+	}
+	dst = binary.BigEndian.AppendUint32(dst, uint32(a.Unreported))
+	dst = binary.BigEndian.AppendUint32(dst, uint32(len(a.Unopened)))
+	dst = append(dst, a.Unopened...)
+	return append(dst, make([]byte, -len(a.Unopened)&3)...)
+}
+
+func parseExtension(body []byte, a *player.Annotation) error {
+	if len(body) < extensionSize {
+		return fmt.Errorf("annotation has an extension of %d bytes, expected at least %d", len(body), extensionSize)
+	}
+	for _, n := range tiltFields(&a.Tilt) {
+		if a.HasTilt {
+			*n = math.Float64frombits(binary.BigEndian.Uint64(body))
+		}
+		if math.IsNaN(*n) || math.IsInf(*n, 0) {
+			return errors.New("annotation has a tilt of NaN or infinity, expected finite numbers")
+		}
+		body = body[8:]
+	}
+	a.Unreported = player.Unreported(binary.BigEndian.Uint32(body))
+	length := binary.BigEndian.Uint32(body[4:])
+	names := body[8:]
+	if uint64(length) > uint64(len(names)) {
+		return fmt.Errorf("annotation has %d bytes of device names, expected %d", len(names), length)
+	}
+	a.Unopened = string(names[:length])
+	return nil
 }

@@ -73,6 +73,7 @@ func (s *carmenSource) addDevice(tag string) *player.Device {
 	d := &player.Device{Addr: player.Addr{Robot: carmenPort}, Robot: carmenRobot, Driver: "carmen", Geometry: &player.Geometry{}}
 	if tag == carmen.Odometry {
 		d.Interf, d.Geometry.Size = player.InterfacePosition2D, s.layout.Size()
+		d.Annotation.Unreported = player.UnreportedStall
 	} else {
 		at := s.layout.Mount(tag)
 		d.Interf, d.Index, d.Geometry.Pose = player.InterfaceLaser, s.lasers, player.Pose{X: at.X, Y: at.Y, Yaw: at.Yaw}
@@ -108,6 +109,12 @@ func (s *carmenSource) next() (*Record, error) {
 		moved := *d
 		moved.Annotation.Source, moved.Annotation.Correction = player.SourceLocalize, m.Correction
 		d, s.byTag[tag], known = &moved, &moved, false
+	}
+	if omitted := d.Annotation.Unreported&player.UnreportedVelocity != 0; m.Scan == nil && omitted == m.HasVelocity() {
+		d = new(*d)
+		d.Annotation.Unreported ^= player.UnreportedVelocity
+		s.byTag[tag] = d
+		known = false
 	}
 	s.out = Record{Kind: Data, Robot: carmenRobot, Device: d, Line: m.Line, Offset: m.Offset,
 		Header: player.Header{Addr: d.Addr, Type: player.Data, Subtype: subtype, Timestamp: m.Time}}

@@ -20,10 +20,10 @@ type Windows interface {
 // is NoReading; the caller knows whether the robot has such a device.
 func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
 	for i := range t.nodes {
-		if t.nodes[i].op != opTest || t.nodes[i].lack(e, operators, silent) == (Lack{}) {
+		if t.nodes[i].op != opTest || t.nodes[i].lack(m, e, operators, silent) == (Lack{}) {
 			continue
 		}
-		lacks := func(n *termNode) Lack { return n.lack(e, operators, silent) } // allocates, so it is not made sooner
+		lacks := func(n *termNode) Lack { return n.lack(m, e, operators, silent) } // allocates, so it is not made sooner
 		v, root := evaluation{Terms: t, machine: m, env: e, lacks: lacks}, len(t.nodes)-1
 		if v.value(root) != unknown {
 			break
@@ -36,7 +36,7 @@ func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds
 	return Lack{}
 }
 
-func (n *termNode) lack(e *Env, operators []Operator, silent view.Kinds) Lack {
+func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
 	p := n.program
 	first := func(k view.Kinds) string { return view.Kind(bits.TrailingZeros32(uint32(k))).String() }
 	switch missing, pose := (p.inputs() &^ e.inputs()).kinds(), view.KindPose.Set(); {
@@ -47,12 +47,8 @@ func (n *termNode) lack(e *Env, operators []Operator, silent view.Kinds) Lack {
 	case p.Inputs()&silent != 0:
 		return Lack{Silent, first(p.Inputs() & silent)}
 	}
-	if p.custom != nil && e.Custom != nil {
-		for _, name := range *p.custom {
-			if e.Custom.Field(name).Type == 0 {
-				return Lack{NoReading, "custom." + name}
-			}
-		}
+	if l := n.invalidInput(e); l.Cause != "" && !n.witnessed(m, e, operators) {
+		return l
 	}
 	if l := n.unplaced(e); l != (Lack{}) {
 		return l

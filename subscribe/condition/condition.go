@@ -93,6 +93,7 @@ type Program struct {
 	expr   *exprProgram
 
 	warnings []Warning
+	reads    []Need
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
@@ -179,6 +180,7 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if k.custom.names != nil {
 		p.custom = new(k.custom.names)
 	}
+	p.reads = k.findNeeds(tree.Node)
 	c.findPartial(k, p, tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
 	b := builder{compiler: c, types: k.types}

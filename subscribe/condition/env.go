@@ -25,6 +25,9 @@ type Env struct {
 	// History belongs to the program being evaluated, if that has temporal operators.
 	History History `expr:"-"`
 
+	// Devices lets Terms name devices and consider the robot's others. It may be nil.
+	Devices Devices `expr:"-"`
+
 	element float64 // #, in a predicate
 	failure failure // of what runs
 

@@ -11,7 +11,8 @@ import (
 // Terms is a condition as &&, || and ! over terms, each of which can be unknown. It is
 // slower than the Program, which uses it only while an input is missing.
 type Terms struct {
-	nodes []termNode // each after its operands; the last is the root
+	nodes   []termNode     // each after its operands; the last is the root
+	sampled []sampledTerms // by temporal operator
 }
 
 type termNode struct {
@@ -80,7 +81,16 @@ func (c *Compiler) compilePart(whole *checker, n node, configure func(*checker),
 }
 
 // Terms takes a condition apart. It fails only if a zone has been removed since p was compiled.
-func (c *Compiler) Terms(p *Program) (*Terms, *Error) { return c.terms(p.text, part{}) }
+func (c *Compiler) Terms(p *Program) (*Terms, *Error) {
+	t, problem := c.terms(p.text, part{})
+	if problem != nil {
+		return nil, problem
+	}
+	if t.sampled, problem = c.describeOperators(p); problem != nil {
+		return nil, problem
+	}
+	return t, nil
+}
 
 func (c *Compiler) terms(text string, of part) (*Terms, *Error) {
 	whole, root, problem := c.reparse(text, of)

@@ -20,6 +20,7 @@ func copyView(k Kind, dst, src View) View {
 		from.Intensities = append(to.Intensities[:0], from.Intensities...)
 		from.angles = append(to.angles[:0], from.angles...)
 		from.units = append(to.units[:0], from.units...)
+		from.unseen = append(to.unseen[:0], from.unseen...)
 		*to = from
 	case *Custom:
 		from := src.(*Custom)
@@ -37,6 +38,12 @@ func copyView(k Kind, dst, src View) View {
 				}
 			}
 		}
+	}
+	switch to := dst.(type) {
+	case *Sonar:
+		to.unseen = slices.Clone(to.unseen)
+	case *IR:
+		to.unseen = slices.Clone(to.unseen)
 	}
 	return dst
 }

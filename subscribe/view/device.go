@@ -47,6 +47,9 @@ type device struct {
 	axes     axes
 	plane    scanPlane
 	elements []player.Pose // of a ring; each yaw is a bearing in the robot's axes
+	bearings []float64     // rad, the yaws of elements
+
+	aperture aperture // of its scans
 
 	localizer player.Localizer // of a position device
 
@@ -80,15 +83,18 @@ func (v *device) resolve(robot []*player.Device) {
 	}
 	v.axes.yaw, v.axes.upsideDown = d.Mount().Heading()
 	v.plane = newScanPlane(d.Mount())
+	v.bearings = make([]float64, len(v.elements))
 	for i, e := range v.elements {
 		v.elements[i].Yaw, _ = e.Heading()
+		v.bearings[i] = v.elements[i].Yaw
 	}
 }
 
-// corrects reports whether d differs from what is known by its correction at most.
+// corrects reports whether d differs from what is known by its correction and tilt at most.
 func (v *device) corrects(d *player.Device) bool {
 	known := *v.dev
 	known.Annotation.Correction = d.Annotation.Correction
+	known.Annotation.Tilt = d.Annotation.Tilt
 	return known == *d
 }
 
@@ -152,7 +158,7 @@ func (v *device) keep(m player.Reading, first bool) {
 		for _, a := range iface.Answers(v.dev.Interf, geometry, v.config) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
-		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending) || v.dev.Annotation.Published {
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published {
 			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
 		}
 	}
@@ -191,6 +197,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	switch view := v.spare.(type) {
 	case *Laser:
 		view.minRange, view.axes, view.plane = v.minRange, v.axes, v.plane
+		view.free = v.dev.Annotation.InvalidFree
 		switch p := m.Payload.(type) {
 		case *iface.LaserData:
 			view.readLaser(p)
@@ -207,6 +214,10 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 		}
 	case *Sonar:
 		view.minRange = v.minRange
+		view.bearings = v.bearings
+		view.unseen = view.unseen[:0]
+		view.free = v.dev.Annotation.InvalidFree
+		view.unreported = v.dev.Annotation.Unreported&player.UnreportedRanges != 0
 		switch p := m.Payload.(type) {
 		case *iface.SonarData:
 			view.readSonar(p.Ranges, v.elements)

@@ -16,6 +16,8 @@ type IR struct {
 	Max      float64   `expr:"max" unit:"m" doc:"the farthest range"`
 	Nearest  int       `expr:"nearest" doc:"the index of the nearest sensor, from 0; -1 if there is none"`
 	Stamp
+
+	unseen beamSet // the invalid ranges, unless those are free
 }
 
 func (v *IR) read(m player.Reading, _ View) bool {
@@ -25,8 +27,12 @@ func (v *IR) read(m player.Reading, _ View) bool {
 	}
 	v.Ranges, v.Voltages = v.Ranges[:0], v.Voltages[:0]
 	limits := m.Device.RingLimits()
-	for _, r := range d.Ranges {
-		distance, _ := limits.Clean(float64(r))
+	v.unseen = v.unseen[:0]
+	for i, r := range d.Ranges {
+		distance, valid := limits.Clean(float64(r))
+		if !valid && !m.Device.Annotation.InvalidFree {
+			v.unseen.add(i)
+		}
 		v.Ranges = append(v.Ranges, distance)
 	}
 	for _, u := range d.Voltages {

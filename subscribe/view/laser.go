@@ -33,6 +33,8 @@ type Laser struct {
 	minRange float64   // m
 	axes     axes
 	plane    scanPlane
+	unseen   beamSet // the invalid ranges, unless those are free
+	free     bool    // see player.Annotation.InvalidFree
 }
 
 // limits returns the limits that the scan's ranges were cleaned with.
@@ -51,6 +53,15 @@ func takeRanges[T float32 | float64](l *Laser, measured []T) {
 		}
 	}
 	l.Ranges, l.Invalid = ranges, invalid
+	l.unseen = l.unseen[:0]
+	if invalid == 0 || l.free {
+		return
+	}
+	for i, r := range measured {
+		if _, valid := limits.Clean(float64(r)); !valid {
+			l.unseen.add(i)
+		}
+	}
 }
 
 // bearing returns the bearing of range i in rad.

@@ -27,7 +27,9 @@ type Position struct {
 	VPitch float64 `expr:"vpitch" unit:"rad/s" doc:"pitch rate" when:"spatial"`
 	Stamp
 
-	spatial bool // of a position3d
+	spatial    bool // of a position3d, or tilted
+	planar     bool // the source has no third dimension
+	unreported player.Unreported
 
 	pose      Pose
 	corrected bool // pose differs from X, Y and Yaw
@@ -42,6 +44,9 @@ func (p *Position) read(m player.Reading, _ View) bool {
 			X: d.Pos.Px, Y: d.Pos.Py, Yaw: d.Pos.Pa, VX: d.Vel.Px, VY: d.Vel.Py, VYaw: d.Vel.Pa,
 			Speed: math.Hypot(d.Vel.Px, d.Vel.Py), Stall: d.Stall != 0,
 		}
+		if m.Device != nil {
+			p.takeAnnotation(&m.Device.Annotation)
+		}
 	case *iface.Position3DData:
 		*p = Position{
 			X: d.Pos.Px, Y: d.Pos.Py, Z: d.Pos.Pz, Roll: d.Pos.Proll, Pitch: d.Pos.Ppitch, Yaw: d.Pos.Pyaw,
@@ -52,6 +57,22 @@ func (p *Position) read(m player.Reading, _ View) bool {
 		return false
 	}
 	return true
+}
+
+// takeAnnotation adds what the message of a position2d cannot hold.
+func (p *Position) takeAnnotation(a *player.Annotation) {
+	p.unreported = a.Unreported
+	p.planar = !a.HasTilt
+	if p.planar || a.Tilt == (player.Tilt{}) {
+		return
+	}
+	p.spatial = true
+	p.Z = a.Tilt.Z
+	p.Roll = a.Tilt.Roll
+	p.Pitch = a.Tilt.Pitch
+	p.VZ = a.Tilt.VZ
+	p.VRoll = a.Tilt.VRoll
+	p.VPitch = a.Tilt.VPitch
 }
 
 // length is that of a vector.

@@ -53,6 +53,8 @@ type Robot struct {
 	have    Kinds               // kinds that have given a reading
 	skipped [NumReasons]uint64  // messages that gave no reading
 	base    int                 // in byKind[KindPosition]
+	unready []Source            // see findUnready
+	several Kinds
 	arrival Arrival
 	rebased Arrival
 	keeps   bool // the messages that readings came of
@@ -213,6 +215,7 @@ func (r *Robot) assign() {
 			}
 		}
 	}
+	r.findUnready(hasLaser, hasSonar)
 	base := player.Base(all)
 	r.base = slices.IndexFunc(r.byKind[KindPosition], func(v *device) bool { return v.dev == base })
 }

@@ -36,7 +36,10 @@ func newSector(from, to float64) (sector, bool) {
 
 // has reports whether a bearing in rad is in the sector.
 func (s sector) has(bearing float64) bool {
-	d := math.Mod(bearing-s.from, turn)
+	d := bearing - s.from
+	if math.Abs(d) >= turn {
+		d = math.Mod(d, turn)
+	}
 	if d < 0 {
 		d += turn
 	}

@@ -2,7 +2,7 @@ package view
 
 // Sight is what a robot supplies to conditions at present.
 type Sight struct {
-	Devices  []Source `json:"devices,omitempty"`  // those that can give readings
+	Devices  []Source `json:"devices,omitempty"`  // those that give readings, or should
 	Unplaced bool     `json:"unplaced,omitempty"` // its base reports, but its pose is not known yet
 }
 
@@ -15,6 +15,10 @@ type Source struct {
 	Silent    bool   `json:"silent,omitempty"`    // it has stopped sending
 	Stale     bool   `json:"stale,omitempty"`     // its stamp does not advance, or its delay has grown
 	Secondary bool   `json:"secondary,omitempty"` // a position device that is not the base
+	// Unready is set if it is not open, or its geometry or configuration is missing. Such a ranger
+	// may be listed twice: as a laser and as a sonar.
+	Unready    bool       `json:"unready,omitempty"`
+	Directions Directions `json:"directions,omitzero"` // of a laser or sonar
 }
 
 // Sight returns what the robot supplies.
@@ -22,9 +26,10 @@ func (r *Robot) Sight() (s Sight) {
 	for _, v := range r.sorted {
 		if v.usable {
 			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent,
-				Secondary: v.kind == KindPosition && v != r.byKind[KindPosition][r.base]})
+				Secondary: v.kind == KindPosition && v != r.byKind[KindPosition][r.base], Directions: v.directions()})
 		}
 	}
+	s.Devices = append(s.Devices, r.unready...)
 	if r.Positions() > 0 {
 		p, _ := r.byKind[KindPosition][r.base].latest.(*Position)
 		s.Unplaced = p != nil && p.pending
@@ -35,8 +40,11 @@ func (r *Robot) Sight() (s Sight) {
 // Changes counts the events that may have changed Sight.
 func (r *Robot) Changes() uint64 { return r.changes }
 
-// noteSight counts a device's first reading, and one that finds or loses the pose.
+// noteSight counts a device's first reading, a new field of view, and a reading that finds or loses the pose.
 func (r *Robot) noteSight(v *device) {
+	if l, ok := v.latest.(*Laser); ok && v.noteAperture(l) {
+		r.changes++
+	}
 	if v.previous == nil || v.kind == KindPosition && v.latest.(*Position).pending != v.previous.(*Position).pending {
 		r.changes++
 	}

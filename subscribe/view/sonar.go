@@ -18,9 +18,13 @@ type Sonar struct {
 	Bearing float64   `expr:"bearing" unit:"rad" doc:"the bearing of the nearest element"`
 	Stamp
 
-	minRange float64       // m; see player.Device.RingLimits
-	maxRange float64       // m; +Inf if there is none
-	elements []player.Pose // shared, of the device's geometry
+	minRange   float64       // m; see player.Device.RingLimits
+	maxRange   float64       // m; +Inf if there is none
+	elements   []player.Pose // shared, of the device's geometry
+	bearings   []float64     // rad, of elements; shared
+	unseen     beamSet       // the invalid ranges, unless those are free
+	free       bool          // see player.Annotation.InvalidFree
+	unreported bool          // the ranges are placeholders
 }
 
 // readSonar takes a sonar's ranges.
@@ -41,9 +45,12 @@ func (s *Sonar) readRanger(ranges []float64, elements []player.Pose, c *player.R
 	s.derive()
 }
 
-// clean returns the distance that a measured range stands for.
+// clean returns the distance that the next measured range stands for, and notes if it is invalid.
 func (s *Sonar) clean(r float64) float64 {
-	distance, _ := player.RangeLimits{Min: s.minRange, Max: s.maxRange}.Clean(r)
+	distance, valid := player.RangeLimits{Min: s.minRange, Max: s.maxRange}.Clean(r)
+	if (!valid || s.unreported) && !s.free {
+		s.unseen.add(len(s.Ranges))
+	}
 	return distance
 }
 

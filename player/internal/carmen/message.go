@@ -206,3 +206,6 @@ func (f *fields) laser(m *Message) {
 		f.take("timestamp")
 	}
 }
+
+// HasVelocity reports whether the line of a position states Speed and Turn.
+func (m *Message) HasVelocity() bool { return !legacy(m.Tag) }

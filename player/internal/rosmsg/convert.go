@@ -45,8 +45,9 @@ type device struct {
 	placement *placement       // of a position
 	clock     topicClock
 	// The latest reading of a position that comes from tf, and its time in s.
-	previous *iface.Position2DData
-	time     float64
+	previous    *iface.Position2DData
+	time        float64
+	hasVelocity bool
 }
 
 // NewConverter starts a pass. Readings that want refuses have no payload.
@@ -164,7 +165,7 @@ func (c *Converter) transforms(t *Topic, received int64, w *wire) {
 			h.add(s, horizon)
 		}
 		if position := c.layout.derived[child]; position != nil {
-			m := message{stamp: s.stamp, subtype: iface.DataPosition2DState, payload: &iface.Position2DData{Pos: pose2D(s.pose.planar())}}
+			m := message{stamp: s.stamp, tilt: tiltOf(s.pose), subtype: iface.DataPosition2DState, payload: &iface.Position2DData{Pos: pose2D(s.pose.planar())}}
 			c.queue = append(c.queue, waiting{topic: position, message: m, received: received, read: c.read})
 		}
 	})
@@ -190,6 +191,7 @@ func (c *Converter) release() Reading {
 // differentiate sets the velocity of a position that comes from tf.
 func (d *device) differentiate(p *iface.Position2DData, time float64) {
 	if dt := time - d.time; d.previous != nil && dt > 0 {
+		d.hasVelocity = true
 		step := planar(d.previous.Pos).Inverse().Apply(planar(p.Pos))
 		p.Vel = iface.Pose2D{Px: step.X / dt, Py: step.Y / dt, Pa: step.Yaw / dt}
 	} else if d.previous != nil {
@@ -206,6 +208,7 @@ func (d *device) describe(m *waiting, at moment) {
 	a := &next.Annotation
 	switch m.topic.interf {
 	case player.InterfacePosition2D:
+		d.describeMotion(a, m)
 		if p, ok := m.payload.(*iface.Position2DData); ok {
 			d.placement.annotate(a, planar(p.Pos), at)
 		}
@@ -218,13 +221,36 @@ func (d *device) describe(m *waiting, at moment) {
 			a.HasMount, a.Mount = true, d.mount.pose()
 			next.Geometry = &player.Geometry{Pose: a.Mount}
 		}
+	case player.InterfaceGPS:
+		a.Unreported = player.UnreportedSatellites
 	case player.InterfaceSonar:
+		a.Unreported = 0
+		if m.invalid {
+			a.Unreported = player.UnreportedRanges
+		}
 		if d.remount(m.mount, at) {
 			next.Geometry = &player.Geometry{Elements: []player.Pose{d.mount.pose()}}
 		}
 	}
 	if next != *d.current {
 		d.current = new(next)
+	}
+}
+
+// describeMotion notes how a position's message differs from Player's position2d.
+func (d *device) describeMotion(a *player.Annotation, m *waiting) {
+	a.Unreported = player.UnreportedStall
+	if m.topic.Use != Readings { // it comes from tf
+		a.Unreported |= player.UnreportedTiltRates
+		if !d.hasVelocity {
+			a.Unreported |= player.UnreportedVelocity
+		}
+	}
+	t := m.tilt
+	a.HasTilt = finite(t.Z + t.Roll + t.Pitch + t.VZ + t.VRoll + t.VPitch)
+	a.Tilt = player.Tilt{}
+	if a.HasTilt && t != a.Tilt { // which leaves out negative zeros
+		a.Tilt = t
 	}
 }
 

@@ -13,7 +13,9 @@ const maxBeams = 1 << 20
 type message struct {
 	stamp        int64 // ns
 	frame, child []byte
-	minRange     float32 // m, of a scan
+	minRange     float32     // m, of a scan
+	tilt         player.Tilt // of a position
+	invalid      bool        // the range of a sonar
 	subtype      uint8
 	payload      any
 }
@@ -85,15 +87,24 @@ func (w *wire) scan(m *message, multiEcho, whole bool) {
 
 func pose2D(t player.Transform) iface.Pose2D { return iface.Pose2D{Px: t.X, Py: t.Y, Pa: t.Yaw} }
 
+func tiltOf(t transform) player.Tilt {
+	p := t.pose()
+	return player.Tilt{Z: p.Z, Roll: p.Roll, Pitch: p.Pitch}
+}
+
 func (w *wire) odometry(m *message) {
 	const covariance = 36 * 8
 	m.child = w.frame()
-	at := w.transform().planar()
+	at := w.transform()
 	w.take(covariance)
 	linear, angular := w.vector(), w.vector()
 	w.take(covariance)
 	m.subtype = iface.DataPosition2DState
-	m.payload = &iface.Position2DData{Pos: pose2D(at), Vel: iface.Pose2D{Px: linear.x, Py: linear.y, Pa: angular.z}}
+	m.tilt = tiltOf(at)
+	m.tilt.VZ = linear.z
+	m.tilt.VRoll = angular.x
+	m.tilt.VPitch = angular.y
+	m.payload = &iface.Position2DData{Pos: pose2D(at.planar()), Vel: iface.Pose2D{Px: linear.x, Py: linear.y, Pa: angular.z}}
 }
 
 // distance reads a Range. It applies the limits, which a Player sonar lacks.
@@ -105,7 +116,8 @@ func (w *wire) distance(m *message) {
 	if d.Config.MinRange == limits.Max { // a binary sensor: -Inf is a detection, +Inf is none
 		limits = player.RangeLimits{Min: limits.Max, Max: math.Inf(1)}
 	}
-	r, _ := limits.Clean(float64(w.float32()))
+	r, valid := limits.Clean(float64(w.float32()))
+	m.invalid = !valid
 	m.subtype, m.payload = iface.DataSonarRanges, &iface.SonarData{Ranges: []float32{float32(r)}}
 }
 

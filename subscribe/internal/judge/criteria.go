@@ -96,6 +96,7 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 		if problem != nil {
 			return nil, &Problem{cmp.Or(string(rule.Expect), "rule"), rule.Name, rule.When, problem}
 		}
+		probe.MarkRule()
 		next.index[rule.Name], next.subs, next.probes = i, append(next.subs, probe.Subscription), append(next.probes, probe)
 	}
 	return next, nil

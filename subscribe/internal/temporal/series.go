@@ -230,3 +230,23 @@ func (s *Series) Filled(w *Window, t float64) bool {
 	}
 	return s.started && s.first <= max(t, s.last)-w.Near && s.last >= t-w.Far
 }
+
+// Span returns the seconds from the first sample to time t, or NaN if there is none.
+func (s *Series) Span(t float64) float64 {
+	if !s.started {
+		return math.NaN()
+	}
+	return (max(t, s.last) - s.first) / 1e6
+}
+
+// Neutral returns the value that the function has while no sample contributes to it. It is NaN
+// if some of the samples give no bound on the value of all.
+func (w *Window) Neutral() float64 {
+	switch w.Function {
+	case Min, Max, Count, Once:
+		return w.identity()
+	case Historically:
+		return 1
+	}
+	return math.NaN()
+}

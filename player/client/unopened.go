@@ -1,0 +1,48 @@
+package client
+
+import (
+	"slices"
+	"strings"
+)
+
+// findUnopened notes the wanted devices that are not open when the session comes up.
+func (s *session) findUnopened() {
+	if !s.cfg.Annotations {
+		return
+	}
+	s.setup.unopened = map[string][]string{}
+	for _, d := range s.devices {
+		if d.wanted && !d.Dormant && d.state != opened {
+			s.setup.unopened[d.group] = append(s.setup.unopened[d.group], d.Addr.String())
+		}
+	}
+}
+
+// noteOpened removes a device from the unopened ones, and reports the others of its group again.
+func (s *session) noteOpened(d *device) {
+	names := s.setup.unopened[d.group]
+	if len(names) == 0 {
+		return
+	}
+	i := slices.Index(names, d.Addr.String())
+	if i < 0 {
+		return
+	}
+	s.setup.unopened[d.group] = slices.Delete(names, i, i+1)
+	for _, other := range s.devices {
+		if other != d && other.group == d.group {
+			s.changed(other)
+		}
+	}
+}
+
+// described returns a device as the handler sees it.
+func (s *session) described(d *device) Device {
+	out := d.Device
+	for _, name := range s.setup.unopened[d.group] {
+		if name != d.Addr.String() {
+			out.Annotation.Unopened = strings.TrimSpace(out.Annotation.Unopened + " " + name)
+		}
+	}
+	return out
+}

@@ -1,0 +1,164 @@
+package condition
+
+import (
+	"math"
+	"slices"
+
+	"callboard/player/iface"
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// Need is a field or sector that an expression reads.
+type Need struct {
+	view.Need
+	prev    bool // of the previous reading
+	sampled bool // by a temporal function
+}
+
+// Needs returns the fields and sectors that the expression reads. Callers must not change them.
+func (p *Program) Needs() []Need { return p.reads }
+
+// Unmet returns the lack of a device whose reading is invalid for the need.
+func (n *Need) Unmet(device string) Lack {
+	if n.IsScan() {
+		return Lack{Unseen, device}
+	}
+	return Lack{NoValue, n.Kind.String() + "." + n.Field}
+}
+
+// Uncovered returns the lack of a robot none of whose devices covers the need.
+func (n *Need) Uncovered() Lack {
+	if n.IsScan() {
+		return Lack{Unseen, n.Kind.String()}
+	}
+	return Lack{NoReading, "custom." + n.Field}
+}
+
+// findNeeds returns the needs of a tree that is checked, but not resolved yet.
+func (c *checker) findNeeds(root node) (all []Need) {
+	sampled := map[node]bool{}
+	anyType := map[node]bool{} // custom fields that are compared with each other
+	nanTest := map[node]bool{} // the operands of x != x
+	c.visitTerm(root, func(n node) {
+		switch n := n.(type) {
+		case *ast.CallNode:
+			if callAt(c.calls, n.Callee.Location().From) >= 0 {
+				c.visitTerm(n, func(inner node) { sampled[inner] = true })
+			}
+		case *ast.BinaryNode:
+			_, isField := n.Right.(*ast.MemberNode)
+			if !isField || flipped[n.Operator] == "" {
+				return
+			}
+			for _, operand := range []node{n.Left, n.Right} {
+				anyType[operand] = c.custom.nodes[n.Left] != "" && c.custom.nodes[n.Right] != ""
+				nanTest[operand] = c.custom.nodes[operand] == "" && n.Left.String() == n.Right.String()
+			}
+		}
+	})
+	c.visitTerm(root, func(n node) {
+		needs, prev := c.needsOf(n, anyType[n])
+		for _, one := range needs {
+			need := Need{one, prev, sampled[n]}
+			if !slices.Contains(all, need) && (!nanTest[n] || one.IsScan()) {
+				all = append(all, need)
+			}
+		}
+	})
+	return all
+}
+
+// needsOf returns what one node reads, and whether that is of the previous reading.
+func (c *checker) needsOf(n node, anyType bool) (needs []view.Need, prev bool) {
+	switch n := n.(type) {
+	case *ast.MemberNode:
+		owner := c.types[n.Node]
+		name, named := n.Property.(*ast.StringNode)
+		switch {
+		case !named || owner.base != baseView || owner.kind == view.KindPose || owner.kind == view.KindNearest:
+		case anyType:
+			return []view.Need{view.CustomNeed(name.Value, 0)}, owner.prev
+		case c.custom.nodes[n] != "":
+			return []view.Need{view.CustomNeed(name.Value, customTypes[c.types[n]])}, owner.prev
+		case owner.kind != view.KindCustom:
+			return fieldNeeds(owner.kind, name.Value), owner.prev
+		}
+	case *ast.CallNode:
+		switch n.Callee.String() {
+		case "distance":
+			return fieldNeeds(view.KindPosition, "x", "y"), false
+		case "corridor":
+			return fieldNeeds(view.KindLaser, "front"), c.types[n.Arguments[0]].prev
+		case "sector":
+			scan := c.types[n.Arguments[0]]
+			return []view.Need{view.SectorNeed(scan.kind, c.constantOrNaN(n.Arguments[1]), c.constantOrNaN(n.Arguments[2]))}, scan.prev
+		}
+	}
+	return nil, false
+}
+
+var customTypes = map[Type]uint8{Float: iface.CustomNumber, Bool: iface.CustomBool, String: iface.CustomText}
+
+func fieldNeeds(k view.Kind, names ...string) (needs []view.Need) {
+	for _, name := range names {
+		if need, ok := view.FieldNeed(k, name); ok {
+			needs = append(needs, need)
+		}
+	}
+	return needs
+}
+
+func (c *checker) constantOrNaN(n node) float64 {
+	known := map[node]float64{}
+	if value, ok := c.constantValue(n, known); ok {
+		return value
+	}
+	return math.NaN()
+}
+
+// Devices describes the robot whose readings an Env has.
+type Devices interface {
+	// NameOf returns the name of the device whose reading of a kind the Env has.
+	NameOf(k view.Kind) string
+	// Covers reports whether another device answers for a need that the Env's does not cover.
+	Covers(n *Need) bool
+}
+
+// stateOf returns the readings that a need refers to.
+func (e *Env) stateOf(n *Need) *view.State {
+	if n.prev {
+		return &e.Prev
+	}
+	return &e.State
+}
+
+// lackOf returns what the readings lack to meet a need. Those of temporal functions are checked
+// when they are sampled, except for the presence of a custom field.
+func (e *Env) lackOf(n *Need) Lack {
+	if n.sampled && n.Kind != view.KindCustom {
+		return Lack{}
+	}
+	switch finding := n.Check(e.stateOf(n)); {
+	case finding == view.Valid, finding == view.Invalid && n.sampled:
+		return Lack{}
+	case finding == view.Invalid && e.Devices == nil:
+		return n.Unmet(n.Kind.String())
+	case finding == view.Invalid:
+		return n.Unmet(e.Devices.NameOf(n.Kind))
+	case e.Devices != nil && e.Devices.Covers(n):
+		return Lack{}
+	}
+	return n.Uncovered()
+}
+
+// unmetNeed returns the lack of the first need that the readings do not meet.
+func (p *Program) unmetNeed(e *Env) Lack {
+	for i := range p.reads {
+		if l := e.lackOf(&p.reads[i]); l.Cause != "" {
+			return l
+		}
+	}
+	return Lack{}
+}

@@ -1,0 +1,92 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/temporal"
+)
+
+// doubt records the invalid samples of a series.
+type doubt struct {
+	lack        condition.Lack // of the latest invalid sample
+	current     bool           // no valid sample has followed it
+	until       float64        // µs at which it leaves a bounded window
+	misledUntil float64        // µs up to which an invalid sample may have changed the value
+}
+
+// noteValidity examines the sample x that an operator has just taken.
+func (h *history) noteValidity(terms *condition.Terms, operator int, s *series, t, x float64) {
+	session := h.session
+	session.examiner().begin(h.entry.sub)
+	l := terms.SampleLack(&session.machine, &session.env, h.operators, operator)
+	w := &h.operators[operator].Window
+	decidedByOne := w.Function == temporal.Once || w.Function == temporal.Historically
+	if l.Cause == "" {
+		if s.doubt == nil {
+			return
+		}
+		s.doubt.current = false
+		if decidedByOne && x != w.Neutral() {
+			s.doubt.misledUntil = min(s.doubt.misledUntil, t+w.Near-1)
+		}
+		return
+	}
+	if s.doubt == nil {
+		s.doubt = &doubt{misledUntil: math.Inf(-1)}
+	}
+	s.doubt.lack = l
+	s.doubt.current = true
+	s.doubt.until = t
+	if !math.IsInf(w.Far, 1) {
+		s.doubt.until += w.Far
+	}
+	switch {
+	case decidedByOne || w.Function == temporal.Count:
+		if x != w.Neutral() {
+			s.doubt.misledUntil = t + w.Far
+		}
+	case w.Function == temporal.Min && l.Cause == condition.Unseen: // invalid beams count as max_range
+	case w.Function <= temporal.Max && math.IsNaN(x): // it is skipped
+	default:
+		s.doubt.misledUntil = s.doubt.until
+	}
+}
+
+// Doubt implements condition.Doubts.
+func (h *history) Doubt(operator int, e *condition.Env) (l condition.Lack, misled bool) {
+	var room [4]deviceID
+	devices := h.devices(room[:0], operator, e)
+	s := h.find(operator, devices)
+	if s == nil {
+		return l, false
+	}
+	w := &h.operators[operator].Window
+	t := h.time(devices, e)
+	if d := s.doubt; d != nil && (d.current || t <= max(d.until, d.misledUntil)) {
+		return d.lack, t <= d.misledUntil || math.IsNaN(w.Neutral())
+	}
+	if w.Function == temporal.Elapsed && math.IsNaN(s.Value(w, t)) && !h.startDecides(operator, s, t) {
+		return condition.Lack{Cause: condition.NoValue, Of: "elapsed"}, true
+	}
+	return l, false
+}
+
+// startDecides reports whether the time since the first sample decides the comparisons of a
+// call of elapsed whose argument has never held. Only a rule can become true by that.
+func (h *history) startDecides(operator int, s *series, t float64) bool {
+	terms := h.track.terms.Load()
+	if terms == nil {
+		return false
+	}
+	c := terms.Comparison(operator)
+	return s.Span(t) > c.Bound && (!c.HoldsBeyond || h.track.rule.Load())
+}
+
+// MarkRule marks the probe's subscription as a rule: `elapsed(p) > 30` then becomes true 30 s after
+// the start if p has never held. Call it before the subscription is installed.
+func (p *Probe) MarkRule() {
+	if i := p.track(p.program.Text()); i >= 0 {
+		p.tracks[i].rule.Store(true)
+	}
+}

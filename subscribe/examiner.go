@@ -1,0 +1,133 @@
+package subscribe
+
+import (
+	"cmp"
+	"math/bits"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/view"
+)
+
+// examiner finds what a condition lacks on all the devices of a session's robot.
+type examiner struct {
+	session *Session
+	sub     *Subscription
+	sight   view.Sight // of the current robot, also during a tick
+	changes uint64     // of the robot when sight was taken
+	proving bool       // only a device's own evidence counts
+
+	combination view.Arrival // with one needed device of each kind
+	other       view.Arrival // for Covers
+}
+
+func (s *Session) examiner() *examiner {
+	if s.env.Devices == nil {
+		s.env.Devices = &examiner{session: s}
+	}
+	return s.env.Devices.(*examiner)
+}
+
+// begin starts work on a subscription. It returns the kinds of its inputs for which one reading
+// does not describe the robot.
+func (x *examiner) begin(sub *Subscription) view.Kinds {
+	robot := cmp.Or(x.session.ahead, x.session.robot)
+	x.sub = sub
+	x.proving = false
+	if x.changes != robot.Changes() {
+		x.changes = robot.Changes()
+		x.sight = robot.Sight()
+	}
+	several := robot.Several() & sub.program.Inputs()
+	if several != 0 && (sub.program.UsesBase() || sub.OnTicks()) {
+		several &^= view.KindPosition.Set() // the arrival has the base
+	}
+	return several
+}
+
+// NameOf implements condition.Devices.
+func (x *examiner) NameOf(k view.Kind) string { return x.session.robot.NameOf(&x.session.env.State, k) }
+
+// Covers implements condition.Devices.
+func (x *examiner) Covers(n *condition.Need) bool {
+	if x.proving {
+		return false
+	}
+	for _, d := range x.sight.Devices {
+		if d.Kind != n.Kind.String() || !d.Directions.Cover(&n.Need) || !x.sub.NeedsDevice(x.sight, d) {
+			continue
+		}
+		x.session.robot.Substitute(&x.other, n.Kind, d.Name)
+		if !x.other.Have.Has(n.Kind.Set()) || n.Check(&x.other.Now) != view.Elsewhere {
+			return true
+		}
+	}
+	return false
+}
+
+// lack returns the first lack on any needed device, unless another proves the condition true.
+// The session's Env must have the arrival.
+func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l condition.Lack) {
+	s := x.session
+	operators := p.program.Operators()
+	several := x.begin(p.Subscription)
+	if several == 0 {
+		return p.Terms.Lack(&s.machine, &s.env, operators, silent)
+	}
+	x.combination = *a
+	x.anyCombination(several, nil, func(unread *view.Source) bool {
+		l = p.Terms.Lack(&s.machine, &s.env, operators, silent)
+		if unread != nil && l == (condition.Lack{Cause: condition.NoReading, Of: unread.Kind}) {
+			l = unreadLack(x.sight, *unread)
+		}
+		return l.Cause != ""
+	})
+	s.env.Take(a)
+	if l.Cause == "" {
+		return l
+	}
+	defer s.env.Take(a)
+	x.proving = true
+	proves := func(*view.Source) bool { return p.Terms.Proves(&s.machine, &s.env, operators, silent) }
+	if proves(nil) || s.mayHold(p.Subscription) && x.anyCombination(several, nil, proves) {
+		return condition.Lack{}
+	}
+	return l
+}
+
+// anyCombination gives the Env each combination of needed devices of some kinds, until test
+// reports true. test gets a device of the combination that has no reading, or nil.
+func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test func(unread *view.Source) bool) bool {
+	if kinds == 0 {
+		x.session.env.Take(&x.combination)
+		return test(unread)
+	}
+	kind := view.Kind(bits.TrailingZeros32(uint32(kinds)))
+	kinds &^= kind.Set()
+	needed := false
+	for i := range x.sight.Devices {
+		d := &x.sight.Devices[i]
+		if d.Kind != kind.String() || !x.sub.NeedsDevice(x.sight, *d) {
+			continue
+		}
+		needed = true
+		x.session.robot.Substitute(&x.combination, kind, d.Name)
+		if d.Read || unread != nil {
+			d = unread
+		}
+		if x.anyCombination(kinds, d, test) {
+			return true
+		}
+	}
+	return !needed && x.anyCombination(kinds, unread, test)
+}
+
+// mayHold reports whether some device's verdict is true, if the subscription keeps verdicts. A
+// combination of readings that was never tested must not end its blindness.
+func (s *Session) mayHold(sub *Subscription) bool {
+	for e, st := range s.states {
+		if e.sub == sub && !s.over(e) && len(st.verdicts) > 0 {
+			return true
+		}
+	}
+	return !sub.stateful()
+}

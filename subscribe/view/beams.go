@@ -1,0 +1,128 @@
+package view
+
+import (
+	"math"
+	"slices"
+)
+
+// beams says where the ranges of a reading point, and which of them are invalid.
+type beams struct {
+	Count      int       `json:"count"`
+	First      float64   `json:"first,omitempty"`    // rad, in the sensor's frame
+	Step       float64   `json:"step,omitempty"`     // rad
+	Bearings   []float64 `json:"bearings,omitempty"` // rad; they replace First and Step
+	Yaw        float64   `json:"yaw,omitempty"`      // rad, of the sensor
+	UpsideDown bool      `json:"upside_down,omitempty"`
+	Invalid    beamSet   `json:"invalid,omitempty"`
+}
+
+// beamSet has one bit for each beam. It ends with its last member.
+type beamSet []byte
+
+func (s beamSet) has(i int) bool { return i/8 < len(s) && s[i/8]&(1<<(i%8)) != 0 }
+
+func (s *beamSet) add(i int) {
+	for len(*s) <= i/8 {
+		*s = append(*s, 0)
+	}
+	(*s)[i/8] |= 1 << (i % 8)
+}
+
+// beamsPerValid is the number of beams in a sector of which one must be valid.
+const beamsPerValid = 10
+
+// beamsOf returns the beams of a state's laser, sonar or IR array. They share its memory.
+func beamsOf(s *State, k Kind) beams {
+	switch k {
+	case KindSonar:
+		return beams{Count: s.Sonar.Count, Bearings: s.Sonar.bearings, Invalid: s.Sonar.unseen}
+	case KindIR:
+		return beams{Count: s.IR.Count, Invalid: s.IR.unseen}
+	}
+	l := s.Laser
+	b := beams{Count: l.Count, First: l.AngleMin, Step: l.Resolution, Yaw: l.axes.yaw, UpsideDown: l.axes.upsideDown, Invalid: l.unseen}
+	if len(l.angles) == l.Count {
+		b.Bearings = l.angles
+	}
+	return b
+}
+
+// check reports whether enough beams are valid in a sector of the robot.
+func (b *beams) check(look sector) Finding {
+	whole := look.width >= turn
+	switch {
+	case b.Count <= 0:
+		return Invalid
+	case whole && len(b.Invalid) == 0:
+		return Valid
+	}
+	look = axes{b.Yaw, b.UpsideDown}.sensor(look)
+	if len(b.Invalid) == 0 && b.spansMiddleOf(look) {
+		return Valid
+	}
+	var covered, valid int
+	for i := range b.Count {
+		if !whole && !look.has(b.bearing(i)) {
+			continue
+		}
+		covered++
+		if !b.Invalid.has(i) {
+			valid++
+		}
+	}
+	switch {
+	case covered == 0:
+		return Elsewhere
+	case valid*beamsPerValid < covered:
+		return Invalid
+	}
+	return Valid
+}
+
+// spansMiddleOf is a quick, sufficient test that a sector contains a beam.
+func (b *beams) spansMiddleOf(s sector) bool {
+	i := (s.from + s.width/2 - b.First) / b.Step
+	return len(b.Bearings) == 0 && math.Abs(b.Step) <= s.width && i >= 0 && i <= float64(b.Count-1)
+}
+
+func (b *beams) bearing(i int) float64 {
+	switch {
+	case len(b.Bearings) == 0:
+		return b.First + float64(i)*b.Step
+	case i < len(b.Bearings):
+		return b.Bearings[i]
+	}
+	return math.NaN()
+}
+
+// portable returns a copy that JSON can hold. Beams without finite bearings are left out.
+func (b beams) portable() *beams {
+	sum := b.First + b.Step + b.Yaw
+	for _, bearing := range b.Bearings {
+		sum += bearing
+	}
+	if math.IsNaN(sum) || math.IsInf(sum, 0) {
+		return &beams{}
+	}
+	b.Bearings = slices.Clone(b.Bearings)
+	b.Invalid = slices.Clone(b.Invalid)
+	return &b
+}
+
+// ClearReturns replaces a state's laser, sonar or IR reading by a copy with nothing in range.
+func (s *State) ClearReturns(k Kind) {
+	switch k {
+	case KindLaser:
+		s.Laser = new(*s.Laser)
+		s.Laser.Ranges = slices.Repeat([]float64{s.Laser.MaxRange}, s.Laser.Count)
+		s.Laser.derive()
+	case KindSonar:
+		s.Sonar = new(*s.Sonar)
+		s.Sonar.Ranges = slices.Repeat([]float64{s.Sonar.maxRange}, s.Sonar.Count)
+		s.Sonar.derive()
+	case KindIR:
+		s.IR = new(*s.IR)
+		s.IR.Ranges = slices.Repeat([]float64{math.Inf(1)}, s.IR.Count)
+		s.IR.Nearest, s.IR.Min, s.IR.Max = extremes(s.IR.Ranges, math.Inf(1))
+	}
+}

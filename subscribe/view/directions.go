@@ -1,0 +1,86 @@
+package view
+
+import "math"
+
+const degree = math.Pi / 180
+
+// Directions is a field of view: one bit for each degree, counter-clockwise from the robot's
+// heading. The zero value means that it is not known.
+type Directions [6]uint64
+
+// degreeBit returns the place of a whole number of degrees in Directions.
+func degreeBit(degrees int) (word int, bit uint64) {
+	i := (degrees%360 + 360) % 360
+	return i / 64, 1 << (i % 64)
+}
+
+// add adds the whole degrees of an arc, given in rad, or the nearest one if it has none.
+func (d *Directions) add(from, width float64) {
+	from = math.Remainder(from, turn)
+	if math.IsNaN(from + width) {
+		return
+	}
+	first := int(math.Ceil((from - coarseEdge) / degree))
+	last := int(math.Floor((from + min(width, turn) + coarseEdge) / degree))
+	if last < first {
+		first = int(math.Round(from / degree))
+		last = first
+	}
+	for i := first; i <= last; i++ {
+		word, bit := degreeBit(i)
+		d[word] |= bit
+	}
+}
+
+// Cover reports whether a device with this field of view may meet a need.
+func (d Directions) Cover(n *Need) bool {
+	if !n.IsScan() || n.look.width >= turn || d == (Directions{}) {
+		return true
+	}
+	last := int(math.Ceil((n.look.from + n.look.width - edge) / degree))
+	for i := int(math.Floor((n.look.from + edge) / degree)); i <= last; i++ {
+		if word, bit := degreeBit(i); d[word]&bit != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// aperture is the lowest and the highest bearing of a scanner, in rad in its own frame.
+type aperture struct{ low, high float64 }
+
+// noteAperture follows the bearings of a device's scans, and reports whether they have changed
+// by more than jitter.
+func (v *device) noteAperture(l *Laser) bool {
+	now := aperture{min(l.AngleMin, l.AngleMax), max(l.AngleMin, l.AngleMax)}
+	for _, bearing := range l.angles {
+		now = aperture{min(now.low, bearing), max(now.high, bearing)}
+	}
+	moved := math.Abs(now.low-v.aperture.low)+math.Abs(now.high-v.aperture.high) > 2*degree
+	if !moved || l.Count == 0 && now.low == now.high {
+		return false
+	}
+	v.aperture = now
+	return true
+}
+
+// directions returns the device's field of view.
+func (v *device) directions() (d Directions) {
+	if v.kind == KindSonar {
+		for _, bearing := range v.bearings {
+			d.add(bearing, 0)
+		}
+		return d
+	}
+	a := v.aperture
+	if c := v.config; a == (aperture{}) && c != nil {
+		a = aperture{min(c.MinAngle, c.MaxAngle), max(c.MinAngle, c.MaxAngle)}
+	}
+	if v.axes.upsideDown {
+		a = aperture{-a.high, -a.low}
+	}
+	if a != (aperture{}) {
+		d.add(v.axes.yaw+a.low, a.high-a.low)
+	}
+	return d
+}
