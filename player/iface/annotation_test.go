@@ -17,12 +17,16 @@ var fullAnnotation = player.Annotation{
 	Base: true, Source: player.SourceOrigin, Pinned: true, Pending: true, Correction: player.Transform{X: 7, Y: 8, Yaw: math.Pi},
 }
 
+var extendedAnnotation = player.Annotation{
+	InvalidFree: true, Unreported: player.UnreportedStall, Unopened: "laser:0", HasTilt: true, Tilt: player.Tilt{Z: 1, Pitch: 2, VPitch: 3},
+}
+
 func annotationBody(a player.Annotation) []byte {
 	return iface.AppendAnnotation(nil, player.Header{}, a)[player.HeaderSize:]
 }
 
 func TestAnnotationRoundTrip(t *testing.T) {
-	for _, want := range []player.Annotation{{}, {HasMinRange: true}, {HasMount: true}, {Ordinal: 70000}, fullAnnotation} {
+	for _, want := range []player.Annotation{{}, {HasMinRange: true}, {HasMount: true}, {Ordinal: 70000}, {Unopened: "ir:0"}, fullAnnotation, extendedAnnotation} {
 		if got, err := iface.ParseAnnotation(annotationBody(want)); got != want || err != nil {
 			t.Errorf("wire: got %+v, %v, want %+v", got, err, want)
 		}
@@ -53,6 +57,9 @@ func TestAnnotationLayout(t *testing.T) {
 func TestBadAnnotations(t *testing.T) {
 	for want, body := range map[string][]byte{
 		"91 bytes":  annotationBody(fullAnnotation)[:91],
+		"extension": annotationBody(extendedAnnotation)[:100],
+		"names":     annotationBody(extendedAnnotation)[:163],
+		"tilt":      annotationBody(player.Annotation{HasTilt: true, Tilt: player.Tilt{Z: math.NaN()}}),
 		"version 0": make([]byte, 92),
 		"source 9":  annotationBody(player.Annotation{Source: 9}),
 		"NaN":       annotationBody(player.Annotation{MinRange: math.NaN()}),
@@ -71,6 +78,7 @@ func TestBadAnnotations(t *testing.T) {
 
 func FuzzAnnotation(f *testing.F) {
 	text, _ := json.Marshal(fullAnnotation)
+	f.Add(annotationBody(extendedAnnotation))
 	f.Add(text)
 	f.Add(annotationBody(fullAnnotation))
 	f.Fuzz(func(t *testing.T, input []byte) {

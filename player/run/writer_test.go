@@ -215,6 +215,8 @@ func fullDevice(t *testing.T) *player.Device {
 	a.Source, a.MinRange = player.SourceLocalize, 1.0/30
 	a.Mount = player.Pose{X: 0.1, Y: math.Copysign(0, -1), Z: 0.3, Roll: math.Pi, Pitch: 1e-300, Yaw: -1.0 / 3}
 	a.Correction = player.Transform{X: math.E, Y: -4, Yaw: math.Pi / 2}
+	a.Lag = 0.25
+	a.Tilt = player.Tilt{Z: 1, Roll: 2, Pitch: 3, VZ: 4, VRoll: 5, VPitch: 1.0 / 3}
 	return d
 }
 

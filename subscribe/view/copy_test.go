@@ -12,7 +12,7 @@ func TestCopySharesNoList(t *testing.T) {
 		v := reflect.ValueOf(src).Elem()
 		for i := range v.NumField() {
 			f, name := v.Field(i), v.Type().Field(i).Name
-			if f.Kind() != reflect.Slice || k == KindSonar && name == "elements" { // geometry is immutable
+			if f.Kind() != reflect.Slice || k == KindSonar && (name == "elements" || name == "bearings") { // geometry is immutable
 				continue
 			}
 			reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem().Set(reflect.MakeSlice(f.Type(), 2, 2))

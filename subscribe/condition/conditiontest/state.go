@@ -79,6 +79,9 @@ func some(v reflect.Value, n *int) {
 			some(f, n)
 			continue
 		}
+		if v.Type().Field(i).Tag.Get("expr") == "" {
+			continue
+		}
 		*n++
 		switch f.Interface().(type) {
 		case float64:
