@@ -88,7 +88,9 @@ func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l conditi
 	defer s.env.Take(a)
 	x.proving = true
 	proves := func(*view.Source) bool { return p.Terms.Proves(&s.machine, &s.env, operators, silent) }
-	if proves(nil) || s.mayHold(p.Subscription) && x.anyCombination(several, nil, proves) {
+	// A combination that the matcher has not tested must not end the blindness.
+	mayHold := !p.stateful() || s.IsTrue(p.Subscription)
+	if proves(nil) || mayHold && x.anyCombination(several, nil, proves) {
 		return condition.Lack{}
 	}
 	return l
@@ -119,15 +121,4 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 		}
 	}
 	return !needed && x.anyCombination(kinds, unread, test)
-}
-
-// mayHold reports whether some device's verdict is true, if the subscription keeps verdicts. A
-// combination of readings that was never tested must not end its blindness.
-func (s *Session) mayHold(sub *Subscription) bool {
-	for e, st := range s.states {
-		if e.sub == sub && !s.over(e) && len(st.verdicts) > 0 {
-			return true
-		}
-	}
-	return !sub.stateful()
 }
