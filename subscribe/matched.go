@@ -139,6 +139,10 @@ func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 
 // values evaluates what a subscription selects.
 func (s *Session) values(e *entry, a *view.Arrival) []byte {
+	if s.ahead != nil && s.ticker.matchedWith[e] != nil {
+		s.env.Take(s.ticker.matchedWith[e])
+		defer s.env.Take(a)
+	}
 	b := append(s.buffer[:0], '{')
 	for i, sel := range e.sub.selected {
 		if i > 0 {

@@ -149,6 +149,10 @@ func (s *Session) evaluate(p *program) result {
 
 // match takes an entry whose condition holds.
 func (s *Session) match(e *entry, a *view.Arrival) {
+	if s.ahead != nil && s.ticker.collecting {
+		s.ticker.collect(e, a)
+		return
+	}
 	if !e.sub.policed() {
 		s.found = append(s.found, found{e.key, e, true})
 		return

@@ -37,6 +37,8 @@ type ticker struct {
 	device   *player.Device // that notifications come from
 	patterns []string       // the device selection being tested
 	preview  bool           // a preview is being tested
+
+	tickDevices
 }
 
 // owns reports whether the current work, a tick or a reading, concerns an entry.
@@ -141,8 +143,13 @@ func (s *Session) replay(to view.Moment) {
 func (s *Session) tickArrival(at view.Moment, patterns []string) *view.Arrival {
 	t := s.ticker
 	a := s.ahead.TickArrival(t.device, t.now, t.before)
-	if t.patterns = patterns; t.delay != nil {
-		t.delay.Tick(a, at, func(interf, name string) bool { return WantsDevice(patterns, interf, name) })
+	t.patterns = patterns
+	t.alternatives = t.alternatives[:0]
+	clear(t.matchedWith)
+	if t.delay != nil {
+		selects := func(interf, name string) bool { return WantsDevice(patterns, interf, name) }
+		t.delay.Tick(a, at, selects)
+		t.alternatives = t.delay.Alternatives(t.alternatives, a, at, selects)
 	}
 	return a
 }
@@ -165,17 +172,10 @@ func (s *Session) testTick(a *view.Arrival) {
 	case t.preview:
 		s.primeTick(a)
 	default:
-		for _, r := range s.indexes[view.KindNearest] {
-			s.look(r, a)
-		}
+		s.lookAtTick(a)
 		s.watchers(int(view.KindNearest), a)
 	}
 	s.reviewFailures(a)
-	for _, e := range s.sure {
-		if s.tests(e.sub, a) {
-			s.found = append(s.found, found{e.key, e, true})
-		}
-	}
 	if len(s.found) > 0 {
 		s.emit(a)
 	}
@@ -191,6 +191,7 @@ func (h *history) sampleTick(a *view.Arrival) {
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		if o := &h.operators[i]; o.Kinds.Has(view.KindNearest.Set()) || o.Aged != 0 {
 			h.sampleOperator(i, a, true)
+			h.sampleAlternatives(i, a)
 		}
 	}
 	h.reportExceeded()
@@ -204,7 +205,7 @@ func (s *Session) primeTick(a *view.Arrival) {
 			switch {
 			case !s.config.Initial || !e.sub.Initial() || !s.tests(e.sub, a):
 			case n <= s.ticker.primed && !e.sub.tellsFalse():
-			case s.verdict(e).truth:
+			case s.holdsAtTick(e, a):
 				s.match(e, a)
 			case e.sub.tellsFalse():
 				s.step(e, s.state(e), a, false)

@@ -196,7 +196,8 @@ func TestTickPolicies(t *testing.T) {
 		{protocol.Subscription{Condition: near + " && age(laser) > 0.25"}, []string{"a 0.3", "a 0.5"}},
 		{protocol.Subscription{Condition: `let nearest = distance_to("b"); nearest > 2`}, []string{"a 0", "a 0.4"}},
 		{protocol.Subscription{Condition: `distance_to("away") >= 0`}, nil},
-		{protocol.Subscription{Condition: "nearest.distance > laser.min"}, nil},
+		{protocol.Subscription{Condition: "nearest.distance > laser.min"}, []string{"a 0", "a 0.4"}},
+		{protocol.Subscription{Condition: "nearest.distance > laser.min", Devices: []string{"laser:0"}}, nil},
 		{protocol.Subscription{Condition: "nearest.distance > laser.min", Devices: []string{"laser:1"}}, []string{"a 0", "a 0.4"}},
 		{protocol.Subscription{Condition: "time == 0.3", Select: map[string]string{"n": "nearest.robot"}}, []string{`a 0.3{"n":"b"}`}},
 	} {

@@ -191,12 +191,7 @@ func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bo
 			chosen |= k.Set()
 			fallthrough
 		case !a.Have.Has(k.Set()):
-			a.Now.set(k, q.latest)
-			a.Have, a.HavePrev = a.Have|k.Set(), a.HavePrev&^k.Set()
-			if q.previous != nil {
-				a.Prev.set(k, q.previous)
-				a.HavePrev |= k.Set()
-			}
+			q.putInto(a)
 		}
 	}
 }
