@@ -85,7 +85,7 @@ func TestSilentRobotIsAwayAndCanBeStopped(t *testing.T) {
 	}
 
 	base.muted.Store(true)
-	c.expect("notify", `"state":false`)
+	c.expect("notify", `"state":false,"blind":true`)
 	robotIs("away")
 	before := base.commands.Load()
 	c.say(`{"op":"command","id":"c","robot":"r0","name":"stop"}`)

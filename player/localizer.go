@@ -23,7 +23,18 @@ type Localizer struct {
 	paired     bool
 	apart      float64 // s between the estimate and the odometry it is paired with
 	correction Transform
+
+	odometry Transform // the latest
+	anchor   Transform // the odometry when the latest estimate arrived
+	periodic bool      // that estimate came although the robot had hardly moved
+	lost     bool      // it has had no hypothesis since, or has stopped
 }
+
+// Localizers such as amcl report only after the robot has moved some way.
+const (
+	leastUpdateStep = 0.1 // m or rad; an estimate after less motion was not caused by it
+	maxUpdateStep   = 0.5 // m; by then such a localizer has reported
+)
 
 // Move takes an odometry reading.
 func (l *Localizer) Move(time float64, at Transform) {
@@ -40,18 +51,39 @@ func (l *Localizer) Move(time float64, at Transform) {
 	} else {
 		l.trail[l.next], l.next = odometry, (l.next+1)%maxTrail
 	}
+	l.odometry = at
 	l.pair(odometry)
 }
 
-// Locate takes an estimate. The previous correction stays if there is no hypothesis.
+// Locate takes an estimate. One that is not finite means that there is no hypothesis.
 func (l *Localizer) Locate(time float64, at Transform) {
 	estimate := timedPose{time, at}
 	if !estimate.at.Finite() {
+		l.lost = true
 		return
+	}
+	if !l.estimated || time != l.estimate.time {
+		turned := math.Abs(math.Remainder(l.odometry.Yaw-l.anchor.Yaw, 2*math.Pi))
+		l.periodic = max(l.travelled(), turned) < leastUpdateStep
+		l.anchor = l.odometry
+		l.lost = false
 	}
 	l.estimate, l.estimated, l.paired = estimate, true, false
 	for i := len(l.trail) - 1; i >= 0; i-- { // the newest wins a tie
 		l.pair(l.trail[(l.next+i)%len(l.trail)])
+	}
+}
+
+// travelled returns the distance in m from where the latest estimate arrived.
+func (l *Localizer) travelled() float64 {
+	return math.Hypot(l.odometry.X-l.anchor.X, l.odometry.Y-l.anchor.Y)
+}
+
+// Overdue notes that the latest estimate is no longer current. regular says that estimates came at a
+// steady rate. A localizer that may only be waiting for motion is excused until the robot has moved.
+func (l *Localizer) Overdue(regular bool) {
+	if regular && l.periodic || l.travelled() > maxUpdateStep {
+		l.lost = true
 	}
 }
 
@@ -64,8 +96,13 @@ func (l *Localizer) pair(odometry timedPose) {
 }
 
 // Annotate returns a with the localizer's correction, unless there is none yet or
-// a's source takes precedence.
+// a's source takes precedence. A localizer that is lost keeps its last correction, unless it
+// is the configured source: then the robot has no pose.
 func (l *Localizer) Annotate(a Annotation) Annotation {
+	if l.lost && a.Pinned && a.Source == SourceLocalize {
+		a.Pending = true
+		return a
+	}
 	if l.paired && (a.Source == SourceLocalize || a.Source < SourceLocalize && !a.Pinned) {
 		a.Source, a.Correction, a.Pending = SourceLocalize, l.correction, false
 	}

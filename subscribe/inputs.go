@@ -48,6 +48,7 @@ func (s *Session) noteArrival() {
 func (s *Session) Review(now float64) {
 	record := s.Inputs()
 	record.Advance(now)
+	s.reviewPose()
 	for in, kind := range s.robot.InputKinds {
 		expiry := record.Expiry(in, input.Need{First: firstTimeout})
 		// A subscription has no timeout with which to excuse a device that reports only events.

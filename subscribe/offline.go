@@ -90,6 +90,7 @@ func (o *Offline) Settle() {
 			if s.Holding() {
 				s.Flush()
 			}
+			s.reviewParking()
 		}
 		w.stage.Settle()
 	}

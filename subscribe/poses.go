@@ -142,7 +142,7 @@ func (s *Session) reportStanding() {
 		return
 	}
 	if s.robot.Positions() == 0 {
-		if s.mobile {
+		if s.mobile || s.expected {
 			s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Gone})
 		}
 		return
@@ -181,7 +181,7 @@ func (s *Session) takePose(a *view.Arrival, at int64) bool {
 	p, known := v.World()
 	if t := s.ticker; known {
 		t.pose = proximity.Report{Robot: s.config.Robot, Time: at, X: p.X, Y: p.Y, Yaw: p.Yaw, Epoch: s.epoch}
-		t.pose.Parked = v.VX == 0 && v.VY == 0 && v.VYaw == 0
+		t.pose.Parked = s.parks(a)
 		if n := &a.Device.Annotation; n.Replayed {
 			t.pose.Lag, t.pose.Replayed = proximity.Micros(n.Lag - a.Slip)
 		}
@@ -229,6 +229,10 @@ func (s *Session) contribute(a *view.Arrival) {
 		if lag := t.pose.Time - at; t.pose.Epoch == s.epoch && lag <= stale {
 			t.lag = max(t.lag, lag)
 		}
+	}
+	if s.losesPose(a) {
+		s.reportLostPose(at)
+		return
 	}
 	if s.takePose(a, at) {
 		s.config.Report(s.ticker.pose)

@@ -76,6 +76,9 @@ type Session struct {
 	sighted         uint64      // the robot's Changes when Sight was last called
 	mobile          bool        // the robot has had a position device
 	offline         bool        // it belongs to an Offline
+	expected        bool        // see ExpectPose
+	commands        commands
+	jumps           Jumps
 
 	robot   *view.Robot
 	env     condition.Env

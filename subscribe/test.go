@@ -8,6 +8,10 @@ import (
 
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
+	if a.IsBase() {
+		s.commands.noteMotion(a.Now.Position)
+		s.noteJump(a)
+	}
 	if s.ticker != nil {
 		s.contribute(a)
 	}
@@ -24,6 +28,9 @@ func (s *Session) test(a *view.Arrival) {
 	s.counts.readings++
 	if a.Back {
 		s.restart()
+	}
+	if a.Kind == view.KindPosition {
+		s.endPoseStates(a)
 	}
 	if s.find(a); len(s.supplied.failing) > 0 {
 		s.reviewFailures(a)

@@ -25,9 +25,10 @@ type ticker struct {
 	dropped     bool          // its pose has gone stale since
 	now, before *view.Nearest // of the last two ticks; they point into views
 	views       [2]view.Nearest
-	index       int    // in the latest frame
-	epoch       uint32 // of the pose there
-	shift       int64  // µs, of that pose
+	index       int      // in the latest frame
+	epoch       uint32   // of the pose there
+	shift       int64    // µs, of that pose
+	unplaced    []string // of the latest frame
 
 	ended  uint32        // ticks up to this epoch are ignored
 	ends   []view.Moment // offline: the last ticks of connections that have ended
@@ -67,6 +68,7 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	if t == nil || !t.selected {
 		return
 	}
+	t.unplaced = f.Unplaced
 	failures := s.counts.failures
 	s.enterTick()
 	if i, ok := f.Find(s.config.Robot, t.index); ok {
@@ -226,10 +228,7 @@ func (s *Session) endTickStates() {
 			if !s.owns(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
 				continue
 			}
-			if !s.over(e) && st.leave(&e.sub.Spec) {
-				s.found = append(s.found, found{e.key, e, false})
-			}
-			st.verdicts, st.holds, st.risen, st.pending, st.was = nil, false, false, false, false
+			s.endState(e, st)
 		}
 		if len(s.found) > 0 {
 			f, _ := t.now.Frame()

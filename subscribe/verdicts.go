@@ -93,12 +93,21 @@ func (s *Session) retract(d *player.Device) {
 		if last == nil || !d.Annotation.Silent { // another device replaces it: its reading decides
 			continue
 		}
-		if !s.over(e) && st.leave(&e.sub.Spec) {
-			s.found = append(s.found, found{e.key, e, false})
-		}
-		st.holds, st.risen, st.pending, st.was = false, false, false, false
+		s.endState(e, st)
 	}
 	if len(s.found) > 0 {
 		s.emitBlind(last)
 	}
+}
+
+// endState makes a state false without a test, and adds it to found if that is news.
+func (s *Session) endState(e *entry, st *state) {
+	if !s.over(e) && st.leave(&e.sub.Spec) {
+		s.found = append(s.found, found{e.key, e, false})
+	}
+	st.verdicts = nil
+	st.holds = false
+	st.risen = false
+	st.pending = false
+	st.was = false
 }

@@ -120,8 +120,8 @@ func (d Device) annotate(a player.Annotation) player.Annotation {
 	return a
 }
 
-// correct chooses the correction. A configured source that is not available is
-// ignored, so that pose.source always names the source in use.
+// correct chooses the correction. While a configured source is not available, the
+// robot has no pose.
 func (r Robot) correct(a player.Annotation) player.Annotation {
 	want, pinned := player.ParsePoseSource(r.PoseSource)
 	use := func(source player.PoseSource, t [3]float64) {
@@ -133,8 +133,9 @@ func (r Robot) correct(a player.Annotation) player.Annotation {
 		use(want, r.Start.Origin)
 	case pinned && want == a.Source && want != player.SourceOrigin:
 		a.Pinned = true
-	case pinned && (want == player.SourceOdometry || want == player.SourceLocalize):
-		use(want, [3]float64{}) // a localizer's correction is derived from its readings
+	case pinned && want != player.SourceOrigin:
+		use(want, [3]float64{})
+		a.Pending = want != player.SourceOdometry // a localizer's readings end that
 	case len(r.Origin) == 3:
 		use(player.SourceOrigin, [3]float64(r.Origin))
 	case r.Start != nil && a.Source == player.SourceOdometry && !a.Pinned:

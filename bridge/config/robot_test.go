@@ -64,9 +64,9 @@ func TestPoseSourceChoice(t *testing.T) {
 		"recorded choice":       {config.Robot{Start: start}, from(player.SourceOdometry, 0, true), from(player.SourceOdometry, 0, true)},
 		"pinned world":          {config.Robot{Start: start, PoseSource: "world"}, simulation, from(player.SourceWorld, 2, true)},
 		"pinned odometry":       {config.Robot{PoseSource: "odometry"}, simulation, from(player.SourceOdometry, 0, true)},
-		"pinned localize":       {config.Robot{PoseSource: "localize"}, simulation, from(player.SourceLocalize, 0, true)},
+		"pinned localize":       {config.Robot{PoseSource: "localize"}, simulation, player.Annotation{Source: player.SourceLocalize, Pinned: true, Pending: true}},
 		"pinned simulation":     {config.Robot{Origin: origin, PoseSource: "simulation"}, simulation, from(player.SourceSimulation, 3, true)},
-		"unavailable":           {config.Robot{Start: start, PoseSource: "simulation"}, none, from(player.SourceWorld, 2, false)},
+		"unavailable":           {config.Robot{Start: start, PoseSource: "simulation"}, none, player.Annotation{Source: player.SourceSimulation, Pinned: true, Pending: true}},
 	} {
 		if diff := cmp.Diff(c.want, c.robot.Annotate(player.Addr{Interf: player.InterfacePosition2D}, c.given)); diff != "" {
 			t.Errorf("%s: %s", name, diff)

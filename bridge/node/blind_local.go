@@ -16,6 +16,7 @@ type LocalBlindness struct {
 	*blind.Tracker
 	sessions map[string]*subscribe.Session
 	changed  bool
+	unplaced []string // in the latest tick
 }
 
 // NewLocalBlindness returns one for subscriptions that a matcher has compiled.
@@ -36,11 +37,12 @@ func (l *LocalBlindness) Send(now time.Duration, send func(conn uint64, m *proto
 			s.Review(now.Seconds())
 		}
 	}
+	l.reviewUnplaced()
 	if l.changed {
 		l.changed = false
 		all := map[string]*blind.Robot{}
 		for name, s := range l.sessions {
-			r := &blind.Robot{Name: name, Supply: s.Supply()}
+			r := &blind.Robot{Name: name, Supply: s.Supply(), Unplaced: l.unplaced}
 			r.Starting = now < blind.Allowance && slices.ContainsFunc(r.Devices, func(d view.Source) bool { return !d.Read })
 			all[name], l.changed = r, l.changed || r.Starting
 		}
@@ -52,5 +54,18 @@ func (l *LocalBlindness) Send(now time.Duration, send func(conn uint64, m *proto
 		for _, m := range l.Report(now, conn, false) {
 			send(conn, m)
 		}
+	}
+}
+
+func (l *LocalBlindness) reviewUnplaced() {
+	var unplaced []string
+	for _, s := range l.sessions { // all that ticks test have the same
+		if unplaced = s.UnplacedRobots(); unplaced != nil {
+			break
+		}
+	}
+	if !slices.Equal(unplaced, l.unplaced) {
+		l.unplaced = unplaced
+		l.changed = true
 	}
 }

@@ -109,6 +109,7 @@ func (p *pilot) guideInBackground(ctx context.Context, run func(context.Context,
 
 func (p *pilot) recall(ctx context.Context, a motion.Action) {
 	p.watch.expect(p.robot.base(), nil)
+	p.noteCommand(p.robot.base(), nil)
 	for _, guide := range a.Devices {
 		p.watch.expect(guide, nil)
 	}
@@ -142,6 +143,7 @@ func (p *pilot) park(ctx context.Context) {
 func (p *pilot) sendGoal(ctx context.Context, c *motion.Command) {
 	t := c.Payload.(*task)
 	p.watch.expect(c.Device, t.body)
+	p.noteCommand(c.Device, t.body)
 	p.guideInBackground(ctx, func(ctx context.Context, guides *guide.Set, base player.Addr) {
 		goal := guide.Goal{Device: c.Device, Base: base, Command: t.body, Written: func() {}}
 		sent, limit := false, t.deadline

@@ -103,6 +103,7 @@ func (p *pilot) wrote(a motion.Action, subtype uint8, body any) {
 
 // report passes a written motion or stop to p.sent.
 func (p *pilot) report(a player.Addr, subtype uint8, body any) {
+	p.noteCommand(a, body)
 	if p.sent != nil {
 		p.sent(player.Header{Addr: a, Type: player.Command, Subtype: subtype}, body)
 	}

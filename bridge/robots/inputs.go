@@ -39,6 +39,7 @@ func (s *session) reviewInputs() {
 		r.matching.Review(now)
 		behind = behind || r.matching.Inputs().WantsRoundTrip() || r.shadow != nil && r.guard.wantsRoundTrip(now)
 		r.warnOfClocks()
+		r.warnOfJumps()
 	}
 	if behind && s.client != nil {
 		s.client.AskClock()

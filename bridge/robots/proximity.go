@@ -17,9 +17,10 @@ type comparing struct {
 	hub    *poses.Hub
 	remote atomic.Pointer[[]Placement]
 
-	changing       sync.Mutex // guards the three below
+	changing       sync.Mutex // guards the four below
 	clients, rules []*subscribe.Subscription
-	share          bool // another broker needs poses
+	share          bool     // another broker needs poses
+	warned         []string // the rules' odometry warnings, as last logged
 
 	mu       sync.Mutex
 	subs     []*subscribe.Subscription // of clients and rules

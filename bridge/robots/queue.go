@@ -131,6 +131,7 @@ func (c *call) route() (ready bool, err error) {
 
 func (c *call) send(body any) error {
 	if c.known.places {
+		c.robot.matching.ExpectJump()
 		defer c.robot.session.annotator.Moved(c.robot.name)
 	}
 	if c.known.request {

@@ -38,6 +38,7 @@ type robot struct {
 	hasTime    bool
 
 	warnedOfClocks bool
+	loggedJumps    int
 
 	mu      sync.Mutex
 	state   string

@@ -99,6 +99,7 @@ func (r *Robots) reviewRules(ctx context.Context) {
 		report := time.Since(reported) >= reportEach
 		if report {
 			reported = time.Now()
+			r.warnOfOdometry()
 		}
 		now := float64(r.config.Clock.Micro()) / 1e6
 		for _, s := range r.now().sessions {

@@ -95,6 +95,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		s.robots = append(s.robots, newRobot(s, name, server.Robots[name]))
 	}
 	s.index()
+	s.expectConfiguredPoses()
 	connection := client.Config{
 		Address: server.Address,
 		Dial:    server.Dial,
@@ -192,6 +193,7 @@ func (s *session) Up(devices []client.Device) {
 	defer s.testing.Unlock()
 	s.devices = make(map[device]*opened, len(devices))
 	listed, _ := s.client.Devices() // none, if it has gone away again
+	s.expectListedPoses(listed)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	for _, r := range s.robots {
 		r.pilot.guides.Store(&guide.Set{})

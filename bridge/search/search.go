@@ -183,6 +183,7 @@ func (s *Search) finish() *Result {
 	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures
 	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)
+	s.result.Caveats = append(s.result.Caveats, s.config.Query.JumpWarnings(robots)...)
 	return &s.result
 }
 

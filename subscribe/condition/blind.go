@@ -42,6 +42,8 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 	switch missing, pose := (p.inputs() &^ e.inputs()).kinds(), view.KindPose.Set(); {
 	case missing == pose && e.Have.Has(view.KindPosition.Set()) && !e.Have.Has(pose):
 		return Lack{Cause: NoPose}
+	case p.Inputs().Has(pose) && e.Position != nil && e.Position.Lost():
+		return Lack{Cause: NoPose}
 	case missing != 0:
 		return Lack{NoReading, first(asReadings(missing))}
 	case p.Inputs()&silent != 0:

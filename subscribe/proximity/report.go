@@ -63,10 +63,11 @@ type Report struct {
 	Yaw     float64    `wire:"7"` // rad
 	Epoch   uint32     `wire:"8"` // counts the robot's restarts and time resets
 
-	Parked   bool  `wire:"9"`  // the pose's velocity is zero
+	Parked   bool  `wire:"9"`  // the robot is at rest, and need not report until it moves
 	Removed  bool  `wire:"10"` // with Gone: the robot no longer belongs to the world
 	Replayed bool  `wire:"11"` // the pose comes from a recording, where it arrived at Time + Lag
 	Lag      int64 `wire:"12"` // µs
+	Unparked bool  `wire:"13"` // with Progress: the parked robot has been commanded to move
 	Arrived  int64 `wire:"-"`  // µs on the clock of the stage's owner; 0: unknown
 }
 

@@ -99,7 +99,9 @@ func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
 		}
 		s.add(m.track, r, shift, now)
 	case Progress:
-		if t != nil {
+		if t != nil && r.Unparked {
+			t.unpark()
+		} else if t != nil {
 			t.through = r.Through
 			t.line.reach(t, min(r.Time, t.latest+s.stale+s.tick), now)
 		}
@@ -133,6 +135,7 @@ func (s *Stage) end(t *track) {
 // add queues a pose.
 func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 	l := t.line
+	frozen := r.Kind == Moved && r.Time == t.latest && l.front > r.Time+t.valid
 	if r.Time < t.latest {
 		t.marks = slices.DeleteFunc(t.marks, func(m mark) bool { return m.tick > r.Time })
 	}
@@ -145,15 +148,14 @@ func (s *Stage) add(t *track, r *Report, shift int64, now time.Duration) {
 			l.standing = max(l.standing, r.Time)
 		}
 		if r.Time > t.latest && t.latest != Never {
-			t.intervals = [4]int64{r.Time - t.latest, t.intervals[0], t.intervals[1], t.intervals[2]}
+			t.period.Add(float64(r.Time-t.latest) / 1e6)
 		}
 		t.previous, t.latest, t.advanced = t.latest, r.Time, now
 	}
-	slow := t.intervals[1] == 0 || 3*max(t.intervals[0], t.intervals[1], t.intervals[2]) > s.stale
-	if t.through, t.valid = r.Through, s.stale; slow && s.config.Adaptive {
-		t.valid = max(s.stale, 3*min(t.period(), s.horizon))
-	}
-	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: r.Parked && s.config.Adaptive}, &s.config)
+	t.through = r.Through
+	t.valid = t.validity()
+	parked := r.Parked && s.config.Adaptive && !frozen && !t.behind // an old reading does not show that it is still at rest
+	t.push(sample{time: r.Time, x: r.X, y: r.Y, yaw: r.Yaw, shift: shift, valid: t.valid, epoch: r.Epoch, parked: parked}, &s.config)
 	if r.Kind == Standing {
 		l.preview = min(l.preview, now+s.gather)
 		return
@@ -255,7 +257,7 @@ func (s *Stage) move(m *member, to *timeline, r *Report, now time.Duration) {
 	t := to.join(m)
 	m.track = t
 	if s.robots[r.Robot] = t; from != nil {
-		t.intervals = from.intervals
+		t.period = from.period
 		from.leave()
 		from.passive = from.origin == t // it is back from a few faulty timestamps
 		t.origin = from

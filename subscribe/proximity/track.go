@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"time"
+
+	"callboard/player/input"
 )
 
 // maxQueued bounds the ticks that a robot can be ahead of its timeline.
@@ -36,7 +38,7 @@ type track struct {
 	line   *timeline
 
 	latest, previous int64         // µs, the times of its last two poses
-	intervals        [4]int64      // µs between its last poses, the newest first; 0: none
+	period           input.Period  // of its poses
 	valid            int64         // of the latest pose
 	through          int64         // µs; see Report
 	advanced         time.Duration // when latest last changed
@@ -52,17 +54,25 @@ type track struct {
 	marks   []mark   // of open ticks
 }
 
-// assumedPeriod, in µs, applies until a robot's second pose.
-const assumedPeriod = 1_000_000
+// assumedPeriod, in s, applies until a robot's second pose.
+const assumedPeriod = 1
 
-// period returns the time between the robot's poses: the second longest of the last intervals,
-// so that neither one outage nor a burst changes it.
-func (t *track) period() int64 {
-	var longest, second int64
-	for _, v := range t.intervals {
-		longest, second = max(longest, v), max(second, min(longest, v))
+// validity returns the µs for which the robot's next pose is fresh.
+func (t *track) validity() int64 {
+	s := t.line.stage
+	if !s.config.Adaptive {
+		return s.stale
 	}
-	return cmp.Or(second, longest, assumedPeriod)
+	period := math.Round(1e6 * cmp.Or(t.period.Seconds(), assumedPeriod))
+	return max(s.stale, 3*int64(min(period, float64(s.horizon))))
+}
+
+// unpark makes a parked robot's pose expire as if it had been reported in motion just now.
+func (t *track) unpark() {
+	if last := t.newest(); last.parked {
+		last.parked = false
+		last.valid = max(last.valid, max(t.line.front, t.line.standing)+t.line.stage.stale-last.time)
+	}
 }
 
 // holds reports whether a sample of the track places the robot at a tick.

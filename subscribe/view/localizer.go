@@ -1,6 +1,9 @@
 package view
 
-import "callboard/player"
+import (
+	"callboard/player"
+	"callboard/player/input"
+)
 
 // annotation returns the device's annotation with the localizer's correction applied.
 func (v *device) annotation() player.Annotation {
@@ -16,6 +19,9 @@ func (r *Robot) locate(v *device) {
 			stamps := v.input.Stamps() // a copy: note takes the stamp
 			time, _ := stamps.Take(view.Time)
 			v.localizer.Move(time, view.odometry())
+			if in := sameIndexOrFirst(localizers, v.dev.Index).input; r.overdue(in) {
+				v.localizer.Overdue(in.Period().Regular())
+			}
 		}
 		a := v.annotation()
 		view.place(&a)
@@ -26,6 +32,12 @@ func (r *Robot) locate(v *device) {
 			}
 		}
 	}
+}
+
+// overdue reports whether an input has had readings, and the latest is no longer current.
+func (r *Robot) overdue(in *input.Input) bool {
+	expiry := r.inputs.Expiry(in, input.Need{})
+	return !expiry.Current() && expiry.Fault != input.Unread
 }
 
 func sameIndexOrFirst(list []*device, index uint16) *device {

@@ -2,6 +2,7 @@ package view
 
 import (
 	"callboard/player"
+	"callboard/player/input"
 )
 
 // Pose is where a robot is in the world frame: a Position with its correction
@@ -30,8 +31,19 @@ func (p *Position) World() (player.Transform, bool) {
 func (p *Position) place(a *player.Annotation) {
 	at := a.Correction.Apply(p.odometry())
 	p.pose = Pose{X: at.X, Y: at.Y, Yaw: at.Yaw, Source: a.Source.String(), Stamp: p.Stamp}
-	p.corrected, p.pending = a.Correction != player.Transform{}, a.Pending
+	p.corrected = a.Correction != player.Transform{}
+	p.lost = !at.Finite() || a.Pending && a.Pinned
+	p.pending = a.Pending
 }
+
+// Lost reports whether the odometry is not finite or the configured source has no pose.
+// A pose that is only pending returns soon, if need be from another source.
+func (p *Position) Lost() bool { return p.lost }
+
+func (p *Position) unplaced() bool { return p.pending || p.lost }
+
+// BaseInput returns the input of the base. The robot must have a position device.
+func (r *Robot) BaseInput() *input.Input { return r.byKind[KindPosition][r.base].input }
 
 // appendPose appends the JSON member "pose" unless it would repeat x, y and yaw.
 func (p *Position) appendPose(dst []byte) []byte {

@@ -34,6 +34,7 @@ type Position struct {
 	pose      Pose
 	corrected bool // pose differs from X, Y and Yaw
 	pending   bool // pose is not known
+	lost      bool // see Lost
 }
 
 // read takes the state of a position2d or position3d.

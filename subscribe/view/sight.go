@@ -32,7 +32,7 @@ func (r *Robot) Sight() (s Sight) {
 	s.Devices = append(s.Devices, r.unready...)
 	if r.Positions() > 0 {
 		p, _ := r.byKind[KindPosition][r.base].latest.(*Position)
-		s.Unplaced = p != nil && p.pending
+		s.Unplaced = p != nil && p.unplaced()
 	}
 	return s
 }
@@ -45,7 +45,7 @@ func (r *Robot) noteSight(v *device) {
 	if l, ok := v.latest.(*Laser); ok && v.noteAperture(l) {
 		r.changes++
 	}
-	if v.previous == nil || v.kind == KindPosition && v.latest.(*Position).pending != v.previous.(*Position).pending {
+	if v.previous == nil || v.kind == KindPosition && v.latest.(*Position).unplaced() != v.previous.(*Position).unplaced() {
 		r.changes++
 	}
 }

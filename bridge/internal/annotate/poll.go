@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -84,9 +85,19 @@ func (a *Annotator) position(h player.Header, payload any) {
 		})
 	}
 	a.refresh(d)
-	if want := d.robot.settings.PoseSource; first && want != "" && want != d.reported.Source.String() && d.robot.isBase(d) {
-		a.log.Warn("the configured pose_source is not available", "robot", d.robot.name, "configured", want, "used", d.reported.Source.String())
+	if first && a.lacksSource(d) && d.robot.isBase(d) {
+		a.log.Warn("the configured pose_source is not available, so the robot has no pose", "robot", d.robot.name, "configured", d.reported.Source.String())
 	}
+}
+
+// lacksSource reports whether nothing can supply the correction that is configured for a device.
+func (a *Annotator) lacksSource(d *device) bool {
+	if !d.reported.Pending || d.poll != nil || d.Annotation.Source == d.reported.Source {
+		return false
+	}
+	return d.reported.Source != player.SourceLocalize || !slices.ContainsFunc(a.listed, func(l player.Addr) bool {
+		return l.Interf == player.InterfaceLocalize && a.config.Client.Group(l) == d.robot.name
+	})
 }
 
 // decide starts polling if the device is the base of a robot in real Stage. It

@@ -58,6 +58,7 @@ func (l latest) apply(r proximity.Report) {
 	case proximity.Progress:
 		if old, ok := l[r.Robot]; ok {
 			old.Through = r.Through
+			old.Parked = old.Parked && !r.Unparked
 			l[r.Robot] = old
 		}
 	case proximity.Gone:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/limiting"
 	"callboard/player"
@@ -97,6 +98,9 @@ func (j *judging) changed(robot int, d *player.Device) {
 
 // sent takes a command of the controller.
 func (j *judging) sent(robot int, h player.Header, body any) {
+	if moves, relevant := robots.MovesBase(h.Addr, body); relevant && j.query != nil {
+		j.robots[robot].Commanded(moves)
+	}
 	if j.query != nil && j.clips[robot] != nil {
 		j.clips[robot].Sent(h, body)
 	}

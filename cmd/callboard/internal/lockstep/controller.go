@@ -140,7 +140,12 @@ func open(cfg Config) (*Controller, error) {
 		if cfg.Settings != nil {
 			settings = cfg.Settings(name)
 		}
-		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) { return cfg.handle(i, h, body) })
+		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) {
+			if moves, relevant := robots.MovesBase(h.Addr, body); relevant {
+				r.session.Commanded(moves)
+			}
+			return cfg.handle(i, h, body)
+		})
 	}
 	if err := c.startOverlay(); err != nil {
 		return nil, err

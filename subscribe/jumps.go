@@ -1,0 +1,45 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// A step of the odometry is a jump if it exceeds by jumpMargin what twice its speed explains.
+const (
+	jumpMargin   = 0.5 // m
+	assumedSpeed = 1.5 // m/s, at least: some sources report no velocity
+)
+
+// Jumps describes the steps in a robot's odometry that neither its velocity nor a command explains.
+type Jumps struct {
+	Count    int
+	Distance float64 // m, of the latest
+	Time     float64 // s, of the latest
+}
+
+// Jumps returns the jumps that have moved the robot's pose.
+func (s *Session) Jumps() Jumps { return s.jumps }
+
+// ExpectJump excuses the next jump, because a command sets the pose or odometry. Safe for concurrent use.
+func (s *Session) ExpectJump() { s.commands.toJump.Store(true) }
+
+// noteJump compares a reading of the base with the one before.
+func (s *Session) noteJump(a *view.Arrival) {
+	if a.Back || a.Now.Pose == nil || a.Prev.Pose == nil || a.Device.Annotation.Source == player.SourceSimulation {
+		return
+	}
+	now := a.Now.Position
+	before := a.Prev.Position
+	if math.Abs(now.X-before.X)+math.Abs(now.Y-before.Y) <= jumpMargin { // the usual case
+		return
+	}
+	explained := jumpMargin + 2*max(now.Speed, before.Speed, assumedSpeed)*math.Abs(now.Time-before.Time)
+	inOdometry := now.Distance(before.X, before.Y)
+	inWorld := math.Hypot(a.Now.Pose.X-a.Prev.Pose.X, a.Now.Pose.Y-a.Prev.Pose.Y)
+	if min(inOdometry, inWorld) > explained && !clearFlag(&s.commands.toJump) {
+		s.jumps = Jumps{Count: s.jumps.Count + 1, Distance: inOdometry, Time: a.Time}
+	}
+}
