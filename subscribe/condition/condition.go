@@ -40,6 +40,8 @@ type Compiler struct {
 	history int64
 	zones   atomic.Pointer[zoneTable]
 	names   *conf.Config // what the parser needs; it is only read
+
+	recentNeeds [256]atomic.Pointer[[]Need] // by hash
 }
 
 // New makes a Compiler. A zone that is no polygon is an error.
@@ -93,7 +95,7 @@ type Program struct {
 	expr   *exprProgram
 
 	warnings []Warning
-	reads    []Need
+	reads    *[]Need      // shared; see shareNeeds
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
@@ -180,7 +182,7 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if k.custom.names != nil {
 		p.custom = new(k.custom.names)
 	}
-	p.reads = k.findNeeds(tree.Node)
+	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
 	b := builder{compiler: c, types: k.types}

@@ -40,8 +40,8 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 	blank.stamp = 0
 	blank.lists = nil
 	blank.kept = nil
-	for i := range p.reads {
-		need := &p.reads[i]
+	for i := range p.Needs() {
+		need := &p.Needs()[i]
 		if e.lackOf(need).Cause == "" {
 			continue
 		}

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"hash/maphash"
 	"math"
 	"slices"
 
@@ -18,7 +19,24 @@ type Need struct {
 }
 
 // Needs returns the fields and sectors that the expression reads. Callers must not change them.
-func (p *Program) Needs() []Need { return p.reads }
+func (p *Program) Needs() []Need { return *p.reads }
+
+var needsSeed = maphash.MakeSeed()
+
+// shareNeeds returns an equal list of a recent program, if there is one. Many conditions differ
+// only in their thresholds.
+func (c *Compiler) shareNeeds(needs []Need) *[]Need {
+	var hash uint64
+	for _, need := range needs {
+		hash = 31*hash + maphash.Comparable(needsSeed, need)
+	}
+	slot := &c.recentNeeds[hash%uint64(len(c.recentNeeds))]
+	if recent := slot.Load(); recent != nil && slices.Equal(*recent, needs) {
+		return recent
+	}
+	slot.Store(&needs)
+	return &needs
+}
 
 // Unmet returns the lack of a device whose reading is invalid for the need.
 func (n *Need) Unmet(device string) Lack {
@@ -155,8 +173,8 @@ func (e *Env) lackOf(n *Need) Lack {
 
 // unmetNeed returns the lack of the first need that the readings do not meet.
 func (p *Program) unmetNeed(e *Env) Lack {
-	for i := range p.reads {
-		if l := e.lackOf(&p.reads[i]); l.Cause != "" {
+	for i := range p.Needs() {
+		if l := e.lackOf(&p.Needs()[i]); l.Cause != "" {
 			return l
 		}
 	}
