@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/internal/motion"
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/subscribe"
 )
 
 const (
@@ -61,7 +62,14 @@ func newPilot(r *robot) *pilot {
 		logged: map[string]limitLine{}, reductions: map[string]uint64{}, refusals: map[string]uint64{},
 	}
 	p.guides.Store(&guide.Set{})
+	p.machine.HasLimitRules = p.hasLimitRules
 	return p
+}
+
+func (p *pilot) hasLimitRules() bool {
+	return slices.ContainsFunc(p.robot.session.owner.rulebook.Load().rules, func(r config.Rule) bool {
+		return r.Limit != nil && subscribe.MatchesAny(r.Robots, p.robot.name)
+	})
 }
 
 func newMachine(settings config.Robot) motion.Machine {

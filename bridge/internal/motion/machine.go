@@ -48,6 +48,8 @@ type device struct {
 type Machine struct {
 	// CommandTimeout is the duration of a velocity that has none; 0: unlimited.
 	CommandTimeout time.Duration
+	// HasLimitRules reports whether a rule can limit the robot, even if none does now. nil: none can.
+	HasLimitRules func() bool
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered
@@ -155,13 +157,18 @@ func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
 	}
 }
 
-// End stops all bounded motions and rejects further commands.
+// End stops all bounded motions and rejects further commands. On a robot with limit rules
+// it stops the other motions too, because nothing would enforce the limits afterwards.
 func (m *Machine) End() {
 	m.ending, m.clearAt, m.settleAt = true, time.Time{}, time.Time{}
 	m.answerHeld(ErrUnsettled)
+	guarded := m.HasLimitRules != nil && m.HasLimitRules()
 	for _, d := range m.devices {
-		if d.motion.bounded() {
+		mayMove := d.motion != nil || d.opaque || d.due != ""
+		if d.motion.bounded() || guarded && mayMove {
 			d.due = cmp.Or(d.due, Shutdown)
+			d.exposed = true // so the stop is repeated until it is confirmed
+			d.covered = false
 		}
 	}
 }

@@ -1,0 +1,42 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestShutdownStopsRobotsWithLimitRules(t *testing.T) {
+	// The rule never applies, so no successor stops the robot because of it.
+	const rule = "[[rule]]\nname = 'far'\nwhen = 'position.x > 100'\n"
+	const limit = rule + "limit = { forward = 0 }\nblind = 'ignore'\n"
+	for deployment := range strings.FieldsSeq(allDeployments) {
+		t.Run(deployment, func(t *testing.T) {
+			s := newSuccessionWith(t, deployment, limit)
+			s.drive(s.connect(s.active), 0.5)
+			s.active.End()
+			s.awaitSpeed(0)
+			s.wantSpeeds(0.5, 0)
+		})
+	}
+	for name, c := range map[string]struct {
+		tables string
+		speeds []float64
+	}{
+		"no limit":      {rule + "expect = 'never'\n", []float64{0.5}},
+		"another robot": {limit + "robots = ['r1']\n", []float64{0.5}},
+		"no motion":     {limit, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSuccessionWith(t, "restart", c.tables)
+			client := s.connect(s.active)
+			for _, speed := range c.speeds {
+				s.drive(client, speed)
+			}
+			s.active.End()
+			s.drive(s.connect(s.next()), 0.2)
+			s.wantSpeeds(append(c.speeds, 0.2)...)
+		})
+	}
+}
