@@ -126,6 +126,9 @@ func (p *program) run(ctx context.Context, arguments []string) int {
 	app := p.app()
 	arranged, err := arrangeAll(app, arguments)
 	if err == nil {
+		for _, warning := range overriddenFlags(app, arranged) {
+			fmt.Fprintln(p.stderr, warning)
+		}
 		err = app.RunContext(ctx, append([]string{"callboard"}, arranged...))
 	}
 	if errors.Is(err, errUnread) {
