@@ -18,10 +18,10 @@ import (
 func (c *Config) expand() problem.List {
 	var all []Player
 	var problems problem.List
-	taken := map[string]bool{}
-	for _, p := range c.Players {
+	taken := map[string]string{} // the key of each robot
+	for i, p := range c.Players {
 		for _, name := range p.Names() {
-			taken[name] = true
+			taken[name] = element("player", i)
 		}
 	}
 	for i, p := range c.Players {
@@ -34,10 +34,10 @@ func (c *Config) expand() problem.List {
 		problems = append(problems, wrong...)
 		for _, one := range players {
 			for _, name := range one.Names() {
-				if taken[name] {
-					problems = append(problems, c.source.problem(key, "robot "+strconv.Quote(name)+" of "+p.CFG+" is defined twice; expected a unique name"))
+				if other, twice := taken[name]; twice {
+					problems = append(problems, c.source.problem(key, "robot "+strconv.Quote(name)+" of "+p.CFG+" is defined twice; expected a unique name (the other is "+other+")"))
 				}
-				taken[name] = true
+				taken[name] = key
 			}
 		}
 		if len(players) == 0 && len(wrong) == 0 {

@@ -30,14 +30,7 @@ const (
 // (may be nil) put flags in, completes and checks the whole. The Config is
 // never nil; it may be used if its List.Err() is nil.
 func Load(path string, override func(*Config)) (*Config, problem.List) {
-	if path == "" {
-		return finish(Default(), nil, override)
-	}
-	text, err := regular.ReadNamedText(path, maxFile)
-	if err != nil {
-		return finish(Default(), problem.List{{Place: problem.Place{File: path}, Message: problem.Expecting(problem.OfFile(err), "a TOML file")}}, override)
-	}
-	return Parse(path, string(text), override)
+	return LoadFiles([]string{path}, override)
 }
 
 // Parse does as Load with the text of a file called name; relative paths in
@@ -60,7 +53,8 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 	unread := slices.Clone(problems)
 	for _, p := range c.Validate() {
 		if !slices.ContainsFunc(unread, func(u problem.Problem) bool {
-			return u.Key == p.Key || strings.HasPrefix(u.Key, p.Key+".")
+			otherTable := u.File != p.File && p.File != "" && strings.Contains(p.Key, "[") // each file counts from 0
+			return !otherTable && (u.Key == p.Key || strings.HasPrefix(u.Key, p.Key+"."))
 		}) {
 			problems = append(problems, p)
 		}
@@ -75,6 +69,9 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 		}
 	}
 	slices.SortStableFunc(problems, func(a, b problem.Problem) int {
+		if a.File != b.File && c.source != nil && len(c.source.merged) > 0 {
+			return strings.Compare(a.File, b.File)
+		}
 		if a.Line != b.Line {
 			return a.Line - b.Line
 		}
@@ -104,24 +101,33 @@ func (c *Config) forget(before Broker) {
 // decode reads what can be read of the text.
 func decode(name, text string, read func(*reader, *table, *Config)) (*Config, problem.List) {
 	c := Default()
-	src, excess := scan(name, text)
+	document, src, problems := parseTOML(name, text)
 	c.source = src
+	if problems != nil {
+		return c, problems
+	}
+	r := &reader{source: src}
+	r.table("", document, func(t *table) { read(r, t, c) })
+	return c, r.problems
+}
+
+// parseTOML returns the values of a text and their places.
+func parseTOML(name, text string) (map[string]any, *source, problem.List) {
+	src, excess := scan(name, text)
 	if !utf8.ValidString(text) {
 		valid := strings.ToValidUTF8(text, "\x00")
 		at := strings.IndexByte(valid, 0)
-		return c, problem.List{{Place: problem.Place{File: name, Line: 1 + strings.Count(valid[:at], "\n"), Column: 1 + utf8.RuneCountInString(valid[strings.LastIndexByte(valid[:at], '\n')+1:at])},
+		return nil, src, problem.List{{Place: problem.Place{File: name, Line: 1 + strings.Count(valid[:at], "\n"), Column: 1 + utf8.RuneCountInString(valid[strings.LastIndexByte(valid[:at], '\n')+1:at])},
 			Message: "not UTF-8; expected TOML, which is always UTF-8"}}
 	}
 	if excess != nil {
-		return c, problem.List{{Place: src.place(excess.at), Message: excess.text}}
+		return nil, src, problem.List{{Place: src.place(excess.at), Message: excess.text}}
 	}
-	var document map[string]any
+	document := map[string]any{}
 	if _, err := toml.Decode(text, &document); err != nil {
-		return c, problem.List{syntaxProblem(name, err)}
+		return nil, src, problem.List{syntaxProblem(name, err)}
 	}
-	r := &reader{source: src, dir: filepath.Dir(name)}
-	r.table("", document, func(t *table) { read(r, t, c) })
-	return c, r.problems
+	return document, src, nil
 }
 
 // syntaxProblem returns the library's error a place and our form.
@@ -342,6 +348,6 @@ func (r *reader) secret(key, file, what string) string {
 func (t *table) filePath(key string, into *string) {
 	before := *into
 	if t.text(key, into); *into != before && !filepath.IsAbs(*into) {
-		*into = filepath.Join(t.r.dir, *into)
+		*into = t.r.resolvePath(join(t.path, key), *into)
 	}
 }

@@ -55,7 +55,8 @@ func (c *Config) Scenario() Scenario {
 
 // Sets reports whether the configuration file has a key, such as "limits.memory".
 func (c *Config) Sets(key string) bool {
-	return c.source != nil && c.source.places[key] != place{}
+	from := c.source.originOf(key)
+	return from.file != nil && from.file.places[from.key] != place{}
 }
 
 // Text returns the scenario in the syntax of a configuration file, with a version key.

@@ -29,11 +29,17 @@ type place struct{ line, column int }
 type source struct {
 	name   string
 	places map[string]place
+
+	merged     map[string]origin    // keys that later files added
+	repeatedIn map[string][]*source // later files that give a key the same value
 }
 
 // at returns the place of a key, or of the nearest table around it. What is not
 // in the text, or was overridden by a flag, has neither file nor line.
 func (s *source) at(key string) problem.Place {
+	if from := s.originOf(key); from.file != s {
+		return from.file.at(from.key)
+	}
 	for s != nil {
 		if p, ok := s.places[key]; ok {
 			if p == (place{}) {
@@ -57,7 +63,8 @@ func (s *source) place(p place) problem.Place {
 // drop makes a key one that is not in the text.
 func (s *source) drop(key string) {
 	if s != nil {
-		s.places[key] = place{}
+		from := s.originOf(key)
+		from.file.places[from.key] = place{}
 	}
 }
 
@@ -101,7 +108,7 @@ func scan(name, text string) (*source, *excess) {
 			ok = s.pair(table, depth)
 		}
 	}
-	return &source{name: name, places: s.places}, s.excess
+	return &source{name: name, places: s.places, merged: map[string]origin{}, repeatedIn: map[string][]*source{}}, s.excess
 }
 
 // tooDeep notes that the text nests too deep at a place.

@@ -12,7 +12,7 @@ import (
 // reader turns a decoded TOML document into a Config and collects problems.
 type reader struct {
 	source   *source
-	dir      string // that relative paths start from
+	dir      string // of the file that has the table being read
 	lenient  bool   // unknown keys are warnings
 	problems problem.List
 }
@@ -39,7 +39,7 @@ func (r *reader) warn(key, text string) {
 
 // problem makes a Problem with the key's place.
 func (s *source) problem(key, text string) problem.Problem {
-	return problem.Problem{Place: s.at(key), Key: key, Message: text}
+	return problem.Problem{Place: s.at(key), Key: s.originOf(key).key, Message: s.locateOtherKey(text)}
 }
 
 // table reads the keys of one TOML table. Those asked for are known, others
@@ -210,7 +210,10 @@ func (t *table) each(key string, read func(*table)) {
 // table reads one table with read, then reports the keys it did not ask for.
 func (r *reader) table(path string, keys map[string]any, read func(*table)) {
 	t := &table{r: r, path: path, keys: keys}
+	outerDir := r.dir
+	r.dir = r.source.dirOf(path)
 	read(t)
+	r.dir = outerDir
 	known := slices.Sorted(slices.Values(t.known))
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if _, found := slices.BinarySearch(known, key); found {

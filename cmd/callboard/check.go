@@ -42,12 +42,12 @@ robot of these files is a warning.`,
 		flags: []cli.Flag{
 			repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` to check, whose zones and limits apply to --condition"},
+			repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), textsOf(c, "condition")
-			settings := c.String("config")
-			if len(files)+len(texts) == 0 && settings == "" {
+			settings := configFiles(c)
+			if len(files)+len(texts)+len(settings) == 0 {
 				return usagef("FILE or --condition TEXT missing")
 			}
 			p.reading.Store(true)
@@ -64,11 +64,14 @@ robot of these files is a warning.`,
 					return err
 				}
 			}
+			if len(settings) > 1 { // a part need not be valid alone
+				files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return slices.Contains(settings, file) })
+			}
 			defer k.JoinBags(files)()
 			checked, unknown := len(files)+len(texts), 0
-			if settings != "" && !slices.Contains(files, settings) && (len(texts) == 0 || k.HasRules(settings)) {
-				k.Configuration(settings)
-				checked++
+			if len(settings) > 0 && !slices.Contains(files, settings[0]) && (len(texts) == 0 || k.HasRules(settings...)) {
+				k.Configuration(settings...)
+				checked += len(settings)
 			}
 			for _, file := range files {
 				if err := k.File(file); err != nil {

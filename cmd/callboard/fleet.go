@@ -67,7 +67,7 @@ or moved to another broker.`,
 		all[i].parent = "fleet"
 		all[i].flags = slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "name", Aliases: []string{"fleet"}, Usage: "`NAME` of the fleet"},
-			&cli.StringFlag{Name: "config", Usage: "broker configuration `FILE` with the fleet name and NATS address in [fleet]"},
+			repeated("config", "broker configuration `FILE` with the fleet name and NATS address in [fleet] (repeatable)"),
 		}, all[i].flags, natsFlags(), logFlags("error"))
 	}
 	return command{
@@ -89,13 +89,13 @@ as possible are reassigned.`,
 // fleetOf returns the fleet that the flags name. They go before what a file says.
 func (p *program) fleetOf(c *cli.Context) (config.Fleet, error) {
 	f := config.Fleet{Replicas: 1}
-	if file := c.String("config"); file != "" {
-		settings, err := p.load(file, nil)
+	if files := configFiles(c); len(files) > 0 {
+		settings, err := p.load(files, nil)
 		if err != nil {
 			return f, err
 		}
 		if settings.Fleet == nil {
-			return f, fmt.Errorf("%s has no [fleet] section; add one or use --name", file)
+			return f, fmt.Errorf("%s has no [fleet] section; add one or use --name", files)
 		}
 		f = *settings.Fleet
 	}
@@ -195,11 +195,11 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 			players[i].Devices = textsOf(c, "device")
 		}
 	}
-	settings, err := p.load("", func(s *config.Config) { s.Players = players })
+	settings, err := p.load(nil, func(s *config.Config) { s.Players = players })
 	if err != nil {
 		return nil, err
 	}
-	file, _ := config.Load(c.String("config"), nil) // fleetOf reports its problems
+	file, _ := config.LoadFiles(configFiles(c), nil) // fleetOf reports its problems
 	settings.Robots = file.Robots
 	if err := p.problems(scenario.AddStartPoses(settings)); err != nil {
 		return nil, err

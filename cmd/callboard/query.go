@@ -72,17 +72,17 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "clips", Usage: "write the clips of the rules in --config that have record"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
+			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
-			judges := c.IsSet("never") || c.IsSet("eventually") || c.String("config") != "" && endsWithFile(args)
+			judges := c.IsSet("never") || c.IsSet("eventually") || len(configFiles(c)) > 0 && endsWithFile(args)
 			if err := filesAndCondition(args); err != nil && !judges {
 				return err
 			}
 			q := &querier{
 				p: p, json: c.Bool("json"), csv: c.Bool("csv"), summary: c.Bool("summary"), episodes: c.Bool("episodes"), plot: c.String("plot"),
-				inputs: scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), OtherRobots: true},
+				inputs: scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true},
 				from:   from.v, to: to.v, minCoverage: coverage.v, robots: textsOf(c, "robot"), devices: textsOf(c, "device"),
 			}
 			for _, flag := range []string{"summary", "plot", "trigger", "min-interval"} {
@@ -97,7 +97,7 @@ Run callboard help conditions for the condition language.`,
 				return usagef("--min-coverage needs a rule, such as --never CONDITION")
 			}
 			if c.Bool("clips") {
-				if !judges || c.String("config") == "" {
+				if !judges || len(configFiles(c)) == 0 {
 					return usagef("--clips needs the rules of --config, and no CONDITION")
 				}
 				q.clips = &queryClips{}

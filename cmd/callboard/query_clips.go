@@ -30,7 +30,7 @@ func (q *querier) beginClips(c *search.Config, first float64) error {
 	if err != nil {
 		return err
 	} else if w == nil {
-		return usagef("--clips needs a rule with record, and %s has none", q.inputs.ConfigFile)
+		return usagef("--clips needs a rule with record, and %s has none", q.inputs.ConfigFiles)
 	}
 	run := w.NewRun(clips.Config{
 		Label: scenario.WorldName(q.current.Name()), Jobs: 1, Arrival: q.query.UsesArrival(),

@@ -52,11 +52,11 @@ func (q *querier) rules() ([]query.Rule, error) {
 	configured := len(q.scenario.Config.Rules)
 	switch {
 	case configured == 0 && q.judges && q.flagRules == nil:
-		return nil, usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFile)
+		return nil, usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
 	case configured == 0:
 	case !q.judges:
 		if q.number == 0 {
-			q.p.say(q.p.stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFile)
+			q.p.say(q.p.stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
 		}
 		return nil, nil
 	case q.misfit != nil && q.flagRules == nil:

@@ -42,7 +42,7 @@ prints a line for each completed file.`,
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			repeated("player-cfg", "record the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with Player servers to record, zones and settings"},
+			repeated("config", "configuration `FILE` with Player servers to record, zones and settings (repeatable)"),
 		}, recordBrokerFlags(), []cli.Flag{
 			repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to save with the recording (default that of --player-cfg)"},
@@ -107,7 +107,7 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 		return p.recordBroker(ctx, c, r, devices)
 	}
 	s, err := p.resolve(scenario.Inputs{
-		ConfigFile: c.String("config"), World: c.String("world"), PlayerConfigs: textsOf(c, "player-cfg"),
+		ConfigFiles: configFiles(c), World: c.String("world"), PlayerConfigs: textsOf(c, "player-cfg"),
 		Flags: func(s *config.Config) { s.Players = append(s.Players, players...) },
 	})
 	if err != nil {

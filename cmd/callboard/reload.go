@@ -46,9 +46,10 @@ func (r *reloader) reload(b *bridge.Bridge) {
 	var plans *worldmap.Plans
 	restart, err := b.Reload(func() (settings *config.Config, err error) {
 		// A pipe would now read as an empty configuration, which has no tokens.
-		file := r.flags.String("config")
-		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
-			return nil, fmt.Errorf("%s cannot be read again; expected a regular file", file)
+		for _, file := range configFiles(r.flags) {
+			if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+				return nil, fmt.Errorf("%s cannot be read again; expected a regular file", file)
+			}
 		}
 		settings, plans, err = r.program.serveConfiguration(r.flags, r.logger)
 		return settings, err

@@ -72,7 +72,7 @@ that repeats it.`,
 			minCoverageFlag(coverage),
 			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
+			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
@@ -118,7 +118,7 @@ that repeats it.`,
 			if err := programFlags(c, port.v, &plan); err != nil {
 				return err
 			}
-			if err := p.runWorld(args[0], c.String("config"), &plan); err != nil {
+			if err := p.runWorld(args[0], configFiles(c), &plan); err != nil {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {

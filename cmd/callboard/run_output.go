@@ -39,8 +39,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	if plan.Player != nil && plan.Player.Port != 0 {
 		r.Repeat += shellFlag("player-port", fmt.Sprint(plan.Player.Port))
 	}
-	r.Repeat += shellFlag("config", c.String("config"))
-	for _, name := range []string{"never", "eventually", "measure", "robot", "fault"} {
+	for _, name := range []string{"config", "never", "eventually", "measure", "robot", "fault"} {
 		for _, text := range textsOf(c, name) {
 			r.Repeat += shellFlag(name, text)
 		}

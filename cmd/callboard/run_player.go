@@ -38,8 +38,8 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 }
 
 // runWorld gives plan the scenario of a world or of a Player configuration.
-func (p *program) runWorld(name, configFile string, plan *experiment.Config) (err error) {
-	in := scenario.Inputs{ConfigFile: configFile, World: name, OtherRobots: true}
+func (p *program) runWorld(name string, settings scenario.Files, plan *experiment.Config) (err error) {
+	in := scenario.Inputs{ConfigFiles: settings, World: name, OtherRobots: true}
 	if strings.EqualFold(filepath.Ext(name), ".cfg") {
 		world, served, err := p.loadPlayerPlan(name, "")
 		if err != nil {

@@ -6,7 +6,14 @@ import (
 
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
+
+	"github.com/urfave/cli/v2"
 )
+
+// configFiles returns the values of --config. An empty value names no file.
+func configFiles(c *cli.Context) scenario.Files {
+	return slices.DeleteFunc(slices.Clone(textsOf(c, "config")), func(file string) bool { return file == "" })
+}
 
 // resolve resolves a command's scenario and prints its warnings. Unless the command
 // reloads, each file is read once and each warning is printed once.

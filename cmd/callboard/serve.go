@@ -23,7 +23,7 @@ import (
 
 // configFlag is that of every command with a broker in it.
 func configFlag() cli.Flag {
-	return &cli.StringFlag{Name: "config", Usage: "configuration `FILE` (TOML; default none: the flags and defaults)"}
+	return repeated("config", "configuration `FILE` (TOML; repeatable; default none: the flags and defaults)")
 }
 
 func (p *program) serve() command {
@@ -155,7 +155,7 @@ func playerFlags(c *cli.Context) ([]config.Player, error) {
 // brokerInputs returns the scenario inputs of a command that runs a broker. flags applies
 // the command's other flags.
 func brokerInputs(c *cli.Context, flags func(*config.Config)) scenario.Inputs {
-	return scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), Flags: func(s *config.Config) {
+	return scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), Flags: func(s *config.Config) {
 		if c.IsSet("id") {
 			s.Broker.ID = c.String("id")
 		}
@@ -166,8 +166,8 @@ func brokerInputs(c *cli.Context, flags func(*config.Config)) scenario.Inputs {
 	}}
 }
 
-// load reads a configuration file, which may be "", and prints its warnings.
-func (p *program) load(file string, flags func(*config.Config)) (*config.Config, error) {
-	settings, problems := config.Load(file, flags)
+// load reads and merges configuration files, and prints their warnings.
+func (p *program) load(files []string, flags func(*config.Config)) (*config.Config, error) {
+	settings, problems := config.LoadFiles(files, flags)
 	return settings, p.configProblems(problems)
 }

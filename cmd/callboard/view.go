@@ -49,7 +49,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			&cli.GenericFlag{Name: "at", Value: at, Usage: "open paused at the reading time `T`, in seconds as query and run print it"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
-			&cli.StringFlag{Name: "config", Usage: "configuration `FILE` with rules, zones, limits, [proximity] and robot settings"},
+			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
@@ -97,7 +97,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if err != nil {
 				return err
 			}
-			settings, err := p.load("", func(s *config.Config) {
+			settings, err := p.load(nil, func(s *config.Config) {
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = servers.players("")
 				for i, port := range r.Ports() {
@@ -149,7 +149,7 @@ func timestamp() *flagValue[replay.Point] {
 // viewScenario resolves the scenario of view, and warns about the broker keys in --config
 // that view does not apply.
 func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenario.Scenario, error) {
-	in := scenario.Inputs{ConfigFile: c.String("config"), World: c.String("world"), OtherRobots: true}
+	in := scenario.Inputs{ConfigFiles: configFiles(c), World: c.String("world"), OtherRobots: true}
 	for _, s := range sources {
 		in.Recordings = append(in.Recordings, scenario.Recording{File: s.File, Robots: s.Survey.Robots, Name: s.RobotName})
 	}
@@ -167,7 +167,7 @@ func (p *program) viewScenario(c *cli.Context, sources []replay.Source) (*scenar
 		ignored = append(ignored, "[[token]]")
 	}
 	if ignored != nil {
-		p.say(p.stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFile, strings.Join(ignored, ", "))
+		p.say(p.stderr, "%s: warning: view ignores %s; it uses only rules, zones, limits, proximity and robot settings", in.ConfigFiles, strings.Join(ignored, ", "))
 	}
 	return s, p.problems(s.Config.UnusedRules(replayedRobots(sources)))
 }

@@ -71,7 +71,7 @@ func clipViewer(logger *slog.Logger) bridge.ClipViewer {
 			return err
 		}
 		defer os.RemoveAll(data)
-		settings, err := p.load("", func(s *config.Config) {
+		settings, err := p.load(nil, func(s *config.Config) {
 			s.Broker.ID, s.Broker.Data, s.Beacon.Announce = "clip", data, false
 			s.Players = servers.players("")
 			resolved.Configure(s)

@@ -16,8 +16,8 @@ import (
 
 // Configuration checks a Callboard configuration. Its rules can use the zones of the worlds
 // and recordings in Checker.Files, and should select robots of those or of its own.
-func (k *Checker) Configuration(name string) {
-	c, problems := k.cache.Configuration(name)
+func (k *Checker) Configuration(files ...string) {
+	c, problems := k.cache.Configuration(files)
 	if problems.Err() != nil || len(c.Rules) == 0 {
 		if k.report(problems...); problems.Err() == nil {
 			k.report(c.Advice()...)
@@ -30,7 +30,7 @@ func (k *Checker) Configuration(name string) {
 }
 
 func (k *Checker) rules(c *config.Config) {
-	if s, _ := (&Checker{Report: func(Finding) {}}).Scenario("", k.Files); s != nil { // the files report their own problems
+	if s, _ := (&Checker{Report: func(Finding) {}}).Scenario(nil, k.Files); s != nil { // the files report their own problems
 		zones := map[string][][2]float64{}
 		maps.Copy(zones, s.Config.Zones)
 		maps.Copy(zones, c.Zones)
@@ -69,7 +69,7 @@ func (k *Checker) robots() (names []string) {
 }
 
 // HasRules reports whether a configuration file has rules.
-func (k *Checker) HasRules(name string) bool {
-	c, _ := k.cache.Configuration(name)
+func (k *Checker) HasRules(files ...string) bool {
+	c, _ := k.cache.Configuration(files)
 	return len(c.Rules) > 0
 }

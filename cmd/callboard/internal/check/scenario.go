@@ -13,11 +13,11 @@ import (
 	"callboard/player/run"
 )
 
-// Scenario resolves the scenario for conditions from a configuration file, which may be "",
+// Scenario resolves the scenario for conditions from any number of configuration files,
 // and the recordings and bundled worlds among files. It reports where they disagree;
 // problems within one file are left to File.
-func (k *Checker) Scenario(configFile string, files []string) (*scenario.Scenario, error) {
-	in := scenario.Inputs{ConfigFile: configFile, Cache: &k.cache}
+func (k *Checker) Scenario(configFiles []string, files []string) (*scenario.Scenario, error) {
+	in := scenario.Inputs{ConfigFiles: configFiles, Cache: &k.cache}
 	for _, name := range files {
 		switch bundle, isBundled := bundled.Find(name); {
 		case !isBundled:

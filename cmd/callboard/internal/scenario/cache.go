@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"callboard/bridge/config"
@@ -22,18 +23,18 @@ func (c *Cache) world(name string) (*worldfile.World, problem.List) {
 	})
 }
 
-// Configuration reads a configuration file once.
-func (c *Cache) Configuration(file string) (*config.Config, problem.List) {
-	return c.configuration(file, nil)
+// Configuration reads and merges configuration files once.
+func (c *Cache) Configuration(files Files) (*config.Config, problem.List) {
+	return c.configuration(files, nil)
 }
 
 // configuration returns a configuration whose fields and Players the caller may change.
 // One with flags is not kept.
-func (c *Cache) configuration(file string, flags func(*config.Config)) (*config.Config, problem.List) {
+func (c *Cache) configuration(files Files, flags func(*config.Config)) (*config.Config, problem.List) {
 	if flags != nil {
-		return config.Load(file, flags)
+		return config.LoadFiles(files, flags)
 	}
-	shared, problems := once(&c.configurations, file, func() (*config.Config, problem.List) { return config.Load(file, nil) })
+	shared, problems := once(&c.configurations, strings.Join(files, "\x00"), func() (*config.Config, problem.List) { return config.LoadFiles(files, nil) })
 	own := *shared
 	own.Players = slices.Clone(own.Players)
 	return &own, problems

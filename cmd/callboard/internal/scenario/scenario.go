@@ -10,6 +10,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 
 	"callboard/bridge/config"
@@ -21,9 +22,15 @@ import (
 	"callboard/subscribe"
 )
 
+// Files are the paths of configuration files that are merged.
+type Files []string
+
+// String names the merged configuration in messages.
+func (f Files) String() string { return strings.Join(f, " + ") }
+
 // Inputs are the sources of a scenario. All are optional.
 type Inputs struct {
-	ConfigFile    string
+	ConfigFiles   Files
 	Flags         func(*config.Config) // changes the configuration before it is validated
 	World         string               // a world file, a ROS map or the name of a bundled world
 	Loaded        *worldfile.World     // World, if the caller has loaded it
@@ -82,8 +89,8 @@ func Resolve(in Inputs) (*Scenario, error) {
 		}
 		s.Name, s.starts = WorldName(in.World), startPosesOf(s.World)
 	}
-	settings, more := cache.configuration(in.ConfigFile, s.flags(in.Flags))
-	if in.ConfigFile != "" || in.Flags != nil { // the defaults can fail only on a broker's keys
+	settings, more := cache.configuration(in.ConfigFiles, s.flags(in.Flags))
+	if len(in.ConfigFiles) > 0 || in.Flags != nil { // the defaults can fail only on a broker's keys
 		problems = slices.Concat(problems, more)
 	}
 	if in.OtherRobots {

@@ -70,9 +70,9 @@ const triangle, otherTriangle = "[[7, 0], [1, 0], [1, 1]]\n", "[[8, 0], [1, 0], 
 
 func TestPrecedence(t *testing.T) {
 	s := resolve(t, Inputs{
-		Flags:      func(c *config.Config) { c.Proximity.Stale = 9 },
-		ConfigFile: configFile(t, "limits.condition_length = 4096\nproximity.stale = 5\nrobot.r0.max_speed = 1\nzones.dock = "+otherTriangle),
-		World:      "warehouse",
+		Flags:       func(c *config.Config) { c.Proximity.Stale = 9 },
+		ConfigFiles: Files{configFile(t, "limits.condition_length = 4096\nproximity.stale = 5\nrobot.r0.max_speed = 1\nzones.dock = "+otherTriangle)},
+		World:       "warehouse",
 		Recordings: []Recording{recording(t, "a", "limits = {condition_length = 9, memory = 20000000}\nproximity = {stale = 2, tick = 0.5}\n"+
 			"robot.r0 = {max_speed = 2, max_turn_rate = 3}\n[zones]\ndock = "+triangle+"crossing = "+triangle+"own = "+triangle)},
 	})
@@ -85,7 +85,7 @@ func TestPrecedence(t *testing.T) {
 }
 
 func TestStoredScenarioOpensWithoutFlags(t *testing.T) {
-	stored, err := resolve(t, Inputs{World: "warehouse", ConfigFile: configFile(t, "robot.r0 = {origin = [1, 2, 0], max_speed = 2}")}).Stored()
+	stored, err := resolve(t, Inputs{World: "warehouse", ConfigFiles: Files{configFile(t, "robot.r0 = {origin = [1, 2, 0], max_speed = 2}")}}).Stored()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestRecordingsThatDisagree(t *testing.T) {
 	if len(s.Config.Zones) != 1 || s.Config.Zones["same"] == nil {
 		t.Errorf("got zones %v, want only same", s.Config.Zones)
 	}
-	in.ConfigFile = configFile(t, "robot.r0.model = 'x'\nproximity.tick = 1\nzones.dock = "+triangle)
+	in.ConfigFiles = Files{configFile(t, "robot.r0.model = 'x'\nproximity.tick = 1\nzones.dock = "+triangle)}
 	resolve(t, in)
 }
 
@@ -129,9 +129,9 @@ func TestUntrustedRecordings(t *testing.T) {
 }
 
 func TestCacheKeepsScenariosApart(t *testing.T) {
-	in := Inputs{Cache: &Cache{}, ConfigFile: configFile(t, "zones.given = "+triangle), Recordings: []Recording{recording(t, "a", "zones.own = "+triangle)}}
+	in := Inputs{Cache: &Cache{}, ConfigFiles: Files{configFile(t, "zones.given = "+triangle)}, Recordings: []Recording{recording(t, "a", "zones.own = "+triangle)}}
 	resolve(t, in)
-	if err := os.Remove(in.ConfigFile); err != nil {
+	if err := os.Remove(in.ConfigFiles[0]); err != nil {
 		t.Fatal(err)
 	}
 	in.Recordings = nil
@@ -142,7 +142,7 @@ func TestCacheKeepsScenariosApart(t *testing.T) {
 
 func TestConfigurePassesAllLimits(t *testing.T) {
 	c := config.Default()
-	resolve(t, Inputs{ConfigFile: configFile(t, "limits = {memory = '20MB', clients = 3}")}).Configure(c)
+	resolve(t, Inputs{ConfigFiles: Files{configFile(t, "limits = {memory = '20MB', clients = 3}")}}).Configure(c)
 	if c.Limits.Memory != 20e6 || c.Limits.Clients != 3 {
 		t.Errorf("got %+v", c.Limits)
 	}
@@ -158,5 +158,5 @@ func TestWorldThatDoesNotLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	resolve(t, Inputs{ConfigFile: name}, "a.world: the world does not load")
+	resolve(t, Inputs{ConfigFiles: Files{name}}, "a.world: the world does not load")
 }
