@@ -212,6 +212,7 @@ func (s *side) switchOver() error {
 		ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
 		defer cancel()
 		defer l.node.Drain(ctx)()
+		l.robots.StopGuarded()
 	}
 	if err := s.pair.Switch(); err != nil {
 		return err

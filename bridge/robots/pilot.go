@@ -72,6 +72,34 @@ func (p *pilot) hasLimitRules() bool {
 	})
 }
 
+// StopGuarded stops the unbounded motions of the robots with limit rules, and waits up to a
+// second for their servers. Call it before a handover: afterwards the fence refuses the
+// stops, and the successor does not know of the motions.
+func (r *Robots) StopGuarded() {
+	var guarded []*pilot
+	for _, one := range r.now().byName {
+		if one.session.client != nil && one.pilot.hasLimitRules() {
+			one.pilot.update((*motion.Machine).StopGuarded)
+			guarded = append(guarded, one.pilot)
+		}
+	}
+	deadline := time.Now().Add(stopTime)
+	for _, p := range guarded {
+		for p.awaitsConfirmation() && time.Now().Before(deadline) {
+			time.Sleep(time.Millisecond)
+		}
+		if p.awaitsConfirmation() {
+			r.log.Warn("a stop was not confirmed before the handover", "robot", p.robot.name)
+		}
+	}
+}
+
+func (p *pilot) awaitsConfirmation() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.machine.AwaitsConfirmation()
+}
+
 func newMachine(settings config.Robot) motion.Machine {
 	return motion.Machine{CommandTimeout: duration(settings.CommandTimeout)}
 }

@@ -162,15 +162,32 @@ func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
 func (m *Machine) End() {
 	m.ending, m.clearAt, m.settleAt = true, time.Time{}, time.Time{}
 	m.answerHeld(ErrUnsettled)
-	guarded := m.HasLimitRules != nil && m.HasLimitRules()
+	for _, d := range m.devices {
+		if d.motion.bounded() {
+			d.due = cmp.Or(d.due, Shutdown)
+		}
+	}
+	m.StopGuarded()
+}
+
+// StopGuarded stops the unbounded motions of a robot with limit rules.
+func (m *Machine) StopGuarded() {
+	if m.HasLimitRules == nil || !m.HasLimitRules() {
+		return
+	}
 	for _, d := range m.devices {
 		mayMove := d.motion != nil || d.opaque || d.due != ""
-		if d.motion.bounded() || guarded && mayMove {
+		if mayMove && !d.motion.bounded() {
 			d.due = cmp.Or(d.due, Shutdown)
 			d.exposed = true // so the stop is repeated until it is confirmed
 			d.covered = false
 		}
 	}
+}
+
+// AwaitsConfirmation reports whether the connected server may not have read a stop yet.
+func (m *Machine) AwaitsConfirmation() bool {
+	return m.connected && slices.ContainsFunc(m.devices, (*device).unconfirmed)
 }
 
 // Sent reports the outcome of a Send.
