@@ -13,6 +13,7 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/problem"
 	"callboard/player/replay"
+	"callboard/player/run"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
@@ -61,6 +62,7 @@ Run callboard help conditions for the condition language.`,
 			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
 			minCoverageFlag(coverage),
+			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
@@ -95,6 +97,10 @@ Run callboard help conditions for the condition language.`,
 			}
 			if coverage.set && !judges {
 				return usagef("--min-coverage needs a rule, such as --never CONDITION")
+			}
+			q.allowDamaged = c.Bool("allow-damaged")
+			if q.allowDamaged && !judges {
+				return usagef("--allow-damaged needs a rule, such as --never CONDITION")
 			}
 			if c.Bool("clips") {
 				if !judges || len(configFiles(c)) == 0 {
@@ -139,6 +145,8 @@ type querier struct {
 	files       []scenario.Recording
 	several     bool // results name their file
 	apart       bool // the files are separate runs
+
+	allowDamaged bool
 
 	// These belong to the run that is being searched.
 	number   int
@@ -253,7 +261,12 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	var found episodes
 	states := &ruleStates{rules: q.scenario.Config.Rules}
-	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: func(p *problem.Problem) { q.faults.add(q.p, p) }, Format: q.out.format, Write: q.out.write}
+	damaged := false
+	report := func(p *problem.Problem) {
+		damaged = damaged || run.IsDamage(p)
+		q.faults.add(q.p, p)
+	}
+	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Format: q.out.format, Write: q.out.write}
 	if drawn != nil {
 		c.Sink = drawn.Sink
 	} else if q.episodes {
@@ -282,6 +295,11 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	if from := momentOf(q.from, first); from != nil && *from > result.Last {
 		return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s", result.Last-first)
+	}
+	if damaged && q.judges {
+		if err := q.applyDamage(result); err != nil {
+			return err
+		}
 	}
 	q.tell(result)
 	if err := q.answerable(ctx, result); err != nil {

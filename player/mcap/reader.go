@@ -40,6 +40,7 @@ type Reader struct {
 	began    int64 // of the record or chunk that the last message stands in
 
 	inSummary bool // past the data, where a channel may come without its schema
+	inZeros   bool // the previous record had the invalid opcode 0
 }
 
 // NewReader makes a Reader and reads the file's first bytes.
@@ -125,6 +126,14 @@ func (r *Reader) record() (given bool, err error) {
 	}
 	r.note(head[:])
 	op, n := Opcode(head[0]), binary.LittleEndian.Uint64(head[1:])
+	zerosBegin := op == 0 && !r.inZeros
+	r.inZeros = op == 0
+	if zerosBegin {
+		if err := r.skip(n); err != nil {
+			return false, err
+		}
+		return false, r.problem(zeroedMessage)
+	}
 	switch op {
 	case opMessage, opSchema, opChannel, opChunk, opDataEnd, opFooter:
 	case opAttachment:

@@ -17,6 +17,8 @@ type records struct {
 	cut   bool // the rest of the chunk is missing: no fault
 }
 
+const zeroedMessage = "a record has the opcode 0; this part of the file may have been zeroed"
+
 // next returns the next message; nil at the end. A problem is told and what it
 // is about skipped.
 func (r *records) next(m *Message) (bool, *problem.Problem) {
@@ -33,6 +35,9 @@ func (r *records) next(m *Message) (bool, *problem.Problem) {
 		r.at += recordHead + int(n)
 		c := cursor{b: left[recordHead : recordHead+int(n)]}
 		switch op {
+		case 0: // the start of the next record is lost
+			r.at = len(r.b)
+			return false, r.problem(zeroedMessage)
 		case opMessage:
 			if c.message(m); c.fault != "" {
 				return false, r.problem("in a message " + c.fault)

@@ -149,7 +149,7 @@ func (b *Block) Parse(choose func(player.Interface) Choice) {
 			continue
 		}
 		choice := chosen.of(line)
-		if choice == Nothing {
+		if choice == Nothing && zeroedAt(line) < 0 {
 			continue
 		}
 		b.parser.text, b.whole = text{in: trimEnd(line)}, choice == Whole

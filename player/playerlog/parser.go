@@ -38,6 +38,9 @@ func (r *parser) problem(at int, warning bool, message string) *problem.Problem 
 func (r *parser) parse(line *Line) (message bool, err error) {
 	l := &r.text
 	l.in = bytes.TrimPrefix(l.in, []byte(byteOrderMark)) // on any line: logs get concatenated
+	if at := zeroedAt(l.in); at >= 0 {
+		return false, r.problem(at, false, zeroedMessage)
+	}
 	first, at := l.token()
 	if len(first) > 0 && first[0] == '#' && (len(first) == 1 || string(first) == "##") {
 		return false, r.head(first)

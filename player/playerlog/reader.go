@@ -172,6 +172,7 @@ func (r *Reader) end() error {
 
 // tear makes a problem that of a line that the log ends within.
 func tear(p *problem.Problem) {
+	p.Ends = p.Message == zeroedMessage // more than this line may be lost
 	p.Warning = true
 	p.Message += "; the log ends within this line (the writer may have been interrupted)"
 }

@@ -14,6 +14,7 @@ type mcapBag struct {
 	source
 	topics    catalog
 	channels  map[uint16]*Topic
+	stated    Span
 	indexed   bool
 	unordered bool
 }
@@ -26,6 +27,9 @@ func loadMCAP(s source, topics catalog) (part, error) {
 	}
 	defer f.Close()
 	summary, err := mcap.ReadSummary(f, size, s.name)
+	if err == nil && summary.Statistics != nil {
+		b.stated = Span{int64(summary.Statistics.StartTime), int64(summary.Statistics.EndTime)}
+	}
 	if b.indexed = err == nil && summary.Complete() && len(summary.Statistics.ChannelMessages) > 0; !b.indexed {
 		c, err := b.open(nil)
 		if err != nil {
