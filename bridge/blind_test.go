@@ -1,12 +1,15 @@
 package bridge_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/node"
@@ -34,11 +37,32 @@ func awaitBlind(t *testing.T, c *callboard.Client, id string, want ...string) {
 	}
 }
 
+// keepScanning calls scan every 50 ms, because a laser that stops is silent.
+func keepScanning(t *testing.T, scan func(at float64)) {
+	runUntilStopped(t, func(ctx context.Context) error {
+		for began, ticks := time.Now(), time.Tick(50*time.Millisecond); ctx.Err() == nil; <-ticks {
+			scan(time.Since(began).Seconds())
+		}
+		return nil
+	})
+}
+
+func TestBlindWhenALaserDiesAtOnce(t *testing.T) {
+	t.Parallel()
+	near, far := newPuppets(t, "r0"), newPuppets(t, "r1")
+	brokers, _ := spread(t, "one", near, far)
+	c := attach(t, brokers[0])
+	subscribe(t, c, protocol.Subscription{ID: "scan", Condition: "laser.min < 1"})
+	near.scan(0, 1)
+	far.scan(0, 1)
+	awaitBlind(t, c, "scan", "[r0 r1] laser:0 is silent")
+}
+
 // The registry installs "bumper.any" nowhere, and r1 is at the other broker.
 func TestBlindAcrossBrokers(t *testing.T) {
 	near, far := newPuppets(t, "r0"), newPuppets(t, "r1")
 	brokers, _ := spread(t, "one", near, far)
-	near.scan(0, 1)
+	keepScanning(t, func(at float64) { near.scan(0, at) })
 	c := attach(t, brokers[0])
 	subscribe(t, c, protocol.Subscription{ID: "hit", Condition: "bumper.any"})
 	subscribe(t, c, protocol.Subscription{ID: "scan", Condition: "laser.min < 1"})
@@ -62,7 +86,7 @@ func TestBlindAcrossBrokers(t *testing.T) {
 		}
 	}
 
-	far.scan(0, 1)
+	keepScanning(t, func(at float64) { far.scan(0, at) })
 	if err := c.Move(t.Context(), brokers[1].WebSocketURL()); err != nil {
 		t.Fatal(err)
 	}
@@ -104,11 +128,16 @@ func TestBlindByFailureAndField(t *testing.T) {
 		}
 	}
 	publish("heat")
-	p.scan(0, 1)
+	var beams atomic.Int32
+	beams.Store(3)
+	keepScanning(t, func(at float64) {
+		ranges := []float32{1, 2, 3, 4}[:beams.Load()]
+		p.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, &iface.LaserData{MinAngle: -1, MaxAngle: 2, Resolution: 1, MaxRange: 8, Ranges: ranges})
+	})
 	awaitBlind(t, c, "fails", "[r0] the evaluation failed: ")
 	awaitBlind(t, c, "door", "[oven] no reading of custom.door")
 	publish("door")
-	p.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, 3, &iface.LaserData{MinAngle: -1, MaxAngle: 2, Resolution: 1, MaxRange: 8, Ranges: []float32{1, 2, 3, 4}})
+	beams.Store(4)
 	awaitBlind(t, c, "fails")
 	awaitBlind(t, c, "door")
 }

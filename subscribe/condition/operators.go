@@ -22,12 +22,25 @@ func (c *checker) unary(n *ast.UnaryNode) (Type, *Error) {
 	return t, nil
 }
 
+// asCount makes gps.num_sats an integer. It is a float only so that it can be NaN.
+func asCount(n node) node {
+	if member, ok := n.(*ast.MemberNode); !ok || member.String() != "gps.num_sats" && member.String() != "prev.gps.num_sats" {
+		return n
+	}
+	count := &ast.BuiltinNode{Name: "int", Arguments: []node{n}}
+	count.SetLocation(n.Location())
+	return count
+}
+
 func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	switch n.Operator {
 	case "..":
 		return Type{}, c.wrong(n, "`..` is not available: compare with both ends, as in `0.5 < laser.min && laser.min < 1`")
 	case "??":
 		return Type{}, c.wrong(n, "`??` is not available: a condition is tested only when all its readings exist")
+	case "%":
+		n.Left = asCount(n.Left)
+		n.Right = asCount(n.Right)
 	}
 	l, err := c.value(n.Left)
 	if err != nil {
