@@ -11,6 +11,9 @@ import (
 // maxEvents bounds the events of one clip, since a stalled clock would never end it.
 const maxEvents = 10_000
 
+// firstDate is the earliest arrival time, in µs, that is a date and not a simulated time.
+const firstDate = 1e14
+
 // event extends the rule's newest clip, or else opens one.
 func (c *Cutter) event(rule *Rule, at moment, buffered bool) {
 	for _, open := range slices.Backward(c.open) {
@@ -25,8 +28,11 @@ func (c *Cutter) event(rule *Rule, at moment, buffered bool) {
 		break
 	}
 	clip := &Clip{
-		Clip: run.Clip{Rule: rule.Name, When: rule.When, Robot: c.config.Robot, Events: []float64{at.stamp}, Happened: unix(at.logged)},
+		Clip: run.Clip{Rule: rule.Name, When: rule.When, Robot: c.config.Robot, Events: []float64{at.stamp}},
 		rule: rule, from: at.time - rule.Before, first: at.time, to: at.time + rule.After,
+	}
+	if at.logged >= firstDate {
+		clip.Happened = unix(at.logged)
 	}
 	if !buffered {
 		clip.Notes = []string{"lacks the readings of its event, which came before a clock reset or a reconnect"}

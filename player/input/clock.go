@@ -89,6 +89,9 @@ func (r *Record) advanceClock(to float64, newInput bool) {
 	if step > MaxLag {
 		r.leaptAt = r.readings
 	}
+	if newInput {
+		r.compared = false
+	}
 	if newInput && !r.timed { // its lead is no delay of the others
 		for _, in := range r.inputs {
 			in.lagCount = 0
@@ -110,6 +113,7 @@ func (r *Record) resetClock(in *Input, from, to float64) {
 	}
 	in.stamps = stamps
 	r.hasClock = false
+	r.compared = false
 }
 
 func (r *Record) allSparse() bool {

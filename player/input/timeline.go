@@ -23,6 +23,8 @@ type timeline struct {
 
 	replied     bool    // a round trip has ended
 	sharesClock bool    // the server's clock is that of the stamps
+	compared    bool    // one has since the robot's clock last changed its source
+	clockLead   float64 // the most that the robot's clock has been ahead of the server's
 	serverClock float64 // in the latest reply
 	robotClock  float64 // at that reply
 }
@@ -126,10 +128,10 @@ func (r *Record) front() (taken, step float64, ok bool) {
 }
 
 // WantsRoundTrip reports whether a live robot has fallen behind. It counts as late until
-// RoundTrip shows that its simulator is slow or paused.
+// RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
 	taken, step, ok := r.front()
-	return ok && r.now.running-taken > step+suspectDelay
+	return ok && (!r.compared || r.now.running-taken > step+suspectDelay)
 }
 
 // RoundTrip takes the reply to a request that was sent at an arrival time, in order with the
@@ -140,15 +142,21 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	if !ok {
 		return
 	}
-	if !r.replied {
-		r.sharesClock = serverClock > 0 && math.Abs(serverClock-r.clock) <= otherClock
+	for _, in := range r.inputs {
+		if in.heard && !in.Published && serverClock > 0 && math.Abs(serverClock-in.stamp) <= otherClock {
+			r.sharesClock = true
+		}
 	}
+	if lead := r.clock - serverClock; !r.compared || lead > r.clockLead {
+		r.clockLead = lead
+	}
+	r.compared = true
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock
 	if r.sharesClock {
-		unsent = max(unsent, serverClock-r.clock)
+		unsent = max(unsent, serverClock-r.clock+r.clockLead)
 	} else if onlyServerRan {
 		return
 	}

@@ -83,10 +83,11 @@ func TestObstacleRuleHoldsLive(t *testing.T) {
 		t.Skip("drives in real time")
 	}
 	cases := map[string]liveCase{
-		"no fault":                  {},
-		"laser clock 3 s ahead":     {laserOffset: 3},
-		"throttled to 80 %":         {faults: faultFrom(throttle, 0), share: 0.8},
-		"for = 0.3 and a reconnect": {faults: faultFrom(disconnect, 7), hold: 0.3, startX: 5},
+		"no fault":                     {},
+		"laser clock 3 s ahead":        {laserOffset: 3},
+		"lag on a clock that is ahead": randomCase(154),
+		"throttled to 80 %":            {faults: faultFrom(throttle, 0), share: 0.8},
+		"for = 0.3 and a reconnect":    {faults: faultFrom(disconnect, 7), hold: 0.3, startX: 5},
 	}
 	for _, kind := range []Kind{Drop, Freeze, Lag, Invalid, emptyScans, zeroScans, stall} {
 		cases[string(kind)] = liveCase{faults: faultFrom(kind, 1), startX: 3}
