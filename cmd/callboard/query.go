@@ -297,7 +297,10 @@ func (q *querier) search(ctx context.Context) error {
 		return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s", result.Last-first)
 	}
 	if damaged && q.judges {
-		if err := q.applyDamage(result); err != nil {
+		endProgress := q.p.progress("measuring", true, func(time.Duration) string { return "the damage" })
+		err := result.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
+		endProgress()
+		if err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"callboard/bridge/search"
+	fileproblem "callboard/player/problem"
+	"callboard/player/run"
 	"callboard/subscribe/query"
 )
 
@@ -21,18 +23,28 @@ func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
 	if err != nil {
 		return query.Verdict{}, err
 	}
-	result, err := v.search(ctx, search.Config{Query: q})
+	damaged := false
+	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || run.IsDamage(p) }
+	result, err := v.search(ctx, search.Config{Query: q, Problem: noteDamage})
+	if err == nil && damaged {
+		err = result.ApplyDamage(v.searchSources(), false, 0)
+	}
 	if err != nil {
 		return query.Verdict{}, err
 	}
 	return result.Verdict, nil
 }
 
+func (v *Viewer) searchSources() (all []search.Source) {
+	for _, s := range v.sources {
+		all = append(all, search.Source{File: s.File, Name: s.RobotName})
+	}
+	return all
+}
+
 // search searches the whole run.
 func (v *Viewer) search(ctx context.Context, c search.Config) (*search.Result, error) {
-	for _, s := range v.sources {
-		c.Sources = append(c.Sources, search.Source{File: s.File, Name: s.RobotName})
-	}
+	c.Sources = v.searchSources()
 	s, err := search.New(c)
 	if err != nil {
 		return nil, err

@@ -1,13 +1,11 @@
-package main
+package search
 
 import (
 	"fmt"
 	"math"
 	"slices"
 	"strings"
-	"time"
 
-	"callboard/bridge/search"
 	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -24,9 +22,10 @@ type runDamage struct {
 	refusals         []string // describe the files that need --allow-damaged
 }
 
-// applyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
-func (q *querier) applyDamage(result *search.Result) error {
-	damage, err := q.measureDamage()
+// ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
+// It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
+func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage float64) error {
+	damage, err := measureDamage(sources)
 	if err != nil {
 		return err
 	}
@@ -43,29 +42,27 @@ func (q *querier) applyDamage(result *search.Result) error {
 		}
 		switch {
 		case len(rule.Failures) > 0:
-		case len(damage.refusals) > 0 && !q.allowDamaged:
+		case len(damage.refusals) > 0 && !allowed:
 			if rule.Reason != "" {
 				rule.Reason += "; "
 			}
 			rule.Outcome = query.Error
-			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use --allow-damaged to judge the readable part"
-		case rule.Outcome == query.Pass && rule.Coverage.Share < q.minCoverage:
+			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use query --allow-damaged to judge the readable part"
+		case rule.Outcome == query.Pass && rule.Coverage.Share < minCoverage:
 			rule.Outcome = query.Error
-			rule.Reason = fmt.Sprintf("its coverage is %s, below %g %%: %s", rule.Coverage.Percent(), 100*q.minCoverage, rule.Coverage.Summary())
+			rule.Reason = fmt.Sprintf("its coverage is %s, below %g %%: %s", rule.Coverage.Percent(), 100*minCoverage, rule.Coverage.Summary())
 		}
 	}
 	return nil
 }
 
-// measureDamage reads the files of the current run again.
-func (q *querier) measureDamage() (total runDamage, err error) {
-	defer q.p.progress("measuring", true, func(time.Duration) string { return "the damage" })()
+func measureDamage(sources []Source) (total runDamage, err error) {
 	var files []run.Damage
 	fileSeconds := 0.0
-	for _, source := range q.current.Sources {
+	for _, source := range sources {
 		d, err := source.File.Damage()
 		if err != nil {
-			return total, fileError(source.File.Name(), err)
+			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}
 		if d.Unknown || d.Missing > toleratedDamage {
 			total.refusals = append(total.refusals, describeDamage(d))
