@@ -101,6 +101,9 @@ func (d *deployment) checkInboxes() {
 		if conn.welcome["session"] != c.Hello["session"] || len(c.Inbox) == 0 {
 			d.t.Fatalf("%s: welcome %v, with %d stored messages", name, conn.welcome, len(c.Inbox))
 		}
+		if name == "change" && d.kind != "stopped" { // the new broker ends the state of the robot that is away
+			c.Inbox[len(c.Inbox)-1]["subscriptions"].([]any)[0].(map[string]any)["blind"] = true
+		}
 		for _, want := range c.Inbox {
 			if diff := cmp.Diff(want, conn.next("notify", "gap")); diff != "" {
 				d.t.Fatalf("%s (-release +now):\n%s", name, diff)

@@ -16,7 +16,7 @@ const (
 
 // outage is a fault of an input, as Review has seen it.
 type outage struct {
-	since    float64
+	since    float64     // s, from when the fault has differed from the reported one
 	reported input.Fault // Unread until it has lasted
 }
 
@@ -72,8 +72,11 @@ func (s *Session) continueOutage(name string, fault input.Fault, now float64) {
 		s.outages = map[string]*outage{name: {since: now}}
 	case o == nil:
 		s.outages[name] = &outage{since: now}
-	case o.reported == input.Unread && now-o.since >= reportAfter-slack:
+	case o.reported == fault:
+		o.since = now
+	case now-o.since >= reportAfter-slack:
 		o.reported = fault
+		o.since = now
 		s.supplyChanged()
 	}
 }

@@ -25,6 +25,7 @@ type guard struct {
 	robot    *robot
 	on       atomic.Bool   // a rule selects the robot
 	deadline atomic.Uint64 // the bits of the monitor's
+	sighted  atomic.Bool   // no rule is blind, or logged as blind
 
 	mu      sync.Mutex // taken after session.testing, and before pilot.mu
 	book    *rulebook
@@ -97,6 +98,7 @@ func (g *guard) take(book *rulebook) {
 		}
 	}
 	g.book, g.notes = book, notes
+	g.sighted.Store(false)
 	g.robot.box.setRules(book)
 	g.restrict()
 	g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
@@ -105,6 +107,7 @@ func (g *guard) take(book *rulebook) {
 // changed takes a rule's new state from the monitor.
 func (g *guard) changed(i int, s query.RuleState, at float64) {
 	rule, n := &g.book.rules[i], &g.notes[i]
+	g.sighted.Store(false)
 	rose := s.Holds && !n.state.Holds
 	if stateName(s) != stateName(n.state) {
 		n.since = at
@@ -154,6 +157,7 @@ func (g *guard) logBlindness(now float64) {
 		}
 		n.logged = n.state.Lack
 	}
+	g.sighted.Store(!slices.ContainsFunc(g.notes, func(n ruleNote) bool { return n.state.Blind() || n.logged.Cause != "" }))
 }
 
 // describe returns the states of the rules that select the robot.
@@ -188,6 +192,7 @@ func (g *guard) with(do func()) {
 
 // review notices the inputs that are silent at a time in s, Unix.
 func (g *guard) review(now float64, log bool) {
+	log = log && (!g.sighted.Load() || g.robot.box.on.Load())
 	if log || now > math.Float64frombits(g.deadline.Load()) {
 		g.with(func() {
 			if g.monitor.Review(g.robot.session.now()); log {

@@ -20,11 +20,12 @@ func (r *Robots) reviewInputs(ctx context.Context) {
 			return
 		}
 		for _, s := range r.now().sessions {
-			if s.testing.TryLock() {
+			// A connection with readings reviews itself, while its state is in the CPU's cache.
+			// One that is blocked must not hold up the others.
+			quiet := s.reviewDue.Swap(true)
+			if quiet && s.testing.TryLock() {
 				s.reviewInputs()
 				s.testing.Unlock()
-			} else { // one busy connection must not hold up the others
-				s.reviewDue.Store(true)
 			}
 		}
 	}
@@ -32,7 +33,6 @@ func (r *Robots) reviewInputs(ctx context.Context) {
 
 // reviewInputs requires the testing lock.
 func (s *session) reviewInputs() {
-	s.reviewDue.Store(false)
 	now := s.now()
 	behind := false
 	for _, r := range s.robots {

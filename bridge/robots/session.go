@@ -44,7 +44,7 @@ type session struct {
 
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing   sync.Mutex
-	reviewDue atomic.Bool // reviewInputs could not take that lock
+	reviewDue atomic.Bool // the next reading is to call reviewInputs
 
 	simulation atomic.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
 	simulated  atomic.Bool             // there is that one, or this server has a simulation
@@ -297,6 +297,7 @@ func (s *session) Message(h player.Header, payload any) {
 	s.holds = o.robot.arrive(reading) || held
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if s.reviewDue.Load() {
+		s.reviewDue.Store(false)
 		s.reviewInputs()
 	}
 	if o.guide {

@@ -53,6 +53,7 @@ type freshness struct {
 	lastLag  float64
 	lagCount int
 	delay    float64 // of the latest lag over the usual one
+	inBurst  bool
 
 	arrival, running pace
 }
@@ -68,6 +69,9 @@ type pace struct {
 // Period returns the input's period, without the time that a simulator has lost.
 func (in *Input) Period() *Period { return &in.running.period }
 
+// InBurst reports whether the input has only just become late, or is catching up.
+func (in *Input) InBurst() bool { return in.inBurst }
+
 // take takes a reading. restarted says that its clock may have been reset.
 func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
 	if !in.heard {
@@ -82,6 +86,7 @@ func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
 	if advances {
 		in.stamp = stamp
 		in.measureDelay(at.running, byStamps)
+		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	}
 	switch {
 	case !in.heard:

@@ -88,6 +88,8 @@ func (m *Monitor) refresh(w *watch) {
 		switch {
 		case expiry.Fault == input.Unread:
 			s.unread = in.lack(input.Unread)
+		case !expiry.Current() && in.InBurst() && w.latestSupply().outdated == in.lack(input.Silent):
+			s.markOutdated(in, input.Silent) // a silence and its backlog are one outage
 		case !expiry.Current():
 			s.markOutdated(in, expiry.Fault)
 		case m.now.elapsed+expiry.Left < w.due:
