@@ -68,7 +68,7 @@ var siblings = map[string]map[string]string{
 		"internal/guide":    "internal/motion",
 		"internal/poses":    "link/frame",
 		"record":            "config internal/annotate",
-		"internal/annotate": "config",
+		"internal/annotate": "config internal/guide",
 		"segment":           "link",
 		"shadow":            "link/frame overlay standby",
 		"spool":             "overlay",

@@ -30,6 +30,9 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		return client.ErrAway
 	}
 	p := one.pilot
+	if h.Interf == player.InterfacePlanner && h.Type == player.Request && h.Subtype == iface.ReqPlannerGetWaypoints {
+		answer = one.session.hideEndedPath(answer)
+	}
 	t := &task{subtype: h.Subtype, size: forwardOverhead + len(body)}
 	c := &motion.Command{From: sender.From(ctx), Device: local(h.Addr), Expires: time.Now().Add(defaultTTL), Streamed: true, Payload: t}
 	body, err := p.inspect(c, h, body)
@@ -50,6 +53,9 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		return one.session.client.Pass(h, body, answer)
 	}
 	t.done = func(err error) {
+		if err != nil && !errors.Is(err, motion.ErrReplaced) {
+			one.session.outcomes.Refuse(c.Device, t.body)
+		}
 		if err != nil && answer != nil {
 			answer(player.Header{}, nil, passError(err))
 		}
@@ -67,9 +73,24 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		}
 		if err != nil && c.Kind != motion.Other { // the program cannot know that its old motion continues
 			m.Release(c.From.ID, motion.Failure, c.Device)
+			one.session.outcomes.Refuse(c.Device, t.body)
 		}
 	})
 	return err
+}
+
+// hideEndedPath wraps the receiver of a planner's waypoints, so that an ended goal has none.
+func (s *session) hideEndedPath(answer func(player.Header, []byte, error)) func(player.Header, []byte, error) {
+	const poseSize = 24
+	return func(h player.Header, body []byte, err error) {
+		var path iface.PlannerWaypointsReq
+		isPath := err == nil && h.Type == player.Ack && iface.Decode(body, &path) == nil
+		if isPath && s.outcomes.HidesPath(h.Addr, path.Waypoints) {
+			body = make([]byte, len(body)-poseSize*len(path.Waypoints)) // keeps the layout of the server's version
+			h.Size = uint32(len(body))
+		}
+		answer(h, body, err)
+	}
 }
 
 // inspect classifies a forwarded message, and returns a copy of its body within the limits.

@@ -34,6 +34,7 @@ type guided struct {
 	running  sync.WaitGroup
 	owed     atomic.Bool
 	settings config.Robot
+	relay    client.Relay
 
 	broker   *robots.Robots
 	conn     atomic.Pointer[net.Conn]
@@ -118,7 +119,7 @@ func (g *guided) start() {
 		return c, err
 	}
 	broker, err := robots.New(robots.Config{
-		Servers: []robots.Server{{Address: "robot", Robot: "r0", Dial: dial, Settings: map[string]config.Robot{"r0": g.settings}}},
+		Servers: []robots.Server{{Address: "robot", Robot: "r0", Dial: dial, Relay: g.relay, Settings: map[string]config.Robot{"r0": g.settings}}},
 		Matcher: matcher, Sink: ignore{}, Owed: func(string) bool { return g.owed.Load() },
 		Owe: func(_ context.Context, _ string, owed bool) error {
 			g.owed.Store(owed)

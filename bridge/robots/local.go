@@ -34,14 +34,17 @@ type localRobot struct {
 	machine  motion.Machine
 	due      time.Time // when the machine next has work; zero: never
 
-	wheels   []player.Addr        // the obstacle avoiders, then the base
-	disabled map[player.Addr]bool // planners that recall has disabled
+	wheels   []player.Addr          // the obstacle avoiders, then the base
+	disabled map[player.Addr]bool   // planners that recall has disabled
+	pausedBy map[player.Addr]string // the programs that have disabled planners
+	outcomes guide.Outcomes
 }
 
 // Add adds a robot. handle applies a Player command or request
 // at once. It returns the decoded answer, and false for a refusal.
 func (l *Local) Add(name string, settings config.Robot, devices []*player.Device, handle func(h player.Header, body any) (answer any, ok bool)) {
 	r := &localRobot{settings: settings, limits: newLimits(settings), devices: devices, handle: handle, machine: newMachine(settings), disabled: map[player.Addr]bool{}}
+	r.pausedBy = map[player.Addr]string{}
 	var moving []player.Addr
 	for _, d := range devices {
 		if movable(d.Interf) {
@@ -162,7 +165,7 @@ func (r *localRobot) run(now time.Time) {
 			t.limitedBy = a.Rules()
 			err := t.send(t.bodyFor(a))
 			if err == nil && a.Command.Guided() {
-				err = r.resume(a.Command.Device)
+				err = r.beginGoal(a.Command, t.body)
 			}
 			m.Sent(now, a.Command, err)
 		case motion.Recall:

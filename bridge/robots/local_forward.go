@@ -25,10 +25,21 @@ func (l *Local) Forward(connection, robot string, h player.Header, body any) (an
 	} else if c.Kind, _, err = r.limits.apply(body, true); err != nil {
 		r.machine.Release(connection, motion.Failure, c.Device) // the program cannot know that its old motion continues
 		r.run(now)
+		r.outcomes.Refuse(c.Device, body)
 		return nil, err
 	}
 	characterize(c, body)
-	return r.submit(now, c, h, t)
+	if req, ok := body.(*iface.PlannerEnableReq); ok && !r.switchPlanner(c.Device, connection, req.State != 0) {
+		return nil, nil
+	}
+	answer, err = r.submit(now, c, h, t)
+	if err != nil && c.Kind == motion.Goal {
+		r.outcomes.Refuse(c.Device, body)
+	}
+	if path, ok := answer.(*iface.PlannerWaypointsReq); ok && r.outcomes.HidesPath(c.Device, path.Waypoints) {
+		answer = &iface.PlannerWaypointsReq{}
+	}
+	return answer, err
 }
 
 // Release stops a robot's motions that a connection has forwarded. With devices, it stops only those.
@@ -51,15 +62,13 @@ func (r *localRobot) recall(goals []player.Addr) (refused error) {
 			refused = cmp.Or(refused, fmt.Errorf("%s: %w", a, motion.ErrRefused))
 		}
 	}
-	return refused
-}
-
-// resume enables a planner that recall has disabled.
-func (r *localRobot) resume(a player.Addr) error {
-	if !r.disabled[a] {
-		return nil
+	if refused != nil {
+		return refused
 	}
-	return r.enable(a, true)
+	for _, a := range append(r.sharingDevices(), goals...) {
+		r.outcomes.End(a)
+	}
+	return nil
 }
 
 func (r *localRobot) enable(planner player.Addr, on bool) error {

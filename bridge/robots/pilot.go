@@ -61,7 +61,7 @@ func newPilot(r *robot) *pilot {
 		driven: map[player.Addr]bool{}, stops: map[motion.Reason]uint64{},
 		logged: map[string]limitLine{}, reductions: map[string]uint64{}, refusals: map[string]uint64{},
 	}
-	p.guides.Store(&guide.Set{})
+	p.guides.Store(&guide.Set{Outcomes: &r.session.outcomes})
 	p.machine.HasLimitRules = p.hasLimitRules
 	return p
 }

@@ -35,6 +35,7 @@ type session struct {
 	ending  chan struct{} // closed by it
 
 	annotator *annotate.Annotator // between the client and the session
+	outcomes  guide.Outcomes
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body
@@ -118,7 +119,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		OpenTimeout: server.OpenTimeout,
 	}
 	var err error
-	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls})
+	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls, Outcomes: &s.outcomes})
 	if err != nil {
 		return nil, fmt.Errorf("robots: Player server %s: %w", server.Address, err)
 	}
@@ -196,7 +197,7 @@ func (s *session) Up(devices []client.Device) {
 	s.expectListedPoses(listed)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	for _, r := range s.robots {
-		r.pilot.guides.Store(&guide.Set{})
+		r.pilot.guides.Store(&guide.Set{Outcomes: &s.outcomes})
 	}
 	byRobot := map[*robot][]*player.Device{}
 	for _, d := range devices {
@@ -213,6 +214,7 @@ func (s *session) Up(devices []client.Device) {
 		}
 		r.begin(byRobot[r])
 		r.up(byRobot[r])
+		r.warnOfSeveralBases(byRobot[r])
 		for _, d := range byRobot[r] {
 			r.noteSilence(d)
 		}
@@ -301,6 +303,9 @@ func (s *session) Message(h player.Header, payload any) {
 		s.reviewInputs()
 	}
 	if o.guide {
+		if _, corrected := payload.(*iface.PlannerData); corrected {
+			payload = s.annotator.PlannerReport()
+		}
 		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
 	}
 	if isPosition {

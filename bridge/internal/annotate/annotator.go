@@ -13,12 +13,17 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/guide"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/iface"
 )
 
 // Config is what an Annotator needs.
 type Config struct {
+	// Outcomes corrects the states of planners. Default: one that only recognises parking goals.
+	Outcomes *guide.Outcomes
+
 	// Client configures the connection. Its Handler receives annotated devices. Its
 	// Group is required, and returns the name of a device's robot or "".
 	Client client.Config
@@ -43,6 +48,8 @@ type Annotator struct {
 	moves    sync.Map // robot name → *atomic.Bool, set by Moved
 
 	session
+
+	planner plannerState // belongs to the client's goroutine
 }
 
 // session is the state that ends with a connection.
@@ -73,6 +80,7 @@ type device struct {
 
 // New returns an Annotator with its client; Run connects.
 func New(c Config) (*Annotator, error) {
+	c.Outcomes = cmp.Or(c.Outcomes, &guide.Outcomes{})
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
 	c.Client.WatchGroups = true
@@ -140,6 +148,9 @@ func (a *Annotator) Message(h player.Header, payload any) {
 	}
 	if h.Interf == player.InterfacePosition2D && a.gateway == nil { // otherwise relay.Data has done it
 		a.position(h, payload)
+	}
+	if report, ok := payload.(*iface.PlannerData); ok {
+		payload = a.plannerPayload(h.Addr, report)
 	}
 	a.Handler.Message(h, payload)
 }

@@ -39,5 +39,8 @@ func (r *relay) Data(h player.Header, body []byte) {
 	if h.Interf == player.InterfacePosition2D && h.Subtype == iface.DataPosition2DState && iface.Decode(body, &r.state) == nil {
 		r.annotator.position(h, &r.state)
 	}
+	if h.Interf == player.InterfacePlanner && h.Subtype == iface.DataPlannerState {
+		body = r.annotator.plannerBody(h.Addr, body)
+	}
 	r.AnnotationRelay.Data(h, body)
 }

@@ -72,6 +72,7 @@ func (s *Set) Start(ctx context.Context, l Link, goal Goal) error {
 		}
 	}
 	g.running, g.parking = true, false
+	s.noteGoal(goal, paused)
 	if err := send(ctx, l, g, goal.Command); err != nil {
 		return err
 	}

@@ -46,6 +46,8 @@ func Is(a player.Addr, driver string) bool {
 // Set is the guides of one robot on one connection. It is safe for concurrent use, but
 // calls of Start, Arrival, Recall and Park must not overlap.
 type Set struct {
+	Outcomes *Outcomes // required
+
 	mu      sync.Mutex
 	guides  []*guide
 	changed chan struct{} // closed when a guide reports or opens; nil: nobody waits
@@ -73,7 +75,7 @@ type status struct {
 }
 
 // active reports whether a planner has waypoints left.
-func (s status) active() bool { return s.state.Valid != 0 && s.state.Done == 0 }
+func (s status) active() bool { return isActive(s.state) }
 
 // Add notes a guide, or a change of one.
 func (s *Set) Add(a player.Addr, driver string, dormant bool) {
@@ -136,6 +138,7 @@ func (s *Set) Switch(a player.Addr, program string, enable bool) (send bool) {
 			g.pausedBy = ""
 		}
 	})
+	s.Outcomes.update(a, func(o *outcome) { o.paused = !enable })
 	return send
 }
 

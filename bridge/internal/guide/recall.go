@@ -42,7 +42,15 @@ func (s *Set) Recall(ctx context.Context, l Link, base player.Addr, goals []play
 		}
 		g.running, g.parking = false, false
 	}
-	return cmp.Or(s.brake(ctx, l, base, true), refusal)
+	if err := s.brake(ctx, l, base, true); err != nil {
+		return err
+	}
+	if s.hasAvoider(vfh) {
+		for _, a := range s.sharingPlanners() {
+			s.Outcomes.End(a)
+		}
+	}
+	return refusal
 }
 
 // brake sends zero velocity to the avoiders, which ends their goals, and then to the base.
@@ -109,6 +117,7 @@ func (s *Set) end(ctx context.Context, l Link, g *guide, base player.Addr) error
 	case err != nil:
 		return err
 	}
+	s.Outcomes.End(g.addr)
 	if err := s.brake(ctx, l, base, false); err != nil {
 		return err
 	}
@@ -146,7 +155,7 @@ func (s *Set) retarget(ctx context.Context, l Link, g *guide) error {
 		return fmt.Errorf("%s refuses to be disabled and reports no pose: %w", g.addr, motion.ErrRefused)
 	}
 	here := st.state.Pos
-	if err := send(ctx, l, g, &iface.PlannerCmd{Goal: here}); err != nil {
+	if err := send(ctx, l, g, s.Outcomes.parkingGoal(g.addr, here)); err != nil {
 		return err
 	}
 	if _, done := s.await(ctx, g, time.Now().Add(parkTime), parkedAt(here)); done || ctx.Err() != nil {
@@ -197,7 +206,7 @@ func (s *Set) park(ctx context.Context, l Link, g *guide) error {
 // overwrite replaces a disabled planner's waypoints with the robot's pose, and enables it.
 func (s *Set) overwrite(ctx context.Context, l Link, g *guide) error {
 	st := s.status(g)
-	if err := send(ctx, l, g, &iface.PlannerCmd{Goal: st.state.Pos}); err != nil {
+	if err := send(ctx, l, g, s.Outcomes.parkingGoal(g.addr, st.state.Pos)); err != nil {
 		return err
 	}
 	g.parking = true

@@ -13,6 +13,7 @@ import (
 // controller drives the robots of a trial.
 type controller interface {
 	Await(context.Context) error
+	Correct(player.Reading) (payload any)
 	Arrive(player.Reading)
 	Changed(*player.Device)
 	Stepped(now float64, last bool)

@@ -175,6 +175,9 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 		t.err = cmp.Or(t.err, err)
 	}
 	r.Device = t.settings[robot](r.Device)
+	if t.controller != nil {
+		r.Payload = t.controller.Correct(r)
+	}
 	arrival := t.world.Microseconds() // later than the stamp if the device lags or is frozen
 	t.judge.arrive(robot, r, arrival)
 	if t.controller != nil {
