@@ -88,7 +88,7 @@ type Config struct {
 	// order with the readings. Only our own servers send any. Default: false.
 	Annotations bool
 
-	// Raw is handed the body of a message as it came, before Handler.Message; it is
+	// Raw is handed the body of a message in the layout of Player 3.1, before Handler.Message; it is
 	// valid until that returns. Default: nobody wants it.
 	Raw func(body []byte)
 

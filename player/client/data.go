@@ -79,6 +79,8 @@ func (s *session) deliver(h player.Header, body []byte) error {
 	s.learn(d, slot.payload)
 	s.count.readings.Add(1)
 	if s.cfg.Raw != nil {
+		body, _ = iface.Version31.Translate(h, body) // only translating to 3.0 can fail
+		h.Size = uint32(len(body))
 		s.cfg.Raw(body)
 	}
 	s.cfg.Handler.Message(h, slot.payload)

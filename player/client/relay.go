@@ -101,7 +101,8 @@ func (c *Client) settle(which func(*waiter) bool, err error) {
 	})
 }
 
-// Pass sends a request or command with a body that is encoded already. Time
+// Pass sends a request or command with a body that is encoded already, in the layout
+// of either Player version; the server gets its own. Time
 // and sequence number of h are sent as they are; host and robot are not. For a
 // request answer is called once, unless Pass returns an error: with the answer,
 // whose body is valid during the call, from the goroutine that calls the Handler, or
@@ -111,6 +112,9 @@ func (c *Client) Pass(h player.Header, body []byte, answer func(h player.Header,
 	s, err := c.current()
 	if err != nil {
 		return err
+	}
+	if body, err = iface.BannerVersion(s.version).Translate(h, body); err != nil {
+		return ErrForbidden
 	}
 	h.Host, h.Robot, h.Size = 0, 0, uint32(len(body))
 	if h.Type == player.Command {

@@ -99,7 +99,7 @@ func (c *Client) send(ctx context.Context, addr player.Addr, subtype uint8, cmd 
 	if err != nil {
 		return err
 	}
-	msg, err := message(player.Command, addr, subtype, cmd)
+	msg, err := s.message(player.Command, addr, subtype, cmd)
 	if err != nil {
 		return err
 	}
@@ -150,10 +150,20 @@ func fits(addr player.Addr, subtype uint8, resp any) error {
 	return nil
 }
 
-// message encodes a message as stock clients send it.
-func message(t player.Type, addr player.Addr, subtype uint8, body any) ([]byte, error) {
+// message encodes a message as the stock clients of the server's version send it.
+func (s *session) message(t player.Type, addr player.Addr, subtype uint8, body any) ([]byte, error) {
 	now := float64(time.Now().UnixMicro()) / 1e6
-	return iface.AppendMessage(nil, player.Header{Addr: addr, Type: t, Subtype: subtype, Timestamp: now}, body)
+	h := player.Header{Addr: addr, Type: t, Subtype: subtype, Timestamp: now}
+	msg, err := iface.AppendMessage(nil, h, body)
+	if err != nil {
+		return nil, err
+	}
+	translated, err := iface.BannerVersion(s.version).Translate(h, msg[player.HeaderSize:])
+	if err != nil {
+		return nil, err
+	}
+	h.Size = uint32(len(translated))
+	return append(h.Append(msg[:0]), translated...), nil
 }
 
 // id is what identifies a device within a connection.

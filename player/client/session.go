@@ -307,7 +307,7 @@ func (s *session) watch(now time.Time) error {
 
 // ask sends a request and registers its exchange.
 func (s *session) ask(x *exchange, addr player.Addr, req any) error {
-	msg, err := message(player.Request, addr, x.subtype, req)
+	msg, err := s.message(player.Request, addr, x.subtype, req)
 	if err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func (s *session) begin(now time.Time) error {
 	s.wake = now.Add(housework)
 	self := player.Addr{Interf: player.InterfacePlayer}
 	var err error
-	if s.pull, err = message(player.Request, self, player.PlayerData, nil); err != nil {
+	if s.pull, err = s.message(player.Request, self, player.PlayerData, nil); err != nil {
 		return err
 	}
 	return s.own(now, self, player.PlayerDatamode, &iface.DeviceDatamodeReq{Mode: s.cfg.Mode}, func(a answer) error {

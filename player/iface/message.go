@@ -28,8 +28,9 @@ type Message struct {
 	Subtype   uint8
 	Name      string // as in Player, without prefixes: SCAN, GET_GEOM
 
-	make func() any
-	plan *xdr.Plan // nil: the body is always empty
+	make  func() any
+	plan  *xdr.Plan // nil: the body is always empty
+	added *addition // nil: Player 3.0 has the same layout
 }
 
 // Empty reports that the message has no body, ever.
@@ -67,7 +68,7 @@ func (m *Message) Append(dst []byte, payload any) ([]byte, error) {
 // reuses. Empty messages take nil; bytes that they should not have are an error.
 func (m *Message) Decode(body []byte, into any) error {
 	if m.plan != nil {
-		return m.plan.Decode(body, into)
+		return m.plan.Decode(m.added.insert(body), into)
 	}
 	if len(body) > 0 {
 		return fmt.Errorf("iface: %s has no body, got %d bytes", m, len(body))
@@ -105,6 +106,7 @@ func Append(dst []byte, payload any) ([]byte, error) {
 
 // Decode decodes body into a pointer to one of this package's structs. It
 // reuses the slices there and allocates only to grow them. See xdr.Plan.Decode.
+// A body from Player 3.0 is first translated, in a copy; see Version.
 func Decode(body []byte, into any) error {
 	if raw, ok := into.(*Raw); ok {
 		raw.Body = body
@@ -114,7 +116,7 @@ func Decode(body []byte, into any) error {
 	if t == nil || t.Kind() != reflect.Pointer || plans[t.Elem()] == nil {
 		return fmt.Errorf("iface: cannot decode into %T, expected a pointer to a struct of package iface", into)
 	}
-	return plans[t.Elem()].Decode(body, into)
+	return plans[t.Elem()].Decode(additionTo(into).insert(body), into)
 }
 
 // AppendMessage appends h and payload as they stand on the wire; h.Size is

@@ -96,6 +96,7 @@ func makeTable(lists map[player.Interface][]entry) map[uint32]*Message {
 					made[t] = plan
 				}
 				m.plan = made[t]
+				m.added = additionTo(e.make())
 			}
 			table[key(i, e.typ, e.subtype)] = m
 		}

@@ -93,7 +93,10 @@ func (c *Call) Reply(h player.Header, body []byte) {
 	}
 	reply := c.Header
 	reply.Type, reply.Timestamp, reply.Seq = player.Nack, h.Timestamp, h.Seq
+	body, err := c.conn.server.cfg.Layouts.Translate(reply, body)
 	switch {
+	case err != nil:
+		c.conn.server.badPayload(reply, err)
 	case h.Type != player.Ack:
 	case len(body) == 0 && needsBody(c.Header.Interf, c.Header.Subtype):
 		counters.missingBodies.Add(1)

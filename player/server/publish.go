@@ -48,6 +48,11 @@ func (p publisher) PublishBody(dev player.Addr, subtype uint8, time float64, bod
 		return
 	}
 	h := player.Header{Addr: d.addr, Type: player.Data, Subtype: subtype, Timestamp: time}
+	body, err := p.s.cfg.Layouts.Translate(h, body)
+	if err != nil {
+		p.s.badPayload(h, err)
+		return
+	}
 	p.s.deliver(subs, bodyMessage(h, body))
 }
 
@@ -84,6 +89,11 @@ func (s *Server) encode(h player.Header, payload any) (*message, error) {
 		m.raw, err = known.Append(m.raw, payload)
 	} else {
 		m.raw, err = iface.Append(m.raw, payload)
+	}
+	if err == nil && s.cfg.Layouts == iface.Version30 {
+		var body []byte
+		body, err = s.cfg.Layouts.Translate(h, m.raw[player.HeaderSize:])
+		m.raw = append(m.raw[:player.HeaderSize], body...)
 	}
 	if err != nil {
 		m.release()

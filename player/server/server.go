@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/player/listener"
 )
 
@@ -35,8 +36,11 @@ type Config struct {
 	// Unix time, which is the default. It is called from many goroutines.
 	Clock func() float64
 	// Version stands behind "Player v." in the banner, at most 21 bytes.
-	// Default "3.1.1-callboard".
+	// Default "3.1.1-callboard", or "3.0.2-callboard" with those Layouts.
 	Version string
+	// Layouts are those of the readings and replies; requests may have either.
+	// Default: those of 3.1 for payloads, and encoded bodies are sent unchanged.
+	Layouts iface.Version
 	// QueueLength is how many messages wait for a client before new readings
 	// are dropped for it. Default player.QueueLength.
 	QueueLength int
@@ -63,6 +67,7 @@ type Config struct {
 const (
 	bannerPrefix   = "Player v."
 	defaultVersion = "3.1.1-callboard"
+	version30      = "3.0.2-callboard"
 	localhost      = 0x0100007f // 127.0.0.1 as Player writes it
 )
 
@@ -94,6 +99,11 @@ type Server struct {
 func New(cfg Config) (*Server, error) {
 	if cfg.Listener == nil {
 		return nil, errors.New("server: no Listener")
+	}
+	if cfg.Layouts != "" {
+		if _, err := iface.ParseVersion(string(cfg.Layouts)); err != nil {
+			return nil, fmt.Errorf("server: %w", err)
+		}
 	}
 	cfg.setDefaults()
 	if room := player.BannerSize - 2 - len(bannerPrefix); len(cfg.Version) > room {
@@ -134,6 +144,9 @@ func (cfg *Config) setDefaults() {
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Layouts == iface.Version30 {
+		setDefault(&cfg.Version, version30)
 	}
 	setDefault(&cfg.Version, defaultVersion)
 	setDefault(&cfg.QueueLength, player.QueueLength)

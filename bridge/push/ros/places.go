@@ -110,6 +110,9 @@ func writeLocalized(e *Encoder, r *Reading) bool {
 	// Player's xx, yy, aa, xy, ya, xa in a matrix of 6 × 6.
 	var covariance [36]float64
 	for i, places := range [6][]int{{0}, {7}, {35}, {1, 6}, {11, 31}, {5, 30}} {
+		if i >= 3 && math.IsNaN(best.Cov[i]) {
+			continue // Player 3.0 has only the diagonal, and ROS leaves unreported entries at 0
+		}
 		for _, at := range places {
 			covariance[at] = best.Cov[i]
 		}
