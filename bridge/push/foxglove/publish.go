@@ -77,7 +77,7 @@ func (c *client) publish(ctx context.Context, id uint32, b []byte) error {
 			return nil
 		}
 		p.refused = true
-		return wrong("Topic %.64s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base_simple/goal or initialpose", p.topic)
+		return wrong("Topic %.64s: publishing is not supported on this topic; expected a robot's cmd_vel, cmd_pose, move_base_simple/goal or initialpose", p.topic)
 	case !t.Takes(p.kind): // it was advertised before the robot was known
 		return wrong("Topic %.64s takes %s", p.topic, t.Type)
 	}

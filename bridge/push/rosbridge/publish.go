@@ -115,7 +115,7 @@ func (c *client) publish(ctx context.Context, m message) error {
 		return c.relay(topic, m)
 	}
 	if t == nil || !t.Taken() {
-		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, move_base/goal, move_base/cancel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
+		return wrong("topic %s: publishing is not supported on this topic; expected a robot's cmd_vel, cmd_pose, move_base/goal, move_base/cancel, move_base_simple/goal or initialpose", topic[:min(len(topic), maxName)])
 	}
 	kind := ros.Lookup(t.Type)
 	if a := c.advertised[topic]; a != nil {

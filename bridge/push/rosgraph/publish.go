@@ -16,13 +16,14 @@ import (
 // Taken reports whether the topic is one that clients publish on; the others are
 // those they subscribe to.
 func (t *Topic) Taken() bool {
-	return slices.Contains([]Use{Velocity, Goal, Estimate, ActionGoal, ActionCancel}, t.Use)
+	return slices.Contains([]Use{Velocity, Goal, Estimate, ActionGoal, ActionCancel, Teleport}, t.Use)
 }
 
 // Takes reports whether messages of a type may be published on the topic. A velocity
-// may be stamped.
+// or a pose may be stamped.
 func (t *Topic) Takes(kind *ros.Type) bool {
-	return kind != nil && (kind == ros.Lookup(t.Type) || t.Use == Velocity && kind == ros.Lookup("geometry_msgs/TwistStamped"))
+	mayBeStamped := t.Use == Velocity || t.Use == Teleport
+	return kind != nil && (kind == ros.Lookup(t.Type) || mayBeStamped && kind == ros.Lookup(t.Type+"Stamped"))
 }
 
 // Publish does what a message on a topic asks for, which the topic takes, and answers
@@ -42,6 +43,8 @@ func (m *Member) Publish(ctx context.Context, t *Topic, message ros.Message, don
 		return m.moveBase(ctx, t.Robot, message)
 	case ActionCancel:
 		return m.cancelMoveBase(ctx, t.Robot, message, done)
+	case Teleport:
+		return m.teleport(ctx, t.Robot, message, done)
 	case Estimate:
 		return m.estimate(ctx, t, message, done)
 	}
@@ -132,6 +135,22 @@ func (m *Member) estimate(ctx context.Context, t *Topic, message ros.Message, do
 		}
 	}
 	return m.command(ctx, neutral, protocol.Command{Robot: t.Robot.Name, Name: "localize", Args: args}, done)
+}
+
+// teleport puts a simulated robot at a pose in the world.
+func (m *Member) teleport(ctx context.Context, r *Robot, message ros.Message, done attach.Answer) error {
+	pose, stamped := message.At("pose").(ros.Message)
+	if !stamped {
+		pose = message
+	}
+	x, y, yaw, err := place(message, pose, []string{mapFrame})
+	if err != nil {
+		return err
+	}
+	if err := m.checkAge(ctx, "the pose for robot "+r.Name); err != nil {
+		return err
+	}
+	return m.command(ctx, neutral, protocol.Command{Robot: r.Name, Name: "set_pose", Args: []any{x, y, yaw}}, done)
 }
 
 // place returns where a pose is on the plane, if the message is in one of the frames,

@@ -48,7 +48,7 @@ func TestNames(t *testing.T) {
 	const devices = `"devices":[{"interface":"position2d","index":0},{"interface":"laser","index":1},{"interface":"laser","index":0},` +
 		`{"interface":"ranger","index":0,"geometry":` + one + `},{"interface":"blobfinder","index":0},{"interface":"laser","index":9,"driver":"twin of ranger:0"}]`
 	alone := build(known{robots: listed(t, `[{"robot":"port-6665","state":"up",`+devices+`}]`), numbers: map[string]int{"port-6665": 0}, starts: map[string]*player.Pose{"port-6665": {}}})
-	want := []string{"/base_pose_ground_truth", "/base_scan_0", "/base_scan_1", "/blobfinder", "/callboard/status", "/clock", "/cmd_vel", "/move_base/cancel", "/move_base/feedback", "/move_base/goal", "/move_base/result", "/move_base/status", "/move_base_simple/goal", "/odom", "/robot_pose", "/rosout", "/stall", "/tf", "/tf_static"}
+	want := []string{"/base_pose_ground_truth", "/base_scan_0", "/base_scan_1", "/blobfinder", "/callboard/status", "/clock", "/cmd_pose", "/cmd_vel", "/move_base/cancel", "/move_base/feedback", "/move_base/goal", "/move_base/result", "/move_base/status", "/move_base_simple/goal", "/odom", "/robot_pose", "/rosout", "/stall", "/tf", "/tf_static"}
 	if diff := cmp.Diff(want, names(alone.Topics)); diff != "" {
 		t.Errorf("one robot (-want +got):\n%s", diff)
 	}

@@ -38,7 +38,8 @@ const (
 	ActionFeedback // move_base/feedback
 	ActionResult   // move_base/result
 
-	Static // /tf_static
+	Static   // /tf_static
+	Teleport // cmd_pose, which clients publish
 )
 
 // Topic is a topic that clients may subscribe to, or publish on.
@@ -297,6 +298,7 @@ func (s *Snapshot) addRobot(r *Robot) {
 	}
 	if r.Start != nil {
 		s.add(&Topic{Name: r.Prefix + "base_pose_ground_truth", Type: "nav_msgs/Odometry", Use: Truth, Robot: r})
+		s.add(&Topic{Name: r.Prefix + "cmd_pose", Type: "geometry_msgs/Pose", Use: Teleport, Robot: r})
 	}
 }
 
