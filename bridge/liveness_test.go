@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge"
+	"callboard/bridge/config"
 
 	"github.com/gorilla/websocket"
 )
@@ -107,10 +108,11 @@ func (p *dialectProgram) neverMoved() {
 	}
 }
 
-// All clients share one stall, which lasts for six pings. Each message is its client's first.
+// All clients share one stall, which lasts for six pings. Each message is its client's first,
+// and precedes its first pong.
 func TestStalledMotionIsDropped(t *testing.T) {
 	t.Parallel()
-	b := simulated(t, nil, "r0")
+	b := simulated(t, func(c *config.Config) { c.Broker.RequirePongs = true }, "r0")
 	watcher := navigator(t, b, "")
 	var stalled []stalledProgram
 	for _, message := range []string{
@@ -190,4 +192,28 @@ func TestFrozenClientLosesGoal(t *testing.T) {
 		t.Fatalf("the robot stopped after %v, want about 3 s", took)
 	}
 	p.hearsText(`"action_result"`, `"status":6`, "has not answered") // the connection is still open
+}
+
+func TestScriptThatNeverReadsDrives(t *testing.T) {
+	t.Parallel()
+	b := simulated(t, nil, "r0")
+	watcher := navigator(t, b, "")
+	script := speak(t, b, "/rosbridge", nil)
+	foxglove := &viewer{dialectProgram: speak(t, b, "/foxglove", nil, "foxglove.sdk.v1")}
+	foxglove.say(twistTopics)
+	frozen := navigator(t, b, "")
+	frozen.answersPings(1)
+	watcher.answersPings(8)
+
+	frozen.say(driveAhead) // one pong is enough to be protected
+	frozen.hearsText("was dropped")
+	watcher.neverMoved()
+
+	script.say(driveAhead)
+	watcher.speed("/odom", 0.25)
+	watcher.speed("/odom", 0) // it expires
+	foxglove.send(rosTwist(2, [6]float64{0.125}))
+	watcher.speed("/odom", 0.125)
+	script.say(moveBaseGoal("unread", 1.2))
+	watcher.goalEnds("unread", 3, "")
 }

@@ -104,7 +104,7 @@ func TestRosbridgeNames(t *testing.T) {
 	if nodes, _ := p.answer("/rosapi/nodes", "{}"); fmt.Sprint(nodes) != "map[nodes:[/callboard /r0 /r10 /r2]]" {
 		t.Errorf("the nodes are %v", nodes)
 	}
-	if details, _ := p.answer("/rosapi/node_details", `{"node":"r2"}`); fmt.Sprint(at(details, "subscribing"), at(details, "services")) != "[/r2/cmd_vel /r2/move_base/cancel /r2/move_base/goal /r2/move_base_simple/goal] [/r2/motors]" {
+	if details, _ := p.answer("/rosapi/node_details", `{"node":"r2"}`); fmt.Sprint(at(details, "subscribing"), at(details, "services")) != "[/r2/cmd_pose /r2/cmd_vel /r2/move_base/cancel /r2/move_base/goal /r2/move_base_simple/goal] [/r2/motors]" {
 		t.Errorf("r2 is %v", details)
 	}
 }
@@ -126,11 +126,6 @@ func TestRosbridgeDrives(t *testing.T) {
 	watcher.message("/odom", "nav_msgs/Odometry")
 	watcher.say(`{"op":"subscribe","topic":"/odom"}`)
 	p := speak(t, b, "/rosbridge", nil)
-	go func() { // answers pings
-		for err := error(nil); err == nil; {
-			_, _, err = p.ReadMessage()
-		}
-	}()
 	const faster = `{"op":"publish","topic":"/cmd_vel","msg":{"linear":{"x":%v}}}`
 	p.say(`{"op":"advertise","topic":"/cmd_vel","type":"geometry_msgs/Twist","id":"a"}`)
 	began := time.Now()

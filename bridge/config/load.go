@@ -156,6 +156,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.filePath("data", &c.Broker.Data)
 		t.number("heartbeat", &c.Broker.Heartbeat)
 		t.boolean("insecure", &c.Broker.Insecure)
+		t.boolean("require_pongs", &c.Broker.RequirePongs)
 		t.texts("origins", &c.Broker.Origins)
 	})
 	t.sub("tls", func(t *table) {
@@ -232,7 +233,10 @@ func (r *reader) document(t *table, c *Config) {
 	})
 	t.sub("store", func(t *table) { c.Store = r.store(t) })
 	t.sub("fleet", func(t *table) { c.Fleet = r.fleet(t, c.Store) })
-	t.sub("gateway", func(t *table) { t.text("listen", &c.Gateway.Listen) })
+	t.sub("gateway", func(t *table) {
+		t.text("listen", &c.Gateway.Listen)
+		t.text("player_version", &c.Gateway.PlayerVersion)
+	})
 	t.each("queue", func(t *table) {
 		q := Queue{Count: 10_000, Bytes: 64 << 20, Tries: 3}
 		t.text("name", &q.Name)

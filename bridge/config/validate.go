@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"callboard/bridge/internal/certdates"
+	"callboard/player/iface"
 	"callboard/player/problem"
 	"callboard/player/regular"
 )
@@ -40,6 +41,7 @@ func (c *Config) Validate() problem.List {
 	k.adhoc()
 	k.segments()
 	k.ports()
+	k.playerVersion()
 	k.zones()
 	k.tokens()
 	k.standby()
@@ -328,6 +330,13 @@ func (k *checks) segments() {
 func isGroup(text string) bool {
 	group, err := netip.ParseAddrPort(text)
 	return err == nil && group.Addr().Is4() && group.Addr().IsMulticast() && group.Port() != 0
+}
+
+func (k *checks) playerVersion() {
+	version := k.c.Gateway.PlayerVersion
+	if _, err := iface.ParseVersion(version); version != "" && err != nil {
+		k.say("gateway.player_version", err.Error())
+	}
 }
 
 // ports checks that no two parts are to listen on one port.

@@ -23,6 +23,7 @@ import (
 	"callboard/bridge/metric"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/iface"
 	"callboard/player/listener"
 	"callboard/player/server"
 
@@ -43,6 +44,8 @@ type Config struct {
 	// Broker has conditions tested that programs subscribe to by blackboard:0; nil:
 	// there is none.
 	Broker attach.Broker
+	// Layouts are those that programs receive. Default: those of each robot's server.
+	Layouts iface.Version
 	// Shut reports whether programs that connect now are turned away. Default: never.
 	Shut func() bool
 	// Confirm waits until it is sure that this broker may command robots. A program's
@@ -145,7 +148,7 @@ func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err e
 		}
 		drivers = append(drivers, newBoard(c.Broker, robots, g.log))
 	}
-	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Limit: g.limit, Logger: g.log})
+	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Limit: g.limit, Logger: g.log, Layouts: g.config.Layouts})
 	if err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
 	}

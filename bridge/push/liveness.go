@@ -29,6 +29,7 @@ type liveness struct {
 	pinged   atomic.Int64 // time of the newest ping
 	answered atomic.Int64 // time of the newest ping that was answered; 0 is the handshake
 	message  int64        // answered, when the message being read began
+	warned   atomic.Bool  // the log says that the client is exempt
 }
 
 func (l *liveness) now() int64 { return int64(time.Since(l.began)) }
@@ -67,6 +68,29 @@ func (s *session) pingInterval() time.Duration {
 	return s.server.config.PingInterval
 }
 
+// skipsPing reports whether to omit one of the frequent pings. They would fill the socket
+// of a client that never reads, which therefore gets only the ordinary ones.
+func (s *session) skipsPing() bool {
+	ordinary := s.server.config.PingInterval
+	now := s.liveness.now()
+	neverReads := s.liveness.answered.Load() == 0 && now > int64(ordinary)
+	pingedRecently := now-s.liveness.pinged.Load() < int64(ordinary)
+	return neverReads && pingedRecently && s.pingInterval() < ordinary
+}
+
+// exemptFromPings reports whether an overdue client may drive because it has never
+// answered a ping, like a script that only sends. It logs that once.
+func (s *session) exemptFromPings() bool {
+	if s.server.config.RequirePongs || s.liveness.answered.Load() != 0 {
+		return false
+	}
+	if !s.liveness.warned.Swap(true) {
+		s.server.log.Warn("client drives without answering pings, so its delayed commands cannot be detected; set broker.require_pongs to refuse such clients",
+			"session", s.conn, "remote", s.remoteAddr)
+	}
+	return true
+}
+
 // SentAfter returns a time before which the client had not begun to send the message
 // being received. It is for Speaker.Receive's goroutine.
 func (s *session) SentAfter() time.Time { return s.liveness.time(s.liveness.message) }
@@ -74,7 +98,7 @@ func (s *session) SentAfter() time.Time { return s.liveness.time(s.liveness.mess
 // CheckAge returns an error if a motion message sent after the given time may be too old.
 func (s *session) CheckAge(what string, sentAfter time.Time) error {
 	age := time.Since(sentAfter)
-	if age <= maxMotionAge {
+	if age <= maxMotionAge || s.exemptFromPings() {
 		return nil
 	}
 	s.server.metrics.dropped.Of("stale").Inc()
@@ -86,7 +110,7 @@ func (s *session) CheckAge(what string, sentAfter time.Time) error {
 
 // CheckAlive returns an error if the client's motion of a robot must end.
 func (s *session) CheckAlive(robot string) error {
-	if time.Since(s.liveness.time(s.liveness.answered.Load())) <= maxMotionSilence {
+	if time.Since(s.liveness.time(s.liveness.answered.Load())) <= maxMotionSilence || s.exemptFromPings() {
 		return nil
 	}
 	s.server.metrics.dropped.Of("silent").Inc()

@@ -1,6 +1,8 @@
 package push
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,4 +49,40 @@ func TestPingOvertakesBacklog(t *testing.T) {
 		}
 	}
 	t.Error("the ping waits behind the backlog")
+}
+
+func TestClientWithoutPongsIsLoggedOnce(t *testing.T) {
+	var log strings.Builder
+	s := &session{server: &Server{log: slog.New(slog.NewTextHandler(&log, nil))}}
+	for warnings, age := range []time.Duration{0, time.Minute} {
+		s.liveness.began = time.Now().Add(-age)
+		if s.CheckAge("a velocity", s.SentAfter()) != nil || s.CheckAlive("r0") != nil {
+			t.Fatalf("refused after %v", age)
+		}
+		if strings.Count(log.String(), "require_pongs") != warnings {
+			t.Errorf("after %v the log is %q, want %d warnings", age, log.String(), warnings)
+		}
+	}
+}
+
+func TestUnreadSocketIsPingedRarely(t *testing.T) {
+	s := &session{server: &Server{config: Config{PingInterval: 15 * time.Second}}, speaker: tiedSpeaker{}}
+	s.liveness.began = time.Now()
+	pingsInAnHour := func() (pings int) {
+		for range time.Hour / motionPingInterval {
+			s.liveness.began = s.liveness.began.Add(-motionPingInterval)
+			if !s.skipsPing() {
+				s.liveness.appendPing(nil)
+				pings++
+			}
+		}
+		return pings
+	}
+	if pings := pingsInAnHour(); pings < 240 || pings > 270 {
+		t.Errorf("%d pings, want 30 at first and then 4 a minute", pings)
+	}
+	s.liveness.pong("1")
+	if pings := pingsInAnHour(); pings != 7200 {
+		t.Errorf("%d pings after a pong, want 2 a second", pings)
+	}
 }

@@ -83,6 +83,10 @@ type Config struct {
 	Ready    func() error // /readyz: nil or why not; nil: always ready
 	Metrics  *metric.Set  // served at /metrics, callboard_push_* are added; nil: an own one
 
+	// RequirePongs applies the checks of a motion's age also to ROS and Foxglove clients
+	// that have never answered a ping. By default they are exempt.
+	RequirePongs bool
+
 	HelloTimeout     time.Duration // in which hello must begin; default 10 s
 	StallTimeout     time.Duration // in which a write must make some progress; default 30 s
 	PingInterval     time.Duration // between pings; a client silent for three is gone; default 15 s

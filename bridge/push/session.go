@@ -200,7 +200,7 @@ func (s *session) end() {
 // ping pings the client, and has itself called again.
 func (s *session) ping() {
 	s.server.parking.wake(s.key)
-	if s.outbox.ping() {
+	if s.skipsPing() || s.outbox.ping() {
 		s.pings.Reset(s.pingInterval())
 	}
 }

@@ -36,6 +36,9 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 		r.Repeat += shellFlag("timeout", plan.Timeout.String())
 	}
 	r.Repeat += shellFlag("controller", c.String("controller")) + shellFlag("player-controller", c.String("player-controller"))
+	if c.IsSet("player-version") {
+		r.Repeat += shellFlag("player-version", c.String("player-version"))
+	}
 	if plan.Player != nil && plan.Player.Port != 0 {
 		r.Repeat += shellFlag("player-port", fmt.Sprint(plan.Player.Port))
 	}

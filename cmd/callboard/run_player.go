@@ -13,7 +13,7 @@ import (
 // programFlags checks the flags for Player programs and applies them to plan.
 func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 	if !c.IsSet("player-controller") {
-		for _, name := range []string{"each-robot", "player-port"} {
+		for _, name := range []string{"each-robot", "player-port", "player-version"} {
 			if c.IsSet(name) {
 				return usagef("--%s needs --player-controller", name)
 			}
@@ -32,8 +32,12 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 	case port != 0:
 		plan.Jobs = 1
 	}
+	layouts, err := playerVersion(c)
+	if err != nil {
+		return err
+	}
 	plan.Controller = c.String("player-controller")
-	plan.Player = &experiment.Player{EachRobot: c.Bool("each-robot"), Port: port}
+	plan.Player = &experiment.Player{EachRobot: c.Bool("each-robot"), Port: port, Layouts: layouts}
 	return nil
 }
 

@@ -49,10 +49,15 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			&cli.BoolFlag{Name: "wander", Usage: "let robots wander while no client commands them"},
 			&cli.BoolFlag{Name: "paused", Usage: "start paused; a client can resume through simulation:0"},
 			&cli.Uint64Flag{Name: "seed", Usage: "random seed, a `NUMBER`"},
+			playerVersionFlag(),
 			&cli.StringFlag{Name: "shot", Usage: "write a picture of the world to `FILE.png` and exit"},
 		}, logFlags("info")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			logger, err := p.logger(c)
+			if err != nil {
+				return err
+			}
+			layouts, err := playerVersion(c)
 			if err != nil {
 				return err
 			}
@@ -68,7 +73,7 @@ A robot that receives a command stops wandering until 10 s after the last comman
 				return picture.Save(world, shot)
 			}
 			s, err := newSimulation(simulationConfig{
-				file: file, player: plan, seed: c.Uint64("seed"), listen: c.String("listen"), plan: true, logger: logger,
+				file: file, player: plan, seed: c.Uint64("seed"), listen: c.String("listen"), plan: true, layouts: layouts, logger: logger,
 				driver: simdriver.Config{
 					Speed: pace.or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},

@@ -15,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/player/listener"
 	"callboard/player/server"
 	"callboard/sim"
@@ -56,6 +57,7 @@ type simulationConfig struct {
 	listen   string           // HOST:PORT of the first robot
 	other    bool             // a taken port: take a free one
 	plan     bool             // each port of robots has the floor plan, too
+	layouts  iface.Version
 	logger   *slog.Logger
 }
 
@@ -151,7 +153,7 @@ func readOf(all []server.DeviceInfo) []string {
 
 // serve makes the Player server of a port.
 func (s *simulation) serve(c simulationConfig, socket net.Listener, drivers []server.Driver, port robotPort) error {
-	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.logger})
+	made, err := server.New(server.Config{Listener: socket, Drivers: drivers, Clock: s.driver.Clock, Limit: s.limit, Logger: c.logger, Layouts: c.layouts})
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/lockstep"
 	"callboard/player"
+	"callboard/player/iface"
 )
 
 // controller drives the robots of a trial.
@@ -26,6 +27,8 @@ type controller interface {
 type Player struct {
 	EachRobot bool // start one copy for each robot
 	Port      int  // the first port, which needs Jobs of 1; 0: free ones
+
+	Layouts iface.Version // that the programs expect
 }
 
 // startController starts Config.Controller.
@@ -37,7 +40,7 @@ func (t *trial) startController(e *Experiment) (controller, error) {
 	}
 	if p := t.config.Player; p != nil {
 		return started(lockstep.StartPrograms(lockstep.PlayerConfig{
-			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Interval: t.world.Interval(),
+			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Layouts: p.Layouts, Interval: t.world.Interval(),
 		}))
 	}
 	return started(lockstep.Start(c))

@@ -99,7 +99,7 @@ func (p *Programs) openPorts() error {
 			}
 			if g.ports++; port.server == nil {
 				drivers := append([]server.Driver{port}, p.config.Beside...)
-				if port.server, err = server.New(server.Config{Listener: listener, Drivers: drivers, Clock: p.now}); err != nil {
+				if port.server, err = server.New(server.Config{Listener: listener, Drivers: drivers, Clock: p.now, Layouts: p.config.Layouts}); err != nil {
 					return err
 				}
 			}

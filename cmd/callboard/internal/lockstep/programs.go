@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/robots"
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/player/server"
 	"callboard/sim/simdriver"
 )
@@ -23,6 +24,7 @@ type PlayerConfig struct {
 	Config
 	Plan      *simdriver.Plan // the ports of a Player configuration; nil: one for each robot
 	Beside    []server.Driver // on each port, if there is no Plan
+	Layouts   iface.Version   // that the programs expect
 	EachRobot bool            // start one copy of Command for each robot
 	Port      int             // the first port; 0: free ones
 	Interval  time.Duration   // of a step
