@@ -18,7 +18,7 @@ func TestCmdPosePlacesRobot(t *testing.T) {
 		}
 	}, "r0")
 	p := speak(t, b, "/rosbridge?token="+driverSecret, nil)
-	p.say(`{"op":"subscribe","topic":"/base_pose_ground_truth"}`)
+	p.say(`{"op":"subscribe","topic":"/base_pose_ground_truth","type":"nav_msgs/Odometry"}`)
 	awaitPose := func(x, y, quaternionZ float64) {
 		t.Helper()
 		p.hears("the robot at the pose", func(_ bool, text []byte) bool {

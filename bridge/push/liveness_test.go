@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/lograte"
 	"callboard/subscribe/protocol"
 )
 
@@ -53,7 +54,7 @@ func TestPingOvertakesBacklog(t *testing.T) {
 
 func TestClientWithoutPongsIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
-	s := &session{server: &Server{log: slog.New(slog.NewTextHandler(&log, nil))}}
+	s := &session{server: &Server{log: lograte.New(slog.New(slog.NewTextHandler(&log, nil)))}}
 	for warnings, age := range []time.Duration{0, time.Minute} {
 		s.liveness.began = time.Now().Add(-age)
 		if s.CheckAge("a velocity", s.SentAfter()) != nil || s.CheckAlive("r0") != nil {

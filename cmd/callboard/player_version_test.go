@@ -1,0 +1,51 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+func TestPlayer30Program(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs python3")
+	}
+	r := newReloadRig(t)
+	program, err := os.ReadFile("testdata/player30.py")
+	r.must(err)
+	r.write("program.py", string(program))
+	r.write("one.world", `model ( name "wall" size [ 4 1 1 ] )
+position ( name "r0" pose [ 1 2 0 0 ] localization "gps" localization_origin [ 0 0 0 0 ] )`)
+	r.write("one.cfg", `driver ( name "stage" provides [ "simulation:0" ] worldfile "one.world" )
+driver ( name "stage" provides [ "position2d:0" ] model "r0" )
+driver ( name "fakelocalize" provides [ "localize:0" ] requires [ "simulation:0" ] model "r0" )
+driver ( name "stage" provides [ "map:0" ] model "wall" )
+driver ( name "wavefront" provides [ "planner:0" ] requires [ "output:::position2d:0" "input:::position2d:0" "map:0" ] )`)
+	succeeds := func(command string) {
+		t.Helper()
+		shell := exec.Command("sh", "-c", command)
+		shell.Dir = r.dir
+		output, err := shell.CombinedOutput()
+		if os.Remove(filepath.Join(r.dir, "succeeded")) != nil || err != nil {
+			t.Errorf("%s: %v\n%s", command, err, output)
+		}
+	}
+	succeeds("callboard run one.cfg --duration 2 --never position.stall --player-version 3.0 --player-controller 'python3 program.py'")
+
+	const onPort = "CALLBOARD_PLAYER_PORT=%s python3 program.py"
+	_, log := r.start("sim", "one.cfg", "--listen", "127.0.0.1:0", "--player-version", "3.0")
+	succeeds(fmt.Sprintf(onPort, log.await(1, `player://\S+:(\d+) `)))
+
+	_, log = r.start("sim", "one.cfg", "--listen", "127.0.0.1:0")
+	broker := r.serve("b", r.address(), fmt.Sprintf("[gateway]\nlisten = '127.0.0.1:0'\nplayer_version = '3.0'\n[[player]]\nrobot = 'rover'\naddress = %q\n",
+		log.await(1, `player://(\S+) `)))
+	broker.awaitSpeed(0)
+	succeeds(fmt.Sprintf(onPort, broker.await(1, `player://\S+:(\d+) `)))
+
+	_, log = r.start("sim", "one.cfg", "--listen", "127.0.0.1:0", "--player-version", "2")
+	log.await(1, `--player-version: unknown Player version "2"`)
+}
