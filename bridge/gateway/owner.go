@@ -23,6 +23,7 @@ const commandTTL = 2 * time.Second
 type origin struct {
 	ctx     context.Context                    // carries the sender
 	dropped func(player.Header, []byte, error) // counts a command that failed
+	robots  []string                           // that it has sent something to
 }
 
 // origin returns the state of a client. Only the client's own goroutine calls it.
@@ -42,7 +43,7 @@ func (r *robot) origin(c server.Client) *origin {
 func (r *robot) Left(dev player.Addr, c server.Client) {
 	o, sent := r.origins.Load(c)
 	if there, ok := r.there(dev); ok && sent {
-		r.remote.gateway.config.Owner.Release(o.(*origin).ctx, r.name, there)
+		r.remote.gateway.config.Owner.Release(o.(*origin).ctx, r.ownerOf(there).name, there)
 	}
 }
 
@@ -50,6 +51,8 @@ func (r *robot) Left(dev player.Addr, c server.Client) {
 // never opened.
 func (r *robot) Disconnected(c server.Client) {
 	if o, sent := r.origins.LoadAndDelete(c); sent {
-		r.remote.gateway.config.Owner.Release(o.(*origin).ctx, r.name)
+		for _, name := range o.(*origin).robots {
+			r.remote.gateway.config.Owner.Release(o.(*origin).ctx, name)
+		}
 	}
 }

@@ -25,6 +25,9 @@ type remote struct {
 	owners  map[device][]int // in robots, of the listed devices
 	routes  map[device][]route
 	touched []*robot // that have data in this burst
+
+	host           *robot // see chooseHost; nil: none
+	warnedOfNoHost bool
 }
 
 // device identifies a device within one connection.
@@ -61,7 +64,13 @@ func (r *remote) Listed(devices []client.Device) {
 		}
 	}
 	r.owners = owners
+	if len(owners) == len(devices) { // no device waits for the name of its driver
+		r.chooseHost(own)
+	}
 	for i, robot := range r.robots {
+		if robot == r.host {
+			own[i] = append(own[i], robot.admitGuests(devices)...)
+		}
 		for local, d := range robot.provide(own[i]) {
 			from := deviceOf(d)
 			r.routes[from] = append(r.routes[from], route{robot, local})

@@ -42,6 +42,7 @@ type robot struct {
 	commanded map[device]time.Time   // when the Owner last got a command for each
 
 	origins sync.Map // server.Client → *origin
+	guests  sync.Map // device of the Player server → the other *robot that owns it
 
 	counters counters
 }
@@ -120,7 +121,7 @@ func (r *robot) here(there device) (int, bool) {
 		return 0, false
 	}
 	for local, a := range *table {
-		if deviceOf(a) == there {
+		if deviceOf(a) == there && r.ownerOf(a) == r {
 			return int(local.index), true
 		}
 	}
@@ -217,7 +218,11 @@ func (r *robot) pass(c *server.Call, h player.Header, answer func(player.Header,
 		r.commanded[deviceOf(c.Header.Addr)] = time.Now()
 		r.mu.Unlock()
 	}
-	return owner.Forward(from.ctx, r.name, h, c.Body, answer)
+	name := r.ownerOf(h.Addr).name
+	if !slices.Contains(from.robots, name) {
+		from.robots = append(from.robots, name)
+	}
+	return owner.Forward(from.ctx, name, h, c.Body, answer)
 }
 
 // failures are counted by reason.

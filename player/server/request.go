@@ -82,8 +82,15 @@ func (c *conn) decode(h player.Header, body []byte, into any) bool {
 	return true
 }
 
+// devlist omits the devices for which their driver's Unlisted method, if it has one, reports true.
 func (s *Server) devlist() *iface.DeviceDevlist {
-	all := s.devices.Load().list
+	var all []*device
+	for _, d := range s.devices.Load().list {
+		hider, canHide := d.driver.(interface{ Unlisted(player.Addr) bool })
+		if !canHide || !hider.Unlisted(d.addr) {
+			all = append(all, d)
+		}
+	}
 	all = all[:min(len(all), player.MaxDevices)]
 	list := &iface.DeviceDevlist{Devices: make([]iface.DevAddr, len(all))}
 	for i, d := range all {
