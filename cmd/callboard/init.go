@@ -10,31 +10,38 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/scenario"
 
 	"github.com/urfave/cli/v2"
 )
 
 func (p *program) initCommand() command {
 	return command{
-		name: "init", summary: "create a broker configuration file", args: "[FILE.toml]",
+		name: "init", summary: "create a broker or Player configuration file", args: "[FILE]",
 		about: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
 and lists the name to use for each device in conditions. Without --player or
---player-cfg, it prompts for the settings.`,
+--player-cfg, it prompts for the settings.
+
+With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
+all robots of a Stage world, from port 6665 upward.`,
 		examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
 			"callboard init lab.toml --player r0=lab:6665 --player r1=lab:6666",
 			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
+			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
 		},
 		flags: []cli.Flag{
 			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
 			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable)"),
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
+			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -42,15 +49,24 @@ and lists the name to use for each device in conditions. Without --player or
 			if err != nil {
 				return err
 			}
+			if c.IsSet("world") {
+				return p.initFromWorld(c, args)
+			}
 			file := "callboard.toml"
 			if len(args) > 0 {
 				file = args[0]
 			}
-			if _, err := os.Stat(file); err == nil && !c.Bool("force") {
-				return fmt.Errorf("%s: file already exists; choose another name, or use --force to overwrite it", file)
+			if strings.EqualFold(filepath.Ext(file), ".world") {
+				return usagef("%s would be the output; to generate a Player configuration from it, use --world %s", file, shellPath(file))
+			}
+			if err := checkOverwrite(c, file); err != nil {
+				return err
 			}
 			players, err := playerFlags(c)
 			if err != nil {
+				return err
+			}
+			if err := p.checkPlayerConfigs(players...); err != nil {
 				return err
 			}
 			plan := &plan{file: file, listen: c.String("listen"), gateway: c.String("gateway")}
@@ -67,6 +83,41 @@ and lists the name to use for each device in conditions. Without --player or
 			return p.writePlan(plan)
 		},
 	}
+}
+
+// checkOverwrite refuses an existing file, unless --force is set.
+func checkOverwrite(c *cli.Context, file string) error {
+	if _, err := os.Stat(file); err == nil && !c.Bool("force") {
+		return fmt.Errorf("%s: file already exists; choose another name, or use --force to overwrite it", file)
+	}
+	return nil
+}
+
+// pathFromFile returns the path by which a configuration file refers to target.
+func pathFromFile(file, target string) (string, error) {
+	target, err := filepath.Abs(target)
+	if err != nil {
+		return "", err
+	}
+	if folder, err := filepath.Abs(filepath.Dir(file)); err == nil {
+		if relative, err := filepath.Rel(folder, target); err == nil {
+			return relative, nil
+		}
+	}
+	return target, nil
+}
+
+// checkPlayerConfigs reads the Player configurations among players, as serve will.
+func (p *program) checkPlayerConfigs(players ...config.Player) error {
+	files := slices.DeleteFunc(slices.Clone(players), func(player config.Player) bool { return player.CFG == "" })
+	if len(files) == 0 {
+		return nil
+	}
+	_, err := p.resolve(scenario.Inputs{Flags: func(c *config.Config) {
+		c.Broker.ID = "init" // the host name need not be a valid one
+		c.Players = files
+	}})
+	return err
 }
 
 // plan is a configuration that is about to be written.
@@ -86,14 +137,9 @@ type plannedServer struct {
 // add asks a Player server what it has, and takes it into the plan.
 func (l *plan) add(ctx context.Context, player config.Player) error {
 	if player.CFG != "" {
-		file, err := filepath.Abs(player.CFG) // it is looked for beside the configuration
+		file, err := pathFromFile(l.file, player.CFG)
 		if err != nil {
 			return err
-		}
-		if here, err := filepath.Abs(filepath.Dir(l.file)); err == nil {
-			if near, err := filepath.Rel(here, file); err == nil {
-				file = near
-			}
 		}
 		l.servers = append(l.servers, plannedServer{player: config.Player{CFG: file}})
 		return nil
@@ -143,6 +189,8 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 			player, err = config.ParsePlayer(answer)
 		} else if _, wrong := os.Stat(answer); wrong != nil {
 			err = fileError(answer, wrong)
+		} else {
+			err = p.checkPlayerConfigs(player)
 		}
 		if err == nil {
 			err = l.add(ctx, player)

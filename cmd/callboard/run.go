@@ -38,6 +38,9 @@ It finds CALLBOARD_URL and CALLBOARD_SEED in its environment.
 CALLBOARD_PLAYER_PORT, and all ports in CALLBOARD_PLAYER_PORTS. The world advances
 when every program waits for data, and the programs are ended with the run.
 
+The world waits for a controller that sleeps or computes. With --realtime it follows the
+clock instead, as a real robot does; such a run is not exactly repeatable.
+
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.
 
@@ -65,6 +68,7 @@ that repeats it.`,
 			playerVersionFlag(),
 			&cli.GenericFlag{Name: "player-port", Value: port, Usage: "serve the first robot on `PORT`, with one job (default free ports)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "real `TIME` that the controller may take for one step (default 30)"},
+			&cli.BoolFlag{Name: "realtime", Usage: "pace the world by the clock, without waiting for the controller"},
 			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
 			repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
@@ -98,7 +102,7 @@ that repeats it.`,
 			}
 			plan := experiment.Config{
 				Seeds: seeds.or([]uint64{1}), Jobs: jobs.or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
-				Controller: c.String("controller"), Timeout: timeout.v, MinCoverage: coverage.v,
+				Controller: c.String("controller"), Timeout: timeout.v, MinCoverage: coverage.v, Realtime: c.Bool("realtime"),
 				Robots: textsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
 			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))

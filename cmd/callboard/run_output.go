@@ -27,7 +27,7 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 		return
 	}
 	r.Repeat = fmt.Sprintf("%s run %s --seeds %d --duration %s", program, shellPath(c.Args().First()), r.Seed, plan.Duration)
-	for _, name := range []string{"wander", "scatter", "each-robot"} {
+	for _, name := range []string{"wander", "scatter", "each-robot", "realtime"} {
 		if c.Bool(name) {
 			r.Repeat += " --" + name
 		}

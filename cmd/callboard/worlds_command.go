@@ -38,7 +38,9 @@ it, or to run it in Stage.`,
 			name: "export", parent: "worlds", summary: "write a bundled world's files to a directory", args: "NAME [DIR]", run: p.exportWorld,
 			about: `Writes a world with its includes, bitmaps and configurations to DIR (default the
 current directory), and prints their paths. Files are never overwritten: if one
-exists with different content, the command fails and writes nothing.`,
+exists with different content, the command fails and writes nothing.
+
+Each world comes with NAME.cfg, which runs it in Player/Stage: player NAME.cfg.`,
 			examples: []string{"callboard worlds export office my-office", "callboard worlds export cave && callboard sim cave.cfg"},
 			words: func(before []string) []string {
 				if len(before) == 0 {

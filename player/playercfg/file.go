@@ -2,6 +2,7 @@ package playercfg
 
 import (
 	"callboard/player/problem"
+	"slices"
 	"strings"
 )
 
@@ -39,10 +40,29 @@ func Load(c Config) (*File, problem.List) {
 	if r.errors == 0 {
 		f.interpret(r)
 	}
+	if r.errors > 0 && f.isWorld(r.List) {
+		message := "this is a Stage world; expected a Player configuration (.cfg), which callboard init --world generates from it"
+		return nil, problem.List{{Place: problem.Place{File: c.Name, Line: 1, Column: 1}, Message: message}}
+	}
 	if r.errors > 0 {
 		return nil, r.sorted()
 	}
 	return f, r.sorted()
+}
+
+// isWorld reports whether the file is a Stage world, which has the same syntax.
+func (f *File) isWorld(problems problem.List) bool {
+	hasModels := false
+	for _, s := range f.Global.Sections {
+		switch s.Type {
+		case "driver":
+			return false
+		case "model", "position":
+			hasModels = true
+		}
+	}
+	wasRead := slices.ContainsFunc(problems, func(p problem.Problem) bool { return p.Line > 0 })
+	return hasModels || wasRead && strings.HasSuffix(strings.ToLower(f.Name), ".world")
 }
 
 func parse(c Config) (*File, *reporter) {

@@ -1,6 +1,10 @@
 package worldfile
 
-import "callboard/player/problem"
+import (
+	"slices"
+
+	"callboard/player/problem"
+)
 
 // Open opens a file by a name that is relative as the world file's own name is,
 // or absolute, and returns its bytes. Only Load calls it, while it runs.
@@ -14,7 +18,11 @@ type Open func(name string) ([]byte, error)
 func Load(open Open, name string) (*World, problem.List) {
 	text, err := open(name)
 	if err == nil && IsROSMap(text) {
-		return loadROSMap(open, name, text)
+		w, problems := loadROSMap(open, name, text)
+		if w != nil {
+			w.Warnings = slices.Clone(problems)
+		}
+		return w, problems
 	}
 	return loadStage(func(file string) ([]byte, error) {
 		if file == name {
@@ -35,5 +43,6 @@ func loadStage(open Open, name string) (*World, problem.List) {
 	if problems.First() != nil {
 		return nil, problems
 	}
+	w.Warnings = slices.Clone(problems)
 	return w, problems
 }

@@ -220,9 +220,24 @@ func (in *interpreter) common(m *Model, e *Entity, typ modelType) {
 	}
 	m.AlwaysOn = in.flag(e, "alwayson", false)
 	if p := e.Get("ctrl"); p != nil {
-		in.once("ctrl", p.Pos, "ctrl names a plug-in of Stage, which does not run here")
+		in.warnOfControllers(p)
 	}
 	m.Body = in.body(m, e, typ.body)
+}
+
+// warnOfControllers warns once for each plug-in that a ctrl property names.
+func (in *interpreter) warnOfControllers(p *Property) {
+	for _, value := range p.Values {
+		plugin, _, _ := strings.Cut(strings.TrimSpace(value), " ") // arguments may follow
+		if plugin == "" {
+			continue
+		}
+		advice := ""
+		if strings.Contains(plugin, "wander") {
+			advice = "; in sim and run, --wander drives the robots instead"
+		}
+		in.once("ctrl "+plugin, p.Pos, "ctrl %q names a plug-in of Stage, which Callboard's simulator does not run%s", problem.Short(plugin), advice)
+	}
 }
 
 // rangerReturn returns the reflectance; an old laser_return stands for it unless

@@ -53,6 +53,9 @@ func (in *interpreter) bitmap(m *Model, e *Entity) []shape {
 	switch {
 	case pic.failed != "":
 		in.Warnf(p.Pos, "bitmap %q: %s; %s has no body", problem.Short(name), pic.failed, m.Name)
+		if m.Obstacle {
+			in.world.MissingObstacles.Errorf(p.Pos, "bitmap %q of %s: %s", name, m.Name, pic.failed)
+		}
 	case pic.info.Solid == 0:
 		in.Warnf(p.Pos, "bitmap %q has no solid pixel (first channel 127 or less); %s has no body", problem.Short(name), m.Name)
 	}

@@ -75,6 +75,11 @@ type World struct {
 	Speed      float64       // multiple of real time that the author wanted, above 0
 	Models     []*Model      // top level, in file order
 	Bitmaps    []Bitmap      // pictures that bodies came from, in file order
+
+	Warnings problem.List // those that Load returned with the world
+	// MissingObstacles has an error for each obstacle, such as a floor plan, whose bitmap
+	// could not be read. The world loads without them, and Warnings lists them too.
+	MissingObstacles problem.List
 }
 
 // All returns all models depth first, parents before children, in file order.

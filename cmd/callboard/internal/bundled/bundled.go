@@ -68,7 +68,7 @@ type Summary struct {
 
 // Summarize describes a bundled world.
 func Summarize(b worlds.Bundle) (Summary, error) {
-	world, files, err := Load(b)
+	world, files, err := exportedFiles(b)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -78,7 +78,7 @@ func Summarize(b worlds.Bundle) (Summary, error) {
 			s.Robots++
 		}
 	}
-	for _, f := range append(files, configurations(b)...) {
+	for _, f := range files {
 		s.Files = append(s.Files, f.Name)
 	}
 	return s, nil

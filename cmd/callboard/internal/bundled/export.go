@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/cmd/callboard/internal/stagecfg"
 	"callboard/player/regular"
 	"callboard/player/run"
+	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
 
@@ -19,13 +21,13 @@ import (
 // their paths. It keeps an identical file, since worlds share includes. If an existing
 // file differs, it writes nothing.
 func Export(b worlds.Bundle, dir string) ([]string, error) {
-	_, files, err := Load(b)
+	_, files, err := exportedFiles(b)
 	if err != nil {
 		return nil, err
 	}
 	var paths, conflicts []string
 	var missing []run.WorldFile
-	for _, f := range append(files, configurations(b)...) {
+	for _, f := range files {
 		f.Name = filepath.Join(dir, f.Name)
 		paths = append(paths, f.Name)
 		if _, err := os.Lstat(f.Name); err != nil {
@@ -48,6 +50,21 @@ func Export(b worlds.Bundle, dir string) ([]string, error) {
 	return paths, nil
 }
 
+// exportedFiles returns a world and the files that Export writes. It generates the Player
+// configuration of a world that has none.
+func exportedFiles(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
+	world, files, err := Load(b)
+	if err != nil {
+		return nil, nil, err
+	}
+	cfg := run.WorldFile{Name: nameOf(b) + ".cfg"}
+	if cfg.Data, err = worlds.Open(cfg.Name); err != nil {
+		cfg.Data, err = stagecfg.Generate(world, b.File)
+	}
+	files = append(files, cfg)
+	return world, append(files, configurations(b)...), err
+}
+
 // create writes a new file, and removes it if it is incomplete.
 func create(name string, data []byte) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
@@ -61,9 +78,9 @@ func create(name string, data []byte) error {
 	return nil
 }
 
-// configurations returns a world's Player and broker configurations, rules and zones, if it has any.
+// configurations returns a world's broker configuration, rules and zones, if it has any.
 func configurations(b worlds.Bundle) (files []run.WorldFile) {
-	for _, name := range []string{nameOf(b) + ".cfg", nameOf(b) + ".toml", nameOf(b) + "-rules.toml"} {
+	for _, name := range []string{nameOf(b) + ".toml", nameOf(b) + "-rules.toml"} {
 		if data, err := worlds.Open(name); err == nil {
 			files = append(files, run.WorldFile{Name: name, Data: data})
 		}

@@ -62,6 +62,7 @@ func (k *Checker) models(f *playercfg.File) {
 		k.report(problem.Problem{Place: pos, Message: fmt.Sprintf("the worldfile has errors, starting with %v; expected a world that loads", problems.First())})
 		return
 	}
+	k.report(problems...)
 	_, planned := simdriver.NewPlan(f, w)
 	k.report(planned...)
 	k.odometry(f.Name, w)

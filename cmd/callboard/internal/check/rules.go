@@ -18,6 +18,9 @@ import (
 // and recordings in Checker.Files, and should select robots of those or of its own.
 func (k *Checker) Configuration(files ...string) {
 	c, problems := k.cache.Configuration(files)
+	if problems.Err() == nil {
+		k.reportWorldWarnings(c)
+	}
 	if problems.Err() != nil || len(c.Rules) == 0 {
 		if k.report(problems...); problems.Err() == nil {
 			k.report(c.Advice()...)
@@ -27,6 +30,20 @@ func (k *Checker) Configuration(files ...string) {
 	k.report(scenario.WithoutUnusedRules(problems)...)
 	k.report(c.Advice()...)
 	k.rules(c)
+}
+
+// reportWorldWarnings reports the warnings of the worlds that c's Player configurations name.
+func (k *Checker) reportWorldWarnings(c *config.Config) {
+	reported := map[string]bool{}
+	for _, p := range c.Players {
+		if p.WorldFile == "" || reported[p.WorldFile] {
+			continue
+		}
+		reported[p.WorldFile] = true
+		if w, _ := worldfile.Load(scenario.ReadFile, p.WorldFile); w != nil {
+			k.report(w.Warnings...)
+		}
+	}
 }
 
 func (k *Checker) rules(c *config.Config) {

@@ -2,9 +2,11 @@ package check
 
 import (
 	"math"
+	"slices"
 
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/player/problem"
 	"callboard/sim/worldfile"
 )
 
@@ -22,6 +24,7 @@ func (k *Checker) odometry(file string, w *worldfile.World) {
 	if len(models) == 0 {
 		return
 	}
+	k.warnOfMirroredOdometry(models)
 	k.note(file, `%s with localization "odom": position and distance(x, y) are relative to the odometry origin and can drift; pose and inside() are in the world frame`, phrase.Plural(len(models), "robot"))
 	for i, m := range models {
 		if i == maxListed {
@@ -31,6 +34,20 @@ func (k *Checker) odometry(file string, w *worldfile.World) {
 		o := m.OdometryOrigin()
 		k.more(file, "%q: position 0, 0 is pose %.6g, %.6g, heading %.6g°", m.Name, o.X, o.Y, o.A*180/math.Pi)
 	}
+}
+
+// warnOfMirroredOdometry warns of the omnidirectional bases among models with odometry.
+func (k *Checker) warnOfMirroredOdometry(models []*worldfile.Model) {
+	omni := slices.DeleteFunc(slices.Clone(models), func(m *worldfile.Model) bool { return m.Position.Drive != worldfile.Omnidirectional })
+	if len(omni) == 0 {
+		return
+	}
+	names := omni[0].Name
+	if len(omni) > 1 {
+		names += " and " + phrase.Plural(len(omni)-1, "more robot")
+	}
+	const advice = `: with drive "omni" and localization "odom", odometry reports 1 m to the left as 1 m to the right, as in Stage; use localization "gps"`
+	k.report(problem.Problem{Place: omni[0].Pos, Warning: true, Message: names + advice})
 }
 
 // world checks a world file or a bundled world.

@@ -20,6 +20,7 @@ type controller interface {
 	Stepped(now float64, last bool)
 	Restrict(robot string, holds []robots.Hold)
 	Refusals() (count int, first string)
+	Warnings() []string
 	Close()
 }
 
@@ -35,12 +36,12 @@ type Player struct {
 func (t *trial) startController(e *Experiment) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
-		Matching: t.config.matching(), World: t.config.Scenario.Name,
+		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.world.Interval(), Pace: t.pace,
 		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent,
 	}
 	if p := t.config.Player; p != nil {
 		return started(lockstep.StartPrograms(lockstep.PlayerConfig{
-			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Layouts: p.Layouts, Interval: t.world.Interval(),
+			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Layouts: p.Layouts,
 		}))
 	}
 	return started(lockstep.Start(c))
@@ -57,11 +58,11 @@ func started(c controller, err error) (controller, error) {
 // controllerWarnings returns the warnings about a controller that has been closed.
 func (t *trial) controllerWarnings() (all []string) {
 	what := "the controller's commands"
-	if programs, ok := t.controller.(*lockstep.Programs); ok {
+	if _, ok := t.controller.(*lockstep.Programs); ok {
 		what = "the Player program's messages"
-		for _, w := range programs.Warnings() {
-			all = append(all, fmt.Sprintf("seed %d: %s", t.seed, w))
-		}
+	}
+	for _, w := range t.controller.Warnings() {
+		all = append(all, fmt.Sprintf("seed %d: %s", t.seed, w))
 	}
 	if count, first := t.controller.Refusals(); count > 0 {
 		all = append(all, fmt.Sprintf("seed %d: %d of %s were refused, the first %s", t.seed, count, what, first))

@@ -34,6 +34,7 @@ type Config struct {
 	Seeds    []uint64
 	Duration time.Duration // simulated; rounded up to whole steps
 	Jobs     int           // trials at a time; default 1
+	Realtime bool          // the wall clock paces the world
 	Wander   bool          // robots without commands drive about
 	Scatter  bool          // start poses are random
 	Faults   []fault.Fault // each must match a device
@@ -197,16 +198,27 @@ func (e *Experiment) Progress() (share float64, finished, failed int64) {
 	return float64(e.stepped.Load()) / float64(e.steps) / float64(len(e.config.Seeds)), e.finished.Load(), e.failed.Load()
 }
 
+// worldWarnings returns the warnings of the world file, with which those of each result start.
+func (e *Experiment) worldWarnings() (all []string) {
+	for _, warning := range e.config.Scenario.World.Warnings {
+		warning.Warning = false // leaves out the word
+		all = append(all, warning.Error())
+	}
+	return all
+}
+
 // maxWarnings bounds the warnings of single trials that Warnings repeats.
 const maxWarnings = 20
 
-// Warnings lists why the results may not mean what the user expects.
+// Warnings lists why the results may not mean what the user expects. It leaves out the
+// warnings of the world, which the caller has from loading it.
 func (e *Experiment) Warnings(results []Result) []string {
 	all := slices.Clone(e.warnings)
+	ofWorld := e.worldWarnings()
 	digests, complete := map[string]bool{}, 0
 	for _, r := range results {
 		for _, w := range slices.Concat(r.LostClips, r.Warnings) {
-			if !slices.Contains(all, w) && len(all) < maxWarnings {
+			if !slices.Contains(all, w) && !slices.Contains(ofWorld, w) && len(all) < maxWarnings {
 				all = append(all, w)
 			}
 		}

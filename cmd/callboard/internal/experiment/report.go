@@ -104,6 +104,7 @@ type junitCase struct {
 	Properties []junitProperty `xml:"properties>property"`
 	Failure    *junitProblem   `xml:"failure"`
 	Error      *junitProblem   `xml:"error"`
+	Warnings   string          `xml:"system-err,omitempty"`
 }
 
 type junitProperty struct {
@@ -124,6 +125,9 @@ func WriteJUnit(w io.Writer, world string, measures []Measure, results []Result)
 		c := junitCase{Name: fmt.Sprint("seed ", r.Seed), Class: world, Time: fmt.Sprintf("%.3f", r.Took.Seconds()), Properties: []junitProperty{{"digest", r.Digest}}}
 		for i, cell := range r.Cells(measures, -1) {
 			c.Properties = append(c.Properties, junitProperty{columns[i], cell})
+		}
+		for _, warning := range r.Warnings {
+			c.Warnings += "warning: " + warning + "\n"
 		}
 		problem := &junitProblem{r.Outcome, r.Message, strings.Join(r.Details(), "\n")}
 		switch r.Outcome {

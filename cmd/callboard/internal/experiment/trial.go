@@ -8,6 +8,7 @@ import (
 
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/cores"
+	"callboard/cmd/callboard/internal/lockstep"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player"
 	"callboard/player/run"
@@ -27,9 +28,10 @@ type trial struct {
 	odometer   odometer
 	digest     digest
 	log        simulatorLog
-	controller controller // nil without one
-	recording  *recording // nil without one
-	clips      *clips.Run // nil without any
+	controller controller     // nil without one
+	recording  *recording     // nil without one
+	clips      *clips.Run     // nil without any
+	pace       *lockstep.Pace // nil without Realtime
 	steps      int64
 	err        error // the first within a step
 }
@@ -38,7 +40,7 @@ type trial struct {
 func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *clips.Writer) Result {
 	began := time.Now()
 	t := &trial{config: &e.config, seed: seed}
-	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}, Rules: []RuleResult{}}
+	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}, Rules: []RuleResult{}, Warnings: e.worldWarnings()}
 	if c := &e.config; w != nil {
 		t.clips = w.NewRun(clips.Config{Label: fmt.Sprint(c.Scenario.Name, "-seed-", seed), Jobs: max(min(c.Jobs, len(c.Seeds)), 1)})
 	}
@@ -49,6 +51,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		now = t.world.Seconds()
 		if t.controller != nil {
 			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
+		}
+		if t.pace != nil && t.pace.Warning() != "" {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %s", seed, t.pace.Warning()))
 		}
 		t.log.report(&r)
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
@@ -73,6 +78,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 }
 
 func (t *trial) prepare(e *Experiment, record bool) (err error) {
+	if err := t.config.Scenario.World.MissingObstacles.First(); err != nil {
+		return fmt.Errorf("the world is incomplete, so collisions would go unnoticed: %w", err)
+	}
 	if t.world, err = sim.New(sim.Config{World: t.config.Scenario.World, Seed: t.seed}); err != nil {
 		return err
 	}
@@ -105,6 +113,9 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 }
 
 func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
+	if t.config.Realtime {
+		t.pace = lockstep.NewPace(t.world.Interval())
+	}
 	if t.config.Controller != "" {
 		if t.controller, err = t.startController(e); err != nil {
 			return err
@@ -123,11 +134,16 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		if err = cmp.Or(t.err, ctx.Err()); err != nil {
 			break
 		}
+		if t.pace != nil {
+			t.pace.Stepped(time.Now())
+		}
 		if t.controller != nil {
 			t.controller.Stepped(t.world.Seconds(), t.steps == e.steps)
 		}
 		if t.restrict(); t.controller != nil {
 			err = t.controller.Await(ctx)
+		} else if t.pace != nil {
+			err = t.pace.Wait(ctx)
 		}
 	}
 	return err

@@ -6,7 +6,8 @@
 // overlay the sessions, subscriptions and keys, and robots the commands.
 //
 // The caller's goroutine handles all messages, in order and between steps, so a run
-// depends only on what the controller sends. The wall clock only detects a hang.
+// depends only on what the controller sends. Unless Config.Pace is set, the wall clock only
+// detects a controller that hangs or is slow.
 package lockstep
 
 import (
@@ -42,6 +43,8 @@ type Config struct {
 	Matching subscribe.Config   // zones and proximity settings of its subscriptions
 	World    string             // the world's name
 	Stepper  *simdriver.Stepper // its robots take the commands
+	Interval time.Duration      // of a step
+	Pace     *Pace              // if set, the world waits for the controller only before the first step
 	// Settings returns a robot's base, speed limits and command timeout. Nil means the defaults.
 	Settings func(robot string) config.Robot
 	// Sent takes each command that a robot, by index, has accepted. Default: nobody does.
@@ -102,6 +105,10 @@ type Controller struct {
 	stepping bool             // the world owes it a step
 	stepCall call             // that step's, which Stepped ends
 	stepped  protocol.Stepped // the last step, and the errors of the next
+
+	answeredAt time.Time // when the last stepped message was sent
+	endSent    bool      // that message ended the run
+	responses  responseTimes
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
@@ -184,10 +191,16 @@ func (c *Controller) command(m protocol.Command) (any, error) { return c.motion.
 // step applies the commands of a step message and lets the world advance.
 func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, error]) error {
 	switch {
-	case c.stepped.Done:
+	case c.endSent:
 		return problem(protocol.Unavailable, "no step is left: the run is over")
 	case c.stepper != nil && c.stepper != from:
 		return problem(protocol.Conflict, "another connection steps this run")
+	case c.stepped.Done: // a paced run ended while the controller was busy
+		c.sendStepped()
+		return nil
+	}
+	if c.config.Pace == nil && c.stepped.Step > 0 {
+		c.responses.add(time.Since(c.answeredAt), c.config.Interval)
 	}
 	c.stepper, c.stepping = from, true
 	i := 0
@@ -219,25 +232,56 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
 	c.stepped.Step++
 	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[overlay.Conn(conn)].out.Send(m) })
+	if c.stepping { // a paced world also advances unasked
+		c.sendStepped()
+		c.stepping = false
+		c.stepCall.done <- nil
+	}
+}
+
+// sendStepped answers the controller's step message.
+func (c *Controller) sendStepped() {
 	c.stepper.out.Send(new(c.stepped))
-	c.stepped.Errors, c.stepped.Limited, c.stepping = nil, nil, false
-	c.stepCall.done <- nil
+	c.stepped.Errors = nil
+	c.stepped.Limited = nil
+	c.answeredAt = time.Now()
+	c.endSent = c.stepped.Done
+}
+
+// serveCall runs a call and ends it, unless it asks for a step.
+func (c *Controller) serveCall(call call) {
+	wasStepping := c.stepping
+	err := call.run()
+	if c.stepping && !wasStepping {
+		c.stepCall = call
+		return
+	}
+	call.done <- err
+}
+
+// Warnings reports a controller that is too slow for a real robot.
+func (c *Controller) Warnings() []string {
+	if text := c.responses.warning("the controller", c.config.Interval); text != "" {
+		return []string{text}
+	}
+	return nil
 }
 
 // Await serves the controller and applies its commands until it asks for a step. After
 // the last step, it waits for the process to exit. The error is a *Failure or that of ctx.
 func (c *Controller) Await(ctx context.Context) error {
+	if c.config.Pace != nil && c.stepped.Step > 0 && !c.stepped.Done {
+		return c.serveUntilDue(ctx)
+	}
 	timer := time.NewTimer(c.config.Timeout)
 	defer timer.Stop()
 	for {
 		select {
 		case call := <-c.endpoint.calls:
-			err := call.run()
+			c.serveCall(call)
 			if c.stepping {
-				c.stepCall = call
 				return nil
 			}
-			call.done <- err
 		case <-c.process.exited:
 			return cmp.Or(ctx.Err(), c.exited())
 		case <-timer.C:

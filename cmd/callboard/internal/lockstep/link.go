@@ -90,8 +90,9 @@ func (l *link) receive() bool {
 		return false
 	}
 	now := time.Now()
-	if len(l.held) > 0 && !l.commanded.IsZero() && now.Sub(l.commanded) >= sleepTime {
-		l.note(l.program, "slept", fmt.Sprintf("%s paused after a command at %.6g s; no simulated time passes while a program sleeps", l.program.name, l.now()))
+	slept := len(l.held) > 0 && !l.commanded.IsZero() && now.Sub(l.commanded) >= sleepTime
+	if slept && l.config.Pace == nil {
+		l.note(l.program, "slept", fmt.Sprintf("%s paused after a command at %.6g s; no simulated time passes while a program sleeps, unless you use --realtime", l.program.name, l.now()))
 	}
 	l.program.heard, l.current = now, l
 	rest := l.in
@@ -136,7 +137,8 @@ func (l *link) handle(m player.Message, now time.Time) {
 		}
 	}
 	l.program.opened = l.program.opened || l.session.Opened()
-	if l.withheld, l.asked = (time.Time{}), l.session.Waiting(); l.asked && !early && len(l.programs) <= maxWithheld {
+	mayWithhold := l.config.Pace == nil && len(l.programs) <= maxWithheld
+	if l.withheld, l.asked = (time.Time{}), l.session.Waiting(); l.asked && !early && mayWithhold {
 		l.withheld = now
 	}
 	l.flush(now)

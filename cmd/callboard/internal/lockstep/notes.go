@@ -22,9 +22,9 @@ func (p *Programs) note(g *program, kind, text string) {
 	}
 }
 
-// unrepeatable notes that the result may depend on timing.
+// unrepeatable notes that the result may depend on timing. That of a paced run always does.
 func (p *Programs) unrepeatable(g *program, why string) {
-	if !p.over {
+	if !p.over && p.config.Pace == nil {
 		p.note(g, why, fmt.Sprintf("the run may not be repeatable: at %.6g s, %s %s", p.now(), g.name, why))
 	}
 }
@@ -32,6 +32,9 @@ func (p *Programs) unrepeatable(g *program, why string) {
 // Warnings lists why the run may not repeat, and which programs did not take part in all of it.
 func (p *Programs) Warnings() (all []string) {
 	for _, g := range p.programs {
+		if text := g.responses.warning(g.name, p.config.Interval); text != "" {
+			p.note(g, "slow", text)
+		}
 		switch {
 		case !p.over, !g.connected, g.commanded:
 		case !g.opened:

@@ -41,6 +41,8 @@ type program struct {
 	heard     time.Time // its last connection, message or disconnection
 	pushed    time.Time // since when it has had a device open in PUSH mode
 
+	responses responseTimes
+
 	connected, opened, commanded bool // ever
 	absent                       bool // the world has advanced while it had no connection
 	exited                       bool
@@ -69,6 +71,8 @@ func (p *Programs) readyAt(g *program) (at time.Time, ok bool) {
 	switch {
 	case g.exited, g.absent:
 		return at, true
+	case p.config.Pace != nil && p.steps == 0 && (g.commanded || pushed): // it may sleep before it reads
+		return at, true
 	case pushed && g.unsettled: // it may still switch to PULL
 		return g.pushed.Add(settleTime), true
 	case pushed && !p.over:
@@ -91,6 +95,10 @@ func (p *Programs) readyAt(g *program) (at time.Time, ok bool) {
 
 // learn notes how a program waits as the world advances, and reports what may not repeat.
 func (p *Programs) learn(g *program) {
+	worldWaited := p.config.Pace == nil && p.steps > 0 && g.pushed.IsZero()
+	if worldWaited && g.heard.After(p.stepped) {
+		g.responses.add(g.heard.Sub(p.stepped), p.config.Interval)
+	}
 	switch waiting, pushed := g.count(); {
 	case g.exited, g.absent:
 	case pushed:

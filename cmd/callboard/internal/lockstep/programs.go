@@ -27,7 +27,6 @@ type PlayerConfig struct {
 	Layouts   iface.Version   // that the programs expect
 	EachRobot bool            // start one copy of Command for each robot
 	Port      int             // the first port; 0: free ones
-	Interval  time.Duration   // of a step
 }
 
 // Programs are the running Player programs of a run. They are used as a Controller is.
@@ -147,6 +146,9 @@ func (p *Programs) flush(now time.Time) (next time.Time) {
 // Await serves the programs until all wait for data, and then applies their commands.
 // The error is a *Failure or that of ctx.
 func (p *Programs) Await(ctx context.Context) error {
+	if p.config.Pace != nil && p.steps > 0 && !p.over {
+		return p.serveUntilDue(ctx)
+	}
 	limit := time.Now().Add(p.config.Timeout)
 	if p.over { // only to let the programs handle their last readings
 		limit = time.Now().Add(min(p.config.Timeout, graceTime))

@@ -74,6 +74,9 @@ func (s *Scenario) addWorld(r Recording, w *run.World) (warnings problem.List) {
 	if starts == nil && w != nil && w.File() != "" {
 		loaded, problems := worldfile.Load(w.Open, w.File())
 		warnings = unloaded(r.File.Name(), problems)
+		if loaded != nil && len(loaded.MissingObstacles) > 0 {
+			warnings.Warnf(problem.Place{}, "%s: the recorded world is incomplete: %v", r.File.Name(), loaded.MissingObstacles.First())
+		}
 		if starts = startPosesOf(loaded); s.World == nil && loaded != nil {
 			s.World, s.Name, s.recordedFiles = loaded, WorldName(w.File()), w
 		}

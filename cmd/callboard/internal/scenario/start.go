@@ -54,6 +54,9 @@ func (s *Scenario) addStartPoses() (warnings problem.List) {
 		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
 			w, problems := worldfile.Load(ReadFile, p.WorldFile)
 			warnings = append(warnings, unloaded(p.WorldFile, problems)...)
+			if w != nil {
+				warnings = append(warnings, w.Warnings...)
+			}
 			loaded[p.WorldFile] = startPosesOf(w)
 		}
 		starts := loaded[p.WorldFile]

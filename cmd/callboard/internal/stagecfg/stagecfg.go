@@ -1,0 +1,97 @@
+// Package stagecfg generates the Player configuration that serves a Stage world.
+package stagecfg
+
+import (
+	"fmt"
+	"strings"
+
+	"callboard/sim/worldfile"
+)
+
+const (
+	firstPort = 6665
+	// maxPorts keeps Player within the usual limit of 1,024 open files.
+	maxPorts = 256
+)
+
+// interfaces maps the types of models to the interfaces that serve them.
+var interfaces = map[string]string{
+	"actuator":   "actarray",
+	"blobfinder": "blobfinder",
+	"bumper":     "bumper",
+	"fiducial":   "fiducial",
+	"gripper":    "gripper",
+	"laser":      "laser",
+	"position":   "position2d",
+	"ranger":     "ranger",
+}
+
+const header = `# A Player configuration for Player with Stage's plug-in, and for callboard sim and run.
+
+driver
+(
+  name "stage"
+  plugin "stageplugin"
+  provides [ "%d:simulation:0" ]
+  worldfile "%s"
+  usegui 1 # 0 runs Stage without a window
+)
+
+# Each robot's devices are in the order of its models in the world file.
+`
+
+// Generate returns a configuration with a port for each robot; more than 256 robots share
+// ports. worldPath is the world file's path, relative to the configuration.
+func Generate(world *worldfile.World, worldPath string) ([]byte, error) {
+	if strings.ContainsAny(worldPath, "\"\r\n") {
+		return nil, fmt.Errorf("%q: Player cannot read a path with a quotation mark or line break; rename it", worldPath)
+	}
+	robots := findRobots(world.Models)
+	if len(robots) == 0 {
+		return nil, fmt.Errorf("%s has no robots; expected a position model", world.File)
+	}
+	byName := map[string]*worldfile.Model{}
+	for _, m := range world.All() {
+		byName[m.Name] = m
+	}
+	text := fmt.Appendf(nil, header, firstPort, worldPath)
+	robotsPerPort := (len(robots) + maxPorts - 1) / maxPorts
+	nextIndex := map[string]int{} // by port and interface
+	for i, robot := range robots {
+		text = append(text, `driver ( name "stage" provides [`...)
+		for _, interf := range listInterfaces(robot) {
+			prefix := fmt.Sprintf("%d:%s", firstPort+i/robotsPerPort, interf)
+			text = fmt.Appendf(text, ` "%s:%d"`, prefix, nextIndex[prefix])
+			nextIndex[prefix]++
+		}
+		name := robot.Name
+		if byName[name] != robot { // a later model has taken the name
+			name = robot.Auto
+		}
+		text = fmt.Appendf(text, " ] model \"%s\" )\n", name)
+	}
+	return text, nil
+}
+
+// findRobots returns the position models that are not part of another.
+func findRobots(models []*worldfile.Model) (robots []*worldfile.Model) {
+	for _, m := range models {
+		if m.Position != nil {
+			robots = append(robots, m)
+		} else {
+			robots = append(robots, findRobots(m.Children)...)
+		}
+	}
+	return robots
+}
+
+// listInterfaces returns an interface for each device on m, in the order in which Stage assigns them.
+func listInterfaces(m *worldfile.Model) (all []string) {
+	if interf, ok := interfaces[m.Type]; ok {
+		all = append(all, interf)
+	}
+	for _, child := range m.Children {
+		all = append(all, listInterfaces(child)...)
+	}
+	return all
+}
