@@ -29,16 +29,15 @@ func (p *planner) connect(o *options, s *standIn) (err error) {
 	return nil
 }
 
-// radius returns the reach of a robot's body from its centre, m. Bodies collide by the
-// cells of the world, which adds to it.
-func (p *planner) radius(base *worldfile.Model) float64 {
-	radius := 0.0
+// body returns the bounds of a robot. Bodies collide by the cells of the world, which sets the margin.
+func (p *planner) body(base *worldfile.Model) nav.Body {
+	body := nav.Body{Margin: 2 * p.resolution}
 	var walk func(*worldfile.Model, nav.Pose)
 	walk = func(m *worldfile.Model, at nav.Pose) {
 		for _, b := range m.Body {
 			for _, corner := range nav.Transform(nil, at.Add(m.Origin), b.Points...) {
 				if m.Obstacle {
-					radius = max(radius, math.Hypot(corner.X, corner.Y))
+					body.Include(corner)
 				}
 			}
 		}
@@ -47,7 +46,7 @@ func (p *planner) radius(base *worldfile.Model) float64 {
 		}
 	}
 	walk(base, nav.Pose{})
-	return radius + 2*p.resolution
+	return body
 }
 
 // avoider plans vfh, nd or snd, with the defaults that Player documents for each.
@@ -70,7 +69,8 @@ func (p *planner) avoider(o *options, s *standIn) error {
 	if len(s.scanners) == 0 {
 		return errors.New("expected a laser, sonar or ranger in requires")
 	}
-	c := nav.AvoiderConfig{Radius: p.radius(s.base), Acceleration: math.Inf(1), LookAhead: 1, Sector: 5 * degree, GoalWeight: 5, HeadingWeight: 3}
+	body := p.body(s.base)
+	c := nav.AvoiderConfig{Body: body, Radius: body.TurningRadius(), Acceleration: math.Inf(1), LookAhead: 1, Sector: 5 * degree, GoalWeight: 5, HeadingWeight: 3}
 	both := func(v float64) [2]float64 { return [2]float64{v, v} }
 	switch o.Name {
 	case "vfh":
@@ -90,6 +90,7 @@ func (p *planner) avoider(o *options, s *standIn) error {
 	case "snd":
 		radius := o.length("robot_radius", 0, positive, 0.25)
 		c.Radius, c.LookAhead = max(c.Radius, radius), o.length("obstacle_avoid_dist", 0, positive, 4*radius)
+		c.Body.HalfWidth = max(body.HalfWidth, radius)
 		c.Safety = both(max(0, o.length("min_gap_width", 0, 0, 0)/2-c.Radius))
 		c.MaxSpeed, c.MaxTurn = o.length("max_speed", 0, positive, 0.5), both(o.turn("max_turn_rate", 0, positive, 60*degree))
 		s.tolerance = nav.Tolerance{Distance: o.length("goal_position_tol", 0, positive, radius/2), Angle: o.turn("goal_angle_tol", 0, positive, 30*degree)}
@@ -118,12 +119,17 @@ func (p *planner) wavefront(o *options, s *standIn) error {
 	} else if s.grid = outlineGrid(floor.Model); s.grid == nil {
 		return fmt.Errorf("the map of %s has too many cells; expected a greater map_resolution", floor.Model.Name)
 	}
+	body := p.body(s.base)
+	safety := o.length("safety_dist", 0, 0, 0.25)
 	s.planner = nav.PlannerConfig{
-		Tolerance: epsilons(o), Clearance: p.radius(s.base) + o.length("safety_dist", 0, 0, 0.25),
+		Tolerance: epsilons(o), Clearance: body.HalfWidth + safety, Comfort: body.TurningRadius() + safety,
 		MaxRadius: o.length("max_radius", 0, 0, 1), Penalty: o.number("dist_penalty", 0, 1, 0, 1),
 	}
 	if a := s.output.standIn; a != nil { // it would refuse a narrower path
-		s.planner.Clearance = max(s.planner.Clearance, a.avoider.Radius+a.avoider.Safety[0])
+		s.planner.Clearance = max(s.planner.Clearance, a.avoider.Body.PassingRadius(a.avoider.Safety[0]))
+		s.planner.Comfort = max(s.planner.Comfort, a.avoider.Radius+a.avoider.Safety[0])
+	} else { // nothing keeps the corners off the walls
+		s.planner.Clearance = max(s.planner.Clearance, body.TurningRadius())
 	}
 	s.services = wavefrontServices
 	return nil

@@ -25,7 +25,7 @@ type bench struct {
 	last map[address]any
 }
 
-func newBench(t testing.TB, open func(string) ([]byte, error), name string) *bench {
+func loadPlanned(t testing.TB, open func(string) ([]byte, error), name string) (*sim.World, *Plan) {
 	t.Helper()
 	f, problems := playercfg.Load(playercfg.Config{Name: name, Open: open})
 	if f == nil {
@@ -44,6 +44,13 @@ func newBench(t testing.TB, open func(string) ([]byte, error), name string) *ben
 	if err != nil {
 		t.Fatal(err)
 	}
+	return world, plan
+}
+
+func newBench(t testing.TB, open func(string) ([]byte, error), name string) *bench {
+	t.Helper()
+	world, plan := loadPlanned(t, open, name)
+	var err error
 	b := &bench{TB: t, last: map[address]any{}}
 	if b.Simulation, err = New(Config{World: world}); err != nil {
 		t.Fatal(err)
@@ -121,9 +128,9 @@ func navigable(t testing.TB, world string) *bench {
 }
 
 // reachable floods the true world from a robot, with furniture and the other robots, and returns
-// the points of a 5 cm lattice that a disc of 0.4 m radius can get to. It uses nothing of the planner.
-func reachable(w *sim.World, robot *sim.Model) (points []nav.Point) {
-	const cell, radius = 0.05, 0.4
+// the points of a 5 cm lattice that a disc of up to 0.4 m radius can get to. It uses nothing of the planner.
+func reachable(w *sim.World, robot *sim.Model, radius float64) (points []nav.Point) {
+	const cell = 0.05
 	closed := map[[2]int]bool{}
 	for _, o := range w.Outlines() {
 		for i, p := range o.Points {
@@ -156,7 +163,7 @@ func reachable(w *sim.World, robot *sim.Model) (points []nav.Point) {
 func tour(t testing.TB, world string, seed uint64, n int) (reached int, end sim.Pose) {
 	b := navigable(t, world)
 	robot, random := b.world.Find("r0"), rand.New(rand.NewPCG(seed, 0))
-	points := reachable(b.world, robot)
+	points := reachable(b.world, robot, 0.4)
 	for range n {
 		p := points[random.IntN(len(points))]
 		from, goal := robot.Global(), sim.Pose{X: p.X, Y: p.Y, A: (2*random.Float64() - 1) * math.Pi}

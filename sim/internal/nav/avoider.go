@@ -16,6 +16,7 @@ const (
 
 // AvoiderConfig describes a robot that can turn in place. Pairs hold at rest and at 1 m/s.
 type AvoiderConfig struct {
+	Body               Body
 	Radius             float64 // of a circle around the robot's centre that holds its body
 	Safety             [2]float64
 	LookAhead          float64 // a direction is open if the robot can drive this far
@@ -58,9 +59,35 @@ func (a *Avoider) Steer(t Target, obstacles []Point, stalled bool, dt float64) (
 	default:
 		speed, turn = a.drive(t, obstacles, dt)
 	}
+	if t.Planned {
+		speed, turn = a.keepClear(obstacles, speed, turn, dt)
+	}
 	a.speed, a.moved = max(speed, 0), speed != 0 || turn != 0
 	a.chosen = worldfile.NormalizeAngle(a.chosen - turn*dt)
 	return speed, turn
+}
+
+// keepClear changes a velocity that would swing a corner of the body into an obstacle.
+// A robot with no room to turn drives straight, until it has.
+func (a *Avoider) keepClear(obstacles []Point, speed, turn, dt float64) (safeSpeed, safeTurn float64) {
+	if a.Body.canMove(obstacles, speed*dt, turn*dt) {
+		return speed, turn
+	}
+	if speed != 0 && a.Body.canMove(obstacles, speed*dt, 0) {
+		return speed, 0
+	}
+	if a.Body.canMove(obstacles, 0, turn*dt) {
+		return 0, turn
+	}
+	slow := min(creep, a.MaxSpeed)
+	for away := 0.02; away < 2*a.Radius; away += 0.02 {
+		for _, sign := range [...]float64{1, -1} {
+			if a.Body.canMove(obstacles, sign*away, turn*dt) && a.Body.canMove(obstacles, sign*slow*dt, 0) {
+				return sign * slow, 0
+			}
+		}
+	}
+	return 0, 0
 }
 
 // startEscape moves away from the nearest obstacle, or the other way if that has stalled too.
@@ -79,12 +106,17 @@ func (a *Avoider) startEscape(obstacles []Point) {
 
 func (a *Avoider) drive(t Target, obstacles []Point, dt float64) (speed, turn float64) {
 	away, safety := math.Hypot(t.X, t.Y), a.atSpeed(a.Safety)
-	direction, open := a.choose(math.Atan2(t.Y, t.X), min(a.LookAhead, away-t.Distance), obstacles, a.Radius+safety)
+	radius := a.Radius + safety
+	room := free(obstacles, 0, a.Radius+safety/2)
+	if t.Planned {
+		radius = a.Body.PassingRadius(safety)
+		room = a.Body.roomAhead(obstacles) - safety/2
+	}
+	direction, open := a.choose(math.Atan2(t.Y, t.X), min(a.LookAhead, away-t.Distance), obstacles, radius)
 	if !open {
 		return 0, 0
 	}
 	a.chosen = direction
-	room := free(obstacles, 0, a.Radius+safety/2)
 	if math.Abs(direction) < driveAngle && room > 0.01 {
 		speed = min(a.MaxSpeed*(1-math.Abs(direction)/driveAngle), room/brakeTime)
 		if !t.Via {

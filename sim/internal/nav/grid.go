@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	minCell  = 0.04    // finer maps are planned in blocks of cells
+	minCell  = 0.04    // finer maps are planned in blocks of cells up to this size
 	maxCells = 1 << 20 // and so are larger ones
 )
 
@@ -29,7 +29,7 @@ type Grid struct {
 
 // NewGrid computes the clearances of a map.
 func NewGrid(m *Map) *Grid {
-	block := int(min(math.Ceil(minCell/m.Scale-1e-6), float64(max(m.Width, m.Height, 1))))
+	block := int(min(math.Floor(minCell/m.Scale+1e-6), float64(max(m.Width, m.Height, 1))))
 	for block = max(block, 1); (m.Width/block+3)*(m.Height/block+3) > maxCells; {
 		block++
 	}
@@ -109,6 +109,11 @@ func (g *Grid) around(p Point, radius float64, f func(cell int, away float64)) {
 			}
 		}
 	}
+}
+
+// discourage lowers the clearances around a point as an obstacle would, but not below a floor.
+func (g *Grid) discourage(p Point, radius, floor float64) {
+	g.around(p, radius, func(i int, away float64) { g.clearance[i] = min(g.clearance[i], float32(max(away, floor))) })
 }
 
 // with returns a copy that has further obstacles. Clearances above radius stay as they are.

@@ -23,7 +23,8 @@ type Tolerance struct{ Distance, Angle float64 }
 type Target struct {
 	Pose
 	Tolerance
-	Via bool // the path continues there, so the robot does not slow down
+	Via     bool // the path continues there, so the robot does not slow down
+	Planned bool // a planner chose the route, so it may be narrower than the turning circle
 }
 
 // Near reports whether only the heading is left to correct.

@@ -12,7 +12,9 @@ const (
 	horizon     = 2.0  // obstacles this near can block the path
 	mapError    = 0.12 // an obstacle this near a mapped one is taken to be that one
 	replanTime  = 1.0  // between searches for one goal, at least
-	maxFailures = 10   // searches without a path, after which the goal fails
+	maxFailures = 10   // searches in a row without a path, after which the goal fails
+	maxDetours  = 20   // longer paths that restart the patience
+	keepRight   = 0.3  // an unmapped obstacle costs as if it reached this much further left
 	patience    = 30.0 // time without progress, after which the goal fails
 )
 
@@ -20,6 +22,7 @@ const (
 type PlannerConfig struct {
 	Tolerance
 	Clearance float64 // from the robot's centre to any obstacle, at least; above 0
+	Comfort   float64 // clearance in which the robot turns freely; paths avoid less
 	MaxRadius float64 // more clearance than this is no better
 	Penalty   float64 // weight of clearance against length
 }
@@ -35,11 +38,14 @@ type Route struct {
 	age      float64 // of the last search
 	waiting  bool    // it found no path
 	failures int
+	detours  int
 	progress Progress
 }
 
 // NewRoute plans a path on the map alone. A goal that the robot is already near needs no room.
 func NewRoute(c PlannerConfig, g *Grid, from, goal Pose) (*Route, error) {
+	// The middle of a door may lie between the centres of two cells.
+	c.Clearance -= min(g.scale, minCell, c.Clearance) / 2
 	r := &Route{config: c, grid: g, goal: goal, path: []Point{position(from), position(goal)}, next: 1, age: replanTime}
 	if r.final(from).Near() {
 		return r, nil
@@ -75,7 +81,7 @@ func (r *Route) Length(i int) (length float64) {
 }
 
 func (r *Route) final(at Pose) Target {
-	return Target{Pose: at.Sub(r.goal), Tolerance: r.config.Tolerance}
+	return Target{Pose: at.Sub(r.goal), Tolerance: r.config.Tolerance, Planned: true}
 }
 
 // Follow returns the target for the next dt. With wait, the robot must stand because its
@@ -90,7 +96,7 @@ func (r *Route) Follow(at Pose, obstacles []Point, dt float64) (t Target, wait b
 			r.next++
 		}
 		if r.age += dt; r.age >= replanTime {
-			r.review(here, obstacles)
+			r.review(at, obstacles)
 		}
 		if r.failures >= maxFailures {
 			return t, true, ErrBlocked
@@ -99,7 +105,7 @@ func (r *Route) Follow(at Pose, obstacles []Point, dt float64) (t Target, wait b
 		remaining = r.remaining(here)
 		if r.next < len(r.path)-1 || distance(here, b) > lead {
 			aim := between(a, b, min(1, project(here, a, b)+lead/distance(a, b)))
-			t = Target{Pose: at.Sub(Pose{X: aim.X, Y: aim.Y}), Via: true}
+			t = Target{Pose: at.Sub(Pose{X: aim.X, Y: aim.Y}), Via: true, Planned: true}
 		}
 	}
 	if r.progress.Idle(remaining, dt) > patience {
@@ -113,7 +119,8 @@ func (r *Route) remaining(here Point) float64 {
 }
 
 // review searches again if the path is blocked, or if the robot has left it.
-func (r *Route) review(here Point, obstacles []Point) {
+func (r *Route) review(at Pose, obstacles []Point) {
+	here := position(at)
 	var fresh []Point
 	for _, p := range obstacles {
 		if distance(p, here) <= horizon && r.grid.Clearance(p) > mapError {
@@ -124,19 +131,46 @@ func (r *Route) review(here Point, obstacles []Point) {
 	if !blocked && !r.waiting && offSegment(here, r.path[r.next-1], r.path[r.next]) < astray {
 		return
 	}
+	r.seen = slices.DeleteFunc(r.seen, func(p Point) bool { return hasLeft(p, at, obstacles) })
 	for _, p := range fresh {
 		r.seen = r.add(r.seen, p)
 	}
-	path, err := r.config.search(r.grid.with(r.seen, max(r.config.Clearance, r.config.MaxRadius)), here, position(r.goal))
+	path, err := r.config.search(r.gridWithSeen(here, fresh), here, position(r.goal))
 	if r.age, r.waiting = 0, err != nil; r.waiting {
 		r.seen = nil // some of them may have moved away
 		r.failures++
 		return
 	}
 	before := r.remaining(here)
-	if r.path, r.next = path, 1; r.remaining(here) > before+1 {
+	r.path = path
+	r.next = 1
+	r.failures = 0
+	if r.remaining(here) > before+1 && r.detours < maxDetours {
+		r.detours++
 		r.progress = Progress{}
 	}
+}
+
+// hasLeft reports whether the robot now sees through the place of an earlier obstacle.
+func hasLeft(p Point, at Pose, obstacles []Point) bool {
+	const beamWidth = 0.05
+	here := position(at)
+	inView := at.Sub(Pose{X: p.X, Y: p.Y}).X > 0 && distance(here, p) <= 1.5*horizon
+	return inView && !slices.ContainsFunc(obstacles, func(q Point) bool { return offSegment(q, here, p) < beamWidth })
+}
+
+// gridWithSeen adds the unmapped obstacles to the map. Passing left of the fresh ones costs
+// more, so two robots that meet choose opposite sides.
+func (r *Route) gridWithSeen(here Point, fresh []Point) *Grid {
+	if len(r.seen) == 0 {
+		return r.grid
+	}
+	g := r.grid.with(r.seen, r.config.influence())
+	for _, p := range fresh {
+		sin, cos := math.Sincos(math.Atan2(p.Y-here.Y, p.X-here.X))
+		g.discourage(Point{X: p.X - keepRight*sin, Y: p.Y + keepRight*cos}, r.config.influence(), r.config.Clearance+0.001)
+	}
+	return g
 }
 
 // add appends p unless a point within a cell's width stands for it.
@@ -151,7 +185,7 @@ func (r *Route) add(points []Point, p Point) []Point {
 func (r *Route) blocks(p, here Point) bool {
 	from := between(r.path[r.next-1], r.path[r.next], project(here, r.path[r.next-1], r.path[r.next]))
 	for _, to := range r.path[r.next:] {
-		if offSegment(p, from, to) < r.config.Clearance-r.grid.scale {
+		if offSegment(p, from, to) < max(r.config.Clearance, r.config.Comfort)-r.grid.scale {
 			return true
 		}
 		from = to

@@ -50,7 +50,7 @@ func (c *PlannerConfig) search(g *Grid, from, to Point) ([]Point, error) {
 			if k >= 4 {
 				length *= math.Sqrt2
 			}
-			total := cost[i] + length*(1+c.Penalty*max(0, c.MaxRadius-float64(g.clearance[next]))/c.Clearance)
+			total := cost[i] + length*c.costPerMetre(float64(g.clearance[next]))
 			if cost[next] == 0 || total < cost[next] {
 				cost[next], previous[next] = total, int32(i)
 				heap.Push(open, candidate{total + distance(g.centre(next), goal), next})
@@ -65,6 +65,15 @@ func (c *PlannerConfig) search(g *Grid, from, to Point) ([]Point, error) {
 	slices.Reverse(path)
 	return c.straighten(g, path), nil
 }
+
+// costPerMetre weighs a clearance. Narrow places are expensive even without a Penalty.
+func (c *PlannerConfig) costPerMetre(room float64) float64 {
+	const narrowPenalty = 10
+	return 1 + (c.Penalty*max(0, c.MaxRadius-room)+narrowPenalty*max(0, c.Comfort-room))/max(c.Clearance, c.Comfort)
+}
+
+// influence returns the clearance above which all cells cost the same.
+func (c *PlannerConfig) influence() float64 { return max(c.Clearance, c.Comfort, c.MaxRadius) }
 
 // end returns the cell nearest to a goal in which the robot has room and has arrived, or -1.
 func (c *PlannerConfig) end(g *Grid, goal Point) int {
@@ -97,7 +106,7 @@ func (c *PlannerConfig) straighten(g *Grid, path []Point) []Point {
 // shortcut reports whether the line between the ends of a run can replace it.
 func (c *PlannerConfig) shortcut(g *Grid, run []Point) bool {
 	for i, p := range run {
-		room := min(g.Clearance(p), max(c.MaxRadius, c.Clearance))
+		room := min(g.Clearance(p), c.influence())
 		if g.Clearance(between(run[0], run[len(run)-1], float64(i)/float64(len(run)-1))) < max(room-g.scale, min(room, c.Clearance)) {
 			return false
 		}
