@@ -21,8 +21,9 @@ type guide struct {
 	model      *sim.Model
 	users      int // open devices, and planners that command it
 
-	goal                  sim.Pose  // in the frame of its input
-	active, done, refused bool      // it follows the goal, has reached it, has given it up
+	goal                  sim.Pose // in the frame of its input
+	active, done, refused bool     // it follows the goal, has reached it, has given it up
+	hadGoal               bool
 	logged                *sim.Pose // the last goal whose failure was logged
 	driving               bool      // the base has a command of this guide
 
@@ -153,6 +154,7 @@ func (g *guide) pose() sim.Pose {
 
 // start replaces the goal.
 func (g *guide) start(goal sim.Pose) {
+	g.hadGoal = true
 	if g.active && goal == g.goal { // programs repeat their goal in every cycle
 		return
 	}
@@ -220,6 +222,7 @@ func (g *guide) approach(t nav.Target) {
 	case !g.plans():
 		g.steer(t)
 	case g.below != nil:
+		g.below.hadGoal = true
 		g.below.cancel() // the planner's target replaces a client's goal
 		g.below.steer(t)
 	default:

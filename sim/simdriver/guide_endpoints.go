@@ -1,6 +1,8 @@
 package simdriver
 
 import (
+	"math"
+
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -9,14 +11,14 @@ import (
 
 func newPlannerEndpoint(b *binding) endpoint { return &plannerEndpoint{binding: b} }
 
-// Like Player's vfh, an avoider refuses ENABLE.
+// Like Player's vfh, an avoider refuses ENABLE and GET_WAYPOINTS.
 var avoiderServices = map[player.Interface]service{
 	player.InterfacePosition2D: {
 		make:     func(b *binding) endpoint { return &avoiderEndpoint{positionEndpoint{binding: b}} },
 		commands: services[player.InterfacePosition2D].commands,
 		requests: services[player.InterfacePosition2D].requests,
 	},
-	player.InterfacePlanner: {make: newPlannerEndpoint, commands: []uint8{iface.CmdPlannerGoal}, requests: []uint8{iface.ReqPlannerGetWaypoints}},
+	player.InterfacePlanner: {make: newPlannerEndpoint, commands: []uint8{iface.CmdPlannerGoal}},
 }
 
 var wavefrontServices = map[player.Interface]service{
@@ -55,7 +57,9 @@ func (e *avoiderEndpoint) handle(c *server.Call) {
 		e.guide.start(poseOf(cmd.Pos))
 		return
 	case *iface.Position2DCmdVel, *iface.Position2DCmdCar:
-		e.guide.cancel()
+		if !e.guide.done { // an arrival stays reported
+			e.guide.cancel()
+		}
 	}
 	e.positionEndpoint.handle(c)
 }
@@ -70,17 +74,20 @@ type plannerEndpoint struct {
 func (e *plannerEndpoint) publish(now float64) {
 	g := e.guide
 	e.state = iface.PlannerData{
-		Valid: uint8(flag(g.active || g.done)), Done: uint8(flag(g.done)), Pos: pose2D(g.pose()), Goal: pose2D(g.goal), WaypointIdx: -1,
+		Valid: uint8(flag(g.active || g.done)), Done: uint8(flag(g.done)), Pos: pose2D(g.pose()), Goal: pose2D(g.goal),
+	}
+	if !g.plans() { // Player's vfh has no waypoints, and is done before its first goal
+		e.state.WaypointIdx = -1
+		e.state.WaypointsCount = math.MaxUint32
+		e.state.Done = uint8(flag(g.done || !g.hadGoal))
 	}
 	switch {
 	case g.refused:
 		e.state.WaypointIdx = iface.PlannerGaveUp
-	case g.route != nil:
-		if e.state.WaypointsCount = uint32(g.route.Len()); g.active {
-			e.state.WaypointIdx, e.state.Waypoint = int32(g.route.Next()), pose2D(g.route.Waypoint(g.route.Next()))
-		}
-	case g.active:
-		e.state.WaypointsCount, e.state.WaypointIdx, e.state.Waypoint = 1, 0, e.state.Goal
+	case g.route != nil && g.active:
+		e.state.WaypointsCount = uint32(g.route.Len())
+		e.state.WaypointIdx = int32(g.route.Next())
+		e.state.Waypoint = pose2D(g.route.Waypoint(g.route.Next()))
 	}
 	e.send(iface.DataPlannerState, now, &e.state)
 }
@@ -107,14 +114,11 @@ func (e *plannerEndpoint) handle(c *server.Call) {
 // waypoints returns the path. It is empty if the goal has failed.
 func (g *guide) waypoints() *iface.PlannerWaypointsReq {
 	path := &iface.PlannerWaypointsReq{}
-	switch {
-	case g.route != nil:
+	if g.route != nil {
 		path.WaypointsDistance = g.route.Length(0)
 		for i := range g.route.Len() {
 			path.Waypoints = append(path.Waypoints, pose2D(g.route.Waypoint(i)))
 		}
-	case g.active:
-		path.Waypoints = []iface.Pose2D{pose2D(g.goal)}
 	}
 	return path
 }

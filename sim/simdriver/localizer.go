@@ -20,10 +20,42 @@ var localizerServices = map[player.Interface]service{
 	},
 }
 
+// fakeWeight is the weight that Player's fakelocalize gives its hypothesis.
+const fakeWeight = 1e6
+
+var fakelocalizeServices = map[player.Interface]service{
+	player.InterfaceLocalize: {
+		make: func(b *binding) endpoint {
+			return &fakelocalizeEndpoint{localizeEndpoint{binding: b, weight: fakeWeight}}
+		},
+		requests: localizerServices[player.InterfaceLocalize].requests,
+	},
+	player.InterfacePosition2D: localizerServices[player.InterfacePosition2D],
+}
+
+// fakelocalizeEndpoint moves its model to the pose that a client sets.
+type fakelocalizeEndpoint struct{ localizeEndpoint }
+
+func (e *fakelocalizeEndpoint) handle(c *server.Call) {
+	if c.Header.Subtype != iface.ReqLocalizeSetPose {
+		e.localizeEndpoint.handle(c)
+		return
+	}
+	if req, ok := c.Payload.(*iface.LocalizeSetPose); ok {
+		pose := poseOf(req.Mean)
+		pose.Z = e.model.Pose().Z
+		if e.model.SetPose(pose) {
+			c.Ack(nil)
+			return
+		}
+	}
+	c.Nack(nil)
+}
+
 func (p *planner) fakelocalize(o *options, s *standIn) error {
 	o.used["model"] = true
 	name := o.Text("model", 0, "")
-	if s.base, s.services = p.byName[name], localizerServices; s.base == nil {
+	if s.base, s.services = p.byName[name], fakelocalizeServices; s.base == nil {
 		return fmt.Errorf("%s has no model %q", p.world, problem.Short(name))
 	}
 	return nil

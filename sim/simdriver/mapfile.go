@@ -61,13 +61,18 @@ func (e mapfileEndpoint) handle(c *server.Call) {
 		return
 	}
 	req, ok := c.Payload.(*iface.MapData)
-	if !ok || !tileFits(req, uint32(e.Width), uint32(e.Height)) {
+	if !ok || uint64(req.Width)*uint64(req.Height) > iface.MaxTile {
 		c.Nack(nil)
 		return
 	}
-	var cells []int8
-	for row := range int(req.Height) {
-		cells = append(cells, e.Cells[(int(req.Row)+row)*e.Width+int(req.Col):][:req.Width]...)
+	// As in Player, the tile's corner is signed, and cells off the map are unknown.
+	cells := make([]int8, req.Width*req.Height)
+	for i := range cells {
+		col := int(int32(req.Col)) + i%int(req.Width)
+		row := int(int32(req.Row)) + i/int(req.Width)
+		if col >= 0 && col < e.Width && row >= 0 && row < e.Height {
+			cells[i] = e.Cells[row*e.Width+col]
+		}
 	}
 	tile := &iface.MapData{Col: req.Col, Row: req.Row, Width: req.Width, Height: req.Height, DataRange: mapOccupied}
 	if tile.SetCells(cells) != nil {

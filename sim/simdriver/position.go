@@ -81,17 +81,18 @@ func (e *positionEndpoint) command(c *server.Call) {
 // as Stage did up to version 3.
 type localizeEndpoint struct {
 	*binding
-	data iface.LocalizeData
+	data   iface.LocalizeData
+	weight float64 // of the hypothesis, if above 1
 }
 
 func (e *localizeEndpoint) publish(now float64) {
 	e.data.PendingTime = now
-	e.data.Hypoths = append(e.data.Hypoths[:0], iface.LocalizeHypoth{Mean: pose2D(e.model.Global()), Alpha: 1})
+	e.data.Hypoths = append(e.data.Hypoths[:0], iface.LocalizeHypoth{Mean: pose2D(e.model.Global()), Alpha: max(1, e.weight)})
 	e.send(iface.DataLocalizeHypoths, now, &e.data)
 }
 
 func (e *localizeEndpoint) handle(c *server.Call) {
-	if c.Header.Subtype == iface.ReqLocalizeSetPose { // acknowledged, as by Player's fakelocalize
+	if c.Header.Subtype == iface.ReqLocalizeSetPose { // acknowledged, as by Player's amcl
 		e.simulation.log.Warn("the simulated localizer ignores the pose that a client has set", "model", e.model.Name())
 		c.Ack(nil)
 		return

@@ -182,14 +182,11 @@ func TestMapfileAndConverter(t *testing.T) {
 		if got := fmt.Sprint(*info.(*iface.MapInfo), cells); got != want || err != nil {
 			t.Errorf("%s is %s, %v; expected %s", device, got, err, want)
 		}
-		if _, ok := b.ask(device, iface.ReqMapGetData, &iface.MapData{Col: 2, Width: 2, Height: 1}); ok {
-			t.Errorf("%s gave a tile beyond its edge", device)
-		}
 	}
-	_, set := b.ask(player.Addr{Interf: player.InterfaceLocalize}, iface.ReqLocalizeSetPose, &iface.LocalizeSetPose{})
+	_, set := b.ask(player.Addr{Interf: player.InterfaceLocalize}, iface.ReqLocalizeSetPose, &iface.LocalizeSetPose{Mean: iface.Pose2D{Px: 3, Py: 1}})
 	b.step()
 	got := fmt.Sprint(set, b.last[address{player.InterfaceRanger, 3}], b.last[address{player.InterfaceLocalize, 0}].(*iface.LocalizeData).Hypoths[0].Mean)
-	if want := "true &{[4 4 4]} {1 2 0}"; got != want {
+	if want := "true &{[4 4 4]} {3 1 0}"; got != want {
 		t.Errorf("got %s, expected %s", got, want)
 	}
 }
