@@ -17,6 +17,8 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim"
+	"callboard/sim/internal/nav"
+	"callboard/worlds"
 )
 
 var (
@@ -54,7 +56,11 @@ func newConvoy(t testing.TB, floor image.Image, scale float64, vfhOptions string
 			driver ( name "wavefront" provides [ "PORT:planner:0" ] safety_dist 0.15 distance_epsilon 0.5 angle_epsilon 10
 			requires [ "output::PORT:position2d:1" "input::PORT:position2d:0" "6665:map:0" ] )`, i, vfhOptions), "PORT", fmt.Sprint(firstPort+i))
 	}
-	world, plan := loadPlanned(t, texts(map[string]string{"a.cfg": config, "a.world": worldText, "a.png": picture.String()}), "a.cfg")
+	return loadConvoy(t, texts(map[string]string{"a.cfg": config, "a.world": worldText, "a.png": picture.String()}), "a.cfg")
+}
+
+func loadConvoy(t testing.TB, open func(string) ([]byte, error), name string) *convoy {
+	world, plan := loadPlanned(t, open, name)
 	stepper, err := NewPlannedStepper(Config{World: world}, "a", plan)
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +74,12 @@ func (c *convoy) Changed(int, *player.Device) {}
 func (c *convoy) Arrive(robot int, r player.Reading) {
 	if state, ok := r.Payload.(*iface.PlannerData); ok {
 		c.states[robot] = *state
-		c.stalled[robot] = c.stalled[robot] || c.model(robot).Position().Stalled()
+		if !c.stalled[robot] && c.model(robot).Position().Stalled() {
+			c.stalled[robot] = true
+			for other := range c.Robots() {
+				c.t.Logf("r%d stalls; r%d is at %.2f with velocity %.2f", robot, other, c.model(other).Global(), c.model(other).Position().Velocity())
+			}
+		}
 	}
 }
 
@@ -144,7 +155,7 @@ func TestRobotsPassInACorridor(t *testing.T) {
 	}
 }
 
-// BenchmarkFloorPlan drives to 100 random reachable goals in each iteration, with another seed each time.
+// BenchmarkFloorPlan drives robots to random reachable goals on the floor plan of -floor.
 func BenchmarkFloorPlan(b *testing.B) {
 	if *floorPath == "" {
 		b.Skip("needs -floor FILE.png")
@@ -169,6 +180,18 @@ func BenchmarkFloorPlan(b *testing.B) {
 	if len(points) == 0 {
 		b.Fatal("the first robot starts at a wall; set -floor-y")
 	}
+	measureGoals(b, points, func() *convoy { return newConvoy(b, floor, *floorScale, "", starts...) })
+}
+
+// BenchmarkOfficeFleet drives all robots of the bundled office at once.
+func BenchmarkOfficeFleet(b *testing.B) {
+	start := func() *convoy { return loadConvoy(b, worlds.Open, "office.cfg") }
+	parked := start()
+	measureGoals(b, reachable(parked.simulation.world, parked.model(0), 0.4), start)
+}
+
+// measureGoals drives to 100 of the points in each iteration, with another seed each time.
+func measureGoals(b *testing.B, points []nav.Point, start func() *convoy) {
 	var rounds, allReached, allStalls int
 	for b.Loop() {
 		rounds++
@@ -178,7 +201,7 @@ func BenchmarkFloorPlan(b *testing.B) {
 			p := points[random.IntN(len(points))]
 			goals[i] = sim.Pose{X: p.X, Y: p.Y, A: (2*random.Float64() - 1) * math.Pi}
 		}
-		reached, stalls := newConvoy(b, floor, *floorScale, "", starts...).drive(goals...)
+		reached, stalls := start().drive(goals...)
 		allReached += reached
 		allStalls += stalls
 	}

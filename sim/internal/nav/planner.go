@@ -12,7 +12,7 @@ const (
 	horizon     = 2.0  // obstacles this near can block the path
 	mapError    = 0.12 // an obstacle this near a mapped one is taken to be that one
 	replanTime  = 1.0  // between searches for one goal, at least
-	maxFailures = 10   // searches in a row without a path, after which the goal fails
+	maxFailures = 10   // searches without a path at one blockage, after which the goal fails
 	maxDetours  = 20   // longer paths that restart the patience
 	keepRight   = 0.3  // an unmapped obstacle costs as if it reached this much further left
 	patience    = 30.0 // time without progress, after which the goal fails
@@ -29,17 +29,18 @@ type PlannerConfig struct {
 
 // Route leads a robot to one goal on a map, and around the obstacles that it meets.
 type Route struct {
-	config   PlannerConfig
-	grid     *Grid
-	goal     Pose
-	path     []Point
-	next     int     // the waypoint that the robot drives to
-	seen     []Point // obstacles that are not on the map
-	age      float64 // of the last search
-	waiting  bool    // it found no path
-	failures int
-	detours  int
-	progress Progress
+	config    PlannerConfig
+	grid      *Grid
+	goal      Pose
+	path      []Point
+	next      int     // the waypoint that the robot drives to
+	seen      []Point // obstacles that are not on the map
+	age       float64 // of the last search
+	waiting   bool    // it found no path
+	failures  int
+	blockedAt float64 // the length that remained at the first of the failures
+	detours   int
+	progress  Progress
 }
 
 // NewRoute plans a path on the map alone. A goal that the robot is already near needs no room.
@@ -138,13 +139,16 @@ func (r *Route) review(at Pose, obstacles []Point) {
 	path, err := r.config.search(r.gridWithSeen(here, fresh), here, position(r.goal))
 	if r.age, r.waiting = 0, err != nil; r.waiting {
 		r.seen = nil // some of them may have moved away
+		if left := r.remaining(here); r.failures == 0 || left < r.blockedAt-2*horizon {
+			r.blockedAt = left
+			r.failures = 0
+		}
 		r.failures++
 		return
 	}
 	before := r.remaining(here)
 	r.path = path
 	r.next = 1
-	r.failures = 0
 	if r.remaining(here) > before+1 && r.detours < maxDetours {
 		r.detours++
 		r.progress = Progress{}
