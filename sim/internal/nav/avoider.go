@@ -9,6 +9,7 @@ import (
 const (
 	turnTime   = 0.3         // to take out a heading error, at least
 	brakeTime  = 0.8         // to cover the free distance ahead, at least
+	sideTime   = 0.6         // to cover the gap to an obstacle alongside, at least
 	driveAngle = math.Pi / 4 // heading error above which the robot turns in place
 	escapeTime = 0.6         // of straight motion after a stall
 	creep      = 0.1         // m/s, during an escape
@@ -119,6 +120,9 @@ func (a *Avoider) drive(t Target, obstacles []Point, dt float64) (speed, turn fl
 	a.chosen = direction
 	if math.Abs(direction) < driveAngle && room > 0.01 {
 		speed = min(a.MaxSpeed*(1-math.Abs(direction)/driveAngle), room/brakeTime)
+		if t.Planned { // an obstacle alongside may be a robot that closes in
+			speed = min(speed, max(creep, (a.Body.nearestGap(obstacles)-a.Body.Margin)/sideTime))
+		}
 		if !t.Via {
 			speed = min(speed, away/brakeTime)
 		}

@@ -30,6 +30,17 @@ func (b *Body) gap(p Point) float64 {
 	return max(p.X-b.Front, -p.X-b.Rear, math.Abs(p.Y)-b.HalfWidth, distance(p, Point{})-b.Radius)
 }
 
+// nearestGap returns the distance from the body to the nearest obstacle ahead of its centre.
+func (b *Body) nearestGap(obstacles []Point) float64 {
+	nearest := math.Inf(1)
+	for _, p := range obstacles {
+		if p.X > 0 && p.X-b.Front < nearest && math.Abs(p.Y)-b.HalfWidth < nearest {
+			nearest = min(nearest, b.gap(p))
+		}
+	}
+	return nearest
+}
+
 // roomAhead returns how far the body can drive straight.
 func (b *Body) roomAhead(obstacles []Point) float64 {
 	room := math.Inf(1)

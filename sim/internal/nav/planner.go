@@ -170,7 +170,12 @@ func (r *Route) gridWithSeen(here Point, fresh []Point) *Grid {
 		return r.grid
 	}
 	g := r.grid.with(r.seen, r.config.influence())
+	last := Point{X: math.Inf(1)}
 	for _, p := range fresh {
+		if distance(p, last) < keepRight/3 { // a cost needs no fine outline
+			continue
+		}
+		last = p
 		sin, cos := math.Sincos(math.Atan2(p.Y-here.Y, p.X-here.X))
 		g.discourage(Point{X: p.X - keepRight*sin, Y: p.Y + keepRight*cos}, r.config.influence(), r.config.Clearance+0.001)
 	}
