@@ -76,7 +76,9 @@ func localizeHypoths(l *text, p *iface.LocalizeData) {
 	for i := range elements(l, &p.Hypoths, 4+covariances, d2) {
 		h := &p.Hypoths[i]
 		localPose(l, &h.Mean)
-		clear(h.Cov[covariances:])
+		for k := covariances; k < len(h.Cov); k++ {
+			h.Cov[k] = math.NaN()
+		}
 		for k := range covariances {
 			l.float(&h.Cov[k], wide)
 		}
@@ -146,7 +148,8 @@ func gpsState(l *text, p *iface.GPSData) {
 			if p.Quality > 2 && !l.legacy {
 				p.Quality, p.NumSats = p.NumSats, 0
 			}
-			p.Speed, p.Course = 0, 0
+			p.Speed = math.NaN()
+			p.Course = math.NaN()
 			return
 		}
 	}

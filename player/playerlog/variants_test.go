@@ -50,7 +50,7 @@ func TestOlderLayoutsAndSeparators(t *testing.T) {
 		"2.000 h 1 gps 00 1.500 0 1 2 3 4 5 6 7 8 9 4 11": "Quality:4 NumSats:11",
 		"2.000 h 1 truth 00 1.500 1 2 3":                  `"truth" is not supported in a Player 1.x log`,
 		"2.000 h 1 fiducial 00 1.500 1 7 1 2 3":           "layout of Player 1.5 is not supported",
-		"1 0 1 localize 0 1 1 0 0 1 1 2 3 4 5 6 0.5":      "Cov:[4 5 6 0 0 0] Alpha:0.5",
+		"1 0 1 localize 0 1 1 0 0 1 1 2 3 4 5 6 0.5":      "Cov:[4 5 6 NaN NaN NaN] Alpha:0.5",
 		"1 0 1 aio 0 1 1 2 1,5e2 0,25000000000000000":     "[150 0.25]",
 		"1 0 1 aio 0 1 1 1 1,234.5":                       `"1,234.5" has ',' between its digits`,
 		"1.5;0;1;aio;0;1;1;1;2":                           `has ';' between its digits`,

@@ -59,8 +59,13 @@ func (c *checker) findNeeds(root node) (all []Need) {
 	sampled := map[node]bool{}
 	anyType := map[node]bool{} // custom fields that are compared with each other
 	nanTest := map[node]bool{} // the operands of x != x
+	element := map[node]int{}  // the constant index of a list
 	c.visitTerm(root, func(n node) {
 		switch n := n.(type) {
+		case *ast.MemberNode:
+			if index, ok := fixedInt(n.Property); ok {
+				element[n.Node] = index
+			}
 		case *ast.CallNode:
 			if callAt(c.calls, n.Callee.Location().From) >= 0 {
 				c.visitTerm(n, func(inner node) { sampled[inner] = true })
@@ -79,6 +84,9 @@ func (c *checker) findNeeds(root node) (all []Need) {
 	c.visitTerm(root, func(n node) {
 		needs, prev := c.needsOf(n, anyType[n])
 		for _, one := range needs {
+			if index, ok := element[n]; ok {
+				one.Narrow(index)
+			}
 			need := Need{one, prev, sampled[n]}
 			if !slices.Contains(all, need) && (!nanTest[n] || one.IsScan()) {
 				all = append(all, need)

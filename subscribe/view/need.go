@@ -5,6 +5,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"callboard/player"
 	"callboard/player/iface"
@@ -12,11 +13,12 @@ import (
 
 // Need is what a term requires of a reading: a value in a field, or valid beams in a sector.
 type Need struct {
-	Field string // "" for a sector
-	look  sector
-	Kind  Kind
-	index uint8 // of Field among those of the kind
-	typ   uint8 // of a custom field; 0: any
+	Field   string // "" for a sector
+	look    sector
+	Kind    Kind
+	index   uint8 // of Field among those of the kind
+	typ     uint8 // of a custom field; 0: any
+	element uint8 // of a list, from 1; 0: all
 }
 
 // Finding says whether a reading meets a Need.
@@ -77,6 +79,11 @@ func (n *Need) Check(s *State) Finding {
 	case n.Kind == KindCustom:
 		f := s.Custom.Field(n.Field)
 		return n.checkCustom(f.Type, math.IsNaN(f.Number))
+	case n.element > 0:
+		list := measurements(s, n.Kind, &kindTable[n.Kind].fields[n.index])
+		if int(n.element) <= len(list) && math.IsNaN(list[n.element-1]) {
+			return Invalid
+		}
 	case lacksValue(s, n.Kind, &kindTable[n.Kind].fields[n.index]):
 		return Invalid
 	}
@@ -116,8 +123,28 @@ func lacksValue(s *State, k Kind, f *field) bool {
 	case KindPlanner, KindCoopobject, KindHealth: // no goal, another message, no swap space
 		return false
 	}
-	return isNaN
+	return isNaN || slices.ContainsFunc(measurements(s, k, f), math.IsNaN)
 }
+
+// measuredKinds have lists in which NaN is a value that the source has left out.
+const measuredKinds Kinds = 1<<KindLocalize | 1<<KindAIO | 1<<KindActarray
+
+func measurements(s *State, k Kind, f *field) []float64 {
+	if f.Floats == nil || !measuredKinds.Has(k.Set()) {
+		return nil
+	}
+	return f.Floats(s)
+}
+
+// Narrow makes the need for a list of measurements one for a single element.
+func (n *Need) Narrow(index int) {
+	if measuredKinds.Has(n.Kind.Set()) && index >= 0 && index < math.MaxUint8 {
+		n.Field = elementName(n.Field, index)
+		n.element = uint8(index + 1)
+	}
+}
+
+func elementName(list string, index int) string { return list + "[" + strconv.Itoa(index) + "]" }
 
 func (p *Position) omits(f *field) bool {
 	switch f.Name {
@@ -179,6 +206,11 @@ func validityOf(s *State, k Kind) (v Validity) {
 		f := &kindTable[k].fields[i]
 		if lacksValue(s, k, f) {
 			v.Missing = append(v.Missing, f.Name)
+		}
+		for index, value := range measurements(s, k, f) {
+			if math.IsNaN(value) && index < math.MaxUint8 {
+				v.Missing = append(v.Missing, elementName(f.Name, index))
+			}
 		}
 	}
 	if rangeKinds.Has(k.Set()) {
