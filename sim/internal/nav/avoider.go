@@ -128,6 +128,9 @@ func (a *Avoider) drive(t Target, obstacles []Point, dt float64) (speed, turn fl
 		}
 		speed = min(max(speed, a.MinSpeed), a.MaxSpeed, a.speed+a.Acceleration*dt, room/dt, away/dt)
 	}
+	if t.Planned && t.Via && room > a.Radius && a.Body.crowdedBehind(obstacles) { // where the scanner may be blind
+		speed = max(speed, min(creep, a.MaxSpeed, a.speed+a.Acceleration*dt))
+	}
 	return speed, a.turnTo(direction, dt)
 }
 

@@ -1,6 +1,9 @@
 package nav
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Body bounds a robot: it lies within both a box and a circle around its centre of rotation.
 type Body struct {
@@ -39,6 +42,12 @@ func (b *Body) nearestGap(obstacles []Point) float64 {
 		}
 	}
 	return nearest
+}
+
+// crowdedBehind reports whether a robot of the same shape behind this one could touch it if both turned.
+func (b *Body) crowdedBehind(obstacles []Point) bool {
+	reach := b.TurningRadius() + b.Radius - b.HalfWidth
+	return slices.ContainsFunc(obstacles, func(p Point) bool { return p.X < 0 && distance(p, Point{}) < reach })
 }
 
 // roomAhead returns how far the body can drive straight.
