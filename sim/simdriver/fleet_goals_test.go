@@ -119,7 +119,7 @@ func (c *convoy) drive(goals ...sim.Pose) (reached, stalls int) {
 			}
 		}
 	}
-	c.t.Fatalf("the goals %.2f never ended", active)
+	c.t.Fatalf("the goals %v never ended", active)
 	return reached, stalls
 }
 
