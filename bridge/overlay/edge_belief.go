@@ -28,11 +28,13 @@ type beliefs struct {
 	helloAt Instant         // when the hello arrived
 
 	corrections corrections
+	replayEnds  few.Map[string, uint64] // by source: the last number that an earlier connection may have delivered
 
 	reports   bool // the client reports its belief
 	versions  bool // it keeps roster versions
 	skips     bool // its hello names numbers that were skipped
 	unsettled bool // it does not report, and may believe other than its sequences say
+	marked    bool // its mark in seen says so
 	touched   bool // it is in edge.touched
 	woken     bool // something has changed that reconciling may wait for
 	review    bool // any robot may differ
@@ -176,16 +178,18 @@ func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
 	default: // versions and revisions are both times
 		s.since = s.birth.Revision
 	}
-	s.belief.OfStates, s.belief.Replaying = reconcile.Assumed, false
-	if old.unsettled || h.Seen[settledName] == isUnsettled || corrected && h.Seen[settledName] == 0 {
-		s.distrust()
+	s.belief.OfStates = reconcile.Assumed
+	s.belief.MayDrop = false
+	s.marked = h.Seen[settledName] == isUnsettled
+	if old.unsettled || s.marked || corrected && h.Seen[settledName] == 0 {
+		s.distrust(true)
 	}
 }
 
 // distrust has everything sent again that the client has not reported.
-func (s *session) distrust() {
-	s.belief.ForgetStates()
-	s.belief.OfStates, s.belief.Replaying, s.unsettled = reconcile.Unknown, true, true
+func (s *session) distrust(mayDrop bool) {
+	s.belief.Distrust(mayDrop)
+	s.unsettled = true
 	if s.belief.OfRobots == reconcile.Assumed {
 		s.belief.OfRobots = reconcile.Unknown
 	}
@@ -193,11 +197,12 @@ func (s *session) distrust() {
 
 // setUnsettled notes whether a client that reports no belief may lack a correction.
 func (b *edge) setUnsettled(s *session, unsettled bool) {
-	if s.reports || s.unsettled == unsettled {
+	if s.reports || s.unsettled == unsettled && s.marked == unsettled {
 		return
 	}
 	s.unsettled, s.waits = unsettled, s.waits || unsettled
 	if s.versions && s.changes > 0 {
+		s.marked = unsettled
 		mark := uint64(isSettled)
 		if unsettled {
 			mark = isUnsettled

@@ -140,7 +140,8 @@ func (b *edge) handTold(s *session) {
 	if s.anonymous || s.newestEdge == "" || s.newestEdge == b.cfg.ID {
 		return
 	}
-	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.unsettled}
+	s.belief.MayDrop = s.mayDropReplays() // a later Told must say so too, when the inboxes are gone
+	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.unsettled, TakesReplays: !s.belief.MayDrop}
 	for _, tested := range s.tested.All() { // order does not matter
 		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
 	}
@@ -168,8 +169,9 @@ func (b *edge) OnTold(m *Told) {
 			b.retry(s)
 		}
 	}
-	if m.Blind && !s.reports && s.belief.OfStates != reconcile.Unknown {
-		s.distrust()
+	known := s.belief.OfStates == reconcile.Unknown && (s.belief.MayDrop || m.TakesReplays)
+	if m.Blind && !s.reports && !known {
+		s.distrust(!m.TakesReplays)
 		b.review(s)
 	}
 }

@@ -53,7 +53,7 @@ func (b *edge) inboxOf(k Key) *inbox {
 func (b *edge) newFar(s *session, k Key, num uint64) *inbox {
 	b.lastHandle++
 	in := b.emptyInbox(s, k, num)
-	in.handle, in.far = b.lastHandle, &far{snapshot: snapshot{had: num == 0}}
+	in.handle, in.far = b.lastHandle, &far{}
 	b.far[in.handle] = in
 	b.usage.keys++
 	b.addInbox(s, in)

@@ -58,6 +58,11 @@ func (b *edge) reconcile(s *session) {
 		}
 		for _, in := range s.inboxes {
 			done = (s.changes == 0 || b.complete(in)) && done && !in.yields
+			b.findReplayEnd(in)
+			if s.unsettled && in.replayPending() {
+				in.watched = true
+				done = false
+			}
 		}
 		s.work.Retry()
 	}
@@ -67,7 +72,6 @@ func (b *edge) reconcile(s *session) {
 	}
 	s.work.Do(func(robot string) bool { return b.reconcileRobot(s, robot) })
 	if s.waits = !done || !s.work.Done(); !s.waits && !s.touched {
-		s.belief.Replaying = false
 		b.setUnsettled(s, false)
 	}
 }
@@ -99,6 +103,12 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 		return true
 	}
 	v, up, sure := b.locate(s, robot)
+	if v == nil && sure && s.lacksSource(robot) {
+		v, sure = b.guessSource(s)
+		if v == nil && sure {
+			return b.reconcileStates(s, b.rosters[b.cfg.ID], robot, false)
+		}
+	}
 	if v == nil || !sure {
 		return sure
 	}
@@ -145,6 +155,25 @@ func (b *edge) locate(s *session, robot string) (at *roster, up, sure bool) {
 	return at, up, true
 }
 
+// lacksSource reports whether a client has a robot's states only from corrections, which name no source.
+func (s *session) lacksSource(robot string) bool {
+	return s.reports && s.belief.Source(robot) == "" && len(s.belief.IDs(robot)) > 0
+}
+
+// guessSource returns an unreachable source, if any, for a robot that no roster names.
+// That is not sure until every reachable source has answered.
+func (b *edge) guessSource(s *session) (at *roster, sure bool) {
+	for v := range b.rostersOf(s) {
+		if !v.out && !b.current(s, v) {
+			return nil, false
+		}
+		if v.out && at == nil {
+			at = v
+		}
+	}
+	return at, true
+}
+
 // upAt reports whether a reachable broker reads a robot now.
 func (b *edge) upAt(s *session, v *roster, robot string) bool {
 	a := v.robots[robot]
@@ -175,7 +204,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		if up && !b.complete(in) {
 			return false
 		}
-		if v.out && s.belief.OfStates != reconcile.Exact && !in.far.snapshot.had {
+		if v.out && in.replayPending() {
 			s.suspect(robot)
 			ids = s.belief.IDs(robot)
 		}
@@ -200,7 +229,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 	return done
 }
 
-// suspect takes a robot's unknown states for true: neither its source nor the client has
+// suspect notes that a robot's unknown states may be true: neither its source nor the client has
 // reported them.
 func (s *session) suspect(robot string) {
 	known := s.belief.IDs(robot)
@@ -210,7 +239,7 @@ func (s *session) suspect(robot string) {
 			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
 				r.Interface = sub.Needs[0][0]
 			}
-			s.belief.Set(state{ID: sub.ID, Robot: robot, Value: true, Reading: r})
+			s.belief.Suspect(state{ID: sub.ID, Robot: robot, Reading: r})
 		}
 	}
 }
@@ -236,7 +265,7 @@ func (b *edge) news(in *inbox, seq uint64, r *Reading, names []protocol.Matched)
 		return names
 	}
 	names = slices.DeleteFunc(slices.Clone(names), func(n protocol.Matched) bool {
-		return hasState(n) && !s.belief.Accept(stateOf(r, n, seq))
+		return hasState(n) && !s.belief.Accept(stateOf(r, n, seq), in.mayReplay(seq))
 	})
 	if len(names) > 0 {
 		s.belief.SetSource(r.Robot, in.key.Source)

@@ -6,7 +6,6 @@ package overlay
 type snapshot struct {
 	stale bool
 	empty bool    // it became stale with no change subscription, so no state is missing
-	had   bool    // it has known them at some time
 	since Epoch   // answers to older questions do not count
 	hole  uint64  // nor do those that end before this number
 	after uint64  // parts up to this number have arrived
@@ -17,8 +16,7 @@ type snapshot struct {
 // outdate notes that an inbox may have missed states.
 func (b *edge) outdate(in *inbox) {
 	if in.far != nil {
-		old := in.far.snapshot
-		in.far.snapshot = snapshot{stale: true, empty: in.session.changes == 0, had: old.had, since: in.session.epoch}
+		in.far.snapshot = snapshot{stale: true, empty: in.session.changes == 0, since: in.session.epoch}
 		b.wake(in.session)
 	}
 }
@@ -81,7 +79,8 @@ func (b *edge) OnRecalled(m *Recalled) {
 		p.after, p.asked = last, 0
 	}
 	if !m.More && last >= p.hole {
-		p.stale, p.had, p.last = false, true, last
+		p.stale = false
+		p.last = last
 		b.review(s)
 	}
 	b.recall(in)

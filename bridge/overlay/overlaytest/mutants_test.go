@@ -16,6 +16,20 @@ var mutants = []mutanttest.Mutant{
 		From: "in.ended ||", To: "!in.ended ||"},
 	{Rule: "reconcile: an update does not keep a state through an outage", In: "reconcile.Belief.Correct",
 		From: "&& !had.ended &&", To: "&&"},
+	{Rule: "reconcile: a state without a source ends", In: "session.lacksSource",
+		From: "s.reports &&", To: "false &&"},
+	{Rule: "replay: it does not undo a correction", In: "reconcile.Belief.Accept",
+		From: "replay && corrected", To: "replay && corrected && b == nil"},
+	{Rule: "replay: a suspected state is not believed", In: "session.suspect",
+		From: "Suspect(state{", To: "Set(state{Value: true, "},
+	{Rule: "replay: an old table does not stand for a belief", In: "edge.reconcileStates",
+		From: "in.replayPending()", To: "in.replayPending() && len(in.states.IDs(robot)) == 0"},
+	{Rule: "replay: the client is unsettled until it ends", In: "edge.reconcile",
+		From: "s.unsettled && in.replayPending()", To: "false"},
+	{Rule: "replay: a warning keeps what was sent", In: "reconcile.Belief.Distrust",
+		From: "s.origin == fromEarlier", To: "true"},
+	{Rule: "replay: it is repeated only if the client may drop it", In: "edge.OnTold",
+		From: "!m.TakesReplays", To: "true"},
 	{Rule: "reconcile: hello reports states", In: "edge.readBelief",
 		From: "s.subs[st.ID] != nil", To: "s.subs[st.ID] != nil && b == nil"},
 	{Rule: "reconcile: a gap is followed by corrections", In: "edge.tellGap",
@@ -486,5 +500,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$"},
+		mutanttest.Tests{Run: "^TestReplay|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

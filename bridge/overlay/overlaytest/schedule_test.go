@@ -24,6 +24,7 @@ const (
 	Late                 // as Faults, and stores acknowledge late, and refuse the rest when a term ends
 	Flapping             // as NoFaults, and robots come, go and lose readings while clients move
 	Blackout             // as Faults, and then an edge begins again that cannot reach a source broker
+	Handover             // as one of the first two, and clients move while states are in flight (handover_test.go)
 )
 
 // Config says what schedules to run.
@@ -78,7 +79,11 @@ type double struct {
 func Run(choice Choice, cfg Config) (result Result, err error) {
 	err = holds(func() {
 		s := newSchedule(choice, cfg)
-		s.run()
+		if cfg.Kind == Handover {
+			s.runHandovers()
+		} else {
+			s.run()
+		}
 		if cfg.Kind == Blackout {
 			s.blackOut()
 		}
@@ -110,7 +115,7 @@ func holds(run func()) (err error) {
 func newSchedule(choice Choice, cfg Config) *schedule {
 	kind := cfg.Kind
 	switch kind {
-	case Absent:
+	case Absent, Handover:
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
 	case Flapping:
 		kind = NoFaults
@@ -147,6 +152,10 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		oc.Inbox.Count, s.limited = 4, true
 	} else if choice.Intn(6) == 0 { // inboxes give way, some always, some now and then
 		oc.Disk, s.limited = int64(2_000+500*choice.Intn(20)), true
+	}
+	if cfg.Kind == Handover && choice.Intn(6) == 0 { // every absent client's inbox is evicted
+		oc.Disk = 2_000
+		s.limited = true
 	}
 	calm := cfg.Kind == NoFaults && choice.Intn(10) < 3
 	if calm {

@@ -463,6 +463,8 @@ type Told struct {
 	Begun []Begun `wire:"11"`
 	// Deprecated: Unused.
 	Ended Epoch `wire:"12"`
+	// TakesReplays limits Blind: the client has had no correction and no unacknowledged number there.
+	TakesReplays bool `wire:"13"`
 }
 
 // HeldState is the current state of a change subscription for one robot, in a Recalled.

@@ -24,8 +24,9 @@ const (
 // Belief is what a client believes once it has received everything sent to it.
 type Belief[R any] struct {
 	OfStates, OfRobots Knowledge
-	// Replaying says that the client may drop notifications that it had before a correction.
-	Replaying bool
+	// MayDrop says that an earlier connection may have corrected or left out a state, and
+	// delivered its number. The client then drops the replay of a state that it lacks.
+	MayDrop bool
 
 	robots map[string]*robot[R]
 }
@@ -39,10 +40,21 @@ type robot[R any] struct {
 
 type believed[R any] struct {
 	State[R]
-	repeat   bool // the next state is sent even if it is equal
-	replayed bool // its sequence has nothing left that the client may drop
-	ended    bool // its robot has been away since, so it is false even if no state follows
+	repeat bool // the next state is sent even if it is equal
+	origin origin
+	ended  bool // its robot has been away since, so it is false even if no state follows
 }
+
+// origin says where a client has a state from. It drops a notification that it has had before.
+// That is harmless, unless a correction has replaced the state in between.
+type origin uint8
+
+const (
+	fromSequence origin = iota
+	fromEarlier         // from its sequence over an earlier connection, by assumption
+	fromCorrection
+	fromEither // a replay has followed a correction, so the client may have either value
+)
 
 func (b *Belief[R]) edit(name string) *robot[R] {
 	if b.robots[name] == nil {
@@ -100,8 +112,10 @@ func (b *Belief[R]) SetAway(name string, away, event bool) (news bool) {
 }
 
 // Set notes that the client has a state.
-func (b *Belief[R]) Set(s State[R]) {
-	if !s.Value {
+func (b *Belief[R]) Set(s State[R]) { b.setFrom(s, fromSequence) }
+
+func (b *Belief[R]) setFrom(s State[R], from origin) {
+	if !s.Value && b.OfStates == Exact { // otherwise a false may have to be sent again
 		s = State[R]{ID: s.ID, Robot: s.Robot}
 	}
 	r := b.edit(s.Robot)
@@ -110,16 +124,54 @@ func (b *Belief[R]) Set(s State[R]) {
 	}
 	had := r.states[s.ID]
 	had.State, had.repeat, had.ended = s, false, r.away[s.Robot]
+	had.origin = from
+}
+
+// SetCorrected notes that the client has been sent a correction.
+func (b *Belief[R]) SetCorrected(s State[R]) { b.setFrom(s, fromCorrection) }
+
+// Suspect notes that the client may have either value of a state, so the next one is news.
+func (b *Belief[R]) Suspect(s State[R]) {
+	b.setFrom(s, fromEither)
+	b.robots[s.Robot].states[s.ID].repeat = true
+}
+
+// Distrust withdraws the assumption that the client believes what its sequences carried.
+// States that this connection has sent still count, unless the client may have dropped them.
+func (b *Belief[R]) Distrust(mayDrop bool) {
+	if b.OfStates == Exact { // its false states have no reading to send again
+		b.ForgetStates()
+	}
+	doubtsSent := mayDrop && !b.MayDrop
+	b.OfStates = Unknown
+	b.MayDrop = b.MayDrop || mayDrop
+	for _, r := range b.robots { // order does not matter
+		for id, s := range r.states {
+			if s.origin == fromEarlier {
+				delete(r.states, id)
+			} else if s.origin == fromSequence && doubtsSent {
+				s.origin = fromEither
+			}
+		}
+	}
 }
 
 // Accept takes the next state of a sequence, and reports whether it is news.
-func (b *Belief[R]) Accept(s State[R]) (news bool) {
+// Replay says that the client may have had the notification before.
+func (b *Belief[R]) Accept(s State[R], replay bool) (news bool) {
 	had := b.view(s.Robot).states[s.ID]
 	if had != nil && had.Value == s.Value && !had.repeat {
 		return false
 	}
-	b.Set(s)
-	b.robots[s.Robot].states[s.ID].repeat = b.Replaying && (had == nil || !had.replayed)
+	corrected := b.MayDrop
+	if had != nil {
+		corrected = had.origin == fromCorrection || had.origin == fromEither
+	}
+	if replay && corrected {
+		b.setFrom(s, fromEither)
+	} else {
+		b.Set(s)
+	}
 	return true
 }
 
@@ -132,12 +184,15 @@ type Truth[R any] struct {
 }
 
 // Correct returns the state that the client needs to believe `state && up`, if any.
-// The caller sends it and calls Set.
+// The caller sends it and calls SetCorrected.
 func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool) {
 	r := b.view(robot)
 	had := r.states[id]
 	if t.State == nil {
-		if had == nil || !had.Value || t.Up && had.repeat && !had.ended && !b.Replaying { // an update awaits its first state
+		if had == nil || !had.Value && had.origin != fromEither {
+			return s, false
+		}
+		if t.Up && !had.ended && had.repeat { // an update awaits its first state
 			return s, false
 		}
 		s = had.State
@@ -151,11 +206,11 @@ func (b *Belief[R]) Correct(robot, id string, t Truth[R]) (s State[R], due bool)
 	want := s.Value && t.Up
 	switch {
 	case had != nil:
-		due, had.replayed = had.Value != want || had.repeat, had.replayed || t.Up
+		due = had.Value != want || had.repeat || had.origin == fromEither
 		had.ended = had.ended && !want
 	case b.OfStates == Assumed && s.Seq <= t.Resumed:
 		if due = s.Value && (!t.Up || r.wasAway); !due {
-			b.Set(s)
+			b.setFrom(s, fromEarlier)
 		}
 	default:
 		due = true

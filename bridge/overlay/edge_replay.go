@@ -1,0 +1,46 @@
+package overlay
+
+import (
+	"slices"
+
+	"callboard/bridge/overlay/internal/reconcile"
+)
+
+// A client that reports no belief may have received more than its hello says: notifications
+// wait in its queue, or arrive over the old connection during a move. It drops them when they
+// come again, so they cannot undo a correction.
+
+// findReplayEnd notes a source's last number, once no earlier connection can get a higher one.
+func (b *edge) findReplayEnd(in *inbox) {
+	s := in.session
+	if s.belief.OfStates == reconcile.Exact || in.ended || s.replayEnds.Has(in.word) {
+		return
+	}
+	last := in.buf.Last
+	if in.far != nil && s.changes > 0 {
+		route := b.network.RouteOf(in.key)
+		if route == nil || route.Up == "" || !b.complete(in) {
+			return
+		}
+		last = max(last, in.far.snapshot.last)
+	}
+	s.replayEnds.Put(in.word, last)
+}
+
+// mayReplay reports whether the client may have had a number without reporting it.
+func (in *inbox) mayReplay(seq uint64) bool {
+	s := in.session
+	if s.belief.OfStates == reconcile.Exact {
+		return false
+	}
+	return !s.replayEnds.Has(in.word) || seq <= s.replayEnds.Get(in.word)
+}
+
+// mayDropReplays reports whether a client that leaves may drop the replay of a state that it lacks.
+func (s *session) mayDropReplays() bool {
+	unacknowledged := slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.told > in.buf.Num })
+	return unacknowledged || s.belief.MayDrop || s.corrections.last > 0
+}
+
+// replayPending reports whether a number that it may have had has yet to be sent.
+func (in *inbox) replayPending() bool { return !in.ended && in.mayReplay(in.sent()+1) }

@@ -1,0 +1,97 @@
+package overlaytest
+
+import (
+	"strings"
+	"testing"
+
+	"callboard/bridge/overlay"
+)
+
+const untilUnreachable = "settle, period, period, period, period, period"
+
+// withoutBelief starts a script whose client c reports no belief, like an older library.
+func withoutBelief(t *testing.T, network string) (*script, *client) {
+	s := &script{}
+	s.play(t, "network "+network)
+	p := s.client("c")
+	p.reports = false
+	return s, p
+}
+
+func wantState(t *testing.T, p *client, want bool) {
+	t.Helper()
+	if got, has := p.belief.states["a"]["rb1"]; !has || got.State != want {
+		t.Fatalf("the client has a state: %v, and it is %v; want %v", has, got.State, want)
+	}
+}
+
+// TestReplayAfterCorrection: a client gets a true that its hello does not report, and then a
+// false correction. It drops the replayed true, so another correction must follow.
+func TestReplayAfterCorrection(t *testing.T) {
+	for name, after := range map[string]string{
+		"it stays":                   "",
+		"it moves before the replay": "settle, roam c b1, ",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, p := withoutBelief(t, "2 b1 every")
+			s.play(t, "attach c b1, changes c a 2, settle, publish b1 1, settle, attach d b2, changes d a 1, settle")
+			s.play(t, "move c b2, cut b1 b2, publish b1 1, take c")
+			wantState(t, p, true)
+			s.play(t, untilUnreachable)
+			wantState(t, p, false)
+			s.play(t, "heal b1 b2, "+after+"settle, period, period")
+			wantState(t, p, true)
+		})
+	}
+}
+
+// TestReplayCutOff: an edge's table is older than what a returning client got elsewhere.
+func TestReplayCutOff(t *testing.T) {
+	s, p := withoutBelief(t, "2 b1 every")
+	s.play(t, "attach c b2, changes c a 2, settle, publish b1 1, settle, cut b1 b2, roam c b1, settle, publish b1 1, settle")
+	wantState(t, p, true)
+	s.play(t, "roam c b2, "+untilUnreachable)
+	wantState(t, p, false)
+}
+
+// TestReplayOfSuspectedState: an update holds back the false for an unreachable robot. The
+// client still has an earlier false, so the true that follows is news.
+func TestReplayOfSuspectedState(t *testing.T) {
+	s, p := withoutBelief(t, "2 b1 every")
+	s.play(t, "attach c b2, changes c a 3, settle, publish b1 1, settle, kill b2, attach c b2, settle")
+	for i := 0; i < convergePeriods && !p.processed.away["rb1"]; i++ {
+		s.play(t, "wait 1000, update c a "+[]string{"2", "1"}[i%2])
+		s.step(1, &overlay.Tick{})
+		s.play(t, "settle")
+	}
+	s.play(t, "heal b1 b2, settle, changes c other 1, carry b2 b1 1, publish b1 1, settle, period, period")
+	wantState(t, p, true)
+}
+
+// TestStateWithoutSource: a client knows a robot only from the correction after a gap. It moves
+// to an edge that cannot learn of the robot.
+func TestStateWithoutSource(t *testing.T) {
+	for name, fault := range map[string]string{"unreachable": "cut b1 b2", "forgotten": "kill b1 lost, heal b1 b2"} {
+		t.Run(name, func(t *testing.T) {
+			s := &script{}
+			s.play(t, "network 2 b1 inbox=1, robot b1 other up, attach c b1, changes c a 1, settle")
+			s.play(t, "detach c, publish b1 1, read b1 other, attach c b1, settle, detach c, withdraw b1 rb1")
+			p := s.client("c")
+			wantState(t, p, true)
+			s.appeared[0] = false
+			s.play(t, fault+", attach c b2, "+untilUnreachable)
+			wantState(t, p, false)
+		})
+	}
+}
+
+// TestReplayAfterWarning: the previous edge warns that the client may lack a first state.
+// It has delivered nothing, so the state comes once.
+func TestReplayAfterWarning(t *testing.T) {
+	s, p := withoutBelief(t, "3 b1 every")
+	s.play(t, "attach c b2, changes c a 1, settle, hear c, detach c, publish b1 1, settle")
+	s.play(t, "cut b1 b2, attach c b3, unsubscribe c a, changes c a 1, detach c, attach c b2, settle, heal b1 b2, settle, period, publish b1 1, settle, period")
+	if told := strings.Count(strings.Join(p.heard, "\n"), "a=true"); told != 1 {
+		t.Errorf("the state came %d times: %q", told, p.heard)
+	}
+}
