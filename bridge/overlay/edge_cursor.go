@@ -76,17 +76,20 @@ func (b *edge) tellIncarnation(in *inbox) {
 }
 
 // endRevived ends a session's key at this broker if its hello shows that a rollback has undone
-// the key's end (source_history.go). Omitting the key does not: a program may resume from an older saved state.
+// the key's end (source_revived.go). Omitting the key does not: a program may resume from an older saved state.
 func (b *edge) endRevived(s *session, nums []resumed) {
 	q, epoch := b.source.home(Key{Client: s.client, Session: s.birth, Source: b.cfg.ID})
 	if q == nil || q.inbox == nil && epoch.Compare(s.epoch) >= 0 { // S1
 		return
 	}
 	listed := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp == q.key.Stamp })
-	ahead := slices.ContainsFunc(nums, func(r resumed) bool { return r.source == b.cfg.ID && r.stamp > b.source.present() })
+	ahead := slices.ContainsFunc(nums, func(r resumed) bool {
+		return r.source == b.cfg.ID && b.source.supersedes(r.stamp, max(r.num, r.cursor.Seq), q.key)
+	})
 	if listed || !ahead {
 		return
 	}
+	b.source.outlive(q.key)
 	if q.inbox != nil {
 		b.dropKey(q.inbox)
 	} else {

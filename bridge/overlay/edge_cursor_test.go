@@ -18,10 +18,12 @@ func TestRevivedKey(t *testing.T) {
 		num    map[string]uint64
 		belief *protocol.Belief
 		want   []string
+		issued bool // the store has reached the stamp of lost
 	}{
-		{"listed", map[string]uint64{old: 1}, &protocol.Belief{}, []string{old + " #2", old + " #3"}},
-		{"omitted", nil, &protocol.Belief{}, []string{old + " #2", old + " #3"}},
-		{"lost stamp", map[string]uint64{lost: 0}, nil, []string{lost + " ends, next " + next, next + " #1"}},
+		{"listed", map[string]uint64{old: 1}, &protocol.Belief{}, []string{old + " #2", old + " #3"}, false},
+		{"omitted", nil, &protocol.Belief{}, []string{old + " #2", old + " #3"}, false},
+		{"lost stamp", map[string]uint64{lost: 0}, nil, []string{lost + " ends, next " + next, next + " #1"}, false},
+		{"used successor", map[string]uint64{lost: 1}, nil, []string{lost + " ends, next b1.3000001", "b1.3000001 #1"}, true},
 	} {
 		for _, roamed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, roamed %t", c.name, roamed), func(t *testing.T) {
@@ -73,6 +75,9 @@ func TestRevivedKey(t *testing.T) {
 					if b.source.retained(m.Key) == nil {
 						t.Fatal("the key has not moved to b2")
 					}
+				}
+				if c.issued {
+					b.source.outlive(Key{Stamp: 2*Stamp(Second) - 1})
 				}
 				now, got = 3*Instant(Second), nil
 				step(&Hello{Conn: 2, Client: "c", Attachment: new(uint64(3)), Session: session, Num: c.num, Belief: c.belief, Subscriptions: subs})

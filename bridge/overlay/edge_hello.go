@@ -326,6 +326,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 			in.resumeAt(in.buf.Num, protocol.Cursor{})
 			b.goOn(s, in, before, change)
 		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].unproven(in) || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
+			b.source.outlive(in.key)
 			b.dropKey(in) // numbers were given that the store has lost
 			b.forgotten(s, in.key, nums[at].num)
 		case in.diverges(nums[at].cursor): // the source decides which history holds
@@ -360,6 +361,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 			back = true
 		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.present() || s.local != nil:
 			if q != nil && (r.foreign || r.num > q.outside) { // numbers were given that the store has lost
+				b.source.outlive(key)
 				b.source.unsubscribe(q)
 			}
 			b.forgotten(s, key, r.num)

@@ -59,7 +59,10 @@ func (b *edge) OnRecalled(m *Recalled) {
 		return
 	}
 	s, p := in.session, &in.far.snapshot
-	if !p.stale || m.Asked.Epoch.Compare(p.since) < 0 || m.Asked.After != p.after || m.Hash != s.hash || !b.admit(in, m.Incarnation) {
+	if !p.stale || m.Asked.Epoch.Compare(p.since) < 0 || m.Asked.After != p.after || m.Hash != s.hash {
+		return
+	}
+	if m.Last > 0 && !b.admit(in, m.Incarnation) { // every history begins with the empty sequence
 		return
 	}
 	var part []state

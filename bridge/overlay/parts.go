@@ -35,6 +35,7 @@ type edgeToSource interface {
 	present() Stamp
 	newStamp()
 	outlive(Key) Stamp
+	supersedes(stamp Stamp, known uint64, old Key) bool
 }
 
 // sourceToEdge is what a source says to the edge here. What is not about a sequence

@@ -24,6 +24,10 @@ type source struct {
 	sentLimits map[Handle]uint64            // from the store, until startSent
 	histories  map[Handle]reconcile.History // likewise
 
+	oldestOpen    Stamp             // new keys may have any stamp from this one to the present one
+	restoredStamp Stamp             // from a store with keys, until the stamp changes
+	jumps         reconcile.History // see stampsHandle
+
 	robots   robots
 	claimed  map[string]Instant // since when this broker reads robots, over its restarts; negative: until when it did
 	began    Instant            // this life
@@ -137,19 +141,32 @@ type entry struct {
 // newStamp begins another life of the local registry: keys that are made from
 // now on are others than those that have been forgotten.
 func (b *source) newStamp() {
+	b.advanceStamp()
+	b.oldestOpen = b.stamp
+}
+
+// advanceStamp takes the next stamp and leaves the earlier ones open.
+func (b *source) advanceStamp() {
 	b.stamp = max(Stamp(b.now), b.stamp+1)
+	b.recordJump()
 	b.record(&StampRecord{Stamp: b.stamp})
 }
 
 // outlive sees that keys made from now on are others than one that has ended. It
-// returns their stamp.
+// returns their stamp. Call it before ending a live key: the successor then gets a stamp that
+// is lost by any rollback that undoes the end.
 func (b *source) outlive(k Key) Stamp {
-	if k.Stamp >= b.stamp {
-		b.stamp = k.Stamp
+	if k.Stamp >= b.oldestOpen {
+		b.stamp = max(b.stamp, k.Stamp)
 		b.newStamp()
+	} else if e := b.keys[k]; e != nil && !e.ended {
+		b.advanceStamp() // other sessions are still subscribing with the stamps that they were given
 	}
 	return b.stamp
 }
+
+// isOpen reports whether a new key may have a stamp (S7).
+func (b *source) isOpen(stamp Stamp) bool { return stamp >= b.oldestOpen && !b.hasLost(stamp) }
 
 // live returns the key here of a key's session, whatever its stamp, that has not
 // ended; nil if there is none.

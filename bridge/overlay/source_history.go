@@ -3,7 +3,6 @@ package overlay
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"callboard/bridge/overlay/internal/base"
@@ -43,11 +42,17 @@ func (b *source) startHistories() {
 		slices.SortFunc(all, func(f, g reconcile.Fork) int { return cmp.Compare(f.Incarnation, g.Incarnation) })
 		if e := b.entries[h]; e != nil {
 			e.history = all
+		} else if h == stampsHandle {
+			b.startJumps(all)
 		} else {
 			b.dropForks(h, all)
 		}
 	}
 	b.histories = nil
+	b.oldestOpen = b.stamp
+	if len(b.entries) > 0 {
+		b.restoredStamp = b.stamp
+	}
 }
 
 func (b *source) dropForks(h Handle, all reconcile.History) {
@@ -81,17 +86,5 @@ func (b *source) tellFork(to BrokerID, e *entry, incarnation uint64) {
 	if now := e.history.Current(); incarnation != 0 && incarnation != now {
 		from := protocol.Cursor{Incarnation: incarnation, Seq: e.history.Shared(incarnation, e.next-1)}
 		b.network.Tell(to, &ForkMessage{Key: e.key, From: from, Incarnation: now})
-	}
-}
-
-// A rollback can undo the end of a key. The client has deleted its cursor by then, so A3
-// detects nothing, and the key would repeat its notifications. One sign remains: a stamp that
-// the store has not reached.
-
-// endRevived ends a session's key if an edge asks for one with a stamp that the store has lost.
-func (b *source) endRevived(m *SubscribeMessage) {
-	if e := b.live(m.Key); e != nil && m.Key.Stamp > b.stamp && e.epoch.Compare(m.Epoch) < 0 {
-		b.outlive(m.Key)
-		b.HearOf("", e.key, m.Epoch, math.MaxUint64, protocol.Cursor{})
 	}
 }

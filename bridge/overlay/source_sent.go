@@ -81,3 +81,10 @@ func (b *step) dropSent(q *sequence) {
 	}
 	q.limit = limitNone
 }
+
+// awaitsCheck reports whether a restored sequence has new numbers, and no subscribe has yet
+// shown that its client lacks them. Revealing them would raise the limit and hide a rollback.
+func (b *source) awaitsCheck(e *entry) bool {
+	route := b.network.RouteOf(e.key)
+	return e.limit == limitStored && (route == nil || b.local(route))
+}

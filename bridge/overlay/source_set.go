@@ -14,7 +14,7 @@ func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 	e := b.keys[m.Key]
 	ended := e != nil && e.ended // its store was lost: it gives no more numbers
 	home := b.live(m.Key)        // an edge that does not know the session's key here asks for another
-	forgotten := ended || e == nil && (m.Key.Stamp != b.stamp || m.Known > 0 || home != nil)
+	forgotten := ended || e == nil && (!b.isOpen(m.Key.Stamp) || m.Known > 0 || home != nil)
 	full := e == nil && len(b.entries) >= 2*b.cfg.Clients
 	unclear := !forgotten && (full || !b.brings(e, m))
 	if forgotten || unclear {

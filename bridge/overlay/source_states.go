@@ -97,7 +97,7 @@ func (b *source) giveOr(e *entry, r *Reading, names []protocol.Matched) {
 // states of one number go together.
 func (b *source) OnRecall(from BrokerID, ask *Recall) {
 	e := b.keys[ask.Key]
-	if e == nil || e.ended || e.set > e.installed {
+	if e == nil || e.ended || e.set > e.installed || b.awaitsCheck(e) {
 		return
 	}
 	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster}

@@ -139,9 +139,9 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "S6: a source that lost the route sends again", In: "network.Network.onSubscribe",
 		From: "if source && (made || m.Missing != nil) { // S6", To: "if source && m.Missing != nil {"},
 	{Rule: "S7: a key with another stamp was forgotten", In: "source.TakeInFrom",
-		From: "forgotten := ended || e == nil && (m.Key.Stamp != b.stamp || m.Known > 0 || home != nil)", To: "forgotten := ended || e == nil && (m.Known > 0 || home != nil)"},
+		From: "forgotten := ended || e == nil && (!b.isOpen(m.Key.Stamp) || m.Known > 0 || home != nil)", To: "forgotten := ended || e == nil && (m.Known > 0 || home != nil)"},
 	{Rule: "S7: a key with numbers was forgotten", In: "source.TakeInFrom",
-		From: "forgotten := ended || e == nil && (m.Key.Stamp != b.stamp || m.Known > 0 || home != nil)", To: "forgotten := ended || e == nil && (m.Key.Stamp != b.stamp || home != nil)"},
+		From: "forgotten := ended || e == nil && (!b.isOpen(m.Key.Stamp) || m.Known > 0 || home != nil)", To: "forgotten := ended || e == nil && (!b.isOpen(m.Key.Stamp) || home != nil)"},
 	{Rule: "S7: a change is of the set that it names", In: "source.brings",
 		From: "(e.members.hash == m.Set.From || e.members.hash == m.Hash) && len", To: "m.Num < 1<<60 && len"},
 	{Rule: "S7: an unknown set is answered by broken", In: "source.TakeInFrom",
@@ -168,6 +168,20 @@ var mutants = []mutanttest.Mutant{
 		From: "			r.Known = max(r.Known, h.Seq)\n", To: ""},
 	{Rule: "an old store: the client's hello tells of higher numbers", In: "edge.resume",
 		From: "nums[at].num > in.known()", To: "nums[at].num > in.buf.Last"},
+	{Rule: "rollback: a stamp that the store skipped is lost", In: "source.hasLost",
+		From: "jump.First < uint64(stamp)", To: "jump.First == 0"},
+	{Rule: "rollback: skipped stamps survive a restart", In: "source.startJumps",
+		From: "b.jumps = stored", To: ""},
+	{Rule: "rollback: a successor with numbers ends a revived key", In: "source.supersedes",
+		From: "known > 0", To: "known > 1<<60"},
+	{Rule: "rollback: a successor gets a stamp of its own", In: "source.outlive",
+		From: "b.advanceStamp()", To: ""},
+	{Rule: "rollback: the stamps of other successors stay open", In: "source.outlive",
+		From: "b.advanceStamp()", To: "b.newStamp()"},
+	{Rule: "rollback: a snapshot waits for a subscribe", In: "source.awaitsCheck",
+		From: "e.limit == limitStored", To: "e == nil"},
+	{Rule: "rollback: an empty snapshot belongs to every history", In: "edge.OnRecalled",
+		From: "m.Last > 0 && ", To: ""},
 	{Rule: "an old store: the present edge is told", In: "source.HearOf",
 		From: "		b.network.Tell(r.Down, &GoneMessage{Key: k, Stamp: b.stamp})\n", To: ""},
 	{Rule: "subscribed comes before the reply that ends it", In: "edge.unsubscribe",
@@ -499,7 +513,7 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 // TestMutants sees that schedules or transcripts catch each mutant.
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
-		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$"},
+		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$|^TestRevivedKey$"},
 		mutanttest.Tests{Run: "^TestReplay|^TestStateWithoutSource$"},
-		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
+		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

@@ -25,6 +25,8 @@ const (
 	Flapping             // as NoFaults, and robots come, go and lose readings while clients move
 	Blackout             // as Faults, and then an edge begins again that cannot reach a source broker
 	Handover             // as one of the first two, and clients move while states are in flight (handover_test.go)
+	Restores             // as OldStore, with short rollbacks in quick succession
+	Ring                 // as NoFaults, on a ring where first readings race with moves
 )
 
 // Config says what schedules to run.
@@ -67,6 +69,7 @@ type schedule struct {
 	dark    outage
 	older   int  // of OldStore: the broker whose store goes back
 	wasBack bool // it has
+	maxBack int  // a rollback undoes fewer steps than this
 }
 
 // double is a second connection with a client's id.
@@ -79,9 +82,15 @@ type double struct {
 func Run(choice Choice, cfg Config) (result Result, err error) {
 	err = holds(func() {
 		s := newSchedule(choice, cfg)
-		if cfg.Kind == Handover {
+		switch cfg.Kind {
+		case Handover:
 			s.runHandovers()
-		} else {
+		case Restores:
+			s.raceRestores()
+		case Ring:
+			s.raceFirstReadings()
+			s.run()
+		default:
 			s.run()
 		}
 		if cfg.Kind == Blackout {
@@ -117,7 +126,9 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	switch kind {
 	case Absent, Handover:
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
-	case Flapping:
+	case Restores:
+		kind = OldStore
+	case Flapping, Ring:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout:
 		kind = Faults
@@ -139,6 +150,10 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		for range choice.Intn(2 * n) {
 			add(linkOf(choice.Intn(n), choice.Intn(n)))
 		}
+	}
+	if cfg.Kind == Ring {
+		n = 6
+		links = shuffledRing(choice, n)
 	}
 	s := &schedule{kind: kind, absent: cfg.Kind == Absent, anew: cfg.Kind == Anew, flaps: cfg.Kind == Flapping, mobile: cfg.Kind == Mobile, overdue: cfg.Overdue, faults: kind != NoFaults}
 	oc := overlay.Config{Mode: overlay.ModeOne, Inbox: overlay.Limits{Keep: 100_000 * overlay.Second}}
@@ -197,6 +212,10 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	}
 	if s.kind == OldStore {
 		s.older = pick(choice, s.sources)
+		s.maxBack = 60
+	}
+	if cfg.Kind == Restores {
+		s.maxBack = pick(choice, []int{4, 12, 30})
 	}
 	for i := range 1 + choice.Intn(2) {
 		p := newClient(s.cluster, fmt.Sprintf("lab\x00c%d", i+1))
@@ -595,7 +614,7 @@ func (s *schedule) crash(x int) {
 		s.start(x, slices.Clone(records[:len(records)-s.choice.Intn(min(len(records), 12)+1)]), true)
 	case s.kind == OldStore && s.choice.Intn(3) > 0:
 		s.wasBack = true
-		s.goBack(x, s.choice.Intn(60))
+		s.goBack(x, s.choice.Intn(s.maxBack))
 	default:
 		s.start(x, records, false)
 	}

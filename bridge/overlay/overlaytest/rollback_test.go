@@ -1,0 +1,100 @@
+package overlaytest
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"callboard/bridge/overlay"
+)
+
+// backupScript is a script with two more commands: backup copies b1's store, and restore restarts b1 from the copy.
+type backupScript struct {
+	script
+	steps int // stored at the backup
+}
+
+func (s *backupScript) play(t *testing.T, commands string) {
+	t.Helper()
+	err := holds(func() {
+		for command := range strings.SplitSeq(commands, ", ") {
+			switch command {
+			case "backup":
+				s.steps = len(s.brokers[0].stored)
+			case "restore":
+				s.kill(0, []string{"back", strconv.Itoa(len(s.brokers[0].stored) - s.steps)})
+			default:
+				s.do(t, nil, strings.Fields(command))
+			}
+		}
+	})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, &s.out)
+	}
+}
+
+// A rollback ends the sequences of three clients. Whatever follows, they never return to them.
+func TestRollbackEndsSequenceForGood(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		commands string
+		ends     int
+	}{
+		{"each client gets one gap", "attach local b1", 3},
+		{"another client advances the stamp first", "heal b1 b2, period, restore, attach local b1", 5},
+		{"and the source restarts", "heal b1 b2, period, restore, attach local b1, settle, kill b1", 5},
+		{"the second backup has the advanced stamp", "attach local b1, backup, heal b1 b2, period, restore, attach local b1", 5},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var s backupScript
+			s.play(t, "network 2 b1, attach local b1, attach c b2, attach d b2, subscribe local a 1, subscribe c a 1, subscribe d a 1, settle")
+			s.play(t, "publish b1 2, settle, period, backup, publish b1 2, settle, restore")
+			s.play(t, c.commands)
+			s.play(t, "heal b1 b2, period, period, publish b1 1, settle")
+			for _, name := range []string{"c", "d"} {
+				p := s.client(name)
+				if words := p.words(); len(words) != 1 || p.nums[words[0]] != 1 {
+					t.Errorf("%s has %v, want one new sequence with one notification", name, p.nums)
+				}
+			}
+			if s.marks["ends"] != c.ends {
+				t.Errorf("%d sequences ended, want %d\n%s", s.marks["ends"], c.ends, &s.out)
+			}
+		})
+	}
+}
+
+// The source hears a Recall before the subscribe of a client without cursors.
+func TestRollbackIsNotHiddenBySnapshot(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1")
+	p := s.client("c")
+	p.reports = false
+	s.play(t, "attach c b1, subscribe c a 1, settle, publish b1 1, settle, backup, publish b1 2, settle, restore, publish b1 4")
+	s.play(t, "attach c b2, changes c b 1, tick, heal b1 b2")
+	s.recallFirst(p)
+	s.play(t, "settle, period, period")
+	if s.marks["ends"] != 1 {
+		t.Errorf("%d sequences ended, want 1\n%s", s.marks["ends"], &s.out)
+	}
+}
+
+// recallFirst gives b1 a Recall from b2 ahead of the frames in flight, as a faster path would.
+func (s *backupScript) recallFirst(p *client) {
+	recall := &overlay.RoutedMessage{From: "b2", To: "b1", Body: &overlay.Recall{Key: p.key(p.words()[0])}}
+	s.step(0, &overlay.FrameReceived{Neighbour: "b2", Session: s.session, Messages: []overlay.Message{recall}})
+}
+
+// The snapshot of a sequence without numbers takes a shortcut, and arrives after the first notification.
+func TestEmptySnapshotCausesNoRenewal(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 3 b1 +b1-b3, cut b1 b3, settle, attach c b3, changes c a 1, settle, heal b1 b3, settle")
+	s.play(t, "roam c b3")
+	for question := s.between[[2]int{2, 0}]; question.busy(); {
+		s.deliver(question)
+	}
+	s.play(t, "publish b1 1, carry b1 b2 1, carry b2 b3 1, settle, period")
+	if renewals := s.stats().Renewals; renewals != 0 || s.marks["changes"] != 1 {
+		t.Errorf("%d renewals and %d states, want 0 and 1\n%s", renewals, s.marks["changes"], &s.out)
+	}
+}
