@@ -201,7 +201,7 @@ func (c *cluster) cutOff(p *client, y int) {
 			continue
 		}
 		for i, x := range c.brokers {
-			if r, found := c.brokers[i].b.Route(k); found && i != y && r.Down == x.name {
+			if r, found := c.brokers[i].b.Route(k); found && i != y && x.name != k.Source && r.Down == x.name {
 				t.unknown = true
 			}
 		}
