@@ -240,6 +240,9 @@ func (b *edge) tellEnd(in *inbox) {
 		gap := &protocol.Gap{Op: protocol.OpGap, Source: in.word, From: in.told + 1, Why: WhyLost.String()}
 		if next := in.session.follower(in.key.Source); next != nil {
 			gap.Next = next.word
+		} else { // the successor is unknown or has a tombstone, and the registry repeats no answer unasked
+			in.session.lookAgain()
+			in.session.answer = 0
 		}
 		b.send(in.session.conn.id, gap)
 	}

@@ -182,6 +182,8 @@ var mutants = []mutanttest.Mutant{
 		From: "e.limit == limitStored", To: "e == nil"},
 	{Rule: "rollback: an empty snapshot belongs to every history", In: "edge.OnRecalled",
 		From: "m.Last > 0 && ", To: ""},
+	{Rule: "G1: a sequence without a successor is looked up again", In: "edge.tellEnd",
+		From: "in.session.lookAgain()", To: ""},
 	{Rule: "an old store: the present edge is told", In: "source.HearOf",
 		From: "		b.network.Tell(r.Down, &GoneMessage{Key: k, Stamp: b.stamp})\n", To: ""},
 	{Rule: "subscribed comes before the reply that ends it", In: "edge.unsubscribe",
@@ -515,5 +517,5 @@ func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$|^TestRevivedKey$"},
 		mutanttest.Tests{Run: "^TestReplay|^TestStateWithoutSource$"},
-		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
+		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }
