@@ -18,6 +18,8 @@ var mutants = []mutanttest.Mutant{
 		From: "&& !had.ended &&", To: "&&"},
 	{Rule: "reconcile: a state without a source ends", In: "session.lacksSource",
 		From: "s.reports &&", To: "false &&"},
+	{Rule: "reconcile: a replay does not revive a state", In: "edge.missed",
+		From: " && in.states.Empty()", To: ""},
 	{Rule: "replay: it does not undo a correction", In: "reconcile.Belief.Accept",
 		From: "replay && corrected", To: "replay && corrected && b == nil"},
 	{Rule: "replay: a suspected state is not believed", In: "session.suspect",

@@ -53,6 +53,9 @@ func (t *Table[R]) Forget(id string) (had bool) {
 	return had
 }
 
+// Empty reports whether there is no state.
+func (t *Table[R]) Empty() bool { return len(t.robots) == 0 }
+
 // Robots lists the robots that have states, sorted.
 func (t *Table[R]) Robots() []string { return keys(t.robots) }
 
