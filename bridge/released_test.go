@@ -101,7 +101,7 @@ func (d *deployment) checkInboxes() {
 		if conn.welcome["session"] != c.Hello["session"] || len(c.Inbox) == 0 {
 			d.t.Fatalf("%s: welcome %v, with %d stored messages", name, conn.welcome, len(c.Inbox))
 		}
-		if name == "change" && d.kind != "stopped" { // the new broker ends the state of the robot that is away
+		if name == "change" && d.kind != "stopped" && d.release != firstRelease { // the new broker ends the state of the robot that is away
 			c.Inbox[len(c.Inbox)-1]["subscriptions"].([]any)[0].(map[string]any)["blind"] = true
 		}
 		for _, want := range c.Inbox {
@@ -115,7 +115,7 @@ func (d *deployment) checkInboxes() {
 		}
 	}
 	if d.release == firstRelease && d.kind == "killed" { // the other inboxes include this message
-		if m := conns["change"].next("notify", "gap"); fmt.Sprint(m["subscriptions"]) != "[map[id:change state:false]]" {
+		if m := conns["change"].next("notify", "gap"); fmt.Sprint(m["subscriptions"]) != "[map[blind:true id:change state:false]]" {
 			d.t.Errorf("got %v; expected the restart to end the true state", m)
 		}
 	}

@@ -83,6 +83,8 @@ func sentence(k view.Kind) string { return strings.ToUpper(about(k)[:1]) + about
 // types returns how a language writes a field's type.
 func types(f view.Field, float, whole, truth, text, floats, texts string) string {
 	switch {
+	case f.Name == "num_sats": // released as an integer; conditions need a float for NaN
+		return whole
 	case f.Float != nil:
 		return float
 	case f.Int != nil:

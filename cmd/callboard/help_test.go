@@ -73,6 +73,7 @@ func TestExamplesHaveTheirFiles(t *testing.T) {
 	p := &program{getenv: os.Getenv}
 	file := regexp.MustCompile(`[\w./-]+\.(?:world|cfg)\b`)
 	export := regexp.MustCompile(`^callboard worlds export (\w+) && `)
+	written := regexp.MustCompile(`callboard init \w+\.cfg`)
 	var look func(list []command)
 	look = func(list []command) {
 		for _, c := range list {
@@ -84,7 +85,7 @@ func TestExamplesHaveTheirFiles(t *testing.T) {
 						t.Errorf("%q: %v", example, err)
 					}
 				}
-				for _, name := range file.FindAllString(example, -1) {
+				for _, name := range file.FindAllString(written.ReplaceAllString(example, ""), -1) {
 					if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 						t.Errorf("%s: %q reads %s, which does not exist", c.fullName(), example, name)
 					}

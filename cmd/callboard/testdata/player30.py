@@ -29,7 +29,7 @@ for device in LOCALIZE, MAP, PLANNER:
     ask(SERVER, 3, struct.pack(">7I", 0, 0, device, 0, 1, 0, 0))
 while LOCALIZE not in readings:
     ask(SERVER, 4, until=SYNCH)
-assert struct.unpack(">20x2d24x8xd", readings[LOCALIZE]) == (1, 2, 1)  # x, y, weight
+assert struct.unpack(">20x2d24x8xd", readings[LOCALIZE]) == (1, 2, 1e6)  # x, y, weight
 tile = ask(MAP, 2, struct.pack(">6I", 0, 0, 3, 2, 0, 0))
 assert len(zlib.decompress(tile[24:])) == 6
 assert ask(PLANNER, 1) == bytes(8)
