@@ -119,7 +119,7 @@ var siblings = map[string]map[string]string{
 		"iface":     "xdr",
 		"playercfg": "problem/lexer",
 		"playerlog": "iface",
-		"replay":    "iface run server",
+		"replay":    "iface input run server",
 		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular",
 		"server":    "deadline iface listener",
 

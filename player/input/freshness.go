@@ -87,6 +87,8 @@ func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
 		in.stamp = stamp
 		in.measureDelay(at.running, byStamps)
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
+	} else if in.delay < MinTimeout { // it is frozen, not late
+		in.inBurst = false
 	}
 	switch {
 	case !in.heard:

@@ -161,3 +161,23 @@ func TestUnreadInputIsNotCurrent(t *testing.T) {
 		t.Errorf("got %+v", expiry)
 	}
 }
+
+func TestSlowReplayOfALatentDevice(t *testing.T) {
+	record := input.Record{Live: true}
+	base, latent := &input.Input{}, &input.Input{}
+	record.Add(base)
+	record.Add(latent)
+	for step := range 100 {
+		now := float64(step) / 5
+		last := 100 + now/2
+		record.Take(base, last, now)
+		if step%2 == 0 && step < 4 {
+			last -= 0.9
+			record.Take(latent, last, now)
+		}
+		if expiry := record.Expiry(base, input.Need{RealTime: true}); !expiry.Current() {
+			t.Fatalf("at %g s: %+v", now, expiry)
+		}
+		record.RoundTrip(now+0.1, last)
+	}
+}

@@ -142,9 +142,11 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	if !ok {
 		return
 	}
+	upToDate := false // a replay or gateway answers with the stamp of its last message, of any device
 	for _, in := range r.inputs {
 		if in.heard && !in.Published && serverClock > 0 && math.Abs(serverClock-in.stamp) <= otherClock {
 			r.sharesClock = true
+			upToDate = upToDate || in.stamp == serverClock
 		}
 	}
 	if lead := r.clock - serverClock; !r.compared || lead > r.clockLead {
@@ -155,9 +157,9 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock
-	if r.sharesClock {
+	if r.sharesClock && !upToDate {
 		unsent = max(unsent, serverClock-r.clock+r.clockLead)
-	} else if onlyServerRan {
+	} else if !r.sharesClock && onlyServerRan {
 		return
 	}
 	if lost := sent - taken - unsent; lost > r.lost {

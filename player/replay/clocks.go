@@ -1,5 +1,11 @@
 package replay
 
+import (
+	"callboard/player"
+	"callboard/player/input"
+	"callboard/player/run"
+)
+
 // jump is how far, in s, a robot's clock must run back to have been set;
 // messages that are a little out of order are less.
 const jump = 1.0
@@ -14,17 +20,48 @@ const apart = 60.0
 // The order is always that of the recording. Where all is well, the time line
 // is the messages' own times.
 type clocks struct {
-	gap    float64 // s
-	robots map[string]*clock
-	line   float64
-	last   *clock  // of the newest message
-	time   float64 // of it
-	begun  bool
+	gap     float64 // s
+	robots  map[string]*clock
+	line    float64
+	last    *clock  // of the newest message
+	time    float64 // of it
+	begun   bool
+	records map[string]*inputs // by robot
 }
 
 // clock is that of a robot: its times less offset are on the time line.
 type clock struct {
 	offset, newest float64
+}
+
+// inputs is the record of a robot's devices.
+type inputs struct {
+	input.Record
+	byDevice map[player.Addr]*input.Input
+}
+
+// robotTime returns the robot's time at a message. A device that is frozen, late or on
+// another clock does not set it back.
+func (c *clocks) robotTime(rec *run.Record) float64 {
+	if c.records == nil {
+		c.records = map[string]*inputs{}
+	}
+	robot := c.records[rec.Robot]
+	if robot == nil {
+		robot = &inputs{byDevice: map[player.Addr]*input.Input{}}
+		c.records[rec.Robot] = robot
+	}
+	in := robot.byDevice[rec.Device.Addr]
+	if in == nil {
+		in = input.Of(rec.Device)
+		robot.byDevice[rec.Device.Addr] = in
+		robot.Add(in)
+	}
+	robot.Take(in, rec.Header.Timestamp, 0)
+	if now, ok := robot.Clock(); ok {
+		return now
+	}
+	return rec.Header.Timestamp
 }
 
 // place returns the time of a message on the time line.

@@ -188,7 +188,7 @@ func (f *feed) advance(ctx context.Context, s *source) {
 		case err == nil:
 			s.record = rec
 			if rec.Kind == run.Data {
-				s.line = s.clocks.place(rec.Robot, rec.Header.Timestamp)
+				s.line = s.clocks.place(rec.Robot, s.clocks.robotTime(rec))
 			}
 			return
 		case errors.As(err, &problem):
