@@ -53,7 +53,7 @@ func (s *Session) isStale(in *input.Input) bool {
 // clearFlag returns a flag's value and clears it. It avoids a write for each reading.
 func clearFlag(flag *atomic.Bool) bool { return flag.Load() && flag.Swap(false) }
 
-// reviewParking tells the stage that a parked robot has been commanded to move.
+// reviewParking notifies the stage that a parked robot has been commanded to move.
 func (s *Session) reviewParking() {
 	t := s.ticker
 	if t == nil || !t.placed || !t.pose.Parked || !s.commands.sincePose.Load() {

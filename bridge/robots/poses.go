@@ -23,7 +23,7 @@ func isPosition(a player.Addr) bool {
 	return a.Interf == player.InterfacePosition2D || a.Interf == player.InterfacePosition3D
 }
 
-// noteCommand tells the robot's session of a motion or stop.
+// noteCommand notifies the robot's session of a motion or stop.
 func (p *pilot) noteCommand(device player.Addr, body any) {
 	if moves, relevant := MovesBase(device, body); relevant {
 		p.robot.matching.Commanded(moves)

@@ -41,9 +41,6 @@ func (r *Record) Now() (float64, bool) {
 // Origin returns what turns a time of Now into one for people: for a recording, reading time.
 func (r *Record) Origin() float64 { return r.origin }
 
-// Lost returns a value that grows while a simulator is paused or slow.
-func (r *Record) Lost() float64 { return r.lost }
-
 // Arrival returns the latest arrival time.
 func (r *Record) Arrival() float64 { return r.now.arrival }
 

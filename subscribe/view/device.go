@@ -138,7 +138,10 @@ func (v *device) assign(k Kind, usable bool, why Reason) {
 // forget takes all readings of the device away.
 func (v *device) forget() {
 	v.latest, v.previous, v.spare = nil, nil, nil
-	v.scan, v.time, v.slip, v.messages = scan{}, 0, 0, nil
+	v.scan = scan{}
+	v.time = 0
+	v.slip = 0
+	v.messages = nil
 	v.input.Forget()
 }
 
