@@ -205,7 +205,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 			return false
 		}
 		if v.out && in.replayPending() {
-			s.suspect(robot)
+			s.suspect(robot, nil)
 			ids = s.belief.IDs(robot)
 		}
 		ids, t.Sent, t.Resumed = append(ids, in.states.IDs(robot)...), in.sent(), in.resumed
@@ -230,11 +230,11 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 }
 
 // suspect notes that a robot's unknown states may be true: neither its source nor the client has
-// reported them.
-func (s *session) suspect(robot string) {
-	known := s.belief.IDs(robot)
+// reported them. Reported lists the subscriptions of which the source has.
+func (s *session) suspect(robot string, reported []string) {
+	known := append(s.belief.IDs(robot), reported...)
 	for _, sub := range s.sorted() {
-		if toChanges(sub) && !slices.Contains(known, sub.ID) {
+		if toChanges(sub) && sub.selector.Matches(robot) && !slices.Contains(known, sub.ID) {
 			r := &Reading{Robot: robot, Interface: "position2d"}
 			if len(sub.Needs) > 0 && len(sub.Needs[0]) > 0 {
 				r.Interface = sub.Needs[0][0]

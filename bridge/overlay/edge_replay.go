@@ -44,3 +44,12 @@ func (s *session) mayDropReplays() bool {
 
 // replayPending reports whether a number that it may have had has yet to be sent.
 func (in *inbox) replayPending() bool { return !in.ended && in.mayReplay(in.sent()+1) }
+
+// suspectRestarted is called when a robot goes away. A move can restart a subscription whose first
+// state the client has read. The source has then forgotten that state, and sends no false for it.
+func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
+	in := s.follower(source)
+	if b.networked && in != nil && in.mayReplay(1) {
+		s.suspect(robot, in.states.IDs(robot))
+	}
+}

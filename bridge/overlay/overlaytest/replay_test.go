@@ -95,3 +95,15 @@ func TestReplayAfterWarning(t *testing.T) {
 		t.Errorf("the state came %d times: %q", told, p.heard)
 	}
 }
+
+// TestRestartedStateEndsWithOutage: a client reads a first state over its old connection, and
+// its move restarts the subscription. The robot goes away before the source has a new state.
+func TestRestartedStateEndsWithOutage(t *testing.T) {
+	s, p := withoutBelief(t, "2 b1 every")
+	s.play(t, "attach c b1, changes c other 1, settle, move c b2, changes c a 1")
+	s.seeAll()
+	s.play(t, "publish b1 1, take c, settle")
+	wantState(t, p, true)
+	s.play(t, "robot b1 rb1 away, settle, period")
+	wantState(t, p, false)
+}
