@@ -160,12 +160,17 @@ func (s *schedule) healAndCheck(p *client) {
 	for _, l := range s.cuts() {
 		s.up(l)
 	}
-	s.converges("after a handover")
+	s.checkStates(p, "after a handover")
+}
+
+// checkStates checks a client's states, also if it reports no belief.
+func (s *schedule) checkStates(p *client, when string) {
+	s.converges(when)
 	if !p.connected() || p.doubted || !p.judgesStates() {
 		return
 	}
 	if wrong := s.misbelieves(p); wrong != "" {
-		failf("after a handover, %s %s", p.name, wrong)
+		failf("%s, %s %s", when, p.name, wrong)
 	}
 }
 

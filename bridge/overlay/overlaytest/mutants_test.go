@@ -24,6 +24,8 @@ var mutants = []mutanttest.Mutant{
 		From: "replay && corrected", To: "replay && corrected && b == nil"},
 	{Rule: "replay: a suspected state is not believed", In: "session.suspect",
 		From: "Suspect(state{", To: "Set(state{Value: true, "},
+	{Rule: "replay: an outage ends a restarted state", In: "edge.suspectRestarted",
+		From: "b.networked &&", To: "false &&"},
 	{Rule: "replay: an old table does not stand for a belief", In: "edge.reconcileStates",
 		From: "in.replayPending()", To: "in.replayPending() && len(in.states.IDs(robot)) == 0"},
 	{Rule: "replay: the client is unsettled until it ends", In: "edge.reconcile",
@@ -518,6 +520,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$|^TestRevivedKey$"},
-		mutanttest.Tests{Run: "^TestReplay|^TestStateWithoutSource$"},
+		mutanttest.Tests{Run: "^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

@@ -60,6 +60,8 @@ var kinds = []struct {
 	{"blackout, every", Config{Kind: Blackout, Every: true}, []string{"blackouts", "out of reach"}},
 	{"handover", Config{Kind: Handover}, []string{"changes", "corrected", "repeated", "read during a handover"}},
 	{"handover, every", Config{Kind: Handover, Every: true}, []string{"changes", "corrected", "repeated", "read during a handover"}},
+	{"returns", Config{Kind: Returns}, []string{"changes", "corrected", "crashes"}},
+	{"returns, every", Config{Kind: Returns, Every: true}, []string{"changes", "corrected", "crashes"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},

@@ -107,3 +107,13 @@ func TestRestartedStateEndsWithOutage(t *testing.T) {
 	s.play(t, "robot b1 rb1 away, settle, period")
 	wantState(t, p, false)
 }
+
+// TestReplayAfterSnapshot: an edge has a true, and has passed over the false that followed it.
+// Its replay reaches the next edge after the source's snapshot.
+func TestReplayAfterSnapshot(t *testing.T) {
+	s := &script{}
+	s.play(t, "network 3 b1 every, attach c b3, changes c a 1, settle, cut b1 b2, publish b1 1")
+	s.play(t, "unsubscribe c a, changes c a 3, detach c, settle, kill b1, heal b1 b2, settle, period, period")
+	s.play(t, "hold b3, attach c b2, settle, release b3, settle, period, period")
+	wantState(t, s.client("c"), false)
+}

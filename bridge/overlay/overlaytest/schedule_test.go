@@ -27,6 +27,7 @@ const (
 	Handover             // as one of the first two, and clients move while states are in flight (handover_test.go)
 	Restores             // as OldStore, with short rollbacks in quick succession
 	Ring                 // as NoFaults, on a ring where first readings race with moves
+	Returns              // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
 )
 
 // Config says what schedules to run.
@@ -85,6 +86,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 		switch cfg.Kind {
 		case Handover:
 			s.runHandovers()
+		case Returns:
+			s.runReturns()
 		case Restores:
 			s.raceRestores()
 		case Ring:
@@ -128,6 +131,8 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
 	case Restores:
 		kind = OldStore
+	case Returns:
+		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
 	case Flapping, Ring:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout:
@@ -339,6 +344,10 @@ func (s *schedule) period() {
 		return
 	}
 	s.now += second
+	s.tickAll()
+}
+
+func (s *schedule) tickAll() {
 	left := make([]int, len(s.brokers))
 	for i := range left {
 		left[i] = i
