@@ -194,11 +194,11 @@ func (b *edge) tellEvent(s *session, v *roster, e reconcile.Event) *protocol.Rob
 		return nil
 	}
 	s.belief.SetSource(robot, v.broker)
-	m := &protocol.Robot{Op: protocol.OpRobot, Robot: robot, Device: device, Source: b.wordOf(s, v.broker), State: e.State, Since: e.Since.Seconds(), Lost: e.Lost}
-	b.send(s.conn.id, m)
 	if away && device == "" {
 		b.suspectRestarted(s, v.broker, robot)
 	}
+	m := &protocol.Robot{Op: protocol.OpRobot, Robot: robot, Device: device, Source: b.wordOf(s, v.broker), State: e.State, Since: e.Since.Seconds(), Lost: e.Lost}
+	b.send(s.conn.id, m)
 	if away && device == "" && e.Version != 0 { // their false may have fallen into a gap
 		b.endStates(s, robot)
 	}

@@ -206,8 +206,10 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 		}
 		if v.out && in.replayPending() {
 			s.suspect(robot, nil)
-			ids = s.belief.IDs(robot)
+		} else if s.mayLackOutage(v.robots[robot]) {
+			b.suspectRestarted(s, v.broker, robot)
 		}
+		ids = s.belief.IDs(robot)
 		ids, t.Sent, t.Resumed = append(ids, in.states.IDs(robot)...), in.sent(), in.resumed
 	}
 	for _, id := range ids {
@@ -231,7 +233,7 @@ func (b *edge) reconcileStates(s *session, v *roster, robot string, up bool) boo
 
 // suspect notes that a robot's unknown states may be true: neither its source nor the client has
 // reported them. Reported lists the subscriptions of which the source has.
-func (s *session) suspect(robot string, reported []string) {
+func (s *session) suspect(robot string, reported []string) (found bool) {
 	known := append(s.belief.IDs(robot), reported...)
 	for _, sub := range s.sorted() {
 		if toChanges(sub) && sub.selector.Matches(robot) && !slices.Contains(known, sub.ID) {
@@ -240,8 +242,10 @@ func (s *session) suspect(robot string, reported []string) {
 				r.Interface = sub.Needs[0][0]
 			}
 			s.belief.Suspect(state{ID: sub.ID, Robot: robot, Reading: r})
+			found = true
 		}
 	}
+	return found
 }
 
 // endStates ends the states of a robot that the client believes true.

@@ -49,7 +49,15 @@ func (in *inbox) replayPending() bool { return !in.ended && in.mayReplay(in.sent
 // state the client has read. The source has then forgotten that state, and sends no false for it.
 func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
 	in := s.follower(source)
-	if b.networked && in != nil && in.mayReplay(1) {
-		s.suspect(robot, in.states.IDs(robot))
+	if !b.networked || in == nil || !in.mayReplay(1) {
+		return
 	}
+	if s.suspect(robot, in.states.IDs(robot)) {
+		b.setUnsettled(s, true) // ahead of the event, which the next connection would not repeat
+	}
+}
+
+// mayLackOutage reports whether an earlier connection may have lost the corrections for a robot's outage.
+func (s *session) mayLackOutage(a *Availability) bool {
+	return s.unsettled && s.belief.OfStates == reconcile.Unknown && (a == nil || !a.Up || a.Gone != 0)
 }

@@ -267,6 +267,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616, 1061065824506}},
 		{Config{Kind: Handover}, []uint64{990006987}},
 		{Config{Kind: Handover, Every: true}, []uint64{990007046, 990014824}},
+		{Config{Kind: Restores, Every: true}, []uint64{3968891250002}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633, 7700010298}},

@@ -104,7 +104,12 @@ func TestRestartedStateEndsWithOutage(t *testing.T) {
 	s.seeAll()
 	s.play(t, "publish b1 1, take c, settle")
 	wantState(t, p, true)
-	s.play(t, "robot b1 rb1 away, settle, period")
+	s.play(t, "robot b1 rb1 away, carry b1 b2 1")
+	for !p.processed.away["rb1"] && p.due() {
+		p.process()
+	}
+	wantState(t, p, true)
+	s.play(t, "roam c b2, settle, period") // this loses the correction
 	wantState(t, p, false)
 }
 

@@ -8,7 +8,8 @@ func (s *schedule) runReturns() {
 	episodes := []func(p *client, source int){s.returnToCutOffEdge, s.updateWhileCutOff, s.replayWithHoles, s.restartBeforeOutage}
 	s.settle()
 	if s.kind == OldStore {
-		s.returnWithAnotherKey(s.clients[0], s.older)
+		rollbacks := []func(p *client, source int){s.returnWithAnotherKey, s.returnAfterRollbacks}
+		pick(s.choice, rollbacks)(s.clients[0], s.older)
 		return
 	}
 	for _, p := range s.clients {
@@ -90,6 +91,10 @@ func (s *schedule) restartBeforeOutage(p *client, source int) {
 	s.robotState(source, protocol.RobotAway)
 	s.moveSome()
 	if s.choice.Intn(2) == 0 {
+		for !p.processed.away[robotName(source)] && s.move() {
+		}
+	}
+	if s.choice.Intn(2) == 0 {
 		s.roam(p, s.choice.Intn(len(s.brokers)))
 	}
 }
@@ -101,20 +106,13 @@ func (s *schedule) returnWithAnotherKey(p *client, source int) {
 	p.attach(first)
 	p.subscribe("a", 1, protocol.KeepAll, protocol.TriggerEvery)
 	p.detach()
-	local := newClient(s.cluster, "lab\x00local")
-	local.lists = true
-	local.reports = true
-	s.clients = append(s.clients, local)
-	local.attach(source)
-	local.subscribe("a", 1, protocol.KeepAll, protocol.TriggerEvery)
+	local := s.addLocalClient(source)
 	s.pass(1)
 	s.cutLinksOf(first)
-	for range 12 {
-		s.publish(source)
-		s.settle()
-	}
-	s.maxBack = 12
-	s.crash(source)
+	backup := len(s.brokers[source].stored)
+	s.publish(source)
+	s.settle()
+	s.restore(source, backup)
 	s.heal()
 	s.cutLinksOf(first)
 	local.attach(source)
@@ -131,4 +129,51 @@ func (s *schedule) returnWithAnotherKey(p *client, source int) {
 	}
 	s.settle()
 	s.heal()
+}
+
+// returnAfterRollbacks brings a client back to an edge that still has a key which has ended
+// elsewhere. Rollbacks undo that end, and then the edge's unsubscribe.
+func (s *schedule) returnAfterRollbacks(p *client, source int) {
+	p.lists = true
+	p.reports = true // only cursors reveal several rollbacks
+	first := s.choice.Intn(len(s.brokers))
+	p.attach(first)
+	p.subscribe("a", 1, protocol.KeepAll, protocol.TriggerEvery)
+	local := s.addLocalClient(source)
+	s.pass(1)
+	s.publish(source)
+	s.pass(1)
+	backup := len(s.brokers[source].stored)
+	s.publish(source)
+	s.settle()
+	for _, visitor := range []*client{p, local} {
+		s.restore(source, backup)
+		s.roam(visitor, source)
+		s.settle()
+	}
+	if s.choice.Intn(4) > 0 {
+		backup = len(s.brokers[source].stored)
+	}
+	s.heal()
+	s.roam(p, first)
+	s.advance(pick(s.choice, []int{20, 2000}))
+	s.restore(source, backup)
+	s.heal()
+	s.pass(convergePeriods)
+}
+
+func (s *schedule) addLocalClient(source int) *client {
+	local := newClient(s.cluster, "lab\x00local")
+	local.lists = true
+	local.reports = true
+	s.clients = append(s.clients, local)
+	local.attach(source)
+	local.subscribe("a", 1, protocol.KeepAll, protocol.TriggerEvery)
+	return local
+}
+
+// restore restarts a broker with what it had stored after that many steps. Its links stay down.
+func (s *schedule) restore(broker, steps int) {
+	s.kill(broker)
+	s.goBack(broker, len(s.brokers[broker].stored)-steps)
 }

@@ -98,3 +98,20 @@ func TestEmptySnapshotCausesNoRenewal(t *testing.T) {
 		t.Errorf("%d renewals and %d states, want 0 and 1\n%s", renewals, s.marks["changes"], &s.out)
 	}
 }
+
+// An edge's unsubscribe ends a revived key, and another rollback undoes that too.
+func TestRollbackAfterEdgeEndedKey(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1 every, attach local b1, attach c b2, subscribe local a 1, subscribe c a 1, settle")
+	s.play(t, "publish b1 2, settle, period, backup, publish b1 2, settle, restore")
+	s.play(t, "roam c b1, settle, restore, attach local b1, settle, backup")
+	s.play(t, "heal b1 b2, attach c b2, settle, restore, heal b1 b2")
+	for range 12 {
+		s.play(t, "period")
+	}
+	s.play(t, "publish b1 1, settle")
+	p := s.client("c")
+	if words := p.words(); len(words) != 1 || p.nums[words[0]] != 1 {
+		t.Errorf("the client has %v, want one new sequence with one notification", p.nums)
+	}
+}

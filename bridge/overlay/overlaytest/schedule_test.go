@@ -584,8 +584,8 @@ func (s *schedule) cuts() []link {
 	return cuts
 }
 
-// crash kills a broker and starts it again, with what it has stored.
-func (s *schedule) crash(x int) {
+// kill ends a broker's process, connections and links.
+func (s *schedule) kill(x int) {
 	s.marks["crashes"]++
 	s.endTerm(s.brokers[x])
 	s.now += 1000 // a broker takes some time to start: stamps differ
@@ -611,6 +611,11 @@ func (s *schedule) crash(x int) {
 		delete(s.brokers[y].sessions, x)
 		s.step(y, &overlay.LinkDown{Neighbour: brokerName(x), Session: session})
 	}
+}
+
+// crash kills a broker and starts it again, with what it has stored.
+func (s *schedule) crash(x int) {
+	s.kill(x)
 	records := s.brokers[x].records
 	switch {
 	case s.kind == Amnesia && s.choice.Intn(3) == 0: // another disk

@@ -130,10 +130,12 @@ func (b *Belief[R]) setFrom(s State[R], from origin) {
 // SetCorrected notes that the client has been sent a correction.
 func (b *Belief[R]) SetCorrected(s State[R]) { b.setFrom(s, fromCorrection) }
 
-// Suspect notes that the client may have either value of a state, so the next one is news.
+// Suspect notes that the client may have either value of a state from before an outage, so the next one is news.
 func (b *Belief[R]) Suspect(s State[R]) {
 	b.setFrom(s, fromEither)
-	b.robots[s.Robot].states[s.ID].repeat = true
+	had := b.robots[s.Robot].states[s.ID]
+	had.repeat = true
+	had.ended = true
 }
 
 // Distrust withdraws the assumption that the client believes what its sequences carried.
