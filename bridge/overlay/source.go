@@ -154,13 +154,13 @@ func (b *source) advanceStamp() {
 
 // outlive sees that keys made from now on are others than one that has ended. It
 // returns their stamp. Call it before ending a live key: the successor then gets a stamp that
-// is lost by any rollback that undoes the end. After a rollback, so does the successor of an
-// unknown key, because its edge may just have ended the session's revived key.
+// is lost by any rollback that undoes the end. So does the successor of a key with
+// a lost stamp, because its edge may just have ended the session's revived key.
 func (b *source) outlive(k Key) Stamp {
 	if k.Stamp >= b.oldestOpen {
 		b.stamp = max(b.stamp, k.Stamp)
 		b.newStamp()
-	} else if e := b.keys[k]; e != nil && !e.ended || e == nil && len(b.jumps) > 0 {
+	} else if e := b.keys[k]; e != nil && !e.ended || b.hasLost(k.Stamp) {
 		b.advanceStamp() // other sessions are still subscribing with the stamps that they were given
 	}
 	return b.stamp
