@@ -28,6 +28,9 @@ type Limit struct {
 
 	Forward, Backward, Sideways, Speed float64 // m/s
 	Turn                               float64 // rad/s
+
+	Pauses   bool // it accepts goals, and pauses them instead of ending them
+	Exceeded bool // the measured velocity is above it, or unknown
 }
 
 // LimitError rejects a command whose speed no limit could bound.

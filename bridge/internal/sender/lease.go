@@ -8,6 +8,8 @@ const Renew = "renew"
 type Renewal struct {
 	State  LeaseState `json:"state"`
 	Reason string     `json:"reason,omitempty"` // of Limited, with the names of the rules
+	// PausedBy names the rules that have paused a goal whose State is Held.
+	PausedBy []string `json:"paused_by,omitempty"`
 }
 
 // LeaseState is the state of a sender's leased goal.
