@@ -181,9 +181,15 @@ func (b *edge) assumeBelief(s *session, h *Hello, old *beliefs, stayed bool) {
 	s.belief.OfStates = reconcile.Assumed
 	s.belief.MayDrop = false
 	s.marked = h.Seen[settledName] == isUnsettled
-	if old.unsettled || s.marked || corrected && h.Seen[settledName] == 0 {
+	if old.mayLackCorrection() || s.marked || corrected && h.Seen[settledName] == 0 {
 		s.distrust(true)
 	}
+}
+
+// mayLackCorrection reports whether a client that reports no belief may not have had a correction.
+// One without roster versions shows that it has only by its acknowledgement.
+func (s *beliefs) mayLackCorrection() bool {
+	return s.unsettled || !s.reports && !s.versions && len(s.corrections.flight) > 0
 }
 
 // distrust has everything sent again that the client has not reported.

@@ -141,7 +141,7 @@ func (b *edge) handTold(s *session) {
 		return
 	}
 	s.belief.MayDrop = s.mayDropReplays() // a later Told must say so too, when the inboxes are gone
-	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.unsettled, TakesReplays: !s.belief.MayDrop}
+	m := &Told{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, Blind: s.mayLackCorrection(), TakesReplays: !s.belief.MayDrop}
 	for _, tested := range s.tested.All() { // order does not matter
 		m.Blind = m.Blind || !s.reports && s.anySub(func(sub *sub) bool { return toChanges(sub) && sub.unheard(tested) })
 	}

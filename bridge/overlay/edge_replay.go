@@ -57,7 +57,12 @@ func (b *edge) suspectRestarted(s *session, source BrokerID, robot string) {
 	}
 }
 
-// mayLackOutage reports whether an earlier connection may have lost the corrections for a robot's outage.
+// mayLackOutage reports whether an earlier connection may have lost the corrections for a robot's
+// outage. A client without roster versions has no mark that would rule that out.
 func (s *session) mayLackOutage(a *Availability) bool {
-	return s.unsettled && s.belief.OfStates == reconcile.Unknown && (a == nil || !a.Up || a.Gone != 0)
+	inDoubt := s.unsettled && s.belief.OfStates == reconcile.Unknown
+	if a == nil || !a.Up {
+		return inDoubt || !s.versions
+	}
+	return inDoubt && a.Gone > s.birth.Revision // versions and revisions are both times
 }

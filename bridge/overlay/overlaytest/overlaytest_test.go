@@ -268,6 +268,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Handover}, []uint64{990006987}},
 		{Config{Kind: Handover, Every: true}, []uint64{990007046, 990014824}},
 		{Config{Kind: Restores, Every: true}, []uint64{3968891250002}},
+		{Config{Kind: Returns}, []uint64{26311342619828}},
 		{Config{Kind: Late}, []uint64{640}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633, 7700010298}},

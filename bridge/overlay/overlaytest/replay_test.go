@@ -99,13 +99,19 @@ func TestReplayAfterWarning(t *testing.T) {
 // TestRestartedStateEndsWithOutage: a client reads a first state over its old connection, and
 // its move restarts the subscription. The robot goes away before the source has a new state.
 func TestRestartedStateEndsWithOutage(t *testing.T) {
+	t.Run("with roster versions", func(t *testing.T) { restartBeforeOutage(t, true) })
+	t.Run("without", func(t *testing.T) { restartBeforeOutage(t, false) })
+}
+
+func restartBeforeOutage(t *testing.T, lists bool) {
 	s, p := withoutBelief(t, "2 b1 every")
+	p.lists = lists
 	s.play(t, "attach c b1, changes c other 1, settle, move c b2, changes c a 1")
 	s.seeAll()
 	s.play(t, "publish b1 1, take c, settle")
 	wantState(t, p, true)
 	s.play(t, "robot b1 rb1 away, carry b1 b2 1")
-	for !p.processed.away["rb1"] && p.due() {
+	for lists && !p.processed.away["rb1"] && p.due() {
 		p.process()
 	}
 	wantState(t, p, true)
