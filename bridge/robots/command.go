@@ -47,6 +47,9 @@ var table = append([]command{
 			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{State: 1}, nil
 		},
 	},
+	{name: protocol.CommandHold, args: "no arguments; stops the robot until release", interf: player.InterfacePosition2D},
+	{name: protocol.CommandTake, args: "no arguments; a hold that lets this connection drive", interf: player.InterfacePosition2D},
+	{name: protocol.CommandRelease, args: "no arguments", interf: player.InterfacePosition2D},
 	{
 		name: "goto", args: "X Y YAW in m and rad, in the odometry frame", interf: player.InterfacePosition2D, least: 3, most: 3,
 		build: func(_ string, a []float64) (uint8, any, any) {

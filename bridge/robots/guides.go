@@ -146,7 +146,13 @@ func (p *pilot) sendGoal(ctx context.Context, c *motion.Command) {
 	p.noteCommand(c.Device, t.body)
 	p.guideInBackground(ctx, func(ctx context.Context, guides *guide.Set, base player.Addr) {
 		goal := guide.Goal{Device: c.Device, Base: base, Command: t.body, Written: func() {}}
+		if cmd, ok := t.body.(*iface.PlannerCmd); ok { // startGoal may convert it, and a pause needs the original
+			goal.Command = new(*cmd)
+		}
 		sent, limit := false, t.deadline
+		if c.Resumed() {
+			limit = time.Now().Add(wakeTime)
+		}
 		if c.Streamed {
 			goal.Program, limit = c.From.ID, time.Now().Add(wakeTime)
 			goal.Written = func() {
@@ -157,6 +163,8 @@ func (p *pilot) sendGoal(ctx context.Context, c *motion.Command) {
 		err := p.startGoal(ctx, limit, guides, goal)
 		if err != nil && errors.Is(context.Cause(ctx), motion.ErrReplaced) {
 			err = errors.New("a newer command or a stop ended the goal")
+		} else if err != nil && c.Resumed() {
+			p.warnNotResumed(err)
 		} else if err != nil && c.Streamed {
 			p.robot.session.owner.comings.Warn("a Player program's goal failed", "robot", p.robot.name, "error", err)
 		}

@@ -9,7 +9,7 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// renew extends the sender's leased goal. It sends nothing to the robot.
+// renew extends the sender's take or leased goal. It sends nothing to the robot.
 func (p *pilot) renew(ctx context.Context) (any, error) {
 	if err := p.fence(ctx); err != nil {
 		return nil, fail(protocol.Unavailable, "%s: %v", p.robot.name, err)
@@ -19,6 +19,9 @@ func (p *pilot) renew(ctx context.Context) (any, error) {
 		from := sender.From(ctx)
 		if r.State = m.Renew(time.Now(), from); r.State == sender.Limited {
 			r.Reason = m.EndedBy(from.ID).Error()
+		}
+		if goal, rules := m.Paused(); goal != nil && goal.From.ID == from.ID {
+			r.PausedBy = rules
 		}
 	})
 	return r, nil

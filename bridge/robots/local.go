@@ -20,6 +20,9 @@ const localServer = "of this run"
 // and runs its motion owner, synchronously and on simulated time. The zero value has no
 // robots and is at time 0. It is not safe for concurrent use.
 type Local struct {
+	// Latching returns the latching rules whose conditions are true for a robot. nil: none are.
+	Latching func(robot string) []string
+
 	now    time.Duration
 	robots []*localRobot // a fixed order keeps runs deterministic
 	byName map[string]*localRobot
@@ -38,6 +41,7 @@ type localRobot struct {
 	disabled map[player.Addr]bool   // planners that recall has disabled
 	pausedBy map[player.Addr]string // the programs that have disabled planners
 	outcomes guide.Outcomes
+	pause    shownPause
 }
 
 // Add adds a robot. handle applies a Player command or request
@@ -91,6 +95,9 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.changesHold() {
+		return l.changeHold(r, o)
+	}
 	index := 0
 	if o.known.interf != player.InterfaceSimulation {
 		index, err = o.known.target(m.Robot, r.settings.Base, r.devices, m.Index)
@@ -115,7 +122,7 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 		return nil, translate(err, localServer, o.name, o.known)
 	}
 	if o.known.result == nil {
-		return t.result(), nil
+		return t.outcome(), nil
 	}
 	return o.known.result(answer), nil
 }
@@ -154,12 +161,15 @@ func (r *localRobot) run(now time.Time) {
 		for a.Op == motion.Fence {
 			a = m.Fenced(now, nil)
 		}
+		r.pause.follow(m, &r.outcomes)
 		switch a.Op {
 		case motion.Wait:
 			r.due = a.At
 			return
 		case motion.Reply:
-			a.Command.Payload.(*task).done(a.Err)
+			t := a.Command.Payload.(*task)
+			t.pausedBy = a.Command.PausedBy()
+			t.done(a.Err)
 		case motion.Send:
 			t := a.Command.Payload.(*task)
 			t.limitedBy = a.Rules()
@@ -182,6 +192,8 @@ func (r *localRobot) run(now time.Time) {
 			m.Halted(now, a, err)
 		case motion.Confirm:
 			m.Confirmed(now, nil)
+		case motion.Keep:
+			m.Kept(now, nil)
 		case motion.Record:
 			m.Recorded(now, a.Owed, nil)
 		default:

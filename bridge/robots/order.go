@@ -40,6 +40,12 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	if known.interf == player.InterfaceSimulation {
 		o.name = cmp.Or(model, m.Robot)
 	}
+	if o.changesHold() && m.Index != nil {
+		return nil, fail(protocol.BadMessage, "command %s is for the whole robot; expected no index", known.name)
+	}
+	if o.changesHold() {
+		return o, nil
+	}
 	if o.extends() {
 		o.Until = now.Add(duration(args[0]))
 		return o, nil

@@ -3,6 +3,7 @@ package robots
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,8 @@ type pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
+	started gate // open once the machine has what earlier owners left
+
 	guides atomic.Pointer[guide.Set] // of the current connection
 
 	// sent, if set before run, is called with each motion command and stop once it is written.
@@ -50,6 +53,10 @@ type pilot struct {
 	named     int // commands that have no reply yet
 	forwarded int // size of the forwarded messages in the queue
 	stops     map[motion.Reason]uint64
+
+	changed    chan struct{} // closed at the next event; nil: nobody waits
+	holdCaveat string        // see storeHold
+	pause      shownPause
 
 	reductions, refusals map[string]uint64 // by rule
 }
@@ -116,6 +123,10 @@ func duration(seconds float64) time.Duration {
 func (p *pilot) update(event func(*motion.Machine)) {
 	p.mu.Lock()
 	event(&p.machine)
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
 	p.mu.Unlock()
 	select {
 	case p.wake <- struct{}{}:
@@ -135,6 +146,8 @@ func (p *pilot) run(ctx context.Context) {
 		return
 	}
 	p.inherit()
+	p.inheritHold()
+	p.started.open()
 	for ctx.Err() == nil {
 		if p.wantPower.Swap(false) {
 			p.running.Go(func() { p.powerOn(ctx) })
@@ -171,6 +184,7 @@ func (p *pilot) next(ctx context.Context) motion.Action {
 		p.mu.Lock()
 		a = p.machine.Fenced(time.Now(), err)
 	}
+	p.pause.follow(&p.machine, &p.robot.session.outcomes)
 	return a
 }
 
@@ -205,6 +219,8 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 		switch {
 		case a.Command.Guided():
 			p.sendGoal(ctx, a.Command)
+		case a.Command.Resumed():
+			p.resend(ctx, a)
 		case a.Command.Awaited:
 			p.running.Go(func() { p.send(a) })
 		default:
@@ -223,6 +239,8 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 			err := p.robot.session.client.Sync(ctx)
 			p.update(func(m *motion.Machine) { m.Confirmed(time.Now(), err) })
 		})
+	case motion.Keep:
+		p.running.Go(func() { p.keep(ctx, a.Hold) })
 	case motion.Record:
 		p.running.Go(func() { p.record(ctx, a.Owed) })
 	}
@@ -238,14 +256,20 @@ type task struct {
 	done     func(error)
 
 	limitedBy []string // the rules that reduced it before it was sent
+	pausedBy  []string // the rules that had paused it when it was answered
 }
 
 func (p *pilot) reply(a motion.Action) {
 	t := a.Command.Payload.(*task)
 	p.mu.Lock()
 	p.forwarded -= t.size
+	t.pausedBy = a.Command.PausedBy()
 	p.mu.Unlock()
-	p.noteRefusal(a.Command, a.Err)
+	if refusal, ok := errors.AsType[*motion.LimitError](a.Err); ok && refusal.Hold != nil {
+		p.noteHeldBack(a.Command, refusal.Hold)
+	} else {
+		p.noteRefusal(a.Command, a.Err)
+	}
 	t.done(a.Err)
 }
 
@@ -294,7 +318,8 @@ func (p *pilot) countStop(why motion.Reason) {
 func (p *pilot) driver() *Driver {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c := p.machine.Driving()
+	paused, pausedBy := p.machine.Paused()
+	c := cmp.Or(paused, p.machine.Driving())
 	if c == nil {
 		return nil
 	}
@@ -306,6 +331,9 @@ func (p *pilot) driver() *Driver {
 	}
 	if rules := slices.Clone(c.LimitedBy()); rules != nil {
 		d.LimitedBy = &rules
+	}
+	if pausedBy != nil {
+		d.PausedBy = &pausedBy
 	}
 	if !c.Until.IsZero() {
 		d.Until = p.robot.session.now() + time.Until(c.Until).Seconds()

@@ -37,6 +37,9 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 	}
 	ctx, cancel := context.WithDeadline(ctx, o.Expires)
 	defer cancel()
+	if o.changesHold() {
+		return p.changeHold(ctx, o)
+	}
 	c, known := &call{order: o, robot: r, ctx: ctx}, o.known
 	c.Route = c.route
 	c.Expires, _ = ctx.Deadline()
@@ -53,7 +56,7 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 		return nil, err
 	}
 	if known.result == nil {
-		return t.result(), nil
+		return t.outcome(), nil
 	}
 	return known.result(c.answer), nil
 }

@@ -192,6 +192,7 @@ func (r *robot) target(c *command, asked *int) (*session, int, error) {
 
 func (r *robot) describe() Robot {
 	stats, driver, rules := r.matching.Stats(), r.pilot.driver(), r.guard.describe()
+	hold := r.pilot.currentHold()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Robot{
@@ -200,6 +201,7 @@ func (r *robot) describe() Robot {
 		State: r.state, Since: r.since, Devices: make([]Device, len(r.devices)), Lost: r.lost, Silences: r.silences,
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped, Rules: rules,
 	}
+	out.Hold = hold
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)

@@ -98,6 +98,8 @@ type Config struct {
 	// Stops records owed stops by device, so that they survive a change of names.
 	// It makes Owe and Owed unnecessary. Default: nothing is recorded.
 	Stops StopStore
+	// Holds records holds. Default: they end with the process.
+	Holds HoldStore
 	// Fence is called before each command, stop or forwarded message is sent. An
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
@@ -365,7 +367,8 @@ type Robot struct {
 	Opening    []Opening `json:"opening,omitempty"`     // devices that are being opened
 	Driver     *Driver   `json:"driver,omitempty"`      // nil: nobody is driving it
 
-	Rules []RuleState `json:"rules,omitempty"` // that select it
+	Rules []RuleState    `json:"rules,omitempty"` // that select it
+	Hold  *protocol.Hold `json:"hold,omitempty"`  // nil: it is not held
 
 	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
@@ -383,6 +386,8 @@ type Driver struct {
 	// LimitedBy names the rules that have reduced the velocity; nil: none. The pointer keeps
 	// Driver comparable.
 	LimitedBy *[]string `json:"limited_by,omitempty"`
+	// PausedBy names the rules whose limits a goal waits for; nil: none.
+	PausedBy *[]string `json:"paused_by,omitempty"`
 }
 
 // List describes all robots, by name.

@@ -28,12 +28,13 @@ type outcome struct {
 	last     iface.PlannerData // the planner's latest report
 	shown    iface.PlannerData // the state that clients see
 
-	sent    iface.Pose2D  // the latest goal of a client
-	pending bool          // the planner has not reported on that goal yet
-	ended   bool          // a broker has ended or refused the goal
-	paused  bool          // a program has disabled the planner
-	stale   bool          // the latest report may have had the done flag of an earlier goal
-	rounded *iface.Pose2D // the parking goal, as a planner with single precision reports it
+	sent    iface.Pose2D       // the latest goal of a client
+	pending bool               // the planner has not reported on that goal yet
+	ended   bool               // a broker has ended or refused the goal
+	paused  bool               // a program has disabled the planner
+	stale   bool               // the latest report may have had the done flag of an earlier goal
+	waiting *iface.PlannerData // the state to show while a limit pauses the goal
+	rounded *iface.Pose2D      // the parking goal, as a planner with single precision reports it
 }
 
 func (o *outcome) begin(goal iface.Pose2D) {
@@ -84,6 +85,10 @@ func (o *outcome) observe(report iface.PlannerData) iface.PlannerData {
 	o.reported = true
 	o.last = report
 	o.shown.Pos = report.Pos
+	if o.waiting != nil {
+		o.waiting.Pos = report.Pos
+		return *o.waiting
+	}
 	return o.shown
 }
 

@@ -40,6 +40,23 @@ func (s *Outcomes) Begin(a player.Addr, command any) {
 // End notes that the broker has ended the planner's goal, if it had one.
 func (s *Outcomes) End(a player.Addr) { s.update(a, (*outcome).end) }
 
+// Pause shows a goal as being followed, although the broker has taken it from the planner.
+func (s *Outcomes) Pause(a player.Addr, command any) {
+	s.update(a, func(o *outcome) { o.waiting = &iface.PlannerData{Valid: 1, Goal: *target(command), WaypointIdx: -1} })
+}
+
+// EndPause follows Pause, when the goal has been resent or cancelled.
+func (s *Outcomes) EndPause(a player.Addr, resent bool) {
+	s.update(a, func(o *outcome) {
+		if !resent {
+			o.fail(o.waiting.Goal)
+		} else if o.pending && !o.ended {
+			o.shown = *o.waiting
+		}
+		o.waiting = nil
+	})
+}
+
 // Refuse notes that a Player program's command was not sent. The program gets no reply, and
 // must not take an earlier arrival for that of a new goal.
 func (s *Outcomes) Refuse(a player.Addr, command any) {

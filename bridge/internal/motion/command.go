@@ -52,10 +52,12 @@ type Command struct {
 	started  bool
 	guided   bool // it is a goal for a guide
 	released bool // its sender left while it was queued
+	resumed  bool // it is the copy of a paused goal
 	timeout  bool // Until comes from the command timeout
 
 	latest    time.Time // when the command timeout ends it; zero: none applies
 	limitedBy []string
+	pausedBy  []string
 	endedBy   *LimitError // of a goal
 }
 
@@ -95,7 +97,8 @@ const (
 	Preempted  Reason = "preempted"            // a guide's base got another command
 	Limited    Reason = "limit"                // the motion could not be reduced
 	Unknown    Reason = "limit_unknown_motion" // a limit applies, and the robot may be doing anything
-	Requested  Reason = "stop"                 // part of a stop command, so not counted
+	Held       Reason = "hold"
+	Requested  Reason = "stop" // part of a stop command, so not counted
 )
 
 // Errors with which the machine rejects a command.
@@ -124,6 +127,7 @@ const (
 	Record            // store Owed durably, then call Recorded
 	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
 	Park              // make recalled guides ready for any program's next goal, then call Parked
+	Keep              // store Hold durably, or clear it if nil, then call Kept. The store checks the fence itself
 	Exit              // the machine has ended
 )
 
@@ -136,6 +140,7 @@ type Action struct {
 	Devices []player.Addr
 	Reason  Reason
 	Owed    bool
+	Hold    *Hold
 	At      time.Time
 
 	*Reduction // of a Reduce, or of a Send whose velocity is reduced; else nil

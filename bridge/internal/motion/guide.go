@@ -103,6 +103,9 @@ func (m *Machine) Recalled(now time.Time, a Action, err error) {
 	if err != nil {
 		m.answerStops(err, func(*Command) bool { return true })
 	}
+	if errors.Is(err, ErrRefused) {
+		m.refusal = err
+	}
 	if err != nil && !errors.Is(err, ErrRefused) {
 		m.recallAt = now.Add(retry)
 		for _, d := range m.devices {
@@ -123,9 +126,9 @@ func (m *Machine) Recalled(now time.Time, a Action, err error) {
 }
 
 // mayPark reports whether recalled guides can be parked without disturbing a motion.
-// Parking takes a goal, which no limit allows.
+// Parking takes a goal, which no limit or hold allows.
 func (m *Machine) mayPark() bool {
-	return m.unparked && len(m.limits) == 0 && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
+	return m.unparked && len(m.limits) == 0 && m.hold == nil && m.paused == nil && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
 }
 
 // driven reports whether the base or a guide may have a motion.

@@ -15,7 +15,8 @@ type restriction struct {
 	// so only its velocity is known to be running. Zero: none is.
 	last   player.Addr
 	active bool       // Next has been called, so this is not a standby
-	ended  []*Command // leased goals that a limit ended, oldest first
+	ended  []*Command // goals that a limit or a hold ended, oldest first
+	paused *pause
 }
 
 // limitable reports whether limits apply to a device. A position1d is a joint.
@@ -45,6 +46,7 @@ func (m *Machine) Rested(a player.Addr) {
 
 // enforce makes the reductions and stops due that the limits require.
 func (m *Machine) enforce() {
+	m.reviewPause()
 	limited := len(m.limits) > 0
 	if limited && m.connected && m.active {
 		for _, a := range m.listed {
@@ -53,7 +55,7 @@ func (m *Machine) enforce() {
 	}
 	for _, d := range m.devices {
 		if limited && limitable(d.addr) {
-			m.hold(d)
+			m.confine(d)
 		}
 		if d.reducing && (!d.certain || d.addr != m.last) { // repeating the velocity could start the robot
 			d.reducing, d.due = false, cmp.Or(d.due, Limited)
@@ -61,17 +63,15 @@ func (m *Machine) enforce() {
 	}
 }
 
-// hold brings one device within the limits.
-func (m *Machine) hold(d *device) {
+// confine brings one device within the limits.
+func (m *Machine) confine(d *device) {
 	switch c := d.motion; {
 	case d.due != "":
 	case c != nil && c.Kind == Goal:
-		d.due, c.endedBy = Limited, &LimitError{m.limits}
-		if c.leased() {
-			m.ended = append(m.ended[max(0, len(m.ended)+1-maxPreempted):], c)
-		}
+		m.confineGoal(d)
 	case m.parking && m.isGuide(d.addr): // it has a goal at the robot's pose
 		d.due, d.guided = Limited, true
+	case c == nil && m.drives(d.addr) && m.followsGoal():
 	case !d.certain:
 		if m.connected && m.active && (c != nil || d.opaque || slices.Contains(m.listed, d.addr)) {
 			d.due, d.guided = Unknown, d.guided || m.isGuide(d.addr)
@@ -100,7 +100,7 @@ func (c *Command) lower(within Twist, rules []string) {
 // LimitedBy returns the rules that have reduced the velocity of c. The result never changes.
 func (c *Command) LimitedBy() []string { return c.limitedBy }
 
-// refuse rejects c if it cannot be kept within the limits, and reports whether it did. A
+// refuse rejects or pauses c if it cannot be kept within the limits, and reports whether it did. A
 // streaming sender does not learn of that, so its earlier motion is stopped.
 func (m *Machine) refuse(c *Command) bool {
 	unbounded := m.limits
@@ -110,13 +110,17 @@ func (m *Machine) refuse(c *Command) bool {
 		if _, _, unbounded = reduce(c.Twist, c.Steering, m.limits); unbounded == nil {
 			return false
 		}
+	} else if c.Kind == Goal {
+		if unbounded = m.endingLimits(); len(unbounded) == 0 {
+			return m.acceptPaused(c)
+		}
 	}
 	for _, d := range m.devices {
 		if c.Streamed && limitable(d.addr) && d.motion != nil && d.motion.From.ID == c.From.ID {
 			d.due = cmp.Or(d.due, Limited)
 		}
 	}
-	m.reject(&LimitError{unbounded}, func(o *Command) bool { return o == c })
+	m.reject(&LimitError{Limits: unbounded}, func(o *Command) bool { return o == c })
 	return true
 }
 
@@ -164,7 +168,13 @@ func (d *device) mustStop(why Reason) {
 	d.due = cmp.Or(d.due, why)
 }
 
-// EndedBy returns the limits that ended a sender's leased goal, or nil.
+// noteEnd remembers why a goal ends.
+func (m *Machine) noteEnd(goal *Command, why *LimitError) {
+	goal.endedBy = why
+	m.ended = append(m.ended[max(0, len(m.ended)+1-maxPreempted):], goal)
+}
+
+// EndedBy returns the limits or the hold that ended a sender's latest goal, or nil.
 func (m *Machine) EndedBy(id string) *LimitError {
 	for _, c := range slices.Backward(m.ended) {
 		if c.From.ID == id {

@@ -61,6 +61,7 @@ type Machine struct {
 
 	guidance
 	restriction
+	holding
 	preempted []string // senders whose leased goals were replaced, oldest first
 
 	connected, inherited, ending bool
@@ -87,6 +88,9 @@ func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
 // Connected reports a new connection, with the robot's devices that can move.
 func (m *Machine) Connected(devices []player.Addr) {
 	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
+	if m.hold != nil || m.progress != stopConfirmed {
+		m.stopAll()
+	}
 	m.enforce()
 }
 
@@ -99,6 +103,7 @@ func (m *Machine) Opened(a player.Addr) {
 // Disconnected reports the end of the connection. Unconfirmed messages may be lost.
 func (m *Machine) Disconnected() {
 	m.connected = false
+	m.paused = nil
 	for _, d := range m.devices {
 		d.doubt(Reconnect)
 		if (m.parking || m.unparked) && m.isGuide(d.addr) && !m.driven() { // it may be left disabled
@@ -125,12 +130,23 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 		m.awaitStops(c)
 		return
 	}
+	m.expireTake(now)
+	if m.heldBack(c) {
+		m.reply(c, &LimitError{Hold: m.hold})
+		return
+	}
+	if c.Kind == Stop { // even if it cannot be sent
+		m.replacePause(c)
+	}
 	if c.Kind == Velocity && (c.Until.IsZero() || c.Untimed) && m.CommandTimeout > 0 {
 		c.latest = now.Add(m.CommandTimeout)
 		c.endAt(c.Until)
 	}
 	if c.leased() {
 		c.Until = now.Add(c.From.Lease)
+	}
+	if c.Kind == Goal && !c.From.Amend {
+		m.forgetEnds(c.From.ID)
 	}
 	c.Expires = earlier(c.Expires, c.Until)
 	if len(m.queue) >= backlog && c.Streamed && (c.Kind == Velocity || c.Kind == Stop) {
@@ -142,10 +158,18 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 // Cancel rejects a command if it is still queued.
 func (m *Machine) Cancel(c *Command) { m.reject(ErrExpired, func(o *Command) bool { return o == c }) }
 
-// Release ends the motions tied to a sender, on the given devices or else on all.
+// Release ends the motions tied to a sender and its paused goal, on the given devices or else
+// on all. In that case it also ends the sender's take.
 func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
-	owns := func(c *Command) bool {
-		return c != nil && c.From.Tied && c.From.ID == id && (len(devices) == 0 || slices.Contains(devices, c.Device))
+	sent := func(c *Command) bool {
+		return c.From.ID == id && (len(devices) == 0 || slices.Contains(devices, c.Device))
+	}
+	owns := func(c *Command) bool { return c != nil && c.From.Tied && sent(c) }
+	if m.paused != nil && sent(m.paused.goal) {
+		m.paused = nil
+	}
+	if m.takenBy(id) && len(devices) == 0 {
+		m.Hold(m.hold)
 	}
 	for _, d := range m.devices {
 		if owns(d.motion) {
@@ -175,6 +199,7 @@ func (m *Machine) StopGuarded() {
 	if m.HasLimitRules == nil || !m.HasLimitRules() {
 		return
 	}
+	m.paused = nil
 	for _, d := range m.devices {
 		mayMove := d.motion != nil || d.opaque || d.due != ""
 		if mayMove && !d.motion.bounded() {
@@ -205,7 +230,7 @@ func (m *Machine) Sent(now time.Time, c *Command, err error) {
 	case c.Kind == Stop:
 		m.awaitStops(c)
 		return
-	case c.moves() && !c.guided && m.record != cleared && !m.bounded():
+	case c.moves() && !c.guided && !c.resumed && m.record != cleared && !m.bounded():
 		m.held, m.clearAt = c, time.Time{}
 		return
 	}
@@ -228,6 +253,12 @@ func (m *Machine) Halted(now time.Time, a Action, err error) {
 // Confirmed reports whether the server has read everything sent before the Confirm.
 func (m *Machine) Confirmed(now time.Time, err error) {
 	m.confirming = false
+	if m.progress == stopCovered {
+		m.progress = stopConfirmed
+		if err != nil {
+			m.progress = stopDue
+		}
+	}
 	if err != nil {
 		m.settleAt = now.Add(settleRetry)
 		return
@@ -247,6 +278,7 @@ func (m *Machine) Recorded(now time.Time, owed bool, err error) {
 		m.record = cleared
 		m.answerHeld(nil)
 	case owed:
+		m.paused = nil
 		m.reject(fmt.Errorf("its stop could not be recorded: %w", err), (*Command).bounded)
 	default:
 		m.settleAt = now.Add(settleRetry)
@@ -273,8 +305,13 @@ func (m *Machine) Driving() (c *Command) {
 }
 
 func (m *Machine) reply(c *Command, err error) {
-	if c.endedBy != nil {
+	switch {
+	case c.resumed:
+		return
+	case c.endedBy != nil:
 		err = c.endedBy
+	case c.pausedBy != nil: // the pause may have interrupted its Send
+		err = nil
 	}
 	m.replies = append(m.replies, Action{Op: Reply, Command: c, Err: err})
 }

@@ -24,6 +24,7 @@ func (m *Machine) Fenced(now time.Time, err error) Action {
 		return m.begin(now, m.choose(now))
 	}
 	m.last = player.Addr{} // another broker may have slowed the robot, so a reduction becomes a stop
+	m.paused = nil
 	if errors.Is(err, ErrInDoubt) {
 		return m.stopOnly(now, err)
 	}
@@ -45,9 +46,11 @@ func (m *Machine) choose(now time.Time) Action {
 	switch {
 	case len(m.replies) > 0:
 		return m.replies[0]
+	case m.keepDue(now):
+		return Action{Op: Keep, Hold: m.hold}
 	case a.Op != Wait:
 		return a
-	case m.ending && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && m.Owes()):
+	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && m.Owes()):
 		return Action{Op: Exit}
 	}
 	return Action{At: m.wake(now)}
@@ -55,9 +58,10 @@ func (m *Machine) choose(now time.Time) Action {
 
 // expire turns the passing of time into rejections and due stops.
 func (m *Machine) expire(now time.Time) {
+	m.expireTake(now)
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
-	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && m.leaseOf(now, c.From.ID) == nil })
+	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })
 	m.answerStops(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	if m.held != nil && !now.Before(m.held.Expires) {
 		m.answerHeld(ErrUnsettled)
@@ -83,6 +87,7 @@ func (m *Machine) expire(now time.Time) {
 	}
 	m.active = true
 	m.enforce()
+	m.expirePause(now)
 }
 
 // work prefers stops to commands, and commands to bookkeeping.
@@ -97,6 +102,12 @@ func (m *Machine) work(now time.Time) Action {
 	}
 	if why := m.recallDue(); why != "" && !m.recalling && !now.Before(m.recallAt) {
 		return Action{Op: Recall, Reason: why}
+	}
+	if m.awaitsRoundTrip() && !m.confirming && !now.Before(m.settleAt) {
+		return Action{Op: Confirm}
+	}
+	if c := m.resumable(); c != nil {
+		return m.prepare(now, c)
 	}
 	if c := m.runnable(); c != nil && c.Kind == Stop && (c.From.GoalsOnly || c.Device == player.Addr{}) {
 		m.stopWithoutMessage(c)
@@ -189,19 +200,34 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.unparked, m.parking = false, true
 	case Confirm:
 		m.confirming = true
+		if m.awaitsRoundTrip() {
+			m.progress = stopCovered
+		}
 		for _, d := range m.devices {
 			d.covered = d.unconfirmed()
 		}
+	case Keep:
+		m.beginKeep()
 	case Record:
 		m.recording, m.record = true, unknown
 	}
 	return a
 }
 
-func (m *Machine) start(now time.Time, c *Command) {
+// dequeue takes a command that is about to act, and returns those that were queued before it.
+func (m *Machine) dequeue(c *Command) (overtaken []*Command) {
+	m.replacePause(c)
+	if c.resumed {
+		return nil
+	}
 	i := slices.Index(m.queue, c)
-	overtaken := slices.Clone(m.queue[:i])
+	overtaken = slices.Clone(m.queue[:i])
 	m.queue = slices.Delete(m.queue, i, i+1)
+	return overtaken
+}
+
+func (m *Machine) start(now time.Time, c *Command) {
+	overtaken := m.dequeue(c)
 	c.started = true
 	if c.Awaited || c.guided {
 		m.awaited = append(m.awaited, c)
@@ -253,7 +279,10 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 			}
 		}
 	}
-	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt)
+	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil)
+	if m.paused != nil {
+		consider(m.paused.until, m.paused.goal.Until)
+	}
 	for _, c := range m.stops {
 		consider(c.Expires)
 	}

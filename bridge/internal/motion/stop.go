@@ -42,9 +42,7 @@ func (m *Machine) preempt(d *device, why Reason) {
 
 // stopWithoutMessage carries out a Stop that is for goals only, or that names no device.
 func (m *Machine) stopWithoutMessage(c *Command) {
-	i := slices.Index(m.queue, c)
-	overtaken := slices.Clone(m.queue[:i])
-	m.queue = slices.Delete(m.queue, i, i+1)
+	overtaken := m.dequeue(c)
 	m.reject(ErrReplaced, func(o *Command) bool {
 		return (o.Kind == Goal || o.moves() && !c.From.GoalsOnly) && slices.Contains(overtaken, o)
 	})

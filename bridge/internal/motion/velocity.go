@@ -1,6 +1,7 @@
 package motion
 
 import (
+	"fmt"
 	"math"
 	"strings"
 )
@@ -33,15 +34,25 @@ type Limit struct {
 	Exceeded bool // the measured velocity is above it, or unknown
 }
 
-// LimitError rejects a command whose speed no limit could bound.
-type LimitError struct{ Limits []Limit }
+// LimitError rejects a command whose speed no limit could bound, or one for a held robot.
+type LimitError struct {
+	Limits   []Limit
+	TimedOut bool // they have paused a goal for LongestPause
+	Hold     *Hold
+}
 
 func (e *LimitError) Error() string {
+	if e.Hold != nil {
+		return "the robot is held by " + e.Hold.Holder() + "; send release to let it move"
+	}
 	parts := make([]string, len(e.Limits))
 	for i, l := range e.Limits {
 		if parts[i] = `"` + l.Rule + `"`; l.Blind != "" {
 			parts[i] += " (blind: " + l.Blind + ")"
 		}
+	}
+	if e.TimedOut {
+		return fmt.Sprintf("rule %s has paused the goal for %v s", strings.Join(parts, ", "), LongestPause.Seconds())
 	}
 	subject := "rule " + parts[0] + " limits"
 	if len(parts) > 1 {
