@@ -161,7 +161,11 @@ func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) b
 // counts. It reports false if the reading does not test the subscription.
 // silent are the kinds whose readings are outdated. Call it from SessionConfig.Observe.
 func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (condition.Lack, bool) {
-	sub := p.Subscription
+	return s.examineWith(p.Subscription, a, func(a *view.Arrival) condition.Lack { return s.examiner().lack(p, a, silent) })
+}
+
+// examineWith calls examine while the Env has the subscription's base and history.
+func (s *Session) examineWith(sub *Subscription, a *view.Arrival, examine func(*view.Arrival) condition.Lack) (condition.Lack, bool) {
 	switch named := sub.Kinds(); {
 	case sub.OnTicks():
 		if !s.tests(sub, a) {
@@ -188,5 +192,5 @@ func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (conditi
 			s.env.History = h
 		}
 	}
-	return s.examiner().lack(p, a, silent), true
+	return examine(a), true
 }

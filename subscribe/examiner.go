@@ -18,6 +18,7 @@ type examiner struct {
 
 	combination view.Arrival // with one needed device of each kind
 	other       view.Arrival // for Covers
+	text        []byte       // of a gauge's value
 }
 
 func (s *Session) examiner() *examiner {

@@ -10,10 +10,12 @@ import (
 
 	"callboard/player/problem"
 	"callboard/subscribe"
+	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
+	"callboard/subscribe/view"
 )
 
-// Rule is one [[rule]]: a condition, with at least one of Expect, Limit and Record.
+// Rule is one [[rule]]: a condition, with at least one of Expect, Limit, Latch and Record.
 type Rule struct {
 	Name    string   // unique
 	When    string   // the condition
@@ -29,6 +31,8 @@ type Rule struct {
 	Passive bool
 	// Timeouts sets the Timeout of single inputs, by kind, interface or device; default none.
 	Timeouts map[string]float64
+	Latch    bool   // it holds the robot when its condition becomes true
+	Goals    string // GoalsEnd or GoalsPause; "" means GoalsEnd
 }
 
 // What a Limit does while its rule is blind.
@@ -36,15 +40,6 @@ const (
 	BlindApply  = "apply"
 	BlindIgnore = "ignore"
 )
-
-// Limit bounds a robot's velocity while its rule holds. A nil field bounds nothing.
-type Limit struct {
-	Forward  *float64 `json:"forward,omitempty"`  // m/s
-	Backward *float64 `json:"backward,omitempty"` // m/s
-	Sideways *float64 `json:"sideways,omitempty"` // m/s
-	Speed    *float64 `json:"speed,omitempty"`    // m/s
-	Turn     *float64 `json:"turn,omitempty"`     // rad/s
-}
 
 // Record describes the clips of a rule.
 type Record struct {
@@ -63,28 +58,44 @@ const (
 
 // Judged returns the part of the rule that the judge evaluates.
 func (r *Rule) Judged() query.Rule {
-	return query.Rule{Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For, Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Limit != nil}
+	return query.Rule{Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For, Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Restricts(), Bounds: r.Limit.expressions()}
 }
 
-// Limits reports whether the rule's limit applies in a state.
+// Restricts reports whether the rule can slow down or stop a robot.
+func (r *Rule) Restricts() bool { return r.Limit != nil || r.Latch }
+
+// StopsBlind reports whether the rule allows no motion in a state, because it latches and is blind.
+func (r *Rule) StopsBlind(s query.RuleState) bool {
+	return r.Latch && s.Blind() && !s.OfBound && r.Blind != BlindIgnore
+}
+
+// Limits reports whether the rule limits the robot in a state.
 func (r *Rule) Limits(s query.RuleState) bool {
-	return r.Limit != nil && (s.Holds || s.Blind() && r.Blind != BlindIgnore)
+	return r.StopsBlind(s) || r.Limit != nil && (s.Holds || s.Blind() && r.Blind != BlindIgnore)
 }
 
-// LimitsDigest identifies the rules that have a limit, with the zones that they name, so that
+// LimitsDigest identifies the rules that have a limit or a latch, with the zones that they name, so that
 // brokers can compare theirs. It is "" if there are none.
 func (c *Config) LimitsDigest() string {
 	var lines []string
 	for _, r := range c.Rules {
-		if r.Limit == nil {
+		if !r.Restricts() {
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("%q %q %q %v %v %v %v", r.When, r.Robots, r.Devices, r.For, r.Timeout, r.Blind == BlindIgnore, r.Limit))
+		line := fmt.Sprintf("%q %q %q %v %v %v %v", r.When, r.Robots, r.Devices, r.For, r.Timeout, r.Blind == BlindIgnore, r.Limit)
+		if r.Latch {
+			line += " latch"
+		}
+		if r.Goals == GoalsPause {
+			line += " pause"
+		}
+		lines = append(lines, line)
+		expressions := strings.Join(append(r.Limit.expressions(), r.When), "\n")
 		if len(r.Timeouts) > 0 {
 			lines = append(lines, fmt.Sprintf("%q %v", r.When, r.Timeouts))
 		}
 		for name, polygon := range c.Zones {
-			if strings.Contains(r.When, name) {
+			if strings.Contains(expressions, name) {
 				lines = append(lines, fmt.Sprintf("%q %v", name, polygon))
 			}
 		}
@@ -96,27 +107,6 @@ func (c *Config) LimitsDigest() string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(lines, "\n"))))
 }
 
-// bound is one key of a Limit.
-type bound struct {
-	key   string
-	value **float64
-}
-
-func (l *Limit) bounds() []bound {
-	return []bound{{"forward", &l.Forward}, {"backward", &l.Backward}, {"sideways", &l.Sideways}, {"speed", &l.Speed}, {"turn", &l.Turn}}
-}
-
-// String returns the bounds as a configuration states them, such as "forward = 0".
-func (l Limit) String() string {
-	var parts []string
-	for _, b := range l.bounds() {
-		if *b.value != nil {
-			parts = append(parts, fmt.Sprintf("%s = %g", b.key, **b.value))
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
 func (t *table) rule() (r Rule) {
 	t.text("name", &r.Name)
 	t.text("when", &r.When)
@@ -126,15 +116,9 @@ func (t *table) rule() (r Rule) {
 	t.timeout(&r)
 	t.text("expect", &r.Expect)
 	t.text("blind", &r.Blind)
-	t.sub("limit", func(t *table) {
-		r.Limit = &Limit{}
-		for _, b := range r.Limit.bounds() {
-			var v float64
-			if t.number(b.key, &v); t.keys[b.key] != nil {
-				*b.value = &v
-			}
-		}
-	})
+	t.text("goals", &r.Goals)
+	t.boolean("latch", &r.Latch)
+	t.sub("limit", func(t *table) { r.Limit = t.limit() })
 	t.sub("record", func(t *table) {
 		c := &Record{Before: 10, After: 5, Keep: 1e9}
 		t.number("before", &c.Before)
@@ -193,30 +177,13 @@ func (k *checks) selection(key string, r Rule) {
 
 // actions checks the keys that say what a rule does.
 func (k *checks) actions(key string, r Rule) {
-	if r.Expect == "" && r.Limit == nil && r.Record == nil {
-		k.say(key, "does nothing; expected at least one of expect, limit and record")
+	if r.Expect == "" && !r.Restricts() && r.Record == nil {
+		k.say(key, "does nothing; expected at least one of expect, limit, latch and record")
 	}
 	if !slices.Contains([]query.Expect{"", query.Never, query.Eventually}, query.Expect(r.Expect)) {
 		k.say(key+".expect", fmt.Sprintf(`is %q; expected "never" or "eventually"`, problem.Short(r.Expect)))
 	}
-	if r.Blind != "" && r.Blind != BlindApply && r.Blind != BlindIgnore {
-		k.say(key+".blind", fmt.Sprintf("is %q; expected %q or %q", problem.Short(r.Blind), BlindApply, BlindIgnore))
-	} else if r.Blind != "" && r.Limit == nil {
-		k.say(key+".blind", "applies only to a limit; expected a limit, or leave the key out")
-	}
-	if r.Limit != nil {
-		if *r.Limit == (Limit{}) {
-			k.say(key+".limit", "limits nothing; expected any of forward, backward, sideways, speed and turn")
-		}
-		for _, b := range r.Limit.bounds() {
-			if unit := "m/s"; *b.value != nil {
-				if b.key == "turn" {
-					unit = "rad/s"
-				}
-				k.between(key+".limit."+b.key, **b.value, 0, maxLimit, unit)
-			}
-		}
-	}
+	k.restriction(key, r)
 	if c := r.Record; c != nil {
 		k.between(key+".record.before", c.Before, 0, maxClipSeconds, "s")
 		k.between(key+".record.after", c.After, 0, maxClipSeconds, "s")
@@ -246,12 +213,21 @@ func (c *Config) CheckConditions() problem.List {
 		return k.problems
 	}
 	for i, r := range c.Rules {
-		key := element("rule", i) + ".when"
-		sub, wrong := matcher.Compile(r.Judged().Subscription())
+		k.expressions(element("rule", i), r, matcher)
+	}
+	return k.problems
+}
+
+// expressions compiles a rule's condition and computed bounds.
+func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher) {
+	var inputs []view.Kind
+	valid := true
+	check := func(key string, compiled compiledExpression, wrong *protocol.Problem) {
+		valid = valid && wrong == nil
 		switch {
 		case wrong == nil:
-			k.timeoutInputs(element("rule", i)+".timeout", r, sub.InputKinds())
-			for _, text := range sub.Warnings() {
+			inputs = append(inputs, compiled.InputKinds()...)
+			for _, text := range compiled.Warnings() {
 				k.warn(key, text)
 			}
 		case wrong.Position != nil && wrong.Position.Line == 1:
@@ -260,7 +236,26 @@ func (c *Config) CheckConditions() problem.List {
 			k.say(key, wrong.Message)
 		}
 	}
-	return k.problems
+	sub, wrong := matcher.Compile(r.Judged().Subscription())
+	check(key+".when", sub, wrong)
+	for _, b := range r.Limit.bounds() {
+		if *b.expression != "" {
+			gauge, wrong := matcher.NewGauge(r.Judged().BoundSubscription(*b.expression))
+			check(key+".limit."+b.key, gauge, wrong)
+		}
+	}
+	if r.Goals == GoalsPause {
+		inputs = append(inputs, view.KindPosition)
+	}
+	if valid {
+		slices.Sort(inputs)
+		k.timeoutInputs(key+".timeout", r, slices.Compact(inputs))
+	}
+}
+
+type compiledExpression interface {
+	InputKinds() []view.Kind
+	Warnings() []string
 }
 
 // UnusedRules warns of each rule, or pattern of one, that selects none of the robots.

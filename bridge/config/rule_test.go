@@ -2,6 +2,7 @@ package config
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +45,15 @@ func TestBadRule(t *testing.T) {
 		valid + "limit = {foward = 0}":               "rule[0].limit.foward: unknown key; expected perhaps forward",
 		valid + "limit = {turn = -1}":                "r.toml:4:10: rule[0].limit.turn: is -1; expected 0 to 100 rad/s",
 		valid + "limit = {speed = nan}":              "rule[0].limit.speed: is NaN",
-		valid + "limit = {speed = '1'}":              "rule[0].limit.speed: is the string",
+		valid + "limit = {speed = true}":             "rule[0].limit.speed: is true; expected a number, or an expression",
+		valid + "limit = {speed = ''}":               "rule[0].limit.speed: is the string",
+		valid + "limit.turn = 'laser.mn'":            "r.toml:4:1: rule[0].limit.turn: at character 7:",
+		valid + "limit.turn = 'laser.min < 1'":       "rule[0].limit.turn: the result is not a number",
+		valid + "limit.turn = '1) + (2'":             "rule[0].limit.turn: at character 2:",
+		valid + "limit.speed = 1\ngoals = 'wait'":    "r.toml:5:1: rule[0].goals: is \"wait\"",
+		valid + "expect = 'never'\ngoals = 'pause'":  "rule[0].goals: applies only to a limit",
+		valid + "latch = false":                      "rule[0]: does nothing",
+		valid + "limit.speed = 1\nlatch = 'yes'":     "r.toml:5:1: rule[0].latch: is the string",
 		valid + "limit.speed = 1\ntimeout = 0":       "r.toml:5:1: rule[0].timeout: is 0",
 		valid + "limit.speed = 1\nrobots = []":       "rule[0].robots: is empty",
 		valid + "limit.speed = 1\nblind = 'no'":      "rule[0].blind: is \"no\"",
@@ -59,6 +68,25 @@ func TestBadRule(t *testing.T) {
 		}
 		if lines := problems.Lines(false); len(lines) != 1 || !strings.Contains(lines[0], want) {
 			t.Errorf("%s\ngot %q, want %q", text, lines, want)
+		}
+	}
+}
+
+func TestRuleWarnings(t *testing.T) {
+	for keys, want := range map[string]string{
+		"latch = true\nblind = 'ignore'":                         "",
+		"limit.speed = 'custom.most'\ntimeout.custom = 60":       "",
+		"limit.speed = 'let d = laser.min; d / 2 // half'":       "",
+		"limit.speed = 1\ngoals = 'pause'\ntimeout.position = 2": "",
+		"limit = { speed = 0, turn = 1 }":                        "",
+		"limit = { speed = 0 }":                                  "add turn = 0",
+		"limit.speed = 'custom.most'\ntimeout = 60":              "(laser, custom)",
+	} {
+		c, problems := Parse("r.toml", "[[rule]]\nname = 'a'\nwhen = 'laser.min < 1'\n"+keys, nil)
+		problems = slices.Concat(problems, c.CheckConditions(), c.Advice())
+		got := strings.Join(problems.Lines(true), "\n")
+		if problems.Err() != nil || !strings.Contains(got, want) || want == "" && len(problems) > 0 {
+			t.Errorf("%s\ngot %v, want %q", keys, problems, want)
 		}
 	}
 }
@@ -79,10 +107,18 @@ func TestLimitsDigest(t *testing.T) {
 		}
 		return c.LimitsDigest()
 	}
-	for change, differs := range map[[2]string]bool{{"0.25", "0.3"}: true, {"[1, 1]", "[1, 2]"}: true, {"speed", "turn"}: true, {"'x'", "'y'"}: false, {"[5, 5]", "[5, 6]"}: false} {
+	for change, differs := range map[[2]string]bool{{"0.25", "0.3"}: true, {"[1, 1]", "[1, 2]"}: true, {"speed", "turn"}: true,
+		{"0.25", "'laser.min'"}: true, {"0.25", "0.25\nlatch = true"}: true, {"0.25", "0.25\ngoals = 'pause'"}: true, {"0.25", "0.25\ngoals = 'end'"}: false,
+		{"'x'", "'y'"}: false, {"[5, 5]", "[5, 6]"}: false} {
 		if got := digest(change[0], change[1]) != digest("", ""); got != differs {
 			t.Errorf("%q: the digest differs: %v", change, got)
 		}
+	}
+	if got := digest("", ""); got != "70bf25c561fe4c27" {
+		t.Errorf("the digest %s is not that of earlier releases", got)
+	}
+	if digest("limit.speed = 0.25", "latch = true") == "" {
+		t.Error("a latch has no digest")
 	}
 	if got := digest("limit.speed = 0.25", ""); got != "" {
 		t.Errorf("without limits: %q", got)

@@ -1,12 +1,14 @@
 package robots
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/motion"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -24,15 +26,16 @@ const blindFor = 1
 type guard struct {
 	robot    *robot
 	on       atomic.Bool   // a rule selects the robot
-	deadline atomic.Uint64 // the bits of the monitor's
+	deadline atomic.Uint64 // the bits of the time at which an input expires
 	sighted  atomic.Bool   // no rule is blind, or logged as blind
 
-	mu      sync.Mutex // taken after session.testing, and before pilot.mu
-	book    *rulebook
-	session *subscribe.Session // nil while no rule selects the robot
-	monitor *query.Monitor
-	notes   []ruleNote // by rule
-	holds   []Hold
+	mu       sync.Mutex // taken after session.testing, and before pilot.mu
+	book     *rulebook
+	session  *subscribe.Session // nil while no rule selects the robot
+	monitor  *query.Monitor
+	notes    []ruleNote     // by rule
+	limits   []motion.Limit // that the pilot has
+	outdated bool           // those may differ from the notes
 }
 
 // ruleNote is the past of one rule on the robot.
@@ -41,6 +44,10 @@ type ruleNote struct {
 	since  float64 // s, Unix
 	count  uint64
 	logged condition.Lack
+
+	Restraint
+	loggedExceeded bool
+	history        [][2]any // see RuleState.History
 }
 
 // open creates the guard's session, unless it has one. It requires the testing lock.
@@ -69,7 +76,7 @@ func (g *guard) open(book *rulebook) {
 	}
 }
 
-// adopt switches to other rules. It requires g.mu, as the methods up to describe do.
+// adopt switches to other rules. It requires g.mu, as the methods up to logBlindness do.
 func (g *guard) adopt(book *rulebook) {
 	if g.session == nil {
 		return
@@ -96,12 +103,14 @@ func (g *guard) take(book *rulebook) {
 		if s, _ := g.monitor.State(i); s != notes[i].state {
 			notes[i].state, notes[i].since = s, now
 		}
+		notes[i].since = cmp.Or(notes[i].since, now)
+		notes[i].recordChange()
 	}
 	g.book, g.notes = book, notes
 	g.sighted.Store(false)
 	g.robot.box.setRules(book)
+	g.outdated = true
 	g.restrict()
-	g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
 }
 
 // changed takes a rule's new state from the monitor.
@@ -112,8 +121,14 @@ func (g *guard) changed(i int, s query.RuleState, at float64) {
 	if stateName(s) != stateName(n.state) {
 		n.since = at
 	}
-	if n.state = s; rule.Limit != nil {
-		g.restrict()
+	n.state = s
+	n.recordChange()
+	if n.Update(i, rule, s, g.monitor) {
+		g.outdated = true
+		// A limit that ends waits for the other rules, so that no goal resumes between two limits.
+		if n.applies {
+			g.sendLimits()
+		}
 	}
 	if owner := g.robot.session.owner; rose && owner.active.isOpen() {
 		g.robot.box.rose(i)
@@ -133,12 +148,49 @@ func stateName(s query.RuleState) string {
 	return RuleClear
 }
 
-// restrict passes the limits in force to the pilot, if they have changed.
+// restrict passes the limits in force to the pilot, if they have changed, and sets the deadline.
 func (g *guard) restrict() {
-	holds := Holds(g.book.rules, func(rule int) query.RuleState { return g.notes[rule].state })
-	if !slices.Equal(holds, g.holds) {
-		g.holds = holds
-		g.robot.pilot.restrict(holds)
+	deadline := g.monitor.Deadline()
+	for i := range g.notes {
+		rule := &g.book.rules[i]
+		n := &g.notes[i]
+		if n.Update(i, rule, n.state, g.monitor) {
+			g.outdated = true
+		}
+		if n.exceeded != n.loggedExceeded {
+			g.logExceeded(rule, n)
+		}
+		deadline = min(deadline, n.deadline)
+	}
+	g.deadline.Store(math.Float64bits(deadline))
+	g.sendLimits()
+}
+
+func (g *guard) sendLimits() {
+	if !g.outdated {
+		return
+	}
+	g.outdated = false
+	var limits []motion.Limit
+	for i := range g.notes {
+		if n := &g.notes[i]; n.applies && !g.book.rules[i].Passive {
+			limits = append(limits, n.limit)
+		}
+	}
+	if !slices.Equal(limits, g.limits) {
+		g.limits = limits
+		g.robot.pilot.restrict(limits)
+	}
+}
+
+func (g *guard) logExceeded(rule *config.Rule, n *ruleNote) {
+	owner := g.robot.session.owner
+	if rule.Passive || !owner.active.isOpen() {
+		return
+	}
+	n.loggedExceeded = n.exceeded
+	if hold, _ := n.Hold(); n.exceeded {
+		owner.ruleLog.Warn("robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot.name, "limit", hold.Limit.String())
 	}
 }
 
@@ -160,23 +212,6 @@ func (g *guard) logBlindness(now float64) {
 	g.sighted.Store(!slices.ContainsFunc(g.notes, func(n ruleNote) bool { return n.state.Blind() || n.logged.Cause != "" }))
 }
 
-// describe returns the states of the rules that select the robot.
-func (g *guard) describe() (all []RuleState) {
-	g.with(func() {
-		for i, n := range g.notes {
-			if _, selected := g.monitor.State(i); selected {
-				rule := &g.book.rules[i]
-				all = append(all, RuleState{
-					Name: rule.Name, When: rule.When, Expect: rule.Expect, Limit: rule.Limit, Record: rule.Record != nil,
-					State: stateName(n.state), Cause: n.state.Lack.String(), Code: string(n.state.Lack.Cause),
-					Limiting: rule.Limits(n.state), Since: n.since, Count: n.count,
-				})
-			}
-		}
-	})
-	return all
-}
-
 // with calls do under g.mu, if a rule selects the robot.
 func (g *guard) with(do func()) {
 	if !g.on.Load() {
@@ -186,7 +221,7 @@ func (g *guard) with(do func()) {
 	defer g.mu.Unlock()
 	if g.session != nil {
 		do()
-		g.deadline.Store(math.Float64bits(g.monitor.Deadline()))
+		g.restrict()
 	}
 }
 

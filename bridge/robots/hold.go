@@ -22,38 +22,63 @@ type Hold struct {
 	Rule  string
 	Limit config.Limit
 	Blind string // the input that the rule lacks; "": its condition holds
+
+	Pauses   bool // it pauses goals instead of ending them
+	Exceeded bool // with Pauses: the measured velocity is above the limit, or unknown
 }
 
-// Holds returns the rules that limit a robot, given their states by index.
+// Holds returns the rules that limit a robot, given their states by index. It has no measurements,
+// so computed bounds act as 0 and goals pause; see Restraint.
 func Holds(rules []config.Rule, state func(rule int) query.RuleState) (holds []Hold) {
 	for i := range rules {
 		if s := state(i); rules[i].Limits(s) && !rules[i].Passive {
-			holds = append(holds, Hold{rules[i].Name, *rules[i].Limit, s.Lack.String()})
+			holds = append(holds, holdOf(&rules[i], s))
 		}
 	}
 	return holds
 }
 
-func limitsOf(holds []Hold) (all []motion.Limit) {
-	bound := func(v *float64) float64 {
-		if v == nil {
+// holdOf requires a state in which the rule limits the robot.
+func holdOf(rule *config.Rule, s query.RuleState) Hold {
+	h := Hold{Rule: rule.Name, Limit: fullStop, Blind: s.Lack.String(), Pauses: rule.Goals == config.GoalsPause}
+	h.Exceeded = h.Pauses
+	if !rule.StopsBlind(s) {
+		h.Limit = *rule.Limit
+	}
+	return h
+}
+
+func (h Hold) motionLimit(valueOf func(expression string) float64) motion.Limit {
+	bound := func(v *float64, expression string) float64 {
+		switch {
+		case expression != "":
+			return valueOf(expression)
+		case v == nil:
 			return math.Inf(1)
 		}
 		return *v
 	}
+	l := &h.Limit
+	return motion.Limit{
+		Rule: h.Rule, Blind: h.Blind, Pauses: h.Pauses, Exceeded: h.Exceeded,
+		Forward:  bound(l.Forward, l.Computed.Forward),
+		Backward: bound(l.Backward, l.Computed.Backward),
+		Sideways: bound(l.Sideways, l.Computed.Sideways),
+		Speed:    bound(l.Speed, l.Computed.Speed),
+		Turn:     bound(l.Turn, l.Computed.Turn),
+	}
+}
+
+func limitsOf(holds []Hold) (all []motion.Limit) {
 	for _, h := range holds {
-		l := h.Limit
-		all = append(all, motion.Limit{
-			Rule: h.Rule, Blind: h.Blind,
-			Forward: bound(l.Forward), Backward: bound(l.Backward), Sideways: bound(l.Sideways), Speed: bound(l.Speed), Turn: bound(l.Turn),
-		})
+		all = append(all, h.motionLimit(func(string) float64 { return 0 }))
 	}
 	return all
 }
 
 // restrict replaces the limits in force. It does not block.
-func (p *pilot) restrict(holds []Hold) {
-	p.update(func(m *motion.Machine) { m.Restrict(limitsOf(holds)) })
+func (p *pilot) restrict(limits []motion.Limit) {
+	p.update(func(m *motion.Machine) { m.Restrict(limits) })
 }
 
 // Restrict replaces the limits in force on a robot, and reduces its velocity at once.

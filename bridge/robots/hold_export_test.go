@@ -1,4 +1,4 @@
 package robots
 
 // Restrict gives a robot limits without a rule.
-func (r *Robots) Restrict(robot string, holds ...Hold) { r.find(robot).pilot.restrict(holds) }
+func (r *Robots) Restrict(robot string, holds ...Hold) { r.find(robot).pilot.restrict(limitsOf(holds)) }

@@ -117,13 +117,20 @@ type RuleState struct {
 	Expect string        `json:"expect,omitempty"`
 	Limit  *config.Limit `json:"limit,omitempty"`
 	Record bool          `json:"record,omitempty"` // it writes clips
+	Latch  bool          `json:"latch,omitempty"`
+	Goals  string        `json:"goals,omitempty"` // config.GoalsPause, or ""
+	// Computed has the bounds that are expressions. Limit has their present values, unless those are infinite.
+	Computed *config.Computed `json:"computed,omitempty"`
 
 	State    string  `json:"state"`              // RuleClear, RuleActive or RuleBlind
 	Cause    string  `json:"cause,omitempty"`    // of blindness, such as "no laser"
 	Code     string  `json:"code,omitempty"`     // of that cause, as in a blind message
-	Limiting bool    `json:"limiting,omitempty"` // its limit applies
+	Limiting bool    `json:"limiting,omitempty"` // its limit applies, and is not Exceeded
 	Since    float64 `json:"since"`              // s, Unix
 	Count    uint64  `json:"count"`              // how often it has become true
+	Exceeded bool    `json:"exceeded,omitempty"` // the robot has been measured above the limit for over a second
+	// History has the latest changes of State, oldest first: the time in s, Unix, and the new state.
+	History *[][2]any `json:"history,omitempty"`
 }
 
 // The states of a rule.
@@ -136,7 +143,8 @@ const (
 var (
 	ruleActive   = metric.NewFamily("callboard_rule_active", "1 while the rule's condition holds for the robot.", "rule", "robot")
 	ruleBlind    = metric.NewFamily("callboard_rule_blind", "1 while the rule lacks an input, with the cause; otherwise 0.", "rule", "robot", "cause")
-	ruleLimiting = metric.NewFamily("callboard_rule_limiting", "1 while the rule's limit applies to the robot.", "rule", "robot")
+	ruleLimiting = metric.NewFamily("callboard_rule_limiting", "1 while the rule's limit applies to the robot and is not exceeded.", "rule", "robot")
+	ruleExceeded = metric.NewFamily("callboard_rule_exceeded", "1 while the robot has been measured above the rule's limit for over a second.", "rule", "robot")
 	ruleEvents   = metric.NewFamily("callboard_rule_events_total", "Times that the rule's condition became true.", "rule", "robot")
 	ruleBroken   = metric.NewFamily("callboard_rule_violations_total", `Times that a rule with expect = "never" was broken.`, "rule", "robot")
 )
@@ -149,7 +157,8 @@ func (r *Robots) measureRules(to *metric.Set) {
 				to.Give(ruleActive, metric.Bool(s.State == RuleActive), s.Name, name)
 				to.Give(ruleBlind, metric.Bool(s.State == RuleBlind), s.Name, name, s.Code)
 				to.Give(ruleEvents, float64(s.Count), s.Name, name)
-				if s.Limit != nil {
+				if s.Limit != nil || s.Latch {
+					to.Give(ruleExceeded, metric.Bool(s.Exceeded), s.Name, name)
 					to.Give(ruleLimiting, metric.Bool(s.Limiting), s.Name, name)
 				}
 				if query.Expect(s.Expect) == query.Never {
@@ -157,5 +166,5 @@ func (r *Robots) measureRules(to *metric.Set) {
 				}
 			}
 		}
-	}, ruleActive, ruleBlind, ruleLimiting, ruleEvents, ruleBroken)
+	}, ruleActive, ruleBlind, ruleLimiting, ruleExceeded, ruleEvents, ruleBroken)
 }

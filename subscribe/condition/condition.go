@@ -109,6 +109,9 @@ type Program struct {
 // Text returns the expression's text.
 func (p *Program) Text() string { return p.text }
 
+// IsNumber reports whether the expression's result is a number.
+func (p *Program) IsNumber() bool { return p.typ.number() }
+
 // Named returns the kinds of readings that test the condition: those that it
 // names, also under prev or by a function. None means every reading.
 func (p *Program) Named() view.Kinds { return p.named }

@@ -16,6 +16,8 @@ type (
 	Monitor = judge.Monitor
 	// MonitorConfig configures a Monitor.
 	MonitorConfig = judge.MonitorConfig
+	// Odometry is the measured velocity of a robot's base.
+	Odometry = judge.Odometry
 	// Measure is a named expression whose values are summarised.
 	Measure = judge.Measure
 	// RuleProblem is a rule or measure that does not compile.
@@ -46,6 +48,9 @@ const (
 	Error = judge.Error
 	Skip  = judge.Skip
 )
+
+// Monitor returns the present states of Config.Rules on the robot.
+func (r *Robot) Monitor() *Monitor { return r.judged.Monitor() }
 
 // RuleWarnings lists the likely mistakes in Config.Rules.
 func (q *Query) RuleWarnings() []string { return q.criteria.Warnings() }

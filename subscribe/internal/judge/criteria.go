@@ -17,6 +17,7 @@ import (
 const (
 	ruleKey subscribe.Key = 1<<31 + iota
 	measureKey
+	boundKey
 )
 
 // Problem is a rule or measure that does not compile.
@@ -33,6 +34,7 @@ type Criteria struct {
 	subs        []*subscribe.Subscription // by rule
 	index       map[string]int            // of a rule, by name
 	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions
+	bounds      []bound
 	minCoverage float64
 	tick        float64 // s
 	lateTicks   bool
@@ -96,6 +98,9 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 		if problem != nil {
 			return nil, &Problem{cmp.Or(string(rule.Expect), "rule"), rule.Name, rule.When, problem}
 		}
+		if err := next.addBounds(m, i, c); err != nil {
+			return nil, err
+		}
 		probe.MarkRule()
 		next.index[rule.Name], next.subs, next.probes = i, append(next.subs, probe.Subscription), append(next.probes, probe)
 	}
@@ -104,7 +109,7 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 
 // Apply installs the criteria in their matcher, in place of any others.
 func (c *Criteria) Apply(m *subscribe.Matcher) {
-	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.feeds}}).Publish()
+	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.feeds}, {Key: boundKey, Subscriptions: c.boundSubscriptions()}}).Publish()
 }
 
 // addMeasure compiles a measure. One that needs history or ticks gets them from a
@@ -132,8 +137,10 @@ func (c *Criteria) addMeasure(m *subscribe.Matcher, measure Measure) error {
 	return nil
 }
 
-// Subscriptions returns what is installed: first one for each rule, then those of measures.
-func (c *Criteria) Subscriptions() []*subscribe.Subscription { return slices.Concat(c.subs, c.feeds) }
+// Subscriptions returns what is installed: first one for each rule, then those of measures and bounds.
+func (c *Criteria) Subscriptions() []*subscribe.Subscription {
+	return slices.Concat(c.subs, c.feeds, c.boundSubscriptions())
+}
 
 // Kinds returns the kinds of readings that the measures need.
 func (c *Criteria) Kinds() (kinds []view.Kind) {

@@ -13,7 +13,7 @@ import (
 // MonitorConfig configures a Monitor.
 type MonitorConfig struct {
 	// Changed takes each new state of a rule, by index, and the time in s at which it began.
-	// It may call State, but no other method.
+	// It may call State, Bound and Odometry, but no other method.
 	Changed func(rule int, s State, at float64)
 	// Clock returns the present time in s of a live robot. Default: the readings are recorded.
 	Clock func() float64
@@ -26,7 +26,9 @@ type Monitor struct {
 	criteria *Criteria
 	name     string
 	session  *subscribe.Session
-	watches  []watch // by probe: the rules, then the other conditions
+	watches  []watch  // by probe: the rules, the other conditions, then the bounds
+	ordered  []*watch // the bounds first, because the states of rules depend on them
+	base     baseReading
 	supplied view.Sight
 	pending  []subscribe.Match // of the reading being tested, or of a device that is gone
 	gone     condition.Lack    // of that device
@@ -59,11 +61,16 @@ func (m *Monitor) Adopt(c *Criteria) {
 	m.applyMatches()
 	old := m.watches
 	m.criteria = c
-	m.watches = make([]watch, len(c.probes))
-	for i, p := range c.probes {
+	probes := slices.Clone(c.probes)
+	for _, b := range c.bounds {
+		probes = append(probes, b.Probe)
+	}
+	m.watches = make([]watch, len(probes))
+	for i, p := range probes {
 		w := &m.watches[i]
 		if kept := slices.IndexFunc(old, func(w watch) bool { return w.probe == p }); kept >= 0 {
 			*w = old[kept]
+			w.bounds = nil
 		} else if p.WantsRobot(m.name) {
 			w.probe = p
 			w.excluded = p.Excludes(m.name)
@@ -76,6 +83,7 @@ func (m *Monitor) Adopt(c *Criteria) {
 			w.rule = &c.rules[i]
 		}
 	}
+	m.linkBounds()
 	m.findInputs()
 	m.deadline = math.Inf(-1)
 }
@@ -171,8 +179,8 @@ func (m *Monitor) refreshIfDue() {
 func (m *Monitor) refreshAll() {
 	m.applyMatches()
 	m.deadline = math.Inf(1)
-	for i := range m.watches {
-		if w := &m.watches[i]; w.probe != nil {
+	for _, w := range m.ordered {
+		if w.probe != nil {
 			m.refresh(w)
 			m.reportPresent(w)
 		}
@@ -210,10 +218,12 @@ func (m *Monitor) observe(a *view.Arrival) {
 	}
 	m.advance()
 	m.markPose(a)
+	if a.IsBase() {
+		m.recordOdometry(a)
+	}
 	m.applyMatches()
 	earliest := math.Inf(1)
-	for i := range m.watches {
-		w := &m.watches[i]
+	for _, w := range m.ordered {
 		if w.probe == nil {
 			continue
 		}
@@ -222,7 +232,7 @@ func (m *Monitor) observe(a *view.Arrival) {
 			m.refresh(w)
 		}
 		tested := !w.probe.OnTicks() && m.examine(w, a)
-		if changed || tested {
+		if changed || tested || w.bounds != nil {
 			m.reportPresent(w)
 		}
 		earliest = min(earliest, w.due)
@@ -233,7 +243,14 @@ func (m *Monitor) observe(a *view.Arrival) {
 // examine finds out whether a test had the inputs that it needs. It reports false if the
 // reading or tick did not test the condition.
 func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
-	lack, tested := m.session.Examine(w.probe, a, 0)
+	var lack condition.Lack
+	var value float64
+	var tested bool
+	if w.bound != nil {
+		value, lack, tested = m.session.ExamineGauge(w.bound.Gauge, a)
+	} else {
+		lack, tested = m.session.Examine(w.probe, a, 0)
+	}
 	if !tested {
 		return false
 	}
@@ -242,7 +259,8 @@ func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
 	}
 	t := &w.test
 	t.lack = lack
-	t.done = t.done || w.rule == nil
+	t.value = value
+	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
 	t.holdsWithout = 0
 	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 {
@@ -275,12 +293,12 @@ func (m *Monitor) report(w *watch, at instant) {
 	}
 	w.state = state
 	w.reported = true
-	w.heldInSight = w.heldInSight || state == State{Holds: true}
+	w.heldInSight = w.heldInSight || state.Proven()
 	m.notify(w, state, at.shown)
 }
 
 func (m *Monitor) notify(w *watch, s State, at float64) {
-	if w.rule != nil && m.config.Changed != nil {
+	if w.rule != nil && w.bound == nil && m.config.Changed != nil {
 		m.config.Changed(w.index, s, at)
 	}
 }

@@ -44,6 +44,9 @@ func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, 
 	}
 }
 
+// Monitor returns the robot's monitor.
+func (r *Robot) Monitor() *Monitor { return r.monitor }
+
 // Up reports the start of a session. Call it before subscribe.Session.Up. The time since
 // the last session counts as away if that ended with Down.
 func (r *Robot) Up() { r.monitor.Up() }
@@ -149,6 +152,8 @@ func (r *Robot) failed(f subscribe.Failure) bool {
 		if own := &r.findings[r.criteria.index[f.ID]]; own.failed == nil {
 			own.failed = &f
 		}
+	case boundKey: // it makes the bound blind, which counts only while its rule holds
+		return true
 	case measureKey:
 		r.meters[r.criteria.fed[f.ID]].fail(f.Message)
 	}

@@ -35,6 +35,8 @@ type Rule struct {
 	// Limits says that it restricts the robot. It then holds until readings show it false, and
 	// a paused simulation blinds it.
 	Limits bool
+	// Bounds are the numeric expressions of its limit. While it holds, their inputs are its own.
+	Bounds []string
 }
 
 func (r *Rule) timeoutOf(d view.Source) float64 {

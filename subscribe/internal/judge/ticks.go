@@ -109,9 +109,9 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 	at := m.reachTick(m.session.TickMoment())
 	m.ticks.Take(&m.tick, at.elapsed, at.elapsed)
 	m.applyMatches()
-	for i := range m.watches {
-		w := &m.watches[i]
+	for _, w := range m.ordered {
 		if w.probe == nil || !w.probe.OnTicks() {
+			m.reportBounds(w)
 			continue
 		}
 		if !w.lateTicks {
@@ -135,10 +135,19 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 func (m *Monitor) losePose(tick view.Moment) {
 	at := m.reachTick(tick)
 	m.applyMatches()
-	for i := range m.watches {
-		if w := &m.watches[i]; w.probe != nil && w.probe.OnTicks() {
+	for _, w := range m.ordered {
+		if w.probe != nil && w.probe.OnTicks() {
 			w.test.lack = condition.Lack{Cause: condition.NoPose}
 			m.report(w, at)
+		} else {
+			m.reportBounds(w)
 		}
+	}
+}
+
+// reportBounds reports what a tick has changed for a rule that only uses ticks in its bounds.
+func (m *Monitor) reportBounds(w *watch) {
+	if w.probe != nil && w.bounds != nil {
+		m.reportPresent(w)
 	}
 }

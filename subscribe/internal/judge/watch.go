@@ -11,7 +11,12 @@ import (
 type State struct {
 	Holds bool
 	Lack  condition.Lack // the zero value unless it is blind
+	// OfBound says that only one of the rule's Bounds has the Lack.
+	OfBound bool
 }
+
+// Proven reports whether readings show the rule's condition true.
+func (s State) Proven() bool { return s.Holds && (!s.Blind() || s.OfBound) }
 
 // Blind reports whether the rule lacks an input.
 func (s State) Blind() bool { return s.Lack.Cause != "" }
@@ -23,6 +28,9 @@ type watch struct {
 	rule     *Rule            // nil: only its coverage is wanted
 	index    int
 	excluded bool // the robot's name makes it false
+
+	bound  *bound   // nil unless it watches one of the rule's bounds instead of its condition
+	bounds []*watch // those that do
 
 	supply   supply
 	test     test
@@ -53,6 +61,7 @@ type test struct {
 	holdsWithout view.Kinds // outdated kinds that it holds without
 	awaitsFor    bool       // it is true, but not for long enough
 	lack         condition.Lack
+	value        float64 // of a bound
 }
 
 func (w *watch) limits() bool { return w.rule != nil && w.rule.Limits }
@@ -67,6 +76,10 @@ func (w *watch) setSupply(s supply) {
 // derive returns the state that follows the present one.
 func (w *watch) derive() State {
 	s := State{Holds: w.test.holds, Lack: w.lack()}
+	if s.Proven() {
+		s.Lack = w.boundLack()
+		s.OfBound = s.Blind()
+	}
 	if !w.limits() || s.Holds {
 		return s
 	}
