@@ -42,6 +42,9 @@ func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
 	if !n.robots.Reads(m.Robot) {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}
 	}
+	if m.Name == protocol.CommandTake && e.Sender.Lease <= 0 { // it would outlast its connection
+		return nil, &protocol.Problem{Code: protocol.Conflict, Message: m.Robot + " was not taken: the broker that you are connected to is too old for take; upgrade it, or send hold"}
+	}
 	lifetime, limited := m.Lifetime()
 	limited = limited && !e.Sender.Release // a late release ends no one else's motion
 	var issued time.Time
@@ -54,19 +57,24 @@ func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
 		ctx, cancel = context.WithDeadline(ctx, issued.Add(lifetime))
 		defer cancel()
 	}
-	leave, err := n.commands.order.enter(ctx, m.Robot, e.Ticket.Position)
-	if err != nil {
-		return nil, e.dropped(err.Error())
-	}
-	defer leave()
-	if limited {
-		age := time.Since(issued)
-		if age >= lifetime {
-			return nil, e.dropped(errExpired.Error())
+	return n.commands.order.run(ctx, e, func(ctx context.Context) (any, error) {
+		if limited {
+			age := time.Since(issued)
+			if age >= lifetime {
+				return nil, e.dropped(errExpired.Error())
+			}
+			m.Args = m.After(age).Args // ctx enforces the ttl
 		}
-		m.Args = m.After(age).Args // ctx enforces the ttl
+		return n.command(ctx, m)
+	})
+}
+
+// answerTime returns how long the robot's broker has to answer.
+func (e *envelope) answerTime() time.Duration {
+	if e.TTL > 0 {
+		return time.Duration(min(e.TTL, longestTTL.Seconds()) * float64(time.Second))
 	}
-	return n.command(ctx, m)
+	return answerTime
 }
 
 func (e *envelope) dropped(why string) error {

@@ -19,6 +19,7 @@ const (
 	listTime     = 2 * time.Second  // how long other brokers have to tell what they know
 	answerTime   = 10 * time.Second // and to carry out a command that names no lifetime
 	maxAnswering = 1024             // questions of other brokers that are answered at a time
+	holdReserve  = 4096             // further ones; see admits
 )
 
 // question is what brokers ask each other, in JSON: a command, a list or the time.
@@ -71,7 +72,7 @@ func (n *Node) answered(a *overlay.Answered) {
 
 // asked answers a question of another broker, beside the broker's goroutine.
 func (n *Node) asked(a *overlay.Asked) {
-	if n.answering.Add(1) > maxAnswering {
+	if !admits(int(n.answering.Add(1)), a.Body) {
 		n.answering.Add(-1)
 		n.queue.must(item{in: &overlay.Answer{From: a.From, Call: a.Call, Code: protocol.Overloaded, Message: "broker " + string(n.config.Overlay.ID) + " has too many pending requests"}})
 		return
@@ -90,6 +91,18 @@ func (n *Node) asked(a *overlay.Asked) {
 		}
 		_ = n.queue.post(n.asking, item{in: answer}) // a node that ends answers nothing
 	})
+}
+
+// admits reports whether there is room for a question. Holds and patterns have a reserve.
+func admits(pending int, body []byte) bool {
+	if pending <= maxAnswering {
+		return true
+	}
+	var q struct{ Command protocol.Command }
+	if pending > maxAnswering+holdReserve || json.Unmarshal(body, &q) != nil {
+		return false
+	}
+	return q.Command.Name == protocol.CommandHold || q.Command.HasPattern()
 }
 
 // refused takes what has become of a robot's name in the network.
@@ -145,6 +158,10 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 		}
 		return json.Marshal(result)
 	}
+	if q.Command != nil && q.Command.HasPattern() {
+		part, err := n.deliverPattern(ctx, attach.Grant{Robots: q.Robots}, *q.Command)
+		return protocol.AppendJSON(nil, part), err
+	}
 	if q.Command != nil {
 		result, err := n.deliver(ctx, q.Command)
 		return protocol.Object(result), err
@@ -158,19 +175,29 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	e := n.wrap(ctx, m)
+	if m.HasPattern() {
+		return n.commandPattern(ctx, grant, e)
+	}
 	if !n.networked() || n.reads(m.Robot) {
 		return n.deliver(ctx, e)
 	}
 	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {
 		return nil, e.dropped(errExpired.Error())
 	}
-	wait := answerTime
-	if m.TTL > 0 {
-		wait = time.Duration(min(e.TTL, longestTTL.Seconds()) * float64(time.Second))
+	result, err := n.forwardCommand(ctx, "", grant, e)
+	if p := (*protocol.Problem)(nil); errors.As(err, &p) && protocol.PredatesHolds(p.Code, p.Message) {
+		return n.substituteForHold(ctx, "", grant, *e)
 	}
+	return result, err
+}
+
+// forwardCommand sends a command to a broker, by default the one that reads the robot.
+func (n *Node) forwardCommand(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (any, error) {
+	m := e.Command
+	wait := e.answerTime()
 	within, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	body, err := n.askBroker(within, "", m.Robot, question{Command: e, Robots: grant.Robots, Token: grant.Token})
+	body, err := n.askBroker(within, to, m.Robot, question{Command: e, Robots: grant.Robots, Token: grant.Token})
 	switch {
 	case err == nil && len(body) > 0 && string(body) != "null":
 		if !json.Valid(protocol.JSON(body)) {

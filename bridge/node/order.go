@@ -3,19 +3,22 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"sync"
 	"time"
 
 	"callboard/bridge/internal/transit"
+	"callboard/subscribe/protocol"
 )
 
 // longestTTL is the longest ttl that robots accept.
 const longestTTL = time.Hour
 
 var (
-	errExpired   = errors.New("it expired before it could be sent")
-	errOvertaken = errors.New("a later command of the same client arrived first")
+	errExpired     = errors.New("it expired before it could be sent")
+	errOvertaken   = errors.New("a later command of the same client arrived first")
+	errInterrupted = errors.New("a hold of the same client interrupted it; it may have been executed")
 )
 
 // order keeps a client's command to a robot from starting after a later one.
@@ -26,29 +29,104 @@ type order struct {
 }
 
 type turn struct {
-	used time.Time        // guarded by order.mu
-	busy chan struct{}    // holds a token while a command runs
-	last transit.Position // guarded by busy
+	used time.Time // guarded by order.mu
+
+	mu        sync.Mutex
+	last      transit.Position // the latest command that has started
+	unheld    transit.Position // the latest release or take that has succeeded
+	running   bool
+	interrupt context.CancelCauseFunc // of the running command; nil for a hold
+	changed   chan struct{}           // closed when that ends; nil if nobody waits
 }
 
-// enter waits for the stream's running command. The caller calls leave once its own
-// command has ended.
-func (o *order) enter(ctx context.Context, robot string, p transit.Position) (leave func(), err error) {
-	if p.Stream == "" {
-		return func() {}, nil
+// run calls command after the stream's earlier commands for the robot.
+func (o *order) run(ctx context.Context, e *envelope, command func(context.Context) (any, error)) (any, error) {
+	if e.Ticket.Position.Stream == "" {
+		return command(ctx)
 	}
-	t := o.turn([2]string{robot, p.Stream})
-	select {
-	case t.busy <- struct{}{}:
-	case <-ctx.Done():
-		return nil, errExpired
+	ctx, interrupt := context.WithCancelCause(ctx)
+	defer interrupt(nil)
+	t := o.turn([2]string{e.Robot, e.Ticket.Position.Stream})
+	if err := t.enter(ctx, e, interrupt); err != nil {
+		return nil, e.dropped(err.Error())
 	}
-	if p.Precedes(t.last) {
-		<-t.busy
-		return nil, errOvertaken
+	result, err := command(ctx)
+	t.leave(e, err == nil)
+	if err != nil && errors.Is(context.Cause(ctx), errInterrupted) {
+		err = &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("%s: %.64s: %v", e.Robot, e.Name, errInterrupted)}
 	}
-	t.last = p
-	return func() { <-t.busy }, nil
+	return result, err
+}
+
+// enter waits until the command may start.
+func (t *turn) enter(ctx context.Context, e *envelope, interrupt context.CancelCauseFunc) error {
+	position := e.Ticket.Position
+	holds := e.Name == protocol.CommandHold
+	predecessor := e.Ticket.After.Last(e.Robot)
+	var patience <-chan time.Time
+	overdue := false
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for t.running || !overdue && !t.hasStarted(position, predecessor) {
+		if holds && overdue && t.interrupt != nil && !position.Precedes(t.unheld) {
+			t.interrupt(errInterrupted)
+		}
+		if patience == nil {
+			patience = time.After(patienceOf(e.Name))
+		}
+		if t.changed == nil {
+			t.changed = make(chan struct{})
+		}
+		changed := t.changed
+		t.mu.Unlock()
+		select {
+		case <-changed:
+		case <-patience:
+			overdue = true
+		case <-ctx.Done():
+		}
+		t.mu.Lock()
+		if ctx.Err() != nil {
+			return errExpired
+		}
+	}
+	if !position.Precedes(t.last) {
+		t.last = position
+	} else if !holds || position.Precedes(t.unheld) {
+		return errOvertaken
+	}
+	t.running = true
+	if !holds {
+		t.interrupt = interrupt
+	}
+	return nil
+}
+
+// patienceOf returns how long a command waits for a predecessor, which may have been lost.
+func patienceOf(command string) time.Duration {
+	if command == "stop" || command == protocol.CommandHold {
+		return 100 * time.Millisecond
+	}
+	return time.Second
+}
+
+// hasStarted reports whether the command with a number on p's connection, or a later one, has started.
+func (t *turn) hasStarted(p transit.Position, number uint64) bool {
+	return number == 0 || t.last.Connection == p.Connection && t.last.Number >= number
+}
+
+func (t *turn) leave(e *envelope, succeeded bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if succeeded && (e.Name == protocol.CommandRelease || e.Name == protocol.CommandTake) {
+		t.unheld = e.Ticket.Position
+	}
+	t.running = false
+	t.interrupt = nil
+	if t.changed != nil {
+		close(t.changed)
+		t.changed = nil
+	}
 }
 
 func (o *order) turn(key [2]string) *turn {
@@ -63,7 +141,7 @@ func (o *order) turn(key [2]string) *turn {
 		o.turns = map[[2]string]*turn{}
 	}
 	if o.turns[key] == nil {
-		o.turns[key] = &turn{busy: make(chan struct{}, 1)}
+		o.turns[key] = &turn{}
 	}
 	o.turns[key].used = now
 	return o.turns[key]

@@ -183,13 +183,17 @@ func (s *session) mayUse(op, queue string, allows func(*attach.Grant) bool) erro
 	return nil
 }
 
-// Command has a command carried out in its robot's lane.
+// Command has a command carried out in its robot's lane, or directly.
 func (s *session) Command(ctx context.Context, m protocol.Command, answer attach.Answer) error {
 	if err := s.may(protocol.OpCommand, commands); err != nil {
 		return err
 	}
 	grant := *s.grant
-	if !grant.Allows(m.Robot) {
+	if m.HasPattern() { // it selects only robots of the grant
+		if err := m.CheckPattern(); err != nil {
+			return err
+		}
+	} else if !grant.Allows(m.Robot) {
 		return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow commands to robot %q", m.Robot[:min(len(m.Robot), 64)])}
 	}
 	if m.OfWorld() && !grant.AllRobots() {
@@ -199,11 +203,31 @@ func (s *session) Command(ctx context.Context, m protocol.Command, answer attach
 	if m.Key != "" {
 		return s.keyedCommand(ctx, lane, m, answer)
 	}
-	from, ticket := s.sender(ctx), s.tickets.next(m)
-	return s.later(ctx, lane, answer, func(ctx context.Context) (any, error) {
+	from := s.sender(ctx)
+	if s.server.lockstep != nil {
+		answer(s.lockstepCommand(sender.With(ctx, from), m))
+		return nil
+	}
+	ticket := s.ticket(m)
+	if err := s.unanswered.add(m, ticket.Position.Number); err != nil {
+		return err
+	}
+	send := func(ctx context.Context) (any, error) {
+		defer s.unanswered.remove(m, ticket.Position.Number)
+		return s.sendCommand(transit.With(ctx, ticket), from, grant, m)
+	}
+	if isDirect(m) {
+		s.startDirect(answer, send)
+		return nil
+	}
+	err := s.later(ctx, lane, answer, func(ctx context.Context) (any, error) {
 		s.keyed.await(ctx, m, ticket.Issued)
-		return s.server.config.Broker.Command(transit.With(sender.With(ctx, from), ticket), grant, m)
+		return send(ctx)
 	})
+	if err != nil {
+		s.unanswered.remove(m, ticket.Position.Number)
+	}
+	return err
 }
 
 // List has a list made, in a lane of its own.

@@ -24,23 +24,29 @@ type keyed struct {
 
 type keyedCommand struct {
 	robot    string
+	name     string
+	from     sender.Sender
+	ticket   transit.Ticket
 	expires  time.Time
 	answered chan struct{}
 }
 
 // keyedCommand passes a command with a key to the broker, after the commands in its lane.
 func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Command, answer attach.Answer) error {
-	from, ticket := s.sender(ctx), s.tickets.next(m)
+	if m.Name == protocol.CommandTake {
+		return badMessage("a take ends with its connection, so it cannot have a key; send it without one")
+	}
+	from, ticket := s.sender(ctx), s.ticket(m)
 	send := func(ctx context.Context) error {
 		ticket.Cancelled = s.keyed.leaveLane(m.Key)
-		s.keyed.add(m)
+		s.keyed.add(m, from, ticket)
 		err := s.server.config.Broker.Task(transit.With(sender.With(ctx, from), ticket), s.conn, &m)
 		if err != nil {
 			s.keyed.answered(m.Key)
 		}
 		return err
 	}
-	if !s.lanes.runs(lane) {
+	if isDirect(m) || !s.lanes.runs(lane) {
 		return send(ctx)
 	}
 	s.keyed.enterLane(m.Key)
@@ -82,7 +88,7 @@ func (k *keyed) cancel(key string) {
 	}
 }
 
-func (k *keyed) add(m protocol.Command) {
+func (k *keyed) add(m protocol.Command, from sender.Sender, ticket transit.Ticket) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, again := k.sent[m.Key]; again || len(k.sent) >= maxKeyed {
@@ -92,16 +98,53 @@ func (k *keyed) add(m protocol.Command) {
 		k.sent = map[string]keyedCommand{}
 	}
 	ttl, _ := protocol.Command{Key: m.Key, TTL: m.TTL}.Lifetime() // of the task, whatever the command
-	k.sent[m.Key] = keyedCommand{m.Robot, time.Now().Add(ttl), make(chan struct{})}
+	k.sent[m.Key] = keyedCommand{m.Robot, m.Name, from, ticket, time.Now().Add(ttl), make(chan struct{})}
 }
 
-func (k *keyed) answered(key string) {
+func (k *keyed) answered(key string) (c keyedCommand, found bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if c, found := k.sent[key]; found {
+	if c, found = k.sent[key]; found {
 		close(c.answered)
 		delete(k.sent, key)
 	}
+	return c, found
+}
+
+// addPredecessors adds the unanswered commands that a direct command for some robots could overtake.
+func (k *keyed) addPredecessors(robots string, before *transit.Predecessors) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, c := range k.sent {
+		before.Add(robots, c.robot, c.ticket.Position.Number)
+	}
+}
+
+// interceptKeyedReply notes the reply to a command with a key, and reports whether another
+// will be sent in its place. It does not block.
+func (s *session) interceptKeyedReply(reply *protocol.Reply) bool {
+	c, found := s.keyed.answered(reply.Key)
+	if !found || s.server.lockstep != nil {
+		return false
+	}
+	m := protocol.Command{Robot: c.robot, Name: c.name}
+	grant := s.credential.Load().grant
+	if reply.Error == nil {
+		s.finishTied(s.beginTied(c.from, grant, m), m, reply.Result, nil)
+		return false
+	}
+	if !protocol.PredatesHolds(reply.Error.Code, reply.Error.Message) || !s.server.enter() {
+		return false
+	}
+	defer s.server.running.Done()
+	// Without a key, the broker stops the robot instead and explains why.
+	s.startDirect(func(result any, err error) {
+		outcome := protocol.NewRobotResult(m.Robot, result, err)
+		s.Send(&protocol.Reply{ID: reply.ID, Key: reply.Key, OK: outcome.OK, Result: result, Error: outcome.Error})
+	}, func(ctx context.Context) (any, error) {
+		return s.sendCommand(transit.With(ctx, c.ticket), c.from, grant, m)
+	})
+	return true
 }
 
 // await waits until the commands sent to m's robot are answered or have expired, or

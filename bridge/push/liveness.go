@@ -108,9 +108,14 @@ func (s *session) CheckAge(what string, sentAfter time.Time) error {
 		what, age.Seconds(), maxMotionAge-motionPingInterval)}
 }
 
+// isSilent reports whether the client has missed too many pings to keep a motion or a take.
+func (s *session) isSilent() bool {
+	return time.Since(s.liveness.time(s.liveness.answered.Load())) > maxMotionSilence && !s.exemptFromPings()
+}
+
 // CheckAlive returns an error if the client's motion of a robot must end.
 func (s *session) CheckAlive(robot string) error {
-	if time.Since(s.liveness.time(s.liveness.answered.Load())) <= maxMotionSilence || s.exemptFromPings() {
+	if !s.isSilent() {
 		return nil
 	}
 	s.server.metrics.dropped.Of("silent").Inc()

@@ -35,8 +35,11 @@ func (s lockstepSession) Step(ctx context.Context, m iter.Seq2[protocol.Command,
 	if err := s.may(protocol.OpStep, commands); err != nil {
 		return err
 	}
+	if err := s.listLockstepRobots(ctx); err != nil {
+		return err
+	}
 	if s.outbox.reserve() {
 		defer s.write()
 	}
-	return s.server.lockstep.Step(ctx, s.conn, m)
+	return s.server.lockstep.Step(ctx, s.conn, s.patterns.expandStep(m))
 }

@@ -159,7 +159,11 @@ func (o *outbox) Send(m any) {
 	case *protocol.Welcome:
 		o.session.tickets.welcomed(m)
 	case *protocol.Reply:
-		o.session.keyed.answered(m.Key)
+		if o.session.interceptKeyedReply(m) {
+			return
+		}
+	case *protocol.Stepped:
+		o.session.patterns.restoreIndexes(m.Errors)
 	}
 	o.mu.Lock()
 	flooded := false

@@ -48,6 +48,10 @@ type session struct {
 	conn    uint64         // at the broker
 	speaker attach.Speaker // speaks the client's dialect
 
+	unanswered unanswered
+	ties       ties
+	patterns   *lockstepPatterns // nil until a controller needs them
+
 	place      *listener.Conn // kept once hello was said
 	grant      *attach.Grant  // nil until a token was shown
 	hello      atomic.Bool    // hello was said and taken
@@ -183,6 +187,7 @@ func (s *session) end() {
 	s.lanes.wait()
 	late.Stop()
 	s.cancel()
+	s.ties.close()
 	s.speaker.End()
 	if s.raw.wide.Load() {
 		s.server.wide.Add(-1)

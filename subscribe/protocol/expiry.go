@@ -14,10 +14,10 @@ const (
 )
 
 // Lifetime returns how long after it was issued the command may still start: its
-// ttl, or the duration of a timed velocity if that is shorter. A stop without a ttl
+// ttl, or the duration of a timed velocity if that is shorter. A stop or hold without a ttl
 // is not limited, because the motion that it ends may have waited for any time.
 func (c Command) Lifetime() (lifetime time.Duration, limited bool) {
-	if c.Name == "stop" && c.TTL == 0 {
+	if (c.Name == "stop" || c.Name == CommandHold) && c.TTL == 0 {
 		return 0, false
 	}
 	if d := c.duration(); d > 0 {

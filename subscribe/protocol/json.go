@@ -39,6 +39,8 @@ func Operation(m any) string {
 		return OpRobot
 	case *Blind:
 		return OpBlind
+	case *Goal:
+		return OpGoal
 	case *Seen:
 		return OpSeen
 	case *Reply:

@@ -10,9 +10,10 @@ import (
 // Ticket is what a client's connection knows about one of its commands.
 type Ticket struct {
 	// Issued is a local time no later than when the client issued the command.
-	Issued    time.Time `json:"-"`
-	Position  Position  `json:"position,omitzero"`
-	Cancelled bool      `json:"cancelled,omitempty"` // before it left the connection
+	Issued    time.Time    `json:"-"`
+	Position  Position     `json:"position,omitzero"`
+	Cancelled bool         `json:"cancelled,omitempty"` // before it left the connection
+	After     Predecessors `json:"after,omitempty"`
 }
 
 type key struct{}

@@ -113,6 +113,8 @@ func (c *client) Send(to attach.Messages, m any) {
 			}
 			c.static(to, sub)
 		}
+	case *protocol.Goal:
+		write(message("status", object{"level": levelWarning, "message": m.Text()}))
 	case *rosgraph.GoalEnded:
 		c.goalEnded(to, m)
 	case *rosgraph.Moved:

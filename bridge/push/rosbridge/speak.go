@@ -193,6 +193,10 @@ func (c *client) Send(to attach.Messages, m any) {
 			}
 			c.latched(to, s, false)
 		}
+	case *protocol.Goal:
+		if news := wrong("%s", m.Text()); c.wantsStatus(levelWarning, news) {
+			c.writeText(to, newStatus(nil, levelWarning, news).text, 0)
+		}
 	case *rosgraph.GoalEnded:
 		c.goalEnded(to, m)
 	case *rosgraph.Moved:

@@ -55,6 +55,8 @@ type course struct {
 	abandoned        bool               // the planner has given it up
 	anchor           player.Transform   // the odometry when the robot last moved
 	resting, stalled float64            // s
+
+	pausedBy []string // names of rules
 }
 
 func near(a, b player.Transform, tolerance float64) bool {
@@ -143,6 +145,12 @@ func (c *course) advance(f fix, elapsed float64) (arrived bool, err error) {
 	}
 	if c.stalled += elapsed; !f.stalled {
 		c.stalled = 0
+	}
+	if c.pausedBy != nil { // the robot is meant to stand, and the planner starts again afterwards
+		c.resting = 0
+		c.stalled = 0
+		c.abandoned = false
+		c.plan = nil
 	}
 	switch {
 	case !f.stalled && near(c.position(), c.target, c.tolerance()): // the odometry of a stalled base may keep counting

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"callboard/bridge/internal/sender"
@@ -213,7 +214,11 @@ func (t *trip) follow(ctx context.Context) error {
 			arrived, err := t.course.advance(f, time.Since(seen).Seconds())
 			seen, why, pose = time.Now(), errNoPosition, t.publishPose()
 			if arrived || err != nil {
-				return cmp.Or(t.hold(ctx), err, error(goalReached))
+				ended := t.hold(ctx)
+				if ended == nil && !arrived && t.course.pausedBy != nil { // the pause has only just begun
+					continue
+				}
+				return cmp.Or(ended, err, error(goalReached))
 			}
 		case <-ticker.C:
 			if time.Since(seen) > silenceTimeout {
@@ -260,14 +265,35 @@ func (t *trip) hold(ctx context.Context) error {
 		return err
 	}
 	switch r, err := t.renew(ctx); {
-	case err != nil || r.State == sender.Held:
+	case err != nil:
 		return err
+	case r.State == sender.Held:
+		t.notePause(r.PausedBy)
+		return nil
 	case r.State == sender.Replaced:
 		return goalReplaced
 	case r.State == sender.Limited:
 		return errors.New(r.Reason)
 	}
 	return errors.New("the connection to the robot was interrupted")
+}
+
+// notePause reports a change of the rules that pause the goal, which stays active.
+func (t *trip) notePause(rules []string) {
+	if slices.Equal(t.course.pausedBy, rules) {
+		return
+	}
+	t.course.pausedBy = rules
+	news := &protocol.Goal{Robot: t.robot.Name, State: protocol.GoalResumed, PausedBy: rules}
+	text := ""
+	if rules != nil {
+		news.State = protocol.GoalPaused
+		text = news.Text()
+	}
+	t.member.graph.mu.Lock()
+	t.status.Text = text
+	t.member.graph.mu.Unlock()
+	t.member.Conn.Send(news)
 }
 
 func (t *trip) renew(ctx context.Context) (r sender.Renewal, err error) {

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// Brokers up to release 20cc19f6 know neither holds nor patterns.
+
+// expandForOldBroker sends a command for a pattern to each of a broker's matching robots.
+func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part protocol.PatternResult, err error) {
+	body, err := n.askBroker(ctx, to, "", question{List: "robots", Robots: grant.Robots, Token: grant.Token})
+	if err != nil {
+		return part, err
+	}
+	var listed []struct {
+		Robot, Broker                   string
+		Published, Refused, Unreachable bool
+	}
+	if err := json.Unmarshal(body, &listed); err != nil {
+		return part, err
+	}
+	var names []string
+	for _, r := range listed {
+		if r.Unreachable {
+			part.Unreachable = append(part.Unreachable, r.Broker)
+		} else if !r.Published && !r.Refused && e.Matches(r.Robot) {
+			names = append(names, r.Robot)
+		}
+	}
+	part.Robots = e.forEach(names, maxAnswering/2, func(one *envelope) (any, error) {
+		if one.Name == "stop" {
+			return n.forwardCommand(ctx, to, grant, one)
+		}
+		return n.substituteForHold(ctx, to, grant, *one)
+	})
+	return part, nil
+}
+
+// substituteForHold answers a hold, take or release for a robot of such a broker. It stops
+// the robot in place of the first two.
+func (n *Node) substituteForHold(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e envelope) (any, error) {
+	if e.Name == protocol.CommandRelease {
+		return protocol.HoldResult{Warnings: []string{"its broker is too old to hold robots, so there was no hold to release"}}, nil
+	}
+	e.Name = "stop"
+	e.Sender.Lease = 0
+	outcome := "it was stopped instead, and the next command can move it"
+	if _, err := n.forwardCommand(ctx, to, grant, &e); err != nil {
+		outcome = "a stop was sent instead, and failed: " + protocol.ProblemOf(err).Message
+	}
+	return nil, &protocol.Problem{Code: protocol.Conflict, Message: e.Robot + " is not held: its broker is too old to hold robots and needs an upgrade; " + outcome}
+}

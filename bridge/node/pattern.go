@@ -1,0 +1,182 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// patternParts collects the brokers' parts of a command for a pattern.
+type patternParts struct {
+	mu       sync.Mutex
+	robots   map[string]protocol.RobotResult
+	answered map[string]bool // by broker, of all that any part knows
+}
+
+// add records a broker's part, or with an error that it has none.
+func (p *patternParts) add(broker overlay.BrokerID, part protocol.PatternResult, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.answered[string(broker)] = err == nil
+	for _, id := range part.Unreachable {
+		if _, known := p.answered[id]; !known {
+			p.answered[id] = false
+		}
+	}
+	for _, r := range part.Robots {
+		if namesake, found := p.robots[r.Robot]; !found || namesake.OK {
+			p.robots[r.Robot] = r
+		}
+	}
+}
+
+func (p *patternParts) unreachable() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.answered)), func(id string) bool { return p.answered[id] })
+}
+
+// commandPattern has every broker run a command on its matching robots. None waits for another.
+func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
+	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	asking.Go(func() {
+		part, err := n.deliverPattern(ctx, grant, *e)
+		parts.add(n.config.Overlay.ID, part, err)
+	})
+	var others []overlay.BrokerID
+	if n.networked() {
+		if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
+			return nil, err
+		}
+	}
+	for _, id := range others {
+		asking.Go(func() {
+			part, err := n.forwardPattern(ctx, id, grant, e)
+			if err != nil {
+				n.log.Warn("a broker did not confirm a command for a pattern", "broker", id, "command", e.Name, "error", err)
+			}
+			parts.add(id, part, err)
+		})
+	}
+	asking.Wait()
+
+	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable()}
+	if len(result.Unreachable) > 0 {
+		n.addUnconfirmed(ctx, grant, e.Command, parts.robots)
+	} else if len(parts.robots) == 0 {
+		return nil, protocol.NoMatch(e.Robot)
+	}
+	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
+		result.Robots = append(result.Robots, parts.robots[name])
+	}
+	return result, nil
+}
+
+// addUnconfirmed adds a failure for each known robot that matches and has no result.
+func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
+	known, _ := n.wholeRobots(ctx, grant) // without a list, the result still names the brokers
+	for _, entry := range known {
+		name := entry.value.Robot.Robot
+		if _, found := results[name]; found || entry.value.Published || !m.Matches(name) {
+			continue
+		}
+		why := name + ": broker " + entry.value.Broker + " is unreachable and has not confirmed the " + m.Name
+		results[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
+	}
+}
+
+// forwardPattern returns another broker's part.
+func (n *Node) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part protocol.PatternResult, err error) {
+	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+listTime)
+	defer cancel()
+	body, err := n.askBroker(ctx, to, "", question{Command: e, Robots: grant.Robots, Token: grant.Token})
+	if err == nil {
+		err = json.Unmarshal(body, &part)
+	} else if protocol.ProblemOf(err).Code == protocol.NotFound { // it took the pattern for a name
+		return n.expandForOldBroker(ctx, to, grant, e)
+	}
+	return part, err
+}
+
+// patternTime returns how long a broker waits for its robots. With the time for its answer
+// and a list, that is less than a client waits for a single command.
+func (e *envelope) patternTime() time.Duration {
+	if e.TTL > 0 {
+		return e.answerTime()
+	}
+	return answerTime / 2
+}
+
+// deliverPattern returns this broker's part.
+func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part protocol.PatternResult, err error) {
+	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
+		issued, err := n.localTime(ctx, e.Origin, e.Time, lifetime)
+		if err != nil {
+			return part, err
+		}
+		e.Origin = n.clockID()
+		e.Time = n.clockAt(issued)
+	}
+	names := slices.DeleteFunc(n.robots.Commandable(), func(robot string) bool {
+		name := n.name(robot)
+		movedAway := name != nil && name.Refused && name.Fleet
+		return movedAway || !grant.Allows(robot) || !e.Matches(robot)
+	})
+	within, cancel := context.WithTimeout(ctx, e.patternTime())
+	defer cancel()
+	part.Robots = e.forEach(names, len(names), func(one *envelope) (any, error) { return n.deliver(within, one) })
+	part.Unreachable, err = n.unreachableBrokers(ctx)
+	return part, err
+}
+
+// forEach runs a copy of the command for each robot, atOnce at a time.
+func (e *envelope) forEach(robots []string, atOnce int, run func(*envelope) (any, error)) []protocol.RobotResult {
+	results := make([]protocol.RobotResult, len(robots))
+	room := make(chan struct{}, atOnce)
+	var running sync.WaitGroup
+	for i, robot := range robots {
+		room <- struct{}{}
+		running.Go(func() {
+			one := *e
+			one.Robot = robot
+			result, err := run(&one)
+			results[i] = protocol.NewRobotResult(robot, result, err)
+			<-room
+		})
+	}
+	running.Wait()
+	return results
+}
+
+// unreachableBrokers returns the brokers that this one knows of and has no route to.
+func (n *Node) unreachableBrokers(ctx context.Context) ([]string, error) {
+	if !n.networked() {
+		return nil, nil
+	}
+	missing := map[string]bool{}
+	for _, neighbour := range n.neighbours() { // it may never have connected
+		missing[neighbour.ID] = true
+	}
+	err := n.ask(ctx, func() {
+		for _, state := range n.broker.LinkStates() {
+			missing[string(state.Broker)] = true
+		}
+		for _, robot := range n.broker.UnreachableRobots() {
+			missing[string(robot.Broker)] = true
+		}
+		for _, id := range append(n.broker.Reachable(), n.config.Overlay.ID) {
+			delete(missing, string(id))
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.Sorted(maps.Keys(missing)), nil
+}
