@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay"
+	"callboard/bridge/robots"
 	"callboard/bridge/stream"
 
 	"golang.org/x/sync/errgroup"
@@ -21,6 +22,8 @@ type candidate struct {
 	*Bridge
 	stream *stream.Stream
 	next   *life // restores, and is to be started
+
+	unstoredHolds []robots.StoredHold // of its last term
 }
 
 func (b *Bridge) newCandidate() error {
@@ -62,7 +65,13 @@ func (p *candidate) Replace(records []overlay.Record) (err error) {
 func (p *candidate) Restore(records []overlay.Record) { p.next.node.Restore(records) }
 
 // Held implements stream.Follower.
-func (p *candidate) Held() { p.gate.turnAway() }
+func (p *candidate) Held() {
+	p.gate.turnAway()
+	for _, h := range p.unstoredHolds { // the other process may release the robot
+		p.config.Logger.Warn("another process took over before a hold was stored; hold the robot again", "robot", h.Robot)
+	}
+	p.unstoredHolds = nil
+}
 
 func (p *candidate) run(ctx context.Context) error {
 	all, running := errgroup.WithContext(ctx)
@@ -98,6 +107,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 	if err != nil {
 		err = fmt.Errorf("this process has become the broker and cannot serve: %w", err)
 	} else {
+		l.robots.InheritHolds(p.unstoredHolds)
 		p.life.Store(l)
 		err = l.run(ctx, func(ctx context.Context) error {
 			p.gate.open(l.node, nil)
@@ -110,6 +120,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 			return nil
 		})
 		p.life.Store(nil)
+		p.unstoredHolds = l.robots.UnstoredHolds()
 	}
 	closing := l.close() // before the lease is free: the next process may want the same ports
 	stop()

@@ -8,11 +8,14 @@ import (
 )
 
 // fleetClaim is the claim under which a broker reads a robot of its fleet. It stores
-// the robot's owed stop, since the next broker cannot read this one's store.
+// the robot's owed stop and hold, since the next broker cannot read this one's store.
 type fleetClaim interface {
 	tenure
 	OweStops(ctx context.Context, stops []robots.OwedStop, owed bool) error
 	OwedStops() []robots.OwedStop
+	StoreHolds(ctx context.Context, add, remove []robots.StoredHold) error
+	StoredHolds() []robots.StoredHold
+	IgnoringHolds() []string
 }
 
 // claim returns a robot's claim, or nil if the robot is the broker's own.

@@ -77,3 +77,19 @@ func TestFirstOwedStopIsCommitted(t *testing.T) {
 		s.awaitSpeed(0)
 	})
 }
+
+func TestStoredHoldOnFullDisk(t *testing.T) {
+	eachSuccession(t, "restart pair", func(s *succession) {
+		c := s.connect(s.active)
+		s.drive(c, 0.5)
+		free := s.limitFiles(s.active)
+		if result := s.order(c, "r0", "hold"); !strings.Contains(result, "file too large") {
+			s.Errorf("the hold has the result %s", result)
+		}
+		s.awaitSpeed(0)
+		s.wantHeld(c, "r0")
+		free()
+		s.awaitHoldStored()
+		s.wantHeld(s.failOver(), "r0")
+	})
+}

@@ -41,7 +41,7 @@ func (s *succession) probe(p *benchtest.Process, speed float64, robots ...string
 }
 
 // startLogged starts a broker, and returns a function that waits for a warning with a text.
-func (s *succession) startLogged(file string) (p *benchtest.Process, awaitWarning func(text string)) {
+func (s *succession) startLogged(file, message string) (p *benchtest.Process, awaitWarning func(text string)) {
 	log, err := os.Create(filepath.Join(s.TempDir(), "log"))
 	s.must(err)
 	defer log.Close()
@@ -53,7 +53,7 @@ func (s *succession) startLogged(file string) (p *benchtest.Process, awaitWarnin
 		s.until("the broker warns of "+text, func() bool {
 			all, _ := os.ReadFile(log.Name())
 			return slices.ContainsFunc(strings.Split(string(all), "\n"), func(line string) bool {
-				return strings.Contains(line, "WARN") && strings.Contains(line, "a stop is owed") && strings.Contains(line, text)
+				return strings.Contains(line, "WARN") && strings.Contains(line, message) && strings.Contains(line, text)
 			})
 		})
 	}
@@ -158,7 +158,7 @@ func TestOwedStopOfRemovedRobot(t *testing.T) {
 			} else {
 				s.edit(s.file, table, "")
 			}
-			p, awaitWarning := s.startLogged(s.file)
+			p, awaitWarning := s.startLogged(s.file, "a stop is owed")
 			awaitWarning(s.address)
 			p.End()
 			if s.bucket != nil {

@@ -92,40 +92,82 @@ func TestBesideReleaseTakeover(t *testing.T) {
 			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
 				d := newDeployment(t, "", kind)
 				r0 := &succession{TB: t, ctx: t.Context()}
-				robot := r0.serve(&r0.robot)
-				player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
-				ids, outer := []string{"b1", "b1"}, []string{freeAddress(t), freeAddress(t)}
-				var tables [2]string
-				switch kind {
-				case "pair":
-					inner := []string{freeAddress(t), freeAddress(t)}
-					for i, side := range d.sides {
-						tables[i] = player + fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.5\n", side, inner[i], inner[1-i], outer[1-i])
-					}
-				case "stream":
-					tables[0] = player + d.store + "lease = 2\n"
-					tables[1] = tables[0]
-				case "fleet":
-					ids[1], tables[0] = "b2", r0.createFleet(robot)
-					tables[1] = tables[0]
-				}
-				kill := start(0, d.configure(ids[0], outer[0], tables[0]))
-				if kind != "pair" { // side A of a pair waits for side B
-					d.awaitRobot(outer[0])
-				}
-				start(1, d.configure(ids[1], outer[1], tables[1]))
-				d.awaitRobot(outer[0])
-				if kind == "pair" {
-					d.awaitSync(outer[0])
-					d.awaitSync(outer[1])
-				}
+				outer, _, kills := d.startBoth(kind, r0, start)
 				d.hello(wireObject{}).velocity("r0", 0.5, 0, 0, 600)
 				r0.awaitSpeed(0.5)
-				kill()
+				kills[0]()
 				r0.awaitSpeed(0)
 				d.awaitRobot(outer[1])
 				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0)
 				r0.awaitSpeed(0.2)
+			})
+		})
+	}
+}
+
+// startBoth starts a broker that reads r0, and its successor.
+func (d *deployment) startBoth(kind string, r0 *succession, start func(int, string) func()) (outer, files [2]string, kills [2]func()) {
+	robot := r0.serve(&r0.robot)
+	player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", robot)
+	ids := []string{"b1", "b1"}
+	outer = [2]string{freeAddress(d.t), freeAddress(d.t)}
+	var tables [2]string
+	switch kind {
+	case "pair":
+		inner := []string{freeAddress(d.t), freeAddress(d.t)}
+		for i, side := range d.sides {
+			tables[i] = player + fmt.Sprintf("[standby]\nside = %q\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.5\n", side, inner[i], inner[1-i], outer[1-i])
+		}
+	case "stream":
+		tables[0] = player + d.store + "lease = 2\n"
+		tables[1] = tables[0]
+	case "fleet":
+		ids[1], tables[0] = "b2", r0.createFleet(robot)
+		tables[1] = tables[0]
+	}
+	for i := range files {
+		files[i] = d.configure(ids[i], outer[i], tables[i])
+	}
+	kills[0] = start(0, files[0])
+	if kind != "pair" { // side A of a pair waits for side B
+		d.awaitRobot(outer[0])
+	}
+	kills[1] = start(1, files[1])
+	d.awaitRobot(outer[0])
+	if kind == "pair" {
+		d.awaitSync(outer[0])
+		d.awaitSync(outer[1])
+	}
+	return outer, files, kills
+}
+
+// The release cannot enforce a hold, and the reply says so. It passes the record on.
+func TestBesideReleaseHold(t *testing.T) {
+	for _, kind := range []string{"pair", "fleet"} {
+		t.Run(kind, func(t *testing.T) {
+			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+				if strings.HasSuffix(t.Name(), "first") {
+					t.Skip("the release has no hold command")
+				}
+				d := newDeployment(t, "", kind)
+				r0 := &succession{TB: t, ctx: t.Context()}
+				outer, files, kills := d.startBoth(kind, r0, start)
+				current := &benchtest.Process{URL: "http://" + outer[0]}
+				c := r0.connect(current)
+				r0.until("the reply warns of the release", func() bool { return strings.Contains(r0.order(c, "r0", "hold"), "older release") })
+				c.Close()
+				kills[0]()
+				d.awaitRobot(outer[1])
+				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0, 600)
+				r0.awaitSpeed(0.2)
+				start(0, files[0])
+				if kind == "pair" {
+					d.awaitSync(outer[0])
+					d.awaitSync(outer[1])
+				}
+				kills[1]()
+				r0.wantHeld(r0.connect(current), "r0")
+				r0.awaitSpeed(0)
 			})
 		})
 	}

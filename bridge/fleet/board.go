@@ -20,6 +20,8 @@ type Board struct {
 	claims   map[string]claim
 	beats    map[string]beat
 	limits   map[string]string
+
+	keepsHolds map[string]bool // by whole key: the last beat had holdsHeader
 }
 
 // player is a Player server in the bucket.
@@ -36,7 +38,7 @@ type claim struct {
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
 	Configured bool `json:"configured,omitempty"`
-	// Owed lists the keys of the stops that are owed; see package owed. Each new claim inherits it.
+	// Owed lists the keys of the stops that are owed and of the holds; see package owed. Each new claim inherits it.
 	Owed []string `json:"owed,omitempty"`
 
 	revision uint64 // 0: there was never one
@@ -49,7 +51,7 @@ type beat struct {
 }
 
 func newBoard() *Board {
-	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}}
+	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}, keepsHolds: map[string]bool{}}
 }
 
 // take takes in a change of the bucket. A key without a value is gone.

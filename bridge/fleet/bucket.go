@@ -121,7 +121,11 @@ func (b *Bucket) Read(ctx context.Context) (*Board, error) {
 func (b *Bucket) update(ctx context.Context, board *Board) (err error) {
 	for more := true; more; {
 		more, err = engine.Read(ctx, b.js, "KV_"+b.keys.Bucket(), board.revision+1, func(m *jetstream.RawStreamMsg) error {
-			board.take(strings.TrimPrefix(m.Subject, b.subject("")), m.Data, m.Sequence)
+			key := strings.TrimPrefix(m.Subject, b.subject(""))
+			board.take(key, m.Data, m.Sequence)
+			if strings.HasPrefix(key, brokerKey) {
+				board.keepsHolds[key] = m.Header.Get(holdsHeader) != ""
+			}
 			return nil
 		})
 	}

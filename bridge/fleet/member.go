@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/engine"
+	"callboard/bridge/internal/owed"
 	"callboard/bridge/metric"
 	"callboard/player/deadline"
 
@@ -78,6 +79,9 @@ type Member struct {
 	reads   map[string]Share  // by key
 	warned  map[string]uint64 // by key: the turn of a claim that warnAbandoned has logged
 	failing bool
+
+	ignoringHolds atomic.Value // []string: see Holding.IgnoringHolds
+	warnedHolds   map[owed.Hold]bool
 
 	differing []string // brokers with other limits
 	differ    *metric.Gauge
@@ -177,7 +181,8 @@ func (m *Member) beat(ctx context.Context) {
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, engine.AskWait)
-		ack, err := m.bucket.js.Publish(asking, m.bucket.writeSubject(brokerKey+engine.Key(id)), []byte(id), jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
+		message := &nats.Msg{Subject: m.bucket.writeSubject(brokerKey + engine.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {"1"}}}
+		ack, err := m.bucket.js.PublishMsg(asking, message, jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
 		switch {
@@ -208,6 +213,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 		return false, err
 	}
 	m.checkHoldings(steady)
+	m.ignoringHolds.Store(m.board.ignoringHolds())
 	if m.pulse.take(m.board, beaten); m.pulse.beats < joinAfter || m.board.revision < m.written {
 		return false, nil
 	}
@@ -219,6 +225,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	changes := m.changes(now.brokers)
 	m.read(changes)
 	m.warnAbandoned(now.brokers)
+	m.warnAbandonedHolds()
 	if len(changes) == 0 {
 		m.settled = now
 	}
@@ -230,6 +237,9 @@ func (m *Member) changes(brokers []string) map[string]claim {
 	self, changes := m.config.Broker, map[string]claim{}
 	take := func(key string, configured bool) {
 		c := m.board.claims[key]
+		if configured {
+			c.Owed = m.dropHolds(c)
+		}
 		changes[key] = claim{self, max(c.Turn+1, uint64(m.config.Clock.Micro())), configured, c.Owed, c.revision}
 	}
 	giveUp := func(key string) {

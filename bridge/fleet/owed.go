@@ -14,7 +14,7 @@ import (
 	"callboard/player/deadline"
 )
 
-// debt is the part of a claim that records owed stops.
+// debt is the part of a claim that records owed stops and holds.
 type debt struct {
 	turn    uint64
 	address string
@@ -26,7 +26,7 @@ type debt struct {
 func (h *Holding) inheritDebts(b *Board, abandoned []string, previous *Holding) {
 	h.debts = map[string]debt{h.key: {h.Turn, h.Address, owed.NewKeys(b.claims[h.key].Owed)}}
 	for _, key := range abandoned {
-		if c := b.claims[key]; slices.ContainsFunc(h.Names(), func(name string) bool { return slices.Contains(c.Owed, name) }) {
+		if c := b.claims[key]; slices.ContainsFunc(h.Names(), c.concerns) {
 			h.debts[key] = debt{c.Turn, addressOf(key), owed.NewKeys(c.Owed)}
 		}
 	}
@@ -35,7 +35,15 @@ func (h *Holding) inheritDebts(b *Board, abandoned []string, previous *Holding) 
 	}
 }
 
-// abandoned returns the keys of the claims that owe stops although their server was removed.
+// concerns reports whether a claim has a stop or a hold for a robot.
+func (c claim) concerns(robot string) bool {
+	return slices.ContainsFunc(c.Owed, func(key string) bool {
+		hold, isHold := owed.ParseHold(key)
+		return key == robot || isHold && hold.Robot == robot
+	})
+}
+
+// abandoned returns the keys of the claims that have stops or holds although their server was removed.
 func (b *Board) abandoned() (keys []string) {
 	for key, c := range b.claims {
 		if len(c.Owed) > 0 && b.players[key] == nil {
@@ -113,19 +121,27 @@ func (h *Holding) OweStops(ctx context.Context, stops []owed.Stop, due bool) err
 		if key != h.key && (due || len(d.keys.List()) == 0) {
 			continue
 		}
-		stale, err := h.writeOwed(ctx, key, d, stops, due)
-		for stale && deadline.Pause(ctx, retryEach) {
-			stale, err = h.writeOwed(ctx, key, d, stops, due)
-		}
-		if err != nil {
-			return fmt.Errorf("updating the fleet's claim to %s: %w", d.address, err)
+		if err := h.changeDebt(ctx, key, d, func(k owed.Keys) owed.Keys { return k.Changes(stops, due) }); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+// changeDebt writes the changes that change returns for a claim's current keys.
+func (h *Holding) changeDebt(ctx context.Context, key string, d debt, change func(owed.Keys) owed.Keys) error {
+	stale, err := h.writeOwed(ctx, key, d, change)
+	for stale && deadline.Pause(ctx, retryEach) {
+		stale, err = h.writeOwed(ctx, key, d, change)
+	}
+	if err != nil {
+		return fmt.Errorf("updating the fleet's claim to %s: %w", d.address, err)
+	}
+	return nil
+}
+
 // writeOwed makes one attempt. stale means that it read an outdated claim.
-func (h *Holding) writeOwed(ctx context.Context, key string, d debt, stops []owed.Stop, due bool) (stale bool, err error) {
+func (h *Holding) writeOwed(ctx context.Context, key string, d debt, change func(owed.Keys) owed.Keys) (stale bool, err error) {
 	bucket := h.member.bucket.keys
 	entry, err := bucket.Get(ctx, claimKey+key)
 	if err != nil {
@@ -142,7 +158,7 @@ func (h *Holding) writeOwed(ctx context.Context, key string, d debt, stops []owe
 		return c.Turn < d.turn, errMoved
 	default:
 		d.keys = owed.NewKeys(c.Owed)
-		maps.Copy(d.keys, d.keys.Changes(stops, due))
+		maps.Copy(d.keys, change(d.keys))
 		c.Owed = d.keys.List()
 		value, _ := json.Marshal(c) // strings and numbers
 		if _, err := bucket.Update(ctx, claimKey+key, value, entry.Revision()); err != nil {

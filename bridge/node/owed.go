@@ -12,11 +12,12 @@ import (
 	"callboard/bridge/robots"
 )
 
-// owedStops mirrors the store's stop records.
+// owedStops mirrors the store's records of stops and holds.
 type owedStops struct {
 	mu     sync.Mutex
 	keys   owed.Keys                // a key that was ever set stays, as false
 	synced map[robots.OwedStop]bool // their keys survive a power cut
+	holds  owed.Keys                // apart from keys, which assumeOwed revives
 }
 
 // Owed reports whether a robot is owed a stop. It is valid once Restored is closed.
@@ -99,6 +100,7 @@ func (n *Node) restoreOwed(records []overlay.Record) {
 		if key, in, ok := overlay.ParseStopRecord(r); ok {
 			n.owed.keys[key] = in
 		}
+		n.owed.mirrorHold(r)
 	}
 }
 

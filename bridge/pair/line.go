@@ -45,7 +45,7 @@ func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, 
 // greet says hello, hears the other side's, and makes a line of a connection.
 func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line, error) {
 	_ = conn.SetDeadline(time.Now().Add(p.patience())) // a closed connection says so when read from
-	own := &hello{Protocol: protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords}
+	own := &hello{Protocol: protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords, Holds: true}
 	var err error
 	if own.Nonce, err = newNonce(); err != nil {
 		return nil, err
@@ -126,6 +126,7 @@ func (p *Pair) pairKey() []byte {
 func (p *Pair) learn(h *hello) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.otherIgnoresHolds = !h.Holds
 	if h.Outer != "" && h.Outer != p.outer {
 		p.outer = h.Outer
 		close(p.changed)

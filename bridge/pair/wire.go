@@ -50,6 +50,7 @@ type hello struct {
 	Nonce    []byte   `json:"nonce"`
 	Key      []byte   `json:"key,omitempty"`   // of the pair, on the inner line
 	Outer    string   `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
+	Holds    bool     `json:"holds,omitempty"` // the sender enforces the stored holds of robots
 
 	agreed uint64 // the negotiated version, set by check
 }

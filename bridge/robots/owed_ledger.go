@@ -30,6 +30,8 @@ type ledger struct {
 	mu     sync.Mutex
 	held   map[*robot][]OwedStop // has every robot that assignStops has seen
 	warned map[OwedStop]bool
+
+	holds holdLedger
 }
 
 func (l *ledger) hold(r *robot, stops []OwedStop) {
@@ -78,18 +80,19 @@ func (r *Robots) inherits(one *robot) bool {
 	return len(r.ledger.held[one]) > 0
 }
 
-// reviewStops assigns the stored stops once the broker is active, even if it has no robots.
+// reviewStops assigns the stored stops and holds once the broker is active, even if it has no robots.
 func (r *Robots) reviewStops(ctx context.Context) {
 	select {
 	case <-r.active.passed():
 		r.ledger.mu.Lock()
 		defer r.ledger.mu.Unlock()
 		r.assignStops(nil)
+		r.assignHolds(nil)
 	case <-ctx.Done():
 	}
 }
 
-// handOver publishes a roster, and passes on the stops that the ended sessions still owe.
+// handOver publishes a roster, and passes on the owed stops and the holds of the ended sessions.
 func (r *Robots) handOver(all *roster, gone []*session) {
 	l := &r.ledger
 	l.mu.Lock()
@@ -108,6 +111,9 @@ func (r *Robots) handOver(all *roster, gone []*session) {
 	case <-r.active.passed():
 		if r.running {
 			r.assignStops(left)
+		}
+		if l.holds.servers != nil || r.running { // reviewStops may precede running
+			r.assignHolds(gone)
 		}
 	default:
 	}

@@ -1,5 +1,5 @@
-// Package owed encodes the stops that a broker owes as a set of keys, which a store or a
-// fleet's claim holds.
+// Package owed encodes the stops that a broker owes, and its holds, as a set of keys in a
+// store or a fleet's claim.
 //
 // A robot that is owed a stop has its name as a key, and one key for each of its devices.
 // Release ddb30a9 sets and clears only the name, and preserves the other keys. A device's

@@ -1,0 +1,85 @@
+package fleet
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"callboard/bridge/engine"
+	"callboard/bridge/internal/owed"
+)
+
+// holdsHeader marks the beats of a broker that enforces the holds in its claims.
+const holdsHeader = "Callboard-Holds"
+
+// StoredHolds returns the holds of the server's robots, including those of earlier holders.
+func (h *Holding) StoredHolds() (holds []owed.Hold) {
+	for key, d := range h.currentDebts() {
+		for _, hold := range d.keys.Holds() {
+			if key == h.key || slices.Contains(h.Names(), hold.Robot) {
+				holds = append(holds, hold)
+			}
+		}
+	}
+	return holds
+}
+
+// StoreHolds adds and removes holds in the claim. Either the next broker inherits the
+// change or StoreHolds fails.
+func (h *Holding) StoreHolds(ctx context.Context, add, remove []owed.Hold) error {
+	ctx, cancel := context.WithTimeout(ctx, engine.OpenWait)
+	defer cancel()
+	h.writing.Lock()
+	defer h.writing.Unlock()
+	debts := h.currentDebts()
+	// The own claim comes first, so that a hold is never in neither.
+	err := h.changeDebt(ctx, h.key, debts[h.key], func(owed.Keys) owed.Keys { return owed.HoldChanges(add, remove) })
+	for key, d := range debts {
+		if err == nil && key != h.key && len(d.keys.Holds()) > 0 {
+			err = h.changeDebt(ctx, key, d, func(owed.Keys) owed.Keys { return owed.HoldChanges(nil, remove) })
+		}
+	}
+	return err
+}
+
+// IgnoringHolds returns the live brokers of the fleet that would not enforce a hold.
+func (h *Holding) IgnoringHolds() []string {
+	brokers, _ := h.member.ignoringHolds.Load().([]string)
+	return slices.Clone(brokers)
+}
+
+func (b *Board) ignoringHolds() (brokers []string) {
+	for key, last := range b.beats {
+		if !b.keepsHolds[brokerKey+key] {
+			brokers = append(brokers, last.broker)
+		}
+	}
+	slices.Sort(brokers)
+	return brokers
+}
+
+// dropHolds returns a claim's keys without its holds. A broker that lists the server itself
+// uses its own store, so no release would clear them.
+func (m *Member) dropHolds(c claim) []string {
+	keys := owed.NewKeys(c.Owed)
+	holds := keys.Holds()
+	for _, h := range holds {
+		m.log.Warn("a held robot has left the fleet for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
+	}
+	maps.Copy(keys, owed.HoldChanges(nil, holds))
+	return keys.List()
+}
+
+// warnAbandonedHolds logs each hold of a removed server once.
+func (m *Member) warnAbandonedHolds() {
+	warned := map[owed.Hold]bool{}
+	for _, key := range m.board.abandoned() {
+		for _, h := range owed.NewKeys(m.board.claims[key].Owed).Holds() {
+			warned[h] = true
+			if !m.warnedHolds[h] {
+				m.log.Warn("a hold is stored for a Player server that was removed from the fleet; it applies again when the robot is added", "robot", h.Robot, "player", h.Address)
+			}
+		}
+	}
+	m.warnedHolds = warned
+}

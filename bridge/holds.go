@@ -1,0 +1,61 @@
+package bridge
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"callboard/bridge/robots"
+)
+
+// holdStore implements robots.HoldStore.
+type holdStore struct{ *life }
+
+func (b holdStore) Record(ctx context.Context, robot string, add, remove []robots.StoredHold) error {
+	if err := b.checkActive(); err != nil {
+		return err
+	}
+	claim := b.claim(robot)
+	if claim == nil {
+		return b.node.StoreHolds(ctx, add, remove)
+	}
+	if b.tenure != nil { // a successor with the same broker id shares the claim
+		if err := b.tenure.Confirm(ctx); err != nil {
+			return err
+		}
+	}
+	if err := claim.StoreHolds(ctx, add, remove); err != nil {
+		return err
+	}
+	// A record from before the robot joined the fleet would outlast a release at another broker.
+	changed := slices.Concat(add, remove)
+	if slices.ContainsFunc(b.node.StoredHolds(), func(h robots.StoredHold) bool { return slices.Contains(changed, h) }) {
+		return b.node.StoreHolds(ctx, nil, changed)
+	}
+	return nil
+}
+
+func (b holdStore) Holds() []robots.StoredHold {
+	holds := b.node.StoredHolds()
+	if b.allClaims != nil {
+		for _, claim := range b.allClaims() {
+			holds = append(holds, claim.StoredHolds()...)
+		}
+	}
+	return holds
+}
+
+func (b holdStore) Caveat(robot string) string {
+	if b.checkActive() != nil {
+		return ""
+	}
+	if claim := b.claim(robot); claim != nil {
+		if old := claim.IgnoringHolds(); len(old) > 0 {
+			return "the robot may move to a broker of an older release, which cannot keep a hold; upgrade " + strings.Join(old, ", ")
+		}
+	}
+	if b.side != nil {
+		return b.side.pair.HoldCaveat()
+	}
+	return ""
+}

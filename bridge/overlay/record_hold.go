@@ -1,0 +1,12 @@
+package overlay
+
+// NewHoldRecord returns the record that adds or removes the key of a hold; see package owed.
+// It has the form of StorePublishing, whose unknown keys release 20cc19f6 preserves and
+// ignores. ParsePublishing reads it.
+func NewHoldRecord(key string, held bool) Record {
+	r := &ToldRecord{Source: publishSource, Robot: key}
+	if held {
+		r.Version = 1
+	}
+	return r
+}

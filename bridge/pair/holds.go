@@ -1,0 +1,16 @@
+package pair
+
+import "callboard/bridge/standby"
+
+// HoldCaveat says why a robot's hold that this side has stored may not survive a takeover, or is "".
+func (p *Pair) HoldCaveat() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case p.otherIgnoresHolds:
+		return "the standby runs an older release, which cannot keep a hold after a takeover; upgrade it"
+	case p.m.Stands != standby.Both:
+		return "the standby is not in sync, and may lack the hold until it is"
+	}
+	return ""
+}
