@@ -17,6 +17,9 @@ type check struct {
 	finale   bool
 	marks    map[string]int
 
+	hold       *holdPromise // nil: the robot may be held or not
+	holdOrders int          // holds, takes and releases that any side has applied
+
 	powerCuts int
 	resumed   [2]overlay.Instant // when each side last stood still
 }

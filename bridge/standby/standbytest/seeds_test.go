@@ -6,7 +6,7 @@ import (
 	"callboard/bridge/overlay/overlaytest"
 )
 
-// TestHardSeeds runs schedules that have found faults.
+// TestHardSeeds runs schedules that have found faults. These seeds need schedules without holds.
 func TestHardSeeds(t *testing.T) {
 	for _, c := range []struct {
 		name string

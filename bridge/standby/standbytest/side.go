@@ -45,6 +45,8 @@ type side struct {
 	news  []*overlay.Install
 	sent  int // batches up to which all was released
 	most  int // that its standby may lack
+
+	pilot *pilot // of the latest start
 }
 
 // syncd is how much of the store a power cut leaves.
@@ -58,6 +60,7 @@ type held struct {
 	index uint64
 	outs  []overlay.Output
 	term  standby.Term // instead: what connections are told
+	then  func()       // runs after the release; may be nil
 }
 
 // tested is a set of subscriptions in the matcher.
@@ -294,6 +297,9 @@ func (s *side) start(o *standby.Begin) {
 	for _, c := range s.w.clients {
 		s.w.send(way{s.at, c.at, standby.Outer}, &toClient{term: s.m.Term, active: true}, s)
 	}
+	if s.w.Holds {
+		s.startPilot()
+	}
 }
 
 // take has the broker take an input in, and its outputs wait for the batch.
@@ -345,11 +351,14 @@ func (s *side) release() {
 			}
 			continue
 		}
-		if len(h.outs) > 0 {
+		if len(h.outs) > 0 || h.then != nil {
 			s.w.promise(s, int(h.index))
 		}
 		for _, o := range h.outs {
 			s.putOut(o)
+		}
+		if h.then != nil {
+			s.in(0, h.then)
 		}
 	}
 }

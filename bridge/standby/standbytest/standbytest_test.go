@@ -50,7 +50,7 @@ func TestSchedules(t *testing.T) {
 			reached := map[string]int{}
 			first := soaktest.FirstSeed(t)
 			for seed := first; seed < first+count; seed++ {
-				marks, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness})
+				marks, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true})
 				if err != nil {
 					t.Fatalf("seed %d: %v\n(CALLBOARD_KIND=%d CALLBOARD_SEED=%d go test -run TestSeed -v shows its steps)", seed, err, i, seed)
 				}
@@ -58,7 +58,11 @@ func TestSchedules(t *testing.T) {
 					reached[m] += n
 				}
 			}
-			for _, m := range k.marks {
+			wanted := append([]string{"taken motions"}, k.marks...)
+			if k.faults != Calm {
+				wanted = append(wanted, "inherited holds", "inherited releases")
+			}
+			for _, m := range wanted {
 				if reached[m] == 0 && count >= known {
 					t.Errorf("no schedule reached: %s", m)
 				}
@@ -75,7 +79,7 @@ func TestEven(t *testing.T) {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(known) {
-				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Even: true}); err != nil {
+				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true, Even: true}); err != nil {
 					t.Fatalf("kind %d, seed %d: %v", i, seed, err)
 				}
 			}
@@ -89,7 +93,7 @@ func TestSame(t *testing.T) {
 		for seed := range uint64(10) {
 			trace := func() uint64 {
 				h := fnv.New64a()
-				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Log: func(format string, args ...any) { fmt.Fprintf(h, format, args...) }}); err != nil {
+				if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true, Log: func(format string, args ...any) { fmt.Fprintf(h, format, args...) }}); err != nil {
 					t.Fatal(err)
 				}
 				return h.Sum64()
@@ -113,7 +117,7 @@ func TestRapid(t *testing.T) {
 					}
 					return rapid.IntRange(0, n-1).Draw(t, "")
 				})
-				if _, err := Run(choice, Config{Faults: k.faults, Witness: k.witness}); err != nil {
+				if _, err := Run(choice, Config{Faults: k.faults, Witness: k.witness, Holds: true}); err != nil {
 					t.Fatal(err)
 				}
 			})
@@ -133,7 +137,7 @@ func TestSeed(t *testing.T) {
 	}
 	kind, _ := strconv.Atoi(os.Getenv("CALLBOARD_KIND"))
 	k := kinds[kind%len(kinds)]
-	if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Log: t.Logf}); err != nil {
+	if _, err := Run(overlaytest.Seed(seed), Config{Faults: k.faults, Witness: k.witness, Holds: true, Log: t.Logf}); err != nil {
 		t.Fatal(err)
 	}
 }

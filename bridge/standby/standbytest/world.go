@@ -36,6 +36,7 @@ const (
 type Config struct {
 	Faults  Faults
 	Witness bool
+	Holds   bool                             // an operator holds, takes and releases the robot, and a controller drives it
 	Even    bool                             // once all is mended, every message takes the same time
 	Log     func(format string, args ...any) // every step; nil: none
 }
@@ -164,6 +165,9 @@ func newWorld(choice overlaytest.Choice, cfg Config) *world {
 	}
 	w.in(overlay.Instant(choice.Intn(4))*eighth, w.read)
 	w.in(2*period, w.sync)
+	if cfg.Holds {
+		w.in(period, w.command)
+	}
 	return w
 }
 
