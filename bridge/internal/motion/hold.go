@@ -43,10 +43,10 @@ type holding struct {
 	progress stopProgress
 	refusal  error // of a guide that did not give up its goal
 
-	attempted *Hold // what the latest Keep was to store
-	keeping   bool
-	keepErr   error     // its outcome
-	keepAt    time.Time // earliest next attempt
+	unkept  bool // the hold has changed since the latest Keep began
+	keeping bool
+	keepErr error     // its outcome
+	keepAt  time.Time // earliest next attempt
 }
 
 // HoldState describes a hold, and the evidence for it.
@@ -66,13 +66,14 @@ func (m *Machine) HoldState() HoldState {
 		Taken:    m.taker != nil,
 		Stopped:  m.connected && m.progress == stopConfirmed,
 		Refusal:  m.refusal,
-		Storing:  m.attempted != m.hold || m.keeping && m.keepErr == nil,
+		Storing:  m.unkept || m.keeping && m.keepErr == nil,
 		StoreErr: m.keepErr,
 	}
 }
 
 // Hold stops the robot and refuses all motions until Unhold. It ends a take.
 func (m *Machine) Hold(h *Hold) {
+	m.unkept = m.unkept || m.hold != h
 	m.hold = h
 	m.taker = nil
 	m.takenUntil = time.Time{}
@@ -97,6 +98,7 @@ func (m *Machine) Take(now time.Time, h *Hold, taker sender.Sender) {
 
 // Unhold ends the hold. A stop that has not reached the robot yet stays due.
 func (m *Machine) Unhold() {
+	m.unkept = m.unkept || m.hold != nil
 	m.hold = nil
 	m.taker = nil
 	m.takenUntil = time.Time{}
@@ -151,8 +153,6 @@ func (m *Machine) stopAll() {
 		}
 		d.due = cmp.Or(d.due, Held)
 		d.guided = d.guided || m.isGuide(d.addr)
-		d.exposed = true // so the stop is repeated until it is confirmed
-		d.covered = false
 	}
 }
 
@@ -162,14 +162,14 @@ func (m *Machine) awaitsRoundTrip() bool { return m.progress == stopDue && !m.st
 // keepDue reports whether the hold, or its end, is to be stored now.
 func (m *Machine) keepDue(now time.Time) bool {
 	again := m.keepErr != nil && !m.ending && !now.Before(m.keepAt)
-	return !m.keeping && (m.attempted != m.hold || again)
+	return !m.keeping && (m.unkept || again)
 }
 
 func (m *Machine) beginKeep() {
-	if m.attempted != m.hold {
+	if m.unkept {
 		m.keepErr = nil
 	}
-	m.attempted = m.hold
+	m.unkept = false
 	m.keeping = true
 }
 

@@ -9,10 +9,12 @@ import (
 
 // limiting is the world's account of limits.
 type limiting struct {
-	hasRules  bool
-	limits    []Limit
-	changedAt time.Duration // when limits last changed
-	velocity  Twist         // of the running order, if that is a velocity
+	hasRules    bool
+	pauses      bool // most limits pause goals
+	resumptions int
+	limits      []Limit
+	changedAt   time.Duration // when limits last changed
+	velocity    Twist         // of the running order, if that is a velocity
 }
 
 func (w *world) twist() (v Twist) {
@@ -22,7 +24,10 @@ func (w *world) twist() (v Twist) {
 
 func (w *world) limit() Limit {
 	bound := func() float64 { return []float64{math.Inf(1), math.Inf(1), 0, w.Float64()}[w.IntN(4)] }
-	return Limit{Rule: "rule", Forward: bound(), Backward: bound(), Sideways: bound(), Speed: bound(), Turn: bound()}
+	l := Limit{Rule: "rule", Forward: bound(), Backward: bound(), Sideways: bound(), Speed: bound(), Turn: bound()}
+	l.Pauses = w.pauses && w.IntN(8) > 0
+	l.Exceeded = w.pauses && w.IntN(4) == 0
+	return l
 }
 
 // changeLimits now and then begins, tightens, loosens or ends limits.
@@ -68,7 +73,7 @@ func noFaster(v, than Twist) bool {
 
 // checkSend checks a Send, and notes the velocity that it writes.
 func (w *world) checkSend(b *broker, a Action, o *order) {
-	w.require(o.kind != Goal || len(b.told) == 0, "11", "a goal was sent under a limit")
+	w.require(o.kind != Goal || !forbidsGoals(b.told), "11", "a goal was sent under a limit")
 	if o.kind != Velocity {
 		return
 	}
@@ -83,7 +88,7 @@ func (w *world) checkSend(b *broker, a Action, o *order) {
 // checkSpeed requires the robot to be within limits that the broker has had time to enforce.
 func (w *world) checkSpeed() {
 	if len(w.limits) > 0 && w.now > max(w.troubled, w.changedAt)+target {
-		w.require(w.running.kind != Goal, "12", "the robot follows a goal under a limit")
+		w.require(w.running.kind != Goal || !forbidsGoals(w.limits), "12", "the robot follows a goal under a limit")
 		w.require(w.running.kind != Velocity || within(w.velocity, w.limits), "12", "the robot runs above a limit")
 	}
 }
@@ -99,6 +104,7 @@ func (w *world) failsWrite() error {
 
 func (w *world) reduce(b *broker, a Action) {
 	w.reductions++
+	w.require(!a.Command.Payload.(*order).barred, "15", "a velocity was repeated after a hold")
 	w.require(b == w.active && w.now >= w.storeDown, "7", "a deposed broker, or one in doubt, sent a velocity")
 	w.require(a.Command.Payload == w.written, "13", "a velocity that had been replaced was sent again")
 	w.require(within(a.Twist, b.told), "11", "a reduced velocity is above a limit")
@@ -116,7 +122,7 @@ func (w *world) reduce(b *broker, a Action) {
 
 // haltForLimit performs a Halt that may end any motion.
 func (w *world) haltForLimit(b *broker, a Action) {
-	w.require(b.wasLimited, "4", "a stop for a limit that never applied")
+	w.require(a.Reason != Held && b.wasLimited || a.Reason == Held && b.wasHeld, "4", "a stop for a limit or hold that never applied")
 	err := w.failsWrite()
 	if w.written.abandoned = true; err == nil {
 		w.write(b, &order{kind: Stop})

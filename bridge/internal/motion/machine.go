@@ -240,7 +240,7 @@ func (m *Machine) Sent(now time.Time, c *Command, err error) {
 // Halted reports the outcome of a Halt.
 func (m *Machine) Halted(now time.Time, a Action, err error) {
 	if err != nil {
-		if d := m.device(a.Device); a.Reason == Limited || a.Reason == Unknown {
+		if d := m.device(a.Device); a.Reason == Limited || a.Reason == Unknown || m.progress != stopConfirmed {
 			d.mustStop(a.Reason)
 		} else {
 			d.doubt(a.Reason)

@@ -50,7 +50,7 @@ func (m *Machine) choose(now time.Time) Action {
 		return Action{Op: Keep, Hold: m.hold}
 	case a.Op != Wait:
 		return a
-	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && m.Owes()):
+	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && (m.Owes() || m.progress != stopConfirmed)):
 		return Action{Op: Exit}
 	}
 	return Action{At: m.wake(now)}

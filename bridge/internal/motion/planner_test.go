@@ -86,7 +86,7 @@ func (w *world) recall(b *broker, a Action) {
 	ends := slices.Contains(a.Devices, planner)
 	if ends {
 		w.stops[a.Reason]++
-		w.require(a.Reason == Preempted || a.Reason == Requested || b.wasLimited && (a.Reason == Limited || a.Reason == Unknown) || w.mayStop(b), "4", "a recall for "+string(a.Reason)+" ended another motion")
+		w.require(a.Reason == Held && b.wasHeld || a.Reason == Preempted || a.Reason == Requested || b.wasLimited && (a.Reason == Limited || a.Reason == Unknown) || w.mayStop(b), "4", "a recall for "+string(a.Reason)+" ended another motion")
 		w.written.abandoned = true
 	}
 	w.guide(b, Recall, func() error {
@@ -109,6 +109,7 @@ func (w *world) recall(b *broker, a Action) {
 
 func (w *world) park(b *broker) {
 	w.require(len(b.told) == 0, "11", "a planner was parked under a limit")
+	w.require(!b.isHeld, "15", "a planner was parked under a hold")
 	w.guide(b, Park, func() error {
 		w.require(w.written.kind == Stop || w.written.abandoned, "10", "a planner was parked during a motion")
 		return nil

@@ -13,20 +13,25 @@ const schedules = 1000
 // TestSimulation checks the rules of DESIGN.md under random commands and faults.
 func TestSimulation(t *testing.T) {
 	first, stops, reductions := soaktest.FirstSeed(t), map[Reason]int{}, 0
+	resumptions := 0
 	for seed := first; seed < first+schedules; seed++ {
 		w := simulate(seed, mutant{})
 		if len(w.broken) > 0 {
 			t.Fatalf("seed %d breaks rules: %v", seed, w.broken)
 		}
 		reductions += w.reductions
+		resumptions += w.resumptions
 		for reason, n := range w.stops {
 			stops[reason] += n
 		}
 	}
+	if resumptions == 0 {
+		t.Error("no schedule resumed a goal")
+	}
 	if reductions == 0 {
 		t.Error("no schedule reduced a running velocity")
 	}
-	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure, Preempted, Requested, Limited, Unknown} {
+	for _, reason := range []Reason{Deadline, Timeout, Disconnect, Reconnect, Takeover, Shutdown, BeforeGoal, Failure, Preempted, Requested, Limited, Unknown, Held} {
 		if stops[reason] == 0 {
 			t.Errorf("no schedule had a stop for %s", reason)
 		}
@@ -76,6 +81,19 @@ func TestMutantsAreCaught(t *testing.T) {
 		{"13", "restores the velocity when the limit ends", func(m *Machine) {
 			if d := m.device(wheels); len(m.limits) == 0 && d.motion != nil && d.motion.limitedBy != nil {
 				d.motion.Twist, d.motion.limitedBy, d.reducing = d.motion.Payload.(*order).twist, nil, true
+			}
+		}},
+		{"15", "lets any sender take", func(m *Machine) {
+			if len(m.queue) > 0 {
+				m.taker = &m.queue[0].From
+			}
+		}},
+		{"16", "confirms a hold without a round trip", func(m *Machine) { m.progress = stopConfirmed }},
+		{"17", "gives up storing", func(m *Machine) { m.keepErr = nil }},
+		{"18", "resumes a cancelled goal", func(m *Machine) {
+			if n := len(m.ended); n > 0 && m.paused == nil {
+				m.beginPause(m.ended[n-1], nil)
+				m.ended = nil
 			}
 		}},
 		{"7", "ignores the fence", nil},

@@ -10,8 +10,8 @@ import (
 func TestReduce(t *testing.T) {
 	inf := math.Inf(1)
 	planar := func(x, y, yaw float64) Twist { return Twist{[3]float64{x, y}, [3]float64{2: yaw}} }
-	forward, backward := Limit{"forward", "", 0, inf, inf, inf, inf}, Limit{"backward", "", inf, 0.25, inf, inf, inf}
-	sideways, speed, turn := Limit{"sideways", "", inf, inf, 0.5, inf, inf}, Limit{"speed", "", inf, inf, inf, 2.5, inf}, Limit{"turn", "", inf, inf, inf, inf, 0.5}
+	forward, backward := Limit{"forward", "", 0, inf, inf, inf, inf, false, false}, Limit{"backward", "", inf, 0.25, inf, inf, inf, false, false}
+	sideways, speed, turn := Limit{"sideways", "", inf, inf, 0.5, inf, inf, false, false}, Limit{"speed", "", inf, inf, inf, 2.5, inf, false, false}, Limit{"turn", "", inf, inf, inf, inf, 0.5, false, false}
 	for _, tt := range []struct {
 		v, want Twist
 		limits  []Limit

@@ -34,6 +34,8 @@ type order struct {
 	abandoned      bool  // its tied sender asked for a stop, which failed
 	// granted: it was answered ok, and no replacement has begun to be recorded.
 	granted bool
+	barred  bool // a hold forbids it for good
+	resumed bool
 }
 
 func (o *order) bounded() bool { return o.kind != Stop && (o.from.Tied || o.until > 0 || o.planned) }
@@ -52,6 +54,8 @@ type event struct {
 // broker runs a Machine on its own clock.
 type broker struct {
 	Machine
+	holdAccount
+	latest                        *order // the last motion or stop that it sent, or accepted as paused
 	epoch                         time.Time
 	link                          *link
 	events                        []event
@@ -76,6 +80,9 @@ type world struct {
 	left    map[string]time.Duration
 	serial  int
 	owed    bool // in the store
+
+	hasHolds   bool
+	storedHold *Hold
 
 	storeDown, linkStalled, troubled time.Duration // until
 
@@ -120,6 +127,8 @@ func simulate(seed uint64, m mutant) *world {
 		w.replaceSender(i)
 	}
 	w.hasPlanner, w.hasRules = seed%2 == 1, seed%4 >= 2
+	w.hasHolds = seed%8 >= 4
+	w.pauses = seed%16 >= 8
 	w.takeOver()
 	for pace := 2 + w.IntN(100); w.now < 20*time.Second; w.step() {
 		for w.IntN(pace) == 0 {
@@ -127,16 +136,21 @@ func simulate(seed uint64, m mutant) *world {
 		}
 		w.fault()
 		w.changeLimits()
+		w.changeHold()
 	}
 	w.restrict(nil)
 	for i := range w.senders {
 		w.replaceSender(i)
 	}
 	for w.now < 30*time.Second {
+		if w.active.isHeld {
+			w.release(w.active)
+		}
 		w.step()
 	}
 	w.require(!w.running.bounded(), "3", "the robot never stopped")
-	w.require(w.disabledBy != w.active || w.running.kind != Stop, "10", "the planner stays disabled")
+	lostMotion := w.written.kind != Stop && !w.written.bounded() && w.written.link.closed // by rule 6, it may still run
+	w.require(w.disabledBy != w.active || w.running.kind != Stop || lostMotion, "10", "the planner stays disabled")
 	w.require(!w.owed, "record", "it was never cleared")
 	for _, o := range w.active.orders {
 		w.require(o.replies == 1, "replies", "a command did not get exactly one")
@@ -148,7 +162,12 @@ func (w *world) replaceSender(i int) {
 	id := w.senders[i].ID
 	w.left[id] = w.now
 	for _, b := range w.brokers {
-		w.after(b, 0, func() { b.Release(id, Disconnect) })
+		w.after(b, 0, func() {
+			if b.isHeld && b.takerID == id {
+				w.noteHold(b, "")
+			}
+			b.Release(id, Disconnect)
+		})
 	}
 	w.serial++
 	w.senders[i] = sender.Sender{ID: fmt.Sprint(w.serial), Tied: w.IntN(2) == 0}
@@ -182,6 +201,7 @@ func (w *world) command() {
 		if o.kind == Velocity && o.until == 0 && b.CommandTimeout > 0 {
 			o.until = w.now + b.CommandTimeout
 		}
+		b.noteSubmit(o)
 		b.Submit(w.clock(b), c)
 	})
 }
@@ -209,7 +229,12 @@ func (w *world) fault() {
 		}
 	case 7:
 		b.leaving = true
-		w.after(b, 0, b.End)
+		w.after(b, 0, func() {
+			if b.takerID != "" {
+				w.noteHold(b, "")
+			}
+			b.End()
+		})
 	case 8, 9, 10, 11, 12, 13, 14, 15, 16, 17:
 		w.replaceSender(w.IntN(len(w.senders)))
 	}
@@ -249,6 +274,10 @@ func (w *world) takeOver() {
 	if w.owed {
 		b.Inherit()
 	}
+	if w.storedHold != nil {
+		w.noteHold(b, "")
+		b.Hold(w.storedHold)
+	}
 	w.active, w.brokers = b, append(w.brokers, b)
 	w.tellLimits(b)
 	w.connect(b)
@@ -280,6 +309,7 @@ func (w *world) step() {
 	late := w.over(w.running, w.now-target) && w.now > max(w.troubled, w.since)+target
 	w.require(!late, "3", "the stop is late")
 	w.checkSpeed()
+	w.checkHold()
 	w.now += tick
 }
 
@@ -337,9 +367,21 @@ func (w *world) perform(b *broker, a Action) {
 			w.takeOver()
 		}
 	case Reply:
-		w.reply(a.Command.Payload.(*order), a.Err)
+		o := a.Command.Payload.(*order)
+		if a.Command.PausedBy() != nil && !a.Command.Started() {
+			b.latest = o
+		}
+		w.reply(o, a.Err)
+		o.granted = o.granted && a.Command.PausedBy() == nil // a paused goal is meant to be stopped
 	case Send:
 		o := a.Command.Payload.(*order)
+		if a.Command.Resumed() {
+			o = w.resume(b, a.Command)
+		}
+		if o.kind != Other {
+			b.latest = o
+		}
+		w.require(!o.barred || o.kind == Stop || o.kind == Other, "15", "a motion passed a hold")
 		w.require(w.now < o.expires, "2", "an expired command was sent")
 		w.checkSend(b, a, o)
 		if o.planned {
@@ -360,7 +402,7 @@ func (w *world) perform(b *broker, a Action) {
 	case Reduce:
 		w.reduce(b, a)
 	case Halt:
-		if w.stops[a.Reason]++; a.Reason == Limited || a.Reason == Unknown {
+		if w.stops[a.Reason]++; a.Reason == Limited || a.Reason == Unknown || a.Reason == Held {
 			w.haltForLimit(b, a)
 			return
 		}
@@ -371,6 +413,8 @@ func (w *world) perform(b *broker, a Action) {
 		b.link.flight = append(b.link.flight, func(lost error) {
 			w.after(b, w.upTo(target), func() { b.Confirmed(w.clock(b), lost) })
 		})
+	case Keep:
+		w.keep(b, a.Hold)
 	case Record:
 		w.record(b, a.Owed)
 	}
@@ -379,7 +423,7 @@ func (w *world) perform(b *broker, a Action) {
 func (w *world) reply(o *order, err error) {
 	o.replies++
 	o.granted = err == nil
-	w.require(!isLimit(err) || o.kind == Goal, "11", "a limit refused a velocity or a stop")
+	w.require(!isLimit(err) || o.kind == Goal || o.barred, "11", "a limit refused a velocity or a stop")
 	w.require(!o.granted || o.kind != Stop || w.plan == nil || w.plan.sent > o.sent, "9", "a stop was answered ok while the planner drives")
 	if err != nil && o.kind == Stop && o.from.Tied && o.from == w.written.from {
 		w.written.abandoned = true
@@ -423,6 +467,9 @@ func (w *world) write(b *broker, o *order) {
 	b.link.flight = append(b.link.flight, func(lost error) {
 		if lost != nil {
 			return
+		}
+		if o.resumed {
+			o.number = w.received[o.from.ID]
 		}
 		w.require(o.number >= w.received[o.from.ID], "1", "a sender's commands were reordered")
 		w.require(o.kind != Goal || w.running.kind != Velocity, "5", "a goal followed a velocity")

@@ -1,0 +1,131 @@
+package robots_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/robots"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/subscribe/protocol"
+)
+
+var operator = sender.Sender{ID: "1", Name: "operator"}
+
+// sendAs is send with a sender.
+func (d *driven) sendAs(from sender.Sender, fails, name string, args ...any) {
+	d.t.Helper()
+	_, err := d.Command(sender.With(context.Background(), from), protocol.Command{Robot: "r0", Name: name, Args: args})
+	if (err == nil) != (fails == "") || !strings.Contains(fmt.Sprint(err), fails) {
+		d.t.Errorf("%s %v returned %v, expected %q", name, args, err, fails)
+	}
+}
+
+func TestHoldRefusesEveryMotion(t *testing.T) {
+	inBubbleWith(t, baseWith(player.InterfacePosition1D), func(d *driven) {
+		d.goes(60.0)
+		d.sendAs(operator, "", "hold")
+		d.at(0, goes, stops)
+		d.send("held by operator", "velocity", 1.0)
+		d.send("held by operator", "goto", 1.0, 0.0, 0.0)
+		d.send("no velocity", "extend", 1.0)
+		d.forward("a", 1, 0, nil)
+		d.stream(player.Addr{Interf: player.InterfacePosition1D}, iface.CmdPosition1DVel, &iface.Position1DCmdVel{Vel: 1})
+		d.at(1)
+		_ = (<-d.conns).Close()
+		d.at(20, stops)
+		if hold := d.List()[0].Hold; hold == nil || hold.By != "operator" || !hold.Confirmed {
+			t.Errorf("the hold is %+v", hold)
+		}
+		d.send("", "release")
+		d.at(30)
+		d.goes()
+		d.at(31, goes)
+	})
+}
+
+func TestHoldOfAwayRobot(t *testing.T) {
+	withGuide(t, "vfh", func(g *guided) {
+		g.program() // keeps the base open, and so moving
+		g.start()
+		g.do("velocity", 0.5)
+		g.heads(1)
+		g.dead.Store(true)
+		g.cut()
+		err := g.try(operator, "hold")
+		if !strings.Contains(fmt.Sprint(err), "is held, but its stop is not confirmed: it is away") || g.broker.List()[0].Hold.Confirmed {
+			t.Errorf("hold returned %v", err)
+		}
+		g.heads(1)
+		g.dead.Store(false)
+		g.pass(20)
+		g.stands()
+	})
+}
+
+func TestTakeBecomesHold(t *testing.T) {
+	leased := operator
+	leased.Lease = 2 * time.Second
+	for name, end := range map[string]func(d *driven){
+		"disconnect": func(d *driven) { d.sendAs(sender.Sender{ID: operator.ID, Release: true}, "", "stop") },
+		"hold":       func(d *driven) { d.send("", "hold") },
+		"silence":    func(d *driven) { d.at(2.9) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubbleWith(t, baseWith(), func(d *driven) {
+				d.sendAs(leased, "", "take")
+				d.Restrict("r0", holdSlow)
+				d.sendAs(operator, "", "velocity", 1.0)
+				d.forward("controller", 1, 0, nil)
+				d.forward("controller", 0, 0, nil)
+				d.at(1, stops, slowed)
+				d.sendAs(leased, "", sender.Renew)
+				end(d)
+				d.at(3, stops)
+				d.sendAs(leased, "", sender.Renew)
+				d.sendAs(operator, "held by", "velocity", 1.0)
+				d.at(4)
+			})
+		})
+	}
+}
+
+func TestBrokerInDoubtHoldsButDoesNotRelease(t *testing.T) {
+	var doubt atomic.Bool
+	inBubbleWith(t, baseWith(), func(d *driven) {
+		d.goes()
+		doubt.Store(true)
+		d.send("", "hold")
+		d.send("cannot confirm", "release")
+		doubt.Store(false)
+		d.send("held by", "velocity", 1.0)
+		d.at(5, goes, stops)
+	}, func(c *robots.Config) {
+		c.Fence = func(context.Context, string) error {
+			if doubt.Load() {
+				return robots.ErrInDoubt
+			}
+			return nil
+		}
+	})
+}
+
+func TestHoldEndsGoal(t *testing.T) {
+	withEachGuide(t, func(g *guided) {
+		g.drive(9)
+		g.do("hold")
+		g.stands()
+		problem, _ := errors.AsType[*protocol.Problem](g.try(operator, "goal", 9.0, 0.0, 0.0))
+		if problem == nil || problem.Code != protocol.Conflict {
+			g.t.Errorf("a goal returned %v", problem)
+		}
+		g.do("release")
+		g.ended()
+	})
+}
