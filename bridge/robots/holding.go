@@ -137,7 +137,13 @@ func (p *pilot) answerRelease(state motion.HoldState, unstored string) (any, err
 	if state.Hold != nil {
 		return nil, heldAgain(p.robot.name, state.Hold)
 	}
-	var warnings []string
+	var latching []string
+	for _, rule := range p.robot.guard.describe() {
+		if rule.Latch && rule.State == RuleActive {
+			latching = append(latching, rule.Name)
+		}
+	}
+	warnings := stillTrue(latching)
 	if unstored != "" {
 		warnings = append(warnings, "the release is not stored, so a restart or takeover may hold the robot again: "+unstored)
 	}
