@@ -36,6 +36,9 @@ type guard struct {
 	notes    []ruleNote     // by rule
 	limits   []motion.Limit // that the pilot has
 	outdated bool           // those may differ from the notes
+
+	followedAt float64 // s, Unix; when a standby last learned what the active broker had tested
+	tookOver   bool
 }
 
 // ruleNote is the past of one rule on the robot.
@@ -46,6 +49,7 @@ type ruleNote struct {
 	logged condition.Lack
 
 	Restraint
+	roseAt         float64 // s, Unix; of a latching rule
 	loggedExceeded bool
 	history        [][2]any // see RuleState.History
 }
@@ -105,6 +109,7 @@ func (g *guard) take(book *rulebook) {
 		}
 		notes[i].since = cmp.Or(notes[i].since, now)
 		notes[i].recordChange()
+		g.reviewLatch(&book.rules[i], &notes[i])
 	}
 	g.book, g.notes = book, notes
 	g.sighted.Store(false)
@@ -123,6 +128,7 @@ func (g *guard) changed(i int, s query.RuleState, at float64) {
 	}
 	n.state = s
 	n.recordChange()
+	g.reviewLatch(rule, n)
 	if n.Update(i, rule, s, g.monitor) {
 		g.outdated = true
 		// A limit that ends waits for the other rules, so that no goal resumes between two limits.

@@ -23,6 +23,8 @@ var (
 	robotSilent   = family("devices_silent", "Devices that are silent.", "robot")
 	robotSkipped  = family("messages_skipped_total", "Messages that gave no reading, by reason.", "robot", "reason")
 	robotStops    = family("automatic_stops_total", "Stops that the broker sent by itself, by reason.", "robot", "reason")
+	robotHeld     = family("held", "1 while the robot is held or taken.", "robot")
+	robotPaused   = family("goal_paused", "1 while a rule has paused the robot's goal.", "robot")
 	ruleReduced   = metric.NewFamily("callboard_rule_reductions_total", "Velocities that were sent to the robot reduced by the rule.", "rule", "robot")
 	ruleRefused   = metric.NewFamily("callboard_rule_refusals_total", "Commands that were refused because the rule's limit could not bound their speed.", "rule", "robot")
 
@@ -41,7 +43,7 @@ var (
 
 // measure adds the metrics.
 func (r *Robots) measure(to *metric.Set) {
-	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped, robotStops, ruleReduced, ruleRefused}
+	families := []*metric.Family{robotUp, robotReadings, robotMatched, robotFailures, robotSilences, robotSilent, robotSkipped, robotStops, robotHeld, robotPaused, ruleReduced, ruleRefused}
 	for _, f := range playerFigures {
 		families = append(families, f.family)
 	}
@@ -57,6 +59,8 @@ func (r *Robots) figures(to *metric.Scrape) {
 			up = 1
 		}
 		to.Give(robotUp, up, one.Robot)
+		to.Give(robotHeld, metric.Bool(one.Hold != nil), one.Robot)
+		to.Give(robotPaused, metric.Bool(one.Driver != nil && one.Driver.PausedBy != nil), one.Robot)
 		count(robotReadings, one.Readings, one.Robot)
 		count(robotMatched, one.Matched, one.Robot)
 		count(robotFailures, one.Failures, one.Robot)

@@ -225,6 +225,7 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	if !r.behind() {
 		return
 	}
+	r.guard.noteActiveProgress()
 	for _, x := range items {
 		_, version := of(x)
 		r.followDevices(x)
@@ -295,6 +296,9 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	r.changing.Lock()
 	defer r.changing.Unlock()
 	r.tookOver = true
+	for _, one := range r.now().byName {
+		one.guard.takeOver()
+	}
 	r.active.open()
 	r.TellAgain()
 	goesOn := map[string]bool{}

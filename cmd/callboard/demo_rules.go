@@ -17,7 +17,7 @@ func (d *demoRun) settings(change func(*config.Config), robots []string, wander 
 	}
 	c := resolved.Config
 	warnings := c.UnusedRules(slices.Concat(robots, c.RobotNames()))
-	if wander && slices.ContainsFunc(c.Rules, func(r config.Rule) bool { return r.Limit != nil }) {
+	if wander && slices.ContainsFunc(c.Rules, func(r config.Rule) bool { return r.Restricts() }) {
 		warnings.Warnf(problem.Place{File: in.ConfigFiles.String()}, "limits apply to the commands of clients and the web UI; a robot that gets none wanders without limits")
 	}
 	return c, d.p.problems(d.p.fresh(warnings))

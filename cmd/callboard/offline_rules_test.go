@@ -79,7 +79,7 @@ func TestRunEnforcesLimits(t *testing.T) {
 		run := func(text string) experiment.Result {
 			return runResults(t, append([]string{"cave", "--duration", "1", "--config", rulesFile(t, rule+text)}, driver...)...)[0]
 		}
-		if r := run("when = 'laser.min < 100'"); r.Distance != 0 || r.Outcome != experiment.Pass || r.Rules[0].Limit.Count != 3 || r.Rules[0].Limit.Seconds != 2.7 || r.Rules[0].Limit.BlindSeconds != 0.3 {
+		if r := run("when = 'laser.min < 100'"); r.Distance != 0 || r.Outcome != experiment.Pass || r.Rules[0].Limit.Count != 3 || r.Rules[0].Limit.Seconds != 3 || r.Rules[0].Limit.BlindSeconds != 0 {
 			t.Errorf("%v, held: %+v, %+v", driver, r, r.Rules[0].Limit)
 		}
 		if r := run("when = 'bumper.any'"); r.Distance != 0 || r.Outcome != experiment.Error || r.Rules[0].Limit.BlindSeconds != 3 {

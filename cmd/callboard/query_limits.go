@@ -40,7 +40,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult) {
 			continue
 		}
 		totals = append(totals, fmt.Sprintf("limit %s would have acted %s", rule.Name, limitText(*rule.Limit)))
-		for _, i := range rule.Limit.Intervals {
+		for _, i := range rule.Limit.Events() {
 			file, state := q.fileOf(i.Robot, i.From), i.State
 			if q.csv {
 				cells := q.withFile(q.several, safetext.Cell(file), safetext.Cell(rule.Rule), "limit", safetext.Cell(i.Robot), "", "")
@@ -68,6 +68,11 @@ func (q *querier) printLimits(rules []experiment.RuleResult) {
 // limitText completes "the limit acted".
 func limitText(r limiting.Report) string {
 	text := fmt.Sprintf("%s for %.1f s", plural(r.Count, "time"), r.Seconds)
+	if latches := plural(len(r.Latches), "time") + " as a latch"; len(r.Latches) > 0 && r.Count == 0 {
+		text = latches
+	} else if len(r.Latches) > 0 {
+		text += ", " + latches
+	}
 	if r.BlindCount > 0 {
 		text += fmt.Sprintf(", and %s for %.1f s while blind", plural(r.BlindCount, "time"), r.BlindSeconds)
 	}

@@ -32,7 +32,7 @@ func (m *Monitor) recordOdometry(a *view.Arrival) {
 	b.At = m.now.shown
 	b.source = view.Source{Name: a.Name, Interface: a.Interface, Kind: a.Kind.String()}
 	b.connection = m.connection
-	sum := p.VX + p.VY + p.VZ + p.VRoll + p.VPitch + p.VYaw
+	sum := p.X + p.Y + p.Yaw + p.VX + p.VY + p.VZ + p.VRoll + p.VPitch + p.VYaw
 	b.valid = velocityNeed.Check(&a.Now) == view.Valid && !math.IsNaN(sum) && !math.IsInf(sum, 0)
 }
 

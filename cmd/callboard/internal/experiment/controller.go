@@ -18,7 +18,7 @@ type controller interface {
 	Arrive(player.Reading)
 	Changed(*player.Device)
 	Stepped(now float64, last bool)
-	Restrict(robot string, holds []robots.Hold)
+	Motion() *robots.Local
 	Refusals() (count int, first string)
 	Warnings() []string
 	Close()

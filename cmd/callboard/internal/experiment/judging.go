@@ -12,6 +12,7 @@ import (
 	"callboard/player"
 	"callboard/sim/simdriver"
 	"callboard/subscribe/query"
+	"callboard/subscribe/view"
 )
 
 // judging passes the readings of one trial to the judge, as a query passes those of a
@@ -32,9 +33,13 @@ func compile(c *Config) (*query.Query, error) {
 	if len(rules)+len(c.Measures) == 0 || err != nil {
 		return nil, err
 	}
+	var odometry []view.Kind
+	if slices.ContainsFunc(rules, func(r query.Rule) bool { return r.Limits }) {
+		odometry = []view.Kind{view.KindPosition}
+	}
 	m := c.matching()
 	return query.New(query.Config{
-		Rules: rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true,
+		Rules: rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Stepped: true, Bare: true, Also: odometry,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 	})
 }
@@ -72,6 +77,9 @@ func newJudging(c *Config, cutting *clips.Run, stepper *simdriver.Stepper, devic
 			r.Up(c.Scenario.Name, devices(i), false)
 		}
 		j.robots = append(j.robots, j.run.NewRobot(name, sink))
+		if j.limits != nil {
+			j.limits[i].SetGauges(j.robots[i].Monitor())
+		}
 		j.robots[i].Up(c.Scenario.Name, devices(i), false)
 	}
 	return j, nil
@@ -163,6 +171,9 @@ func (r *Result) decide(j *judging, v query.Verdict, end float64) {
 	for i, rule := range v.Rules {
 		if limit := r.Rules[i].Limit; limit != nil {
 			limit.Intervals = nil // thousands for each seed
+			if len(limit.Exceeded) > 0 {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("the limit of %s was exceeded for over a second, for example by %s", rule.Rule, limit.Exceeded[0]))
+			}
 		}
 		for _, cause := range rule.Coverage.Causes() {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s was blind: %s", rule.Rule, cause))

@@ -130,9 +130,7 @@ func TestPlayerProgramKeepsLimits(t *testing.T) {
 		},
 	} {
 		c := withPlayer(t, playerProgram("forward"))
-		if set(c.Scenario.Config); name == "rule" { // it is blind at first, and a stopped robot needs a new command
-			c.Controller = playerProgram("insist")
-		}
+		set(c.Scenario.Config)
 		if r, text := runOne(t, c); r.Outcome != Pass || math.Abs(r.Distance-1) > 0.06 {
 			t.Errorf("%s: %s after %v m, want a pass after 1 m: %s", name, r.Outcome, r.Distance, text)
 		}

@@ -43,19 +43,19 @@ func (r *Result) Moment() string {
 
 func exact(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// limitNames returns the rules with a limit, or none if no run reached its end.
-func limitNames(results []Result) (names []string) {
+// limitRules returns the rules with a limit, or none if no run reached its end.
+func limitRules(results []Result) (rules []RuleResult) {
 	for _, r := range results {
 		for _, rule := range r.Rules {
 			if rule.Limit != nil {
-				names = append(names, rule.Name)
+				rules = append(rules, rule)
 			}
 		}
-		if names != nil {
+		if rules != nil {
 			break
 		}
 	}
-	return names
+	return rules
 }
 
 // WriteCSV writes a header and one row for each result.
@@ -65,9 +65,12 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 		rows[0] = append(rows[0], safetext.Cell(name))
 	}
 	rows[0] = append(rows[0], "coverage", "distance")
-	for _, name := range limitNames(results) {
+	for _, rule := range limitRules(results) {
 		for _, column := range []string{".count", ".seconds", ".blind_count", ".blind_seconds"} {
-			rows[0] = append(rows[0], safetext.Cell(name+column))
+			rows[0] = append(rows[0], safetext.Cell(rule.Name+column))
+		}
+		if rule.Latch {
+			rows[0] = append(rows[0], safetext.Cell(rule.Name+".latches"))
 		}
 	}
 	rows[0] = append(rows[0], "collisions")
@@ -81,6 +84,9 @@ func WriteCSV(w io.Writer, measures []Measure, results []Result) error {
 		for _, rule := range r.Rules {
 			if l := rule.Limit; l != nil {
 				row = append(row, strconv.Itoa(l.Count), exact(l.Seconds), strconv.Itoa(l.BlindCount), exact(l.BlindSeconds))
+			}
+			if rule.Latch {
+				row = append(row, strconv.Itoa(len(rule.Limit.Latches)))
 			}
 		}
 		row = append(row, make([]string, len(rows[0])-len(row)-1)...)

@@ -61,7 +61,8 @@ type RuleResult struct {
 	Outcome  query.Outcome    `json:"outcome"`
 	Coverage float64          `json:"coverage"` // from 0 to 1
 	Blind    []query.Blind    `json:"blind"`
-	Limit    *limiting.Report `json:"limit,omitempty"` // nil for a rule without one
+	Latch    bool             `json:"latch,omitempty"`
+	Limit    *limiting.Report `json:"limit,omitempty"` // nil for a rule without a limit or a latch
 }
 
 // RuleResults returns the outcomes as run and query print them. The verdict's first rules are
@@ -70,8 +71,9 @@ func RuleResults(v query.Verdict, configured []config.Rule, robots []*limiting.R
 	all := make([]RuleResult, len(v.Rules))
 	for i, r := range v.Rules {
 		all[i] = RuleResult{Name: r.Rule.Name, Rule: r.Rule.String(), Outcome: r.Outcome, Coverage: r.Coverage.Share, Blind: append([]query.Blind{}, r.Coverage.Blind...)}
-		if i < len(configured) && configured[i].Limit != nil {
+		if i < len(configured) && configured[i].Restricts() {
 			all[i].Limit = limiting.NewReport(i, robots)
+			all[i].Latch = configured[i].Latch
 		}
 	}
 	return all

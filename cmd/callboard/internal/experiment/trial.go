@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/cores"
 	"callboard/cmd/callboard/internal/lockstep"
@@ -34,6 +35,9 @@ type trial struct {
 	pace       *lockstep.Pace // nil without Realtime
 	steps      int64
 	err        error // the first within a step
+
+	holds        [][]robots.Hold // the limits in force, by robot
+	previewSteps int64           // see previewRules
 }
 
 // runTrial writes clips unless w is nil.
@@ -113,6 +117,9 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 }
 
 func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
+	if err := t.previewRules(e); err != nil {
+		return err
+	}
 	if t.config.Realtime {
 		t.pace = lockstep.NewPace(t.world.Interval())
 	}
@@ -122,6 +129,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		}
 		defer t.controller.Close()
 	}
+	t.connectRules()
 	if t.restrict(); t.controller != nil {
 		err = t.controller.Await(ctx)
 	}

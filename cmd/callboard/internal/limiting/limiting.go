@@ -1,4 +1,4 @@
-// Package limiting follows when the limits of rules apply in a simulation or a recording.
+// Package limiting follows when rules limit or latch robots in a simulation or a recording.
 package limiting
 
 import (
@@ -17,6 +17,8 @@ import (
 const (
 	Held  = "held"  // its condition holds
 	Blind = "blind" // it lacks an input
+
+	Latched = "latched" // the rule holds the robot from this moment
 )
 
 // Interval is a time in which a limit applied to a robot for one reason. Times are in s.
@@ -24,7 +26,7 @@ type Interval struct {
 	Robot   string  `json:"robot"`
 	From    float64 `json:"from"`
 	To      float64 `json:"to"`
-	State   string  `json:"state"`           // Held or Blind
+	State   string  `json:"state"`           // Held, Blind or Latched
 	Cause   string  `json:"cause,omitempty"` // of blindness
 	Ongoing bool    `json:"ongoing,omitempty"`
 }
@@ -36,16 +38,23 @@ func round(seconds float64) float64 { return math.Round(seconds*1e6) / 1e6 }
 
 // Robot follows the limits of one robot. It is not safe for concurrent use.
 type Robot struct {
-	name    string
-	rules   []config.Rule
-	tracks  []track // by rule
-	changed bool    // since Holds
+	name       string
+	rules      []config.Rule
+	tracks     []track // by rule
+	gauges     robots.Gauges
+	newLatches []string // rules, since TakeLatches
 }
 
 type track struct {
 	state query.RuleState
 	open  Interval // its State is "" unless the limit applies
 	past  []Interval
+
+	restraint    robots.Restraint
+	latches      []Latch
+	exceeded     bool             // at any time
+	firstSighted *query.RuleState // the first state that was not blind
+	preview      *preview         // nil unless state is a twin's
 }
 
 // NewRobot returns a robot that no limit applies to yet.
@@ -64,14 +73,28 @@ func (r *Robot) Start(at float64) {
 
 // Change is a query.Sink.Rule. It ignores rules that follow the robot's own.
 func (r *Robot) Change(rule int, s query.RuleState, at float64) {
-	if rule >= len(r.rules) || r.rules[rule].Limit == nil {
+	if rule >= len(r.rules) || !r.rules[rule].Restricts() {
 		return
 	}
 	t, next := &r.tracks[rule], Interval{Robot: r.name, From: round(at)}
-	switch t.state, r.changed = s, true; {
-	case s.Holds && !s.Blind():
+	if t.preview != nil && s.Blind() {
+		t.preview.actual = s
+		return
+	}
+	t.preview = nil
+	t.state = s
+	if t.firstSighted == nil && !s.Blind() {
+		t.firstSighted = new(s)
+	}
+	if t.restraint.Latches(&r.rules[rule], s) {
+		t.latches = append(t.latches, Latch{Robot: r.name, Time: round(at)})
+		r.newLatches = append(r.newLatches, r.rules[rule].Name)
+	}
+	switch {
+	case !r.rules[rule].Limits(s):
+	case !s.Blind():
 		next.State = Held
-	case r.rules[rule].Limits(s):
+	default:
 		next.State, next.Cause = Blind, s.Lack.String()
 	}
 	if next.State != t.open.State || next.Cause != t.open.Cause {
@@ -96,13 +119,10 @@ func (r *Robot) End(at float64) {
 	}
 }
 
-// Holds returns the limits that apply, if a state has changed since the last call.
-func (r *Robot) Holds() (holds []robots.Hold, changed bool) {
-	if !r.changed {
-		return nil, false
-	}
-	r.changed = false
-	return robots.Holds(r.rules, func(rule int) query.RuleState { return r.tracks[rule].state }), true
+// Latch is a rise of a latching rule.
+type Latch struct {
+	Robot string  `json:"robot"`
+	Time  float64 `json:"time"` // s
 }
 
 // Report says how often and how long a limit applied, summed over the robots.
@@ -112,12 +132,26 @@ type Report struct {
 	BlindCount   int        `json:"blind_count"` // times that it applied while it was blind
 	BlindSeconds float64    `json:"blind_seconds"`
 	Intervals    []Interval `json:"intervals,omitzero"` // by start, then robot
+	Latches      []Latch    `json:"latches,omitempty"`  // by time, then robot
+	Exceeded     []string   `json:"exceeded,omitempty"` // robots of a simulation that were above it for over a second
+}
+
+// Events returns the intervals, and each latch as one without a duration, by start.
+func (r *Report) Events() []Interval {
+	var all []Interval
+	for _, l := range r.Latches {
+		all = append(all, Interval{Robot: l.Robot, From: l.Time, To: l.Time, State: Latched})
+	}
+	all = append(all, r.Intervals...)
+	slices.SortStableFunc(all, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
+	return all
 }
 
 // Add adds the totals of another report.
 func (r *Report) Add(other Report) {
 	r.Count, r.Seconds = r.Count+other.Count, round(r.Seconds+other.Seconds)
 	r.BlindCount, r.BlindSeconds = r.BlindCount+other.BlindCount, round(r.BlindSeconds+other.BlindSeconds)
+	r.Latches = append(r.Latches, other.Latches...)
 }
 
 // NewReport sums up a rule, by index, over robots that have ended.
@@ -125,7 +159,12 @@ func NewReport(rule int, all []*Robot) *Report {
 	report := &Report{Intervals: []Interval{}}
 	for _, r := range all {
 		report.Intervals = append(report.Intervals, r.tracks[rule].past...)
+		report.Latches = append(report.Latches, r.tracks[rule].latches...)
+		if r.tracks[rule].exceeded {
+			report.Exceeded = append(report.Exceeded, r.name)
+		}
 	}
+	slices.SortFunc(report.Latches, func(a, b Latch) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Robot, b.Robot)) })
 	slices.SortStableFunc(report.Intervals, func(a, b Interval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Robot, b.Robot)) })
 	for _, i := range report.Intervals {
 		if i.State == Held {

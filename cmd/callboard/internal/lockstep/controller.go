@@ -182,12 +182,6 @@ func (c *Controller) Changed(d *player.Device) {
 	}
 }
 
-// Restrict replaces the limits on a robot's commands, and reduces its running velocity.
-func (c *Controller) Restrict(robot string, holds []robots.Hold) { c.motion.Restrict(robot, holds) }
-
-// command applies a command at once, so one sender stands for all connections.
-func (c *Controller) command(m protocol.Command) (any, error) { return c.motion.Command(source, m) }
-
 // step applies the commands of a step message and lets the world advance.
 func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, error]) error {
 	switch {
@@ -207,7 +201,7 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 	for m, err := range commands {
 		var result any
 		if err == nil {
-			result, err = c.command(m)
+			result, err = c.motion.Command(from.sender, m)
 		}
 		if l, ok := result.(protocol.Limited); ok {
 			c.stepped.Limited = append(c.stepped.Limited, protocol.StepLimit{Robot: m.Robot, LimitedBy: l.LimitedBy})
@@ -227,6 +221,7 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 func (c *Controller) Stepped(now float64, last bool) {
 	c.offline.Settle()
 	c.now = microseconds(now)
+	c.notePausedGoals()
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
 	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last

@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/overlay"
 	"callboard/bridge/push"
+	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
 
@@ -105,13 +106,15 @@ func (e *endpoint) Disconnect(conn uint64, how attach.Ending) {
 	_ = e.with(conn, func(from *client) error {
 		e.controller.input(from, &overlay.Disconnected{Conn: from.conn, Closed: how.Closed, Goodbye: true})
 		e.controller.blind.Disconnect(conn)
+		e.controller.release(from)
 		delete(e.controller.clients, from.conn)
 		return nil
 	})
 }
 
-func (e *endpoint) Hello(_ context.Context, conn uint64, m protocol.Hello, _ attach.Grant) error {
+func (e *endpoint) Hello(ctx context.Context, conn uint64, m protocol.Hello, _ attach.Grant) error {
 	return e.with(conn, func(from *client) error {
+		from.sender = robots.ConnectionOf(ctx)
 		e.controller.hello(from, m)
 		return nil
 	})
@@ -149,8 +152,8 @@ func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 
 func (e *endpoint) Publish(context.Context, uint64, *protocol.Publish) error { return errUnsupported }
 
-func (e *endpoint) Command(_ context.Context, _ attach.Grant, m protocol.Command) (any, error) {
-	return e.ask(func() (any, error) { return e.controller.command(m) })
+func (e *endpoint) Command(ctx context.Context, _ attach.Grant, m protocol.Command) (any, error) {
+	return e.ask(func() (any, error) { return e.controller.motion.Command(robots.ConnectionOf(ctx), m) })
 }
 
 func (e *endpoint) List(_ context.Context, what string, _ attach.Grant) (any, error) {

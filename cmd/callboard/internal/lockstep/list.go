@@ -17,6 +17,7 @@ func (c *Controller) list(what string) any {
 		for _, r := range c.robots {
 			all = append(all, node.Robot{Broker: source, Source: c.overlay.Source(), Robot: robots.Robot{
 				Robot: r.name, World: c.config.World, Simulated: true, State: protocol.RobotUp, Devices: robots.ListDevices(r.devices),
+				Hold: c.motion.Held(r.name),
 			}})
 		}
 		return all

@@ -122,9 +122,6 @@ func (p *Programs) Arrive(player.Reading) {}
 // Changed does nothing, as Arrive.
 func (p *Programs) Changed(*player.Device) {}
 
-// Restrict replaces the limits on a robot's commands, and reduces its running velocity.
-func (p *Programs) Restrict(robot string, holds []robots.Hold) { p.motion.Restrict(robot, holds) }
-
 // Stepped ends the step that reached the simulated time now, in s. Await sends its readings.
 func (p *Programs) Stepped(now float64, last bool) {
 	p.motion.Advance(microseconds(now))

@@ -22,6 +22,7 @@ const (
 // client is one connection of the controller.
 type client struct {
 	conn          overlay.Conn
+	sender        string // identifies it to the motion owners
 	out           attach.Outbox
 	subscriptions []*subscribe.Subscription
 	sequence      string // the source of its notifications, as subscribed has named it
@@ -80,7 +81,7 @@ func (c *Controller) input(from *client, in overlay.Input) {
 				c.matcher.Remove(subscribe.Key(out.Handle))
 				delete(c.keys, subscribe.Key(out.Handle))
 			case *overlay.Execute:
-				queue = append(queue, c.execute(out))
+				queue = append(queue, c.execute(from, out))
 			}
 		}
 	}
@@ -130,12 +131,12 @@ func keyed(conn overlay.Conn, m *protocol.Command) overlay.Input {
 }
 
 // execute carries out the task of a command with a key.
-func (c *Controller) execute(task *overlay.Execute) *overlay.Executed {
+func (c *Controller) execute(from *client, task *overlay.Execute) *overlay.Executed {
 	var m protocol.Command
 	var result any
 	err := json.Unmarshal(task.Body, &m)
 	if err == nil {
-		result, err = c.command(m)
+		result, err = c.motion.Command(from.sender, m)
 	}
 	if err != nil {
 		p := protocol.ProblemOf(err)

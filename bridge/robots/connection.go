@@ -1,0 +1,10 @@
+package robots
+
+import (
+	"context"
+
+	"callboard/bridge/internal/sender"
+)
+
+// ConnectionOf identifies the client's connection in a call from a push.Server, for Local.Command.
+func ConnectionOf(ctx context.Context) string { return sender.From(ctx).ID }
