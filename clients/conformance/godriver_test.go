@@ -124,6 +124,10 @@ func (d *goDriver) call(c call) {
 		v, err = d.client.Update(ctx, args[callboard.Update](c))
 	case "unsubscribe":
 		err = d.client.Unsubscribe(ctx, args[struct{ ID string }](c).ID)
+	case "change_hold":
+		m := args[callboard.Command](c)
+		calls := map[string]func(context.Context, string) (callboard.HoldResult, error){"hold": d.client.Hold, "take": d.client.Take, "release": d.client.Release}
+		v, err = calls[m.Name](ctx, m.Robot)
 	case "command":
 		v, err = d.client.Command(ctx, args[callboard.Command](c))
 	case "publish":
@@ -215,6 +219,8 @@ func named(event callboard.Event) (string, any) {
 		return "gap", e.Gap
 	case *callboard.Robot:
 		return "robot", e.Robot
+	case *callboard.Goal:
+		return "goal", e.Goal
 	case *callboard.Blind:
 		return "blind", e.Blind
 	case *callboard.Resubscribed:

@@ -88,6 +88,7 @@ func TestLockstep(t *testing.T) {
 				{"done", `{"op":"stepped","step":2,"time":0.2,"done":true}`, "2 0.2 0\n"},
 				{"limited", `{"op":"stepped","step":2,"time":0.2,"done":true,"limited":[{"robot":"r0","limited_by":["clear"]}]}`, "r0 is limited by clear\n"},
 				{"refused", `{"op":"stepped","step":2,"time":0.2,"done":true,"errors":[{"index":1,"code":"not_found","message":"absent"}]}`, `command "stop" for robot "r1": absent`},
+				{"held", `{"op":"stepped","step":2,"time":0.2,"done":true,"errors":[{"index":0,"code":"conflict","message":"the robot is held by ada"}]}`, "2 0.2 0\n"},
 				{"error", `{"op":"error","code":"bad_message","message":"no simulation"}`, "no simulation"},
 				{"gap", `{"op":"gap","source":"b","from":1001,"to":1002}`, "from b are missing"},
 				{"malformed", `{"op":"stepped","step":0,"time":0.2}`, "expected a positive integer"},
@@ -101,7 +102,7 @@ func TestLockstep(t *testing.T) {
 					cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 					cmd.Env = append(os.Environ(), "CALLBOARD_URL="+server.URL)
 					out, err := cmd.CombinedOutput()
-					if ctx.Err() != nil || (err == nil) != (c.name == "done" || c.name == "limited") || !strings.Contains(string(out), "1 0.1 1000\n") || !strings.Contains(string(out), c.want) {
+					if ctx.Err() != nil || (err == nil) != (c.name == "done" || c.name == "limited" || c.name == "held") || !strings.Contains(string(out), "1 0.1 1000\n") || !strings.Contains(string(out), c.want) {
 						t.Errorf("exit: %v; want a whole first step and %q, got:\n%s", err, c.want, out)
 					}
 				})

@@ -76,7 +76,7 @@ func TestSchemaFields(t *testing.T) {
 		"hello": protocol.Hello{}, "listed": protocol.Subscription{}, "subscribe": protocol.Subscribe{}, "update": protocol.Update{},
 		"unsubscribe": protocol.Unsubscribe{}, "ack": protocol.Ack{}, "command": protocol.Command{}, "list": protocol.List{},
 		"welcome": protocol.Welcome{}, "subscribed": protocol.Subscribed{}, "notify": protocol.Notify{}, "gap": protocol.Gap{},
-		"robot": protocol.Robot{}, "seen": protocol.Seen{}, "blind": protocol.Blind{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
+		"robot": protocol.Robot{}, "seen": protocol.Seen{}, "blind": protocol.Blind{}, "goal": protocol.Goal{}, "reply": protocol.Reply{}, "heartbeat": protocol.Heartbeat{}, "error": protocol.Error{},
 		"serve": protocol.Serve{}, "unserve": protocol.Unserve{}, "request": protocol.Request{}, "cancel": protocol.Cancel{}, "done": protocol.Done{},
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
 		"publish": protocol.Publish{}, "belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},

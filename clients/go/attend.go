@@ -201,6 +201,14 @@ func (c *Client) take(conn *connection, op string, text []byte) (err error) {
 		if err = decode(text, &s, checkSeen); err == nil {
 			err = c.locked(conn, func() error { return c.takeSeen(conn, s) })
 		}
+	case protocol.OpGoal:
+		var g protocol.Goal
+		if err = decode(text, &g, checkGoal); err == nil {
+			size := len(text)
+			err = c.locked(conn, func() error {
+				return c.settle(func() { c.tell(conn, item{event: &Goal{g}, bytes: size}) })
+			})
+		}
 	case protocol.OpBlind:
 		var b protocol.Blind
 		if err = decode(text, &b, checkBlind); err == nil {

@@ -37,9 +37,16 @@ type drive struct {
 
 	mu          sync.Mutex
 	lanes       map[string]*lane
-	refusal     error // the first
+	deferred    []deferredCommand // a pattern waits for all lanes, and they wait for it
+	pattern     *lane             // of the latest pattern
+	refusal     error             // the first
 	limitedBy   map[string][]string
 	interrupted map[string]string
+}
+
+type deferredCommand struct {
+	command Command
+	issued  float64
 }
 
 // lane holds one robot's commands, which are sent one at a time.
@@ -88,7 +95,11 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 		}
 	}
 	for _, c := range batch {
-		d.start(Command{Robot: c.Robot, Interface: c.Interface, Index: c.Index, Name: c.Name, Args: c.Args}, now)
+		d.deferred = append(d.deferred, deferredCommand{Command{Robot: c.Robot, Interface: c.Interface, Index: c.Index, Name: c.Name, Args: c.Args}, now})
+	}
+	d.startDeferred()
+	if len(d.deferred) > 0 { // they may end the velocities
+		return
 	}
 	for _, l := range d.lanes {
 		if v := l.running; v != nil && !l.working && v.until < min(v.end, now+extendBelow) {
@@ -97,6 +108,30 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 			}
 		}
 	}
+}
+
+// startDeferred starts commands up to the first that must wait. It requires d.mu.
+func (d *drive) startDeferred() {
+	for len(d.deferred) > 0 && (d.pattern == nil || !d.pattern.working) {
+		next := d.deferred[0]
+		if next.command.HasPattern() && d.isSending() {
+			return
+		}
+		d.deferred = d.deferred[1:]
+		d.start(next.command, next.issued)
+		if next.command.HasPattern() {
+			d.pattern = d.lanes[next.command.Robot]
+		}
+	}
+}
+
+func (d *drive) isSending() bool {
+	for _, l := range d.lanes {
+		if l.working {
+			return true
+		}
+	}
+	return false
 }
 
 func (d *drive) refused() error {
@@ -117,6 +152,11 @@ func (d *drive) report() (limitedBy map[string][]string, interrupted map[string]
 // halt stops the robots that the loop drives, and waits for all answers.
 func (d *drive) halt() {
 	d.mu.Lock()
+	if len(d.deferred) > 0 {
+		d.mu.Unlock()
+		d.workers.Wait()
+		d.mu.Lock()
+	}
 	now := d.now()
 	for _, l := range d.lanes {
 		if l.goal || l.running != nil && now < l.running.until {
@@ -196,6 +236,7 @@ func (d *drive) work(l *lane) {
 		}
 		more = len(l.jobs) > 0
 		l.working = more
+		d.startDeferred()
 		d.mu.Unlock()
 	}
 }
@@ -208,7 +249,11 @@ func (d *drive) send(j job) (json.RawMessage, error) {
 		}
 		j.command.Args = append(j.command.Args, left)
 	}
-	return d.client.Command(context.Background(), j.command)
+	result, err := d.client.Command(context.Background(), j.command)
+	if err == nil && j.command.HasPattern() {
+		_, err = requireConfirmed(result)
+	}
+	return result, err
 }
 
 func (d *drive) succeeded(l *lane, j job, result json.RawMessage) {
@@ -236,6 +281,11 @@ func (d *drive) failed(l *lane, j job, err error) {
 			l.running = nil
 			d.interrupt(l, v.why)
 		}
+	case refusedByHold(e.Code, e.Message):
+		if l.running == v {
+			l.running = nil
+		}
+		d.interrupt(l, e.Message)
 	case v != nil && (e.Code == protocol.Unavailable || e.Code == protocol.Overloaded || errors.Is(err, ErrLost)):
 		v.why = e.Message
 		d.interrupt(l, v.why)

@@ -27,7 +27,8 @@ type Step struct {
 	// Skipped counts the live readings since the previous step that newer ones replaced,
 	// or that the broker lost.
 	Skipped uint64
-	// Interrupted says by robot why a live velocity ended early or did not start.
+	// Interrupted says by robot why a live velocity ended early or did not start, or that a
+	// hold refused a motion.
 	Interrupted map[string]string
 
 	client *Client
@@ -140,6 +141,7 @@ func (c *Client) step(ctx context.Context) (*Step, error) {
 			case *stepped:
 				step.Number, step.Time, step.Done = e.Step, e.Time, e.Done
 				step.LimitedBy = e.limitedBy()
+				step.Interrupted = e.removeHeld(sent)
 				c.lockstep.done = e.Done
 				return step, e.refusal(sent)
 			default:
@@ -221,6 +223,23 @@ func (s *stepped) limitedBy() map[string][]string {
 		rules[l.Robot] = l.LimitedBy
 	}
 	return rules
+}
+
+// removeHeld removes the errors of motions that a hold refused, and returns them by robot.
+func (s *stepped) removeHeld(sent []StepCommand) (held map[string]string) {
+	var others []protocol.StepError
+	for _, e := range s.Errors {
+		if e.Index < 0 || e.Index >= len(sent) || !refusedByHold(e.Code, e.Message) {
+			others = append(others, e)
+			continue
+		}
+		if held == nil {
+			held = map[string]string{}
+		}
+		held[sent[e.Index].Robot] = e.Message
+	}
+	s.Errors = others
+	return held
 }
 
 // refusal returns the error of the first refused command, or nil.

@@ -35,12 +35,14 @@ func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage,
 	}
 	command.Op, command.Issued = protocol.OpCommand, 0
 	if command.Key != "" {
-		return c.commandOnce(ctx, command)
+		result, err := c.commandOnce(ctx, command)
+		return result, explainOldBroker(command, err)
 	}
-	return c.request(ctx, func(id string) any {
+	result, err := c.request(ctx, func(id string) any {
 		command.ID = id
 		return command
 	})
+	return result, explainOldBroker(command, err)
 }
 
 // LimitedBy returns the rules that reduced a velocity, given the result of its Command.

@@ -124,6 +124,26 @@ export interface Blind {
   causes: BlindCause[];
 }
 
+/** The connection's latest goal for a robot has changed. */
+export interface Goal {
+  type: "goal";
+  robot: string;
+  /** paused, resumed or cancelled. A newer broker may have more. */
+  state: string;
+  /** Names of rules. */
+  paused_by: string[];
+  /** Why it was cancelled. */
+  reason: string;
+}
+
+/** The result of hold, take and release. A name gives warnings, and a pattern the other fields. */
+export interface HoldResult {
+  warnings: string[];
+  robots: { robot: string; ok: boolean; error?: { code: string; message: string }; warnings?: string[] }[];
+  /** Brokers. */
+  unreachable: string[];
+}
+
 /** A subscription is in force again after a resume. */
 export interface Resubscribed {
   type: "resubscribed";
@@ -157,7 +177,7 @@ export interface Detached {
   error: CallboardError;
 }
 
-export type Event = Notification | Gap | Robot | Blind | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
+export type Event = Notification | Gap | Robot | Blind | Goal | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
 
 /** How the connection is. It ends with the last three; connect() begins again. */
 export type Status =
@@ -307,7 +327,7 @@ export interface Step {
   readonly limitedBy: ReadonlyMap<string, string[]>;
   /** The live readings since the previous step that newer ones replaced, or that the broker lost. */
   readonly skipped: number;
-  /** By robot, why a live velocity ended early or did not start. */
+  /** By robot, why a live velocity ended early or did not start, or that a hold refused a motion. */
   readonly interrupted: ReadonlyMap<string, string>;
   /** Queues a command, which takes effect before the next step. */
   command(command: StepCommand): void;
@@ -418,6 +438,12 @@ export class Client {
    * A velocity that rules reduced resolves to `{limited_by: [names]}`.
    */
   command(command: Command, options?: { signal?: AbortSignal }): Promise<any>;
+  /** Stops a robot, or all that match a pattern, until release. It rejects unless every robot and broker has confirmed. */
+  hold(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
+  /** Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends. */
+  take(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
+  /** Ends the hold of a robot, or of all that match a pattern. It starts no motion. */
+  release(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
   /**
    * Sends a reading, and resolves once the broker has tested it. It is resent after a
    * reconnect or move, and tested once. An aborted reading may still be published.
@@ -448,6 +474,8 @@ export class Client {
 
 /** What a broker, or the connection, could not do. */
 export class CallboardError extends Error {
+  /** Of a hold or release for a pattern that some robots or brokers did not confirm. */
+  result?: HoldResult;
   /** As in the protocol, or taken_over, closed, lost, overtaken. */
   readonly code: string;
   /** In a condition, characters from 1. */

@@ -16,6 +16,7 @@
  */
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
+import { explainOldBroker, requireConfirmed } from "./hold.js";
 import { Lockstep } from "./lockstep.js";
 import { checkSurplus, checked, shapes } from "./options.js";
 import { Queue } from "./queue.js";
@@ -144,9 +145,17 @@ export class Client extends Emitter {
   async command(command, options = {}, ...surplus) {
     command = checked(shapes.command, command, surplus);
     const { signal } = checked(shapes.commandOptions, options);
-    if (!command.key) return this.#session.request({ op: "command", ...command }, signal);
-    return this.#session.tasks.ask({ op: "command", ...command }, { ttl: command.ttl, signal });
+    const message = { op: "command", ...command };
+    try {
+      return await (command.key ? this.#session.tasks.ask(message, { ttl: command.ttl, signal }) : this.#session.request(message, signal));
+    } catch (error) {
+      throw explainOldBroker(command, error);
+    }
   }
+
+  async hold(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "hold" }, ...options)); }
+  async take(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "take" }, ...options)); }
+  async release(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "release" }, ...options)); }
 
   async publish(reading, options = {}, ...surplus) {
     const { confirm = true, signal } = checked(shapes.publishOptions, options);

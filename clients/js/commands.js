@@ -24,7 +24,7 @@ function duration(m) {
  * @returns {number} for how many more s it may start
  */
 export function remaining(m, ticket) {
-  if (m.op !== "command" || (m.name === "stop" && !m.ttl)) return Infinity;
+  if (m.op !== "command" || ((m.name === "stop" || m.name === "hold") && !m.ttl)) return Infinity;
   return Math.min(m.ttl || defaultTTL, duration(m)) - (now() - ticket.issued);
 }
 

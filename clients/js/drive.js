@@ -1,4 +1,5 @@
 import { CallboardError, unavailable } from "./errors.js";
+import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
 const extendBelow = 0.4; // s left
@@ -35,6 +36,10 @@ export class Drive {
   #send;
   /** @type {Map<string, Lane>} */
   #lanes = new Map();
+  /** @type {{command: Command, time: number}[]} a pattern waits for all lanes, and they wait for it */
+  #deferred = [];
+  /** @type {Lane | undefined} of the latest pattern */
+  #pattern;
   #room = inFlight;
   /** @type {((value?: unknown) => void)[]} */
   #waiting = [];
@@ -59,7 +64,9 @@ export class Drive {
       lane.running = null;
       if (v.until < v.end) this.#interrupt(lane, v.why || tooSlow);
     }
-    for (const command of batch) this.#start(command, time);
+    for (const command of batch) this.#deferred.push({ command, time });
+    this.#startDeferred();
+    if (this.#deferred.length > 0) return; // they may end the velocities
     for (const lane of this.#lanes.values()) {
       const v = lane.running;
       if (!v || lane.worker || v.until >= Math.min(v.end, time + extendBelow)) continue;
@@ -67,6 +74,20 @@ export class Drive {
       if (!v.why) this.#queue(lane, { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: Math.min(v.end, time + bound) });
     }
   }
+
+  /** Starts commands up to the first that must wait. */
+  #startDeferred() {
+    let started = 0;
+    for (const { command, time } of this.#deferred) {
+      if (this.#pattern?.worker || (hasPattern(command) && this.#workers().length > 0)) break;
+      this.#start(command, time);
+      started++;
+      if (hasPattern(command)) this.#pattern = this.#lanes.get(command.robot);
+    }
+    this.#deferred.splice(0, started);
+  }
+
+  #workers() { return [...this.#lanes.values()].map((lane) => lane.worker).filter(Boolean); }
 
   /** Returns the reductions and interruptions since the last call. */
   report() {
@@ -78,6 +99,7 @@ export class Drive {
 
   /** Stops the robots that the loop drives, and waits for all answers. */
   async halt() {
+    while (this.#deferred.length > 0) await Promise.all(this.#workers());
     const time = now();
     const lanes = [...this.#lanes.values()];
     for (const { robot, goal, running } of lanes) if (goal || (running && time < running.until)) this.#start({ robot, name: "stop", ttl: stopTTL }, time);
@@ -128,6 +150,7 @@ export class Drive {
       this.#waiting.shift()?.();
     }
     lane.worker = null;
+    this.#startDeferred();
   }
 
   /**
@@ -138,6 +161,7 @@ export class Drive {
     const left = until - now();
     if (velocity && left <= 0) throw unavailable("the velocity expired behind earlier commands");
     const result = await this.#send(velocity ? { ...command, args: [...command.args ?? [], left] } : command);
+    if (hasPattern(command)) requireConfirmed(result);
     if (velocity) velocity.until = until;
     if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.jobs.length === 0) lane.goal = false;
     if (result?.limited_by) this.#limitedBy.set(lane.robot, result.limited_by);
@@ -154,6 +178,9 @@ export class Drive {
       if (code !== "conflict" || lane.running !== v) return;
       lane.running = null;
       this.#interrupt(lane, v.why);
+    } else if (refusedByHold({ code, message })) {
+      if (lane.running === v) lane.running = null;
+      this.#interrupt(lane, message);
     } else if (v && ["unavailable", "overloaded", "lost"].includes(code)) {
       v.why = message;
       this.#interrupt(lane, v.why);

@@ -1,4 +1,5 @@
 import { CallboardError } from "./errors.js";
+import { refusedByHold } from "./hold.js";
 import { Live } from "./live.js";
 import { checkSize } from "./messages.js";
 import { checked, shapes } from "./options.js";
@@ -98,10 +99,13 @@ export class Lockstep {
           notifications.push(event);
           break;
         case "stepped":
-          if (event.errors?.length) throw refused(event.errors[0], sent);
+          for (const error of event.errors ?? []) {
+            if (!refusedByHold(error) || !sent[error.index]) throw refused(error, sent);
+          }
           this.#done = Boolean(event.done);
           return this.#step({
-            number: event.step, time: event.time, done: this.#done, notifications, skipped: 0, interrupted: new Map(),
+            number: event.step, time: event.time, done: this.#done, notifications, skipped: 0,
+            interrupted: new Map((event.errors ?? []).map((/** @type {any} */ error) => [sent[error.index]?.robot, error.message])),
             limitedBy: new Map((event.limited ?? []).map((/** @type {any} */ l) => [l.robot, l.limited_by])),
           });
         case "attached":

@@ -77,6 +77,12 @@ const fields = {
     ["since", "a number", number],
     ["seen", "an object of positive integers", versions],
   ],
+  goal: [
+    ["robot", "a string", text],
+    ["state", "a string", text],
+    ["paused_by", "a list of strings", (v) => list(v, text)],
+    ["reason", "a string", string],
+  ],
   blind: [
     ["ids", "a list of strings", (v) => list(v, text)],
     ["causes", "a list of objects with cause and robots", (v) => list(v, (c) => object(c) && text(c.cause) && string(c.of) && string(c.message) && list(c.robots, text))],

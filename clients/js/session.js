@@ -255,6 +255,7 @@ export class Session {
       case "gap": return this.#gapped(m, size);
       case "robot": return this.#robot(m, size);
       case "blind": return this.#blind(m, size);
+      case "goal": return this.#push({ event: { type: "goal", robot: m.robot, state: m.state, paused_by: m.paused_by ?? [], reason: m.reason ?? "" }, size });
       case "seen": return this.#seen(m);
       case "reply": return this.#replied(m);
       case "error": return this.#failed(new CallboardError(m), size);

@@ -19,7 +19,7 @@ const client = new Client({
 });
 
 let held = null; // {promise, release}
-const names = ["notification", "gap", "robot", "blind", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
+const names = ["notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
 for (const name of names) {
   client.on(name, ({ type, error, ...fields }) => {
     print({ event: type, ...fields });
@@ -78,6 +78,7 @@ const actions = {
     if (!s) throw Object.assign(new Error(`no subscription ${id}`), { code: "not_found" });
     await s.unsubscribe();
   },
+  change_hold: ({ name, robot }) => client[name](robot),
   command: (a) => client.command(a),
   publish: ({ confirm, ranges, ...r }) => client.publish(ranges ? { ...r, reading: { ranges: Float32Array.from(ranges) } } : r, { confirm }),
   stream: async ({ count, confirm = true, ...r }) => {

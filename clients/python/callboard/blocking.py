@@ -128,6 +128,15 @@ class Client:
     def command(self, robot: str, name: str, *args: Any, **options: Any) -> Any:
         return self._do(self._client.command(robot, name, *args, **options))
 
+    def hold(self, robot: str) -> dict[str, Any]:
+        return self._do(self._client.hold(robot))
+
+    def take(self, robot: str) -> dict[str, Any]:
+        return self._do(self._client.take(robot))
+
+    def release(self, robot: str) -> dict[str, Any]:
+        return self._do(self._client.release(robot))
+
     def publish(self, robot: str, reading: Mapping[str, Any], **options: Any) -> None:
         self._do(self._client.publish(robot, reading, **options))
 

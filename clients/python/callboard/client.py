@@ -11,6 +11,7 @@ from typing import Any, Callable, Self, cast
 
 from .errors import CallboardError, closed
 from .events import BlindCause, Event, State, Subscribed
+from .hold import raise_if_old_broker, require_confirmed
 from .lockstep import Step, Steps
 from .options import checked
 from .queue import Item, Queue
@@ -289,7 +290,23 @@ class Client:
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key)
         message = {"op": "command", "robot": robot, "name": name, **fields}
-        return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
+        try:
+            return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
+        except CallboardError as error:
+            raise_if_old_broker(message, error)
+            raise
+
+    async def hold(self, robot: str) -> dict[str, Any]:
+        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed."""
+        return require_confirmed(await self.command(robot, "hold"))
+
+    async def take(self, robot: str) -> dict[str, Any]:
+        """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
+        return require_confirmed(await self.command(robot, "take"))
+
+    async def release(self, robot: str) -> dict[str, Any]:
+        """Ends the hold of a robot, or of all that match a pattern. It starts no motion."""
+        return require_confirmed(await self.command(robot, "release"))
 
     @checked
     async def publish(

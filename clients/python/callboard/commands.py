@@ -71,7 +71,7 @@ class Commands:
 
 def remaining(m: Message, ticket: Ticket) -> float:
     """Returns for how many more seconds a command may start."""
-    if m["op"] != "command" or (m["name"] == "stop" and not m.get("ttl")):
+    if m["op"] != "command" or (m["name"] in ("stop", "hold") and not m.get("ttl")):
         return math.inf
     return min(float(m.get("ttl") or DEFAULT_TTL), _duration(m)) - (time.monotonic() - ticket.issued)
 

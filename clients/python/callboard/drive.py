@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .errors import CallboardError, unavailable
+from .hold import has_pattern, refused_by_hold, require_confirmed
 from .messages import Message
 
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
@@ -59,6 +60,8 @@ class Drive:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
+        self._deferred: deque[tuple[Message, float]] = deque()  # a pattern waits for all lanes, and they wait for it
+        self._pattern: _Lane | None = None  # of the latest pattern
         self._room = asyncio.Semaphore(IN_FLIGHT)
         self._limited_by: dict[str, list[str]] = {}
         self._interrupted: dict[str, str] = {}
@@ -71,13 +74,29 @@ class Drive:
                 lane.running = None
                 if v.until < v.end:
                     self._interrupt(lane, v.why or TOO_SLOW)
-        for command in batch:
-            self._start(command, now)
+        self._deferred.extend((command, now) for command in batch)
+        self._start_deferred()
+        if self._deferred:  # they may end the velocities
+            return
         for lane in self._lanes.values():
             if (v := lane.running) and not lane.worker and v.until < min(v.end, now + EXTEND_BELOW):
                 v.why = v.why or silent.get(lane.robot, "")
                 if not v.why:
                     self._queue(lane, _Job({**v.device, "name": "extend", "args": []}, v, min(v.end, now + BOUND)))
+
+    def _start_deferred(self) -> None:
+        """Starts commands up to the first that must wait."""
+        while self._deferred and not (self._pattern and self._pattern.worker):
+            command, issued = self._deferred[0]
+            if has_pattern(command) and self._workers():
+                return
+            self._deferred.popleft()
+            self._start(command, issued)
+            if has_pattern(command):
+                self._pattern = self._lanes[command["robot"]]
+
+    def _workers(self) -> list[asyncio.Task[None]]:
+        return [lane.worker for lane in self._lanes.values() if lane.worker and not lane.worker.done()]
 
     def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
         """Returns the reductions and interruptions since the last call."""
@@ -87,11 +106,13 @@ class Drive:
 
     async def halt(self) -> None:
         """Stops the robots that the loop drives, and waits for all answers."""
+        while self._deferred and (workers := self._workers()):
+            await asyncio.wait(workers)
         now = time.monotonic()
         for lane in self._lanes.values():
             if lane.goal or (lane.running and now < lane.running.until):
                 self._start({"robot": lane.robot, "name": "stop", "ttl": STOP_TTL}, now)
-        if workers := [lane.worker for lane in self._lanes.values() if lane.worker]:
+        if workers := self._workers():
             await asyncio.wait(workers)
 
     def _start(self, command: Message, now: float) -> None:
@@ -125,6 +146,7 @@ class Drive:
                 except CallboardError as error:
                     self._failed(lane, job, error)
         lane.worker = None
+        self._start_deferred()
 
     async def _do(self, lane: _Lane, job: _Job) -> None:
         command = job.command
@@ -133,6 +155,8 @@ class Drive:
                 raise unavailable("the velocity expired behind earlier commands")
             command = {**command, "args": [*command["args"], left]}
         result = await self._send(command)
+        if has_pattern(command):
+            require_confirmed(result)
         if job.velocity:
             job.velocity.until = job.until
         if command["name"] in ("velocity", "stop") and "index" not in command and not lane.jobs:
@@ -147,6 +171,11 @@ class Drive:
             if error.code == "conflict" and lane.running is v:
                 lane.running = None
                 self._interrupt(lane, v.why)
+            return
+        if refused_by_hold(error):
+            if lane.running is v:
+                lane.running = None
+            self._interrupt(lane, error.message)
             return
         if v and error.code in ("unavailable", "overloaded", "lost"):
             v.why = error.message

@@ -101,6 +101,16 @@ class Blind:
 
 
 @dataclass(slots=True)
+class Goal:
+    """The connection's latest goal for a robot has changed."""
+
+    robot: str
+    state: str  # paused, resumed or cancelled; a newer broker may have more
+    paused_by: list[str]  # names of rules
+    reason: str  # why it was cancelled
+
+
+@dataclass(slots=True)
 class Failure:
     """An error that the broker reports later on. ended: the subscription is no more."""
 
@@ -169,4 +179,4 @@ class Stepped:
     limited: list[dict[str, Any]]
 
 
-Event = Union[Notification, Gap, Robot, Blind, Failure, Fault, Resubscribed, Attached, Stayed, Detached]
+Event = Union[Notification, Gap, Robot, Blind, Goal, Failure, Fault, Resubscribed, Attached, Stayed, Detached]

@@ -11,6 +11,7 @@ from .connection import Connection
 from .drive import Send
 from .errors import CallboardError, closed
 from .events import Attached, Detached, Failure, Fault, Gap, Notification, Stepped
+from .hold import refused_by_hold
 from .live import Live
 from .messages import Message, check_size
 from .options import checked
@@ -30,7 +31,7 @@ class Step:
     # By robot, the rules that reduced a velocity queued in the previous step. Live: of the answers since then.
     limited_by: dict[str, list[str]] = field(default_factory=dict)
     skipped: int = 0  # live readings since the previous step that newer ones replaced, or that the broker lost
-    interrupted: dict[str, str] = field(default_factory=dict)  # by robot, why a live velocity ended early or did not start
+    interrupted: dict[str, str] = field(default_factory=dict)  # by robot, why a motion ended early or did not start
 
     @checked
     def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
@@ -129,9 +130,13 @@ class Steps:
                     raise CallboardError("lost", f"notifications from {event.source} are missing or out of sequence")
 
     def _finish(self, end: Stepped) -> Step:
-        if end.errors:
-            raise _refused(end.errors[0], self._sent or [])
         step = Step(end.number, end.time, end.done, self._notifications, self._batch, {e["robot"]: e["limited_by"] for e in end.limited})
+        sent = self._sent or []
+        for info in end.errors:
+            index = int(info["index"])
+            if index >= len(sent) or not refused_by_hold(CallboardError.of(info)):
+                raise _refused(info, sent)
+            step.interrupted[sent[index]["robot"]] = info["message"]
         self._sent, self._notifications, self._done = None, [], end.done
         return step
 

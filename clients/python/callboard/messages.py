@@ -147,6 +147,12 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("since", "a number", _maybe_number),
         ("seen", "an object of positive integers", _versions),
     ],
+    "goal": [
+        ("robot", "a string", _text),
+        ("state", "a string", _text),
+        ("paused_by", "a list of strings", lambda v: _list(v, _text)),
+        ("reason", "a string", _string),
+    ],
     "blind": [
         ("ids", "a list of strings", lambda v: _list(v, _text)),
         ("causes", "a list of objects with cause and robots", lambda v: _list(v, _blind_cause)),

@@ -12,7 +12,7 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .events import Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .identity import Identity
 from .messages import Message, check_size, malformed, read
 from .publish import Publisher
@@ -266,6 +266,7 @@ class Session:
                 "gap": self._gapped,
                 "robot": self._robot,
                 "blind": self._blind,
+                "goal": self._goal,
                 "seen": self._seen,
                 "reply": self._replied,
                 "error": self._failed,
@@ -354,6 +355,9 @@ class Session:
             self._push(Item(Blind([s.id for s in changed], causes), size))
         for s in changed:
             s.blind = causes
+
+    def _goal(self, m: Message, size: int) -> None:
+        self._push(Item(Goal(m["robot"], m["state"], m.get("paused_by") or [], m.get("reason") or ""), size))
 
     def _robot(self, m: Message, size: int) -> None:
         item = Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size)

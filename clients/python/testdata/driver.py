@@ -143,6 +143,8 @@ async def main() -> None:
             return shown(await client.update(**a))
         if name == "unsubscribe":
             return await client.unsubscribe(a["id"])
+        if name == "change_hold":
+            return await getattr(client, a["name"])(a["robot"])
         if name == "command":
             return await client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a)
         if name == "publish":

@@ -1,0 +1,107 @@
+package callboard
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/subscribe/protocol"
+)
+
+// ErrOldBroker wraps the *Error of a broker that knows neither holds nor patterns.
+var ErrOldBroker = errors.New("callboard: unsupported command")
+
+// Goal reports that a goal of this connection was paused, resumed or cancelled.
+type Goal struct{ protocol.Goal }
+
+func (*Goal) event() {}
+
+// HoldResult is the result of Hold, Take and Release. A name gives Warnings, and a pattern the other fields.
+type HoldResult struct {
+	Warnings    []string               `json:"warnings,omitempty"`
+	Robots      []protocol.RobotResult `json:"robots,omitempty"`
+	Unreachable []string               `json:"unreachable,omitempty"` // brokers
+}
+
+// Hold stops a robot, or all that match a pattern, and keeps them stopped until Release.
+// It returns an error, beside the result, unless every robot and broker has confirmed.
+func (c *Client) Hold(ctx context.Context, robot string) (HoldResult, error) {
+	return c.changeHold(ctx, robot, protocol.CommandHold)
+}
+
+// Take holds one robot, but lets the current connection drive it. It becomes a plain
+// hold when that connection ends, also by a reconnect or a move to another broker.
+func (c *Client) Take(ctx context.Context, robot string) (HoldResult, error) {
+	return c.changeHold(ctx, robot, protocol.CommandTake)
+}
+
+// Release ends the hold of a robot, or of all that match a pattern. It starts no motion.
+func (c *Client) Release(ctx context.Context, robot string) (HoldResult, error) {
+	return c.changeHold(ctx, robot, protocol.CommandRelease)
+}
+
+// PausedBy returns the rules that a goal waits for, given the result of its Command, or nil.
+func PausedBy(result json.RawMessage) []string { return protocol.PausedBy(result) }
+
+func (c *Client) changeHold(ctx context.Context, robot, name string) (HoldResult, error) {
+	text, err := c.Command(ctx, Command{Robot: robot, Name: name})
+	if err != nil {
+		return HoldResult{}, err
+	}
+	return requireConfirmed(text)
+}
+
+// requireConfirmed decodes a result, and returns an error for its first failure.
+func requireConfirmed(text json.RawMessage) (result HoldResult, err error) {
+	if len(text) == 0 {
+		return result, nil
+	}
+	if err := json.Unmarshal(text, &result); err != nil {
+		return result, fmt.Errorf("callboard: the broker's result is malformed: %w", err)
+	}
+	failed := slices.DeleteFunc(slices.Clone(result.Robots), func(r protocol.RobotResult) bool { return r.OK })
+	var problems []string
+	if len(failed) > 0 {
+		problems = append(problems, fmt.Sprintf("%d of %d robots did not confirm", len(failed), len(result.Robots)))
+		if failed[0].Error != nil {
+			problems = append(problems, failed[0].Error.Message)
+		}
+	}
+	if len(result.Unreachable) > 0 {
+		problems = append(problems, "unreachable brokers: "+strings.Join(result.Unreachable, ", "))
+	}
+	if problems != nil {
+		return result, &Error{Code: protocol.Unavailable, Message: strings.Join(problems, "; ")}
+	}
+	return result, nil
+}
+
+// explainOldBroker rewords the error of a broker that did not understand a hold or a pattern.
+func explainOldBroker(command Command, err error) error {
+	var e *Error
+	if !errors.As(err, &e) {
+		return err
+	}
+	aboutOneRobot := slices.ContainsFunc([]string{"no robot is named", "the token does not allow commands to robot", "the registry at broker"},
+		func(prefix string) bool { return strings.HasPrefix(e.Message, prefix) })
+	if protocol.PredatesHolds(e.Code, e.Message) || command.HasPattern() && aboutOneRobot {
+		const message = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot"
+		return fmt.Errorf("%w: %w", ErrOldBroker, &Error{ID: e.ID, Code: e.Code, Message: message})
+	}
+	return err
+}
+
+// refusedByHold reports whether an error is a held robot's refusal of a motion.
+func refusedByHold(code protocol.Code, message string) bool {
+	return code == protocol.Conflict && strings.Contains(message, "the robot is held by ")
+}
+
+func checkGoal(g *protocol.Goal) error {
+	if g.Robot == "" || g.State == "" || slices.Contains(g.PausedBy, "") {
+		return errors.New("robot, state or an entry of paused_by is empty; expected strings")
+	}
+	return nil
+}
