@@ -27,11 +27,16 @@ func (p *program) send() command {
 	return command{
 		name: "send", summary: "send a command to a robot and print the result", args: "ROBOT COMMAND [ARGUMENT…]",
 		about: `Sends a command to a robot through a broker and prints the result.
+For stop, hold and release, ROBOT may be a pattern. The exit status is then 0
+only if every matching robot confirmed and every broker was reachable.
+If a goal is accepted as paused, send waits until it resumes or is cancelled.
 Velocities are in m/s and rad/s, poses in m and rad. Commands:
 ` + indent(strings.Join(robots.CommandNames(), "\n"), "  "),
 		examples: []string{
 			"callboard send r0 velocity 0.5 0 -0.2",
 			"callboard send r0 stop",
+			"callboard send '*' hold",
+			"callboard send 'r*' release",
 			"callboard send r0 motor_power on",
 			"callboard send r0 set_odometry 0 0 0",
 		},
@@ -81,21 +86,52 @@ func commandArguments(texts []string) []any {
 }
 
 func (p *program) sendCommand(ctx context.Context, config callboard.Config, command callboard.Command, asJSON bool) error {
-	config.Anonymous, config.Handle = true, func(callboard.Event) {}
+	if protocol.IsPattern(command.Robot) && !command.HasPattern() {
+		return usagef("%s needs the name of one robot; only stop, hold and release take a pattern", command.Name)
+	}
+	if err := command.CheckPattern(); err != nil && command.HasPattern() {
+		return usagef("%s", protocol.ProblemOf(err).Message)
+	}
+	goal := newGoalWatch()
+	config.Anonymous = true
+	config.Handle = goal.handle
 	client, err := dial(ctx, config)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+	if command.Name == protocol.CommandTake {
+		fmt.Fprintln(p.stderr, "a take ends with its connection, so this one becomes a plain hold; to drive, take the robot in the web UI or a program")
+		command.Name = protocol.CommandHold
+	}
+	result, err := commandOrSubstitute(ctx, client, command)
+	if err != nil {
+		return explainCommand(err)
+	}
+	if command.HasPattern() {
+		return p.printPatternResult(result, asJSON)
+	}
+	p.printCommandResult(result, asJSON)
+	if protocol.PausedBy(result) != nil {
+		return p.awaitResume(ctx, goal)
+	}
+	return nil
+}
+
+// commandInTime sends a command, and bounds the wait for its answer.
+func commandInTime(ctx context.Context, client *callboard.Client, command callboard.Command) (json.RawMessage, error) {
 	waiting, cancel := context.WithTimeout(ctx, answerTime+time.Duration(command.TTL*float64(time.Second)))
 	defer cancel()
 	result, err := client.Command(waiting, command)
-	if err != nil {
-		if errors.Is(err, context.DeadlineExceeded) {
-			return fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, answerTime)
-		}
-		return explainCommand(err)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, answerTime)
 	}
+	return result, err
+}
+
+func (p *program) printCommandResult(result json.RawMessage, asJSON bool) {
+	pausedBy := protocol.PausedBy(result)
+	warnings := protocol.NewRobotResult("", result, nil).Warnings
 	switch rules := protocol.LimitedBy(result); {
 	case asJSON && len(result) == 0:
 		fmt.Fprintln(p.stdout, "null")
@@ -103,6 +139,10 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 		fmt.Fprintln(p.stdout, string(result))
 	case rules != nil:
 		fmt.Fprintln(p.stdout, "ok, limited by rule", strings.Join(rules, ", "))
+	case pausedBy != nil:
+		fmt.Fprintln(p.stdout, "ok, paused by rule", strings.Join(pausedBy, ", "))
+	case warnings != nil:
+		fmt.Fprintln(p.stdout, okWithWarnings(warnings))
 	case len(result) == 0 || string(result) == "null":
 		fmt.Fprintln(p.stdout, "ok")
 	default:
@@ -113,7 +153,6 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 			fmt.Fprintln(p.stdout, string(result))
 		}
 	}
-	return nil
 }
 
 // explainCommand makes wrong arguments a wrong use.

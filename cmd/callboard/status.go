@@ -214,6 +214,12 @@ func (p *program) printStatus(l lists, show shown) error {
 	if poses := poseTable(n.robots); len(poses.rows) > 0 {
 		parts = append(parts, part{"pose", "Poses", poses})
 	}
+	if holds := holdTable(n.robots); len(holds.rows) > 0 {
+		parts = append(parts, part{"hold", "Holds", holds})
+	}
+	if paused := pauseTable(n.robots); len(paused.rows) > 0 {
+		parts = append(parts, part{"paused", "Paused goals", paused})
+	}
 	if drivers := driverTable(n.robots); len(drivers.rows) > 0 {
 		parts = append(parts, part{"driver", "Drivers", drivers})
 	}

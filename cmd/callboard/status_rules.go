@@ -2,11 +2,14 @@ package main
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"callboard/bridge/config"
 	"callboard/bridge/node"
+	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/phrase"
 )
 
@@ -19,9 +22,16 @@ func ruleTable(robots []node.Robot, most int) table {
 		for _, s := range r.Rules {
 			k := key{rule: s.Name, state: s.State, cause: s.Cause}
 			if s.Limit != nil {
-				k.limit, k.limiting = strings.ReplaceAll(s.Limit.String(), " ", ""), "no"
+				k.limit = strings.ReplaceAll(s.Limit.String(), " ", "")
+				k.limiting = "no"
 			}
-			if s.Limiting {
+			if s.Computed != nil {
+				k.limit = computedLimit(s)
+			}
+			if s.Exceeded {
+				k.limiting = "exceeded"
+				k.cause = strings.TrimPrefix(k.cause+"; measured above the limit", "; ")
+			} else if s.Limiting {
 				k.limiting = "yes"
 			}
 			names[k] = append(names[k], r.Robot.Robot)
@@ -40,4 +50,19 @@ func ruleTable(robots []node.Robot, most int) table {
 	}
 	t.sort()
 	return t
+}
+
+// computedLimit shows a limit with expressions, or their present values while it applies.
+func computedLimit(s robots.RuleState) string {
+	limit := *cmp.Or(s.Limit, &config.Limit{})
+	if !s.Limiting && !s.Exceeded {
+		limit.Computed = *s.Computed
+		return strings.NewReplacer(" ", "", `"`, "", `\"`, `"`).Replace(limit.String())
+	}
+	for _, bound := range []**float64{&limit.Forward, &limit.Backward, &limit.Sideways, &limit.Speed, &limit.Turn} {
+		if *bound != nil {
+			*bound = new(math.Round(**bound*100) / 100)
+		}
+	}
+	return strings.ReplaceAll(limit.String(), " ", "") + "(computed)"
 }

@@ -154,6 +154,9 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string, wa
 	if !(command.TTL >= 0 && command.TTL <= protocol.MaxTTL) {
 		return nil, errBody("ttl %g, expected seconds, up to %d", command.TTL, protocol.MaxTTL)
 	}
+	if command.Name == protocol.CommandTake {
+		return nil, errBody("take is not available through a relay, because all its users share one connection; expected hold")
+	}
 	command.Robot = robot
 	if command.Key == "" {
 		command.Key = q.Headers().Get(headerKey)

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/cmd/callboard/internal/phrase"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/protocol"
+)
+
+// printPatternResult prints a line for each robot, and returns an error unless all have confirmed.
+func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
+	var result protocol.PatternResult
+	if err := json.Unmarshal(text, &result); err != nil {
+		return fmt.Errorf("the broker's result is malformed: %w", err)
+	}
+	if asJSON {
+		fmt.Fprintln(p.stdout, string(text))
+	}
+	slices.SortFunc(result.Robots, func(a, b protocol.RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
+	failed := 0
+	for _, r := range result.Robots {
+		outcome := okWithWarnings(r.Warnings)
+		if !r.OK {
+			failed++
+			why := cmp.Or(r.Error, &protocol.ErrorInfo{Code: protocol.Unknown, Message: "the broker gave no reason"})
+			outcome = fmt.Sprintf("failed: %s (%s)", strings.TrimPrefix(why.Message, r.Robot+": "), why.Code)
+		}
+		if !asJSON {
+			fmt.Fprintln(p.stdout, safetext.Line(r.Robot+" "+outcome))
+		}
+	}
+	var problems []string
+	if failed > 0 {
+		problems = append(problems, fmt.Sprintf("%d of %d robots did not confirm", failed, len(result.Robots)))
+	}
+	for _, broker := range result.Unreachable {
+		problems = append(problems, "broker "+broker+" is unreachable and may have more robots")
+	}
+	if problems != nil {
+		return errors.New(strings.Join(problems, "; "))
+	}
+	return nil
+}
+
+func okWithWarnings(warnings []string) string {
+	return strings.Join(append([]string{"ok"}, warnings...), "; warning: ")
+}
