@@ -148,6 +148,7 @@ func (d *goDriver) call(c call) {
 		about := map[string]any{"code": code(err), "message": err.Error()}
 		if e, is := errors.AsType[*callboard.Error](err); is {
 			about["position"] = e.Position
+			about["message"] = e.Message
 		}
 		result = map[string]any{"result": c.Tag, "error": about}
 	}

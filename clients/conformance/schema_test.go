@@ -93,7 +93,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 14, "broker": 17} {
+	for kind, parts := range map[string]int{"client": 14, "broker": 18} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
