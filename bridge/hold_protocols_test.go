@@ -213,9 +213,20 @@ func TestSenderLearnsOfPauses(t *testing.T) {
 	s := newTwoSites(t, rule)
 	goals := make(chan string, 16)
 	ada := s.dial(s.far, "ada", goals)
+	defer func() {
+		if t.Failed() {
+			t.Logf("r0 is %s", protocol.AppendJSON(nil, s.listedR0()))
+		}
+	}()
+	scans := time.Tick(50 * time.Millisecond)
+	distance := float32(0.5)
 	learns := func(want string) {
 		t.Helper()
-		until(t, want, func() bool { return len(goals) > 0 })
+		until(t, want, func() bool {
+			<-scans
+			s.r0.sees(distance)
+			return len(goals) > 0
+		})
 		if got := <-goals; !strings.Contains(got, want) {
 			t.Fatalf("got %q, want %q", got, want)
 		}
@@ -229,12 +240,9 @@ func TestSenderLearnsOfPauses(t *testing.T) {
 		learns("paused by rule near")
 	}
 	pausedGoal("key") // the rule is blind
-	until(t, "the limit ends", func() bool {
-		s.r0.sees(5)
-		return len(goals) > 0
-	})
+	distance = 5
 	learns("has resumed")
-	s.r0.sees(0.5)
+	distance = 0.5
 	learns("paused by rule near")
 	bob := s.dial(s.home, "bob", nil)
 	s.r0.must(s.send(bob, "r0", "hold"))
