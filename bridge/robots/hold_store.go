@@ -23,17 +23,14 @@ type HoldStore interface {
 }
 
 // storeHold records the robot's hold; nil clears it. Calls for one robot never overlap. After an
-// error it is called again. caveat says why a stored hold may still not survive a takeover.
-func (p *pilot) storeHold(ctx context.Context, hold *protocol.Hold) (caveat string, err error) {
+// error it is called again.
+func (p *pilot) storeHold(ctx context.Context, hold *protocol.Hold) error {
 	r := p.robot.session.owner
 	r.ledger.mu.Lock()
 	entry := r.holdEntry(p.robot)
 	entry.set(hold)
 	r.ledger.mu.Unlock()
-	if err := r.writeHolds(ctx, p.robot.name, entry.server); err != nil || hold == nil {
-		return "", err
-	}
-	return p.currentCaveat(), nil
+	return r.writeHolds(ctx, p.robot.name, entry.server)
 }
 
 // currentCaveat says why a stored hold may not survive a restart or a takeover now, or is "".

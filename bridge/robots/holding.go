@@ -100,15 +100,15 @@ func (p *pilot) awaitHold(ctx context.Context) (motion.HoldState, string) {
 // holdState also returns why the state may not survive a restart or takeover; "" if it will.
 func (p *pilot) holdState() (state motion.HoldState, unstored string) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	state = p.machine.HoldState()
+	p.mu.Unlock()
 	switch {
 	case state.Storing:
 		unstored = "the store has not answered yet"
 	case state.StoreErr != nil:
 		unstored = state.StoreErr.Error()
 	case state.Hold != nil:
-		unstored = p.holdCaveat
+		unstored = p.currentCaveat()
 	}
 	return state, unstored
 }
@@ -191,11 +191,10 @@ func (p *pilot) inheritHold() {
 func (p *pilot) keep(ctx context.Context, hold *motion.Hold) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	caveat, err := p.storeHold(ctx, describeHold(motion.HoldState{Hold: hold}))
+	err := p.storeHold(ctx, describeHold(motion.HoldState{Hold: hold}))
 	var failedBefore bool
 	p.update(func(m *motion.Machine) {
 		failedBefore = m.HoldState().StoreErr != nil
-		p.holdCaveat = caveat
 		m.Kept(time.Now(), err)
 	})
 	if err != nil && !failedBefore {

@@ -54,9 +54,8 @@ type pilot struct {
 	forwarded int // size of the forwarded messages in the queue
 	stops     map[motion.Reason]uint64
 
-	changed    chan struct{} // closed at the next event; nil: nobody waits
-	holdCaveat string        // see storeHold
-	pause      shownPause
+	changed chan struct{} // closed at the next event; nil: nobody waits
+	pause   shownPause
 
 	reductions, refusals map[string]uint64 // by rule
 }
