@@ -52,7 +52,8 @@ type life struct {
 	tenure tenure                        // of a pair's side or a store's process; otherwise nil
 	claims func(robot string) fleetClaim // nil without a fleet
 
-	allClaims func() []fleetClaim // those that claims returns; nil without a fleet
+	fleetRobots func() []string     // nil without a fleet
+	allClaims   func() []fleetClaim // those that claims returns; nil without a fleet
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
@@ -111,6 +112,9 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 	if b.side != nil {
 		n.Sides = b.side.sides
 		n.Recorder, n.RecordEach = b.recorder, seconds(c.Standby.Heartbeat)
+	}
+	if c.Fleet != nil {
+		n.FleetRobots = func() []string { return b.fleetRobots() } // the member is created later
 	}
 	return node.New(n)
 }

@@ -18,6 +18,7 @@ func (b *life) newMember() (func(context.Context) error, error) {
 		Limits: func() string { return b.settings.Load().limits },
 	})
 	b.setOwn = member.SetOwn
+	b.fleetRobots = member.Robots
 	b.claims = func(robot string) fleetClaim {
 		if h := member.Holding(robot); h != nil && !b.settings.Load().lists(h.Player) {
 			return h

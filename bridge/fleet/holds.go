@@ -83,3 +83,16 @@ func (m *Member) warnAbandonedHolds() {
 	}
 	m.warnedHolds = warned
 }
+
+// Robots returns the names of all robots of the fleet. The caller must not modify them.
+func (m *Member) Robots() []string {
+	names, _ := m.robots.Load().([]string)
+	return names
+}
+
+func (b *Board) robotNames() (names []string) {
+	for _, p := range b.players {
+		names = append(names, p.names...)
+	}
+	return names
+}

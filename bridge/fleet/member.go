@@ -81,6 +81,7 @@ type Member struct {
 	failing bool
 
 	ignoringHolds atomic.Value // []string: see Holding.IgnoringHolds
+	robots        atomic.Value // []string: see Robots
 	warnedHolds   map[owed.Hold]bool
 
 	differing []string // brokers with other limits
@@ -211,6 +212,9 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	}
 	if err := m.bucket.update(ctx, m.board); err != nil {
 		return false, err
+	}
+	if m.board.edited != m.settled.edited {
+		m.robots.Store(m.board.robotNames())
 	}
 	m.checkHoldings(steady)
 	m.ignoringHolds.Store(m.board.ignoringHolds())

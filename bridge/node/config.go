@@ -86,6 +86,8 @@ type Config struct {
 	// Sides returns where the sides of the pair are that this broker is one of; nil:
 	// of none.
 	Sides func() []protocol.SideURL
+	// FleetRobots returns the robots of the broker's fleet, whether or not anybody reads them; nil: none.
+	FleetRobots func() []string
 	// Recorder notes what is tested, for the standby of that pair, which is told each
 	// RecordEach at least.
 	Recorder   *shadow.Recorder

@@ -160,7 +160,10 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Command != nil && q.Command.HasPattern() {
 		part, err := n.deliverPattern(ctx, attach.Grant{Robots: q.Robots}, *q.Command)
-		return protocol.AppendJSON(nil, part), err
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(part)
 	}
 	if q.Command != nil {
 		result, err := n.deliver(ctx, q.Command)

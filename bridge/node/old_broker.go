@@ -12,7 +12,7 @@ import (
 // Brokers up to release 20cc19f6 know neither holds nor patterns.
 
 // expandForOldBroker sends a command for a pattern to each of a broker's matching robots.
-func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part protocol.PatternResult, err error) {
+func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
 	body, err := n.askBroker(ctx, to, "", question{List: "robots", Robots: grant.Robots, Token: grant.Token})
 	if err != nil {
 		return part, err

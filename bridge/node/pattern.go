@@ -13,18 +13,26 @@ import (
 	"callboard/subscribe/protocol"
 )
 
+// patternPart is one broker's answer to a command for a pattern.
+type patternPart struct {
+	protocol.PatternResult
+	Fleet []string `json:"fleet,omitempty"` // the matching robots of its fleet
+}
+
 // patternParts collects the brokers' parts of a command for a pattern.
 type patternParts struct {
 	mu       sync.Mutex
 	robots   map[string]protocol.RobotResult
 	answered map[string]bool // by broker, of all that any part knows
+	fleet    []string
 }
 
 // add records a broker's part, or with an error that it has none.
-func (p *patternParts) add(broker overlay.BrokerID, part protocol.PatternResult, err error) {
+func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.answered[string(broker)] = err == nil
+	p.fleet = append(p.fleet, part.Fleet...)
 	for _, id := range part.Unreachable {
 		if _, known := p.answered[id]; !known {
 			p.answered[id] = false
@@ -33,6 +41,16 @@ func (p *patternParts) add(broker overlay.BrokerID, part protocol.PatternResult,
 	for _, r := range part.Robots {
 		if namesake, found := p.robots[r.Robot]; !found || namesake.OK {
 			p.robots[r.Robot] = r
+		}
+	}
+}
+
+// addUnread adds a failure for each robot of a fleet that no broker has answered for.
+func (p *patternParts) addUnread(command string) {
+	for _, name := range p.fleet {
+		if _, found := p.robots[name]; !found {
+			why := name + ": no broker of its fleet reads it at the moment; send the " + command + " again"
+			p.robots[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
 		}
 	}
 }
@@ -70,7 +88,9 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable()}
 	if len(result.Unreachable) > 0 {
 		n.addUnconfirmed(ctx, grant, e.Command, parts.robots)
-	} else if len(parts.robots) == 0 {
+	}
+	parts.addUnread(e.Name)
+	if len(parts.robots)+len(result.Unreachable) == 0 {
 		return nil, protocol.NoMatch(e.Robot)
 	}
 	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
@@ -93,7 +113,7 @@ func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protoco
 }
 
 // forwardPattern returns another broker's part.
-func (n *Node) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part protocol.PatternResult, err error) {
+func (n *Node) forwardPattern(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.patternTime()+listTime)
 	defer cancel()
 	body, err := n.askBroker(ctx, to, "", question{Command: e, Robots: grant.Robots, Token: grant.Token})
@@ -115,7 +135,7 @@ func (e *envelope) patternTime() time.Duration {
 }
 
 // deliverPattern returns this broker's part.
-func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part protocol.PatternResult, err error) {
+func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part patternPart, err error) {
 	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
 		issued, err := n.localTime(ctx, e.Origin, e.Time, lifetime)
 		if err != nil {
@@ -132,6 +152,9 @@ func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelop
 	within, cancel := context.WithTimeout(ctx, e.patternTime())
 	defer cancel()
 	part.Robots = e.forEach(names, len(names), func(one *envelope) (any, error) { return n.deliver(within, one) })
+	if fleet := n.config.FleetRobots; fleet != nil {
+		part.Fleet = slices.DeleteFunc(slices.Clone(fleet()), func(robot string) bool { return !grant.Allows(robot) || !e.Matches(robot) })
+	}
 	part.Unreachable, err = n.unreachableBrokers(ctx)
 	return part, err
 }

@@ -18,6 +18,9 @@ type holdLedger struct {
 
 // serverHolds is the part of the ledger for one Player server.
 type serverHolds struct {
+	changes uint64 // counts calls of storeHold
+	written uint64 // of those, how many a successful write has covered
+
 	writing chan struct{} // holds one during a write
 	entries map[*robot]*holdEntry
 	// records may be in the store, and certainly are if true. The next write removes those

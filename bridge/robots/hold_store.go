@@ -29,8 +29,10 @@ func (p *pilot) storeHold(ctx context.Context, hold *protocol.Hold) error {
 	r.ledger.mu.Lock()
 	entry := r.holdEntry(p.robot)
 	entry.set(hold)
+	entry.server.changes++
+	change := entry.server.changes
 	r.ledger.mu.Unlock()
-	return r.writeHolds(ctx, p.robot.name, entry.server)
+	return r.writeHolds(ctx, p.robot.name, entry.server, change)
 }
 
 // currentCaveat says why a stored hold may not survive a restart or a takeover now, or is "".
@@ -61,7 +63,7 @@ func restoredHold(h StoredHold) *protocol.Hold {
 
 // writeHolds brings the store up to date for all robots of a server. They share a write, so the
 // record of a robot that was split is replaced by those of all its heirs at once.
-func (r *Robots) writeHolds(ctx context.Context, robot string, server *serverHolds) error {
+func (r *Robots) writeHolds(ctx context.Context, robot string, server *serverHolds, change uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	select {
@@ -71,6 +73,11 @@ func (r *Robots) writeHolds(ctx context.Context, robot string, server *serverHol
 		return fmt.Errorf("waiting for the store: %w", ctx.Err())
 	}
 	r.ledger.mu.Lock()
+	if server.written >= change {
+		r.ledger.mu.Unlock()
+		return nil
+	}
+	covered := server.changes
 	add, remove := server.beginWrite()
 	r.ledger.mu.Unlock()
 	if store := r.config.Holds; store != nil && len(add)+len(remove) > 0 {
@@ -81,6 +88,7 @@ func (r *Robots) writeHolds(ctx context.Context, robot string, server *serverHol
 	r.ledger.mu.Lock()
 	defer r.ledger.mu.Unlock()
 	server.endWrite(add, remove)
+	server.written = covered
 	return nil
 }
 
