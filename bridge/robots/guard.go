@@ -29,13 +29,14 @@ type guard struct {
 	deadline atomic.Uint64 // the bits of the time at which an input expires
 	sighted  atomic.Bool   // no rule is blind, or logged as blind
 
-	mu       sync.Mutex // taken after session.testing, and before pilot.mu
-	book     *rulebook
-	session  *subscribe.Session // nil while no rule selects the robot
-	monitor  *query.Monitor
-	notes    []ruleNote     // by rule
-	limits   []motion.Limit // that the pilot has
-	outdated bool           // those may differ from the notes
+	mu        sync.Mutex // taken after session.testing, and before pilot.mu
+	book      *rulebook
+	session   *subscribe.Session // nil while no rule selects the robot
+	monitor   *query.Monitor
+	notes     []ruleNote     // by rule
+	limits    []motion.Limit // that the pilot has
+	outdated  bool           // those may differ from the notes
+	unlimited bool           // no limit applies, so readings need not touch the notes
 
 	followedAt float64 // s, Unix; when a standby last learned what the active broker had tested
 	tookOver   bool
@@ -115,6 +116,7 @@ func (g *guard) take(book *rulebook) {
 	g.sighted.Store(false)
 	g.robot.box.setRules(book)
 	g.outdated = true
+	g.unlimited = false
 	g.restrict()
 }
 
@@ -131,6 +133,7 @@ func (g *guard) changed(i int, s query.RuleState, at float64) {
 	g.reviewLatch(rule, n)
 	if n.Update(i, rule, s, g.monitor) {
 		g.outdated = true
+		g.unlimited = false
 		// A limit that ends waits for the other rules, so that no goal resumes between two limits.
 		if n.applies {
 			g.sendLimits()
@@ -157,6 +160,11 @@ func stateName(s query.RuleState) string {
 // restrict passes the limits in force to the pilot, if they have changed, and sets the deadline.
 func (g *guard) restrict() {
 	deadline := g.monitor.Deadline()
+	if g.unlimited {
+		g.deadline.Store(math.Float64bits(deadline))
+		return
+	}
+	g.unlimited = true
 	for i := range g.notes {
 		rule := &g.book.rules[i]
 		n := &g.notes[i]
@@ -166,6 +174,7 @@ func (g *guard) restrict() {
 		if n.exceeded != n.loggedExceeded {
 			g.logExceeded(rule, n)
 		}
+		g.unlimited = g.unlimited && !n.applies
 		deadline = min(deadline, n.deadline)
 	}
 	g.deadline.Store(math.Float64bits(deadline))
