@@ -118,7 +118,7 @@ func (w *encoder) writeAll() {
 }
 
 // begin writes the devices, and the latest reading of each that is not fresh: the condition
-// may have used it, however old it is.
+// may have used it, however old it is. It also writes the command that was in force.
 func (w *encoder) begin(fresh map[uint16]bool) {
 	t := w.clip.tape
 	var old []entry
@@ -136,6 +136,10 @@ func (w *encoder) begin(fresh map[uint16]bool) {
 	w.put(run.Record{Kind: run.Up, Robot: w.clip.Robot, Devices: slices.DeleteFunc(slices.Clone(t.devices), func(d *player.Device) bool { return d == nil })}, first.stamp, first.logged)
 	for _, e := range old {
 		w.write(e)
+	}
+	if running := t.command; running.body != nil {
+		running.logged = t.next.logged
+		w.write(running)
 	}
 }
 

@@ -211,8 +211,8 @@ func TestClipHasDescriptionsCommandsAndLosses(t *testing.T) {
 			got = append(got, fmt.Sprint(rec.Kind, rec.Count, len(rec.Devices)))
 		}
 	})
-	if diff := cmp.Diff([]string{"up 0 2", "8 8", "9 9", "10 10new", "lost 7 0", "11 11new"}, got); diff != "" || described.Commands != 4 {
-		t.Errorf("%d commands, want 4; %s", described.Commands, diff)
+	if diff := cmp.Diff([]string{"up 0 2", "8 8", "9 9", "10 10new", "lost 7 0", "11 11new"}, got); diff != "" || described.Commands != 5 {
+		t.Errorf("%d commands, want 4 and the one in force at the start; %s", described.Commands, diff)
 	}
 }
 

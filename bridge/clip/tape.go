@@ -47,6 +47,7 @@ type tape struct {
 	devices []*player.Device // by slot; nil: not described yet
 	last    []entry          // by slot: the latest reading that was taken off; without a body if none
 	bodies  int              // bytes of those
+	command entry            // the latest command to a base or planner that was taken off; without a body if none
 	scratch []byte
 }
 
@@ -106,6 +107,12 @@ func (t *tape) pop() entry {
 	case described:
 		t.devices[e.slot], t.described[0] = t.described[0], nil
 		t.described = t.described[1:]
+	case commanded:
+		if drivesBase(b) {
+			kept := append(t.command.body[:0], b...)
+			t.command = e
+			t.command.body = kept
+		}
 	case corrected:
 		t.devices[e.slot] = withCorrection(t.devices[e.slot], player.Transform{X: float(b), Y: float(b[8:]), Yaw: float(b[16:])}, float(b[24:]))
 	}
@@ -120,10 +127,17 @@ func (t *tape) pop() entry {
 	return e
 }
 
+// drivesBase reports whether a message is a command to a base or its planner.
+func drivesBase(message []byte) bool {
+	h, err := player.ParseHeader(message)
+	return err == nil && h.Type == player.Command && (h.Interf == player.InterfacePosition2D || h.Interf == player.InterfacePlanner)
+}
+
 // clone returns a copy from which another goroutine may pop.
 func (t *tape) clone() *tape {
 	c := *t
 	c.bytes, c.described, c.devices, c.last, c.scratch = t.bytes.clone(), slices.Clone(t.described), slices.Clone(t.devices), slices.Clone(t.last), nil
+	c.command.body = slices.Clone(t.command.body)
 	for i := range c.last {
 		c.last[i].body = slices.Clone(c.last[i].body)
 	}
