@@ -21,6 +21,8 @@ const (
 type robotPath struct {
 	Robot  string  `json:"robot"`
 	Points []point `json:"points"` // time, and x and y in the world
+	// AtFailure is the latest point up to the failure, which Points may omit.
+	AtFailure *point `json:"at_failure,omitempty"`
 }
 
 // robots returns the names of all robots, in the order of the recordings.
@@ -55,17 +57,22 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 		return nil, err
 	}
 	names, kept := v.robots(), map[string]*extremes{}
+	atFailure := make([]*point, len(names))
 	for _, name := range names {
 		e := v.newExtremes(min(max(allPathBuckets/len(names), minPathBuckets), maxPathBuckets))
 		kept[name] = &e
 	}
 	_, err = v.search(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+		index := slices.Index(names, robot)
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) {
 			if !a.IsBase() || kept[robot] == nil {
 				return
 			}
 			if p, known := a.Now.Position.World(); known && !math.IsNaN(p.X+p.Y) && !math.IsInf(p.X+p.Y, 0) {
 				kept[robot].add(point{a.Time, p.X, p.Y})
+				if v.Failure != nil && a.Time <= v.Failure.Cue+1e-6 {
+					atFailure[index] = &point{a.Time, p.X, p.Y}
+				}
 			}
 		}}
 	}})
@@ -73,9 +80,9 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 		return nil, err
 	}
 	v.traced = []robotPath{}
-	for _, name := range names {
+	for i, name := range names {
 		points, _ := kept[name].points()
-		v.traced = append(v.traced, robotPath{name, points})
+		v.traced = append(v.traced, robotPath{name, points, atFailure[i]})
 	}
 	return v.traced, nil
 }

@@ -57,8 +57,10 @@ type line struct {
 	Points  [][2]float64 `json:"points"`            // time and value; null is a gap
 	Reduced bool         `json:"reduced"`           // only the extremes of short intervals are given
 	Missing string       `json:"missing,omitempty"` // why the whole recording has no value
-	kept    extremes
-	valued  bool
+	// Commanded marks the velocity that the robot was sent. Each point then lasts until the next.
+	Commanded bool `json:"commanded,omitempty"`
+	kept      extremes
+	valued    bool
 }
 
 // plots samples expressions as the measures of run and query do.
@@ -108,6 +110,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 		for j, l := range p.Lines {
 			l.finish(p.inputs &^ have[j])
 		}
+		p.Lines = append(p.Lines, v.commandedLines(measures[i].Expression, names)...)
 	}
 	if answer.Warnings = result.Caveats; result.Problems > 0 || result.Lost > 0 || result.Lacking {
 		answer.Warnings = append(answer.Warnings, "the recording has lost or unreadable messages; see callboard check")
