@@ -3,6 +3,7 @@ package web_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -46,6 +47,9 @@ type broker struct {
 	tally     any  // and /api/roam; nil: 404
 	field     any  // and /api/adhoc; nil: 404
 	standby   any  // and /api/standby; nil: 404
+
+	listed map[string]object // further fields of each robot in the list
+	result any               // of each command
 
 	replay   *replaying       // /api/replay; nil: not told of
 	searched []map[string]any // by it
@@ -464,13 +468,14 @@ func (b *broker) list(what string) any {
 			}
 		}
 		out = append(out, map[string]any{"robot": r.name, "source": source, "world": "hall", "state": r.state, "since": 1.7e9, "devices": devices})
+		maps.Copy(out[len(out)-1], b.listed[r.name])
 	}
 	return out
 }
 
 func (b *broker) command(s *session, m protocol.Command) {
 	b.commands = append(b.commands, m)
-	reply := protocol.Reply{Op: protocol.OpReply, ID: m.ID, OK: !b.forbid}
+	reply := protocol.Reply{Op: protocol.OpReply, ID: m.ID, OK: !b.forbid, Result: b.result}
 	if b.forbid {
 		reply.Error = &protocol.ErrorInfo{Code: protocol.Forbidden, Message: "the token may not command " + m.Robot}
 	}

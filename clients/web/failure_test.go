@@ -97,7 +97,7 @@ func testFailure(t *testing.T, chromium context.Context) {
 	p.key(" ")
 	p.until(`!callboard.replay.playing && ` + whole)
 
-	p.click("#tab-robot")
+	p.key("2") // brings back the sidebars
 	p.says("#drive", "This is a recording")
 	p.until(`!["#drive-pad", "#drive-stick", "#motors-on", "#goal"].some((s) => document.querySelector(s).checkVisibility())`)
 	for protocol, messages := range map[string]string{

@@ -111,10 +111,17 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.until(`document.querySelectorAll("#rules > li").length === 1 && document.querySelectorAll("#rules button").length === 1 && !document.querySelector("#clips li")`)
 	p.fill("#rules-filter", "")
 	path := filepath.Join(dir, "clips", value[string](p, `document.querySelector("#clips li").dataset.clip`))
+	p.until(`document.querySelector(".state-clips a")?.href === document.querySelector("#clips a").href`)
 	session := value[string](p, `callboard.client.id`)
 
-	p.run(chromedp.Navigate(value[string](p, `document.querySelector("#clips a").href`)))
+	p.run(chromedp.Navigate(value[string](p, `document.querySelector(".state-clips a").href`)))
 	p.until(`window.callboard?.connection === "attached" && callboard.replay?.playing === false && callboard.robots[0]?.scans === 1`)
+	p.until(`callboard.plot?.rows[2]?.lines[1]?.name === "r0 commanded" && callboard.plot.rows[2].lines[1].samples.some((s) => s.value === Math.PI / 4)`)
+	p.until(`callboard.map.width / callboard.map.scale < 8 && Math.hypot(callboard.map.x - callboard.robots[0].x, callboard.map.y - callboard.robots[0].y) < 0.01`)
+	p.until(`!["#hold-all", ".board"].some((s) => document.querySelector(s).checkVisibility())`)
+	p.until(`((plot, slider) => plot.height >= 100 && Math.abs(plot.left - slider.left - 8) + Math.abs(slider.right - plot.right - 8) < 2)
+		(...[".u-over", "#replay-at"].map((s) => document.querySelector(s).getBoundingClientRect()))`)
+	p.click("#sidebars")
 	says("#drive-limit", "Would be limited by turning (forward")
 	says("#failure", "Rule turning became true for r0")
 	p.until(`callboard.plot?.rows[0]?.lines[0]?.samples.length > 1 && callboard.paths.r0?.length > 0`)
@@ -134,6 +141,7 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.until(`callboard.replay.ended`)
 
 	p.run(chromedp.Navigate(command(t, dir, 1, "view", path, "--at", fmt.Sprint(event), "--config", "rules.toml", "--listen", "127.0.0.1:0")[0] + "/#view=robot&robot=r0"))
+	p.says("#legend", "1 would be limited")
 	says("#drive-limit", "Would be limited by turning (forward")
 }
 

@@ -23,6 +23,10 @@ import { Drive } from "./drive.js";
 import { Fleet } from "./fleet.js";
 import { Ghost } from "./ghost.js";
 import { Goals } from "./goals.js";
+import { Holds } from "./holds.js";
+import { Marks } from "./marks.js";
+import { RobotHold } from "./robothold.js";
+import { Sidebars } from "./sidebars.js";
 import { Address } from "./address.js";
 import { Keys } from "./keys.js";
 import { Past } from "./past.js";
@@ -57,7 +61,7 @@ async function start() {
   const network = new Network();
   const words = new Words();
   const zones = new Zones({ words });
-  const map = new WorldMap({ robots, theme, layers, plans, network, zones });
+  const map = new WorldMap({ robots, theme, layers, plans, network, zones, marks: new Marks({ robots, theme, words }) });
   const ghost = new Ghost({ map, robots });
   const feed = new Feed({ client: viewer, robots, layers, inView: () => map.inView, changed: () => map.draw() });
   const newClient = (more) => new Client({ ...config, brokers: [...brokers, ...client.known.map((b) => b.url)], ...more });
@@ -78,34 +82,38 @@ async function start() {
   const paths = new Paths({ replay, robots, map, layers });
   const plot = new Plot({ client: () => newClient({ anonymous: true }), robots, watches, words, theme, replay, paths });
   const address = new Address({ views, robots, watches, map, timeline, replay, plot });
-  new Keys({ views, replay });
+  new Keys({ views, replay, sidebars: new Sidebars({ robots, watches, replay, plot }) });
   new RobotPanel({ robots, sensors, views, theme, words, past, watch: watchRobot, show: showPast });
   const drive = new Drive({ client, robots, words, refresh: () => list() });
   const goals = new Goals({ client, robots, map, words, zones, drive });
-  new Rules({ robots, views, words });
-  new Clips({ robots, views, words });
+  new Rules({ robots, views, words, theme, clips: new Clips({ robots, views, words }) });
+  new Holds({ client, viewer, robots, words, refresh: () => listNow() });
+  new RobotHold({ client, viewer, robots, words, refresh: () => listNow() });
   new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
   new Fleet({ client: viewer, network, views });
   new Diagram({ network, robots });
 
-  const list = throttled(500, async () => {
+  const listNow = async () => {
     if (viewer.status.name !== "attached") return;
     try {
-      robots.listed(await viewer.list("robots"));
+      const requested = performance.now();
+      robots.listed(await viewer.list("robots"), requested);
       plans.refresh();
       layers.note(feed.crowded ? text.map.crowded : "");
     } catch (error) {
       if (viewer.status.name === "attached") console.warn("callboard: cannot list robots:", error.message);
     }
-  });
-  // No event reports a new driver or a rule's state. Large fleets have long lists, so they are polled less often.
+  };
+  const list = throttled(500, listNow);
+  // No event reports a new driver, a hold or a rule's state.
   const pollDriver = () => {
-    if (!document.hidden && (goals.running || views.current === "rules" || (views.current === "robot" && robots.selected !== null))) list();
-    setTimeout(pollDriver, Math.max(1000, 5 * robots.size));
+    const marked = robots.all.some((r) => r.rules.length > 0 || r.hold);
+    if (!document.hidden && (marked || goals.running || views.current === "rules" || (views.current === "robot" && robots.selected !== null))) list();
+    setTimeout(pollDriver, robots.pollPeriod);
   };
   pollDriver();
-  views.on("show", (name) => { if (name === "rules") list(); });
+  views.on("show", (name) => { if (name === "rules" || name === "robot") list(); });
   watchNetwork(viewer, network, layers);
   robots.on("select", (name) => network.setFocus(network.guideOf(name)?.name ?? null));
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
@@ -175,7 +183,7 @@ function expose({ client, viewer, robots, watches, notices, map, network, sensor
     get known() { return client.known.map((b) => b.id); },
     get client() { return { id: client.id, session: client.session, attachment: client.attachment }; },
     get robots() {
-      return robots.all.map((r) => ({ name: r.name, world: r.world, state: r.state, x: r.position?.x, y: r.position?.y, yaw: r.position?.yaw, scans: r.scans.size, sonars: r.sonars.size, body: r.body, colour: r.colour, matching: r.matches.size }));
+      return robots.all.map((r) => ({ name: r.name, world: r.world, state: r.state, x: r.position?.x, y: r.position?.y, yaw: r.position?.yaw, scans: r.scans.size, sonars: r.sonars.size, body: r.body, colour: r.colour, marks: r.marks, matching: r.matches.size }));
     },
     get selected() { return robots.selected; },
     get subscriptions() { return watches.all.map((w) => ({ id: w.id, condition: w.spec.condition, colour: w.colour, count: w.meter.total, rate: w.meter.rate(), unshown: w.unshown, live: w.subscription !== null })); },

@@ -2,7 +2,7 @@ import uPlot from "../lib/uplot/uPlot.esm.js";
 import { timeAxis } from "./timeaxis.js";
 
 /** @import { Trace } from "./trace.js" */
-/** @typedef {{lines: {trace: Trace, colour: number}[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
+/** @typedef {{lines: {trace: Trace, colour: number, commanded?: boolean}[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
 
 /** @param {number} v */
 const label = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");
@@ -98,19 +98,20 @@ export class Chart {
       const margin = high - low > Math.max(1e-12, Math.abs(high) * 1e-9) ? (high - low) * 0.12 : Math.max(0.1, Math.abs(high) * 0.1);
       return [low - margin, high + margin];
     };
+    // In a recording, the time axis has the ends of the slider: see past.css.
     return {
-      width: this.#element.clientWidth, height: this.#element.clientHeight, padding: [8, 8, 0, 0],
+      width: this.#element.clientWidth, height: this.#element.clientHeight, padding: [8, this.#seek ? 16 : 8, 0, 0],
       legend: { show: false }, cursor: { show: false },
       scales: { x: { time: false, range: () => [this.#axis.range.from, this.#axis.range.to] }, y: { range } },
       axes: [
         { ...axis, size: 22, splits: () => ticks().map((t) => t.at), values: () => ticks().map((t) => (this.#fits(t.at) ? t.label : "")) },
         {
-          ...axis, label: this.#content.unit || " ", labelFont: font, labelSize: 14, space: this.#seek ? 14 : 24,
+          ...axis, label: this.#content.unit || " ", labelFont: font, labelSize: 14, space: 20,
           values: (/** @type {unknown} */ _, /** @type {number[]} */ splits) => splits.map(label),
-          size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
+          size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(this.#seek ? 58 : 46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
         },
       ],
-      series: [{}, {}, ...this.#content.lines.map(({ colour }) => ({ stroke: theme.colour(colour), width: 1.5, points: { show: false } }))],
+      series: [{}, {}, ...this.#content.lines.map(({ colour, commanded }) => ({ stroke: commanded ? theme.ink : theme.colour(colour), dash: commanded ? [4 * devicePixelRatio, 2 * devicePixelRatio] : [], width: 1.5, points: { show: false } }))],
       hooks: { draw: [() => this.#overlay()] },
     };
   }

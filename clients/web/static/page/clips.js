@@ -1,5 +1,5 @@
 import { api } from "./api.js";
-import { byId, h, setText } from "./dom.js";
+import { byId, h, icon, setText } from "./dom.js";
 import { clock, size } from "./format.js";
 import { filterWords } from "./rules.js";
 import { text } from "./text.js";
@@ -18,6 +18,8 @@ export class Clips {
   #clips = []; // newest first
   #items = new Map(); // name → element
   #asking = false;
+  /** @type {Set<string> | null} the names chosen on a state timeline */
+  #chosen = null;
 
   /** @param {import("./rules.js").Parts} parts */
   constructor({ robots, views, words }) {
@@ -26,11 +28,31 @@ export class Clips {
     this.#words = words;
     views.on("show", () => this.#ask());
     byId("rules-filter").addEventListener("input", () => this.#show());
+    byId("clips-all").addEventListener("click", () => this.#choose(null));
     const poll = () => {
       this.#ask();
       setTimeout(poll, period * Math.max(1, this.#clips.length / 1000));
     };
     poll();
+  }
+
+  /** Newest first. */
+  get all() { return this.#clips; }
+
+  /** Returns a link that opens one clip, or a button that lists several. @param {Clip[]} clips @returns {HTMLElement} */
+  link(clips) {
+    const label = text.clips.link(clips, clock(clips[0].time * 1000));
+    const named = { title: label, "aria-label": label };
+    if (clips.length > 1) return h("button", { ...named, type: "button", onclick: () => this.#choose(clips) }, String(clips.length));
+    return h("a", { ...named, ...opening(clips[0]) }, icon("play"));
+  }
+
+  /** @param {Clip[] | null} clips null lists all */
+  #choose(clips) {
+    this.#chosen = clips && new Set(clips.map((clip) => clip.name));
+    byId("clips-all").hidden = !clips;
+    this.#show();
+    byId("clips").querySelector("a")?.focus();
   }
 
   async #ask() {
@@ -55,8 +77,8 @@ export class Clips {
     const records = /** @type {import("./rules.js").RuledRobot[]} */ (this.#robots.all).some((r) => r.rules.some((rule) => rule.record)) && !this.#words.extras.includes("replay");
     byId("clips-section").hidden = !records && this.#clips.length === 0;
     const words = filterWords();
-    const found = this.#clips.filter((c) => words.every((w) => `${c.robot} ${c.rule}`.toLowerCase().includes(w)));
-    setText(byId("clips-count"), text.clips.count(found.length, most));
+    const found = this.#clips.filter((c) => this.#chosen?.has(c.name) !== false && words.every((w) => `${c.robot} ${c.rule}`.toLowerCase().includes(w)));
+    setText(byId("clips-count"), this.#chosen ? text.clips.chosen(found.length, most) : text.clips.count(found.length, most));
     const list = byId("clips");
     const before = this.#items;
     this.#items = new Map(found.slice(0, most).map((clip) => [clip.name, before.get(clip.name) ?? item(clip)]));
@@ -67,11 +89,14 @@ export class Clips {
   }
 }
 
+/** Returns the attributes of a link to a clip's viewer. @param {Clip} clip */
+function opening(clip) { return { href: `clips/${encodeURIComponent(clip.name)}/`, target: "_blank", rel: "noopener" }; }
+
 /** @param {Clip} clip */
 function item(clip) {
   const name = encodeURIComponent(clip.name);
   return h("li", { "data-clip": clip.name },
     h("span", { class: "what" }, h("strong", {}, clip.robot), ` ${clip.rule} `, h("span", { class: "hint" }, `${clock(clip.time * 1000)} · ${size(clip.bytes)}`)),
-    h("a", { class: "quiet", href: `clips/${name}/`, target: "_blank", rel: "noopener", "aria-label": `${text.clips.open} ${clip.name}` }, text.clips.open),
+    h("a", { class: "quiet", ...opening(clip), "aria-label": `${text.clips.open} ${clip.name}` }, text.clips.open),
     h("a", { class: "quiet", href: `api/clips/${name}`, download: true, "aria-label": `${text.clips.download} ${clip.name}` }, text.clips.download));
 }

@@ -79,11 +79,12 @@ export class Drive extends Emitter {
   /** Names the rules that hold the robot back. A reply reports one sooner than the list does. */
   #showLimits() {
     const rules = this.#robots.get(this.#robots.selected)?.rules ?? [];
-    const limiting = rules.filter((rule) => rule.limiting || this.#reducedBy.includes(rule.name));
+    const limiting = rules.filter((rule) => rule.limiting || rule.exceeded || this.#reducedBy.includes(rule.name));
     this.#panel.classList.toggle("recorded", this.#words.extras.includes("replay"));
     const strip = byId("drive-limit");
     strip.hidden = !rules.some((rule) => rule.limit);
     strip.classList.toggle("limiting", limiting.length > 0);
+    strip.classList.toggle("exceeded", rules.some((rule) => rule.exceeded));
     setText(strip, text.drive.limits(limiting, this.#words.extras.includes("replay")));
   }
 
@@ -203,6 +204,7 @@ export class Drive extends Emitter {
       this.#forbidden ||= error.code === "forbidden";
       this.#allow();
       if (this.#forbidden) this.#held.clear();
+      if (error.code === "conflict") this.#refresh(); // the list names the holder
       this.#stick = null;
       clearInterval(this.#timer);
       this.#timer = 0;

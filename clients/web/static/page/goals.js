@@ -67,8 +67,8 @@ export class Goals {
     this.#goals.set(robot.name, goal);
     this.#arm(false);
     try {
-      await this.#command(robot.name, "goal", [x, y, Math.atan2(y - (robot.position?.y ?? y), x - (robot.position?.x ?? x))]);
-      if (goal.state === "sent") Object.assign(goal, { state: "running", said: text.goal.running(robot.name, x, y), since: performance.now() });
+      const result = await this.#command(robot.name, "goal", [x, y, Math.atan2(y - (robot.position?.y ?? y), x - (robot.position?.x ?? x))]);
+      if (goal.state === "sent") Object.assign(goal, { state: "running", said: text.goal.running(robot.name, x, y, result?.paused_by), since: performance.now() });
     } catch (error) {
       Object.assign(goal, { state: "refused", said: text.goal.refused(/** @type {Error} */ (error).message) });
     }
@@ -79,7 +79,7 @@ export class Goals {
   async #command(robot, name, args) {
     const { client } = this.#parts;
     if (client.status.name !== "attached") throw new Error(text.drive.detached); // a queued command would come late
-    await client.command({ robot, name, args });
+    return client.command({ robot, name, args });
   }
 
   async #stop() {
@@ -106,9 +106,14 @@ export class Goals {
   #listed() {
     for (const [name, goal] of this.#goals) {
       const robot = this.#parts.robots.get(name);
-      if (goal.state !== "running" || robot?.driver?.command === "goal" || performance.now() - goal.since < listed) continue;
+      if (goal.state !== "running" || this.#parts.robots.listedAt < goal.since) continue;
+      if (robot?.driver?.command === "goal") {
+        goal.said = text.goal.running(name, goal.x, goal.y, robot.driver.paused_by);
+        continue;
+      }
+      if (performance.now() - goal.since < listed) continue;
       const rules = (robot?.rules ?? []).filter((/** @type {any} */ r) => r.limiting).map((/** @type {any} */ r) => r.name);
-      this.#end(name, text.goal.ended(Math.hypot(robot?.position?.x - goal.x, robot?.position?.y - goal.y), rules));
+      this.#end(name, text.goal.ended(Math.hypot(robot?.position?.x - goal.x, robot?.position?.y - goal.y), rules, Boolean(robot?.hold)));
     }
     this.#show();
   }

@@ -2,7 +2,7 @@ import { byId } from "./dom.js";
 
 /** Keys that work wherever nobody types: to the search, to the condition, to the tabs, and help on all keys. */
 export class Keys {
-  constructor({ views, replay }) {
+  constructor({ views, replay, sidebars }) {
     const dialog = byId("keys");
     const actions = {
       "/": () => byId("robots-filter").focus(),
@@ -23,6 +23,7 @@ export class Keys {
       const action = actions[e.key];
       if (!action) return;
       e.preventDefault();
+      if ("/c1234".includes(e.key)) sidebars.reveal();
       action();
     });
     byId("keys-open").addEventListener("click", () => dialog.showModal());

@@ -32,6 +32,8 @@ export class WorldMap extends Emitter {
   #plans;
   #network;
   #zones;
+  #marks;
+  #focus = null; // bounds to fit instead of the world's
   #world = null; // its name
   #touched = false; // the view is the user's now
   #following = false;
@@ -51,8 +53,9 @@ export class WorldMap extends Emitter {
   /** @type {import("./goals.js").Goals | null} takes clicks on the floor while it is active */
   tool = null;
 
-  constructor({ robots, theme, layers, plans, network, zones }) {
+  constructor({ robots, theme, layers, plans, network, zones, marks }) {
     super();
+    this.#marks = marks;
     this.#zones = zones;
     this.#network = network;
     this.#robots = robots;
@@ -122,7 +125,9 @@ export class WorldMap extends Emitter {
     this.draw();
   }
 
-  fit() {
+  /** @param {number[] | null} bounds xmin, ymin, xmax, ymax; null: the whole world */
+  fit(bounds = null) {
+    this.#focus = bounds;
     this.#follow(false);
     this.#touched = false;
     this.#autofit();
@@ -260,6 +265,7 @@ export class WorldMap extends Emitter {
 
   /** What is to be seen: the floor plan, or else where robots are and what they see. */
   #bounds() {
+    if (this.#focus) return this.#focus;
     const plan = this.#plans.get(this.#world);
     if (plan?.bounds) return plan.bounds;
     const box = new Box();
@@ -278,7 +284,7 @@ export class WorldMap extends Emitter {
 
   /** Without a floor plan the view widens when a robot leaves it. */
   #widen() {
-    if (this.#touched || this.#following || this.#plans.get(this.#world)) return;
+    if (this.#touched || this.#focus || this.#following || this.#plans.get(this.#world)) return;
     const out = this.#placed.some((r) => !this.#camera.sees(r.poses.at(-1).x, r.poses.at(-1).y, -24));
     if (out) this.#autofit();
   }
@@ -394,6 +400,7 @@ export class WorldMap extends Emitter {
     if (carried) paint.paintRobot(c, theme, ratio, carried.robot, outline(camera, carried.robot.body, { ...carried, yaw: carried.robot.position.yaw }), true);
     const named = this.#layers.shows("names") ? single : selected ? [selected] : [];
     for (const one of named) paint.paintName(c, theme, ratio, one.robot, one.o, one === selected);
+    this.#marks.paint(c, ratio, shown, crowded);
     return glowing;
   }
 

@@ -124,14 +124,20 @@ export function paintSonar(c, camera, theme, ratio, sonar, pose, elements) {
   c.globalAlpha = 1;
 }
 
+/** Red means trouble, but it is also the default colour of a simulated robot. @param {string} colour "#rrggbb" */
+function isRed(colour) {
+  const [red, green, blue] = [1, 3, 5].map((i) => parseInt(colour.slice(i, i + 2), 16));
+  return red > 1.9 * Math.max(green, blue);
+}
+
 export function paintRobot(c, theme, ratio, robot, o, selected) {
-  const ink = robot.away ? theme["ink-3"] : selected ? theme.accent : theme.ink;
+  const ink = robot.away ? theme["ink-3"] : selected ? theme.c5 : theme.ink;
   traceOutline(c, o, ratio);
-  c.lineWidth = 1.5;
+  c.lineWidth = selected ? 3 : 1.5;
   c.lineJoin = "round";
   c.fillStyle = theme.paper;
   c.fill();
-  if (robot.colour && !robot.away) { // thinned, so that the heading is seen on every colour
+  if (robot.colour && !isRed(robot.colour) && !robot.away) { // thinned, so that the heading is seen on every colour
     c.fillStyle = `${robot.colour}99`;
     c.fill();
   }
@@ -201,7 +207,7 @@ export function paintName(c, theme, ratio, robot, { x, y: centre, reach }, selec
   c.lineWidth = 3.5;
   const text = robot.away ? `${robot.name} · away` : robot.name;
   c.strokeText(text, x, below);
-  c.fillStyle = robot.away ? theme["ink-3"] : selected ? theme.accent : theme["ink-2"];
+  c.fillStyle = robot.away ? theme["ink-3"] : selected ? theme.c5 : theme["ink-2"];
   c.fillText(text, x, below);
 }
 

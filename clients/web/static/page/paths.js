@@ -1,11 +1,13 @@
 import { Emitter } from "../emitter.js";
 import { byId, setText } from "./dom.js";
+import { otherRobot } from "./encounter.js";
 import { text } from "./text.js";
 import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
 
 /** @typedef {[time: number, x: number, y: number]} Point */
 
+const surroundings = 2.5; // m around the event of a clip that the map opens with
 const rounding = 0.0005; // s, of a playback position
 
 /** A recording's failure, and its robots' paths up to the playback position. Event: change. */
@@ -14,6 +16,10 @@ export class Paths extends Emitter {
   #paths = new Map();
   /** @type {string[]} the robots in the plots */
   plotted = [];
+  /** @type {import("./encounter.js").Place[]} every robot's at the failure */
+  #places = [];
+  /** @type {import("./encounter.js").Place[]} those of the failure's robot and of the other one, if any */
+  #involved = [];
   #replay;
   #robots;
 
@@ -23,6 +29,7 @@ export class Paths extends Emitter {
     this.#replay = replay;
     this.#robots = robots;
     replay.on("ready", () => this.#load(map));
+    robots.on("listed", () => this.#explain(map));
     replay.on("change", () => map.draw());
     this.on("change", () => map.draw());
     map.overlays.push((/** @type {any} */ frame) => {
@@ -33,6 +40,7 @@ export class Paths extends Emitter {
       const { cue, robot } = replay.view.failure;
       if (robot) robots.want(robot);
       replay.seek(cue, false);
+      if (replay.view.failure.clip) map.fit(this.#eventBounds());
     });
   }
 
@@ -45,7 +53,7 @@ export class Paths extends Emitter {
     return i < 0 ? null : i;
   }
 
-  /** @param {{trails: boolean}} map */
+  /** @param {import("./map.js").WorldMap} map */
   async #load(map) {
     const { failure } = this.#replay.view;
     if (failure) {
@@ -58,11 +66,34 @@ export class Paths extends Emitter {
     try {
       const all = await this.#replay.ask("replay/paths", {});
       this.#paths = new Map(all.map((/** @type {{robot: string, points: Point[]}} */ p) => [p.robot, p.points]));
+      for (const { robot, at_failure: point } of all) if (point) this.#places.push({ robot, time: point[0], x: point[1], y: point[2] });
+      this.#explain(map);
       map.trails = false;
       this.emit("change");
     } catch (error) {
       setText(byId("replay-problem"), text.recorded.noPaths(/** @type {Error} */ (error).message));
     }
+  }
+
+  /** Names the other robot and zooms to a clip's event, once the places and the robots' worlds are known. @param {import("./map.js").WorldMap} map */
+  #explain(map) {
+    const failure = this.#replay.view?.failure;
+    const own = this.#places.find((place) => place.robot === failure.robot);
+    if (!own || this.#involved.length > 0 || !this.#robots.listedAt) return;
+    const worldOf = (/** @type {{robot: string}} */ place) => this.#robots.get(place.robot)?.world;
+    const other = otherRobot(failure, own, this.#places.filter((place) => worldOf(place) === worldOf(own)));
+    this.#involved = other ? [own, other] : [own];
+    if (other) setText(byId("failure-other"), text.recorded.other(other));
+    if (failure.clip && !map.touched) map.fit(this.#eventBounds());
+    map.draw();
+  }
+
+  /** @returns {number[] | null} xmin, ymin, xmax, ymax */
+  #eventBounds() {
+    if (this.#involved.length === 0) return null;
+    const xs = this.#involved.map((place) => place.x);
+    const ys = this.#involved.map((place) => place.y);
+    return [Math.min(...xs) - surroundings, Math.min(...ys) - surroundings, Math.max(...xs) + surroundings, Math.max(...ys) + surroundings];
   }
 
   /** @param {string} robot @param {number} time @returns {Point[]} */
@@ -88,17 +119,21 @@ export class Paths extends Emitter {
     c.globalAlpha = 1;
   }
 
-  /** Circles the place of the failure. @param {import("./map.js").Frame} frame */
+  /** Circles the place of the failure, and joins it to that of the other robot. @param {import("./map.js").Frame} frame */
   #paintFailure({ c, camera, theme, ratio, world }) {
-    const failure = this.#replay.view?.failure;
-    const place = failure && this.#robots.get(failure.robot)?.world === world && this.#until(failure.robot, failure.cue).at(-1);
-    if (!place) return;
+    const [place, other] = this.#involved;
+    if (!place || this.#robots.get(place.robot)?.world !== world) return;
     c.setTransform(ratio, 0, 0, ratio, 0, 0);
     c.strokeStyle = theme.danger;
     c.lineWidth = 2;
     c.beginPath();
-    const [left, top] = camera.toScreen(place[1], place[2]);
+    const [left, top] = camera.toScreen(place.x, place.y);
     c.arc(left, top, Math.max(18, 0.6 * camera.scale), 0, 2 * Math.PI);
+    if (other) {
+      const [otherLeft, otherTop] = camera.toScreen(other.x, other.y);
+      c.moveTo(left, top);
+      c.lineTo(otherLeft, otherTop);
+    }
     c.stroke();
   }
 }

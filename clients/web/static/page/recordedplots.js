@@ -3,11 +3,12 @@ import { downloadCSV } from "./csv.js";
 import { byId, h, icon, setText } from "./dom.js";
 import { compared, isCondition, thresholds } from "./expression.js";
 import { value as formatValue } from "./format.js";
+import { Steps } from "./steps.js";
 import { text } from "./text.js";
 import { RecordingAxis } from "./timeaxis.js";
 import { Trace } from "./trace.js";
 
-/** @typedef {{robot: string, colour: number, trace: Trace, reduced: boolean, missing?: string}} Line */
+/** @typedef {{robot: string, colour: number, trace: Trace, reduced: boolean, commanded?: boolean, missing?: string}} Line */
 /** @typedef {{expression: string, source: string, lines: Line[], element: HTMLElement, legend: HTMLElement, problem: HTMLElement, chart: import("./chart.js").Chart}} Row */
 /** @typedef {{replay: any, paths: any, robots: any, theme: any, Chart: any, unit: (expression: string) => string, conditions: () => string[]}} Parts */
 
@@ -52,10 +53,10 @@ export class RecordedPlots extends Emitter {
 
   /** The state, for tests. */
   get view() {
-    return { ...this.#axis.range, loading: this.#loading !== null, rows: this.#rows.map((r) => ({ ...this.#content(r), marks: null, lines: r.lines.map((l) => ({ name: l.robot, samples: l.trace.samples })) })) };
+    return { ...this.#axis.range, loading: this.#loading !== null, rows: this.#rows.map((r) => ({ ...this.#content(r), marks: null, lines: r.lines.map((l) => ({ name: text.recorded.line(l), samples: l.trace.samples })) })) };
   }
 
-  get #plotted() { return this.#rows.find((r) => r.lines.length)?.lines.map((l) => l.robot) ?? []; }
+  get #plotted() { return this.#rows.find((r) => r.lines.length)?.lines.filter((l) => !l.commanded).map((l) => l.robot) ?? []; }
 
   /**
    * Adds what a user has entered. A condition adds the values that it compares.
@@ -76,9 +77,11 @@ export class RecordedPlots extends Emitter {
     this.#changed(patterns);
   }
 
-  /** Plots the values that a rule compares, then its condition. @param {{when: string}} failure @param {string} patterns */
-  explain({ when }, patterns) {
-    for (const expression of [...compared(when).slice(0, maxRows - 1), when]) this.#addRow(expression, when);
+  /** Plots the values that a rule compares, a clip's velocities, then the condition. @param {{when: string, clip: boolean}} failure @param {string} patterns */
+  explain({ when, clip }, patterns) {
+    const velocities = clip ? ["position.vx", "position.vyaw"] : [];
+    const values = compared(when).slice(0, maxRows - 1 - velocities.length);
+    for (const expression of [...values, ...velocities, when]) this.#addRow(expression, velocities.includes(expression) ? expression : when);
     this.#changed(patterns);
   }
 
@@ -87,7 +90,7 @@ export class RecordedPlots extends Emitter {
   }
 
   export() {
-    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, r.expression, s.value])));
+    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, l.commanded ? text.recorded.commanded(r.expression) : r.expression, s.value])));
     downloadCSV("callboard-plot.csv", [["time", "robot", "expression", "value"], ...rows]);
   }
 
@@ -112,7 +115,7 @@ export class RecordedPlots extends Emitter {
     row.chart.destroy();
     row.element.remove();
     if (!this.#rows.length) this.#loading?.abort();
-    this.#legends();
+    this.#paint(); // the other rows may have grown
     this.emit("change");
   }
 
@@ -167,7 +170,7 @@ export class RecordedPlots extends Emitter {
     const { replay } = this.#parts;
     const at = this.#axis.cursor ?? replay.time * 1000;
     for (const { legend, lines } of this.#rows) {
-      legend.replaceChildren(...lines.filter((l) => !l.missing).map((l) => h("li", { "data-colour": l.colour }, `${l.robot} ${l.reduced ? "≈ " : ""}${formatValue(l.trace.valueAt(at))}`)));
+      legend.replaceChildren(...lines.filter((l) => !l.missing).map((l) => h("li", { "data-colour": l.colour, class: l.commanded ? "commanded" : null }, `${text.recorded.line(l)} ${l.reduced ? "≈ " : ""}${formatValue(l.trace.valueAt(at))}`)));
     }
     for (const id of ["plot-status", "plot-export"]) byId(id).hidden = !this.#rows.length;
     byId("plot-all").hidden = this.#axis.range.following;
@@ -188,10 +191,10 @@ function balanced(source) {
 
 /** Stores the viewer's answer for a row. @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}} plot */
 function take(row, { problem, failure, lines }) {
-  row.lines = lines.map(({ robot, points, reduced, missing }) => {
-    const trace = new Trace();
+  row.lines = lines.map(({ robot, points, reduced, commanded, missing }) => {
+    const trace = commanded ? new Steps() : new Trace();
     trace.samples = points.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
-    return { robot, colour: 0, trace, reduced, missing };
+    return { robot, colour: 0, trace, reduced, commanded, missing };
   });
   setText(row.problem, [problem?.message, failure, text.recorded.missing(row.lines.filter((l) => l.missing))].filter(Boolean).join(" · "));
 }

@@ -7,6 +7,7 @@ import { timeAxis } from "./timeaxis.js";
 const period = 500; // ms between looks at how it goes
 const speeds = [0.25, 0.5, 1, 2, 4, 8, 16, 0]; // 0: as fast as possible
 const rowHeight = 9; // px
+const thumbWidth = 16; // px, of the slider
 const mostRows = 8;
 
 /**
@@ -167,7 +168,7 @@ export class Replay extends Emitter {
     if (!this.#state) return;
     const rows = [...this.#found].slice(0, mostRows);
     const canvas = this.#canvas;
-    canvas.style.width = `${this.#slider.clientWidth}px`; // below the slider
+    canvas.style.width = `${this.#slider.clientWidth - thumbWidth}px`; // below the slider
     canvas.style.height = `${rows.length * rowHeight}px`;
     const ratio = window.devicePixelRatio || 1;
     const width = canvas.clientWidth;

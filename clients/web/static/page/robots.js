@@ -1,4 +1,5 @@
 import { Emitter } from "../emitter.js";
+import { marksOf } from "./marks.js";
 import { Mount, compose } from "./mount.js";
 
 const history = 24; // poses kept, to place a scan where it was taken
@@ -47,6 +48,9 @@ export class Robot {
   poseSource = ""; // as conditions see pose.source
   driver = null; // {name, command, until, tied} of its current motion
   rules = []; // the state of each rule that selects it
+  hold = null; // why it refuses motions
+  marks = []; // of its rules and hold
+  unreachable = false; // its broker is
   poses = []; // {time, x, y, yaw}, oldest first
   trail = new Trail();
   scans = new Map(); // "laser:0" → {reading, time, at, anchor}
@@ -63,7 +67,8 @@ export class Robot {
   constructor(name) { this.name = name; }
 
   get placed() { return this.position !== null; }
-  get limited() { return this.rules.some((rule) => rule.limiting); }
+  get holdable() { return this.hold !== null || this.devices.length === 0 || this.devices.some((d) => d.driver !== "published"); }
+  get stoppedByHold() { return this.hold?.confirmed === true && !this.hold.taken; }
   get away() { return this.state === "away"; }
   /** Its body's Mount, or null: not told, or without a size. */
   get body() {
@@ -206,11 +211,16 @@ function between(a, b, t, into) {
 export class Robots extends Emitter {
   #robots = new Map();
   selected = null; // a name
+  listedAt = 0; // ms by performance.now, when the latest list was requested
   #wanted = null; // to be selected once it is known
 
   get all() { return [...this.#robots.values()]; }
   forEach(f) { this.#robots.forEach(f); }
   get size() { return this.#robots.size; }
+  /** ms between lists while they are polled. Large fleets have long lists. */
+  get pollPeriod() { return Math.max(1000, 5 * this.size); }
+  /** Whether several polls have gone unanswered. */
+  get stale() { return performance.now() - this.listedAt > 6 * this.pollPeriod; }
   get(name) { return this.#robots.get(name) ?? null; }
 
   /** The robot of that name, made if need be. */
@@ -226,7 +236,9 @@ export class Robots extends Emitter {
   }
 
   /** Takes what `list robots` gives. */
-  listed(objects) {
+  listed(objects, requested = performance.now()) {
+    if (requested < this.listedAt) return;
+    this.listedAt = requested;
     const names = new Set();
     for (const o of objects ?? []) {
       if (typeof o?.robot !== "string" || o.refused) continue; // the name is another broker's robot's
@@ -234,6 +246,9 @@ export class Robots extends Emitter {
       const robot = this.know(o.robot);
       Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
       Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null, rules: o.rules ?? [] });
+      robot.hold = o.hold ?? null;
+      robot.unreachable = o.unreachable === true;
+      robot.marks = marksOf(robot);
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }
     for (const name of this.#robots.keys()) if (!names.has(name)) this.#forget(name);

@@ -65,7 +65,7 @@ export class Roster {
     this.#listed = [];
     for (const row of this.#rows.values()) {
       const robot = this.#robots.get(row.name);
-      const all = () => [row.name, robot?.world, robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", robot?.limited ? text.robot.limited : ""].join(" ").toLowerCase();
+      const all = () => [row.name, robot?.world, robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", ...(robot?.marks ?? []).map((mark) => text.marks.names[mark])].join(" ").toLowerCase();
       const hidden = !words.every((w) => all().includes(w)) || ++shown > this.#most;
       if (row.item.hidden !== hidden) row.item.hidden = hidden;
       if (!hidden) this.#listed.push(row);
@@ -123,8 +123,9 @@ export class Roster {
     const p = robot.position;
     const overflown = Date.now() - robot.overflowAt < overflowShown;
     row.item.dataset.state = robot.away ? "away" : overflown ? "overflow" : robot.state === "up" || robot.placed ? "up" : "unknown";
+    row.item.dataset.mark = robot.marks[0] ?? "";
     setText(row.pose, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : robot.devices.some((d) => d.interface === "custom") ? text.robot.custom : text.robot.noPosition);
-    setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : p?.stall ? text.robot.stalled : robot.limited ? text.robot.limited : "");
+    setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : text.robot.note(robot));
   }
 
   #select() {

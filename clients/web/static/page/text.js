@@ -4,7 +4,9 @@ import { count, degrees, fixed, minutes, plural, since } from "./format.js";
 const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
 /** A rule's limit: "forward ≤ 0 m/s, turn ≤ 0.5 rad/s". */
-const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${v} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
+const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${typeof v === "number" ? Number(v.toPrecision(3)) : `(${v})`} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
+const listLimits = (heading, rules) => rules.length > 0 && `${heading} ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit)})`).join(", ")}`;
+const fleetCommands = { hold: "Hold all", release: "Release all" };
 
 export const text = {
   plot: {
@@ -22,12 +24,15 @@ export const text = {
       clip ? `Rule ${rule} became true for ${robot} at ${fixed(times[0], 3)} s${times.length > 1 ? ` (first of ${times.length} events)` : ""}` : `Run failed: ${message}`,
       ...notes ?? [],
     ].join(" · "),
+    other: ({ robot, distance }) => ` · Other robot: ${robot}, ${fixed(distance, 2)} m away`,
+    commanded: (what) => `${what} commanded`,
+    line: (line) => (line.commanded ? text.recorded.commanded(line.robot) : line.robot),
     seek: (time) => `Go to ${time}`,
     reading: (share) => `Reading the recording…${share < 1 ? ` ${Math.floor(100 * share)} %` : ""}`,
     noPaths: (why) => `Cannot draw the paths: ${why}`,
     remove: (expression) => `Remove the plot of ${expression}`,
     tooMany: (most) => `At most ${most} expressions can be plotted. Remove one first.`,
-    missing: (lines) => [...new Set(lines.map((l) => l.missing))].map((why) => `No values for ${lines.filter((l) => l.missing === why).map((l) => l.robot).join(", ")}: ${why}`).join(" · "),
+    missing: (lines) => [...new Set(lines.map((l) => l.missing))].map((why) => `No values for ${lines.filter((l) => l.missing === why).map(text.recorded.line).join(", ")}: ${why}`).join(" · "),
     status: ({ time, shown, matching, reduced, warnings, patterns }) => (matching === 0 ? `No robot of the recording matches ${patterns}` : [
       `Values at ${time}`,
       "click to seek, scroll to zoom",
@@ -40,9 +45,10 @@ export const text = {
     armed: (robot) => `Click the map to send ${robot} there, or press Enter for the crosshair. Escape cancels.`,
     otherWorld: (robot) => `${robot} is in another world.`,
     sending: "Sending the goal…",
-    running: (robot, x, y) => `${robot} is driving to ${fixed(x, 2)}, ${fixed(y, 2)} m.`,
+    running: (robot, x, y, pausedBy) => (pausedBy?.length ? `The goal of ${robot} is paused by ${pausedBy.join(", ")}. It resumes when the limit ends.`
+      : `${robot} is driving to ${fixed(x, 2)}, ${fixed(y, 2)} m.`),
     refused: (why) => `Goal refused: ${why}`,
-    ended: (distance, rules) => `The goal ended with the robot ${fixed(distance, 1)} m from it.${rules.length ? ` Limited by ${rules.join(", ")}.` : ""}`,
+    ended: (distance, rules, held) => `The goal ended with the robot ${fixed(distance, 1)} m from it.${held ? " The robot is held." : ""}${rules.length ? ` Limited by ${rules.join(", ")}.` : ""}`,
     stopped: "Stopped.",
     notStopped: (why) => `Cannot stop the robot: ${why}`,
   },
@@ -113,14 +119,57 @@ export const text = {
     others: (n) => `Blind for ${count(n)} more, with other causes`,
   },
   rules: {
-    actions: (/** @type {import("./rules.js").RuleState} */ { limit, expect, record }) => [bounds(limit), expect && `expect ${expect}`, record && "records clips"].filter(Boolean).join(" · "),
-    state: (/** @type {import("./rules.js").RuleState} */ { state, cause, limiting }, replay) => `${state}${cause ? ` (${cause})` : ""}${limiting ? (replay ? ", the limit would apply" : ", limiting") : ""}`,
-    events: (n) => plural(n, "event"),
+    actions: (/** @type {import("./rules.js").RuleState} */ { limit, computed, latch, goals, expect, record }) => [
+      bounds({ ...limit, ...computed }), latch && "latches", goals === "pause" && "pauses goals", expect && `expect ${expect}`, record && "records clips",
+    ].filter(Boolean).join(" · "),
+    state: (/** @type {import("./rules.js").RuleState} */ { state, cause, limiting, exceeded, expect, count: events }, replay) => [
+      (expect === "never" && { active: "in breach", clear: events > 0 && "breached earlier" }[state]) || state,
+      cause && ` (${cause})`,
+      exceeded && ", measured above the limit",
+      limiting && (replay ? ", the limit would apply" : ", limiting"),
+    ].filter(Boolean).join(""),
+    events: (/** @type {import("./rules.js").RuleState} */ { count: n, expect }) => (!n ? "" : expect === "never" ? plural(n, "breach", "breaches") : plural(n, "event")),
     more: (n) => `and ${n} more`,
     none: "No rule selects a robot.",
     noMatch: "No rule matches the filter.",
   },
+  marks: {
+    names: { breach: "in breach", exceeded: "above limit", held: "held", blind: "blind", limited: "limited" },
+    count: (mark, n, recorded) => `${count(n)} ${recorded && mark === "limited" ? "would be " : ""}${text.marks.names[mark]}`,
+  },
+  states: {
+    clips: "clips",
+    all: (n) => `all ${count(n)}`,
+    row: (label, states) => `States of ${label} in this range: ${states.join(", ") || "unknown"}`,
+    at: (time, counts) => `${time}: ${counts.filter(([, n]) => n).map(([state, n]) => `${count(n)} ${state}`).join(", ") || "unknown"}`,
+  },
+  holds: {
+    sending: { hold: "Hold sent; waiting for confirmation…", release: "Releasing…" },
+    unconfirmed: { hold: "Not confirmed", release: "Release not confirmed" },
+    warning: "Warning",
+    waiting: "Hold all is not confirmed: there is no connection, and robots may be moving. It will be sent when a broker answers.",
+    failed: (command, time, why) => `${fleetCommands[command]} failed at ${time}: ${why}`,
+    noResults: "the broker reported no results",
+    unreachable: (command, time, brokers) => `${fleetCommands[command]} at ${time} did not reach ${brokers.join(", ")}. Robots there may ${command === "hold" ? "be moving" : "still be held"}. Repeat it when they are reachable.`,
+    replied: (command, time, confirmed, all) => `${count(confirmed)} of ${count(all)} confirmed the ${command} of ${time}`,
+    count: (held, taken, all) => `${count(held)} of ${plural(all, "robot")} held${taken ? `, ${count(taken)} taken` : ""}`,
+    unknown: "Hold state unknown: no answer from the broker",
+    note: (heading, robots, message) => `${heading} for ${plural(robots.length, "robot")} (${message}): ${robots.join(", ")}`,
+    withoutName: (message, robot) => message.replace(/(?:robot )?"?([^\s":;,]+)"?/g, (all, word) => (word === robot ? "the robot" : all)),
+    cause: ({ unreachable, away, error }) => (unreachable ? error : away ? "away; it is stopped when it returns" : "the stop has no answer yet"),
+    unstored: (why) => `the hold may not survive a restart or takeover: ${why}`,
+    cancel: "Cancel",
+    dismiss: "Dismiss",
+    notHeld: "Not held.",
+    describe: ({ by, rule, taken, confirmed }, own, time) => [
+      `${taken ? "Taken" : "Held"} by ${rule ? `rule ${rule}` : own ? "you" : by || "an unnamed client"} since ${time}.`,
+      !confirmed && "The stop is not confirmed.",
+      taken && own ? "Only this tab can drive." : "Take control to drive.",
+    ].filter(Boolean).join(" "),
+  },
   clips: {
+    link: (clips, time) => (clips.length > 1 ? `List ${clips.length} clips from ${time}` : `Open the clip of ${clips[0].robot} at ${time}`),
+    chosen: (n, most) => `${n > most ? `the newest ${most} of ` : ""}${count(n)} chosen on the timeline`,
     open: "Open",
     download: "Download",
     count: (n, most) => (n > most ? `the newest ${most} of ${count(n)} on this broker` : `${n || "none"} on this broker`),
@@ -178,10 +227,12 @@ export const text = {
   },
   drive: {
     nobody: "The broker reports no driver.",
-    /** @type {(driver: {name: string, command: string, tied?: boolean, limited_by?: string[]}, deadline: string) => string} */
-    driver: ({ name, command, tied, limited_by: rules }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.${rules ? ` Reduced by ${rules.join(", ")}.` : ""}`,
-    limits: (rules, replay) => (rules.length === 0 ? `No limit ${replay ? "would apply" : "applies"}.`
-      : `${replay ? "Would be limited" : "Limited"} by ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit)})`).join(", ")}`),
+    /** @type {(driver: {name: string, command: string, tied?: boolean, limited_by?: string[], paused_by?: string[]}, deadline: string) => string} */
+    driver: ({ name, command, tied, limited_by: rules, paused_by: pausedBy }, deadline) => `Driven by ${name || "an unnamed client"}: ${command} until ${[deadline, tied && "it disconnects"].filter(Boolean).join(" or ") || "replaced"}.${rules ? ` Reduced by ${rules.join(", ")}.` : ""}${pausedBy ? ` Paused by ${pausedBy.join(", ")}.` : ""}`,
+    limits: (rules, replay) => [
+      listLimits("Measured above the limit of", rules.filter((r) => r.exceeded)),
+      listLimits(replay ? "Would be limited by" : "Limited by", rules.filter((r) => !r.exceeded)),
+    ].filter(Boolean).join(". ") || `No limit ${replay ? "would apply" : "applies"}.`,
     reduced: (requested, rules) => `${requested} requested; reduced by ${rules.join(", ")}`,
     stopped: "stopped",
     motors: (on) => (on ? "motors on" : "motors off"),
@@ -200,7 +251,12 @@ export const text = {
     custom: "custom readings",
     away: "away",
     stalled: "stalled",
-    limited: "limited",
+    note: ({ marks, hold, driver, position }) => {
+      if (marks[0] === "held") return hold.taken ? "taken" : "held";
+      if (marks[0] === "breach" || marks[0] === "exceeded") return text.marks.names[marks[0]];
+      if (position?.stall) return text.robot.stalled;
+      return driver?.paused_by ? "goal paused" : marks.map((mark) => text.marks.names[mark]).join(", ");
+    },
     overflow: (lost) => `lost ${lost || "some"}`,
     count: (all, shown, away) => `${shown === null ? count(all) : `${count(shown)} of ${count(all)}`}${away ? `, ${count(away)} away` : ""}`,
     silent: "no data",

@@ -1,6 +1,6 @@
 import { Emitter } from "../emitter.js";
 
-const names = ["paper", "ink", "ink-2", "ink-3", "grid", "grid-strong", "wall", "wall-fill", "floor", "scan", "scan-hit", "sonar", "accent", "danger",
+const names = ["paper", "ink", "ink-2", "ink-3", "grid", "grid-strong", "wall", "wall-fill", "floor", "scan", "scan-hit", "sonar", "accent", "danger", "good",
   "c0", "c1", "c2", "c3", "c4", "c5", "c6", "c7"];
 
 /** How many colours there are for subscriptions. */

@@ -1,0 +1,122 @@
+package web_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"callboard/subscribe/protocol"
+)
+
+// testHold holds, takes and releases the robots of a real broker, on a phone.
+func testHold(t *testing.T, chromium context.Context) {
+	p := open(t, chromium, crowd(t, 2).URL)
+	p.until(`callboard.robots.length === 2 && callboard.robots[0].x !== undefined`)
+	p.choose("r0")
+	p.look(390, 800, 1, false)
+	p.until(`document.querySelector(".tools").getBoundingClientRect().bottom <= document.querySelector("#map").getBoundingClientRect().top`)
+	p.do(`scrollTo(0, document.body.scrollHeight)`)
+	p.until(`scrollY > 0 && document.elementFromPoint(350, 24).id === "hold-all"`)
+	p.click("#hold-all")
+	p.says("#holds-summary", "2 of 2 robots held")
+	p.says("#robot-hold-state", "Held by you")
+	const turnLeft = `document.querySelector("#drive-pad").dispatchEvent(new KeyboardEvent("keydown", {key: "ArrowLeft"}))`
+	p.do(turnLeft)
+	p.says("#drive-answer", "held")
+
+	p.look(1100, 800, 1, false)
+	p.click("#robot-take")
+	p.says("#holds-summary", "1 of 2 robots held, 1 taken")
+	p.do(`window.heldYaw = callboard.robots[0].yaw;` + turnLeft)
+	p.until(`Math.abs(callboard.robots[0].yaw - heldYaw) > 0.3`)
+	p.click("#drive-stop")
+
+	// Release all only asks, so r1 stays held.
+	p.click("#release-all")
+	p.click("#robot-release")
+	p.until(`callboard.robots.map((r) => r.marks).join() === ",held"`)
+	p.accessible("holds")
+	p.click("#release-confirm")
+	p.until(`document.querySelector("#holds").hidden && callboard.robots[1].marks.length === 0`)
+}
+
+// testHoldProblems checks that Hold all reports each way in which it can fall short.
+func testHoldProblems(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	b.do(func() { b.forbid = true })
+	p := open(t, chromium, b.server.URL)
+	p.click("#hold-all")
+	p.says("#holds-notes", "not allowed to send commands")
+
+	b.do(func() {
+		b.forbid = false
+		b.listed = map[string]object{"r0": {"hold": protocol.Hold{Confirmed: true}}, "r1": {"hold": protocol.Hold{}}}
+		b.result = protocol.PatternResult{Unreachable: []string{"b7"}, Robots: []protocol.RobotResult{
+			{Robot: "r0", OK: true, Warnings: []string{"the disk is full"}},
+			{Robot: "r1", Error: &protocol.ErrorInfo{Message: "robot r1 is silent"}},
+			{Robot: "r2", Error: &protocol.ErrorInfo{Message: "robot r2 is silent"}},
+		}}
+	})
+	p.click("#hold-all")
+	p.says("#holds-summary", "1 of 3 robots held")
+	for _, note := range []string{"did not reach b7", "Not confirmed for 2 robots (the robot is silent): r1, r2", "(the disk is full): r0"} {
+		p.says("#holds-notes", note)
+	}
+	b.do(func() { b.listed["r1"] = b.listed["r0"] })
+	p.says("#holds-notes", "Not confirmed for 1 robot (the robot is silent): r2")
+
+	// Without a connection, a release is dropped and a hold waits.
+	b.refuse(true)
+	b.cut()
+	p.until(`callboard.connection === "waiting" && callboard.viewing === "waiting"`)
+	p.says("#holds-summary", "unknown")
+	p.click("#release-all")
+	p.click("#release-confirm")
+	p.says("#holds-notes", "Release all failed")
+	p.click("#hold-all")
+	p.says("#holds-notes", "robots may be moving")
+	b.refuse(false)
+	p.says("#holds-notes", "did not reach b7")
+	b.do(func() {
+		other := slices.ContainsFunc(b.commands, func(c protocol.Command) bool { return c.Robot != "*" || c.Name != "hold" })
+		if other || len(b.commands) != 3 {
+			t.Errorf("got %+v, want three holds for *", b.commands)
+		}
+	})
+}
+
+// testMarks checks how the map, the list and the rules show each state.
+func testMarks(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	b.do(func() {
+		b.listed = map[string]object{
+			"r0": {"rules": []object{{"name": "crash", "expect": "never", "state": "active", "since": 1, "count": 1}, {"name": "slow", "state": "active", "since": 1, "exceeded": true}}},
+			"r1": {"rules": []object{{"name": "crash", "expect": "never", "state": "clear", "since": 1, "count": 174}}, "driver": object{"command": "goal", "paused_by": []string{"slow"}}},
+			"r2": {"rules": []object{{"name": "slow", "state": "blind", "since": 1, "limiting": true}}, "hold": protocol.Hold{Rule: "bump", Confirmed: true}},
+		}
+	})
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	b.step()
+	p.until(`callboard.robots.map((r) => r.marks).join(";") === "breach,exceeded;;held,blind,limited"`)
+	p.says("#legend", "1 in breach1 above limit1 held1 blind1 limited")
+	p.seen("c3", `(callboard.robots[2].x - 16 / callboard.map.scale)`, `(callboard.robots[2].y + 0.22 + 7 / callboard.map.scale)`)
+	p.says(`#robots [data-robot="r1"]`, "goal paused")
+	p.choose("r2")
+	p.says("#robot-hold-state", "Held by rule bump")
+	p.click("#tab-rules")
+	p.says(`#rules [data-state="breached"]`, "breached earlierr1174 breaches")
+
+	for _, c := range []struct{ what, module, expression, want string }{
+		{"short states count once, and the time before the history is unknown", "statetimeline",
+			`Object.values(m.tally([{rule: {history: [[1, "clear"], [2.1, "active"], [2.2, "clear"], [2.3, "active"], [2.4, "blind"]]}}], {from: 0, to: 150})).map((n) => n.slice(0, 4).join("")).join()`, "0110,0010,0011"},
+		{"the other robot is the nearest that the rule refers to and that is present", "encounter",
+			`["nearest.distance < 9", 'distance_to("fork-*") < 9', "position.stall"].map((when) => m.otherRobot({when, cue: 5}, {x: 0, y: 0},
+				[{robot: "gone", time: 1, x: 0, y: 0}, {robot: "fork-1", time: 5, x: 3, y: 0}, {robot: "r1", time: 5, x: 2, y: 0}])?.robot).join()`, "r1,fork-1,"},
+	} {
+		if got := value[string](p, fmt.Sprintf(`import("/page/%s.js").then((m) => %s)`, c.module, c.expression)); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.what, got, c.want)
+		}
+	}
+}

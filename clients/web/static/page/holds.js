@@ -1,0 +1,172 @@
+import { byId, h, setText } from "./dom.js";
+import { clock } from "./format.js";
+import { text } from "./text.js";
+
+/**
+ * @typedef {{by?: string, rule?: string, since: number, taken?: boolean, confirmed: boolean, unstored?: string}} Hold
+ * @typedef {{robot: string, ok: boolean, error?: {message: string}, warnings?: string[]}} RobotResult
+ * @typedef {{client: any, viewer: any, robots: import("./robots.js").Robots, words: import("./words.js").Words, refresh: () => Promise<void>}} Parts
+ */
+/**
+ * The latest Hold all or Release all.
+ * @typedef {object} Attempt
+ * @property {"hold" | "release"} command
+ * @property {"waiting" | "sent" | "answered" | "failed"} state a hold is waiting while there is no connection
+ * @property {number} clicked ms, Unix
+ * @property {number} answered ms, by performance.now
+ * @property {string} error
+ * @property {RobotResult[]} robots
+ * @property {string[]} unreachable brokers
+ */
+
+const natural = new Intl.Collator("en", { numeric: true }).compare;
+
+/** Returns one line for each message, with the robots that share it. @param {string} heading @param {string[][]} notes robot and message */
+function summarise(heading, notes) {
+  /** @type {Map<string, Set<string>>} */
+  const groups = new Map();
+  for (const [robot, message] of notes) {
+    const shared = text.holds.withoutName(message, robot);
+    groups.set(shared, (groups.get(shared) ?? new Set()).add(robot));
+  }
+  return [...groups].map(([message, robots]) => text.holds.note(heading, [...robots].sort(natural), message));
+}
+
+/** Hold all and Release all, and the state of the fleet's holds. Only a reply or a recent list of robots counts as evidence. */
+export class Holds {
+  #parts;
+  /** @type {Attempt | null} */
+  #attempt = null;
+  #shownNotes = "";
+
+  /** @param {Parts} parts refresh asks for the list of robots */
+  constructor(parts) {
+    this.#parts = parts;
+    byId("hold-all").addEventListener("click", () => this.#start("hold"));
+    byId("release-all").addEventListener("click", () => this.#askToRelease(true));
+    byId("release-cancel").addEventListener("click", () => this.#askToRelease(false));
+    byId("release-question").addEventListener("keydown", (e) => { if (e.key === "Escape") this.#askToRelease(false); });
+    byId("release-confirm").addEventListener("click", (e) => { if (e.detail < 2) this.#start("release"); });
+    byId("holds-dismiss").addEventListener("click", () => {
+      this.#attempt = null;
+      this.#show();
+    });
+    for (const client of [parts.client, parts.viewer]) {
+      client.on("status", () => {
+        if (this.#attempt?.state === "waiting") this.#send(this.#attempt);
+        this.#show();
+      });
+    }
+    parts.robots.on("listed", () => this.#listed());
+    parts.words.on("change", () => this.#show());
+    setInterval(() => this.#show(), 1000); // a list becomes stale without an event
+    const masthead = byId("masthead");
+    new ResizeObserver(() => document.body.style.setProperty("--masthead", `${masthead.offsetHeight}px`)).observe(masthead);
+  }
+
+  /** @param {boolean} asking */
+  #askToRelease(asking) {
+    byId("release-question").hidden = !asking;
+    byId(asking ? "release-cancel" : "release-all").focus();
+  }
+
+  /** @param {Attempt["command"]} command */
+  #start(command) {
+    const { client, viewer } = this.#parts;
+    this.#attempt = { command, state: "sent", clicked: Date.now(), answered: Infinity, error: "", robots: [], unreachable: [] };
+    this.#send(this.#attempt);
+    byId("release-question").hidden = true;
+    for (const one of [client, viewer]) if (one.status.name === "waiting") one.connect();
+    this.#show();
+  }
+
+  /** A hold is repeated on the next connection. A release is not, because it could come as a surprise. @param {Attempt} attempt */
+  async #send(attempt) {
+    const client = [this.#parts.client, this.#parts.viewer].find((one) => one.status.name === "attached");
+    const unanswered = attempt.command === "hold" ? "waiting" : "failed";
+    if (!client) {
+      attempt.state = unanswered;
+      attempt.error = text.drive.detached;
+      return;
+    }
+    attempt.state = "sent";
+    try {
+      const result = await client.command({ robot: "*", name: attempt.command });
+      if (!Array.isArray(result?.robots)) throw new Error(text.holds.noResults);
+      attempt.robots = result.robots;
+      attempt.unreachable = result.unreachable ?? [];
+      attempt.answered = performance.now();
+      attempt.state = "answered";
+    } catch (error) {
+      const { code, message } = /** @type {Error & {code?: string}} */ (error);
+      attempt.state = code === "lost" ? unanswered : "failed";
+      attempt.error = code === "forbidden" ? text.drive.forbidden : message;
+    }
+    this.#show();
+    this.#parts.refresh();
+  }
+
+  /** Clears the failures of robots that have confirmed their hold since the reply. */
+  #listed() {
+    const { robots } = this.#parts;
+    if (this.#attempt?.command === "hold" && robots.listedAt >= this.#attempt.answered) {
+      for (const result of this.#attempt.robots) result.ok ||= robots.get(result.robot)?.stoppedByHold === true;
+    }
+    this.#show();
+  }
+
+  /** Returns the problems of the latest attempt. @returns {string[]} */
+  #attemptNotes() {
+    if (!this.#attempt) return [];
+    const { command, state, clicked, error, robots, unreachable } = this.#attempt;
+    if (state === "waiting") return [text.holds.waiting];
+    if (state === "failed") return [text.holds.failed(command, clock(clicked), error)];
+    return [
+      ...unreachable.length > 0 ? [text.holds.unreachable(command, clock(clicked), unreachable)] : [],
+      ...summarise(text.holds.unconfirmed[command], robots.filter((r) => !r.ok).map((r) => [r.robot, r.error?.message ?? ""])),
+      ...summarise(text.holds.warning, robots.flatMap((r) => (r.warnings ?? []).map((warning) => [r.robot, warning]))),
+    ];
+  }
+
+  /** Returns the problems in the list of robots that the attempt does not report. */
+  #listNotes() {
+    const reported = new Set(this.#attempt?.robots.filter((r) => !r.ok || r.warnings?.length).map((r) => r.robot));
+    const robots = this.#parts.robots.all.filter((robot) => !reported.has(robot.name));
+    const unconfirmed = robots.filter((robot) => robot.unreachable || robot.hold?.confirmed === false);
+    return [
+      ...summarise(text.holds.unconfirmed.hold, unconfirmed.map((robot) => [robot.name, text.holds.cause(robot)])),
+      ...summarise(text.holds.warning, robots.filter((robot) => robot.hold?.unstored).map((robot) => [robot.name, text.holds.unstored(robot.hold.unstored)])),
+    ];
+  }
+
+  /** @param {boolean} anyHeld */
+  #summary(anyHeld) {
+    const { robots, viewer } = this.#parts;
+    const attempt = this.#attempt;
+    if (attempt?.state === "sent") return text.holds.sending[attempt.command];
+    const replyIsNewer = attempt?.state === "answered" && robots.listedAt < attempt.answered;
+    if (replyIsNewer) return text.holds.replied(attempt.command, clock(attempt.clicked), attempt.robots.filter((r) => r.ok).length, attempt.robots.length);
+    if (!anyHeld) return "";
+    if (viewer.status.name !== "attached" || robots.stale) return text.holds.unknown;
+    const all = robots.all.filter((robot) => robot.holdable);
+    return text.holds.count(all.filter((robot) => robot.stoppedByHold).length, all.filter((robot) => robot.hold?.taken).length, all.length);
+  }
+
+  #show() {
+    const anyHeld = this.#parts.robots.all.some((robot) => robot.hold);
+    const attemptNotes = this.#attemptNotes();
+    const notes = anyHeld ? [...attemptNotes, ...this.#listNotes()] : attemptNotes;
+    const summary = this.#summary(anyHeld);
+    byId("hold-all").hidden = this.#parts.words.extras.includes("replay");
+    byId("holds").hidden = summary === "";
+    setText(byId("holds-summary"), summary);
+    byId("release-all").hidden = !anyHeld;
+    if (!anyHeld) byId("release-question").hidden = true;
+    byId("holds-problems").hidden = notes.length === 0;
+    byId("holds-dismiss").hidden = attemptNotes.length === 0;
+    setText(byId("holds-dismiss"), this.#attempt?.state === "waiting" ? text.holds.cancel : text.holds.dismiss);
+    if (String(notes) === this.#shownNotes) return;
+    this.#shownNotes = String(notes);
+    byId("holds-notes").replaceChildren(...notes.map((note) => h("p", {}, note)));
+  }
+}
