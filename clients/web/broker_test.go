@@ -129,6 +129,7 @@ func newBroker(t *testing.T, crew ...robot) *broker {
 		})
 	})
 	b.serveReplay(mux)
+	mux.HandleFunc("GET /api/clips", func(w http.ResponseWriter, _ *http.Request) { b.answer(w, []object{}) })
 	for name, give := range map[string]func() any{"roam": func() any { return b.tally }, "adhoc": func() any { return b.field }, "standby": func() any { return b.standby }} {
 		mux.HandleFunc("/api/"+name, func(w http.ResponseWriter, r *http.Request) {
 			b.mu.Lock()

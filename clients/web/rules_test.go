@@ -141,7 +141,7 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.until(`callboard.replay.ended`)
 
 	p.run(chromedp.Navigate(command(t, dir, 1, "view", path, "--at", fmt.Sprint(event), "--config", "rules.toml", "--listen", "127.0.0.1:0")[0] + "/#view=robot&robot=r0"))
-	p.says("#legend", "1 would be limited")
+	says("#legend", "1 would be limited")
 	says("#drive-limit", "Would be limited by turning (forward")
 }
 

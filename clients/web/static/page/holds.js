@@ -51,15 +51,14 @@ export class Holds {
       this.#attempt = null;
       this.#show();
     });
-    for (const client of [parts.client, parts.viewer]) {
-      client.on("status", () => {
-        if (this.#attempt?.state === "waiting") this.#send(this.#attempt);
-        this.#show();
-      });
-    }
+    const review = () => {
+      if (this.#attempt?.state === "waiting") this.#send(this.#attempt);
+      this.#show();
+    };
+    for (const client of [parts.client, parts.viewer]) client.on("status", review);
     parts.robots.on("listed", () => this.#listed());
     parts.words.on("change", () => this.#show());
-    setInterval(() => this.#show(), 1000); // a list becomes stale without an event
+    setInterval(review, 1000); // a list becomes stale without an event
     const masthead = byId("masthead");
     new ResizeObserver(() => document.body.style.setProperty("--masthead", `${masthead.offsetHeight}px`)).observe(masthead);
   }

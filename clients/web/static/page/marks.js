@@ -4,7 +4,7 @@ import { text } from "./text.js";
 /** @typedef {"breach" | "exceeded" | "held" | "blind" | "limited"} Mark */
 
 const spriteSize = 16; // units of the paths below
-const crowdSize = 11; // px, of a mark that is no alarm among many robots
+const crowdSize = 12; // px, of a mark among many robots
 
 /** Each mark has a shape of its own, so it can be read without its colour. Most urgent first. */
 const looks = {
@@ -51,7 +51,7 @@ export class Marks {
   }
 
   /**
-   * Paints a row of marks above each robot, and a ring around those with an alarm.
+   * Paints a row of marks above each robot, and a ring around those with an alarm. In a crowd, only the most urgent mark fits.
    * @param {CanvasRenderingContext2D} c
    * @param {number} ratio device pixels per CSS pixel
    * @param {{robot: {marks: Mark[]}, o: {x: number, y: number, reach: number}}[]} shown
@@ -61,18 +61,19 @@ export class Marks {
     c.setTransform(ratio, 0, 0, ratio, 0, 0);
     c.strokeStyle = this.#parts.theme.danger;
     c.lineWidth = 2;
+    const size = crowded ? crowdSize : spriteSize;
     for (const alarms of [false, true]) { // alarms go on top
-      const size = crowded && !alarms ? crowdSize : spriteSize;
       for (const { robot: { marks }, o } of shown) {
         if (marks.length === 0 || (looks[marks[0]].colour === "danger") !== alarms) continue;
-        const radius = alarms ? o.reach + 5 : o.reach - 1;
+        const radius = alarms ? o.reach + 3 : o.reach - 1;
         if (alarms) {
           c.beginPath();
           c.arc(o.x, o.y, radius, 0, 2 * Math.PI);
           c.stroke();
         }
-        const left = o.x - (size * marks.length) / 2;
-        for (let i = 0; i < marks.length; i++) c.drawImage(this.#entries[marks[i]].sprite, left + i * size, o.y - radius - size, size, size);
+        const count = crowded ? 1 : marks.length;
+        const left = o.x - (size * count) / 2;
+        for (let i = 0; i < count; i++) c.drawImage(this.#entries[marks[i]].sprite, left + i * size, o.y - radius - size, size, size);
       }
     }
   }

@@ -49,6 +49,7 @@ export class Robot {
   driver = null; // {name, command, until, tied} of its current motion
   rules = []; // the state of each rule that selects it
   hold = null; // why it refuses motions
+  holdable = true; // false without a Player server
   marks = []; // of its rules and hold
   unreachable = false; // its broker is
   poses = []; // {time, x, y, yaw}, oldest first
@@ -67,7 +68,6 @@ export class Robot {
   constructor(name) { this.name = name; }
 
   get placed() { return this.position !== null; }
-  get holdable() { return this.hold !== null || this.devices.length === 0 || this.devices.some((d) => d.driver !== "published"); }
   get stoppedByHold() { return this.hold?.confirmed === true && !this.hold.taken; }
   get away() { return this.state === "away"; }
   /** Its body's Mount, or null: not told, or without a size. */
@@ -248,6 +248,7 @@ export class Robots extends Emitter {
       Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null, rules: o.rules ?? [] });
       robot.hold = o.hold ?? null;
       robot.unreachable = o.unreachable === true;
+      robot.holdable = !o.published;
       robot.marks = marksOf(robot);
       robot.equipped(o.devices ?? [], o.since ?? 0);
     }

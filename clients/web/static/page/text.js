@@ -155,7 +155,7 @@ export const text = {
     count: (held, taken, all) => `${count(held)} of ${plural(all, "robot")} held${taken ? `, ${count(taken)} taken` : ""}`,
     unknown: "Hold state unknown: no answer from the broker",
     note: (heading, robots, message) => `${heading} for ${plural(robots.length, "robot")} (${message}): ${robots.join(", ")}`,
-    withoutName: (message, robot) => message.replace(/(?:robot )?"?([^\s":;,]+)"?/g, (all, word) => (word === robot ? "the robot" : all)),
+    withoutName: (message, robot) => message.replace(`${robot}: `, (prefix, at) => (at ? prefix : "")).replace(/(?:robot )?"?([^\s":;,]+)"?/g, (all, word) => (word === robot ? "the robot" : all)),
     cause: ({ unreachable, away, error }) => (unreachable ? error : away ? "away; it is stopped when it returns" : "the stop has no answer yet"),
     unstored: (why) => `the hold may not survive a restart or takeover: ${why}`,
     cancel: "Cancel",
@@ -252,7 +252,7 @@ export const text = {
     away: "away",
     stalled: "stalled",
     note: ({ marks, hold, driver, position }) => {
-      if (marks[0] === "held") return hold.taken ? "taken" : "held";
+      if (marks[0] === "held") return hold.taken ? "taken" : hold.confirmed ? "held" : "held, unconfirmed";
       if (marks[0] === "breach" || marks[0] === "exceeded") return text.marks.names[marks[0]];
       if (position?.stall) return text.robot.stalled;
       return driver?.paused_by ? "goal paused" : marks.map((mark) => text.marks.names[mark]).join(", ");
