@@ -78,6 +78,7 @@ func testGoals(t *testing.T, chromium context.Context) {
 		return b.top >= 0 && b.bottom <= innerHeight && e.contains(document.elementFromPoint(b.left + b.width / 2, b.top + b.height / 2)); })`)
 	p.until(`((b) => document.elementFromPoint(b.left + 5, b.top + 5)?.id !== "tab-robot" || b.top >= document.querySelector("#map").getBoundingClientRect().bottom)(document.querySelector("#tab-robot").getBoundingClientRect())`)
 	p.until(`callboard.map.width === 390 && Math.abs(callboard.map.height - document.querySelector("#map").clientHeight) < 1`)
+	p.click("#zoom-out")
 	p.click("#goal-set")
 	p.tap(3, 8) // outside, where no robot can take the tap
 	p.says("#goal-said", "Goal refused")

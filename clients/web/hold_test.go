@@ -66,6 +66,16 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	b.do(func() { b.listed["r1"] = b.listed["r0"] })
 	p.says("#holds-notes", "Not confirmed for 1 robot (the robot is silent): r2")
 
+	// A robot that drops out of the list or keeps moving does not count as held.
+	b.do(func() { b.listed["r1"] = object{"refused": true} })
+	p.says("#holds-notes", "(no longer listed by any broker): r1")
+	p.says("#holds-summary", "1 of 3 robots held")
+	p.until(`performance.now() - (window.since ??= performance.now()) > 2000`) // the time allowed for braking
+	b.attached()
+	b.step()
+	p.says("#holds-notes", "The hold has no effect for 1 robot")
+	p.says("#holds-summary", "0 of 3 robots held")
+
 	// Without a connection, a release is dropped and a hold waits.
 	b.refuse(true)
 	b.cut()

@@ -37,6 +37,8 @@ export class Holds {
   #parts;
   /** @type {Attempt | null} */
   #attempt = null;
+  /** @type {Set<string>} the robots listed since the last time without holds; a list omits those of a silent broker */
+  #expected = new Set();
   #shownNotes = "";
 
   /** @param {Parts} parts refresh asks for the list of robots */
@@ -49,6 +51,7 @@ export class Holds {
     byId("release-confirm").addEventListener("click", (e) => { if (e.detail < 2) this.#start("release"); });
     byId("holds-dismiss").addEventListener("click", () => {
       this.#attempt = null;
+      this.#expected.clear();
       this.#show();
     });
     const review = () => {
@@ -105,9 +108,13 @@ export class Holds {
     this.#parts.refresh();
   }
 
-  /** Clears the failures of robots that have confirmed their hold since the reply. */
+  get #missing() { return [...this.#expected].filter((name) => !this.#parts.robots.get(name)); }
+
+  /** Notes the robots to expect, and clears the failures of robots that have confirmed their hold since the reply. */
   #listed() {
     const { robots } = this.#parts;
+    if (!robots.all.some((robot) => robot.hold)) this.#expected.clear();
+    for (const robot of robots.all) if (robot.holdable) this.#expected.add(robot.name);
     if (this.#attempt?.command === "hold" && robots.listedAt >= this.#attempt.answered) {
       for (const result of this.#attempt.robots) result.ok ||= robots.get(result.robot)?.stoppedByHold === true;
     }
@@ -132,7 +139,10 @@ export class Holds {
     const reported = new Set(this.#attempt?.robots.filter((r) => !r.ok || r.warnings?.length).map((r) => r.robot));
     const robots = this.#parts.robots.all.filter((robot) => !reported.has(robot.name));
     const unconfirmed = robots.filter((robot) => robot.unreachable || robot.hold?.confirmed === false);
+    const moving = this.#parts.robots.all.filter((robot) => robot.movesDespiteHold);
     return [
+      ...summarise(text.holds.ineffective, moving.map((robot) => [robot.name, text.holds.moving])),
+      ...summarise(text.holds.unconfirmed.hold, this.#missing.map((name) => [name, text.holds.unlisted])),
       ...summarise(text.holds.unconfirmed.hold, unconfirmed.map((robot) => [robot.name, text.holds.cause(robot)])),
       ...summarise(text.holds.warning, robots.filter((robot) => robot.hold?.unstored).map((robot) => [robot.name, text.holds.unstored(robot.hold.unstored)])),
     ];
@@ -148,7 +158,7 @@ export class Holds {
     if (!anyHeld) return "";
     if (viewer.status.name !== "attached" || robots.stale) return text.holds.unknown;
     const all = robots.all.filter((robot) => robot.holdable);
-    return text.holds.count(all.filter((robot) => robot.stoppedByHold).length, all.filter((robot) => robot.hold?.taken).length, all.length);
+    return text.holds.count(all.filter((robot) => robot.stoppedByHold).length, all.filter((robot) => robot.hold?.taken).length, all.length + this.#missing.length);
   }
 
   #show() {
@@ -162,7 +172,7 @@ export class Holds {
     byId("release-all").hidden = !anyHeld;
     if (!anyHeld) byId("release-question").hidden = true;
     byId("holds-problems").hidden = notes.length === 0;
-    byId("holds-dismiss").hidden = attemptNotes.length === 0;
+    byId("holds-dismiss").hidden = attemptNotes.length === 0 && this.#missing.length === 0;
     setText(byId("holds-dismiss"), this.#attempt?.state === "waiting" ? text.holds.cancel : text.holds.dismiss);
     if (String(notes) === this.#shownNotes) return;
     this.#shownNotes = String(notes);

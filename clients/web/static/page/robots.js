@@ -7,6 +7,8 @@ const trailLength = 240; // places kept
 const trailStep = 0.06; // m between them
 const jump = 2; // m; more between two readings, and in a second, is no motion
 const longestGlide = 3000; // ms
+const braking = 2000; // ms after a confirmed hold in which a robot may still move
+const standstill = { speed: 0.05, turn: 0.1 }; // m/s and rad/s that are noise
 const tau = 2 * Math.PI;
 
 /** Where a robot has been, oldest place first. One typed array, so that a place is not an object to collect. */
@@ -50,6 +52,7 @@ export class Robot {
   rules = []; // the state of each rule that selects it
   hold = null; // why it refuses motions
   holdable = true; // false without a Player server
+  stoppedAt = Infinity; // ms, since when it is listed with a confirmed hold and no taker
   marks = []; // of its rules and hold
   unreachable = false; // its broker is
   poses = []; // {time, x, y, yaw}, oldest first
@@ -68,7 +71,11 @@ export class Robot {
   constructor(name) { this.name = name; }
 
   get placed() { return this.position !== null; }
-  get stoppedByHold() { return this.hold?.confirmed === true && !this.hold.taken; }
+  get stoppedByHold() { return this.stoppedAt < Infinity && !this.movesDespiteHold; }
+  get movesDespiteHold() {
+    if (this.#arrived < this.stoppedAt + braking) return false;
+    return this.position.speed > standstill.speed || Math.abs(this.position.vyaw) > standstill.turn;
+  }
   get away() { return this.state === "away"; }
   /** Its body's Mount, or null: not told, or without a size. */
   get body() {
@@ -248,6 +255,7 @@ export class Robots extends Emitter {
       Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null, rules: o.rules ?? [] });
       robot.hold = o.hold ?? null;
       robot.unreachable = o.unreachable === true;
+      robot.stoppedAt = o.hold?.confirmed && !o.hold.taken ? Math.min(robot.stoppedAt, performance.now()) : Infinity;
       robot.holdable = !o.published;
       robot.marks = marksOf(robot);
       robot.equipped(o.devices ?? [], o.since ?? 0);

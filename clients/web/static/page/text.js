@@ -147,13 +147,16 @@ export const text = {
     sending: { hold: "Hold sent; waiting for confirmation…", release: "Releasing…" },
     unconfirmed: { hold: "Not confirmed", release: "Release not confirmed" },
     warning: "Warning",
+    ineffective: "The hold has no effect",
+    moving: "measured moving; something other than the broker drives it",
+    unlisted: "no longer listed by any broker",
     waiting: "Hold all is not confirmed: there is no connection, and robots may be moving. It will be sent when a broker answers.",
     failed: (command, time, why) => `${fleetCommands[command]} failed at ${time}: ${why}`,
     noResults: "the broker reported no results",
     unreachable: (command, time, brokers) => `${fleetCommands[command]} at ${time} did not reach ${brokers.join(", ")}. Robots there may ${command === "hold" ? "be moving" : "still be held"}. Repeat it when they are reachable.`,
     replied: (command, time, confirmed, all) => `${count(confirmed)} of ${count(all)} confirmed the ${command} of ${time}`,
     count: (held, taken, all) => `${count(held)} of ${plural(all, "robot")} held${taken ? `, ${count(taken)} taken` : ""}`,
-    unknown: "Hold state unknown: no answer from the broker",
+    unknown: "Hold state unknown",
     note: (heading, robots, message) => `${heading} for ${plural(robots.length, "robot")} (${message}): ${robots.join(", ")}`,
     withoutName: (message, robot) => message.replace(`${robot}: `, (prefix, at) => (at ? prefix : "")).replace(/(?:robot )?"?([^\s":;,]+)"?/g, (all, word) => (word === robot ? "the robot" : all)),
     cause: ({ unreachable, away, error }) => (unreachable ? error : away ? "away; it is stopped when it returns" : "the stop has no answer yet"),
@@ -251,7 +254,8 @@ export const text = {
     custom: "custom readings",
     away: "away",
     stalled: "stalled",
-    note: ({ marks, hold, driver, position }) => {
+    note: ({ marks, hold, driver, position, movesDespiteHold }) => {
+      if (movesDespiteHold) return "held, but moving";
       if (marks[0] === "held") return hold.taken ? "taken" : hold.confirmed ? "held" : "held, unconfirmed";
       if (marks[0] === "breach" || marks[0] === "exceeded") return text.marks.names[marks[0]];
       if (position?.stall) return text.robot.stalled;
