@@ -160,7 +160,7 @@ func (s *schedule) complete(p *client) string {
 		return ""
 	}
 	for _, i := range s.sources {
-		if !slices.ContainsFunc(p.words(), func(w string) bool { return p.key(w).Source == brokerName(i) }) {
+		if !slices.ContainsFunc(p.words(), func(w string) bool { return p.key(w).Source == brokerName(i) }) && !s.servedByCorrections(p, i) {
 			return "it does not know " + string(brokerName(i))
 		}
 	}

@@ -97,11 +97,25 @@ func (s *schedule) worksAlone() {
 				continue
 			}
 			s.marks["served by a part"]++
-			if at := slices.IndexFunc(sortedKeys(p.nums), func(w string) bool { return p.key(w).Source == brokerName(i) }); at < 0 {
+			if at := slices.IndexFunc(sortedKeys(p.nums), func(w string) bool { return p.key(w).Source == brokerName(i) }); at < 0 && !s.servedByCorrections(p, i) {
 				failf("%s does not know %s, which is in its part of the network", p.name, brokerName(i))
 			}
 		}
 	}
+}
+
+// servedByCorrections reports whether a client has only change subscriptions, and the right state
+// of each. Corrections name no source, so it need not know the source's sequence.
+func (s *schedule) servedByCorrections(p *client, source int) bool {
+	truth := s.matcherStates(p, source)
+	for id := range p.subs {
+		state, tested := truth[id]
+		believed, has := p.belief.states[id][robotName(source)]
+		if !tested || !has || believed.State != state {
+			return false
+		}
+	}
+	return true
 }
 
 // quietSubscribe subscribes. In a calm schedule that costs a subscribe to each source

@@ -266,7 +266,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Flapping, Every: true}, []uint64{105447, 310327, 426402, 1262886655693}},
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616, 1061065824506}},
 		{Config{Kind: Handover}, []uint64{990006987}},
-		{Config{Kind: Handover, Every: true}, []uint64{990007046, 990014824}},
+		{Config{Kind: Handover, Every: true}, []uint64{990007046, 990014824, 12830964663434}},
 		{Config{Kind: Restores, Every: true}, []uint64{3968891250002}},
 		{Config{Kind: Returns}, []uint64{26311342619828}},
 		{Config{Kind: Late}, []uint64{640}},
