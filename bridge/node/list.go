@@ -271,6 +271,9 @@ func (n *Node) listRobots(ctx context.Context, grant attach.Grant) ([]Robot, err
 		if grant.Allows(r.Robot) {
 			one := Robot{Robot: r, Broker: string(n.config.Overlay.ID), Source: source}
 			for i, rule := range r.Rules {
+				if rule.Computed != nil && !grant.AllRobots() { // a value may be another robot's distance
+					r.Rules[i].Limit = nil
+				}
 				if rule.Code == string(condition.OtherRobot) && !grant.AllRobots() {
 					r.Rules[i].Cause = condition.Lack{Cause: condition.OtherRobot, Of: "another robot"}.String()
 				}

@@ -74,7 +74,7 @@ func newPilot(r *robot) *pilot {
 
 func (p *pilot) hasLimitRules() bool {
 	return slices.ContainsFunc(p.robot.session.owner.rulebook.Load().rules, func(r config.Rule) bool {
-		return r.Limit != nil && subscribe.MatchesAny(r.Robots, p.robot.name)
+		return r.Restricts() && subscribe.MatchesAny(r.Robots, p.robot.name)
 	})
 }
 

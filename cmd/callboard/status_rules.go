@@ -55,7 +55,7 @@ func ruleTable(robots []node.Robot, most int) table {
 // computedLimit shows a limit with expressions, or their present values while it applies.
 func computedLimit(s robots.RuleState) string {
 	limit := *cmp.Or(s.Limit, &config.Limit{})
-	if !s.Limiting && !s.Exceeded {
+	if s.Limit == nil || !s.Limiting && !s.Exceeded {
 		limit.Computed = *s.Computed
 		return strings.NewReplacer(" ", "", `"`, "", `\"`, `"`).Replace(limit.String())
 	}
