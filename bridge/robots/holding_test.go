@@ -129,3 +129,12 @@ func TestHoldEndsGoal(t *testing.T) {
 		g.ended()
 	})
 }
+
+func TestHoldKeepsSimulatedRobotFromWandering(t *testing.T) {
+	inBubbleWith(t, baseWith(), func(d *driven) {
+		d.send("", "hold")
+		d.at(1.2, stops, stops, stops)
+		d.send("", "release")
+		d.at(20)
+	}, func(c *robots.Config) { c.Servers[0].Simulation = &robots.Simulation{Address: c.Servers[0].Address} })
+}

@@ -15,6 +15,11 @@ import (
 // configured is the sender of the request that motor_power = true causes.
 var configured = sender.Sender{ID: "motor_power"}
 
+// wanderGuard is how often a held robot of the built-in simulator gets its stop again. With
+// --wander, it would drive off 10 simulated seconds after its last command. Other robots get
+// no repeats, because a velocity can switch their motors on.
+const wanderGuard = 500 * time.Millisecond
+
 func movable(i player.Interface) bool {
 	_, body := guide.ZeroVelocity(i)
 	return body != nil || i == player.InterfacePlanner
@@ -52,11 +57,16 @@ func (s *session) connectPilots(listed []player.Addr) {
 		r := s.stopperOf(a)
 		devices[r] = append(devices[r], local(a))
 	}
+	var repeatStop time.Duration
+	if s.client.Native() && s.simulated.Load() {
+		repeatStop = wanderGuard
+	}
 	for _, r := range s.robots {
 		r.pilot.opened(r.base())
 		base, guides := r.base(), r.pilot.guides.Load().Addrs()
 		r.pilot.update(func(m *motion.Machine) {
 			m.Guides(base, guides)
+			m.RepeatStop = repeatStop
 			m.Connected(devices[r])
 		})
 	}

@@ -41,7 +41,8 @@ type holding struct {
 	takenUntil time.Time      // zero: the take has no lease
 
 	progress stopProgress
-	refusal  error // of a guide that did not give up its goal
+	refusal  error     // of a guide that did not give up its goal
+	repeatAt time.Time // see RepeatStop
 
 	unkept  bool // the hold has changed since the latest Keep began
 	keeping bool
@@ -153,6 +154,21 @@ func (m *Machine) stopAll() {
 		}
 		d.due = cmp.Or(d.due, Held)
 		d.guided = d.guided || m.isGuide(d.addr)
+	}
+}
+
+// repeatStop keeps a base stopped that would start by itself after a time without commands.
+func (m *Machine) repeatStop(now time.Time) {
+	mustRest := (m.hold != nil || m.paused != nil) && !m.driven()
+	switch {
+	case m.RepeatStop == 0 || !mustRest || !m.connected || m.base == (player.Addr{}):
+		m.repeatAt = time.Time{}
+	case m.repeatAt.IsZero():
+		m.repeatAt = now.Add(m.RepeatStop)
+	case !now.Before(m.repeatAt):
+		m.repeatAt = now.Add(m.RepeatStop)
+		base := m.device(m.base)
+		base.due = cmp.Or(base.due, Requested)
 	}
 }
 

@@ -50,6 +50,8 @@ type Machine struct {
 	CommandTimeout time.Duration
 	// HasLimitRules reports whether a rule can limit the robot, even if none does now. nil: none can.
 	HasLimitRules func() bool
+	// RepeatStop is how often a base gets its stop again during a hold or pause; 0: never.
+	RepeatStop time.Duration
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered

@@ -88,6 +88,7 @@ func (m *Machine) expire(now time.Time) {
 	m.active = true
 	m.enforce()
 	m.expirePause(now)
+	m.repeatStop(now)
 }
 
 // work prefers stops to commands, and commands to bookkeeping.
@@ -279,7 +280,7 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 			}
 		}
 	}
-	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil)
+	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt)
 	if m.paused != nil {
 		consider(m.paused.until, m.paused.goal.Until)
 	}

@@ -82,7 +82,7 @@ export class Drive extends Emitter {
     const limiting = rules.filter((rule) => rule.limiting || rule.exceeded || this.#reducedBy.includes(rule.name));
     this.#panel.classList.toggle("recorded", this.#words.extras.includes("replay"));
     const strip = byId("drive-limit");
-    strip.hidden = !rules.some((rule) => rule.limit);
+    strip.hidden = !rules.some((rule) => rule.limit ?? rule.computed);
     strip.classList.toggle("limiting", limiting.length > 0);
     strip.classList.toggle("exceeded", rules.some((rule) => rule.exceeded));
     setText(strip, text.drive.limits(limiting, this.#words.extras.includes("replay")));

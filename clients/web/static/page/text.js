@@ -5,7 +5,7 @@ const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
 /** A rule's limit: "forward ≤ 0 m/s, turn ≤ 0.5 rad/s". */
 const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${typeof v === "number" ? Number(v.toPrecision(3)) : `(${v})`} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
-const listLimits = (heading, rules) => rules.length > 0 && `${heading} ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit)})`).join(", ")}`;
+const listLimits = (heading, rules) => rules.length > 0 && `${heading} ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit ?? r.computed)})`).join(", ")}`;
 const fleetCommands = { hold: "Hold all", release: "Release all" };
 
 export const text = {
