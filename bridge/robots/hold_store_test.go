@@ -19,7 +19,7 @@ func (fullDisk) Caveat(string) string       { return "" }
 
 func TestUnstoredHoldSurvivesReload(t *testing.T) {
 	for _, store := range []robots.HoldStore{nil, fullDisk{}} {
-		inBubbleWith(t, &base{}, func(d *driven) {
+		inBubbleWith(t, baseWith(), func(d *driven) {
 			replace := func(old string, names ...string) {
 				var servers []robots.Server
 				for _, name := range names {

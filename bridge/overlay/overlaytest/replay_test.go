@@ -106,7 +106,7 @@ func TestRestartedStateEndsWithOutage(t *testing.T) {
 func restartBeforeOutage(t *testing.T, lists bool) {
 	s, p := withoutBelief(t, "2 b1 every")
 	p.lists = lists
-	s.play(t, "attach c b1, changes c other 1, settle, move c b2, changes c a 1")
+	s.play(t, "period, attach c b1, changes c other 1, settle, move c b2, changes c a 1")
 	s.seeAll()
 	s.play(t, "publish b1 1, take c, settle")
 	wantState(t, p, true)
