@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"callboard/player"
+	"callboard/player/playercfg"
 	"callboard/sim/internal/nav"
 	"callboard/sim/worldfile"
 )
@@ -64,6 +65,9 @@ func (p *planner) avoider(o *options, s *standIn) error {
 				return err
 			}
 			s.scanners = append(s.scanners, d.Model)
+			if o.Name == "vfh" && i == player.InterfaceRanger {
+				p.warnOfScanner(a, d.Model)
+			}
 		}
 	}
 	if len(s.scanners) == 0 {
@@ -133,4 +137,18 @@ func (p *planner) wavefront(o *options, s *standIn) error {
 	}
 	s.services = wavefrontServices
 	return nil
+}
+
+// warnOfScanner warns once if a ranger that vfh requires has more ranges than elements.
+// Player's vfh looks up an element's pose for each range, past the end of its array.
+func (p *planner) warnOfScanner(a playercfg.Address, ranger *worldfile.Model) {
+	const topic = "vfh on a scanner"
+	sensors := ranger.Ranger.Sensors
+	isScanner := len(sensors) == 1 && sensors[0].Samples > 1
+	if !isScanner || p.explained[topic] {
+		return
+	}
+	p.explained[topic] = true
+	p.Warnf(a.Pos, "%s is a scanner, which Player's vfh misreads as a ring of sonars, and may hang on; "+
+		"to run this file in Player, give vfh the laser of a rangertolaser driver", a)
 }

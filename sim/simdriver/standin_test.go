@@ -223,3 +223,27 @@ func TestStandInWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestVFHOnAScannerWarns(t *testing.T) {
+	const world = `position ( name "r0"
+		ranger ( sensor ( range [ 0 4 ] samples 181 fov 180 ) )
+		ranger ( sensor ( range [ 0 4 ] samples 1 ) sensor ( range [ 0 4 ] samples 1 ) ) )`
+	const devices = `driver ( name "stage" provides [ "position2d:0" "ranger:0" "ranger:1" ] model "r0" )
+		driver ( name "rangertolaser" provides [ "laser:0" ] requires [ "ranger:0" ] )`
+	for input, want := range map[string]int{"ranger:0": 1, "ranger:1": 0, "laser:0": 0} {
+		cfg := devices
+		for index := 1; index <= 2; index++ {
+			cfg += fmt.Sprintf(` driver ( name "vfh" provides [ "position2d:%d" ] requires [ "position2d:0" %q ] )`, index, input)
+		}
+		_, _, problems := plan(t, cfg, world)
+		got := 0
+		for _, p := range problems {
+			if strings.Contains(p.Message, "Player's vfh") {
+				got++
+			}
+		}
+		if got != want || problems.First() != nil {
+			t.Errorf("%s: %d warnings, expected %d: %v", input, got, want, problems)
+		}
+	}
+}
