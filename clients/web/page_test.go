@@ -94,6 +94,7 @@ func TestPage(t *testing.T) {
 		"marks":                          testMarks,
 		"a simulation":                   testSimulation,
 		"a crowd":                        testCrowd,
+		"a small map":                    testSmallMap,
 		"a map of its own":               testViewer,
 		"a real broker killed":           testRealBroker,
 		"behind nginx":                   testNginx,
@@ -186,6 +187,26 @@ func testCrowd(t *testing.T, chromium context.Context) {
 	})
 	p.run(chromedp.Focus(chromedp.CSS("#map")), chromedp.KeyEvent("0"))
 	asked("all again", func(near, others protocol.Subscription) bool { return len(near.Robots) == 0 && others.Condition == "" })
+}
+
+// testSmallMap checks that a phone draws a crowd sooner than a desktop, and that a map without any room causes no error.
+func testSmallMap(t *testing.T, chromium context.Context) {
+	var crew []robot
+	for i := range 50 {
+		crew = append(crew, robot{name: fmt.Sprintf("r%d", i), x: -4 + 0.8*float64(i%10), y: -2 + 0.8*float64(i/10), state: protocol.RobotUp})
+	}
+	b := newBroker(t, crew...)
+	p := open(t, chromium, b.server.URL)
+	b.wait("positions are asked for", func() bool { return b.viewer().conn != nil && b.viewer().subs["page.position"].Condition != "" })
+	b.step()
+	p.until(`callboard.robots.length === 50 && callboard.robots.every((r) => r.x !== undefined)`)
+	p.do(`document.querySelector("#map").style.display = "none"`)
+	p.until(`document.querySelector("#map").width === 0`)
+	p.do(`document.querySelector("#map").style.display = ""`)
+	p.look(390, 800, 1, false)
+	p.until(`callboard.map.width > 0 && callboard.map.crowded`)
+	p.look(1400, 850, 1, false)
+	p.until(`callboard.map.crowded === false`)
 }
 
 // testSensors: scans and sonar beams are drawn from where the devices sit.

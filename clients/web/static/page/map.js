@@ -15,6 +15,8 @@ import { paintZones } from "./zones.js";
 /** @typedef {{c: CanvasRenderingContext2D, camera: Camera, theme: any, ratio: number, world: string | null}} Frame */
 
 const few = 60; // robots in view that are painted one by one, with trails and names
+const fewOnSmallMap = 20;
+const areaPerRobot = 5000; // square px that such a robot needs, with its name and marks
 
 /**
  * The canvas: floor plan, robots, what they see. Draws only when something has changed. Events: view (another part is
@@ -80,7 +82,13 @@ export class WorldMap extends Emitter {
   }
 
   /** The view, for tests and the curious. */
-  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), ...this.#camera, following: this.#following }; }
+  get view() { return { world: this.#world, plan: Boolean(this.#plans.get(this.#world)), ...this.#camera, following: this.#following, crowded: this.#crowded }; }
+
+  /** Whether the robots in view are too many to paint one by one. */
+  get #crowded() {
+    const fitting = (this.#camera.width * this.#camera.height) / areaPerRobot;
+    return this.#inView.length > Math.min(few, Math.max(fewOnSmallMap, fitting));
+  }
 
   /** Whether somebody has chosen what is shown. */
   get touched() { return this.#touched; }
@@ -305,6 +313,7 @@ export class WorldMap extends Emitter {
 
   #paint(now) {
     this.#frame = 0;
+    if (this.#canvas.width === 0 || this.#canvas.height === 0) return; // drawImage throws on an empty canvas
     this.frames++;
     const robots = this.#placed;
     let count = 0;
@@ -338,7 +347,7 @@ export class WorldMap extends Emitter {
       shown[count++] = robot.drawn;
     }
     shown.length = count;
-    const least = shown.length > few ? leastOfMany : undefined;
+    const least = this.#crowded ? leastOfMany : undefined;
     for (const one of shown) outline(camera, one.robot.body, one.pose, least, one.o);
     return shown;
   }
@@ -380,7 +389,7 @@ export class WorldMap extends Emitter {
   /** Returns whether a match still glows. */
   #paintRobots(shown, now) {
     const [c, camera, theme, ratio] = [this.#context, this.#camera, this.#theme, this.#ratio];
-    const crowded = shown.length > few;
+    const crowded = this.#crowded;
     const selected = shown.find(({ robot }) => robot.name === this.#robots.selected);
     const single = crowded ? (selected ? [selected] : []) : shown;
     if (this.trails && this.#layers.shows("trails")) for (const { robot } of single) paint.paintTrail(c, camera, theme, ratio, robot);
