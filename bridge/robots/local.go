@@ -26,6 +26,9 @@ type Local struct {
 	now    time.Duration
 	robots []*localRobot // a fixed order keeps runs deterministic
 	byName map[string]*localRobot
+
+	published       map[string]*localPublished // by robot
+	publishedRobots int                        // that are not simulated
 }
 
 // localRobot is the synchronous counterpart of pilot.
@@ -88,6 +91,9 @@ func (l *Local) Advance(to time.Duration) {
 // Robots.Command. It never waits, so a valid ttl has no effect.
 func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 	r, now := l.byName[m.Robot], l.clock()
+	if r == nil && l.published[m.Robot] != nil {
+		return nil, takesNoCommands(m.Robot)
+	}
 	if r == nil {
 		return nil, noRobot(m.Robot)
 	}

@@ -60,8 +60,8 @@ func (r *Robots) OpenPublished(name string, x *published.Reading) (added bool, e
 
 // admit returns why a robot cannot have a new published device.
 func (r *robot) admit(a player.Addr) error {
-	if len(r.published) >= maxPublishedDevices {
-		return fail(protocol.Overloaded, "%s has %d published devices, which is the limit", r.name, len(r.published))
+	if err := checkPublishedCount(r.name, len(r.published)); err != nil {
+		return err
 	}
 	s := r.session
 	if s.client == nil {
@@ -72,13 +72,34 @@ func (r *robot) admit(a player.Addr) error {
 	}
 	listed, _ := s.client.Devices() // none, if it has just gone away
 	if slices.ContainsFunc(listed, func(b player.Addr) bool { return local(b) == a }) && (s.server.Robots == nil || s.robotOf(a) == r) {
-		return fail(protocol.Conflict, "Player serves %s of %s; publish with another index", a, r.name)
+		return servedByPlayer(r.name, a)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, d := range r.served() { // conditions prefer the lowest index of a kind
+	return checkPublishedIndex(r.name, r.served(), a)
+}
+
+// checkPublishedCount returns an error if a robot with so many published devices cannot have another.
+func checkPublishedCount(robot string, count int) error {
+	if count >= maxPublishedDevices {
+		return fail(protocol.Overloaded, "%s has %d published devices, which is the limit", robot, count)
+	}
+	return nil
+}
+
+func servedByPlayer(robot string, a player.Addr) error {
+	return fail(protocol.Conflict, "Player serves %s of %s; publish with another index", a, robot)
+}
+
+func takesNoCommands(robot string) error {
+	return fail(protocol.NotFound, "%s has only published devices, which take no commands", robot)
+}
+
+// checkPublishedIndex returns an error if a published device would hide a served one.
+func checkPublishedIndex(robot string, served []*player.Device, a player.Addr) error {
+	for _, d := range served { // conditions prefer the lowest index of a kind
 		if role(d) == role(&player.Device{Addr: a}) && d.Index >= a.Index {
-			return fail(protocol.Conflict, "Player serves %s of %s; publish with an index above %d", d.Addr, r.name, d.Index)
+			return fail(protocol.Conflict, "Player serves %s of %s; publish with an index above %d", d.Addr, robot, d.Index)
 		}
 	}
 	return nil

@@ -70,12 +70,16 @@ func (r *Robots) PlacePublished(name, world string) error {
 
 // checkWorld returns an error if a reading names another world than its robot's.
 func (r *robot) checkWorld(named string) error {
-	switch own := r.session.worldName(); {
+	return checkWorld(r.name, r.session.worldName(), named)
+}
+
+func checkWorld(robot, own, named string) error {
+	switch {
 	case named == "" || named == own:
 		return nil
 	case own == "":
-		return fail(protocol.Conflict, "%s is up without a world, so it cannot join %.64q", r.name, named)
+		return fail(protocol.Conflict, "%s is up without a world, so it cannot join %.64q", robot, named)
 	default:
-		return fail(protocol.Conflict, "%s is in the world %.64q, not in %.64q", r.name, own, named)
+		return fail(protocol.Conflict, "%s is in the world %.64q, not in %.64q", robot, own, named)
 	}
 }

@@ -253,7 +253,7 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 		return nil, noRobot(c.Robot)
 	}
 	if one.session.client == nil {
-		return nil, fail(protocol.NotFound, "%s has only published devices, which take no commands", c.Robot)
+		return nil, takesNoCommands(c.Robot)
 	}
 	if r.config.Recorded {
 		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)

@@ -92,15 +92,14 @@ func New(c Config) (*Experiment, error) {
 		return nil, fmt.Errorf("%s has no robots; expected a position model", c.Scenario.World.File)
 	}
 	e := &Experiment{config: c, steps: int64((c.Duration-1)/world.Interval()) + 1}
-	if err := checkPatterns(&c, simulation.Robots()); err != nil {
+	if err := checkPatterns(&c, simulation.Robots()); err != nil && !(c.mayPublish() && errors.Is(err, errNoMatch)) {
 		return nil, err
 	}
 	if err := e.checkFaults(); err != nil {
 		return nil, err
 	}
-	for _, unused := range c.Scenario.Config.UnusedRules(simulation.Robots()) {
-		unused.Warning = false // the caller adds the word
-		e.warnings = append(e.warnings, unused.Error())
+	if !c.mayPublish() { // else see checkSelection
+		e.warnings = append(e.warnings, unusedRules(&c, simulation.Robots())...)
 	}
 	if len(c.Robots) > 0 && len(c.Scenario.Config.Rules) > 0 {
 		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")

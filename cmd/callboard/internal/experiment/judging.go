@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -44,6 +45,8 @@ func compile(c *Config) (*query.Query, error) {
 	})
 }
 
+var errNoMatch = errors.New("matches no robot")
+
 // checkPatterns refuses a robot pattern that matches no robot.
 func checkPatterns(c *Config, robots []string) error {
 	var patterns []string
@@ -55,7 +58,7 @@ func checkPatterns(c *Config, robots []string) error {
 			return fmt.Errorf("--robot %q is not a valid pattern; expected a name with optional * and ? wildcards", pattern)
 		}
 		if !slices.ContainsFunc(robots, func(name string) bool { ok, _ := path.Match(pattern, name); return ok || name == pattern }) {
-			return fmt.Errorf("--robot %q matches no robot; expected a name such as %q", pattern, robots[0])
+			return fmt.Errorf("--robot %q %w; expected a name such as %q", pattern, errNoMatch, robots[0])
 		}
 	}
 	return nil
@@ -68,30 +71,36 @@ func newJudging(c *Config, cutting *clips.Run, stepper *simdriver.Stepper, devic
 	}
 	j.run, j.rules = j.query.NewRun(), c.Scenario.Config.Rules
 	for i, name := range stepper.Robots() {
-		sink := j.sink(name)
-		if j.clips = append(j.clips, nil); cutting != nil {
-			j.clips[i] = cutting.NewRobot(name)
-		}
-		if r := j.clips[i]; r != nil {
-			sink = r.Sink(sink)
-			r.Up(c.Scenario.Name, devices(i), false)
-		}
-		j.robots = append(j.robots, j.run.NewRobot(name, sink))
-		if j.limits != nil {
-			j.limits[i].SetGauges(j.robots[i].Monitor())
-		}
-		j.robots[i].Up(c.Scenario.Name, devices(i), false)
+		j.addRobot(cutting, name, c.Scenario.Name, devices(i), 0)
 	}
 	return j, nil
 }
 
+// addRobot starts to judge a robot at a time in s.
+func (j *judging) addRobot(cutting *clips.Run, name, world string, devices []*player.Device, now float64) {
+	i := len(j.robots)
+	sink := j.sink(name, now)
+	if j.clips = append(j.clips, nil); cutting != nil {
+		j.clips[i] = cutting.NewRobot(name)
+	}
+	if r := j.clips[i]; r != nil {
+		sink = r.Sink(sink)
+		r.Up(world, slices.Clone(devices), false)
+	}
+	j.robots = append(j.robots, j.run.NewRobot(name, sink))
+	if j.limits != nil {
+		j.limits[i].SetGauges(j.robots[i].Monitor())
+	}
+	j.robots[i].Up(world, devices, false)
+}
+
 // sink takes each state of the scenario's rules on the next robot.
-func (j *judging) sink(robot string) query.Sink {
+func (j *judging) sink(robot string, now float64) query.Sink {
 	if len(j.rules) == 0 {
 		return query.Sink{}
 	}
 	r := limiting.NewRobot(robot, j.rules)
-	r.Start(0)
+	r.Start(now)
 	j.limits = append(j.limits, r)
 	return query.Sink{Rule: r.Change}
 }

@@ -80,6 +80,9 @@ func (t *trial) isHeld(robot int) bool {
 // restrict puts the latches and limits that the latest readings call for in force for the next step.
 func (t *trial) restrict() {
 	for i, r := range t.judge.limits {
+		if i == len(t.holds) {
+			return // the other robots are published, and take no commands
+		}
 		if t.steps == t.previewSteps {
 			r.EndPreview(t.world.Seconds())
 		}

@@ -38,6 +38,9 @@ type trial struct {
 
 	holds        [][]robots.Hold // the limits in force, by robot
 	previewSteps int64           // see previewRules
+
+	published []string       // the robots that the controller has added
+	indexes   map[string]int // see indexOf
 }
 
 // runTrial writes clips unless w is nil.
@@ -52,6 +55,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 	err := t.prepare(e, record)
 	if err == nil {
 		err = t.run(ctx, e)
+		if err == nil {
+			err = t.checkSelection(&r)
+		}
 		now = t.world.Seconds()
 		if t.controller != nil {
 			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
@@ -134,6 +140,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		err = t.controller.Await(ctx)
 	}
 	for err == nil && t.steps < e.steps {
+		t.deliverPublished()
 		t.stepper.Step(t)
 		t.judge.settle(t.world.Seconds())
 		t.odometer.step(t.world.Interval().Seconds())

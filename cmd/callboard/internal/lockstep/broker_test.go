@@ -103,6 +103,7 @@ func startLockstep(t *testing.T) *Controller {
 	background(t, func(ctx context.Context) error {
 		defer c.endpoint.close()
 		for c.Await(ctx) == nil {
+			c.DeliverPublished((world.Time() + world.Interval()).Seconds())
 			stepper.Step(receiver{c})
 			c.Stepped(world.Seconds(), false)
 		}
@@ -166,6 +167,21 @@ func command(fields string) string { return `{"op":"command","id":"c",` + fields
 
 func subscription(id, condition string) string {
 	return fmt.Sprintf(`{"op":"subscribe","id":%q,"condition":%q}`, id, condition)
+}
+
+func publication(robot, kind, reading string) string {
+	return fmt.Sprintf(`{"op":"publish","id":"p","robot":%q,"interface":%q,"reading":%s}`, robot, kind, reading)
+}
+
+func inWorld(id, world string) string {
+	return fmt.Sprintf(`{"op":"publish","id":%q,"robot":"gate","world":%q,"interface":"custom","reading":{}}`, id, world)
+}
+
+func manyDevices(count int) (all []string) {
+	for i := range count {
+		all = append(all, fmt.Sprintf(`{"op":"publish","id":"p%d","robot":"rack","interface":"custom","index":%[1]d,"reading":{}}`, i))
+	}
+	return all
 }
 
 // commandCases are the fields of commands, each with a part of its answer.
@@ -241,6 +257,15 @@ func TestAnswersAsABroker(t *testing.T) {
 		{"but the last of source", []string{hello, subscription("a", "false"), `{"op":"ack","source":"SOURCE","num":9}`}},
 		{"not issued by a broker", []string{hello, `{"op":"ack","source":"other","num":9}`}},
 		{"what", []string{hello, `{"op":"list","id":"l","what":"zones"}`}},
+		{`"ok":true`, []string{hello, publication("r0", "custom", `{"n":1}`)}},
+		{"did you mean", []string{hello, publication("cart", "position", `{"yaww":1}`)}},
+		{"bad_message", []string{hello, publication("a/b", "custom", `{"n":1}`)}},
+		{"Player serves position2d:0", []string{hello, publication("r0", "position", `{"x":1}`)}},
+		{"an index above 0", []string{hello, publication("r0", "position", `{"z":1}`)}},
+		{"Player serves", []string{hello, `{"op":"publish","robot":"r0","interface":"position","reading":{}}`}},
+		{"is in the world", []string{hello, inWorld("p1", "north"), inWorld("p2", "south")}},
+		{"take no commands", []string{hello, publication("door", "custom", `{"open":true}`), command(`"robot":"door","name":"stop"`)}},
+		{"16 published devices", append([]string{hello}, manyDevices(17)...)},
 		{"no robot is named", []string{hello, command(`"key":"k","robot":"nobody","name":"stop"`)}},
 		{"the speed is 500", []string{hello, command(`"key":"k","robot":"r0","name":"velocity","args":[500]`), ""}},
 		// A repeated key gets the first answer again, and does not move the robot back.

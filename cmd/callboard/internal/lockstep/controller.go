@@ -66,11 +66,14 @@ func microseconds(s float64) time.Duration {
 	return time.Duration(math.Round(s*1e6)) * time.Microsecond
 }
 
-// robot is a simulated robot that the controller can read and command.
+// robot is a robot that the controller can read.
 type robot struct {
-	name    string
-	devices []*player.Device
-	session *subscribe.Session
+	name      string
+	world     string
+	devices   []*player.Device
+	session   *subscribe.Session
+	published bool                // it is not simulated, so it takes no commands
+	latest    map[player.Addr]any // the last payload of each published device
 }
 
 // Failure is the error of a controller that crashed, exited early or hung.
@@ -82,8 +85,8 @@ type Failure struct {
 
 func (f *Failure) Error() string { return f.Message }
 
-// Controller is a running controller. For each step, call Await, advance the world, pass
-// its readings to Arrive and call Stepped. All methods belong to one goroutine.
+// Controller is a running controller. For each step, call Await and DeliverPublished, advance
+// the world, pass its readings to Arrive and call Stepped. All methods belong to one goroutine.
 type Controller struct {
 	config   Config
 	endpoint *endpoint
@@ -97,6 +100,8 @@ type Controller struct {
 	refusals refusals
 	blind    *node.LocalBlindness
 	now      time.Duration // simulated
+
+	publishing node.LocalPublishing
 
 	clients  map[overlay.Conn]*client
 	keys     map[subscribe.Key]*client
@@ -137,12 +142,9 @@ func open(cfg Config) (*Controller, error) {
 		config: cfg, matcher: matcher, offline: matcher.NewOffline(), blind: node.NewLocalBlindness(matcher),
 		byName: map[string]*robot{}, clients: map[overlay.Conn]*client{}, keys: map[subscribe.Key]*client{},
 	}
+	c.publishing = node.LocalPublishing{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
 	for i, name := range cfg.Stepper.Robots() {
-		r := &robot{name: name, devices: cfg.Stepper.Devices(i)}
-		r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: cfg.World, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted})
-		c.blind.Add(name, r.session)
-		r.session.Up(cfg.Stepper.Devices(i))
-		c.robots, c.byName[name] = append(c.robots, r), r
+		r := c.addRobot(name, cfg.World, cfg.Stepper.Devices(i))
 		var settings config.Robot
 		if cfg.Settings != nil {
 			settings = cfg.Settings(name)
@@ -163,6 +165,20 @@ func open(cfg Config) (*Controller, error) {
 	return c, nil
 }
 
+// addRobot starts the session of a robot.
+func (c *Controller) addRobot(name, world string, devices []*player.Device) *robot {
+	r := &robot{name: name, world: world, devices: devices}
+	r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: world, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted})
+	c.blind.Add(name, r.session)
+	r.session.Up(slices.Clone(devices))
+	c.robots = append(c.robots, r)
+	c.byName[name] = r
+	return r
+}
+
+// simulated returns the robots that take commands.
+func (c *Controller) simulated() []*robot { return c.robots[:len(c.config.Stepper.Robots())] }
+
 // Arrive tests a reading against the controller's subscriptions.
 func (c *Controller) Arrive(reading player.Reading) {
 	if r := c.byName[reading.Device.Robot]; r != nil {
@@ -170,7 +186,7 @@ func (c *Controller) Arrive(reading player.Reading) {
 	}
 }
 
-// Changed replaces the description of a device.
+// Changed adds or replaces the description of a device.
 func (c *Controller) Changed(d *player.Device) {
 	r := c.byName[d.Robot]
 	if r == nil {
@@ -179,7 +195,10 @@ func (c *Controller) Changed(d *player.Device) {
 	r.session.Changed(d)
 	if i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
 		r.devices[i] = d
+		return
 	}
+	r.devices = append(r.devices, d)
+	c.advertise(r)
 }
 
 // step applies the commands of a step message and lets the world advance.
@@ -254,12 +273,10 @@ func (c *Controller) serveCall(call call) {
 	call.done <- err
 }
 
-// Warnings reports a controller that is too slow for a real robot.
+// Warnings reports a controller that is too slow for a real robot, or that published too late.
 func (c *Controller) Warnings() []string {
-	if text := c.responses.warning("the controller", c.config.Interval); text != "" {
-		return []string{text}
-	}
-	return nil
+	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning()}
+	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
 // Await serves the controller and applies its commands until it asks for a step. After

@@ -32,7 +32,7 @@ type call struct {
 
 var (
 	errClosed      = problem(protocol.Unavailable, "the run is over")
-	errUnsupported = problem(protocol.Forbidden, "callboard run does not support tasks or published readings")
+	errUnsupported = problem(protocol.Forbidden, "callboard run does not support tasks")
 )
 
 func problem(code protocol.Code, message string) error {
@@ -149,8 +149,6 @@ func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 	}
 	return errUnsupported
 }
-
-func (e *endpoint) Publish(context.Context, uint64, *protocol.Publish) error { return errUnsupported }
 
 func (e *endpoint) Command(ctx context.Context, _ attach.Grant, m protocol.Command) (any, error) {
 	return e.ask(func() (any, error) { return e.controller.motion.Command(robots.ConnectionOf(ctx), m) })

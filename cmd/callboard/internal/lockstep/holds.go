@@ -15,14 +15,14 @@ func (p *Programs) Motion() *robots.Local { return &p.motion }
 
 // release ends the takes and paused goals of a connection.
 func (c *Controller) release(from *client) {
-	for _, r := range c.robots {
+	for _, r := range c.simulated() {
 		c.motion.Release(from.sender, r.name)
 	}
 }
 
 // notePausedGoals adds the robots whose goal was paused during the step to its answer.
 func (c *Controller) notePausedGoals() {
-	for _, r := range c.robots {
+	for _, r := range c.simulated() {
 		rules := c.motion.PausedBy(r.name)
 		isListed := func(l protocol.StepLimit) bool { return l.Robot == r.name }
 		if len(rules) > 0 && !slices.ContainsFunc(c.stepped.Limited, isListed) {

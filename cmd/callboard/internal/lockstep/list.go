@@ -15,10 +15,13 @@ func (c *Controller) list(what string) any {
 	case "robots":
 		all := []node.Robot{}
 		for _, r := range c.robots {
-			all = append(all, node.Robot{Broker: source, Source: c.overlay.Source(), Robot: robots.Robot{
-				Robot: r.name, World: c.config.World, Simulated: true, State: protocol.RobotUp, Devices: robots.ListDevices(r.devices),
-				Hold: c.motion.Held(r.name),
-			}})
+			listed := robots.Robot{
+				Robot: r.name, World: r.world, Simulated: !r.published, Published: r.published, State: protocol.RobotUp, Devices: robots.ListDevices(r.devices),
+			}
+			if !r.published {
+				listed.Hold = c.motion.Held(r.name)
+			}
+			all = append(all, node.Robot{Broker: source, Source: c.overlay.Source(), Robot: listed})
 		}
 		return all
 	case "subscriptions":

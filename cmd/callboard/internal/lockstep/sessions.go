@@ -54,14 +54,19 @@ func (c *Controller) startOverlay() (err error) {
 	}
 	c.input(nil, &overlay.Start{})
 	for _, r := range c.robots {
-		in := &overlay.Advertise{Robot: r.name, World: c.config.World}
-		for _, d := range r.devices {
-			in.Devices = append(in.Devices, d.Addr.String())
-		}
-		c.input(nil, in)
-		c.input(nil, &overlay.RobotState{Robot: r.name, State: protocol.RobotUp})
+		c.advertise(r)
 	}
 	return nil
+}
+
+// advertise reports a robot that is up, and its devices, to the overlay.
+func (c *Controller) advertise(r *robot) {
+	in := &overlay.Advertise{Robot: r.name, World: r.world}
+	for _, d := range r.devices {
+		in.Devices = append(in.Devices, d.Addr.String())
+	}
+	c.input(nil, in)
+	c.input(nil, &overlay.RobotState{Robot: r.name, State: protocol.RobotUp})
 }
 
 // input steps the overlay until it has no more work. from is the client that caused in, if any.

@@ -87,8 +87,30 @@ func (c *Controller) track(of *client, id string) {
 	}
 }
 
+// owner returns the client of a change that no client has caused, or nil. The overlay installs
+// a client's subscriptions only once a robot can match one, which may be a published one.
+func (c *Controller) owner(in *overlay.Install) *client {
+	if known := c.keys[subscribe.Key(in.Handle)]; known != nil {
+		return known
+	}
+	isPut := func(s overlay.SubscriptionInfo) bool { return slices.Contains(in.Put, s.Subscription) }
+	for _, session := range c.overlay.Clients() {
+		if found := c.clients[session.Conn]; found != nil && slices.ContainsFunc(session.Subscriptions, isPut) {
+			found.sequence = c.overlay.Source()
+			return found
+		}
+	}
+	return nil
+}
+
 // install applies a change that the overlay has accepted from a client.
 func (c *Controller) install(from *client, in *overlay.Install) *overlay.Installed {
+	if from == nil {
+		from = c.owner(in)
+	}
+	if from == nil { // it has disconnected
+		return &overlay.Installed{Handle: in.Handle, Set: in.Set}
+	}
 	key := subscribe.Key(in.Handle)
 	if before := c.keys[key]; in.Whole {
 		from.subscriptions = nil

@@ -1,0 +1,96 @@
+package experiment
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"callboard/cmd/callboard/internal/lockstep"
+	"callboard/player"
+	"callboard/player/run"
+)
+
+// mayPublish reports whether robots may join a trial.
+func (c *Config) mayPublish() bool { return c.Controller != "" && c.Player == nil }
+
+// deliverPublished passes on what the controller has published since the last step. Those readings
+// precede the next step's own and share its time, so a query's ticks see them as the trial's do.
+func (t *trial) deliverPublished() {
+	controller, ok := t.controller.(*lockstep.Controller)
+	if !ok {
+		return
+	}
+	arrival := t.world.Microseconds() + t.world.Interval().Microseconds()
+	now := float64(arrival) / 1e6
+	for _, p := range controller.DeliverPublished(now) {
+		d := p.Device
+		if p.NewRobot {
+			t.join(d, arrival)
+		}
+		robot := t.indexOf(d.Robot)
+		if p.NewDevice && !p.NewRobot {
+			t.judge.changed(robot, d)
+			t.recordAt(arrival, d, run.Record{Kind: run.Known, Device: d, Header: player.Header{Timestamp: now}})
+		}
+		t.err = cmp.Or(t.err, t.digest.add(robot, p.Reading))
+		t.judge.arrive(robot, p.Reading, arrival)
+		h := player.Header{Addr: d.Addr, Type: player.Data, Subtype: p.Subtype, Timestamp: p.Time}
+		t.recordAt(arrival, d, run.Record{Kind: run.Data, Device: d, Header: h, Payload: p.Payload})
+	}
+}
+
+// join adds the robot of a published device, at a time in simulated µs. Rules and measures
+// select it as any other robot, as at a broker and in a query.
+func (t *trial) join(d *player.Device, arrival int64) {
+	now := float64(arrival) / 1e6
+	devices := []*player.Device{d}
+	t.published = append(t.published, d.Robot)
+	if t.judge.query != nil {
+		t.judge.addRobot(t.clips, d.Robot, d.World, devices, now)
+	}
+	t.recordAt(arrival, d, run.Record{Kind: run.Up, Devices: devices, Header: player.Header{Timestamp: now}})
+}
+
+func (t *trial) recordAt(arrival int64, d *player.Device, record run.Record) {
+	if t.recording != nil {
+		record.Logged = time.UnixMicro(arrival)
+		t.recording.write(d, record)
+	}
+}
+
+// robotNames returns the simulated robots, then the published ones. That is the order of the judge's.
+func (t *trial) robotNames() []string { return slices.Concat(t.stepper.Robots(), t.published) }
+
+// indexOf returns a robot's index in robotNames.
+func (t *trial) indexOf(name string) int {
+	if t.indexes == nil {
+		t.indexes = map[string]int{}
+		for i, simulated := range t.stepper.Robots() {
+			t.indexes[simulated] = i
+		}
+	}
+	if _, found := t.indexes[name]; !found { // it has just joined
+		t.indexes[name] = len(t.indexes)
+	}
+	return t.indexes[name]
+}
+
+// checkSelection reports the patterns that matched no robot of a trial that has ended. New
+// cannot do that if the controller may publish robots.
+func (t *trial) checkSelection(r *Result) error {
+	if !t.config.mayPublish() {
+		return nil
+	}
+	names := t.robotNames()
+	r.Warnings = append(r.Warnings, unusedRules(t.config, names)...)
+	return checkPatterns(t.config, names)
+}
+
+// unusedRules warns of each pattern of the scenario's rules that matches no robot.
+func unusedRules(c *Config, robots []string) (warnings []string) {
+	for _, unused := range c.Scenario.Config.UnusedRules(robots) {
+		unused.Warning = false // the caller adds the word
+		warnings = append(warnings, unused.Error())
+	}
+	return warnings
+}
