@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import functools
 import inspect
+import itertools
 import math
 import reprlib
 import ssl
@@ -13,6 +14,7 @@ from numbers import Integral, Real
 from typing import Any, TypeVar, cast
 
 from .errors import CallboardError
+from .native import native
 
 Rule = Callable[[Any, str], str]  # returns what is wrong with a named value, or ""
 F = TypeVar("F", bound=Callable[..., Any])
@@ -91,6 +93,9 @@ _RULES: Mapping[str, Rule] = {
     "trigger": _choice("every", "rising", "change"),
 }
 
+# These keep their type: they are not data, or the method converts them.
+_UNCONVERTED = frozenset({"choose", "accepted", "progress", "handler", "ssl", "resume", "reading", "forward", "sideways", "turn"})
+
 
 class _Parameters:
     """The parameters of a method, without self."""
@@ -104,6 +109,12 @@ class _Parameters:
         self._rest = next((p.name for p in parameters if p.kind == p.VAR_POSITIONAL), None)
         self._keywords = [p.name for p in parameters if p.name != self._rest]
         self._optional = {p.name for p in parameters if p.default is None}
+
+    def convert(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """Returns the arguments with NumPy's values as Python's own."""
+        names = itertools.chain(self._positional, itertools.repeat(self._rest))
+        args = tuple(value if name in _UNCONVERTED else native(value) for value, name in zip(args, names, strict=False))
+        return args, {name: value if name in _UNCONVERTED else native(value) for name, value in keywords.items()}
 
     def check(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> None:
         """Raises an error for an unknown keyword or a wrong value. Python itself refuses missing and surplus arguments."""
@@ -130,6 +141,7 @@ def checked(method: F) -> F:
     parameters = _Parameters(method)
 
     def call(self: object, /, *args: Any, **keywords: Any) -> Any:
+        args, keywords = parameters.convert(args, keywords)
         parameters.check(args, keywords)
         return method(self, *args, **keywords)
 

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from .connection import Connection
 from .errors import CallboardError
 from .messages import Message, check_size
+from .native import native
 
 PREFIX = "~p"
 MAX_PENDING = 256  # readings that are kept for resending
@@ -37,7 +38,7 @@ class Publisher:
 
     async def start(self, fields: Message, confirm: bool) -> asyncio.Future[None]:
         """Waits until there is room for a reading. Returns its future result."""
-        message = {"op": "publish", **_plain(fields)}
+        message = {"op": "publish", **_plain(native(fields))}
         if confirm:
             self._counter += 1
             message |= {"id": f"{PREFIX}{self._counter}", "publisher": self._name}
@@ -102,8 +103,6 @@ class Publisher:
 
 def _plain(value: Any) -> Any:
     """Returns a copy that is valid JSON, because the caller may reuse its buffers."""
-    if hasattr(value, "tolist"):  # array.array and NumPy
-        value = value.tolist()
     if isinstance(value, float) and not math.isfinite(value):
         if value < 0:  # null would turn a range that is too close into max_range
             raise CallboardError("bad_message", "negative infinity cannot be published")

@@ -8,6 +8,7 @@ from typing import Any, Awaitable, Callable
 
 from .errors import CallboardError
 from .messages import Message, check_size
+from .native import native
 
 PREFIX = "~s"  # of the ids of queues that are served
 MAX_AT_ONCE = 1000
@@ -35,7 +36,7 @@ class Task:
 
     def progress(self, progress: Any) -> None:
         """Tells who asked how it comes on. Of what a slow connection keeps waiting the newest stands."""
-        message = {"op": "done", "task": self.name, "progress": progress}
+        message = {"op": "done", "task": self.name, "progress": native(progress)}
         check_size(message)
         self._servers.tell(self, message)
 
@@ -64,7 +65,7 @@ class Task:
         reason = self._why
         if not work.cancelled():
             try:
-                message = {"op": "done", "task": self.name, "body": work.result()}
+                message = {"op": "done", "task": self.name, "body": native(work.result())}
                 return message, check_size(message)
             except Exception as error:  # the handler's, or of what it has returned
                 reason = str(error) or type(error).__name__

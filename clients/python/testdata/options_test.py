@@ -1,7 +1,9 @@
 """Wrong options are errors before anything is sent. Run by python_test.go."""
 
 import asyncio
+import importlib.util
 import inspect
+import json
 import math
 import sys
 import unittest
@@ -83,6 +85,17 @@ class Options(unittest.IsolatedAsyncioTestCase):
         step.velocity("r0", Fraction(1, 2), sideways=0, turn=-1)
         step.command("r0", "motor_power", "on", index=None)
         self.assertEqual([command["args"] for command in batch], [[0.5, 0, -1], ["on"]])
+
+    @unittest.skipUnless(importlib.util.find_spec("numpy"), "apt-get install python3-numpy")
+    async def test_numpy_values(self) -> None:
+        np = importlib.import_module("numpy")
+        batch: list[Any] = []
+        step = Step(1, 0.1, False, [], batch)
+        step.velocity(np.str_("r0"), *np.array([0.5, 0, -1], dtype=np.float32))
+        step.command("r0", "velocity", np.float32(0.5), np.int64(0), np.longdouble(-1), np.array(2, dtype=np.float16), index=np.uint8(1))
+        step.command("r0", "motors", np.bool_(True))
+        self.assertEqual(json.dumps([[c["args"], c.get("index")] for c in batch]), "[[[0.5, 0.0, -1.0], null], [[0.5, 0, -1.0, 2.0], 1], [[true], null]]")
+        await self.refused(CallboardError, [(lambda: step.command("r0", "velocity", np.float32("nan")), r"args\[0\] is nan")])
 
 
 if __name__ == "__main__":
