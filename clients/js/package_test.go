@@ -89,7 +89,11 @@ func checkInstall(t *testing.T, tsc, source, library string) {
 	if err := os.WriteFile(filepath.Join(project, "watch.mts"), []byte(program[1]), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	runIn(t, project, "node", tsc, "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "watch.mts")
+	const nodeTypes = `declare const process: { once(signal: "SIGINT", listener: () => void): void };` // in place of @types/node
+	if err := os.WriteFile(filepath.Join(project, "node.d.ts"), []byte(nodeTypes), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runIn(t, project, "node", tsc, "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "watch.mts", "node.d.ts")
 }
 
 // The root package.json exists for installs from Git, and differs only in its paths.

@@ -9,6 +9,7 @@ import { Client } from "../callboard.js";
 
 const [broker, robot] = process.argv.slice(2);
 const client = await Client.dial({ brokers: [broker] });
+process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscriptions
 
 const waiting = []; // for where the robot is
 const place = () => new Promise((resolve) => { waiting.push(resolve); });

@@ -12,6 +12,7 @@ client.on("robot", ({ robot, device, state }) => console.log(`${device ? `${robo
 client.on("gap", ({ why }) => console.log(`something was missed: ${why}`));
 client.on("status", ({ name, error }) => { if (name === "refused") throw error; });
 client.connect();
+process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscriptions
 
 // With trigger change a robot's state comes once, and when it is another.
 const words = { moves: ["stands", "moves"], blocked: ["is free", "is blocked"] };

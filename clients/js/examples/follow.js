@@ -9,6 +9,7 @@ import { Client } from "../callboard.js";
 const distance = 1; // m, to stay behind the leader
 const [leader, follower, ...brokers] = process.argv.slice(2);
 const client = await Client.dial({ brokers });
+process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscriptions
 // Only where they are now matters: what waits is replaced by what is newer.
 await client.subscribe({ id: "where", condition: "position.time >= 0", robots: [leader, follower], min_interval: 0.1, keep: "latest" });
 

@@ -7,6 +7,7 @@ import { Client } from "../callboard.js";
 
 const [broker, robot] = process.argv.slice(2);
 const client = await Client.dial({ brokers: [broker] });
+process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscription
 
 // The broker tests every scan; only the first one that matches comes here.
 await client.subscribe({ id: "near", condition: "laser.front < 0.8", robots: [robot], trigger: "rising", select: { front: "laser.front" } });
@@ -21,4 +22,5 @@ for await (const event of client.events()) {
   console.log(`${event.robot} stopped, ${event.subscriptions[0].values.front.toFixed(2)} m ahead`);
   break;
 }
+clearInterval(renewal);
 client.close();

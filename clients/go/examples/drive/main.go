@@ -12,6 +12,7 @@ import (
 	"log"
 	"math"
 	"os"
+	"os/signal"
 
 	callboard "callboard/clients/go"
 )
@@ -21,14 +22,18 @@ func main() {
 		log.Fatal("usage: drive BROKER ROBOT")
 	}
 	broker, robot := os.Args[1], os.Args[2]
-	client, err := callboard.Dial(context.Background(), callboard.Config{Brokers: []string{broker}})
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker}})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer client.Close()
-	if _, err := client.Subscribe(context.Background(), callboard.Subscription{
+	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
+	if _, err := client.Subscribe(ctx, callboard.Subscription{
 		ID: "where", Condition: "position.time >= 0", Robots: []string{robot}, MinInterval: 0.1, Keep: "latest",
 	}); err != nil {
+		client.Close() // log.Fatal skips deferred calls
 		log.Fatal(err)
 	}
 	places := make(chan callboard.Position) // where the robot is, for who wants to know
@@ -55,7 +60,9 @@ func main() {
 			}
 		}
 	}
-	log.Fatal(client.Err())
+	if err := client.Err(); err != nil {
+		log.Fatal(err)
+	}
 }
 
 type driven struct {
@@ -69,7 +76,13 @@ func drive(ctx context.Context, client *callboard.Client, robot string, places <
 	}
 	defer command("stop") // also if the order is cancelled
 	var far driven
-	for begin := <-places; far.Driven < metres; t.Progress(far) {
+	var begin callboard.Position
+	select {
+	case begin = <-places:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	for ; far.Driven < metres; t.Progress(far) {
 		if err := command("velocity", 0.4, 0, 0, 1); err != nil { // for a second at most
 			return nil, err
 		}

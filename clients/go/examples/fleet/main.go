@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
 
 	callboard "callboard/clients/go"
 )
@@ -16,12 +17,14 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: fleet BROKER ROBOTS")
 	}
-	ctx := context.Background()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
 	client, err := callboard.Dial(ctx, callboard.Config{Brokers: os.Args[1:2]})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer client.Close()
+	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
 
 	// With trigger change a robot's state comes once, and when it is another.
 	for id, condition := range map[string]string{"moves": "position.speed > 0.01", "blocked": "position.stall"} {
@@ -30,6 +33,7 @@ func main() {
 			Select: map[string]string{"x": "position.x", "y": "position.y"},
 		})
 		if err != nil {
+			client.Close() // log.Fatal skips deferred calls
 			log.Fatal(err)
 		}
 	}
@@ -50,5 +54,7 @@ func main() {
 			fmt.Printf("attached to %s\n", e.Broker)
 		}
 	}
-	log.Fatal(client.Err())
+	if err := client.Err(); err != nil {
+		log.Fatal(err)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"log"
 	"math"
 	"os"
+	"os/signal"
 	"time"
 
 	callboard "callboard/clients/go"
@@ -22,17 +23,20 @@ func main() {
 		log.Fatal("usage: follow LEADER FOLLOWER BROKER…")
 	}
 	leader, follower := os.Args[1], os.Args[2]
-	ctx := context.Background()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
 	client, err := callboard.Dial(ctx, callboard.Config{Brokers: os.Args[3:]})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer client.Close()
+	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
 	// Only where they are now matters: what waits is replaced by what is newer.
 	_, err = client.Subscribe(ctx, callboard.Subscription{
 		ID: "where", Condition: "position.time >= 0", Robots: []string{leader, follower}, MinInterval: 0.1, Keep: "latest",
 	})
 	if err != nil {
+		client.Close() // log.Fatal skips deferred calls
 		log.Fatal(err)
 	}
 
@@ -67,5 +71,7 @@ func main() {
 			}
 		}
 	}
-	log.Fatal(client.Err())
+	if err := client.Err(); err != nil {
+		log.Fatal(err)
+	}
 }

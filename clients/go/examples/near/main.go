@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
 	"time"
 
 	callboard "callboard/clients/go"
@@ -18,14 +19,15 @@ func main() {
 		log.Fatal("usage: near BROKER ROBOT")
 	}
 	broker, robot := os.Args[1], os.Args[2]
-	ctx := context.Background()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
 	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker}})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer client.Close()
 	command := func(name string, args ...any) {
-		if _, err := client.Command(ctx, callboard.Command{Robot: robot, Name: name, Args: args, TTL: 1}); err != nil {
+		if _, err := client.Command(context.Background(), callboard.Command{Robot: robot, Name: name, Args: args, TTL: 1}); err != nil {
 			log.Printf("%s: %v", name, err)
 		}
 	}
@@ -36,11 +38,15 @@ func main() {
 		Trigger: "rising", Select: map[string]string{"front": "laser.front"},
 	})
 	if err != nil {
+		client.Close() // log.Fatal skips deferred calls
 		log.Fatal(err)
 	}
 	// Each velocity lasts 1 s, so the robot stops if this program dies.
 	for renew := time.After(0); ; {
 		select {
+		case <-ctx.Done(): // Ctrl-C
+			command("stop")
+			return
 		case <-renew:
 			command("velocity", 0.5, 0, 0, 1)
 			renew = time.After(300 * time.Millisecond)
