@@ -38,6 +38,7 @@ const DefaultTimeout = 30 * time.Second
 type Config struct {
 	Command  string             // a shell command line
 	Seed     uint64             // passed as CALLBOARD_SEED
+	Env      []string           // further variables, as NAME=VALUE
 	Timeout  time.Duration      // wall time for starting, for each step and for exiting
 	Output   io.Writer          // receives the process's stdout and stderr; default: nobody
 	Matching subscribe.Config   // zones and proximity settings of its subscriptions
@@ -122,7 +123,7 @@ func Start(config Config) (*Controller, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.process, err = startProcess(config.Command, config.Output, "CALLBOARD_URL="+c.endpoint.url, "CALLBOARD_SEED="+strconv.FormatUint(config.Seed, 10))
+	c.process, err = startProcess(config.Command, config.Output, config.Env, "CALLBOARD_URL="+c.endpoint.url, "CALLBOARD_SEED="+strconv.FormatUint(config.Seed, 10))
 	if err != nil {
 		c.endpoint.close()
 		return nil, fmt.Errorf("starting the controller: %w", err)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -22,9 +23,9 @@ type process struct {
 	writing sync.Mutex // serializes stdout and stderr on their shared writer
 }
 
-func startProcess(line string, output io.Writer, env ...string) (*process, error) {
+func startProcess(line string, output io.Writer, varied []string, env ...string) (*process, error) {
 	p := &process{cmd: procgroup.Shell(context.Background(), line), exited: make(chan struct{})}
-	p.cmd.Env = append(os.Environ(), env...)
+	p.cmd.Env = slices.Concat(os.Environ(), varied, env)
 	p.cmd.Stderr = &p.stderr
 	if output != nil {
 		p.cmd.Stdout = lockedWriter{&p.writing, output}

@@ -81,7 +81,7 @@ func (p *Programs) start() (err error) {
 	}
 	for _, g := range p.programs {
 		env := append(g.env, "CALLBOARD_PLAYER_PORTS="+strings.Join(ports, " "), "CALLBOARD_SEED="+strconv.FormatUint(p.config.Seed, 10))
-		if g.process, err = startProcess(p.config.Command, p.config.Output, env...); err != nil {
+		if g.process, err = startProcess(p.config.Command, p.config.Output, p.config.Env, env...); err != nil {
 			return fmt.Errorf("starting %s: %w", g.name, err)
 		}
 		p.running.Go(func() {
