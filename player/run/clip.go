@@ -20,6 +20,10 @@ type Clip struct {
 	Notes    []string `json:"notes,omitempty"`
 	Commands int      `json:"commands,omitempty"`
 
+	// Experiment is the Trial.Experiment of a clip from a simulated run, and Parameters are its Trial.Parameters.
+	Experiment string         `json:"experiment,omitempty"`
+	Parameters map[string]any `json:"parameters,omitempty"`
+
 	Name     string    `json:"name"`              // of the file as it was written
 	Happened time.Time `json:"happened,omitzero"` // the first event; zero if unknown
 	Written  time.Time `json:"written"`

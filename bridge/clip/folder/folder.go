@@ -142,13 +142,13 @@ func (s *Store) reserve(dir string, c *clip.Clip, stem string) string {
 	return path
 }
 
-// taken reports whether a path has a file other than a clip of the same rule and robot.
+// taken reports whether a path has a file other than a clip of the same rule, robot and experiment.
 func taken(path string, c *clip.Clip) bool {
 	if _, err := os.Lstat(path); err != nil {
 		return false // the rename reports any other error
 	}
 	old := read(path)
-	return old == nil || old.Rule != c.Rule || old.Robot != c.Robot
+	return old == nil || old.Rule != c.Rule || old.Robot != c.Robot || old.Experiment != c.Experiment
 }
 
 // safe replaces the characters that a file system or a shell might interpret.

@@ -83,6 +83,9 @@ type Config struct {
 	Arrival  bool     // ticks are in arrival time
 	From, To *float64 // s; readings outside are left out
 	Annotate func(*player.Device) *player.Device
+
+	Experiment string         // see run.Clip
+	Parameters map[string]any // likewise
 }
 
 // Run collects the clips of one run. Its robots may belong to different goroutines.
@@ -220,6 +223,8 @@ func (r *Robot) Down() {
 func (r *Robot) write(c *clip.Clip) {
 	run, at := r.run, c.Events[0]
 	c.World = r.world
+	c.Experiment = run.config.Experiment
+	c.Parameters = run.config.Parameters
 	f, err := run.writer.store.Write(c, fmt.Sprintf("%s-at-%.3f", run.config.Label, at), run.writer.files)
 	if err != nil {
 		run.lose("a clip of rule %s was lost: %v", c.Rule, err)
