@@ -113,7 +113,7 @@ func TestViewOnlyShowsRules(t *testing.T) {
 	defer view.Wait()
 	defer cancel()
 	lines := bufio.NewScanner(stderr)
-	for _, want := range []string{`"x" matches no robot`, "fail   late: held for r1 at 0.500 s"} {
+	for _, want := range []string{`"x" matches no robot`, "fail   late: violated by r1 at 0.500 s"} {
 		for !strings.Contains(lines.Text(), want) {
 			if !lines.Scan() {
 				t.Fatalf("view did not print %q", want)

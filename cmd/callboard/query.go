@@ -46,6 +46,9 @@ of matches, the selected values and the robots' paths.
 The command then prints the outcome of each rule and when each limit would have acted,
 and exits with status 1 unless all pass. With a CONDITION, rules are not evaluated.
 
+--measure and --per-robot also take the place of CONDITION, and print what run does:
+one row for each run, or for each run and robot.
+
 Run callboard help conditions for the condition language.`,
 		examples: []string{
 			"callboard query run.log 'laser.min < 0.5'",
@@ -55,6 +58,7 @@ Run callboard help conditions for the condition language.`,
 			"callboard query run.log 'laser.min < 0.5' --condition 'fast=position.speed > 0.3' --plot run.png",
 			"callboard query run.log 'laser.min < 0.5' --select laser.min --episodes",
 			"callboard query run.log --never 'position.speed > 2'",
+			"callboard query run.log --measure speed=position.speed --per-robot",
 			"callboard query run.mcap --config rules.toml --clips",
 		},
 		flags: slices.Concat([]cli.Flag{
@@ -62,6 +66,8 @@ Run callboard help conditions for the condition language.`,
 			repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			repeated("eventually", "fail unless `CONDITION` has held for each robot by the end (repeatable)"),
 			minCoverageFlag(coverage),
+			repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
+			&cli.BoolFlag{Name: "per-robot", Usage: "print each robot's distance, collisions, measures and --eventually times"},
 			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks over 1 %, or an unknown amount"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
@@ -70,6 +76,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol; with --summary, --episodes\nor rules, one JSON object per line"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.BoolFlag{Name: "summary", Usage: "print how often and how long each condition was true, by robot"},
+			&cli.BoolFlag{Name: "no-total", Usage: "leave the row for all robots, *, out of --summary"},
 			&cli.BoolFlag{Name: "episodes", Usage: "print each interval in which a condition was true, by robot"},
 			&cli.BoolFlag{Name: "clips", Usage: "write the clips of the rules in --config that have record"},
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
@@ -79,7 +86,8 @@ Run callboard help conditions for the condition language.`,
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
 			judges := c.IsSet("never") || c.IsSet("eventually") || len(configFiles(c)) > 0 && endsWithFile(args)
-			if err := filesAndCondition(args); err != nil && !judges {
+			measures := c.IsSet("measure") || c.Bool("per-robot")
+			if err := filesAndCondition(args); err != nil && !judges && !measures {
 				return err
 			}
 			q := &querier{
@@ -98,6 +106,15 @@ Run callboard help conditions for the condition language.`,
 			if coverage.set && !judges {
 				return usagef("--min-coverage needs a rule, such as --never CONDITION")
 			}
+			q.noTotal = c.Bool("no-total")
+			if q.noTotal && !q.summary {
+				return usagef("--no-total needs --summary")
+			}
+			if measures {
+				if err := q.askMeasures(c); err != nil {
+					return err
+				}
+			}
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
 				return usagef("--allow-damaged needs a rule, such as --never CONDITION")
@@ -106,13 +123,17 @@ Run callboard help conditions for the condition language.`,
 				if !judges || len(configFiles(c)) == 0 {
 					return usagef("--clips needs the rules of --config, and no CONDITION")
 				}
+				if measures {
+					return usagef("--clips cannot be combined with --measure or --per-robot")
+				}
 				q.clips = &queryClips{}
 			}
 			if q.json && q.csv {
 				return usagef("--json and --csv cannot be combined")
 			}
 			var err error
-			if q.judges = judges; judges {
+			q.judges = judges || measures
+			if q.judges {
 				err = q.askRules(c, hold.v)
 			} else {
 				err = q.ask(c, args[len(args)-1], minInterval, hold)
@@ -136,7 +157,7 @@ type querier struct {
 	from, to                     replay.Point
 	robots, devices              []string // patterns
 
-	judges      bool // rules take the place of conditions
+	judges      bool // rules or measures take the place of conditions
 	flagRules   []query.Rule
 	misfit      error // why the flags do not fit the rules of --config, if it has any
 	minCoverage float64
@@ -147,6 +168,8 @@ type querier struct {
 	apart       bool // the files are separate runs
 
 	allowDamaged bool
+	noTotal      bool
+	measures     *queryMeasures // nil without --measure and --per-robot
 
 	// These belong to the run that is being searched.
 	number   int
@@ -235,6 +258,11 @@ func (q *querier) run(ctx context.Context, files []string) error {
 			return err
 		}
 	}
+	if q.measures != nil {
+		if err := q.printMeasured(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case q.broken || q.clips != nil && q.clips.lost:
 		return errQuiet
@@ -277,6 +305,10 @@ func (q *querier) search(ctx context.Context) error {
 	if err := q.beginClips(&c, first); err != nil {
 		return err
 	}
+	if q.measures != nil {
+		q.measures.motions = reportedMotions{}
+		c.Sink = q.measures.motions.follow(c.Sink)
+	}
 	s, err := search.New(c)
 	if err != nil {
 		return err
@@ -313,6 +345,8 @@ func (q *querier) search(ctx context.Context) error {
 	q.addEpisodes(found.all)
 	if drawn != nil {
 		return drawn.Save(q.plot, result.First, result.Last)
+	} else if q.measures != nil {
+		return q.addMeasured(result, states)
 	} else if q.judges {
 		return q.verdicts(result, states)
 	}
@@ -333,6 +367,9 @@ func (q *querier) compile(first float64) (err error) {
 	}
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition, view.KindLaser}
+	}
+	if q.measures != nil {
+		c.Measures = q.measures.compiled(q.robots)
 	}
 	kind := printNothing
 	switch {

@@ -12,18 +12,25 @@ import (
 	"callboard/sim"
 )
 
+// checkPlotFile refuses the value of --plot before the work, not after it.
+func checkPlotFile(name string) error {
+	if ending := strings.ToLower(filepath.Ext(name)); ending != ".png" && ending != ".svg" {
+		return usagef("--plot %s, expected a file that ends in .png or .svg", name)
+	}
+	dir := filepath.Dir(name)
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return fmt.Errorf("--plot %s: there is no directory %s", name, dir)
+	}
+	return nil
+}
+
 // drawing prepares for the picture; nil if none is asked for.
 func (q *querier) drawing() (*chart.Chart, error) {
 	if q.plot == "" {
 		return nil, nil
 	}
-	if ending := strings.ToLower(filepath.Ext(q.plot)); ending != ".png" && ending != ".svg" {
-		return nil, usagef("--plot %s, expected a file that ends in .png or .svg", q.plot)
-	}
-	if dir := filepath.Dir(q.plot); dir != "" { // not only when everything has been read
-		if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-			return nil, fmt.Errorf("--plot %s: there is no directory %s", q.plot, dir)
-		}
+	if err := checkPlotFile(q.plot); err != nil {
+		return nil, err
 	}
 	c := chart.Config{Query: q.query, Subscriptions: q.asked}
 	for _, name := range q.names {

@@ -20,6 +20,9 @@ import (
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
 		if c.IsSet(flag) {
+			if q.measures != nil {
+				return usagef("--%s cannot be combined with --measure or --per-robot", flag)
+			}
 			if !c.IsSet("never") && !c.IsSet("eventually") {
 				return usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
 			}
@@ -31,6 +34,9 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	}
 	_, last := namedFile(c.Args().Get(c.NArg() - 1))
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
+		if q.measures != nil {
+			return usagef("%v; --measure and --per-robot take the place of CONDITION", fileError(last, err))
+		}
 		return usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
 	}
 	for _, flag := range []struct{ name, key string }{{"robot", "robots"}, {"device", "devices"}, {"for", "for"}} {
@@ -51,7 +57,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 func (q *querier) rules() ([]query.Rule, error) {
 	configured := len(q.scenario.Config.Rules)
 	switch {
-	case configured == 0 && q.judges && q.flagRules == nil:
+	case configured == 0 && q.judges && q.flagRules == nil && q.measures == nil:
 		return nil, usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
 	case configured == 0:
 	case !q.judges:
@@ -59,7 +65,7 @@ func (q *querier) rules() ([]query.Rule, error) {
 			q.p.say(q.p.stderr, "callboard query: warning: the rules of %s were not evaluated; leave out the condition to evaluate them", q.inputs.ConfigFiles)
 		}
 		return nil, nil
-	case q.misfit != nil && q.flagRules == nil:
+	case q.misfit != nil && q.flagRules == nil && q.measures == nil:
 		return nil, q.misfit
 	case q.misfit != nil && q.number == 0:
 		q.p.say(q.p.stderr, "callboard query: warning: %v", q.misfit)
@@ -109,13 +115,18 @@ func (q *querier) ruleRows(r *query.Result) (rows []ruleRow) {
 	return rows
 }
 
-// verdicts prints the outcome of each rule, and when each limit would have acted.
-func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
-	var robots, more []string
+func (q *querier) warnOfUnusedRules(result *search.Result) error {
+	var robots []string
 	for _, r := range result.Robots {
 		robots = append(robots, r.Robot)
 	}
-	err := q.p.problems(q.p.fresh(q.scenario.Config.UnusedRules(robots)))
+	return q.p.problems(q.p.fresh(q.scenario.Config.UnusedRules(robots)))
+}
+
+// verdicts prints the outcome of each rule, and when each limit would have acted.
+func (q *querier) verdicts(result *search.Result, states *ruleStates) error {
+	var more []string
+	err := q.warnOfUnusedRules(result)
 	v := result.Verdict
 	all := experiment.RuleResults(v, states.rules, states.limits)
 	if slices.ContainsFunc(all, func(r experiment.RuleResult) bool { return r.Limit != nil }) {

@@ -64,7 +64,7 @@ func (q *querier) addSummary(r *search.Result) {
 			robots++
 			add(s.ID, r.Robots[k].Robot, c)
 		}
-		if robots != 1 {
+		if robots != 1 && !q.noTotal {
 			add(s.ID, allRobots, &all)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +23,7 @@ func (p *program) runCommand() command {
 	duration, timeout, jobs, port := seconds(), seconds(), count(), count()
 	coverage := fraction()
 	seeds := &flagValue[[]uint64]{parse: experiment.ParseSeeds}
+	teams := &flagValue[[]int]{parse: experiment.ParseTeams}
 	return command{
 		name: "run", summary: "run a repeatable experiment on many seeds", args: "WORLD",
 		about: `Simulates a world file, a Player configuration (.cfg) or a bundled world once for
@@ -48,11 +48,15 @@ restricts the controller's commands and --wander.
 sends nothing (drop), repeats its last reading (freeze), delivers at half its rate (lag)
 or sends NaN (invalid). Collisions are counted by the simulator, whatever the sensors say.
 
+--team and --vary make a sweep: every combination of their values runs on every seed.
+--summary then prints means and 95 % confidence intervals for each combination.
+
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
 		examples: []string{
 			"callboard run cave --wander --scatter --seeds 1-20 --measure clearance=laser.min",
 			"callboard run cave --wander --never position.stall --record-failures failed",
+			"callboard run cave --wander --scatter --seeds 1-10 --team 2,8,16 --summary --plot teams.png",
 			"callboard run cave --wander --fault freeze:laser@5-20",
 			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
@@ -60,8 +64,10 @@ that repeats it.`,
 		},
 		flags: []cli.Flag{
 			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
+			&cli.GenericFlag{Name: "team", Value: teams, Usage: "run with each number of robots in `LIST`: the world's first robots,\nthen scattered copies of the first"},
+			repeated("vary", "run with each value of an environment variable of the controller,\n`NAME=LIST` (repeatable)"),
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
-			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "run `N` seeds at a time (default the number of CPUs)"},
+			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "do `N` runs at a time (default the number of CPUs)"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
 			&cli.StringFlag{Name: "player-controller", Usage: "shell `COMMAND` that starts a Player program for each run"},
 			&cli.BoolFlag{Name: "each-robot", Usage: "start one copy of the Player program for each robot"},
@@ -80,7 +86,10 @@ that repeats it.`,
 			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
-			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per seed"},
+			&cli.BoolFlag{Name: "summary", Usage: "print one row for each combination, with confidence intervals"},
+			&cli.BoolFlag{Name: "per-robot", Usage: "print one row for each run and robot"},
+			&cli.StringFlag{Name: "plot", Usage: "draw the summary in `FILE.png` or FILE.svg"},
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per row"},
 			&cli.BoolFlag{Name: "csv", Usage: "print CSV with a header row"},
 			&cli.StringFlag{Name: "junit", Usage: "also write a JUnit XML report to `FILE`"},
 		},
@@ -106,12 +115,11 @@ that repeats it.`,
 				Robots: textsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
 			plan.Rules = query.Rule{Robots: plan.Robots}.Rules(textsOf(c, "never"), textsOf(c, "eventually"))
-			for _, text := range textsOf(c, "measure") {
-				name, expression := selection(text)
-				if slices.ContainsFunc(plan.Measures, func(m experiment.Measure) bool { return m.Name == name }) {
-					return usagef("two measures are named %q, expected different names", name)
-				}
-				plan.Measures = append(plan.Measures, experiment.Measure{Name: name, Expression: expression, Robots: plan.Robots})
+			if plan.Measures, err = measureFlags(c); err != nil {
+				return err
+			}
+			if err := sweepFlags(c, teams.v, &plan); err != nil {
+				return err
 			}
 			for _, text := range textsOf(c, "fault") {
 				f, err := fault.Parse(text)
@@ -159,13 +167,23 @@ func wrongRule(bad *query.RuleProblem) error {
 }
 
 func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experiment.Config) error {
-	if len(plan.Seeds) == 1 { // several controllers would mix their output
+	isSingleRun := len(plan.Seeds) == 1
+	unit := "seeds"
+	for _, axis := range plan.Axes() {
+		isSingleRun = isSingleRun && len(axis.Values) == 1
+		unit = "runs"
+	}
+	if isSingleRun { // several controllers would mix their output
 		plan.Output = safetext.Raw(p.stderr) // the user's own program may use colours
 	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
 		return wrongRule(bad)
 	} else if err != nil {
+		return err
+	}
+	report, err := p.newRunReport(c, &plan)
+	if err != nil {
 		return err
 	}
 	var junit *os.File
@@ -178,33 +196,38 @@ func (p *program) runExperiment(ctx context.Context, c *cli.Context, plan experi
 	if !plan.Wander && plan.Controller == "" {
 		p.say(p.stderr, "warning: nothing drives the robots; use --controller, --player-controller or --wander")
 	}
+	if len(plan.Vary) > 0 && plan.Controller == "" {
+		p.say(p.stderr, "warning: --vary has no effect without --controller or --player-controller")
+	}
 	done := p.progress("running", true, func(took time.Duration) string {
 		share, finished, failed := e.Progress()
-		text := fmt.Sprintf("%.0f %%, %d of %d seeds done, %d failed", 100*share, finished, len(plan.Seeds), failed)
+		text := fmt.Sprintf("%.0f %%, %d of %d %s done, %d failed", 100*share, finished, e.Runs(), unit, failed)
 		if share > 0 {
 			text += ", " + leftText(took.Seconds()*(1-share)/share)
 		}
 		return text
 	})
-	results, err := e.Run(ctx)
+	runErr := e.Run(ctx, report.add)
 	done()
-	if err != nil && ctx.Err() == nil {
-		return err
+	if runErr != nil && ctx.Err() == nil {
+		return runErr
 	}
-	for i := range results {
-		p.addCommands(c, plan, &results[i])
+	err = report.end()
+	for _, warning := range e.Warnings() {
+		p.say(p.stderr, "warning: %s", warning)
 	}
 	if junit != nil {
-		if err := errors.Join(experiment.WriteJUnit(junit, plan.Scenario.Name, plan.Measures, results), junit.Close()); err != nil {
+		if err := errors.Join(experiment.WriteJUnit(junit, plan.Scenario.Name, plan.Measures, report.cases), junit.Close()); err != nil {
 			return fmt.Errorf("--junit: %w", err)
 		}
 	}
-	err = p.printRuns(c, plan.Measures, results)
-	for _, warning := range e.Warnings(results) {
-		p.say(p.stderr, "warning: %s", warning)
+	if c.IsSet("plot") && report.runs > 0 {
+		if err := report.sweepChart().Save(c.String("plot")); err != nil {
+			return fmt.Errorf("--plot: %w", err)
+		}
 	}
-	if len(results) < len(plan.Seeds) {
-		return fmt.Errorf("interrupted after %d of %d seeds", len(results), len(plan.Seeds))
+	if report.runs < e.Runs() {
+		return fmt.Errorf("interrupted after %d of %d %s", report.runs, e.Runs(), unit)
 	}
 	return err
 }

@@ -24,6 +24,10 @@ type (
 	RuleProblem = judge.Problem
 	// Verdict is the judgement of a run.
 	Verdict = judge.Verdict
+	// RobotVerdict is one robot's part of a Verdict.
+	RobotVerdict = judge.RobotVerdict
+	// MeasureSummary is the result of a measure.
+	MeasureSummary = judge.Summary
 	// Result is the outcome of one rule.
 	Result = judge.Result
 	// Failure is a robot that broke a rule.

@@ -35,6 +35,7 @@ type ledger struct {
 	since        float64 // elapsed; the time before is accounted for
 	stalled      float64 // the part of blind that the stamps do not show
 	heldInSight  bool    // it has held at a moment that was not blind
+	firstHeldAt  float64 // s, the reading time of the first such moment
 	ticked       bool
 	previousLack condition.Lack // of the state before the latest
 }

@@ -26,19 +26,23 @@ type Statistics struct {
 	Max   float64 `json:"max"`
 	Last  float64 `json:"last"` // the mean of each robot's last value
 	Count int64   `json:"count"`
+	// Skipped is the share of the samples, from 0 to 1, that were not finite numbers. Count leaves them out.
+	Skipped float64 `json:"skipped"`
 }
 
 // Summary is the result of a measure.
 type Summary struct {
 	Name       string
 	Statistics *Statistics // nil without values
+	Samples    int64       // those that were skipped included
 	Failure    string      // why some samples could not be evaluated; "": all could
 }
 
 // meter samples one measure on one robot.
 type meter struct {
 	min, sum, max, last float64
-	count               int64
+	count               int64 // of finite values
+	samples             int64
 	failure             string
 	machine             condition.Machine
 	text                []byte
@@ -70,6 +74,7 @@ func (r *Robot) measure(a *view.Arrival) {
 
 // sample returns the value that it has counted, or NaN.
 func (m *meter) sample(p *condition.Program, env *condition.Env) float64 {
+	m.samples++
 	var err error
 	if m.text, err = p.AppendValue(m.text[:0], &m.machine, env); err != nil {
 		m.fail(err.Error())
@@ -105,14 +110,16 @@ func (c *Criteria) summarise(i int, robots []*Robot) Summary {
 	sampled := 0.0
 	for _, r := range robots {
 		m := &r.meters[i]
+		out.Samples += m.samples
 		if out.Failure = cmp.Or(out.Failure, m.failure); m.count > 0 {
-			s = Statistics{min(s.Min, m.min), s.Mean + m.sum, max(s.Max, m.max), s.Last + m.last, s.Count + m.count}
+			s = Statistics{Min: min(s.Min, m.min), Mean: s.Mean + m.sum, Max: max(s.Max, m.max), Last: s.Last + m.last, Count: s.Count + m.count}
 			sampled++
 		}
 	}
 	if s.Count > 0 {
 		clamp := func(v float64) float64 { return min(max(v, s.Min), s.Max) } // a sum rounds, and can overflow
 		s.Mean, s.Last = clamp(s.Mean/float64(s.Count)), clamp(s.Last/sampled)
+		s.Skipped = float64(out.Samples-s.Count) / float64(out.Samples)
 		out.Statistics = &s
 	}
 	return out

@@ -293,7 +293,10 @@ func (m *Monitor) report(w *watch, at instant) {
 	}
 	w.state = state
 	w.reported = true
-	w.heldInSight = w.heldInSight || state.Proven()
+	if state.Proven() && !w.heldInSight {
+		w.heldInSight = true
+		w.firstHeldAt = at.shown
+	}
 	m.notify(w, state, at.shown)
 }
 

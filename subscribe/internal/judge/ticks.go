@@ -127,7 +127,11 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 			w.reported = false
 		}
 		w.ticked = true
+		heldBefore := w.heldInSight
 		m.report(w, at)
+		if w.heldInSight && !heldBefore {
+			w.firstHeldAt = a.Time // a simulation tests a tick only after its step
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"callboard/subscribe/condition"
@@ -38,7 +39,17 @@ type Result struct {
 type Verdict struct {
 	Rules      []Result
 	Measures   []Summary
-	Conditions []Coverage // of Config.Conditions
+	Conditions []Coverage     // of Config.Conditions
+	Robots     []RobotVerdict // by name
+}
+
+// RobotVerdict is one robot's part of a Verdict.
+type RobotVerdict struct {
+	Name     string
+	Measures []Summary
+	// FirstHeld has, by name, the reading time in s at which readings first proved each Eventually
+	// rule. It lacks those that they never did.
+	FirstHeld map[string]float64
 }
 
 // Verdict judges a run that ended at a time in s. The order of the robots does not matter.
@@ -53,6 +64,22 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 	}
 	for i := range c.measures {
 		v.Measures = append(v.Measures, c.summarise(i, robots))
+	}
+	for _, r := range robots {
+		v.Robots = append(v.Robots, c.robotVerdict(r))
+	}
+	return v
+}
+
+func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
+	v := RobotVerdict{Name: r.name, FirstHeld: map[string]float64{}}
+	for i := range c.measures {
+		v.Measures = append(v.Measures, c.summarise(i, []*Robot{r}))
+	}
+	for i, rule := range c.rules {
+		if w := &r.monitor.watches[i]; rule.Expect == Eventually && w.heldInSight {
+			v.FirstHeld[rule.Name] = math.Round(w.firstHeldAt*1e6) / 1e6 // the time of a tick has a rounding error
+		}
 	}
 	return v
 }
@@ -130,7 +157,7 @@ func (r *Result) Explain(f Failure, time string) string {
 	case r.Outcome == Error:
 		return "could not be evaluated for " + f.Robot + " at " + time + " s: " + r.Reason
 	case r.Rule.Expect == Never:
-		return "held for " + f.Robot + " at " + time + " s"
+		return "violated by " + f.Robot + " at " + time + " s"
 	}
 	return "had not held for " + f.Robot + " by " + time + " s"
 }

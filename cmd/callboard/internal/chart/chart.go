@@ -1,14 +1,11 @@
 // Package chart draws the results of a query: a timeline of matches, the selected values
-// and the robots' paths. With the quick build tag it imports no plot library and cannot draw.
+// and the robots' paths. It also draws the summary of a sweep.
+// With the quick build tag it imports no plot library and cannot draw.
 package chart
 
 import (
 	"cmp"
-	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 
 	"callboard/cmd/callboard/internal/scanmap"
 	"callboard/sim"
@@ -162,13 +159,5 @@ func (d *Chart) Save(name string, first, last float64) error {
 	if !d.query.UsesArrival() || d.last == 0 {
 		d.first, d.last = first, last
 	}
-	out, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	if err := d.draw(out, strings.EqualFold(filepath.Ext(name), ".svg")); err != nil {
-		out.Close()
-		return fmt.Errorf("drawing %s: %w", name, err)
-	}
-	return out.Close()
+	return save(name, d.draw)
 }

@@ -67,6 +67,14 @@ type panel struct {
 // px converts pixels to a length.
 func px(n float64) vg.Length { return vg.Length(n) * vg.Inch / 96 }
 
+// newCanvas returns an empty picture in PNG, or in SVG.
+func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
+	if svg {
+		return vgsvg.New(width, height)
+	}
+	return vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(96))}
+}
+
 // draw draws the picture as PNG, or as SVG.
 func (d *Chart) draw(out io.Writer, svg bool) error {
 	slices.SortFunc(d.robots, func(a, b *drawnRobot) int { return phrase.Compare(a.name, b.name) })
@@ -75,15 +83,7 @@ func (d *Chart) draw(out io.Writer, svg bool) error {
 	for _, p := range panels {
 		height += p.height
 	}
-	var canvas interface {
-		vg.CanvasSizer
-		io.WriterTo
-	}
-	if svg {
-		canvas = vgsvg.New(px(drawnWidth), height)
-	} else {
-		canvas = vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(px(drawnWidth), height), vgimg.UseDPI(96))}
-	}
+	canvas := newCanvas(px(drawnWidth), height, svg)
 	all := draw.Crop(draw.New(canvas), px(14), -px(24+legendWide), 0, -px(8))
 	// Panels over time have the same left edge.
 	left := vg.Length(0)

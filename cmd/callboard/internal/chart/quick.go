@@ -8,3 +8,5 @@ import (
 )
 
 func (d *Chart) draw(io.Writer, bool) error { return errors.ErrUnsupported }
+
+func (s *Sweep) draw(io.Writer, bool) error { return errors.ErrUnsupported }

@@ -35,7 +35,7 @@ type Player struct {
 // startController starts Config.Controller.
 func (t *trial) startController(e *Experiment) (controller, error) {
 	c := lockstep.Config{
-		Command: t.config.Controller, Seed: t.seed, Timeout: t.config.Timeout, Output: t.config.Output,
+		Command: t.config.Controller, Seed: t.seed, Env: t.config.combination.environment(), Timeout: t.config.Timeout, Output: t.config.Output,
 		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.world.Interval(), Pace: t.pace,
 		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent,
 	}

@@ -24,7 +24,7 @@ func runControlled(t *testing.T, c Config) []Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	results, err := e.Run(t.Context())
+	results, err := collect(t, e)
 	if err != nil || len(results) != len(c.Seeds) {
 		t.Fatalf("got %d results and error %v", len(results), err)
 	}

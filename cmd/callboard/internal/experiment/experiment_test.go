@@ -51,11 +51,19 @@ func runAll(t testing.TB, c Config) ([]Result, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	results, err := e.Run(t.Context())
+	results, err := collect(t, e)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return results, strings.Join(e.Warnings(results), "\n")
+	return results, strings.Join(e.Warnings(), "\n")
+}
+
+func collect(t testing.TB, s *Sweep) (results []Result, err error) {
+	err = s.Run(t.Context(), func(r Result) error {
+		results = append(results, r)
+		return nil
+	})
+	return results, err
 }
 
 func TestSameResultsAtAnyJobs(t *testing.T) {
@@ -109,9 +117,9 @@ func TestMeasureStatistics(t *testing.T) {
 		"pose.x > 3":                    {Min: 0, Mean: 0.5, Max: 1, Last: 0.5, Count: 20},
 		"time":                          {Min: 0.1, Mean: 0.55, Max: 1, Last: 1, Count: 20},
 		"nearest.distance":              {Min: 3, Mean: 3, Max: 3, Last: 3, Count: 20},
-		"moved(0.5)":                    {Min: 0, Mean: 0, Max: 0, Last: 0, Count: 10},
+		"moved(0.5)":                    {Min: 0, Mean: 0, Max: 0, Last: 0, Count: 10, Skipped: 0.5},
 		"elapsed(laser.min < 100)":      {Min: 0, Mean: 0, Max: 0, Last: 0, Count: 10},
-		"moved(0.5) + nearest.distance": {Min: 3, Mean: 3, Max: 3, Last: 3, Count: 10},
+		"moved(0.5) + nearest.distance": {Min: 3, Mean: 3, Max: 3, Last: 3, Count: 10, Skipped: 0.5},
 		"robot":                         nil,
 	} {
 		got, _ := runAll(t, Config{Scenario: in(testWorld(t, parked)), Seeds: []uint64{1}, Duration: time.Second, Measures: []Measure{{Name: "m", Expression: text}}})
@@ -158,9 +166,9 @@ func TestDigestCoversEveryBeam(t *testing.T) {
 
 func TestReportsKeepTextAsText(t *testing.T) {
 	measures := []Measure{{Name: "-x", Expression: "-x"}}
-	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measures: map[string]*query.Statistics{"-x": {Min: -2}}}}
+	results := []Result{{Outcome: Fail, Robot: "=1+1", Message: `a < "b", ]]> &`, Stderr: "\x1b[1m</failure>\x00", Measured: Measured{Measures: map[string]*query.Statistics{"-x": {Min: -2}}}}}
 	var b bytes.Buffer
-	WriteCSV(&b, measures, results)
+	NewCSV(&b).Write(results[0].Cells(&Config{Scenario: in(nil), Measures: measures}))
 	rows, err := csv.NewReader(&b).ReadAll()
 	if err != nil || rows[0][7] != "'-x.min" || !slices.Equal(rows[1][4:8], []string{"'=1+1", "", results[0].Message, "-2"}) {
 		t.Errorf("CSV: %q, %v", rows, err)

@@ -167,11 +167,8 @@ func (j *judging) verdict(end float64) query.Verdict {
 
 // measured adds the measures of a verdict to a result.
 func (r *Result) measured(v query.Verdict) {
-	for _, m := range v.Measures {
-		if r.Measures[m.Name] = m.Statistics; m.Failure != "" {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("measure %q skipped values that could not be evaluated: %s", m.Name, m.Failure))
-		}
-	}
+	r.Measured = NewMeasured(v.Measures)
+	r.Warnings = append(r.Warnings, MeasureWarnings(v.Measures)...)
 }
 
 // decide sets the outcome of a trial that ran to its end, at a time in s.

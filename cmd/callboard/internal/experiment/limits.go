@@ -36,7 +36,7 @@ func (t *trial) previewRules(e *Experiment) error {
 // It does not wait for a device that a limit would take for silent.
 func (t *trial) firstReadingsDue() time.Duration {
 	due := t.world.Interval()
-	for _, m := range t.config.Scenario.World.All() {
+	for _, m := range t.config.world.All() {
 		if m.Interval.Seconds() <= input.MinTimeout {
 			due = max(due, m.Interval)
 		}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"callboard/player/run"
 	"callboard/sim"
 	"callboard/subscribe"
 )
@@ -12,11 +13,12 @@ import (
 // stillDistance is the least distance, in m, or turn, in rad, that counts as driving.
 const stillDistance = 0.01
 
-// odometer measures how far the selected robots truly drive.
+// odometer measures how far the robots truly drive.
 type odometer []odometerRobot
 
 type odometerRobot struct {
 	name           string
+	selected       bool
 	model          *sim.Model
 	at             sim.Pose
 	driven, turned float64 // m, rad
@@ -24,9 +26,8 @@ type odometerRobot struct {
 
 func newOdometer(w *sim.World, names, patterns []string) (o odometer) {
 	for _, name := range names {
-		if m := w.Find(name); subscribe.MatchesAny(patterns, name) {
-			o = append(o, odometerRobot{name: name, model: m, at: m.Global()})
-		}
+		m := w.Find(name)
+		o = append(o, odometerRobot{name: name, selected: subscribe.MatchesAny(patterns, name), model: m, at: m.Global()})
 	}
 	return o
 }
@@ -44,16 +45,31 @@ func (o odometer) step(seconds float64) {
 	}
 }
 
-// report adds the distance and the collisions to a result, and with warn a warning about robots that did not move.
+// motions returns what each robot has done, whether it is selected or not.
+func (o odometer) motions() []run.Motion {
+	all := make([]run.Motion, len(o))
+	for i, r := range o {
+		all[i] = run.Motion{Robot: r.name, Distance: r.driven, Collisions: r.model.Position().Collisions()}
+	}
+	return all
+}
+
+// Millimetres rounds a distance in m as results state it.
+func Millimetres(distance float64) float64 { return math.Round(distance*1000) / 1000 }
+
+// report adds the selected robots' distance and collisions to a result, and with warn a warning about robots that did not move.
 func (o odometer) report(result *Result, warn bool) {
 	var still []string
 	for _, r := range o {
+		if !r.selected {
+			continue
+		}
 		result.Collisions += r.model.Position().Collisions()
 		if result.Distance += r.driven; r.driven < stillDistance && r.turned < stillDistance {
 			still = append(still, r.name)
 		}
 	}
-	result.Distance = math.Round(result.Distance*1000) / 1000
+	result.Distance = Millimetres(result.Distance)
 	const named = 3
 	if len(still) > named {
 		still = append(still[:named], fmt.Sprintf("%d more", len(still)-named))

@@ -2,9 +2,13 @@ package experiment
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"callboard/player"
 	"callboard/player/run"
@@ -13,13 +17,14 @@ import (
 // recording is the MCAP file of a trial. It has a temporary name until it is kept.
 type recording struct {
 	path   string
+	trial  *run.Trial // set by end
 	file   *os.File
 	writer *run.MCAPWriter
 	err    error // the first
 }
 
 func newRecording(c *Config, files *run.World, seed uint64) (*recording, error) {
-	r := &recording{path: filepath.Join(c.RecordFailures, fmt.Sprintf("%s-seed-%d.mcap", c.Scenario.Name, seed))}
+	r := &recording{path: filepath.Join(c.RecordFailures, c.fileStem(seed)+".mcap")}
 	if r.file, r.err = os.Create(fmt.Sprintf("%s.%d.part", r.path, os.Getpid())); r.err != nil {
 		return nil, r.err
 	}
@@ -39,7 +44,12 @@ func (r *recording) write(d *player.Device, record run.Record) {
 
 // end closes the recording of a result. A file that is kept describes the failure, if there is one.
 // A run that passes without the recording that was asked for is an error.
-func (r *recording) end(result *Result, keep bool) {
+func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
+	usualPath := r.path
+	r.trial = trial
+	if keep && r.err == nil {
+		r.err = r.writer.DescribeTrial(trial)
+	}
 	if keep && result.Outcome != Pass && r.err == nil {
 		r.err = r.writer.DescribeFailure(&run.Failure{
 			Seed: result.Seed, Rule: result.broken.Name, When: result.broken.When,
@@ -50,6 +60,9 @@ func (r *recording) end(result *Result, keep bool) {
 	case !keep:
 	case err == nil:
 		result.Recording = r.path
+		if r.path != usualPath {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("%s is from a different experiment and was kept; the new recording is %s", usualPath, r.path))
+		}
 	case result.Outcome == Pass:
 		result.Outcome, result.Time, result.Message = Error, new(float64), fmt.Sprintf("passed, but not recorded: %v", err)
 	default:
@@ -62,10 +75,77 @@ func (r *recording) close(keep bool) error {
 		r.err = cmp.Or(r.err, r.writer.Close())
 	}
 	if r.err = cmp.Or(r.err, r.file.Close()); r.err == nil && keep {
-		r.err = os.Rename(r.file.Name(), r.path)
+		r.err = r.publish()
 	}
 	if r.err != nil || !keep {
 		return cmp.Or(r.err, os.Remove(r.file.Name()))
 	}
 	return nil
+}
+
+// publish gives the file its name. If another experiment has that, the name gets a checksum.
+func (r *recording) publish() error {
+	// An empty file claims the name, since other processes may record into the same folder.
+	claim, err := os.OpenFile(r.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	switch {
+	case err == nil:
+		claim.Close()
+	case !errors.Is(err, fs.ErrExist):
+		return err
+	case holdsOtherTrial(r.path, r.trial):
+		sum := sha256.Sum256([]byte(r.trial.Experiment + r.trial.Digest))
+		r.path = fmt.Sprintf("%s.%x.mcap", strings.TrimSuffix(r.path, ".mcap"), sum[:6])
+	}
+	return os.Rename(r.file.Name(), r.path)
+}
+
+// holdsOtherTrial reports whether a path has a file other than a recording of the same trial.
+func holdsOtherTrial(path string, trial *run.Trial) bool {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return false // the rename reports it
+	}
+	file, err := run.Open(path)
+	if err != nil {
+		return true
+	}
+	defer file.Close()
+	old, err := file.Trial()
+	if err != nil || old == nil {
+		return true
+	}
+	// The digest shows a controller that was edited under the same command line.
+	return old.Experiment != trial.Experiment || old.Seed != trial.Seed || old.Digest != trial.Digest
+}
+
+// describe returns what a recording stores about its trial.
+func (e *Experiment) describe(r *Result, robots []run.Motion) *run.Trial {
+	return &run.Trial{World: r.World, Seed: r.Seed, Parameters: r.Parameters, Experiment: e.checksum(), Digest: r.Digest, Robots: robots}
+}
+
+// checksum identifies the settings that decide what a trial records, except for its seed.
+func (e *Experiment) checksum() string {
+	c := &e.config
+	sum := sha256.New()
+	fmt.Fprintf(sum, "%x %q %q %d\n", e.filesSum, c.combination, c.Controller, e.steps)
+	fmt.Fprintln(sum, c.Wander, c.Scatter, c.Realtime, c.Faults, c.MinCoverage)
+	rules, _ := c.Scenario.Rules(c.Rules) // newExperiment has checked them
+	for _, rule := range rules {
+		fmt.Fprintf(sum, "%q %q %q %q %v\n", rule.Name, rule.When, rule.Expect, rule.Robots, rule.For)
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)[:8])
+}
+
+// sumFiles returns a checksum of a world's files and scenario.
+func sumFiles(w *run.World) []byte {
+	sum := sha256.New()
+	for _, f := range w.Files {
+		fmt.Fprintf(sum, "%q %d\n", f.Name, len(f.Data))
+		sum.Write(f.Data)
+	}
+	return sum.Sum(nil)
+}
+
+// fileStem returns the part of a file's name that names a trial.
+func (c *Config) fileStem(seed uint64) string {
+	return fmt.Sprint(c.Scenario.Name, c.combination.fileLabel(), "-seed-", seed)
 }

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -22,16 +23,21 @@ const (
 	Error   Outcome = "error"   // the controller crashed, or the trial could not be judged
 )
 
-// Result is the result of one seed.
+// Result is the result of one seed and combination.
 type Result struct {
-	Seed     uint64                       `json:"seed"`
-	Outcome  Outcome                      `json:"outcome"`
-	Digest   string                       `json:"digest"`
-	Measures map[string]*query.Statistics `json:"measures"` // nil for a measure without values
-	Rules    []RuleResult                 `json:"rules"`    // none if the run did not reach its end
-	Distance float64                      `json:"distance"` // m, driven by the selected robots together
+	Seed    uint64  `json:"seed"`
+	Outcome Outcome `json:"outcome"`
+	Digest  string  `json:"digest"`
+	Measured
+	Rules    []RuleResult `json:"rules"`    // none if the run did not reach its end
+	Distance float64      `json:"distance"` // m, driven by the selected robots together
 
 	Collisions int `json:"collisions"` // of the selected robots together, as the simulator counts them
+
+	World       string         `json:"world"`
+	Parameters  map[string]any `json:"parameters"` // Combination.Values
+	Combination Combination    `json:"-"`
+	Robots      []RobotResult  `json:"-"` // the selected ones, with Config.PerRobot
 
 	Rule      string   `json:"rule,omitempty"`
 	Robot     string   `json:"robot,omitempty"`
@@ -53,6 +59,23 @@ type Result struct {
 
 	broken query.Rule // that decided the outcome, if any
 }
+
+func (r *Result) identify(c *Config) {
+	r.World = c.Scenario.Name
+	r.Combination = c.combination
+	r.Parameters = c.combination.Values()
+}
+
+// Name returns the combination and the seed, such as "team=10 SPEED=0.3 seed 4".
+func (r *Result) Name() string {
+	return strings.TrimSpace(fmt.Sprint(r.Combination, " seed ", r.Seed))
+}
+
+// Moment returns Time as a decimal number, or "" if there is none.
+func (r *Result) Moment() string { return Cell{Value: r.Time}.Text() }
+
+// Judged reports whether the trial passed or failed, and did not end in an error or a timeout.
+func (r *Result) Judged() bool { return r.Outcome == Pass || r.Outcome == Fail }
 
 // RuleResult is the outcome of one rule.
 type RuleResult struct {

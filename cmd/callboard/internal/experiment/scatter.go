@@ -26,6 +26,7 @@ type floor struct {
 	width, height int
 	clearance     []float64 // m from a cell's centre to the nearest obstacle
 	robots        []footprint
+	fixed         int // so many of the first robots stay where they are
 }
 
 // footprint is a robot to scatter.
@@ -133,9 +134,16 @@ type circle struct{ x, y, radius float64 }
 func (f *floor) scatter(w *sim.World, seed uint64) error {
 	random := rand.New(rand.NewPCG(seed, math.MaxUint64)) // models and wanderers use the low streams
 	var taken []circle
-	for _, robot := range f.robots {
+	for i, robot := range f.robots {
 		m := w.Models()[robot.model]
+		if i < f.fixed {
+			taken = append(taken, circle{m.Global().X, m.Global().Y, robot.radius})
+			continue
+		}
 		c, ok := f.pick(robot, taken, random)
+		if !ok && f.fixed > 0 {
+			return fmt.Errorf("--team found no free place for robot %q; the world has room for about %d robots", m.Name(), i)
+		}
 		if !ok {
 			return fmt.Errorf("--scatter found no free place for robot %q; the world needs more room between its walls", m.Name())
 		}

@@ -15,7 +15,6 @@ import (
 	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/simdriver"
-	"callboard/subscribe/query"
 )
 
 // trial is the run of one seed. It distributes the readings of its stepper.
@@ -27,6 +26,7 @@ type trial struct {
 	judge      judging
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	odometer   odometer
+	robots     []run.Motion // at the end
 	digest     digest
 	log        simulatorLog
 	controller controller     // nil without one
@@ -47,9 +47,10 @@ type trial struct {
 func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *clips.Writer) Result {
 	began := time.Now()
 	t := &trial{config: &e.config, seed: seed}
-	r := Result{Seed: seed, Outcome: Pass, Measures: map[string]*query.Statistics{}, Rules: []RuleResult{}, Warnings: e.worldWarnings()}
+	r := Result{Seed: seed, Outcome: Pass, Measured: NewMeasured(nil), Rules: []RuleResult{}, Warnings: e.worldWarnings()}
+	r.identify(&e.config)
 	if c := &e.config; w != nil {
-		t.clips = w.NewRun(clips.Config{Label: fmt.Sprint(c.Scenario.Name, "-seed-", seed), Jobs: max(min(c.Jobs, len(c.Seeds)), 1)})
+		t.clips = w.NewRun(clips.Config{Label: c.fileStem(seed), Jobs: c.Jobs, Experiment: e.checksum(), Parameters: r.Parameters})
 	}
 	now := 0.0
 	err := t.prepare(e, record)
@@ -68,6 +69,10 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		t.log.report(&r)
 		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
+		t.robots = t.odometer.motions()
+		if t.config.PerRobot {
+			r.Robots = t.robotResults(verdict)
+		}
 		if r.measured(verdict); err == nil {
 			r.decide(&t.judge, verdict, now)
 		}
@@ -79,11 +84,12 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 	if t.clips != nil {
 		r.Clips, r.LostClips = t.clips.End()
 	}
+	r.Digest = t.digest.sum()
 	if t.recording != nil {
-		t.recording.end(&r, (r.Outcome != Pass || t.config.RecordPasses) && t.steps > 0 && ctx.Err() == nil)
+		t.recording.end(&r, e.describe(&r, t.robots), (r.Outcome != Pass || t.config.RecordPasses) && t.steps > 0 && ctx.Err() == nil)
 	}
 	e.stepped.Add(e.steps - t.steps)
-	r.Digest, r.Took = t.digest.sum(), time.Since(began)
+	r.Took = time.Since(began)
 	return r
 }
 
@@ -91,10 +97,10 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	if err := t.config.Scenario.World.MissingObstacles.First(); err != nil {
 		return fmt.Errorf("the world is incomplete, so collisions would go unnoticed: %w", err)
 	}
-	if t.world, err = sim.New(sim.Config{World: t.config.Scenario.World, Seed: t.seed}); err != nil {
+	if t.world, err = sim.New(sim.Config{World: t.config.world, Seed: t.seed}); err != nil {
 		return err
 	}
-	t.world.SetWorkers(cores.All() / cores.Count(max(min(t.config.Jobs, len(t.config.Seeds)), 1))) // those that other trials leave free
+	t.world.SetWorkers(cores.All() / cores.Count(t.config.Jobs)) // those that other trials leave free
 	if e.floor != nil {
 		if err := e.floor.scatter(t.world, t.seed); err != nil {
 			return err

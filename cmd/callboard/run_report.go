@@ -1,0 +1,235 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"callboard/cmd/callboard/internal/experiment"
+	"callboard/cmd/callboard/internal/limiting"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/query"
+
+	"github.com/urfave/cli/v2"
+)
+
+// runReport prints the results of a sweep. It keeps of each only what it prints at the end.
+type runReport struct {
+	p     *program
+	flags *cli.Context
+	plan  *experiment.Config
+	rules []query.Rule // those of --config, then those of flags
+	rows  *resultRows
+
+	tally     *experiment.Tally // of the current combination; nil unless summaries are wanted
+	summaries []experiment.Summary
+	cases     []experiment.Result // for --junit
+
+	runs, passed int
+	failures     []string // a note for each run that did not pass; with --summary, for the first of each outcome
+	noted        map[experiment.Outcome]bool
+	unrecorded   bool   // a rule was broken in a run without a recording
+	firstView    string // the command that opens the first recording
+	ruleTotals   []ruleTotal
+	clips        table
+}
+
+// ruleTotal sums up a rule of --config over the runs that reached their end.
+type ruleTotal struct {
+	runs, passed int
+	lowest       query.Coverage
+	limit        *limiting.Report // nil for a rule without a limit
+}
+
+func (p *program) newRunReport(c *cli.Context, plan *experiment.Config) (*runReport, error) {
+	rules, err := plan.Scenario.Rules(plan.Rules)
+	return &runReport{
+		p: p, flags: c, plan: plan, rules: rules,
+		rows:  p.newResultRows(c.Bool("json"), c.Bool("csv")),
+		noted: map[experiment.Outcome]bool{},
+		clips: table{headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, right: numbers(1)},
+	}, err
+}
+
+// add takes the next result of the sweep.
+func (o *runReport) add(r experiment.Result) error {
+	o.p.addCommands(o.flags, *o.plan, &r)
+	if err := o.summarise(&r); err != nil {
+		return err
+	}
+	o.count(&r)
+	o.countRules(&r)
+	if o.flags.String("junit") != "" {
+		kept := r
+		kept.Robots = nil
+		o.cases = append(o.cases, kept)
+	}
+	switch {
+	case o.flags.Bool("summary"):
+		return nil
+	case o.plan.PerRobot:
+		return o.addRobots(&r)
+	case o.rows.isTable():
+		return o.rows.add(r, o.tableCells(&r))
+	}
+	return o.rows.add(r, r.Cells(o.plan))
+}
+
+func (o *runReport) count(r *experiment.Result) {
+	o.runs++
+	o.firstView = cmp.Or(o.firstView, r.View)
+	for _, f := range r.Clips {
+		o.clips.add(fmt.Sprint(r.Seed), fmt.Sprintf("%.3f", f.Time), f.File, cmp.Or(f.Note(), "-"))
+	}
+	if r.Outcome == experiment.Pass {
+		o.passed++
+		return
+	}
+	o.unrecorded = o.unrecorded || r.Outcome == experiment.Fail && o.plan.RecordFailures == ""
+	if o.flags.Bool("summary") {
+		if o.noted[r.Outcome] {
+			return
+		}
+		o.noted[r.Outcome] = true
+	}
+	title := safetext.Line(fmt.Sprintf("%s: %s: %s", r.Name(), r.Outcome, r.Message))
+	o.failures = append(o.failures, title+"\n  "+strings.Join(r.Details(), "\n  "))
+}
+
+func (o *runReport) countRules(r *experiment.Result) {
+	for i, rule := range r.Rules[:min(len(r.Rules), len(o.plan.Scenario.Config.Rules))] {
+		if i == len(o.ruleTotals) {
+			o.ruleTotals = append(o.ruleTotals, ruleTotal{lowest: query.Coverage{Share: 1}})
+		}
+		total := &o.ruleTotals[i]
+		total.runs++
+		total.lowest.Share = min(total.lowest.Share, rule.Coverage)
+		if rule.Outcome == query.Pass {
+			total.passed++
+		}
+		if rule.Limit != nil {
+			total.limit = cmp.Or(total.limit, &limiting.Report{})
+			total.limit.Add(*rule.Limit)
+		}
+	}
+}
+
+// robotRow is a row of run --per-robot.
+type robotRow struct {
+	World      string             `json:"world"`
+	Parameters map[string]any     `json:"parameters"`
+	Seed       uint64             `json:"seed"`
+	Outcome    experiment.Outcome `json:"outcome"` // of the run
+	experiment.RobotResult
+}
+
+func (o *runReport) addRobots(r *experiment.Result) error {
+	for _, robot := range r.Robots {
+		row := robotRow{World: r.World, Parameters: r.Parameters, Seed: r.Seed, Outcome: r.Outcome, RobotResult: robot}
+		if err := o.rows.add(row, o.robotCells(r, &robot)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *runReport) robotCells(r *experiment.Result, robot *experiment.RobotResult) (cells []experiment.Cell) {
+	if !o.rows.isTable() {
+		cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
+	}
+	ofRun := []experiment.Cell{{Name: "seed", Value: r.Seed}, {Name: "outcome", Value: string(r.Outcome)}}
+	return slices.Concat(cells, r.Combination.Cells(), ofRun, robot.Cells(o.plan.Measures, o.rules))
+}
+
+func (o *runReport) tableCells(r *experiment.Result) []experiment.Cell {
+	coverage := "-"
+	if c, ok := r.Coverage(); ok {
+		coverage = c.Percent()
+	}
+	return slices.Concat(
+		r.Combination.Cells(),
+		[]experiment.Cell{heading("seed", fmt.Sprint(r.Seed)), heading("outcome", string(r.Outcome)), heading("digest", r.Digest)},
+		r.ValueCells(o.plan.Measures),
+		r.SkippedCells(o.plan.Measures),
+		[]experiment.Cell{
+			heading("coverage", formatted(coverage)),
+			heading("driven", formatted(fmt.Sprintf("%.1f m", r.Distance))),
+			heading("collisions", r.Collisions),
+		},
+	)
+}
+
+// blankCells returns the columns of the CSV, for a sweep that had no result.
+func (o *runReport) blankCells() []experiment.Cell {
+	var r experiment.Result
+	for _, axis := range o.plan.Axes() {
+		r.Combination = append(r.Combination, experiment.Parameter{Name: axis.Name})
+	}
+	switch {
+	case o.flags.Bool("summary"):
+		return (&experiment.Summary{Combination: r.Combination}).Cells(o.plan.Measures)
+	case o.plan.PerRobot:
+		return o.robotCells(&r, &experiment.RobotResult{})
+	}
+	return r.Cells(o.plan)
+}
+
+// end prints the tables, the failures and the pass rate. It returns errQuiet unless all runs passed.
+func (o *runReport) end() error {
+	err := cmp.Or(o.endCombination(), o.rows.end(o.blankCells()))
+	var notes io.Writer = o.p.stderr
+	if o.rows.isTable() {
+		notes = o.p.stdout
+		if len(o.summaries) > 0 && o.flags.Bool("summary") {
+			o.p.say(notes, "\nBrackets hold 95 %% confidence intervals.")
+		}
+		o.printRuleTotals()
+	}
+	clipsAreInRows := o.flags.Bool("json") && !o.flags.Bool("summary") && !o.plan.PerRobot
+	if len(o.clips.rows) > 0 && !clipsAreInRows {
+		fmt.Fprintln(notes)
+		o.clips.print(notes, style{o.p.colours(notes)}, 0)
+	}
+	o.printNotes(notes)
+	if o.passed < o.runs {
+		return cmp.Or(err, errQuiet)
+	}
+	return err
+}
+
+func (o *runReport) printNotes(to io.Writer) {
+	for _, failure := range o.failures {
+		o.p.say(to, "\n%s", failure)
+	}
+	if more := o.runs - o.passed - len(o.failures); more > 0 {
+		o.p.say(to, "\n%d more did not pass. Leave out --summary to list all.", more)
+	}
+	if o.firstView != "" && o.plan.RecordPasses {
+		o.p.say(to, "\nThe recordings are in %s. To open the first:\n  %s", o.plan.RecordFailures, o.firstView)
+	}
+	if o.unrecorded {
+		o.p.say(to, "\nAdd --record-failures DIR to get a recording to view.")
+	}
+	if o.runs > 0 && (o.rows.isTable() || o.passed < o.runs) {
+		o.p.say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, 100*o.passed/o.runs)
+	}
+}
+
+// printRuleTotals prints a line for each rule of --config.
+func (o *runReport) printRuleTotals() {
+	if len(o.ruleTotals) == 0 {
+		return
+	}
+	t := &table{headings: []string{"RULE", "PASSED", "COVERAGE", "LIMIT ACTED"}, right: numbers(1, 2)}
+	for i, total := range o.ruleTotals {
+		acted := "-"
+		if total.limit != nil {
+			acted = limitText(*total.limit)
+		}
+		t.add(o.rules[i].Name, fmt.Sprintf("%d of %d", total.passed, total.runs), total.lowest.Percent(), acted)
+	}
+	fmt.Fprintln(o.p.stdout)
+	t.print(o.p.stdout, style{o.p.colours(o.p.stdout)}, 0)
+}
