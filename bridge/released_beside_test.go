@@ -85,6 +85,40 @@ func TestBesideReleaseLink(t *testing.T) {
 	})
 }
 
+// The release sends no values for fleet functions. Its robots, even one without a pose, are blind.
+func TestBesideReleaseFleetFunctions(t *testing.T) {
+	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+		if !strings.HasSuffix(t.Name(), "first") {
+			t.Skip("the release refuses the condition")
+		}
+		d := newDeployment(t, "", "link")
+		_, oldPlayer := d.runaway("r0")
+		_, newPlayer := d.runaway("r1")
+		old, edge, links := freeAddress(t), freeAddress(t), []string{freeAddress(t), freeAddress(t)}
+		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
+		start(0, d.configure("b1", old, fmt.Sprintf(network, links[0], "b2", links[1])+oldPlayer))
+		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])+newPlayer))
+		d.awaitRobot(old)
+		door := d.hello(wireObject{"client": "door"})
+		door.send("publish", wireObject{"id": "p", "robot": "door", "interface": "custom", "reading": wireObject{"open": true}})
+		d.until("all robots are up", func() bool { return benchtest.Up(d.ctx, "http://"+edge, 3) == nil })
+		d.address = edge
+		c := d.hello(wireObject{"client": "c"})
+		for _, test := range []struct{ condition, robot, want string }{
+			{`fleet_count(position.x < 1e9, "r*") == 1`, "r1", "message:r0: no value"},
+			{`fleet_count(custom.open, "door*") == 0`, "r1", "message:door: no value"},
+			{`fleet_count(true, "r1") == 1`, "r0", "too old for fleet functions"},
+		} {
+			c.send("subscribe", wireObject{"id": test.want, "condition": test.condition, "robots": []string{test.robot}})
+			for m := (wireObject{}); !strings.Contains(fmt.Sprint(m["causes"]), test.want); {
+				if m = c.next("notify", "blind"); m["op"] == "notify" {
+					t.Fatalf("%s: got %v; expected that it is blind", test.condition, m)
+				}
+			}
+		}
+	})
+}
+
 // One version takes over from the other, and sends the stop that it owed.
 func TestBesideReleaseTakeover(t *testing.T) {
 	for _, kind := range []string{"pair", "stream", "fleet"} {

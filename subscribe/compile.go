@@ -22,6 +22,9 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 	sub := &Subscription{Spec: s, program: p}
 	sub.Spec.Condition = p.Text() // one copy for all
 	sub.addTrack(p)
+	if problem := m.addArguments(sub, p); problem != nil {
+		return nil, problem
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
 		p, problem := m.compile(s.Select[name], false)
 		if problem != nil {
@@ -30,6 +33,9 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 		}
 		sub.selected = append(sub.selected, selection{name, p})
 		sub.addTrack(p)
+		if problem := m.addArguments(sub, p); problem != nil {
+			return nil, problem
+		}
 	}
 	if sub.tellsFalse() {
 		if sub.probe, problem = m.sharedProbe(sub); problem != nil {

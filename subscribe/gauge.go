@@ -67,18 +67,18 @@ func (s *Session) ExamineGauge(g *Gauge, a *view.Arrival) (value float64, lack c
 	lack, tested = s.examineWith(g.Subscription, a, func(a *view.Arrival) condition.Lack {
 		lack := s.examiner().lack(g.Probe, a, 0)
 		if lack.Cause == "" {
-			value = s.examiner().lowestValue(g, a)
+			value = s.examiner().lowestValue(g.Subscription, a, func() float64 { return s.examiner().evaluateNumber(g.value) })
 		}
 		return lack
 	})
 	return value, lack, tested
 }
 
-func (x *examiner) lowestValue(g *Gauge, a *view.Arrival) float64 {
+func (x *examiner) lowestValue(sub *Subscription, a *view.Arrival, evaluate func() float64) float64 {
 	s := x.session
-	several := x.begin(g.Subscription)
+	several := x.begin(sub)
 	if several == 0 {
-		return x.evaluateNumber(g.value)
+		return evaluate()
 	}
 	defer s.env.Take(a)
 	isElsewhere := func(n condition.Need) bool {
@@ -87,11 +87,11 @@ func (x *examiner) lowestValue(g *Gauge, a *view.Arrival) float64 {
 	lowest := math.NaN()
 	x.combination = *a
 	unknown := x.anyCombination(several, nil, func(*view.Source) bool {
-		value := x.evaluateNumber(g.value)
+		value := evaluate()
 		if value < lowest || math.IsNaN(lowest) {
 			lowest = value
 		}
-		return math.IsNaN(value) && !slices.ContainsFunc(g.value.Needs(), isElsewhere)
+		return math.IsNaN(value) && !slices.ContainsFunc(sub.program.Needs(), isElsewhere)
 	})
 	if unknown {
 		return math.NaN()

@@ -51,18 +51,24 @@ func (s *Session) Review(now float64) {
 	s.reviewPose()
 	for in, kind := range s.robot.InputKinds {
 		expiry := record.Expiry(in, input.Need{First: firstTimeout})
-		// A subscription has no timeout with which to excuse a device that reports only events.
-		reportsEvents := kind != view.KindLaser && kind != view.KindSonar && !in.Period().Regular()
-		if expiry.Current() || expiry.Fault == input.Unread || expiry.Fault == input.Silent && reportsEvents {
+		if expiry.Current() || expiry.Fault == input.Unread || expiry.Fault == input.Silent && reportsEvents(in, kind) {
 			s.endOutage(in.Name)
 		} else {
 			s.continueOutage(in.Name, expiry.Fault, now)
 		}
 	}
 	s.reviewMeaning(now)
+	s.reviewValues()
+	s.reviewFleet(now)
 	if s.config.Sight != nil {
 		s.publishSight()
 	}
+}
+
+// reportsEvents reports whether an input's silence means nothing. A subscription has no timeout
+// with which to excuse such a device.
+func reportsEvents(in *input.Input, kind view.Kind) bool {
+	return kind != view.KindLaser && kind != view.KindSonar && !in.Period().Regular()
 }
 
 func (s *Session) continueOutage(name string, fault input.Fault, now float64) {

@@ -42,7 +42,7 @@ type Matcher struct {
 	historyBytes atomic.Int64
 
 	proximity proximity.Config
-	sharing   atomic.Pointer[demand] // empty, and new each time SharePoses turns on
+	sharing   atomic.Pointer[demand] // has only arguments, and is new each time SharePoses turns on
 
 	// What follows belongs to the goroutine that installs.
 	newest   *snapshot        // that was prepared, perhaps not visible yet
@@ -91,7 +91,7 @@ const defaultClientLoad = 1_000_000
 // concurrent use.
 func (m *Matcher) Admit(load int, next *Subscription) *protocol.Problem {
 	if load+next.Load() <= m.load {
-		return nil
+		return m.admitArguments(next)
 	}
 	return &protocol.Problem{Code: protocol.TooCostly, Message: fmt.Sprintf(
 		"the client's conditions cost too much together: this one takes %d steps a reading, the others %d, the limit is %d", next.Load(), load, m.load)}

@@ -44,6 +44,8 @@ type demand struct {
 	selectOnly int                // entries that are tested on readings
 	kinds      [view.NumKinds]int // entries that read each kind
 	selections []deviceSelection
+	arguments  counted[*argument]
+	calls      counted[*condition.FleetCall] // in conditions
 }
 
 // deviceSelection counts the entries with the same device patterns.
@@ -63,6 +65,12 @@ func (d *demand) add(sub *Subscription, n int) *demand {
 	}
 	if next.entries += n; next.entries == 0 {
 		return nil
+	}
+	for _, a := range sub.arguments {
+		next.arguments = next.arguments.add(a.id, a, n)
+	}
+	for _, call := range sub.program.FleetCalls() {
+		next.calls = next.calls.add(call.Key(), call, n)
 	}
 	kinds := readAtTicks(sub.program)
 	if !sub.OnTicks() {
@@ -108,6 +116,10 @@ func (s *Session) followDemand(sharing *demand) {
 	}
 	if d == nil && sharing == nil {
 		s.reportGone()
+		if s.ticker != nil {
+			s.followArguments(nil)
+			s.reportValues()
+		}
 		s.ticker = nil
 		return
 	}
@@ -132,6 +144,7 @@ func (s *Session) followDemand(sharing *demand) {
 		}
 		t.delay.Follow(s.robot, t.kinds, s.epoch)
 	}
+	s.followArguments(sharing)
 	s.reportStanding()
 }
 
@@ -141,6 +154,7 @@ func (s *Session) reportStanding() {
 	if t == nil {
 		return
 	}
+	defer s.reportValues()
 	if s.robot.Positions() == 0 {
 		if s.mobile || s.expected {
 			s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Gone})
@@ -194,10 +208,12 @@ func (s *Session) takePose(a *view.Arrival, at int64) bool {
 // A device that has not reached the pose's time is assumed to lag no more than before.
 func (s *Session) through() int64 {
 	t := s.ticker
-	if t.kinds == 0 || t.kinds == view.KindPosition.Set() && s.robot.Positions() == 1 {
-		return t.pose.Time
+	devices := t.contributor.through()
+	onlyBase := t.kinds == view.KindPosition.Set() && s.robot.Positions() == 1
+	if t.kinds != 0 && !onlyBase {
+		devices = min(devices, t.delay.Through(s.robot, t.kinds, s.epoch))
 	}
-	return min(t.pose.Time, max(t.pose.Time-t.lag-1, t.delay.Through(s.robot, t.kinds, s.epoch)))
+	return min(t.pose.Time, max(t.pose.Time-t.lag-1, devices))
 }
 
 // contribute keeps a reading for later ticks and reports it to the stage.
@@ -226,17 +242,27 @@ func (s *Session) contribute(a *view.Arrival) {
 			s.replay(oldest)
 			s.leaveTick()
 		}
-		if lag := t.pose.Time - at; t.pose.Epoch == s.epoch && lag <= stale {
+	}
+	t := s.ticker
+	if (t.kinds | t.contributor.kinds).Has(a.Kind.Set()) {
+		if lag := t.pose.Time - at; t.pose.Epoch == s.epoch && lag <= s.matcher.proximity.Stale.Microseconds() {
 			t.lag = max(t.lag, lag)
 		}
 	}
+	evaluated := len(t.contributor.contributions) > 0 && s.evaluateArguments(a, at)
 	if s.losesPose(a) {
+		s.reportValues()
 		s.reportLostPose(at)
 		return
 	}
 	if s.takePose(a, at) {
-		s.config.Report(s.ticker.pose)
+		pose := t.pose
+		pose.Values = s.currentValues()
+		s.config.Report(pose)
 		return
+	}
+	if evaluated || a.IsBase() {
+		s.reportValues()
 	}
 	s.reportProgress(at)
 }

@@ -22,6 +22,12 @@ func (s *Subscription) Reads() []string {
 	for _, sel := range s.selected {
 		kinds |= sel.program.Named()
 	}
+	for _, a := range s.arguments {
+		if a.probe.Kinds() == 0 || a.probe.samplesAll() {
+			return Interfaces()
+		}
+		kinds |= a.probe.Kinds()
+	}
 	var out []string
 	for k := range view.Kind(view.NumKinds) {
 		if kinds.Has(k.Set()) {

@@ -117,6 +117,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 // reportExceeded notifies the owner, once, that a memory limit was reached.
 func (h *history) reportExceeded() {
 	s, sub := h.session, h.entry.sub
+	if sub.isArgument {
+		return
+	}
 	if h.exceeded != "" {
 		s.noteFailure(h.track.program, func() string { return h.exceeded })
 	}

@@ -38,6 +38,9 @@ type SessionConfig struct {
 	// Report takes the robot's reports for its world's stage while poses are needed.
 	// It must not call the session. nil: the robot takes no part in ticks.
 	Report func(proximity.Report)
+	// OnlyTicks says that another session of the robot reports to the stage, so this one need
+	// not evaluate the arguments of fleet functions.
+	OnlyTicks bool
 	// Clock returns the arrival time in s, for proximity.Config.Arrival and for an Offline. nil: timestamps apply.
 	Clock func() float64
 	// Reset is called at a clock reset, while Session.Clock and Session.Offset still describe
@@ -77,6 +80,7 @@ type Session struct {
 	mobile          bool        // the robot has had a position device
 	offline         bool        // it belongs to an Offline
 	expected        bool        // see ExpectPose
+	hadReading      bool        // in an earlier connection
 	commands        commands
 	jumps           Jumps
 
@@ -89,22 +93,23 @@ type Session struct {
 	upTo     uint64                 // scopes up to this number have been looked at
 	indexes  [allKinds][]*kindIndex // of it, for the robot, by kind
 
-	reading    uint64          // numbers readings, and the passes of each
-	pass       int             // see base.go
-	unplaced   bool            // the pass's position has no pose yet
-	results    table[result]   // of programs, for this reading
-	seen       table[struct{}] // groups that were visited, in this index
-	states     map[*entry]*state
-	watching   [allKinds][]watched // by kind
-	endedAt    uint64              // ended entries when the states were swept last
-	told       map[*group]bool
-	supplied   supplied
-	outages    map[string]*outage // by input
-	sure       []*entry           // that match, found at once
-	candidates []candidate        // to be evaluated
-	found      []found            // others that match
-	buffer     []byte
-	lengths    [view.NumKinds]int32 // of the last reading, encoded
+	reading      uint64          // numbers readings, and the passes of each
+	pass         int             // see base.go
+	unplaced     bool            // the pass's position has no pose yet
+	results      table[result]   // of programs, for this reading
+	seen         table[struct{}] // groups that were visited, in this index
+	states       map[*entry]*state
+	watching     [allKinds][]watched // by kind
+	endedAt      uint64              // ended entries when the states were swept last
+	told         map[*group]bool
+	supplied     supplied
+	outages      map[string]*outage     // by input
+	fleetOutages map[uint64]fleetOutage // by the key of a call
+	sure         []*entry               // that match, found at once
+	candidates   []candidate            // to be evaluated
+	found        []found                // others that match
+	buffer       []byte
+	lengths      [view.NumKinds]int32 // of the last reading, encoded
 
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first

@@ -24,6 +24,9 @@ type Subscription struct {
 	selected []selection // by name
 	tracks   []*track    // of its temporal expressions
 	probe    *Probe      // for the trigger "change"; see Match.Blind
+
+	arguments  []*argument // of its fleet functions
+	isArgument bool        // it is the probe of such an argument, and has no owner
 }
 
 // selection is a selected expression.

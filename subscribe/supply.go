@@ -21,6 +21,9 @@ type Supply struct {
 	Failures map[uint64]string `json:"failures,omitempty"`
 	// Validity describes recent readings, by device. It is immutable. Older brokers do not send it.
 	Validity map[string]*ValiditySamples `json:"validity,omitempty"`
+	// Fleet is what the fleet functions lack at the robot's ticks, by condition.FleetCall.Key.
+	// It is nil from a broker that has no fleet functions.
+	Fleet map[uint64]condition.Lack `json:"fleet,omitzero"`
 }
 
 const (
@@ -49,7 +52,7 @@ type failing struct {
 
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
-	out := Supply{Sight: s.Sight()}
+	out := Supply{Sight: s.Sight(), Fleet: s.fleetLacks()}
 	s.markOutages(out.Devices)
 	out.Validity = s.supplied.validity
 	if len(s.supplied.fields) < maxSuppliedFields {
@@ -129,7 +132,7 @@ func (s *Subscription) Shape() string {
 	if !strings.Contains(text, "robot") { // otherwise the robot's name may decide it
 		text = ""
 	}
-	return fmt.Sprintf("%d %d %t %v %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.Needs(), s.Spec.Robots, s.Allowed, s.Spec.Devices, text)
+	return fmt.Sprintf("%d %d %t %v %v %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.Needs(), s.fleetKeys(), s.Spec.Robots, s.Allowed, s.Spec.Devices, text)
 }
 
 // Candidates returns names among which are all robots that the subscription concerns. It
@@ -155,6 +158,9 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 		}
 	}
 	if l := s.validityLack(from); l.Cause != "" && !s.Excludes(robot) {
+		return l
+	}
+	if l := s.fleetLack(from); l.Cause != "" && !s.Excludes(robot) {
 		return l
 	}
 	if len(from.Failures) > 0 {

@@ -192,7 +192,7 @@ func (s *Session) fail(g *group) {
 
 // failed informs a subscription's owner that it failed, unless it has done so.
 func (s *Session) failed(e *entry, message string) {
-	if s.config.Failed != nil && (s.config.FailsEach || e.report(reportedError)) {
+	if s.config.Failed != nil && !e.sub.isArgument && (s.config.FailsEach || e.report(reportedError)) {
 		s.config.Failed(Failure{Key: e.key, ID: e.sub.Spec.ID, Message: message, Time: s.env.Time})
 	}
 }
@@ -201,6 +201,7 @@ func (s *Session) failed(e *entry, message string) {
 // away, and begins all policies anew.
 func (s *Session) leave() {
 	s.supplied = supplied{}
+	s.hadReading = s.hadReading || s.robot.Have() != 0
 	s.endConnection()
 	s.found = s.found[:0]
 	for e, st := range s.states {

@@ -40,6 +40,7 @@ type ticker struct {
 	preview  bool           // a preview is being tested
 
 	tickDevices
+	contributor contributor
 }
 
 // owns reports whether the current work, a tick or a reading, concerns an entry.
@@ -251,6 +252,7 @@ func (s *Session) endConnection() {
 	s.mobile = s.mobile || s.robot.Positions() > 0
 	if t := s.ticker; t != nil {
 		s.reportGone()
+		s.withdrawValues()
 		if s.offline && s.AwaitsTick() {
 			t.ends = append(t.ends, view.Moment{Epoch: t.pose.Epoch, Time: s.matcher.proximity.Floor(t.pose.Time)})
 		} else if len(t.ends) == 0 {

@@ -18,7 +18,7 @@ func (s *Session) ExpectPose(expected bool) {
 
 // reviewPose reports what has changed about the robot's pose without a reading.
 func (s *Session) reviewPose() {
-	if s.expected && s.robot.Devices() == 0 && s.by == nil {
+	if s.robot.Devices() == 0 && s.by == nil {
 		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
 	}
 	s.reviewParking()

@@ -28,6 +28,8 @@ type fetcher struct {
 	sources []string        // brokers that the stage waits for; nil until subscribed
 	heard   map[string]bool // brokers whose backlog has arrived
 	failed  atomic.Bool
+
+	valueRequest
 }
 
 // fetchPoses keeps a fetcher for each stage of a networked broker, until ctx ends.
@@ -44,15 +46,20 @@ func (n *Node) fetchPoses(ctx context.Context) {
 		stages := hub.Stages()
 		for stage, f := range fetchers {
 			if f.failed.Load() || !slices.Contains(stages, stage) {
+				f.stop()
 				n.Disconnect(f.conn, attach.Ending{Goodbye: true})
 				delete(fetchers, stage)
 			}
 		}
+		arguments := hub.Arguments()
 		for _, stage := range stages {
 			if !n.networked() {
+				stage.SetUnheard(arguments, "")
 				stage.Open()
 			} else if fetchers[stage] == nil {
-				fetchers[stage] = n.newFetcher(stage)
+				fetchers[stage] = n.newFetcher(ctx, stage, arguments)
+			} else {
+				fetchers[stage].askFor(arguments)
 			}
 		}
 		if retry = nil; len(stages) > 0 {
@@ -61,15 +68,17 @@ func (n *Node) fetchPoses(ctx context.Context) {
 	}
 }
 
-func (n *Node) newFetcher(stage *poses.Stage) *fetcher {
+func (n *Node) newFetcher(ctx context.Context, stage *poses.Stage, arguments poses.Arguments) *fetcher {
 	id := n.config.Overlay.ID
 	f := &fetcher{node: n, stage: stage, heard: map[string]bool{string(id): true}}
+	f.ctx, f.stop = context.WithCancel(ctx)
+	f.restart(arguments)
 	f.conn = n.Connect(f, "internal")
 	conn := overlay.Conn(f.conn)
 	n.queue.must(item{ask: func() {
 		now := n.instant()
 		n.take(now, &overlay.Hello{Conn: conn, Client: fmt.Sprintf("proximity-%s-%x-%d", id, now, conn), Linger: fetcherLinger})
-		n.take(now, &overlay.Subscribe{Conn: conn, Subscription: overlay.PoseSubscription(id, stage.World, stage.After)})
+		n.take(now, &overlay.Subscribe{Conn: conn, Subscription: f.subscription()})
 	}})
 	return f
 }
@@ -88,6 +97,7 @@ func (f *fetcher) Notify(m protocol.Notify, _ time.Time) {
 		return
 	}
 	f.stage.Receive(from, batch)
+	f.noteAnswer(from, batch)
 	if !batch.Backlog && !f.heard[from] {
 		f.heard[from] = true
 		f.openIfComplete()
@@ -101,9 +111,11 @@ func (f *fetcher) Flush() {}
 func (f *fetcher) Send(message any) {
 	switch m := message.(type) {
 	case *protocol.Subscribed:
+		f.sources = nil
 		for _, source := range m.Sources {
 			f.sources = append(f.sources, brokerOf(source))
 		}
+		f.noteSubscribed(m)
 		f.openIfComplete()
 	case *protocol.Robot:
 		if m.State == protocol.RobotAway && m.Device == "" && m.Source != "" {

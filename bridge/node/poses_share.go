@@ -7,13 +7,15 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/overlay"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
 // demand tracks the installed subscriptions that need poses. It belongs to the installer.
 type demand struct {
 	comparing map[overlay.Handle][]*subscribe.Subscription
-	listeners map[overlay.Handle]*poses.Listener // of other brokers
+	listeners map[overlay.Handle]*poses.Listener      // of other brokers
+	asked     map[overlay.Handle][]condition.Argument // by those
 }
 
 // updateDemand starts and stops stages and listeners after sets have changed.
@@ -21,6 +23,7 @@ func (i *installer) updateDemand(changes []*install) {
 	d, n, changed := &i.demand, i.node, false
 	if d.comparing == nil {
 		d.comparing, d.listeners = map[overlay.Handle][]*subscribe.Subscription{}, map[overlay.Handle]*poses.Listener{}
+		d.asked = map[overlay.Handle][]condition.Argument{}
 	}
 	var requests []*install
 	for _, in := range changes {
@@ -31,8 +34,14 @@ func (i *installer) updateDemand(changes []*install) {
 		}
 		delete(d.listeners, h)
 		delete(d.comparing, h)
+		delete(d.asked, h)
 		if len(in.Put) == 1 && in.Put[0].Poses != nil && in.Put[0].Poses.Broker != n.config.Overlay.ID {
 			requests, changed = append(requests, in), true
+			arguments, err := poses.Arguments(in.Put[0].Poses.Arguments).List()
+			if err != nil {
+				n.log.Warn("cannot read the fleet functions of another broker", "broker", in.Put[0].Poses.Broker, "error", err)
+			}
+			d.asked[h] = arguments
 		}
 		if s := i.sets[h]; s != nil {
 			for _, sub := range s.comparing.All() {
@@ -43,10 +52,11 @@ func (i *installer) updateDemand(changes []*install) {
 	if !changed {
 		return
 	}
-	n.robots.Compare(slices.Concat(slices.Collect(maps.Values(d.comparing))...), len(d.listeners)+len(requests) > 0)
+	comparing := slices.Concat(slices.Collect(maps.Values(d.comparing))...)
+	n.robots.CompareWith(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
 	for _, in := range requests {
 		asked := in.Put[0].Poses
-		d.listeners[in.Handle] = n.robots.Poses().Listen(asked.World, asked.After, func(l *poses.Listener) {
+		d.listeners[in.Handle] = n.robots.Poses().ListenTo(asked.World, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {
 			n.queue.must(item{ask: func() { n.sharePoses(in.Install, l) }})
 		})
 	}

@@ -252,6 +252,9 @@ func (b *edge) settleLate(s *session) {
 	}
 }
 
+// RegistryUnreachable is the warning of a subscription whose sources could not be looked up.
+const RegistryUnreachable = "the registry is unreachable: robots of other brokers are found when it is back"
+
 // tellSubscribed says that a subscription is in force.
 func (b *edge) tellSubscribed(s *session, p pending) {
 	sub := s.subs[p.id]
@@ -266,7 +269,7 @@ func (b *edge) tellSubscribed(s *session, p pending) {
 	}
 	if p.away && !p.hello { // G3
 		message.Sources = []string{}
-		message.Warning = "the registry is unreachable: robots of other brokers are found when it is back"
+		message.Warning = RegistryUnreachable
 	} else if source := s.unaware(sub); source != "" && !p.hello && !(s.reports && toChanges(sub)) {
 		message.Warning = fmt.Sprintf("%s has not received the subscription yet: if this broker stops or the client moves before then, its state there is reported only when it changes", source)
 	} else if (p.missing || !b.networked) && !b.source.canMatch(sub) {

@@ -1,6 +1,11 @@
 package overlay
 
-import "callboard/bridge/overlay/internal/api"
+import (
+	"crypto/sha256"
+	"fmt"
+
+	"callboard/bridge/overlay/internal/api"
+)
 
 // A subscription that compares robots depends on robots that it does not select. Its client
 // therefore follows every broker that reads a position, and gets the events of all robots.
@@ -22,5 +27,17 @@ func PoseSubscription(broker BrokerID, world string, after int64) *Subscription 
 		Poses:    &api.PoseRequest{Broker: broker, World: world, After: after},
 	}
 	s.ID, s.Condition = "poses", "false"
+	return s
+}
+
+// ValueSubscription is PoseSubscription with the arguments of fleet functions. It also asks the
+// brokers whose robots have no position.
+func ValueSubscription(broker BrokerID, world string, after int64, arguments string) *Subscription {
+	s := PoseSubscription(broker, world, after)
+	if arguments != "" {
+		s.Needs = nil
+		s.Poses.Arguments = arguments
+		s.Condition += fmt.Sprintf(" // %.16x", sha256.Sum256([]byte(arguments))) // Hash does not cover Poses
+	}
 	return s
 }

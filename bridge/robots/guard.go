@@ -69,9 +69,10 @@ func (g *guard) open(book *rulebook) {
 	g.monitor = book.criteria.NewMonitor(r.name, query.MonitorConfig{Changed: g.changed, Clock: r.session.now})
 	g.session = g.monitor.Follow(subscribe.SessionConfig{
 		Robot: r.name, World: r.session.server.World, Bare: true, Clock: r.session.now,
-		Report:  func(proximity.Report) {}, // the robot's other session reports its poses
-		Observe: r.box.observe,
-		Arrival: r.session.arrival,
+		Report:    func(proximity.Report) {}, // the robot's other session reports its poses
+		OnlyTicks: true,
+		Observe:   r.box.observe,
+		Arrival:   r.session.arrival,
 	}, r.session.owner.config.RuleMatcher.NewSession)
 	g.take(book)
 	g.on.Store(true)

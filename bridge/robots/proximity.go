@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/metric"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 )
 
@@ -17,7 +18,8 @@ type comparing struct {
 	hub    *poses.Hub
 	remote atomic.Pointer[[]Placement]
 
-	changing       sync.Mutex // guards the four below
+	changing       sync.Mutex           // guards the five below
+	asked          []condition.Argument // of other brokers' fleet functions
 	clients, rules []*subscribe.Subscription
 	share          bool     // another broker needs poses
 	warned         []string // the rules' odometry warnings, as last logged
@@ -37,11 +39,15 @@ func (r *Robots) Unplaced(world string) []string { return r.comparing.hub.Unplac
 
 // Compare takes all installed subscriptions that use proximity, and whether another broker
 // needs poses. When it returns, the hub has the pose of every robot that is needed.
-func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) {
+func (r *Robots) Compare(subs []*subscribe.Subscription, share bool) { r.CompareWith(subs, share, nil) }
+
+// CompareWith is Compare with the arguments of fleet functions that other brokers need.
+func (r *Robots) CompareWith(subs []*subscribe.Subscription, share bool, asked []condition.Argument) {
 	c := &r.comparing
 	c.changing.Lock()
 	defer c.changing.Unlock()
 	c.clients, c.share = subs, share
+	c.asked = asked
 	r.compare()
 }
 
@@ -60,7 +66,13 @@ func (r *Robots) compareFor(rules []*subscribe.Subscription) {
 func (r *Robots) compare() {
 	c := &r.comparing
 	subs, share := slices.Concat(c.clients, c.rules), c.share || len(c.rules) > 0
-	r.config.Matcher.SharePoses(share)
+	own := argumentsOf(slices.Concat(c.rules, c.clients)) // rules first: clients must not displace theirs
+	c.hub.SetArguments(own)
+	if share {
+		r.config.Matcher.ShareValues(slices.Concat(own, c.asked))
+	} else {
+		r.config.Matcher.SharePoses(false)
+	}
 	r.Prime()
 	c.mu.Lock()
 	c.subs = subs
@@ -69,6 +81,18 @@ func (r *Robots) compare() {
 	if len(subs) == 0 && !share {
 		c.hub.Forget()
 	}
+}
+
+// argumentsOf returns the different arguments of the subscriptions' fleet functions.
+func argumentsOf(subs []*subscribe.Subscription) (all []condition.Argument) {
+	for _, sub := range subs {
+		for _, a := range sub.Arguments() {
+			if !slices.Contains(all, a) {
+				all = append(all, a)
+			}
+		}
+	}
+	return all
 }
 
 // arrangeWorlds runs a stage for each world in which a subscription selects a local robot.

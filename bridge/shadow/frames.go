@@ -11,6 +11,7 @@ type Frame struct {
 	Dropped  []string         `wire:"4"`
 	Preview  bool             `wire:"5"`
 	Unplaced []string         `wire:"6"`
+	Fleet    *proximity.Fleet `wire:"7"`
 }
 
 // Ticked says that a robot was tested on an earlier Frame, by a version of the matcher.
@@ -32,7 +33,7 @@ func (r *Recorder) Frame(f *proximity.Frame) (number uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.frame++; r.on {
-		r.frames = Append(r.frames, &Frame{r.frame, f.Time, f.Poses, f.Dropped, f.Preview, f.Unplaced})
+		r.frames = Append(r.frames, &Frame{r.frame, f.Time, f.Poses, f.Dropped, f.Preview, f.Unplaced, f.Fleet})
 	}
 	return r.frame
 }
@@ -75,6 +76,7 @@ func (f *Frames) Resolve(items []Item) {
 			}
 			frame := proximity.NewFrame(x.Time, x.Poses, x.Dropped, x.Preview)
 			frame.Unplaced = x.Unplaced
+			frame.Fleet = x.Fleet
 			f.recent = append(f.recent, frame)
 			f.poses += len(x.Poses)
 		case *Ticked:

@@ -45,9 +45,12 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 	case p.Inputs().Has(pose) && e.Position != nil && e.Position.Lost():
 		return Lack{Cause: NoPose}
 	case missing != 0:
-		return Lack{NoReading, first(asReadings(missing))}
+		return Lack{Cause: NoReading, Of: first(asReadings(missing))}
 	case p.Inputs()&silent != 0:
-		return Lack{Silent, first(p.Inputs() & silent)}
+		return Lack{Cause: Silent, Of: first(p.Inputs() & silent)}
+	}
+	if l := p.fleetLack(e); l.Cause != "" {
+		return l
 	}
 	if l := n.invalidInput(e); l.Cause != "" && !n.witnessed(m, e, operators) {
 		return l
@@ -60,9 +63,9 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 		switch {
 		case windows != nil && windows.Filled(operator, e):
 		case operators[operator].Window.Function <= temporal.Moved:
-			return Lack{Filling, n.names[i]}
+			return Lack{Cause: Filling, Of: n.names[i]}
 		default:
-			return Lack{NoSample, n.names[i]}
+			return Lack{Cause: NoSample, Of: n.names[i]}
 		}
 	}
 	return Lack{}
@@ -75,11 +78,11 @@ func (n *termNode) unplaced(e *Env) Lack {
 	}
 	f, _ := e.Nearest.Frame()
 	if name := firstMatch(n.others, f.Unplaced); name != "" {
-		return Lack{OtherRobot, name}
+		return Lack{Cause: OtherRobot, Of: name}
 	}
 	for _, pattern := range n.targets {
 		if d := distanceTo(e.Nearest, pattern); d != d {
-			return Lack{OtherRobot, pattern}
+			return Lack{Cause: OtherRobot, Of: pattern}
 		}
 	}
 	return Lack{}

@@ -37,6 +37,7 @@ type checker struct {
 	lets   []*ast.VariableDeclaratorNode // each after those in its value
 
 	custom   customUses
+	fleet    fleetUses
 	patterns int
 	zones    []*namedZone
 

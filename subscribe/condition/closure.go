@@ -39,6 +39,9 @@ type (
 
 // bool builds a closure that returns true or false.
 func (b *builder) bool(n node) boolFunc {
+	if call := fleetLookup(n); call != nil {
+		return func(e *Env) bool { return call.truth(e.Nearest) }
+	}
 	if i, ok := recalled(n); ok {
 		return func(e *Env) bool { return e.History.Value(i, e) != 0 }
 	}
@@ -145,6 +148,9 @@ func reading[T any](get func(*view.State) T, prev bool) func(*Env) T {
 
 // float builds a closure that returns a number, as float64.
 func (b *builder) float(n node) floatFunc {
+	if call := fleetLookup(n); call != nil {
+		return func(e *Env) float64 { return call.number(e.Nearest) }
+	}
 	if i, ok := recalled(n); ok {
 		return func(e *Env) float64 { return e.History.Value(i, e) }
 	}
@@ -232,6 +238,9 @@ func (b *builder) rounding(n *ast.BuiltinNode) floatFunc {
 
 // int builds a closure that returns a whole number.
 func (b *builder) int(n node) intFunc {
+	if call := fleetLookup(n); call != nil {
+		return func(e *Env) int { return int(call.number(e.Nearest)) }
+	}
 	if i, ok := recalled(n); ok {
 		return func(e *Env) int { return int(e.History.Value(i, e)) }
 	}
@@ -298,6 +307,9 @@ func (b *builder) intBinary(n *ast.BinaryNode) intFunc {
 
 // text builds a closure that returns text.
 func (b *builder) text(n node) textFunc {
+	if call := fleetLookup(n); call != nil {
+		return func(e *Env) string { return call.text(e.Nearest) }
+	}
 	switch n := n.(type) {
 	case *ast.StringNode:
 		v := n.Value

@@ -99,9 +99,10 @@ type Program struct {
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
-	past    *past    // nil without temporal operators
-	partial *partial // nil: it needs all of its inputs
-	ages    bool     // it uses age
+	fleet   *[]*FleetCall // nil without fleet functions
+	past    *past         // nil without temporal operators
+	partial *partial      // nil: it needs all of its inputs
+	ages    bool          // it uses age
 
 	base, world bool // see UsesBase and UsesWorldFrame
 }
@@ -170,7 +171,8 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if problem != nil {
 		return nil, problem
 	}
-	warnings := k.lint(tree.Node, condition)
+	warnings := append(k.lint(tree.Node, condition), k.fleet.warnings...)
+	warnings = warnings[:min(len(warnings), maxWarnings)]
 	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings, zones: k.zones}
 	if p.world = k.named.Has(view.KindPose.Set()); p.world { // a pose arrives with a position
 		p.named = k.named&^view.KindPose.Set() | view.KindPosition.Set()
@@ -188,6 +190,9 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
+	if k.fleet.resolved != nil {
+		p.fleet = new(k.fleet.resolved)
+	}
 	b := builder{compiler: c, types: k.types}
 	if condition {
 		if !b.condition(p, tree.Node) {
@@ -213,7 +218,7 @@ const assumedRanges = 181
 // Ready reports whether all that the program names has a reading. While not, its value is
 // unknown, unless it is Partial. An unknown condition is false, and a selected expression null.
 func (p *Program) Ready(e *Env) bool {
-	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil)
+	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil) && (p.fleet == nil || p.hasFleetValues(e))
 }
 
 // Test evaluates a condition. What fails while it runs is false, with an

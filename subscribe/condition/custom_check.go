@@ -66,6 +66,8 @@ func (c *checker) untyped(n node, want Type, path map[node]bool) bool {
 		return c.untyped(n.Expr, want, path)
 	case *ast.PredicateNode:
 		return c.untyped(n.Node, want, path)
+	case *ast.CallNode:
+		return passesOnCustom(n)
 	case *ast.IdentifierNode:
 		return c.bound[n] != nil && c.untyped(*c.bound[n], want, path)
 	}

@@ -64,6 +64,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 	add("inside", c.exprInside, (func(*view.Position, string) bool)(nil))
 	addRecall(add)
 	c.addProximity(add)
+	addFleet(add)
 	addCustom(add)
 	for name, f := range unaryMath {
 		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))

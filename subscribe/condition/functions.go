@@ -2,6 +2,7 @@ package condition
 
 import (
 	"math"
+	"slices"
 
 	"callboard/subscribe/view"
 )
@@ -56,7 +57,7 @@ func functionTable() []Function {
 		{"trim", "text", "removes leading and trailing white space", textsTo(1, String)},
 		{"hasPrefix", "text, prefix", "true if the string starts with the prefix", textsTo(2, Bool)},
 		{"hasSuffix", "text, suffix", "true if the string ends with the suffix", textsTo(2, Bool)},
-	}, append(temporalFunctions(), proximityFunctions()...)...)
+	}, slices.Concat(temporalFunctions(), proximityFunctions(), fleetFunctions())...)
 }
 
 // findFunction finds a function by name.

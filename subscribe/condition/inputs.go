@@ -75,7 +75,7 @@ func (c *Compiler) findPartial(k *checker, p *Program, n node, condition bool) {
 		return
 	}
 	needs := requirements{k, map[node][2]inputs{}}.of(n)
-	if needs[1]&all != all || either && needs[0]&all != all {
+	if needs[1]&all != all || either && needs[0]&all != all || k.fleet.found {
 		p.partial = &partial{compiler: c, root: k.within, required: needs[1] & all}
 	}
 }
@@ -182,6 +182,8 @@ func (r requirements) named(term node) (all inputs) {
 				aged[k.Arguments[0]] = true
 			case name == "inside" || name == "moved":
 				all |= inputs(view.KindPosition.Set() | view.KindPose.Set())
+			case replacedArgument(k.Arguments) != nil:
+				all |= inputs(view.KindNearest.Set())
 			case implicitViews[name] != "":
 				all |= inputs(findInterface(implicitViews[name]).Kind.Set())
 			}

@@ -15,7 +15,7 @@ const (
 	NoValue    Cause = "no_value"    // a field is not reported, or has another type (field or function)
 	Away       Cause = "away"        // the robot is not connected
 	NoPose     Cause = "no_pose"     // the robot's own pose is not known
-	OtherRobot Cause = "other_robot" // a robot that is named or compared cannot be placed (name or pattern)
+	OtherRobot Cause = "other_robot" // a robot that is named or compared cannot be placed, or has no value (name or pattern)
 	Filling    Cause = "filling"     // a window is still filling (function)
 	NoSample   Cause = "no_sample"   // a past-time interval holds no sample (function)
 	Failed     Cause = "failed"      // the evaluation failed (message)
@@ -27,6 +27,7 @@ const (
 type Lack struct {
 	Cause Cause
 	Of    string
+	Why   string `json:",omitempty"` // with OtherRobot: why a fleet function has no value of that robot
 }
 
 // String describes the lack for people, such as "no bumper".
@@ -55,6 +56,9 @@ func (l Lack) String() string {
 	case NoPose:
 		return "its pose is not known"
 	case OtherRobot:
+		if l.Why != "" {
+			return l.Of + ": " + l.Why
+		}
 		return l.Of + " cannot be placed"
 	case Filling:
 		return "the window of " + l.Of + " is still filling"

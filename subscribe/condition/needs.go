@@ -41,17 +41,17 @@ func (c *Compiler) shareNeeds(needs []Need) *[]Need {
 // Unmet returns the lack of a device whose reading is invalid for the need.
 func (n *Need) Unmet(device string) Lack {
 	if n.IsScan() {
-		return Lack{Unseen, device}
+		return Lack{Cause: Unseen, Of: device}
 	}
-	return Lack{NoValue, n.Kind.String() + "." + n.Field}
+	return Lack{Cause: NoValue, Of: n.Kind.String() + "." + n.Field}
 }
 
 // Uncovered returns the lack of a robot none of whose devices covers the need.
 func (n *Need) Uncovered() Lack {
 	if n.IsScan() {
-		return Lack{Unseen, n.Kind.String()}
+		return Lack{Cause: Unseen, Of: n.Kind.String()}
 	}
-	return Lack{NoReading, "custom." + n.Field}
+	return Lack{Cause: NoReading, Of: "custom." + n.Field}
 }
 
 // findNeeds returns the needs of a tree that is checked, but not resolved yet.

@@ -17,8 +17,8 @@ func proximityFunctions() []Function {
 	}
 }
 
-// UsesProximity reports whether the expression uses nearest, neighbours,
-// distance_to or occupancy. Such a condition is tested on ticks only.
+// UsesProximity reports whether the expression uses nearest, neighbours, distance_to,
+// occupancy or a fleet function. Such a condition is tested on ticks only.
 func (p *Program) UsesProximity() bool { return p.Mentioned().Has(view.KindNearest.Set()) }
 
 // acrossRobots wraps the check of a function that reads the tick's frame.

@@ -47,6 +47,7 @@ func (r resolver) Visit(at *node) {
 	case *ast.VariableDeclaratorNode:
 		n.Name = prefix + strings.TrimPrefix(n.Name, prefix)
 	case *ast.CallNode:
+		r.resolveFleet(n)
 		r.resolveTemporal(n)
 	case *ast.IdentifierNode:
 		if r.bound[n] != nil {

@@ -28,6 +28,8 @@ type Frame struct {
 	// Unplaced lists, sorted, the robots of the world that have or had a position device and
 	// are not in Poses, so that nobody can be compared with them.
 	Unplaced []string
+	// Fleet has the values for fleet functions; nil if no robot has sent any.
+	Fleet *Fleet
 
 	grid   grid
 	counts atomic.Pointer[zoneCount]
@@ -50,10 +52,19 @@ func (f *Frame) Find(robot string, hint int) (int, bool) {
 // Nearest returns the robot nearest to robot i, its distance, and its bearing from
 // i's heading in (−π, π]. Ties go by name. A lone robot gets "", +Inf and NaN.
 func (f *Frame) Nearest(i int) (robot string, distance, bearing float64) {
+	index, distance, bearing := f.NearestIndex(i)
+	if index < 0 {
+		return "", distance, bearing
+	}
+	return f.Poses[index].Robot, distance, bearing
+}
+
+// NearestIndex is Nearest with the robot's index, which is -1 for a lone robot.
+func (f *Frame) NearestIndex(i int) (index int, distance, bearing float64) {
 	p := &f.Poses[i]
 	other, square := f.grid.nearest(point{p.X, p.Y, i})
 	if other.index < 0 {
-		return "", math.Inf(1), math.NaN()
+		return -1, math.Inf(1), math.NaN()
 	}
 	bearing = math.Atan2(other.y-p.Y, other.x-p.X) - p.Yaw
 	if math.Abs(bearing) >= 3*math.Pi {
@@ -64,7 +75,7 @@ func (f *Frame) Nearest(i int) (robot string, distance, bearing float64) {
 	} else if bearing <= -math.Pi {
 		bearing += 2 * math.Pi
 	}
-	return f.Poses[other.index].Robot, math.Sqrt(square), bearing
+	return other.index, math.Sqrt(square), bearing
 }
 
 // Neighbours counts the other robots at most radius metres from robot i.

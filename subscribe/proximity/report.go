@@ -50,6 +50,7 @@ const (
 	Progress                   // Time and Through after a reading that is not a pose
 	Expected                   // the robot is up, but has no pose yet
 	Gone                       // the robot is away
+	Valued                     // Values without a pose, also of a robot that never has one
 )
 
 // Report is what a robot contributes to its world's stage.
@@ -69,6 +70,8 @@ type Report struct {
 	Lag      int64 `wire:"12"` // µs
 	Unparked bool  `wire:"13"` // with Progress: the parked robot has been commanded to move
 	Arrived  int64 `wire:"-"`  // µs on the clock of the stage's owner; 0: unknown
+
+	Values *Values `wire:"14"` // with Moved or Valued; nil while no fleet function needs them
 }
 
 // maxTime bounds times in µs, so that their sums cannot overflow.

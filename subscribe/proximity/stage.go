@@ -21,6 +21,10 @@ type Stage struct {
 	scratch []string
 	aligner aligner
 
+	contributors       map[string]*contributor
+	sortedContributors []*contributor // by name; nil after a change
+	poseless           member         // stands for the robots that only have values
+
 	robots   map[string]*track
 	expected map[string]bool
 	lines    []*timeline // oldest first; usually one
@@ -45,7 +49,7 @@ func NewStage(c Config) *Stage {
 	return &Stage{
 		config: c, tick: c.Tick.Microseconds(), stale: c.Stale.Microseconds(),
 		horizon: max(time.Minute, 2*(c.Tick+c.Stale)).Microseconds(), gather: min(c.Lateness, time.Second),
-		members: map[string]*member{}, aligner: newAligner(c),
+		members: map[string]*member{}, aligner: newAligner(c), contributors: map[string]*contributor{},
 		robots: map[string]*track{}, expected: map[string]bool{}, deadline: noDeadline,
 	}
 }
@@ -70,7 +74,12 @@ func (s *Stage) Report(r Report, now time.Duration) {
 		return
 	}
 	m := s.members[r.Robot]
-	if m == nil && (r.Kind == Progress || r.Removed) || r.Kind > Gone {
+	if r.Kind == Valued || m == nil && r.Removed {
+		r.Kind = Valued
+		s.reportValues(m, &r, now)
+		return
+	}
+	if m == nil && r.Kind == Progress || r.Kind > Gone {
 		return
 	} else if m == nil {
 		m = s.member(r.Robot, now)
@@ -88,7 +97,7 @@ func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
 		return
 	}
 	t := m.track
-	if t == nil && r.Kind != Progress {
+	if t == nil && r.Kind != Progress && r.Kind != Valued {
 		s.appear(m)
 		m.away = r.Kind == Gone
 	}
@@ -111,12 +120,18 @@ func (s *Stage) pass(m *member, r *Report, shift int64, now time.Duration) {
 		}
 	case Gone:
 		delete(s.expected, r.Robot)
+		s.endValues(r.Robot, t)
 		if t != nil {
 			s.end(t)
 			delete(s.robots, r.Robot)
 		}
 		m.track, m.away = nil, true
 		s.remove(m)
+	}
+	if r.Removed {
+		s.removeValues(r.Robot)
+	} else if r.Values != nil {
+		s.addValues(r.Robot, r.Values, m.track, shift)
 	}
 }
 

@@ -215,6 +215,7 @@ func (l *timeline) close() *Frame {
 	s.stats.Ticks++
 	f := NewFrame(tick, poses, dropped, false)
 	f.Unplaced = l.missing(tick, poses, present)
+	f.Fleet = l.fleet(f)
 	return f
 }
 
@@ -231,5 +232,6 @@ func (l *timeline) glance() *Frame {
 	}
 	f := NewFrame(l.stage.ceil(newest), poses, nil, true)
 	f.Unplaced = l.missing(f.Time, poses, -1)
+	f.Fleet = l.fleet(f)
 	return f
 }

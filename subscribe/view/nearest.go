@@ -14,15 +14,22 @@ type Nearest struct {
 
 	frame *proximity.Frame
 	self  int
+	index int // of Robot in the frame
 }
 
 // NewNearest returns the view of the robot with index self in a frame. Its time is on the
 // robot's own clock.
 func NewNearest(f *proximity.Frame, self int) Nearest {
 	n := Nearest{frame: f, self: self, Stamp: Stamp{Time: float64(f.Time-f.Poses[self].Shift) / 1e6}}
-	n.Robot, n.Distance, n.Bearing = f.Nearest(self)
+	n.index, n.Distance, n.Bearing = f.NearestIndex(self)
+	if n.index >= 0 {
+		n.Robot = f.Poses[n.index].Robot
+	}
 	return n
 }
+
+// Index returns the index of the nearest robot in the frame.
+func (n *Nearest) Index() int { return n.index }
 
 // Frame returns the tick's frame and the robot's index in it. The zero value is a lone robot.
 func (n *Nearest) Frame() (f *proximity.Frame, self int) {

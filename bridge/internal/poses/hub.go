@@ -31,15 +31,16 @@ type Hub struct {
 	changed chan struct{}
 	running atomic.Bool // some world has a stage
 
-	mu      sync.Mutex
-	worlds  map[string]*world
-	wanted  map[string]bool
-	refused map[string]bool // local robots whose names belong to another broker
-	standby bool
-	resume  map[string]*proximity.Frame // by world: the last tick before a takeover
-	resumed time.Duration               // when that was
-	retired Stats                       // of stages that have ended
-	room    chan struct{}               // closed after Run's next round; nil if nobody waits
+	mu        sync.Mutex
+	worlds    map[string]*world
+	wanted    map[string]bool
+	refused   map[string]bool // local robots whose names belong to another broker
+	arguments Arguments       // of this broker's fleet functions
+	standby   bool
+	resume    map[string]*proximity.Frame // by world: the last tick before a takeover
+	resumed   time.Duration               // when that was
+	retired   Stats                       // of stages that have ended
+	room      chan struct{}               // closed after Run's next round; nil if nobody waits
 }
 
 // world is the state of the local robots of one world.

@@ -46,10 +46,18 @@ func (j *journal) since(after int64) []proximity.Report {
 }
 
 // latest holds a Standing or Expected report for each robot that is up, and Gone for one that is away.
+// A later Valued report follows under valuesKey.
 type latest map[string]proximity.Report
 
+func valuesKey(robot string) string { return robot + "\x00" }
+
 func (l latest) apply(r proximity.Report) {
+	if r.Values != nil || r.Kind == proximity.Gone {
+		delete(l, valuesKey(r.Robot))
+	}
 	switch r.Kind {
+	case proximity.Valued:
+		l[valuesKey(r.Robot)] = r
 	case proximity.Moved, proximity.Standing:
 		r.Kind = proximity.Standing
 		l[r.Robot] = r

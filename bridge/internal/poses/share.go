@@ -13,6 +13,8 @@ import (
 type Batch struct {
 	Reports []proximity.Report `wire:"1"`
 	Backlog bool               `wire:"2"` // the reports precede the request; a batch without this follows
+	// Answers identifies the Arguments whose values the reports carry. An older broker sends 0.
+	Answers uint64 `wire:"3"`
 }
 
 const batchReports = 512
@@ -36,17 +38,29 @@ type Listener struct {
 	hub     *Hub
 	world   *world
 	ready   func(*Listener)
+	answers uint64 // see Batch
 	batches []Batch
 }
 
 // Listen starts collecting with the reports after a time in µs, or after Present. ready is
 // called whenever Take becomes worthwhile. It must neither block nor call the hub.
 func (h *Hub) Listen(world string, after int64, ready func(*Listener)) *Listener {
+	return h.ListenTo(world, after, "", ready)
+}
+
+// ListenTo is Listen with the values of arguments, which the sessions must be reporting.
+func (h *Hub) ListenTo(world string, after int64, arguments Arguments, ready func(*Listener)) *Listener {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.world(world)
-	l := &Listener{hub: h, world: w, ready: ready}
-	for some := range slices.Chunk(w.journal.since(after), batchReports) {
+	l := &Listener{hub: h, world: w, ready: ready, answers: arguments.ID()}
+	var backlog []proximity.Report
+	for _, r := range w.journal.since(after) {
+		if l.wants(&r) {
+			backlog = append(backlog, r)
+		}
+	}
+	for some := range slices.Chunk(backlog, batchReports) {
 		l.batches = append(l.batches, Batch{Reports: some, Backlog: true})
 	}
 	l.batches = append(l.batches, Batch{})
@@ -55,7 +69,19 @@ func (h *Hub) Listen(world string, after int64, ready func(*Listener)) *Listener
 	return l
 }
 
+// wants reports whether a report is to be sent, and removes the values that were not asked for.
+func (l *Listener) wants(r *proximity.Report) bool {
+	if l.answers != 0 {
+		return true
+	}
+	r.Values = nil
+	return r.Kind != proximity.Valued
+}
+
 func (l *Listener) add(r proximity.Report) {
+	if !l.wants(&r) {
+		return
+	}
 	n := len(l.batches)
 	if n == 0 || len(l.batches[n-1].Reports) == batchReports {
 		l.batches = append(l.batches, Batch{})
@@ -74,6 +100,9 @@ func (l *Listener) Take() (batches []Batch) {
 	l.hub.mu.Lock()
 	defer l.hub.mu.Unlock()
 	batches, l.batches = l.batches, nil
+	for i := range batches {
+		batches[i].Answers = l.answers
+	}
 	return batches
 }
 

@@ -35,6 +35,9 @@ type Stage struct {
 	reached  int64            // µs: the last frame, or else the first pose
 	received uint64
 
+	arguments Arguments // that all brokers have answered, except unheard
+	unheard   string
+
 	check  time.Duration // when to look for something to warn of
 	warned proximity.Stats
 }
@@ -110,15 +113,20 @@ func (s *Stage) Away(broker, robot string) {
 		return
 	}
 	now := s.hub.now()
-	s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Gone}, now)
+	if s.stage.Compares(robot) {
+		s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Gone}, now)
+	} else {
+		s.report(broker, proximity.Report{Robot: robot, Kind: proximity.Valued, Values: &proximity.Values{Away: true}}, now)
+	}
 	s.poll(now)
 }
 
 func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
+	leaves := r.Kind == proximity.Gone || r.Kind == proximity.Valued && r.Values != nil && r.Values.Away
 	switch owner, known := s.owners[r.Robot]; {
-	case known && owner != broker && (r.Kind == proximity.Gone || owner == local):
+	case known && owner != broker && (leaves || owner == local):
 		return // the robot has moved to another broker
-	case r.Kind == proximity.Gone:
+	case leaves:
 		delete(s.owners, r.Robot)
 	case !known || owner != broker:
 		s.owners[r.Robot] = broker
@@ -128,6 +136,9 @@ func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 	if r.Kind == proximity.Moved && s.reached == Present {
 		shift, _ := s.stage.Shift(r.Robot)
 		s.reached = r.Time + shift
+	}
+	if s.hub.arguments == "" { // they are for other brokers
+		r.Values = nil
 	}
 	s.stage.Report(r, now)
 }
@@ -147,6 +158,7 @@ func (s *Stage) advance(now time.Duration) time.Duration {
 	}
 	if s.frame == nil {
 		s.frame = s.stage.Next(now)
+		s.markUnheard()
 	}
 	if s.frame != nil {
 		return 0

@@ -90,11 +90,11 @@ func (c *roamingFleet) run(ctx context.Context, steps int) float64 {
 	return float64(used) / float64(steps*len(c.robots))
 }
 
-// matchProximity compares the cost of a pose with and without a proximity condition.
+// matchProximity compares the cost of a pose without a proximity condition, with one, and with a fleet function too.
 func matchProximity(ctx context.Context, poses int, report func(Result)) error {
 	for _, robots := range []int{100, 1_000, 10_000} {
-		var cost [2]float64
-		for i, conditions := range [][]string{nil, {"neighbours(1) > 0"}} {
+		var cost [3]float64
+		for i, conditions := range [][]string{nil, {"neighbours(1) > 0"}, {"neighbours(1) > 0", "fleet_avg(position.speed) > 1"}} {
 			c, err := newRoamingFleet(robots, conditions...)
 			if err != nil {
 				return err
@@ -109,6 +109,7 @@ func matchProximity(ctx context.Context, poses int, report func(Result)) error {
 		name := fmt.Sprintf("proximity, %d robots", robots)
 		report(Result{Case: name, Metric: "added", Value: cost[1] - cost[0], Unit: "ns"})
 		report(Result{Case: name, Metric: "end-to-end", Value: cost[1], Unit: "ns"})
+		report(Result{Case: name, Metric: "fleet function", Value: cost[2] - cost[1], Unit: "ns"})
 	}
 	return nil
 }

@@ -38,6 +38,8 @@ type PoseRequest struct {
 	Broker BrokerID `wire:"1"` // that asks
 	World  string   `wire:"2"`
 	After  int64    `wire:"3"` // reading time in µs
+	// Arguments names the values for fleet functions that the poses are to carry; "" for none.
+	Arguments string `wire:"4" json:",omitempty"`
 }
 
 // Requirement is something without which a condition is never true: that a

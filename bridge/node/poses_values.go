@@ -1,0 +1,134 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/poses"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// valueRequest is a fetcher's request for the values of fleet functions. It belongs to Node.stepping.
+type valueRequest struct {
+	ctx  context.Context // ends with the fetcher
+	stop context.CancelFunc
+
+	arguments  poses.Arguments
+	unsettled  int             // requests whose sources are not known yet
+	noRegistry bool            // the latest answer could not name the sources
+	known      map[string]bool // brokers whose robots the stage has, with or without a pose
+	unlist     map[string]context.CancelFunc
+}
+
+// restart notes a new request.
+func (f *fetcher) restart(arguments poses.Arguments) {
+	if f.arguments == "" || arguments == "" { // brokers report robots without a pose only while they are asked for values
+		for _, stop := range f.unlist {
+			stop()
+		}
+		f.unlist = map[string]context.CancelFunc{}
+		f.known = map[string]bool{string(f.node.config.Overlay.ID): true}
+	}
+	f.arguments = arguments
+	f.unsettled++
+}
+
+func (f *fetcher) subscription() *overlay.Subscription {
+	return overlay.ValueSubscription(f.node.config.Overlay.ID, f.stage.World, f.stage.After, string(f.arguments))
+}
+
+// askFor updates the request if the arguments have changed. The others keep their history meanwhile.
+func (f *fetcher) askFor(arguments poses.Arguments) {
+	n := f.node
+	n.queue.must(item{ask: func() {
+		// A new answer shows whether a broker that is still unheard has left the network.
+		asksAgain := f.unsettled == 0 && arguments != "" && f.unheard() != ""
+		if arguments == f.arguments && !asksAgain {
+			f.reportUnheard()
+			return
+		}
+		f.restart(arguments)
+		n.take(n.instant(), &overlay.Update{Conn: overlay.Conn(f.conn), Subscription: f.subscription()})
+	}})
+}
+
+func (f *fetcher) noteSubscribed(m *protocol.Subscribed) {
+	f.unsettled--
+	f.noRegistry = m.Warning == overlay.RegistryUnreachable
+	f.reportUnheard()
+}
+
+// noteAnswer follows a batch that the stage has taken.
+func (f *fetcher) noteAnswer(broker string, batch *poses.Batch) {
+	switch {
+	case f.arguments == "" || batch.Backlog:
+	case batch.Answers != 0 && (!f.known[broker] || f.unlist[broker] != nil):
+		if stop := f.unlist[broker]; stop != nil {
+			stop()
+			delete(f.unlist, broker)
+		}
+		f.known[broker] = true
+		f.reportUnheard()
+	case batch.Answers == 0 && f.unlist[broker] == nil:
+		ctx, stop := context.WithCancel(f.ctx)
+		f.unlist[broker] = stop
+		f.node.running.Go(func() { f.listRobots(ctx, broker) })
+	}
+}
+
+// reportUnheard tells the stage whether it may lack robots of some broker.
+func (f *fetcher) reportUnheard() {
+	if f.unsettled == 0 {
+		f.stage.SetUnheard(f.arguments, f.unheard())
+	}
+}
+
+func (f *fetcher) unheard() string {
+	if f.noRegistry {
+		return poses.AnyBroker
+	}
+	if i := slices.IndexFunc(f.sources, func(id string) bool { return !f.known[id] }); i >= 0 {
+		return f.sources[i]
+	}
+	return ""
+}
+
+// listRobots follows the robots of a broker that sends no values, until ctx ends.
+func (f *fetcher) listRobots(ctx context.Context, broker string) {
+	var board blind.Copy
+	listed := map[string]*blind.Robot{}
+	for {
+		changes, wait, err := f.node.askSupplies(ctx, overlay.BrokerID(broker), board.Cursor)
+		if err != nil {
+			wait = supplyRetry
+		} else if board.Apply(changes) {
+			all := map[string]*blind.Robot{}
+			board.MergeInto(all, false)
+			gained := f.robotsOnlyIn(all, listed)
+			lost := f.robotsOnlyIn(listed, all)
+			listed = all
+			f.node.queue.must(item{ask: func() {
+				if ctx.Err() == nil {
+					f.stage.SetUnvalued(broker, gained, lost)
+					f.known[broker] = true
+					f.reportUnheard()
+				}
+			}})
+		}
+		if !pause(ctx, wait) {
+			return
+		}
+	}
+}
+
+// robotsOnlyIn returns the robots of the stage's world that are in one set, but not in another.
+func (f *fetcher) robotsOnlyIn(set, other map[string]*blind.Robot) (names []string) {
+	for name, r := range set {
+		if o := other[name]; r.World == f.stage.World && (o == nil || o.World != r.World) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,165 @@
+package subscribe
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+)
+
+// Limits on the different arguments of fleet functions.
+const (
+	// MaxArguments is how many the subscriptions of one matcher may have.
+	MaxArguments = 64
+	// maxEvaluated is how many a robot evaluates, with those of rules and other brokers.
+	maxEvaluated = 4 * MaxArguments
+)
+
+// argument is the compiled argument of a fleet function. It is immutable.
+type argument struct {
+	condition.Argument
+	id        uint64
+	probe     *Probe // nil if it does not compile
+	evaluator *condition.Evaluator
+	failure   string // why it does not
+}
+
+// compileArgument compiles an argument. One from another broker may fail, as when it names an unknown zone.
+func (m *Matcher) compileArgument(a condition.Argument) *argument {
+	out := &argument{Argument: a, id: a.ID()}
+	evaluator, err := m.compiler.Evaluator(a)
+	if err != nil {
+		out.failure = err.Message
+		return out
+	}
+	if evaluator.Condition.UsesProximity() {
+		out.failure = "the argument uses other robots"
+		return out
+	}
+	sub := &Subscription{program: evaluator.Condition, isArgument: true}
+	sub.addTrack(sub.program)
+	probe, problem := m.NewProbe(sub)
+	if problem != nil {
+		out.failure = problem.Message
+		return out
+	}
+	out.probe = probe
+	out.evaluator = evaluator
+	return out
+}
+
+// addArguments compiles the arguments of one of a subscription's programs.
+func (m *Matcher) addArguments(sub *Subscription, p *condition.Program) *protocol.Problem {
+	for _, call := range p.FleetCalls() {
+		if hasArgument(sub.arguments, call.Argument) {
+			continue
+		}
+		a := m.compileArgument(call.Argument)
+		if a.failure != "" {
+			return &protocol.Problem{Code: protocol.BadCondition, Message: fmt.Sprintf("the argument `%s`: %s", a.Text, a.failure)}
+		}
+		sub.arguments = append(sub.arguments, a)
+	}
+	if len(sub.arguments) > MaxArguments {
+		return tooManyArguments()
+	}
+	return nil
+}
+
+func hasArgument(list []*argument, wanted condition.Argument) bool {
+	return slices.ContainsFunc(list, func(a *argument) bool { return a.Argument == wanted })
+}
+
+func tooManyArguments() *protocol.Problem {
+	return &protocol.Problem{Code: protocol.TooCostly, Message: fmt.Sprintf(
+		"fleet functions may have at most %d different arguments in all subscriptions together", MaxArguments)}
+}
+
+// admitArguments refuses a subscription whose new arguments exceed the limit.
+func (m *Matcher) admitArguments(next *Subscription) *protocol.Problem {
+	if len(next.arguments) == 0 {
+		return nil
+	}
+	if d := m.snapshot.Load().demand; d != nil {
+		installed := d.arguments.values()
+		if all := mergeArguments(installed, next.arguments); len(all) > max(MaxArguments, len(installed)) {
+			return tooManyArguments()
+		}
+	}
+	return nil
+}
+
+// mergeArguments returns the different arguments of two lists, in their order.
+func mergeArguments(first, second []*argument) []*argument {
+	all := slices.Clip(first)
+	for _, a := range second {
+		if !hasArgument(all, a.Argument) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// Arguments returns the arguments of the fleet functions in the condition and the selected expressions.
+func (s *Subscription) Arguments() (all []condition.Argument) {
+	for _, a := range s.arguments {
+		all = append(all, a.Argument)
+	}
+	return all
+}
+
+// ShareValues is SharePoses(true), and makes sessions report the values of arguments that no
+// installed subscription needs. The first ones take precedence. Calls must not overlap.
+func (m *Matcher) ShareValues(arguments []condition.Argument) {
+	var old []*argument
+	sharing := m.sharing.Load()
+	if sharing != nil {
+		old = sharing.arguments.values()
+	}
+	next := new(demand)
+	for _, wanted := range arguments {
+		if len(next.arguments) == maxEvaluated {
+			break
+		}
+		i := slices.IndexFunc(old, func(a *argument) bool { return a.Argument == wanted && a.failure == "" })
+		if i >= 0 {
+			next.arguments = next.arguments.add(old[i].id, old[i], 1)
+		} else {
+			next.arguments = next.arguments.add(wanted.ID(), m.compileArgument(wanted), 1)
+		}
+	}
+	if sharing == nil || !slices.Equal(old, next.arguments.values()) {
+		m.sharing.Store(next)
+	}
+}
+
+// counted is an immutable list of values with the number of their uses, oldest first.
+type counted[T any] []countedValue[T]
+
+type countedValue[T any] struct {
+	id    uint64
+	value T
+	uses  int
+}
+
+// add returns the list with n more uses of a value.
+func (c counted[T]) add(id uint64, value T, n int) counted[T] {
+	i := slices.IndexFunc(c, func(v countedValue[T]) bool { return v.id == id })
+	if i < 0 {
+		return append(slices.Clip(c), countedValue[T]{id, value, n})
+	}
+	next := slices.Clone(c)
+	next[i].uses += n
+	if next[i].uses == 0 {
+		return slices.Delete(next, i, i+1)
+	}
+	return next
+}
+
+func (c counted[T]) values() (all []T) {
+	for _, v := range c {
+		all = append(all, v.value)
+	}
+	return all
+}

@@ -1,0 +1,200 @@
+package subscribe
+
+import (
+	"math"
+	"slices"
+
+	"callboard/player/input"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/proximity"
+	"callboard/subscribe/view"
+)
+
+// contribution is one argument of fleet functions on one robot.
+type contribution struct {
+	*argument
+	history *history // nil without temporal operators
+
+	inputs []argumentInput
+	supply condition.Lack // what the robot's devices lack
+
+	tested  bool
+	lack    condition.Lack  // at the latest test
+	value   proximity.Value // likewise
+	current bool            // it was last reported with a value
+}
+
+// argumentInput is a device that an argument reads.
+type argumentInput struct {
+	*input.Input
+	kind    view.Kind
+	reached int64 // µs, of its latest reading
+}
+
+func (s *Session) newContribution(a *argument) *contribution {
+	c := &contribution{argument: a}
+	if a.probe != nil && a.probe.temporal() {
+		track := a.probe.tracks[0]
+		c.history = &history{session: s, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
+	}
+	return c
+}
+
+// reset forgets the robot's readings.
+func (c *contribution) reset() {
+	if c.history != nil {
+		c.history.release()
+		c.history.exceeded = ""
+	}
+	*c = contribution{argument: c.argument, history: c.history}
+}
+
+// findInputs works out which of the robot's devices the argument reads.
+func (c *contribution) findInputs(s *Session, sight view.Sight) {
+	if c.probe == nil {
+		return
+	}
+	c.supply = c.probe.lack(sight)
+	old := c.inputs
+	c.inputs = nil
+	for _, d := range sight.Devices {
+		in := s.robot.Inputs().Find(d.Name)
+		if in == nil || !c.readsAnyDevice() && !c.probe.NeedsDevice(sight, d) {
+			continue
+		}
+		kind, _ := view.KindNamed(d.Kind)
+		next := argumentInput{Input: in, kind: kind, reached: proximity.Never}
+		if i := slices.IndexFunc(old, func(o argumentInput) bool { return o.Input == in }); i >= 0 {
+			next = old[i]
+		}
+		c.inputs = append(c.inputs, next)
+	}
+}
+
+// readsAnyDevice reports whether the argument names no reading, but changes with time, as age does.
+func (c *contribution) readsAnyDevice() bool {
+	return c.history != nil && c.probe.program.Inputs() == 0
+}
+
+// take evaluates the argument if a reading at a time in µs tests it, and reports whether it does.
+// The session's Env must have the reading.
+func (c *contribution) take(s *Session, a *view.Arrival, at int64) bool {
+	if c.probe == nil {
+		return false
+	}
+	for i := range c.inputs {
+		if c.inputs[i].Name == a.Name {
+			c.inputs[i].reached = at
+		}
+	}
+	failures := s.counts.failures
+	if c.history != nil {
+		c.history.sample(a, true)
+	}
+	lack, tested := s.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(s, a, at) })
+	if s.counts.failures != failures {
+		lack = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
+	}
+	if tested {
+		c.tested = true
+		c.lack = lack
+	}
+	return tested
+}
+
+// evaluate sets the value, or returns what it lacks. With several devices of a kind, a number
+// is the lowest, and a condition is true if it is with any.
+func (c *contribution) evaluate(s *Session, a *view.Arrival, at int64) condition.Lack {
+	if c.history != nil {
+		if c.history.exceeded != "" {
+			return condition.Lack{Cause: condition.Failed, Of: c.history.exceeded}
+		}
+		s.env.History = c.history
+	}
+	if lack := s.examiner().lack(c.probe, a, 0); lack.Cause != "" {
+		return lack
+	}
+	sign := 1.0
+	if c.Type == condition.BoolArgument {
+		sign = -1
+	}
+	var failure error
+	number := sign * s.examiner().lowestValue(c.probe.Subscription, a, func() float64 {
+		number, text, err := c.evaluator.Evaluate(&s.machine, &s.env)
+		c.value.Text = text
+		if err != nil {
+			failure = err
+		}
+		return sign * number
+	})
+	switch {
+	case failure != nil:
+		return condition.Lack{Cause: condition.Failed, Of: failure.Error()}
+	case math.IsNaN(number):
+		return condition.Lack{Cause: condition.NoValue, Of: "`" + c.Text + "`"}
+	case c.value.Number == 0:
+		c.value.Since = at
+	}
+	c.value.Number = number
+	return condition.Lack{}
+}
+
+// testLack returns why the latest test gave no value, or the zero Lack.
+func (c *contribution) testLack() condition.Lack {
+	switch {
+	case c.probe == nil:
+		return condition.Lack{Cause: condition.Failed, Of: c.failure}
+	case c.supply.Cause == condition.Silent:
+		return c.supply
+	case c.tested && (c.lack.Cause == "" || c.supply.Cause != condition.NoDevice):
+		return c.lack
+	case c.supply.Cause != "":
+		return c.supply
+	}
+	return condition.Lack{Cause: condition.NoReading, Of: "the robot"}
+}
+
+// expiry returns for how many seconds the value stays current, and what it lacks then.
+func (c *contribution) expiry(record *input.Record) (left float64, lack condition.Lack) {
+	if lack = c.testLack(); lack.Cause != "" {
+		return 0, lack
+	}
+	left = math.Inf(1)
+	for i := range c.inputs {
+		in := &c.inputs[i]
+		expiry := record.Expiry(in.Input, input.Need{First: firstTimeout})
+		streams := in.kind == view.KindPosition && !in.Published
+		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && !streams && reportsEvents(in.Input, in.kind) {
+			continue
+		}
+		decides := expiry.Left < left
+		if c.readsAnyDevice() && lack.Cause != "" { // the freshest device keeps it current
+			decides = expiry.Left > left
+		}
+		if decides {
+			left = expiry.Left
+			lack = condition.Lack{Cause: condition.Silent, Of: in.Name}
+			if expiry.Fault == input.Stale {
+				lack.Cause = condition.Stale
+			}
+		}
+	}
+	return left, lack
+}
+
+// valueAt returns the value to report at a time in µs.
+func (c *contribution) valueAt(now int64, record *input.Record) proximity.Value {
+	left, lack := c.expiry(record)
+	v := c.value
+	v.Argument = c.id
+	v.Cause = string(lack.Cause)
+	v.Of = lack.Of
+	v.Until = proximity.Forever
+	c.current = left > 0
+	if !c.current {
+		v.Until = proximity.Never
+	} else if micros, finite := proximity.Micros(left); finite {
+		v.Until = now + micros
+	}
+	return v
+}
