@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"callboard/bridge/benchtest"
 )
@@ -109,9 +110,12 @@ func TestBesideReleaseFleetFunctions(t *testing.T) {
 			{`fleet_count(custom.open, "door*") == 0`, "r1", "message:door: no value"},
 			{`fleet_count(true, "r1") == 1`, "r0", "too old for fleet functions"},
 		} {
-			c.send("subscribe", wireObject{"id": test.want, "condition": test.condition, "robots": []string{test.robot}})
+			c.send("subscribe", wireObject{"id": fmt.Sprint("s", len(test.condition)), "condition": test.condition, "robots": []string{test.robot}})
 			for m := (wireObject{}); !strings.Contains(fmt.Sprint(m["causes"]), test.want); {
-				if m = c.next("notify", "blind"); m["op"] == "notify" {
+				m = wireObject{}
+				d.must(c.SetReadDeadline(time.Now().Add(patience)))
+				d.must(c.ReadJSON(&m))
+				if m["op"] == "notify" || m["op"] == "error" && !strings.Contains(fmt.Sprint(m), "earlier release") {
 					t.Fatalf("%s: got %v; expected that it is blind", test.condition, m)
 				}
 			}

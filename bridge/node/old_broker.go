@@ -3,9 +3,11 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"strings"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/overlay"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
 
@@ -54,4 +56,15 @@ func (n *Node) substituteForHold(ctx context.Context, to overlay.BrokerID, grant
 		outcome = "a stop was sent instead, and failed: " + protocol.ProblemOf(err).Message
 	}
 	return nil, &protocol.Problem{Code: protocol.Conflict, Message: e.Robot + " is not held: its broker is too old to hold robots and needs an upgrade; " + outcome}
+}
+
+// explainOldSource rewords the error of a source broker that does not know a fleet function.
+// This broker has compiled the condition, and tests it on the other robots.
+func explainOldSource(e *protocol.Error) {
+	name, unknown := strings.CutPrefix(e.Message, "unknown function `")
+	name, _, _ = strings.Cut(name, "`")
+	if unknown && condition.IsFleetFunction(name) {
+		e.Message = "a broker of an earlier release does not know `" + name + "`, so its robots are blind; upgrade it"
+		e.Position = nil
+	}
 }

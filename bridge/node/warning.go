@@ -78,6 +78,8 @@ func (n *Node) addWarnings(to warnings, message any) any {
 		if w.answer = nil; odometry == "" && (w.program.UsesWorldFrame() || w.program.UsesProximity()) {
 			w.answer, recheck = m, true
 		}
+	case *protocol.Error:
+		explainOldSource(m)
 	case *protocol.Robot:
 		recheck = len(to) > 0 && m.State == protocol.RobotUp
 	}

@@ -71,6 +71,13 @@ func TestManualRecipes(t *testing.T) {
 		`historically(laser.min < 0.7, 2)`:          "r0 32-34",
 		`since(laser.min < 0.7, laser.min < 0.5)`:   "r0 31-34",
 	})
+	checkRecipes(t, "fleets.md", convoyRun(), map[string]string{
+		`fleet_avg(moved(10) < 0.1) > 0.3`:                                          "r0 15-, r1 15-",
+		`hypot(fleet_avg(cos(pose.yaw)), fleet_avg(sin(pose.yaw))) > 0.9`:           "r0 1-, r1 1-",
+		`hypot(pose.x - other("r0", pose.x) + 1, pose.y - other("r0", pose.y)) > 2`: "r1 7-",
+		`fleet_max(pose.x) - fleet_min(pose.x) > 9`:                                 "r0 11-, r1 11-",
+		`nearest.distance < 2 && other(nearest.robot, position.speed) > 1`:          "r0 1-6, r1 1-6",
+	})
 	checkRecipes(t, "proximity.md", crowdedRun(), map[string]string{
 		`nearest.distance < 0.5`:                                 "r0 5-20, r3 5-20",
 		`nearest.distance < 0.5 && robot < nearest.robot`:        "r0 5-20",
@@ -136,4 +143,18 @@ func trueIntervals(t *testing.T, lines string) string {
 		all = append(all, robot+intervals[robot])
 	}
 	return strings.Join(all, ", ")
+}
+
+// convoyRun has r1 follow r0 at 1 m and 1.5 m/s, and get stuck after 5 s.
+func convoyRun() map[string]string {
+	logs := map[string]string{"r0": logHeader, "r1": logHeader}
+	for s := 1; s <= 25; s++ {
+		speed := 1.5
+		if s > 5 {
+			speed = 0
+		}
+		logs["r0"] += logPosition(s, 1.5*float64(s), 0, 1.5, 0)
+		logs["r1"] += logPosition(s, 1.5*float64(min(s, 5))-1, 0, speed, 0)
+	}
+	return logs
 }
