@@ -75,6 +75,9 @@ func TestControllersPublish(t *testing.T) {
 			expect(t, output(t, "query", result.Clips[0].File, "custom.step == 10"), "r0 custom:0 1.100")
 			if l.name == "go" {
 				expect(t, output(t, append(run, "--robot", "door", "--never", "custom.open")...), "fail", "door at 1.6 s")
+				perRobot := []string{"--per-robot", "--robot", "door", "--eventually", "custom.open"}
+				expect(t, output(t, append(run, perRobot...)...), "door - - 1.600")
+				expect(t, output(t, append([]string{"query", result.Recording}, perRobot...)...), "door - - 1.600")
 				expect(t, output(t, append(run, "--robot", "dor")...), "error", `--robot "dor" matches no robot`)
 				expect(t, output(t, "run", arena(t), "--duration", "1", "--seeds", "1", "--config", rules), "never tested: no custom", `"door" matches no robot`)
 			}

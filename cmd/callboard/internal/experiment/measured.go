@@ -74,7 +74,7 @@ func NoValueWarning(name string) string {
 // RobotResult is one robot's part of a run.
 type RobotResult struct {
 	Robot      string   `json:"robot"`
-	Distance   *float64 `json:"distance"`   // m; nil if a recording has no position of the robot
+	Distance   *float64 `json:"distance"`   // m; nil for a robot that is only published, or recorded without a position
 	Collisions *int     `json:"collisions"` // likewise
 	Measured
 	// Eventually has the time in s at which each such rule first held; nil if it never did.
@@ -119,14 +119,16 @@ func (t *trial) robotResults(v query.Verdict) (all []RobotResult) {
 	for _, robot := range v.Robots {
 		judged[robot.Name] = robot
 	}
-	for _, motion := range t.robots {
-		if !subscribe.MatchesAny(t.config.Robots, motion.Robot) {
+	for i, name := range t.robotNames() {
+		if !subscribe.MatchesAny(t.config.Robots, name) {
 			continue
 		}
-		r := NewRobotResult(judged[motion.Robot], v.Rules)
-		r.Robot = motion.Robot // the verdict is empty without rules and measures
-		r.Distance = new(Millimetres(motion.Distance))
-		r.Collisions = &motion.Collisions
+		r := NewRobotResult(judged[name], v.Rules)
+		r.Robot = name // the verdict is empty without rules and measures
+		if isSimulated := i < len(t.robots); isSimulated {
+			r.Distance = new(Millimetres(t.robots[i].Distance))
+			r.Collisions = &t.robots[i].Collisions
+		}
 		all = append(all, r)
 	}
 	SortRobots(all)

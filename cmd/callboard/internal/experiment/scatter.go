@@ -142,7 +142,7 @@ func (f *floor) scatter(w *sim.World, seed uint64) error {
 		}
 		c, ok := f.pick(robot, taken, random)
 		if !ok && f.fixed > 0 {
-			return fmt.Errorf("--team found no free place for robot %q; the world has room for about %d robots", m.Name(), i)
+			return fmt.Errorf("--team found no free place for robot %q; the world needs more room between its walls for a team above %d", m.Name(), i)
 		}
 		if !ok {
 			return fmt.Errorf("--scatter found no free place for robot %q; the world needs more room between its walls", m.Name())
