@@ -23,6 +23,8 @@ type Annotation struct {
 	Unreported  Unreported // fields of Player's message that the source does not have
 	// Unopened names the robot's other devices that are listed but not open, such as "laser:0 ir:0".
 	Unopened string
+	// Topic describes a device of InterfaceTopic. Keep the pointer while the description stays the same.
+	Topic *Topic
 
 	// The remaining fields apply to position devices.
 	Base       bool       // the device is its robot's base, even if another has a lower index

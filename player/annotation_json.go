@@ -25,6 +25,7 @@ type annotationJSON struct {
 	Unreported  Unreported `json:"unreported,omitempty"`
 	Unopened    string     `json:"unopened,omitempty"`
 	Tilt        []float64  `json:"tilt,omitempty"`
+	Topic       *Topic     `json:"topic,omitempty"`
 }
 
 // MarshalJSON returns an object with the fields that are set. The mount is
@@ -34,6 +35,7 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j.InvalidFree = a.InvalidFree
 	j.Unreported = a.Unreported
 	j.Unopened = a.Unopened
+	j.Topic = a.Topic
 	if t := a.Tilt; a.HasTilt {
 		j.Tilt = []float64{t.Z, t.Roll, t.Pitch, t.VZ, t.VRoll, t.VPitch}
 	}
@@ -76,6 +78,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	a.InvalidFree = j.InvalidFree
 	a.Unreported = j.Unreported
 	a.Unopened = j.Unopened
+	a.Topic = j.Topic
 	if t := j.Tilt; t != nil {
 		a.HasTilt = true
 		a.Tilt = Tilt{t[0], t[1], t[2], t[3], t[4], t[5]}

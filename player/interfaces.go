@@ -52,6 +52,10 @@ const (
 // InterfaceCustom is Callboard's own interface, for published readings with named fields.
 const InterfaceCustom Interface = 240
 
+// InterfaceTopic is Callboard's own interface for ROS topics. Each index is one topic, which
+// Annotation.Topic describes.
+const InterfaceTopic Interface = 241
+
 // names of Player's interfaces by code. Codes that are missing have no
 // interface in Player 3.1.1.
 var names = map[Interface]string{
@@ -99,6 +103,7 @@ var names = map[Interface]string{
 	InterfaceStereo:            "stereo",
 	InterfaceCoopobject:        "coopobject",
 	InterfaceCustom:            "custom",
+	InterfaceTopic:             "topic",
 }
 
 // String returns the interface's name, or its number if it has none.

@@ -24,6 +24,9 @@ func (s *session) wantsAnnotations() bool {
 func (s *session) annotation(h player.Header, body []byte) error {
 	d := s.byID[id(h.Addr)]
 	a, err := iface.ParseAnnotation(body)
+	if d != nil && a.Topic.Equal(d.Annotation.Topic) {
+		a.Topic = d.Annotation.Topic
+	}
 	switch {
 	case d == nil || err != nil: // a plug-in interface may use the subtype for a request
 		return s.answer(h, body)

@@ -22,6 +22,7 @@ const WantAnnotations = "callboard:annotations\x00"
 // The ordinal follows as a 32-bit integer if it is known or the reading is replayed,
 // and then the lag of a replayed reading as a double. With annotationExtended, both are present,
 // and are followed by the tilt as 6 doubles, the unreported fields and the string of unopened devices.
+// With annotationTopic, the strings of topicFields follow those.
 const (
 	annotationVersion = 1
 	annotationHead    = 3 * 4
@@ -29,6 +30,7 @@ const (
 	annotationSize    = annotationHead + 8*annotationNumbers
 
 	annotationExtended = 1 << 16 // among the flags
+	annotationTopic    = 1 << 17
 	extensionStart     = annotationSize + 4 + 8
 	extensionSize      = 6*8 + 4 + 4 // without the bytes of the string
 )
@@ -50,7 +52,7 @@ func IsAnnotation(h player.Header) bool {
 func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	h.Type, h.Subtype, h.Size = player.Ack, SubtypeAnnotation, annotationSize
 	var bits uint32
-	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != ""
+	extended := a.HasTilt || a.Unreported != 0 || a.Unopened != "" || a.Topic != nil
 	if extended {
 		bits = annotationExtended
 		h.Size = extensionStart + extensionSize + uint32(len(a.Unopened)+3)&^3
@@ -58,6 +60,12 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 		h.Size += 4 + 8
 	} else if a.Ordinal != 0 {
 		h.Size += 4
+	}
+	if a.Topic != nil {
+		bits |= annotationTopic
+		for _, text := range topicFields(a.Topic) {
+			h.Size += 4 + uint32(len(*text)+3)&^3
+		}
 	}
 	flags, numbers := annotationFields(&a)
 	for i, set := range flags {
@@ -118,7 +126,7 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 		}
 	}
 	if bits&annotationExtended != 0 {
-		if err := parseExtension(body[min(extensionStart, len(body)):], &a); err != nil {
+		if err := parseExtension(body[min(extensionStart, len(body)):], &a, bits&annotationTopic != 0); err != nil {
 			return player.Annotation{}, err
 		}
 	}
@@ -134,12 +142,39 @@ func appendExtension(dst []byte, a *player.Annotation) []byte {
 		dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(*n))
 	}
 	dst = binary.BigEndian.AppendUint32(dst, uint32(a.Unreported))
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(a.Unopened)))
-	dst = append(dst, a.Unopened...)
-	return append(dst, make([]byte, -len(a.Unopened)&3)...)
+	dst = appendPadded(dst, a.Unopened)
+	if a.Topic != nil {
+		for _, text := range topicFields(a.Topic) {
+			dst = appendPadded(dst, *text)
+		}
+	}
+	return dst
 }
 
-func parseExtension(body []byte, a *player.Annotation) error {
+func appendPadded(dst []byte, text string) []byte {
+	dst = binary.BigEndian.AppendUint32(dst, uint32(len(text)))
+	dst = append(dst, text...)
+	return append(dst, make([]byte, -len(text)&3)...)
+}
+
+func topicFields(t *player.Topic) [6]*string {
+	return [...]*string{&t.Name, &t.Namespace, &t.Type, &t.Encoding, &t.Definition, &t.Problem}
+}
+
+func parseTopic(body []byte) (*player.Topic, error) {
+	t := new(player.Topic)
+	for _, text := range topicFields(t) {
+		if len(body) < 4 || uint64(binary.BigEndian.Uint32(body)) > uint64(len(body)-4) {
+			return nil, errors.New("annotation ends within the description of its topic")
+		}
+		end := 4 + int(binary.BigEndian.Uint32(body))
+		*text = string(body[4:end])
+		body = body[min((end+3)&^3, len(body)):]
+	}
+	return t, nil
+}
+
+func parseExtension(body []byte, a *player.Annotation, hasTopic bool) (err error) {
 	if len(body) < extensionSize {
 		return fmt.Errorf("annotation has an extension of %d bytes, expected at least %d", len(body), extensionSize)
 	}
@@ -159,5 +194,8 @@ func parseExtension(body []byte, a *player.Annotation) error {
 		return fmt.Errorf("annotation has %d bytes of device names, expected %d", len(names), length)
 	}
 	a.Unopened = string(names[:length])
-	return nil
+	if hasTopic {
+		a.Topic, err = parseTopic(names[min((int(length)+3)&^3, len(names)):])
+	}
+	return err
 }

@@ -38,6 +38,20 @@ func TestAnnotationRoundTrip(t *testing.T) {
 	}
 }
 
+var topicAnnotation = player.Annotation{Unopened: "ir:0", Topic: &player.Topic{
+	Name: "/r1/lift", Namespace: "/r1", Type: "cart_msgs/msg/Lift", Encoding: "cdr", Definition: "float64 height\n", Problem: "none",
+}}
+
+func TestAnnotationDescribesATopic(t *testing.T) {
+	body := annotationBody(topicAnnotation)
+	if got, err := iface.ParseAnnotation(body); !got.Topic.Equal(topicAnnotation.Topic) || err != nil {
+		t.Errorf("got %+v, %v", got.Topic, err)
+	}
+	if _, err := iface.ParseAnnotation(body[:len(body)-1]); err == nil {
+		t.Error("a cut description was accepted")
+	}
+}
+
 func TestAnnotationLayout(t *testing.T) {
 	a := player.Annotation{Simulated: true, Base: true, Source: player.SourceSimulation, Correction: player.Transform{Yaw: 2}}
 	want := "00000001" + "00000011" + "00000003" + strings.Repeat("0", 9*16) + "4000000000000000"
@@ -80,13 +94,18 @@ func FuzzAnnotation(f *testing.F) {
 	text, _ := json.Marshal(fullAnnotation)
 	f.Add(annotationBody(extendedAnnotation))
 	f.Add(text)
+	f.Add(annotationBody(topicAnnotation))
 	f.Add(annotationBody(fullAnnotation))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		a, err := iface.ParseAnnotation(input)
 		if err != nil && json.Unmarshal(input, &a) != nil {
 			return
 		}
-		if again, err := iface.ParseAnnotation(annotationBody(a)); again != a || err != nil {
+		again, err := iface.ParseAnnotation(annotationBody(a))
+		if again.Topic.Equal(a.Topic) {
+			again.Topic = a.Topic
+		}
+		if again != a || err != nil {
 			t.Errorf("%+v became %+v, %v", a, again, err)
 		}
 	})

@@ -73,7 +73,7 @@ func TestTableIsPlayers(t *testing.T) {
 	}
 	got := map[string]string{}
 	for _, m := range iface.Messages() {
-		if m.Interface == player.InterfaceCustom { // Callboard's own
+		if m.Interface == player.InterfaceCustom || m.Interface == player.InterfaceTopic { // Callboard's own
 			continue
 		}
 		layout := "no body"

@@ -74,6 +74,7 @@ var (
 		player.InterfaceStereo:            stereoMessages,
 		player.InterfaceCoopobject:        coopobjectMessages,
 		player.InterfaceCustom:            customMessages,
+		player.InterfaceTopic:             topicMessages,
 	})
 	plans = makePlans(messages)
 )
@@ -128,8 +129,12 @@ func Lookup(i player.Interface, t player.Type, subtype uint8) (*Message, bool) {
 	return m, ok
 }
 
-// HasData reports whether the table has data messages of the interface.
+// HasData reports whether the table has data messages of the interface. It is false for
+// ROS topics, which are opened only by name.
 func HasData(i player.Interface) bool {
+	if i == player.InterfaceTopic {
+		return false
+	}
 	for _, m := range messages {
 		if m.Interface == i && m.Type == player.Data {
 			return true

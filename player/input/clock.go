@@ -50,6 +50,9 @@ func (r *Record) Skewed() (in *Input, seconds float64) {
 func (r *Record) align(in *Input, stamp float64) (steady float64, reset bool) {
 	previous := in.stamps.highest
 	first := !in.stamps.begun
+	if in.Topic && !first && stamp < previous && r.hasDeviceClock() { // only a device shows a reset then
+		stamp = previous
+	}
 	steady, reset = in.stamps.Take(stamp)
 	if reset {
 		r.resetClock(in, previous, stamp)
@@ -114,6 +117,11 @@ func (r *Record) resetClock(in *Input, from, to float64) {
 	in.stamps = stamps
 	r.hasClock = false
 	r.compared = false
+}
+
+// hasDeviceClock reports whether an input other than a topic has had a reading since the last reset.
+func (r *Record) hasDeviceClock() bool {
+	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.Topic && in.stamps.begun })
 }
 
 func (r *Record) allSparse() bool {

@@ -139,6 +139,9 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if !in.heard {
 		return Expiry{}
 	}
+	if in.neverExpires(need) {
+		return Expiry{Left: math.Inf(1), Fault: Silent}
+	}
 	expiry := in.running.expiry(r.now.running, in.delay, need)
 	if r.Live { // a simulator that answers only between its steps seems late in running time
 		expiry.Left = max(expiry.Left, r.ArrivalExpiry(in, need).Left)
@@ -152,7 +155,15 @@ func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
 	if !in.heard {
 		return Expiry{}
 	}
+	if in.neverExpires(need) {
+		return Expiry{Left: math.Inf(1), Fault: Silent}
+	}
 	return in.arrival.expiry(r.now.arrival, in.delay, need)
+}
+
+// neverExpires reports whether the input is a topic of events that has no timeout.
+func (in *Input) neverExpires(need Need) bool {
+	return in.Topic && need.Timeout == 0 && !in.running.period.steady
 }
 
 func (p *pace) expiry(now, delay float64, need Need) Expiry {

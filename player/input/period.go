@@ -8,6 +8,7 @@ type Period struct {
 	count   int
 	seconds float64
 	regular bool
+	steady  bool // regular by a stricter test, which few series of events pass
 }
 
 // Add takes the seconds between two readings. It ignores a gap that is not positive.
@@ -27,6 +28,7 @@ func (p *Period) Add(gap float64) {
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {
 	const leastRegularGaps = 3
+	const leastSteadyGaps = 5
 	sorted := p.gaps
 	recent := sorted[:min(p.count, len(sorted))]
 	slices.Sort(recent)
@@ -34,6 +36,7 @@ func (p *Period) estimate() {
 	lower := recent[(len(recent)-1)/4]
 	p.seconds = round(float64(upper))
 	p.regular = len(recent) >= leastRegularGaps && upper <= 2*lower
+	p.steady = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
 }
 
 // Seconds returns the period, or 0 before the first gap.

@@ -34,6 +34,9 @@ type Input struct {
 	Published bool
 	// Sparse says that its stamps may be any distance from those of other sparse inputs.
 	Sparse bool
+	// Topic says that it is a ROS topic. One without a steady rate reports events, and expires
+	// only by a Need.Timeout. Its stamps may come from several publishers.
+	Topic bool
 
 	alignment
 	freshness
@@ -41,7 +44,8 @@ type Input struct {
 
 // Of returns the input of a device.
 func Of(d *player.Device) *Input {
-	return &Input{Name: d.Addr.String(), Published: d.Annotation.Published, Sparse: d.Interf == player.InterfaceCustom}
+	isTopic := d.Interf == player.InterfaceTopic
+	return &Input{Name: d.Addr.String(), Published: d.Annotation.Published, Sparse: isTopic || d.Interf == player.InterfaceCustom, Topic: isTopic}
 }
 
 // Add adds an input that has had no reading.
