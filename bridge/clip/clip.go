@@ -26,6 +26,17 @@ type Clip struct {
 	from, first, to float64 // s on the robot's clock; first is the first event
 	tape            *tape
 	ticks           []tick
+	plain           bool // without display messages
+}
+
+// Plain returns a copy that encodes to a smaller file, without display messages. Call it
+// before Encode.
+func (c *Clip) Plain() *Clip {
+	plain := *c
+	plain.plain = true
+	plain.tape = c.tape.clone()
+	plain.Notes = append(slices.Clone(c.Notes), "lacks the display messages for Foxglove, which would exceed keep")
+	return &plain
 }
 
 // Record returns the settings of the clip's rule.
@@ -47,7 +58,7 @@ func (c *Clip) Encode(to io.Writer, files *run.World) (err error) {
 			return err
 		}
 	}
-	if w.out, err = run.NewMCAPWriter(run.MCAPConfig{W: to, World: files, Plain: true, Now: func() time.Time { return c.Written }}); err != nil {
+	if w.out, err = run.NewMCAPWriter(run.MCAPConfig{W: to, World: files, Plain: c.plain, Now: func() time.Time { return c.Written }}); err != nil {
 		return err
 	}
 	w.writeAll()

@@ -3,6 +3,7 @@ package run
 import (
 	"callboard/player"
 	"callboard/player/foxglove"
+	"callboard/player/iface"
 	"callboard/player/mcap"
 )
 
@@ -19,16 +20,41 @@ type drawnRobots map[string]*foxglove.Robot
 type drawKind struct {
 	subtype  uint8
 	drawings []drawnChannel
+	payload  any // reused by decoded
+}
+
+// decoded returns a record's payload as its struct. A body that does not decode
+// stays an *iface.Raw, which has no drawing; readers report it.
+func (k *drawKind) decoded(rec *Record) any {
+	raw, isRaw := rec.Payload.(*iface.Raw)
+	if !isRaw {
+		return rec.Payload
+	}
+	form, known := iface.Lookup(rec.Header.Interf, player.Data, k.subtype)
+	if !known || form.Empty() {
+		return raw
+	}
+	if k.payload == nil {
+		k.payload = form.New()
+	}
+	if form.Decode(raw.Body, k.payload) != nil {
+		return raw
+	}
+	return k.payload
 }
 
 // draw writes what of a message can be drawn.
 func (w *MCAPWriter) draw(rec *Record, c *deviceChannels, log, published uint64) error {
 	kind := c.kind(rec.Header.Interf, rec.Header.Subtype)
+	payload := kind.decoded(rec)
+	if message, ok := payload.(*iface.TopicData); ok {
+		return w.drawTopic(rec, c, message, log, published)
+	}
 	device := rec.Device
 	if device == nil {
 		device = &player.Device{Addr: rec.Header.Addr}
 	}
-	device, isBase := w.drawnRobot(rec).Observe(device, rec.Header.Timestamp, rec.Payload)
+	device, isBase := w.drawnRobot(rec).Observe(device, rec.Header.Timestamp, payload)
 	context := foxglove.Context{Time: log, Robot: rec.Robot, Device: device}
 	for i := range kind.drawings {
 		d := &kind.drawings[i]
@@ -36,7 +62,7 @@ func (w *MCAPWriter) draw(rec *Record, c *deviceChannels, log, published uint64)
 			continue
 		}
 		var something bool
-		if w.json, something = d.drawing.Append(w.json[:0], &context, rec.Payload); !something {
+		if w.json, something = d.drawing.Append(w.json[:0], &context, payload); !something {
 			continue
 		}
 		if d.stream == nil {

@@ -63,6 +63,7 @@ type deviceChannels struct {
 	player *stream
 	object *stream // of what a broker told; nil until it does
 	drawn  []drawKind
+	ros    rosChannel // of a topic device
 
 	description []byte // in the metadata of the player channel
 	changed     []byte // the current description if it differs, or nil

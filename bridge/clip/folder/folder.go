@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -105,7 +106,7 @@ func (s *Store) Write(c *clip.Clip, label string, files *run.World) (_ *File, er
 		}
 	}()
 	c.Name, c.Written = filepath.Base(f.Path), time.Now()
-	if err = c.Encode(part, files); err == nil {
+	if err = encode(c, part, files); err == nil {
 		err = part.Sync()
 	}
 	info, statErr := part.Stat()
@@ -125,6 +126,24 @@ func (s *Store) Write(c *clip.Clip, label string, files *run.World) (_ *File, er
 	}
 	s.folders[dir][f.Name] = f
 	return f, nil
+}
+
+// encode writes a clip to an empty file. It omits the display messages if the clip would
+// otherwise exceed keep.
+func encode(c *clip.Clip, file *os.File, files *run.World) error {
+	plain := c.Plain()
+	if err := c.Encode(file, files); err != nil {
+		return err
+	}
+	size, err := file.Seek(0, io.SeekCurrent)
+	if err != nil || size <= c.Record().Keep {
+		return err
+	}
+	if err := file.Truncate(0); err != nil {
+		return err
+	}
+	*c = *plain
+	return c.Encode(io.NewOffsetWriter(file, 0), files)
 }
 
 // reserve returns the path for a clip.

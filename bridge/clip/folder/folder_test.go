@@ -117,3 +117,19 @@ func TestPrepare(t *testing.T) {
 		t.Error("a folder inside a file is usable")
 	}
 }
+
+func TestClipOmitsDisplayMessagesToFitKeep(t *testing.T) {
+	dir := t.TempDir()
+	store := &folder.Store{}
+	keep := write(t, store, dir, "a", "r0", "drawn", 1e9).Bytes - 100
+	write(t, store, dir, "a", "r0", "plain", keep)
+	has(t, dir, "a-r0-plain.mcap")
+	stored, err := new(folder.Store).List(dir, "a")
+	if err != nil || len(stored) != 1 {
+		t.Fatalf("listed %v, %v", stored, err)
+	}
+	want := []string{"lacks the display messages for Foxglove, which would exceed keep"}
+	if diff := cmp.Diff(want, stored[0].Notes); diff != "" || stored[0].Bytes > keep {
+		t.Errorf("%d of %d bytes; notes: %s", stored[0].Bytes, keep, diff)
+	}
+}

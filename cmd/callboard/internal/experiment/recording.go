@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,11 +21,12 @@ type recording struct {
 	trial  *run.Trial // set by end
 	file   *os.File
 	writer *run.MCAPWriter
+	files  *run.World
 	err    error // the first
 }
 
 func newRecording(c *Config, files *run.World, seed uint64) (*recording, error) {
-	r := &recording{path: filepath.Join(c.RecordFailures, c.fileStem(seed)+".mcap")}
+	r := &recording{path: filepath.Join(c.RecordFailures, c.fileStem(seed)+".mcap"), files: files}
 	if r.file, r.err = os.Create(fmt.Sprintf("%s.%d.part", r.path, os.Getpid())); r.err != nil {
 		return nil, r.err
 	}
@@ -48,6 +50,9 @@ func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
 	usualPath := r.path
 	r.trial = trial
 	if keep && r.err == nil {
+		r.err = r.addDisplayMessages()
+	}
+	if keep && r.err == nil {
 		r.err = r.writer.DescribeTrial(trial)
 	}
 	if keep && result.Outcome != Pass && r.err == nil {
@@ -67,6 +72,50 @@ func (r *recording) end(result *Result, trial *run.Trial, keep bool) {
 		result.Outcome, result.Time, result.Message = Error, new(float64), fmt.Sprintf("passed, but not recorded: %v", err)
 	default:
 		result.Message += fmt.Sprintf("; not recorded: %v", err)
+	}
+}
+
+// addDisplayMessages continues the recording in a copy that Foxglove can draw. A trial is
+// first recorded without those messages, because they are slow to write and most trials pass.
+func (r *recording) addDisplayMessages() error {
+	plainFile := r.file
+	err := r.writer.Close()
+	r.writer = nil
+	if err != nil {
+		return err
+	}
+	plain, err := run.Open(plainFile.Name())
+	if err != nil {
+		return err
+	}
+	drawnFile, err := os.Create(fmt.Sprintf("%s.%d.drawn.part", r.path, os.Getpid()))
+	if err != nil {
+		return errors.Join(err, plain.Close())
+	}
+	r.file = drawnFile
+	if r.writer, err = run.NewMCAPWriter(run.MCAPConfig{W: drawnFile, World: r.files}); err == nil {
+		err = copyRecords(r.writer, plain)
+	}
+	return cmp.Or(err, plain.Close(), plainFile.Close(), os.Remove(plainFile.Name()))
+}
+
+func copyRecords(to run.Writer, from *run.File) error {
+	records, err := from.Reader(run.Options{Bodies: true})
+	if err != nil {
+		return err
+	}
+	defer records.Close()
+	for {
+		record, err := records.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = to.Write(record)
+		}
+		if err != nil {
+			return err
+		}
 	}
 }
 
