@@ -22,7 +22,7 @@ func (t *Topic) FindScale(data []byte) {
 	w := newWire(data, t.Encoding)
 	w.header()
 	var m message
-	if w.battery(&m, 1); w.err == nil {
+	if w.battery(&m, 1); w.Err() == nil {
 		t.percentage = max(t.percentage, m.payload.(*iface.PowerData).Percent)
 	}
 }
@@ -52,15 +52,12 @@ func (t *Topic) ScaleWarning() string {
 func (w *wire) battery(m *message, scale float32) {
 	old := *w
 	m.subtype, m.payload = iface.DataPowerState, w.power(true, scale)
-	if !w.finished() {
-		if d := old.power(false, scale); old.finished() {
+	if !w.AtEnd() {
+		if d := old.power(false, scale); old.AtEnd() {
 			*w, m.payload = old, d
 		}
 	}
 }
-
-// finished reports whether at most CDR's padding is left.
-func (w *wire) finished() bool { return w.err == nil && len(w.data)-w.at < min(w.align, 4) }
 
 func (w *wire) power(temperatures bool, scale float32) *iface.PowerData {
 	volts := w.float32()
@@ -68,15 +65,15 @@ func (w *wire) power(temperatures bool, scale float32) *iface.PowerData {
 		w.float32()
 	}
 	amperes, ampereHours := w.float32(), w.float32()
-	w.take(8) // capacity, design_capacity
-	percent, status := w.float32(), w.uint(1)
-	w.take(3)     // health, technology, present
-	w.sequence(4) // cell_voltage
+	w.Take(8) // capacity, design_capacity
+	percent, status := w.float32(), w.Uint(1)
+	w.Take(3)     // health, technology, present
+	w.Sequence(4) // cell_voltage
 	if temperatures {
-		w.sequence(4)
+		w.Sequence(4)
 	}
-	w.sequence(1) // location
-	w.sequence(1) // serial_number
+	w.Sequence(1) // location
+	w.Sequence(1) // serial_number
 
 	d := &iface.PowerData{}
 	set := func(field *float32, mask uint32, v float32) {

@@ -115,8 +115,8 @@ func (c *Converter) Convert(out []Reading, t *Topic, received int64, data []byte
 	} else {
 		c.sensor(t, received, &w)
 	}
-	if w.err != nil {
-		return out, w.err
+	if w.Err() != nil {
+		return out, w.Err()
 	}
 	for len(c.queue) > 0 && (!c.waits || received-c.queue[0].received > tfWindow || c.read-c.queue[0].read > maxAhead) {
 		out = append(out, c.release())
@@ -135,7 +135,7 @@ func (c *Converter) Flush(out []Reading) []Reading {
 func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 	d := c.devices[t]
 	m := w.sensor(t, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
-	if w.err == nil {
+	if w.Err() == nil {
 		mount := d.mounts[string(m.frame)]
 		m.frame, m.child = nil, nil // they point into the message
 		c.queue = append(c.queue, waiting{t, m, mount, received, c.read})
@@ -149,14 +149,14 @@ func (c *Converter) transforms(t *Topic, received int64, w *wire) {
 		horizon = c.queue[0].received - tfWindow
 	}
 	checked := *w
-	if checked.transforms(t, received, func(frame, string, stamped) {}); checked.err != nil {
-		w.err = checked.err
+	if checked.transforms(t, received, func(frame, string, stamped) {}); checked.Err() != nil {
+		w.Fail("%w", checked.Err())
 		return
 	}
 	w.transforms(t, received, func(child frame, parent string, s stamped) {
 		e := c.layout.frames[child]
 		if e == nil && len(c.layout.frames) >= maxFrames {
-			w.fail("tf has more than %d frames", maxFrames)
+			w.Fail("tf has more than %d frames", maxFrames)
 		}
 		if e == nil || e.parent != parent {
 			return

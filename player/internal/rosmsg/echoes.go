@@ -11,9 +11,9 @@ const multiEchoScan = "sensor_msgs/MultiEchoLaserScan"
 // returns those of each beam's nearest valid echo, in the form of floats. A beam
 // with only invalid echoes keeps its first, and one without echoes is NaN.
 func (w *wire) nearestEchoes(minRange float32) (ranges, intensities []byte) {
-	n := w.count(4)
+	n := w.Count(4)
 	if n > maxBeams {
-		w.fail("the scan has %d ranges, expected at most %d", n, maxBeams)
+		w.Fail("the scan has %d ranges, expected at most %d", n, maxBeams)
 		return nil, nil
 	}
 	valid := func(r float32) bool { return r >= minRange || math.IsInf(float64(r), -1) } // -Inf is too close to measure
@@ -28,7 +28,7 @@ func (w *wire) nearestEchoes(minRange float32) (ranges, intensities []byte) {
 		}
 		chosen[beam], ranges = best, appendEcho(ranges, echoes, best)
 	}
-	levels := w.count(4)
+	levels := w.Count(4)
 	for beam := range levels {
 		if echoes := w.floats(); levels == n {
 			intensities = appendEcho(intensities, echoes, chosen[beam])

@@ -45,7 +45,7 @@ func finite[T float32 | float64](v T) bool { return !math.IsNaN(float64(v * 0)) 
 
 func (w *wire) scan(m *message, multiEcho, whole bool) {
 	first, last, step := w.float32(), w.float32(), w.float32()
-	w.take(8) // time_increment, scan_time
+	w.Take(8) // time_increment, scan_time
 	m.subtype, m.minRange = iface.DataLaserScan, w.float32()
 	maxRange := w.float32()
 	var ranges, intensities []byte
@@ -59,12 +59,12 @@ func (w *wire) scan(m *message, multiEcho, whole bool) {
 		last = float32(float64(first) + float64(step)*float64(n-1))
 	}
 	if n > maxBeams {
-		w.fail("the scan has %d ranges, expected at most %d", n, maxBeams)
+		w.Fail("the scan has %d ranges, expected at most %d", n, maxBeams)
 	}
 	if !finite(first) || !finite(last) {
-		w.fail("the scan's angles are %v to %v, expected finite numbers", first, last)
+		w.Fail("the scan's angles are %v to %v, expected finite numbers", first, last)
 	}
-	if !whole || w.err != nil {
+	if !whole || w.Err() != nil {
 		return
 	}
 	distances := make([]float32, n)
@@ -96,9 +96,9 @@ func (w *wire) odometry(m *message) {
 	const covariance = 36 * 8
 	m.child = w.frame()
 	at := w.transform()
-	w.take(covariance)
+	w.Take(covariance)
 	linear, angular := w.vector(), w.vector()
-	w.take(covariance)
+	w.Take(covariance)
 	m.subtype = iface.DataPosition2DState
 	m.tilt = tiltOf(at)
 	m.tilt.VZ = linear.z
@@ -109,7 +109,7 @@ func (w *wire) odometry(m *message) {
 
 // distance reads a Range. It applies the limits, which a Player sonar lacks.
 func (w *wire) distance(m *message) {
-	w.uint(1)   // radiation_type
+	w.Uint(1)   // radiation_type
 	w.float32() // field_of_view
 	d := player.Device{Config: &player.RangerConfig{MinRange: float64(w.float32()), MaxRange: float64(w.float32())}}
 	limits := d.RingLimits()
@@ -124,7 +124,7 @@ func (w *wire) distance(m *message) {
 // measured reads a 3 by 3 covariance, where -1 marks a missing measurement.
 func (w *wire) measured() bool {
 	first := w.float64()
-	w.take(8 * 8)
+	w.Take(8 * 8)
 	return first != -1
 }
 
@@ -152,8 +152,8 @@ func (w *wire) imu(m *message) {
 }
 
 func (w *wire) fix(m *message) {
-	status := int8(w.uint(1))
-	w.uint(2) // service
+	status := int8(w.Uint(1))
+	w.Uint(2) // service
 	latitude, longitude, altitude := w.float64(), w.float64(), w.float64()
 	east, north, up := w.vector().x, w.vector().y, w.vector().z // variances
 	nan := math.NaN()
@@ -161,7 +161,7 @@ func (w *wire) fix(m *message) {
 		TimeSec: uint32(m.stamp / 1e9), TimeUsec: uint32(m.stamp % 1e9 / 1e3),
 		Altitude: iface.UnknownAltitude, Speed: nan, Course: nan, UTME: nan, UTMN: nan, ErrHorz: nan, ErrVert: nan,
 	}
-	if w.uint(1) != 0 { // the covariance is known
+	if w.Uint(1) != 0 { // the covariance is known
 		d.ErrHorz, d.ErrVert = math.Sqrt((east+north)/2), math.Sqrt(up)
 	}
 	if math.Abs(latitude) <= 90 && math.Abs(longitude) <= 180 {
@@ -180,18 +180,18 @@ func Grid(data []byte, encoding string) (iface.MapInfo, []int8, error) {
 	const occupied = 65 // percent, the default of map_saver
 	w := newWire(data, encoding)
 	w.header()
-	w.uint(4) // map_load_time
-	w.uint(4)
-	info := iface.MapInfo{Scale: w.float32(), Width: uint32(w.uint(4)), Height: uint32(w.uint(4))}
-	origin, values := w.transform(), w.sequence(1)
+	w.Uint(4) // map_load_time
+	w.Uint(4)
+	info := iface.MapInfo{Scale: w.float32(), Width: uint32(w.Uint(4)), Height: uint32(w.Uint(4))}
+	origin, values := w.transform(), w.Sequence(1)
 	if len(values) == 0 || uint64(info.Width)*uint64(info.Height) != uint64(len(values)) {
-		w.fail("the grid has %d cells, expected %d by %d and at least one", len(values), info.Width, info.Height)
+		w.Fail("the grid has %d cells, expected %d by %d and at least one", len(values), info.Width, info.Height)
 	}
 	if !finite(info.Scale) || info.Scale <= 0 || !origin.plausible() {
-		w.fail("the grid needs a positive resolution and a finite origin")
+		w.Fail("the grid needs a positive resolution and a finite origin")
 	}
-	if w.err != nil {
-		return info, nil, w.err
+	if w.Err() != nil {
+		return info, nil, w.Err()
 	}
 	info.Origin = pose2D(origin.planar())
 	cells := make([]int8, len(values))

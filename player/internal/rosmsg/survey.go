@@ -47,7 +47,7 @@ func (l *Layout) Survey(t *Topic, received int64, data []byte, early bool) {
 	}
 	head := w
 	stamp, name := head.header()
-	if head.err != nil {
+	if head.Err() != nil {
 		return
 	}
 	if len(name) > 0 && len(t.frames) < maxTopicFrames && !slices.Contains(t.frames, string(name)) {
@@ -64,7 +64,7 @@ func (l *Layout) Survey(t *Topic, received int64, data []byte, early bool) {
 
 func (l *Layout) sampleClock(t *Topic, received int64, w *wire) {
 	switch m, s := w.sensor(t, false), &t.sample; {
-	case w.err != nil:
+	case w.Err() != nil:
 	case !s.seen || s.first.stamp == 0:
 		*s = sample{seen: true, first: message{stamp: m.stamp, minRange: m.minRange}, received: received}
 	case m.stamp != s.first.stamp:

@@ -117,10 +117,10 @@ func isOdom(name string) bool {
 // transforms reads a TFMessage. Like tf2, it ignores invalid transforms.
 func (w *wire) transforms(t *Topic, received int64, visit func(child frame, parent string, s stamped)) {
 	const smallest = 72 // bytes of a TransformStamped
-	for range w.count(smallest) {
+	for range w.Count(smallest) {
 		stamp, parent := w.header()
 		child, pose := w.frame(), w.transform()
-		if w.err != nil {
+		if w.Err() != nil {
 			return
 		}
 		if pose.plausible() && len(parent) > 0 && len(child) > 0 && !slices.Equal(child, parent) {
