@@ -46,6 +46,8 @@ func (v Value) appendElements(b []byte) []byte {
 }
 
 func (v Value) appendFields(b []byte) []byte {
+	var r Reader
+	v.open(&r)
 	b = append(b, '{')
 	for i, f := range v.typ.Fields {
 		if i > 0 {
@@ -54,8 +56,8 @@ func (v Value) appendFields(b []byte) []byte {
 		b = append(b, '"')
 		b = append(b, f.Name...) // an identifier
 		b = append(b, '"', ':')
-		b = v.reader.value(f.Type).AppendJSON(b)
-		v.reader.skip(f.Type)
+		b = r.value(f.Type).AppendJSON(b)
+		r.skip(f.Type)
 	}
 	return append(b, '}')
 }

@@ -9,6 +9,9 @@ import (
 // cdrHeader is the size of the encapsulation header. Alignment starts after it.
 const cdrHeader = 4
 
+// xcdr2 is the encapsulation of big-endian plain XCDR2. An odd one is little-endian.
+const xcdr2 = 6
+
 // Reader reads the numbers and sequences of a serialized message in order,
 // without a definition. After the first error, every result is zero.
 type Reader struct {
@@ -30,17 +33,22 @@ func newReader(data []byte, cdr bool) Reader {
 	}
 	r.align = 8
 	if head := r.Take(cdrHeader); head != nil {
-		kind := binary.BigEndian.Uint16(head)
-		r.big = kind&1 == 0
-		switch kind {
-		case 0, 1:
-		case 6, 7:
-			r.align = 4
+		switch kind := binary.BigEndian.Uint16(head); kind {
+		case 0, 1, xcdr2, xcdr2 + 1:
+			r.setEncapsulation(head[1])
 		default:
 			r.Fail("the encapsulation is %#04x, expected plain CDR", kind)
 		}
 	}
 	return r
+}
+
+func (r *Reader) setEncapsulation(kind byte) {
+	r.big = kind&1 == 0
+	r.align = 8
+	if kind >= xcdr2 {
+		r.align = 4
+	}
 }
 
 // IsCDR reports whether the message is CDR, and so of ROS 2.

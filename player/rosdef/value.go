@@ -12,8 +12,28 @@ import (
 // element. Methods never panic: on an invalid Value or one of another kind, they
 // return an invalid Value, NaN or zero.
 type Value struct {
-	typ    *Type
-	reader Reader // at the value, before its padding
+	typ *Type
+	// before is the message up to the value's padding, and its capacity is the
+	// message's length. That keeps a Value small enough for registers.
+	before []byte
+}
+
+// open sets a new Reader to the start of a valid Value.
+func (v Value) open(r *Reader) {
+	r.data = v.before[:cap(v.before)]
+	r.at = len(v.before)
+	r.align = 1
+	if v.typ.cdr {
+		r.setEncapsulation(r.data[1])
+	}
+}
+
+// raw returns the bits of a number or bool, and whether the message has them.
+func (v Value) raw() (bits uint64, ok bool) {
+	var r Reader
+	v.open(&r)
+	bits = r.Uint(v.typ.width)
+	return bits, r.err == nil
 }
 
 // Validate checks that data is exactly one message of the type. It allocates
@@ -49,7 +69,7 @@ func (r *Reader) value(t *Type) Value {
 	if r.err != nil {
 		return Value{}
 	}
-	return Value{t, *r}
+	return Value{t, r.data[:r.at:len(r.data)]}
 }
 
 // Type returns the value's type, or nil if it is invalid.
@@ -76,8 +96,10 @@ func (v Value) FieldAt(i int) Value {
 	if v.typ == nil || i < 0 || i >= len(v.typ.Fields) {
 		return Value{}
 	}
-	v.reader.skipFields(v.typ.Fields[:i])
-	return v.reader.value(v.typ.Fields[i].Type)
+	var r Reader
+	v.open(&r)
+	r.skipFields(v.typ.Fields[:i])
+	return r.value(v.typ.Fields[i].Type)
 }
 
 // Len returns the length of an array.
@@ -85,7 +107,9 @@ func (v Value) Len() int {
 	if v.Kind() != Array {
 		return 0
 	}
-	n, _ := v.reader.openArray(v.typ)
+	var r Reader
+	v.open(&r)
+	n, _ := r.openArray(v.typ)
 	return n
 }
 
@@ -95,11 +119,13 @@ func (v Value) Index(i int) Value {
 	if v.Kind() != Array {
 		return Value{}
 	}
-	if n, _ := v.reader.openArray(v.typ); i < 0 || i >= n {
+	var r Reader
+	v.open(&r)
+	if n, _ := r.openArray(v.typ); i < 0 || i >= n {
 		return Value{}
 	}
-	v.reader.skipElements(v.typ.Elem, i)
-	return v.reader.value(v.typ.Elem)
+	r.skipElements(v.typ.Elem, i)
+	return r.value(v.typ.Elem)
 }
 
 // Next returns the element after v in its array. The caller must stop at the
@@ -108,8 +134,10 @@ func (v Value) Next() Value {
 	if v.typ == nil {
 		return Value{}
 	}
-	v.reader.skip(v.typ)
-	return v.reader.value(v.typ)
+	var r Reader
+	v.open(&r)
+	r.skip(v.typ)
+	return r.value(v.typ)
 }
 
 // Float returns a number of any kind, or 0 or 1 for a bool. An integer beyond
@@ -118,9 +146,9 @@ func (v Value) Float() float64 {
 	if v.typ == nil || v.typ.width == 0 {
 		return math.NaN()
 	}
-	raw := v.reader.Uint(v.typ.width)
+	raw, ok := v.raw()
 	switch {
-	case v.reader.err != nil:
+	case !ok:
 		return math.NaN()
 	case v.typ.Kind == Int:
 		return float64(signed(raw, v.typ.width))
@@ -144,7 +172,8 @@ func (v Value) Int() int64 {
 	if v.Kind() != Int {
 		return 0
 	}
-	return signed(v.reader.Uint(v.typ.width), v.typ.width)
+	raw, _ := v.raw()
+	return signed(raw, v.typ.width)
 }
 
 // Uint returns a value of kind Uint.
@@ -152,11 +181,12 @@ func (v Value) Uint() uint64 {
 	if v.Kind() != Uint {
 		return 0
 	}
-	return v.reader.Uint(v.typ.width)
+	raw, _ := v.raw()
+	return raw
 }
 
 // Bool returns a value of kind Bool.
-func (v Value) Bool() bool { return v.Kind() == Bool && v.reader.Uint(1) != 0 }
+func (v Value) Bool() bool { return v.Kind() == Bool && v.Float() == 1 }
 
 // Bytes returns a string, which need not be valid UTF-8. The result is part of
 // the message, except for a wstring, which is converted.
@@ -164,12 +194,14 @@ func (v Value) Bytes() []byte {
 	if v.Kind() != String {
 		return nil
 	}
-	content := v.reader.text(v.typ)
+	var r Reader
+	v.open(&r)
+	content := r.text(v.typ)
 	if !v.typ.wide {
 		return content
 	}
-	unit := v.reader.wideUnit()
-	wide := Reader{data: content, align: 1, big: v.reader.big}
+	unit := r.wideUnit()
+	wide := Reader{data: content, align: 1, big: r.big}
 	units := make([]uint16, len(content)/unit)
 	for i := range units {
 		code := wide.Uint(unit)
