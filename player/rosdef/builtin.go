@@ -30,6 +30,13 @@ func findEarlierBuiltin(name, encoding string) (section, error) {
 	return findBuiltin(name, encoding)
 }
 
+// BuiltinText returns the .msg text of a built-in type, without its nested types.
+// It is "" for other types.
+func BuiltinText(name, encoding string) string {
+	s, _ := findBuiltin(ShortName(name), encoding)
+	return s.text
+}
+
 // Builtin returns a built-in type as the latest distribution defines it.
 func Builtin(name, encoding string) (*Type, error) {
 	return build(name, encoding, findBuiltin)

@@ -55,9 +55,10 @@ func (l *Library) Resolve(name, encoding, carried string, sample []byte) (*Type,
 }
 
 func (l *Library) findFile(name, _ string) (section, error) {
+	pkg, base := splitName(name)
 	if l != nil {
 		for _, f := range l.folders {
-			if paths := f.files()[name]; len(paths) > 0 {
+			if paths := f.files()[pkg+"/"+base]; len(paths) > 0 {
 				return readCopies(name, paths)
 			}
 		}

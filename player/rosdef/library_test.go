@@ -42,6 +42,7 @@ func TestResolve(t *testing.T) {
 		{"cart/Lift", "bool carried", "", "carried"},
 		{"cart/Lift", "tools/Fork incomplete", "", "incomplete.up"},
 		{"cart/Lift", "module cart { };", "", "fork.up"},
+		{"cart/action/Lift", "", "", "fork.up"},
 		{"cart/Twice", "", "", "define cart/Twice differently"},
 		{"cart/Bad", "", "", `Bad.msg:2: the line is "bool"`},
 		{"cart/Absent", "", "", "type cart/Absent has no definition"},

@@ -3,6 +3,7 @@ package rosdef
 import (
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,8 +17,15 @@ var ErrIDL = errors.New("the definition is in IDL, expected the .msg format")
 type UnknownTypeError struct{ Name string }
 
 func (e *UnknownTypeError) Error() string {
-	pkg, name, _ := strings.Cut(e.Name, "/")
+	pkg, name := splitName(e.Name)
 	return fmt.Sprintf("type %s has no definition; pass --msg-path DIR, where DIR contains %s/msg/%s.msg", e.Name, pkg, name)
+}
+
+// splitName returns a type's package and its own name, without a middle part
+// such as action.
+func splitName(full string) (pkg, name string) {
+	pkg, name, _ = strings.Cut(full, "/")
+	return pkg, path.Base(name)
 }
 
 const identifier = `[A-Za-z_][A-Za-z0-9_]*`

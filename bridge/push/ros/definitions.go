@@ -8,6 +8,8 @@ import (
 	_ "embed"
 	"strconv"
 	"strings"
+
+	"callboard/player/rosdef"
 )
 
 // Field is a field of a message.
@@ -48,6 +50,7 @@ var definitions string
 var types, services = parse(definitions)
 
 // parse reads definitions: blocks that begin with MSG: or SRV:, a name and its sum.
+// The fields of common types come from rosdef.
 func parse(text string) (map[string]*Type, map[string]*Service) {
 	types, services := map[string]*Type{}, map[string]*Service{}
 	var t *Type
@@ -58,6 +61,9 @@ func parse(text string) (map[string]*Type, map[string]*Service) {
 		case "MSG:":
 			s, t = nil, &Type{Name: words[1], Sum: words[2]}
 			types[t.Name] = t
+			for declaration := range strings.Lines(rosdef.BuiltinText(t.Name, rosdef.ROS1)) {
+				t.declare(strings.Fields(declaration))
+			}
 		case "SRV:":
 			s = &Service{Name: words[1], Sum: words[2], Request: &Type{Name: words[1] + "Request"}, Response: &Type{Name: words[1] + "Response"}}
 			t = s.Request
@@ -65,14 +71,19 @@ func parse(text string) (map[string]*Type, map[string]*Service) {
 		case "---":
 			t = s.Response
 		default:
-			if name, value, constant := strings.Cut(words[1], "="); constant {
-				t.Constants = append(t.Constants, Constant{words[0], name, value})
-			} else {
-				t.Fields = append(t.Fields, parseField(t.Name, words[0], words[1]))
-			}
+			t.declare(words)
 		}
 	}
 	return types, services
+}
+
+// declare adds the field or constant of a line.
+func (t *Type) declare(words []string) {
+	if name, value, constant := strings.Cut(words[1], "="); constant {
+		t.Constants = append(t.Constants, Constant{words[0], name, value})
+	} else {
+		t.Fields = append(t.Fields, parseField(t.Name, words[0], words[1]))
+	}
 }
 
 // parseField reads a field of a type. Names of nested types without a package are
