@@ -56,7 +56,7 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 			s.watchers(k, a)
 		}
 	}
-	if pass != onlyPass || s.unplaced {
+	if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
@@ -68,7 +68,7 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return a.Kind == view.KindNearest && slices.Equal(sub.Spec.Devices, s.ticker.patterns)
-	case !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
+	case sub.ignoresTopic(a), !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false
 	case s.pass == onlyPass:
 		return true

@@ -40,7 +40,11 @@ func (s *Subscription) lack(sight view.Sight) condition.Lack {
 	inputs := s.program.Inputs()
 	selected := func(d view.Source) bool { return s.wantsDevice(d.Interface, d.Name) }
 	tested := s.OnTicks() || s.Kinds() == 0 && slices.ContainsFunc(sight.Devices, selected)
-	var later condition.Lack // a device that is missing for good says more
+	later := s.topicLack(sight) // a device that is missing for good says more
+	if later.Cause == condition.NoDevice {
+		return later
+	}
+	tested = tested || slices.ContainsFunc(sight.Devices, func(d view.Source) bool { return selected(d) && slices.ContainsFunc(s.program.Topics(), d.HasTopic) })
 	for k := range view.Kind(view.NumKinds) {
 		if !inputs.Has(k.Set()) || k == view.KindPose {
 			continue
@@ -106,6 +110,8 @@ func unreadLack(sight view.Sight, d view.Source) condition.Lack {
 func (s *Subscription) NeedsDevice(sight view.Sight, d view.Source) bool {
 	kind, known := view.KindNamed(d.Kind)
 	switch {
+	case kind == view.KindTopic:
+		return slices.ContainsFunc(s.InputTopics(), d.HasTopic)
 	case !known || !s.program.Inputs().Has(kind.Set()) || s.looksElsewhere(kind, d.Directions):
 		return false
 	case kind == view.KindPosition && !d.Secondary && s.OnTicks():
@@ -171,7 +177,7 @@ func (s *Session) examineWith(sub *Subscription, a *view.Arrival, examine func(*
 		if !s.tests(sub, a) {
 			return condition.Lack{}, false
 		}
-	case a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsDevice(a.Interface, a.Name):
+	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsDevice(a.Interface, a.Name):
 		return condition.Lack{}, false
 	case sub.program.UsesBase() && s.robot.Positions() > 1:
 		if a = s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {

@@ -64,10 +64,14 @@ func (m *Matcher) compile(text string, truth bool) (*condition.Program, *protoco
 	}
 	p, err := compile(text)
 	if err != nil {
-		return nil, &protocol.Problem{Code: err.Code, Message: err.Message, Position: &protocol.Position{Line: err.Line, Column: err.Column}}
+		return nil, problemOf(err)
 	}
 	recent.Store(&compiled{p, truth})
 	return p, nil
+}
+
+func problemOf(err *condition.Error) *protocol.Problem {
+	return &protocol.Problem{Code: err.Code, Message: err.Message, Position: &protocol.Position{Line: err.Line, Column: err.Column}}
 }
 
 // compiled is a program that was compiled of late: so a client's thousand

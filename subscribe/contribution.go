@@ -59,7 +59,8 @@ func (c *contribution) findInputs(s *Session, sight view.Sight) {
 	c.inputs = nil
 	for _, d := range sight.Devices {
 		in := s.robot.Inputs().Find(d.Name)
-		if in == nil || !c.readsAnyDevice() && !c.probe.NeedsDevice(sight, d) {
+		anyWillDo := c.readsAnyDevice() && d.Topic == ""
+		if in == nil || !anyWillDo && !c.probe.NeedsDevice(sight, d) {
 			continue
 		}
 		kind, _ := view.KindNamed(d.Kind)

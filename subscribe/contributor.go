@@ -124,7 +124,9 @@ func (c *contributor) through() int64 {
 	through := int64(math.MaxInt64)
 	for _, k := range c.contributions {
 		for i := range k.inputs {
-			through = min(through, k.inputs[i].reached)
+			if !k.inputs[i].Topic { // a topic may never report
+				through = min(through, k.inputs[i].reached)
+			}
 		}
 	}
 	return through

@@ -48,7 +48,7 @@ func maySelect(patterns []string, kinds view.Kinds) bool {
 	for _, pattern := range patterns {
 		prefix, _, _ := strings.Cut(pattern, ":")
 		isSelected := func(interf string) bool { return matches(prefix, interf) }
-		for k := range view.Kind(view.NumKinds) {
+		for k := range view.Kind(view.AllKinds) {
 			if kinds.Has(k.Set()) && slices.ContainsFunc(names(k.Interfaces()), isSelected) {
 				return true
 			}

@@ -81,9 +81,10 @@ func (h *history) time(devices []deviceID, e *condition.Env) float64 {
 	return temporal.Micros(e.Time + offset)
 }
 
-// devices appends the devices whose readings an operator's arguments see.
+// devices appends the devices whose readings an operator's arguments see. A topic's name
+// admits only one device.
 func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
-	for left := h.operators[operator].Kinds; left != 0; left &= left - 1 {
+	for left := h.operators[operator].Kinds &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
 		if d := h.session.robot.Source(&e.State, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
 			dst = append(dst, deviceID{d.Interf, d.Index})
 		}

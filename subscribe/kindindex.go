@@ -17,8 +17,8 @@ type bucket struct {
 }
 
 const (
-	everyKind = view.NumKinds
-	allKinds  = view.NumKinds + 1
+	everyKind = view.AllKinds
+	allKinds  = view.AllKinds + 1
 )
 
 // tested lists the kinds of readings that test a program.

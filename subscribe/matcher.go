@@ -116,6 +116,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 	for _, e := range gone {
 		m.place(&s, e, false)
 		s.countBased(e.sub, -1)
+		s.countTopics(e, -1)
 		s.demand = s.demand.add(e.sub, -1)
 		s.temporal -= len(e.sub.tracks)
 		m.release(&s, e)
@@ -130,6 +131,7 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		}
 		m.place(&s, e, true)
 		s.countBased(e.sub, 1)
+		s.countTopics(e, 1)
 		s.demand = s.demand.add(e.sub, 1)
 		if asks(e) {
 			s.messages = append(slices.Clip(s.messages), e)

@@ -42,7 +42,7 @@ func (m *Matcher) SharePoses(on bool) {
 type demand struct {
 	entries    int
 	selectOnly int                // entries that are tested on readings
-	kinds      [view.NumKinds]int // entries that read each kind
+	kinds      [view.AllKinds]int // entries that read each kind
 	selections []deviceSelection
 	arguments  counted[*argument]
 	calls      counted[*condition.FleetCall] // in conditions
@@ -128,7 +128,7 @@ func (s *Session) followDemand(sharing *demand) {
 	}
 	t := s.ticker
 	t.kinds, t.selected = 0, d != nil && (len(s.indexes[view.KindNearest]) > 0 || d.selectOnly > 0)
-	for k := 0; t.selected && k < view.NumKinds; k++ {
+	for k := 0; t.selected && k < view.AllKinds; k++ {
 		if d.kinds[k] > 0 {
 			t.kinds |= 1 << k
 		}

@@ -101,6 +101,7 @@ func (h *history) sample(a *view.Arrival, current bool) {
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		switch o := &h.operators[i]; {
 		case !o.Every && !o.Kinds.Has(a.Kind.Set()), o.Kinds.Has(view.KindNearest.Set()):
+		case a.IsOtherTopic(o.Topics) && (!o.Every || sub.ignoresTopic(a)):
 		case !o.Base || s.robot.Positions() < 2:
 			h.sampleOperator(i, a, current)
 		default:
@@ -132,7 +133,7 @@ func (h *history) reportExceeded() {
 func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	s, o := h.session, &h.operators[i]
 	if o.Aged != 0 {
-		if o.Aged.Has(a.Kind.Set()) && h.selects(a, o.Aged) || current && h.find(i, nil) == nil {
+		if o.Aged.Has(a.Kind.Set()) && !a.IsOtherTopic(o.Topics) && h.selects(a, o.Aged) || current && h.find(i, nil) == nil {
 			h.add(i, 0, 0)
 		}
 		return

@@ -109,7 +109,7 @@ type Session struct {
 	candidates   []candidate            // to be evaluated
 	found        []found                // others that match
 	buffer       []byte
-	lengths      [view.NumKinds]int32 // of the last reading, encoded
+	lengths      [view.AllKinds]int32 // of the last reading, encoded
 
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first

@@ -27,6 +27,7 @@ type snapshot struct {
 	demand   *demand             // for poses; nil if there is none
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
+	topical  trie[*entry] // those that name ROS topics, by number
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
 	useBase, selectBase int
 	seed                maphash.Seed

@@ -132,7 +132,7 @@ func (s *Subscription) Shape() string {
 	if !strings.Contains(text, "robot") { // otherwise the robot's name may decide it
 		text = ""
 	}
-	return fmt.Sprintf("%d %d %t %v %v %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.Needs(), s.fleetKeys(), s.Spec.Robots, s.Allowed, s.Spec.Devices, text)
+	return fmt.Sprintf("%d %d %t %v %v %q %q %q %q %q", s.program.Inputs(), s.Kinds(), s.OnTicks(), s.program.Needs(), s.fleetKeys(), s.Spec.Robots, s.Allowed, s.Spec.Devices, s.InputTopics(), text)
 }
 
 // Candidates returns names among which are all robots that the subscription concerns. It

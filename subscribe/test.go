@@ -116,6 +116,9 @@ func (s *Session) group(g *group, a *view.Arrival) {
 	if s.pass != onlyPass && g.program.program.UsesBase() == (s.pass == plainPass) {
 		return
 	}
+	if a.Kind == view.KindTopic && g.program.program.Named() != 0 && a.IsOtherTopic(g.program.program.Topics()) {
+		return
+	}
 	if g.program.program.Operators() != nil {
 		s.temporalGroup(g, a)
 		return

@@ -77,6 +77,8 @@ func (c *Compiler) Evaluator(a Argument) (*Evaluator, *Error) {
 	} else if field := k.custom.nodes[root]; field != "" && !k.types[root.(*ast.MemberNode).Node].prev {
 		v.number = func(e *Env) float64 { return customAsNumber(e.Custom.Field(field)) }
 		condition = enclosed + " == " + enclosed // of any type
+	} else if k.usePart(root, tallyPart) {
+		condition = enclosed + " == " + enclosed
 	}
 	if v.Condition, problem = c.compile(condition, true); problem != nil || v.number != nil {
 		return v, problem

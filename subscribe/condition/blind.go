@@ -38,6 +38,10 @@ func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds
 
 func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
 	p := n.program
+	if l := p.topicLack(e, silent); l.Cause != "" {
+		return l
+	}
+	silent &^= view.KindTopic.Set()
 	first := func(k view.Kinds) string { return view.Kind(bits.TrailingZeros32(uint32(k))).String() }
 	switch missing, pose := (p.inputs() &^ e.inputs()).kinds(), view.KindPose.Set(); {
 	case missing == pose && e.Have.Has(view.KindPosition.Set()) && !e.Have.Has(pose):

@@ -14,6 +14,9 @@ type call struct {
 }
 
 func (c *checker) callNode(n *ast.CallNode) (Type, *Error) {
+	if isTopic, previous := isTopicCall(n); isTopic {
+		return c.topicCall(n, previous)
+	}
 	id, ok := n.Callee.(*ast.IdentifierNode)
 	if !ok {
 		if m, ok := n.Callee.(*ast.MemberNode); ok {
@@ -73,6 +76,9 @@ func (c *checker) loop(n node, steps int) *Error {
 // list checks an argument that must be a list.
 func (c *checker) list(k call, i int) (Type, *Error) {
 	t, err := c.value(k.args[i])
+	if err == nil && c.usePart(k.args[i], partList) {
+		return partList, nil
+	}
 	if err == nil && t.base != baseList {
 		err = c.wrong(k.args[i], "%s takes a list, got %s", quoted(k.name), t)
 	}
@@ -81,15 +87,20 @@ func (c *checker) list(k call, i int) (Type, *Error) {
 
 // each checks an expression that is evaluated for each element of a list.
 func (c *checker) each(k call, list Type, body node) (Type, *Error) {
-	if err := c.loop(k.node, 0); err != nil {
+	if err := c.loopOver(k.args[0], k.node, 0); err != nil {
 		return Type{}, err
 	}
 	before := c.visits
+	predicate := c.predicate
+	element := c.element
+	source := c.source
 	c.predicate, c.element, c.source = true, list.element(), &k.args[0]
 	t, err := c.value(body)
-	c.predicate, c.element = false, Type{}
+	c.predicate = predicate
+	c.element = element
+	c.source = source
 	if err == nil {
-		err = c.loop(k.node, c.visits-before)
+		err = c.loopOver(k.args[0], k.node, c.visits-before)
 	}
 	return t, err
 }
@@ -117,7 +128,13 @@ func predicateTo(t Type) func(*checker, call) (Type, *Error) {
 	}
 }
 
-func checkFilter(c *checker, k call) (Type, *Error) { return c.overList(k) }
+func checkFilter(c *checker, k call) (Type, *Error) {
+	l, err := c.overList(k)
+	if err == nil && l == partList {
+		return c.addPart(k.node, k.args[0]), nil
+	}
+	return l, err
+}
 
 func checkMap(c *checker, k call) (Type, *Error) {
 	if err := c.arity(k, 2, 2); err != nil {
@@ -146,7 +163,10 @@ func checkSum(c *checker, k call) (Type, *Error) {
 	if len(k.args) == 2 {
 		t, err = c.each(k, l, k.args[1])
 	} else {
-		err = c.loop(k.node, 1)
+		if c.usePart(k.args[0], Floats) {
+			t = Float
+		}
+		err = c.loopOver(k.args[0], k.node, 1)
 	}
 	if err == nil && !t.number() {
 		err = c.wrong(k.args[len(k.args)-1], "`sum` takes numbers, got %s", t)
@@ -160,10 +180,10 @@ func (c *checker) numbers(k call) *Error {
 	if err != nil {
 		return err
 	}
-	if !l.element().number() {
+	if !c.usePart(k.args[0], Floats) && !l.element().number() {
 		return c.wrong(k.args[0], "%s takes numbers, got %s", quoted(k.name), l)
 	}
-	return c.loop(k.node, 1)
+	return c.loopOver(k.args[0], k.node, 1)
 }
 
 func listTo(t Type) func(*checker, call) (Type, *Error) {
@@ -222,7 +242,9 @@ func checkLen(c *checker, k call) (Type, *Error) {
 	if err := c.arity(k, 1, 1); err != nil {
 		return Type{}, err
 	}
-	return Int, c.all(k, "a list or a string", func(t Type) bool { return t == String || t.base == baseList })
+	err := c.all(k, "a list or a string", func(t Type) bool { return t == String || t.base == baseList })
+	c.usePart(k.args[0], sizedPart)
+	return Int, err
 }
 
 func checkAbs(c *checker, k call) (Type, *Error) {

@@ -38,6 +38,7 @@ type checker struct {
 
 	custom   customUses
 	fleet    fleetUses
+	topic    topicUses
 	patterns int
 	zones    []*namedZone
 
@@ -183,6 +184,9 @@ func (c *checker) identifier(n *ast.IdentifierNode) (Type, *Error) {
 	for i := len(c.locals) - 1; i >= 0; i-- {
 		if c.locals[i].name == n.Value {
 			c.bind(n, c.locals[i].value)
+			if value := *c.locals[i].value; c.isPart(value) {
+				return c.addPart(n, value), nil
+			}
 			return c.locals[i].typ, nil
 		}
 	}
@@ -222,6 +226,8 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	}
 	name, named := n.Property.(*ast.StringNode)
 	switch {
+	case c.isPart(n.Node):
+		return c.partMember(n)
 	case of.base == baseView && named:
 		i := &interfaces[of.kind]
 		a := i.attribute(name.Value)
@@ -247,14 +253,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 	case of.base != baseList:
 		return Type{}, c.wrong(n, "this is %s; only lists have elements", of)
 	}
-	at, err := c.value(n.Property)
-	if err != nil {
-		return at, err
-	}
-	if at != Int {
-		return Type{}, c.wrong(n.Property, "a list index must be an integer, got %s", at.precise())
-	}
-	return of.element(), nil
+	return of.element(), c.integer(n.Property, "a list index")
 }
 
 func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
@@ -262,20 +261,19 @@ func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
 	if err != nil {
 		return of, err
 	}
-	if of.base != baseList {
+	if !c.usePart(n.Node, partList) && of.base != baseList {
 		return of, c.wrong(n, "this is %s; only lists have slices", of)
 	}
 	for _, bound := range []node{n.From, n.To} {
 		if bound == nil {
 			continue
 		}
-		t, err := c.value(bound)
-		if err != nil {
-			return t, err
+		if err := c.integer(bound, "a slice bound"); err != nil {
+			return of, err
 		}
-		if t != Int {
-			return t, c.wrong(bound, "a slice bound must be an integer, got %s", t.precise())
-		}
+	}
+	if c.isPart(n.Node) {
+		return c.addPart(n, n.Node), nil
 	}
 	return of, nil
 }
@@ -288,6 +286,9 @@ func (c *checker) pointer(n *ast.PointerNode) (Type, *Error) {
 		return Type{}, c.wrong(n, "unknown name %s: an element is `#` alone", quoted("#"+n.Name))
 	}
 	c.bind(n, c.source)
+	if c.isPart(*c.source) {
+		return c.addPart(n, *c.source), nil
+	}
 	return c.element, nil
 }
 
@@ -301,6 +302,7 @@ func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 		// Text could double with each name.
 		return t, c.wrong(n.Value, "`let` takes a number, a list or a boolean, got a string")
 	}
+	c.usePart(n.Value, anyPart)
 	if c.taken(n.Name) {
 		return t, c.wrong(n, "the name %s is already in use", quoted(n.Name))
 	}

@@ -39,6 +39,9 @@ type (
 
 // bool builds a closure that returns true or false.
 func (b *builder) bool(n node) boolFunc {
+	if read := readOf(n); read != nil {
+		return partClosure(b, read, datum.truth)
+	}
 	if call := fleetLookup(n); call != nil {
 		return func(e *Env) bool { return call.truth(e.Nearest) }
 	}
@@ -148,6 +151,9 @@ func reading[T any](get func(*view.State) T, prev bool) func(*Env) T {
 
 // float builds a closure that returns a number, as float64.
 func (b *builder) float(n node) floatFunc {
+	if read := readOf(n); read != nil && b.types[n] != Int {
+		return partClosure(b, read, datum.number)
+	}
 	if call := fleetLookup(n); call != nil {
 		return func(e *Env) float64 { return call.number(e.Nearest) }
 	}
@@ -238,6 +244,9 @@ func (b *builder) rounding(n *ast.BuiltinNode) floatFunc {
 
 // int builds a closure that returns a whole number.
 func (b *builder) int(n node) intFunc {
+	if read := readOf(n); read != nil {
+		return partClosure(b, read, datum.integer)
+	}
 	if call := fleetLookup(n); call != nil {
 		return func(e *Env) int { return int(call.number(e.Nearest)) }
 	}
@@ -307,6 +316,9 @@ func (b *builder) intBinary(n *ast.BinaryNode) intFunc {
 
 // text builds a closure that returns text.
 func (b *builder) text(n node) textFunc {
+	if read := readOf(n); read != nil {
+		return partClosure(b, read, datum.text)
+	}
 	if call := fleetLookup(n); call != nil {
 		return func(e *Env) string { return call.text(e.Nearest) }
 	}

@@ -99,6 +99,7 @@ type Program struct {
 	zones    []*namedZone // that inside() names
 	custom   *[]string    // see CustomFields; a pointer keeps other programs small
 
+	topics  *topicInputs  // nil without topics
 	fleet   *[]*FleetCall // nil without fleet functions
 	past    *past         // nil without temporal operators
 	partial *partial      // nil: it needs all of its inputs
@@ -171,6 +172,9 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if problem != nil {
 		return nil, problem
 	}
+	if !condition && !k.argument {
+		k.useResult(tree.Node, anyPart)
+	}
 	warnings := append(k.lint(tree.Node, condition), k.fleet.warnings...)
 	warnings = warnings[:min(len(warnings), maxWarnings)]
 	p = &Program{text: text, start: endRun, typ: typ, cost: k.visits + k.cost*assumedRanges, named: k.named, needs: k.needs, prev: k.prev, warnings: warnings, zones: k.zones}
@@ -190,6 +194,7 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)
 	ast.Walk(&tree.Node, resolver{k})
+	p.topics = k.topicInputs()
 	if k.fleet.resolved != nil {
 		p.fleet = new(k.fleet.resolved)
 	}
@@ -218,7 +223,8 @@ const assumedRanges = 181
 // Ready reports whether all that the program names has a reading. While not, its value is
 // unknown, unless it is Partial. An unknown condition is false, and a selected expression null.
 func (p *Program) Ready(e *Env) bool {
-	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil) && (p.fleet == nil || p.hasFleetValues(e))
+	return e.Have.Has(p.needs) && e.HavePrev.Has(p.prev) && (p.past == nil || e.History != nil) && (p.fleet == nil || p.hasFleetValues(e)) &&
+		(p.topics == nil || p.topics.unread(e) == "")
 }
 
 // Test evaluates a condition. What fails while it runs is false, with an

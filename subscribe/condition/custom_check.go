@@ -31,16 +31,22 @@ func (c *checker) customField(n *ast.MemberNode, name *ast.StringNode) (Type, *E
 	if !iface.ValidCustomName(name.Value) {
 		return Type{}, c.wrong(name, "%s is not a field name; expected up to %d ASCII letters, digits and underscores", quoted(name.Value), iface.MaxCustomName)
 	}
-	if c.custom.nodes == nil {
-		c.custom.nodes, c.custom.guarded = map[node]string{}, map[node]bool{}
-	}
+	c.allowCoercion()
 	if c.custom.nodes[n] = name.Value; !slices.Contains(c.custom.names, name.Value) {
 		c.custom.names = append(c.custom.names, name.Value)
 	}
 	return Float, nil
 }
 
-// coerce gives a checked node the wanted type if its value is a field of custom. It
+// allowCoercion makes coerce look at nodes, which most trees do not need.
+func (c *checker) allowCoercion() {
+	if c.custom.nodes == nil {
+		c.custom.nodes = map[node]string{}
+		c.custom.guarded = map[node]bool{}
+	}
+}
+
+// coerce gives a checked node the wanted type if its value is a field of custom or a topic. It
 // returns the node's type.
 func (c *checker) coerce(n node, want Type) Type {
 	if c.custom.nodes != nil && (want == Bool || want == String) {
@@ -59,6 +65,9 @@ func (c *checker) untyped(n node, want Type, path map[node]bool) bool {
 		return true
 	}
 	path[n] = true
+	if c.isPart(n) {
+		return true
+	}
 	switch n := n.(type) {
 	case *ast.ConditionalNode:
 		return c.untyped(n.Exp1, want, path) && c.untyped(n.Exp2, want, path)

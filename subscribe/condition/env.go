@@ -28,6 +28,10 @@ type Env struct {
 	// Devices lets Terms name devices and consider the robot's others. It may be nil.
 	Devices Devices `expr:"-"`
 
+	// Topics are the robot's ROS topics. IsSilent, which may be nil, tells Terms which are outdated.
+	Topics   view.Topics             `expr:"-"`
+	IsSilent func(topic string) bool `expr:"-"`
+
 	element float64 // #, in a predicate
 	failure failure // of what runs
 
@@ -73,6 +77,7 @@ func (e *Env) Take(a *view.Arrival) {
 	e.stamp++
 	e.State = a.Now // one assignment of both would copy them through temporaries
 	e.Prev = a.Prev
+	e.Topics = a.Topics
 	e.Have, e.HavePrev = a.Have, a.HavePrev
 	e.Interface, e.Index, e.Time, e.Offset = a.Interface, int(a.Device.Index), a.Time, a.Offset+a.Slip
 }

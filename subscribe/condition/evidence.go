@@ -36,6 +36,9 @@ func (n *termNode) invalidInput(e *Env) Lack {
 // without them, its result would be another.
 func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 	p := n.program
+	if p.topicWithoutValue(e).Cause != "" {
+		return false
+	}
 	blank := *e
 	blank.stamp = 0
 	blank.lists = nil

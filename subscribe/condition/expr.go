@@ -66,6 +66,7 @@ func (c *Compiler) exprConfig() *conf.Config {
 	c.addProximity(add)
 	addFleet(add)
 	addCustom(add)
+	addTopics(add)
 	for name, f := range unaryMath {
 		add(name, func(a ...any) (any, error) { return f(toFloat(a[0])), nil }, (func(any) float64)(nil))
 	}
@@ -166,6 +167,9 @@ func (p *exprProgram) run(m *Machine, e *Env) (any, error) {
 
 // runError words what failed while an expression ran.
 func runError(err error) error {
+	if misfit, ok := errors.AsType[*topicError](err); ok {
+		return misfit
+	}
 	var e *file.Error
 	if !errors.As(err, &e) {
 		return errFailed

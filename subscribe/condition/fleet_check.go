@@ -9,6 +9,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/file"
+	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/parser/lexer"
 )
 
@@ -118,10 +119,7 @@ func (c *checker) fleetPattern(k call) (string, *Error) {
 // fleetArgument checks argument i on its own and replaces it. A field of custom gets the preferred type.
 func (c *checker) fleetArgument(k call, i int, target FleetCall, preferred Type) (*uncheckedCall, *Error) {
 	c.fleet.found = true
-	if c.custom.nodes == nil { // so that coerce looks at the call
-		c.custom.nodes = map[node]string{}
-		c.custom.guarded = map[node]bool{}
-	}
+	c.allowCoercion()
 	if done := replacedArgument(k.args); done != nil {
 		return done, nil
 	}
@@ -145,6 +143,13 @@ func (c *checker) fleetArgument(k call, i int, target FleetCall, preferred Type)
 	target.Argument.Text = argumentText(c.place.text, k.node.Location().From, i)
 	u := &uncheckedCall{call: target, typ: inner.coerce(tree, preferred), untyped: inner.untyped(tree, preferred, map[node]bool{})}
 	c.fleet.warnings = append(c.fleet.warnings, inner.lint(tree, u.typ == Bool)...)
+	if u.typ == Float && target.function == "other" {
+		inner.useResult(tree, anyPart)
+	} else if u.typ == Float {
+		inner.useResult(tree, tallyPart)
+	}
+	inner.tree = &parser.Tree{Node: tree}
+	c.topic.inner = append(c.topic.inner, inner)
 	k.args[i] = &ast.ConstantNode{Value: u}
 	k.args[i].SetLocation(tree.Location())
 	return u, nil

@@ -25,6 +25,7 @@ func functionTable() []Function {
 		{"corridor", "laser, w", "the distance along the robot's heading from its origin to the nearest return ahead, within a strip w metres wide, with the mount applied; max_range if there is none. Takes laser or prev.laser", checkCorridor},
 		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", checkDistance},
 		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", checkInside},
+		{"topic", `"name"`, "the latest message of a ROS topic, as in topic(\"cmd_vel\").linear.x. A relative name is in the robot's namespace", checkTopicName},
 		{"deg", "a", "converts degrees to radians", numbersTo(1, Float)},
 		{"angle_diff", "a, b", "a - b in radians, wrapped to between -pi and pi", numbersTo(2, Float)},
 		{"sqrt", "a", "the square root; NaN if a is negative", numbersTo(1, Float)},

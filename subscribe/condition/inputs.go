@@ -75,7 +75,7 @@ func (c *Compiler) findPartial(k *checker, p *Program, n node, condition bool) {
 		return
 	}
 	needs := requirements{k, map[node][2]inputs{}}.of(n)
-	if needs[1]&all != all || either && needs[0]&all != all || k.fleet.found {
+	if needs[1]&all != all || either && needs[0]&all != all || k.fleet.found || len(k.topic.named) > 0 {
 		p.partial = &partial{compiler: c, root: k.within, required: needs[1] & all}
 	}
 }

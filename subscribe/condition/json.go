@@ -22,6 +22,8 @@ func appendAny(dst []byte, v any) []byte {
 		return view.AppendString(dst, v)
 	case []float64:
 		return view.AppendFloats(dst, v)
+	case datum:
+		return v.appendJSON(dst)
 	case view.View:
 		return view.AppendText(dst, v)
 	}

@@ -186,5 +186,5 @@ func (p *Program) unmetNeed(e *Env) Lack {
 			return l
 		}
 	}
-	return Lack{}
+	return p.topicWithoutValue(e)
 }

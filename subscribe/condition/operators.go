@@ -50,7 +50,11 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	if err != nil {
 		return r, err
 	}
-	l, r = c.coerceOperands(n, l, r)
+	if c.compareParts(n) {
+		return Bool, nil
+	}
+	c.typePartOperands(n)
+	l, r = c.coerceOperands(n, c.types[n.Left], c.types[n.Right])
 	mismatch := func(takes string) (Type, *Error) {
 		return Type{}, c.wrong(n, "%s takes %s; left is %s, right is %s", quoted(n.Operator), takes, l, r)
 	}
@@ -152,7 +156,7 @@ func (c *checker) in(n *ast.BinaryNode, l, r Type) (Type, *Error) {
 		return Type{}, c.wrong(n, "`in` cannot search for %s in %s", l, r)
 	}
 	if _, ok := n.Right.(*ast.ArrayNode); !ok {
-		if err := c.loop(n, 1); err != nil {
+		if err := c.loopOver(n.Right, n, 1); err != nil {
 			return Type{}, err
 		}
 	}

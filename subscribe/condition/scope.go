@@ -57,4 +57,5 @@ func (r resolver) Visit(at *node) {
 			r.types[*at] = Float
 		}
 	}
+	r.resolvePart(at)
 }

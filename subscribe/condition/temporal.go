@@ -24,6 +24,7 @@ type Operator struct {
 	Every  bool       // every reading gives a sample, not only those of Kinds
 	Aged   view.Kinds // the argument of age
 	Base   bool       // see Program.UsesBase
+	Topics []string   // whose messages give a sample
 
 	args []*Program
 }
@@ -118,6 +119,9 @@ func (p *Program) sample(m *Machine, e *Env) (float64, error) {
 func (c *Compiler) compileOperators(p *Program, calls []temporalCall) *Error {
 	for i, t := range calls {
 		o := Operator{Window: t.window, Aged: t.aged}
+		if t.topic != "" {
+			o.Topics = []string{t.topic}
+		}
 		if t.aged == view.KindPose.Set() {
 			o.Aged, o.Base = view.KindPosition.Set(), true
 		}
@@ -132,6 +136,7 @@ func (c *Compiler) compileOperators(p *Program, calls []temporalCall) *Error {
 			}
 			o.args = append(o.args, arg)
 			o.Kinds |= arg.Mentioned()
+			o.Topics = append(o.Topics, arg.Topics()...)
 			o.Every = o.Every || arg.ages
 			o.Base = o.Base || arg.base
 			p.cost += arg.cost

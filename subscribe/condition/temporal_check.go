@@ -29,7 +29,7 @@ func temporalFunctions() []Function {
 		{"historically", "p, a, b", "true if p held at every sample between a and b seconds ago, or there is none. Bounds as in once", checkPast(temporal.Historically, 1)},
 		{"since", "p, q, a, b", "true if q held at some sample between a and b seconds ago, and p at every later one. Bounds as in once", checkPast(temporal.Since, 2)},
 		{"elapsed", "p", "the seconds since p last held; 0 while it holds, NaN if it never has", checkElapsed},
-		{"age", "laser", "the seconds since an interface's latest reading, or since history began. Every reading of the robot tests it", checkAge},
+		{"age", "laser", "the seconds since the latest reading of an interface or topic, or since history began. Every reading of the robot tests it", checkAge},
 	}
 }
 
@@ -47,6 +47,7 @@ type temporalCall struct {
 	sampled []node
 	truth   bool       // the sampled arguments are conditions
 	aged    view.Kinds // the argument of age
+	topic   string     // likewise
 }
 
 func checkWindow(f temporal.Function, of, result Type) func(*checker, call) (Type, *Error) {
@@ -88,15 +89,21 @@ func checkAge(c *checker, k call) (Type, *Error) {
 		return Float, err
 	}
 	named, needs := c.named, c.needs
+	neededTopics := c.topic.latest
 	t, err := c.visit(k.args[0])
 	if err != nil {
 		return Float, err
+	}
+	topic := c.agedTopic(k.args[0])
+	if topic != "" {
+		t = Type{base: baseView, kind: view.KindTopic}
+		c.topic.latest = neededTopics
 	}
 	if t.base != baseView || t.prev || t.kind == view.KindNearest {
 		return Float, c.wrong(k.args[0], "`age` takes the name of an interface, as in `age(laser)`")
 	}
 	c.named, c.needs, c.ages = named, needs, true // the interface may never report
-	return Float, c.addCall(k, temporalCall{window: temporal.Window{Function: temporal.Age}, aged: t.kind.Set()})
+	return Float, c.addCall(k, temporalCall{window: temporal.Window{Function: temporal.Age}, aged: t.kind.Set(), topic: topic})
 }
 
 // temporalCall checks a call whose first arguments are sampled, and whose others
@@ -114,6 +121,7 @@ func (c *checker) temporalCall(k call, f temporal.Function, sampled int, of Type
 	if err != nil {
 		return err
 	}
+	c.excuseSampledParts(k.args[:sampled])
 	w, bounds := temporal.Window{Function: f}, k.args[sampled:]
 	if len(bounds) == 0 && f != temporal.Elapsed {
 		w.Far = math.Inf(1)

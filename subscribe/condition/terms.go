@@ -236,7 +236,8 @@ func (v *evaluation) term(n *termNode) truth {
 
 // complete reports whether all inputs of the program exist.
 func (p *Program) complete(e *Env) bool {
-	return p.inputs()&^e.inputs() == 0 && (p.past == nil || e.History != nil) && (p.fleet == nil || p.hasFleetValues(e))
+	return p.inputs()&^e.inputs() == 0 && (p.past == nil || e.History != nil) && (p.fleet == nil || p.hasFleetValues(e)) &&
+		(p.topics == nil || p.topics.unread(e) == "")
 }
 
 // decide evaluates a partial condition that lacks some of its inputs.

@@ -21,6 +21,7 @@ const (
 	baseList
 	baseView // a whole reading
 	basePrev // the readings before
+	basePart // a part of a ROS message, of any type
 )
 
 // The types of values.
@@ -58,6 +59,9 @@ func (t Type) String() string {
 			return "a list of strings"
 		case baseBool:
 			return "a list of booleans"
+		}
+		if t.elem == basePart {
+			return "a list"
 		}
 		return "an empty list"
 	case baseView:

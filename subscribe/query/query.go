@@ -166,6 +166,9 @@ func (q *Query) choose() {
 			q.choices[code] = Whole
 		}
 	}
+	if len(q.Topics()) > 0 {
+		q.choices[player.InterfaceTopic] = Whole
+	}
 	if q.choices[player.InterfacePosition2D] == Whole { // a position's pose may come from the localizer
 		q.choices[player.InterfaceLocalize] = Whole
 	}

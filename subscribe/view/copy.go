@@ -22,6 +22,10 @@ func copyView(k Kind, dst, src View) View {
 		from.units = append(to.units[:0], from.units...)
 		from.unseen = append(to.unseen[:0], from.unseen...)
 		*to = from
+	case *Topic:
+		from := *src.(*Topic)
+		from.data = append(to.data[:0], from.data...)
+		*to = from
 	case *Custom:
 		from := src.(*Custom)
 		to.Stamp, to.fields = from.Stamp, append(to.fields[:0], from.fields...)

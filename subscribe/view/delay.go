@@ -48,7 +48,9 @@ func (d *Delay) Robot() *Robot { return &d.robot }
 // Follow drops the devices of other kinds, and adds r's latest readings for devices
 // that are new. Those readings are visible at every tick of the epoch.
 func (d *Delay) Follow(r *Robot, kinds Kinds, epoch uint32) {
-	d.queues = slices.DeleteFunc(d.queues, func(q *delayQueue) bool { return !kinds.Has(q.kind.Set()) })
+	d.queues = slices.DeleteFunc(d.queues, func(q *delayQueue) bool {
+		return !kinds.Has(q.kind.Set()) || q.kind == KindTopic && !r.Reports(q.dev.Addr)
+	})
 	for _, v := range r.sorted {
 		if v.latest == nil || !kinds.Has(v.kind.Set()) {
 			continue
@@ -75,7 +77,7 @@ func (d *Delay) queue(r *Robot, dev *player.Device, k Kind) *delayQueue {
 		}
 	}
 	v := r.devices.get(dev.Addr)
-	q := &delayQueue{device: device{dev: dev, interf: v.interf, name: v.name, kind: k, usable: true}}
+	q := &delayQueue{device: device{dev: dev, interf: v.interf, name: v.name, kind: k, usable: true, schema: v.schema}}
 	d.queues = append(d.queues, q)
 	d.index()
 	return q
@@ -87,7 +89,7 @@ func (d *Delay) index() {
 		return cmp.Or(cmp.Compare(a.dev.Index, b.dev.Index), cmp.Compare(a.dev.Interf, b.dev.Interf))
 	})
 	r := &d.robot
-	r.sorted, r.byKind, r.have = nil, [NumKinds][]*device{}, 0
+	r.sorted, r.byKind, r.have = nil, [AllKinds][]*device{}, 0
 	var all []*player.Device
 	for _, q := range d.queues {
 		r.sorted, r.byKind[q.kind], all = append(r.sorted, &q.device), append(r.byKind[q.kind], &q.device), append(all, q.dev)
@@ -136,7 +138,7 @@ func (q *delayQueue) pop() {
 func (d *Delay) Through(r *Robot, kinds Kinds, epoch uint32) int64 {
 	through := int64(math.MaxInt64)
 	for _, v := range r.sorted {
-		if !v.usable || !kinds.Has(v.kind.Set()) {
+		if !v.usable || !kinds.Has(v.kind.Set()) || v.kind == KindTopic { // a topic may never report
 			continue
 		}
 		i := slices.IndexFunc(d.queues, func(q *delayQueue) bool { return q.name == v.name && q.newest.Epoch == epoch })
@@ -180,6 +182,7 @@ func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
 // takes the selected device with the lowest index, else the lowest; of positions, the base.
 func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bool) {
 	var chosen Kinds
+	a.Topics = Topics{&d.robot}
 	for _, q := range d.queues {
 		switch k := q.kind; {
 		case q.latest == nil || q.at.Compare(at) > 0 || chosen.Has(k.Set()):

@@ -52,6 +52,7 @@ type device struct {
 	aperture aperture // of its scans
 
 	localizer player.Localizer // of a position device
+	schema    *topicSchema     // of a topic
 
 	// messages are those that what is in the spare view, or the latest, came of,
 	// as Player sends them; kept if anybody wants them.
@@ -64,6 +65,7 @@ type device struct {
 // learn takes what d tells; what is known already stays.
 func (v *device) learn(d *player.Device) {
 	v.dev = d
+	v.learnTopic(d.Annotation.Topic)
 	if d.Geometry != nil {
 		v.geom = d.Geometry
 	}
@@ -106,6 +108,8 @@ func (v *device) role(hasLaser, hasSonar bool) (k Kind, usable bool, why Reason)
 		return KindLaser, true, 0
 	case player.InterfaceSonar:
 		return KindSonar, v.geom != nil, NoGeometry
+	case player.InterfaceTopic: // it has no description while it is closed
+		return KindTopic, v.dev.Annotation.Topic != nil, NoView
 	case player.InterfaceRanger:
 	default:
 		k, usable = singleKinds[v.dev.Interf]
@@ -161,7 +165,7 @@ func (v *device) keep(m player.Reading, first bool) {
 		for _, a := range iface.Answers(v.dev.Interf, geometry, v.config) {
 			v.messages, _ = iface.AppendMessage(v.messages, header(player.Ack, a.Subtype), a.Payload)
 		}
-		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published {
+		if p, ok := v.spare.(*Position); ok && (p.corrected || p.pending || v.dev.Annotation.Tilt != player.Tilt{}) || v.dev.Annotation.Published || v.kind == KindTopic {
 			v.messages = iface.AppendAnnotation(v.messages, header(player.Ack, iface.SubtypeAnnotation), v.annotation())
 		}
 	}
@@ -198,6 +202,8 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 		}
 	}
 	switch view := v.spare.(type) {
+	case *Topic:
+		return v.fillTopic(view, m), BadPayload
 	case *Laser:
 		view.minRange, view.axes, view.plane = v.minRange, v.axes, v.plane
 		view.free = v.dev.Annotation.InvalidFree

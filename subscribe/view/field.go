@@ -116,6 +116,9 @@ func AppendText(dst []byte, v View) []byte {
 	if l, ok := v.(*Laser); ok && len(l.angles) > 0 && len(l.angles) == len(l.Ranges) {
 		dst = AppendFloats(append(dst, `,"bearings":`...), l.angles)
 	}
+	if t, ok := v.(*Topic); ok {
+		dst = t.appendFields(dst)
+	}
 	if c, ok := v.(*Custom); ok {
 		dst = c.appendFields(dst)
 	}

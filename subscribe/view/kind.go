@@ -51,9 +51,16 @@ const (
 	NumKinds = iota
 )
 
+// KindTopic is the kind of all ROS topics. It is not among the NumKinds, because its fields are
+// not fixed and its devices are opened only by name. AllKinds includes it.
+const (
+	KindTopic Kind = NumKinds
+	AllKinds       = NumKinds + 1
+)
+
 // kindTable says what each kind is. Cameras, point clouds, maps and what else
 // has no scalar values is none: nobody shall open them unasked.
-var kindTable = [NumKinds]kindOf{
+var kindTable = [AllKinds]kindOf{
 	KindLaser: describe("laser", "scans from lasers, and from rangers with one element", func(s *State) **Laser { return &s.Laser },
 		player.InterfaceLaser, player.InterfaceRanger),
 	KindSonar: describe("sonar", "ranges from sonars, and from rangers with several elements", func(s *State) **Sonar { return &s.Sonar },
@@ -114,6 +121,8 @@ var kindTable = [NumKinds]kindOf{
 		player.InterfacePosition2D, player.InterfacePosition3D),
 	KindCustom: describe("custom", "a published reading with fields of any name, such as custom.heat. A comparison\nwith a missing field, or one of another type, is false", func(s *State) **Custom { return &s.Custom },
 		player.InterfaceCustom),
+	KindTopic: describe("topic", "a message of a ROS topic", func(s *State) **Topic { return &s.Topic },
+		player.InterfaceTopic),
 }
 
 // kindOf says what a kind is.
@@ -221,6 +230,7 @@ type State struct {
 	Pose              *Pose              `expr:"pose"`
 	Nearest           *Nearest           `expr:"nearest"`
 	Custom            *Custom            `expr:"custom"`
+	Topic             *Topic             `expr:"-"` // of any topic; conditions use Arrival.Topics
 }
 
 // Of returns the view of a kind, nil if there is none.
@@ -233,7 +243,7 @@ func (s *State) set(k Kind, v View) { kindTable[k].set(s, v) }
 // that are worth opening.
 func Interfaces() []player.Interface {
 	var all []player.Interface
-	for _, k := range kindTable {
+	for _, k := range kindTable[:NumKinds] {
 		for _, i := range k.interfaces {
 			if !slices.Contains(all, i) {
 				all = append(all, i)

@@ -37,6 +37,8 @@ type Arrival struct {
 	// Slip is how far jitter has put Time before the device's highest stamp, in s; see Steady.
 	Slip float64
 
+	Topics Topics // the latest message of each topic
+
 	secondary bool // the device is not the base
 }
 
@@ -48,7 +50,7 @@ type Robot struct {
 	out     func(*Arrival)
 	devices deviceTable
 	sorted  []*device           // by interface and index
-	byKind  [NumKinds][]*device // those that give readings, by index, then interface
+	byKind  [AllKinds][]*device // those that give readings, by index, then interface
 	held    []*device           // with a held scan, in the order of arrival
 	have    Kinds               // kinds that have given a reading
 	skipped [NumReasons]uint64  // messages that gave no reading
@@ -296,7 +298,7 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 // arrive describes a device's latest reading and what stands beside it.
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
-	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset(), Slip: v.slip, View: v.latest, Messages: v.messages}
+	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset(), Slip: v.slip, View: v.latest, Messages: v.messages, Topics: Topics{r}}
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
 		from := v

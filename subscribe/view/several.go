@@ -34,7 +34,7 @@ func (r *Robot) findUnready(hasLaser, hasSonar bool) {
 		}
 	}
 	for k, list := range r.byKind {
-		if len(list) > 1 {
+		if len(list) > 1 && Kind(k) != KindTopic {
 			r.several |= Kind(k).Set()
 		}
 	}

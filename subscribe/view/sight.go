@@ -19,6 +19,8 @@ type Source struct {
 	// may be listed twice: as a laser and as a sonar.
 	Unready    bool       `json:"unready,omitempty"`
 	Directions Directions `json:"directions,omitzero"` // of a laser or sonar
+	Topic      string     `json:"topic,omitempty"`     // the absolute name of a ROS topic
+	Namespace  string     `json:"namespace,omitempty"` // of the robot, with Topic
 }
 
 // Sight returns what the robot supplies.
@@ -27,6 +29,11 @@ func (r *Robot) Sight() (s Sight) {
 		if v.usable {
 			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent,
 				Secondary: v.kind == KindPosition && v != r.byKind[KindPosition][r.base], Directions: v.directions()})
+		}
+		if v.usable && v.kind == KindTopic {
+			source := &s.Devices[len(s.Devices)-1]
+			source.Topic = v.schema.topic.Name
+			source.Namespace = v.schema.topic.Namespace
 		}
 	}
 	s.Devices = append(s.Devices, r.unready...)
@@ -52,7 +59,7 @@ func (r *Robot) noteSight(v *device) {
 
 // KindNamed returns the kind with a name, such as Source.Kind.
 func KindNamed(name string) (Kind, bool) {
-	for k := range Kind(NumKinds) {
+	for k := range Kind(AllKinds) {
 		if k.String() == name {
 			return k, true
 		}

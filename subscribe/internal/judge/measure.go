@@ -56,6 +56,9 @@ func samples(p *condition.Program, a *view.Arrival) bool {
 	if tick := a.Kind == view.KindNearest; tick || p.UsesProximity() {
 		return tick && p.UsesProximity()
 	}
+	if a.Kind == view.KindTopic {
+		return !a.IsOtherTopic(p.Topics())
+	}
 	return p.Named().Has(a.Kind.Set()) || p.Named() == 0 && a.IsBase()
 }
 

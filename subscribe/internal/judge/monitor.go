@@ -197,6 +197,9 @@ func (m *Monitor) queueMatches(x *subscribe.Matched) {
 		if x.Interface != view.Proximity {
 			m.gone = condition.Lack{Cause: condition.Silent, Of: x.Device.Addr.String()}
 		}
+		if topic := x.Device.Annotation.Topic; topic != nil {
+			m.gone.Of = view.TopicInput(topic.Name)
+		}
 	}
 }
 
@@ -263,10 +266,8 @@ func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
 	t.holdsWithout = 0
-	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 {
-		if lack, _ := m.session.Examine(w.probe, a, outdated); lack == (condition.Lack{}) {
-			t.holdsWithout = outdated
-		}
+	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 && m.holdsWithout(w, a, outdated) {
+		t.holdsWithout = outdated
 	}
 	return true
 }

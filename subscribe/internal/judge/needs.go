@@ -27,8 +27,9 @@ type needs struct {
 
 type neededInput struct {
 	*input.Input
-	need input.Need
-	kind view.Kind
+	need   input.Need
+	kind   view.Kind
+	source view.Source
 }
 
 func (in *neededInput) lack(fault input.Fault) condition.Lack {
@@ -54,14 +55,14 @@ func (m *Monitor) findInputs() {
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
 		for _, d := range m.supplied.Devices {
 			in := m.session.Inputs().Find(d.Name)
-			if in != nil && (w.anyOne || sub.NeedsDevice(m.supplied, d)) {
+			if in != nil && (w.anyOne && d.Topic == "" || sub.NeedsDevice(m.supplied, d)) {
 				kind, _ := view.KindNamed(d.Kind)
-				w.inputs = append(w.inputs, neededInput{in, m.need(w, d), kind})
+				w.inputs = append(w.inputs, neededInput{in, m.need(w, d), kind, d})
 				w.kinds |= kind.Set()
 			}
 		}
 		if w.limits() && sub.OnTicks() && !w.lateTicks {
-			w.inputs = append(w.inputs, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest})
+			w.inputs = append(w.inputs, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest, view.Source{}})
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Rule struct {
 	Timeout float64  // s for which a reading is current; default: by its device's period
 	Named   bool     // a user has chosen Name, so it stands for the rule in messages
 
-	// Timeouts replaces Timeout for some inputs, by device ("laser:1"), interface or kind ("custom").
+	// Timeouts replaces Timeout for some inputs, by device ("laser:1"), interface, kind ("custom") or topic.
 	Timeouts map[string]float64
 	// Limits says that it restricts the robot. It then holds until readings show it false, and
 	// a paused simulation blinds it.
@@ -40,7 +40,7 @@ type Rule struct {
 }
 
 func (r *Rule) timeoutOf(d view.Source) float64 {
-	return cmp.Or(r.Timeouts[d.Name], r.Timeouts[d.Interface], r.Timeouts[d.Kind], r.Timeout)
+	return cmp.Or(r.topicTimeout(d), r.Timeouts[d.Name], r.Timeouts[d.Interface], r.Timeouts[d.Kind], r.Timeout)
 }
 
 // String returns the rule as the flags --never and --eventually state it, or else its name.

@@ -1,0 +1,101 @@
+package condition
+
+import (
+	"math"
+	"slices"
+
+	"callboard/player/rosdef"
+	"callboard/subscribe/view"
+)
+
+// topicInputs is what a program reads of ROS topics. Names are as written.
+type topicInputs struct {
+	named    []string // all, also in age
+	latest   []string // whose latest message it needs
+	previous []string // whose message before that it needs
+	fields   []*topicRead
+}
+
+// Topics returns the names of the topics that the expression reads on its own robot, as they are
+// written. Callers must not change them.
+func (p *Program) Topics() []string {
+	if p.topics == nil {
+		return nil
+	}
+	return p.topics.named
+}
+
+// NeededTopics is Topics without those that only age reads.
+func (p *Program) NeededTopics() []string {
+	if p.topics == nil {
+		return nil
+	}
+	return slices.Concat(p.topics.latest, p.topics.previous)
+}
+
+// TopicFields returns the expressions of the single values that the program reads of topics.
+func (p *Program) TopicFields() (all []string) {
+	if p.topics == nil {
+		return nil
+	}
+	for _, field := range p.topics.fields {
+		all = appendNew(all, field.text)
+	}
+	return all
+}
+
+func appendNew(list []string, name string) []string {
+	if slices.Contains(list, name) {
+		return list
+	}
+	return append(list, name)
+}
+
+// unread returns a needed topic that has no message yet, or "".
+func (t *topicInputs) unread(e *Env) string {
+	for _, name := range t.latest {
+		if e.Topics.Latest(name, false) == nil {
+			return name
+		}
+	}
+	for _, name := range t.previous {
+		if e.Topics.Latest(name, true) == nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// topicLack returns the first topic that has no message, or whose message is outdated.
+func (p *Program) topicLack(e *Env, silent view.Kinds) Lack {
+	if p.topics == nil {
+		return Lack{}
+	}
+	if name := p.topics.unread(e); name != "" {
+		return Lack{Cause: NoReading, Of: view.TopicInput(name)}
+	}
+	if silent.Has(view.KindTopic.Set()) && e.IsSilent != nil {
+		for _, name := range p.NeededTopics() {
+			if e.IsSilent(name) {
+				return Lack{Cause: Silent, Of: view.TopicInput(name)}
+			}
+		}
+	}
+	return Lack{}
+}
+
+// topicWithoutValue returns the lack of the first field of a topic that is NaN.
+func (p *Program) topicWithoutValue(e *Env) Lack {
+	if p.topics == nil {
+		return Lack{}
+	}
+	for _, field := range p.topics.fields {
+		if field.mayBeNaN {
+			continue
+		}
+		if d, err := field.fromTopic(e); err == nil && d.kind() == rosdef.Float && math.IsNaN(d.number()) {
+			return Lack{Cause: NoValue, Of: field.text}
+		}
+	}
+	return Lack{}
+}

@@ -1,0 +1,158 @@
+package condition
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"callboard/player/problem"
+	"callboard/player/rosdef"
+)
+
+// maxElements is the longest array that a condition may loop over.
+const maxElements = 1 << 20
+
+// topicError is a message that does not fit the expression which reads it.
+type topicError struct{ message string }
+
+// Error returns the message.
+func (e *topicError) Error() string { return e.message }
+
+func topicErrorf(format string, args ...any) error { return &topicError{fmt.Sprintf(format, args...)} }
+
+// topicRead reads a part of a message as a type. It is immutable.
+type topicRead struct {
+	topic    string // "": the path starts at another part
+	previous bool
+	steps    []partStep
+	as       Type
+	text     string // of the part, for errors
+	mayBeNaN bool
+}
+
+// partStep is a field or an element in a path.
+type partStep struct {
+	owner string // the text of what it is taken from
+	named bool
+	field string
+	index int
+}
+
+// from reads the path from an *Env or a part.
+func (r *topicRead) from(start any) (datum, error) {
+	if e, ok := start.(*Env); ok {
+		return r.fromTopic(e)
+	}
+	return r.follow(datumOf(start))
+}
+
+func (r *topicRead) fromTopic(e *Env) (datum, error) {
+	latest := e.Topics.Latest(r.topic, r.previous)
+	if latest == nil {
+		return datum{}, topicErrorf("`%s` has no message yet", r.text)
+	}
+	message, err := latest.Message()
+	if err != nil {
+		return datum{}, &topicError{err.Error()}
+	}
+	return r.follow(datumOfValue(message))
+}
+
+func (r *topicRead) follow(d datum) (_ datum, err error) {
+	for i := range r.steps {
+		if d, err = r.steps[i].take(d); err != nil {
+			return d, err
+		}
+	}
+	if err := d.usableAs(r.as, r.text); err != nil {
+		return d, err
+	}
+	if r.as.base == baseList && d.length() > maxElements {
+		return d, topicErrorf("`%s` has %d elements; a condition can loop over at most %d", r.text, d.length(), maxElements)
+	}
+	return d, nil
+}
+
+func (s *partStep) take(d datum) (datum, error) {
+	next, field, err := s.shapeIn(d.shape)
+	switch {
+	case err != nil:
+		return d, err
+	case next.constant != nil:
+		return datum{shape: next}, nil
+	case s.named:
+		return datumOfValue(d.value.FieldAt(field)), nil
+	}
+	index := s.index
+	length := d.length()
+	if index < 0 {
+		index += length
+	}
+	if index < 0 || index >= length {
+		return d, topicErrorf("index out of range: %d (`%s` has %d elements)", s.index, s.owner, length)
+	}
+	if d.chosen {
+		return datumOf(d.list[index]), nil
+	}
+	return datumOfValue(d.value.Index(index)), nil
+}
+
+// shapeIn returns the shape that the step leads to, and the number of the field if it is one.
+func (s *partStep) shapeIn(owner shape) (next shape, field int, err error) {
+	switch {
+	case !s.named && owner.kind() == rosdef.Array:
+		return owner.element(), 0, nil
+	case !s.named:
+		return next, 0, topicErrorf("`%s` is %s; only lists have elements", s.owner, owner)
+	case owner.kind() == rosdef.Array:
+		return next, 0, topicErrorf("`%s` is a list, so it has no %s: write `%[1]s[0].%[3]s`, or use a function such as `any`", s.owner, quoted(s.field), problem.Short(s.field))
+	case owner.kind() != rosdef.Message:
+		return next, 0, topicErrorf("`%s` is %s, so it has no %s", s.owner, owner, quoted(s.field))
+	}
+	t := owner.typ
+	if field = t.FieldIndex(s.field); field >= 0 {
+		return shape{typ: t.Fields[field].Type}, field, nil
+	}
+	if i := slices.IndexFunc(t.Constants, func(k rosdef.Constant) bool { return k.Name == s.field }); i >= 0 {
+		return shape{constant: &t.Constants[i]}, 0, nil
+	}
+	return next, 0, topicErrorf("`%s` (%s) has no %s%s", s.owner, t.Name, quoted(s.field), fieldHint(t, s.field))
+}
+
+// partComparison compares two parts in whichever type they share.
+type partComparison struct{ operator, left, right string }
+
+// check reports an error if parts of two shapes cannot be compared.
+func (c *partComparison) check(x, y shape) error {
+	isEquality := c.operator == "==" || c.operator == "!="
+	if x.isNumber() && y.isNumber() || x.kind() == y.kind() && (x.kind() == rosdef.String || x.kind() == rosdef.Bool && isEquality) {
+		return nil
+	}
+	return topicErrorf("`%s` cannot compare `%s`, which is %s, with `%s`, which is %s", c.operator, c.left, x, c.right, y)
+}
+
+func (c *partComparison) holds(x, y datum) (bool, error) {
+	if err := c.check(x.shape, y.shape); err != nil {
+		return false, err
+	}
+	if x.kind() == rosdef.String {
+		return ordered(c.operator, x.text(), y.text()), nil
+	}
+	return ordered(c.operator, x.number(), y.number()), nil
+}
+
+func ordered[T cmp.Ordered](operator string, x, y T) bool {
+	switch operator {
+	case "<":
+		return x < y
+	case "<=":
+		return x <= y
+	case ">":
+		return x > y
+	case ">=":
+		return x >= y
+	case "==":
+		return x == y
+	}
+	return x != y
+}

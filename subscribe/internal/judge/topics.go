@@ -1,0 +1,57 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe"
+	"callboard/subscribe/view"
+)
+
+// MeasuredTopics returns the names of the ROS topics in the measures.
+func (c *Criteria) MeasuredTopics() (all []string) {
+	for _, p := range c.programs {
+		all = append(all, p.Topics()...)
+	}
+	return all
+}
+
+// CheckTopics returns a *Problem for the first topic, field or type that none of the topics has.
+func (c *Criteria) CheckTopics(m *subscribe.Matcher, topics []*player.Topic) error {
+	for i, rule := range c.rules {
+		if problem := m.CheckTopics(c.subs[i], topics); problem != nil {
+			return &Problem{cmp.Or(string(rule.Expect), "rule"), rule.Name, rule.When, problem}
+		}
+	}
+	for _, b := range c.bounds {
+		if problem := m.CheckGaugeTopics(b.Gauge, topics); problem != nil {
+			return &Problem{"rule", c.rules[b.rule].Name, b.expression, problem}
+		}
+	}
+	for i, measure := range c.measures {
+		if problem := m.CheckExpressionTopics(c.programs[i], topics); problem != nil {
+			return &Problem{"measure", measure.Name, measure.Expression, problem}
+		}
+	}
+	return nil
+}
+
+// topicTimeout returns the timeout that a rule gives a topic by name, or 0.
+func (r *Rule) topicTimeout(d view.Source) (seconds float64) {
+	for name, timeout := range r.Timeouts {
+		if d.HasTopic(name) && (seconds == 0 || timeout < seconds) {
+			seconds = timeout
+		}
+	}
+	return seconds
+}
+
+// holdsWithout reports whether a watch's condition has a result without its outdated inputs.
+func (m *Monitor) holdsWithout(w *watch, a *view.Arrival, outdated view.Kinds) bool {
+	isSilent := func(topic string) bool {
+		return slices.ContainsFunc(w.inputs, func(in neededInput) bool { return in.source.HasTopic(topic) && !m.expiry(&in).Current() })
+	}
+	lack, _ := m.session.ExamineWithout(w.probe, a, outdated, isSilent)
+	return lack.Cause == ""
+}
