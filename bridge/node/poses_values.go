@@ -16,6 +16,7 @@ type valueRequest struct {
 	stop context.CancelFunc
 
 	arguments  poses.Arguments
+	answers    uint64          // their ID
 	unsettled  int             // requests whose sources are not known yet
 	noRegistry bool            // the latest answer could not name the sources
 	known      map[string]bool // brokers whose robots the stage has, with or without a pose
@@ -24,7 +25,7 @@ type valueRequest struct {
 
 // restart notes a new request.
 func (f *fetcher) restart(arguments poses.Arguments) {
-	if f.arguments == "" || arguments == "" { // brokers report robots without a pose only while they are asked for values
+	if !arguments.Continues(f.arguments) {
 		for _, stop := range f.unlist {
 			stop()
 		}
@@ -32,6 +33,7 @@ func (f *fetcher) restart(arguments poses.Arguments) {
 		f.known = map[string]bool{string(f.node.config.Overlay.ID): true}
 	}
 	f.arguments = arguments
+	f.answers = arguments.ID()
 	f.unsettled++
 }
 
@@ -64,7 +66,7 @@ func (f *fetcher) noteSubscribed(m *protocol.Subscribed) {
 func (f *fetcher) noteAnswer(broker string, batch *poses.Batch) {
 	switch {
 	case f.arguments == "" || batch.Backlog:
-	case batch.Answers != 0 && (!f.known[broker] || f.unlist[broker] != nil):
+	case batch.Answers == f.answers && (!f.known[broker] || f.unlist[broker] != nil):
 		if stop := f.unlist[broker]; stop != nil {
 			stop()
 			delete(f.unlist, broker)

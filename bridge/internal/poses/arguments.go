@@ -13,23 +13,41 @@ import (
 // Arguments is the wire form of the arguments of a broker's fleet functions; "" for none.
 type Arguments string
 
-func encodeArguments(list []condition.Argument) Arguments {
+// request is what Arguments encode.
+type request struct {
+	Round int                  `json:"round"` // counts the times that the stages have forgotten their values
+	List  []condition.Argument `json:"list"`
+}
+
+func encodeArguments(round int, list []condition.Argument) Arguments {
 	if len(list) == 0 {
 		return ""
 	}
 	sorted := slices.SortedFunc(slices.Values(list), func(a, b condition.Argument) int {
 		return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Type, b.Type))
 	})
-	text, _ := json.Marshal(sorted) // strings always encode
+	text, _ := json.Marshal(request{round, sorted}) // it always encodes
 	return Arguments(text)
 }
 
 // List decodes the arguments.
-func (a Arguments) List() (list []condition.Argument, err error) {
+func (a Arguments) List() ([]condition.Argument, error) {
+	r, err := a.decode()
+	return r.List, err
+}
+
+func (a Arguments) decode() (r request, err error) {
 	if a != "" {
-		err = json.Unmarshal([]byte(a), &list)
+		err = json.Unmarshal([]byte(a), &r)
 	}
-	return list, err
+	return r, err
+}
+
+// Continues reports whether the stages have kept their values since a hub had earlier arguments.
+func (a Arguments) Continues(earlier Arguments) bool {
+	now, _ := a.decode() // the hub has encoded both
+	before, _ := earlier.decode()
+	return a != "" && earlier != "" && now.Round == before.Round
 }
 
 // ID identifies the arguments in a Batch. It is 0 only if there are none.
@@ -46,8 +64,11 @@ func (a Arguments) ID() uint64 {
 func (h *Hub) SetArguments(list []condition.Argument) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	arguments := encodeArguments(list)
 	hadNone := h.arguments == ""
+	if hadNone {
+		h.round++
+	}
+	arguments := encodeArguments(h.round, list)
 	h.arguments = arguments
 	for _, w := range h.worlds {
 		switch {

@@ -36,6 +36,7 @@ type Hub struct {
 	wanted    map[string]bool
 	refused   map[string]bool // local robots whose names belong to another broker
 	arguments Arguments       // of this broker's fleet functions
+	round     int             // see request
 	standby   bool
 	resume    map[string]*proximity.Frame // by world: the last tick before a takeover
 	resumed   time.Duration               // when that was
