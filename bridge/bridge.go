@@ -27,6 +27,7 @@ import (
 	"callboard/bridge/push"
 	"callboard/bridge/spool"
 	"callboard/bridge/witness"
+	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/subscribe/condition"
 
@@ -42,6 +43,9 @@ type Config struct {
 	World func(name string) ([]byte, bool)
 	// Recorded says that the robots are replayed, so commands are refused.
 	Recorded bool
+	// Topics are all ROS topics of a recording. A subscription that does not fit them is refused.
+	// Default: topics may appear at any time.
+	Topics []*player.Topic
 	// ViewClip shows a clip below /clips/; nil: clips can only be downloaded.
 	ViewClip ClipViewer
 	// Listener is where clients connect, instead of Config.Broker.Listen; nil: that.
@@ -173,13 +177,18 @@ func action(do func() error) Action {
 	return func(context.Context, []byte) (any, error) { return nil, do() }
 }
 
-// words are what conditions may name here: the language's, and this broker's zones.
+// words are what conditions may name here: the language's, and this broker's zones and topics.
 func (b *Bridge) words() any {
+	topics := b.config.Topics
+	if l := b.life.Load(); topics == nil && l != nil && l.robots != nil {
+		topics = l.robots.Topics()
+	}
 	return struct {
 		condition.Words
 		Zones  map[string][][2]float64 `json:"zones"`
 		Extras []string                `json:"extras"` // that there are at /api
-	}{condition.Vocabulary(), b.settings.Load().Zones, slices.Sorted(maps.Keys(b.config.Extra))}
+		Topics []condition.TopicWords  `json:"topics,omitempty"`
+	}{condition.Vocabulary(), b.settings.Load().Zones, slices.Sorted(maps.Keys(b.config.Extra)), condition.TopicVocabulary(topics)}
 }
 
 // scenario answers GET /api/scenario.

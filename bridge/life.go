@@ -84,7 +84,8 @@ func (b *Bridge) newLife(records []overlay.Record) (*life, error) {
 func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 	c := b.settings.Load()
 	n := node.Config{
-		Clock: b.clock,
+		Clock:  b.clock,
+		Topics: b.config.Topics,
 		Overlay: overlay.Config{
 			ID:            overlay.BrokerID(c.Broker.ID),
 			Heartbeat:     duration(c.Broker.Heartbeat),

@@ -221,12 +221,14 @@ func (c *Config) CheckConditions() problem.List {
 // expressions compiles a rule's condition and computed bounds.
 func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher) {
 	var inputs []view.Kind
+	var topics []string
 	valid := true
 	check := func(key string, compiled compiledExpression, wrong *protocol.Problem) {
 		valid = valid && wrong == nil
 		switch {
 		case wrong == nil:
 			inputs = append(inputs, compiled.InputKinds()...)
+			topics = append(topics, compiled.InputTopics()...)
 			for _, text := range compiled.Warnings() {
 				k.warn(key, text)
 			}
@@ -249,12 +251,14 @@ func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher) {
 	}
 	if valid {
 		slices.Sort(inputs)
-		k.timeoutInputs(key+".timeout", r, slices.Compact(inputs))
+		slices.Sort(topics)
+		k.timeoutInputs(key+".timeout", r, slices.Compact(inputs), slices.Compact(topics))
 	}
 }
 
 type compiledExpression interface {
 	InputKinds() []view.Kind
+	InputTopics() []string
 	Warnings() []string
 }
 

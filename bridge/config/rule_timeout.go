@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"callboard/player"
@@ -45,18 +46,22 @@ func (k *checks) timeouts(key string, r Rule) {
 	}
 }
 
-// timeoutInputs checks a rule's timeouts against the kinds of readings that it needs.
-func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind) {
+// timeoutInputs checks a rule's timeouts against the kinds of readings and the topics that it needs.
+func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []string) {
 	var names []string
 	for _, kind := range inputs {
 		names = append(names, kind.String())
 	}
-	if r.Timeout != 0 && len(inputs) > 1 {
+	for _, topic := range topics {
+		names = append(names, strconv.Quote(topic))
+	}
+	if r.Timeout != 0 && len(names) > 1 {
 		k.warn(key, fmt.Sprintf("covers each of the rule's inputs (%s); to set only one, write timeout = { %s = %g }", strings.Join(names, ", "), names[len(names)-1], r.Timeout))
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
 		switch {
-		case len(inputs) == 0:
+		case slices.Contains(topics, name), name == view.KindTopic.String() && len(topics) > 0:
+		case len(names) == 0:
 			k.say(join(key, name), "is not an input of the rule, which reads none; expected timeout to be a number")
 		case !slices.ContainsFunc(inputs, func(kind view.Kind) bool { return namesInput(name, kind) }):
 			k.say(join(key, name), fmt.Sprintf("%q is not an input of the rule; expected %s, or one such device", problem.Short(name), strings.Join(names, " or ")))

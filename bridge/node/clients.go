@@ -151,6 +151,9 @@ func (n *Node) compile(s protocol.Subscription, grant attach.Grant) (*overlay.Su
 		return nil, nil, p
 	}
 	program, bad := n.config.Matcher.Compile(s)
+	if bad == nil && n.config.Topics != nil {
+		bad = n.config.Matcher.CheckTopics(program, n.config.Topics)
+	}
 	if bad != nil {
 		return nil, nil, bad
 	}

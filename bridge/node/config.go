@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
+	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -83,6 +84,7 @@ type Config struct {
 	GoOn     []string           // robots whose sessions go on from that life
 	Store    Store              // nil: nothing outlives the process
 	Matcher  *subscribe.Matcher // required
+	Topics   []*player.Topic    // of a recording, which subscriptions must fit; nil: any may appear
 	// Sides returns where the sides of the pair are that this broker is one of; nil:
 	// of none.
 	Sides func() []protocol.SideURL

@@ -78,7 +78,7 @@ func (g *guard) open(book *rulebook) {
 	g.on.Store(true)
 	if up {
 		g.monitor.Up()
-		g.session.Up(devices)
+		g.session.Up(slices.Concat(devices, r.openTopics()))
 	}
 }
 

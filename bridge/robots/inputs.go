@@ -38,6 +38,7 @@ func (s *session) reviewInputs() {
 	for _, r := range s.robots {
 		r.matching.Review(now)
 		behind = behind || r.matching.Inputs().WantsRoundTrip() || r.shadow != nil && r.guard.wantsRoundTrip(now)
+		r.reviewTopics()
 		r.warnOfClocks()
 		r.warnOfJumps()
 	}

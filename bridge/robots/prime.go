@@ -9,6 +9,7 @@ func (r *Robots) Prime() {
 	for _, name := range all.names {
 		one := all.byName[name]
 		one.session.testing.Lock()
+		one.reviewTopics()
 		if !one.behind() {
 			one.prime()
 		}

@@ -37,6 +37,9 @@ type robot struct {
 	playerTime float64 // s, of the latest Player reading
 	hasTime    bool
 
+	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
+	namedTopics []string                 // see reviewTopics
+
 	warnedOfClocks bool
 	loggedJumps    int
 

@@ -100,8 +100,11 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	connection := client.Config{
 		Address: server.Address,
 		Dial:    server.Dial,
-		Open:    func(a player.Addr) bool { return s.robotOf(a) != nil || a.Interf == player.InterfaceMap },
+		Open: func(a player.Addr) bool {
+			return s.robotOf(a) != nil && a.Interf != player.InterfaceTopic || a.Interf == player.InterfaceMap
+		},
 		Twin:    s.named,
+		Topic:   s.wantsTopic,
 		Handler: s,
 		Group: func(a player.Addr) string {
 			if r := s.robotOf(a); r != nil {
@@ -168,7 +171,9 @@ func (s *session) robotOf(a player.Addr) *robot {
 // wanted reports whether patterns ask for a device. "*" stands for all that
 // conditions know; what is named is opened whatever it is.
 func wanted(patterns []string, a player.Addr) bool {
-	known := func() bool { return slices.Contains(subscribe.Interfaces(), a.Interf.String()) }
+	known := func() bool {
+		return a.Interf == player.InterfaceTopic || slices.Contains(subscribe.Interfaces(), a.Interf.String())
+	}
 	if len(patterns) == 0 {
 		return known()
 	}
@@ -200,19 +205,25 @@ func (s *session) Up(devices []client.Device) {
 		r.pilot.guides.Store(&guide.Set{Outcomes: &s.outcomes})
 	}
 	byRobot := map[*robot][]*player.Device{}
+	topics := map[*robot][]client.Device{}
 	for _, d := range devices {
-		if r := s.robotOf(d.Addr); r != nil {
+		if r := s.robotOf(d.Addr); d.Interf == player.InterfaceTopic {
+			topics[r] = append(topics[r], d)
+		} else if r != nil {
 			known := s.describe(r, d)
 			s.devices[device{d.Interf, d.Index}] = &opened{robot: r, known: known, guide: r.pilot.noteDevice(d), dormant: d.Dormant}
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
 	for _, r := range s.robots {
-		if len(byRobot[r]) == 0 {
+		if len(byRobot[r])+len(topics[r]) == 0 {
 			r.away(fmt.Errorf("the Player server %s has no device of this robot, or has opened none yet", s.server.Address))
 			continue
 		}
 		r.begin(byRobot[r])
+		for _, d := range topics[r] {
+			s.takeTopic(d)
+		}
 		r.up(byRobot[r])
 		r.warnOfSeveralBases(byRobot[r])
 		for _, d := range byRobot[r] {
@@ -245,6 +256,10 @@ func (s *session) Changed(d client.Device) {
 	defer s.testing.Unlock()
 	if d.Interf == player.InterfaceMap {
 		s.wantPlan()
+	}
+	if d.Interf == player.InterfaceTopic {
+		s.takeTopic(d)
+		return
 	}
 	o := s.devices[device{d.Interf, d.Index}]
 	if o == nil {
@@ -354,6 +369,7 @@ func (s *session) Down(err error) {
 	s.depart()
 	for _, r := range s.robots {
 		r.end()
+		r.forgetTopics()
 		r.away(err)
 	}
 }

@@ -32,6 +32,9 @@ type Config struct {
 	// Twin says which of those to open even if they show what another device shows
 	// that is opened too (player.TwinDriver). Default: none.
 	Twin func(player.Addr) bool
+	// Topic says whether a ROS topic is to be open at present; see Client.ReviewTopics. It needs
+	// Annotations. The Handler gets the closed ones as Dormant. Default: Open decides.
+	Topic func(player.Addr, *player.Topic) bool
 	// Passive leaves a device closed if starting its driver powers the motors or moves
 	// the robot, as with wavefront. Up lists it as Dormant. It opens on Client.Open, or
 	// once another client has started the driver. Default: false.

@@ -57,7 +57,7 @@ func (s *session) deliver(h player.Header, body []byte) error {
 		slot = d.slot(h.Interf, h.Subtype)
 		unfit = slot.decode(body)
 	}
-	if unfit == nil { // a device that sends nothing usable is silent
+	if unfit == nil && !d.byName { // a device that sends nothing usable is silent; a topic may pause
 		s.hear(d, h)
 	}
 	if s.cfg.Relay != nil {

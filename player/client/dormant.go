@@ -33,14 +33,11 @@ func actsWhenOpened(d Device) bool {
 	return d.Driver == "wavefront" || d.Driver == "linuxjoystick" || d.Driver == "" && d.Interf == player.InterfacePlanner
 }
 
-// needed reports whether the session keeps a device open by itself.
-func (d *device) needed() bool { return d.wanted && (!d.Dormant || d.started) }
-
 // watchDormant opens a dormant device as soon as its driver runs, because opening it
 // then changes nothing. Real Player keeps a request until the driver is started, so an
 // answer is the signal. Our own servers answer for a driver that is not running.
 func (s *session) watchDormant(d *device) error {
-	if !d.Dormant {
+	if !d.Dormant || d.byName {
 		return nil
 	}
 	s.log.Info("device stays closed until it is needed, because its driver switches the motors on", "device", d.Addr.String(), "driver", d.Driver)

@@ -208,7 +208,7 @@ func (s *session) reconcile(now time.Time) error {
 		return nil
 	}
 	for _, d := range s.devices {
-		wish := d.needed() || s.client.demanded(d.Addr)
+		wish := s.isNeeded(d) || s.client.demanded(d.Addr)
 		switch {
 		case wish && d.state == closed && (d.opener == nil || d.opener.done):
 			s.addOpener(d)
@@ -245,7 +245,10 @@ func (s *session) closeDevice(now time.Time, d *device, forGood bool) error {
 				return fmt.Errorf("%w: closing %s was answered for %s", errLostStep, d.Addr, got.Addr)
 			}
 			d.state = closed
-			if forGood {
+			if d.byName {
+				d.slots = nil
+				s.topicClosed(d)
+			} else if forGood {
 				d.slots = nil
 				s.closedOne(time.Now())
 			}

@@ -23,6 +23,7 @@ type device struct {
 	undecided bool    // its driver's name decides whether it is opened
 	started   bool    // its driver runs, although it is dormant
 	acts      bool    // opening it can move the robot, so it is never reopened
+	byName    bool    // it is a topic, which Config.Topic decides about
 	slots     []slot  // by subtype of DATA
 
 	askedAt  time.Time // when the request to open it was last sent
@@ -122,6 +123,10 @@ func (s *session) list(a answer) error {
 	for _, addr := range list.Devices {
 		// Opening a device twice would bring its data twice.
 		if s.byID[id(addr)] != nil || addr.Interf == player.InterfacePlayer {
+			continue
+		}
+		if s.opensByName(addr) {
+			s.addTopic(addr)
 			continue
 		}
 		wanted := s.cfg.Open(addr)
@@ -242,7 +247,11 @@ func (s *session) try(now time.Time, t *task) error {
 			}
 			req = open
 		case player.PlayerDriverinfo:
-			req = &iface.DeviceDriverinfo{Addr: t.device.Addr}
+			info := &iface.DeviceDriverinfo{Addr: t.device.Addr}
+			if t.device.byName {
+				info.DriverName = iface.WantAnnotations
+			}
+			req = info
 		}
 	}
 	return s.own(now, t.addr, t.subtype, req, func(a answer) error { return s.tried(t, a) })
@@ -385,7 +394,7 @@ func (s *session) up(now time.Time) error {
 	s.log.Debug("up", "devices", len(list))
 	s.unlisted = true
 	s.tellList()
-	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive) // what is to be open may have changed since
+	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive || s.cfg.Topic != nil) // what is to be open may have changed since
 	s.cfg.Handler.Up(list)
 	for s.earlyAt < len(s.early) {
 		h, err := player.ParseHeader(s.early[s.earlyAt:])

@@ -22,7 +22,7 @@ func (s *session) decide(d *device) {
 	other := s.byID[id(of)]
 	d.wanted = !twin || other == nil || !other.wanted
 	d.acts = s.mayAct(d.Addr) && actsWhenOpened(d.Device)
-	d.Dormant = d.acts
+	d.Dormant = d.acts || d.byName
 	if s.setup.undecided == 0 {
 		s.openWanted()
 	}
@@ -32,7 +32,7 @@ func (s *session) decide(d *device) {
 // begins with the first one.
 func (s *session) openWanted() {
 	for _, d := range s.devices {
-		if d.needed() || s.client.demanded(d.Addr) {
+		if s.isNeeded(d) || s.client.demanded(d.Addr) {
 			s.addOpener(d)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 const SubtypeAnnotation uint8 = 240
 
 // WantAnnotations, as the DriverName of the DeviceReq that opens a device, asks
-// for its annotations. Other servers ignore that field in a request.
+// for its annotations; in a DeviceDriverinfo, for the current one. Other servers ignore that field in a request.
 const WantAnnotations = "callboard:annotations\x00"
 
 // The body is XDR: version, flags and source as 32-bit integers, then doubles.

@@ -62,6 +62,23 @@ func (a *annotation) message() *message {
 	return m
 }
 
+// sendAnnotation queues the current annotation of a device, which need not be open, as a reply.
+func (c *conn) sendAnnotation(dev *device) {
+	current := dev.annotation.Load()
+	if current == nil {
+		return
+	}
+	h := player.Header{Addr: dev.addr, Type: player.Ack, Subtype: iface.SubtypeAnnotation}
+	m := newMessage(h)
+	defer m.release()
+	m.raw = iface.AppendAnnotation(m.raw[:0], h, current.value)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.over {
+		c.push(m, 1)
+	}
+}
+
 // sentAnnotations holds the version that a client received last, for each device
 // whose annotations it wants.
 type sentAnnotations map[uint32]*annotation

@@ -105,6 +105,9 @@ func (c *conn) driverinfo(h player.Header, req iface.DeviceDriverinfo) {
 		c.reply(h, player.Nack, nil)
 		return
 	}
+	if req.DriverName == iface.WantAnnotations {
+		c.sendAnnotation(dev)
+	}
 	c.reply(h, player.Ack, &iface.DeviceDriverinfo{Addr: dev.addr, DriverName: iface.CString(dev.driverName())})
 }
 
