@@ -3,6 +3,8 @@ package mcap
 import (
 	"io"
 	"math"
+
+	"callboard/player/internal/sparse"
 )
 
 // Selection says which messages of a finished file to read.
@@ -22,6 +24,7 @@ type Selected struct {
 	from, to uint64
 	next     int // chunk
 	unpacker unpacker
+	sparse   sparse.Reader
 	chunk    records
 	message  Message
 }
@@ -92,10 +95,14 @@ func (s *Selected) Next() (*Message, error) {
 }
 
 // Offset is where the chunk begins that the last message stands in, and within
-// where in its unpacked records.
+// where in the records that were read of it.
 func (s *Selected) Offset() (offset, within int64) { return s.chunk.place, int64(s.chunk.from) }
 
 func (s *Selected) open(x *ChunkIndex) error {
+	if b, ok := s.readSparse(x); ok {
+		s.chunk = records{known: &s.known, name: s.summary.name, place: int64(x.Offset), b: b}
+		return nil
+	}
 	b, err := s.summary.recordInto(&s.buf, x.Offset, x.Length, opChunk)
 	if err != nil {
 		return err

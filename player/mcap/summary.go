@@ -58,6 +58,13 @@ func ReadSummary(r io.ReaderAt, size int64, name string) (*Summary, error) {
 	return s, s.parse(b[:at-start], start)
 }
 
+// WithReader returns the summary for another handle of the same file.
+func (s *Summary) WithReader(r io.ReaderAt) *Summary {
+	reopened := *s
+	reopened.r = r
+	return &reopened
+}
+
 // parse reads the records of the summary, which begins at byte start.
 func (s *Summary) parse(b []byte, start uint64) error {
 	for at := 0; at < len(b); {

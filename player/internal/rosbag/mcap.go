@@ -15,7 +15,7 @@ type mcapBag struct {
 	topics    catalog
 	channels  map[uint16]*Topic
 	stated    Span
-	indexed   bool
+	summary   *mcap.Summary // nil unless it indexes every message
 	unordered bool
 }
 
@@ -30,7 +30,7 @@ func loadMCAP(s source, topics catalog) (part, error) {
 	if err == nil && summary.Statistics != nil {
 		b.stated = Span{int64(summary.Statistics.StartTime), int64(summary.Statistics.EndTime)}
 	}
-	if b.indexed = err == nil && summary.Complete() && len(summary.Statistics.ChannelMessages) > 0; !b.indexed {
+	if err != nil || !summary.Complete() || len(summary.Statistics.ChannelMessages) == 0 {
 		c, err := b.open(nil)
 		if err != nil {
 			return nil, err
@@ -38,6 +38,7 @@ func loadMCAP(s source, topics catalog) (part, error) {
 		defer c.close()
 		return b, count(c)
 	}
+	b.summary = summary
 	for id, channel := range summary.Channels() {
 		if err := b.connect(channel, summary.Schema(channel.SchemaID)); err != nil {
 			return nil, inFile(s.name, err.Error())
@@ -51,11 +52,14 @@ func loadMCAP(s source, topics catalog) (part, error) {
 }
 
 func (b *mcapBag) connect(c *mcap.Channel, schema *mcap.Schema) (err error) {
-	kind := ""
+	var kind, definition string
 	if schema != nil {
 		kind = schema.Name
+		if schema.Encoding == "ros1msg" || schema.Encoding == "ros2msg" {
+			definition = string(schema.Data)
+		}
 	}
-	b.channels[c.ID], err = b.topics.topic(c.Topic, kind, c.Encoding)
+	b.channels[c.ID], err = b.topics.topic(c.Topic, kind, c.Encoding, definition)
 	return err
 }
 
@@ -72,11 +76,8 @@ func (b *mcapBag) open(wanted selection) (cursor, error) {
 		return nil, err
 	}
 	c := &mcapCursor{bag: b, file: f, size: size, wanted: wanted}
-	if b.indexed {
-		var summary *mcap.Summary
-		if summary, err = mcap.ReadSummary(f, size, b.name); err == nil {
-			c.in = summary.Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }})
-		}
+	if b.summary != nil {
+		c.in = b.summary.WithReader(f).Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }})
 	} else {
 		c.in, err = mcap.NewReader(mcap.ReaderConfig{R: f, Name: b.name})
 	}
@@ -84,7 +85,7 @@ func (b *mcapBag) open(wanted selection) (cursor, error) {
 		f.Close()
 		return nil, err
 	}
-	return c, nil
+	return inTimeOrder(b.name, c), nil
 }
 
 type mcapCursor struct {
@@ -125,14 +126,15 @@ func (c *mcapCursor) next() (Message, error) {
 	}
 }
 
-func (c *mcapCursor) progress() float64 {
+func (c *mcapCursor) offset() int64 {
 	at, _ := c.in.Offset()
-	return float64(at) / float64(c.size)
+	return at
 }
 
+func (c *mcapCursor) progress() float64 { return float64(c.offset()) / float64(c.size) }
+
 func (c *mcapCursor) problem(message string) *problem.Problem {
-	at, _ := c.in.Offset()
-	return atByte(c.bag.name, at, message)
+	return atByte(c.bag.name, c.offset(), message)
 }
 
 func (c *mcapCursor) close() {

@@ -31,6 +31,8 @@ type Topic struct {
 	Type     string // "sensor_msgs/LaserScan" in both versions of ROS
 	Encoding string // "ros1" or "cdr"; other values are passed through
 	Count    int64  // messages
+
+	Definition string // of the type, as .msg text; "" if the bag has none
 }
 
 // Message is a serialized message.
@@ -57,11 +59,11 @@ type cursor interface {
 // selection is a set of topics.
 type selection map[*Topic]bool
 
-// catalog holds the topics of a bag. Its keys have no Count.
+// catalog holds the topics of a bag. Its keys have no Count or Definition.
 type catalog map[Topic]*Topic
 
 // topic finds or adds a topic.
-func (c catalog) topic(name, kind, encoding string) (*Topic, error) {
+func (c catalog) topic(name, kind, encoding, definition string) (*Topic, error) {
 	if n := len(name) + len(kind) + len(encoding); n > maxName {
 		return nil, fmt.Errorf("a topic's name and type have %d bytes, expected at most %d", n, maxName)
 	}
@@ -70,8 +72,9 @@ func (c catalog) topic(name, kind, encoding string) (*Topic, error) {
 		if len(c) == maxTopics {
 			return nil, fmt.Errorf("the bag has more than %d topics", maxTopics)
 		}
-		c[t] = &t
+		c[t] = new(t)
 	}
+	c[t].Definition = cmp.Or(c[t].Definition, definition)
 	return c[t], nil
 }
 

@@ -111,7 +111,7 @@ func (b *ros1Bag) connect(header, data fields) error {
 	case len(b.connections) == maxTopics:
 		return fmt.Errorf("the bag has more than %d connections", maxTopics)
 	}
-	t, err := b.topics.topic(string(name), string(data.get("type")), "ros1")
+	t, err := b.topics.topic(string(name), string(data.get("type")), "ros1", string(data.get("message_definition")))
 	if err == nil {
 		b.connections[id] = t
 	}
@@ -121,10 +121,18 @@ func (b *ros1Bag) connect(header, data fields) error {
 func (b *ros1Bag) read(wanted selection) (cursor, error) {
 	for i := 1; i < len(b.chunks); i++ {
 		if b.chunks[i].start+maxOverlap < b.chunks[i-1].end {
-			return mergeTopics(wanted, func(s selection) (cursor, error) { return b.open(s) })
+			return mergeTopics(wanted, b.openOrdered)
 		}
 	}
-	return b.open(wanted)
+	return b.openOrdered(wanted)
+}
+
+func (b *ros1Bag) openOrdered(wanted selection) (cursor, error) {
+	c, err := b.open(wanted)
+	if err != nil {
+		return nil, err
+	}
+	return inTimeOrder(b.name, c), nil
 }
 
 func (b *ros1Bag) open(wanted selection) (*ros1Cursor, error) {

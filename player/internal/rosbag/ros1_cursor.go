@@ -9,6 +9,7 @@ import (
 
 	"github.com/pierrec/lz4/v4"
 
+	"callboard/player/internal/sparse"
 	"callboard/player/problem"
 )
 
@@ -25,11 +26,13 @@ type ros1Cursor struct {
 	partial   bool        // the file ends within the current chunk
 	done      bool
 
+	sparse   sparse.Reader
 	unpacked bytes.Buffer
 	lz4      *lz4.Reader
 }
 
 func (c *ros1Cursor) close()            { c.file.Close() }
+func (c *ros1Cursor) offset() int64     { return c.place }
 func (c *ros1Cursor) progress() float64 { return float64(c.place) / float64(max(1, c.size)) }
 
 func (c *ros1Cursor) problem(message string) *problem.Problem {
@@ -105,6 +108,14 @@ func (c *ros1Cursor) followIndex() error {
 	}
 	if r.op != opChunk || r.end > c.bag.index {
 		return c.problem("the index lists a chunk here, but the record is not a valid chunk")
+	}
+	indexEnd := c.bag.index
+	if len(c.chunks) > 0 {
+		indexEnd = c.chunks[0].offset
+	}
+	if records, ok := c.readSparse(r, info, indexEnd); ok {
+		c.records = records
+		return nil
 	}
 	return c.unpack(r)
 }

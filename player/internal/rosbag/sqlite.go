@@ -124,6 +124,7 @@ func (b *sqliteBag) readTopics(db *sql.DB, topics catalog) error {
 	} else if tables != 2 {
 		return errors.New("expected the ordinary tables topics and messages")
 	}
+	definitions := readDefinitions(db)
 	rows, err := db.Query("SELECT id, name, type, serialization_format FROM topics")
 	if err != nil {
 		return err
@@ -138,13 +139,37 @@ func (b *sqliteBag) readTopics(db *sql.DB, topics catalog) error {
 		if err := rows.Scan(&id, &name, &kind, &encoding); err != nil {
 			return err
 		}
-		t, err := topics.topic(name, kind, encoding)
+		t, err := topics.topic(name, kind, encoding, definitions[kind])
 		if err != nil {
 			return err
 		}
 		b.ids[id] = t
 	}
 	return rows.Err()
+}
+
+// readDefinitions returns the definitions by type. Bags before Iron have none, and
+// an unreadable table counts as none.
+func readDefinitions(db *sql.DB) map[string]string {
+	var tables int
+	err := db.QueryRow(`SELECT count(*) FROM pragma_table_list t WHERE type = 'table' AND name = 'message_definitions'
+		AND NOT EXISTS (SELECT 1 FROM pragma_table_xinfo(t.name) WHERE hidden)`).Scan(&tables)
+	if err != nil || tables == 0 {
+		return nil
+	}
+	rows, err := db.Query("SELECT topic_type, encoded_message_definition FROM message_definitions WHERE encoding = 'ros2msg' LIMIT ?", maxTopics)
+	if err != nil {
+		return nil
+	}
+	defer rows.Close()
+	definitions := map[string]string{}
+	for rows.Next() {
+		var kind, text string
+		if rows.Scan(&kind, &text) == nil {
+			definitions[kind] = text
+		}
+	}
+	return definitions
 }
 
 func (b *sqliteBag) readCounts(db *sql.DB) error {
