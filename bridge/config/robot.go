@@ -14,6 +14,7 @@ type Robot struct {
 	Origin     []float64         `json:"origin,omitempty"`      // x, y, yaw of the odometry frame in the world, in m and rad
 	Base       string            `json:"base,omitempty"`        // such as "position2d:1"; default: the position device with the lowest index
 	PoseSource string            `json:"pose_source,omitempty"` // a name of player.PoseSource; default: the first that is available
+	PoseTopic  string            `json:"pose_topic,omitempty"`  // the ROS topic that gives its pose; default: Stage's ground truth, or else tf
 	Model      string            `json:"model,omitempty"`       // its model in Stage and in the world file; default: the robot's name
 	Devices    map[string]Device `json:"device,omitempty"`      // by address ("ranger:0") or by interface ("ranger")
 	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
@@ -61,6 +62,7 @@ func (r Robot) with(over Robot) Robot {
 		r.Origin = over.Origin
 	}
 	r.Base, r.PoseSource = cmp.Or(over.Base, r.Base), cmp.Or(over.PoseSource, r.PoseSource)
+	r.PoseTopic = cmp.Or(over.PoseTopic, r.PoseTopic)
 	r.Model, r.Start = cmp.Or(over.Model, r.Model), cmp.Or(over.Start, r.Start)
 	r.Driving = r.Driving.with(over.Driving)
 	if len(over.Devices) > 0 {

@@ -30,6 +30,7 @@ func (t *table) placement() (r Robot) {
 	t.numbers("origin", &r.Origin)
 	t.text("base", &r.Base)
 	t.text("pose_source", &r.PoseSource)
+	t.text("pose_topic", &r.PoseTopic)
 	t.text("model", &r.Model)
 	t.sub("device", func(t *table) { r.Devices = byName(t, (*table).device) })
 	return r

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -25,7 +26,7 @@ type runDamage struct {
 // ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
 // It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
 func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage float64) error {
-	damage, err := measureDamage(sources)
+	damage, err := measureDamage(sources, result.topics)
 	if err != nil {
 		return err
 	}
@@ -56,11 +57,11 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage fl
 	return nil
 }
 
-func measureDamage(sources []Source) (total runDamage, err error) {
+func measureDamage(sources []Source, topics func(*player.Topic) bool) (total runDamage, err error) {
 	var files []run.Damage
 	fileSeconds := 0.0
 	for _, source := range sources {
-		d, err := source.File.Damage()
+		d, err := source.File.DamageWith(topics)
 		if err != nil {
 			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}

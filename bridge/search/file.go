@@ -56,7 +56,7 @@ func First(ctx context.Context, f *run.File) (time float64, found bool, err erro
 
 // first also returns when that message was recorded, in s, or 0.
 func first(ctx context.Context, f *run.File) (time, arrival float64, found bool, err error) {
-	r, err := f.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
+	r, err := f.Reader(f.TimeOptions())
 	if err != nil {
 		return 0, 0, false, err
 	}
@@ -102,7 +102,8 @@ func (s *Search) choose(i player.Interface) run.Choice {
 // wake begins to read a file.
 func (s *Search) wake(ctx context.Context, group *errgroup.Group, f *file) error {
 	f.asleep = false
-	blocks, err := f.run.Blocks(run.BlockOptions{Choose: s.choose})
+	skipFrames := s.config.OnlyQuery && s.config.Tap == nil && !s.config.Query.UsesFrames()
+	blocks, err := f.run.Blocks(run.BlockOptions{Choose: s.choose, Topics: s.result.topics, SkipFrames: skipFrames})
 	if err != nil {
 		return err
 	}

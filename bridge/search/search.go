@@ -48,6 +48,9 @@ type Config struct {
 	Tap func(robot string) Tap
 	// Problem takes the faults of a file, in order. nil: they are counted only.
 	Problem func(*problem.Problem)
+	// OnlyQuery says that no Sink observes readings, so the transforms of a ROS bag
+	// are read only if the Query needs them.
+	OnlyQuery bool
 }
 
 // Tap takes one robot's records, on the goroutine that tests them. Arrive precedes the test of
@@ -80,6 +83,8 @@ type Result struct {
 	Lacking       bool          // a recorder missed an unknown number of messages
 	Caveats       []string      // see query.Run.Warnings and query.Query.ResetWarnings
 	Verdict       query.Verdict // on the query's rules and measures
+
+	topics func(*player.Topic) bool // that were read
 }
 
 // Search is a search that may run.
@@ -110,10 +115,20 @@ func New(c Config) (*Search, error) {
 		c.Processors = runtime.GOMAXPROCS(0)
 	}
 	s := &Search{config: c, robots: map[string]*robot{}, run: c.Query.NewRun(), at: make([]*findings, c.Processors)}
+	s.result.topics = NamedTopics(c.Query)
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
 	}
 	return s, nil
+}
+
+// NamedTopics returns a function that accepts the ROS topics which a query names, or nil if it names none.
+func NamedTopics(q *query.Query) func(*player.Topic) bool {
+	names := q.Topics()
+	if len(names) == 0 {
+		return nil
+	}
+	return func(t *player.Topic) bool { return slices.ContainsFunc(names, t.HasName) }
 }
 
 // Consumed returns how many bytes of the files were read so far, and how many

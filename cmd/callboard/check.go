@@ -31,7 +31,10 @@ produce themselves are warnings. Exits with status 1 only if there are errors.
 
 Conditions can use the zones of --config, and of the recordings and the bundled
 world among the files. So can the rules of a configuration. A rule that matches no
-robot of these files is a warning.`,
+robot of these files is a warning.
+
+For a ROS bag, check lists the topics. --topic lists the fields of one topic instead,
+and validates its messages.`,
 		examples: []string{
 			"callboard check callboard.toml",
 			"callboard check cave",
@@ -43,6 +46,8 @@ robot of these files is a warning.`,
 			repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
 			repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
+			repeated("topic", "list the fields of the ROS topic `NAME` in each bag (repeatable)"),
+			msgPathFlag(),
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), textsOf(c, "condition")
@@ -50,9 +55,18 @@ robot of these files is a warning.`,
 			if len(files)+len(texts)+len(settings) == 0 {
 				return usagef("FILE or --condition TEXT missing")
 			}
+			topics := textsOf(c, "topic")
+			if len(topics) > 0 && !slices.ContainsFunc(files, mayBeBag) {
+				return usagef("--topic needs a ROS bag")
+			}
 			p.reading.Store(true)
+			bags, err := p.readBagSettings(c)
+			if err != nil {
+				return err
+			}
 			out := &checkOutput{p: p, json: c.Bool("json")}
-			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files}
+			k := &check.Checker{Open: scenario.ReadFile, Report: out.print, Files: files, Topics: topics, Cache: &p.scenarios}
+			k.PrepareBag = func(f *run.File) { bags.apply(f, "") }
 			if len(texts) > 0 {
 				s, err := k.Scenario(settings, files)
 				if wrong, ok := errors.AsType[*scenario.Error](err); ok {
@@ -85,6 +99,12 @@ robot of these files is a warning.`,
 	}
 }
 
+// mayBeBag reports whether a file is a ROS bag, or has a problem that its check will report.
+func mayBeBag(file string) bool {
+	_, err := os.Stat(file)
+	return err != nil || run.IsBag(file)
+}
+
 // finding is a problem as --json prints it, or what else there is to say of a
 // file.
 type finding struct {
@@ -108,6 +128,11 @@ func (o *checkOutput) print(f check.Finding) {
 	switch {
 	case f.Problem != nil:
 		o.problem(*f.Problem, f.Condition)
+	case o.json && f.Field != nil:
+		o.object(struct {
+			finding
+			*check.Field
+		}{note, f.Field})
 	case o.json:
 		o.object(struct {
 			finding

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,6 +83,7 @@ Run callboard help conditions for the condition language.`,
 			&cli.StringFlag{Name: "plot", Usage: "write a plot to `FILE.png` or FILE.svg"},
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, to draw the paths in, and for the start\nposes of robots whose recording has only odometry (default the recorded world, or the scans)"},
 			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			msgPathFlag(),
 		}),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
@@ -142,6 +144,9 @@ Run callboard help conditions for the condition language.`,
 			if err != nil {
 				return err
 			}
+			if q.bags, err = p.readBagSettings(c); err != nil {
+				return err
+			}
 			defer q.close()
 			return q.run(ctx, args)
 		},
@@ -154,6 +159,7 @@ type querier struct {
 	json, csv, summary, episodes bool
 	plot                         string
 	inputs                       scenario.Inputs // without the recordings
+	bags                         bagSettings
 	from, to                     replay.Point
 	robots, devices              []string // patterns
 
@@ -267,11 +273,11 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	case q.broken || q.clips != nil && q.clips.lost:
 		return errQuiet
 	case q.summary:
-		return q.printSummary()
+		err = q.printSummary()
 	case q.episodes:
-		return q.printEpisodes()
+		err = q.printEpisodes()
 	}
-	return nil
+	return cmp.Or(err, q.topicMisfit())
 }
 
 // search searches the current run.
@@ -280,7 +286,7 @@ func (q *querier) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := q.compile(first); err != nil {
+	if err := q.compile(ctx, first); err != nil {
 		return err
 	}
 	drawn, err := q.drawing()
@@ -295,6 +301,7 @@ func (q *querier) search(ctx context.Context) error {
 		q.faults.add(q.p, p)
 	}
 	c := search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Format: q.out.format, Write: q.out.write}
+	c.OnlyQuery = drawn == nil && q.measures == nil
 	if drawn != nil {
 		c.Sink = drawn.Sink
 	} else if q.episodes {
@@ -354,7 +361,7 @@ func (q *querier) search(ctx context.Context) error {
 }
 
 // compile compiles the conditions, and says how to print what is found.
-func (q *querier) compile(first float64) (err error) {
+func (q *querier) compile(ctx context.Context, first float64) (err error) {
 	rules, err := q.rules()
 	if err != nil {
 		return err
@@ -385,6 +392,9 @@ func (q *querier) compile(first float64) (err error) {
 	if q.query, err = query.New(c); err != nil {
 		return q.wrong(err)
 	}
+	if err := q.checkTopics(ctx); err != nil {
+		return err
+	}
 	if q.number == 0 {
 		q.out = &queryOutput{p: q.p, kind: kind, several: len(q.asked) > 1, columns: q.names}
 		warnings := q.query.RuleWarnings()
@@ -413,6 +423,7 @@ func (q *querier) selectAll(c *query.Config, out *queryOutput) error {
 	for _, k := range q.query.Kinds() {
 		out.columns = append(out.columns, scalars(k)...)
 	}
+	out.columns = append(out.columns, q.query.TopicFields()...)
 	if len(out.columns) == 0 {
 		c.Bare, out.readings = false, true
 	}

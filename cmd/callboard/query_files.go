@@ -29,6 +29,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 			return nil, fileError(path, err)
 		}
 		f.Until(ctx)
+		q.bags.apply(f, name)
 		q.files = append(q.files, scenario.Recording{File: f})
 		names, byName[name] = append(names, name), append(byName[name], f)
 	}

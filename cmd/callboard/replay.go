@@ -52,10 +52,14 @@ starting late in a large file takes longer.`,
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` of the first Player server; port 0 picks free ones (default 127.0.0.1\nand the ports of the recording)"},
 		}, play.flags(), []cli.Flag{
 			&cli.BoolFlag{Name: "loop", Usage: "restart at the end of the recording"},
+			msgPathFlag(),
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
 			if err != nil {
+				return err
+			}
+			if play.bags, err = p.readBagSettings(c); err != nil {
 				return err
 			}
 			r, sources, err := p.openReplay(ctx, args, play, c.Bool("loop"), logger)
@@ -79,9 +83,10 @@ starting late in a large file takes longer.`,
 type playback struct {
 	pace     *flagValue[float64]
 	from, to *flagValue[replay.Point]
+	bags     bagSettings
 }
 
-func newPlayback() playback { return playback{speed(), point(), point()} }
+func newPlayback() playback { return playback{pace: speed(), from: point(), to: point()} }
 
 func (b playback) flags() []cli.Flag {
 	return []cli.Flag{
@@ -93,7 +98,7 @@ func (b playback) flags() []cli.Flag {
 
 // openReplay makes the replay of some files. The sources are to be closed, after an error too.
 func (p *program) openReplay(ctx context.Context, files []string, b playback, loop bool, logger *slog.Logger) (*replay.Replay, []replay.Source, error) {
-	sources, err := p.openRuns(ctx, files)
+	sources, err := p.openRuns(ctx, files, b.bags)
 	if err != nil {
 		return nil, sources, err
 	}
@@ -102,7 +107,7 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 }
 
 // openRuns opens recorded runs and looks at what is in them.
-func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source, error) {
+func (p *program) openRuns(ctx context.Context, args []string, bags bagSettings) ([]replay.Source, error) {
 	var sources []replay.Source
 	byName := map[string][]*run.File{}
 	for _, arg := range args {
@@ -112,6 +117,7 @@ func (p *program) openRuns(ctx context.Context, args []string) ([]replay.Source,
 			return sources, fileError(path, err)
 		}
 		file.Until(ctx)
+		bags.apply(file, name)
 		sources = append(sources, replay.Source{File: file, Name: name})
 		byName[name] = append(byName[name], file)
 	}

@@ -50,10 +50,14 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, for the floor plan (default the recorded world, or the scans)"},
 			&cli.BoolFlag{Name: "once", Usage: "play once instead of looping"},
 			repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			msgPathFlag(),
 		}, logFlags("warn")),
 		run: func(ctx context.Context, c *cli.Context) error {
 			args, logger, err := p.begin(c, 1, -1, "FILE")
 			if err != nil {
+				return err
+			}
+			if play.bags, err = p.readBagSettings(c); err != nil {
 				return err
 			}
 			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)

@@ -31,6 +31,7 @@ type event struct {
 	from, to int // of the body, in the batch's bytes
 
 	annotation *player.Annotation // applies to the message
+	number     uint64             // of the message among its device's, from 1
 }
 
 // batch is a part of the recording.
@@ -57,12 +58,17 @@ type feed struct {
 	recorded map[*device]recorded
 	several  bool // more than one robot is replayed
 	started  bool // a message has been added
+
+	numbers map[*device]uint64 // of the latest message read
+	resumed resumption
+	skipped map[*device]skipped
 }
 
 // source is one of the runs.
 type source struct {
 	index  int
 	name   string
+	isBag  bool
 	reader *run.Reader
 	clocks clocks
 	record *run.Record // the next; nil: it has ended
@@ -74,8 +80,12 @@ type source struct {
 // counted.
 const toldFaults = 10
 
-func newFeed(ctx context.Context, r *Replay, seek float64, cued bool) (*feed, error) {
+func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed resumption) (*feed, error) {
 	f := &feed{replay: r, seek: seek, cued: cued, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
+	f.numbers = map[*device]uint64{}
+	f.resumed = resumed
+	f.skipped = map[*device]skipped{}
+	openTopics := r.topicsToRead()
 	robots := map[place]bool{}
 	for p := range r.devices {
 		p.key = key{}
@@ -83,12 +93,16 @@ func newFeed(ctx context.Context, r *Replay, seek float64, cued bool) (*feed, er
 	}
 	f.several = len(robots) > 1
 	for i, s := range r.cfg.Sources {
-		reader, err := s.File.Reader(run.Options{Bodies: true})
+		o := run.Options{Bodies: true, Topics: s.File.TimingTopics()}
+		if s.topicsOnDemand() {
+			o.Topics = openTopics
+		}
+		reader, err := s.File.Reader(o)
 		if err != nil {
 			f.close()
 			return nil, err
 		}
-		f.sources = append(f.sources, &source{index: i, name: s.File.Name(), reader: reader, line: math.Inf(-1), clocks: clocks{gap: r.cfg.Gap.Seconds()}})
+		f.sources = append(f.sources, &source{index: i, name: s.File.Name(), isBag: s.File.Format() == run.Bag, reader: reader, line: math.Inf(-1), clocks: clocks{gap: r.cfg.Gap.Seconds()}})
 	}
 	for range batches {
 		f.back <- &batch{}
@@ -125,6 +139,9 @@ func (f *feed) fill(ctx context.Context) {
 	for s := f.earliest(); s != nil && s.line <= to; s = f.earliest() {
 		if !begun && s.record.Kind == run.Data {
 			begun, f.first = true, s.line
+			if s.record.Device.Interf == player.InterfaceTopic { // the time line does not depend on the open topics
+				f.first = f.replay.first
+			}
 			from = f.replay.cfg.From.at(f.first, math.Inf(-1))
 			to = f.replay.cfg.To.at(f.first, math.Inf(1))
 			if f.cued {
@@ -142,6 +159,7 @@ func (f *feed) fill(ctx context.Context) {
 			return
 		}
 	}
+	f.addSkipped(b)
 	f.hand(ctx, b)
 	for _, s := range f.sources {
 		if s.faults > toldFaults {
@@ -231,9 +249,7 @@ func (f *feed) add(b *batch, s *source, wanted bool) {
 			f.keep(b, s, rec)
 		}
 	case run.Data:
-		if wanted && rec.Payload != nil {
-			f.encode(b, s, rec)
-		}
+		f.takeMessage(b, s, wanted)
 	}
 }
 
@@ -268,12 +284,9 @@ func (f *feed) keep(b *batch, s *source, rec *run.Record) {
 	}
 }
 
-// encode adds a message.
-func (f *feed) encode(b *batch, s *source, rec *run.Record) {
+// encode adds a message at a place on the time line.
+func (f *feed) encode(b *batch, s *source, rec *run.Record, line float64, number uint64) {
 	to := f.device(s, rec.Device)
-	if to == nil {
-		return
-	}
 	from := len(b.bytes)
 	body, err := iface.Append(b.bytes, rec.Payload)
 	if err == nil && len(body)-from > player.MaxBody {
@@ -292,7 +305,7 @@ func (f *feed) encode(b *batch, s *source, rec *run.Record) {
 		f.start(b)
 	}
 	b.events = append(b.events, event{
-		line: s.line, time: rec.Header.Timestamp, device: to, subtype: rec.Header.Subtype, from: from, to: len(body),
+		line: line, number: number, time: rec.Header.Timestamp, device: to, subtype: rec.Header.Subtype, from: from, to: len(body),
 		annotation: f.recorded[to].annotation,
 	})
 }

@@ -26,7 +26,8 @@ type pass struct {
 	timer  *time.Timer
 
 	batch *batch
-	next  int // in batch
+	next  int                // in batch
+	sent  map[*device]uint64 // the number of each device's last message
 
 	pacer  pacer
 	seek   float64   // s since the beginning, where it begins; 0: at the beginning
@@ -40,13 +41,13 @@ func (r *Replay) newPass(ctx context.Context) (*pass, error) {
 	seek, cued := r.state.seek, r.state.cued
 	r.state.seek, r.state.rewind, r.state.cued = 0, false, false
 	r.mu.Unlock()
-	feed, err := newFeed(ctx, r, seek, cued)
+	feed, err := newFeed(ctx, r, seek, cued, resumption{})
 	if err != nil {
 		return nil, err
 	}
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
-	return &pass{ctx: ctx, replay: r, feed: feed, timer: timer, seek: seek, sought: math.Inf(-1), line: math.NaN()}, nil
+	return &pass{ctx: ctx, replay: r, feed: feed, timer: timer, sent: map[*device]uint64{}, seek: seek, sought: math.Inf(-1), line: math.NaN()}, nil
 }
 
 func (p *pass) end() {
@@ -70,7 +71,11 @@ func (p *pass) play() {
 	for some {
 		group := p.group()
 		if group[0].answer == nil && !p.wait(group[0].line) {
-			return
+			if !p.changeFeed() {
+				return
+			}
+			some = p.fetch()
+			continue
 		}
 		p.publish(group)
 		p.next += len(group)
@@ -158,6 +163,7 @@ func (p *pass) publish(group []event) {
 
 // send sends one message.
 func (p *pass) send(port *Port, e *event) {
+	p.sent[e.device] = e.number
 	port.setClock(e.time)
 	if !port.everOpen.Load() {
 		port.missed++

@@ -79,7 +79,11 @@ func (r *Replay) arrange() error {
 		if s.File == nil || s.Survey == nil {
 			return fmt.Errorf("replay: source %d has no file or survey", i+1)
 		}
-		for _, robot := range s.Survey.Robots {
+		robots, err := withTopics(s)
+		if err != nil {
+			return err
+		}
+		for _, robot := range robots {
 			if err := a.add(i, robot); err != nil {
 				return err
 			}
@@ -248,13 +252,17 @@ func (p *Port) Attach(pub server.Publisher) {
 }
 
 // Open begins the replay, if it is the first.
-func (p *Port) Open(player.Addr) error {
+func (p *Port) Open(a player.Addr) error {
+	p.countTopic(a, 1)
 	p.replay.open(p)
 	return nil
 }
 
 // Close lets the replay rest once all devices are closed.
-func (p *Port) Close(player.Addr) { p.replay.close() }
+func (p *Port) Close(a player.Addr) {
+	p.countTopic(a, -1)
+	p.replay.close()
+}
 
 // Handle answers from the recording. A recorded robot obeys no command.
 func (p *Port) Handle(c *server.Call) {

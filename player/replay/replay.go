@@ -78,6 +78,9 @@ type Replay struct {
 	playing bool // what the log interface calls state
 	ran     bool
 
+	openTopics map[string]int // devices, by the name of a topic that is read on demand
+	readTopics map[string]int // openTopics when the current feed began
+
 	played uint64 // messages
 	at     float64
 	length float64
@@ -94,6 +97,8 @@ type state struct {
 	cued    bool      // seek was set by Cue
 	started bool      // since a device was opened: it plays, or has played
 	ended   bool      // it has played all
+
+	topicUnread bool // a topic is open that the current feed does not read
 }
 
 // New checks the runs and finds out which Player servers they were recorded
@@ -114,7 +119,7 @@ func New(cfg Config) (*Replay, error) {
 	if cfg.Settle == 0 {
 		cfg.Settle = time.Second
 	}
-	r := &Replay{cfg: cfg, log: cfg.Logger, wake: make(chan struct{}, 1), speed: cfg.Speed, playing: true}
+	r := &Replay{cfg: cfg, log: cfg.Logger, wake: make(chan struct{}, 1), speed: cfg.Speed, playing: true, openTopics: map[string]int{}}
 	if err := r.arrange(); err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func (p *pass) sleep(d time.Duration) {
 
 // wait waits until what stands at line is due, and for as long as the replay is
 // paused. It returns false if the pass is over: clients want to begin anew, have
-// all gone, or ctx has ended.
+// all gone, or ctx has ended. It also does for pass.changeFeed.
 func (p *pass) wait(line float64) bool {
 	for begin := true; p.ctx.Err() == nil; begin = false {
 		playing, speed, over := p.look()
@@ -136,7 +136,7 @@ func (p *pass) look() (playing bool, speed float64, over bool) {
 		r.leave()
 		return false, 0, true
 	}
-	return r.playing, r.speed, r.state.rewind
+	return r.playing, r.speed, r.state.rewind || r.state.topicUnread && p.batch != nil
 }
 
 // passGap begins the time line, and goes on at once where nothing was recorded

@@ -3,6 +3,7 @@ package run
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"callboard/player/mcap"
 	"callboard/player/problem"
 	"callboard/player/regular"
+	"callboard/player/rosdef"
 )
 
 // Bag is a ROS 1 or ROS 2 bag, as a file or a folder. Only Open reads bags.
@@ -23,17 +25,19 @@ const Bag Format = "bag"
 
 // bag is what all readers of a ROS bag share.
 type bag struct {
-	name    string
-	size    int64
-	ctx     context.Context
-	idle    atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
-	listed  []*rosbag.Topic
-	topics  map[topicKey]*rosmsg.Topic
-	layout  *rosmsg.Layout
-	derived []*player.Device
-	plan    func() (*World, error)
-	scaled  sync.Once // see findScales
-	group   *bagGroup
+	name   string
+	size   int64
+	ctx    context.Context
+	idle   atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
+	listed []*rosbag.Topic
+	plan   func() (*World, error)
+	group  *bagGroup
+
+	settings  BagSettings
+	full      *bagView // after the group's survey
+	frameless func() *bagView
+	types     map[topicKey]func() (*rosdef.Type, error)
+	misfit    atomic.Pointer[problem.Problem]
 }
 
 type topicKey struct{ name, kind, encoding string }
@@ -96,31 +100,16 @@ func openBag(name string, size int64) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bag{name: name, size: size, ctx: context.Background(), listed: in.Topics(), topics: map[topicKey]*rosmsg.Topic{}}
+	b := &bag{name: name, size: size, ctx: context.Background(), listed: in.Topics(), types: map[topicKey]func() (*rosdef.Type, error){}}
 	defer b.release(in)
 	b.plan = sync.OnceValues(b.readPlan)
-	var topics []*rosmsg.Topic
+	b.frameless = sync.OnceValue(b.surveyStart)
 	for _, t := range b.listed {
-		b.topics[keyOf(t)] = &rosmsg.Topic{Name: t.Name, Type: t.Type, Encoding: t.Encoding, Empty: t.Count == 0}
-		topics = append(topics, b.topics[keyOf(t)])
+		b.types[keyOf(t)] = sync.OnceValues(func() (*rosdef.Type, error) { return b.messageType(t) })
 	}
-	b.layout = rosmsg.NewLayout(topics)
-	b.group = &bagGroup{bags: []*bag{b}}
+	b.group = newBagGroup()
+	b.group.bags = []*bag{b}
 	return &File{name: name, size: size, format: Bag, bag: b, close: func() error { return nil }}, nil
-}
-
-func converted(t *rosmsg.Topic) bool { return t.Use == rosmsg.Readings || t.Use == rosmsg.Transforms }
-
-// choose restarts a reader with some of the topics, which it returns.
-func (b *bag) choose(in *rosbag.Reader, keep func(*rosmsg.Topic) bool) map[*rosbag.Topic]*rosmsg.Topic {
-	chosen := map[*rosbag.Topic]*rosmsg.Topic{}
-	in.Select(func(t *rosbag.Topic) bool {
-		if ours := b.topics[keyOf(t)]; ours != nil && keep(ours) {
-			chosen[t] = ours
-		}
-		return chosen[t] != nil
-	})
-	return chosen
 }
 
 func (b *bag) acquire() (*rosbag.Reader, error) {
@@ -137,6 +126,9 @@ func (b *bag) release(in *rosbag.Reader) {
 
 // undecodable returns the problem of the message that was just read.
 func undecodable(in *rosbag.Reader, m rosbag.Message, err error) *problem.Problem {
+	if errors.As(err, new(*rosmsg.MisfitError)) { // it names the type
+		return in.Problem(fmt.Sprintf("on %q: %v", m.Topic.Name, err))
+	}
 	return in.Problem(fmt.Sprintf("invalid %s on %q: %v", m.Topic.Type, m.Topic.Name, err))
 }
 
@@ -145,10 +137,14 @@ type Topic struct {
 	Name     string `json:"topic"`
 	Type     string `json:"type"`
 	Messages int64  `json:"messages"`
-	Use      string `json:"use"`              // readings, transforms, floor_plan or skipped
+	Use      string `json:"use"`              // readings, transforms, pose, floor_plan or skipped
 	Robot    string `json:"robot,omitempty"`  // of readings
 	Device   string `json:"device,omitempty"` // of readings, such as laser:0
 	Reason   string `json:"reason,omitempty"` // why it is skipped
+
+	// Queryable says whether topic() can read it, whatever its use. Problem says why not.
+	Queryable bool   `json:"queryable"`
+	Problem   string `json:"problem,omitempty"`
 }
 
 // Topics lists the topics of a ROS bag by name, and the position devices that
@@ -157,14 +153,21 @@ func (f *File) Topics() (topics []Topic, fromTF []*player.Device) {
 	if f.bag == nil {
 		return nil, nil
 	}
-	_ = f.bag.group.survey() // a Reader reports the error
+	v, err := f.bag.view(false)
+	if err != nil { // a Reader reports it
+		v = f.bag.newView()
+	}
 	for _, listed := range f.bag.listed {
-		t := f.bag.topics[keyOf(listed)]
+		t := v.topics[keyOf(listed)]
 		out := Topic{Name: t.Name, Type: t.Type, Messages: listed.Count, Use: string(t.Use), Reason: t.Reason}
+		if _, err := f.bag.types[keyOf(listed)](); err != nil {
+			out.Problem = err.Error()
+		}
+		out.Queryable = out.Problem == ""
 		if t.Device != nil {
 			out.Robot, out.Device = t.Device.Robot, t.Device.Addr.String()
 		}
 		topics = append(topics, out)
 	}
-	return topics, f.bag.derived
+	return topics, v.derived
 }

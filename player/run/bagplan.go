@@ -13,7 +13,8 @@ import (
 // readPlan makes a floor plan of the bag's last valid OccupancyGrid, which is
 // the most complete one of a mapping run.
 func (b *bag) readPlan() (*World, error) {
-	if err := b.group.survey(); err != nil || b.layout.World == "" {
+	v, err := b.view(false)
+	if err != nil || v.layout.World == "" {
 		return nil, err
 	}
 	in, err := b.acquire()
@@ -21,7 +22,7 @@ func (b *bag) readPlan() (*World, error) {
 		return nil, err
 	}
 	defer b.release(in)
-	b.choose(in, func(t *rosmsg.Topic) bool { return t.Use == rosmsg.FloorPlan })
+	v.choose(in, func(t *rosmsg.Topic) bool { return t.Use == rosmsg.FloorPlan })
 	var last *floorplan.Grid
 	var invalid error
 	for b.ctx.Err() == nil {
@@ -29,7 +30,7 @@ func (b *bag) readPlan() (*World, error) {
 		case err == io.EOF && last == nil:
 			return nil, invalid
 		case err == io.EOF:
-			return planWorld(b.layout.World, last.Trace())
+			return planWorld(v.layout.World, last.Trace())
 		case errors.As(err, new(*problem.Problem)): // the main pass reports it
 		case err != nil:
 			return nil, err

@@ -11,9 +11,9 @@ import (
 // findScales reads the battery topics ahead, because any message may show the
 // scale of the earlier ones. It returns a warning for each scale that is a
 // guess, and leaves errors for the main pass to report.
-func (b *bag) findScales(in *rosbag.Reader) []*problem.Problem {
-	b.scaled.Do(func() {
-		open := b.choose(in, (*rosmsg.Topic).NeedsScale)
+func (b *bag) findScales(v *bagView, in *rosbag.Reader) []*problem.Problem {
+	v.scaled.Do(func() {
+		open := v.choose(in, (*rosmsg.Topic).NeedsScale)
 		for len(open) > 0 && b.ctx.Err() == nil {
 			m, err := in.Next()
 			if errors.As(err, new(*problem.Problem)) {
@@ -30,7 +30,7 @@ func (b *bag) findScales(in *rosbag.Reader) []*problem.Problem {
 	})
 	var warnings []*problem.Problem
 	for _, t := range b.listed {
-		if text := b.topics[keyOf(t)].ScaleWarning(); text != "" {
+		if text := v.topics[keyOf(t)].ScaleWarning(); text != "" {
 			warnings = append(warnings, b.warning(text))
 		}
 	}

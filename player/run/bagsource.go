@@ -3,9 +3,11 @@ package run
 import (
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/player/internal/rosbag"
 	"callboard/player/internal/rosmsg"
 	"callboard/player/problem"
@@ -29,20 +31,54 @@ type bagSource struct {
 }
 
 func newBagSource(b *bag, o Options) (*bagSource, error) {
-	if err := b.group.survey(); err != nil {
-		return nil, err
-	}
-	in, err := b.acquire()
+	v, err := b.view(o.SkipFrames)
 	if err != nil {
 		return nil, err
 	}
-	guesses := append(b.layoutWarnings(), b.findScales(in)...)
-	s := &bagSource{guesses: guesses, tracker: newTracker(), bag: b, in: in, topics: b.choose(in, converted), converter: b.layout.NewConverter(o.Want)}
-	for _, d := range s.converter.Devices() {
-		r := s.robotNamed(d.Robot)
-		r.world, s.devices[place{addr: d.Addr}] = d.World, &tracked{robot: r, device: d}
+	clock := b.findClock(v)
+	s := &bagSource{guesses: b.layoutWarnings(v), tracker: newTracker(), bag: b, converter: v.layout.NewConverter(o.Want)}
+	s.track(s.converter.Devices())
+	followed := s.followTopics(v, o.Topics)
+	if s.in, err = b.acquire(); err != nil {
+		return nil, err
 	}
+	wantsPower := func(d *player.Device) bool {
+		return d.Interf == player.InterfacePower && o.Want(d, iface.DataPowerState)
+	}
+	if slices.ContainsFunc(s.converter.Devices(), wantsPower) {
+		s.guesses = append(s.guesses, b.findScales(v, s.in)...)
+	}
+	s.topics = v.choose(s.in, func(t *rosmsg.Topic) bool { return v.layout.Converts(t) || followed[t] || t == clock })
 	return s, nil
+}
+
+func (s *bagSource) track(devices []*player.Device) {
+	for _, d := range devices {
+		r := s.robotNamed(d.Robot)
+		r.world = d.World
+		s.devices[place{addr: d.Addr}] = &tracked{robot: r, device: d}
+	}
+}
+
+// followTopics adds the topic devices that wanted accepts, and returns the topics to read for them.
+func (s *bagSource) followTopics(v *bagView, wanted func(*player.Topic) bool) map[*rosmsg.Topic]bool {
+	if wanted == nil {
+		return nil
+	}
+	followed := map[*rosmsg.Topic]bool{}
+	for _, listed := range s.bag.listed {
+		devices := slices.DeleteFunc(s.bag.topicDevices(v, listed), func(d *player.Device) bool { return !wanted(d.Annotation.Topic) })
+		if len(devices) == 0 {
+			continue
+		}
+		messageType := s.bag.describe(listed, devices)
+		s.track(devices)
+		if t := v.topics[keyOf(listed)]; messageType != nil {
+			s.converter.Follow(t, messageType, devices)
+			followed[t] = true
+		}
+	}
+	return followed
 }
 
 func (s *bagSource) next() (*Record, error) {
@@ -97,7 +133,11 @@ func (s *bagSource) read() error {
 	s.given, s.offset = 0, int64(s.in.Progress()*float64(s.bag.size))
 	s.decoded += int64(len(m.Data))
 	if s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data); err != nil {
-		return undecodable(s.in, m, err)
+		p := undecodable(s.in, m, err)
+		if errors.As(err, new(*rosmsg.MisfitError)) {
+			s.bag.misfit.CompareAndSwap(nil, p)
+		}
+		return p
 	}
 	return nil
 }
@@ -116,10 +156,11 @@ type bagBlock struct {
 	size    int      // bytes of messages
 }
 
-// blockSource reads all topics whatever is chosen, so that reading times do not
+// blockSource reads all sensor topics whatever is chosen, so that reading times do not
 // depend on the query.
-func (b *bag) blockSource(choose func(player.Interface) Choice) (*bagSource, error) {
-	return newBagSource(b, Options{Want: func(d *player.Device, _ uint8) bool { return choose(d.Interf) == Whole }})
+func (b *bag) blockSource(o BlockOptions) (*bagSource, error) {
+	want := func(d *player.Device, _ uint8) bool { return o.Choose(d.Interf) == Whole }
+	return newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames})
 }
 
 func (s *bagSource) fill(k *Block) error {

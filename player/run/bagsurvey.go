@@ -2,6 +2,7 @@ package run
 
 import (
 	"errors"
+	"fmt"
 	"sync"
 
 	"callboard/player/internal/rosmsg"
@@ -20,6 +21,14 @@ type bagGroup struct {
 	once     sync.Once
 	surveyed bool
 	err      error
+
+	topicIndexes func() map[topicKey]uint16
+}
+
+func newBagGroup() *bagGroup {
+	g := &bagGroup{}
+	g.topicIndexes = sync.OnceValue(g.numberTopics)
+	return g
 }
 
 // Join makes the ROS bags among some files share their static transforms, which
@@ -27,7 +36,7 @@ type bagGroup struct {
 // for the same time share nothing. Call Join before reading: it skips bags that
 // have been read, and files of other formats.
 func Join(files ...*File) {
-	g := &bagGroup{}
+	g := newBagGroup()
 	for _, f := range files {
 		if b := f.bag; b != nil && b.group != g && len(b.group.bags) == 1 && !b.group.surveyed {
 			g.bags, b.group = append(g.bags, b), g
@@ -42,31 +51,35 @@ func (g *bagGroup) survey() error {
 		var layouts []*rosmsg.Layout
 		hasTF := false
 		for _, b := range g.bags {
-			layouts, hasTF = append(layouts, b.layout), hasTF || b.layout.HasTF()
+			b.full = b.newView()
+			layouts, hasTF = append(layouts, b.full.layout), hasTF || b.full.layout.HasTF()
 		}
 		for _, b := range g.bags {
-			if g.err = b.survey(hasTF); g.err != nil {
+			if g.err = b.survey(b.full, hasTF); g.err != nil {
 				return
 			}
 		}
 		rosmsg.Join(layouts)
 		for _, b := range g.bags {
-			b.derived = b.layout.Finish()
+			if b.full.derived, g.err = b.full.layout.Finish(); g.err != nil {
+				g.err = fmt.Errorf("%s: %w", b.name, g.err)
+				return
+			}
 		}
 	})
 	return g.err
 }
 
 // survey reads the whole bag or its start. It leaves damage for the main pass to report.
-func (b *bag) survey(whole bool) error {
+func (b *bag) survey(v *bagView, whole bool) error {
 	in, err := b.acquire()
 	if err != nil {
 		return err
 	}
 	defer b.release(in)
-	topics := b.choose(in, func(t *rosmsg.Topic) bool { return converted(t) || whole && t.Use == rosmsg.FloorPlan })
+	topics := v.choose(in, func(t *rosmsg.Topic) bool { return v.layout.Converts(t) || whole && t.Use == rosmsg.FloorPlan })
 	var start, read int64
-	for early := true; b.ctx.Err() == nil && (whole || !b.layout.Settled()); {
+	for early := true; b.ctx.Err() == nil && (whole || v.layout.HasTF() || !v.layout.Settled()); {
 		m, err := in.Next()
 		if errors.As(err, new(*problem.Problem)) {
 			continue
@@ -74,15 +87,15 @@ func (b *bag) survey(whole bool) error {
 			break
 		}
 		t := topics[m.Topic]
-		b.layout.Survey(t, m.Time, m.Data, early)
+		v.layout.Survey(t, m.Time, m.Data, early)
 		if start == 0 && t.Use == rosmsg.Readings {
 			start = m.Time
 		}
-		if converted(t) {
+		if v.layout.Converts(t) {
 			read += int64(len(m.Data)) + 64
 		}
 		early = early && read < previewBytes && (start == 0 || m.Time-start <= previewTime)
-		if !early && !whole && b.layout.Seen() {
+		if !early && !whole && v.layout.Seen() {
 			break
 		}
 	}
@@ -93,8 +106,8 @@ func (b *bag) warning(text string) *problem.Problem {
 	return &problem.Problem{Place: problem.Place{File: b.name}, Warning: true, Message: text}
 }
 
-func (b *bag) layoutWarnings() (all []*problem.Problem) {
-	for _, text := range b.layout.Warnings {
+func (b *bag) layoutWarnings(v *bagView) (all []*problem.Problem) {
+	for _, text := range v.layout.Warnings {
 		all = append(all, b.warning(text))
 	}
 	return all
@@ -106,5 +119,5 @@ func (f *File) Guesses() []*problem.Problem {
 	if f.bag == nil || f.bag.group.survey() != nil { // a Reader reports the error
 		return nil
 	}
-	return f.bag.layoutWarnings()
+	return f.bag.layoutWarnings(f.bag.full)
 }

@@ -24,6 +24,9 @@ type BlockOptions struct {
 	// Choose says what to make of an interface's messages; nil: all are Whole.
 	// It is called from several goroutines.
 	Choose func(player.Interface) Choice
+	// Topics and SkipFrames are as in Options.
+	Topics     func(*player.Topic) bool
+	SkipFrames bool
 }
 
 // Blocks reads a run as Reader does, by blocks, so that several processors can
@@ -68,7 +71,7 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	b := &Blocks{choose: o.Choose, line: 1, read: readCounter{r: f.raw()}}
 	var err error
 	if f.format == Bag {
-		b.bag, err = f.bag.blockSource(o.Choose)
+		b.bag, err = f.bag.blockSource(o)
 		return b, err
 	}
 	if f.format == CARMEN {

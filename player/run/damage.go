@@ -21,9 +21,12 @@ type Damage struct {
 
 // Damage reads the whole recording and measures what it lacks. The cut last line of a text log
 // is not damage.
-func (f *File) Damage() (Damage, error) {
+func (f *File) Damage() (Damage, error) { return f.DamageWith(nil) }
+
+// DamageWith is Damage for a reader with Options.Topics.
+func (f *File) DamageWith(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
-		return f.bag.damage()
+		return f.bag.damage(topics)
 	}
 	r, err := f.Reader(Options{})
 	if err != nil {
@@ -134,8 +137,8 @@ func (s *mcapSource) damage() (Damage, error) {
 
 // damage tallies the bag's messages, not its readings, which wait for transforms and so are out
 // of order with the problems.
-func (b *bag) damage() (Damage, error) {
-	s, err := b.blockSource(func(player.Interface) Choice { return Whole })
+func (b *bag) damage(topics func(*player.Topic) bool) (Damage, error) {
+	s, err := newBagSource(b, Options{Want: func(*player.Device, uint8) bool { return true }, Topics: topics})
 	if err != nil {
 		return Damage{}, err
 	}

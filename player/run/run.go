@@ -150,6 +150,12 @@ type Options struct {
 	// Bodies leaves payloads of DATA messages encoded, as *iface.Raw, where the
 	// file holds them so: in MCAP.
 	Bodies bool
+	// Topics chooses the topics of a ROS bag that are read as devices of
+	// player.InterfaceTopic; nil: none. It sees no Definition or Problem.
+	Topics func(*player.Topic) bool
+	// SkipFrames says that poses and mounts are not needed, so they may be wrong.
+	// That can save reading the transforms of a ROS bag.
+	SkipFrames bool
 }
 
 // Reader returns the records of a run in order, with constant memory. It belongs

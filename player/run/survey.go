@@ -56,7 +56,7 @@ const surveyEvery = 4096
 // Survey reads the whole run, without the payloads, and returns what is in it.
 // progress, if not nil, is told now and then how many bytes (unpacked) are read.
 func (f *File) Survey(ctx context.Context, progress func(offset int64)) (*Survey, error) {
-	r, err := f.Reader(Options{Want: func(*player.Device, uint8) bool { return false }})
+	r, err := f.Reader(Options{Want: func(*player.Device, uint8) bool { return false }, Topics: f.TimingTopics()})
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ const begins = 10_000
 
 // Begins returns the devices that are met at the beginning of the run.
 func (f *File) Begins() ([]*player.Device, error) {
-	r, err := f.Reader(Options{Want: func(*player.Device, uint8) bool { return false }})
+	r, err := f.Reader(f.TimeOptions())
 	if err != nil {
 		return nil, err
 	}

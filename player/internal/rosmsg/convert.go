@@ -1,6 +1,7 @@
 package rosmsg
 
 import (
+	"cmp"
 	"slices"
 
 	"callboard/player"
@@ -28,11 +29,20 @@ type Converter struct {
 	devices   map[*Topic]*device
 	queue     []waiting
 	read      int64 // bytes so far
+	received  int64 // ns, of the latest converted message
+
+	poses      map[*Topic]*history
+	followed   map[*Topic]*followed
+	clocks     map[uint32]*robotClock // by port
+	timing     topicClock             // of Layout.timing
+	topicBytes int64                  // so far, for topic devices
 }
 
 // waiting is a message whose transforms may still be to come.
 type waiting struct {
-	topic *Topic
+	topic       *Topic
+	topicDevice *topicDevice // instead of topic
+	topicBytes  int64
 	message
 	mount          chain
 	received, read int64
@@ -53,16 +63,25 @@ type device struct {
 // NewConverter starts a pass. Readings that want refuses have no payload.
 func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *Converter {
 	c := &Converter{layout: l, want: want, histories: map[frame]*history{}, devices: map[*Topic]*device{}}
+	c.poses = map[*Topic]*history{}
+	c.followed = map[*Topic]*followed{}
+	c.clocks = map[uint32]*robotClock{}
+	c.timing.robot = &robotClock{known: l.timing.topic != nil, offset: l.timing.offset}
 	for _, r := range l.robots {
 		clock := clockOf(r)
+		if len(r.topics) == 0 {
+			clock = c.timing.robot
+		}
+		c.clocks[r.port] = clock
 		for _, t := range r.topics {
 			d := &device{current: t.Device, mounts: map[string]chain{}, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
 			c.devices[t] = d
-			switch t.interf {
-			case player.InterfacePosition2D:
+			switch {
+			case l.frameless:
+			case t.interf == player.InterfacePosition2D:
 				d.placement, d.current = c.newPlacement(t), new(*t.Device)
 				d.current.Annotation.Source = d.placement.source
-			case player.InterfaceLaser, player.InterfaceSonar:
+			case t.interf == player.InterfaceLaser, t.interf == player.InterfaceSonar:
 				for _, name := range t.frames {
 					d.mounts[name] = c.chain(l.mountRoute(t, name))
 				}
@@ -103,25 +122,69 @@ func (c *Converter) Devices() (all []*player.Device) {
 	return all
 }
 
-// Convert takes a message, received at a time in ns, from a topic used for
-// Readings or Transforms. It appends the readings that wait for no more
+// Convert takes a message, received at a time in ns, from a topic that is converted,
+// followed or the clock. It appends the readings that wait for no more
 // transforms, in their order of arrival. Payloads are not reused. A reading has
 // a new Device whenever the mount, minimum range or correction has changed.
 func (c *Converter) Convert(out []Reading, t *Topic, received int64, data []byte) ([]Reading, error) {
-	w := newWire(data, t.Encoding)
-	c.read += int64(len(data)) + messageCost
-	if t.Use == Transforms {
-		c.transforms(t, received, &w)
-	} else {
-		c.sensor(t, received, &w)
+	if timing := c.layout.timing; t == timing.topic {
+		stamp, _ := timing.messageType.View(data).Stamp()
+		c.timing.time(stamp, received)
 	}
-	if w.Err() != nil {
-		return out, w.Err()
+	var err error
+	if c.layout.Converts(t) {
+		err = c.convert(t, received, data)
 	}
-	for len(c.queue) > 0 && (!c.waits || received-c.queue[0].received > tfWindow || c.read-c.queue[0].read > maxAhead) {
+	if f := c.followed[t]; f != nil {
+		err = cmp.Or(c.queueTopic(f, received, data), err)
+	}
+	if err != nil {
+		return out, err
+	}
+	for len(c.queue) > 0 && c.isDue(&c.queue[0]) {
 		out = append(out, c.release())
 	}
 	return out, nil
+}
+
+func (c *Converter) convert(t *Topic, received int64, data []byte) error {
+	w := newWire(data, t.Encoding)
+	c.read += int64(len(data)) + messageCost
+	c.received = received
+	if c.poses[t] != nil {
+		if err := c.takePose(t, received, w); err != nil {
+			return err
+		}
+	}
+	switch t.Use {
+	case Transforms:
+		c.transforms(t, received, &w)
+	case Readings:
+		c.sensor(t, received, &w)
+	}
+	return w.Err()
+}
+
+func (c *Converter) enqueue(m waiting) {
+	m.read = c.read
+	m.topicBytes = c.topicBytes
+	c.queue = append(c.queue, m)
+}
+
+// isDue reports whether the oldest waiting message waits for no more transforms.
+func (c *Converter) isDue(m *waiting) bool {
+	if !c.waits || m.topicDevice != nil {
+		return true
+	}
+	return c.received-m.received > tfWindow || c.read-m.read > maxAhead || c.topicBytes-m.topicBytes > maxTopicBytes
+}
+
+// horizon returns the receive time before which superseded transforms can be forgotten.
+func (c *Converter) horizon(received int64) int64 {
+	if len(c.queue) > 0 {
+		return c.queue[0].received - tfWindow
+	}
+	return received - tfWindow
 }
 
 // Flush appends the readings that still wait at the end of the bag.
@@ -134,26 +197,33 @@ func (c *Converter) Flush(out []Reading) []Reading {
 
 func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 	d := c.devices[t]
-	m := w.sensor(t, t.interf != player.InterfaceLaser || c.want(d.current, iface.DataLaserScan))
+	whole := true
+	switch t.interf {
+	case player.InterfaceLaser:
+		whole = c.want(d.current, iface.DataLaserScan)
+	case player.InterfacePower:
+		whole = c.want(d.current, iface.DataPowerState)
+	}
+	m := w.sensor(t, whole)
+	if c.layout.frameless && !c.want(d.current, m.subtype) {
+		m.tilt = player.Tilt{} // it would make a new Device for each message
+	}
 	if w.Err() == nil {
 		mount := d.mounts[string(m.frame)]
 		m.frame, m.child = nil, nil // they point into the message
-		c.queue = append(c.queue, waiting{t, m, mount, received, c.read})
+		c.enqueue(waiting{topic: t, message: m, mount: mount, received: received})
 	}
 }
 
 // transforms stores a tf message, and queues the positions derived from it.
 func (c *Converter) transforms(t *Topic, received int64, w *wire) {
-	horizon := received - tfWindow
-	if len(c.queue) > 0 {
-		horizon = c.queue[0].received - tfWindow
-	}
+	horizon := c.horizon(received)
 	checked := *w
-	if checked.transforms(t, received, func(frame, string, stamped) {}); checked.Err() != nil {
+	if checked.transforms(t, received, nil, func(frame, string, stamped) {}); checked.Err() != nil {
 		w.Fail("%w", checked.Err())
 		return
 	}
-	w.transforms(t, received, func(child frame, parent string, s stamped) {
+	w.transforms(t, received, nil, func(child frame, parent string, s stamped) {
 		e := c.layout.frames[child]
 		if e == nil && len(c.layout.frames) >= maxFrames {
 			w.Fail("tf has more than %d frames", maxFrames)
@@ -165,8 +235,7 @@ func (c *Converter) transforms(t *Topic, received int64, w *wire) {
 			h.add(s, horizon)
 		}
 		if position := c.layout.derived[child]; position != nil {
-			m := message{stamp: s.stamp, tilt: tiltOf(s.pose), subtype: iface.DataPosition2DState, payload: &iface.Position2DData{Pos: pose2D(s.pose.planar())}}
-			c.queue = append(c.queue, waiting{topic: position, message: m, received: received, read: c.read})
+			c.queuePosition(position, s)
 		}
 	})
 }
@@ -174,7 +243,15 @@ func (c *Converter) transforms(t *Topic, received int64, w *wire) {
 // release returns the oldest waiting reading.
 func (c *Converter) release() Reading {
 	m := c.queue[0]
-	c.queue[0], c.queue = waiting{}, c.queue[1:]
+	c.queue[0] = waiting{}
+	if len(c.queue) == 1 {
+		c.queue = c.queue[:0] // keeps the memory
+	} else {
+		c.queue = c.queue[1:]
+	}
+	if m.topicDevice != nil {
+		return c.releaseTopic(&m)
+	}
 	d := c.devices[m.topic]
 	time := d.clock.time(m.stamp, m.received)
 	if m.topic.Use != Readings {
@@ -209,7 +286,7 @@ func (d *device) describe(m *waiting, at moment) {
 	switch m.topic.interf {
 	case player.InterfacePosition2D:
 		d.describeMotion(a, m)
-		if p, ok := m.payload.(*iface.Position2DData); ok {
+		if p, ok := m.payload.(*iface.Position2DData); ok && d.placement != nil {
 			d.placement.annotate(a, planar(p.Pos), at)
 		}
 	case player.InterfaceLaser:

@@ -14,12 +14,13 @@ const (
 	maxDevices   = 4096
 	maxTopicName = 1024 // bytes
 	firstPort    = 6665
+	driverName   = "rosbag"
 )
 
 var interfaces = map[string]player.Interface{
 	"sensor_msgs/LaserScan":    player.InterfaceLaser,
 	multiEchoScan:              player.InterfaceLaser,
-	"nav_msgs/Odometry":        player.InterfacePosition2D,
+	odometryType:               player.InterfacePosition2D,
 	"sensor_msgs/Range":        player.InterfaceSonar,
 	"sensor_msgs/Imu":          player.InterfaceIMU,
 	"sensor_msgs/NavSatFix":    player.InterfaceGPS,
@@ -35,6 +36,7 @@ const (
 	Readings   Use = "readings"
 	Transforms Use = "transforms"
 	FloorPlan  Use = "floor_plan"
+	Poses      Use = "pose"
 )
 
 // Topic is a topic of a bag. NewLayout and Finish set the fields from Use on.
@@ -55,7 +57,14 @@ type Topic struct {
 	frames          []string // in its headers, up to maxTopicFrames
 	child           string   // of its first Odometry message
 	span            span
+
+	givesPoses bool     // it is ground truth, or may be a robot's pose_topic
+	poses      *edge    // what the survey shows of them
+	positions  []*Topic // that are derived from them
 }
+
+// Decodable reports whether the topic has an encoding of ROS.
+func (t *Topic) Decodable() bool { return t.Encoding == "ros1" || t.Encoding == "cdr" }
 
 // frame returns the first frame in the topic's headers.
 func (t *Topic) frame() string {
@@ -80,6 +89,9 @@ type robot struct {
 	root                  string // the frame that its pose is in, or ""
 	placed                bool   // tf identifies it; otherwise topic names do
 	ambiguous             bool   // another robot has the same frames
+	world                 string
+	pose                  *Topic // gives its pose instead of tf, or nil
+	poseSource            player.PoseSource
 }
 
 // Layout assigns the topics of a bag to robots and devices. It is immutable
@@ -88,6 +100,7 @@ type Layout struct {
 	World    string   // of the floor plan; "" without one
 	Warnings []string // about what Finish had to guess
 
+	topics  []*Topic
 	sensors []*Topic
 	grid    *Topic // the floor plan, or nil
 	robots  []*robot
@@ -96,12 +109,17 @@ type Layout struct {
 	derived map[frame]*Topic // positions that come from tf, by the frame that moves
 	hasTF   bool
 	waiting int // sensor topics whose stamps have not advanced yet
+
+	poseSettings map[string]PoseSetting
+	unrotated    map[link]int // counts the transforms with a zero quaternion
+	frameless    bool         // see FinishWithoutFrames
+	timing       topicTiming
 }
 
 // NewLayout decides on the use of each topic. Call Survey with the messages of
 // the bag, then Finish.
 func NewLayout(topics []*Topic) *Layout {
-	l := &Layout{frames: forest{}, fixed: map[frame]bool{}, derived: map[frame]*Topic{}}
+	l := &Layout{topics: topics, unrotated: map[link]int{}, frames: forest{}, fixed: map[frame]bool{}, derived: map[frame]*Topic{}}
 	var sensors, grids []*Topic
 	trees := map[string]bool{}
 	for _, t := range topics {
@@ -109,7 +127,7 @@ func NewLayout(topics []*Topic) *Layout {
 		switch last := path.Base(t.Name); {
 		case t.Empty:
 			t.Reason = "no messages"
-		case t.Encoding != "ros1" && t.Encoding != "cdr":
+		case !t.Decodable():
 			t.Reason = "unsupported encoding"
 		case len(t.Name) > maxTopicName:
 			t.Reason = "the name is too long"
@@ -140,6 +158,8 @@ func NewLayout(topics []*Topic) *Layout {
 	}
 	group(sensors)
 	for _, t := range sensors {
+		t.givesPoses = t.isGroundTruth()
+		l.hasTF = l.hasTF || t.givesPoses
 		for t.tree = namespace(t.Name); t.tree != "/" && !trees[t.tree]; {
 			t.tree = path.Dir(t.tree)
 		}
@@ -164,22 +184,62 @@ func (t *Topic) is(name string) bool { return path.Join("/", t.Name) == path.Joi
 
 // Finish ends the survey and makes the robots. It returns the position devices
 // that it adds for robots that move in tf but have no odometry topic.
-func (l *Layout) Finish() (derived []*player.Device) {
+// Its error is about a pose_topic.
+func (l *Layout) Finish() (derived []*player.Device, err error) {
 	l.makeRobots()
 	for _, r := range l.robots {
+		if err := l.choosePose(r); err != nil {
+			return nil, err
+		}
 		if t := l.derive(r); t != nil {
 			derived = append(derived, t.Device)
 		}
+		l.deriveFromPose(r)
 		l.findRoot(r)
 	}
 	l.nameWorlds()
 	l.warn()
-	return derived
+	return derived, nil
+}
+
+// FinishWithoutFrames ends a survey of only the first messages, for a Converter
+// that gives neither poses nor mounts. It reports false, and the Layout is
+// unusable, unless later transforms can change no robot, device or reading time.
+// That holds for one robot with odometry whose sensors all hang from its base.
+func (l *Layout) FinishWithoutFrames() bool {
+	l.makeRobots()
+	if len(l.robots) != 1 {
+		return false
+	}
+	r := l.robots[0]
+	_, odometry := r.positions()
+	if odometry == nil || !r.placed || l.choosePose(r) != nil {
+		return false
+	}
+	base := l.frames.highest(frame{r.tree, r.base}, isBase)
+	for _, t := range l.sensors {
+		f := frame{t.tree, t.frame()}
+		if t.interf == player.InterfacePosition2D {
+			f.name = t.child
+		}
+		if base == "" || t.tree != r.tree || l.frames.highest(f, isBase) != base {
+			return false
+		}
+	}
+	l.frameless = true
+	l.nameWorlds()
+	l.warnOfOdometry(r)
+	return true
+}
+
+// Converts reports whether a Converter needs the topic's messages.
+func (l *Layout) Converts(t *Topic) bool {
+	return t.Use == Readings || !l.frameless && (t.Use == Transforms || t.Use == Poses)
 }
 
 func (r *robot) add(t *Topic) {
 	t.robot = r
-	t.Device = &player.Device{Addr: player.Addr{Robot: r.port, Interf: t.interf}, Robot: r.name, Driver: "rosbag"}
+	t.Device = &player.Device{Addr: player.Addr{Robot: r.port, Interf: t.interf}, Robot: r.name, Driver: driverName}
 	if t.interf == player.InterfacePosition2D {
 		t.Device.Geometry = &player.Geometry{} // clients of a replay ask for it; a bag has no size
 		// With robot_localization, tf corrects the filtered odometry, not the wheels'.

@@ -21,7 +21,7 @@ type message struct {
 }
 
 // sensor decodes the message of a device. Unless whole is set, it skips the
-// ranges of a scan.
+// ranges of a scan and the scale of a battery.
 func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	m.stamp, m.frame = w.header()
 	switch t.interf {
@@ -36,7 +36,11 @@ func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	case player.InterfaceGPS:
 		w.fix(&m)
 	case player.InterfacePower:
-		w.battery(&m, t.percentScale())
+		scale := float32(1)
+		if whole {
+			scale = t.percentScale()
+		}
+		w.battery(&m, scale)
 	}
 	return m
 }

@@ -27,6 +27,10 @@ func (c *Converter) newPlacement(t *Topic) *placement {
 	if to := l.frames.route(base, t.child); t.Use != Readings || !slices.ContainsFunc(slices.Concat(to.up, to.down), func(f frame) bool { return l.isFixed(frame{f.tree, l.frames[f].parent}) }) {
 		p.child = c.chain(to)
 	}
+	if r.pose != nil {
+		c.placeByTopic(p, r)
+		return p
+	}
 	odom := frame{r.tree, t.frame()}
 	if mover, moves := l.mover(r); moves && slices.Contains(l.frames.chain(mover)[1:], r.root) {
 		odom.name = l.frames[mover].parent

@@ -134,7 +134,8 @@ func (l *Layout) makeRobots() {
 		p, q := has[x.namespace], has[y.namespace]
 		return cmp.Or(before(p == contents{true, true}, q == contents{true, true}), before(p != contents{}, q != contents{}),
 			strings.Count(path.Join(x.namespace, "x"), "/")-strings.Count(path.Join(y.namespace, "x"), "/"), before(p.scan, q.scan),
-			cmp.Compare(x.namespace, y.namespace), cmp.Compare(x.interf, y.interf), before(x.is("scan") || x.is("odom"), y.is("scan") || y.is("odom")), cmp.Compare(x.Name, y.Name))
+			cmp.Compare(x.namespace, y.namespace), cmp.Compare(x.interf, y.interf), before(x.is("scan") || x.is("odom"), y.is("scan") || y.is("odom")),
+			before(!x.isGroundTruth(), !y.isGroundTruth()), cmp.Compare(x.Name, y.Name))
 	})
 	byBody, byName := map[frame]*robot{}, map[string]*robot{}
 	for _, t := range sensors {
@@ -180,6 +181,9 @@ func (l *Layout) makeRobots() {
 			byBody[body] = l.addRobot(path.Join(base.tree, strings.Trim(prefix, "/_")), base.tree, base.name)
 		}
 	}
+	if len(l.robots) == 0 {
+		l.addPlainRobots()
+	}
 	l.number(sensors)
 }
 
@@ -199,7 +203,7 @@ func (l *Layout) number(sensors []*Topic) {
 		sharing[r.namespace]++
 	}
 	for i, r := range l.robots {
-		r.name, r.port = robotName(r.namespace), uint32(firstPort+i)
+		r.name, r.port = cmp.Or(r.name, robotName(r.namespace)), uint32(firstPort+i)
 		if prefix, _ := basePrefix(r.base); sharing[r.namespace] > 1 && prefix != "" {
 			r.name = robotName("/" + strings.Trim(prefix, "/_"))
 		}
@@ -253,7 +257,7 @@ func (l *Layout) derive(r *robot) *Topic {
 // root of its tree.
 func (l *Layout) findRoot(r *robot) {
 	_, t := r.positions()
-	if t == nil {
+	if t == nil || r.pose != nil {
 		return
 	}
 	from := frame{r.tree, r.base}
@@ -303,6 +307,7 @@ func (l *Layout) nameWorlds() {
 		if len(maps) > 1 && l.localized(r) {
 			world = robotName("/" + r.root)
 		}
+		r.world = world
 		for _, t := range r.topics {
 			t.Device.World = world
 		}

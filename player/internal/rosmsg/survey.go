@@ -42,8 +42,11 @@ func (l *Layout) Survey(t *Topic, received int64, data []byte, early bool) {
 	w := newWire(data, t.Encoding)
 	if t.Use == Transforms {
 		static := strings.HasSuffix(t.Name, "_static")
-		w.transforms(t, received, func(child frame, parent string, s stamped) { l.frames.note(child, parent, static, s) })
+		w.transforms(t, received, l.unrotated, func(child frame, parent string, s stamped) { l.frames.note(child, parent, static, s) })
 		return
+	}
+	if t.givesPoses {
+		t.surveyPose(w, received)
 	}
 	head := w
 	stamp, name := head.header()

@@ -114,15 +114,28 @@ func isOdom(name string) bool {
 	return name == "odom" || name == "odom_combined" || strings.HasSuffix(name, "_odom")
 }
 
-// transforms reads a TFMessage. Like tf2, it ignores invalid transforms.
-func (w *wire) transforms(t *Topic, received int64, visit func(child frame, parent string, s stamped)) {
+// link names the frames of a transform.
+type link struct{ parent, child string }
+
+// transforms reads a TFMessage. Like tf2, it ignores invalid transforms. It counts
+// those with a zero quaternion in unrotated, if that is not nil.
+func (w *wire) transforms(t *Topic, received int64, unrotated map[link]int, visit func(child frame, parent string, s stamped)) {
 	const smallest = 72 // bytes of a TransformStamped
 	for range w.Count(smallest) {
 		stamp, parent := w.header()
-		child, pose := w.frame(), w.transform()
+		child := w.frame()
+		translation := w.vector()
+		rotation := w.quaternion()
 		if w.Err() != nil {
 			return
 		}
+		if rotation == (quaternion{}) {
+			if unrotated != nil && len(unrotated) < maxFrames {
+				unrotated[link{string(parent), string(child)}]++
+			}
+			continue
+		}
+		pose := transform{translation, rotation.normalized()}
 		if pose.plausible() && len(parent) > 0 && len(child) > 0 && !slices.Equal(child, parent) {
 			visit(frame{t.tree, string(child)}, string(parent), stamped{pose, stamp, received})
 		}

@@ -1,7 +1,9 @@
 package rosmsg
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -36,17 +38,31 @@ func (r *robot) table() string {
 
 // warn describes each guess, with the setting that overrides it.
 func (l *Layout) warn() {
-	l.warnOfRobots()
+	if len(l.sensors) > 0 || len(l.derived) > 0 {
+		l.warnOfRobots()
+	}
+	l.warnOfUnrotated()
 	for _, r := range l.robots {
 		for _, t := range r.topics {
 			if t.interf == player.InterfaceLaser || t.interf == player.InterfaceSonar {
 				l.warnOfMount(t)
 			}
 		}
-		if all, base := r.positions(); base != nil {
-			l.warnOfOdometry(r, all, base)
+		l.warnOfOdometry(r)
+		if _, base := r.positions(); base != nil && r.pose == nil {
 			l.warnOfChain(r, base)
 		}
+	}
+}
+
+func (l *Layout) warnOfUnrotated() {
+	byNames := func(a, b link) int { return cmp.Or(cmp.Compare(a.parent, b.parent), cmp.Compare(a.child, b.child)) }
+	var links []string
+	for _, k := range slices.SortedFunc(maps.Keys(l.unrotated), byNames) {
+		links = append(links, fmt.Sprintf("%d of %s -> %s", l.unrotated[k], k.parent, k.child))
+	}
+	if len(links) > 0 {
+		l.warnf("transforms with a zero quaternion are skipped, as in tf2: %s", list(links))
 	}
 }
 
@@ -113,7 +129,9 @@ func (l *Layout) warnOfRivals(frames []frame, advice string) {
 	}
 }
 
-func (l *Layout) warnOfOdometry(r *robot, all []*Topic, base *Topic) {
+func (l *Layout) warnOfOdometry(r *robot) {
+	all, base := r.positions()
+	all = slices.DeleteFunc(all, func(t *Topic) bool { return t != base && (t == r.pose || t.isGroundTruth()) })
 	if len(all) > 1 {
 		var names []string
 		for _, t := range all {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/player/problem"
@@ -21,7 +22,7 @@ func (k *Checker) JoinBags(names []string) (closeAll func()) {
 		if k.bags[name] != nil || !run.IsBag(name) {
 			continue
 		}
-		if f, err := run.Open(name); err == nil { // File reports the error
+		if f, err := k.openBag(name); err == nil { // File reports the error
 			k.bags[name], files = f, append(files, f)
 		}
 	}
@@ -33,32 +34,52 @@ func (k *Checker) JoinBags(names []string) (closeAll func()) {
 	}
 }
 
+func (k *Checker) openBag(name string) (*run.File, error) {
+	f, err := run.Open(name)
+	if err == nil && k.PrepareBag != nil {
+		k.PrepareBag(f)
+	}
+	return f, err
+}
+
 // bag decodes a ROS bag and lists its mapped and skipped topics.
 func (k *Checker) bag(name string) {
 	f := k.bags[name]
 	if f == nil {
 		var err error
-		if f, err = run.Open(name); err != nil {
+		if f, err = k.openBag(name); err != nil {
 			k.fault(name, err)
 			return
 		}
 		defer func() { _ = f.Close() }()
 	}
+	if len(k.Topics) > 0 {
+		for _, topic := range k.Topics {
+			k.topicFields(f, topic)
+		}
+		return
+	}
 	s, err := k.bagReadings(f)
+	topics, fromTF := f.Topics()
+	hasValues := func(t run.Topic) bool { return t.Queryable && t.Messages > 0 }
 	switch {
 	case err != nil:
 		k.fault(name, err)
+	case s.messages == 0 && f.TimingTopics() != nil && slices.ContainsFunc(topics, hasValues):
+		k.note(name, "ROS bag without sensor readings; conditions can read its topics with topic(\"NAME\")")
 	case s.messages == 0:
 		k.report(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the bag contains no readings; " + bagTypes})
 	default:
 		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", phrase.Plural(s.messages, "reading"), phrase.Plural(len(s.robots), "robot"), s.first, s.last)
 	}
-	topics, fromTF := f.Topics()
 	for _, t := range topics {
 		k.topic(name, t)
 	}
 	for _, d := range fromTF {
 		k.more(name, "%s %s comes from tf, because the robot has no Odometry topic", d.Robot, d.Addr)
+	}
+	if err != nil {
+		return
 	}
 	if _, err := f.World(); err != nil {
 		k.fault(name, err)
@@ -94,8 +115,17 @@ func (k *Checker) bagReadings(f *run.File) (*runSurvey, error) {
 func (k *Checker) topic(file string, t run.Topic) {
 	use := map[string]string{
 		"readings": "mapped to " + t.Robot + " " + t.Device, "transforms": "mapped to mounts and pose",
-		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason,
+		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason, "pose": "mapped to pose",
 	}[t.Use]
+	switch {
+	case t.Use != "skipped" || t.Messages == 0:
+	case t.Queryable && t.Reason == "unsupported type":
+		use += " for a sensor; readable with topic()"
+	case t.Queryable:
+		use += "; readable with topic()"
+	default:
+		use += "; " + t.Problem
+	}
 	text := fmt.Sprintf("%s (%s): %s, %s", t.Name, t.Type, phrase.Plural(int(t.Messages), "message"), use)
 	k.Report(Finding{File: file, Note: text, Detail: true, Topic: &t})
 }

@@ -3,6 +3,7 @@
 package check
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -24,6 +25,7 @@ type Finding struct {
 	File, Note string
 	Detail     bool       // the note continues the previous one
 	Topic      *run.Topic // the ROS topic that the note describes, or nil
+	Field      *Field     // likewise, a field of one
 }
 
 // Checker checks inputs and counts their problems. Open and Report are required.
@@ -32,13 +34,19 @@ type Checker struct {
 	Report func(Finding)
 	Files  []string // all that are checked together; see Configuration
 
-	cache            scenario.Cache
+	Topics     []string        // whose fields are listed, in place of each bag's topics
+	PrepareBag func(*run.File) // is called before a bag is read; may be nil
+	Cache      *scenario.Cache // of the configurations that the caller has read; may be nil
+
+	ownCache         scenario.Cache
 	errors, warnings int
 	bags             map[string]*run.File // see JoinBags
 }
 
 // ErrUnknownType means that neither the name nor the content of a file identifies its type.
 var ErrUnknownType = errors.New("unknown file type; expected a world (.world), a Player configuration (.cfg) or log (.log), a recording (MCAP, ROS bag or CARMEN log), or a Callboard configuration (.toml)")
+
+func (k *Checker) cache() *scenario.Cache { return cmp.Or(k.Cache, &k.ownCache) }
 
 // Totals returns the problem counts, including problems beyond a file's reporting limit.
 func (k *Checker) Totals() (errors, warnings int) { return k.errors, k.warnings }

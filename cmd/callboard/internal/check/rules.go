@@ -17,7 +17,7 @@ import (
 // Configuration checks a Callboard configuration. Its rules can use the zones of the worlds
 // and recordings in Checker.Files, and should select robots of those or of its own.
 func (k *Checker) Configuration(files ...string) {
-	c, problems := k.cache.Configuration(files)
+	c, problems := k.cache().Configuration(files)
 	if problems.Err() == nil {
 		k.reportWorldWarnings(c)
 	}
@@ -87,6 +87,6 @@ func (k *Checker) robots() (names []string) {
 
 // HasRules reports whether a configuration file has rules.
 func (k *Checker) HasRules(files ...string) bool {
-	c, _ := k.cache.Configuration(files)
+	c, _ := k.cache().Configuration(files)
 	return len(c.Rules) > 0
 }

@@ -17,7 +17,7 @@ import (
 // and the recordings and bundled worlds among files. It reports where they disagree;
 // problems within one file are left to File.
 func (k *Checker) Scenario(configFiles []string, files []string) (*scenario.Scenario, error) {
-	in := scenario.Inputs{ConfigFiles: configFiles, Cache: &k.cache}
+	in := scenario.Inputs{ConfigFiles: configFiles, Cache: k.cache()}
 	for _, name := range files {
 		switch bundle, isBundled := bundled.Find(name); {
 		case !isBundled:

@@ -22,7 +22,7 @@ func NoMessages(f *run.File, s *run.Survey) error {
 	case s.FirstProblem != nil:
 		return fmt.Errorf("%s contains no readable messages: %v", f.Name(), s.FirstProblem)
 	case f.Format() == run.Bag:
-		return fmt.Errorf("%s contains no readings; %s (callboard check lists its topics)", f.Name(), bagTypes)
+		return fmt.Errorf("%s contains no readings; %s, a pose_topic, or topic() in the condition (callboard check lists its topics)", f.Name(), bagTypes)
 	case f.Format() == run.MCAP:
 		return fmt.Errorf("%s contains no device messages; %s", f.Name(), keepPlayerTopics)
 	}

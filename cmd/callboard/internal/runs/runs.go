@@ -82,7 +82,7 @@ func withParts(first *file, files []*file, taken map[*file]bool) (r Run) {
 }
 
 func scan(ctx context.Context, s search.Source) (*file, error) {
-	r, err := s.File.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
+	r, err := s.File.Reader(s.File.TimeOptions())
 	if err != nil {
 		return nil, err
 	}

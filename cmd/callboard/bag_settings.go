@@ -1,0 +1,67 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+
+	"callboard/bridge/config"
+	"callboard/player"
+	"callboard/player/rosdef"
+	"callboard/player/run"
+
+	"github.com/urfave/cli/v2"
+)
+
+func msgPathFlag() cli.Flag {
+	return repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag does not define (repeatable)")
+}
+
+// bagSettings are the flags that change how ROS bags are read. They must be known
+// before the scenario is resolved, which needs the bags' robots. The zero value sets nothing.
+type bagSettings struct {
+	types  *rosdef.Library
+	robots map[string]config.Robot
+}
+
+// readBagSettings reads --msg-path and --config. It leaves the problems of the
+// configuration for the scenario to report.
+func (p *program) readBagSettings(c *cli.Context) (s bagSettings, err error) {
+	if s.types, err = rosdef.NewLibrary(textsOf(c, "msg-path")); err != nil {
+		return s, fmt.Errorf("--msg-path: %w", err)
+	}
+	files := configFiles(c)
+	if len(files) == 0 {
+		return s, nil
+	}
+	defer p.reading.Store(p.reading.Swap(true))
+	settings, _ := p.scenarios.Configuration(files)
+	s.robots = map[string]config.Robot{}
+	for name := range settings.Robots {
+		s.robots[name] = settings.Robot(name)
+	}
+	for _, name := range settings.RobotNames() {
+		s.robots[name] = settings.Robot(name)
+	}
+	return s, nil
+}
+
+// apply passes the settings to a file that was given as NAME=FILE, or without a name.
+func (s bagSettings) apply(f *run.File, name string) {
+	poses := map[string]run.PoseSetting{}
+	renamed := map[string]run.PoseSetting{}
+	for robot, r := range s.robots {
+		setting := run.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
+		recorded, hasPrefix := strings.CutPrefix(robot, name+"-")
+		switch {
+		case name != "" && robot == name:
+			renamed[""] = setting
+		case name != "" && hasPrefix:
+			renamed[recorded] = setting
+		default:
+			poses[robot] = setting
+		}
+	}
+	maps.Copy(poses, renamed)
+	f.SetBagSettings(run.BagSettings{Poses: poses, Types: s.types})
+}
