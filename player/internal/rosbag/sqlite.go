@@ -28,6 +28,8 @@ type sqliteBag struct {
 	cut     *problem.Problem // set if the file is truncated
 	damaged bool             // the time index is not to be trusted
 	page    int64            // the page size, if the file is truncated and can be salvaged
+	hasLog  bool             // it has a write-ahead log
+	table   *messageTable    // nil if it is read with SQL
 }
 
 func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch) (part, error) {
@@ -51,6 +53,9 @@ func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch)
 			return nil, b.cut
 		}
 		return nil, inFile(s.name, "the database is not a readable ROS 2 bag: "+err.Error())
+	}
+	if b.cut == nil && b.findTable(db, head) {
+		return b, nil
 	}
 	if b.damaged = b.cut != nil || b.readCounts(db) != nil; b.damaged {
 		c, err := b.read(nil)
@@ -79,16 +84,14 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 	}
 	if wal, err := os.Stat(original + "-wal"); err == nil && wal.Size() > 0 {
 		b.options = "mode=ro"
+		b.hasLog = true
 		if err := copyPrefix(size); err != nil {
 			return err
 		}
 		return tmp.copy(b.path+"-wal", original+"-wal", wal.Size())
 	}
 	b.options = "mode=ro&immutable=1"
-	page := int64(be.Uint16(head[16:]))
-	if page <= 1 {
-		page = 1 << 16
-	}
+	page := pageSize(head)
 	if full := page * int64(be.Uint32(head[28:])); size < full {
 		b.cut = truncated(b.name, size, fmt.Sprintf("within a database of %d bytes", full))
 		b.options += "&_pragma=writable_schema(1)" // makes SQLite accept the short file
@@ -101,6 +104,13 @@ func (b *sqliteBag) prepare(head []byte, size int64, tmp *scratch) (err error) {
 		}
 	}
 	return nil
+}
+
+func pageSize(head []byte) int64 {
+	if size := int64(be.Uint16(head[16:])); size > 1 {
+		return size
+	}
+	return 1 << 16
 }
 
 func (b *sqliteBag) open() (*sql.DB, error) {
@@ -191,6 +201,9 @@ func (b *sqliteBag) readCounts(db *sql.DB) error {
 }
 
 func (b *sqliteBag) read(wanted selection) (cursor, error) {
+	if b.table != nil {
+		return b.openTable(b.table, wanted)
+	}
 	if b.page != 0 {
 		return b.salvage(wanted)
 	}

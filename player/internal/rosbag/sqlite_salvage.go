@@ -10,6 +10,11 @@ import (
 
 var be = binary.BigEndian
 
+const (
+	tableLeaf  = 13 // the type of a page with rows
+	leafHeader = 8  // bytes
+)
+
 // salvage reads messages from the leaf pages of a truncated database. SQLite
 // cannot: the inner pages that lead to them often lie beyond the cut.
 type salvage struct {
@@ -25,12 +30,14 @@ type salvage struct {
 	budget         int64 // bytes; rows cannot add up to more than the file
 }
 
-func (b *sqliteBag) salvage(wanted selection) (cursor, error) {
+func (b *sqliteBag) salvage(wanted selection) (cursor, error) { return b.openPages(b.page, wanted) }
+
+func (b *sqliteBag) openPages(pageSize int64, wanted selection) (*salvage, error) {
 	f, size, err := openFile(b.path)
 	if err != nil {
 		return nil, err
 	}
-	return &salvage{bag: b, file: f, wanted: wanted, size: size, budget: size, page: make([]byte, b.page), overflow: make([]byte, b.page)}, nil
+	return &salvage{bag: b, file: f, wanted: wanted, size: size, budget: size, page: make([]byte, pageSize), overflow: make([]byte, pageSize)}, nil
 }
 
 func (s *salvage) close()            { s.file.Close() }
@@ -39,12 +46,10 @@ func (s *salvage) progress() float64 { return float64(s.at) / float64(max(1, s.s
 func (s *salvage) problem(message string) *problem.Problem { return atByte(s.bag.name, s.at, message) }
 
 func (s *salvage) next() (Message, error) {
-	const tableLeaf, pageHeader = 13, 8
 	for !s.done {
 		for len(s.cells) >= 2 {
-			cell := s.page[min(int(be.Uint16(s.cells)), len(s.page)):]
-			s.cells = s.cells[2:]
-			if m := s.message(s.payload(cell)); m.Topic != nil && (s.wanted == nil || s.wanted[m.Topic]) {
+			row := s.payload(s.nextCell())
+			if m := s.message(row, int64(len(row))); m.Topic != nil && (s.wanted == nil || s.wanted[m.Topic]) {
 				return m, nil
 			}
 		}
@@ -56,17 +61,30 @@ func (s *salvage) next() (Message, error) {
 			return Message{}, err
 		}
 		if s.page[0] == tableLeaf {
-			s.cells = s.page[pageHeader:min(pageHeader+2*int(be.Uint16(s.page[3:])), len(s.page))]
+			s.cells = s.page[leafHeader:min(leafHeader+2*int(be.Uint16(s.page[3:])), len(s.page))]
 		}
 	}
 	return Message{}, io.EOF
 }
 
-// payload joins a cell with its overflow pages. It returns nil if any is missing.
-func (s *salvage) payload(cell []byte) []byte {
+func (s *salvage) nextCell() []byte {
+	cell := s.page[min(int(be.Uint16(s.cells)), len(s.page)):]
+	s.cells = s.cells[2:]
+	return cell
+}
+
+// storedRow is a row as its cell has it.
+type storedRow struct {
+	id, size int64
+	local    []byte // the start of the row
+	link     []byte // begins with the number of the first overflow page, if there is one
+}
+
+// splitCell returns the zero value for a malformed cell.
+func (s *salvage) splitCell(cell []byte) storedRow {
 	size, cell := varint(cell)
-	_, cell = varint(cell) // the row ID
-	page, local, link := s.bag.page, size, int64(0)
+	id, cell := varint(cell)
+	page, local, link := int64(len(s.page)), size, int64(0)
 	// The file format fixes how much of a large row stays in its cell.
 	if least, most := (page-12)*32/255-23, page-35; size > most {
 		if local, link = least+(size-least)%(page-4), 4; local > most {
@@ -74,22 +92,30 @@ func (s *salvage) payload(cell []byte) []byte {
 		}
 	}
 	if size > maxData || local+link > int64(len(cell)) {
-		return nil
+		return storedRow{}
 	}
-	s.row = append(s.row[:0], cell[:local]...)
-	for next := cell[local:]; int64(len(s.row)) < size; next = s.overflow {
+	return storedRow{id: id, size: size, local: cell[:local], link: cell[local:]}
+}
+
+// payload joins a cell with its overflow pages. It returns nil if any is missing.
+func (s *salvage) payload(cell []byte) []byte {
+	row := s.splitCell(cell)
+	page := int64(len(s.page))
+	s.row = append(s.row[:0], row.local...)
+	for next := row.link; int64(len(s.row)) < row.size; next = s.overflow {
 		s.budget -= page
 		if _, err := s.file.ReadAt(s.overflow, (int64(be.Uint32(next))-1)*page); err != nil || s.budget < 0 {
 			return nil
 		}
 		s.row = append(s.row, s.overflow[4:]...)
 	}
-	return s.row[:size]
+	return s.row[:row.size]
 }
 
 // message decodes a row of the shape (row ID, integer, integer, blob), which no
-// other table of a bag has. The result has no Topic for any other row.
-func (s *salvage) message(row []byte) Message {
+// other table of a bag has. The result has no Topic for any other row. The row
+// may be the start of one with size bytes.
+func (s *salvage) message(row []byte, size int64) Message {
 	var header [5]int64 // its size, then the serial type of each column
 	rest := row
 	for i := range header {
@@ -114,7 +140,7 @@ func (s *salvage) message(row []byte) Message {
 			return Message{}
 		}
 	}
-	if header[4] != 12+2*int64(len(rest)) {
+	if header[4] != 12+2*(size-int64(len(row)-len(rest))) {
 		return Message{}
 	}
 	return Message{Topic: s.bag.ids[values[0]], Time: values[1], Data: rest}

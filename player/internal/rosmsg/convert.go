@@ -201,13 +201,12 @@ func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 	switch t.interf {
 	case player.InterfaceLaser:
 		whole = c.want(d.current, iface.DataLaserScan)
+	case player.InterfacePosition2D:
+		whole = !c.layout.frameless || c.want(d.current, iface.DataPosition2DState)
 	case player.InterfacePower:
 		whole = c.want(d.current, iface.DataPowerState)
 	}
 	m := w.sensor(t, whole)
-	if c.layout.frameless && !c.want(d.current, m.subtype) {
-		m.tilt = player.Tilt{} // it would make a new Device for each message
-	}
 	if w.Err() == nil {
 		mount := d.mounts[string(m.frame)]
 		m.frame, m.child = nil, nil // they point into the message

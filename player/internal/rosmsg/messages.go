@@ -21,14 +21,14 @@ type message struct {
 }
 
 // sensor decodes the message of a device. Unless whole is set, it skips the
-// ranges of a scan and the scale of a battery.
+// ranges of a scan, the pose of odometry and the scale of a battery.
 func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	m.stamp, m.frame = w.header()
 	switch t.interf {
 	case player.InterfaceLaser:
 		w.scan(&m, t.Type == multiEchoScan, whole)
 	case player.InterfacePosition2D:
-		w.odometry(&m)
+		w.odometry(&m, whole)
 	case player.InterfaceSonar:
 		w.distance(&m)
 	case player.InterfaceIMU:
@@ -72,9 +72,7 @@ func (w *wire) scan(m *message, multiEcho, whole bool) {
 		return
 	}
 	distances := make([]float32, n)
-	for i := range distances {
-		distances[i] = element(ranges, i)
-	}
+	decodeFloats(distances, ranges)
 	var levels []uint8
 	if len(intensities) == len(ranges) {
 		levels = make([]uint8, n)
@@ -96,7 +94,7 @@ func tiltOf(t transform) player.Tilt {
 	return player.Tilt{Z: p.Z, Roll: p.Roll, Pitch: p.Pitch}
 }
 
-func (w *wire) odometry(m *message) {
+func (w *wire) odometry(m *message, whole bool) {
 	const covariance = 36 * 8
 	m.child = w.frame()
 	at := w.transform()
@@ -104,6 +102,9 @@ func (w *wire) odometry(m *message) {
 	linear, angular := w.vector(), w.vector()
 	w.Take(covariance)
 	m.subtype = iface.DataPosition2DState
+	if !whole {
+		return
+	}
 	m.tilt = tiltOf(at)
 	m.tilt.VZ = linear.z
 	m.tilt.VRoll = angular.x

@@ -64,3 +64,11 @@ func (w *wire) header() (stamp int64, frame []byte) {
 	}
 	return seconds*1e9 + int64(w.Uint(4)), w.frame()
 }
+
+// decodeFloats converts the result of floats.
+func decodeFloats(to []float32, floats []byte) {
+	for i := 0; i < len(to) && len(floats) >= 4; i++ {
+		to[i] = math.Float32frombits(binary.LittleEndian.Uint32(floats))
+		floats = floats[4:]
+	}
+}

@@ -24,15 +24,25 @@ func ROS1(messages ...Message) []byte {
 // CompressedROS1 returns a ROS 1 bag with four messages per chunk. It has a chunk
 // index but no message indexes.
 func CompressedROS1(compression string, compress func([]byte) []byte, messages ...Message) []byte {
+	return ros1(compression, compress, 4, false, messages)
+}
+
+// IndexedROS1 returns an uncompressed ROS 1 bag of one chunk with message indexes.
+func IndexedROS1(messages ...Message) []byte {
+	return ros1("none", bytes.Clone, len(messages), true, messages)
+}
+
+func ros1(compression string, compress func([]byte) []byte, perChunk int, indexed bool, messages []Message) []byte {
 	ids, chunks := map[string]int{}, 0
 	head := func(index int) string {
 		return "#ROSBAG V2.0\n" + record("    ", "op=\x03", "index_pos="+u32(index)+u32(0), "conn_count="+u32(len(ids)), "chunk_count="+u32(chunks))
 	}
 	out := []byte(head(0))
 	var connections, infos []byte
-	for group := range slices.Chunk(messages, 4) {
+	for group := range slices.Chunk(messages, perChunk) {
 		var chunk []byte
 		counts := map[int]int{}
+		entries := map[int]string{}
 		start, end := group[0].Time, group[0].Time
 		for _, m := range group {
 			id, ok := ids[m.Topic]
@@ -42,6 +52,7 @@ func CompressedROS1(compression string, compress func([]byte) []byte, messages .
 				r := record(block("type="+m.Type), "op=\x07", "conn="+u32(id), "topic="+m.Topic)
 				chunk, connections = append(chunk, r...), append(connections, r...)
 			}
+			entries[id] += stamp(m.Time) + u32(len(chunk))
 			chunk = append(chunk, record(string(m.Data), "op=\x02", "conn="+u32(id), "time="+stamp(m.Time))...)
 			counts[id]++
 			start, end = min(start, m.Time), max(end, m.Time)
@@ -54,6 +65,11 @@ func CompressedROS1(compression string, compress func([]byte) []byte, messages .
 		}
 		infos = append(infos, record(list, "op=\x06", "ver="+u32(1), "chunk_pos="+u32(len(out))+u32(0), "start_time="+stamp(start), "end_time="+stamp(end), "count="+u32(len(counts)))...)
 		out = append(out, record(string(compress(chunk)), "op=\x05", "compression="+compression, "size="+u32(len(chunk)))...)
+		for id := range len(ids) {
+			if indexed && counts[id] > 0 {
+				out = append(out, record(entries[id], "op=\x04", "ver="+u32(1), "conn="+u32(id), "count="+u32(counts[id]))...)
+			}
+		}
 		chunks++
 	}
 	copy(out, head(len(out)))
@@ -74,9 +90,14 @@ func record(data string, fields ...string) string {
 
 // MCAP returns an MCAP bag whose messages have the encoding "ros1" or "cdr".
 func MCAP(encoding string, messages ...Message) []byte {
+	return ChunkedMCAP(encoding, 256, messages...)
+}
+
+// ChunkedMCAP is MCAP with chunks of about chunkSize bytes.
+func ChunkedMCAP(encoding string, chunkSize int, messages ...Message) []byte {
 	profile := map[string]string{"ros1": "ros1", "cdr": "ros2"}[encoding]
 	var out bytes.Buffer
-	w, err := mcap.NewWriter(mcap.WriterConfig{W: &out, Profile: profile, Compression: mcap.None, ChunkSize: 256})
+	w, err := mcap.NewWriter(mcap.WriterConfig{W: &out, Profile: profile, Compression: mcap.None, ChunkSize: chunkSize})
 	check(err)
 	ids := map[string]uint16{}
 	for _, m := range messages {

@@ -1,0 +1,64 @@
+package replay_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"callboard/player"
+	"callboard/player/replay"
+	"callboard/player/run"
+)
+
+// startBag replays a bag whose odometry runs from 100 s at 5 Hz. Its topic 2, /r1/lift,
+// has four messages, of which the second and third are at 103.22 and 103.92 s.
+func startBag(t *testing.T) *rig {
+	f, err := run.Open("../../testdata/bags/topics.mcap")
+	if err != nil {
+		t.Fatal(err)
+	}
+	survey, err := f.Survey(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := start(t, replay.Config{Sources: []replay.Source{{File: f, Survey: survey}}, Speed: 1})
+	g.foreign = true
+	return g
+}
+
+func isLift(a player.Addr) bool { return a.Interf == player.InterfaceTopic && a.Index == 2 }
+
+func TestTopicOpenedWhilePlaying(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		g := startBag(t)
+		odometry := g.read(0, nil)
+		passes(3600 * time.Millisecond)
+		if played := g.replay.Progress().Messages; played != 2*18 {
+			t.Errorf("%d messages were played, want only 18 scans and 18 positions", played)
+		}
+		lift := g.read(0, isLift)
+		passes(time.Second)
+		if got := fmt.Sprintf("%.2f", lift.times()); got != "[103.22 103.92]" {
+			t.Errorf("the topic gave %s, want its latest message and the next", got)
+		}
+		passes(time.Minute)
+		times := odometry.times()
+		if len(times) != 50 || !slices.IsSorted(times) || len(slices.Compact(times)) != 50 {
+			t.Errorf("the odometry gave %v, want each of 50 messages once", times)
+		}
+	})
+}
+
+func TestSeekSendsLatestTopicMessage(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		g := startBag(t)
+		g.replay.Play(false)
+		g.replay.Seek(6 * time.Second)
+		lift := g.read(0, isLift)
+		passes(time.Minute)
+		if got := fmt.Sprintf("%.2f", lift.times()); got != "[103.92]" {
+			t.Errorf("the topic gave %s, want its last message before 106 s", got)
+		}
+	})
+}

@@ -1,0 +1,70 @@
+package run_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"callboard/player"
+	"callboard/player/problem"
+	"callboard/player/run"
+)
+
+// sensorReadings describes the readings of a bag, other than those of topic devices.
+func sensorReadings(t *testing.T, name string, o run.Options, withFrames bool) (all []string) {
+	r, err := openedBag(t, name).Reader(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	for {
+		rec, err := r.Next()
+		switch {
+		case err == io.EOF:
+			return all
+		case errors.As(err, new(*problem.Problem)):
+		case err != nil:
+			t.Fatal(err)
+		case rec.Kind == run.Data && rec.Device.Interf != player.InterfaceTopic:
+			text := fmt.Sprint(rec.Robot, rec.World, rec.Header, rec.Logged.UnixNano(), rec.Payload, rec.Device.MinRange())
+			if withFrames {
+				text += fmt.Sprint(rec.Device.Annotation)
+			}
+			all = append(all, text)
+		}
+	}
+}
+
+func TestBagOptionsChangeNoReading(t *testing.T) {
+	names, err := filepath.Glob("../../testdata/bags/*.[bm][ac]*")
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no bags: %v", err)
+	}
+	allTopics := func(*player.Topic) bool { return true }
+	for _, name := range names {
+		if diff := cmp.Diff(sensorReadings(t, name, run.Options{}, false), sensorReadings(t, name, run.Options{SkipFrames: true}, false)); diff != "" {
+			t.Errorf("%s without frames: %s", name, diff)
+		}
+		if diff := cmp.Diff(sensorReadings(t, name, run.Options{}, true), sensorReadings(t, name, run.Options{Topics: allTopics}, true)); diff != "" {
+			t.Errorf("%s with all topics: %s", name, diff)
+		}
+	}
+}
+
+// The full survey of this bag finds invalid transforms.
+func TestSkipFramesLeavesOutTF(t *testing.T) {
+	for _, skip := range []bool{false, true} {
+		r, err := openedBag(t, "../../testdata/bags/zero-quaternion.mcap").Reader(run.Options{SkipFrames: skip})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, warning := r.Next(); (warning == nil) != skip {
+			t.Errorf("with SkipFrames %v, the first warning is %v", skip, warning)
+		}
+		r.Close()
+	}
+}
