@@ -138,7 +138,7 @@ func (b *edge) beginFar(s *session, k Key) {
 	}
 	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
 	older := func(sub *sub) bool { return !s.awaitsSubscribed(sub.ID) || !s.conn.ready }
-	if in := b.inboxOf(k); in != nil && s.came != 0 && s.anySub(older) { // an earlier edge may have a backlog
+	if in := b.inboxOf(k); in != nil && s.came != 0 && (s.listed || s.anySub(older)) { // an earlier edge may have a backlog
 		b.outdate(in)
 	}
 }

@@ -348,6 +348,8 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		}
 		q := b.source.retained(key)
 		r.foreign = r.foreign || q != nil && q.diverges(r.cursor)
+		home, _ := b.source.home(key)
+		displaced := home != nil && home.key != key // a cut-off edge has named it, but an older key continues
 		switch {
 		case r.source != b.cfg.ID && b.network.IsDead(key): // U3
 			in := b.emptyInbox(s, key, r.num)
@@ -359,7 +361,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 			b.adopt(q, s, r.num, nil)
 			q.inbox.resumeAt(r.num, r.cursor)
 			back = true
-		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.present() || s.local != nil:
+		case r.foreign || r.cursor.Seq > 0 || r.stamp != b.source.present() || s.local != nil || displaced:
 			if q != nil && (r.foreign || r.num > q.outside) { // numbers were given that the store has lost
 				b.source.outlive(key)
 				b.source.unsubscribe(q)

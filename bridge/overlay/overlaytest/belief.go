@@ -17,17 +17,19 @@ type belief struct {
 	outdated bool // it has changed since the last hello, which is not welcome yet
 	ahead    bool // numbers have come in that time
 
-	updates map[string]int               // by subscription; each may repeat a state once
-	repeats map[[2]string]int            // by subscription and robot
-	void    map[*overlay.Notify][]string // subscriptions that ended while it was in flight
-	outages map[string]uint64            // by robot: the roster version of its last away
-	gaps    bool                         // the client has had one
+	updates  map[string]int               // by subscription; each may repeat a state once
+	repeats  map[[2]string]int            // by subscription and robot
+	void     map[*overlay.Notify][]string // subscriptions that ended while it was in flight
+	outages  map[string]uint64            // by robot: the roster version of its last away
+	replaced map[[2]string]bool           // by subscription and robot: the latest state is of an earlier subscription with that id
+	gaps     bool                         // the client has had one
 }
 
 func newBelief() belief {
 	return belief{
 		states: map[string]map[string]protocol.BelievedState{}, sources: map[string]string{}, incarnations: map[string]uint64{},
 		outages: map[string]uint64{}, updates: map[string]int{}, repeats: map[[2]string]int{}, void: map[*overlay.Notify][]string{},
+		replaced: map[[2]string]bool{},
 	}
 }
 
@@ -70,7 +72,8 @@ func (p *client) voidFor(m any, id string) {
 }
 
 // believe takes a notification that is new to the client. States must alternate.
-func (p *client) believe(m *overlay.Notify) {
+// Replaced lists the ids whose states are of a subscription that a newer one has replaced.
+func (p *client) believe(m *overlay.Notify, replaced ...string) {
 	b, r := &p.belief, m.Reading
 	p.inOrder(m)
 	changed := m.Source == protocol.Corrections || m.Skipped > 0 && p.hasChanges()
@@ -82,8 +85,11 @@ func (p *client) believe(m *overlay.Notify) {
 			continue
 		}
 		k := [2]string{n.ID, r.Robot}
+		movedTooSoon := b.replaced[k] // the source had not heard of the new subscription
+		conflates := p.subs[n.ID] != nil && p.subs[n.ID].sub.Keep == protocol.KeepLatest
+		b.replaced[k] = slices.Contains(replaced, n.ID)
 		if was, had := b.states[n.ID][r.Robot]; had && was.State == *n.State {
-			if b.repeats[k]++; b.repeats[k] > b.updates[n.ID] && (p.current() || p.c.calmRobots && !p.c.corrects[p]) {
+			if b.repeats[k]++; b.repeats[k] > b.updates[n.ID] && (p.current() || p.c.calmRobots && !p.c.corrects[p] && !movedTooSoon && !conflates) {
 				failf("%s is told twice that %s of %s is %v, now as %s #%d", p.name, n.ID, r.Robot, was.State, m.Source, m.Seq)
 			}
 		}
@@ -94,6 +100,16 @@ func (p *client) believe(m *overlay.Notify) {
 		p.c.marks["changes"]++
 	}
 	p.received(changed)
+}
+
+// replacedIn lists the ids that an earlier subscription has matched, and not the present one.
+func (p *client) replacedIn(g given) (ids []string) {
+	for _, s := range g.by {
+		if a := p.subs[s.ID]; a != nil && !slices.Contains(a.versions, s) {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
 }
 
 // inOrder checks that no correction revives a state from before an outage, and that no event

@@ -63,7 +63,7 @@ func (p *client) notified(m *overlay.Notify) {
 		p.lives[m.Source] = notified{m.Seq, life, p.attachment + 1}
 	}
 	p.hasHad(m)
-	p.believe(m)
+	p.believe(m, p.replacedIn(g)...)
 	p.c.marks["notified"]++
 	if p.told != nil {
 		p.told(m)

@@ -8,7 +8,7 @@ func (s *schedule) runReturns() {
 	episodes := []func(p *client, source int){s.returnToCutOffEdge, s.updateWhileCutOff, s.replayWithHoles, s.restartBeforeOutage}
 	s.settle()
 	if s.kind == OldStore {
-		rollbacks := []func(p *client, source int){s.returnWithAnotherKey, s.returnAfterRollbacks}
+		rollbacks := []func(p *client, source int){s.returnWithAnotherKey, s.returnAfterRollbacks, s.returnWithUnusedKey}
 		pick(s.choice, rollbacks)(s.clients[0], s.older)
 		return
 	}
@@ -160,6 +160,31 @@ func (s *schedule) returnAfterRollbacks(p *client, source int) {
 	s.restore(source, backup)
 	s.heal()
 	s.pass(convergePeriods)
+}
+
+// returnWithUnusedKey has a cut-off edge name a key with the source's new stamp, while the client's
+// older key continues there.
+func (s *schedule) returnWithUnusedKey(p *client, source int) {
+	p.attach(s.choice.Intn(len(s.brokers)))
+	s.settle()
+	p.subscribe("a", 5, protocol.KeepAll, protocol.TriggerEvery)
+	p.detach()
+	local := s.addLocalClient(source)
+	s.pass(1)
+	backup := len(s.brokers[source].stored)
+	s.publish(source)
+	s.settle()
+	s.restore(source, backup)
+	local.attach(source)
+	s.heal()
+	s.pass(1)
+	edge := s.choice.Intn(len(s.brokers))
+	s.cutLinksOf(edge)
+	for _, next := range []int{edge, edge, source} {
+		s.roam(p, next)
+		s.settle()
+	}
+	s.heal()
 }
 
 func (s *schedule) addLocalClient(source int) *client {

@@ -115,3 +115,16 @@ func TestRollbackAfterEdgeEndedKey(t *testing.T) {
 		t.Errorf("the client has %v, want one new sequence with one notification", p.nums)
 	}
 }
+
+// A cut-off edge names a key with the source's present stamp, but the session's older key continues.
+// The client must learn that the named key will not begin.
+func TestNamedKeyThatNeverBegins(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 3 b1 +b1-b3 every, attach c b2, settle, subscribe c a 3, detach c, attach local b1, subscribe local a 1, settle")
+	s.play(t, "backup, publish b1 2, settle, restore, cut b2 b3, attach local b1, heal b1 b3, settle, period")
+	s.play(t, "cut b1 b3, attach c b3, settle, roam c b3, settle, roam c b1, settle, publish b1 1, settle")
+	p := s.client("c")
+	if words := p.words(); len(words) != 1 || p.nums[words[0]] == 0 {
+		t.Errorf("the client has %v, want only the sequence that continues", p.nums)
+	}
+}

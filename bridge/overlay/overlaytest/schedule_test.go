@@ -28,6 +28,7 @@ const (
 	Restores             // as OldStore, with short rollbacks in quick succession
 	Ring                 // as NoFaults, on a ring where first readings race with moves
 	Returns              // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
+	Edits                // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
 )
 
 // Config says what schedules to run.
@@ -88,6 +89,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runHandovers()
 		case Returns:
 			s.runReturns()
+		case Edits:
+			s.runEdits()
 		case Restores:
 			s.raceRestores()
 		case Ring:
@@ -133,7 +136,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
-	case Flapping, Ring:
+	case Flapping, Ring, Edits:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout:
 		kind = Faults

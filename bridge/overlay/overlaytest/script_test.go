@@ -28,6 +28,7 @@ type script struct {
 //	network 6 b4 b5                               a row of six brokers, all links up; two of them have a robot
 //	network 4 b1 +b1-b4 inbox=3                   with a further link, and small inboxes
 //	network 4 b1 keep=5 registry=b4               with a short session time (s), and the registry not at b1
+//	network 4 b1 replay=1                         with replays cut into frames of so many bytes
 //	network 4 b1 every                            with a registry at every broker: bulletins are told, too
 //	attach c b6 | detach c | roam c b1            a client; roam is both
 //	move c b1                                     with the old connection until the new one is welcome
@@ -333,6 +334,8 @@ func (s *script) network(n int, sources []string) {
 		} else if seconds, ok := strings.CutPrefix(word, "keep="); ok {
 			n, _ := strconv.Atoi(seconds)
 			cfg.Inbox.Keep = overlay.Duration(n) * overlay.Second
+		} else if bytes, ok := strings.CutPrefix(word, "replay="); ok {
+			cfg.ReplayBytes, _ = strconv.Atoi(bytes)
 		} else if word == "every" {
 			cfg.Mode = overlay.ModeEvery
 		} else if name, ok := strings.CutPrefix(word, "registry="); ok {

@@ -1,0 +1,96 @@
+package overlaytest
+
+import (
+	"slices"
+	"testing"
+
+	"callboard/subscribe/protocol"
+)
+
+// runEdits is the body of an Edits schedule. A client changes a subscription so close to a move
+// that its brokers disagree on whether it is new.
+func (s *schedule) runEdits() {
+	s.settle()
+	p := s.clients[0]
+	source := pick(s.choice, s.sources)
+	episodes := []func(p *client, source int){s.updateBeforeLookup, s.replaceBeforeMove}
+	pick(s.choice, episodes)(p, source)
+	s.pass(1)
+}
+
+// updateBeforeLookup updates a subscription before the new edge has found a source with a backlog.
+func (s *schedule) updateBeforeLookup(p *client, source int) {
+	if s.appeared[source] {
+		s.appear(source) // it leaves, so the client does not hear of this source
+	}
+	s.pass(1)
+	p.attach(s.choice.Intn(len(s.brokers)))
+	p.subscribe("a", 1, protocol.KeepAll, protocol.TriggerEvery)
+	s.pass(1)
+	p.detach()
+	s.appear(source)
+	s.pass(2)
+	for range 3 {
+		s.publish(source)
+	}
+	s.robotState(source, protocol.RobotAway)
+	s.robotState(source, protocol.RobotUp)
+	s.settle()
+	p.attach(s.choice.Intn(len(s.brokers)))
+	for p.due() {
+		p.process()
+	}
+	p.update("a", 1+s.choice.Intn(2))
+}
+
+// replaceBeforeMove ends a subscription and starts one with its id. The client moves before the source
+// has heard of that, so it gets states of both.
+func (s *schedule) replaceBeforeMove(p *client, source int) {
+	p.attach(s.choice.Intn(len(s.brokers)))
+	p.subscribe("a", 1, protocol.KeepAll, protocol.TriggerChange)
+	s.pass(1)
+	p.unsubscribe("a")
+	p.subscribe("a", 1+s.choice.Intn(2), pick(s.choice, []string{protocol.KeepAll, protocol.KeepLatest}), protocol.TriggerChange)
+	for range 3 {
+		s.publish(source)
+		s.roam(p, s.choice.Intn(len(s.brokers)))
+		s.advance(30)
+	}
+}
+
+// TestUpdateBeforeLookup: a client updates its subscription before its new edge has found a source.
+// That source's backlog must still precede its robot's outage.
+func TestUpdateBeforeLookup(t *testing.T) {
+	for _, every := range []string{"1", "2"} {
+		s := &script{}
+		s.play(t, "network 3 replay=1")
+		s.calmRobots = true
+		s.play(t, "attach d b3, subscribe d a 1, attach c b2, subscribe c a 1, settle, detach c")
+		s.appeared[0] = true
+		s.advertise(0)
+		s.play(t, "settle, period, publish b1 4, robot b1 rb1 away, robot b1 rb1 up, settle")
+		s.play(t, "hear c, attach c b3, take c, update c a "+every+", settle, period")
+		heard := s.client("c").heard
+		if last := slices.Index(heard, "b1 #4, reading 4, of a"); last < 0 || slices.Index(heard, "rb1 of b1 is away") < last {
+			t.Errorf("the client got %q, want the outage after the readings", heard)
+		}
+	}
+}
+
+// TestReplacedBeforeMove: a move turns an unsubscribe and a subscribe into an update. The state
+// repeats only for a client without a belief.
+func TestReplacedBeforeMove(t *testing.T) {
+	for reports, want := range map[bool]int{true: 0, false: 1} {
+		s := &script{}
+		s.play(t, "network 4 b1 every")
+		s.calmRobots = true
+		p := s.client("c")
+		p.reports = reports
+		s.play(t, "attach c b2, changes c a 2, settle, hold b2, publish b1 2, release b2, unsubscribe c a, changes c a 1, hold b2")
+		s.play(t, "roam c b1, settle, detach c, publish b1 1, attach c b3, release b2, settle, period")
+		wantState(t, p, true)
+		if got := p.belief.repeats[[2]string{"a", "rb1"}]; got != want {
+			t.Errorf("reports %t: the state was repeated %d times, want %d", reports, got, want)
+		}
+	}
+}
