@@ -81,11 +81,12 @@ func (s *Session) ExamineWithout(p *Probe, a *view.Arrival, silent view.Kinds, i
 // CheckTopics returns the first topic, field or type in a subscription that none of the given
 // topics has. They may be those of several robots. Safe for concurrent use.
 func (m *Matcher) CheckTopics(sub *Subscription, topics []*player.Topic) *protocol.Problem {
-	if problem := m.CheckExpressionTopics(sub.program, topics); problem != nil {
-		return problem
+	if err := m.compiler.CheckTopics(sub.program, topics); err != nil {
+		return problemOf(err)
 	}
 	for _, sel := range sub.selected {
-		if problem := m.CheckExpressionTopics(sel.program, topics); problem != nil {
+		if err := m.compiler.CheckTopics(sel.program, topics); err != nil {
+			problem := problemOf(err)
 			problem.Message = "select " + sel.name + ": " + problem.Message
 			return problem
 		}
@@ -93,9 +94,9 @@ func (m *Matcher) CheckTopics(sub *Subscription, topics []*player.Topic) *protoc
 	return nil
 }
 
-// CheckExpressionTopics is CheckTopics for one expression.
-func (m *Matcher) CheckExpressionTopics(p *condition.Program, topics []*player.Topic) *protocol.Problem {
-	if err := m.compiler.CheckTopics(p, topics); err != nil {
+// CheckMeasuredTopics is CheckTopics for an expression that must be a number or a boolean.
+func (m *Matcher) CheckMeasuredTopics(p *condition.Program, topics []*player.Topic) *protocol.Problem {
+	if err := m.compiler.CheckMeasuredTopics(p, topics); err != nil {
 		return problemOf(err)
 	}
 	return nil
@@ -103,7 +104,7 @@ func (m *Matcher) CheckExpressionTopics(p *condition.Program, topics []*player.T
 
 // CheckGaugeTopics is CheckTopics for a gauge.
 func (m *Matcher) CheckGaugeTopics(g *Gauge, topics []*player.Topic) *protocol.Problem {
-	if problem := m.CheckExpressionTopics(g.value, topics); problem != nil {
+	if problem := m.CheckMeasuredTopics(g.value, topics); problem != nil {
 		return problem
 	}
 	problem := m.CheckTopics(g.Subscription, topics) // the result must be a number, too

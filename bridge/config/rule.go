@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/player"
 	"callboard/player/problem"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -203,6 +204,12 @@ func (k *checks) between(key string, v, lowest, highest float64, unit string) {
 // CheckConditions compiles the rules' conditions. Validate cannot, because a world or a
 // recording may add zones later.
 func (c *Config) CheckConditions() problem.List {
+	return c.CheckConditionsOn(func() []*player.Topic { return nil })
+}
+
+// CheckConditionsOn is CheckConditions for a recording, whose ROS topics the rules must fit. It
+// calls recorded for each expression that names a topic. nil stands for any topics.
+func (c *Config) CheckConditionsOn(recorded func() []*player.Topic) problem.List {
 	if len(c.Rules) == 0 {
 		return nil
 	}
@@ -213,13 +220,13 @@ func (c *Config) CheckConditions() problem.List {
 		return k.problems
 	}
 	for i, r := range c.Rules {
-		k.expressions(element("rule", i), r, matcher)
+		k.expressions(element("rule", i), r, matcher, recorded)
 	}
 	return k.problems
 }
 
 // expressions compiles a rule's condition and computed bounds.
-func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher) {
+func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher, recorded func() []*player.Topic) {
 	var inputs []view.Kind
 	var topics []string
 	valid := true
@@ -239,10 +246,16 @@ func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher) {
 		}
 	}
 	sub, wrong := matcher.Compile(r.Judged().Subscription())
+	if wrong == nil && len(sub.Topics()) > 0 && recorded() != nil {
+		wrong = matcher.CheckTopics(sub, recorded())
+	}
 	check(key+".when", sub, wrong)
 	for _, b := range r.Limit.bounds() {
 		if *b.expression != "" {
 			gauge, wrong := matcher.NewGauge(r.Judged().BoundSubscription(*b.expression))
+			if wrong == nil && len(gauge.Topics()) > 0 && recorded() != nil {
+				wrong = matcher.CheckGaugeTopics(gauge, recorded())
+			}
 			check(key+".limit."+b.key, gauge, wrong)
 		}
 	}

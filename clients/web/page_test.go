@@ -102,6 +102,7 @@ func TestPage(t *testing.T) {
 		"a replay in its world":          testReplay,
 		"a replay is controlled":         testReplayBar,
 		"a failure explains itself":      testFailure,
+		"ROS topics":                     testTopics,
 		"goals":                          testGoals,
 		"screen readers and contrast":    testAccessible,
 		"pictures":                       testPictures,

@@ -86,6 +86,8 @@ func (n *notificationPrinter) field(name string, value []byte) string {
 // reading lists the values that are shown of a whole reading.
 func (n *notificationPrinter) reading(e *callboard.Notification) (fields []string) {
 	switch e.Interface {
+	case "topic":
+		return n.topicReading(e.Reading)
 	case "custom":
 		for name, value := range members(e.Reading) {
 			if name != "time" && name != "index" {

@@ -17,6 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/viewer"
 	"callboard/cmd/callboard/internal/worldmap"
 	"callboard/player/replay"
+	"callboard/subscribe/query"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
@@ -116,8 +117,15 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			bridge.TuneCollector(settings.Limits.Memory)
 			page := viewer.New(r, sources, resolved)
 			page.Failure = failure
+			topics, err := page.LoadTopics()
+			if err != nil {
+				return errors.Join(err, servers.close())
+			}
+			if bad, ok := errors.AsType[*query.RuleProblem](page.CheckRules()); ok {
+				return errors.Join(wrongRule(bad), servers.close())
+			}
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), Recorded: true, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, spool.ErrStopped):

@@ -104,7 +104,7 @@ func TestValues(t *testing.T) {
 // types, and the values under the right names.
 func TestSchemaIsWhatViewsHave(t *testing.T) {
 	state := reflect.TypeOf(view.State{})
-	if state.NumField() != len(interfaces) {
+	if state.NumField() != len(interfaces)+1 { // topics have no fixed fields
 		t.Errorf("%d kinds of views, %d in the schema", state.NumField(), len(interfaces))
 	}
 	for i := range interfaces {

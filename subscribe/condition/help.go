@@ -179,6 +179,7 @@ const helpOperators = `Operators: + - * / % **   < <= > >= == !=   && || ! (and 
 
 const helpLimits = `
 Limits: %d characters (configurable), %d levels of brackets, and %d names,
-constants, operators and calls. Loops over lists cannot be nested. A condition
-that fails at run time, for example with an index out of range, is false.
+constants, operators and calls. Loops over lists cannot be nested, except over a
+field of a ROS message's element. A condition that fails at run time, for example
+with an index out of range, is false.
 `

@@ -16,6 +16,15 @@ import (
 // CheckTopics returns the first topic, field or type in a program that none of the given topics
 // has. They may be those of several robots.
 func (c *Compiler) CheckTopics(p *Program, topics []*player.Topic) *Error {
+	return c.checkTopics(p, topics, anyPart)
+}
+
+// CheckMeasuredTopics is CheckTopics for an expression that must be a number or a boolean.
+func (c *Compiler) CheckMeasuredTopics(p *Program, topics []*player.Topic) *Error {
+	return c.checkTopics(p, topics, tallyPart)
+}
+
+func (c *Compiler) checkTopics(p *Program, topics []*player.Topic, result Type) *Error {
 	if p.topics == nil && p.fleet == nil {
 		return nil
 	}
@@ -28,7 +37,7 @@ func (c *Compiler) CheckTopics(p *Program, topics []*player.Topic) *Error {
 		return problem
 	}
 	if p.typ != Bool {
-		k.useResult(tree.Node, anyPart)
+		k.useResult(tree.Node, result)
 	}
 	return k.fitTopics(tree.Node, topics)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"strconv"
+	"strings"
 
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -84,6 +85,9 @@ func (m *meter) sample(p *condition.Program, env *condition.Env) float64 {
 		return math.NaN()
 	}
 	v, ok := Number(m.text)
+	if !ok && p.Topics() != nil && strings.ContainsAny(string(m.text[:1]), `"[{`) {
+		m.fail("the field is not a number; to get the seconds of a time, add 0 to it")
+	}
 	if !ok {
 		return math.NaN()
 	}

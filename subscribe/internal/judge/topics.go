@@ -30,7 +30,7 @@ func (c *Criteria) CheckTopics(m *subscribe.Matcher, topics []*player.Topic) err
 		}
 	}
 	for i, measure := range c.measures {
-		if problem := m.CheckExpressionTopics(c.programs[i], topics); problem != nil {
+		if problem := m.CheckMeasuredTopics(c.programs[i], topics); problem != nil {
 			return &Problem{"measure", measure.Name, measure.Expression, problem}
 		}
 	}

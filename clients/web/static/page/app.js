@@ -119,6 +119,8 @@ async function start() {
   viewer.on("status", (s) => { if (s.name === "attached") list(); });
   viewer.on("status", (s) => draft.keepPast(s.name === "attached" && s.url === brokers[0]));
   viewer.on("robot", (m) => { robots.told(m); list(); });
+  const loadTopics = throttled(5000, () => words.loadTopics());
+  viewer.on("robot", (m) => { if (m.state === "up" && !m.device) loadTopics(); });
   for (const one of [client, viewer]) one.on("notification", (n) => words.learn(n));
   viewer.on("failure", (f) => console.warn("callboard: map connection failed:", f.message));
   client.on("status", (s) => { if (s.name === "attached") viewer.connect(); }); // the broker is there: no need to wait

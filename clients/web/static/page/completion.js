@@ -1,5 +1,6 @@
 import { h } from "./dom.js";
 import { text } from "./text.js";
+import { topicOffers } from "./topics.js";
 
 const most = 6; // offers shown
 
@@ -90,6 +91,8 @@ export class Completion {
 
 /** What may stand in a condition where the text ends: names, or in a string robots and zones. */
 export function offersIn(before, { words, robots }) {
+  const inTopic = topicOffers(before, words.topics);
+  if (inTopic) return offer(inTopic.offers, inTopic.word, before.length - inTopic.word.length);
   const string = /(?:(inside|occupancy)\s*\(\s*|distance_to\s*\(\s*|(\brobot)\s*(?:==|!=|in\s*\[(?:[^\]]*,)?|matches|startsWith)\s*)(["'])([^"']*)$/.exec(before);
   if (string) {
     const [, zone, , quote, word] = string;
@@ -101,7 +104,8 @@ export function offersIn(before, { words, robots }) {
   if (open || !word) return null;
   if (/\d\s*$/.test(before.slice(0, -word.length))) return null; // a unit, as in 30deg: the list would cover the error
   if (/\bage\s*\(\s*$/.test(before.slice(0, -word.length))) {
-    return offer(words.kinds.filter((k) => k.name !== "nearest").map(({ name, doc }) => ({ name, insert: `${name})`, doc })), word, before.length - word.length);
+    const kinds = words.kinds.filter((k) => k.name !== "nearest").map(({ name, doc }) => ({ name, insert: `${name})`, doc }));
+    return offer([...kinds, ...words.topicNames], word, before.length - word.length);
   }
   const prev = word.startsWith("prev.") ? "prev." : "";
   return offer(words.names, word.slice(prev.length), before.length - word.length + prev.length);

@@ -188,6 +188,7 @@ export class Composer {
     const groups = [
       [text.words.reading, words.variables.map(({ name, doc }) => ({ name, doc }))],
       ...words.kinds.map((k) => [k.name, k.fields.map((f) => ({ name: `${k.name}.${f.name}`, doc: f.doc }))]),
+      [text.words.topics, words.topicNames.map(({ name, detail }) => ({ name, doc: detail }))],
       [text.words.before, [{ name: "prev.position.x", doc: text.words.prev }]],
       [text.words.functions, words.functions.map((f) => ({ name: `${f.name}(${f.args})`, doc: f.doc }))],
       [text.words.zones, Object.keys(words.zones).map((name) => ({ name: `inside("${name}")`, doc: text.completion.zone }))],

@@ -22,7 +22,7 @@ export function wordEnd(text, offset) {
   return offset + (rest.length ? String.fromCodePoint(rest.codePointAt(0)).length : 0);
 }
 
-const words = /\b(and|or|not|in|true|false|any|all|none|one|count|filter|map|sector|corridor|distance|inside|deg|angle_diff|pi|inf|sqrt|hypot|sin|cos|atan2|contains|startsWith|endsWith|matches|abs|floor|ceil|round|min|max|len|avg_over|min_over|max_over|count_over|delta|moved|once|historically|since|elapsed|age|neighbou?rs|distance_to|occupancy)\b/;
+const words = /\b(and|or|not|in|true|false|any|all|none|one|count|filter|map|sector|corridor|distance|inside|deg|angle_diff|pi|inf|sqrt|hypot|sin|cos|atan2|contains|startsWith|endsWith|matches|abs|floor|ceil|round|min|max|len|avg_over|min_over|max_over|count_over|delta|moved|once|historically|since|elapsed|age|neighbou?rs|distance_to|occupancy|topic)\b/;
 const tokens = new RegExp(`("(?:[^"\\\\]|\\\\.)*"?|'(?:[^'\\\\]|\\\\.)*'?)|(\\d+(?:\\.\\d+)?(?:[eE][+-]?\\d+)?)|([\\p{L}_][\\p{L}\\p{N}_]*(?:\\.[\\p{L}_][\\p{L}\\p{N}_]*)*)|([<>=!&|+*/%?:^-]+)`, "gu");
 
 /** The condition as nodes: strings, numbers, names and operators apart. */

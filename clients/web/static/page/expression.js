@@ -115,6 +115,6 @@ export function compared(source) {
     .filter((sides) => !sides.some((side) => side.length === 1 && /^["']/.test(side[0].text)))
     .flat()
     .filter((side) => side.length && Number.isNaN(constant(side)) && !/^(?:true|false|nil)$/.test(compact(side)))
-    .filter((side) => !side.some((t) => t.text === "#") || /^(?:count|sum|len|max|min|mean)$/.test(side[0].text));
+    .filter((side) => !side.some((t, i) => t.text === "#" || (t.text === "." && !/^[)\]]$/.test(side[i - 1]?.text ?? ""))) || /^(?:count|sum|len|max|min|mean)$/.test(side[0].text));
   return [...new Set(values.map((side) => slice(source, side)))];
 }

@@ -204,7 +204,8 @@ export class Plot extends Emitter {
   /** A robot has one line, and another for each further device of the same interface. @param {Notification} n @param {unknown} value */
   #add(n, value) {
     if (typeof value !== "number" && value !== null) this.#report(text.plot.notNumeric); // a published field can have any type
-    let line = this.#lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? n.index) === n.index);
+    const index = n.interface === "topic" ? 0 : n.index; // the topics of one expression share a line
+    let line = this.#lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? index) === index);
     if (!line) {
       if (this.#lines.length === maxLines) {
         this.#incomplete = true;
@@ -215,7 +216,7 @@ export class Plot extends Emitter {
       line = { robot: n.robot, devices: new Map(), colour, trace: new Trace() };
       this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot));
     }
-    line.devices.set(n.interface, n.index);
+    line.devices.set(n.interface, index);
     line.trace.add({ at: timeAxis.at(n, "plot"), time: n.time ?? NaN, device: `${n.interface}:${n.index}`, value: typeof value === "number" ? value : NaN });
     this.#draw();
   }

@@ -189,10 +189,13 @@ function balanced(source) {
   return [...source].every((c) => (depth += Number(c === "(") - Number(c === ")")) >= 0);
 }
 
+/** Reports whether points are events, between which a sloping line would show false values. @param {[number, number | null][]} points */
+function isSparse(points) { return points.length === 1 || (points.length > 1 && points[points.length - 1][0] - points[0][0] > 0.5 * points.length); }
+
 /** Stores the viewer's answer for a row. @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}} plot */
 function take(row, { problem, failure, lines }) {
   row.lines = lines.map(({ robot, points, reduced, commanded, missing }) => {
-    const trace = commanded ? new Steps() : new Trace();
+    const trace = commanded || (/\btopic\s*\(/.test(row.expression) && isSparse(points)) ? new Steps() : new Trace();
     trace.samples = points.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
     return { robot, colour: 0, trace, reduced, commanded, missing };
   });

@@ -40,7 +40,7 @@ export class Slip {
     const { notification: n, matches } = this.entry;
     const what = matches[0].values ? values(matches[0].values) : summary(n);
     const state = matches.find((m) => typeof m.state === "boolean");
-    const device = `${n.interface}:${n.index}`;
+    const device = n.interface === "topic" ? n.reading?.topic ?? n.interface : `${n.interface}:${n.index}`;
     this.text = `${n.robot} ${device} ${what}`;
     this.#button = h("button", { type: "button", class: "slip-head", "aria-expanded": "false", onclick: () => toggle(this) },
       h("span", { class: "dots" }, ...matches.map(({ watch }) => h("span", { class: "dot", "data-colour": watch.colour, title: watch.spec.condition }))),
@@ -68,6 +68,7 @@ export class Slip {
 /** A notification's reading in a line. */
 export function summary({ interface: interf, reading }) {
   if (!reading) return "";
+  if (interf === "topic") return reading.error ?? (reading.message ? values(Object.fromEntries(leaves(reading.message).filter(([name]) => !name.startsWith("header.")).slice(0, 4))) : reading.type);
   if (interf === "proximity") return text.slip.neighbour(reading.nearest);
   if (typeof reading.min === "number" && Array.isArray(reading.ranges)) {
     return text.slip.nearest(reading);
@@ -76,6 +77,14 @@ export function summary({ interface: interf, reading }) {
     return text.slip.pose({ ...reading, ...reading.pose });
   }
   return values(Object.fromEntries(Object.entries(reading).filter(([k, v]) => !Array.isArray(v) && k !== "time" && k !== "index").slice(0, 4)));
+}
+
+/**
+ * @param {object} message
+ * @returns {[string, unknown][]} the paths and values of a ROS message's fields; a list is one value
+ */
+function leaves(message, prefix = "") {
+  return Object.entries(message).flatMap(([name, v]) => (v && typeof v === "object" && !Array.isArray(v) ? leaves(v, `${prefix}${name}.`) : [[prefix + name, v]]));
 }
 
 function values(object) {
@@ -90,7 +99,9 @@ function details({ notification: n, matches, mount }, words) {
   }
   if (n.reading) {
     if (n.reading.angle_min !== undefined && Array.isArray(n.reading.ranges) && n.reading.ranges.length) rows.push(polar(n.reading, mount));
-    rows.push(table(n.reading, (name, v) => withUnit(words, n.interface, name, v)));
+    const { message, ...about } = n.reading;
+    const fields = n.interface === "topic" && message ? { ...about, ...Object.fromEntries(leaves(message, ".")) } : n.reading;
+    rows.push(table(fields, (name, v) => withUnit(words, n.interface, name, v)));
   }
   rows.push(h("p", { class: "hint" }, text.slip.about(n)));
   rows.push(h("details", { class: "raw" }, h("summary", {}, "JSON"), h("pre", { tabindex: "0" }, pretty(n))));

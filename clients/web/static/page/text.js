@@ -275,7 +275,7 @@ export const text = {
     nobody: "No robot has been tested yet",
     fired: ({ count: n, seconds }) => `would have fired ${n === 1 ? "once" : `${count(n)} times`} in ${seconds >= 60 ? "the last minute" : `${fixed(seconds, 0)} s`}`,
   },
-  words: { reading: "reading", before: "previous", prev: "value in the previous reading; prev. works with any field", functions: "functions", zones: "zones" },
+  words: { reading: "reading", before: "previous", prev: "value in the previous reading; prev. works with any field", topics: "ROS topics", functions: "functions", zones: "zones" },
   past: {
     shown: (robot, time, placed) => `${robot} as it was at ${time}${placed ? "" : "; position unknown"}`,
     mark: (robot, condition, time, n) => `${robot}, ${time}: ${condition}${n > 1 ? `, ${count(n)} times` : ""}`,

@@ -14,6 +14,8 @@ export class Words extends Emitter {
   functions = []; // {name, args, doc}
   zones = {}; // name → [[x, y], …], m
   extras = []; // what else there is at /api: replay, roam, …
+  /** @type {import("./topics.js").Topic[]} */
+  topics = [];
   #custom = new Map(); // published field → type
 
   /**
@@ -32,11 +34,21 @@ export class Words extends Emitter {
     try {
       const answer = await api("words");
       if (!answer.ok) return;
-      const { variables, kinds, functions, zones, extras } = await answer.json();
-      Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [] });
+      const { variables, kinds, functions, zones, extras, topics } = await answer.json();
+      Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [], topics: topics ?? [] });
       this.emit("change");
     } catch (error) {
       console.warn("callboard: cannot load condition names and functions:", error.message);
+    }
+  }
+
+  /** Asks for the ROS topics again, because a robot has come up. */
+  async loadTopics() {
+    try {
+      const answer = await api("words");
+      if (answer.ok) this.topics = (await answer.json()).topics ?? [];
+    } catch {
+      // The broker is unreachable, which the connection's status shows.
     }
   }
 
@@ -50,12 +62,20 @@ export class Words extends Emitter {
     return null;
   }
 
+  /** The calls that stand for the ROS topics, for completion. */
+  get topicNames() {
+    return this.topics.map((t) => {
+      const call = `topic(${JSON.stringify(t.name)})`;
+      return { name: call, insert: call, doc: t.problem, detail: t.type };
+    });
+  }
+
   /** All names, for completion: {name, insert, doc, detail}. */
   get names() {
     const fields = this.kinds.flatMap((k) => k.fields.map((f) => ({ name: `${k.name}.${f.name}`, insert: `${k.name}.${f.name}`, doc: f.doc, detail: [f.type, f.unit].filter(Boolean).join(", ") })));
     const variables = this.variables.map((v) => ({ name: v.name, insert: v.name, doc: v.doc, detail: v.type }));
     const functions = this.functions.map((f) => ({ name: f.name, insert: `${f.name}(`, doc: f.doc, detail: `(${f.args})` }));
     const custom = [...this.#custom].map(([name, detail]) => ({ name: `custom.${name}`, insert: `custom.${name}`, doc: text.completion.custom, detail }));
-    return [...variables, ...custom, ...fields, ...functions];
+    return [...variables, ...custom, ...this.topicNames, ...fields, ...functions];
   }
 }

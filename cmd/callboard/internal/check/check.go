@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
@@ -94,12 +95,16 @@ func (k *Checker) Conditions(settings *config.Config, texts []string) error {
 	if err != nil {
 		return err
 	}
+	topics := sync.OnceValue(k.bagTopics)
 	for i, text := range texts {
 		name := "condition"
 		if len(texts) > 1 {
 			name = fmt.Sprintf("condition[%d]", i+1)
 		}
 		compiled, wrong := compiler.Condition(text)
+		if wrong == nil && strings.Contains(text, "topic") && topics() != nil {
+			wrong = compiler.CheckTopics(compiled, topics())
+		}
 		if wrong != nil {
 			k.pointAt(text, problem.Problem{Place: problem.Place{File: name, Line: wrong.Line, Column: wrong.Column}, Message: wrong.Message})
 			continue

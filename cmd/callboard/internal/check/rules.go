@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
@@ -53,7 +54,7 @@ func (k *Checker) rules(c *config.Config) {
 		maps.Copy(zones, c.Zones)
 		c.Zones = zones
 	}
-	k.report(c.CheckConditions()...)
+	k.report(c.CheckConditionsOn(sync.OnceValue(k.bagTopics))...)
 	if c.Fleet == nil { // the robots of a fleet are not known
 		k.report(c.UnusedRules(slices.Concat(c.RobotNames(), k.robots()))...)
 	}

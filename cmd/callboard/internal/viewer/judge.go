@@ -9,18 +9,32 @@ import (
 	"callboard/subscribe/query"
 )
 
-// Judge judges the whole run by the scenario's rules, if it has any.
-func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
+// judging returns the query for the scenario's rules, or nil if it has none.
+func (v *Viewer) judging() (*query.Query, error) {
 	rules, err := v.scenario.Rules(nil)
 	if len(rules) == 0 {
-		return query.Verdict{}, err
+		return nil, err
 	}
 	m := v.scenario.Matching()
-	q, err := query.New(query.Config{
+	return query.New(query.Config{
 		Rules: rules, Coverage: true, Bare: true, Annotate: v.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 	})
-	if err != nil {
+}
+
+// CheckRules returns the first rule that does not fit the topics of the recordings.
+func (v *Viewer) CheckRules() error {
+	q, err := v.judging()
+	if q == nil {
+		return err
+	}
+	return q.CheckTopics(v.topics)
+}
+
+// Judge judges the whole run by the scenario's rules, if it has any.
+func (v *Viewer) Judge(ctx context.Context) (query.Verdict, error) {
+	q, err := v.judging()
+	if q == nil {
 		return query.Verdict{}, err
 	}
 	damaged := false

@@ -144,6 +144,9 @@ func (v *Viewer) sample(ctx context.Context, measures []query.Measure, names []s
 func (v *Viewer) newPlot(expression string) *plot {
 	p := &plot{Lines: []*line{}}
 	q, err := v.measuring(query.Measure{Name: expression, Expression: expression})
+	if err == nil {
+		err = q.CheckTopics(v.topics)
+	}
 	if bad, ok := errors.AsType[*query.RuleProblem](err); ok {
 		p.Problem = &problem{bad.Problem.Message, bad.Problem.Position}
 		return p
@@ -193,7 +196,7 @@ func (l *line) finish(lacking view.Kinds) {
 		return
 	}
 	l.Missing = "no finite number"
-	for k := range view.Kind(view.NumKinds) {
+	for k := range view.Kind(view.AllKinds) {
 		if lacking.Has(k.Set()) {
 			l.Missing = "no " + k.String() + " readings"
 			return

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player"
 	"callboard/player/replay"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -34,6 +35,7 @@ type Viewer struct {
 	replay   *replay.Replay
 	sources  []replay.Source
 	scenario *scenario.Scenario
+	topics   []*player.Topic // see LoadTopics
 }
 
 // New returns the viewer of a replay of sources.
@@ -134,6 +136,9 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 	asked.ID = "query"
 	m := v.scenario.Matching()
 	q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{asked}, Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity, Bare: true, Annotate: v.scenario.Annotate})
+	if err == nil {
+		err = q.CheckTopics(v.topics)
+	}
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
