@@ -2,6 +2,7 @@ package rosbag
 
 import (
 	"bytes"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -89,5 +90,28 @@ func TestChunkCRCIsChecked(t *testing.T) {
 	data[bytes.Index(data, all[2].Data)]++
 	if got, problems := scansOf(t, data); len(got) != 0 || problems != 1 {
 		t.Errorf("%d scans and %d problems, want the chunk refused", len(got), problems)
+	}
+}
+
+// The pages of a table may be damaged after it has been counted, or in a way that counting misses.
+func TestDamagedTablePages(t *testing.T) {
+	const pageSize = 512
+	data, _ := database(t, "MEMORY", sample(12, 700))
+	path := write(t.TempDir(), "bag", data)
+	r := must(Open(path))
+	defer r.Close()
+	reported := 0
+	for page := pageSize; page < len(data); page += pageSize {
+		for _, at := range []int{0, 3, 4, 8, 9, 11, 12, pageSize - 5, pageSize - 2} {
+			damaged := bytes.Clone(data)
+			damaged[page+at] ^= 0x43
+			write(filepath.Dir(path), "bag", damaged)
+			r.Select(nil)
+			_, problems := drain(t, r)
+			reported += len(problems)
+		}
+	}
+	if reported == 0 {
+		t.Error("no damage was reported")
 	}
 }
