@@ -32,7 +32,6 @@ type beliefs struct {
 
 	reports   bool // the client reports its belief
 	versions  bool // it keeps roster versions
-	listed    bool // its hello lists subscriptions
 	skips     bool // its hello names numbers that were skipped
 	unsettled bool // it does not report, and may believe other than its sequences say
 	marked    bool // its mark in seen says so
@@ -92,7 +91,6 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	old := s.beliefs
 	defer b.unwatch(old.watches)
 	s.beliefs = beliefs{reports: h.Belief != nil && !s.anonymous, versions: h.Seen != nil && !s.anonymous, touched: old.touched, helloAt: b.now}
-	s.listed = len(h.Subscriptions) > 0
 	if h.Session != "" {
 		s.corrections = corrections{told: h.Num[protocol.Corrections], last: cursorOf(h, protocol.Corrections).Seq}
 		if h.Belief == nil {

@@ -137,8 +137,8 @@ func (b *edge) beginFar(s *session, k Key) {
 		missing = &Missing{}
 	}
 	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
-	older := func(sub *sub) bool { return !s.awaitsSubscribed(sub.ID) || !s.conn.ready }
-	if in := b.inboxOf(k); in != nil && s.came != 0 && (s.listed || s.anySub(older)) { // an earlier edge may have a backlog
+	older := func(sub *sub) bool { return sub.updated || !s.awaitsSubscribed(sub.ID) || !s.conn.ready }
+	if in := b.inboxOf(k); in != nil && s.came != 0 && s.anySub(older) { // an earlier edge may have a backlog
 		b.outdate(in)
 	}
 }

@@ -118,6 +118,7 @@ func (b *edge) update(in *Update) {
 	}
 	hash := in.Subscription.Hash()
 	if hash == old.hash {
+		old.updated = true
 		b.changeSet(s, s.hash, nil, nil, []*sub{old}, false)
 		return
 	}
@@ -126,6 +127,7 @@ func (b *edge) update(in *Update) {
 	}
 	before := s.hash
 	added := b.addSub(s, in.Subscription, hash, b.nextRevision(s))
+	added.updated = true
 	b.changeSet(s, before, nil, []*sub{added}, []*sub{added}, false)
 }
 

@@ -126,6 +126,7 @@ type sub struct {
 	selector *selector.Selector
 	counted  []sourceCount   // robots that matched when they were last counted
 	lookedUp bool            // the directory of robots here was searched for it
+	updated  bool            // so a pending subscribed does not show that it is new
 	failed   bool            // its condition failed while it ran
 	untold   *protocol.Error // and the client was away
 }

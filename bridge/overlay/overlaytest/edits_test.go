@@ -94,3 +94,30 @@ func TestReplacedBeforeMove(t *testing.T) {
 		}
 	}
 }
+
+// TestLateSubscribeDuringFetch: the first edge's subscribe reaches a broker that has just given up its
+// route to a fetch. The replay must answer the fetch, and not follow the stale route.
+func TestLateSubscribeDuringFetch(t *testing.T) {
+	s := &script{}
+	drain := func(from, to int) {
+		for w := s.between[[2]int{from - 1, to - 1}]; w.busy(); {
+			s.deliver(w)
+		}
+	}
+	s.play(t, "network 5 b5 +b2-b4 +b3-b5 every, cut b3 b4, cut b4 b5, settle, attach c b1, subscribe c a 1, settle, subscribe c b 1, roam c b4")
+	drain(4, 2)
+	s.play(t, "detach c, publish b5 1")
+	drain(5, 3)
+	drain(3, 2)
+	drain(2, 4)
+	s.play(t, "attach c b3")
+	drain(3, 2)
+	drain(2, 1)
+	drain(1, 2)
+	drain(2, 4)
+	drain(4, 2)
+	s.play(t, "settle")
+	if p := s.client("c"); p.nums[p.words()[0]] != 1 {
+		t.Errorf("the client has %v, want the notification without a renewal", p.nums)
+	}
+}

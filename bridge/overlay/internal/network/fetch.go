@@ -133,16 +133,17 @@ func (b *Network) Towards(k api.Key, items []api.Item, from api.BrokerID) {
 	if r != nil {
 		r.Known = max(r.Known, items[len(items)-1].To)
 	}
+	var newest *fetch
+	for _, f := range b.fetches[k] {
+		if f.back != "" && (newest == nil || f.epoch.Compare(newest.epoch) > 0) {
+			newest = f
+		}
+	}
+	stale := r != nil && newest != nil && newest.epoch.Compare(r.Epoch) > 0 // a late subscribe has made the route
 	to := api.BrokerID("")
-	if r != nil && r.Down != from && !b.fetchesFrom(r.Down, k, r.Epoch) {
+	if r != nil && r.Down != from && !stale && !b.fetchesFrom(r.Down, k, r.Epoch) {
 		to = r.Down
 	} else {
-		var newest *fetch
-		for _, f := range b.fetches[k] {
-			if f.back != "" && (newest == nil || f.epoch.Compare(newest.epoch) > 0) {
-				newest = f
-			}
-		}
 		if newest == nil {
 			b.Stats.Undeliverable++
 			return
