@@ -120,6 +120,7 @@ var siblings = map[string]map[string]string{
 		"playercfg": "problem/lexer",
 		"playerlog": "iface",
 		"replay":    "iface input run server",
+		"roslive":   "deadline iface internal/rosmsg rosdef server",
 		"run":       "floorplan foxglove iface internal/carmen internal/rosbag internal/rosmsg mcap playerlog regular",
 		"server":    "deadline iface listener",
 

@@ -24,6 +24,9 @@ func (c *Config) expand() problem.List {
 			taken[name] = element("player", i)
 		}
 	}
+	for i, r := range c.ROS {
+		taken[r.Robot] = element("ros", i)
+	}
 	for i, p := range c.Players {
 		if p.CFG == "" {
 			all = append(all, p)

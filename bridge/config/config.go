@@ -10,6 +10,7 @@ type Config struct {
 	TLS        TLS
 	Limits     Limits
 	Players    []Player
+	ROS        []ROS
 	Robots     map[string]Robot // the [robot.NAME] tables
 	Neighbours []Neighbour
 	Registry   Registry
@@ -99,6 +100,10 @@ type Player struct {
 	// [robot.NAME] tables.
 	Settings map[string]Robot `json:"settings,omitempty"`
 	Driving                   // of all its robots
+	// ROS is set for the robot of a [[ros]], see Config.WithROSRobots.
+	ROS *ROS `json:"-"`
+	// Replay is set by a command that replays a recording itself.
+	Replay bool `json:"-"`
 }
 
 // Simulation is a simulation device of a Player server.

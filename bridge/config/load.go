@@ -63,8 +63,11 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 		problems = append(problems, c.expand()...)
 	}
 	if problems.Err() == nil {
+		named, _ := c.WithROSRobots(nil)
+		c.Players = named.Players
 		problems = append(problems, c.unusedRobots()...)
-		if c.Fleet == nil { // the robots of a fleet are not known yet
+		problems = append(problems, c.unusedPoseTopics()...)
+		if !c.FindsRobots() {
 			problems = append(problems, c.UnusedRules(c.RobotNames())...)
 		}
 	}
@@ -179,6 +182,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.integer("subscription_bytes", &c.Limits.SubscriptionBytes)
 	})
 	t.each("player", func(t *table) { c.Players = append(c.Players, r.player(t)) })
+	t.each("ros", func(t *table) { c.ROS = append(c.ROS, t.ros()) })
 	r.scenarioTables(t, c)
 	t.each("neighbour", func(t *table) {
 		var n Neighbour

@@ -11,6 +11,9 @@ import (
 func (k *checks) players() {
 	robots := map[string]string{}
 	for i, p := range k.c.Players {
+		if p.ROS != nil {
+			continue
+		}
 		key := element("player", i)
 		k.player(key, p)
 		for _, name := range p.Names() {

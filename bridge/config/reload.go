@@ -19,6 +19,7 @@ func (c *Config) Reloaded(file *Config) (next *Config, restart []string) {
 	// On a shared gateway port, device indexes depend on all robots.
 	if c.Gateway.Listen == "" || max(len(c.RobotNames()), len(file.RobotNames())) <= MaxGatewayPorts {
 		n.Players, n.Robots = file.Players, file.Robots
+		n.ROS = file.ROS
 	}
 	if c.TLS.Cert != "" && file.TLS.Cert != "" {
 		n.TLS.Cert, n.TLS.Key = file.TLS.Cert, file.TLS.Key

@@ -167,7 +167,7 @@ func (k *checks) pose(key string, pose []float64, form string, lengths ...int) {
 // unusedRobots warns about [robot.NAME] tables that match no robot. The robots
 // of a fleet, and of a file without Player servers, are not known in advance.
 func (c *Config) unusedRobots() problem.List {
-	if len(c.Robots) == 0 || len(c.Players) == 0 || c.Fleet != nil {
+	if len(c.Robots) == 0 || len(c.Players) == 0 || c.FindsRobots() {
 		return nil
 	}
 	var names []string

@@ -35,6 +35,7 @@ func (c *Config) Validate() problem.List {
 	k.tls()
 	k.limits()
 	k.players()
+	k.rosBridges()
 	k.robotTables()
 	k.neighbours()
 	k.beacon()

@@ -1,0 +1,277 @@
+// Package roslivetest is a foxglove_bridge for tests, on a real socket.
+package roslivetest
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/gorilla/websocket"
+)
+
+// Config describes a Bridge. The zero value is a ROS 1 bridge with the default capabilities.
+type Config struct {
+	ROS2         bool     // it uses CDR and the subprotocol of version 3
+	Capabilities []string // nil: clientPublish and connectionGraph
+	TLS          bool
+	// Published takes each message of a client, on that client's goroutine.
+	Published func(topic, schemaName string, data []byte)
+}
+
+type channel struct {
+	ID         uint32 `json:"id"`
+	Topic      string `json:"topic"`
+	Encoding   string `json:"encoding"`
+	SchemaName string `json:"schemaName"`
+	Schema     string `json:"schema"`
+}
+
+type client struct {
+	socket        *websocket.Conn
+	subscriptions map[uint32]uint32 // channel ids by subscription id
+	advertised    map[uint32]channel
+}
+
+// Bridge is a running server. Its methods are safe for concurrent use.
+type Bridge struct {
+	URL    string
+	Server *httptest.Server
+	config Config
+
+	stalled sync.RWMutex
+
+	mu       sync.Mutex
+	clients  map[*client]bool
+	channels []channel
+	lastID   uint32
+	latched  map[uint32][][]byte
+	graph    []map[string]any
+}
+
+// New starts a Bridge, which ends with the test.
+func New(t testing.TB, config Config) *Bridge {
+	if config.Capabilities == nil {
+		config.Capabilities = []string{"clientPublish", "connectionGraph"}
+	}
+	b := &Bridge{config: config, clients: map[*client]bool{}, latched: map[uint32][][]byte{}}
+	b.Server = httptest.NewUnstartedServer(http.HandlerFunc(b.serve))
+	if config.TLS {
+		b.Server.StartTLS()
+	} else {
+		b.Server.Start()
+	}
+	b.URL = "ws" + strings.TrimPrefix(b.Server.URL, "http")
+	t.Cleanup(func() {
+		b.Server.Close()
+		b.Disconnect()
+	})
+	return b
+}
+
+func (b *Bridge) encoding() string {
+	if b.config.ROS2 {
+		return "cdr"
+	}
+	return "ros1"
+}
+
+func (b *Bridge) serve(w http.ResponseWriter, r *http.Request) {
+	upgrader := websocket.Upgrader{Subprotocols: []string{"foxglove.websocket.v1"}}
+	if b.config.ROS2 {
+		upgrader.Subprotocols = []string{"foxglove.sdk.v1"}
+	}
+	socket, err := upgrader.Upgrade(w, r, nil)
+	if err != nil {
+		return
+	}
+	defer socket.Close()
+	socket.SetPingHandler(func(payload string) error {
+		b.stalled.RLock()
+		defer b.stalled.RUnlock()
+		return socket.WriteControl(websocket.PongMessage, []byte(payload), time.Time{})
+	})
+	c := &client{socket: socket, subscriptions: map[uint32]uint32{}, advertised: map[uint32]channel{}}
+	b.mu.Lock()
+	b.clients[c] = true
+	_ = socket.WriteJSON(map[string]any{"op": "serverInfo", "capabilities": b.config.Capabilities, "supportedEncodings": []string{b.encoding()}})
+	_ = socket.WriteJSON(map[string]any{"op": "advertise", "channels": b.channels})
+	b.mu.Unlock()
+	for {
+		kind, frame, err := socket.ReadMessage()
+		if err != nil {
+			break
+		}
+		if kind == websocket.TextMessage {
+			b.takeText(c, frame)
+		} else if to, found := c.advertised[binary.LittleEndian.Uint32(frame[1:])]; found && b.config.Published != nil {
+			b.config.Published(to.Topic, to.SchemaName, frame[5:])
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.clients, c)
+}
+
+func (b *Bridge) takeText(c *client, frame []byte) {
+	var o struct {
+		Op              string
+		Subscriptions   []struct{ ID, ChannelID uint32 }
+		SubscriptionIDs []uint32
+		Channels        []channel
+		ChannelIDs      []uint32
+	}
+	if json.Unmarshal(frame, &o) != nil {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, s := range o.Subscriptions {
+		c.subscriptions[s.ID] = s.ChannelID
+		for _, data := range b.latched[s.ChannelID] {
+			c.deliver(s.ID, time.Now().UnixNano(), data)
+		}
+	}
+	for _, id := range o.SubscriptionIDs {
+		delete(c.subscriptions, id)
+	}
+	for _, advertised := range o.Channels {
+		c.advertised[advertised.ID] = advertised
+	}
+	for _, id := range o.ChannelIDs {
+		delete(c.advertised, id)
+	}
+	if o.Op == "subscribeConnectionGraph" {
+		_ = c.socket.WriteJSON(graphUpdate(b.graph))
+	}
+}
+
+func (c *client) deliver(subscription uint32, received int64, data []byte) {
+	frame := binary.LittleEndian.AppendUint32([]byte{1}, subscription)
+	frame = binary.LittleEndian.AppendUint64(frame, uint64(received))
+	_ = c.socket.WriteMessage(websocket.BinaryMessage, append(frame, data...))
+}
+
+func (b *Bridge) broadcast(operation map[string]any) {
+	for c := range b.clients {
+		_ = c.socket.WriteJSON(operation)
+	}
+}
+
+// Advertise offers a topic of a type such as "sensor_msgs/LaserScan", with an optional definition.
+func (b *Bridge) Advertise(topic, messageType string, definition ...string) {
+	if b.config.ROS2 {
+		messageType = strings.Replace(messageType, "/", "/msg/", 1)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lastID++
+	added := channel{ID: b.lastID, Topic: topic, Encoding: b.encoding(), SchemaName: messageType, Schema: strings.Join(definition, "\n")}
+	b.channels = append(b.channels, added)
+	b.broadcast(map[string]any{"op": "advertise", "channels": []channel{added}})
+}
+
+// Unadvertise withdraws a topic.
+func (b *Bridge) Unadvertise(topic string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id := b.idOf(topic)
+	b.channels = slices.DeleteFunc(b.channels, func(c channel) bool { return c.ID == id })
+	b.broadcast(map[string]any{"op": "unadvertise", "channelIds": []uint32{id}})
+}
+
+func (b *Bridge) idOf(topic string) uint32 {
+	if i := slices.IndexFunc(b.channels, func(c channel) bool { return c.Topic == topic }); i >= 0 {
+		return b.channels[i].ID
+	}
+	return 0
+}
+
+// Publish sends a message to the topic's subscribers, as received now.
+func (b *Bridge) Publish(topic string, data []byte) { b.PublishAt(topic, time.Now().UnixNano(), data) }
+
+// PublishAt is Publish with a receive time in ns.
+func (b *Bridge) PublishAt(topic string, received int64, data []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id := b.idOf(topic)
+	for c := range b.clients {
+		for subscription, subscribed := range c.subscriptions {
+			if subscribed == id {
+				c.deliver(subscription, received, data)
+			}
+		}
+	}
+}
+
+// Latch keeps a message for later subscriptions. The present ones miss it.
+func (b *Bridge) Latch(topic string, data []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id := b.idOf(topic)
+	b.latched[id] = append(b.latched[id], data)
+}
+
+// Subscribed reports whether a client subscribes to a topic.
+func (b *Bridge) Subscribed(topic string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id := b.idOf(topic)
+	for c := range b.clients {
+		for _, subscribed := range c.subscriptions {
+			if subscribed == id {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// SetNodes sets a topic's entry in the connection graph.
+func (b *Bridge) SetNodes(topic string, publishers, subscribers []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	entry := map[string]any{"name": topic, "publisherIds": publishers, "subscriberIds": subscribers}
+	b.graph = append(b.graph, entry)
+	b.broadcast(graphUpdate([]map[string]any{entry}))
+}
+
+func graphUpdate(entries []map[string]any) map[string]any {
+	return map[string]any{"op": "connectionGraphUpdate", "publishedTopics": entries, "subscribedTopics": entries}
+}
+
+// SetTime sends a simulated time in ns.
+func (b *Bridge) SetTime(ns int64) {
+	b.Send(websocket.BinaryMessage, binary.LittleEndian.AppendUint64([]byte{2}, uint64(ns)))
+}
+
+// Send writes any frame to all clients.
+func (b *Bridge) Send(kind int, frame []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for c := range b.clients {
+		_ = c.socket.WriteMessage(kind, frame)
+	}
+}
+
+// Stall stops reading at each client's next ping. Messages that are published meanwhile
+// arrive before that ping's pong, as the backlog of a stalled link does.
+func (b *Bridge) Stall() (resume func()) {
+	b.stalled.Lock()
+	return sync.OnceFunc(b.stalled.Unlock)
+}
+
+// Disconnect closes the connections of all clients.
+func (b *Bridge) Disconnect() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for c := range b.clients {
+		c.socket.Close()
+		delete(b.clients, c)
+	}
+}
