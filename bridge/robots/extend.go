@@ -29,6 +29,10 @@ func (p *pilot) extend(o *order) error {
 		return fail(protocol.Unavailable, "%s is away", o.name)
 	}
 	_, index, err := p.robot.target(o.known, o.index)
+	if p.drive != nil {
+		index = int(driveDevice.Index)
+		err = nil
+	}
 	if err == nil {
 		p.update(func(m *motion.Machine) { err = o.extend(time.Now(), m, index) })
 	}

@@ -36,11 +36,17 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 	t := &task{subtype: h.Subtype, size: forwardOverhead + len(body)}
 	c := &motion.Command{From: sender.From(ctx), Device: local(h.Addr), Expires: time.Now().Add(defaultTTL), Streamed: true, Payload: t}
 	body, err := p.inspect(c, h, body)
+	if err == nil {
+		err = p.inspectForDrive(c, t)
+	}
 	if err != nil {
 		err = fmt.Errorf("%w: %v", client.ErrForbidden, err)
 		r.comings.Warn("refused a message of a Player program", "robot", robot, "error", err)
 	}
 	t.send = func(decoded any) (err error) {
+		if p.drive != nil && c.Kind != motion.Other {
+			return p.write(context.Background(), c.Device, h.Subtype, decoded)
+		}
 		if t.limitedBy != nil {
 			if body, err = iface.Append(nil, decoded); err != nil {
 				return err

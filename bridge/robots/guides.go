@@ -21,6 +21,9 @@ const (
 
 // lastStopsTime returns how long a closing session waits for its pilots.
 func (s *session) lastStopsTime() time.Duration {
+	if s.server.Drive != nil {
+		return motion.RestTime
+	}
 	for _, r := range s.robots {
 		if len(r.pilot.guides.Load().Addrs()) > 0 {
 			return parkingTime

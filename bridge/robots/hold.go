@@ -95,7 +95,7 @@ func (p *pilot) reduce(ctx context.Context, a motion.Action) {
 	defer cancel()
 	t := a.Command.Payload.(*task)
 	body := t.bodyFor(a)
-	err := p.robot.session.client.Send(ctx, a.Device, t.subtype, body)
+	err := p.write(ctx, a.Device, t.subtype, body)
 	if err == nil {
 		p.wrote(a, t.subtype, body)
 	} else {

@@ -125,6 +125,8 @@ func (p *pilot) answerHold(o *order, state motion.HoldState, unstored string) (a
 		return nil, unconfirmedHold(o.name, state.Refusal.Error(), warnings)
 	case !state.Stopped && !p.robot.isUp():
 		return nil, unconfirmedHold(o.name, "it is away, and is stopped when it returns", warnings)
+	case !state.Stopped && p.drive != nil:
+		return nil, unconfirmedHold(o.name, p.drive.Unrest(), warnings)
 	case !state.Stopped:
 		return nil, unconfirmedHold(o.name, "its Player server has not answered", warnings)
 	case o.known.name == protocol.CommandTake && !state.Taken:

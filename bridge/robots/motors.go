@@ -62,6 +62,10 @@ func (s *session) connectPilots(listed []player.Addr) {
 		repeatStop = wanderGuard
 	}
 	for _, r := range s.robots {
+		if r.pilot.drive != nil {
+			r.pilot.connectDrive()
+			continue
+		}
 		r.pilot.opened(r.base())
 		base, guides := r.base(), r.pilot.guides.Load().Addrs()
 		r.pilot.update(func(m *motion.Machine) {
@@ -74,7 +78,7 @@ func (s *session) connectPilots(listed []player.Addr) {
 
 // opened reports that a device has been opened.
 func (p *pilot) opened(a player.Addr) {
-	if !movable(a.Interf) {
+	if !movable(a.Interf) || p.drive != nil {
 		return
 	}
 	if power := p.robot.session.server.Settings[p.robot.name].MotorPower; power != nil && *power && a == p.robot.base() {
@@ -90,6 +94,9 @@ func (p *pilot) opened(a player.Addr) {
 // drain waits until the drivers have handled the last commands. Player discards a
 // driver's queue when its last client leaves, and a request is answered in queue order.
 func (p *pilot) drain(ctx context.Context) {
+	if p.drive != nil {
+		return
+	}
 	for a := range p.driven {
 		_ = guide.Drain(ctx, &link{pilot: p}, a) // the stop is confirmed, or still owed
 	}

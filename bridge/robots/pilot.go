@@ -26,6 +26,7 @@ const (
 type pilot struct {
 	robot     *robot
 	limits    limits
+	drive     Drive          // nil, except for a ROS robot
 	wake      chan struct{}  // holds one
 	running   sync.WaitGroup // background operations
 	watch     standstill
@@ -69,6 +70,7 @@ func newPilot(r *robot) *pilot {
 	}
 	p.guides.Store(&guide.Set{Outcomes: &r.session.outcomes})
 	p.machine.HasLimitRules = p.hasLimitRules
+	p.attachDrive()
 	return p
 }
 
@@ -147,6 +149,9 @@ func (p *pilot) run(ctx context.Context) {
 	p.inherit()
 	p.inheritHold()
 	p.started.open()
+	if p.drive != nil {
+		p.drive.OnInput(p.submitInput)
+	}
 	for ctx.Err() == nil {
 		if p.wantPower.Swap(false) {
 			p.running.Go(func() { p.powerOn(ctx) })
@@ -233,9 +238,11 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 		p.halt(ctx, a)
 	case motion.Reduce:
 		p.reduce(ctx, a)
+	case motion.Resend:
+		p.repeat(a)
 	case motion.Confirm:
 		p.running.Go(func() {
-			err := p.robot.session.client.Sync(ctx)
+			err := p.confirm(ctx)
 			p.update(func(m *motion.Machine) { m.Confirmed(time.Now(), err) })
 		})
 	case motion.Keep:
@@ -290,7 +297,7 @@ func (p *pilot) halt(ctx context.Context, a motion.Action) {
 	ctx, cancel := context.WithTimeout(ctx, stopTime)
 	defer cancel()
 	subtype, body := guide.ZeroVelocity(a.Device.Interf)
-	err := p.robot.session.client.Send(ctx, a.Device, subtype, body)
+	err := p.write(ctx, a.Device, subtype, body)
 	if err == nil {
 		p.report(a.Device, subtype, body)
 	} else if !p.failing {

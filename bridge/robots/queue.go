@@ -32,6 +32,9 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.checkDriveOrder(o); err != nil {
+		return nil, err
+	}
 	if o.extends() {
 		return nil, p.extend(o)
 	}
@@ -63,10 +66,11 @@ func (p *pilot) do(ctx context.Context, m protocol.Command) (any, error) {
 
 // confirms reports whether a command is answered only once the server has read it. That
 // makes the ok of a stop true, and keeps a step on another socket from overtaking a command.
+// The machine itself awaits the rest of a Drive.
 func (p *pilot) confirms(c *call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return c.Started() && (c.Scope != motion.Known || p.robot.session.client.Native())
+	return p.drive == nil && c.Started() && (c.Scope != motion.Known || p.robot.session.client.Native())
 }
 
 // await submits a call and returns its outcome.
@@ -104,6 +108,8 @@ func (p *pilot) await(c *call, t *task) (err error) {
 		return err
 	case errors.Is(err, motion.ErrEnded):
 		return fail(protocol.Unavailable, "%s: the broker that reads it is stopping or releasing it", p.robot.name)
+	case errors.Is(err, motion.ErrNotAtRest):
+		return p.notAtRest()
 	case errors.As(err, new(*motion.LimitError)):
 		return translate(err, "", p.robot.name, c.known)
 	case !time.Now().Before(deadline):
@@ -116,6 +122,9 @@ func (p *pilot) await(c *call, t *task) (err error) {
 func (c *call) route() (ready bool, err error) {
 	if err := c.ctx.Err(); err != nil || !c.robot.isUp() {
 		return false, err
+	}
+	if c.robot.pilot.drive != nil && c.Kind != motion.Other && !c.From.GoalsOnly {
+		return c.routeToDrive()
 	}
 	if c.Kind == motion.Stop && (c.From.GoalsOnly || c.Scope == motion.Robot && c.robot.movesWithoutPosition2D()) { // it needs no device
 		c.session = c.robot.session
@@ -140,7 +149,7 @@ func (c *call) send(body any) error {
 	if c.known.request {
 		return c.session.client.Request(c.ctx, c.Device, c.subtype, body, c.answer)
 	}
-	return c.session.client.Send(c.ctx, c.Device, c.subtype, body)
+	return c.robot.pilot.write(c.ctx, c.Device, c.subtype, body)
 }
 
 // expired explains the end of a call's ttl.
@@ -148,6 +157,8 @@ func (p *pilot) expired(c *call) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch name := p.robot.name; {
+	case c.Started() && c.Kind == motion.Stop && p.drive != nil:
+		return p.notAtRest()
 	case c.Started():
 		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
 	case !p.robot.isUp():

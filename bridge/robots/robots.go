@@ -49,6 +49,8 @@ type Server struct {
 	OpenTimeout time.Duration
 	// Dial connects; nil is TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Drive returns the base of each robot, if they are ROS robots. Default: commands go to the server.
+	Drive func(robot string) Drive
 	// Relay takes what the server sends as it comes, beside the matching; nil:
 	// nobody. Attach is told which session it is that Relay belongs to.
 	Relay  client.Relay

@@ -44,6 +44,7 @@ type Command struct {
 	Steering Steering  // of a Velocity
 	Opaque   bool      // of kind Other: it may move the robot in an unknown way
 	Disables bool      // of kind Other: it switches the motors off
+	Yields   bool      // it is rejected while a command that does not yield is in control
 	// Route, if set, fills in Device and reports whether the device is
 	// reachable. An error rejects the command. It must not block.
 	Route   func() (bool, error)
@@ -54,6 +55,9 @@ type Command struct {
 	released bool // its sender left while it was queued
 	resumed  bool // it is the copy of a paused goal
 	timeout  bool // Until comes from the command timeout
+
+	repeated   bool // it is a velocity that lasts only while the machine repeats it
+	awaitsRest bool // it is a stop that is answered once it is confirmed
 
 	latest    time.Time // when the command timeout ends it; zero: none applies
 	limitedBy []string
@@ -78,7 +82,7 @@ func (c *Command) Guided() bool { return c.guided }
 // bounded reports whether c is a motion that must end with a stop. A guide's goal is one,
 // because a guide that is closed leaves its base with the last velocity.
 func (c *Command) bounded() bool {
-	return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero() || c.guided)
+	return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero() || c.guided || c.repeated)
 }
 
 // Reason is the cause of an automatic stop.
@@ -113,7 +117,7 @@ var (
 // Op is an operation that the machine asks its caller to perform.
 type Op uint8
 
-// The operations. The caller finishes Fence, Halt, Reduce, and Send of a command that is
+// The operations. The caller finishes Fence, Halt, Reduce, Resend, and Send of a command that is
 // not Awaited, before it calls Next again. The others may run in the background. Recall, Park and
 // the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
@@ -128,6 +132,7 @@ const (
 	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
 	Park              // make recalled guides ready for any program's next goal, then call Parked
 	Keep              // store Hold durably, or clear it if nil, then call Kept. The store checks the fence itself
+	Resend            // write Command again with Twist, or a stop for Device if it is nil, then call Resent
 	Exit              // the machine has ended
 )
 

@@ -37,9 +37,9 @@ func (m *Machine) AtRest() {
 }
 
 // Rested reports that a device has come to rest, perhaps because of a watchdog or another
-// program. Its velocity is no longer known to be running.
+// program. Its velocity is no longer known to be running, unless the machine repeats it.
 func (m *Machine) Rested(a player.Addr) {
-	if m.last == a {
+	if m.last == a && m.Repeat == 0 {
 		m.last = player.Addr{}
 	}
 }

@@ -52,6 +52,9 @@ type Machine struct {
 	HasLimitRules func() bool
 	// RepeatStop is how often a base gets its stop again during a hold or pause; 0: never.
 	RepeatStop time.Duration
+	// Repeat is how often the base gets its velocity or an unconfirmed stop again; 0: never.
+	// It is for a base that can lose messages. A Confirm must then show the robot at rest.
+	Repeat time.Duration
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered
@@ -64,6 +67,7 @@ type Machine struct {
 	guidance
 	restriction
 	holding
+	repetition
 	preempted []string // senders whose leased goals were replaced, oldest first
 
 	connected, inherited, ending bool
@@ -144,6 +148,7 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 		c.latest = now.Add(m.CommandTimeout)
 		c.endAt(c.Until)
 	}
+	c.repeated = c.Kind == Velocity && m.Repeat > 0
 	if c.leased() {
 		c.Until = now.Add(c.From.Lease)
 	}
@@ -263,11 +268,15 @@ func (m *Machine) Confirmed(now time.Time, err error) {
 	}
 	if err != nil {
 		m.settleAt = now.Add(settleRetry)
+		if m.stopRequested {
+			m.settleAt = now.Add(retry) // its sender is waiting
+		}
 		return
 	}
 	for _, d := range m.devices {
 		d.exposed = d.exposed && !d.covered
 	}
+	m.stopRequested = m.stopRequested && m.Owes()
 }
 
 // Recorded reports the outcome of a Record.

@@ -11,7 +11,7 @@ import (
 // Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == Reduce || a.Op == Record || a.Op == Recall || a.Op == Park {
+	if a.Op == Send || a.Op == Halt || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -41,7 +41,7 @@ func (m *Machine) choose(now time.Time) Action {
 		a = m.work(now)
 	}
 	if len(m.stops) > 0 && !m.stopping() {
-		m.answerStops(nil, func(*Command) bool { return true })
+		m.answerStops(nil, func(c *Command) bool { return !c.awaitsRest || !m.stopRequested })
 	}
 	switch {
 	case len(m.replies) > 0:
@@ -62,6 +62,7 @@ func (m *Machine) expire(now time.Time) {
 	m.reject(ErrEnded, func(*Command) bool { return m.ending })
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })
+	m.answerStops(ErrNotAtRest, func(c *Command) bool { return c.awaitsRest && !now.Before(c.Expires) })
 	m.answerStops(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
 	if m.held != nil && !now.Before(m.held.Expires) {
 		m.answerHeld(ErrUnsettled)
@@ -89,6 +90,8 @@ func (m *Machine) expire(now time.Time) {
 	m.enforce()
 	m.expirePause(now)
 	m.repeatStop(now)
+	m.scheduleRepeat(now)
+	m.rejectOutranked()
 }
 
 // work prefers stops to commands, and commands to bookkeeping.
@@ -115,6 +118,9 @@ func (m *Machine) work(now time.Time) Action {
 		return m.work(now)
 	} else if c != nil {
 		return m.prepare(now, c)
+	}
+	if a, due := m.resend(now); due {
+		return a
 	}
 	switch {
 	case now.Before(m.settleAt):
@@ -190,6 +196,8 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		a.Reduction = m.admit(a.Command)
 	case Reduce:
 		m.device(a.Device).reducing = false
+	case Resend:
+		m.resendAt = now.Add(m.Repeat)
 	case Halt:
 		if a.Reason == BeforeGoal {
 			m.notePreemption(m.device(a.Device))
@@ -250,6 +258,7 @@ func (m *Machine) start(now time.Time, c *Command) {
 		if m.widen(c); !d.guided {
 			m.replace(now, c.Device, nil)
 		}
+		m.requestRest(now, c)
 	case c.guided:
 		m.unparked, m.parking = m.unparked || m.parking, false
 		m.replace(now, c.Device, c).guided = true
@@ -264,7 +273,9 @@ func (m *Machine) replace(now time.Time, a player.Addr, c *Command) *device {
 	if d.exposed {
 		m.clearAt = now.Add(idle)
 	}
+	before := *d
 	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided, certain: true}
+	m.noteReplacement(now, d, before)
 	if limitable(a) {
 		m.last = a
 	}
@@ -280,7 +291,7 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 			}
 		}
 	}
-	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt)
+	consider(m.haltAt, m.settleAt, m.clearAt, m.recallAt, m.keepAt, m.takenUntil, m.repeatAt, m.resendAt)
 	if m.paused != nil {
 		consider(m.paused.until, m.paused.goal.Until)
 	}
