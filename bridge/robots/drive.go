@@ -29,7 +29,7 @@ type Drive interface {
 	ReadOnly() bool
 	// Refusal returns why the robot cannot be driven at present, or nil.
 	Refusal() error
-	// Write sends a velocity once, without blocking.
+	// Write sends a velocity once. It blocks for at most 2 s.
 	Write(v iface.Pose2D) error
 	// AwaitRest returns nil once odometry that is newer than the call shows the robot at
 	// rest after a stop. It fails if ctx ends or a velocity is written.
