@@ -54,7 +54,7 @@ func (c *FleetCall) otherValue(n *view.Nearest) (*proximity.Value, proximity.Mis
 	case n.Robot == "":
 		return &noRobot, proximity.Missing{}
 	}
-	return f.ValueOf(n.Robot, n.Index(), c.selection.Argument)
+	return f.ValueOf(n.Robot, n.IndexInFrame(), c.selection.Argument)
 }
 
 func (c *FleetCall) summary(n *view.Nearest) *proximity.Summary {

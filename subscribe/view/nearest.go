@@ -28,8 +28,8 @@ func NewNearest(f *proximity.Frame, self int) Nearest {
 	return n
 }
 
-// Index returns the index of the nearest robot in the frame.
-func (n *Nearest) Index() int { return n.index }
+// IndexInFrame returns the index of the nearest robot in the frame.
+func (n *Nearest) IndexInFrame() int { return n.index }
 
 // Frame returns the tick's frame and the robot's index in it. The zero value is a lone robot.
 func (n *Nearest) Frame() (f *proximity.Frame, self int) {
