@@ -132,7 +132,8 @@ func (s *schedule) releasedOutOfReach(p *client) {
 			failf("%s was not told that %s is away, whose broker has been unreachable for 8 periods", p.name, robot)
 		}
 		for _, id := range sortedKeys(p.subs) {
-			if s.stayed(p, i) && p.belief.states[id][robot].State {
+			isChange := p.subs[id].sub.Trigger == protocol.TriggerChange // another may have a state of the one that it replaced
+			if isChange && s.stayed(p, i) && p.belief.states[id][robot].State {
 				failf("%s was not told that %s of %s is false, whose broker has been unreachable for 8 periods", p.name, id, robot)
 			}
 		}

@@ -7,6 +7,7 @@ import "callboard/subscribe/protocol"
 // because the next change of a state would hide a wrong belief.
 func (s *schedule) runHandovers() {
 	s.settle()
+	s.now += second / 1000 // the robots' start is no outage within the sessions
 	for _, p := range s.clients {
 		p.attach(s.choice.Intn(len(s.brokers)))
 		s.changeStates(p)
@@ -67,7 +68,10 @@ func (s *schedule) restartUnread(p *client, source int) {
 	}
 	first := p.at
 	second := s.choice.Intn(len(s.brokers))
-	neverInDoubt := !s.corrects[p] && !s.limited
+	// After an outage, the next edge cannot know whether it has ended a state of the first start.
+	lastOutage := s.robots[source].gone
+	hadOutage := lastOutage > 0 && uint64(s.departed[lastOutage-1]) >= p.birth().Revision
+	neverInDoubt := !s.corrects[p] && !s.limited && !hadOutage
 	p.move(second)
 	p.subscribe("restarted", pick(s.choice, []int{1, 5, 7}), protocol.KeepAll, protocol.TriggerChange)
 	p.detach()
@@ -81,6 +85,9 @@ func (s *schedule) restartUnread(p *client, source int) {
 	p.attach(s.choice.Intn(len(s.brokers)))
 	s.pass(2)
 	threeEdges := first != second && p.at != first && p.at != second
+	if neverInDoubt && threeEdges {
+		s.marks["restarted without doubt"]++
+	}
 	if neverInDoubt && threeEdges && p.belief.repeats[[2]string{"restarted", robotName(source)}] > 0 {
 		failf("%s gets a state twice, although no earlier edge has delivered it", p.name)
 	}
