@@ -45,6 +45,7 @@ func (p *pilot) attachDrive() {
 	if find := p.robot.session.server.Drive; find != nil {
 		p.drive = find(p.robot.name)
 		p.machine.Repeat = driveRepeat
+		p.watch.cause = "check that its base subscribes to output, with the type in output_type"
 	}
 }
 

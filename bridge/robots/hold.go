@@ -122,7 +122,7 @@ func (p *pilot) wrote(a motion.Action, subtype uint8, body any) {
 	}
 	p.mu.Unlock()
 	if c.Streamed {
-		p.logLimit("a rule reduced the velocity of a Player program", c, a.LimitedBy)
+		p.logLimit("a rule reduced the velocity of "+streamerOf(c), c, a.LimitedBy)
 	}
 }
 
@@ -148,8 +148,16 @@ func (p *pilot) noteRefusal(c *motion.Command, err error) {
 	}
 	p.mu.Unlock()
 	if c.Streamed {
-		p.logLimit("a rule refused a command of a Player program", c, rules)
+		p.logLimit("a rule refused a command of "+streamerOf(c), c, rules)
 	}
+}
+
+// streamerOf describes the sender of a streamed command.
+func streamerOf(c *motion.Command) string {
+	if c.Yields {
+		return "the input topic"
+	}
+	return "a Player program"
 }
 
 // limitLine is the last line that logLimit logged with some message.

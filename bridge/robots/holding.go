@@ -223,7 +223,7 @@ func describeHold(s motion.HoldState) *protocol.Hold {
 
 // noteHeldBack logs a refusal that a Player program cannot be told.
 func (p *pilot) noteHeldBack(c *motion.Command, hold *motion.Hold) {
-	const message = "a hold refused a command of a Player program"
+	message := "a hold refused a command of " + streamerOf(c)
 	if c.Streamed && time.Since(p.logged[message].at) >= limitLogEach {
 		p.logged[message] = limitLine{at: time.Now()}
 		p.robot.session.owner.ruleLog.Warn(message, "robot", p.robot.name, "held_by", hold.Holder(), "program", c.From.Name)

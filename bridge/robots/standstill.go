@@ -17,6 +17,8 @@ const (
 
 // standstill detects a position2d device that is commanded to move and does not.
 type standstill struct {
+	cause string // replaces the hints for Player drivers; "": none
+
 	mu     sync.Mutex
 	device player.Addr // zero: no motion is expected
 	goal   *iface.Pose2D
@@ -59,6 +61,9 @@ func (s *standstill) observe(h player.Header, state *iface.Position2DData) (hint
 		s.seen, s.pose, s.since = true, state.Pos, now
 	case !s.warned && now-s.since >= standstillTime:
 		s.warned = true
+		if s.cause != "" {
+			return s.cause
+		}
 		if state.Stall != 0 {
 			return "it reports a stall; check for an obstacle, and that motor_power is on"
 		}
