@@ -29,6 +29,7 @@ import (
 	"callboard/bridge/witness"
 	"callboard/player"
 	"callboard/player/floorplan"
+	"callboard/player/rosdef"
 	"callboard/subscribe/condition"
 
 	"golang.org/x/sync/errgroup"
@@ -46,6 +47,8 @@ type Config struct {
 	// Topics are all ROS topics of a recording. A subscription that does not fit them is refused.
 	// Default: topics may appear at any time.
 	Topics []*player.Topic
+	// Types defines the ROS types that a bridge does not. Default: the built-in ones.
+	Types *rosdef.Library
 	// ViewClip shows a clip below /clips/; nil: clips can only be downloaded.
 	ViewClip ClipViewer
 	// Listener is where clients connect, instead of Config.Broker.Listen; nil: that.
@@ -82,6 +85,7 @@ type Bridge struct {
 	newest    *life                    // serves, or will after a takeover; guarded by reloading
 	settings  atomic.Pointer[settings] // the source of all reloadable keys
 	reloads   reloadMetrics
+	ros       rosSources
 
 	config   Config // as at startup
 	clock    clock.Clock
@@ -126,7 +130,8 @@ func New(c Config) (*Bridge, error) {
 
 func (b *Bridge) build() error {
 	c := b.config.Config
-	initial, err := newSettings(c, nil)
+	b.ros.changed = make(chan struct{}, 1)
+	initial, err := b.prepare(c, nil)
 	if err != nil {
 		return err
 	}
@@ -285,6 +290,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	defer stopStore()
 	var stores errgroup.Group
 	stores.Go(func() error { return b.store.Run(storing) })
+	stores.Go(func() error { b.runROS(storing); return nil }) // it outlasts the robots' last stops
 	if b.tls {
 		stores.Go(func() error { b.watchCertificates(storing); return nil })
 	}

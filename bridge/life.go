@@ -280,6 +280,9 @@ func (b *life) servers() []robots.Server {
 func (b *life) server(p config.Player) robots.Server {
 	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
 	s.Settings, s.OpenTimeout = b.settings.Load().Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
+	if source := b.settings.Load().sourceOf(p); source != nil {
+		source.attach(&s, func() []string { return b.settings.Load().refused })
+	}
 	if p.Simulation != nil {
 		s.Simulation = &robots.Simulation{Address: p.Simulation.Address, Index: p.Simulation.Index}
 	}

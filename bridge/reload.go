@@ -39,26 +39,33 @@ func (b *Bridge) reload(file *config.Config) (restart []string, err error) {
 	if err := merged.CheckConditions().Err(); err != nil {
 		return restart, err
 	}
-	next, err := newSettings(merged, old.ports)
+	return restart, b.apply(merged)
+}
+
+// apply puts a valid configuration into effect. It requires the reloading lock.
+func (b *Bridge) apply(c *config.Config) error {
+	old := b.settings.Load()
+	next, err := b.prepare(c, old)
 	if err != nil {
-		return restart, err
+		return err
 	}
 	l, kept := b.newest, keptPlayers(old, next)
 	if l != nil && l.gateway != nil { // first, because a port may be taken
 		if err := l.gateway.Reconfigure(next.gatewayPlayers(), next.ports, kept); errors.Is(err, net.ErrClosed) {
 			l = nil // it has stopped, and its successor is built from the new settings
 		} else if err != nil {
-			return restart, err
+			return err
 		}
 	}
 	b.settings.Store(next)
+	defer b.switchSources(old, next) // after the last stops of the ended sessions
 	b.push.SetAccess(next.access)
 	b.warnOfPorts(next)
 	if l == nil {
-		return restart, nil
+		return nil
 	}
 	l.node.Reconfigure(next.queues)
-	return restart, errors.Join(l.matcher.SetZones(next.Zones), l.reloadRules(next), l.reloadLinks(old, next), l.reloadRobots(old, next, kept))
+	return errors.Join(l.matcher.SetZones(next.Zones), l.reloadRules(next), l.reloadLinks(old, next), l.reloadRobots(old, next, kept))
 }
 
 // warnOfPorts names the robots whose gateway port would change with a restart.

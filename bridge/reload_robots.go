@@ -17,7 +17,7 @@ func keptPlayers(old, next *settings) map[int]int {
 	kept := map[int]int{}
 	for i, p := range next.Players {
 		for _, previous := range byAddress[p.Address] {
-			if reflect.DeepEqual(old.resolve(old.Players[previous]), next.resolve(p)) {
+			if reflect.DeepEqual(old.resolve(old.Players[previous]), next.resolve(p)) && old.sourceOf(p) == next.sourceOf(p) {
 				kept[i] = previous
 			}
 		}

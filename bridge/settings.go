@@ -29,6 +29,9 @@ type settings struct {
 	linkTLS     *link.TLS     // nil without tls.client_ca
 	transport   link.Transport
 	limits      string // see config.Config.LimitsDigest
+
+	ros     map[string]*rosSource // by address
+	refused []string              // why robots of those are not read
 }
 
 // newSettings prepares a configuration. Robots in ports keep their gateway port.

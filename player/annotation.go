@@ -54,6 +54,7 @@ const (
 	UnreportedTiltRates
 	UnreportedSatellites
 	UnreportedRanges // of a sonar
+	UnreportedMount  // of a scanner or sonar, unless HasMount is set
 )
 
 // PoseSource names where the correction of a robot's odometry comes from. A

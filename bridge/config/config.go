@@ -102,8 +102,6 @@ type Player struct {
 	Driving                   // of all its robots
 	// ROS is set for the robot of a [[ros]], see Config.WithROSRobots.
 	ROS *ROS `json:"-"`
-	// Replay is set by a command that replays a recording itself.
-	Replay bool `json:"-"`
 }
 
 // Simulation is a simulation device of a Player server.

@@ -63,7 +63,7 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 		problems = append(problems, c.expand()...)
 	}
 	if problems.Err() == nil {
-		named, _ := c.WithROSRobots(nil)
+		named, _ := c.WithROSRobots(nil, nil)
 		c.Players = named.Players
 		problems = append(problems, c.unusedRobots()...)
 		problems = append(problems, c.unusedPoseTopics()...)

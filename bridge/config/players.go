@@ -16,6 +16,9 @@ func (k *checks) players() {
 		}
 		key := element("player", i)
 		k.player(key, p)
+		if k.c.Sets(key + ".pose_topic") {
+			k.warn(key+".pose_topic", noPoseTopic)
+		}
 		for _, name := range p.Names() {
 			at := key + ".robot"
 			if p.Robots != nil {

@@ -3,6 +3,7 @@ package config
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -30,11 +31,11 @@ func ParseROS(text string) (ROS, error) {
 	if name, address, named := strings.Cut(text, "="); named && !strings.Contains(name, "://") {
 		r = ROS{Address: address, Robot: name}
 		if what := nameProblem(name); what != "" {
-			return r, fmt.Errorf("the robot's name %s", what)
+			return r, errors.New(what)
 		}
 	}
 	if what := bridgeAddressProblem(r.Address); what != "" {
-		return r, fmt.Errorf("%s", what)
+		return r, errors.New(what)
 	}
 	return r, nil
 }
@@ -55,30 +56,44 @@ func (r ROS) TLS() (*tls.Config, error) {
 	return &tls.Config{RootCAs: trusted}, nil
 }
 
-// WithROSRobots returns a copy of c whose Players end with one for each ROS robot. found has
-// the names of robots by the address of their bridge, for the tables that name none. It leaves
-// out a found name that is invalid or taken, and returns the reason by address.
-func (c *Config) WithROSRobots(found map[string][]string) (next *Config, refused map[string][]string) {
+// WithROSRobots returns a copy of c whose Players end with one for each ROS robot. found has the
+// names of robots by the address of their bridge, for the tables that name none. A found name that
+// is invalid or taken is refused. A robot in running keeps its name against other found ones.
+func (c *Config) WithROSRobots(found map[string][]string, running []Player) (next *Config, refused []string) {
 	next = new(*c)
 	next.Players = slices.DeleteFunc(slices.Clone(c.Players), func(p Player) bool { return p.ROS != nil })
 	add := func(r ROS, address, name string) {
-		next.Players = append(next.Players, Player{Address: address, Robot: name, World: r.World, Devices: []string{"*"}, ROS: &r})
+		added := Player{Address: address, Robot: name, World: r.World, Devices: []string{"*"}, ROS: &r}
+		if i := slices.IndexFunc(c.Players, func(p Player) bool { return p.Address == address }); i >= 0 {
+			added.Settings = c.Players[i].Settings // with the start pose
+		}
+		next.Players = append(next.Players, added)
 	}
 	for _, r := range c.ROS {
 		if r.Robot != "" {
 			add(r, r.Address, r.Robot)
 		}
 	}
-	refused = map[string][]string{}
+	owners := map[string]string{} // the address of each name's bridge; "": the name is configured
+	for _, p := range running {
+		if p.ROS != nil && slices.Contains(found[p.ROS.Address], p.Robot) {
+			owners[p.Robot] = p.ROS.Address
+		}
+	}
+	for _, name := range next.RobotNames() {
+		owners[name] = ""
+	}
 	for _, r := range c.ROS {
 		for _, name := range found[r.Address] {
+			owner, taken := owners[name]
 			switch what := nameProblem(name); {
 			case r.Robot != "":
 			case what != "":
-				refused[r.Address] = append(refused[r.Address], "a robot is skipped: its name "+what)
-			case slices.Contains(next.RobotNames(), name):
-				refused[r.Address] = append(refused[r.Address], fmt.Sprintf("the robot %q is skipped, because another has that name; set robot in [[ros]]", name))
+				refused = append(refused, fmt.Sprintf("a robot of %s is skipped: %s", r.Address, what))
+			case taken && owner != r.Address:
+				refused = append(refused, fmt.Sprintf("the robot %q of %s is skipped, because another has that name; set robot in [[ros]]", name, r.Address))
 			default:
+				owners[name] = r.Address
 				add(r, r.Address+"#"+name, name) // holds and owed stops are stored by address
 			}
 		}
@@ -175,19 +190,16 @@ func bridgeAddressProblem(address string) string {
 	return ""
 }
 
-// unusedPoseTopics warns about each pose_topic of a Player server's robot.
+const noPoseTopic = "has no effect on the robot of a Player server; expected it for a [[ros]] robot or a ROS bag"
+
+// unusedPoseTopics warns about the pose_topic in the [robot.NAME] of a Player server's robot.
 func (c *Config) unusedPoseTopics() problem.List {
 	k := &checks{c: c}
-	for i, p := range c.Players {
+	for _, p := range c.Players {
 		for _, name := range p.Names() {
-			if p.ROS != nil || p.Replay || c.Robot(name).PoseTopic == "" {
-				continue
+			if key := join("robot", name) + ".pose_topic"; p.ROS == nil && c.Sets(key) {
+				k.warn(key, noPoseTopic)
 			}
-			key := join("robot", name)
-			if c.Robots[name].PoseTopic == "" {
-				key = element("player", i)
-			}
-			k.warn(key+".pose_topic", fmt.Sprintf("has no effect, because %s is the robot of a Player server; expected a ROS robot", name))
 		}
 	}
 	return k.problems

@@ -25,6 +25,7 @@ import (
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
+	"callboard/player/roslive"
 	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -51,6 +52,8 @@ type Server struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Drive returns the base of each robot, if they are ROS robots. Default: commands go to the server.
 	Drive func(robot string) Drive
+	// ROS describes each robot's topics, if they are ROS robots.
+	ROS func(robot string) *roslive.Report
 	// Relay takes what the server sends as it comes, beside the matching; nil:
 	// nobody. Attach is told which session it is that Relay belongs to.
 	Relay  client.Relay
@@ -375,6 +378,8 @@ type Robot struct {
 	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
 
+	ROS *roslive.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
+
 	// WorldFromMap reports that no world is configured, and World is the name of the robot's map.
 	WorldFromMap bool `json:"world_from_map,omitempty"`
 }
@@ -403,6 +408,9 @@ func (r *Robots) List() []Robot {
 	for i, name := range all.names {
 		out[i] = all.byName[name].describe()
 		out[i].Opening = opening[all.byName[name]]
+		if report := all.byName[name].session.server.ROS; report != nil {
+			out[i].ROS = report(name)
+		}
 	}
 	return out
 }

@@ -121,6 +121,10 @@ func newSession(owner *Robots, server Server) (*session, error) {
 
 		OpenTimeout: server.OpenTimeout,
 	}
+	if server.ROS != nil { // its source does the backing off
+		connection.BackoffMin = 50 * time.Millisecond
+		connection.BackoffMax = 500 * time.Millisecond
+	}
 	var err error
 	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls, Outcomes: &s.outcomes})
 	if err != nil {

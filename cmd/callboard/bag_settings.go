@@ -14,7 +14,7 @@ import (
 )
 
 func msgPathFlag() cli.Flag {
-	return repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag does not define (repeatable)")
+	return repeated("msg-path", "search `DIR` for PACKAGE/msg/TYPE.msg, for ROS types that a bag or bridge does not define (repeatable)")
 }
 
 // bagSettings are the flags that change how ROS bags are read. They must be known

@@ -24,14 +24,15 @@ func (p *program) initCommand() command {
 		name: "init", summary: "create a broker or Player configuration file", args: "[FILE]",
 		about: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
-and lists the name to use for each device in conditions. Without --player or
---player-cfg, it prompts for the settings.
+and lists the name to use for each device in conditions. With --ros, it does the same
+for a foxglove_bridge. Without --player, --player-cfg or --ros, it prompts for the settings.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
 all robots of a Stage world, from port 6665 upward.`,
 		examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
+			"callboard init --ros ws://robot:8765",
 			"callboard init lab.toml --player r0=lab:6665 --player r1=lab:6666",
 			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
 			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
@@ -39,6 +40,7 @@ all robots of a Stage world, from port 6665 upward.`,
 		flags: []cli.Flag{
 			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
 			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable)"),
+			rosFlag("query"),
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
@@ -75,7 +77,16 @@ all robots of a Stage world, from port 6665 upward.`,
 					return err
 				}
 			}
-			if len(players) == 0 {
+			bridges, err := rosFlags(c)
+			if err != nil {
+				return err
+			}
+			for _, table := range bridges {
+				if err := plan.addBridge(ctx, table); err != nil {
+					return err
+				}
+			}
+			if len(players)+len(bridges) == 0 {
 				if err := p.interview(ctx, plan); err != nil {
 					return err
 				}
@@ -125,7 +136,8 @@ type plan struct {
 	file            string
 	listen, gateway string
 	servers         []plannedServer
-	robots          int // that have got a name
+	bridges         []string // the text of each [[ros]]
+	robots          int      // that have got a name
 }
 
 // plannedServer is a Player server that a plan has, or a Player configuration.
@@ -221,7 +233,8 @@ func (l *plan) text(token string) string {
 %-[2]*[3]s # the web UI, and ws://%[4]s/ws for clients
 data = "callboard-data"             # durable state; relative to this file
 `, filepath.Base(l.file), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
-	if len(l.servers) == 0 {
+	b.WriteString(strings.Join(l.bridges, ""))
+	if len(l.servers)+len(l.bridges) == 0 {
 		b.WriteString("\n# [[player]]                        # a Player server to read; one table per server\n# address = \"localhost:6665\"\n# robot = \"r0\"\n")
 	}
 	for _, s := range l.servers {

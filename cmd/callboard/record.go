@@ -42,6 +42,7 @@ prints a line for each completed file.`,
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			repeated("player-cfg", "record the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			rosFlag("record"),
 			repeated("config", "configuration `FILE` with Player servers to record, zones and settings (repeatable)"),
 		}, recordBrokerFlags(), []cli.Flag{
 			repeated("device", "`PATTERN` of devices to record, such as laser or ranger:0 (repeatable; default all that send data)"),
@@ -71,7 +72,13 @@ prints a line for each completed file.`,
 				Duration: duration.v, RotateTime: rotateTime.v, RotateSize: rotateSize.v,
 				Closed: p.recorded, Answer: timeout.v,
 			}
-			if err := p.recordFrom(ctx, c, &r, devices); err != nil {
+			settings, err := p.recordFrom(ctx, c, &r, devices)
+			if err != nil {
+				return err
+			}
+			disconnect, err := recordBridges(ctx, settings, &r, devices)
+			defer disconnect()
+			if err != nil {
 				return err
 			}
 			if !strings.EqualFold(path.Ext(r.Output), ".mcap") && scenario.IsEmpty(r.World) {
@@ -93,30 +100,43 @@ prints a line for each completed file.`,
 	}
 }
 
-// recordFrom fills in where the recording comes from, and what is stored with it.
-func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) error {
+// recordFrom fills in where the recording comes from, and what is stored with it. It returns
+// the configuration, whose ROS bridges it leaves out.
+func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Config, devices []string) (*config.Config, error) {
 	players, err := playerFlags(c)
+	if err != nil {
+		return nil, err
+	}
+	bridges, err := rosFlags(c)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case len(players) > 0 && c.IsSet("broker"):
-		return usagef("--player and --broker cannot be combined")
+		return nil, usagef("--player and --broker cannot be combined")
+	case len(bridges) > 0 && c.IsSet("broker"):
+		return nil, usagef("--ros and --broker cannot be combined")
 	case c.IsSet("config") && c.IsSet("broker"):
-		return usagef("--config and --broker cannot be combined: the broker's own configuration applies")
+		return nil, usagef("--config and --broker cannot be combined: the broker's own configuration applies")
 	case c.IsSet("broker"):
-		return p.recordBroker(ctx, c, r, devices)
+		return config.Default(), p.recordBroker(ctx, c, r, devices)
 	}
 	s, err := p.resolve(scenario.Inputs{
 		ConfigFiles: configFiles(c), World: c.String("world"), PlayerConfigs: textsOf(c, "player-cfg"),
-		Flags: func(s *config.Config) { s.Players = append(s.Players, players...) },
+		Flags: func(s *config.Config) {
+			s.Players = append(s.Players, players...)
+			s.ROS = append(s.ROS, bridges...)
+		},
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if len(s.Config.Players) == 0 {
-		return usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
+	if len(s.Config.Players)+len(s.Config.ROS) == 0 {
+		return nil, usagef("nothing to record, expected --player NAME=HOST:PORT, --player-cfg FILE or --broker URL")
 	}
 	for _, player := range s.Config.Players {
+		if player.ROS != nil {
+			continue
+		}
 		if len(devices) > 0 {
 			player.Devices = devices
 		}
@@ -126,7 +146,7 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 		})
 	}
 	r.World, err = s.Stored()
-	return err
+	return s.Config, err
 }
 
 // addresses lists where Player servers are.

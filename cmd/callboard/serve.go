@@ -17,6 +17,7 @@ import (
 	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/player/rosdef"
 
 	"github.com/urfave/cli/v2"
 )
@@ -29,10 +30,10 @@ func configFlag() cli.Flag {
 func (p *program) serve() command {
 	return command{
 		name: "serve", summary: "run a broker for Player servers, clients and the web UI",
-		about: `Connects to the Player servers given by the configuration and --player. Serves clients
+		about: `Connects to the Player servers and ROS bridges given by the configuration and flags. Serves clients
 at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api. With --gateway,
 unmodified Player programs can use the robots too. Prints its addresses when ready.
-Flags override the configuration file; --player and --player-cfg add to it.
+Flags override the configuration file; --player, --player-cfg and --ros add to it.
 SIGHUP reloads the configuration.`,
 		examples: []string{
 			"callboard serve --player r0=localhost:6665",
@@ -40,6 +41,7 @@ SIGHUP reloads the configuration.`,
 			"callboard worlds export cave && callboard serve --player-cfg cave.cfg",
 			"callboard serve --player r0=lab:6665 --world cave",
 			"callboard serve --player r0=lab:6665 --gateway 127.0.0.1:7000",
+			"callboard serve --ros ws://robot:8765",
 			"callboard serve --config callboard.toml --log-format json",
 		},
 		flags: slices.Concat([]cli.Flag{
@@ -48,6 +50,8 @@ SIGHUP reloads the configuration.`,
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
 			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
 			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			rosFlag("read"),
+			msgPathFlag(),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, of the --player robots, for the floor plan\nand start poses (default that of a .cfg, or the map from the Player servers)"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs; robots use consecutive ports\n(default none; HOST defaults to 127.0.0.1; port 0 picks free ones)"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` for durable state (default $XDG_STATE_HOME/callboard/ID)"},
@@ -65,12 +69,16 @@ SIGHUP reloads the configuration.`,
 			if err != nil {
 				return err
 			}
+			types, err := rosdef.NewLibrary(textsOf(c, "msg-path"))
+			if err != nil {
+				return err
+			}
 			r := &reloader{program: p, flags: c, logger: logger}
 			r.plans.Store(plans)
 			bridge.TuneCollector(settings.Limits.Memory)
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger, Types: types,
 				Serves: func() { printGateway(p, b) },
 			})
 			switch {
@@ -80,7 +88,7 @@ SIGHUP reloads the configuration.`,
 				return listenError(settings.Broker.Listen, err)
 			case err != nil:
 				return err
-			case len(settings.Players) == 0 && settings.Fleet == nil:
+			case len(settings.Players) == 0 && !settings.FindsRobots():
 				logger.Warn("no Player server to read; add one with --player NAME=HOST:PORT, or in the configuration")
 			}
 			if quick {
@@ -98,6 +106,10 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 	if err != nil {
 		return nil, nil, err
 	}
+	bridges, err := rosFlags(c)
+	if err != nil {
+		return nil, nil, err
+	}
 	s, err := p.resolve(brokerInputs(c, func(s *config.Config) {
 		if c.IsSet("data") {
 			s.Broker.Data = c.String("data")
@@ -106,6 +118,7 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 			s.Gateway.Listen = c.String("gateway")
 		}
 		s.Players = append(s.Players, players...)
+		s.ROS = append(s.ROS, bridges...)
 	}))
 	if err != nil {
 		return nil, nil, err

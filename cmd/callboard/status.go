@@ -214,6 +214,9 @@ func (p *program) printStatus(l lists, show shown) error {
 	if poses := poseTable(n.robots); len(poses.rows) > 0 {
 		parts = append(parts, part{"pose", "Poses", poses})
 	}
+	if topics := topicTable(n.robots); len(topics.rows) > 0 {
+		parts = append(parts, part{"topic", "ROS topics", topics})
+	}
 	if holds := holdTable(n.robots); len(holds.rows) > 0 {
 		parts = append(parts, part{"hold", "Holds", holds})
 	}

@@ -32,6 +32,11 @@ func warningTable(brokers []node.Broker, robots []node.Robot) table {
 		t.add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
 	for _, r := range robots {
+		if r.ROS != nil {
+			for _, text := range r.ROS.Warnings {
+				t.add(r.Robot.Robot, text)
+			}
+		}
 		for _, u := range unusable {
 			if n := r.Skipped[u.reason.String()]; n > 0 {
 				t.add(r.Robot.Robot, plural(int(n), "message")+" produced no reading: "+u.cause)

@@ -28,6 +28,9 @@ func (s *session) annotation(h player.Header, body []byte) error {
 		a.Topic = d.Annotation.Topic
 	}
 	switch {
+	case d == nil && err == nil && a.Topic != nil && s.opensByName(h.Addr):
+		s.addAnnounced(h.Addr, a)
+		return nil
 	case d == nil || err != nil: // a plug-in interface may use the subtype for a request
 		return s.answer(h, body)
 	case s.upAt.IsZero() && d.hasEarly: // it must not overtake the buffered readings

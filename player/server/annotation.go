@@ -99,3 +99,24 @@ func (s sentAnnotations) appendBefore(dst []*message, m *message) []*message {
 	}
 	return append(dst, a.message())
 }
+
+// Announce sends the annotation of a topic that Provide has added to all connected clients.
+// Use it only on a server whose clients are Callboard's, because others do not expect it.
+func Announce(pub Publisher, dev player.Addr) {
+	p, ok := pub.(publisher)
+	if !ok {
+		return
+	}
+	d := p.s.device(dev)
+	if d == nil {
+		return
+	}
+	p.s.mu.Lock()
+	defer p.s.mu.Unlock()
+	for c := range p.s.conns {
+		c.sendAnnotation(d)
+		c.mu.Lock()
+		c.signal()
+		c.mu.Unlock()
+	}
+}

@@ -13,6 +13,7 @@ type beams struct {
 	Bearings   []float64 `json:"bearings,omitempty"` // rad; they replace First and Step
 	Yaw        float64   `json:"yaw,omitempty"`      // rad, of the sensor
 	UpsideDown bool      `json:"upside_down,omitempty"`
+	Unmounted  bool      `json:"unmounted,omitempty"` // the sensor's direction is unknown
 	Invalid    beamSet   `json:"invalid,omitempty"`
 }
 
@@ -35,16 +36,25 @@ const beamsPerValid = 10
 func beamsOf(s *State, k Kind) beams {
 	switch k {
 	case KindSonar:
-		return beams{Count: s.Sonar.Count, Bearings: s.Sonar.bearings, Invalid: s.Sonar.unseen}
+		return beams{Count: s.Sonar.Count, Bearings: s.Sonar.bearings, Invalid: s.Sonar.unseen, Unmounted: s.Sonar.unmounted}
 	case KindIR:
 		return beams{Count: s.IR.Count, Invalid: s.IR.unseen}
 	}
 	l := s.Laser
 	b := beams{Count: l.Count, First: l.AngleMin, Step: l.Resolution, Yaw: l.axes.yaw, UpsideDown: l.axes.upsideDown, Invalid: l.unseen}
+	b.Unmounted = l.unmounted
 	if len(l.angles) == l.Count {
 		b.Bearings = l.angles
 	}
 	return b
+}
+
+// meet checks a need for valid beams.
+func (b *beams) meet(n *Need) Finding {
+	if b.Unmounted && n.directed {
+		return Invalid
+	}
+	return b.check(n.look)
 }
 
 // check reports whether enough beams are valid in a sector of the robot.

@@ -92,6 +92,12 @@ func (v *device) resolve(robot []*player.Device) {
 	}
 }
 
+// isUnmounted reports whether the device's mount is unknown.
+func (v *device) isUnmounted() bool {
+	a := &v.dev.Annotation
+	return a.Unreported&player.UnreportedMount != 0 && !a.HasMount
+}
+
 // corrects reports whether d differs from what is known by its correction and tilt at most.
 func (v *device) corrects(d *player.Device) bool {
 	known := *v.dev
@@ -207,6 +213,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	case *Laser:
 		view.minRange, view.axes, view.plane = v.minRange, v.axes, v.plane
 		view.free = v.dev.Annotation.InvalidFree
+		view.unmounted = v.isUnmounted()
 		switch p := m.Payload.(type) {
 		case *iface.LaserData:
 			view.readLaser(p)
@@ -226,6 +233,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 		view.bearings = v.bearings
 		view.unseen = view.unseen[:0]
 		view.free = v.dev.Annotation.InvalidFree
+		view.unmounted = v.isUnmounted()
 		view.unreported = v.dev.Annotation.Unreported&player.UnreportedRanges != 0
 		switch p := m.Payload.(type) {
 		case *iface.SonarData:

@@ -35,6 +35,8 @@ type Laser struct {
 	plane    scanPlane
 	unseen   beamSet // the invalid ranges, unless those are free
 	free     bool    // see player.Annotation.InvalidFree
+
+	unmounted bool // its direction on the robot is unknown
 }
 
 // limits returns the limits that the scan's ranges were cleaned with.

@@ -13,12 +13,13 @@ import (
 
 // Need is what a term requires of a reading: a value in a field, or valid beams in a sector.
 type Need struct {
-	Field   string // "" for a sector
-	look    sector
-	Kind    Kind
-	index   uint8 // of Field among those of the kind
-	typ     uint8 // of a custom field; 0: any
-	element uint8 // of a list, from 1; 0: all
+	Field    string // "" for a sector
+	look     sector
+	Kind     Kind
+	index    uint8 // of Field among those of the kind
+	typ      uint8 // of a custom field; 0: any
+	element  uint8 // of a list, from 1; 0: all
+	directed bool  // it depends on where the sensor points
 }
 
 // Finding says whether a reading meets a Need.
@@ -41,7 +42,7 @@ func SectorNeed(k Kind, from, to float64) Need {
 	if !ok {
 		look, _ = newSector(0, 360)
 	}
-	return Need{Kind: k, look: look}
+	return Need{Kind: k, look: look, directed: !ok || look.width < turn}
 }
 
 // CustomNeed returns the need for a custom field of a type, or of any type if that is 0.
@@ -53,8 +54,12 @@ func CustomNeed(name string, typ uint8) Need {
 func FieldNeed(k Kind, name string) (Need, bool) {
 	if rangeKinds.Has(k.Set()) {
 		switch name {
-		case "ranges", "min", "max", "nearest", "bearing", "direction":
-			return SectorNeed(k, 0, 360), true
+		case "ranges", "min", "max", "nearest", "bearing":
+			need := SectorNeed(k, 0, 360)
+			need.directed = k == KindSonar && name == "bearing"
+			return need, true
+		case "direction":
+			return SectorNeed(k, math.NaN(), math.NaN()), true
 		case "front":
 			return SectorNeed(k, -30, 30), true
 		case "left":
@@ -75,7 +80,7 @@ func (n *Need) Check(s *State) Finding {
 	switch {
 	case n.IsScan():
 		b := beamsOf(s, n.Kind)
-		return b.check(n.look)
+		return b.meet(n)
 	case n.Kind == KindCustom:
 		f := s.Custom.Field(n.Field)
 		return n.checkCustom(f.Type, math.IsNaN(f.Number))
@@ -178,7 +183,7 @@ func (v *Validity) Check(n *Need) Finding {
 	missing := slices.Contains(v.Missing, n.Field)
 	switch {
 	case n.IsScan() && v.Beams != nil:
-		return v.Beams.check(n.look)
+		return v.Beams.meet(n)
 	case n.Kind == KindCustom:
 		return n.checkCustom(v.Types[n.Field], missing)
 	case missing:
@@ -214,7 +219,7 @@ func validityOf(s *State, k Kind) (v Validity) {
 		}
 	}
 	if rangeKinds.Has(k.Set()) {
-		if b := beamsOf(s, k); b.Count == 0 || len(b.Invalid) > 0 {
+		if b := beamsOf(s, k); b.Count == 0 || len(b.Invalid) > 0 || b.Unmounted {
 			v.Beams = b.portable()
 		}
 	}

@@ -24,6 +24,7 @@ type Sonar struct {
 	bearings   []float64     // rad, of elements; shared
 	unseen     beamSet       // the invalid ranges, unless those are free
 	free       bool          // see player.Annotation.InvalidFree
+	unmounted  bool          // its direction on the robot is unknown
 	unreported bool          // the ranges are placeholders
 }
 

@@ -58,6 +58,7 @@ type device struct {
 	previous    *iface.Position2DData
 	time        float64
 	hasVelocity bool
+	live        bool
 }
 
 // NewConverter starts a pass. Readings that want refuses have no payload.
@@ -75,6 +76,7 @@ func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *
 		c.clocks[r.port] = clock
 		for _, t := range r.topics {
 			d := &device{current: t.Device, mounts: map[string]chain{}, clock: topicClock{robot: clock, unusable: t.sample.repeats}}
+			d.live = l.live != nil
 			c.devices[t] = d
 			switch {
 			case l.frameless:
@@ -96,9 +98,16 @@ func (l *Layout) NewConverter(want func(d *player.Device, subtype uint8) bool) *
 func (c *Converter) history(f frame) *history {
 	if c.histories[f] == nil {
 		e := c.layout.frames[f]
-		c.histories[f], c.waits = newHistory(e), c.waits || !e.static
+		c.histories[f], c.waits = c.newHistory(e), c.waits || !e.static
 	}
 	return c.histories[f]
+}
+
+func (c *Converter) newHistory(e *edge) *history {
+	if c.layout.live != nil {
+		return c.layout.live.history(e)
+	}
+	return newHistory(e)
 }
 
 func (c *Converter) chain(r route) chain {
@@ -173,7 +182,7 @@ func (c *Converter) enqueue(m waiting) {
 
 // isDue reports whether the oldest waiting message waits for no more transforms.
 func (c *Converter) isDue(m *waiting) bool {
-	if !c.waits || m.topicDevice != nil {
+	if !c.waits || m.topicDevice != nil || c.layout.live != nil {
 		return true
 	}
 	return c.received-m.received > tfWindow || c.read-m.read > maxAhead || c.topicBytes-m.topicBytes > maxTopicBytes
@@ -307,6 +316,9 @@ func (d *device) describe(m *waiting, at moment) {
 		if d.remount(m.mount, at) {
 			next.Geometry = &player.Geometry{Elements: []player.Pose{d.mount.pose()}}
 		}
+	}
+	if d.live && (next.Interf == player.InterfaceLaser || next.Interf == player.InterfaceSonar) {
+		d.describeLiveMount(&next, m.mount)
 	}
 	if next != *d.current {
 		d.current = new(next)

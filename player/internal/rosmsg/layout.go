@@ -92,6 +92,7 @@ type robot struct {
 	world                 string
 	pose                  *Topic // gives its pose instead of tf, or nil
 	poseSource            player.PoseSource
+	awaitsPose            bool // it is live, and its pose_topic has given no pose yet
 }
 
 // Layout assigns the topics of a bag to robots and devices. It is immutable
@@ -114,6 +115,7 @@ type Layout struct {
 	unrotated    map[link]int // counts the transforms with a zero quaternion
 	frameless    bool         // see FinishWithoutFrames
 	timing       topicTiming
+	live         *Live // nil for a bag
 }
 
 // NewLayout decides on the use of each topic. Call Survey with the messages of
@@ -188,8 +190,11 @@ func (t *Topic) is(name string) bool { return path.Join("/", t.Name) == path.Joi
 func (l *Layout) Finish() (derived []*player.Device, err error) {
 	l.makeRobots()
 	for _, r := range l.robots {
-		if err := l.choosePose(r); err != nil {
+		if err := l.choosePose(r); err != nil && l.live == nil {
 			return nil, err
+		} else if err != nil {
+			r.awaitsPose = true
+			l.warnf("%s has no pose: %v", r.name, err)
 		}
 		if t := l.derive(r); t != nil {
 			derived = append(derived, t.Device)

@@ -18,12 +18,21 @@ type placement struct {
 	// drift is the topic's frame in tf's odometry frame, when tf last covered a reading.
 	drift    transform
 	anchored bool
+
+	live      bool
+	unknown   bool     // the robot has no pose
+	uncovered []placed // live readings that are newer than tf
 }
 
 func (c *Converter) newPlacement(t *Topic) *placement {
 	l, r := c.layout, t.robot
 	base := frame{r.tree, r.base}
-	p := &placement{drift: identity}
+	p := &placement{drift: identity, live: l.live != nil}
+	if r.awaitsPose {
+		p.source = player.SourceLocalize
+		p.unknown = true
+		return p
+	}
 	if to := l.frames.route(base, t.child); t.Use != Readings || !slices.ContainsFunc(slices.Concat(to.up, to.down), func(f frame) bool { return l.isFixed(frame{f.tree, l.frames[f].parent}) }) {
 		p.child = c.chain(to)
 	}
@@ -71,9 +80,12 @@ func (p *placement) annotate(a *player.Annotation, reading player.Transform, m m
 	if !reading.Finite() {
 		return
 	}
+	if p.live && p.motion != nil {
+		p.catchUp(reading, m)
+	}
 	pose, known := p.locate(reading, m)
 	correction := player.Correction(pose, reading)
-	switch a.Pending = !known || !correction.Finite(); {
+	switch a.Pending = p.unknown || !known || !correction.Finite(); {
 	case a.Pending, alike(correction, player.Transform{}):
 		a.Correction = player.Transform{}
 	case !alike(correction, a.Correction):

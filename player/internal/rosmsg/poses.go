@@ -157,7 +157,7 @@ func (l *Layout) deriveFromPose(r *robot) {
 // placeByTopic makes a placement follow the robot's pose topic instead of tf.
 func (c *Converter) placeByTopic(p *placement, r *robot) {
 	if c.poses[r.pose] == nil {
-		c.poses[r.pose] = newHistory(r.pose.poses)
+		c.poses[r.pose] = c.newHistory(r.pose.poses)
 	}
 	c.waits = true
 	p.source = r.poseSource

@@ -101,7 +101,10 @@ func (l *Layout) warnOfRobots() {
 func (l *Layout) warnOfMount(t *Topic) {
 	r := t.robot
 	advice := fmt.Sprintf("Set mount = [x, y, yaw] in [%s.device.%q]", r.table(), t.Device.Addr.String())
-	const guess = "so the sensor is assumed to face forward from the robot's centre"
+	guess := "so the sensor is assumed to face forward from the robot's centre"
+	if l.live != nil {
+		guess = "so terms that need the sensor's direction are blind unless it has a mount"
+	}
 	switch {
 	case len(t.frames) == 0 && t.span.known:
 		l.warnf("%s has no frame_id, %s. %s", t.Name, guess, advice)
@@ -157,6 +160,9 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 	}
 	frames, readings := l.frames.route(from, r.root).up, t.span
 	l.warnOfRivals(frames, advice)
+	if l.live != nil {
+		return
+	}
 	if t.Use != Readings {
 		readings = span{true, l.frames[from].first.stamp, l.frames[from].last.stamp}
 	}

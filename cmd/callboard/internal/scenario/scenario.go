@@ -123,6 +123,9 @@ func (s *Scenario) flags(given func(*config.Config)) func(*config.Config) {
 				p.World = s.Name
 			}
 		}
+		for i := range c.ROS {
+			c.ROS[i].World = cmp.Or(c.ROS[i].World, s.Name)
+		}
 	}
 }
 

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+
+	"callboard/bridge"
+	"callboard/bridge/config"
+	"callboard/bridge/node"
+	"callboard/bridge/record"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/player/roslive"
+
+	"github.com/urfave/cli/v2"
+)
+
+func rosFlag(verb string) cli.Flag {
+	return repeated("ros", "the foxglove_bridge of ROS robots to "+verb+", `[NAME=]URL` (repeatable); NAME is the name of its only robot")
+}
+
+// rosFlags reads the --ros flags.
+func rosFlags(c *cli.Context) (tables []config.ROS, err error) {
+	for _, text := range textsOf(c, "ros") {
+		table, err := config.ParseROS(text)
+		if err != nil {
+			return nil, usagef("--ros: %v", err)
+		}
+		tables = append(tables, table)
+	}
+	return tables, nil
+}
+
+// openBridge connects to a bridge and waits for its robots. Call stop unless it fails.
+func openBridge(ctx context.Context, reading roslive.Config) (source *roslive.Source, stop func(), err error) {
+	source = roslive.New(reading)
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var group sync.WaitGroup
+	group.Go(func() { _ = source.Run(running) }) // it ends only with its context
+	stop = func() {
+		cancel()
+		group.Wait()
+	}
+	if err := source.Await(ctx); err != nil {
+		stop()
+		return nil, nil, fmt.Errorf("%s: %w", reading.Address, err)
+	}
+	return source, stop, nil
+}
+
+// recordBridges adds the robots that the configuration's bridges have now to a recording. Call stop
+// after the recording, even if it fails.
+func recordBridges(ctx context.Context, c *config.Config, r *record.Config, devices []string) (stop func(), err error) {
+	var stops []func()
+	stop = func() {
+		for _, one := range stops {
+			one()
+		}
+	}
+	sources := map[string]*roslive.Source{}
+	found := map[string][]string{}
+	for _, table := range c.ROS {
+		reading := bridge.ROSConfig(c, table)
+		reading.SensorsOnly = true
+		reading.Logger = r.Logger
+		source, stopSource, err := openBridge(ctx, reading)
+		if err != nil {
+			return stop, err
+		}
+		stops = append(stops, stopSource)
+		sources[table.Address] = source
+		found[table.Address] = source.Names()
+	}
+	all, refused := c.WithROSRobots(found, nil)
+	if len(refused) > 0 {
+		return stop, fmt.Errorf("%s", refused[0])
+	}
+	for _, p := range all.Players {
+		if p.ROS != nil {
+			dial := sources[p.ROS.Address].Dialer(p.Robot)
+			r.Servers = append(r.Servers, record.Server{Address: p.Address, Robot: p.Robot, World: p.World, Devices: devices, Settings: all.Settings(p), Dial: dial})
+		}
+	}
+	return stop, nil
+}
+
+// addBridge asks a bridge what it offers, and takes it into the plan.
+func (l *plan) addBridge(ctx context.Context, table config.ROS) error {
+	source, stop, err := openBridge(ctx, roslive.Config{Address: table.Address, Robot: table.Robot, SensorsOnly: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return err
+	}
+	defer stop()
+	var b strings.Builder
+	note := func(format string, values ...any) {
+		b.WriteString("# " + safetext.Line(fmt.Sprintf(format, values...)) + "\n")
+	}
+	b.WriteString("\n[[ros]]\n")
+	names := source.Names()
+	var warnings []string
+	for _, name := range names {
+		report := source.Report(name)
+		for _, t := range report.Topics {
+			switch {
+			case t.Device != "":
+				note("%s: %s is %s", name, t.Topic, t.Device)
+			case strings.HasPrefix(t.Type, "geometry_msgs/Twist"):
+				note("%s: %s has velocities (%s)", name, t.Topic, t.Type)
+			}
+		}
+		warnings = append(warnings, report.Warnings...)
+	}
+	slices.Sort(warnings)
+	for _, text := range slices.Compact(warnings) {
+		note("Warning: %s", text)
+	}
+	fmt.Fprintf(&b, "address = %q\n", table.Address)
+	if len(names) == 1 {
+		fmt.Fprintf(&b, "robot = %q\n", names[0])
+	}
+	b.WriteString("# output = \"cmd_vel_safe\"           # remap the base to this topic; without it, robots are read-only\n")
+	b.WriteString("# input = \"cmd_vel\"                 # pass this topic's velocities through the rules\n")
+	l.bridges = append(l.bridges, b.String())
+	return nil
+}
+
+// topicTable lists what becomes of the topics of ROS robots.
+func topicTable(robots []node.Robot) table {
+	t := table{headings: []string{"ROBOT", "TOPIC", "TYPE", "USE", "REASON"}}
+	for _, r := range robots {
+		if r.ROS == nil {
+			continue
+		}
+		for _, topic := range r.ROS.Topics {
+			use := topic.Use
+			if topic.Device != "" {
+				use = topic.Device
+			}
+			t.add(r.Robot.Robot, topic.Topic, dash(topic.Type), use, dash(topic.Reason))
+		}
+	}
+	return t
+}
