@@ -10,7 +10,7 @@ import (
 )
 
 // ruleProtocols maps a folder to the protocol whose rules it cites, as listed in
-// docs/architecture.md.
+// CONTRIBUTING.md.
 var ruleProtocols = map[string]string{
 	"bridge/overlay": "overlay", "bridge/adhoc": "overlay", "bridge/mutanttest": "overlay", "clients/go": "overlay",
 	"bridge/standby": "standby", "bridge/pair": "standby", "bridge/shadow": "standby",
