@@ -247,7 +247,7 @@ devices = "laser:0"
 7:1: player[0].adress: unknown key; expected perhaps address
 9:1: player[1].address: "localhost" is not an address; expected HOST:PORT
 10:1: player[1].devices: is the string "laser:0"; expected an array of strings, such as ["r*"]
-11:1: nonsense: unknown key; expected one of adhoc, beacon, broker, fleet, gateway, limits, neighbour, player, proximity, queue, registry, robot, rule, segment, standby, store, tls, token or zones`},
+11:1: nonsense: unknown key; expected one of adhoc, beacon, broker, fleet, gateway, limits, neighbour, player, proximity, queue, registry, robot, ros, rule, segment, standby, store, tls, token or zones`},
 		{"syntax", "[broker]\nid = \n", `2:6: broker.id: expected value but found '\n' instead; expected TOML 1.0`},
 		{"key twice", "[broker]\nid = \"a\"\nid = \"b\"\n", `3:10: broker.id: Key 'broker.id' has already been defined; expected TOML 1.0`},
 		{"not UTF-8", "[broker]\nid = \"\xff\"\n", `2:7: not UTF-8; expected TOML, which is always UTF-8`},

@@ -66,7 +66,7 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 		named, _ := c.WithROSRobots(nil, nil)
 		c.Players = named.Players
 		problems = append(problems, c.unusedRobots()...)
-		problems = append(problems, c.unusedPoseTopics()...)
+		problems = append(problems, c.PoseTopicWarnings(func(name string) bool { return !c.IsPlayerRobot(name) })...)
 		if !c.FindsRobots() {
 			problems = append(problems, c.UnusedRules(c.RobotNames())...)
 		}

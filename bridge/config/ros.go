@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -190,16 +191,19 @@ func bridgeAddressProblem(address string) string {
 	return ""
 }
 
-const noPoseTopic = "has no effect on the robot of a Player server; expected it for a [[ros]] robot or a ROS bag"
+const noPoseTopic = "has no effect on this robot; expected it only for the robot of a [[ros]] or a ROS bag"
 
-// unusedPoseTopics warns about the pose_topic in the [robot.NAME] of a Player server's robot.
-func (c *Config) unusedPoseTopics() problem.List {
+// IsPlayerRobot reports whether a robot belongs to a [[player]].
+func (c *Config) IsPlayerRobot(name string) bool {
+	return slices.ContainsFunc(c.Players, func(p Player) bool { return p.ROS == nil && slices.Contains(p.Names(), name) })
+}
+
+// PoseTopicWarnings warns about each pose_topic in the file for which isROS reports false.
+func (c *Config) PoseTopicWarnings(isROS func(robot string) bool) problem.List {
 	k := &checks{c: c}
-	for _, p := range c.Players {
-		for _, name := range p.Names() {
-			if key := join("robot", name) + ".pose_topic"; p.ROS == nil && c.Sets(key) {
-				k.warn(key, noPoseTopic)
-			}
+	for _, name := range slices.Sorted(maps.Keys(c.Robots)) {
+		if key := join("robot", name) + ".pose_topic"; c.Sets(key) && !isROS(name) {
+			k.warn(key, noPoseTopic)
 		}
 	}
 	return k.problems

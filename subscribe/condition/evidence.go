@@ -48,7 +48,7 @@ func (n *termNode) witnessed(m *Machine, e *Env, operators []Operator) bool {
 		if e.lackOf(need).Cause == "" {
 			continue
 		}
-		if !need.IsScan() {
+		if !need.IsScan() || need.LacksDirection(e.stateOf(need)) {
 			return false
 		}
 		blank.stateOf(need).ClearReturns(need.Kind)

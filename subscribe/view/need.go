@@ -75,6 +75,9 @@ func FieldNeed(k Kind, name string) (Need, bool) {
 // IsScan reports whether the need is for valid beams.
 func (n *Need) IsScan() bool { return n.Field == "" }
 
+// LacksDirection reports whether the need depends on the unknown mount of a state's sensor.
+func (n *Need) LacksDirection(s *State) bool { return n.directed && beamsOf(s, n.Kind).Unmounted }
+
 // Check examines a state, which must have a reading of the need's kind.
 func (n *Need) Check(s *State) Finding {
 	switch {

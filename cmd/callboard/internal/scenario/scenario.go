@@ -106,7 +106,7 @@ func Resolve(in Inputs) (*Scenario, error) {
 	if problems = slices.Concat(problems, s.addRecordings(in.Recordings), s.Config.CheckConditions()); problems.Err() != nil {
 		return nil, &Error{problems}
 	}
-	s.Warnings = problems
+	s.Warnings = slices.Concat(problems, s.unusedPoseTopics(in))
 	return s, nil
 }
 
