@@ -43,6 +43,9 @@ func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, bod
 		err = fmt.Errorf("%w: %v", client.ErrForbidden, err)
 		r.comings.Warn("refused a message of a Player program", "robot", robot, "error", err)
 	}
+	if err == nil && p.drive != nil && c.Kind == motion.Other && h.Type == player.Request {
+		return one.session.client.Pass(h, body, answer) // the machine of a read-only robot is never connected
+	}
 	t.send = func(decoded any) (err error) {
 		if p.drive != nil && c.Kind != motion.Other {
 			return p.write(context.Background(), c.Device, h.Subtype, decoded)

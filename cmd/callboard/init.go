@@ -25,7 +25,8 @@ func (p *program) initCommand() command {
 		about: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
 and lists the name to use for each device in conditions. With --ros, it does the same
-for a foxglove_bridge. Without --player, --player-cfg or --ros, it prompts for the settings.
+for a foxglove_bridge. Without --player, --player-cfg or --ros, it prompts for the
+settings.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
 all robots of a Stage world, from port 6665 upward.`,

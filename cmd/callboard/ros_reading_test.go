@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -95,7 +96,7 @@ func TestROSRobotsAppearAndReconnect(t *testing.T) {
 		t.Error("an unused topic is subscribed")
 	}
 	gateway := regexp.MustCompile(`"gateway":"([^"]+)"`).FindStringSubmatch(b.get("/api/robots"))[1]
-	r.prints(`gateway.log [1-9]`, "record", "-o", "gateway.log", "--player", gateway, "--device", "laser", "--duration", "500ms")
+	r.prints(`gateway.log [1-9]`, "record", "-o", "gateway.log", "--player", gateway, "--device", "laser", "--duration", "1500ms")
 
 	ros.Disconnect()
 	c.await(2, up)
@@ -224,4 +225,31 @@ func TestROSInitAndRecord(t *testing.T) {
 	r.write("pose.toml", "[robot.a]\npose_topic = \"mocap\"\n")
 	r.prints(`pose.toml:2:1: .*pose_topic: has no effect`, "query", "--config", "pose.toml", "a.mcap", "laser.front == 3")
 	r.prints(`(?m)\ba\s+laser`, "query", "a.mcap", "laser.front == 3 && position.x == 2")
+}
+
+func TestROSRobotSurvivesASwitchover(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "/a", "base_link")
+	listen := [2]string{r.address(), r.address()}
+	inner := [2]string{r.address(), r.address()}
+	var sides [2]*reloadable
+	for i := range sides {
+		const tables = "[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.5\n[[ros]]\naddress = %q\n"
+		sides[i] = r.serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], ros.URL))
+	}
+	active := 0
+	until(t, "a side is active", func() bool {
+		active = 1 - active
+		return strings.HasPrefix(sides[active].get("/readyz"), "200")
+	})
+	standby := sides[1-active]
+	sides[active].shows("/api/robots", `"state":"up"`, true)
+	standby.shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
+	r.must(sides[active].process.Process.Signal(os.Interrupt))
+	standby.shows("/readyz", `^200`, true)
+	c := standby.client("")
+	c.subscribe("far", "a", "laser.front == 3")
+	c.state(1, "far", true)
 }

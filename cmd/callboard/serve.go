@@ -30,9 +30,10 @@ func configFlag() cli.Flag {
 func (p *program) serve() command {
 	return command{
 		name: "serve", summary: "run a broker for Player servers, clients and the web UI",
-		about: `Connects to the Player servers and ROS bridges given by the configuration and flags. Serves clients
-at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api. With --gateway,
-unmodified Player programs can use the robots too. Prints its addresses when ready.
+		about: `Connects to the Player servers and ROS bridges given by the configuration and flags.
+Serves clients at ws://…/ws, the web UI at /, and /metrics, /healthz, /readyz and /api.
+With --gateway, unmodified Player programs can use the robots too. Prints its addresses
+when ready.
 Flags override the configuration file; --player, --player-cfg and --ros add to it.
 SIGHUP reloads the configuration.`,
 		examples: []string{

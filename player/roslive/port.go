@@ -137,8 +137,13 @@ func (p *port) Close(a player.Addr) {
 	}
 }
 
-// Handle answers requests for geometry, and refuses all others. Velocities go to the Drive instead.
+// Handle answers requests for geometry. It accepts those to enable the motors, which Player programs
+// send before they drive, and refuses all others. Velocities go to the Drive instead.
 func (p *port) Handle(c *server.Call) {
+	if power, ok := c.Payload.(*iface.Position2DPowerConfig); ok && power.State != 0 && !p.drive.ReadOnly() {
+		c.Ack(nil)
+		return
+	}
 	geometry := (*p.geometries.Load())[local(c.Header.Addr)]
 	for _, answer := range iface.Answers(c.Header.Interf, geometry, nil) {
 		if answer.Subtype == c.Header.Subtype {
