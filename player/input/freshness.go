@@ -56,6 +56,7 @@ type freshness struct {
 	inBurst  bool
 
 	arrival, running pace
+	messages         Period // of a topic: between all its messages, whether or not the stamp advanced
 }
 
 // pace is an input's timing on one scale.
@@ -89,6 +90,9 @@ func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
 		in.inBurst = false
+	}
+	if in.Topic && in.heard {
+		in.messages.Add(at.running - in.running.arrived)
 	}
 	switch {
 	case !in.heard:
@@ -163,7 +167,14 @@ func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
 
 // neverExpires reports whether the input is a topic of events that has no timeout.
 func (in *Input) neverExpires(need Need) bool {
-	return in.Topic && need.Timeout == 0 && !in.running.period.steady
+	return in.Topic && need.Timeout == 0 && !in.hasSteadyRate()
+}
+
+// hasSteadyRate reports whether a topic's stamps or messages come at a steady rate. A simulated
+// clock advances in steps, so steady messages can have uneven stamps. A burst within one step is not steady.
+func (in *Input) hasSteadyRate() bool {
+	stamps := &in.running.period
+	return stamps.steady || in.messages.steady && stamps.count >= leastSteadyGaps
 }
 
 func (p *pace) expiry(now, delay float64, need Need) Expiry {

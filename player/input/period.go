@@ -2,6 +2,8 @@ package input
 
 import "slices"
 
+const leastSteadyGaps = 5
+
 // Period estimates the time between an input's readings. The zero value has no estimate.
 type Period struct {
 	gaps    [8]float32 // s, the latest; a ring
@@ -28,7 +30,6 @@ func (p *Period) Add(gap float64) {
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {
 	const leastRegularGaps = 3
-	const leastSteadyGaps = 5
 	sorted := p.gaps
 	recent := sorted[:min(p.count, len(sorted))]
 	slices.Sort(recent)
