@@ -13,6 +13,9 @@ func (r *robot) warnOfSeveralBases(devices []*player.Device) {
 	if base.Driver == "p2os" { // it also serves its gyro and compass as position2d
 		return
 	}
+	if r.pilot.drive != nil { // a ROS robot has a device for each Odometry topic, but one output
+		return
+	}
 	bases := 0
 	for _, d := range devices {
 		if d.Interf == base.Interf && d.Driver == base.Driver {
