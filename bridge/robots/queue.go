@@ -166,7 +166,9 @@ func (p *pilot) expired(c *call) error {
 	case c.session != nil && !c.session.stands.isOpen():
 		return fail(protocol.Unavailable, "%s: the Player server %s is not connected; the command %s waited %v and was dropped",
 			name, c.session.server.Address, c.known.name, c.ttl)
-	default:
-		return fail(protocol.Unavailable, "%s: the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	}
+	if refusal := p.driveRefusal(&c.Command, c.body); refusal != nil { // it has waited for a stop that cannot be sent
+		return fail(protocol.Unavailable, "%s: %s: %v", p.robot.name, c.known.name, refusal)
+	}
+	return fail(protocol.Unavailable, "%s: the command %s waited %v and was dropped", p.robot.name, c.known.name, c.ttl)
 }
