@@ -103,10 +103,14 @@ func newReader(t *testing.T) *reader {
 	if err != nil {
 		t.Fatal(err)
 	}
+	library, err := filepath.Abs("../../clients/python")
+	if err != nil {
+		t.Fatal(err)
+	}
 	path := filepath.Dir(program) + ":/usr/bin:" + os.Getenv("PATH") // Debian's Python has Debian's websockets
 	return &reader{
 		folder: t.TempDir(),
-		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PATH="+path),
+		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH="+library, "PATH="+path),
 	}
 }
 
