@@ -123,11 +123,17 @@ func BenchmarkROSLimit(b *testing.B) {
 
 // BenchmarkROSFleet measures the broker's CPU time for 100 robots at 10 Hz. An iteration is one period.
 func BenchmarkROSFleet(b *testing.B) {
-	b.Run("watched", func(b *testing.B) { benchmarkROSFleet(b, false) })
-	b.Run("driven", func(b *testing.B) { benchmarkROSFleet(b, true) })
+	b.Run("together", func(b *testing.B) { benchmarkROSFleet(b, fleetLoad{together: true}) })
+	b.Run("spread", func(b *testing.B) { benchmarkROSFleet(b, fleetLoad{}) })
+	b.Run("driven", func(b *testing.B) { benchmarkROSFleet(b, fleetLoad{driven: true}) })
 }
 
-func benchmarkROSFleet(b *testing.B, driven bool) {
+type fleetLoad struct {
+	together bool // the robots report at once, as in a simulator; otherwise they are spread over the period
+	driven   bool // each also sends a velocity through the broker
+}
+
+func benchmarkROSFleet(b *testing.B, load fleetLoad) {
 	const robots = 100
 	const period = 100 * time.Millisecond
 	var fleet []*benchRobot
@@ -138,9 +144,11 @@ func benchmarkROSFleet(b *testing.B, driven bool) {
 	broker := guardBenchRobots(b, fleet...)
 	next := time.Now()
 	step := func(withInput bool) {
-		for _, r := range fleet { // spread over the period, as independent robots are
+		for i, r := range fleet {
 			next = next.Add(period / robots)
-			time.Sleep(time.Until(next))
+			if i == 0 || !load.together {
+				time.Sleep(time.Until(next))
+			}
 			r.publishStep()
 			if withInput {
 				r.Publish("/cmd_vel", r.Twist(0.5, 0))
@@ -168,11 +176,11 @@ func benchmarkROSFleet(b *testing.B, driven bool) {
 	}
 	driveAll()
 	for range 30 { // the start-up ends, and so do the motions of watched robots
-		step(driven)
+		step(load.driven)
 	}
 	before := usedCPU()
 	for b.Loop() {
-		step(driven)
+		step(load.driven)
 	}
 	b.ReportMetric((usedCPU()-before).Seconds()/(float64(b.N)*period.Seconds()), "cores")
 	driveAll()
