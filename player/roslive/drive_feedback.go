@@ -72,6 +72,9 @@ func (d *Drive) takeOdometry(now time.Time, m Message) {
 		return
 	}
 	if age := time.Duration(m.Received - s.stamp); age.Abs() < unrelatedClock {
+		if _, simulated := d.conn.Time(); simulated {
+			age = max(age, 0) // the bridge's copy of the clock lags after a stall, and that is no offset
+		}
 		delay += d.stamps.excess(now, age)
 	}
 	s.measuredAt = now.Add(-delay)
