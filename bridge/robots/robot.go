@@ -232,7 +232,7 @@ func (r *robot) describe() Robot {
 		out.Error = r.err.Error()
 	}
 	if r.mute {
-		out.State, out.Error = protocol.RobotAway, allSilent
+		out.State, out.Error = protocol.RobotAway, r.silenceCause()
 	}
 	return out
 }

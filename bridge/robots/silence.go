@@ -8,7 +8,13 @@ import (
 // A robot whose devices are all silent is reported as away. Its session with the Player
 // server continues, so commands still reach it. All functions here need the testing lock.
 
-const allSilent = "all devices are silent, although the Player server answers"
+// silenceCause explains why a robot whose devices are all silent is away.
+func (r *robot) silenceCause() string {
+	if r.pilot.drive != nil {
+		return "all sensors are silent; the bridge, its link or the robot's nodes have stalled"
+	}
+	return "all devices are silent, although the Player server answers"
+}
 
 // noteSilence reports whether a listed device is silent, if that has changed. The annotation
 // comes from this broker's client, or from a replay or gateway that it reads.
@@ -48,7 +54,7 @@ func (r *robot) reviewSilence(sending *player.Device) {
 	r.mu.Unlock()
 	switch comings := r.session.owner.comings; {
 	case changed && mute:
-		comings.Warn("robot away", "robot", r.name, "player", r.session.server.Address, "error", allSilent)
+		comings.Warn("robot away", "robot", r.name, "player", r.session.server.Address, "error", r.silenceCause())
 		r.tell(Event{State: protocol.RobotAway})
 	case changed:
 		comings.Info("robot up", "robot", r.name, "player", r.session.server.Address, "devices", len(devices))
