@@ -313,6 +313,7 @@ var wallClock = map[string]string{
 	"player/client/request.go":              "the time that requests tell",
 	"player/run/mcapwriter.go":              "the time that a log tells",
 	"player/run/world.go":                   "the same",
+	"player/roslive/roslivetest/bridge.go":  "the receive time that a ROS bridge tells",
 	"player/server/server.go":               "the time that replies tell",
 	"cmd/callboard/internal/demo/patrol.go": "told: the time of a coverage",
 	"cmd/callboard/bench/lan/peer_linux.go": "from one process to another",

@@ -36,6 +36,7 @@ type DriveConfig struct {
 // are safe for concurrent use.
 type Drive struct {
 	config DriveConfig
+	began  time.Time // delays are measured from it, so that setting the wall clock changes none
 
 	mu       sync.Mutex
 	conn     *Conn // nil: disconnected
@@ -60,7 +61,7 @@ func NewDrive(config DriveConfig) *Drive {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Drive{config: config}
+	return &Drive{config: config, began: time.Now()}
 }
 
 // ReadOnly reports whether the robot has no output.

@@ -46,7 +46,7 @@ func (d *Drive) linkDelay(now time.Time, m Message) time.Duration {
 	if _, simulated := d.conn.Time(); simulated || m.Received < earliestWall {
 		return 0
 	}
-	delay := d.link.excess(now, time.Duration(now.UnixNano()-m.Received))
+	delay := d.link.excess(now, now.Sub(d.began)-time.Duration(m.Received))
 	switch {
 	case delay < lateInput || m.Late:
 		d.delayedSince = time.Time{}
@@ -99,7 +99,7 @@ func (d *Drive) robotTime(now time.Time) int64 {
 		return d.latest.stamp + int64(now.Sub(d.latest.measuredAt))
 	}
 	if !d.link.updatedAt.IsZero() {
-		return now.Add(-d.link.least).UnixNano()
+		return int64(now.Sub(d.began) - d.link.least)
 	}
 	return 0
 }
