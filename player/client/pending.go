@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"slices"
 	"sync"
 	"time"
 
@@ -160,10 +161,13 @@ func (x *exchange) giveUp(now time.Time) {
 	}
 }
 
+// abandon gives up x, unless the session has taken it and is reading it without the lock.
 func (p *pending) abandon(x *exchange) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	x.giveUp(time.Now())
+	if slices.Contains(p.list, x) {
+		x.giveUp(time.Now())
+	}
 }
 
 // expired gives up the exchanges of the session and of Pass that are overdue. It
