@@ -1,5 +1,5 @@
 # `make` alone lists the targets.
-# Everything is pure Go: no C compiler is needed.
+# Everything is pure Go: only make race needs a C compiler.
 export CGO_ENABLED = 0
 # Builds, linters, tests and the go commands that tests start use the same flags, so each
 # package is compiled once. Targets that build a release turn -buildvcs back on.
@@ -18,7 +18,7 @@ PLATFORMS := linux/amd64 linux/arm64 linux/arm windows/amd64 darwin/arm64 darwin
 DEB_ARCH ?= $(shell dpkg --print-architecture 2>/dev/null)
 DEB      ?= build/callboard_$(DEB_ARCH).deb
 
-.PHONY: help demo quick build binaries deb check compat test bench compare fuzz soak lint setup
+.PHONY: help demo quick build binaries deb check compat race test bench compare fuzz soak lint setup
 
 help: ## list the targets
 	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 16
@@ -50,7 +50,7 @@ deb: build ## build/callboard_ARCH.deb, for DEB_ARCH (amd64, arm64, armhf)
 
 # Property tests use a fixed seed here, so that a failure is caused by the change under test.
 # Go's test cache does not see RAPID_SEED, so another seed must bypass it.
-GO_TEST = RAPID_SEED=$(SEED) $(GO) test -vet=off -timeout 20m $(if $(filter-out 1,$(SEED)),-count 1)
+GO_TEST = RAPID_SEED=$(SEED) $(GO) test -vet=off -timeout 40m $(if $(filter-out 1,$(SEED)),-count 1)
 
 # These packages take longest and mostly wait for processes, timers or a browser. They start
 # first, and the others use the CPU meanwhile.
@@ -63,6 +63,12 @@ check: lint ## inner loop: linters and short tests, without the end-to-end and s
 
 compat: ## check for incompatible changes since the last release
 	@$(GO_TEST) ./cmd/callboard/internal/compat
+
+CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/link bridge/node bridge/pair \
+	bridge/push bridge/push/rosgraph bridge/record bridge/robots bridge/segment cmd/callboard/internal/lockstep
+
+race: ## short tests of the concurrent packages with the race detector (needs a C compiler)
+	CGO_ENABLED=1 $(GO_TEST) -race -short -p $(TEST_JOBS) $(addprefix ./,$(CONCURRENT))
 
 test: setup build lint ## everything CI runs: install the tools, lint, run all tests
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
