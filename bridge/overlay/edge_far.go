@@ -18,7 +18,6 @@ type far struct {
 	head      uint64 // a number up to which the source has given some
 	open      uint64 // the number that was missing at the last period's end; 0: none
 	ends      int    // at how many periods' ends it was the same
-	stored    bool   // it comes from the store, and no renewal has gone out since: a newer set than the stored one may be known
 	renewed   Instant
 	moved     bool           // it was improved since it was renewed: what the old way has lost nobody tells
 	overtaken Instant        // since when the new way brings what is not in turn; 0: it does not
@@ -161,11 +160,10 @@ func (b *edge) resumeFar(s *session, k Key, at resumed, before Hash, change *Set
 func (b *edge) renew(in *inbox) {
 	s := in.session
 	b.stats.Renewals++
-	if !in.far.stored {
+	if s.greeted || b.network.Reaches(in.key.Source) { // a long outage must not use up revisionRoom
 		b.nextRevision(s)
 		b.recordSession(s)
 	}
-	in.far.stored = in.far.stored && !b.network.Reaches(in.key.Source)
 	missing := &Missing{From: in.buf.Last + 1}
 	if held := in.far.held; len(held) > 0 && in.far.head <= held[len(held)-1].To && !in.far.refused {
 		i := len(held) - 1

@@ -10,7 +10,7 @@ func (b *edge) restoreFar(r *EntryRecord) {
 		return
 	}
 	in := b.emptyInbox(s, r.Key, r.Num)
-	in.handle, in.far = r.Handle, &far{stored: true, snapshot: snapshot{stale: true}}
+	in.handle, in.far = r.Handle, &far{snapshot: snapshot{stale: true}}
 	b.far[r.Handle] = in
 	b.usage.keys++
 	b.addInbox(s, in)

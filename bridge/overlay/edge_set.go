@@ -8,10 +8,23 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// nextRevision counts the session's revisions: higher than the last, and than
-// any that a lost store may have known.
-func (b *edge) nextRevision(s *session) uint64 {
-	s.epoch.Revision = max(s.epoch.Revision+1, uint64(max(b.now, 0)))
+// revisionRoom is how many revisions are left free before each change of a set.
+const revisionRoom = 1 << 16
+
+// nextRevision counts the session's revisions: higher than the last, and than any that a lost
+// store may have known. Until the client's hello, the set may come from an old store. Its
+// revisions then stay in the free range, so that it cannot replace a newer set at a source.
+func (b *edge) nextRevision(s *session) {
+	s.epoch.Revision++
+	if s.greeted {
+		s.epoch.Revision = max(s.epoch.Revision, uint64(max(b.now, 0)))
+	}
+}
+
+// reviseSet returns the revision of a change that the client makes to its set.
+func (b *edge) reviseSet(s *session) uint64 {
+	s.epoch.Revision += revisionRoom
+	b.nextRevision(s)
 	return s.epoch.Revision
 }
 
@@ -70,7 +83,7 @@ func (b *edge) subscribe(in *Subscribe) {
 		return
 	}
 	before := s.hash
-	added := b.addSub(s, in.Subscription, in.Subscription.Hash(), b.nextRevision(s))
+	added := b.addSub(s, in.Subscription, in.Subscription.Hash(), b.reviseSet(s))
 	b.changeSet(s, before, nil, []*sub{added}, []*sub{added}, false)
 }
 
@@ -126,7 +139,7 @@ func (b *edge) update(in *Update) {
 		return
 	}
 	before := s.hash
-	added := b.addSub(s, in.Subscription, hash, b.nextRevision(s))
+	added := b.addSub(s, in.Subscription, hash, b.reviseSet(s))
 	added.updated = true
 	b.changeSet(s, before, nil, []*sub{added}, []*sub{added}, false)
 }
@@ -142,7 +155,7 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 	} else {
 		b.settleEnding(s, in.ID)
 		before := s.hash
-		b.nextRevision(s)
+		b.reviseSet(s)
 		b.recordSession(s)
 		b.endSub(s, old)
 		s.belief.Keep(s.wants)

@@ -113,10 +113,6 @@ func (c *cluster) observe(i int, r overlay.Record) {
 		return t
 	}
 	switch r := r.(type) {
-	case *overlay.EntrySubscriptionEnded:
-		if t := of(r.Handle); t != nil {
-			t.dropped = append(t.dropped, r.ID)
-		}
 	case *overlay.ClaimRecord:
 		c.claim(i, r)
 	case *overlay.EntryRecord:

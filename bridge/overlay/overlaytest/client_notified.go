@@ -1,8 +1,6 @@
 package overlaytest
 
 import (
-	"slices"
-
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -121,17 +119,10 @@ func (p *client) mayPass(t *life, word string, seq uint64) {
 	if !g.is() {
 		failf("%s: %s #%d was skipped, but it was never given", p.name, word, seq)
 	}
-	if id := p.wants(g); id != "" && !p.lapsed(word, id) {
+	if id := p.wants(g); id != "" {
 		failf("%s: %s #%d was skipped, but %s has matched it", p.name, word, seq, id)
 	}
 	p.c.marks["skipped"]++
-}
-
-// lapsed reports whether a source has ended a subscription that the client still has, because
-// one of its edges came back with an older store.
-func (p *client) lapsed(word, id string) bool {
-	wasRestored := func(edge int) bool { return p.c.lost[brokerName(edge)] }
-	return slices.Contains(p.c.truth[p.key(word)].dropped, id) && slices.ContainsFunc(p.edges, wasRestored)
 }
 
 // wants returns a subscription that a notification is for and that goes on, "" if there is none.

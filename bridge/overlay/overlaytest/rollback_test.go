@@ -128,3 +128,15 @@ func TestNamedKeyThatNeverBegins(t *testing.T) {
 		t.Errorf("the client has %v, want only the sequence that continues", p.nums)
 	}
 }
+
+// An edge comes back with a store from before a subscription, and its first renewal is lost.
+// The source must keep the subscription and what it has matched.
+func TestRestoredEdgeKeepsNewerSubscription(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b2 every, attach c b1, subscribe c a 1000, settle, backup, subscribe c b 1, settle")
+	s.play(t, "detach c, publish b2 2, settle, restore, heal b1 b2, carry b2 b1 1, tick, cut b1 b2, period, heal b1 b2, period, period")
+	s.play(t, "publish b2 1, settle, attach c b1, settle, period, period")
+	if s.marks["notified"] != 3 {
+		t.Errorf("%d notifications, want 3\n%s", s.marks["notified"], &s.out)
+	}
+}

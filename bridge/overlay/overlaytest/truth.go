@@ -18,8 +18,6 @@ type truth struct {
 
 	over    bool // it has ended, with its session
 	unknown bool // and only its client may know of it: nobody can tell
-
-	dropped []string // ids of the subscriptions that the source has ended
 }
 
 // life is what a key's source has given since its store went back last. What it
