@@ -224,7 +224,7 @@ limit = { speed = 0 }
 		n.awaitRule("r0", "expected", "clear")
 		c := attach(t, n.Bridge)
 		subscribe(t, c, protocol.Subscription{ID: "steady", Condition: `topic("cmd_vel").linear.x > 0`})
-		flows(t, c, "r0", 12)
+		flows(t, c, "r0", 60)
 		n.change("r0", "input", 0)
 		n.awaitRule("r0", "limited", "silent")
 		n.awaitRule("r0", "expected", "silent")

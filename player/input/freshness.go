@@ -174,7 +174,7 @@ func (in *Input) neverExpires(need Need) bool {
 // clock advances in steps, so steady messages can have uneven stamps. A burst within one step is not steady.
 func (in *Input) hasSteadyRate() bool {
 	stamps := &in.running.period
-	return stamps.steady || in.messages.steady && stamps.count >= leastSteadyGaps
+	return stamps.steady() || in.messages.steady() && stamps.count >= leastSteadyGaps
 }
 
 func (p *pace) expiry(now, delay float64, need Need) Expiry {

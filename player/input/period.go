@@ -2,7 +2,10 @@ package input
 
 import "slices"
 
-const leastSteadyGaps = 5
+const (
+	leastSteadyGaps = 5
+	maxSteadyCredit = 64
+)
 
 // Period estimates the time between an input's readings. The zero value has no estimate.
 type Period struct {
@@ -10,7 +13,8 @@ type Period struct {
 	count   int
 	seconds float64
 	regular bool
-	steady  bool // regular by a stricter test, which few series of events pass
+	even    bool // regular by a stricter test, which few series of events pass
+	credit  int  // each even gap adds one, and each uneven gap takes one
 }
 
 // Add takes the seconds between two readings. It ignores a gap that is not positive.
@@ -20,12 +24,19 @@ func (p *Period) Add(gap float64) {
 	}
 	slot := &p.gaps[p.count%len(p.gaps)]
 	p.count++
-	if old := float64(*slot); gap < 1.01*old && old < 1.01*gap {
-		return
+	if old := float64(*slot); gap >= 1.01*old || old >= 1.01*gap {
+		*slot = float32(gap)
+		p.estimate()
 	}
-	*slot = float32(gap)
-	p.estimate()
+	if p.even {
+		p.credit = min(p.credit+1, maxSteadyCredit)
+	} else {
+		p.credit = max(p.credit-1, 0)
+	}
 }
+
+// steady reports whether the gaps are even, or were for longer than they have been uneven.
+func (p *Period) steady() bool { return p.credit > 0 }
 
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {
@@ -37,7 +48,7 @@ func (p *Period) estimate() {
 	lower := recent[(len(recent)-1)/4]
 	p.seconds = round(float64(upper))
 	p.regular = len(recent) >= leastRegularGaps && upper <= 2*lower
-	p.steady = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
+	p.even = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
 }
 
 // Seconds returns the period, or 0 before the first gap.

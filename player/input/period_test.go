@@ -1,0 +1,40 @@
+package input
+
+import (
+	"math/rand/v2"
+	"testing"
+)
+
+// A publisher often stutters before it dies. That must not turn its topic into one of events,
+// whose last message stays current.
+func TestSteadyRateSurvivesAStutter(t *testing.T) {
+	var p Period
+	for range 40 {
+		p.Add(0.05)
+	}
+	for i, gap := range []float64{0.2, 0.001, 0.001, 0.3, 0.001, 0.15, 0.002, 0.4, 0.001, 0.1} {
+		p.Add(gap)
+		if !p.steady() {
+			t.Fatalf("the rate is no longer steady after %d uneven gaps", i+1)
+		}
+	}
+}
+
+func TestEventsAreSeldomSteady(t *testing.T) {
+	var p Period
+	for range 1000 {
+		p.Add(0.05)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	const events = 10_000
+	steady := 0
+	for range events {
+		p.Add(random.ExpFloat64())
+		if p.steady() {
+			steady++
+		}
+	}
+	if steady > events/20 {
+		t.Errorf("%d of %d random events count as steady, want at most 5 %%", steady, events)
+	}
+}
