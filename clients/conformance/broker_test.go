@@ -33,7 +33,7 @@ type broker struct {
 	socket  int // bound; listens while up
 	server  *http.Server
 	serving sync.WaitGroup
-	asked   chan *request
+	asked   requests
 	conn    *peer // that the script speaks over
 	last    *request
 }
@@ -46,7 +46,7 @@ type request struct {
 
 // newBroker takes a port without listening there.
 func newBroker(t *testing.T, name string) *broker {
-	b := &broker{name: name, socket: -1, asked: make(chan *request, 16)}
+	b := &broker{name: name, socket: -1}
 	b.bind(t)
 	t.Cleanup(func() {
 		b.close()
@@ -115,7 +115,8 @@ func (b *broker) up(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.server = &http.Server{Handler: http.HandlerFunc(b.serve)}
+	b.asked = make(requests, 16) // without those that came before the broker went down
+	b.server = &http.Server{Handler: b.asked}
 	b.serving.Go(func() { b.server.Serve(listener) })
 }
 
@@ -140,10 +141,13 @@ func (b *broker) close() {
 	}
 }
 
-func (b *broker) serve(w http.ResponseWriter, r *http.Request) {
+// requests queues HTTP requests for the script.
+type requests chan *request
+
+func (q requests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	asked := &request{Request: r, answer: make(chan func(http.ResponseWriter))}
 	select {
-	case b.asked <- asked:
+	case q <- asked:
 	case <-r.Context().Done():
 		return
 	}

@@ -293,6 +293,10 @@ func (b *broker) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer conn.Close()
+	go func() { // a browser may keep the socket of a page that it has left for ten minutes
+		<-b.stop
+		conn.Close()
+	}()
 	var s *session
 	for {
 		_, data, err := conn.ReadMessage()

@@ -110,11 +110,14 @@ func testRules(t *testing.T, chromium context.Context) {
 	p.fill("#rules-filter", "r2")
 	p.until(`document.querySelectorAll("#rules > li").length === 1 && document.querySelectorAll("#rules button").length === 1 && !document.querySelector("#clips li")`)
 	p.fill("#rules-filter", "")
-	path := filepath.Join(dir, "clips", value[string](p, `document.querySelector("#clips li").dataset.clip`))
-	p.until(`document.querySelector(".state-clips a")?.href === document.querySelector("#clips a").href`)
+	// On a busy machine the velocity may lapse, so that the robot turns twice. Close clips share a button.
+	const oldest = `document.querySelector("#clips li:last-child")`
+	path := filepath.Join(dir, "clips", value[string](p, oldest+`.dataset.clip`))
+	p.until(`document.querySelector(".state-clips a")?.href === ` + oldest + `.querySelector("a").href ||
+		document.querySelectorAll("#clips li").length > 1 && document.querySelector(".state-clips button") !== null`)
 	session := value[string](p, `callboard.client.id`)
 
-	p.run(chromedp.Navigate(value[string](p, `document.querySelector(".state-clips a").href`)))
+	p.run(chromedp.Navigate(value[string](p, oldest+`.querySelector("a").href`)))
 	p.until(`window.callboard?.connection === "attached" && callboard.replay?.playing === false && callboard.robots[0]?.scans === 1`)
 	p.until(`callboard.plot?.rows[2]?.lines[1]?.name === "r0 commanded" && callboard.plot.rows[2].lines[1].samples.some((s) => s.value === Math.PI / 4)`)
 	p.until(`callboard.map.width / callboard.map.scale < 8 && Math.hypot(callboard.map.x - callboard.robots[0].x, callboard.map.y - callboard.robots[0].y) < 0.01`)
