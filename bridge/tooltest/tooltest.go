@@ -27,3 +27,20 @@ func Find(t testing.TB, checkout, name string) string {
 	t.Skipf("%s is missing; run make setup", name)
 	return ""
 }
+
+// Callboard returns the path of the callboard binary. `make test` names the one that it has
+// built in CALLBOARD_BINARY. Otherwise the test links its own.
+func Callboard(t testing.TB) string {
+	t.Helper()
+	if path := os.Getenv("CALLBOARD_BINARY"); path != "" {
+		if _, err := os.Stat(path); err != nil { // this also ties go test's cache to the binary
+			t.Fatal(err)
+		}
+		return path
+	}
+	path := filepath.Join(t.TempDir(), "callboard")
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", path, "callboard/cmd/callboard").CombinedOutput(); err != nil {
+		t.Fatalf("building callboard: %v\n%s", err, out)
+	}
+	return path
+}

@@ -80,7 +80,7 @@ func open(t testing.TB, browser context.Context, url string) *page {
 	return p
 }
 
-// visit opens any page. All tests share one tab, one after the other: a tab
+// visit opens any page. Tests share a tab, one after the other: a tab
 // costs more than most tests do, and each broker is an origin of its own, with
 // nothing stored.
 func visit(t testing.TB, browser context.Context, url string) *page {

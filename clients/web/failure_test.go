@@ -4,20 +4,23 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"callboard/bridge/tooltest"
 )
 
 // built returns a directory with the callboard binary.
 func built(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, "callboard"), "callboard/cmd/callboard").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := os.Symlink(tooltest.Callboard(t), filepath.Join(dir, "callboard")); err != nil {
+		t.Fatal(err)
 	}
 	return dir
 }

@@ -44,9 +44,16 @@ func (b *broker) subscribed(n int) {
 	b.wait(fmt.Sprintf("%d subscriptions", n), func() bool { return len(b.one().subs) == n })
 }
 
+// browsers is how many cases of TestPage run at once. A case has a browser to itself, because
+// only one tab of a browser has the focus.
+const browsers = 3
+
 // TestPage runs the page in Chromium against a scripted broker.
 func TestPage(t *testing.T) {
-	chromium := browser(t)
+	idle := make(chan context.Context, browsers)
+	for range browsers {
+		idle <- browser(t)
+	}
 	for name, test := range map[string]func(*testing.T, context.Context){
 		"robots appear and move":         testRobots,
 		"an error at its column":         testConditionError,
@@ -108,7 +115,12 @@ func TestPage(t *testing.T) {
 		"pictures":                       testPictures,
 		"modules":                        testModules,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, chromium) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			chromium := <-idle
+			t.Cleanup(func() { idle <- chromium }) // runs last, after the test has left its page
+			test(t, chromium)
+		})
 	}
 }
 

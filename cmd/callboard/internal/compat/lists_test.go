@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/bridge/tooltest"
 )
 
 // keeps checks that list still returns every line of a baseline.
@@ -53,12 +55,10 @@ func TestBinary(t *testing.T) {
 		t.Skip("builds and runs the binary, on Linux")
 	}
 	load(t, root, "./...") // watches the sources
-	binaries := map[string]string{}
-	for _, tree := range []string{root, *release} {
-		if tree != "" {
-			binaries[tree] = filepath.Join(t.TempDir(), "callboard")
-			run(t, "go", "build", "-C", tree, "-ldflags=-s -w", "-o", binaries[tree], "./cmd/callboard")
-		}
+	binaries := map[string]string{root: tooltest.Callboard(t)}
+	if *release != "" {
+		binaries[*release] = filepath.Join(t.TempDir(), "callboard")
+		run(t, "go", "build", "-C", *release, "-ldflags=-s -w", "-o", binaries[*release], "./cmd/callboard")
 	}
 	for name, list := range map[string]func(*testing.T, string) []string{
 		"flags":   func(t *testing.T, tree string) []string { return flags(t, binaries[tree]) },
