@@ -17,12 +17,17 @@ var ruledConditions = []string{
 	"corridor(laser, 0.6) < 1", "laser.min < 0.2", "laser.front < 0.3", "laser.left < 0.1 || laser.right < 0.1", "max_over(laser.min, 1) < 0.2",
 }
 
-// runRuled measures the CPU time that rules with limits add to the load of runRobots.
-func runRuled(ctx context.Context, v Values, report func(Result)) error {
-	var rules []config.Rule
+// limitRules returns a rule with a limit for each of ruledConditions.
+func limitRules() (rules []config.Rule) {
 	for i, when := range ruledConditions {
 		rules = append(rules, config.Rule{Name: fmt.Sprint("rule-", i), When: when, Limit: &config.Limit{Forward: new(0.1)}})
 	}
+	return rules
+}
+
+// runRuled measures the CPU time that rules with limits add to the load of runRobots.
+func runRuled(ctx context.Context, v Values, report func(Result)) error {
+	rules := limitRules()
 	alone, err := controlRun(ctx, v)
 	if err != nil {
 		return err

@@ -121,3 +121,18 @@ func TestRuledLoad(t *testing.T) {
 		t.Errorf("no ratio in %v", got)
 	}
 }
+
+// BenchmarkRuledLoad is the load of bench push --only rules, for a profile.
+func BenchmarkRuledLoad(b *testing.B) {
+	v := Values{}
+	for _, p := range push().Parameters {
+		v[p.Name] = p.Default
+	}
+	for b.Loop() {
+		used, err := ruledLoad(b.Context(), v, limitRules())
+		if err != nil {
+			b.Fatal(err)
+		}
+		b.ReportMetric(used.cores(), "cores")
+	}
+}

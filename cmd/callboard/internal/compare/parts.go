@@ -17,8 +17,8 @@ type part struct {
 }
 
 var parts = []part{
-	{"latency", latency}, {"cpu", cpu}, {"match", match}, {"proximity", proximity}, {"tasks", tasks},
-	{"subscribe", subscribe}, {"idle", idle}, {"sim", simulator},
+	{"latency", latency}, {"cpu", cpu}, {"rules", rules}, {"match", match}, {"proximity", proximity},
+	{"tasks", tasks}, {"subscribe", subscribe}, {"idle", idle}, {"sim", simulator},
 }
 
 // pair is the two builds in one round.
@@ -72,6 +72,14 @@ func cpu(ctx context.Context, p pair, t *table) error {
 // perReading returns the CPU time of a reading in µs, less that of a control run in cores.
 func (all figures) perReading(control float64) float64 {
 	return (all.value("", "processor time of all") - control) / all.value("", "scans sent per second") * 1e6
+}
+
+func rules(ctx context.Context, p pair, t *table) error {
+	return p.inTurn(t, "CPU with five rules on each of 1,000 robots, cores", func(b build) (float64, error) {
+		all, err := b.bench(ctx, nil, "push", "--only", "rules", "--robots-time", "2s")
+		without := all.value("", "broker's CPU time without rules")
+		return without * all.value("", "with rules, over without (median of 3)"), err
+	})
 }
 
 func match(ctx context.Context, p pair, t *table) error {
