@@ -30,7 +30,6 @@ type supplies struct {
 	board    *blind.Board
 	at       time.Time // of the last refresh
 	changes  uint64
-	starting bool                // time alone will change a robot
 	unplaced map[string][]string // at the last refresh, for every local world
 }
 
@@ -52,15 +51,15 @@ func (n *Node) refreshRobots() {
 	changes := s.events.Load() + n.robots.SupplyChanges()
 	if s.board == nil {
 		s.board = blind.NewBoard(rand.Text())
-	} else if changes == s.changes && !s.starting {
+	} else if changes == s.changes {
 		return
 	}
 	all := slices.DeleteFunc(n.robots.Supplies(), func(r blind.Robot) bool { return !n.reads(r.Name) })
 	s.board.SetRobots(all)
 	worlds := map[string][]string{}
-	s.changes, s.starting = changes, false
+	s.changes = changes
 	for _, r := range all {
-		worlds[r.World], s.starting = s.unplaced[r.World], s.starting || r.Starting
+		worlds[r.World] = s.unplaced[r.World]
 	}
 	s.unplaced = worlds
 }

@@ -24,7 +24,7 @@ func (r *Robots) reviewInputs(ctx context.Context) {
 			// One that is blocked must not hold up the others.
 			quiet := s.reviewDue.Swap(true)
 			if quiet && s.testing.TryLock() {
-				s.reviewInputs()
+				s.reviewInputs(s.now())
 				s.testing.Unlock()
 			}
 		}
@@ -32,12 +32,12 @@ func (r *Robots) reviewInputs(ctx context.Context) {
 }
 
 // reviewInputs requires the testing lock.
-func (s *session) reviewInputs() {
-	now := s.now()
+func (s *session) reviewInputs(now float64) {
 	behind := false
 	for _, r := range s.robots {
 		r.matching.Review(now)
 		behind = behind || r.matching.Inputs().WantsRoundTrip() || r.shadow != nil && r.guard.wantsRoundTrip(now)
+		r.reviewStart(now)
 		r.reviewTopics()
 		r.warnOfClocks()
 		r.warnOfJumps()

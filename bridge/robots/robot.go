@@ -42,6 +42,7 @@ type robot struct {
 
 	warnedOfClocks bool
 	loggedJumps    int
+	startingUntil  float64 // s, Unix; 0 unless its last supply was Starting
 
 	mu      sync.Mutex
 	state   string

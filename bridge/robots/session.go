@@ -319,7 +319,7 @@ func (s *session) Message(h player.Header, payload any) {
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if s.reviewDue.Load() {
 		s.reviewDue.Store(false)
-		s.reviewInputs()
+		s.reviewInputs(s.arrival())
 	}
 	if o.guide {
 		if _, corrected := payload.(*iface.PlannerData); corrected {

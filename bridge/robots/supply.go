@@ -7,8 +7,8 @@ import (
 	"callboard/subscribe/view"
 )
 
-// SupplyChanges counts the readings and descriptions that may have changed Supplies. So may
-// each Event.
+// SupplyChanges counts the readings, descriptions and ends of allowances that may have changed
+// Supplies. So may each Event.
 func (r *Robots) SupplyChanges() uint64 { return r.supplyChanges.Load() }
 
 func (r *Robots) sighted(view.Sight) { r.supplyChanges.Add(1) }
@@ -32,7 +32,19 @@ func (r *robot) supply() blind.Robot {
 	defer r.mu.Unlock()
 	out := blind.Robot{Name: r.name, World: s.server.World, Supply: r.matching.Supply(), Away: r.state != protocol.RobotUp, Silent: r.mute}
 	out.Starting = s.now()-r.since < blind.Allowance.Seconds() && !out.Silent && (!out.Away || r.matching.Stats().Readings == 0)
+	r.startingUntil = 0
+	if out.Starting {
+		r.startingUntil = r.since + blind.Allowance.Seconds()
+	}
 	return out
+}
+
+// reviewStart counts the end of a robot's allowance as a change. It requires the testing lock.
+func (r *robot) reviewStart(now float64) {
+	if r.startingUntil != 0 && now >= r.startingUntil {
+		r.startingUntil = 0
+		r.session.owner.supplyChanges.Add(1)
+	}
 }
 
 // ListedSupply returns what a listed robot supplies, as far as its devices show. A broker of
