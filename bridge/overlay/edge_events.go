@@ -121,9 +121,14 @@ func (b *edge) precede(in *inbox, r *Reading) bool {
 	f, current := s.feed(v.broker), b.current(s, v)
 	switch {
 	case current && b.hasVersion(v, r.Roster):
-		in.roster = r.Roster
 		b.advance(s, v, min(r.Roster, v.version))
-		return true
+		if r.Roster >= v.version {
+			in.roster = r.Roster
+			return true
+		}
+		if v.robots[r.Robot] != nil { // a later roster may have lost it
+			return true
+		}
 	case f.At == 0:
 		b.advance(s, v, r.Roster)
 	case r.Roster > f.At && !v.out && b.network.Reaches(v.broker):

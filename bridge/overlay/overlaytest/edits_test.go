@@ -121,3 +121,17 @@ func TestLateSubscribeDuringFetch(t *testing.T) {
 		t.Errorf("the client has %v, want the notification without a renewal", p.nums)
 	}
 }
+
+// A broker restarts without a robot while a client is absent. The client gets the robot's
+// waiting readings, so it must learn that the robot is away.
+func TestBacklogOfAForgottenRobotEndsWithAway(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1, attach c b2, subscribe c a 1, settle, detach c, backup")
+	s.play(t, "robot b1 first up, robot b1 second up, settle, read b1 first, read b1 second, settle")
+	s.play(t, "withdraw b1 first, withdraw b1 second, settle, restore, heal b1 b2, period, period")
+	s.play(t, "attach c b2, settle, period, period")
+	p := s.client("c")
+	if s.marks["notified"] != 2 || !p.processed.away["first"] || !p.processed.away["second"] {
+		t.Errorf("%d readings, and away are %v; want both robots\n%s", s.marks["notified"], p.processed.away, &s.out)
+	}
+}
