@@ -89,10 +89,14 @@ func (d *Delay) index() {
 		return cmp.Or(cmp.Compare(a.dev.Index, b.dev.Index), cmp.Compare(a.dev.Interf, b.dev.Interf))
 	})
 	r := &d.robot
-	r.sorted, r.byKind, r.have = nil, [AllKinds][]*device{}, 0
+	r.sorted = nil
+	r.byKind = [AllKinds][]*device{}
+	r.have = 0
 	var all []*player.Device
 	for _, q := range d.queues {
-		r.sorted, r.byKind[q.kind], all = append(r.sorted, &q.device), append(r.byKind[q.kind], &q.device), append(all, q.dev)
+		r.sorted = append(r.sorted, &q.device)
+		r.byKind[q.kind] = append(r.byKind[q.kind], &q.device)
+		all = append(all, q.dev)
 		r.have |= q.kind.Set()
 	}
 	base := player.Base(all)
