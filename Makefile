@@ -1,5 +1,5 @@
 # `make` alone lists the targets.
-# Everything is pure Go: only make race needs a C compiler.
+# Everything is pure Go: only the race detector needs a C compiler.
 export CGO_ENABLED = 0
 # Builds, linters, tests and the go commands that tests start use the same flags, so each
 # package is compiled once. Targets that build a release turn -buildvcs back on.
@@ -7,7 +7,7 @@ export GOFLAGS := $(strip -buildvcs=false -trimpath $(filter-out -buildvcs=false
 
 export GO ?= go
 FUZZTIME ?= 30s
-SOAK_TIME ?= 45m
+SOAK_TIME ?= 60m
 SEEDS_FOR ?= 60s
 SEED     ?= 1
 BIN     := build/callboard
@@ -54,7 +54,7 @@ GO_TEST = RAPID_SEED=$(SEED) $(GO) test -vet=off -timeout 40m $(if $(filter-out 
 
 # These packages take longest and mostly wait for processes, timers or a browser. They start
 # first, and the others use the CPU meanwhile.
-END_TO_END := cmd/callboard clients/web clients/conformance cmd/callboard/bench bridge
+END_TO_END := cmd/callboard clients/web bridge clients/conformance cmd/callboard/bench
 SCHEDULES  := bridge/overlay/overlaytest bridge/multicast/multicasttest bridge/standby/standbytest
 TEST_JOBS  ?= $(shell echo $$(( $$(getconf _NPROCESSORS_ONLN) + 1 )))
 
@@ -64,19 +64,24 @@ check: lint ## inner loop: linters and short tests, without the end-to-end and s
 compat: ## check for incompatible changes since the last release
 	@$(GO_TEST) ./cmd/callboard/internal/compat
 
-CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/link bridge/node bridge/pair \
-	bridge/push bridge/push/rosgraph bridge/record bridge/robots bridge/segment cmd/callboard/internal/lockstep
+CONCURRENT := player/client player/replay player/roslive player/server clients/go bridge/fleet bridge/gateway \
+	bridge/internal/poses bridge/link bridge/node bridge/pair bridge/push bridge/push/rosgraph bridge/record \
+	bridge/robots bridge/segment cmd/callboard/internal/lockstep
 
+# In Go 1.26, the timers of a synctest bubble share one context of the detector, which crashes
+# if two threads use it at once. -cpu 1 prevents that; the detector needs no parallelism.
 race: ## short tests of the concurrent packages with the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO_TEST) -race -short -p $(TEST_JOBS) $(addprefix ./,$(CONCURRENT))
+	CGO_ENABLED=1 $(GO_TEST) -race -cpu 1 -parallel 3 -short -p $(TEST_JOBS) $(addprefix ./,$(CONCURRENT))
 
-test: setup build lint ## everything CI runs: install the tools, lint, run all tests
+test: setup build lint ## everything CI runs: install the tools, lint, run all tests, then make race
 	@# Build nats-server now, or each package that needs it would compile it at the same time.
 	$(GO) tool -n nats-server >/dev/null
-	CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) $(GO_TEST) -p $(TEST_JOBS) $(addprefix ./,$(firstword $(SCHEDULES)) $(END_TO_END)) ./...
+	CALLBOARD_BINARY=$(abspath $(BIN)) CALLBOARD_SEEDS_FOR=$(SEEDS_FOR) \
+		$(GO_TEST) -p $(TEST_JOBS) $(addprefix ./,$(END_TO_END)) ./...
+	@$(MAKE) --no-print-directory race
 
 setup: ## install the programs that the tests need (apt)
-	@.ci/setup chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy lintian nginx promtool
+	@.ci/setup gcc libc6-dev chromium nodejs npm python3 python3-websockets python3-pip python3-wheel mypy lintian nginx promtool
 
 lint: ## gofmt and go vet; staticcheck, ruff, mypy, ESLint and tsc on new files
 	@out=$$(gofmt -l .); if [ -n "$$out" ]; then echo "not formatted (run gofmt -w):"; echo "$$out"; exit 1; fi
@@ -116,6 +121,6 @@ fuzz: ## every fuzz target for FUZZTIME each
 		done; \
 	done
 
-soak: build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (45m)
-	@.ci/setup iproute2 nftables nodejs python3 python3-websockets
+soak: build build/nats-server ## long random tests with fresh seeds, for SOAK_TIME (60m)
+	@.ci/setup gcc libc6-dev iproute2 nftables nodejs python3 python3-websockets
 	@BIN=$(BIN) SOAK_TIME=$(SOAK_TIME) .ci/soak

@@ -25,7 +25,7 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-const patience = 20 * time.Second
+const patience = slowdown * 20 * time.Second
 
 // subscribe asks for a subscription and waits until it is in force.
 func subscribe(t *testing.T, c *callboard.Client, s protocol.Subscription) protocol.Subscribed {
