@@ -15,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/taskbody"
 	"callboard/subscribe/protocol"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/micro"
 )
 
@@ -33,6 +34,7 @@ const maxWait = 10 * time.Second
 // service answers what comes from NATS: relays of one prefix share it.
 type service struct {
 	ctx     context.Context
+	conn    *nats.Conn
 	client  *callboard.Client
 	prefix  string
 	places  chan struct{} // one for each that is under way
@@ -43,7 +45,7 @@ type service struct {
 // serve takes commands and requests until it is stopped.
 func serve(ctx context.Context, r *relay, client *callboard.Client) (stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
-	s := &service{ctx: ctx, client: client, prefix: r.Prefix, places: make(chan struct{}, maxAtOnce)}
+	s := &service{ctx: ctx, conn: r.conn, client: client, prefix: r.Prefix, places: make(chan struct{}, maxAtOnce)}
 	all, err := micro.AddService(r.conn, micro.Config{
 		Name: "callboard-relay", Version: "1.0.0", Description: "robot commands and task requests for a Callboard broker",
 		Metadata: map[string]string{"client": r.Client.Client},
@@ -103,20 +105,29 @@ func (s *service) beside(name string, prepare func(micro.Request, string) job) m
 		s.working.Go(func() {
 			defer func() { <-s.places }()
 			answer, err := do()
-			var failed *callboard.Error
-			switch {
-			case err == nil && len(answer) == 0:
-				err = q.Respond([]byte("null"))
-			case err == nil:
-				err = q.Respond(answer)
-			case errors.As(err, &failed):
-				err = q.Error(string(failed.Code), failed.Message, nil)
-			default:
-				err = q.Error(string(protocol.Unknown), err.Error(), nil)
-			}
-			_ = err // nobody waits for the answer any more
+			s.reply(q.Reply(), answer, err)
 		})
 	}
+}
+
+// reply answers after the handler has returned. The request's own methods must not be used then,
+// because the NATS library reads what they write.
+func (s *service) reply(subject string, answer json.RawMessage, err error) {
+	message := nats.NewMsg(subject)
+	var failed *callboard.Error
+	switch {
+	case err == nil && len(answer) == 0:
+		message.Data = []byte("null")
+	case err == nil:
+		message.Data = answer
+	case errors.As(err, &failed):
+		message.Header.Set(micro.ErrorCodeHeader, string(failed.Code))
+		message.Header.Set(micro.ErrorHeader, failed.Message)
+	default:
+		message.Header.Set(micro.ErrorCodeHeader, string(protocol.Unknown))
+		message.Header.Set(micro.ErrorHeader, err.Error())
+	}
+	_ = s.conn.PublishMsg(message) // nobody waits for the answer any more
 }
 
 // errBody is a body that makes no command.
