@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -77,12 +76,10 @@ func (b *Broker) try() error {
 	last := make(chan string, 1)
 	b.drained.Go(func() { last <- b.drain(bufio.NewScanner(said)) })
 	lines := bufio.NewReader(out)
-	line, err := lines.ReadString('\n')
-	if err != nil {
+	if _, err := lines.ReadString('\n'); err != nil {
 		b.reap()
 		return fmt.Errorf("network: %s is not serving: %s", b.Name, <-last)
 	}
-	b.listen = strings.TrimPrefix(strings.TrimSpace(line), "http://")
 	return nil
 }
 
