@@ -57,6 +57,7 @@ type modelled struct {
 	said    []string          // by the witness
 	ids     map[Position]Term // of the batches before those
 	in      string            // what came last
+	claimed bool              // the side had an open claim before and after that
 	past    []string          // the last lines
 }
 
@@ -74,6 +75,10 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 			r = &modelled{witness: NewWitness(Vote{Newest: 1, Base: 1}, overlay.Duration(number(f[6])), 0), name: line, sides: map[string]*Machine{}, ids: map[Position]Term{}, cfg: Config{Heartbeat: 64, Burst: 40, Witness: f[4] == "1", TakeOverAfter: overlay.Duration(number(f[6]))}}
 			continue
 		case ">":
+			if len(f) > 4 && f[2] == "renew" && r.claimed { // W4: the model never replaces its witness
+				f[4] = Out.String()
+				line = strings.Join(f, " ")
+			}
 			want = append(want, line[2:])
 			continue
 		case "=":
@@ -105,7 +110,9 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 		at = r.sides[f[0]]
 		r.in = f[2]
 		before := at.Last()
+		open := at.claim
 		at.Step(now, input(f[2], f[3:]))
+		r.claimed = open != nil && at.claim != nil
 		for _, o := range at.out {
 			switch o := o.(type) {
 			case *Write:

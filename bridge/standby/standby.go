@@ -334,7 +334,11 @@ func (m *Machine) tick() {
 	m.doubt()
 	if m.cfg.Witness && m.now-m.renewed >= m.periods(1) {
 		m.renewed = m.now
-		m.put(&ToWitness{&Renew{Term: m.Term, Stands: m.Stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})
+		stands := m.Stands
+		if m.claim != nil { // W4: an earlier witness may have voted for it
+			stands = Out
+		}
+		m.put(&ToWitness{&Renew{Term: m.Term, Stands: stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})
 	}
 	if m.active.on {
 		m.run()

@@ -66,7 +66,7 @@ func (w *Witness) renew(now overlay.Instant, from Side, x *Renew) {
 		if w.vote.Told[from] = x.Term; x.Stands != Both && x.Stands != In {
 			w.vote.Told[from] = 0
 		}
-		if w.vote.Told[A] == w.vote.Told[B] && x.Term != 0 {
+		if w.vote.Told[A] == w.vote.Told[B] && w.vote.Told[from] != 0 {
 			w.vote = Vote{Newest: x.Term, Base: x.Term}
 		}
 	}

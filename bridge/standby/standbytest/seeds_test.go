@@ -26,3 +26,10 @@ func TestHardSeeds(t *testing.T) {
 		})
 	}
 }
+
+// The witness votes for one side and is replaced. Its successor must not vote for the other.
+func TestReplacedWitnessWithAVoteInFlight(t *testing.T) {
+	if _, err := Run(overlaytest.Seed(263619162059), Config{Faults: Many, Witness: true, Holds: true}); err != nil {
+		t.Fatal(err)
+	}
+}
