@@ -159,6 +159,10 @@ func (r *cborReader) item(depth int) {
 	case cbor.Map:
 		r.object(info, n, depth)
 	case cbor.Tag:
+		if info == cbor.Indefinite {
+			r.wrong("a tag without a number")
+			return
+		}
 		r.item(depth + 1)
 	case cbor.Simple:
 		r.simple(info, n)

@@ -75,3 +75,9 @@ func FuzzGuard(f *testing.F) {
 		}
 	})
 }
+
+func TestCBORTagNeedsANumber(t *testing.T) {
+	if text, err := AppendFromCBOR(nil, []byte{0xdf, 0x03}); err == nil {
+		t.Errorf("got %s, want an error", text)
+	}
+}
