@@ -47,11 +47,14 @@ func (p *Period) estimate() {
 	upper := recent[3*(len(recent)-1)/4]
 	lower := recent[(len(recent)-1)/4]
 	p.seconds = round(float64(upper))
+	if len(recent) == 1 && p.seconds > MinTimeout { // it may have been an outage
+		p.seconds = 0
+	}
 	p.regular = len(recent) >= leastRegularGaps && upper <= 2*lower
 	p.even = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
 }
 
-// Seconds returns the period, or 0 before the first gap.
+// Seconds returns the period, or 0 before the first gap, or the second if the first was long.
 func (p *Period) Seconds() float64 { return p.seconds }
 
 // Regular reports whether the readings come at a steady rate, rather than with events.

@@ -38,3 +38,15 @@ func TestEventsAreSeldomSteady(t *testing.T) {
 		t.Errorf("%d of %d random events count as steady, want at most 5 %%", steady, events)
 	}
 }
+
+func TestOneLongGapIsNoPeriod(t *testing.T) {
+	var p Period
+	p.Add(4)
+	if p.Seconds() != 0 {
+		t.Errorf("the period is %v s after one gap, want none", p.Seconds())
+	}
+	p.Add(4)
+	if p.Seconds() != 4 {
+		t.Errorf("the period is %v s after two gaps, want 4", p.Seconds())
+	}
+}

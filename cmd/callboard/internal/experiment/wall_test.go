@@ -62,7 +62,7 @@ func TestObstacleRuleHoldsInRun(t *testing.T) {
 			t.Errorf("%d collisions after %v m, blind for %v s; want a free drive up to the limit", r.Collisions, r.Distance, blind)
 		}
 	})
-	var cases []string
+	cases := []string{"drop:laser@0.2-4.1 freeze:laser@4.1"} // the only gap between readings is an outage
 	for _, kind := range []string{"drop", "freeze", "lag", "invalid"} {
 		cases = append(cases, kind+":laser@0", kind+":laser@1", kind+":*@1")
 	}
