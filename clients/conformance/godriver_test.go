@@ -191,6 +191,9 @@ func (d *goDriver) print(v any) {
 }
 
 func (d *goDriver) handle(event callboard.Event) {
+	d.mu.Lock()
+	held := d.held // a hold that answers this event is for the next one
+	d.mu.Unlock()
 	if name, v := named(event); name != "" {
 		text, err := json.Marshal(v)
 		fields := map[string]any{}
@@ -203,9 +206,6 @@ func (d *goDriver) handle(event callboard.Event) {
 		fields["event"] = name
 		d.print(fields)
 	}
-	d.mu.Lock()
-	held := d.held
-	d.mu.Unlock()
 	if held != nil {
 		<-held
 	}
