@@ -81,9 +81,11 @@ func (c *conn) accept(program *subscribe.Subscription, repeat bool) {
 	}
 }
 
-// noteSent follows a connection's subscriptions by a message that it has been sent.
+// noteSent follows a connection's state by a message that it has been sent.
 func (n *Node) noteSent(c *conn, message any) {
 	switch m := message.(type) {
+	case *protocol.Welcome:
+		c.welcomed = true
 	case *protocol.Subscribed:
 		if edit, ok := c.accepted.Lookup(m.ID); ok {
 			c.accepted.Delete(m.ID)

@@ -135,6 +135,7 @@ type conn struct {
 	warnings warnings
 
 	accepted few.Map[string, blindEdit] // subscriptions that await their subscribed; of the broker's goroutine
+	welcomed bool                       // of that goroutine too
 	gone     bool                       // it has ended; under blindness.editsMu
 }
 

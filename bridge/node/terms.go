@@ -35,13 +35,21 @@ func (n *Node) Busy() time.Duration {
 	return time.Duration(int64(n.instant())-since) * time.Microsecond
 }
 
-// beat sends all connections a heartbeat.
+// beat sends all connections a heartbeat. Only those that have their welcome learn the term.
+// Until then, a takeover can lose the hello that ended another side's sequences, and a client
+// that names this term in its next hello would get no gap.
 func (n *Node) beat(m *protocol.Heartbeat) {
 	n.connsMu.Lock()
 	all := slices.AppendSeq(make([]*conn, 0, len(n.conns)), maps.Values(n.conns))
 	n.connsMu.Unlock()
+	termless := *m
+	termless.Term = 0
 	for _, c := range all {
-		c.out.Send(m)
+		if c.welcomed {
+			c.out.Send(m)
+		} else {
+			c.out.Send(&termless)
+		}
 	}
 }
 

@@ -2,11 +2,13 @@ package node
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
 )
 
 // TestBusy: a broker that waits for work is not busy, however long; one that hangs is.
@@ -44,5 +46,32 @@ func TestForeignLink(t *testing.T) {
 		if up := n.queue.take(nil)[0].in.(*overlay.LinkUp); up.Foreign != (term != 1) {
 			t.Errorf("served in term %d: %+v", term, up)
 		}
+	}
+}
+
+// termsHeard is an outbox that keeps the term of each heartbeat.
+type termsHeard struct {
+	recorded
+	terms []uint64
+}
+
+func (h *termsHeard) Send(m any) {
+	if beat, is := m.(*protocol.Heartbeat); is {
+		h.terms = append(h.terms, beat.Term)
+	}
+}
+
+// A client that names a term claims that its numbers are of that term's history. That is true
+// only after the welcome.
+func TestNoTermBeforeWelcome(t *testing.T) {
+	n := newBench(t, nil).node
+	n.term = 18
+	out := &termsHeard{}
+	conn := overlay.Conn(n.Connect(out, "test"))
+	n.do(&overlay.Heartbeat{}, false)
+	n.do(&overlay.Send{Conn: conn, Message: &protocol.Welcome{}}, false)
+	n.do(&overlay.Heartbeat{}, false)
+	if want := []uint64{0, 18}; !slices.Equal(out.terms, want) {
+		t.Errorf("heartbeats name the terms %v, want %v", out.terms, want)
 	}
 }

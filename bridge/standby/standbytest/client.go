@@ -93,6 +93,7 @@ func (c *client) attach(s *side) {
 	if c.session != "" {
 		h.Num = maps.Clone(c.nums)
 	}
+	c.w.tell("%s says hello at %s: %s", c.name, s.name, describeClient(c))
 	c.say(h, c.seen)
 }
 
@@ -123,6 +124,9 @@ func (c *client) change() {
 
 func (c *client) receive(from *side, message any) {
 	x := message.(*toClient)
+	if c.w.Log != nil {
+		c.w.tell("%s < of %s in term %d: %s", c.name, from.name, x.term, describeToClient(x))
+	}
 	if x.active {
 		if x.term >= c.seen && (c.with != from || !c.welcomed) {
 			c.attach(from)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/bridge/overlay"
 	"callboard/bridge/standby"
 )
 
@@ -43,6 +44,13 @@ func describeOutput(o standby.Output) string {
 		return fmt.Sprintf("replace, to %v", o.Last)
 	}
 	return describe(o)
+}
+
+func describeToClient(x *toClient) string {
+	if notify, is := x.message.(*overlay.Notify); is {
+		return fmt.Sprintf("#%d of %s, reading %v", notify.Seq, notify.Source, notify.Reading.Time)
+	}
+	return fmt.Sprintf("refused %v, active %v, %s", x.refused, x.active, describe(x.message))
 }
 
 func describeClient(c *client) string {

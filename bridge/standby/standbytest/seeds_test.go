@@ -33,3 +33,10 @@ func TestReplacedWitnessWithAVoteInFlight(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A client of the side that lost a fork says hello, and the active dies before that is stored.
+func TestTakeoverLosesTheHelloAfterAFork(t *testing.T) {
+	if _, err := Run(overlaytest.Seed(754431775055521), Config{Faults: Many, Holds: true}); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -46,7 +46,8 @@ type side struct {
 	sent  int // batches up to which all was released
 	most  int // that its standby may lack
 
-	pilot *pilot // of the latest start
+	pilot    *pilot                // of the latest start
+	welcomed map[overlay.Conn]bool // connections that learn of terms
 }
 
 // syncd is how much of the store a power cut leaves.
@@ -103,6 +104,7 @@ func (s *side) position() standby.Position {
 // rest has a broker that is not started restore what is stored.
 func (s *side) rest() {
 	s.on, s.twin, s.conns, s.held, s.sets, s.news = false, nil, map[overlay.Conn]*client{}, nil, nil, nil
+	s.welcomed = map[overlay.Conn]bool{}
 	s.b = s.restored(s.log)
 }
 
@@ -382,6 +384,7 @@ func (s *side) putOut(o overlay.Output) {
 		x := &toClient{conn: o.Conn, message: o.Message}
 		if _, is := o.Message.(*protocol.Welcome); is {
 			x.term = s.m.Term
+			s.welcomed[o.Conn] = true
 		}
 		s.tellClient(o.Conn, x)
 	case *overlay.Notify:
@@ -393,6 +396,9 @@ func (s *side) putOut(o overlay.Output) {
 }
 
 func (s *side) tellClient(conn overlay.Conn, x *toClient) {
+	if !s.welcomed[conn] {
+		x.term = 0
+	}
 	if c := s.conns[conn]; c != nil {
 		s.w.send(way{s.at, c.at, standby.Outer}, x, s)
 	}
