@@ -64,6 +64,8 @@ var kinds = []struct {
 	{"returns, every", Config{Kind: Returns, Every: true}, []string{"changes", "corrected", "crashes"}},
 	{"edits", Config{Kind: Edits}, []string{"changes", "robot away"}},
 	{"edits, every", Config{Kind: Edits, Every: true}, []string{"changes", "robot away"}},
+	{"backups", Config{Kind: Backups}, []string{"notified", "went back"}},
+	{"backups, every", Config{Kind: Backups, Every: true}, []string{"notified", "went back"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},

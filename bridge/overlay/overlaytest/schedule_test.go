@@ -29,6 +29,7 @@ const (
 	Ring                 // as NoFaults, on a ring where first readings race with moves
 	Returns              // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
 	Edits                // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
+	Backups              // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
 )
 
 // Config says what schedules to run.
@@ -91,6 +92,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runReturns()
 		case Edits:
 			s.runEdits()
+		case Backups:
+			s.runBackups()
 		case Restores:
 			s.raceRestores()
 		case Ring:
@@ -132,7 +135,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	switch kind {
 	case Absent, Handover:
 		kind = []Kind{NoFaults, Faults}[choice.Intn(2)]
-	case Restores:
+	case Restores, Backups:
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
