@@ -187,8 +187,9 @@ func (s *Session) Arrive(r player.Reading) {
 	s.begin()
 	defer s.end()
 	s.noteArrival()
+	known := s.robot.Devices()
 	s.robot.Arrive(r)
-	if s.robot.Devices() != len(*s.devices.Load()) {
+	if s.robot.Devices() != known {
 		s.know(r.Device.Addr)
 		s.retract(r.Device)
 	}

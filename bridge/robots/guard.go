@@ -124,7 +124,9 @@ func (g *guard) take(book *rulebook) {
 // changed takes a rule's new state from the monitor.
 func (g *guard) changed(i int, s query.RuleState, at float64) {
 	rule, n := &g.book.rules[i], &g.notes[i]
-	g.sighted.Store(false)
+	if s.Blind() {
+		g.sighted.Store(false)
+	}
 	rose := s.Holds && !n.state.Holds
 	if stateName(s) != stateName(n.state) {
 		n.since = at

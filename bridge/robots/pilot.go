@@ -226,7 +226,7 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 		case a.Command.Resumed():
 			p.resend(ctx, a)
 		case a.Command.Awaited:
-			p.running.Go(func() { p.send(a) })
+			p.goSend(a)
 		default:
 			p.send(a)
 		}
@@ -246,11 +246,16 @@ func (p *pilot) perform(ctx context.Context, a motion.Action) {
 			p.update(func(m *motion.Machine) { m.Confirmed(time.Now(), err) })
 		})
 	case motion.Keep:
-		p.running.Go(func() { p.keep(ctx, a.Hold) })
+		hold := a.Hold
+		p.running.Go(func() { p.keep(ctx, hold) })
 	case motion.Record:
-		p.running.Go(func() { p.record(ctx, a.Owed) })
+		owed := a.Owed
+		p.running.Go(func() { p.record(ctx, owed) })
 	}
 }
+
+// goSend is apart from perform, so that only this action moves to the heap.
+func (p *pilot) goSend(a motion.Action) { p.running.Go(func() { p.send(a) }) }
 
 // task is the payload of a motion.Command.
 type task struct {

@@ -149,15 +149,21 @@ func (h *pipeHalf) setWriteDeadline(t time.Time) { h.setDeadline(&h.writeBy, t) 
 func (h *pipeHalf) setDeadline(d *pipeDeadline, t time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	d.stop()
 	d.at = t
-	if !t.IsZero() {
-		d.timer = time.AfterFunc(time.Until(t), func() {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			h.changed.Broadcast()
-		})
+	switch {
+	case t.IsZero():
+		d.stop()
+	case d.timer == nil:
+		d.timer = time.AfterFunc(time.Until(t), h.wake)
+	default:
+		d.timer.Reset(time.Until(t))
 	}
+	h.changed.Broadcast()
+}
+
+func (h *pipeHalf) wake() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	h.changed.Broadcast()
 }
 

@@ -20,18 +20,18 @@ type Windows interface {
 // is NoReading; the caller knows whether the robot has such a device.
 func (t *Terms) Lack(m *Machine, e *Env, operators []Operator, silent view.Kinds) Lack {
 	for i := range t.nodes {
-		if t.nodes[i].op != opTest || t.nodes[i].lack(m, e, operators, silent) == (Lack{}) {
+		if t.nodes[i].op != opTest || t.nodes[i].lack(m, e, operators, silent).Cause == "" {
 			continue
 		}
-		lacks := func(n *termNode) Lack { return n.lack(m, e, operators, silent) } // allocates, so it is not made sooner
-		v, root := evaluation{Terms: t, machine: m, env: e, lacks: lacks}, len(t.nodes)-1
+		v := evaluation{Terms: t, machine: m, env: e, strict: true, operators: operators, silent: silent}
+		root := len(t.nodes) - 1
 		if v.value(root) != unknown {
 			break
 		}
-		if l := lacks(&t.nodes[v.blame[root]]); l != (Lack{}) {
+		if l := v.lacks(&t.nodes[v.blame[root]]); l != (Lack{}) {
 			return l
 		}
-		return lacks(&t.nodes[i]) // another term failed
+		return v.lacks(&t.nodes[i]) // another term failed
 	}
 	return Lack{}
 }
@@ -59,7 +59,7 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 	if l := n.invalidInput(e); l.Cause != "" && !n.witnessed(m, e, operators) {
 		return l
 	}
-	if l := n.unplaced(e); l != (Lack{}) {
+	if l := n.unplaced(e); l.Cause != "" {
 		return l
 	}
 	windows, _ := e.History.(Windows)

@@ -51,8 +51,11 @@ type kept struct {
 	value float64
 }
 
-// Value returns a value, evaluated once per reading; the slot is its alone.
+// Value returns a value, computed at most once per reading; the slot is its alone.
 func (e *Env) Value(slot int, v *Value) float64 {
+	if v.stored {
+		return v.read(e)
+	}
 	at := slot / pageSize
 	if at >= len(e.kept) || e.kept[at] == nil {
 		e.grow(at)

@@ -168,6 +168,6 @@ func (t *Terms) SampleLack(m *Machine, e *Env, operators []Operator, operator in
 
 // Proves reports whether the condition is true by terms that lack no input.
 func (t *Terms) Proves(m *Machine, e *Env, operators []Operator, silent view.Kinds) bool {
-	v := evaluation{Terms: t, machine: m, env: e, lacks: func(n *termNode) Lack { return n.lack(m, e, operators, silent) }}
+	v := evaluation{Terms: t, machine: m, env: e, strict: true, operators: operators, silent: silent}
 	return v.value(len(t.nodes)-1) == isTrue
 }

@@ -172,12 +172,14 @@ func (c *checker) describe(t *termNode, term node) {
 // evaluation is one run through Terms.
 type evaluation struct {
 	*Terms
-	machine *Machine
-	env     *Env
-	lacks   func(*termNode) Lack // nil: only missing readings make a term unknown
-	values  [MaxNodes + 1]truth
-	blame   [MaxNodes + 1]uint8 // the term that makes a node unknown
-	err     error
+	machine   *Machine
+	env       *Env
+	strict    bool       // each Lack makes a term unknown, not only a missing reading
+	operators []Operator // with strict
+	silent    view.Kinds // with strict
+	values    [MaxNodes + 1]truth
+	blame     [MaxNodes + 1]uint8 // the term that makes a node unknown
+	err       error
 }
 
 // value evaluates a node from left to right, and stops where the result is decided.
@@ -215,11 +217,13 @@ func (v *evaluation) compute(i int) truth {
 	return unknown
 }
 
+func (v *evaluation) lacks(n *termNode) Lack { return n.lack(v.machine, v.env, v.operators, v.silent) }
+
 func (v *evaluation) term(n *termNode) truth {
 	e := v.env
-	if !n.program.complete(e) || v.lacks != nil && v.lacks(n) != (Lack{}) {
+	if !n.program.complete(e) || v.strict && v.lacks(n) != (Lack{}) {
 		// One sample decides once and historically, whatever else is missing.
-		if n.decider >= 0 && e.History != nil && (v.lacks == nil || !n.program.complete(e)) && (e.History.Value(n.decider, e) != 0) == n.decides {
+		if n.decider >= 0 && e.History != nil && (!v.strict || !n.program.complete(e)) && (e.History.Value(n.decider, e) != 0) == n.decides {
 			return truthOf(n.decides)
 		}
 		return unknown

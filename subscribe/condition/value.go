@@ -19,6 +19,7 @@ type Value struct {
 	now, prev view.Kinds
 	low, high float64 // between which it is as a rule
 	read      floatFunc
+	stored    bool // in the view, so reading it costs less than keeping it
 }
 
 // Key names the value: values with the same key are the same.
@@ -113,7 +114,7 @@ func makeAttributeNumbers() map[numbered]int {
 const maxSeen = 16
 
 func attributeValue(in *Interface, a *Attribute, prev bool) (Value, bool) {
-	v := Value{key: attributeKey(in.Name(), a.Name, prev), low: 0, high: 8}
+	v := Value{key: attributeKey(in.Name(), a.Name, prev), low: 0, high: 8, stored: true}
 	if prev {
 		v.prev = in.Kind.Set()
 	} else {

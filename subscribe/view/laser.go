@@ -49,8 +49,14 @@ func takeRanges[T float32 | float64](l *Laser, measured []T) {
 	limits, invalid := l.limits(), 0
 	ranges := slices.Grow(l.Ranges[:0], len(measured))[:len(measured)]
 	for i, r := range measured {
-		distance, valid := limits.Clean(float64(r))
-		if ranges[i] = distance; !valid {
+		distance := float64(r)
+		ranges[i] = distance
+		if distance >= limits.Min && distance < limits.Max {
+			continue
+		}
+		distance, valid := limits.Clean(distance)
+		ranges[i] = distance
+		if !valid {
 			invalid++
 		}
 	}

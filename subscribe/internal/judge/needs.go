@@ -29,7 +29,7 @@ type neededInput struct {
 	*input.Input
 	need   input.Need
 	kind   view.Kind
-	source view.Source
+	source *view.Source // nil for ticks
 }
 
 func (in *neededInput) lack(fault input.Fault) condition.Lack {
@@ -46,6 +46,7 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 
 // findInputs works out which inputs each condition depends on.
 func (m *Monitor) findInputs() {
+	all := make([]neededInput, 0, len(m.watches)) // adjacent, because each reading visits them
 	for i := range m.watches {
 		w := &m.watches[i]
 		if w.probe == nil || m.session == nil {
@@ -53,17 +54,19 @@ func (m *Monitor) findInputs() {
 		}
 		sub := w.probe.Subscription
 		w.needs = needs{missing: sub.Lack(m.name, m.supplied), anyOne: w.limits() && sub.Kinds() == 0, due: math.Inf(1)}
-		for _, d := range m.supplied.Devices {
+		first := len(all)
+		for j, d := range m.supplied.Devices {
 			in := m.session.Inputs().Find(d.Name)
 			if in != nil && (w.anyOne && d.Topic == "" || sub.NeedsDevice(m.supplied, d)) {
 				kind, _ := view.KindNamed(d.Kind)
-				w.inputs = append(w.inputs, neededInput{in, m.need(w, d), kind, d})
+				all = append(all, neededInput{in, m.need(w, d), kind, &m.supplied.Devices[j]})
 				w.kinds |= kind.Set()
 			}
 		}
 		if w.limits() && sub.OnTicks() && !w.lateTicks {
-			w.inputs = append(w.inputs, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest, view.Source{}})
+			all = append(all, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest, nil})
 		}
+		w.inputs = all[first:]
 	}
 }
 

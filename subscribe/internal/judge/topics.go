@@ -50,7 +50,9 @@ func (r *Rule) topicTimeout(d view.Source) (seconds float64) {
 // holdsWithout reports whether a watch's condition has a result without its outdated inputs.
 func (m *Monitor) holdsWithout(w *watch, a *view.Arrival, outdated view.Kinds) bool {
 	isSilent := func(topic string) bool {
-		return slices.ContainsFunc(w.inputs, func(in neededInput) bool { return in.source.HasTopic(topic) && !m.expiry(&in).Current() })
+		return slices.ContainsFunc(w.inputs, func(in neededInput) bool {
+			return in.kind == view.KindTopic && in.source.HasTopic(topic) && !m.expiry(&in).Current()
+		})
 	}
 	lack, _ := m.session.ExamineWithout(w.probe, a, outdated, isSilent)
 	return lack.Cause == ""
