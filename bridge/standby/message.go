@@ -122,7 +122,7 @@ type Voice struct {
 
 // Renew tells the witness every T how a side stands.
 type Renew struct {
-	Term    Term            `wire:"1"`
+	Term    Term            `wire:"1"` // 0 while it has an open claim
 	Stands  Stands          `wire:"2"`
 	Active  bool            `wire:"3"`
 	History []Term          `wire:"4"`

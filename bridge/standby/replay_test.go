@@ -76,7 +76,7 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 			continue
 		case ">":
 			if len(f) > 4 && f[2] == "renew" && r.claimed { // W4: the model never replaces its witness
-				f[4] = Out.String()
+				f[3] = "0"
 				line = strings.Join(f, " ")
 			}
 			want = append(want, line[2:])

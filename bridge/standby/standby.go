@@ -334,11 +334,11 @@ func (m *Machine) tick() {
 	m.doubt()
 	if m.cfg.Witness && m.now-m.renewed >= m.periods(1) {
 		m.renewed = m.now
-		stands := m.Stands
+		term := m.Term
 		if m.claim != nil { // W4: an earlier witness may have voted for it
-			stands = Out
+			term = 0
 		}
-		m.put(&ToWitness{&Renew{Term: m.Term, Stands: stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})
+		m.put(&ToWitness{&Renew{Term: term, Stands: m.Stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})
 	}
 	if m.active.on {
 		m.run()

@@ -15,3 +15,21 @@ func TestNewWitnessNeedsBothSides(t *testing.T) {
 		t.Errorf("it has learned term %d from both sides, want 3", newest)
 	}
 }
+
+// W4: the replaced witness may have voted for either claim, and its answer may still arrive.
+func TestNewWitnessLearnsNothingDuringClaims(t *testing.T) {
+	w := newWired(t, Config{Heartbeat: 64, Witness: true})
+	w.witness = NewWitness(Vote{}, 0, 0)
+	w.run(20)
+	if w.sides[A].Stands != Both || w.sides[B].Stands != In {
+		t.Fatalf("the sides stand %v and %v, want them in step", w.sides[A].Stands, w.sides[B].Stands)
+	}
+	w.witness = nil
+	w.drops = func(Message) bool { return true }
+	w.run(3)
+	w.witness = NewWitness(Vote{}, 0, w.now)
+	w.run(3)
+	if newest := w.witness.Vote().Newest; newest != 0 {
+		t.Errorf("it has learned term %d from sides with open claims", newest)
+	}
+}
