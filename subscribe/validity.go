@@ -1,7 +1,6 @@
 package subscribe
 
 import (
-	"maps"
 	"math"
 
 	"callboard/subscribe/condition"
@@ -23,6 +22,17 @@ func (v *ValiditySamples) finding(n *view.Need) view.Finding {
 	return v[2].Check(n)
 }
 
+// after returns the samples with a reading's, or v itself if they stay the same. v may be nil.
+func (v *ValiditySamples) after(latest view.Validity, due bool) *ValiditySamples {
+	switch {
+	case v == nil:
+		return &ValiditySamples{latest, latest, latest}
+	case !due || latest.Equal(&v[0]) && latest.Equal(&v[1]) && latest.Equal(&v[2]):
+		return v
+	}
+	return &ValiditySamples{v[1], v[2], latest}
+}
+
 // reviewMeaning samples the validity of the latest readings for Supply, at a time in s.
 func (s *Session) reviewMeaning(now float64) {
 	p := &s.supplied
@@ -34,23 +44,28 @@ func (s *Session) reviewMeaning(now float64) {
 	if due {
 		p.sampledAt = now
 	}
+	if s.keepsValidity(due) {
+		return
+	}
 	next := map[string]*ValiditySamples{}
 	for name, v := range s.robot.Validities {
-		old := p.validity[name]
-		switch {
-		case old == nil:
-			next[name] = &ValiditySamples{v, v, v}
-		case !due || v.Equal(&old[0]) && v.Equal(&old[1]) && v.Equal(&old[2]):
-			next[name] = old
-		default:
-			next[name] = &ValiditySamples{old[1], old[2], v}
+		next[name] = p.validity[name].after(v, due)
+	}
+	p.validity = next
+	s.supplyChanged()
+	s.publishSight()
+}
+
+// keepsValidity reports whether the latest readings leave all samples as they are.
+func (s *Session) keepsValidity(due bool) bool {
+	devices := 0
+	for name, v := range s.robot.Validities {
+		if old := s.supplied.validity[name]; old.after(v, due) != old {
+			return false
 		}
+		devices++
 	}
-	if !maps.Equal(next, p.validity) {
-		p.validity = maps.Clone(next)
-		s.supplyChanged()
-		s.publishSight()
-	}
+	return devices == len(s.supplied.validity)
 }
 
 // validityLack returns the first field or sector that is invalid on a needed device.

@@ -41,7 +41,7 @@ func (h *pipeHalf) read(b []byte) (int, error) {
 		switch {
 		case h.readErr != nil:
 			return 0, h.readErr
-		case h.readBy.passed():
+		case h.readBy.passed:
 			return 0, os.ErrDeadlineExceeded
 		case h.n > 0 || len(b) == 0:
 			n := h.take(b)
@@ -64,7 +64,7 @@ func (h *pipeHalf) write(b []byte) (int, error) {
 		switch {
 		case h.writeErr != nil:
 			return done, h.writeErr
-		case h.writeBy.passed():
+		case h.writeBy.passed:
 			return done, os.ErrDeadlineExceeded
 		}
 		if n := h.put(b[done:]); n > 0 {
@@ -150,29 +150,32 @@ func (h *pipeHalf) setDeadline(d *pipeDeadline, t time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	d.at = t
+	d.review()
 	switch {
 	case t.IsZero():
 		d.stop()
 	case d.timer == nil:
-		d.timer = time.AfterFunc(time.Until(t), h.wake)
+		d.timer = time.AfterFunc(time.Until(t), func() { h.expire(d) })
 	default:
 		d.timer.Reset(time.Until(t))
 	}
 	h.changed.Broadcast()
 }
 
-func (h *pipeHalf) wake() {
+func (h *pipeHalf) expire(d *pipeDeadline) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	d.review() // it may have been moved since its timer fired
 	h.changed.Broadcast()
 }
 
 type pipeDeadline struct {
-	at    time.Time
-	timer *time.Timer
+	at     time.Time
+	timer  *time.Timer
+	passed bool // as at a socket, a read or write does not ask the clock
 }
 
-func (d *pipeDeadline) passed() bool { return !d.at.IsZero() && !time.Now().Before(d.at) }
+func (d *pipeDeadline) review() { d.passed = !d.at.IsZero() && !time.Now().Before(d.at) }
 
 func (d *pipeDeadline) stop() {
 	if d.timer != nil {
