@@ -135,3 +135,23 @@ func TestBacklogOfAForgottenRobotEndsWithAway(t *testing.T) {
 		t.Errorf("%d readings, and away are %v; want both robots\n%s", s.marks["notified"], p.processed.away, &s.out)
 	}
 }
+
+// A client without a belief has had a correction, and a robot is away. Its edge then repeats the
+// states of its next subscription. It asks the source first, and no registry.
+func TestSubscribeAfterACorrectionTakesOneSnapshot(t *testing.T) {
+	s := &script{}
+	s.play(t, "network 3 b1 every")
+	p := s.client("c")
+	p.reports = false
+	p.lists = false
+	s.play(t, "attach c b3, changes c a 1, settle, publish b1 1, settle, cut b1 b2, period, period, period, period, period")
+	s.play(t, "heal b1 b2, period, period, robot b1 absent away, settle, unsubscribe c a, settle")
+	s.play(t, "roam c b2, settle, roam c b2, settle")
+	before := s.messages().registry
+	hops := s.marks["snapshot hops"]
+	s.play(t, "changes c b 2, settle")
+	hops = s.marks["snapshot hops"] - hops
+	if beside := s.messages().registry - before; hops != 2 || beside != 2 {
+		t.Errorf("%d messages beside the subscribe, %d of them for a snapshot; want 2 and 2\n%s", beside, hops, &s.out)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
 )
 
 // What schedules do and look at with a registry at every broker, beside the rest.
@@ -127,12 +128,17 @@ func (s *schedule) quietSubscribe(p *client) {
 		return
 	}
 	before := s.messages()
+	snapshotHops := s.marks["snapshot hops"]
+	_, corrected := p.nums[protocol.Corrections]
 	s.subscribeAny(p)
 	s.settle()
 	if len(p.subs) == known {
 		return
 	}
 	after := s.messages()
+	if corrected && !p.reports { // its states may be repeated, which takes the snapshot that its hello put off
+		after.registry -= uint64(s.marks["snapshot hops"] - snapshotHops)
+	}
 	if after.subscribe-before.subscribe != s.hops(p) || after.registry != before.registry {
 		failf("a subscribe cost %d subscribes and %d messages beside, at best it is %d and none", after.subscribe-before.subscribe, after.registry-before.registry, s.hops(p))
 	}

@@ -423,6 +423,7 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 	}
 	c.crossesOnce(link.Neighbour, messages)
 	c.floodsOnce(x.out[at], messages)
+	c.countSnapshots(messages)
 	parts := 0
 	for part := range overlay.Parts(messages, cmp.Or(c.cfg.ReplayBytes, overlay.ReplayBytes)) {
 		for step := range overlay.Steps(part, cmp.Or(c.stepMembers, overlay.StepMembers)) {
@@ -436,6 +437,18 @@ func (c *cluster) send(x *broker, link overlay.Link, messages []overlay.Message)
 	}
 	if parts > 1 {
 		c.marks["cut replays"]++
+	}
+}
+
+// countSnapshots counts the hops of questions for a source's states, and of their answers.
+func (c *cluster) countSnapshots(messages []overlay.Message) {
+	for _, m := range messages {
+		if routed, is := m.(*overlay.RoutedMessage); is {
+			switch routed.Body.(type) {
+			case *overlay.Recall, *overlay.Recalled:
+				c.marks["snapshot hops"]++
+			}
+		}
 	}
 }
 
