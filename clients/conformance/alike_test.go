@@ -3,13 +3,17 @@
 package conformance
 
 import (
+	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/gorilla/websocket"
@@ -117,17 +121,39 @@ func TestAlike(t *testing.T) {
 				all = append(all, spoil(random, protocol.AppendCBOR(nil, []byte(text))))
 			}
 		}
-		verdicts := map[string][]string{}
-		for _, l := range libraries {
-			if l.there() == nil {
-				verdicts[l.name] = hears(t, l, all, cbor)
+		wantAlike(t, all, cbor)
+	}
+}
+
+// CBOR has numbers that are not finite, and a reading's time can be one.
+func TestAlikeWithoutFiniteNumbers(t *testing.T) {
+	float := func(v float64) []byte { return binary.BigEndian.AppendUint64([]byte{0xfb}, math.Float64bits(v)) }
+	var all [][]byte
+	for _, text := range spoken {
+		for _, v := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
+			text := strings.ReplaceAll(text, "$", fmt.Sprint("s", len(all)))
+			if message := protocol.AppendCBOR(nil, []byte(text)); bytes.Contains(message, float(1.5)) {
+				all = append(all, bytes.ReplaceAll(message, float(1.5), float(v)))
 			}
 		}
-		for n, message := range all {
-			for name, got := range verdicts {
-				if want := verdicts["go"][n]; got[n] != want {
-					t.Errorf("%q (%x)\n\tgo: %s\n\t%s: %s", message, message, want, name, got[n])
-				}
+	}
+	if len(all) == 0 {
+		t.Fatal("no message has a number to replace")
+	}
+	wantAlike(t, all, true)
+}
+
+func wantAlike(t *testing.T, all [][]byte, cbor bool) {
+	verdicts := map[string][]string{}
+	for _, l := range libraries {
+		if l.there() == nil {
+			verdicts[l.name] = hears(t, l, all, cbor)
+		}
+	}
+	for n, message := range all {
+		for name, got := range verdicts {
+			if want := verdicts["go"][n]; got[n] != want {
+				t.Errorf("%q (%x)\n\tgo: %s\n\t%s: %s", message, message, want, name, got[n])
 			}
 		}
 	}

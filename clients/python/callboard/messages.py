@@ -226,8 +226,12 @@ def read(data: str | bytes, is_cbor: bool) -> Message:
     if not isinstance(m, dict) or not _text(m.get("op")):
         raise malformed("a message without op, expected an object that has one")
     for name, expected, right in _FIELDS.get(m["op"], []):
-        if not right(m.get(name)):
+        value = m.get(name)
+        if right(value):
+            continue
+        if right is not _maybe_number or not isinstance(value, float):
             raise _wrong(m, name, expected)
+        m[name] = None  # it is not finite, which JSON sends as null
     if m["op"] == "notify" and (m.get("skipped") or 0) >= m["seq"]:
         raise _wrong(m, "skipped", "a number below seq")
     if m["op"] == "gap" and m.get("to") is not None and m["to"] < m["from"]:
