@@ -1,6 +1,8 @@
 package overlaytest
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -36,7 +38,7 @@ func (p *client) notified(m *overlay.Notify) {
 	if t == nil {
 		failf("%s: %s is no sequence", p.name, m.Source)
 	}
-	life, ok := t.lifeOf(m.Seq, numberOf(m.Reading))
+	life, ok := p.lifeOf(t, m)
 	if !ok {
 		failf("%s: %s #%d is reading %s, given was %s", p.name, m.Source, m.Seq, numberOf(m.Reading), t.given(m.Seq).reading)
 	}
@@ -99,6 +101,22 @@ func (p *client) acknowledge() {
 	for _, word := range sortedKeys(p.nums) {
 		p.ack(word)
 	}
+}
+
+// lifeOf returns the life of its store that a notification is from. Each restart ends the true
+// states with their readings, so several lives can have one reading under one number. Then it is the
+// newest that has given the same names, and all that the client had before.
+func (p *client) lifeOf(t *truth, m *overlay.Notify) (life int, found bool) {
+	reading := numberOf(m.Reading)
+	before := p.lives[m.Source]
+	for life = len(t.past); life >= 0; life-- {
+		g := t.at(life).given(m.Seq)
+		otherName := slices.ContainsFunc(m.Subscriptions, func(n protocol.Matched) bool { return !named(g.names, n.ID) })
+		if g.is() && g.reading == reading && !otherName && before.seq <= t.common(before.life, life) {
+			return life, true
+		}
+	}
+	return t.lifeOf(m.Seq, reading)
 }
 
 func named(names []protocol.Matched, id string) bool {

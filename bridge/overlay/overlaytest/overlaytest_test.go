@@ -271,6 +271,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Blackout, Every: true}, []uint64{110820, 112607, 114704, 115442, 300612, 445316, 67616, 1061065824506, 56464408701672}},
 		{Config{Kind: Handover}, []uint64{990006987}},
 		{Config{Kind: Handover, Every: true}, []uint64{990007046, 990014824, 12830964663434, 56464408701277}},
+		{Config{Kind: Restores}, []uint64{374339826011226}},
 		{Config{Kind: Restores, Every: true}, []uint64{3968891250002, 67217663802160, 67217663803444}},
 		{Config{Kind: Edits, Every: true}, []uint64{67217663805796}},
 		{Config{Kind: Returns}, []uint64{26311342619828}},

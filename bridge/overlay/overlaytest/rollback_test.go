@@ -1,6 +1,7 @@
 package overlaytest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -138,5 +139,21 @@ func TestRestoredEdgeKeepsNewerSubscription(t *testing.T) {
 	s.play(t, "publish b2 1, settle, attach c b1, settle, period, period")
 	if s.marks["notified"] != 3 {
 		t.Errorf("%d notifications, want 3\n%s", s.marks["notified"], &s.out)
+	}
+}
+
+// After each restart, the source ends its states with the same reading. The client gets those
+// from before the rollback, which the edge still has, and then a gap.
+func TestEndedStatesOfTwoLivesShareAReading(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1, publish b1 1, attach c b2, changes c a 1, changes c b 2, settle, detach c, publish b1 1, settle, backup")
+	s.play(t, "publish b1 1, settle, kill b1, heal b1 b2, period, period, restore, hear c, attach c b2, settle")
+	heard := s.client("c").heard
+	if !slices.Contains(heard, "b1 #3, reading 2, of a=false") {
+		t.Errorf("the client got %q, want the last notification from before the rollback", heard)
+	}
+	s.play(t, "heal b1 b2, period, period")
+	if s.marks["ends"] != 1 {
+		t.Errorf("%d sequences ended, want 1\n%s", s.marks["ends"], &s.out)
 	}
 }
