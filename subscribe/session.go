@@ -84,14 +84,11 @@ type Session struct {
 	commands        commands
 	jumps           Jumps
 
-	robot   *view.Robot
-	env     condition.Env
-	machine condition.Machine
+	robot *view.Robot
 
-	snapshot *snapshot              // that the last reading met
-	scopes   []uint64               // of it, that the robot is in
-	upTo     uint64                 // scopes up to this number have been looked at
-	indexes  [allKinds][]*kindIndex // of it, for the robot, by kind
+	snapshot *snapshot // that the last reading met
+	scopes   []uint64  // of it, that the robot is in
+	upTo     uint64    // scopes up to this number have been looked at
 
 	reading      uint64          // numbers readings, and the passes of each
 	pass         int             // see base.go
@@ -99,8 +96,7 @@ type Session struct {
 	results      table[result]   // of programs, for this reading
 	seen         table[struct{}] // groups that were visited, in this index
 	states       map[*entry]*state
-	watching     [allKinds][]watched // by kind
-	endedAt      uint64              // ended entries when the states were swept last
+	endedAt      uint64 // ended entries when the states were swept last
 	told         map[*group]bool
 	supplied     supplied
 	outages      map[string]*outage     // by input
@@ -109,7 +105,6 @@ type Session struct {
 	candidates   []candidate            // to be evaluated
 	found        []found                // others that match
 	buffer       []byte
-	lengths      [view.AllKinds]int32 // of the last reading, encoded
 
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first
@@ -119,6 +114,13 @@ type Session struct {
 	have    atomic.Uint32 // view.Kinds that have a reading
 	source  atomic.Uint32 // the player.PoseSource plus 1; 0: none
 	counts  counts
+
+	// The large parts are last, so that a reading finds the rest in few cache lines.
+	env      condition.Env
+	machine  condition.Machine
+	indexes  [allKinds][]*kindIndex // of the snapshot, for the robot, by kind
+	watching [allKinds][]watched    // by kind
+	lengths  [view.AllKinds]int32   // of the last reading, encoded
 }
 
 // result is what a program gave for a reading.

@@ -41,7 +41,10 @@ type entry struct {
 
 // add keeps a copy of an entry, and lets go of what is too old or too much.
 func (p *past) add(e entry) {
-	if e.at.After(p.until) || p.until.IsZero() {
+	if p.until.IsZero() {
+		return
+	}
+	if e.at.After(p.until) {
 		*p = past{}
 		return
 	}

@@ -47,7 +47,7 @@ func (r *Robots) OpenPublished(name string, x *published.Reading) (added bool, e
 		}
 		added = true
 		if !one.isUp() {
-			one.session.devices = map[device]*opened{}
+			one.session.resetDevices(true)
 			one.begin(nil)
 			one.postState()
 		}
@@ -248,7 +248,7 @@ func (r *robot) unpublish() {
 	if !r.isUp() {
 		return
 	}
-	r.session.devices = nil
+	r.session.resetDevices(false)
 	r.end()
 	if r.trail != nil && !r.behind() { // the trail may be dropped next
 		r.session.owner.config.Post(r.name, nil, r.session.decoded, r.trail.Post(nil))

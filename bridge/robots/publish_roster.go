@@ -107,7 +107,7 @@ func (r *Robots) followPublished(name string, x shadow.Item, by func(version uin
 	case *shadow.State:
 		if x.NoPlayer && !r.Reads(name) && r.addPublished(name, worldOf{x.World, x.World}) == nil {
 			_ = r.locked(name, func(one *robot) error { // only a reload can have removed it
-				one.session.devices = map[device]*opened{}
+				one.session.resetDevices(true)
 				one.begin(nil)
 				return nil
 			})

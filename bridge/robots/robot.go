@@ -25,10 +25,6 @@ type robot struct {
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
 	pilot    *pilot
-	guard    guard
-	box      blackBox
-	bounds   bounds
-	past     past
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
@@ -56,6 +52,12 @@ type robot struct {
 	silences uint64
 	mute     bool // it is up, but reported as away; written with the testing lock, too
 	err      error
+
+	// The large parts are last, so that a reading finds the rest in few cache lines.
+	past   past
+	guard  guard
+	box    blackBox
+	bounds bounds
 }
 
 // now is Unix time in s.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/few"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
@@ -30,7 +31,8 @@ type session struct {
 	robots  []*robot
 	plain   map[string]int // by pattern: the first of robots that has it
 	wild    []int          // robots that have a pattern with wildcards, or none; the last first
-	devices map[device]*opened
+	devices few.Map[device, *opened]
+	begun   bool          // its server is connected, or its published robot is there
 	stop    func()        // of one that was started
 	ending  chan struct{} // closed by it
 
@@ -80,10 +82,16 @@ func (o *opened) noteVelocity(v iface.Pose2D) {
 	}
 }
 
+// resetDevices forgets all devices, as the session begins or ends.
+func (s *session) resetDevices(begun bool) {
+	s.devices = few.Map[device, *opened]{}
+	s.begun = begun
+}
+
 func (s *session) isDormant(a player.Addr) bool {
 	s.testing.Lock()
 	defer s.testing.Unlock()
-	o := s.devices[device{a.Interf, a.Index}]
+	o := s.devices.Get(device{a.Interf, a.Index})
 	return o != nil && o.dormant
 }
 
@@ -201,7 +209,7 @@ func (s *session) named(a player.Addr) bool {
 func (s *session) Up(devices []client.Device) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
-	s.devices = make(map[device]*opened, len(devices))
+	s.resetDevices(true)
 	listed, _ := s.client.Devices() // none, if it has gone away again
 	s.expectListedPoses(listed)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
@@ -215,7 +223,7 @@ func (s *session) Up(devices []client.Device) {
 			topics[r] = append(topics[r], d)
 		} else if r != nil {
 			known := s.describe(r, d)
-			s.devices[device{d.Interf, d.Index}] = &opened{robot: r, known: known, guide: r.pilot.noteDevice(d), dormant: d.Dormant}
+			s.devices.Put(device{d.Interf, d.Index}, &opened{robot: r, known: known, guide: r.pilot.noteDevice(d), dormant: d.Dormant})
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
@@ -265,12 +273,12 @@ func (s *session) Changed(d client.Device) {
 		s.takeTopic(d)
 		return
 	}
-	o := s.devices[device{d.Interf, d.Index}]
+	o := s.devices.Get(device{d.Interf, d.Index})
 	if o == nil {
 		if o = (&opened{robot: s.robotOf(d.Addr)}); o.robot == nil {
 			return
 		}
-		s.devices[device{d.Interf, d.Index}] = o
+		s.devices.Put(device{d.Interf, d.Index}, o)
 		defer o.robot.pilot.opened(local(d.Addr))
 	}
 	r, known := o.robot, s.describe(o.robot, d)
@@ -295,7 +303,7 @@ func (s *session) Changed(d client.Device) {
 // Message takes one reading.
 func (s *session) Message(h player.Header, payload any) {
 	s.holds = false
-	o := s.devices[device{h.Interf, h.Index}]
+	o := s.devices.Get(device{h.Interf, h.Index})
 	if o == nil {
 		return
 	}
@@ -365,7 +373,7 @@ func (s *session) Overflow(lost uint64) {
 func (s *session) Down(err error) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
-	s.devices = nil
+	s.resetDevices(false)
 	s.stands.shut()
 	for _, r := range s.robots {
 		r.pilot.update((*motion.Machine).Disconnected)

@@ -148,7 +148,7 @@ func (r *Robots) Tell(robot string) {
 
 // postState requires the testing lock.
 func (r *robot) postState() {
-	if r.trail == nil || r.shadow != nil || r.session.devices == nil {
+	if r.trail == nil || r.shadow != nil || !r.session.begun {
 		return
 	}
 	policies, version := r.matching.Policies()

@@ -53,11 +53,11 @@ func (s *session) takeTopic(d client.Device) {
 	key := device{d.Interf, d.Index}
 	switch {
 	case !d.Dormant:
-		s.devices[key] = &opened{robot: r, known: known}
-	case s.devices[key] == nil:
+		s.devices.Put(key, &opened{robot: r, known: known})
+	case !s.devices.Has(key):
 		return
 	default:
-		delete(s.devices, key)
+		s.devices.Delete(key)
 		known.Annotation.Topic = nil // its last message must not count when it is opened again
 	}
 	r.changed(known)
@@ -73,7 +73,7 @@ func (r *robot) forgetTopics() {
 // openTopics returns the devices of the robot's open topics. It requires the testing lock.
 func (r *robot) openTopics() (all []*player.Device) {
 	for index := range r.topics {
-		if o := r.session.devices[device{player.InterfaceTopic, index}]; o != nil {
+		if o := r.session.devices.Get(device{player.InterfaceTopic, index}); o != nil {
 			all = append(all, o.known)
 		}
 	}

@@ -49,21 +49,23 @@ type Arrival struct {
 type Robot struct {
 	out     func(*Arrival)
 	devices deviceTable
-	sorted  []*device           // by interface and index
-	byKind  [AllKinds][]*device // those that give readings, by index, then interface
-	held    []*device           // with a held scan, in the order of arrival
-	have    Kinds               // kinds that have given a reading
-	skipped [NumReasons]uint64  // messages that gave no reading
-	base    int                 // in byKind[KindPosition]
-	unready []Source            // see findUnready
+	sorted  []*device          // by interface and index
+	held    []*device          // with a held scan, in the order of arrival
+	have    Kinds              // kinds that have given a reading
+	skipped [NumReasons]uint64 // messages that gave no reading
+	base    int                // in byKind[KindPosition]
+	unready []Source           // see findUnready
 	several Kinds
-	arrival Arrival
-	rebased Arrival
 	keeps   bool // the messages that readings came of
 
 	inputs  input.Record
 	arrived float64 // s; see SetArrival
 	changes uint64  // see Changes
+
+	// The large parts are last, so that a reading finds the rest in few cache lines.
+	byKind  [AllKinds][]*device // those that give readings, by index, then interface
+	arrival Arrival
+	rebased Arrival
 }
 
 // NewRobot makes a Robot that hands its readings to give, in order.
