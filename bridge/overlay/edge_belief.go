@@ -100,7 +100,7 @@ func (b *edge) takeBelief(s *session, h *Hello, nums []resumed, stayed bool) {
 	}
 	for id, f := range old.feeds.All() { // order does not matter
 		if s.versions && f.Start != 0 { // in case no version has reached the client
-			*s.feed(id) = reconcile.Feed{At: f.Start, Start: f.Start}
+			*s.feed(id) = reconcile.Feed{At: f.Start, Start: f.Start, Untold: h.Seen[string(id)] == 0}
 		}
 	}
 	for _, name := range base.SortedKeys(h.Seen) {

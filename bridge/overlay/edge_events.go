@@ -147,7 +147,8 @@ func (b *edge) precede(in *inbox, r *Reading) bool {
 func (b *edge) advance(s *session, v *roster, version uint64) {
 	f := s.feed(v.broker)
 	before := f.At
-	due, untold := f.Advance(version), before == 0
+	due, untold := f.Advance(version), before == 0 || f.Untold
+	f.Untold = false
 	for i, e := range due {
 		robot, _ := protocol.SplitAwayName(e.Name)
 		s.work.Mark(robot)

@@ -176,6 +176,8 @@ var mutants = []mutanttest.Mutant{
 		From: "			r.Known = max(r.Known, h.Seq)\n", To: ""},
 	{Rule: "an old store: the client's hello tells of higher numbers", In: "edge.resume",
 		From: "nums[at].num > in.known()", To: "nums[at].num > in.buf.Last"},
+	{Rule: "events: a first version that the hello lacks is sent again", In: "edge.advance",
+		From: " || f.Untold\n", To: "\n"},
 	{Rule: "rollback: a stamp that the store skipped is lost", In: "source.hasLost",
 		From: "jump.First < uint64(stamp)", To: "jump.First == 0"},
 	{Rule: "rollback: skipped stamps survive a restart", In: "source.startJumps",

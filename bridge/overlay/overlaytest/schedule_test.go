@@ -30,6 +30,7 @@ const (
 	Returns              // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
 	Edits                // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
 	Backups              // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
+	Breaks               // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
 )
 
 // Config says what schedules to run.
@@ -92,6 +93,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runReturns()
 		case Edits:
 			s.runEdits()
+		case Breaks:
+			s.runBreaks()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -139,7 +142,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
-	case Flapping, Ring, Edits:
+	case Flapping, Ring, Edits, Breaks:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout:
 		kind = Faults

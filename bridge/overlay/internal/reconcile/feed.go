@@ -26,6 +26,7 @@ type Feed struct {
 	At     uint64 // the client has had the events up to this version; 0: it is new to the source
 	Start  uint64 // where a client that was new started
 	Hello  uint64 // the version that the client's hello named; 0: none
+	Untold bool   // the client may lack Start
 	Loaded bool   // all later events are queued; otherwise they must be derived from the roster
 	events []Event
 
