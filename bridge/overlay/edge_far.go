@@ -137,7 +137,9 @@ func (b *edge) beginFar(s *session, k Key) {
 	}
 	b.subscribeFar(s, k, resumed{}, s.hash, nil, missing)
 	older := func(sub *sub) bool { return sub.updated || !s.awaitsSubscribed(sub.ID) || !s.conn.ready }
-	if in := b.inboxOf(k); in != nil && s.came != 0 && s.anySub(older) { // an earlier edge may have a backlog
+	// An earlier edge may have a backlog. After a restart, it is not known whether there was one.
+	mayHaveRoamed := s.came != 0 || !s.fresh
+	if in := b.inboxOf(k); in != nil && mayHaveRoamed && s.anySub(older) {
 		b.outdate(in)
 	}
 }
@@ -302,7 +304,9 @@ func (b *edge) deliver(in *inbox, it Item) {
 		if len(names) < len(it.Names) {
 			b.missed(in, it.To)
 		}
-		in.noteStates(it.Reading, names, it.To)
+		if it.To > in.far.snapshot.after { // a replay must not revive a state that the snapshot lacks
+			in.noteStates(it.Reading, names, it.To)
+		}
 		if len(names) == 0 {
 			b.stats.Passed++
 			buf.Last = it.To

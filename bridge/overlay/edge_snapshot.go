@@ -27,9 +27,7 @@ func (b *edge) missed(in *inbox, seq uint64) {
 	if in.session.changes == 0 {
 		return
 	}
-	// A replay after the snapshot can restore a state that these numbers ended.
-	covered := seq <= p.last && in.states.Empty()
-	if !covered && (!p.stale || p.empty) {
+	if seq > p.last && (!p.stale || p.empty) {
 		b.outdate(in)
 	}
 	p.hole = seq

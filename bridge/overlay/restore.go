@@ -73,7 +73,11 @@ func (b *Broker) restore(records []Record) {
 		case *PassedRecord:
 			b.source.restorePassed(r)
 		case *StateRecord:
-			if e := b.source.entries[r.Handle]; e != nil && r.Reading != nil {
+			switch e := b.source.entries[r.Handle]; {
+			case e == nil || r.Reading == nil:
+			case r.Seq == 0:
+				e.states.Delete(r.Reading.Robot, r.ID)
+			default:
 				e.states.Put(stateOf(r.Reading, protocol.Matched{ID: r.ID, State: new(true), Values: r.Values}, r.Seq))
 			}
 		case *StatesEnded:

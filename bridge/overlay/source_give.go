@@ -74,7 +74,7 @@ func (b *source) give(e *entry, r *Reading, names []protocol.Matched, revision u
 	seq := e.next
 	e.next++
 	b.stats.Given++
-	e.noteStates(r, names, seq)
+	b.noteStates(e, r, names, seq)
 	e.sets.prune(revision)
 	e.points.add(seq, e.sets.at(revision))
 	size := api.ItemSize(r, names)
@@ -125,7 +125,7 @@ func (b *source) holdEarly(e *entry, r *Reading, names []protocol.Matched, set u
 	for len(e.early)-lost > b.cfg.Inbox.Count || e.earlyBytes > b.cfg.Inbox.Bytes {
 		e.earlyBytes -= e.early[lost].size
 		b.usage.early -= int64(e.early[lost].size)
-		e.noteStates(e.early[lost].reading, e.liveNames(e.early[lost].names, e.early[lost].set), e.next)
+		b.noteStates(e, e.early[lost].reading, e.liveNames(e.early[lost].names, e.early[lost].set), e.next)
 		lost++
 	}
 	e.early = slices.Delete(e.early, 0, lost)

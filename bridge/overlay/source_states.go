@@ -18,8 +18,8 @@ func (e *entry) falses(robot string) (all [][]protocol.Matched, readings []*Read
 	}
 	no := false
 	at := map[device]int{}
-	for _, id := range e.states.IDs(robot) {
-		st := e.states.Get(robot, id)
+	for _, id := range e.stateIDs(robot) {
+		st := cmp.Or(e.states.Get(robot, id), e.states.Get(robot, formerID(id)))
 		if !st.Value {
 			continue
 		}
@@ -69,21 +69,6 @@ func (b *source) endStatesOf(e *entry, robot string) {
 	}
 }
 
-// forgetStates forgets the states of subscriptions that end or begin anew.
-func (b *source) forgetStates(e *entry, drop []string, put []*sub) {
-	forget := func(id string) {
-		if e.states.Forget(id) && e.stored() {
-			b.record(&StatesEnded{Handle: e.handle, ID: id})
-		}
-	}
-	for _, id := range drop {
-		forget(id)
-	}
-	for _, sub := range put {
-		forget(sub.ID)
-	}
-}
-
 // giveOr gives a notification of the newest set, or keeps it until that is in force.
 func (b *source) giveOr(e *entry, r *Reading, names []protocol.Matched) {
 	if e.set > e.installed {
@@ -103,7 +88,7 @@ func (b *source) OnRecall(from BrokerID, ask *Recall) {
 	m := &Recalled{Asked: *ask, Hash: e.members.hash, Last: e.next - 1, Incarnation: e.history.Current(), Roster: e.buf.Roster}
 	b.markSent(e.sequence, m.Last)
 	size := 0
-	for i, st := range e.states.After(ask.After) {
+	for i, st := range slices.DeleteFunc(e.states.After(ask.After), isFormer) {
 		if m.More = size >= ReplayBytes && st.Seq > m.States[i-1].Seq; m.More {
 			break
 		}

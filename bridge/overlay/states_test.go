@@ -11,7 +11,7 @@ import (
 
 // TestStatesAfterAKill: what a key was given as true is known from what is
 // stored, acknowledged or not. A broker that begins gives that it is false, once,
-// since no robot is up; but not of a subscription that has ended or begun anew.
+// since no robot is up; also after an update, but not of a subscription that has ended.
 func TestStatesAfterAKill(t *testing.T) {
 	var records []Record
 	var b *Broker
@@ -72,7 +72,7 @@ func TestStatesAfterAKill(t *testing.T) {
 		begin()
 	}
 	step(&Hello{Conn: 2, Client: "c", Session: session, Num: map[string]uint64{word: 3}, Subscriptions: []*Subscription{change("a", "x"), change("c", "y")}})
-	if want := []string{"#4 a of r1=false"}; !cmp.Equal(told, want) {
+	if want := []string{"#4 a of r1=false", "#4 c of r1=false"}; !cmp.Equal(told, want) {
 		t.Errorf("told %q, expected %q", told, want)
 	}
 }

@@ -31,6 +31,7 @@ const (
 	Edits                // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
 	Backups              // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
 	Breaks               // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
+	Unread               // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
 )
 
 // Config says what schedules to run.
@@ -95,6 +96,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runEdits()
 		case Breaks:
 			s.runBreaks()
+		case Unread:
+			s.runUnread()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -144,7 +147,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
 	case Flapping, Ring, Edits, Breaks:
 		kind = NoFaults
-	case Anew, Mobile, Late, Blackout:
+	case Anew, Mobile, Late, Blackout, Unread:
 		kind = Faults
 	}
 	n := 2 + choice.Intn(7)

@@ -113,9 +113,9 @@ type PassedRecord struct {
 }
 
 // StateRecord says that a change subscription is true for the reading's robot. Brokers
-// do not write it: states follow from GivenRecords and StatesEnded. A store that has
-// dropped GivenRecords replays StateRecords in their place. Those that older releases
-// wrote for the inbox of a remote source are ignored.
+// write it only for former states; the others follow from GivenRecords and StatesEnded. A store
+// that has dropped GivenRecords replays StateRecords in their place. Those that older
+// releases wrote for the inbox of a remote source are ignored.
 type StateRecord struct {
 	Handle  Handle
 	ID      string

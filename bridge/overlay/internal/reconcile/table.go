@@ -44,17 +44,17 @@ func (t *Table[R]) Delete(robot, id string) {
 	}
 }
 
-// Forget removes a subscription's states, and reports whether there were any.
-func (t *Table[R]) Forget(id string) (had bool) {
-	for robot, states := range t.robots { // order does not matter
-		had = had || states[id] != nil
-		t.Delete(robot, id)
+// Forget removes a subscription's states, and returns them sorted by robot.
+func (t *Table[R]) Forget(id string) (removed []State[R]) {
+	for robot, states := range t.robots { // sorted below
+		if s := states[id]; s != nil {
+			removed = append(removed, *s)
+			t.Delete(robot, id)
+		}
 	}
-	return had
+	slices.SortFunc(removed, func(a, b State[R]) int { return cmp.Compare(a.Robot, b.Robot) })
+	return removed
 }
-
-// Empty reports whether there is no state.
-func (t *Table[R]) Empty() bool { return len(t.robots) == 0 }
 
 // Robots lists the robots that have states, sorted.
 func (t *Table[R]) Robots() []string { return keys(t.robots) }
