@@ -123,7 +123,8 @@ func TestBesideReleaseFleetFunctions(t *testing.T) {
 	})
 }
 
-// One version takes over from the other, and sends the stop that it owed.
+// One version takes over from the other, and sends the stop that it owed. The release must accept
+// the record of a former state.
 func TestBesideReleaseTakeover(t *testing.T) {
 	for _, kind := range []string{"pair", "stream", "fleet"} {
 		t.Run(kind, func(t *testing.T) {
@@ -131,11 +132,13 @@ func TestBesideReleaseTakeover(t *testing.T) {
 				d := newDeployment(t, "", kind)
 				r0 := &succession{TB: t, ctx: t.Context()}
 				outer, _, kills := d.startBoth(kind, r0, start)
+				hello := d.updateTrueState()
 				d.hello(wireObject{}).velocity("r0", 0.5, 0, 0, 600)
 				r0.awaitSpeed(0.5)
 				kills[0]()
 				r0.awaitSpeed(0)
 				d.awaitRobot(outer[1])
+				d.hello(hello).next("subscribed")
 				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0)
 				r0.awaitSpeed(0.2)
 			})

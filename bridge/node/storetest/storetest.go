@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
 )
 
 // Store is what a broker uses; node.Store says what its methods promise.
@@ -80,6 +81,9 @@ func restored(t *rapid.T, life *Life) {
 		case "update":
 			changed := Subscription(id, keep)
 			changed.Condition = fmt.Sprint("laser.min < ", n)
+			if id == "a" { // Publish gives it states
+				changed.Trigger = protocol.TriggerChange
+			}
 			r.Step(&overlay.Update{Conn: conns[client], Subscription: changed})
 		case "ack":
 			if info, ok := r.Broker.Client(conns[client]); ok && len(info.Sources) > 0 {
