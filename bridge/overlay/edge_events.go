@@ -62,9 +62,19 @@ func (b *edge) queue(v *roster, events []reconcile.Event) {
 			if s.conn != nil && s.follows(b, v.broker) && s.selects(&b.selectors, robot) {
 				s.feed(v.broker).Add(e, v.eventLimit())
 				s.work.Mark(robot)
+				b.doubtRoute(s, v.broker)
 				b.wake(s)
 			}
 		}
+	}
+}
+
+// doubtRoute makes an event wait for a newer snapshot if its client has just moved. The route may
+// still lead to an earlier edge, so that readings from before the event have not come this way.
+func (b *edge) doubtRoute(s *session, source BrokerID) {
+	justMoved := s.came != 0 && b.now < s.helloAt+outPeriods*Instant(b.cfg.Heartbeat)
+	if in := s.follower(source); justMoved && in != nil && in.far != nil && !in.far.snapshot.stale {
+		b.outdate(in)
 	}
 }
 

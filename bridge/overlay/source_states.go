@@ -65,16 +65,17 @@ func (b *source) endStatesOf(e *entry, robot string) {
 		if names = e.liveNames(names, e.set); len(names) == 0 {
 			continue
 		}
-		b.giveOr(e, copyOf(readings[i]), names)
+		b.giveFalses(e, copyOf(readings[i]), names)
 	}
 }
 
-// giveOr gives a notification of the newest set, or keeps it until that is in force.
-func (b *source) giveOr(e *entry, r *Reading, names []protocol.Matched) {
-	if e.set > e.installed {
+// giveFalses gives the end of states ahead of the event that causes it, unless results of
+// a set that is not yet in force must come first.
+func (b *source) giveFalses(e *entry, r *Reading, names []protocol.Matched) {
+	if len(e.early) > 0 || e.earlyLost > 0 {
 		b.holdEarly(e, r, names, e.set)
 	} else {
-		b.give(e, r, names, e.set, nil)
+		b.give(e, r, names, e.installed, nil)
 	}
 }
 

@@ -22,6 +22,8 @@ var mutants = []mutanttest.Mutant{
 		From: "it.To > in.far.snapshot.after", To: "true"},
 	{Rule: "reconcile: an outage ends a former state", In: "source.forgetStates",
 		From: "st.Value &&", To: "false &&"},
+	{Rule: "reconcile: an event waits for a diverted route", In: "edge.doubtRoute",
+		From: "s.came != 0 &&", To: "false &&"},
 	{Rule: "reconcile: a restarted edge asks a new source", In: "edge.beginFar",
 		From: " || !s.fresh", To: ""},
 	{Rule: "replay: it does not undo a correction", In: "reconcile.Belief.Accept",
