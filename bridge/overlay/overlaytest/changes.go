@@ -1,6 +1,8 @@
 package overlaytest
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -51,7 +53,7 @@ func (p *client) changed() string {
 			sub := p.subs[id].sub
 			switch st, told := p.belief.states[id][robotName(i)]; {
 			case sub.Trigger != protocol.TriggerChange || !p.judgesStates():
-			case !told && (p.current() || p.c.calmRobots):
+			case !told && (p.current() || p.c.calmRobots && !p.countsAsUpdate(i, id)):
 				return id + " of " + robotName(i) + " was told no state since it began"
 			case told && st.State != (reading%len(sub.Condition) == 0):
 				return id + " of " + robotName(i) + " was told otherwise last"
@@ -59,4 +61,18 @@ func (p *client) changed() string {
 		}
 	}
 	return ""
+}
+
+// countsAsUpdate reports whether a subscription began while its client was disconnected, and a
+// source never heard that the one before it with that id has ended.
+func (p *client) countsAsUpdate(source int, id string) bool {
+	a := p.subs[id]
+	isPredecessor := func(sub *overlay.Subscription) bool { return sub.ID == id && !slices.Contains(a.versions, sub) }
+	x := p.c.brokers[source]
+	for _, k := range x.b.Keys() {
+		if at, found := x.set(k.Handle); found && k.Key.Client == p.name {
+			return a.beganOffline && slices.ContainsFunc(x.sets[at].subs, isPredecessor)
+		}
+	}
+	return false
 }

@@ -86,6 +86,8 @@ type asked struct {
 	// there was none. What the connection in use began has ended with that hello,
 	// and what goes on is what begins behind it. Until then no set is so new.
 	since overlay.Epoch
+
+	beganOffline bool // so only a hello has named it
 }
 
 // isFor reports whether a notification is for the subscription: one of its
@@ -409,7 +411,7 @@ func (p *client) subscribe(id string, every int, keep, trigger string) {
 
 func (p *client) subscribes(s *overlay.Subscription) {
 	p.hasEnded = p.hasEnded || slices.ContainsFunc(p.edges, func(y int) bool { return y != p.at })
-	a := &asked{sub: s, versions: []*overlay.Subscription{s}}
+	a := &asked{sub: s, versions: []*overlay.Subscription{s}, beganOffline: p.conn == 0 && p.next == nil}
 	if p.next != nil {
 		a.since = overlay.Epoch{Attachment: p.attachment, Edge: brokerName(p.next.at), Revision: math.MaxUint64}
 		p.c.behind[s] = a

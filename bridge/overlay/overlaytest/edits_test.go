@@ -155,3 +155,24 @@ func TestSubscribeAfterACorrectionTakesOneSnapshot(t *testing.T) {
 		t.Errorf("%d messages beside the subscribe, %d of them for a snapshot; want 2 and 2\n%s", beside, hops, &s.out)
 	}
 }
+
+// A client unsubscribes, and subscribes alike while it is disconnected. Its hello reaches the source
+// before the unsubscribe does, so that counts as an update. Only a belief shows that it needs a state.
+func TestReplacedWhileDisconnected(t *testing.T) {
+	for _, reports := range []bool{true, false} {
+		s := &script{}
+		s.play(t, "network 2 b1 every")
+		s.calmRobots = true
+		s.changesHold = true
+		p := s.client("c")
+		p.reports = reports
+		s.play(t, "attach c b2, changes c a 1, settle, publish b1 1, settle")
+		s.play(t, "unsubscribe c a, detach c, changes c a 1, attach c b1, settle, period, publish b1 1, settle")
+		if _, has := p.belief.states["a"]["rb1"]; has != reports {
+			t.Errorf("reports %t: has a state: %t", reports, has)
+		}
+		if wrong := p.changed(); wrong != "" {
+			t.Errorf("reports %t: %s", reports, wrong)
+		}
+	}
+}
