@@ -60,7 +60,7 @@ func makeKindsInText() *regexp.Regexp {
 	return regexp.MustCompile(`(prev\.)?\b(` + strings.Join(all, "|") + `)\b|\bdistance\(|\binside\(`)
 }
 
-func newPlain(t *rapid.T, key Key, sub *Subscription) *plainSubscription {
+func newPlain(t rapid.TB, key Key, sub *Subscription) *plainSubscription {
 	p := &plainSubscription{key: key, sub: sub}
 	p.now, p.prev = plainKinds(sub.Spec.Condition)
 	p.named = p.now | p.prev
@@ -110,7 +110,7 @@ func (n *naive) arrive(a *view.Arrival) {
 				st.verdicts.set(d, truth)
 			}
 		}
-		if notify, held := st.step(&s.Spec, a.Time, truth); notify {
+		if notify, held := st.step(&s.Spec, p.policyTime(a), truth); notify {
 			found = append(found, matchText(p.key, s.Spec.ID, s.Spec.Trigger == "change", held))
 		}
 	}
