@@ -24,6 +24,8 @@ var mutants = []mutanttest.Mutant{
 		From: "st.Value &&", To: "false &&"},
 	{Rule: "reconcile: an event waits for a diverted route", In: "edge.doubtRoute",
 		From: "s.came != 0 &&", To: "false &&"},
+	{Rule: "reconcile: an outage's false does not wait for an update", In: "source.giveFalses",
+		From: "len(e.early) > 0 || e.earlyLost > 0", To: "e.set > e.installed"},
 	{Rule: "reconcile: a restarted edge asks a new source", In: "edge.beginFar",
 		From: " || !s.fresh", To: ""},
 	{Rule: "replay: it does not undo a correction", In: "reconcile.Belief.Accept",

@@ -4,7 +4,70 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
 )
+
+// runDetours is the body of a Detours schedule. A client leaves its edge and returns before the
+// edge has heard of that, or updates its subscription. Its robot then has a reading and goes away.
+func (s *schedule) runDetours() {
+	s.settle()
+	p := s.clients[0]
+	source := pick(s.choice, s.sources)
+	home := s.choice.Intn(len(s.brokers))
+	p.told = func(m *overlay.Notify) {
+		afterGap := s.limited && m.Source == protocol.Corrections
+		if p.processed.away[m.Reading.Robot] && !afterGap {
+			failf("%s: %s #%d comes while its robot is away", p.name, m.Source, m.Seq)
+		}
+	}
+	defer func() { p.told = nil }()
+	p.attach(home)
+	p.subscribe("a", 1, protocol.KeepAll, pick(s.choice, []string{protocol.TriggerChange, protocol.TriggerEvery}))
+	for range 1 + s.choice.Intn(3) {
+		s.pass(1)
+		if s.choice.Intn(3) == 0 {
+			s.publish(source)
+			for range 1 + s.choice.Intn(2) { // after the first update, only the source has the state
+				s.settle()
+				p.update("a", 1+s.choice.Intn(3))
+			}
+			s.advance(4)
+		} else {
+			s.detour(p, source)
+			s.publish(source)
+		}
+		s.robotState(source, protocol.RobotAway)
+		s.settle()
+		s.robotState(source, protocol.RobotUp)
+	}
+}
+
+// detour takes a client to another edge and back. Only messages toward the source travel meanwhile.
+func (s *schedule) detour(p *client, source int) {
+	home := p.at
+	other := pick(s.choice, []int{source, s.choice.Intn(len(s.brokers))})
+	s.roam(p, other)
+	s.carryToward(source)
+	s.roam(p, home)
+	s.carryToward(source)
+	s.advance(pick(s.choice, []int{1, 6}))
+}
+
+// carryToward delivers all messages on the links that lead to a broker.
+func (s *schedule) carryToward(broker int) {
+	for {
+		s.seeAll()
+		toward := slices.DeleteFunc(s.busy(), func(w *way) bool {
+			return len(s.path(w.to, broker)) >= len(s.path(w.from, broker))
+		})
+		if len(toward) == 0 {
+			return
+		}
+		s.deliver(pick(s.choice, toward))
+	}
+}
 
 // wantAwayLast checks that a client has had a notification, and then its robot's away.
 func wantAwayLast(t *testing.T, p *client, notification string) {

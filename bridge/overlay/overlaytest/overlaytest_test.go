@@ -70,6 +70,8 @@ var kinds = []struct {
 	{"breaks, every", Config{Kind: Breaks, Every: true}, []string{"notified", "robot away"}},
 	{"unread", Config{Kind: Unread}, []string{"changes", "corrected", "crashes"}},
 	{"unread, every", Config{Kind: Unread, Every: true}, []string{"changes", "corrected", "crashes"}},
+	{"detours", Config{Kind: Detours}, []string{"changes", "robot away"}},
+	{"detours, every", Config{Kind: Detours, Every: true}, []string{"changes", "robot away"}},
 	{"mobile", Config{Kind: Mobile}, []string{"notified", "skipped", "gaps", "cuts", "frames lost", "cut replays", "crashes", "paused", "parts", "met", "served by a part", "costs changed", "improved"}},
 	{"amnesia, every", Config{Kind: Amnesia, Every: true}, []string{"notified", "gaps", "cuts", "frames lost", "cut replays", "crashes", "doubles", "intruders", "taken over", "paused", "stores lost", "stores torn", "ends", "parts", "served by a part", "twins", "twin's readings", "refused in the end"}},
 	{"mobile, overdue", Config{Kind: Mobile, Overdue: true}, []string{"notified", "gaps", "cuts", "crashes", "costs changed", "improved", "salvaged"}},

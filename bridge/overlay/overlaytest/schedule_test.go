@@ -32,6 +32,7 @@ const (
 	Backups              // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
 	Breaks               // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
 	Unread               // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
+	Detours              // as NoFaults, on a tree, and a robot goes away just after a client's quick return (order_test.go)
 )
 
 // Config says what schedules to run.
@@ -98,6 +99,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runBreaks()
 		case Unread:
 			s.runUnread()
+		case Detours:
+			s.runDetours()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -145,7 +148,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
-	case Flapping, Ring, Edits, Breaks:
+	case Flapping, Ring, Edits, Breaks, Detours:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout, Unread:
 		kind = Faults
@@ -167,6 +170,9 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		for range choice.Intn(2 * n) {
 			add(linkOf(choice.Intn(n), choice.Intn(n)))
 		}
+	}
+	if cfg.Kind == Detours {
+		links = links[:n-1] // the order of events and readings is checked only on a tree
 	}
 	if cfg.Kind == Ring {
 		n = 6
