@@ -110,7 +110,7 @@ func newReader(t *testing.T) *reader {
 	path := filepath.Dir(program) + ":/usr/bin:" + os.Getenv("PATH") // Debian's Python has Debian's websockets
 	return &reader{
 		folder: t.TempDir(),
-		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH="+library, "PATH="+path),
+		env:    append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "TMPDIR="+t.TempDir(), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH="+library, "PATH="+path),
 	}
 }
 

@@ -105,6 +105,7 @@ func (r *reloadRig) newLog(name string) *lineLog {
 func (r *reloadRig) start(args ...string) (*exec.Cmd, *lineLog) {
 	process, log := exec.Command("callboard", args...), r.newLog(strings.Join(args, " "))
 	process.Dir, process.Stdout, process.Stderr = r.dir, log, log
+	process.Env = append(os.Environ(), "TMPDIR="+r.TempDir()) // a killed viewer leaves its data behind
 	r.must(process.Start())
 	r.Cleanup(func() {
 		_ = process.Process.Kill()
