@@ -109,6 +109,9 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		hello.Tasks, hello.Seen = c.tasksOf(), maps.Clone(c.robots.come.seen)
 		hello.Belief = c.reportBelief()
 	}
+	if hello.Belief != nil {
+		conn.cursors = hello.Belief.Cursors
+	}
 	hello.Subscriptions = c.confirmed()
 	hello.Blind = len(hello.Subscriptions) > 0
 	for _, s := range hello.Subscriptions {

@@ -363,7 +363,13 @@ func (c *Client) takeNotify(conn *connection, text []byte) error {
 		}
 		it := item{event: n, source: n.Source, sequence: s, seq: n.Seq, bytes: 2 * len(text), revision: c.revise(&n.Notify)}
 		n.Incarnation = s.incarnation[stageReceived]
-		return c.deliverNumbered(conn, n.Source, s, before, fault, fresh, it)
+		if err := c.deliverNumbered(conn, n.Source, s, before, fault, fresh, it); err != nil {
+			return err
+		}
+		if !fresh && conn.hasUnreportedState(&n.Notify) {
+			return errUntold
+		}
+		return nil
 	})
 }
 

@@ -165,6 +165,16 @@ func (c *Client) takeIncarnations(conn *connection, incarnations map[string]uint
 	return nil
 }
 
+// hasUnreportedState reports whether a notification names a state that the hello's belief does
+// not cover. The broker counts that state as delivered. If the notification is a duplicate, the
+// previous broker has left the state out, so the client needs another hello.
+func (l *leg) hasUnreportedState(n *protocol.Notify) bool {
+	if l.cursors == nil || n.Seq <= l.cursors[n.Source].Seq {
+		return false
+	}
+	return slices.ContainsFunc(n.Subscriptions, func(m protocol.Matched) bool { return m.State != nil })
+}
+
 // hasChanges reports whether the client believes states. Numbers that it skips after a hello
 // may then hold states that the next broker counts as delivered. mu is held.
 func (c *Client) hasChanges() bool {

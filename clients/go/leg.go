@@ -24,6 +24,8 @@ type leg struct {
 	failed     error             // why it is to end
 	linger     *time.Timer       // ends it although requests wait, once it is replaced
 
+	cursors map[string]protocol.Cursor // of the belief in its hello; nil if that had none
+
 	clock    brokerClock
 	ready    bool     // for commands
 	deferred []*asked // commands with a key, until then

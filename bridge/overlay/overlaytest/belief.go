@@ -152,6 +152,17 @@ func (p *client) takeIncarnations(all map[string]uint64) {
 	p.received(true)
 }
 
+// dropStates repeats the hello if a duplicate names a state. The old connection delivered that
+// number without it, but the new broker counts it as received.
+func (p *client) dropStates(m *overlay.Notify) {
+	hasState := slices.ContainsFunc(m.Subscriptions, func(n protocol.Matched) bool { return n.State != nil })
+	if hasState && p.reports && p.next == nil {
+		p.c.marks["hello after a duplicate"]++
+		p.detach()
+		p.attach(p.at)
+	}
+}
+
 // corrected takes a notification of the edge's own.
 func (p *client) corrected(m *overlay.Notify) {
 	if m.Seq <= p.nums[m.Source] {

@@ -49,6 +49,7 @@ func (p *client) notified(m *overlay.Notify) {
 	if m.Seq <= num { // it came over the connection before
 		p.c.marks["repeated"]++
 		p.acknowledgeOne(m.Source)
+		p.dropStates(m)
 		return
 	}
 	if before := p.lives[m.Source]; before.seq > t.common(before.life, life) && p.knowsHistory(t) {

@@ -195,11 +195,16 @@ func (s *schedule) delayWelcome(p *client) {
 		if links := s.busy(); len(links) > 0 {
 			s.deliver(pick(s.choice, links))
 		}
-		for p.next != nil && len(p.queue) > 0 {
-			m := p.queue[0]
-			p.queue = p.queue[1:]
-			p.take(m)
-			s.marks["read during a handover"]++
-		}
+		p.readOldConnection()
+	}
+}
+
+// readOldConnection has a moving client take what waits on its old connection.
+func (p *client) readOldConnection() {
+	for p.next != nil && len(p.queue) > 0 {
+		m := p.queue[0]
+		p.queue = p.queue[1:]
+		p.take(m)
+		p.c.marks["read during a handover"]++
 	}
 }

@@ -33,6 +33,7 @@ const (
 	Breaks               // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
 	Unread               // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
 	Detours              // as NoFaults, on a tree, and a robot goes away just after a client's quick return (order_test.go)
+	Overlaps             // as Faults, and a move's two connections deliver one number with different names (overlaps_test.go)
 )
 
 // Config says what schedules to run.
@@ -101,6 +102,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runUnread()
 		case Detours:
 			s.runDetours()
+		case Overlaps:
+			s.runOverlaps()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -150,7 +153,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
 	case Flapping, Ring, Edits, Breaks, Detours:
 		kind = NoFaults
-	case Anew, Mobile, Late, Blackout, Unread:
+	case Anew, Mobile, Late, Blackout, Unread, Overlaps:
 		kind = Faults
 	}
 	n := 2 + choice.Intn(7)
