@@ -17,8 +17,9 @@ func (s *schedule) runDetours() {
 	source := pick(s.choice, s.sources)
 	home := s.choice.Intn(len(s.brokers))
 	p.told = func(m *overlay.Notify) {
-		afterGap := s.limited && m.Source == protocol.Corrections
-		if p.processed.away[m.Reading.Robot] && !afterGap {
+		// Corrections are not ordered with events, but only a gap or a move gives a reason for one.
+		mayFollow := m.Source == protocol.Corrections && (s.limited || p.attachment > 1)
+		if p.processed.away[m.Reading.Robot] && !mayFollow {
 			failf("%s: %s #%d comes while its robot is away", p.name, m.Source, m.Seq)
 		}
 	}

@@ -286,6 +286,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: Late}, []uint64{640, 915660349004506}},
 		{Config{Kind: Late, Every: true}, []uint64{1953, 109781, 308014, 21, 1061065824605, 189149782020340}},
 		{Config{Kind: Flapping}, []uint64{329292, 357725, 433764, 30813, 203633, 7700010298, 72204719523578}},
+		{Config{Kind: Detours}, []uint64{1049155112011449}},
 		{Config{Kind: Ring}, []uint64{72204719524920}},
 		{Config{Kind: Blackout}, []uint64{56173}},
 		{Config{Kind: Mobile, Overdue: true}, []uint64{2000259, 1017}},
