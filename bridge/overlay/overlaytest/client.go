@@ -40,7 +40,6 @@ type client struct {
 	forgets    bool                    // what is processed is forgotten by the observer, too
 	heard      []string                // warnings and robots' states, for scripts
 	owed       map[overlay.Conn][]owed // answers, in the order in which they were asked for
-	deaf       map[overlay.Conn]string // to robots' states, until it is answered that its last subscription has ended
 	doubted    bool                    // another process with its id has had a set of its own in force
 	anonymous  bool                    // it has no id: each connection is another session
 	belief     belief
@@ -299,7 +298,7 @@ func (p *client) push(conn overlay.Conn, m any) {
 	}
 	_, state := m.(*protocol.Robot)
 	switch {
-	case state && p.deaf[conn] != "":
+	case state && p.ignoresRobots(conn):
 	case p.next != nil && p.next.conn == conn:
 		p.next.queue = append(p.next.queue, m)
 	case p.conn == conn:
@@ -438,9 +437,8 @@ func (p *client) unsubscribe(id string) {
 		clear(p.belief.sources)
 		isState := func(m any) bool { _, is := m.(*protocol.Robot); return is }
 		p.queue, p.answers = slices.DeleteFunc(p.queue, isState), slices.DeleteFunc(p.answers, isState)
-		p.deaf = map[overlay.Conn]string{p.conn: id}
 		if p.next != nil {
-			p.next.queue, p.deaf[p.next.conn] = slices.DeleteFunc(p.next.queue, isState), id
+			p.next.queue = slices.DeleteFunc(p.next.queue, isState)
 		}
 	}
 	p.ask(func(c overlay.Conn) overlay.Input { return &overlay.Unsubscribe{Conn: c, ID: id} })
@@ -477,15 +475,22 @@ func (p *client) say(at int, in overlay.Input, conn overlay.Conn) {
 
 // owed is an answer that a broker owes: subscribed, or the reply to an end.
 type owed struct {
-	id  string
-	end bool
+	id   string
+	end  bool
+	last bool // the end leaves the client without subscriptions
+}
+
+// ignoresRobots reports whether the client waits for the reply that ends its last subscription.
+// Events before that reply concern robots that it has forgotten.
+func (p *client) ignoresRobots(conn overlay.Conn) bool {
+	return slices.ContainsFunc(p.owed[conn], func(o owed) bool { return o.last })
 }
 
 func (p *client) owes(conn overlay.Conn, id string, end bool) {
 	if p.owed == nil {
 		p.owed = map[overlay.Conn][]owed{}
 	}
-	p.owed[conn] = append(p.owed[conn], owed{id, end})
+	p.owed[conn] = append(p.owed[conn], owed{id: id, end: end, last: end && len(p.subs) == 0})
 }
 
 // answered takes note of an answer. Those of one id come in the order in which
@@ -505,9 +510,6 @@ func (p *client) answered(conn overlay.Conn, m any) {
 		failf("%s: %T of %s, but it waits for %v", p.name, m, id, p.owed[conn])
 	}
 	p.owed[conn] = slices.Delete(p.owed[conn], at, at+1)
-	if end && p.deaf[conn] == id && !slices.Contains(p.owed[conn], owed{id, end}) {
-		delete(p.deaf, conn)
-	}
 }
 
 // process takes the next of what was pushed.

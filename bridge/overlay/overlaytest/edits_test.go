@@ -176,3 +176,15 @@ func TestReplacedWhileDisconnected(t *testing.T) {
 		}
 	}
 }
+
+// A stalled broker has a client's last subscription end, begin and end again, beside a new one. The
+// client ignores robots only until the first of those replies, as the libraries do.
+func TestEventBetweenTwoEndsOfOneID(t *testing.T) {
+	s := &script{}
+	s.play(t, "network 1 b1, attach c b1, subscribe c a 1, settle, hold b1")
+	s.play(t, "unsubscribe c a, subscribe c b 1, subscribe c a 1, robot b1 rb1 away, unsubscribe c a")
+	s.play(t, "release b1, settle")
+	if p := s.client("c"); !p.processed.away["rb1"] {
+		t.Errorf("the client got %q, want the away", p.heard)
+	}
+}
