@@ -19,6 +19,7 @@ func (b *edge) enter(s *session, tell []*sub) {
 		case q.inbox != nil:
 		case epoch.Compare(s.epoch) < 0:
 			b.adopt(q, s, 0, tell)
+			b.pump(s.local) // no further match may follow those that the source has retained
 		default: // S1
 			b.attachedElsewhere(s, epoch)
 		}

@@ -26,6 +26,8 @@ var mutants = []mutanttest.Mutant{
 		From: "s.came != 0 &&", To: "false &&"},
 	{Rule: "reconcile: an outage's false does not wait for an update", In: "source.giveFalses",
 		From: "len(e.early) > 0 || e.earlyLost > 0", To: "e.set > e.installed"},
+	{Rule: "S5: an adopted key sends what it has retained", In: "edge.enter",
+		From: "b.pump(s.local)", To: ""},
 	{Rule: "reconcile: a restarted edge asks a new source", In: "edge.beginFar",
 		From: " || !s.fresh", To: ""},
 	{Rule: "replay: it does not undo a correction", In: "reconcile.Belief.Accept",

@@ -34,6 +34,7 @@ const (
 	Unread               // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
 	Detours              // as NoFaults, on a tree, and a robot goes away just after a client's quick return (order_test.go)
 	Overlaps             // as Faults, and a move's two connections deliver one number with different names (overlaps_test.go)
+	Retained             // as NoFaults, and a client returns to a source that has a match for its previous edge (retained_test.go)
 )
 
 // Config says what schedules to run.
@@ -104,6 +105,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runDetours()
 		case Overlaps:
 			s.runOverlaps()
+		case Retained:
+			s.runRetained()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -151,7 +154,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = OldStore
 	case Returns:
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
-	case Flapping, Ring, Edits, Breaks, Detours:
+	case Flapping, Ring, Edits, Breaks, Detours, Retained:
 		kind = NoFaults
 	case Anew, Mobile, Late, Blackout, Unread, Overlaps:
 		kind = Faults
