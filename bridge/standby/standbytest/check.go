@@ -17,6 +17,8 @@ type check struct {
 	finale   bool
 	marks    map[string]int
 
+	orderedTerms []standby.Term // that an operator's order has claimed from the witness
+
 	hold       *holdPromise // nil: the robot may be held or not
 	holdOrders int          // holds, takes and releases that any side has applied
 
@@ -39,6 +41,9 @@ func (w *world) most(s *side) {
 // promise: what a side's step n puts out goes out, so all that led to it is promised.
 func (w *world) promise(s *side, n int) {
 	other := s.other()
+	if other.on && other.m.Term > s.m.Term && slices.Contains(w.orderedTerms, other.m.Term) {
+		w.forked = true
+	}
 	if w.Witness && other.on && other.m.Term > s.m.Term && !w.forked {
 		if s.m.Stands == standby.Alone {
 			failf("two are active: alone in %d, and in %d", s.m.Term, other.m.Term)

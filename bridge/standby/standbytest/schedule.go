@@ -161,6 +161,19 @@ func (w *world) stop(s *side, length overlay.Instant) {
 	}})
 }
 
+// force has an operator order a side to take over. If the other side is active, or becomes
+// active before the witness has voted, the operator is wrong and both are active.
+func (w *world) force(s *side) {
+	w.marks["ordered"]++
+	w.ordered = true
+	w.forked = w.forked || s.other().on
+	shown := s.m.Shown
+	s.step(&standby.Lose{})
+	if s.m.Shown != shown {
+		w.orderedTerms = append(w.orderedTerms, s.m.Shown)
+	}
+}
+
 // both is a line's two ways.
 func both(a, b place, line standby.Line) []way { return []way{{a, b, line}, {b, a, line}} }
 
@@ -245,10 +258,7 @@ func (w *world) fault() string {
 		return "witness"
 	case u == 99 && w.Faults == Many:
 		if s.up && !s.on && s.still == 0 {
-			w.marks["ordered"]++
-			w.ordered = true
-			w.forked = w.forked || s.other().on // the operator is wrong, and two are active
-			s.step(&standby.Lose{})
+			w.force(s)
 		}
 	case s.up && s.on:
 		w.marks["switches"]++

@@ -1,0 +1,45 @@
+package standbytest
+
+import (
+	"testing"
+
+	"callboard/bridge/overlay/overlaytest"
+	"callboard/bridge/standby"
+)
+
+// The active side loses power and its peer. An operator forces it to take over while the witness's
+// vote for the peer is in flight. Both become active, until the peer hears from the witness again.
+func TestOrderRacesWithATakeover(t *testing.T) {
+	defer func() {
+		if p := recover(); p != nil {
+			t.Fatal(p)
+		}
+	}()
+	w := newWorld(overlaytest.Bytes(nil), Config{Faults: Many, Witness: true})
+	if !w.until(w.now+40*period, w.sound) {
+		t.Fatal("the pair is never in sync")
+	}
+	forced := w.sides[0]
+	if !forced.on {
+		forced = forced.other()
+	}
+	peer := forced.other()
+	w.part(append(both(sideA, sideB, standby.Inner), both(sideA, sideB, standby.Outer)...), 20*period)
+	w.kill(forced, true)
+	w.until(w.now+4*period, func() bool { return peer.m.Floor > peer.m.Term })
+	w.begin(forced)
+	w.until(w.now+1, nil)
+	if peer.on {
+		t.Fatal("the peer is active before the order")
+	}
+	w.force(forced)
+	if !w.until(w.now+period, func() bool { return forced.on && peer.on }) {
+		t.Fatalf("the sides are not both active: %v", w.sides)
+	}
+	w.promise(peer, len(peer.log))
+	if !w.until(w.now+2*period, func() bool { return forced.on && !peer.on }) {
+		t.Errorf("the peer has not stopped: %v", w.sides)
+	}
+	w.settle()
+	w.finish()
+}
