@@ -14,6 +14,8 @@ var taskMutants = []mutanttest.Mutant{
 		From: "	if from != h.Config.ID && m.Life != q.since &&", To: "	if from != h.Config.ID && m.Life != q.since && h.Now() < 0 &&"},
 	{Rule: "accepted is stored before it is told", In: "tasks.taskHome.onRequest",
 		From: "	if q.stored() {\n", To: "	if q.stored() && h.last%5 != 0 {\n"},
+	{Rule: "an acknowledged task is withdrawn at its queue's next home", In: "tasks.taskHome.onAck",
+		From: "h.withdrawCopy(t)", To: ""},
 	{Rule: "first in, first out", In: "taskqueue.Queue.Take",
 		From: "	if n := len(q.back); n > 0 {\n", To: "	if n := len(q.fresh); n > q.first+1 && q.fresh[n-1].entry().waits {\n		t = q.fresh[n-1]\n	} else if n := len(q.back); n > 0 {\n"},
 	{Rule: "what is in hand is nobody else's", In: "tasks.taskHome.handBack",
@@ -63,5 +65,5 @@ func TestTaskMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", taskMutants) }
 
 // TestTaskMutants sees that schedules of tasks catch each mutant.
 func TestTaskMutants(t *testing.T) {
-	mutanttest.Hunt(t, "..", taskMutants, mutanttest.Tests{Run: "^Test(Hard)?Tasks$"})
+	mutanttest.Hunt(t, "..", taskMutants, mutanttest.Tests{Run: "^Test(Hard)?Tasks$|^TestCopyOf"})
 }

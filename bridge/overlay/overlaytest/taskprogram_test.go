@@ -48,6 +48,7 @@ func (p *program) attach(y int) {
 	}
 	for _, key := range sortedKeys(p.asks) {
 		if a := p.asks[key]; !a.accepted && a.reply == nil && p.conn != 0 {
+			a.repeated = true
 			p.say(a)
 		}
 	}
@@ -157,6 +158,8 @@ func (p *program) replied(m *protocol.Reply) {
 	p.w.marks["reply "+string(codeOf(m))]++
 	if p.conn != 0 && p.w.choice.Intn(5) > 0 {
 		p.w.step(p.at, &overlay.AckTask{Conn: p.conn, Key: m.Key})
+	} else if a.repeated && a.queue != declaredQueue && codeOf(m) == protocol.Unavailable {
+		p.w.left[a.queue]++ // only the acknowledgement withdraws a copy at the queue's next home
 	}
 }
 

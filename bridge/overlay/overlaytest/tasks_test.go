@@ -75,7 +75,7 @@ func TestTasks(t *testing.T) {
 
 // TestHardTasks runs schedules of tasks that once failed, each for another reason.
 func TestHardTasks(t *testing.T) {
-	for k, seeds := range [][]uint64{1: {25334}, 2: {6922, 17948}} {
+	for k, seeds := range [][]uint64{0: {680312909004429}, 1: {25334, 680312909034682}, 2: {6922, 17948}} {
 		for _, seed := range seeds {
 			if _, err := RunTasks(Seed(seed), taskKinds[k].TaskConfig); err != nil {
 				t.Errorf("CALLBOARD_TASKS=%d CALLBOARD_SEED=%d: %v", k, seed, err)

@@ -47,6 +47,7 @@ type asking struct {
 	key, queue, robot string
 	ttl               overlay.Duration
 	accepted          bool
+	repeated          bool // over another connection, so two homes may have it
 	since             overlay.Instant
 	reply             *protocol.Reply
 	cancelled         bool
@@ -80,7 +81,7 @@ type taskWorld struct {
 	stored   map[overlay.BrokerID]map[uint64]*storedTask
 	firsts   map[string]uint64 // by queue: the number that was given last, of those that had not come back
 	stray    bool              // the declared queue's name was another broker's passing queue, since its own was out of reach
-	left     map[string]int    // by queue: tasks of programs without an id that have gone, which nobody waits for
+	left     map[string]int    // by queue: tasks that nobody waits for: of programs without an id that have gone, and copies
 	unsure   map[string]bool   // commands whose broker was killed meanwhile
 }
 

@@ -337,6 +337,19 @@ func (h *taskHome) cancel(t *task) {
 func (h *taskHome) onAck(m *api.TaskAck) {
 	if t := h.byKey[taskKey{m.Client, m.Key}.digest()]; t != nil && t.answer != nil {
 		h.forget(t)
+		h.withdrawCopy(t)
+	}
+}
+
+// withdrawCopy cancels an acknowledged task at its queue's next home. Its client may have repeated
+// the request there, and that copy must not start after the answer.
+func (h *taskHome) withdrawCopy(t *task) {
+	if !t.queue.over {
+		return
+	}
+	if next := h.directory.where(t.queue.name); next != "" && next != h.Config.ID {
+		h.network.Route(next, &api.TaskCancel{Client: t.key.client, Key: t.key.key})
+		h.network.Route(next, &api.TaskAck{Client: t.key.client, Key: t.key.key})
 	}
 }
 
