@@ -77,6 +77,9 @@ func (m *Machine) press() {
 	}
 	x := new(m.claimOf(c.number, c.kind))
 	lost := c.kind == LostStart
+	if lost && c.consent { // an order is not stored in Shown, where it would also justify a later takeover
+		x.Shown = c.number
+	}
 	if m.cfg.Witness && (lost && (c.consent || c.silence) || !lost && !m.Given) {
 		m.put(&ToWitness{x})
 	}
@@ -181,8 +184,7 @@ func (m *Machine) lose() {
 	case m.active.on || m.OtherActive():
 	case m.cfg.Witness:
 		m.ask(LostStart, true)
-		m.claim.consent, m.Shown = true, m.claim.number
-		m.save()
+		m.claim.consent = true
 		m.press()
 	default:
 		m.win(m.next(m.other.Floor, m.other.Term), LostStart, m.now)

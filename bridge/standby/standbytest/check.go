@@ -17,7 +17,7 @@ type check struct {
 	finale   bool
 	marks    map[string]int
 
-	orderedTerms []standby.Term // that an operator's order has claimed from the witness
+	orderedTerms []standby.Term // that an operator's order has claimed
 
 	hold       *holdPromise // nil: the robot may be held or not
 	holdOrders int          // holds, takes and releases that any side has applied

@@ -43,3 +43,31 @@ func TestOrderRacesWithATakeover(t *testing.T) {
 	w.settle()
 	w.finish()
 }
+
+// An outdated standby is killed while it carries out an order. The order must not count as its
+// peer's vote afterwards, or an ordinary takeover would lose data without a gap.
+func TestOrderDoesNotOutliveItsProcess(t *testing.T) {
+	defer func() {
+		if p := recover(); p != nil {
+			t.Fatal(p)
+		}
+	}()
+	w := newWorld(overlaytest.Bytes(nil), Config{Faults: Many, Witness: true})
+	if !w.until(w.now+40*period, w.sound) {
+		t.Fatal("the pair is never in sync")
+	}
+	active := w.sides[0]
+	outdated := active.other()
+	w.part(append(both(sideA, sideB, standby.Inner), both(sideA, sideB, standby.Outer)...), 40*period)
+	w.part(both(outdated.at, atWitness, standby.Outer), 8*period)
+	w.kill(outdated, false)
+	w.until(w.now+5*period, nil)
+	if !active.on || active.m.Stands != standby.Alone {
+		t.Fatalf("the active side is not alone: %v", w.sides)
+	}
+	w.force(outdated) // its claim does not reach the witness
+	w.kill(outdated, false)
+	if w.until(w.now+20*period, func() bool { return outdated.on }) {
+		t.Errorf("the outdated side has taken over: %v", w.sides)
+	}
+}

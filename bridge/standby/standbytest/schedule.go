@@ -167,10 +167,10 @@ func (w *world) force(s *side) {
 	w.marks["ordered"]++
 	w.ordered = true
 	w.forked = w.forked || s.other().on
-	shown := s.m.Shown
+	floor := s.m.Floor
 	s.step(&standby.Lose{})
-	if s.m.Shown != shown {
-		w.orderedTerms = append(w.orderedTerms, s.m.Shown)
+	if s.m.Floor != floor {
+		w.orderedTerms = append(w.orderedTerms, s.m.Floor)
 	}
 }
 
