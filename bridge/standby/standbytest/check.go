@@ -125,7 +125,8 @@ func (w *world) bySilence(s *side, in standby.Input, before [5]uint64) {
 	switch {
 	case other.on && other.still == 0:
 		stood := w.now-w.resumed[other.at] <= 2*gone
-		if !bad && !lost && !stood {
+		forced := slices.Contains(w.orderedTerms, other.m.Term) // take-over --lose warns of two actives
+		if !bad && !lost && !stood && !forced {
 			failf("two at once though a line held")
 		}
 		if bad || lost {
