@@ -7,18 +7,28 @@ import (
 	"callboard/bridge/standby"
 )
 
-// The active side loses power and its peer. An operator forces it to take over while the witness's
-// vote for the peer is in flight. Both become active, until the peer hears from the witness again.
-func TestOrderRacesWithATakeover(t *testing.T) {
-	defer func() {
-		if p := recover(); p != nil {
-			t.Fatal(p)
-		}
-	}()
+// pairInSync returns a pair with a witness, once its standby has joined.
+func pairInSync(t *testing.T) *world {
+	t.Helper()
 	w := newWorld(overlaytest.Bytes(nil), Config{Faults: Many, Witness: true})
 	if !w.until(w.now+40*period, w.sound) {
 		t.Fatal("the pair is never in sync")
 	}
+	return w
+}
+
+// reportFailure turns a checker's panic into a failure of the test. It must be deferred.
+func reportFailure(t *testing.T) {
+	if p := recover(); p != nil {
+		t.Fatal(p)
+	}
+}
+
+// The active side loses power and its peer. An operator forces it to take over while the witness's
+// vote for the peer is in flight. Both become active, until the peer hears from the witness again.
+func TestOrderRacesWithATakeover(t *testing.T) {
+	defer reportFailure(t)
+	w := pairInSync(t)
 	forced := w.sides[0]
 	if !forced.on {
 		forced = forced.other()
@@ -47,15 +57,8 @@ func TestOrderRacesWithATakeover(t *testing.T) {
 // An outdated standby is killed while it carries out an order. The order must not count as its
 // peer's vote afterwards, or an ordinary takeover would lose data without a gap.
 func TestOrderDoesNotOutliveItsProcess(t *testing.T) {
-	defer func() {
-		if p := recover(); p != nil {
-			t.Fatal(p)
-		}
-	}()
-	w := newWorld(overlaytest.Bytes(nil), Config{Faults: Many, Witness: true})
-	if !w.until(w.now+40*period, w.sound) {
-		t.Fatal("the pair is never in sync")
-	}
+	defer reportFailure(t)
+	w := pairInSync(t)
 	active := w.sides[0]
 	outdated := active.other()
 	w.part(append(both(sideA, sideB, standby.Inner), both(sideA, sideB, standby.Outer)...), 40*period)
