@@ -121,6 +121,7 @@ func (p *program) process() {
 		if p.hands[m.Task] != nil {
 			failf("%s gets %s twice on its way", p.name, m.Task)
 		}
+		p.w.checkNotAcknowledged(p, m)
 		p.hands[m.Task] = m
 	case *protocol.Error:
 		if m.Code == protocol.Conflict && m.Attachment != nil {
@@ -157,6 +158,7 @@ func (p *program) replied(m *protocol.Reply) {
 	}
 	p.w.marks["reply "+string(codeOf(m))]++
 	if p.conn != 0 && p.w.choice.Intn(5) > 0 {
+		p.w.acknowledged[name] = p.w.now
 		p.w.step(p.at, &overlay.AckTask{Conn: p.conn, Key: m.Key})
 	} else if a.repeated && a.queue != declaredQueue && codeOf(m) == protocol.Unavailable {
 		p.w.left[a.queue]++ // only the acknowledgement withdraws a copy at the queue's next home

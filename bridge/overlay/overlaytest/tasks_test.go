@@ -16,6 +16,7 @@ var taskKinds = []struct {
 }{
 	{"calm, one", TaskConfig{}}, {"calm, every", TaskConfig{Every: true}},
 	{"faults, one", TaskConfig{Faults: true}}, {"faults, every", TaskConfig{Faults: true, Every: true}},
+	{"rivals", TaskConfig{Rivals: true}},
 }
 
 // knownTasks is how many schedules of tasks a run has of each kind; up to there marks
@@ -62,6 +63,9 @@ func TestTasks(t *testing.T) {
 			want := []string{"reply ", "reply unavailable", "reply expired", "reply cancelled", "reply overloaded", "held on"}
 			if kind.Faults {
 				want = append(want, "crashes", "cuts", "done twice", "reply unknown")
+			}
+			if kind.Rivals {
+				want = append(want, "rival queues")
 			}
 			for _, mark := range want {
 				if marks[mark] == 0 && count >= knownTasks {

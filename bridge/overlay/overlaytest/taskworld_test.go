@@ -20,6 +20,7 @@ var taskQueues = []string{declaredQueue, "p", "q"}
 type TaskConfig struct {
 	Faults bool // links are cut, brokers are killed, messages are late
 	Every  bool // each broker has the registry
+	Rivals bool // undeclared queues often start at two brokers at once
 	Once   bool // it runs once: its trace is not hashed
 	Log    func(string, ...any)
 }
@@ -83,6 +84,8 @@ type taskWorld struct {
 	stray    bool              // the declared queue's name was another broker's passing queue, since its own was out of reach
 	left     map[string]int    // by queue: tasks that nobody waits for: of programs without an id that have gone, and copies
 	unsure   map[string]bool   // commands whose broker was killed meanwhile
+
+	acknowledged map[string]overlay.Instant // by client and key: when the requester acknowledged the answer
 }
 
 // RunTasks runs one schedule of tasks.
@@ -123,6 +126,7 @@ func newTaskWorld(choice Choice, cfg TaskConfig) *taskWorld {
 	w := &taskWorld{
 		cfg: cfg, home: choice.Intn(n), byConn: map[overlay.Conn]*program{}, did: map[string]int{}, executed: map[string]int{}, lives: map[int]int{},
 		stored: map[overlay.BrokerID]map[uint64]*storedTask{}, firsts: map[string]uint64{}, left: map[string]int{}, unsure: map[string]bool{},
+		acknowledged: map[string]overlay.Instant{},
 	}
 	limit := overlay.QueueConfig{Name: declaredQueue, Tries: 50}
 	if choice.Intn(4) == 0 {
@@ -439,6 +443,8 @@ func (w *taskWorld) run() {
 			w.period()
 		case u < 54 && w.cfg.Faults:
 			w.fault()
+		case u >= 97 && w.cfg.Rivals:
+			w.startRivalQueues()
 		default:
 			w.move()
 		}

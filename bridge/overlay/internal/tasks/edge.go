@@ -38,6 +38,7 @@ type taskClient struct {
 	attachment uint64
 	anonymous  bool
 	commands   uint64                    // requested so far
+	since      api.Instant               // when it first had to do with tasks
 	resumed    api.Instant               // when its hello went on with a session, at a broker of a fleet; else 0
 	waits      map[string]*taskWait      // by key
 	serves     map[string]*api.TaskServe // by id
@@ -63,6 +64,7 @@ type taskWait struct {
 	told      bool // that to the client
 	replied   bool // and the answer: it waits for the client's acknowledgement
 	cancelled bool
+	repeated  bool // an earlier connection may have sent a copy
 	began     api.Instant
 	sent      api.Instant // when a broker may have got the request first; 0: none has
 	until     api.Instant
@@ -97,7 +99,7 @@ func (e *taskEdge) client(c api.Conn, id string) *taskClient {
 		return known
 	}
 	p := &taskClient{
-		conn: c, client: name, attachment: attachment, anonymous: anonymous,
+		conn: c, client: name, attachment: attachment, anonymous: anonymous, since: e.Now(),
 		waits: map[string]*taskWait{}, serves: map[string]*api.TaskServe{}, homes: map[string]api.BrokerID{}, hands: map[string]*taskInHand{}, told: map[api.BrokerID]bool{},
 	}
 	e.conns[c], e.clients[name] = p, p
@@ -134,7 +136,8 @@ func (e *taskEdge) hello(h *api.Hello) {
 			p.hands[word] = &taskInHand{number, home}
 		} else if p.waits[word] == nil {
 			p.waits[word] = &taskWait{
-				key: word, accepted: true, told: true, began: e.Now(), until: e.Now() + api.Instant(maxTTL), asked: e.Now(), pause: api.Instant(e.Config.Heartbeat), lacking: map[api.BrokerID]bool{},
+				key: word, accepted: true, told: true, repeated: !p.anonymous,
+				began: e.Now(), until: e.Now() + api.Instant(maxTTL), asked: e.Now(), pause: api.Instant(e.Config.Heartbeat), lacking: map[api.BrokerID]bool{},
 			}
 		}
 	}
@@ -212,6 +215,7 @@ func (e *taskEdge) request(in *api.RequestTask) {
 	if p.resumed != 0 && e.Now()-api.Instant(in.Age) < p.resumed+api.Instant(e.Config.Heartbeat) { // it may have said it at its edge before
 		w.sent = e.Now() - api.Instant(max(ttl, defaultTTL))
 	}
+	w.repeated = e.mayRepeat(p, in)
 	if in.Robot != "" {
 		p.commands++
 		w.number = p.commands
@@ -264,6 +268,9 @@ func (e *taskEdge) sendRequest(p *taskClient, w *taskWait) {
 	if !m.Registry {
 		w.home = to
 	}
+	if w.cancelled && m.Robot == "" { // the next poll cancels it, if its home has it
+		return
+	}
 	if to != "" && e.network.Reaches(to) {
 		if m.Robot != "" && w.sent != 0 {
 			m.Age = api.Duration(max(e.Now()-w.sent, 1))
@@ -294,6 +301,9 @@ func (e *taskEdge) onAccepted(from api.BrokerID, m *api.TaskAccepted) {
 	w := p.waits[m.Key]
 	w.home, w.accepted, w.lacking = from, true, nil
 	w.until = e.Now() + api.Instant(max(m.Left, 0))
+	if w.repeated && w.request != nil && e.directory.place(w.request.Queue).declared { // its only home has it
+		w.repeated = false
+	}
 	e.dropRequest(w)
 	if !w.told {
 		w.told = true
@@ -324,7 +334,7 @@ func (e *taskEdge) onAnswer(from api.BrokerID, m *api.TaskAnswer) {
 }
 
 // reply tells a client how its task has ended. What is not kept anywhere needs no
-// acknowledgement.
+// acknowledgement, unless it may have a copy.
 func (e *taskEdge) reply(p *taskClient, w *taskWait, o *outcome) {
 	e.dropRequest(w)
 	r := &protocol.Reply{Op: protocol.OpReply, ID: w.id, Key: w.key, OK: o.code == ""}
@@ -335,7 +345,7 @@ func (e *taskEdge) reply(p *taskClient, w *taskWait, o *outcome) {
 	}
 	e.Send(p.conn, r)
 	switch {
-	case w.home == "":
+	case w.home == "" && !w.repeated:
 		delete(p.waits, w.key)
 	case p.anonymous:
 		delete(p.waits, w.key)
@@ -351,9 +361,16 @@ func (e *taskEdge) ack(in *api.AckTask) {
 	if p == nil {
 		return
 	}
-	if w := p.waits[in.Key]; w != nil && w.replied {
-		delete(p.waits, in.Key)
+	w := p.waits[in.Key]
+	if w == nil || !w.replied {
+		return
+	}
+	delete(p.waits, in.Key)
+	if w.home != "" {
 		e.network.Route(w.home, &api.TaskAck{Client: p.client, Key: w.key})
+	}
+	if w.repeated {
+		e.cancelCopies(p, w)
 	}
 }
 
@@ -370,6 +387,8 @@ func (e *taskEdge) cancel(in *api.CancelTask) {
 			e.network.Route(id, &api.TaskCancel{Client: p.client, Key: in.Key})
 		}
 	case w.replied:
+	case w.home == "" && w.repeated && !e.directory.settled(): // a home that is not known yet may have it
+		w.cancelled = true
 	case w.home == "" && w.request != nil && w.request.Robot == "": // nobody was asked yet
 		e.reply(p, w, &outcome{code: protocol.Cancelled, message: "it was cancelled before any broker received it"})
 	default:

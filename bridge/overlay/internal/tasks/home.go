@@ -28,6 +28,7 @@ type taskHome struct {
 	holders  map[string]*taskHolder // by client
 	draining []*taskQueue
 	tombs    taskqueue.Tombstones
+	barred   map[keyDigest]bar
 	timers   taskqueue.Timers[*task]
 
 	last  uint64 // number that was given
@@ -90,6 +91,7 @@ func newTaskHome(s env.Env, source Source, network Network, registry Registry) *
 	return &taskHome{
 		Env: s, source: source, network: network, registry: registry,
 		queues: map[string]*taskQueue{}, tasks: map[uint64]*task{}, byKey: map[keyDigest]*task{}, holders: map[string]*taskHolder{},
+		barred: map[keyDigest]bar{},
 	}
 }
 
@@ -106,6 +108,9 @@ func (h *taskHome) onRequest(from api.BrokerID, m *api.TaskRequest) {
 		if t.answer != nil {
 			h.tellAnswer(t)
 		}
+		return
+	}
+	if m.Attachment < h.barred[key].attachment {
 		return
 	}
 	q, refusal := h.admit(m)
@@ -296,6 +301,9 @@ func (h *taskHome) onPoll(from api.BrokerID, m *api.TaskPoll) {
 		t := h.byKey[taskKey{m.Client, key}.digest()]
 		if t == nil {
 			out.Unknown = append(out.Unknown, key)
+			if slices.Contains(m.Cancelled, key) {
+				h.barCopy(taskKey{m.Client, key}, m.Attachment)
+			}
 			continue
 		}
 		h.bind(t, binding{m.Attachment, from})
@@ -337,19 +345,6 @@ func (h *taskHome) cancel(t *task) {
 func (h *taskHome) onAck(m *api.TaskAck) {
 	if t := h.byKey[taskKey{m.Client, m.Key}.digest()]; t != nil && t.answer != nil {
 		h.forget(t)
-		h.withdrawCopy(t)
-	}
-}
-
-// withdrawCopy cancels an acknowledged task at its queue's next home. Its client may have repeated
-// the request there, and that copy must not start after the answer.
-func (h *taskHome) withdrawCopy(t *task) {
-	if !t.queue.over {
-		return
-	}
-	if next := h.directory.where(t.queue.name); next != "" && next != h.Config.ID {
-		h.network.Route(next, &api.TaskCancel{Client: t.key.client, Key: t.key.key})
-		h.network.Route(next, &api.TaskAck{Client: t.key.client, Key: t.key.key})
 	}
 }
 
@@ -407,6 +402,7 @@ func (h *taskHome) due() api.Instant {
 // pass takes tasks back from servers that nobody has heard of for three periods.
 func (h *taskHome) pass() {
 	h.tombs.Expire(h.Now())
+	h.expireBars()
 	h.releaseDrained()
 	if len(h.holders) == 0 {
 		return
