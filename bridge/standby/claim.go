@@ -9,6 +9,7 @@ type claim struct {
 	kind    Kind
 	consent bool // the other side has given its voice
 	silence bool // TakeOverAfter has passed
+	refused bool // by the witness, because this side may lack data (W2)
 	at      overlay.Instant
 }
 
@@ -39,6 +40,14 @@ func (m *Machine) goOnAlone() {
 		return
 	}
 	if m.claim == nil {
+		m.ask(GoOn, false)
+	}
+}
+
+// outbid gives the active's claim a new number if the standby has claimed a higher one, and so refuses it (T2).
+func (m *Machine) outbid() {
+	c := m.claim
+	if c != nil && m.other.Floor > c.number && !m.other.Active && m.now-c.at >= m.periods(1) {
 		m.ask(GoOn, false)
 	}
 }
@@ -97,12 +106,21 @@ func (m *Machine) consider() {
 	case here && o.Active:
 		if o.Term >= m.Term { // else it will hear of this term
 			m.quiet = m.now
+			m.yield()
 		}
 	case here && o.Term < m.Term && m.Term.Of(m.cfg.Side.Other()): // it has begun a term that it has not told yet
 	case here:
 		m.agree()
 	case m.gone():
 		m.takeOver()
+	}
+}
+
+// yield ends a claim that got no vote within Patience, because the peer is active (T2). A returning
+// witness would otherwise grant it, and a replaced one would never learn of the pair (W4).
+func (m *Machine) yield() {
+	if m.claim != nil && m.cfg.Patience > 0 && m.now-m.claim.at >= overlay.Instant(m.cfg.Patience) {
+		m.claim = nil
 	}
 }
 
@@ -123,15 +141,17 @@ func (m *Machine) agree() {
 	case !mine && !his:
 		first = m.cfg.Side == A
 	}
+	kind := LostStart
+	if mine {
+		kind = TakeOver
+	}
 	switch {
 	case !first:
 		m.claim = nil
+	case m.claim == nil || m.claim.kind != kind: // a complete peer never votes for a lost start
+		m.ask(kind, false)
 	case m.keepsNumber():
-	case m.claim == nil || o.Floor >= m.claim.number && m.now-m.claim.at >= m.periods(1): // two claims at once: the next number
-		kind := LostStart
-		if mine {
-			kind = TakeOver
-		}
+	case o.Floor >= m.claim.number && m.now-m.claim.at >= m.periods(1): // two claims at once: the next number
 		m.ask(kind, false)
 	}
 }
@@ -140,7 +160,7 @@ func (m *Machine) agree() {
 // may yet come. Disks sync for each number in turn, and slow ones would never be done.
 func (m *Machine) keepsNumber() bool {
 	c := m.claim
-	return c != nil && max(m.other.Floor, m.hint) <= c.number && m.now-c.at < overlay.Instant(m.cfg.Patience)
+	return max(m.other.Floor, m.hint) <= c.number && m.now-c.at < overlay.Instant(m.cfg.Patience)
 }
 
 // before decides between two sides that both have all: the one that is warm, then
@@ -157,24 +177,29 @@ func before(warm, otherWarm, was, otherWas, a bool) bool {
 
 // takeOver is what a side does that hears nothing of the other.
 func (m *Machine) takeOver() {
+	overdue := m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.lastHeard()) >= overlay.Instant(m.cfg.TakeOverAfter)
 	mine := m.complete() && !m.Given
 	switch {
-	case mine && m.cfg.Witness:
-		if m.claim == nil {
-			m.ask(TakeOver, false)
-		}
+	case mine && m.cfg.Witness && m.claim == nil:
+		m.ask(TakeOver, false)
+	case mine && m.cfg.Witness && m.claim.kind == TakeOver && !m.claim.refused: // it waits for the witness
 	case m.cutOff():
-	case mine && (m.Stands == In && m.fresh || m.Stands == Alone): // N2, N3
+	case mine && !m.cfg.Witness && (m.Stands == In && m.fresh || m.Stands == Alone): // N2, N3
 		m.stats.BySilence++
 		m.win(m.next(), TakeOver, m.now)
-	case m.cfg.TakeOverAfter > 0 && m.now-max(m.quiet, m.lastHeard()) >= overlay.Instant(m.cfg.TakeOverAfter) &&
-		(m.claim == nil || m.claim.kind != LostStart): // L1
+	case overdue && !m.awaitsLostStart(): // L1
 		if m.cfg.Witness {
 			m.ask(LostStart, true)
 		} else {
 			m.win(m.next(), LostStart, m.now)
 		}
 	}
+}
+
+// awaitsLostStart reports whether the open claim is a lost start that the witness can grant without the peer.
+func (m *Machine) awaitsLostStart() bool {
+	c := m.claim
+	return c != nil && c.kind == LostStart && (c.consent || c.silence) && c.number >= m.hint
 }
 
 // lose is a lost start by order: the operator's word stands for the other side's
@@ -278,6 +303,8 @@ func (m *Machine) onVoice(x *Voice, others bool) {
 		m.stop() // it has voted for one that may have begun: this side stands as it did (T7)
 	case c != nil && x.Number == c.number && x.Newest >= x.Number && c.kind != LostStart:
 		m.claim = nil
+	case c != nil && x.Number == c.number && x.Newest != 0: // a replaced witness refuses everything (W4)
+		c.refused = true
 	}
 }
 

@@ -59,6 +59,8 @@ type modelled struct {
 	in      string            // what came last
 	claimed bool              // the side had an open claim before and after that
 	past    []string          // the last lines
+	lost    Claim             // the last lost start that the witness granted
+	parted  bool              // the rest of the schedule is not compared
 }
 
 func replay(t *testing.T, text io.Reader) (schedules, events int) {
@@ -69,6 +71,9 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 	for n := 1; lines.Scan(); n++ {
 		line := lines.Text()
 		f := strings.Fields(line)
+		if f[0] != "schedule" && r.parted {
+			continue
+		}
 		switch f[0] {
 		case "schedule":
 			schedules++
@@ -100,8 +105,7 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 			r.witness = NewWitness(r.witness.Vote(), r.cfg.TakeOverAfter, now)
 			continue
 		case f[0] == "W":
-			answer := r.witness.Receive(now, Side(f[2][0]-'A'), parse(f[3:]))
-			r.said = []string{describe(answer)[0], fmt.Sprintf("= %d %d", r.witness.Vote().Newest, r.witness.Vote().Base)}
+			r.said = r.askWitness(now, Side(f[2][0]-'A'), parse(f[3:]))
 			continue
 		case f[2] == "boot":
 			r.sides[f[0]] = r.boot(t, f, now)
@@ -113,6 +117,8 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 		open := at.claim
 		at.Step(now, input(f[2], f[3:]))
 		r.claimed = open != nil && at.claim != nil
+		// L1: the model repeats a refused takeover for ever, even after TakeOverAfter.
+		r.parted = r.claimed && open.kind == TakeOver && open.refused && at.claim.silence
 		for _, o := range at.out {
 			switch o := o.(type) {
 			case *Write:
@@ -129,6 +135,19 @@ func replay(t *testing.T, text io.Reader) (schedules, events int) {
 		t.Fatal(err)
 	}
 	return schedules, events
+}
+
+// askWitness returns the witness's answer and vote, as the model writes them.
+func (r *modelled) askWitness(now overlay.Instant, from Side, message Message) []string {
+	answer := r.witness.Receive(now, from, message)
+	vote := r.witness.Vote()
+	if claim, is := message.(*Claim); is && claim.Kind == LostStart && claim.Number == vote.Newest {
+		r.lost = *claim
+	}
+	if vote.Newest == r.lost.Number { // W2: the model stores a lost start's base like a takeover's
+		vote.Base = r.lost.Base
+	}
+	return []string{describe(answer)[0], fmt.Sprintf("= %d %d", vote.Newest, vote.Base)}
 }
 
 func (r *modelled) boot(t *testing.T, f []string, now overlay.Instant) *Machine {

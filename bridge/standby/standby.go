@@ -341,6 +341,7 @@ func (m *Machine) tick() {
 		m.put(&ToWitness{&Renew{Term: term, Stands: m.Stands, Active: m.active.on, History: m.terms.shown(), Shown: m.Shown, Sent: m.now}})
 	}
 	if m.active.on {
+		m.outbid()
 		m.run()
 	} else {
 		m.intend()

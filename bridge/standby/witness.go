@@ -9,7 +9,7 @@ import (
 // Vote is what a witness stores of a pair, on the disk before it answers (W1).
 type Vote struct {
 	Newest Term    // that it has given its voice to, or was told
-	Base   Term    // the newest that the claimant knew then
+	Base   Term    // the newest that the claimant knew then; Newest for a lost start
 	Told   [2]Term // to a witness that knows nothing of the pair: the term in which a side said that it is in step (W4)
 }
 
@@ -53,6 +53,9 @@ func (w *Witness) Receive(now overlay.Instant, from Side, message Message) Messa
 		given := w.grants(now, from, x)
 		if given && x.Number >= w.vote.Newest {
 			w.vote, w.ahead = Vote{Newest: x.Number, Base: x.Base}, Vote{}
+			if x.Kind == LostStart { // the claimant may lack data until it has begun this term (W2)
+				w.vote.Base = x.Number
+			}
 			w.renewed[from] = now
 		}
 		return &Voice{Number: x.Number, Given: given, Newest: w.vote.Newest, Asked: x.Asked}

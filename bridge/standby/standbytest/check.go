@@ -22,6 +22,8 @@ type check struct {
 	hold       *holdPromise // nil: the robot may be held or not
 	holdOrders int          // holds, takes and releases that any side has applied
 
+	lateArrival overlay.Instant // of the last message between the sides that was late
+
 	powerCuts int
 	resumed   [2]overlay.Instant // when each side last stood still
 }
@@ -41,7 +43,7 @@ func (w *world) most(s *side) {
 // promise: what a side's step n puts out goes out, so all that led to it is promised.
 func (w *world) promise(s *side, n int) {
 	other := s.other()
-	if other.on && other.m.Term > s.m.Term && slices.Contains(w.orderedTerms, other.m.Term) {
+	if other.on && w.forcedPast(s) {
 		w.forked = true
 	}
 	if w.Witness && other.on && other.m.Term > s.m.Term && !w.forked {
@@ -49,7 +51,8 @@ func (w *world) promise(s *side, n int) {
 			failf("two are active: alone in %d, and in %d", s.m.Term, other.m.Term)
 		}
 		stood := w.resumed[s.at] >= other.since-2*flight
-		if w.now-other.since > 2*flight && w.slow == 0 && !stood {
+		delayed := w.lateArrival > other.since // it may release what the other side had acknowledged before
+		if w.now-other.since > 2*flight && !delayed && !stood {
 			failf("%s still tells in term %d while %d is active", s.name, s.m.Term, other.m.Term)
 		}
 	}
@@ -62,8 +65,17 @@ func (w *world) promise(s *side, n int) {
 	s.sent = max(s.sent, n)
 }
 
+// forcedPast reports whether an operator's order has started a newer term at the peer of s.
+func (w *world) forcedPast(s *side) bool {
+	term := s.other().m.Term
+	return term > s.m.Term && slices.Contains(w.orderedTerms, term)
+}
+
 // begins: a side that becomes active has all that was promised.
 func (w *world) begins(s *side, o *standby.Begin) {
+	if w.forcedPast(s) { // the order has overtaken this side's vote
+		w.forked = true
+	}
 	have := map[standby.Position]bool{}
 	for _, b := range s.log {
 		have[b.at] = true

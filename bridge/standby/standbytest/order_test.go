@@ -74,3 +74,71 @@ func TestOrderDoesNotOutliveItsProcess(t *testing.T) {
 		t.Errorf("the outdated side has taken over: %v", w.sides)
 	}
 }
+
+// As above, but the forced side is active first, and has sent output when the peer's vote arrives.
+func TestOrderOvertakesATakeover(t *testing.T) {
+	defer reportFailure(t)
+	w := pairInSync(t)
+	forced := w.active()
+	peer := forced.other()
+	w.part(append(both(sideA, sideB, standby.Inner), both(sideA, sideB, standby.Outer)...), 20*period)
+	w.kill(forced, true)
+	for !peer.m.Claims() {
+		w.until(w.now+1, nil)
+	}
+	w.last[way{atWitness, peer.at, standby.Outer}] = w.now + 6*eighth // its vote is slow
+	w.begin(forced)
+	w.force(forced)
+	if !w.until(w.now+5*eighth, func() bool { return forced.on }) || peer.on {
+		t.Fatalf("the forced side is not active first: %v", w.sides)
+	}
+	w.promise(forced, len(forced.log))
+	w.until(w.now+3*period, nil)
+	if peer.m.Stats().Terms[standby.TakeOver] != 1 || peer.on {
+		t.Errorf("the peer has not taken over and stopped again: %v", w.sides)
+	}
+	w.settle()
+	w.finish()
+}
+
+// An operator forces a standby that has just restarted. The active side still takes it for dead, and continues.
+func TestOrderAtARestartedSide(t *testing.T) {
+	defer reportFailure(t)
+	w := newWorld(overlaytest.Bytes(nil), Config{Faults: Many})
+	w.settle()
+	active := w.active()
+	forced := active.other()
+	w.kill(forced, false)
+	active.step(&standby.Dead{})
+	w.begin(forced)
+	w.force(forced)
+	active.step(&standby.Tick{})
+	if !forced.on || !active.on || active.m.Stands != standby.Alone {
+		t.Fatalf("the sides are not both active and alone: %v", w.sides)
+	}
+	w.settle()
+	w.finish()
+}
+
+// A slow line holds back the standby's acknowledgement until long after its takeover. The old active
+// then sends output, which is harmless: the new one has stored it.
+func TestAcknowledgementArrivesAfterATakeover(t *testing.T) {
+	defer reportFailure(t)
+	w := pairInSync(t)
+	old := w.active()
+	successor := old.other()
+	w.delay(way{successor.at, old.at, standby.Inner}, w.now+6*period)
+	w.until(w.now+period, nil)
+	w.part(append(both(old.at, atWitness, standby.Outer), both(sideA, sideB, standby.Outer)...), 20*period)
+	w.part([]way{{old.at, successor.at, standby.Inner}}, 20*period)
+	w.until(w.now+4*period, nil)
+	released := old.m.Released()
+	if !successor.on {
+		t.Fatalf("the standby has not taken over: %v", w.sides)
+	}
+	if !w.until(w.now+2*period, func() bool { return old.sent > int(released) }) {
+		t.Errorf("the old active has sent nothing: %v", w.sides)
+	}
+	w.settle()
+	w.finish()
+}

@@ -30,12 +30,17 @@ func (w *world) run() {
 	if !w.until(w.now+40*period, w.sound) {
 		failf("never in step: %v", w.sides)
 	}
-	if w.Faults == Many {
+	if w.Faults >= Many {
 		w.slow, w.drop = pick(w.choice, []int{0, 0, 0, 200}), pick(w.choice, []int{0, 0, 100})
 	}
-	w.tears = w.Faults == Many || w.Faults == Line
+	w.tears = w.Faults >= Many || w.Faults == Line
 	terms := [2]standby.Term{w.sides[0].m.Term, w.sides[1].m.Term}
 	for range 1 + w.choice.Intn(10) {
+		if w.Faults == Elections && w.choice.Intn(4) > 0 {
+			w.electionFault()
+			w.awaitClaim()
+			continue
+		}
 		kind := w.fault()
 		pause := pick(w.choice, []int{1, 4, 8, 16, 32, 64, 112})
 		switch w.Faults {
@@ -55,18 +60,21 @@ func (w *world) run() {
 	if w.Faults == Calm && (terms != [2]standby.Term{w.sides[0].m.Term, w.sides[1].m.Term} || terms[0] != terms[1]) {
 		failf("a false takeover: %v, %v", terms, w.sides)
 	}
+	if w.Faults == Elections && w.after > 0 && w.choice.Intn(2) == 0 {
+		w.outlive(pick(w.choice, w.sides[:]))
+	}
 	w.settle()
+	if w.Faults == Elections {
+		w.concludeElections()
+	}
 	w.finish()
 }
 
 // settle mends all: the pair comes back in step, and the clients hang on the active.
 func (w *world) settle() {
-	w.cut, w.tears = map[way]int{}, false
 	drop, slow := w.drop, w.slow
-	w.drop, w.slow, w.even = 0, 0, w.Even
-	w.revive()
-	w.events = slices.DeleteFunc(w.events, func(e *event) bool { return e.heals })
-	heap.Init(&w.events)
+	w.endFaults()
+	w.even = w.Even
 	for _, s := range w.sides {
 		w.begin(s)
 		s.obey(&standby.Switch{Cancel: true})
@@ -249,8 +257,7 @@ func (w *world) fault() string {
 		w.stop(s, pick(c, []overlay.Instant{2, 3, 8, 16, 32, 64})*eighth)
 		return "stop"
 	case u < 96 && w.Witness && w.sound() && c.Intn(2) == 0: // its disk is replaced
-		w.marks["new witness"]++
-		w.witness.w = standby.NewWitness(standby.Vote{}, w.after, w.now)
+		w.replaceWitness()
 		return "witness"
 	case u < 96 && w.Witness:
 		w.witness.up = false

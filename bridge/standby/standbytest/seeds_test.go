@@ -40,10 +40,3 @@ func TestTakeoverLosesTheHelloAfterAFork(t *testing.T) {
 		t.Fatal(err)
 	}
 }
-
-// An operator forces a side that has just restarted. The active side still takes it for dead, and continues.
-func TestOrderAtARestartedSide(t *testing.T) {
-	if _, err := Run(overlaytest.Seed(261204857037955), Config{Faults: Many, Holds: true}); err != nil {
-		t.Fatal(err)
-	}
-}

@@ -218,7 +218,7 @@ func (s *side) carryOut(tears bool, log ...stored) (begins *standby.Begin) {
 			w.begins(s, o)
 		case *standby.Save:
 			s.state = o.State.Ahead(standby.Side(s.at))
-			if tears && chance(w.choice, 300) {
+			if tears && chance(w.choice, w.tornSaves()) {
 				w.marks["torn"]++
 				w.kill(s, false)
 				s.news = nil

@@ -28,6 +28,8 @@ var kinds = []struct {
 	{"line", Line, false, []string{"take", "alone", "by silence", "lost starts", "foreign", "gaps", "twins", "full", "switches"}},
 	{"many with a witness", Many, true, []string{"new witness", "take", "alone", "lost starts", "foreign", "gaps", "twins", "switches"}},
 	{"many", Many, false, []string{"take", "alone", "by silence", "forks", "lost starts", "foreign", "gaps", "twins", "switches", "ordered", "torn"}},
+	{"elections with a witness", Elections, true, []string{"new witness", "ordered", "torn", "faults during claims", "survivors"}},
+	{"elections", Elections, false, []string{"forks", "ordered", "torn", "faults during claims", "survivors"}},
 }
 
 // known is how many schedules of each kind a run has: up to there marks are known

@@ -30,6 +30,7 @@ const (
 	Single               // one at a time, healed before the next
 	Line                 // many, but the outer line between the sides holds: never are two active
 	Many
+	Elections // many, most of them while a side asks for votes
 )
 
 // Config says what schedule to run.
@@ -145,7 +146,7 @@ func newWorld(choice overlaytest.Choice, cfg Config) *world {
 		Config: cfg, choice: choice, now: 1_000_000_000, cut: map[way]int{}, last: map[way]overlay.Instant{}, broken: map[overlay.Conn]bool{},
 		check: newCheck(),
 	}
-	if cfg.Faults == Single || cfg.Faults == Many {
+	if cfg.Faults == Single || cfg.Faults >= Many {
 		w.after = pick(choice, []overlay.Duration{0, 0, 5 * period})
 	}
 	w.bad = [2]overlay.Instant{w.now - 100*period, w.now - 100*period}
@@ -266,13 +267,20 @@ func (w *world) send(on way, message any, from *side) {
 	at := max(w.now+delay, w.last[on])
 	w.last[on] = at
 	if late && on.from.isSide() && on.to.isSide() {
-		w.bad[on.line] = max(w.bad[on.line], at)
+		w.delay(on, at)
 	}
 	e := &event{at: at, send: &sent{way: on, message: message, at: w.now}}
 	if on.to.isSide() {
 		e.of, e.life = w.sides[on.to], w.sides[on.to].life
 	}
 	w.put(e)
+}
+
+// delay holds back the messages on a way between the sides until a time.
+func (w *world) delay(on way, until overlay.Instant) {
+	w.last[on] = max(w.last[on], until)
+	w.bad[on.line] = max(w.bad[on.line], until)
+	w.lateArrival = max(w.lateArrival, until)
 }
 
 func (w *world) deliver(s *sent) {
