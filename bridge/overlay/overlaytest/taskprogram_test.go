@@ -161,7 +161,7 @@ func (p *program) replied(m *protocol.Reply) {
 		p.w.acknowledged[name] = p.w.now
 		p.w.step(p.at, &overlay.AckTask{Conn: p.conn, Key: m.Key})
 	} else if a.repeated && a.queue != declaredQueue && codeOf(m) == protocol.Unavailable {
-		p.w.left[a.queue]++ // only the acknowledgement withdraws a copy at the queue's next home
+		p.w.left[a.queue]++ // only the acknowledgement cancels a copy at another home
 	}
 }
 

@@ -28,6 +28,8 @@ func (w *world) electionFault() {
 		if s.up && s.on {
 			s.obey(&standby.Switch{})
 		}
+	case 4:
+		w.situation()
 	default:
 		w.fault()
 	}
@@ -48,15 +50,15 @@ func (w *world) replaceWitness() {
 	w.witness.w = standby.NewWitness(standby.Vote{}, w.after, w.now)
 }
 
-// outlive ends all faults but the death of one side. TakeOverAfter must then make the other side active,
-// unless a replaced witness does not know the pair.
+// outlive ends all faults but the death of one side. TakeOverAfter, if set, must then make the other side
+// active, unless a replaced witness does not know the pair.
 func (w *world) outlive(dead *side) {
 	w.kill(dead, false)
 	w.endFaults()
 	survivor := dead.other()
 	w.begin(survivor)
 	w.until(w.now+overlay.Instant(w.after)+24*period, nil)
-	if w.Witness && w.witness.w.Vote().Newest == 0 {
+	if w.after == 0 || w.Witness && w.witness.w.Vote().Newest == 0 {
 		return
 	}
 	w.marks["survivors"]++
