@@ -3,6 +3,7 @@ package bridge_test
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,19 +36,22 @@ func heapNow() (m runtime.MemStats) {
 func TestPublishedMemoryIsCounted(t *testing.T) {
 	for interf, reading := range map[string]string{"custom": `{"heat":1}`, "laser": `{"ranges":[` + strings.Repeat("1,", 2000) + `1]}`} {
 		t.Run(interf, func(t *testing.T) {
-			b := bare(t, func(c *config.Config) { c.Limits.Memory = 1 << 30 })
+			b := bare(t, func(c *config.Config) { c.Limits.Memory = 2 << 30 })
 			c := plainHello(t, b.WebSocketURL())
 			c.watch("w", "laser.min < 0.5 || laser.bearing > 9")
-			// Memory of earlier tests may be released during a round, which hides some growth.
-			const rounds = 3
-			used := 0.0
+			// The heap varies by about 2 MB, and earlier tests release memory. The median of large rounds is steady.
+			const rounds = 5
+			var growth []float64
 			for round := range rounds {
 				before := heapNow()
 				publishNames(c, fmt.Sprint("r", round), interf, reading)
-				used = max(used, float64(heapNow().HeapAlloc)-float64(before.HeapAlloc))
+				publishNames(c, fmt.Sprint("s", round), interf, reading)
+				growth = append(growth, float64(heapNow().HeapAlloc)-float64(before.HeapAlloc))
 			}
+			slices.Sort(growth)
+			used := growth[rounds/2]
 			counted := sum(scrape(t, b), "callboard_overlay_memory_bytes") / rounds
-			t.Logf("%.0f bytes are live, %.0f counted", used, counted)
+			t.Logf("the rounds added %.0f bytes; each counted %.0f", growth, counted)
 			if counted < used || counted > 4*used {
 				t.Error("want a count of 1 to 4 times the live heap")
 			}
