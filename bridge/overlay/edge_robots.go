@@ -122,9 +122,10 @@ func (b *edge) watchAgain() {
 
 // onKnown takes what a bulletin says of a source broker's robots, unless that broker
 // was out of reach: then it has to say itself that it is back, since the bulletin may
-// be of an earlier life.
+// be of an earlier life. It also has to say itself that its version has decreased, since
+// its answers can overtake its bulletin.
 func (b *edge) onKnown(id BrokerID, m *Robots) {
-	if v := b.rosters[id]; v != nil && v.heardOf() {
+	if v := b.rosters[id]; v != nil && v.heardOf() && m.Version >= v.version {
 		b.OnRobots(id, m)
 	} else if v != nil && v.out {
 		b.registry.askOthers(id, v.version) // it may name more robots that are away
@@ -138,7 +139,7 @@ func (b *edge) OnRobots(from BrokerID, m *Robots) {
 		return
 	}
 	v := b.rosterFor(from, m)
-	if v == nil || m.Version == 0 || v.guessed && !m.Whole {
+	if v == nil || m.Version == 0 || v.guessed && !m.Whole || v.overtook(m) {
 		return
 	}
 	back := v.out

@@ -32,6 +32,12 @@ func (v *roster) heardOf() bool { return v.missed <= 1 && !v.out }
 // known reports whether clients can be told by the roster.
 func (v *roster) known() bool { return v.version > 0 && !v.stale }
 
+// overtook reports whether the roster is newer than a whole one that took a slower route. A source whose
+// clock was set back has a lower version too, but tells it in answer to this roster's version.
+func (v *roster) overtook(m *Robots) bool {
+	return m.Whole && m.Version < v.version && m.From != v.version && !v.guessed
+}
+
 func newRoster(id BrokerID) *roster { return &roster{broker: id, robots: map[string]*Availability{}} }
 
 // replace takes what is said of all robots, or of some.

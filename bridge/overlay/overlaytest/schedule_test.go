@@ -13,27 +13,28 @@ type Kind int
 
 // Kinds of schedules.
 const (
-	NoFaults Kind = iota // only a registry out of reach
-	Faults               // links are cut, brokers crash, messages are late, one id is used twice
-	Amnesia              // stores are lost, too, and sessions end
-	OldStore             // as Faults, and stores go back to what they were; with a released client only one, once
-	Absent               // as one of the first two, and clients change what they subscribe to while they are away
-	Anew                 // as Faults, and subscriptions to changes end and begin again, alike, at edges that crash then
-	Mobile               // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
-	Late                 // as Faults, and stores acknowledge late, and refuse the rest when a term ends
-	Flapping             // as NoFaults, and robots come, go and lose readings while clients move
-	Blackout             // as Faults, and then an edge begins again that cannot reach a source broker
-	Handover             // as one of the first two, and clients move while states are in flight (handover_test.go)
-	Restores             // as OldStore, with short rollbacks in quick succession
-	Ring                 // as NoFaults, on a ring where first readings race with moves
-	Returns              // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
-	Edits                // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
-	Backups              // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
-	Breaks               // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
-	Unread               // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
-	Detours              // as NoFaults, on a tree, and a robot goes away just after a client's quick return (order_test.go)
-	Overlaps             // as Faults, and a move's two connections deliver one number with different names (overlaps_test.go)
-	Retained             // as NoFaults, and a client returns to a source that has a match for its previous edge (retained_test.go)
+	NoFaults  Kind = iota // only a registry out of reach
+	Faults                // links are cut, brokers crash, messages are late, one id is used twice
+	Amnesia               // stores are lost, too, and sessions end
+	OldStore              // as Faults, and stores go back to what they were; with a released client only one, once
+	Absent                // as one of the first two, and clients change what they subscribe to while they are away
+	Anew                  // as Faults, and subscriptions to changes end and begin again, alike, at edges that crash then
+	Mobile                // each broker has the registry; links come and go, and have costs that change; in half of the schedules other faults come, too
+	Late                  // as Faults, and stores acknowledge late, and refuse the rest when a term ends
+	Flapping              // as NoFaults, and robots come, go and lose readings while clients move
+	Blackout              // as Faults, and then an edge begins again that cannot reach a source broker
+	Handover              // as one of the first two, and clients move while states are in flight (handover_test.go)
+	Restores              // as OldStore, with short rollbacks in quick succession
+	Ring                  // as NoFaults, on a ring where first readings race with moves
+	Returns               // as Faults or OldStore, and a client meets an edge whose knowledge is outdated (returns_test.go)
+	Edits                 // as NoFaults, and a client changes a subscription just before or after a move (edits_test.go)
+	Backups               // as OldStore, and the store is older than a subscription or a robot (backups_test.go)
+	Breaks                // as NoFaults, and a client's first connections break with messages unread (breaks_test.go)
+	Unread                // as Faults, and a true state waits unread through updates, restarts and moves (unread_test.go)
+	Detours               // as NoFaults, on a tree, and a robot goes away just after a client's quick return (order_test.go)
+	Overlaps              // as Faults, and a move's two connections deliver one number with different names (overlaps_test.go)
+	Retained              // as NoFaults, and a client returns to a source that has a match for its previous edge (retained_test.go)
+	Overtakes             // as Faults, on a ring, and a source's rosters take routes of different speed (overtakes_test.go)
 )
 
 // Config says what schedules to run.
@@ -106,6 +107,8 @@ func Run(choice Choice, cfg Config) (result Result, err error) {
 			s.runOverlaps()
 		case Retained:
 			s.runRetained()
+		case Overtakes:
+			s.runOvertakes()
 		case Backups:
 			s.runBackups()
 		case Restores:
@@ -155,7 +158,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 		kind = pick(choice, []Kind{Faults, Faults, Faults, OldStore})
 	case Flapping, Ring, Edits, Breaks, Detours, Retained:
 		kind = NoFaults
-	case Anew, Mobile, Late, Blackout, Unread, Overlaps:
+	case Anew, Mobile, Late, Blackout, Unread, Overlaps, Overtakes:
 		kind = Faults
 	}
 	n := 2 + choice.Intn(7)
@@ -179,7 +182,7 @@ func newSchedule(choice Choice, cfg Config) *schedule {
 	if cfg.Kind == Detours {
 		links = links[:n-1] // the order of events and readings is checked only on a tree
 	}
-	if cfg.Kind == Ring {
+	if cfg.Kind == Ring || cfg.Kind == Overtakes {
 		n = 6
 		links = shuffledRing(choice, n)
 	}
