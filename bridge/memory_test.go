@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,7 +17,12 @@ import (
 // A subscription takes some hundred bytes, whether its condition is known or not.
 func TestSubscriptionMemory(t *testing.T) {
 	for _, identical := range []bool{false, true} {
-		if got := subscriptionMemory(t, 2000, 10, identical); got < 100 || got > 10_000 {
+		var sizes []float64
+		for range 3 { // the median, because an earlier broker's memory may be released during one run
+			sizes = append(sizes, subscriptionMemory(t, 2000, 10, identical))
+		}
+		slices.Sort(sizes)
+		if got := sizes[1]; got < 100 || got > 10_000 {
 			t.Errorf("%.0f bytes for each of 2,000 subscriptions, expected 100 to 10,000; identical: %v", got, identical)
 		}
 	}
