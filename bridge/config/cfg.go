@@ -1,11 +1,9 @@
 package config
 
 import (
-	"net"
-	"path/filepath"
+	"cmp"
+	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"callboard/player/playercfg"
 	"callboard/player/problem"
@@ -27,18 +25,28 @@ func (c *Config) expand() problem.List {
 	for i, r := range c.ROS {
 		taken[r.Robot] = element("ros", i)
 	}
+	owners := serverOwners{}
 	for i, p := range c.Players {
 		if p.CFG == "" {
 			all = append(all, p)
 			continue
 		}
 		key := element("player", i) + ".cfg"
-		players, wrong := readCFG(p)
+		players, wrong := c.readCFG(element("player", i), p)
 		problems = append(problems, wrong...)
+		// Files without a prefix may describe different robots of one server.
+		if shared, earlier := owners.claim(i, players); shared != "" && p.Prefix != c.Players[earlier].Prefix {
+			problems = append(problems, c.source.problem(element("player", i)+".address", fmt.Sprintf(
+				"%s also belongs to %s; expected separate ports for each instance, set by address or FILE.cfg@HOST:PORT", shared, element("player", earlier))))
+		}
 		for _, one := range players {
 			for _, name := range one.Names() {
 				if other, twice := taken[name]; twice {
-					problems = append(problems, c.source.problem(key, "robot "+strconv.Quote(name)+" of "+p.CFG+" is defined twice; expected a unique name (the other is "+other+")"))
+					problems = append(problems, c.source.problem(key, fmt.Sprintf(
+						"robot %q of %s is defined twice; expected a unique name (the other is %s); set a prefix, or use NAME=FILE.cfg", name, p.CFG, other)))
+				}
+				if what := nameProblem(name); what != "" && p.Prefix != "" {
+					problems = append(problems, c.source.problem(element("player", i)+".prefix", "a robot's name "+what))
 				}
 				taken[name] = key
 			}
@@ -52,11 +60,8 @@ func (c *Config) expand() problem.List {
 	return problems
 }
 
-// localhost is where a configuration's Player servers are.
-const localhost = "localhost"
-
 // readCFG returns a Player for each port of a Player configuration.
-func readCFG(p Player) ([]Player, problem.List) {
+func (c *Config) readCFG(key string, p Player) ([]Player, problem.List) {
 	file, problems := playercfg.Load(playercfg.Config{Name: p.CFG, Open: func(name string) ([]byte, error) {
 		return regular.Read(name, maxFile)
 	}})
@@ -64,13 +69,14 @@ func readCFG(p Player) ([]Player, problem.List) {
 		return nil, problems
 	}
 	worldFile, _, _ := file.Worldfile()
-	world := p.World
-	if worldFile != "" && world == "" {
-		world = strings.TrimSuffix(filepath.Base(worldFile), filepath.Ext(worldFile))
+	world := instanceWorld(p, file)
+	served, err := locateInstance(file, p.Address)
+	if err != nil {
+		return nil, append(problems, c.source.problem(key+".address", err.Error()))
 	}
 	var simulation *Simulation
 	if a, ok := file.Simulation(); ok {
-		simulation = &Simulation{net.JoinHostPort(localhost, strconv.Itoa(a.Port)), a.Index}
+		simulation = &Simulation{served.address(a.Port), a.Index}
 	}
 	known := subscribe.Interfaces()
 	models := stageModels(file)
@@ -90,14 +96,15 @@ func readCFG(p Player) ([]Player, problem.List) {
 		if !ok {
 			at = len(players)
 			byPort[r.Port] = at
-			players = append(players, Player{Address: r.Address(localhost), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout, Driving: p.Driving})
+			players = append(players, Player{Address: served.address(r.Port), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout, Driving: p.Driving})
 		}
-		players[at].Robots[r.Name] = devices
-		if model := baseModel(r, models); model != "" && model != r.Name {
+		name := p.Prefix + r.Name
+		players[at].Robots[name] = devices
+		if model := cmp.Or(baseModel(r, models), r.Name); model != name {
 			if players[at].Settings == nil {
 				players[at].Settings = map[string]Robot{}
 			}
-			players[at].Settings[r.Name] = Robot{Model: model}
+			players[at].Settings[name] = Robot{Model: model}
 		}
 	}
 	return players, problems

@@ -79,7 +79,7 @@ type Inbox struct {
 }
 
 // Player is one [[player]]: a Player server to read. Either CFG is set (all
-// robots of a Player configuration; the rest is empty but perhaps World), or
+// robots of a Player configuration; optionally with Prefix, Address and World), or
 // Address with Robot or Robots. The bucket of a fleet has it as JSON.
 type Player struct {
 	Address string              `json:"address"`           // host:port
@@ -88,6 +88,9 @@ type Player struct {
 	World   string              `json:"world,omitempty"`   // "" if not told
 	Devices []string            `json:"devices,omitempty"` // which to open: "laser:0", "laser" or path.Match patterns; default ["*"]: all data interfaces that conditions know; nil with Robots
 	CFG     string              `json:"-"`                 // path of a Player configuration
+	// Prefix is put before the names of the CFG's robots and of its world. With a CFG,
+	// Address is where the file's lowest port is served; the others keep their distance from it.
+	Prefix string `json:"-"`
 	// WorldFile is the path of the file of the world that the CFG names; "": it
 	// names none.
 	WorldFile string `json:"-"`

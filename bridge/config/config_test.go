@@ -388,8 +388,8 @@ robots = { a = ["*:0"], port-6665 = ["*:1"] }`, `5:1: player[1].robot: robot "po
 8:25: player[2].robots.port-6665: robot "port-6665" is defined twice; expected a unique name (the other is player[0].robot in line 1)`},
 		{"robot's name", "[[player]]\naddress = \"localhost:6665\"\nrobot = \"r*\"\n[[player]]\naddress = \"localhost:6666\"\nrobot = \"r 1\"", `3:1: player[0].robot: "r*" contains a pattern character; expected a name without * ? [ \ /
 6:1: player[1].robot: "r 1" has spaces or control characters; expected a name without them`},
-		{"cfg and more", "[[player]]\ncfg = \"nosuch.cfg\"\naddress = \"localhost:6665\"", `2:1: player[0].cfg: DIR/nosuch.cfg: no such file; expected a file
-3:1: player[0].address: conflicts with cfg, which sets it for all its robots; expected only one of them`},
+		{"cfg and more", "[[player]]\ncfg = \"nosuch.cfg\"\nrobot = \"r0\"", `2:1: player[0].cfg: DIR/nosuch.cfg: no such file; expected a file
+3:1: player[0].robot: conflicts with cfg, which sets it for all its robots; expected only one of them`},
 		{"neighbours", `broker = { id = "b5", links = "127.0.0.1:1" }
 [[neighbour]]
 id = "b5"

@@ -260,6 +260,7 @@ func (r *reader) player(t *table) Player {
 	t.text("world", &p.World)
 	t.texts("devices", &p.Devices)
 	t.filePath("cfg", &p.CFG)
+	t.text("prefix", &p.Prefix)
 	t.sub("robots", func(t *table) {
 		p.Robots = map[string][]string{}
 		for name := range t.keys {

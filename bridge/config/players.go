@@ -57,15 +57,19 @@ func (k *checks) player(key string, p Player) {
 	k.playerSettings(key, p)
 	if p.CFG != "" {
 		k.say(key+".cfg", exists(p.CFG))
+		k.instanceKeys(key, p)
 		for _, other := range []struct {
 			name  string
 			given bool
-		}{{"address", p.Address != ""}, {"robot", p.Robot != ""}, {"robots", p.Robots != nil}, {"devices", p.Devices != nil}} {
+		}{{"robot", p.Robot != ""}, {"robots", p.Robots != nil}, {"devices", p.Devices != nil}} {
 			if other.given {
 				k.say(key+"."+other.name, "conflicts with cfg, which sets it for all its robots; expected only one of them")
 			}
 		}
 		return
+	}
+	if p.Prefix != "" {
+		k.say(key+".prefix", "applies to the robots of a Player configuration; expected cfg beside it")
 	}
 	if p.Address == "" {
 		k.say(key, "has neither address nor cfg; expected one of them")

@@ -87,6 +87,7 @@ and exits with status 1 if there were any.`,
 		flags: slices.Concat([]cli.Flag{
 			configFlag(),
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; additional brokers use the next ports (default " + defaultListen + ")"},
+			playerPortFlag(" (default 6665, or free ones if it is in use)"),
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.StringFlag{Name: "world", Usage: "world `FILE`, or bundled world, to simulate in real time, ignoring its speed and time limit"},
 			&cli.GenericFlag{Name: "brokers", Value: brokers, Usage: "run `N` linked brokers (default 1, with --roam 6, with --segment 4)"},
@@ -196,7 +197,7 @@ func (d *demoRun) run(ctx context.Context) error {
 		return err
 	}
 	s, err := newSimulation(simulationConfig{
-		file: file, planners: d.planners, listen: "127.0.0.1:6665", other: true, logger: d.logger,
+		file: file, planners: d.planners, listen: withPlayerPort(d.c, "127.0.0.1:6665"), other: !d.c.IsSet("player-port"), logger: d.logger,
 		driver: simdriver.Config{Speed: 1, Wander: !patrols},
 	})
 	if err != nil {

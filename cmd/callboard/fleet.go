@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -39,7 +38,7 @@ with the robots; a broker's own tables take precedence.`,
 		},
 		flags: []cli.Flag{
 			repeated("player", "a Player server, `[NAME=]HOST:PORT`, as for serve (repeatable)"),
-			repeated("player-cfg", "add the robots in the Player configuration `FILE.cfg` (repeatable)"),
+			playerCfgFlag("add"),
 			&cli.StringFlag{Name: "host", Usage: "`HOST` on which the Player configurations run (default localhost)"},
 			&cli.StringFlag{Name: "world", Usage: "`NAME` of the world that the robots are in"},
 			repeated("device", "`PATTERN` of the devices to open, such as laser or ranger:0 (repeatable; default all)"),
@@ -190,6 +189,12 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 		return nil, usagef("[NAME=]HOST:PORT missing; expected Player servers, or --player-cfg")
 	}
 	for i := range players {
+		if players[i].CFG != "" && c.IsSet("host") {
+			if players[i].Address != "" {
+				return nil, usagef("--host and FILE.cfg@HOST:PORT cannot be combined")
+			}
+			players[i].Address = c.String("host")
+		}
 		players[i].OpenTimeout = c.Generic("open-timeout").(*flagValue[time.Duration]).v.Seconds()
 		if players[i].World = c.String("world"); len(textsOf(c, "device")) > 0 {
 			players[i].Devices = textsOf(c, "device")
@@ -204,18 +209,8 @@ func (p *program) fleetPlayers(c *cli.Context) ([]config.Player, error) {
 	if err := p.problems(scenario.AddStartPoses(settings)); err != nil {
 		return nil, err
 	}
-	moveTo := func(address *string) {
-		_, port, _ := net.SplitHostPort(*address)
-		*address = net.JoinHostPort(c.String("host"), port)
-	}
 	for i := range settings.Players {
-		one := &settings.Players[i]
-		if c.IsSet("host") && one.Robots != nil { // of a Player configuration
-			if moveTo(&one.Address); one.Simulation != nil {
-				moveTo(&one.Simulation.Address)
-			}
-		}
-		if err := one.Check(); err != nil {
+		if err := settings.Players[i].Check(); err != nil {
 			return nil, usagef("%v", err)
 		}
 	}

@@ -41,7 +41,7 @@ prints a line for each completed file.`,
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
 			repeated("player", "a Player server to record, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
-			repeated("player-cfg", "record the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			playerCfgFlag("record"),
 			rosFlag("record"),
 			repeated("config", "configuration `FILE` with Player servers to record, zones and settings (repeatable)"),
 		}, recordBrokerFlags(), []cli.Flag{
@@ -120,8 +120,14 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 	case c.IsSet("broker"):
 		return config.Default(), p.recordBroker(ctx, c, r, devices)
 	}
+	var playerConfigs []string
+	for _, player := range players {
+		if player.CFG != "" {
+			playerConfigs = append(playerConfigs, player.CFG)
+		}
+	}
 	s, err := p.resolve(scenario.Inputs{
-		ConfigFiles: configFiles(c), World: c.String("world"), PlayerConfigs: textsOf(c, "player-cfg"),
+		ConfigFiles: configFiles(c), World: c.String("world"), PlayerConfigs: playerConfigs,
 		Flags: func(s *config.Config) {
 			s.Players = append(s.Players, players...)
 			s.ROS = append(s.ROS, bridges...)

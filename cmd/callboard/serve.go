@@ -40,6 +40,7 @@ SIGHUP reloads the configuration.`,
 			"callboard serve --player r0=localhost:6665",
 			"callboard serve --listen 127.0.0.1:0 --player r0=lab:6665 --player r1=lab:6666",
 			"callboard worlds export cave && callboard serve --player-cfg cave.cfg",
+			"callboard worlds export cave && callboard serve --player-cfg a=cave.cfg --player-cfg b=cave.cfg@lab:7000",
 			"callboard serve --player r0=lab:6665 --world cave",
 			"callboard serve --player r0=lab:6665 --gateway 127.0.0.1:7000",
 			"callboard serve --ros ws://robot:8765",
@@ -50,7 +51,7 @@ SIGHUP reloads the configuration.`,
 			&cli.StringFlag{Name: "id", Usage: "`ID` of this broker in the network (default the host name)"},
 			&cli.StringFlag{Name: "listen", Usage: "`HOST:PORT` for clients and the web UI; port 0 picks a free one (default 127.0.0.1:8800)"},
 			repeated("player", "a Player server to read, `[NAME=]HOST:PORT` (repeatable); NAME is the robot name (default port-PORT)"),
-			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable), named after\ntheir Stage models"),
+			playerCfgFlag("read"),
 			rosFlag("read"),
 			msgPathFlag(),
 			&cli.StringFlag{Name: "world", Usage: "world or ROS map `FILE`, or bundled world, of the --player robots, for the floor plan\nand start poses (default that of a .cfg, or the map from the Player servers)"},
@@ -147,7 +148,7 @@ func gatewayTaken(err error) bool {
 	return errors.As(err, &taken)
 }
 
-// playerFlags reads the --player flags.
+// playerFlags reads the --player and --player-cfg flags.
 func playerFlags(c *cli.Context) ([]config.Player, error) {
 	var players []config.Player
 	for _, text := range textsOf(c, "player") {
@@ -157,13 +158,8 @@ func playerFlags(c *cli.Context) ([]config.Player, error) {
 		}
 		players = append(players, player)
 	}
-	for _, file := range textsOf(c, "player-cfg") {
-		if _, err := os.Stat(file); err != nil {
-			return nil, fmt.Errorf("%s: %s", file, noFile(file, err))
-		}
-		players = append(players, config.Player{CFG: file})
-	}
-	return players, nil
+	instances, err := playerCfgFlags(c)
+	return append(players, instances...), err
 }
 
 // brokerInputs returns the scenario inputs of a command that runs a broker. flags applies

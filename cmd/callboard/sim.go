@@ -37,12 +37,14 @@ A robot that receives a command stops wandering until 10 s after the last comman
 			"callboard sim cave",
 			"callboard sim cave --speed max --duration 1m",
 			"callboard worlds export cave && callboard sim cave.cfg",
+			"callboard worlds export cave && callboard sim cave.cfg --player-port 7000",
 			"callboard sim --robots 100 --listen 127.0.0.1:0",
 			"callboard sim cave --wander",
 			"callboard sim cave --shot cave.png",
 		},
 		flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "listen", Value: "127.0.0.1:6665", Usage: "`HOST:PORT` of the first robot, or of devices without a port in a .cfg; port 0 picks free ones"},
+			playerPortFlag(", also those that a .cfg names. Replaces the port of --listen; 0 picks free ones"),
 			&cli.GenericFlag{Name: "speed", Value: pace, Usage: "run at `X` times real time, or max (default the world's setting, or 1)"},
 			&cli.GenericFlag{Name: "robots", Value: robots, Usage: "use a bundled world with `N` robots"},
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "stop after this simulated `TIME`; 0 for no limit (default the world's setting, or 0)"},
@@ -72,8 +74,12 @@ A robot that receives a command stops wandering until 10 s after the last comman
 				}
 				return picture.Save(world, shot)
 			}
+			_, moved := playerPort(c)
+			if plan != nil && !moved && c.IsSet("listen") && plan.ignoresPort(c.String("listen")) {
+				p.say(p.stderr, "warning: the Player configuration names its ports, so --listen sets only the host; move them with --player-port")
+			}
 			s, err := newSimulation(simulationConfig{
-				file: file, player: plan, seed: c.Uint64("seed"), listen: c.String("listen"), plan: true, layouts: layouts, logger: logger,
+				file: file, player: plan, seed: c.Uint64("seed"), listen: withPlayerPort(c, c.String("listen")), moved: moved, plan: true, layouts: layouts, logger: logger,
 				driver: simdriver.Config{
 					Speed: pace.or(file.Speed), Duration: lasting(duration, file), Wander: c.Bool("wander"), Paused: c.Bool("paused"), Seed: c.Uint64("seed"),
 				},
@@ -123,6 +129,9 @@ func (p *program) worldArgument(c *cli.Context, robots int) (*worldfile.World, *
 	case len(args) == 1 && robots > 0:
 		return nil, nil, usagef("FILE and --robots cannot be combined")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
+		if _, moved := playerPort(c); moved {
+			return p.loadPlayerPlan(args[0], "") // as a broker reads it, so that the offsets agree
+		}
 		return p.loadPlayerPlan(args[0], c.String("listen"))
 	case len(args) == 1:
 		file, err = p.namedWorld(args[0])

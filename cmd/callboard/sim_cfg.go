@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 
 	"callboard/cmd/callboard/internal/check"
@@ -19,17 +20,14 @@ import (
 // playerPlan is what a Player configuration serves of a simulated world.
 type playerPlan struct {
 	*simdriver.Plan
-	robots []playercfg.Robot
+	robots    []playercfg.Robot
+	firstPort int // the lowest in the file
 }
 
 // loadPlayerPlan reads a Player configuration and its world; listen returns the
 // port of devices without one. Warnings are told, errors are the error.
 func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *playerPlan, error) {
-	port := 0
-	if _, text, err := net.SplitHostPort(listen); err == nil {
-		port, _ = strconv.Atoi(text) // what is wrong with it listenNext tells
-	}
-	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: port})
+	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: portOfAddress(listen)})
 	if err := p.problems(problems); err != nil {
 		return nil, nil, err
 	}
@@ -51,11 +49,11 @@ func (p *program) loadPlayerPlan(name, listen string) (*worldfile.World, *player
 	if len(plan.Ports) == 0 {
 		return nil, nil, fmt.Errorf("%s: no simulated device is served; expected a driver \"stage\" that provides a device", name)
 	}
-	return world, &playerPlan{plan, f.Robots()}, nil
+	firstPort, _ := f.PortRange()
+	return world, &playerPlan{plan, f.Robots(), firstPort}, nil
 }
 
-// listenPlanned listens on the ports of a Player configuration, or where
-// --listen asks for free ones on as many of those.
+// listenPlanned listens on the ports of a Player configuration: as written, moved, or free ones.
 func (s *simulation) listenPlanned(c simulationConfig) error {
 	host, text, err := net.SplitHostPort(c.listen)
 	if err != nil {
@@ -63,10 +61,12 @@ func (s *simulation) listenPlanned(c simulationConfig) error {
 	}
 	for _, port := range c.player.Ports {
 		at := net.JoinHostPort(host, strconv.Itoa(port.Port))
-		if text == "0" {
-			at = net.JoinHostPort(host, "0")
+		offset := 0
+		if port.Port != 0 && (c.moved || text == "0") {
+			at = c.listen
+			offset = port.Port - c.player.firstPort
 		}
-		listener, err := listenNext(at, 0, c.other)
+		listener, err := listenSimulated(at, offset, c.other)
 		if err != nil {
 			return err
 		}
@@ -79,6 +79,12 @@ func (s *simulation) listenPlanned(c simulationConfig) error {
 		}
 	}
 	return nil
+}
+
+// ignoresPort reports whether the port of --listen has no effect, because the file names its own.
+func (p *playerPlan) ignoresPort(listen string) bool {
+	asked := portOfAddress(listen)
+	return asked != 0 && !slices.ContainsFunc(p.Ports, func(port simdriver.PlannedPort) bool { return port.Port == asked })
 }
 
 // onPort returns the robots of a port with those of their devices that are

@@ -55,6 +55,7 @@ type simulationConfig struct {
 	seed     uint64
 	driver   simdriver.Config // its World is made here
 	listen   string           // HOST:PORT of the first robot
+	moved    bool             // the first port of player is served at listen, and the others follow
 	other    bool             // a taken port: take a free one
 	plan     bool             // each port of robots has the floor plan, too
 	layouts  iface.Version
@@ -107,7 +108,7 @@ func (s *simulation) listenRobots(c simulationConfig) error {
 	for i := 0; len(robots) > 0; i++ {
 		group := robots[:min(perPort, len(robots))]
 		robots = robots[len(group):]
-		listener, err := listenNext(c.listen, i, c.other)
+		listener, err := listenSimulated(c.listen, i, c.other)
 		if err != nil {
 			return err
 		}
@@ -210,7 +211,7 @@ func listenNext(address string, i int, other bool) (net.Listener, error) {
 // listenError names the address that cannot be listened on.
 func listenError(address string, err error) error {
 	if errors.Is(err, errInUse) {
-		return fmt.Errorf("port %s is in use; choose another with --listen, or 0 for a free one", address)
+		return &portInUseError{address: address, flag: "--listen"}
 	}
 	return fmt.Errorf("cannot listen on %s: %w", address, err)
 }

@@ -169,7 +169,9 @@ func (c *collected) world(first []string) (*run.World, error) {
 		if err != nil {
 			return nil, err
 		}
-		order = append(order, absolute)
+		if !slices.Contains(order, absolute) {
+			order = append(order, absolute)
+		}
 	}
 	for _, name := range c.names {
 		if !slices.Contains(order, name) {

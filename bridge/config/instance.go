@@ -1,0 +1,114 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"callboard/player/playercfg"
+)
+
+// localhost is the default host of a Player configuration.
+const localhost = "localhost"
+
+// instance is where one running copy of a Player configuration is served.
+type instance struct {
+	host   string
+	offset int // added to each port of the file
+}
+
+func (in instance) address(filePort int) string {
+	return net.JoinHostPort(in.host, strconv.Itoa(filePort+in.offset))
+}
+
+// locateInstance returns the instance of a file whose first port is at address.
+func locateInstance(file *playercfg.File, address string) (instance, error) {
+	host, port, err := parseInstanceAddress(address)
+	if err != nil || port == 0 {
+		return instance{host: host}, err
+	}
+	first, last := file.PortRange()
+	if highest := math.MaxUint16 - (last - first); port > highest {
+		return instance{}, fmt.Errorf("%q leaves no room for the other ports of %s; expected a port up to %d", address, file.Name, highest)
+	}
+	return instance{host: host, offset: port - first}, nil
+}
+
+// parseInstanceAddress reads HOST:PORT, HOST, :PORT, PORT or "". A missing port is 0.
+func parseInstanceAddress(address string) (host string, port int, err error) {
+	bare := address
+	if strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]") {
+		bare = address[1 : len(address)-1]
+	}
+	if _, err := netip.ParseAddr(bare); err == nil {
+		return bare, 0, nil
+	}
+	invalid := fmt.Errorf("%q is not an address; expected HOST:PORT, HOST or PORT, with a port from 1 to 65535", address)
+	if _, err := strconv.ParseFloat(address, 64); err == nil {
+		address = ":" + address
+	}
+	if address == "" || address[0] == ':' {
+		address = localhost + address
+	}
+	if !strings.Contains(address, ":") {
+		if strings.Contains(address, "[") || addressProblem(address+":1", false) != "" {
+			return "", 0, invalid
+		}
+		return address, 0, nil
+	}
+	if addressProblem(address, false) != "" {
+		return "", 0, invalid
+	}
+	host, portText, _ := net.SplitHostPort(address) // just validated
+	port, err = strconv.Atoi(portText)
+	return host, port, err
+}
+
+// instanceKeys checks the prefix and address of a [[player]] that has a cfg.
+func (k *checks) instanceKeys(key string, p Player) {
+	if p.Prefix != "" {
+		k.say(key+".prefix", nameProblem(p.Prefix))
+	}
+	if _, _, err := parseInstanceAddress(p.Address); err != nil {
+		k.say(key+".address", err.Error())
+	}
+}
+
+// instanceWorld returns the name of an instance's world. Real robots that share a
+// file usually share a floor too, so a prefix separates only simulations.
+func instanceWorld(p Player, file *playercfg.File) string {
+	worldFile, _, _ := file.Worldfile()
+	_, simulated := file.Simulation()
+	hasOwnWorld := worldFile != "" || simulated && p.Prefix != ""
+	if p.World != "" || !hasOwnWorld {
+		return p.World
+	}
+	name := filepath.Base(cmp.Or(worldFile, p.CFG))
+	return p.Prefix + strings.TrimSuffix(name, filepath.Ext(name))
+}
+
+// serverOwners maps each Player server to the index of the first [[player]] whose cfg uses it.
+type serverOwners map[string]int
+
+// claim notes the servers of one table, and returns one that an earlier table uses, or "".
+func (o serverOwners) claim(table int, servers []Player) (shared string, earlier int) {
+	for _, server := range servers {
+		addresses := []string{server.Address}
+		if server.Simulation != nil {
+			addresses = append(addresses, server.Simulation.Address)
+		}
+		for _, address := range addresses {
+			canonical := strings.Replace(strings.ToLower(address), localhost+":", "127.0.0.1:", 1)
+			if owner, used := o[canonical]; used && owner != table {
+				return address, owner
+			}
+			o[canonical] = table
+		}
+	}
+	return "", 0
+}

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"callboard/bridge/config"
+
+	"github.com/urfave/cli/v2"
+)
+
+// playerCfgFlag returns --player-cfg for a command that does verb with the robots.
+func playerCfgFlag(verb string) cli.Flag {
+	return repeated("player-cfg", verb+" the robots in a Player configuration, `[NAME=]FILE.cfg[@HOST:PORT]` (repeatable); "+
+		"NAME- is put before their names, and HOST:PORT serves the file's first port")
+}
+
+// playerCfgFlags reads the --player-cfg flags.
+func playerCfgFlags(c *cli.Context) ([]config.Player, error) {
+	var players []config.Player
+	for _, text := range textsOf(c, "player-cfg") {
+		player, err := parsePlayerCfg(text)
+		if err != nil {
+			return nil, err
+		}
+		players = append(players, player)
+	}
+	return players, nil
+}
+
+// parsePlayerCfg reads [NAME=]FILE[@ADDRESS]. The configuration validates the prefix and address.
+func parsePlayerCfg(text string) (config.Player, error) {
+	player, complete := splitPlayerCfg(text, func(file string) bool {
+		_, err := os.Stat(file)
+		return err == nil
+	})
+	if !complete {
+		return player, usagef("--player-cfg %q has an empty part; expected [NAME=]FILE.cfg[@HOST:PORT], such as a=cave.cfg@lab:7000", text)
+	}
+	if _, err := os.Stat(player.CFG); err != nil {
+		return player, fmt.Errorf("%s: %s", player.CFG, noFile(player.CFG, err))
+	}
+	return player, nil
+}
+
+// splitPlayerCfg removes only as many parts as it must to find an existing file, because a
+// file's name may contain = and @. complete reports that no part is empty.
+func splitPlayerCfg(text string, exists func(file string) bool) (player config.Player, complete bool) {
+	for _, cut := range []struct{ name, address bool }{{}, {address: true}, {name: true}, {name: true, address: true}} {
+		player = config.Player{CFG: text}
+		complete = true
+		if name, rest, found := strings.Cut(text, "="); found && cut.name {
+			player.Prefix = name + "-"
+			player.CFG = rest
+			complete = name != ""
+		}
+		if at := strings.LastIndex(player.CFG, "@"); at >= 0 && cut.address {
+			player.Address = player.CFG[at+1:]
+			player.CFG = player.CFG[:at]
+			complete = complete && player.Address != ""
+		}
+		if exists(player.CFG) {
+			break
+		}
+	}
+	return player, complete && player.CFG != ""
+}
