@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"math"
 	"sync"
 )
 
@@ -163,10 +164,13 @@ const little = 256
 
 // full returns nil if little waits, else a channel that is closed when that was
 // taken.
-func (q *queue[T]) full() <-chan struct{} {
+func (q *queue[T]) full() <-chan struct{} { return q.holds(little, math.MaxInt) }
+
+// holds is full for a limit of so many inputs or bytes.
+func (q *queue[T]) holds(count, bytes int) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) < little && (q.maxBytes == 0 || q.bytes < q.maxBytes/4) || q.closed {
+	if len(q.waiting) < count && q.bytes < bytes && (q.maxBytes == 0 || q.bytes < q.maxBytes/4) || q.closed {
 		return nil
 	}
 	q.watched = true

@@ -28,3 +28,15 @@ func (b *Broker) Crowded() int {
 	}
 	return len(b.crowd.sequences)
 }
+
+// CrowdedClients returns the sorted ids of the clients whose inboxes Crowded has last
+// counted. A client without an id is "".
+func (b *Broker) CrowdedClients() []string {
+	var ids []string
+	for _, q := range b.crowd.sequences {
+		_, id := ClientOf(q.key.Client)
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/redial"
 	"callboard/player"
 	"callboard/player/run"
 )
@@ -86,6 +87,7 @@ type Recorder struct {
 	disk    *disk
 	sources []*source
 	polls   annotate.Budget
+	redials redial.Scheduler
 
 	answered  chan struct{} // closed when a first Player server has answered
 	answering sync.Once

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/redial"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -41,6 +42,7 @@ type source struct {
 	recorder  *Recorder
 	server    Server
 	annotator *annotate.Annotator
+	redial    *redial.Server
 	devices   map[player.Addr]*player.Device // by interface and index
 	robots    []string                       // that are up
 	told      bool                           // that the server does not answer
@@ -50,10 +52,11 @@ type source struct {
 }
 
 func newSource(r *Recorder, s Server) (*source, error) {
-	o := &source{recorder: r, server: s}
+	o := &source{recorder: r, server: s, redial: r.redials.Server(s.Address)}
 	connection := client.Config{
 		Address: s.Address, Dial: s.Dial, Handler: o, Logger: r.log.With("player", s.Address),
 		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named, Group: o.owner, OpenTimeout: s.OpenTimeout,
+		Wait: o.redial.Wait,
 	}
 	var err error
 	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls})
@@ -120,6 +123,7 @@ func (o *source) describe(d client.Device) *player.Device {
 
 // Up takes the devices of a session that begins.
 func (o *source) Up(devices []client.Device) {
+	o.redial.Connected()
 	o.told = false
 	if o.simulationOnly {
 		return

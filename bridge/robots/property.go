@@ -21,11 +21,11 @@ var properties = []command{
 	}),
 	getting("paused", 4, func(v []byte) any { return little.Uint32(v) != 0 }),
 	getting("speed", 8, func(v []byte) any { return finite(math.Float64frombits(little.Uint64(v))) }),
-	setting("pause", "paused", "on or off", func(v float64) ([]byte, bool) { return little.AppendUint32(nil, uint32(v)), v == 0 || v == 1 }),
-	setting("step", "step", "[N] up to 1000, while paused", func(v float64) ([]byte, bool) {
+	setting("pause", "paused", "on or off; callboard sim or a replay", func(v float64) ([]byte, bool) { return little.AppendUint32(nil, uint32(v)), v == 0 || v == 1 }),
+	setting("step", "step", "[N] up to 1000, while paused; callboard sim only", func(v float64) ([]byte, bool) {
 		return little.AppendUint32(nil, uint32(v)), v >= 1 && v <= 1000 && v == math.Trunc(v)
 	}),
-	setting("speed", "speed", "a multiple of real time, from 0.001; 0 is as fast as possible", func(v float64) ([]byte, bool) {
+	setting("speed", "speed", "a multiple of real time, from 0.001; 0 is as fast as possible; callboard sim only", func(v float64) ([]byte, bool) {
 		return little.AppendUint64(nil, math.Float64bits(v)), v == 0 || v >= 0.001
 	}),
 }
@@ -56,7 +56,7 @@ func getting(name string, size int, read func([]byte) any) command {
 func setting(name, prop, args string, write func(float64) ([]byte, bool)) command {
 	value := func(a []float64) ([]byte, bool) { return write(append(a, 1)[0]) }
 	return command{
-		name: name, args: args + "; callboard sim only", interf: player.InterfaceSimulation, most: 1, request: true, property: true,
+		name: name, args: args, interf: player.InterfaceSimulation, most: 1, request: true, property: true,
 		valid: func(a []float64) bool { _, ok := value(a); return ok },
 		build: func(robot string, a []float64) (uint8, any, any) {
 			v, _ := value(a)

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/poses"
+	"callboard/bridge/internal/redial"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
@@ -109,7 +110,7 @@ type Config struct {
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
 	Fence func(ctx context.Context, robot string) error
-	// Recorded says that the servers replay a recording, so Command refuses everything.
+	// Recorded says that the servers replay a recording, so Command only pauses and resumes it.
 	Recorded bool
 	// Proximity configures the worlds' stages. It must equal the Matcher's.
 	Proximity proximity.Config
@@ -160,6 +161,7 @@ type Robots struct {
 	fields  fields
 	grids   grids
 	polls   annotate.Budget
+	redials redial.Scheduler
 	log     *slog.Logger
 	comings *lograte.Log // of robots
 	active  gate         // open unless this is a standby
@@ -259,6 +261,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	}
 	if one.session.client == nil {
 		return nil, takesNoCommands(c.Robot)
+	}
+	if controlsReplay(c) {
+		return one.controlPlayback(ctx, c)
 	}
 	if r.config.Recorded {
 		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/redial"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/player/client"
@@ -38,6 +39,7 @@ type session struct {
 
 	annotator *annotate.Annotator // between the client and the session
 	outcomes  guide.Outcomes
+	redial    *redial.Server // nil for a ROS or published robot
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body
@@ -132,6 +134,9 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	if server.ROS != nil { // its source does the backing off
 		connection.BackoffMin = 50 * time.Millisecond
 		connection.BackoffMax = 500 * time.Millisecond
+	} else {
+		s.redial = owner.redials.Server(server.Address)
+		connection.Wait = s.redial.Wait
 	}
 	var err error
 	s.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: server.Settings, Simulation: s.simulationDevice, Budget: &owner.polls, Outcomes: &s.outcomes})
@@ -207,6 +212,9 @@ func (s *session) named(a player.Addr) bool {
 
 // Up takes the devices of a session that begins.
 func (s *session) Up(devices []client.Device) {
+	if s.redial != nil {
+		s.redial.Connected()
+	}
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.resetDevices(true)

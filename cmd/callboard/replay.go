@@ -35,8 +35,10 @@ func (p *program) replay() command {
 Player's readlog driver. Each recorded server keeps its geometry and, unless --listen
 is set, its port. The command prints a line for each port when it is ready.
 
-Playback starts when a client opens the first device. The servers stay up after the
-end. Playback restarts when all devices are closed and one is reopened. Clients can
+Playback starts when a client, such as a broker, opens the first device. With --paused
+it waits for "callboard send ROBOT pause off", so that subscribers can start first.
+At the end, the command names the robots that nobody read, and the servers stay up.
+Playback restarts when all devices are closed and one is reopened. Player clients can
 play, pause and rewind through the device log:0 on any port.
 
 Multiple files share one timeline. NAME=FILE renames the robot in a file, or adds the
@@ -44,7 +46,7 @@ prefix NAME- if the file has several robots. Data before --from is still read, s
 starting late in a large file takes longer.`,
 		examples: []string{
 			"callboard replay run.log",
-			"callboard replay run.log --listen 127.0.0.1:0 --speed max",
+			"callboard replay run.log --listen 127.0.0.1:0 --speed max --paused",
 			"callboard replay run.mcap --from 20 --to 1m30s --loop",
 			"callboard replay a=monday.log b=tuesday.log.gz --listen 127.0.0.1:6665",
 		},
@@ -84,15 +86,19 @@ type playback struct {
 	pace     *flagValue[float64]
 	from, to *flagValue[replay.Point]
 	bags     bagSettings
+	paused   *bool
 }
 
-func newPlayback() playback { return playback{pace: speed(), from: point(), to: point()} }
+func newPlayback() playback {
+	return playback{pace: speed(), from: point(), to: point(), paused: new(bool)}
+}
 
 func (b playback) flags() []cli.Flag {
 	return []cli.Flag{
 		&cli.GenericFlag{Name: "speed", Value: b.pace, Usage: "play at `X` times the recorded speed, or max to match the slowest client (default 1)"},
 		&cli.GenericFlag{Name: "from", Value: b.from, Usage: "start at this `TIME` into the recording, or at timestamp @T"},
 		&cli.GenericFlag{Name: "to", Value: b.to, Usage: "stop at this `TIME` into the recording, or at timestamp @T"},
+		&cli.BoolFlag{Name: "paused", Destination: b.paused, Usage: "wait at the start; resume with: callboard send ROBOT pause off"},
 	}
 }
 
@@ -102,7 +108,7 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 	if err != nil {
 		return nil, sources, err
 	}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Logger: logger})
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Paused: *b.paused, Logger: logger})
 	return r, sources, err
 }
 

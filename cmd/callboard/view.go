@@ -31,11 +31,11 @@ func (p *program) view() command {
 prints the address of its web UI. Conditions and clients see the robots as if they
 were live. Without a recorded world or --world, the scans form the floor plan.
 
-Playback starts immediately unless --at is set, and loops unless --once is set. A clip
-of a rule opens paused at its event. For a clip or a failed run, the web UI shows the
-rule, the robots' paths and plots of the rule's values. You can pause, seek and change
-the speed. Plots and marks cover the whole recording. NAME=FILE renames the robot in
-a file.
+Playback starts immediately unless --paused or --at is set, and loops unless --once is
+set. A clip of a rule opens paused at its event. For a clip or a failed run, the web UI
+shows the rule, the robots' paths and plots of the rule's values. You can pause, seek
+and change the speed. Plots and marks cover the whole recording. NAME=FILE renames the
+robot in a file.
 
 The web UI shows the state of the rules in --config, and their outcomes over the whole
 recording are printed on stderr. They never command the replay or write clips.`,
@@ -74,7 +74,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				if err := r.Cue(at.v.Seconds); err != nil {
 					return usagef("--at %.3f: %v", at.v.Seconds, err)
 				}
-			} else if failure != nil && failure.Clip && !c.IsSet("from") && !c.IsSet("to") {
+			} else if failure != nil && failure.Clip && !*play.paused && !c.IsSet("from") && !c.IsSet("to") {
 				if err := r.Cue(failure.Times[0]); err != nil {
 					p.say(p.stderr, "warning: cannot open the clip at its event: %v", err)
 				} else {

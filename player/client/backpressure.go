@@ -2,9 +2,11 @@ package client
 
 import (
 	"fmt"
+	"strings"
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/internal/checkpoint"
 )
 
 // waits is the property of a log device that is 0 when a replay goes as fast as
@@ -32,10 +34,41 @@ func (s *session) askPace(list []player.Addr) error {
 				return nil
 			}
 			s.awaitsClients = speed.Value == 0
-			return nil
+			if !strings.HasSuffix(s.version, ours) {
+				return nil
+			}
+			return s.askCheckpoint(addr, true)
 		})
 	}
 	return nil
+}
+
+// askCheckpoint confirms the readings so far to a replay. The request never expires,
+// because the reply queues after readings that may wait for room.
+func (s *session) askCheckpoint(log player.Addr, first bool) error {
+	takeReply := func(a answer) error {
+		refused := a.header.Type == player.Nack
+		if a.err != nil || refused && first {
+			return nil
+		}
+		if !refused {
+			var pace iface.Uint32
+			if err := iface.Decode(a.body, &pace); err != nil {
+				return fmt.Errorf("checkpoint of the replay: %w", err)
+			}
+			s.setPace(checkpoint.Pace(pace.Value))
+		}
+		return s.askCheckpoint(log, false)
+	}
+	return s.ask(&exchange{id: id(log), subtype: checkpoint.Subtype, fn: takeReply}, log, nil)
+}
+
+func (s *session) setPace(pace checkpoint.Pace) {
+	s.awaitsClients = pace&checkpoint.Waits != 0
+	s.streaming = pace&checkpoint.Streaming != 0
+	if s.fresh && !s.streaming {
+		s.due(s.lastRead.Add(quiet))
+	}
 }
 
 // hold waits for room, if the server does.

@@ -56,13 +56,17 @@ func (c *Client) Run(ctx context.Context) error {
 		if up > pause.base() {
 			pause.reset() // it stood longer than the pause before it: no crash loop
 		}
-		wait := time.NewTimer(pause.next())
-		select {
-		case <-ctx.Done():
-			wait.Stop()
+		c.cfg.Wait(ctx, pause.next())
+		if ctx.Err() != nil {
 			return ctx.Err()
-		case <-wait.C:
 		}
+	}
+}
+
+func waitBackoff(ctx context.Context, backoff time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(backoff):
 	}
 }
 

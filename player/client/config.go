@@ -58,6 +58,9 @@ type Config struct {
 	// Jitter returns numbers from 0 to below 1 that spread the pauses over their
 	// upper half. Default: random.
 	Jitter func() float64
+	// Wait waits before a new attempt to connect, until ctx ends at the latest. It may return
+	// before the back-off has passed. Default: it waits for the whole back-off.
+	Wait func(ctx context.Context, backoff time.Duration)
 
 	// Room returns nil while there is room for readings, else a channel that is
 	// closed when that may have changed: then the session stops reading, if the
@@ -209,6 +212,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Jitter == nil {
 		c.Jitter = rand.Float64
+	}
+	if c.Wait == nil {
+		c.Wait = waitBackoff
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

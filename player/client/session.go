@@ -59,6 +59,7 @@ type session struct {
 
 	stopping      <-chan struct{} // closed when Run is to end
 	awaitsClients bool            // the server waits for its clients
+	streaming     bool            // see checkpoint.Streaming
 
 	burst    bool        // Relay.Data was called
 	unlisted bool        // the relay has not been told of the devices as they are
@@ -233,7 +234,7 @@ func (s *session) tick(now time.Time) error {
 	if err := s.revive(now); err != nil {
 		return err
 	}
-	if s.fresh {
+	if s.fresh && !s.streaming {
 		if at := s.lastRead.Add(quiet); now.Before(at) {
 			s.due(at)
 		} else {

@@ -34,6 +34,8 @@ type pass struct {
 	sought float64   // s, the same on the time line, once that is known
 	line   float64   // of the newest message; NaN: none yet
 	tell   time.Time // when it is told that clients hold the replay back; zero: they do not
+
+	sinceCheckpoint int // messages published
 }
 
 func (r *Replay) newPass(ctx context.Context) (*pass, error) {
@@ -84,7 +86,11 @@ func (p *pass) play() {
 	if p.feed.cued && p.line <= p.sought+cueRounding && !p.wait(p.sought+2*cueRounding) {
 		return // a cue at the last reading stays there until playback resumes
 	}
-	if p.ctx.Err() == nil && (!p.replay.cfg.Loop || math.IsNaN(p.line)) {
+	if !p.drain() {
+		return
+	}
+	p.replay.reportUnread()
+	if !p.replay.cfg.Loop || math.IsNaN(p.line) {
 		p.rest()
 	}
 }
@@ -125,7 +131,7 @@ func (p *pass) group() []event {
 	events := p.batch.events[p.next:]
 	n := 1
 	for n < len(events) && n < together && (events[n].answer == nil) == (events[0].answer == nil) &&
-		(p.pacer.speed == 0 && events[0].line > p.sought+cueRounding || events[n].line == events[0].line) {
+		(p.pacer.speed == 0 && !p.pacer.stopped && events[0].line > p.sought+cueRounding || events[n].line == events[0].line) {
 		n++
 	}
 	return events[:n]
@@ -153,6 +159,7 @@ func (p *pass) publish(group []event) {
 			}
 		})
 	}
+	p.sinceCheckpoint += len(group)
 	p.line = group[len(group)-1].line
 	r := p.replay
 	r.mu.Lock()
@@ -164,6 +171,8 @@ func (p *pass) publish(group []event) {
 // send sends one message.
 func (p *pass) send(port *Port, e *event) {
 	p.sent[e.device] = e.number
+	e.device.played = true
+	e.device.read = e.device.read || port.pub.Opened(e.device.addr)
 	port.setClock(e.time)
 	if !port.everOpen.Load() {
 		port.missed++

@@ -10,6 +10,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/internal/checkpoint"
 	"callboard/player/run"
 	"callboard/player/server"
 )
@@ -69,6 +70,10 @@ type device struct {
 
 	name      string // of its robot, as served
 	commanded sync.Once
+
+	everOpen atomic.Bool
+	played   bool // one of its messages was due; belongs to Run
+	read     bool // a client had it open then; belongs to Run
 }
 
 // arrange makes the ports, and finds out what cannot be served together.
@@ -253,6 +258,9 @@ func (p *Port) Attach(pub server.Publisher) {
 
 // Open begins the replay, if it is the first.
 func (p *Port) Open(a player.Addr) error {
+	if d := p.byKey[key{a.Interf, a.Index}]; d != nil {
+		d.everOpen.Store(true)
+	}
 	p.countTopic(a, 1)
 	p.replay.open(p)
 	return nil
@@ -262,6 +270,12 @@ func (p *Port) Open(a player.Addr) error {
 func (p *Port) Close(a player.Addr) {
 	p.countTopic(a, -1)
 	p.replay.close()
+}
+
+// Disconnected implements server.Disconnecter: the replay stops waiting for the client.
+func (p *Port) Disconnected(c server.Client) {
+	p.replay.followers.remove(c)
+	p.replay.changed()
 }
 
 // Handle answers from the recording. A recorded robot obeys no command.
@@ -276,6 +290,11 @@ func (p *Port) Handle(c *server.Call) {
 		return
 	}
 	if c.Header.Interf == logAddr.Interf && c.Header.Index == logAddr.Index {
+		if c.Header.Subtype == checkpoint.Subtype {
+			p.replay.followers.confirm(p, c)
+			p.replay.changed()
+			return
+		}
 		p.replay.control(c)
 		return
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/player/run"
+	"callboard/player/server"
 )
 
 // Config says what is replayed, and how.
@@ -24,11 +25,14 @@ type Config struct {
 	From, To Point
 	// Loop begins again at the end.
 	Loop bool
+	// Paused waits before the first message until Play is called or a client resumes
+	// playback. It does so again whenever all clients have left.
+	Paused bool
 	// Gap is the time in which nothing was recorded, beyond which the replay goes
 	// on at once: a clock was set, or a recorder stood still. Default 1 h.
 	Gap time.Duration
-	// Settle is how long the beginning waits, after the first device of one Player
-	// server was opened, for those of the others. Default 1 s; a tenth of it
+	// Settle is how long the beginning waits, after the latest device was opened,
+	// for those of the other Player servers. Default 1 s; a tenth of it
 	// without anything being opened is enough once all have been.
 	Settle time.Duration
 	// Logger takes what happens. Default: discarded.
@@ -71,6 +75,9 @@ type Replay struct {
 	ports   []*Port
 	devices map[place]*device
 
+	followers      followers
+	reportedUnread []string // belongs to Run
+
 	mu      sync.Mutex
 	wake    chan struct{} // holds one: what follows has changed
 	state   state
@@ -90,8 +97,7 @@ type Replay struct {
 // state is what clients want of the replay, and what has come of it.
 type state struct {
 	opened  int       // devices
-	first   time.Time // when the first was opened, since none was
-	last    time.Time // when the newest was
+	last    time.Time // when the newest was opened
 	rewind  bool      // asked for
 	seek    float64   // s since the beginning, where the next pass begins
 	cued    bool      // seek was set by Cue
@@ -119,7 +125,9 @@ func New(cfg Config) (*Replay, error) {
 	if cfg.Settle == 0 {
 		cfg.Settle = time.Second
 	}
-	r := &Replay{cfg: cfg, log: cfg.Logger, wake: make(chan struct{}, 1), speed: cfg.Speed, playing: true, openTopics: map[string]int{}}
+	r := &Replay{cfg: cfg, log: cfg.Logger, wake: make(chan struct{}, 1), speed: cfg.Speed, playing: !cfg.Paused, openTopics: map[string]int{}}
+	r.followers.all = map[server.Client]*follower{}
+	r.followers.pace = paceOf(r.playing, r.speed)
 	if err := r.arrange(); err != nil {
 		return nil, err
 	}
@@ -210,12 +218,8 @@ func (r *Replay) changed() {
 func (r *Replay) open(p *Port) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now := time.Now()
-	if r.state.opened == 0 {
-		r.state.first = now
-	}
 	r.state.opened++
-	r.state.last = now
+	r.state.last = time.Now()
 	p.everOpen.Store(true)
 	r.changed()
 }
@@ -240,6 +244,7 @@ func (r *Replay) Run(ctx context.Context) error {
 	if again {
 		return errors.New("replay: Run was already called")
 	}
+	defer r.reportUnread()
 	for ctx.Err() == nil {
 		p, err := r.newPass(ctx)
 		switch {

@@ -11,6 +11,9 @@ import (
 // patience is how long clients may hold the replay back before it tells.
 const patience = 5 * time.Second
 
+// waitStep is how long it waits for them at a time.
+const waitStep = 100 * time.Millisecond
+
 // begin waits until the replay is to begin: a device has been opened, and
 // those of the other Player servers had a moment to be. It returns false if ctx
 // ends first.
@@ -53,13 +56,12 @@ func (r *Replay) due(cued bool) (time.Time, bool) {
 	if cued {
 		settle *= cueSettle
 	}
-	due := s.last.Add(settle / 10)
 	for _, p := range r.ports {
-		if late := s.first.Add(settle); !p.everOpen.Load() && late.After(due) {
-			return late, true
+		if !p.everOpen.Load() {
+			return s.last.Add(settle), true
 		}
 	}
-	return due, true
+	return s.last.Add(settle / 10), true
 }
 
 // leave notes that all devices are closed: what follows is as at first. r.mu
@@ -68,7 +70,8 @@ func (r *Replay) leave() {
 	if !r.state.started {
 		return
 	}
-	r.state.started, r.playing = false, true
+	r.state.started = false
+	r.playing = !r.cfg.Paused
 	for _, p := range r.ports {
 		p.everOpen.Store(false)
 	}
@@ -99,6 +102,9 @@ func (p *pass) wait(line float64) bool {
 		}
 		now := time.Now()
 		p.pacer.set(now, playing, speed)
+		// A pause within a moment would have a broker test its readings without the rest.
+		playing = playing || speed == 0 && line == p.line
+		p.replay.followers.announce(paceOf(playing, speed))
 		if p.feed.cued && line <= p.sought+cueRounding {
 			if p.room() {
 				return true
@@ -156,16 +162,18 @@ func (p *pass) passGap(now time.Time, line float64) {
 // room waits for clients that are slow, for a while, and reports whether all have
 // room now. Clients that hold the replay back for long are logged.
 func (p *pass) room() bool {
-	const step = 100 * time.Millisecond
+	if p.pacer.speed == 0 && p.sinceCheckpoint >= p.replay.followers.interval() && !p.tryCheckpoint() {
+		return false
+	}
 	for _, port := range p.replay.ports {
 		if server.HasRoom(port.pub) {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(p.ctx, step)
+		ctx, cancel := context.WithTimeout(p.ctx, waitStep)
 		err := server.WaitRoom(ctx, port.pub)
 		cancel()
 		if err != nil {
-			p.held(port, time.Now())
+			p.held(port, server.Crowded(port.pub))
 			return false
 		}
 	}
@@ -173,14 +181,48 @@ func (p *pass) room() bool {
 	return true
 }
 
+// tryCheckpoint sends a checkpoint, or waits a little for the confirmations of the last
+// one. It reports whether it sent one.
+func (p *pass) tryCheckpoint() bool {
+	behind, port := p.replay.followers.sendCheckpoint()
+	if port != nil {
+		p.held(port, []string{behind.Address()})
+		p.sleep(waitStep)
+		return false
+	}
+	p.sinceCheckpoint = 0
+	return true
+}
+
+// drain waits, at full speed, until the followers have read the last message, so that a
+// finished replay can be stopped without loss. It returns false if the pass is over first.
+func (p *pass) drain() bool {
+	// The first checkpoint may answer a request that timed out before the last message.
+	// The second cannot, and the third is sent once the second is confirmed.
+	for left := 3; p.ctx.Err() == nil; {
+		speed := p.replay.speedNow()
+		p.replay.followers.announce(paceOf(false, speed))
+		if left == 0 || speed != 0 {
+			return true
+		}
+		if p.tryCheckpoint() {
+			left--
+		} else if _, _, over := p.look(); over {
+			return false
+		}
+	}
+	return false
+}
+
 // held notes that the replay is held back by clients of a port.
-func (p *pass) held(port *Port, now time.Time) {
+func (p *pass) held(port *Port, clients []string) {
+	now := time.Now()
 	switch {
 	case p.tell.IsZero():
 		p.tell = now.Add(patience)
 	case now.After(p.tell):
 		p.tell = now.Add(time.Minute)
-		p.replay.log.Warn("the replay is waiting for clients that do not read", slog.Any("clients", server.Crowded(port.pub)), slog.Any("robots", port.Robots))
+		p.replay.log.Warn("the replay is waiting for clients that do not read", slog.Any("clients", clients), slog.Any("robots", port.Robots))
 	}
 }
 

@@ -1,0 +1,125 @@
+package robots
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+	"callboard/player/client"
+	"callboard/player/iface"
+	"callboard/subscribe/protocol"
+)
+
+// controlsReplay reports whether a command applies to a replay as well as to a simulation.
+func controlsReplay(m protocol.Command) bool { return m.Name == "pause" || m.Name == "get_paused" }
+
+// controlPlayback carries out such a command. Only a connected server shows which of the two it is.
+func (r *robot) controlPlayback(ctx context.Context, m protocol.Command) (any, error) {
+	o, err := newOrder(time.Now(), sender.From(ctx), m, "", r.pilot.limits)
+	if err != nil {
+		return nil, err
+	}
+	s := r.session
+	ctx, cancel := context.WithDeadline(ctx, o.Expires)
+	defer cancel()
+	select {
+	case <-s.stands.passed():
+	case <-ctx.Done():
+		return nil, fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", r.name, m.Name, o.ttl)
+	}
+	log, isReplay := s.replayLog(m.Index)
+	if !isReplay {
+		return r.pilot.do(ctx, m)
+	}
+	if fence := s.owner.config.Fence; fence != nil {
+		if err := fence(ctx, r.name); err != nil {
+			return nil, translate(err, s.server.Address, r.name, o.known)
+		}
+	}
+	result, err := s.controlLog(ctx, log, m)
+	if errors.As(err, new(*client.NackError)) {
+		return nil, fail(protocol.NotFound, "%s: %s of the Player server %s refused %s; expected a replay", r.name, log, s.server.Address, m.Name)
+	}
+	return result, translate(err, s.server.Address, r.name, o.known)
+}
+
+// replayLog returns the log device of a server that may be a replay. Real Stage can have a
+// log device too, and our replay can stand in for the servers of a simulation's configuration.
+func (s *session) replayLog(asked *int) (player.Addr, bool) {
+	listed, err := s.client.Devices()
+	if err != nil || s.simulated.Load() && !s.client.Native() {
+		return player.Addr{}, false
+	}
+	index, found := pick(listed, func(a player.Addr) player.Addr { return a }, player.InterfaceLog, asked)
+	return player.Addr{Interf: player.InterfaceLog, Index: uint16(index)}, found
+}
+
+func (s *session) controlLog(ctx context.Context, log player.Addr, m protocol.Command) (any, error) {
+	if m.Name == "get_paused" {
+		var state iface.LogGetState
+		if err := s.requestAside(ctx, log, iface.ReqLogGetState, nil, &state); err != nil {
+			return nil, err
+		}
+		if state.Type != iface.LogTypeRead {
+			return nil, fmt.Errorf("%s writes a log; expected a replay", log)
+		}
+		return map[string]any{"paused": state.State == 0}, nil
+	}
+	_, args, err := lookup(m)
+	if err != nil {
+		return nil, err
+	}
+	var request iface.LogSetReadState
+	if len(args) > 0 && args[0] == 0 {
+		request.State = 1
+	}
+	return nil, s.requestAside(ctx, log, iface.ReqLogSetReadState, &request, nil)
+}
+
+// requestAside sends a request to our replay over a connection of its own. On the session's,
+// the reply would queue after readings that wait for a slow subscriber.
+func (s *session) requestAside(ctx context.Context, device player.Addr, subtype uint8, request, reply any) error {
+	if !s.client.Native() {
+		return s.client.Request(ctx, device, subtype, request, reply)
+	}
+	connected := make(firstOutcome, 1)
+	aside, err := client.New(client.Config{
+		Address: s.server.Address,
+		Dial:    s.server.Dial,
+		Open:    func(player.Addr) bool { return false },
+		Handler: connected,
+	})
+	if err != nil {
+		return err
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	running.Go(func() { connected.Down(aside.Run(ctx)) })
+	if err := <-connected; err != nil {
+		return err
+	}
+	return aside.Request(ctx, device, subtype, request, reply)
+}
+
+// firstOutcome is a client.Handler that receives nil when the client connects, or its error.
+type firstOutcome chan error
+
+func (c firstOutcome) offer(err error) {
+	select {
+	case c <- err:
+	default:
+	}
+}
+
+func (c firstOutcome) Up([]client.Device)       { c.offer(nil) }
+func (c firstOutcome) Down(err error)           { c.offer(err) }
+func (firstOutcome) Changed(client.Device)      {}
+func (firstOutcome) Message(player.Header, any) {}
+func (firstOutcome) Round()                     {}
+func (firstOutcome) Overflow(uint64)            {}
