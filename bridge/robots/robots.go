@@ -241,7 +241,7 @@ func (r *Robots) Barrier() {
 // Count returns how many robots a subscription matches now.
 func (r *Robots) Count(sub *subscribe.Subscription) int {
 	n := 0
-	for _, one := range r.now().byName {
+	for _, one := range r.candidates(sub) {
 		if one.matching.Counts(sub) {
 			n++
 		}
