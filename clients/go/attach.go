@@ -50,8 +50,11 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 			<-ended
 		}
 	})
+	if c.save() != nil { // a hello acknowledges too; run reports the error
+		conn.socket.Close()
+	}
 	var writer sync.WaitGroup
-	writer.Go(func() { conn.write(c.acks, c.config.AckDelay) })
+	writer.Go(func() { conn.write(c.savedAcks, c.config.AckDelay) })
 	taken := false
 	err := c.attend(conn, tried, func() {
 		taken = true

@@ -155,6 +155,7 @@ func (c *Client) forgetSources() {
 		}}})
 	}
 	clear(c.sources)
+	clear(c.ending)
 	if !c.config.Anonymous {
 		c.belief = newBelief()
 	}
@@ -384,6 +385,7 @@ func (c *Client) takeGap(conn *connection, text []byte) error {
 			return c.settle(func() {
 				if s := c.sources[g.Source]; s != nil {
 					g.From = max(g.From, s.given+1)
+					c.ending[g.Source] = s
 				}
 				delete(c.sources, g.Source)
 				delete(conn.wire, g.Source)

@@ -70,6 +70,8 @@ type Client struct {
 
 	publications publications
 	lockstep     lockstep
+	saver        saver
+	ending       map[string]*sequence // sources whose final gap the program has yet to handle
 
 	moves chan *move    // to Run
 	news  chan struct{} // cap 1: the roster has some
@@ -101,6 +103,7 @@ func New(config Config) (*Client, error) {
 		sided:     make(chan struct{}, 1),
 		terms:     map[string]uint64{},
 		sources:   map[string]*sequence{},
+		ending:    map[string]*sequence{},
 		robots:    newRobots(nil, nil),
 		entries:   map[string]*entry{},
 		requests:  map[string]*request{},
@@ -124,7 +127,8 @@ func New(config Config) (*Client, error) {
 		c.restore(r)
 	}
 	if c.config.Client == "" && !config.Anonymous {
-		c.config.Client, c.random = randomClient(), true
+		c.config.Client = randomClient()
+		c.random = config.Save == nil
 	}
 	c.log = c.log.With("client", c.config.Client)
 	return c, nil
@@ -229,11 +233,13 @@ func (c *Client) ID() string { return c.config.Client }
 func (c *Client) State() State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return State{
+	state := State{
 		Client: c.config.Client, Session: c.session, Attachment: c.attachment,
 		Num: c.handledNums(), Subscriptions: c.confirmed(), Away: sortedKeys(c.robots.handled.away),
 		Seen: maps.Clone(c.robots.handled.seen), Terms: maps.Clone(c.terms), Belief: c.beliefAt(stageHandled),
 	}
+	c.addEnding(&state)
+	return state
 }
 
 // remove ends a subscription, and with it what is known of robots that no other
@@ -290,6 +296,9 @@ func (c *Client) handledNums() map[string]uint64 {
 // run delivers events and keeps the client attached. first, if there is one,
 // gets the outcome of the first round of attempts.
 func (c *Client) run(ctx context.Context, first func(error)) {
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	c.saver.abort = abort
 	delivering, stop := context.WithCancel(ctx)
 	go func() {
 		defer close(c.delivered)
@@ -309,6 +318,9 @@ func (c *Client) run(ctx context.Context, first func(error)) {
 	<-c.delivered
 	stop()
 	hearing.Wait()
+	if failure := c.save(); failure != nil {
+		err = failure
+	}
 	c.mu.Lock()
 	c.err, c.ended = err, true
 	c.failPending()
@@ -321,14 +333,14 @@ func (c *Client) run(ctx context.Context, first func(error)) {
 	close(c.done)
 }
 
-// maxMany is how many events HandleMany gets at once.
+// maxMany is how many events HandleMany gets at once by default.
 const maxMany = 1024
 
 // deliver hands events to the program.
 func (c *Client) deliver(ctx context.Context) {
 	most := 1
 	if c.config.HandleMany != nil {
-		most = maxMany
+		most = c.config.BatchCount
 	}
 	var items []item
 	var many []Event
@@ -368,6 +380,9 @@ func (c *Client) handled(it item) {
 	defer c.mu.Unlock()
 	if _, is := it.event.(*Robot); is {
 		c.robots.handle()
+	}
+	if gap, is := it.event.(*Gap); is && gap.To == nil {
+		delete(c.ending, gap.Source)
 	}
 	it.revision.apply(stageHandled)
 	if it.sequence == nil {

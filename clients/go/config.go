@@ -34,7 +34,7 @@ type Config struct {
 	// stay as long as the current one lives; then the others, nearest first.
 	Choose func(current string, known []Broker) []string
 	// Client is the lasting id of this program. The default is a random id: it
-	// comes back after a lost connection, but not after the program's end.
+	// comes back after a lost connection, but after the program's end only with Save.
 	Client string
 	// Anonymous attaches without an id: what the broker has written counts as
 	// acknowledged, and nothing is kept over a lost connection. Subscriptions
@@ -43,6 +43,11 @@ type Config struct {
 	// Resume goes on where an earlier process stopped: what State gave there.
 	// Default: a fresh take-over, a new session.
 	Resume *State
+	// Save stores the State for a later Resume. The client calls it before it
+	// acknowledges anything, after a subscription changes, and when it ends. A program
+	// that is killed may therefore get notifications again, but misses none. Calls do
+	// not overlap, and must not call the client. An error ends the client. Default none.
+	Save func(State) error
 	// Token is the secret that the broker asks for. Default none.
 	Token string
 	// TLS is for wss:// URLs. Default: the system's roots.
@@ -62,11 +67,14 @@ type Config struct {
 	// events come out of Events.
 	Handle func(Event)
 	// HandleMany is Handle for a program that keeps what it gets: it gets what has
-	// come, up to 1,024 events in their order, and all of that is acknowledged when
+	// come, up to BatchCount events in their order, and all of that is acknowledged when
 	// it returns true. False means that it could not keep it: then none of that is
 	// acknowledged, and nothing more comes; the program is to end the client. The
 	// slice is the client's. Not both.
 	HandleMany func([]Event) (kept bool)
+	// BatchCount limits the events in one call of HandleMany. With 1, a program can
+	// stop at an exact event. Default 1,024.
+	BatchCount int
 
 	// ConnectTimeout bounds connecting and the wait for welcome. Default 10 s.
 	ConnectTimeout time.Duration
@@ -128,7 +136,7 @@ func (c Config) defaulted() (Config, error) {
 	if c.Handle != nil && c.HandleMany != nil {
 		return c, errors.New("callboard: both Handle and HandleMany are set, expected only one")
 	}
-	if c.Anonymous && (c.Client != "" || c.Resume != nil) {
+	if c.Anonymous && (c.Client != "" || c.Resume != nil || c.Save != nil) {
 		return c, errors.New("callboard: an anonymous client cannot have an id or a state to resume")
 	}
 	if err := c.checkLimits(); err != nil {
@@ -137,6 +145,7 @@ func (c Config) defaulted() (Config, error) {
 	positive(&c.ConnectTimeout, 10*time.Second)
 	positive(&c.BackoffMin, 100*time.Millisecond)
 	positive(&c.BackoffMax, 5*time.Second)
+	positive(&c.BatchCount, maxMany)
 	positive(&c.AckCount, 64)
 	positive(&c.AckBytes, 256<<10)
 	positive(&c.AckDelay, 100*time.Millisecond)

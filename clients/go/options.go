@@ -64,7 +64,7 @@ func (c Config) checkLimits() error {
 	}{
 		{"ConnectTimeout", c.ConnectTimeout < 0}, {"BackoffMin", c.BackoffMin < 0}, {"BackoffMax", c.BackoffMax < 0},
 		{"AckCount", c.AckCount < 0}, {"AckBytes", c.AckBytes < 0}, {"AckDelay", c.AckDelay < 0},
-		{"QueueCount", c.QueueCount < 0}, {"QueueBytes", c.QueueBytes < 0},
+		{"QueueCount", c.QueueCount < 0}, {"QueueBytes", c.QueueBytes < 0}, {"BatchCount", c.BatchCount < 0},
 	} {
 		if limit.negative {
 			return fmt.Errorf("callboard: Config.%s is negative; expected a positive value, or 0 for the default", limit.name)

@@ -161,6 +161,9 @@ func (c *Client) change(ctx context.Context, id string, prepare func(*entry) (*o
 	}
 	select {
 	case a := <-o.answer:
+		if a.err == nil {
+			a.err = c.save()
+		}
 		return a.subscribed, a.err
 	case <-ctx.Done():
 	}

@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/beacon"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/safetext"
+	"callboard/cmd/callboard/internal/sessionfile"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -37,10 +38,15 @@ from the network) or waits, without missing or duplicating notifications. It als
 waits for a broker that has not started yet. Without --broker, it tries the default
 address, then brokers that announce themselves on loopback or --beacon-interface.
 
+With --resume, watch keeps its session in a file. Stop it, and start it with the same
+condition at any broker of the network: it continues with nothing lost or repeated.
+After kill -9 it may repeat notifications, but loses none. Brokers keep a session
+within limits.inbox, and watch reports any loss beyond that.
+
 With --exec, watch runs a shell command for each notification instead of printing it,
 one at a time and in order. The command gets the notification as JSON on stdin and
 the robot's name in CALLBOARD_ROBOT. A failed command is reported, and watch continues
-but later exits with status 1.
+but later exits with status 1. After --resume, an interrupted command runs again.
 
 Run callboard help conditions for the condition language.`,
 		examples: []string{
@@ -50,9 +56,11 @@ Run callboard help conditions for the condition language.`,
 			"callboard watch true --json | head -1",
 			`callboard watch position.stall --trigger rising --exec 'echo "$CALLBOARD_ROBOT stalled"'`,
 			"callboard watch 'laser.min < 1' --broker ws://b1:8800/ws --broker ws://b2:8800/ws",
+			"callboard watch 'laser.min < 1' --resume near.session --count 3",
 		},
 		flags: slices.Concat(connectFlags(), beaconFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "client", Usage: "client `ID` (default a random one)"},
+			&cli.StringFlag{Name: "resume", Usage: "keep the session in `FILE`, and continue it if the file exists"},
 		}, optionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "queueing `MODE` while this client is slow or disconnected: all, or latest (per robot and device) (default all)"},
 			&cli.BoolFlag{Name: "json", Usage: "print the notify objects of the protocol"},
@@ -86,6 +94,12 @@ Run callboard help conditions for the condition language.`,
 				if w.exec = (&execution{line: c.String("exec")}); strings.TrimSpace(w.exec.line) == "" {
 					return usagef("--exec is empty, expected a shell command")
 				}
+			}
+			if c.IsSet("resume") {
+				if err := w.openSession(c.String("resume")); err != nil {
+					return err
+				}
+				defer w.session.Close()
 			}
 			return errors.Join(w.run(ctx), w.exec.err())
 		},
@@ -172,6 +186,11 @@ type watcher struct {
 	blind        []callboard.BlindCause
 	failure      error // why printing ended
 
+	session *sessionfile.File // nil without --resume
+	resumed bool              // the file had a subscription
+	saved   chan struct{}     // closed once the file has the subscription
+	pipe    pipeReader        // of stdout
+
 	broker  string // that it hangs on, or did last
 	reached bool   // a broker took it
 }
@@ -190,7 +209,10 @@ func (w *watcher) run(ctx context.Context) error {
 		timer := time.AfterFunc(w.timeout, func() { end(errTimeout) })
 		defer timer.Stop()
 	}
-	if w.exec != nil {
+	if w.session != nil {
+		w.config.BatchCount = 1
+		w.config.HandleMany = func(events []callboard.Event) bool { return w.handleOrLeave(ctx, events[0], end) }
+	} else if w.exec != nil {
 		w.config.HandleMany = func(events []callboard.Event) bool { return w.execute(ctx, events, end) }
 	} else {
 		w.config.Handle = func(e callboard.Event) { w.handle(e, end) }
@@ -199,6 +221,9 @@ func (w *watcher) run(ctx context.Context) error {
 	if err == nil {
 		err = w.attached(ctx, client)
 		client.Close() // from here on, nothing else touches w
+	}
+	if w.session != nil && w.session.Err() != nil {
+		return w.session.Err()
 	}
 	if w.failure != nil {
 		return w.failure
@@ -242,11 +267,11 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 	}
 	for tries := 0; ; tries++ {
 		config := w.config
-		client, err := callboard.Dial(ctx, config)
+		client, err := w.dialOnce(ctx, config)
 		if outOfReach(err) && !w.given && config.Token == "" && ctx.Err() == nil {
 			if url := hear(ctx, w.where); url != "" {
 				config.Brokers = []string{url}
-				if client, err = callboard.Dial(ctx, config); err == nil {
+				if client, err = w.dialOnce(ctx, config); err == nil {
 					w.note("no broker at %s; discovered one at %s", defaultBroker, url)
 				}
 			}
@@ -269,8 +294,8 @@ func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
 	}
 }
 
-// attached subscribes and waits for the end.
-func (w *watcher) attached(ctx context.Context, client *callboard.Client) error {
+// subscribe starts a new session's subscription.
+func (w *watcher) subscribe(ctx context.Context, client *callboard.Client) error {
 	subscribed, err := client.Subscribe(ctx, w.subscription)
 	if err != nil {
 		return explainCondition(w.subscription, err)
@@ -279,8 +304,21 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 	if subscribed.Warning != "" {
 		w.note("%s", subscribed.Warning)
 	}
+	if w.session != nil {
+		close(w.saved)
+	}
 	if subscribed.Robots == 0 {
 		w.hint(ctx, client)
+	}
+	return nil
+}
+
+// attached subscribes if necessary, and waits for the end.
+func (w *watcher) attached(ctx context.Context, client *callboard.Client) error {
+	if !w.resumed {
+		if err := w.subscribe(ctx, client); err != nil {
+			return err
+		}
 	}
 	select {
 	case <-ctx.Done():
@@ -319,6 +357,9 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	case *callboard.Gap:
 		if e.To == nil {
 			w.note("the sequence of source %s ended: %s", e.Source, e.Why)
+			if w.resumed {
+				w.note("notifications may be missing: the session has expired (limits.inbox.seconds), or that broker lacks its data")
+			}
 			return
 		}
 		w.note("%d notifications were lost: %s", *e.To-e.From+1, e.Why)
@@ -349,6 +390,8 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	case *callboard.Attached:
 		if w.broker != "" {
 			w.note("%s", attachment(e, w.broker))
+		} else if w.resumed {
+			w.note("watching again at %s, resuming the session in %s", e.Broker, w.session.Name())
 		}
 		w.broker = e.Broker
 	}

@@ -1,0 +1,166 @@
+// Package sessionfile keeps a client's session in a file, for one process at a time.
+package sessionfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	callboard "callboard/clients/go"
+	"callboard/subscribe/protocol"
+)
+
+const (
+	format  = "callboard-session"
+	version = 1
+)
+
+var (
+	errInUse   = errors.New("another watch is using it; stop that one, or choose another file")
+	errForeign = errors.New("it is not a session file; choose another name")
+)
+
+// envelope is the file's content. Without the checksum, a wrong digit could skip notifications.
+type envelope struct {
+	Format   string          `json:"format"`
+	Version  int             `json:"version"`
+	Checksum uint32          `json:"checksum"` // CRC-32 of State, without white space
+	State    json.RawMessage `json:"state"`
+}
+
+// File is a locked session file. It is not safe for concurrent use.
+type File struct {
+	name    string // as the user gave it
+	path    string // without symbolic links
+	unlock  func()
+	state   callboard.State
+	written []byte
+	err     error
+}
+
+// Open locks and reads a file. A missing or empty file has an empty state.
+func Open(name string) (*File, error) {
+	f := &File{name: name, path: name}
+	if err := f.load(); err != nil {
+		f.Close()
+		return nil, fmt.Errorf("cannot keep the session in %s: %w", name, err)
+	}
+	return f, nil
+}
+
+func (f *File) load() (err error) {
+	if target, err := filepath.EvalSymlinks(f.name); err == nil {
+		f.path = target
+	}
+	if info, err := os.Lstat(f.path); err == nil {
+		if !info.Mode().IsRegular() {
+			return errors.New("it is not a regular file")
+		}
+		if info.Size() > protocol.MaxHello {
+			return errForeign
+		}
+	}
+	f.unlock, err = lock(f.sibling("lock"))
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(f.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if len(text) == 0 {
+		return nil
+	}
+	f.state, err = decode(text)
+	return err
+}
+
+// sibling returns the path of a hidden file beside the session file.
+func (f *File) sibling(suffix string) string {
+	dir, base := filepath.Split(f.path)
+	return dir + "." + base + "." + suffix
+}
+
+// Name returns the name given to Open.
+func (f *File) Name() string { return f.name }
+
+// State returns the state that was last read or saved.
+func (f *File) State() callboard.State { return f.state }
+
+// Err returns the error of a Save that failed.
+func (f *File) Err() error { return f.err }
+
+// Close releases the lock.
+func (f *File) Close() {
+	if f.unlock != nil {
+		f.unlock()
+	}
+}
+
+// Save replaces the file atomically, with one that only its owner can read.
+func (f *File) Save(state callboard.State) error {
+	text, err := encode(state)
+	if err == nil && !bytes.Equal(text, f.written) {
+		err = f.replace(text)
+	}
+	if err != nil {
+		f.err = fmt.Errorf("cannot save the session in %s: %w", f.name, err)
+		return f.err
+	}
+	f.state = state
+	f.written = text
+	return nil
+}
+
+func (f *File) replace(text []byte) error {
+	path := f.sibling("new")
+	_ = os.Remove(path) // left by a killed process; OpenFile fails if it remains
+	draft, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = draft.Write(text)
+	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return os.Rename(path, f.path)
+}
+
+func encode(state callboard.State) ([]byte, error) {
+	body, err := json.Marshal(state)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(envelope{Format: format, Version: version, Checksum: crc32.ChecksumIEEE(body), State: body})
+	return append(text, '\n'), err
+}
+
+func decode(text []byte) (state callboard.State, err error) {
+	var content envelope
+	err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &content)
+	switch {
+	case err != nil && bytes.Contains(text, []byte(`"`+format+`"`)):
+		return state, damaged(err)
+	case err != nil || content.Format != format:
+		return state, errForeign
+	case content.Version != version:
+		return state, fmt.Errorf("it has version %d, expected %d; use the callboard that wrote it", content.Version, version)
+	}
+	body, err := json.Marshal(content.State)
+	if err != nil || crc32.ChecksumIEEE(body) != content.Checksum {
+		return state, damaged(errors.New("wrong checksum"))
+	}
+	if err := json.Unmarshal(body, &state); err != nil {
+		return state, damaged(err)
+	}
+	return state, nil
+}
+
+func damaged(cause error) error {
+	return fmt.Errorf("it is damaged (%w); delete it to start a new session, without the waiting notifications", cause)
+}

@@ -1,0 +1,189 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/bridge/node"
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/sessionfile"
+	"callboard/subscribe/protocol"
+)
+
+// openSession opens the file of --resume.
+func (w *watcher) openSession(name string) error {
+	if name == "" {
+		return usagef("--resume is empty, expected a file name")
+	}
+	file, err := sessionfile.Open(name)
+	if err != nil {
+		return err
+	}
+	state := file.State()
+	if other := w.otherArguments(state); other != "" {
+		file.Close()
+		return usagef("%s has the session of watch %s; use the same arguments, or another file for a new session", name, other)
+	}
+	w.session = file
+	w.resumed = len(state.Subscriptions) > 0
+	w.config.Save = file.Save
+	w.saved = make(chan struct{})
+	if w.resumed {
+		close(w.saved)
+	} else if state.Session != "" {
+		w.note("the session in %s has no subscription; starting a new one", name)
+	}
+	return nil
+}
+
+// otherArguments returns the arguments of a saved session if they differ from this watch's.
+// Its waiting notifications would not match the new ones.
+func (w *watcher) otherArguments(state callboard.State) string {
+	for _, s := range state.Subscriptions {
+		saved := watchArguments(s)
+		if w.config.Client != "" && w.config.Client != state.Client {
+			return fmt.Sprintf("%s --client %q", saved, state.Client)
+		}
+		if saved != watchArguments(w.subscription) {
+			return saved
+		}
+	}
+	return ""
+}
+
+// watchArguments returns a subscription's arguments in a fixed order, without defaults.
+func watchArguments(s callboard.Subscription) string {
+	words := []string{fmt.Sprintf("%q", strings.TrimSpace(s.Condition))}
+	for _, robot := range slices.Sorted(slices.Values(s.Robots)) {
+		words = append(words, fmt.Sprintf("--robot %q", robot))
+	}
+	for _, device := range slices.Sorted(slices.Values(s.Devices)) {
+		words = append(words, fmt.Sprintf("--device %q", device))
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
+		text := s.Select[name]
+		if text != name {
+			text = name + "=" + text
+		}
+		words = append(words, fmt.Sprintf("--select %q", text))
+	}
+	if cmp.Or(s.Trigger, protocol.TriggerEvery) != protocol.TriggerEvery {
+		words = append(words, "--trigger "+s.Trigger)
+	}
+	if s.Keep == protocol.KeepLatest {
+		words = append(words, "--keep "+s.Keep)
+	}
+	if s.MinInterval != 0 {
+		words = append(words, fmt.Sprint("--min-interval ", s.MinInterval))
+	}
+	if s.For != 0 {
+		words = append(words, fmt.Sprint("--for ", s.For))
+	}
+	if s.Initial {
+		words = append(words, "--initial")
+	}
+	return strings.Join(words, " ")
+}
+
+// handleOrLeave reports whether an event was handled. If not, it is left for the next watch.
+func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end context.CancelCauseFunc) bool {
+	if _, is := event.(*callboard.Notification); !is {
+		w.handle(event, end)
+		return true
+	}
+	select {
+	case <-w.saved:
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return false
+	}
+	if w.exec != nil {
+		return w.execute(ctx, []callboard.Event{event}, end)
+	}
+	w.handle(event, end)
+	if w.failure == nil && w.pipe.closesUnread(ctx, w.p.stdout) {
+		w.failure = errUnread
+		end(errUnread)
+	}
+	return w.failure == nil
+}
+
+// dialOnce connects with the saved session, or warns of the session that a new one replaces.
+func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
+	if w.resumed {
+		config.Resume = new(w.session.State())
+	}
+	if w.resumed || config.Client == "" {
+		return callboard.Dial(ctx, config)
+	}
+	probe, err := callboard.Dial(ctx, callboard.Config{
+		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
+	})
+	if outOfReach(err) && !isOverloaded(err) {
+		return nil, err
+	}
+	var warning string
+	if err == nil {
+		warning, err = replacedSession(ctx, probe, config.Client)
+		probe.Close()
+	}
+	if err != nil {
+		warning = fmt.Sprintf("discarding any notifications that wait for client %q (cannot count them: %v)", config.Client, err)
+	}
+	client, err := callboard.Dial(ctx, config)
+	if err == nil && warning != "" {
+		w.note("warning: %s; --resume FILE continues a session", warning)
+	}
+	return client, err
+}
+
+// isOverloaded reports whether a broker has no room for a client. It may still let one replace its session.
+func isOverloaded(err error) bool {
+	refusal, ok := errors.AsType[*callboard.Error](err)
+	return ok && refusal.Code == protocol.Overloaded
+}
+
+// replacedSession describes what a new session of a client discards, or returns "".
+func replacedSession(ctx context.Context, probe *callboard.Client, id string) (string, error) {
+	subscriptions, err := listAs[node.Subscription](ctx, probe, "subscriptions")
+	if err != nil {
+		return "", err
+	}
+	for _, s := range subscriptions {
+		if s.Client != id {
+			continue
+		}
+		waiting := 0
+		for _, sequence := range s.Sequence {
+			waiting += sequence.Sent + sequence.Waiting
+		}
+		return fmt.Sprintf("replacing the session of client %q at %s, and discarding %s", id, s.Broker, plural(waiting, "waiting notification")), nil
+	}
+	brokers, err := listAs[node.OtherBroker](ctx, probe, "brokers")
+	if err != nil {
+		return "", err
+	}
+	for _, broker := range brokers {
+		if broker.Error != "" {
+			return "", fmt.Errorf("broker %s does not answer", broker.ID)
+		}
+	}
+	return "", nil
+}
+
+func listAs[T any](ctx context.Context, client *callboard.Client, what string) (list []T, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	text, err := client.List(ctx, what)
+	if err == nil {
+		err = json.Unmarshal(text, &list)
+	}
+	return list, err
+}

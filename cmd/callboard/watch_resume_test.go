@@ -1,0 +1,200 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// newResumeRig returns two linked brokers with one working directory.
+func newResumeRig(t *testing.T, tables string) (a, b *execRig) {
+	rig := newReloadRig(t)
+	links := []string{rig.address(), rig.address()}
+	var brokers []*execRig
+	for i := range links {
+		text := fmt.Sprintf("links = %q\n[registry]\nbroker = \"b0\"\n", links[i]) + neighbourTable(fmt.Sprint("b", 1-i), links[1-i])
+		broker := rig.serve(fmt.Sprint("b", i), rig.address(), text+tables)
+		brokers = append(brokers, &execRig{reloadable: broker, ws: broker.url})
+	}
+	brokers[1].shows("/api/brokers", `"links":\["b1"\]`, true)
+	return brokers[0], brokers[1]
+}
+
+func (r *execRig) resume(condition string, flags ...string) {
+	r.watch, r.out = r.start(append([]string{"watch", condition, "--broker", r.ws, "--resume", "session", "--timeout", "60"}, flags...)...)
+}
+
+func (r *execRig) stopAfter(pattern string, signal os.Signal, status int) {
+	r.Helper()
+	r.out.await(1, pattern)
+	r.must(r.watch.Process.Signal(signal))
+	r.exits(status)
+}
+
+// numbers returns the values of n that the last watch printed.
+func (r *execRig) numbers() (all []int) {
+	for _, match := range r.out.find(`(?: n=|"n":)(\d+)`) {
+		n, err := strconv.Atoi(string(match[1]))
+		r.must(err)
+		all = append(all, n)
+	}
+	return all
+}
+
+func (r *execRig) printed(from, to int) {
+	r.Helper()
+	var want []int
+	for n := from; n <= to; n++ {
+		want = append(want, n)
+	}
+	if got := r.numbers(); !slices.Equal(got, want) {
+		r.Fatalf("watch printed %v, want %d to %d", got, from, to)
+	}
+	r.out.lacks("lost|warning|violated")
+}
+
+const anyNumber = "custom.n >= 0"
+
+func TestResumeAtAnotherBroker(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 2000)
+	b.resume(anyNumber, "--count", "7")
+	b.exits(0)
+	b.printed(0, 6)
+	a.resume(anyNumber, "--count", "3", "--exec", "cat", "--trigger", "every")
+	a.exits(0)
+	a.printed(7, 9)
+	b.resume(anyNumber, "--exec", "echo started; sleep 600")
+	b.stopAfter("started", os.Interrupt, 0)
+
+	a.resume(anyNumber, "--exec", `grep -v '"n":100[,}]' || { echo stalled; while echo; do sleep 0.1; done; }`)
+	a.stopAfter("stalled", os.Kill, -1)
+	a.printed(10, 99)
+	b.resume(anyNumber)
+	b.stopAfter("n=1999", os.Interrupt, 0)
+	b.printed(min(100, max(10, b.numbers()[0])), 1999)
+
+	a.publish("oven", 1)
+	a.resume(anyNumber, "--count", "1")
+	a.exits(0)
+	a.printed(0, 0)
+	info, err := os.Stat(filepath.Join(a.dir, "session"))
+	a.must(err)
+	if info.Mode().Perm() != 0o600 {
+		t.Errorf("the file has mode %v", info.Mode())
+	}
+}
+
+func TestResumeAfterClosedPipe(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows the unread bytes of a pipe")
+	}
+	a, b := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 100)
+	for i, r := range []*execRig{b, a, b} {
+		r.out = r.newLog("head")
+		shell := exec.Command("sh", "-c", `callboard watch "$0" --resume session --broker "$1" --timeout 20 | head -3`, anyNumber, r.ws)
+		shell.Dir = r.dir
+		shell.Stdout = r.out
+		r.must(shell.Run())
+		r.printed(3*i, 3*i+2)
+	}
+}
+
+func TestResumeKeepsStates(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	const condition = "custom.n == 1 || custom.n == 3"
+	a.resume(condition, "--trigger", "change")
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 4)
+	for n, r := range []*execRig{b, a, b, b} {
+		r.resume(condition, "--trigger", "change", "--count", "1", "--json")
+		r.exits(0)
+		r.printed(n, n)
+		r.out.await(1, fmt.Sprintf(`"state":%v`, n%2 == 1))
+	}
+}
+
+func TestResumeRefusals(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	a.resume("lasr.min < 1") // must not bind the file to the typo
+	a.exits(2)
+	a.resume(anyNumber)
+	a.out.await(1, "watching")
+	b.resume(anyNumber)
+	b.exits(1)
+	b.out.await(1, "another watch is using it")
+	a.stopAfter("watching", os.Interrupt, 0)
+	saved := a.read("session")
+	for _, c := range []struct {
+		file, flags, want string
+		status            int
+	}{
+		{saved, "--for 2", `has the session of watch "custom.n >= 0";`, 2},
+		{saved, "--client other", `has the session of .* --client`, 2},
+		{saved[:len(saved)/2], "", "is damaged", 1},
+		{strings.Replace(saved, `"version":1`, `"version":2`, 1), "", "version 2", 1},
+		{"[broker]\n", "", "not a session file", 1},
+		{"{}", "", "not a session file", 1},
+	} {
+		a.write("session", c.file)
+		a.resume(anyNumber, strings.Fields(c.flags)...)
+		a.exits(c.status)
+		a.out.await(1, c.want)
+		if a.read("session") != c.file {
+			t.Errorf("%s: the file was changed", c.want)
+		}
+	}
+}
+
+func TestResumeAcknowledgesOnlyWhatIsSaved(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.out.await(1, "watching")
+	obstacle := filepath.Join(a.dir, ".session.new")
+	a.must(os.MkdirAll(filepath.Join(obstacle, "full"), 0o700))
+	a.publish("oven", 3)
+	a.exits(1)
+	a.out.await(1, "cannot save the session")
+	a.must(os.RemoveAll(obstacle))
+	b.resume(anyNumber, "--count", "3")
+	b.exits(0)
+	b.printed(0, 2)
+}
+
+func TestResumeExpired(t *testing.T) {
+	a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
+	a.resume(anyNumber, "--count", "1")
+	a.out.await(1, "watching")
+	a.publish("oven", 3)
+	a.exits(0)
+	a.shows("/api/subscriptions", "custom", false)
+	b.resume(anyNumber)
+	b.out.await(1, "notifications may be missing: the session has expired")
+	until(t, "the watch continues", func() bool {
+		a.publish("oven", 1)
+		return len(b.numbers()) > 0
+	})
+}
+
+func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	a.watch, a.out = a.start("watch", anyNumber, "--client", "me", "--broker", a.ws)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.out.lacks("warning")
+	a.publish("oven", 5)
+	_, out := b.start("watch", anyNumber, "--client", "me", "--broker", b.ws)
+	out.await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+}
