@@ -30,6 +30,9 @@ func Driver(name string, w *sim.World) (*floorplan.Driver, error) {
 	return floorplan.NewDriver(plan)
 }
 
+// Maps are the floor plans of a replay.
+type Maps = []*floorplan.Driver
+
 // Recorded makes the maps of the worlds that were recorded with the runs, nil
 // where there is none. A world that cannot be read is told, and the run is
 // replayed without it.
