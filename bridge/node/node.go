@@ -115,6 +115,7 @@ type Node struct {
 	lostMu sync.Mutex
 	lost   map[string]uint64 // readings dropped for want of room, by robot
 
+	urgent       urgentInputs
 	supplies     supplies
 	blindness    blindness
 	publishing   publishing
@@ -444,13 +445,7 @@ func (n *Node) light() bool { return n.config.Store == nil || len(n.broker.Recor
 // work takes inputs in, in order.
 func (n *Node) work(items []item) {
 	for len(items) > 0 {
-		some := items[:batchOf(items)]
-		items = items[len(some):]
-		now := n.instant()
-		n.busySince.Store(int64(now))
-		for i := range some {
-			n.step(now, &some[i])
-		}
+		items = n.stepBatch(items)
 		n.carryOut()
 		n.backpressure.set(n.broker.Crowded() == 0)
 	}

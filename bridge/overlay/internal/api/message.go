@@ -362,6 +362,8 @@ type ClientLookup struct {
 	Whole      bool     `wire:"9"` // Wants are there
 	Wants      []Want   `wire:"10"`
 	Ask        []string `wire:"11"` // subscriptions of which it is asked whether any robot can match them
+	From       Hash     `wire:"12"` // if not zero, Wants and Drop are the difference from this set (G4)
+	Drop       []string `wire:"13"`
 }
 
 // Want is what the registry's test needs to know of a subscription.
