@@ -298,6 +298,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	if b.role != nil {
 		err = b.role.run(ctx)
 	} else {
+		stores.Go(func() error { b.markAlive(storing); return nil })
 		err = b.life.Load().run(ctx, b.push.Run)
 	}
 	stopStore()

@@ -106,6 +106,7 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 		URL:      b.WebSocketURL(),
 		Coverage: b.config.Coverage,
 		Restore:  records,
+		Stopped:  b.lastAlive(),
 		Matcher:  b.matcher,
 		Metrics:  b.metrics,
 		Logger:   b.config.Logger,

@@ -82,6 +82,7 @@ type Config struct {
 	Restore  []overlay.Record   // of an earlier life
 	Lost     bool               // records may be missing at their end
 	GoOn     []string           // robots whose sessions go on from that life
+	Stopped  overlay.Instant    // when that life last ran; 0: unknown
 	Store    Store              // nil: nothing outlives the process
 	Matcher  *subscribe.Matcher // required
 	Topics   []*player.Topic    // of a recording, which subscriptions must fit; nil: any may appear

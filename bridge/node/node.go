@@ -423,7 +423,7 @@ func (n *Node) begin(ctx context.Context) bool {
 	n.restoreOwed(n.config.Restore)
 	n.publishing.restore(n.config.Restore)
 	n.config.Restore = nil
-	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
+	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
 		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World})
 	}

@@ -112,7 +112,10 @@ func (b *edge) reconcileRobot(s *session, robot string) bool {
 	if v == nil || !sure {
 		return sure
 	}
-	e := reconcile.Event{Name: robot, State: protocol.RobotAway, Since: v.heard}
+	if b.mayLagClient(s, v, robot, up) {
+		return false
+	}
+	e := reconcile.Event{Name: robot, State: protocol.RobotAway, Since: max(v.heard, s.sawRunning(v))}
 	a := v.robots[robot]
 	if a != nil && a.Up == up {
 		e.Since = a.Since
@@ -141,7 +144,7 @@ func (b *edge) locate(s *session, robot string) (at *roster, up, sure bool) {
 	for v := range b.rostersOf(s) {
 		a, here := v.robots[robot], b.upAt(s, v, robot)
 		switch {
-		case v.broker != believed && (a == nil || a.Left):
+		case v.broker != believed && (a == nil || a.Left || s.beganAfterRemoval(a)):
 			continue
 		case !v.out && (!b.current(s, v) || a != nil && a.Changed > s.feed(v.broker).At):
 			return nil, false, false

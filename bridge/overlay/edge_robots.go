@@ -143,6 +143,7 @@ func (b *edge) OnRobots(from BrokerID, m *Robots) {
 		return
 	}
 	back := v.out
+	overdue := !v.heardOf()
 	v.missed, v.heard, v.out = 0, b.now, false
 	answers := m.Asked == v.asked && v.answered != v.asked
 	if answers {
@@ -159,7 +160,7 @@ func (b *edge) OnRobots(from BrokerID, m *Robots) {
 	if back {
 		b.tellReach(v)
 	}
-	if answers {
+	if answers || overdue {
 		b.retryAll()
 	}
 }
@@ -213,6 +214,9 @@ func (b *edge) updateRoster(v *roster, m *Robots) {
 	for _, name := range slices.Clone(v.names) {
 		if old := v.robots[name]; m.Whole && !named[name] {
 			v.remove(name)
+			if old.Removed { // that was reported
+				continue
+			}
 			all = appendEvents(all, &Availability{Robot: name, Since: b.now, Changed: v.version, Gone: v.version}, old)
 		}
 	}

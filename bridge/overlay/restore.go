@@ -204,7 +204,7 @@ func (b *Broker) start(in *Start) {
 	b.source.startHistories()
 	b.source.inherit(in)
 	b.source.ownWhole = b.source.ownVersion()
-	b.source.startClaims()
+	b.source.startClaims(in.Stopped)
 	b.period = b.now + Instant(b.cfg.Heartbeat)
 	known := b.source.stamp
 	if known == 0 || lost {

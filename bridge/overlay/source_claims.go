@@ -30,21 +30,27 @@ func (b *source) restoreClaim(r *ClaimRecord) {
 
 // startClaims has the robots be away that this broker has read, until it reads them
 // again. Those that go on in the place of another side's were never away.
-func (b *source) startClaims() {
+func (b *source) startClaims(stopped Instant) {
 	b.began = b.now
 	for _, name := range base.SortedKeys(b.claimed) {
 		if b.goOn[name] != nil {
 			continue
 		}
-		gone := b.now
-		if since := b.claimed[name]; since < 0 {
-			gone = min(-since, b.now)
+		a := &Availability{Robot: name, Since: b.now, Changed: b.own.version, Gone: b.own.version, Left: b.cfg.Fleet, Removed: !b.cfg.Fleet}
+		if claim := b.claimed[name]; claim < 0 {
+			a.Since = min(-claim, b.now)
+			if a.Removed { // its removal is no news; versions are times
+				a.Gone = uint64(max(a.Since, 1))
+			}
+		} else if stopped != 0 {
+			a.Since = min(max(stopped, claim), b.now)
 		}
-		b.own.put(&Availability{Robot: name, Since: gone, Changed: b.own.version, Gone: b.own.version, Left: b.cfg.Fleet})
+		b.own.put(a)
 	}
 }
 
 // forgetClaims forgets the robots that this broker has not read for the session time.
+// It also stores that a robot which has not returned since the start was removed then.
 func (b *source) forgetClaims() {
 	if len(b.claimed) == len(b.robots.named) {
 		return
@@ -58,6 +64,8 @@ func (b *source) forgetClaims() {
 		if b.robots.named[name] == nil && until <= before {
 			delete(b.claimed, name)
 			b.record(&ClaimRecord{Robot: name})
+		} else if b.robots.named[name] == nil && b.claimed[name] > 0 && !b.cfg.Fleet {
+			b.setClaim(name, -max(b.began, 1))
 		}
 	}
 }

@@ -115,6 +115,9 @@ func (b *source) appear(r *robot) {
 	a.Changed = b.ownVersion()
 	if old != nil {
 		a.Gone, a.Before = max(a.Gone, old.Gone), old.Since
+		if old.Removed && !a.Up { // the outage continues
+			a.Since = old.Since
+		}
 		if a.Prior, a.Regained = old.Prior, old.Regained; api.TurnBefore(old.Turn, a.Turn) {
 			a.Prior, a.Regained = old.Turn, a.Changed
 		}
@@ -138,12 +141,13 @@ func (b *source) disappear(r *robot) {
 	version := b.ownVersion()
 	gone := &Availability{Robot: r.name, Since: b.now, Before: old.Since, Changed: version, Gone: version, Turn: old.Turn, Left: old.Turn != 0}
 	gone.Prior, gone.Regained = old.Prior, old.Regained
+	gone.Removed = !gone.Left && b.robots.named[r.name] == nil
 	if !old.Up && old.Before == 0 {
 		b.own.remove(r.name)
 		b.ownWhole = version
 	} else if old.Up {
 		b.own.put(gone)
-	} else if gone.Left {
+	} else if gone.Left || gone.Removed {
 		gone.Since, gone.Before, gone.Gone = old.Since, old.Before, old.Gone
 		b.own.put(gone)
 	}

@@ -492,6 +492,14 @@ var mutants = []mutanttest.Mutant{
 		From: "		b.own.put(", To: "		newRoster(b.cfg.ID).put("},
 	{Rule: "robots: and one that was withdrawn before", In: "source.disclaim",
 		From: "-max(b.now, 1)", To: "0"},
+	{Rule: "availability: a new session is not told of a removed robot", In: "session.beganAfterRemoval",
+		From: "a.Removed &&", To: "false &&"},
+	{Rule: "availability: a removal by a restart is stored", In: "source.forgetClaims",
+		From: "b.claimed[name] > 0", To: "false"},
+	{Rule: "availability: an overdue source ends no outage", In: "edge.mayLagClient",
+		From: "up && !answers", To: "up && !answers && b == nil"},
+	{Rule: "availability: an outage that has ended elsewhere is not repeated", In: "edge.mayLagClient",
+		From: "v.out &&", To: "false &&"},
 	{Rule: "D4: claims are stored", In: "source.restoreClaim",
 		From: "r.Since == 0 {", To: "r.Since > 0 {"},
 	{Rule: "D4: and go with the robot", In: "source.withdraw",
@@ -541,6 +549,6 @@ func TestMutantsFit(t *testing.T) { mutanttest.Fit(t, "..", mutants) }
 func TestMutants(t *testing.T) {
 	mutanttest.Hunt(t, "..", mutants,
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRepeatedLookup$|^TestRenewalIsStored$|^TestRevivedKey$"},
-		mutanttest.Tests{Run: "^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
+		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

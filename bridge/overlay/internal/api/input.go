@@ -39,6 +39,8 @@ type Start struct {
 	// Past is the other side's roster. A client that was not told yet that one of Robots
 	// was away, or has lost readings, is told by it.
 	Past []Availability
+	// Stopped is when the previous incarnation last ran, and so when its robots' outage began. 0: unknown.
+	Stopped Instant
 }
 
 // Tick says that the time is now. One is due when Deadline is reached; more

@@ -441,6 +441,7 @@ type Availability struct {
 	Left      bool    `wire:"11"` // that broker, of a fleet, does not read it now: another may
 	Prior     Turn    `wire:"12"` // that broker's turn before Turn; 0: none is known
 	Regained  uint64  `wire:"13"` // the version with which Turn began, if there is a Prior
+	Removed   bool    `wire:"14"` // its broker no longer has it, so sessions that began after Gone are not told of it
 }
 
 // Told goes from a client's previous edge to its new one. It names the session's
