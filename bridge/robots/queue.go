@@ -134,6 +134,10 @@ func (c *call) route() (ready bool, err error) {
 	if c.session, index, err = c.robot.target(c.known, c.index); err != nil {
 		return false, err
 	}
+	usesModelPose := c.known.name == "get_pose" || c.known.name == "set_pose"
+	if usesModelPose && c.robot.session.annotator.HasWrongModel(c.robot.name) {
+		return false, fail(protocol.Conflict, "%s: the model of that name does not move as the robot does; set the robot's model, or use --player-cfg", c.robot.name)
+	}
 	c.Device = player.Addr{Interf: c.known.interf, Index: uint16(index)}
 	if p := c.robot.pilot; p.motorsOff.Load() && p.guides.Load().Dormant(c.Device) {
 		return false, fail(protocol.Unavailable, "%s: its motors were switched off, and starting its planner would switch them on; send motor_power on first", c.robot.name)

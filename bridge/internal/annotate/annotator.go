@@ -10,7 +10,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
@@ -45,7 +44,7 @@ type Annotator struct {
 	log      *slog.Logger
 	ctx      context.Context // of Run
 	requests sync.WaitGroup
-	moves    sync.Map // robot name → *atomic.Bool, set by Moved
+	polls    sync.Map // robot name → *poll, for its atomic fields
 
 	session
 
@@ -107,9 +106,16 @@ func (a *Annotator) Run(ctx context.Context) error {
 // Moved reports that a robot's true pose or odometry has been set. It is safe for
 // concurrent use.
 func (a *Annotator) Moved(robot string) {
-	if moved, ok := a.moves.Load(robot); ok {
-		moved.(*atomic.Bool).Store(true)
+	if p, ok := a.polls.Load(robot); ok {
+		p.(*poll).moved.Store(true)
 	}
+}
+
+// HasWrongModel reports whether the model with a robot's name does not move as the
+// robot does. It is safe for concurrent use.
+func (a *Annotator) HasWrongModel(robot string) bool {
+	p, ok := a.polls.Load(robot)
+	return ok && p.(*poll).wrong.Load()
 }
 
 func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
@@ -202,13 +208,18 @@ func (a *Annotator) annotate(d *device) client.Device {
 	n := &out.Annotation
 	n.Silent = n.Silent || d.silent
 	n.Simulated = n.Simulated || a.simulated && player.Converts(d.Driver)
+	settings := d.robot.settings
 	switch p := d.poll; {
 	case d.exact:
 		n.Source, n.Correction = player.SourceSimulation, player.Transform{}
 	case p != nil && (p.known || !p.overdue):
 		n.Source, n.Correction, n.Pending = player.SourceSimulation, p.correction, !p.known
+	case p != nil && p.guess.isRefuted() && settings.Start != nil:
+		// The start pose is that model's too. Pinning keeps a query from applying it to a recording.
+		settings.Start = nil
+		n.Pinned = n.Pinned || !a.hasLocalizer(d.robot)
 	}
-	*n = d.robot.settings.Annotate(d.Addr, *n)
+	*n = settings.Annotate(d.Addr, *n)
 	d.reported = *n
 	if a.gateway != nil {
 		a.gateway.Annotated(d.Addr, *n)

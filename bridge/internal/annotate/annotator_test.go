@@ -23,6 +23,7 @@ var (
 // stage serves one robot as real Stage does, and is the handler that reads it.
 type stage struct {
 	noSimulation, mute, laserOff bool
+	parked                       bool // the model is another robot, which stands
 	annotator                    *Annotator
 	out                          server.Publisher
 
@@ -54,6 +55,9 @@ func (s *stage) Handle(c *server.Call) {
 	if !ok || iface.GoString(asked.Name) != "rover" {
 		c.Nack(nil)
 	} else if p := s.frame.Apply(s.odometry); !s.mute {
+		if s.parked {
+			p = s.frame
+		}
 		c.Ack(&iface.SimulationPose3DReq{Name: asked.Name, Pose: iface.Pose3D{Px: p.X, Py: p.Y, Pyaw: p.Yaw}, Simtime: s.micros})
 	}
 }
@@ -123,7 +127,7 @@ func (s *stage) run(t *testing.T, settings config.Robot, test func(*testing.T)) 
 
 func TestPolling(t *testing.T) {
 	s := &stage{}
-	s.run(t, config.Robot{}, func(t *testing.T) {
+	s.run(t, config.Robot{Model: "rover"}, func(t *testing.T) {
 		settles := func(when string) {
 			if a := s.steps(1); !a.Pending {
 				t.Errorf("%s: got %+v, want a pending pose", when, a)

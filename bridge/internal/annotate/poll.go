@@ -24,6 +24,8 @@ const (
 
 const stageDriver = "stage"
 
+const modelHint = "set the robot's model, or use --player-cfg"
+
 // Budget spreads the rate of requests over all polled robots. The zero value is
 // ready for use.
 type Budget struct{ robots atomic.Int64 }
@@ -43,12 +45,13 @@ type simulation struct {
 type poll struct {
 	track
 	moved    atomic.Bool
+	wrong    atomic.Bool // the guess is refuted
 	answer   chan answer // of the request in flight; nil: there is none
 	outdated bool        // that request was sent before the robot was moved
 	failed   bool        // the last request was not answered
 	asked    time.Time
-	lost     time.Time // when the pose became unknown
-	overdue  bool      // it has been unknown for maxPending
+	lost     time.Time // when the pose was last known
+	overdue  bool      // it has been unknown for maxPending, or the guess is refuted
 }
 
 type answer struct {
@@ -95,8 +98,12 @@ func (a *Annotator) lacksSource(d *device) bool {
 	if !d.reported.Pending || d.poll != nil || d.Annotation.Source == d.reported.Source {
 		return false
 	}
-	return d.reported.Source != player.SourceLocalize || !slices.ContainsFunc(a.listed, func(l player.Addr) bool {
-		return l.Interf == player.InterfaceLocalize && a.config.Client.Group(l) == d.robot.name
+	return d.reported.Source != player.SourceLocalize || !a.hasLocalizer(d.robot)
+}
+
+func (a *Annotator) hasLocalizer(r *robot) bool {
+	return slices.ContainsFunc(a.listed, func(l player.Addr) bool {
+		return l.Interf == player.InterfaceLocalize && a.config.Client.Group(l) == r.name
 	})
 }
 
@@ -112,7 +119,11 @@ func (a *Annotator) decide(d *device, now time.Time) {
 		d.exact = true
 	default:
 		d.poll = &poll{lost: now}
-		a.moves.Store(r.name, &d.poll.moved)
+		// A configured simulation comes from a Player configuration, which names the models.
+		if configured, _ := a.config.Simulation(); configured == nil && r.settings.Model == "" {
+			d.poll.guess = &guess{}
+		}
+		a.polls.Store(r.name, d.poll)
 		a.config.Budget.robots.Add(1)
 	}
 }
@@ -139,6 +150,7 @@ func (r *robot) model() string { return cmp.Or(r.settings.Model, r.name) }
 func (a *Annotator) stopPolling(d *device) {
 	if d.poll != nil {
 		d.poll = nil
+		a.polls.Delete(d.robot.name)
 		a.config.Budget.robots.Add(-1)
 	}
 }
@@ -147,11 +159,12 @@ func (a *Annotator) stopPolling(d *device) {
 // next request if that is due.
 func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 	p := d.poll
+	if p.known {
+		p.lost = now
+	}
 	if p.moved.Swap(false) || d.Driver == stageDriver && p.jumps(odometry) {
-		if p.known {
-			p.lost = now
-		}
-		p.track, p.outdated = track{samples: p.samples[:0]}, true
+		p.restart()
+		p.outdated = true
 	}
 	if refused := p.receive(); refused {
 		a.log.Info("the simulation has no such model, so the robot's true pose is unknown", "robot", d.robot.name, "model", d.robot.model())
@@ -159,8 +172,16 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 		return
 	}
 	p.add(odometry)
-	overdue := !p.known && now.Sub(p.lost) > maxPending
-	if overdue && !p.overdue {
+	wrong := p.guess.isRefuted()
+	wasWrong := p.wrong.Swap(wrong)
+	overdue := wrong || !p.known && now.Sub(p.lost) > maxPending
+	switch {
+	case wrong && !wasWrong:
+		a.log.Warn("the model with the robot's name does not move as the robot does, so its pose is not used", "robot", d.robot.name, "hint", modelHint)
+	case !overdue || p.overdue:
+	case !p.guess.trusted() && p.guess.start != nil:
+		a.log.Warn("the model with the robot's name may be another robot; using the next pose source until they move alike", "robot", d.robot.name, "hint", modelHint)
+	default:
 		a.log.Warn("the simulation does not report the robot's true pose; using the next pose source", "robot", d.robot.name)
 	}
 	if p.overdue = overdue; p.due(now, a.config.Budget) {

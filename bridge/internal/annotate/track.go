@@ -29,6 +29,15 @@ type track struct {
 	truth      *sample  // waits for the first odometry after its time
 	known      bool
 	correction player.Transform
+	guess      *guess // nil if the model is configured
+}
+
+// restart forgets the correction, because the pose or the odometry has been set.
+func (t *track) restart() {
+	*t = track{samples: t.samples[:0], guess: t.guess}
+	if t.guess != nil {
+		t.guess.startStretch(nil)
+	}
 }
 
 // jumps reports whether the odometry was set between the last sample and s.
@@ -47,6 +56,9 @@ func (t *track) add(s sample) {
 	if len(t.samples) == maxSamples {
 		t.samples = slices.Delete(t.samples, 0, maxSamples/2)
 	}
+	if t.guess != nil && len(t.samples) > 0 {
+		t.guess.addStep(t.samples[len(t.samples)-1], s)
+	}
 	t.samples = append(t.samples, s)
 	t.correction = t.held(t.correction, len(t.samples)-1)
 	if t.truth != nil && s.time > t.truth.time+sameTime {
@@ -63,9 +75,18 @@ func (t *track) pair(truth sample) {
 	}
 	before, after := t.samples[next-1], t.samples[next]
 	var c player.Transform
+	odometry := truth.pose
 	// Stage's gps localization reports the true pose one step late.
 	if !same(after.pose, truth.pose) && !same(before.pose, truth.pose) {
-		c = player.Correction(truth.pose, between(before, after, truth.time))
+		odometry = between(before, after, truth.time)
+		c = player.Correction(truth.pose, odometry)
+	}
+	if t.guess != nil && c.Finite() {
+		t.guess.addPairing(pairing{odometry: odometry, truth: truth.pose}, t.samples[next-1:])
+	}
+	if !t.guess.trusted() {
+		t.known = false
+		return
 	}
 	for i := next; i < len(t.samples); i++ {
 		c = t.held(c, i)
