@@ -41,31 +41,24 @@ func locateInstance(file *playercfg.File, address string) (instance, error) {
 
 // parseInstanceAddress reads HOST:PORT, HOST, :PORT, PORT or "". A missing port is 0.
 func parseInstanceAddress(address string) (host string, port int, err error) {
-	bare := address
-	if strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]") {
-		bare = address[1 : len(address)-1]
-	}
-	if _, err := netip.ParseAddr(bare); err == nil {
-		return bare, 0, nil
-	}
-	invalid := fmt.Errorf("%q is not an address; expected HOST:PORT, HOST or PORT, with a port from 1 to 65535", address)
-	if _, err := strconv.ParseFloat(address, 64); err == nil {
-		address = ":" + address
-	}
-	if address == "" || address[0] == ':' {
-		address = localhost + address
-	}
-	if !strings.Contains(address, ":") {
-		if strings.Contains(address, "[") || addressProblem(address+":1", false) != "" {
-			return "", 0, invalid
+	host, portText, err := net.SplitHostPort(address)
+	if err != nil {
+		host = address
+		if strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]") {
+			host = host[1 : len(host)-1]
 		}
-		return address, 0, nil
+		if _, err := strconv.Atoi(address); err == nil {
+			host = ""
+			portText = address
+		}
 	}
-	if addressProblem(address, false) != "" {
-		return "", 0, invalid
+	host = cmp.Or(host, localhost)
+	ip, _ := netip.ParseAddr(host)
+	strayColon := strings.Contains(host, ":") && !ip.IsValid()
+	if strayColon || strings.HasSuffix(address, ":") || addressProblem(net.JoinHostPort(host, cmp.Or(portText, "1")), false) != "" {
+		return "", 0, fmt.Errorf("%q is not an address; expected HOST:PORT, HOST or PORT, with a port from 1 to 65535", address)
 	}
-	host, portText, _ := net.SplitHostPort(address) // just validated
-	port, err = strconv.Atoi(portText)
+	port, err = strconv.Atoi(cmp.Or(portText, "0"))
 	return host, port, err
 }
 

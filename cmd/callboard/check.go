@@ -41,18 +41,24 @@ and validates its messages.`,
 			"callboard check run.log run.mcap",
 			"callboard check --condition 'laser.min < 1'",
 			"callboard worlds export cave && callboard check --json cave.cfg",
+			"callboard worlds export cave && callboard check --player-cfg a=cave.cfg@lab:7000",
 		},
 		flags: []cli.Flag{
 			repeated("condition", "condition `TEXT` to check (repeatable)"),
 			&cli.BoolFlag{Name: "json", Usage: "print one JSON object per line: file, line, column, severity, message; then the totals"},
 			repeated("config", "configuration `FILE` to check, whose zones and limits apply to --condition (repeatable)"),
+			playerCfgFlag("check"),
 			repeated("topic", "list the fields of the ROS topic `NAME` in each bag (repeatable)"),
 			msgPathFlag(),
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
 			files, texts := c.Args().Slice(), textsOf(c, "condition")
 			settings := configFiles(c)
-			if len(files)+len(texts)+len(settings) == 0 {
+			instances, err := playerCfgFlags(c)
+			if err != nil {
+				return err
+			}
+			if len(files)+len(texts)+len(settings)+len(instances) == 0 {
 				return usagef("FILE or --condition TEXT missing")
 			}
 			topics := textsOf(c, "topic")
@@ -83,7 +89,10 @@ and validates its messages.`,
 			}
 			defer k.JoinBags(files)()
 			checked, unknown := len(files)+len(texts), 0
-			if len(settings) > 0 && !slices.Contains(files, settings[0]) && (len(texts) == 0 || k.HasRules(settings...)) {
+			if len(instances) > 0 {
+				k.Instances(settings, instances)
+				checked += len(settings) + len(instances)
+			} else if len(settings) > 0 && !slices.Contains(files, settings[0]) && (len(texts) == 0 || k.HasRules(settings...)) {
 				k.Configuration(settings...)
 				checked += len(settings)
 			}

@@ -95,7 +95,7 @@ func (in *interpreter) numbered(e *Entity) []Sensor {
 		return nil
 	}
 	if p := e.Get("scount"); p != nil {
-		in.once("scount", p.Pos, "scount is from Stage 3 or older: its %d sensors are used, Stage 4 sees none", n)
+		in.once("scount", p.Pos, "scount is from Stage 3 or older: its %d sensors are used, Stage 4 sees none; a ranger with no sensors can crash Player", n)
 	}
 	s := Sensor{
 		Size:     in.oldSize(e),

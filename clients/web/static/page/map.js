@@ -257,6 +257,7 @@ export class WorldMap extends Emitter {
 
   #enter(world) {
     this.#world = world;
+    byId("world-select").value = world ?? "";
     this.#touched = false;
     this.#follow(false);
     this.refit();

@@ -65,5 +65,6 @@ func (k *Checker) models(f *playercfg.File) {
 	k.report(problems...)
 	_, planned := simdriver.NewPlan(f, w)
 	k.report(planned...)
+	k.warnOfEmptyRangers(w)
 	k.odometry(f.Name, w)
 }

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bundled"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/sim/worldfile"
 )
@@ -22,6 +23,11 @@ func (k *Checker) Configuration(files ...string) {
 	if problems.Err() == nil {
 		k.reportWorldWarnings(c)
 	}
+	k.loadedConfiguration(c, problems)
+}
+
+// loadedConfiguration reports the problems of loading c, and checks its rules.
+func (k *Checker) loadedConfiguration(c *config.Config, problems problem.List) {
 	if problems.Err() != nil || len(c.Rules) == 0 {
 		if k.report(problems...); problems.Err() == nil {
 			k.report(c.Advice()...)
@@ -43,6 +49,7 @@ func (k *Checker) reportWorldWarnings(c *config.Config) {
 		reported[p.WorldFile] = true
 		if w, _ := worldfile.Load(scenario.ReadFile, p.WorldFile); w != nil {
 			k.report(w.Warnings...)
+			k.warnOfEmptyRangers(w)
 		}
 	}
 }

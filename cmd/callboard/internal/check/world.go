@@ -50,9 +50,33 @@ func (k *Checker) warnOfMirroredOdometry(models []*worldfile.Model) {
 	k.report(problem.Problem{Place: omni[0].Pos, Warning: true, Message: names + advice})
 }
 
+// warnOfEmptyRangers warns of the rangers that have no sensors. The world's reader warns
+// of those whose sensors only Stage 4 ignores.
+func (k *Checker) warnOfEmptyRangers(w *worldfile.World) {
+	if w == nil {
+		return
+	}
+	var empty []*worldfile.Model
+	for _, m := range w.All() {
+		if m.Ranger != nil && len(m.Ranger.Sensors) == 0 {
+			empty = append(empty, m)
+		}
+	}
+	if len(empty) == 0 {
+		return
+	}
+	names := empty[0].Name
+	if len(empty) > 1 {
+		names += " and " + phrase.Plural(len(empty)-1, "more ranger")
+	}
+	const advice = ": a ranger with no sensors measures nothing, and a request for its configuration crashes Player; add a sensor ( … ) block"
+	k.report(problem.Problem{Place: empty[0].Pos, Warning: true, Message: names + advice})
+}
+
 // world checks a world file or a bundled world.
 func (k *Checker) world(name string) {
 	w, problems := worldfile.Load(bundled.Resolve(k.Open, name))
 	k.report(problems...)
+	k.warnOfEmptyRangers(w)
 	k.odometry(name, w)
 }
