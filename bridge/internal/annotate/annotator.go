@@ -44,7 +44,8 @@ type Annotator struct {
 	log      *slog.Logger
 	ctx      context.Context // of Run
 	requests sync.WaitGroup
-	polls    sync.Map // robot name → *poll, for its atomic fields
+	polls    sync.Map          // robot name → *poll, for its atomic fields
+	guesses  map[string]*guess // by robot
 
 	session
 
@@ -82,6 +83,7 @@ func New(c Config) (*Annotator, error) {
 	c.Outcomes = cmp.Or(c.Outcomes, &guide.Outcomes{})
 	a := &Annotator{Handler: c.Client.Handler, config: c, log: cmp.Or(c.Client.Logger, slog.New(slog.DiscardHandler))}
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
+	a.guesses = map[string]*guess{}
 	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}

@@ -46,6 +46,19 @@ type guess struct {
 	driven  travel   // since start, by odometry
 	stalled bool     // since start
 	agreed  travel   // since the last disagreement
+	latest  float64  // simulated time of the last odometry, s
+}
+
+// guessFor returns a robot's guess for a connection that starts at a simulated time in s.
+// The verdict stands unless the simulation has restarted.
+func (a *Annotator) guessFor(robot string, time float64) *guess {
+	g := a.guesses[robot]
+	if g == nil || time < g.latest || g.verdict == presumed {
+		g = &guess{}
+		a.guesses[robot] = g
+	}
+	g.startStretch(nil)
+	return g
 }
 
 func (g *guess) trusted() bool { return g == nil || g.verdict == presumed || g.verdict == confirmed }
@@ -54,6 +67,7 @@ func (g *guess) isRefuted() bool { return g != nil && g.verdict == refuted }
 
 // addStep takes two consecutive odometry readings.
 func (g *guess) addStep(from, to sample) {
+	g.latest = to.time
 	g.driven.add(apart(from.pose, to.pose))
 	g.stalled = g.stalled || from.stall || to.stall
 }

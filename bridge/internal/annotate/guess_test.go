@@ -95,3 +95,16 @@ func TestNamesakeThatMovesAlike(t *testing.T) {
 		}
 	})
 }
+
+func TestVerdictOutlastsAConnection(t *testing.T) {
+	a := &Annotator{guesses: map[string]*guess{}}
+	first := a.guessFor("rover", 1)
+	first.addStep(sample{time: 1}, sample{time: 9})
+	first.verdict = confirmed
+	if !a.guessFor("rover", 12).trusted() {
+		t.Error("a reconnection lost the verdict")
+	}
+	if a.guessFor("rover", 0.1).trusted() {
+		t.Error("a restarted simulation kept the verdict")
+	}
+}

@@ -79,7 +79,7 @@ func (a *Annotator) position(h player.Header, payload any) {
 	now := time.Now()
 	first := !d.decided
 	if first {
-		a.decide(d, now)
+		a.decide(d, now, h.Timestamp)
 	}
 	if d.poll != nil {
 		a.step(d, now, sample{
@@ -109,7 +109,7 @@ func (a *Annotator) hasLocalizer(r *robot) bool {
 
 // decide starts polling if the device is the base of a robot in real Stage. It
 // runs at the first reading, because our simulator has sent its annotation by then.
-func (a *Annotator) decide(d *device, now time.Time) {
+func (a *Annotator) decide(d *device, now time.Time, simulatedTime float64) {
 	d.decided = true
 	r := d.robot
 	wanted := r.settings.Annotate(d.Addr, player.Annotation{Source: player.SourceSimulation}).Source == player.SourceSimulation
@@ -121,7 +121,7 @@ func (a *Annotator) decide(d *device, now time.Time) {
 		d.poll = &poll{lost: now}
 		// A configured simulation comes from a Player configuration, which names the models.
 		if configured, _ := a.config.Simulation(); configured == nil && r.settings.Model == "" {
-			d.poll.guess = &guess{}
+			d.poll.guess = a.guessFor(r.name, simulatedTime)
 		}
 		a.polls.Store(r.name, d.poll)
 		a.config.Budget.robots.Add(1)
