@@ -80,6 +80,7 @@ func (q *Query) NewRobot(name string, sink Sink) *Robot { return q.NewRun().NewR
 // robot that is up goes on, too, when another recorder reports other devices
 // of it.
 func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
+	r.judged.SetWorld(world)
 	if !r.wanted && r.run.offline == nil {
 		return
 	}

@@ -57,7 +57,10 @@ func (run *Run) NewRobot(name string, sink Sink) *Robot {
 
 // SetArrival sets the time in s at which the next messages were recorded; 0 if unknown.
 // It shows late inputs, and aligns the clocks of robots that are compared.
-func (r *Robot) SetArrival(time float64) { r.arrival = time }
+func (r *Robot) SetArrival(time float64) {
+	r.arrival = time
+	r.judged.NoteArrival(time)
+}
 
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
 // after each step, so that rules notice a robot that sends nothing.

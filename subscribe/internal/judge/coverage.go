@@ -90,17 +90,14 @@ func (w *watch) miss(causes []condition.Cause, from, seconds float64) {
 
 // coverage sums up a condition over the robots that it selects.
 func (c *Criteria) coverage(i int, robots []*Robot) Coverage {
-	longest := 0.0
-	for _, r := range robots {
-		longest = max(longest, r.duration())
-	}
+	lengths := runLengths(robots)
 	var out Coverage
 	var seen, all float64
 	for _, r := range robots {
 		if r.monitor.watches[i].probe == nil {
 			continue
 		}
-		blind, total := r.blindness(i, longest)
+		blind, total := r.blindness(i, lengths[r.presence.world])
 		left := total
 		for _, l := range slices.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
 			return cmp.Or(cmp.Compare(blind[b], blind[a]), cmp.Compare(a.String(), b.String()))

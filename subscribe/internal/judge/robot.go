@@ -18,6 +18,7 @@ type Robot struct {
 	monitor  *Monitor
 	meters   []meter // by measure
 	env      condition.Env
+	presence presence
 
 	unwatched  instant // the time of a robot that has no session
 	lastExpiry float64 // s from its end until its slowest device would have been silent
