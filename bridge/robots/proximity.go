@@ -145,6 +145,40 @@ func (s *session) room() <-chan struct{} {
 	return s.owner.config.Room()
 }
 
+// takePace takes the pace that a replay has announced.
+func (s *session) takePace(waits, streaming bool) {
+	s.testing.Lock()
+	defer s.testing.Unlock()
+	switch {
+	case streaming:
+		s.setPace(poses.Streaming)
+	case waits:
+		s.setPace(poses.Waiting)
+	default:
+		s.setPace(poses.Live)
+	}
+}
+
+// resetPace is called as the session begins or ends. A replay may announce its pace before it
+// begins, and its last ticks can still wait after it has ended.
+func (s *session) resetPace(begun bool) {
+	switch {
+	case begun && s.pace == poses.Disconnected:
+		s.setPace(poses.Live)
+	case !begun && s.pace == poses.Live:
+		s.setPace(poses.Disconnected)
+	case !begun && s.pace == poses.Streaming:
+		s.setPace(poses.Waiting)
+	}
+}
+
+func (s *session) setPace(pace poses.Pace) {
+	if pace != s.pace {
+		s.owner.comparing.hub.ChangePace(s.server.World, s.pace, pace)
+		s.pace = pace
+	}
+}
+
 // deliver tests a frame for the world's local robots.
 func (r *Robots) deliver(world string, f *proximity.Frame) {
 	var number uint64
@@ -200,14 +234,18 @@ func (s *session) depart() {
 	if len(waits) == 0 {
 		return
 	}
+	replayed := s.pace == poses.Waiting
 	s.testing.Unlock()
 	defer s.testing.Lock()
-	limit := time.After(min(2*s.owner.config.Proximity.WithDefaults().Lateness, maxDeparture))
-	for _, departed := range waits {
+	limit := time.Tick(min(2*s.owner.config.Proximity.WithDefaults().Lateness, maxDeparture))
+	for len(waits) > 0 {
 		select {
-		case <-departed:
+		case <-waits[0]:
+			waits = waits[1:]
 		case <-limit:
-			return
+			if !replayed || !s.owner.comparing.hub.HasBacklog(s.server.World) {
+				return
+			}
 		case <-s.ending:
 			return
 		}

@@ -196,7 +196,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	r.ledger.held, r.ledger.warned = map[*robot][]OwedStop{}, map[OwedStop]bool{}
-	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Logger: c.Logger})
+	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
 	if !c.Shadow {
 		r.active.open()
 	}

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -46,6 +47,7 @@ type session struct {
 	holds   bool      // the newest message's robot holds something for completion
 
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
+	pace     poses.Pace   // as reported to the hub
 
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing   sync.Mutex
@@ -88,6 +90,7 @@ func (o *opened) noteVelocity(v iface.Pose2D) {
 func (s *session) resetDevices(begun bool) {
 	s.devices = few.Map[device, *opened]{}
 	s.begun = begun
+	s.resetPace(begun)
 }
 
 func (s *session) isDormant(a player.Addr) bool {
@@ -126,6 +129,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Relay:   server.Relay,
 		Raw:     func(body []byte) { s.raw = body },
 		Room:    s.room,
+		Pace:    s.takePace,
 		Clock:   s.takeClock,
 		Logger:  owner.log.With("player", server.Address),
 
@@ -387,6 +391,7 @@ func (s *session) Down(err error) {
 		r.pilot.update((*motion.Machine).Disconnected)
 	}
 	s.depart()
+	s.setPace(poses.Disconnected)
 	for _, r := range s.robots {
 		r.end()
 		r.forgetTopics()

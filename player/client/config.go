@@ -68,6 +68,10 @@ type Config struct {
 	// "speed" of its log device is 0). Servers that do not wait are never kept
 	// waiting. Default: there is always room.
 	Room func() <-chan struct{}
+	// Pace is called in order with the readings of our replay, also before Up. It reports
+	// whether the replay waits for Room, and whether it is also playing, so that more readings
+	// follow however long they take. It needs Room. Default: nobody wants it.
+	Pace func(waits, streaming bool)
 
 	// Holding, asked after Handler.Message, reports whether that waits for a Round
 	// now. Of a server that pushes no Round is told else: a timer for each

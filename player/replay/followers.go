@@ -14,6 +14,10 @@ const (
 	checkpointMessagesPerFollower = 16
 )
 
+// With several ports, a checkpoint also follows checkpointSpan seconds of the recording. That
+// keeps a broker's robots within a few seconds of each other, which its ticks rely on.
+const checkpointSpan = 2.0
+
 // followers are the clients that confirm checkpoints. Socket buffers can hold a whole
 // recording, so nothing else shows how far a client has read.
 type followers struct {

@@ -35,7 +35,9 @@ type pass struct {
 	line   float64   // of the newest message; NaN: none yet
 	tell   time.Time // when it is told that clients hold the replay back; zero: they do not
 
-	sinceCheckpoint int // messages published
+	warnedAt        time.Time // of clients that hold the replay back
+	sinceCheckpoint int       // messages published
+	checkpointLine  float64   // s, of the last message before it
 }
 
 func (r *Replay) newPass(ctx context.Context) (*pass, error) {
@@ -130,7 +132,8 @@ func (p *pass) learnAhead() {
 func (p *pass) group() []event {
 	events := p.batch.events[p.next:]
 	n := 1
-	for n < len(events) && n < together && (events[n].answer == nil) == (events[0].answer == nil) &&
+	last := events[0].line + checkpointSpan/2
+	for n < len(events) && n < together && events[n].line <= last && (events[n].answer == nil) == (events[0].answer == nil) &&
 		(p.pacer.speed == 0 && !p.pacer.stopped && events[0].line > p.sought+cueRounding || events[n].line == events[0].line) {
 		n++
 	}

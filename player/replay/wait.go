@@ -3,6 +3,7 @@ package replay
 import (
 	"context"
 	"log/slog"
+	"math"
 	"time"
 
 	"callboard/player/server"
@@ -162,7 +163,7 @@ func (p *pass) passGap(now time.Time, line float64) {
 // room waits for clients that are slow, for a while, and reports whether all have
 // room now. Clients that hold the replay back for long are logged.
 func (p *pass) room() bool {
-	if p.pacer.speed == 0 && p.sinceCheckpoint >= p.replay.followers.interval() && !p.tryCheckpoint() {
+	if p.checkpointDue() && !p.tryCheckpoint() {
 		return false
 	}
 	for _, port := range p.replay.ports {
@@ -181,6 +182,11 @@ func (p *pass) room() bool {
 	return true
 }
 
+func (p *pass) checkpointDue() bool {
+	drifted := len(p.replay.ports) > 1 && math.Abs(p.line-p.checkpointLine) >= checkpointSpan
+	return p.pacer.speed == 0 && (drifted || p.sinceCheckpoint >= p.replay.followers.interval())
+}
+
 // tryCheckpoint sends a checkpoint, or waits a little for the confirmations of the last
 // one. It reports whether it sent one.
 func (p *pass) tryCheckpoint() bool {
@@ -191,6 +197,7 @@ func (p *pass) tryCheckpoint() bool {
 		return false
 	}
 	p.sinceCheckpoint = 0
+	p.checkpointLine = p.line
 	return true
 }
 
@@ -201,8 +208,8 @@ func (p *pass) drain() bool {
 	// The second cannot, and the third is sent once the second is confirmed.
 	for left := 3; p.ctx.Err() == nil; {
 		speed := p.replay.speedNow()
-		p.replay.followers.announce(paceOf(false, speed))
 		if left == 0 || speed != 0 {
+			p.replay.followers.announce(paceOf(false, speed))
 			return true
 		}
 		if p.tryCheckpoint() {
@@ -220,8 +227,8 @@ func (p *pass) held(port *Port, clients []string) {
 	switch {
 	case p.tell.IsZero():
 		p.tell = now.Add(patience)
-	case now.After(p.tell):
-		p.tell = now.Add(time.Minute)
+	case now.After(p.tell) && now.Sub(p.warnedAt) >= time.Minute:
+		p.warnedAt = now
 		p.replay.log.Warn("the replay is waiting for clients that do not read", slog.Any("clients", clients), slog.Any("robots", port.Robots))
 	}
 }

@@ -15,6 +15,7 @@ type Stage struct {
 	horizon     int64         // µs; clocks that differ by more are unrelated
 	gather      time.Duration // how long a new timeline waits for unknown robots
 	offline     bool
+	streaming   bool
 
 	members map[string]*member
 	sorted  []*member // by name; nil after a change

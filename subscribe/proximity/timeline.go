@@ -85,6 +85,9 @@ func (l *timeline) reach(t *track, at int64, now time.Duration) {
 // poll returns the next frame, or else the time at which to ask again.
 func (l *timeline) poll(now time.Duration) (*Frame, time.Duration) {
 	if !l.begun {
+		if l.awaitsReplay() {
+			return nil, noDeadline
+		}
 		if start := l.start(); now < start && l.settled == Never {
 			return nil, start
 		}
@@ -101,6 +104,8 @@ func (l *timeline) poll(now time.Duration) (*Frame, time.Duration) {
 		}
 		return nil, l.preview
 	case l.stage.offline && l.front == l.next && l.members > 0: // a robot may yet appear at this very time
+		return nil, noDeadline
+	case l.awaitsReplay() && !l.complete():
 		return nil, noDeadline
 	case !l.complete() && !l.overdue(now):
 		return nil, l.recount

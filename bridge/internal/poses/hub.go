@@ -19,7 +19,10 @@ type Config struct {
 	Standby bool // no stage runs until TakeOver
 	// Deliver receives each world's frames in order, in Run's goroutine.
 	Deliver func(world string, f *proximity.Frame)
-	Logger  *slog.Logger
+	// Room returns nil if subscribers have room, or else a channel that is closed when that may
+	// have changed. Only the frames of replays at full speed wait. Default: there is always room.
+	Room   func() <-chan struct{}
+	Logger *slog.Logger
 }
 
 // Hub holds the worlds of one broker. It is safe for concurrent use.
@@ -33,6 +36,7 @@ type Hub struct {
 
 	mu        sync.Mutex
 	worlds    map[string]*world
+	paces     map[string]*paces // by world
 	wanted    map[string]bool
 	refused   map[string]bool // local robots whose names belong to another broker
 	arguments Arguments       // of this broker's fleet functions
@@ -57,7 +61,7 @@ func New(c Config) *Hub {
 	return &Hub{
 		config: c, log: lograte.New(c.Logger), started: time.Now(), standby: c.Standby,
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1),
-		worlds: map[string]*world{}, refused: map[string]bool{},
+		worlds: map[string]*world{}, refused: map[string]bool{}, paces: map[string]*paces{},
 	}
 }
 
@@ -214,15 +218,22 @@ func (h *Hub) Run(ctx context.Context) {
 	defer h.log.Close()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	var crowded <-chan struct{}
 	for {
 		select {
+		case <-crowded:
 		case <-h.wake:
 		case <-timer.C:
 		case <-ctx.Done():
 			return
 		}
 		due := never
+		crowded = nil
 		for _, s := range h.Stages() {
+			if wait := s.room(); wait != nil {
+				crowded = wait
+				continue
+			}
 			f, next := s.take()
 			if due = min(due, next); f != nil {
 				h.config.Deliver(s.World, f)

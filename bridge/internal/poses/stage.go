@@ -26,6 +26,7 @@ type Stage struct {
 
 	hub      *Hub // its lock guards the rest
 	stage    *proximity.Stage
+	paces    *paces
 	owners   map[string]string // by robot: the broker that reported it last
 	awaited  map[string]bool   // after a takeover: robots of the last frame whose backlog is missing
 	resuming bool              // no tick has closed since the takeover
@@ -45,6 +46,7 @@ type Stage struct {
 func (h *Hub) newStage(world string, j *journal) *Stage {
 	now, wait := h.now(), openTimeout
 	s := &Stage{World: world, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
+	s.paces = h.pacesOf(world)
 	if after, ok := h.resume[world]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
@@ -157,6 +159,7 @@ func (s *Stage) advance(now time.Duration) time.Duration {
 		return s.opens
 	}
 	if s.frame == nil {
+		s.stage.SetStreaming(s.paces.streaming())
 		s.frame = s.stage.Next(now)
 		s.markUnheard()
 	}
