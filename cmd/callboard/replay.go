@@ -17,7 +17,6 @@ import (
 	"callboard/cmd/callboard/internal/check"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/cmd/callboard/internal/worldmap"
-	"callboard/player/floorplan"
 	"callboard/player/listener"
 	"callboard/player/replay"
 	"callboard/player/run"
@@ -199,7 +198,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(r *replay.Replay, sources []replay.Source, maps []*floorplan.Driver, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(r *replay.Replay, sources []replay.Source, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {
@@ -212,10 +211,7 @@ func replayServers(r *replay.Replay, sources []replay.Source, maps []*floorplan.
 		if err != nil {
 			return nil, errors.Join(err, servers.close())
 		}
-		drivers := []server.Driver{port}
-		if _, first := bagWorld(port, sources); first {
-			drivers = worldmap.WithMap(port, maps)
-		}
+		drivers := worldmap.WithMap(port, maps)
 		made, err := server.New(server.Config{
 			Listener: socket, Drivers: drivers, Clock: port.Clock, Limit: limit, Logger: logger,
 			WriteTimeout: replayWriteTimeout,

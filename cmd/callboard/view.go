@@ -106,7 +106,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				s.Broker.ID, s.Broker.Listen, s.Broker.Data = "view", c.String("listen"), data
 				s.Players = servers.players("")
 				for i, port := range r.Ports() {
-					s.Players[i].World, _ = bagWorld(port, sources)
+					s.Players[i].World = recordedWorld(port, sources)
 				}
 				resolved.Configure(s)
 			})

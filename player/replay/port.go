@@ -34,6 +34,7 @@ type Port struct {
 
 	replay   *Replay
 	host     uint32
+	dialed   string // the address that the recorder connected to
 	infos    []server.DeviceInfo
 	of       map[string][]string // devices by robot: "laser:0"
 	byKey    map[key]*device
@@ -136,7 +137,7 @@ func (a *arrangement) add(source int, robot run.Robot) error {
 	name := src.RobotName(robot.Name)
 	known := a.robots[name]
 	if known == nil {
-		known = &served{port: a.port(source, robot.Devices[0].Addr)}
+		known = &served{port: a.port(source, robot.Devices[0].Addr, robot.Player)}
 		known.port.Robots = append(known.port.Robots, name)
 		a.robots[name] = known
 	}
@@ -169,17 +170,17 @@ func overlap(a, b *run.Survey) bool { return a.First < b.Last && b.First < a.Las
 
 // port returns the port that stands for the Player server of a device; a server
 // of another source is another one.
-func (a *arrangement) port(source int, addr player.Addr) *Port {
+func (a *arrangement) port(source int, addr player.Addr, dialed string) *Port {
 	host := addr.Host
 	if host == 0 {
 		host = localhost
 	}
 	for _, p := range a.replay.ports {
-		if p.Recorded == addr.Robot && p.host == host && a.ofSource(p, source) {
+		if p.Recorded == addr.Robot && p.host == host && p.dialed == dialed && a.ofSource(p, source) {
 			return p
 		}
 	}
-	p := &Port{Source: source, Recorded: addr.Robot, host: host, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
+	p := &Port{Source: source, Recorded: addr.Robot, host: host, dialed: dialed, replay: a.replay, byKey: map[key]*device{}, of: map[string][]string{}}
 	a.replay.ports = append(a.replay.ports, p)
 	return p
 }
