@@ -105,6 +105,7 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 		},
 		URL:      b.WebSocketURL(),
 		Coverage: b.config.Coverage,
+		Plan:     b.config.World,
 		Restore:  records,
 		Stopped:  b.lastAlive(),
 		Matcher:  b.matcher,

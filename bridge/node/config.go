@@ -86,6 +86,9 @@ type Config struct {
 	Store    Store              // nil: nothing outlives the process
 	Matcher  *subscribe.Matcher // required
 	Topics   []*player.Topic    // of a recording, which subscriptions must fit; nil: any may appear
+
+	// Plan returns the floor plan of a world that is configured here, for other brokers; nil: none.
+	Plan func(world string) ([]byte, bool)
 	// Sides returns where the sides of the pair are that this broker is one of; nil:
 	// of none.
 	Sides func() []protocol.SideURL
