@@ -57,6 +57,9 @@ type task struct {
 	tried      bool      // it was answered or timed out at least once
 	background bool      // Up does not wait for it
 	done       bool
+
+	refused        bool // its last answer was a NACK
+	precedesConfig bool // see needsGeometryFirst
 }
 
 // setup are a session's tasks.
@@ -185,6 +188,7 @@ func (s *session) advance(now time.Time) error {
 	if !s.setup.listed {
 		return nil
 	}
+	s.askDeferredConfigs()
 	waiting := false
 	keep := s.setup.tasks[:0]
 	for _, t := range s.setup.tasks {
@@ -267,6 +271,7 @@ func (s *session) tried(t *task, a answer) error {
 	now := time.Now()
 	t.sent, t.tried = false, true
 	s.setup.inAir--
+	t.refused = a.err == nil && a.header.Type == player.Nack
 	err := s.apply(t, a)
 	decides := t.device.undecided && t.subtype == player.PlayerDriverinfo && t.addr.Interf == player.InterfacePlayer
 	if decides {
@@ -361,9 +366,7 @@ func (s *session) open(d *device) {
 	if !d.wanted {
 		return
 	}
-	for _, subtype := range geometryRequests[d.Interf] {
-		s.addTask(d, d.Addr, subtype)
-	}
+	s.askDescription(d)
 	s.changed(d)
 }
 
