@@ -10,7 +10,7 @@ import (
 // updateTrueState makes a state of r0 true, and updates it to a condition that r0 cannot answer.
 // It returns the hello with which the client resumes. Like an older library's, that has no belief.
 func (d *deployment) updateTrueState() (hello wireObject) {
-	subscription := wireObject{"id": "a", "condition": "position.x == 0", "trigger": "change"}
+	subscription := wireObject{"id": "a", "condition": "position.x == 0", "trigger": "change", "robots": []string{"r0"}}
 	c := d.hello(wireObject{"client": "c"})
 	c.send("subscribe", subscription)
 	first := c.next("notify")

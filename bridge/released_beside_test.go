@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"callboard/bridge/benchtest"
 )
@@ -86,38 +85,29 @@ func TestBesideReleaseLink(t *testing.T) {
 	})
 }
 
-// The release sends no values for fleet functions. Its robots, even one without a pose, are blind.
+// Fleet functions get values from robots of both versions.
 func TestBesideReleaseFleetFunctions(t *testing.T) {
 	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
-		if !strings.HasSuffix(t.Name(), "first") {
-			t.Skip("the release refuses the condition")
-		}
 		d := newDeployment(t, "", "link")
-		_, oldPlayer := d.runaway("r0")
-		_, newPlayer := d.runaway("r1")
-		old, edge, links := freeAddress(t), freeAddress(t), []string{freeAddress(t), freeAddress(t)}
+		_, sourcePlayer := d.runaway("r0")
+		_, edgePlayer := d.runaway("r1")
+		source, edge, links := freeAddress(t), freeAddress(t), []string{freeAddress(t), freeAddress(t)}
 		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
-		start(0, d.configure("b1", old, fmt.Sprintf(network, links[0], "b2", links[1])+oldPlayer))
-		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])+newPlayer))
-		d.awaitRobot(old)
+		start(0, d.configure("b1", source, fmt.Sprintf(network, links[0], "b2", links[1])+sourcePlayer))
+		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])+edgePlayer))
+		d.awaitRobot(source)
 		door := d.hello(wireObject{"client": "door"})
 		door.send("publish", wireObject{"id": "p", "robot": "door", "interface": "custom", "reading": wireObject{"open": true}})
 		d.until("all robots are up", func() bool { return benchtest.Up(d.ctx, "http://"+edge, 3) == nil })
 		d.address = edge
-		c := d.hello(wireObject{"client": "c"})
-		for _, test := range []struct{ condition, robot, want string }{
-			{`fleet_count(position.x < 1e9, "r*") == 1`, "r1", "message:r0: no value"},
-			{`fleet_count(custom.open, "door*") == 0`, "r1", "message:door: no value"},
-			{`fleet_count(true, "r1") == 1`, "r0", "too old for fleet functions"},
-		} {
-			c.send("subscribe", wireObject{"id": fmt.Sprint("s", len(test.condition)), "condition": test.condition, "robots": []string{test.robot}})
-			for m := (wireObject{}); !strings.Contains(fmt.Sprint(m["causes"]), test.want); {
-				m = wireObject{}
-				d.must(c.SetReadDeadline(time.Now().Add(patience)))
-				d.must(c.ReadJSON(&m))
-				if m["op"] == "notify" || m["op"] == "error" && !strings.Contains(fmt.Sprint(m), "earlier release") {
-					t.Fatalf("%s: got %v; expected that it is blind", test.condition, m)
-				}
+		for _, robot := range []string{"r0", "r1"} {
+			const condition = `fleet_count(position.x < 1e9, "r*") == 2 && fleet_count(custom.open, "door*") == 1`
+			c := d.hello(wireObject{"client": robot})
+			c.send("subscribe", wireObject{"id": "a", "condition": condition, "robots": []string{robot}})
+			c.next("subscribed")
+			door.send("publish", wireObject{"id": robot, "robot": "door", "interface": "custom", "reading": wireObject{"open": true}})
+			if m := c.next("notify"); m["robot"] != robot {
+				t.Fatalf("got %v; expected a match of %s", m, robot)
 			}
 		}
 	})
@@ -182,25 +172,21 @@ func (d *deployment) startBoth(kind string, r0 *succession, start func(int, stri
 	return outer, files, kills
 }
 
-// The release cannot enforce a hold, and the reply says so. It passes the record on.
+// A hold passes from one version to the other, and back.
 func TestBesideReleaseHold(t *testing.T) {
 	for _, kind := range []string{"pair", "fleet"} {
 		t.Run(kind, func(t *testing.T) {
 			eachOrder(t, func(t *testing.T, start func(int, string) func()) {
-				if strings.HasSuffix(t.Name(), "first") {
-					t.Skip("the release has no hold command")
-				}
 				d := newDeployment(t, "", kind)
 				r0 := &succession{TB: t, ctx: t.Context()}
 				outer, files, kills := d.startBoth(kind, r0, start)
 				current := &benchtest.Process{URL: "http://" + outer[0]}
 				c := r0.connect(current)
-				r0.until("the reply warns of the release", func() bool { return strings.Contains(r0.order(c, "r0", "hold"), "older release") })
+				r0.order(c, "r0", "hold")
 				c.Close()
 				kills[0]()
 				d.awaitRobot(outer[1])
-				d.hello(wireObject{}).velocity("r0", 0.2, 0, 0, 600)
-				r0.awaitSpeed(0.2)
+				r0.wantHeld(r0.connect(&benchtest.Process{URL: "http://" + outer[1]}), "r0")
 				start(0, files[0])
 				if kind == "pair" {
 					d.awaitSync(outer[0])

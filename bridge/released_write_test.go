@@ -156,7 +156,9 @@ func (d *deployment) populate() []*storedClient {
 func (d *deployment) awaitSync(address string) {
 	d.until("the standby is in sync", func() bool {
 		response, err := http.Get("http://" + address + "/api/standby")
-		d.must(err)
+		if err != nil { // it does not listen yet
+			return false
+		}
 		defer response.Body.Close()
 		var status wireObject
 		return json.NewDecoder(response.Body).Decode(&status) == nil && status["in_step"] == true

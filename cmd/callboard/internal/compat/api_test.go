@@ -23,9 +23,12 @@ func TestGoAPI(t *testing.T) {
 	describe := func(tree string) string {
 		return flatten(slices.DeleteFunc(load(t, tree, "./..."), func(p *types.Package) bool { return !isPublic(p) }))
 	}
-	for _, change := range incompatible(t, baseline(t, "api.go.gz", describe), describe(root)) {
+	released := baseline(t, "api.go.gz", describe)
+	current := describe(root)
+	for _, change := range incompatible(t, released, current) {
 		t.Error(change)
 	}
+	checkAdditions(t, "go", exportedNames(t, released), exportedNames(t, current))
 	manual := read(t, root, "docs/upgrading.md")
 	for _, name := range growing {
 		if !strings.Contains(manual, name[strings.LastIndex(name, "/")+1:]) {

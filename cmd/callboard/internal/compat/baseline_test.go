@@ -1,5 +1,5 @@
 // Package compat tests that the tree still offers everything that the last release did.
-// The baselines in testdata describe that release, so additions never change them.
+// The baselines in testdata describe that release, and additions.txt lists the names exported since.
 package compat
 
 import (

@@ -15,18 +15,20 @@ import (
 	"callboard/bridge/tooltest"
 )
 
-// keeps checks that list still returns every line of a baseline.
-func keeps(t *testing.T, name string, list func(t *testing.T, tree string) []string) {
+// keeps checks that list still returns every line of a baseline. It returns both sets of lines.
+func keeps(t *testing.T, name string, list func(t *testing.T, tree string) []string) (released, current []string) {
 	t.Helper()
-	released := baseline(t, name, func(tree string) string {
+	text := baseline(t, name, func(tree string) string {
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(list(t, tree)))), "\n") + "\n"
 	})
-	current := list(t, root)
-	for line := range strings.SplitSeq(strings.TrimSpace(released), "\n") {
+	released = strings.Split(strings.TrimSpace(text), "\n")
+	current = list(t, root)
+	for _, line := range released {
 		if !slices.Contains(current, line) {
 			t.Errorf("%s: removed or changed: %s", name, line)
 		}
 	}
+	return released, current
 }
 
 // matches returns the first group of each match of a multi-line pattern.
@@ -140,10 +142,11 @@ func TestJavaScript(t *testing.T) {
 		t.Skip("node is not installed; run make setup")
 	}
 	watch(t, "testdata")
-	keeps(t, "javascript.txt", func(t *testing.T, tree string) []string {
+	released, current := keeps(t, "javascript.txt", func(t *testing.T, tree string) []string {
 		watch(t, tree, "clients/js")
 		return run(t, "node", "testdata/exports.mjs", filepath.Join(tree, "clients/js"))
 	})
+	checkAdditions(t, "javascript", released, current)
 }
 
 func TestPython(t *testing.T) {
@@ -153,8 +156,9 @@ func TestPython(t *testing.T) {
 		t.Skip("Python with websockets is not installed; run make setup")
 	}
 	watch(t, "testdata")
-	keeps(t, "python.txt", func(t *testing.T, tree string) []string {
+	released, current := keeps(t, "python.txt", func(t *testing.T, tree string) []string {
 		watch(t, tree, "clients/python/callboard")
 		return run(t, pythons[i], "-B", "testdata/exports.py", filepath.Join(tree, "clients/python"))
 	})
+	checkAdditions(t, "python", released, current)
 }
