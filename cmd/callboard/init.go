@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/netplan"
 	"callboard/cmd/callboard/internal/scenario"
 
 	"github.com/urfave/cli/v2"
@@ -21,12 +23,17 @@ import (
 
 func (p *program) initCommand() command {
 	return command{
-		name: "init", summary: "create a broker or Player configuration file", args: "[FILE]",
+		name: "init", summary: "create a broker or Player configuration file", args: "[FILE | DIR]",
 		about: `Writes a commented configuration for callboard serve --config to FILE (default
 callboard.toml). With --player, it queries a running Player server, names its robots,
 and lists the name to use for each device in conditions. With --ros, it does the same
 for a foxglove_bridge. Without --player, --player-cfg or --ros, it prompts for the
 settings.
+
+With --brokers, it writes b1.toml, b2.toml and so on to DIR, for a network in which all
+brokers are linked. The ports for clients count up from that of --listen, and those for
+links follow. The servers of --player, --player-cfg and --ros go to the brokers in turn.
+Given host names, it also writes certificates and a token, and uses only the port of --listen.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
 all robots of a Stage world, from port 6665 upward.`,
@@ -35,6 +42,8 @@ all robots of a Stage world, from port 6665 upward.`,
 			"callboard init --player localhost:6665",
 			"callboard init --ros ws://robot:8765",
 			"callboard init lab.toml --player r0=lab:6665 --player r1=lab:6666",
+			"callboard init net --brokers 3",
+			"callboard init site --brokers lab1,lab2,lab3",
 			"callboard worlds export cave && callboard init --player-cfg cave.cfg",
 			"callboard worlds export patrol && callboard init lab.cfg --world patrol.world",
 		},
@@ -45,6 +54,7 @@ all robots of a Stage world, from port 6665 upward.`,
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
+			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		},
 		run: func(ctx context.Context, c *cli.Context) error {
@@ -54,6 +64,9 @@ all robots of a Stage world, from port 6665 upward.`,
 			}
 			if c.IsSet("world") {
 				return p.initFromWorld(c, args)
+			}
+			if c.IsSet("brokers") {
+				return p.initNetwork(ctx, c, args)
 			}
 			file := "callboard.toml"
 			if len(args) > 0 {
@@ -65,29 +78,11 @@ all robots of a Stage world, from port 6665 upward.`,
 			if err := checkOverwrite(c, file); err != nil {
 				return err
 			}
-			players, err := playerFlags(c)
-			if err != nil {
-				return err
-			}
-			if err := p.checkPlayerConfigs(players...); err != nil {
-				return err
-			}
 			plan := &plan{file: file, listen: c.String("listen"), gateway: c.String("gateway")}
-			for _, player := range players {
-				if err := plan.add(ctx, player); err != nil {
-					return err
-				}
-			}
-			bridges, err := rosFlags(c)
-			if err != nil {
+			if err := p.addFlaggedSources(ctx, c, plan); err != nil {
 				return err
 			}
-			for _, table := range bridges {
-				if err := plan.addBridge(ctx, table); err != nil {
-					return err
-				}
-			}
-			if len(players)+len(bridges) == 0 {
+			if len(plan.servers)+len(plan.bridges) == 0 {
 				if err := p.interview(ctx, plan); err != nil {
 					return err
 				}
@@ -95,6 +90,32 @@ all robots of a Stage world, from port 6665 upward.`,
 			return p.writePlan(plan)
 		},
 	}
+}
+
+// addFlaggedSources adds the servers of --player, --player-cfg and --ros to a plan.
+func (p *program) addFlaggedSources(ctx context.Context, c *cli.Context, plan *plan) error {
+	players, err := playerFlags(c)
+	if err != nil {
+		return err
+	}
+	if err := p.checkPlayerConfigs(players...); err != nil {
+		return err
+	}
+	for _, player := range players {
+		if err := plan.add(ctx, player); err != nil {
+			return err
+		}
+	}
+	bridges, err := rosFlags(c)
+	if err != nil {
+		return err
+	}
+	for _, table := range bridges {
+		if err := plan.addBridge(ctx, table); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkOverwrite refuses an existing file, unless --force is set.
@@ -221,6 +242,42 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 	return errors.Join(ctx.Err(), in.Err())
 }
 
+const examplePlayerTable = `
+# [[player]]                        # a Player server to read; one table per server
+# address = "localhost:6665"
+# robot = "r0"
+`
+
+// sourceTables returns the text of each [[ros]] and [[player]].
+func (l *plan) sourceTables() []string {
+	tables := slices.Clone(l.bridges)
+	for _, server := range l.servers {
+		tables = append(tables, server.table())
+	}
+	return tables
+}
+
+func (s plannedServer) table() string {
+	var b strings.Builder
+	b.WriteString("\n[[player]]\n")
+	for _, note := range s.notes {
+		b.WriteString("# " + note + "\n")
+	}
+	switch player := s.player; {
+	case player.CFG != "":
+		fmt.Fprintf(&b, "cfg = %q\n", filepath.ToSlash(player.CFG))
+	case player.Robots == nil:
+		fmt.Fprintf(&b, "address = %q\nrobot = %q\n", player.Address, player.Robot)
+		b.WriteString("# devices = [\"*\"]                   # devices to open; default: all that conditions support\n")
+	default:
+		fmt.Fprintf(&b, "address = %q\n\n[player.robots]                     # several robots share this server: check the devices of each\n", player.Address)
+		for _, name := range player.Names() {
+			fmt.Fprintf(&b, "%s = [\"%s\"]\n", name, strings.Join(player.Robots[name], `", "`))
+		}
+	}
+	return b.String()
+}
+
 // text is the configuration; token is the file of the token that it names, "" for
 // none.
 func (l *plan) text(token string) string {
@@ -234,28 +291,7 @@ func (l *plan) text(token string) string {
 %-[2]*[3]s # the web UI, and ws://%[4]s/ws for clients
 data = "callboard-data"             # durable state; relative to this file
 `, filepath.Base(l.file), column, fmt.Sprintf("listen = %q", l.listen), l.listen)
-	b.WriteString(strings.Join(l.bridges, ""))
-	if len(l.servers)+len(l.bridges) == 0 {
-		b.WriteString("\n# [[player]]                        # a Player server to read; one table per server\n# address = \"localhost:6665\"\n# robot = \"r0\"\n")
-	}
-	for _, s := range l.servers {
-		b.WriteString("\n[[player]]\n")
-		for _, note := range s.notes {
-			b.WriteString("# " + note + "\n")
-		}
-		switch player := s.player; {
-		case player.CFG != "":
-			fmt.Fprintf(&b, "cfg = %q\n", filepath.ToSlash(player.CFG))
-		case player.Robots == nil:
-			fmt.Fprintf(&b, "address = %q\nrobot = %q\n", player.Address, player.Robot)
-			b.WriteString("# devices = [\"*\"]                   # devices to open; default: all that conditions support\n")
-		default:
-			fmt.Fprintf(&b, "address = %q\n\n[player.robots]                     # several robots share this server: check the devices of each\n", player.Address)
-			for _, name := range player.Names() {
-				fmt.Fprintf(&b, "%s = [\"%s\"]\n", name, strings.Join(player.Robots[name], `", "`))
-			}
-		}
-	}
+	b.WriteString(cmp.Or(strings.Join(l.sourceTables(), ""), examplePlayerTable))
 	comment := ""
 	if l.gateway == "" {
 		comment, l.gateway = "# ", "127.0.0.1:7000"
@@ -275,9 +311,9 @@ func (p *program) writePlan(l *plan) error {
 		return usagef("--listen %q, expected HOST:PORT", l.listen)
 	}
 	token := ""
-	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if !netplan.IsLoopback(host) {
 		token = strings.TrimSuffix(l.file, filepath.Ext(l.file)) + ".token"
-		if err := os.WriteFile(token, []byte(rand.Text()+"\n"), 0o600); err != nil {
+		if err := recreateFile(token, []byte(rand.Text()+"\n"), 0o600); err != nil {
 			return fmt.Errorf("writing the token: %w", err)
 		}
 	}

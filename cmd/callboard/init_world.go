@@ -15,7 +15,7 @@ import (
 
 // initFromWorld writes the Player configuration of --world.
 func (p *program) initFromWorld(c *cli.Context, args []string) error {
-	for _, flag := range []string{"player", "player-cfg", "listen", "gateway"} {
+	for _, flag := range []string{"player", "player-cfg", "listen", "gateway", "brokers"} {
 		if c.IsSet(flag) {
 			return usagef("--world and --%s cannot be combined; --world writes a Player configuration, not a broker's", flag)
 		}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"callboard/cmd/callboard/internal/authority"
+	"callboard/cmd/callboard/internal/netplan"
+
+	"github.com/urfave/cli/v2"
+)
+
+// initNetwork writes the folder of --brokers.
+func (p *program) initNetwork(ctx context.Context, c *cli.Context, args []string) error {
+	if len(args) == 0 || args[0] == "" || strings.EqualFold(filepath.Ext(args[0]), ".toml") {
+		return usagef("--brokers writes several files; expected a folder, as in callboard init net --brokers 3")
+	}
+	if c.IsSet("gateway") {
+		return usagef("--brokers and --gateway cannot be combined; add [gateway] to the file of each broker that needs one")
+	}
+	folder := args[0]
+	network, err := netplan.New(c.String("brokers"), c.String("listen"))
+	if err != nil {
+		return usagef("%v", err)
+	}
+	sources := &plan{file: filepath.Join(folder, "b1.toml")}
+	if err := p.addFlaggedSources(ctx, c, sources); err != nil {
+		return err
+	}
+	tables := sources.sourceTables()
+	for i, table := range tables {
+		network.Brokers[i%len(network.Brokers)].Sources += table
+	}
+	for i := len(tables); i < len(network.Brokers); i++ {
+		network.Brokers[i].Sources = examplePlayerTable
+	}
+	now := time.Now()
+	files, err := network.Files(now)
+	if err != nil {
+		return err
+	}
+	if err := p.writeFolder(c, folder, files); err != nil {
+		return err
+	}
+	if len(tables) == 0 {
+		fmt.Fprintln(p.stderr, "No broker reads robots yet. Add [[player]] to a file, or --player-cfg to its command.")
+	}
+	p.explainNetwork(folder, network, now)
+	return nil
+}
+
+// writeFolder writes nothing if one of the files exists, unless --force is set.
+func (p *program) writeFolder(c *cli.Context, folder string, files []netplan.File) error {
+	for _, file := range files {
+		if err := checkOverwrite(c, filepath.Join(folder, file.Name)); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return fmt.Errorf("creating the folder: %w", err)
+	}
+	for _, file := range files {
+		path := filepath.Join(folder, file.Name)
+		if err := recreateFile(path, file.Content, file.Mode); err != nil {
+			return fmt.Errorf("writing the network's files: %w", err)
+		}
+		if _, err := fmt.Fprintln(p.stdout, path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recreateFile removes an existing file first, so that a secret does not inherit its mode.
+func recreateFile(path string, content []byte, mode fs.FileMode) error {
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return os.WriteFile(path, content, mode)
+}
+
+// explainNetwork prints the commands that start a network and connect to it.
+func (p *program) explainNetwork(folder string, network *netplan.Network, created time.Time) {
+	path := func(name string) string { return shellPath(filepath.Join(folder, name)) }
+	if network.HasTLS {
+		fmt.Fprintf(p.stderr, "Copy each broker's .toml, .crt and .key to its host, with %s and %s.\n", netplan.AuthorityFile, netplan.TokenFile)
+		fmt.Fprintf(p.stderr, "Keep %s off the hosts: its holder can add a broker.\n", netplan.AuthorityKeyFile)
+		fmt.Fprintf(p.stderr, "The brokers' certificates expire on %s.\n", created.Add(authority.BrokerLifetime).Format(time.DateOnly))
+	}
+	fmt.Fprintln(p.stderr, "Start the brokers, in any order:")
+	for _, broker := range network.Brokers {
+		fmt.Fprintf(p.stderr, "  callboard serve --config %s &   # %s\n", path(broker.ID+".toml"), broker.URL)
+	}
+	flags := "--broker " + shellPath(network.Brokers[0].URL)
+	if network.HasTLS {
+		flags += " --ca " + path(netplan.AuthorityFile)
+	}
+	if network.HasToken {
+		flags += " --token-file " + path(netplan.TokenFile)
+	}
+	fmt.Fprintf(p.stderr, "Then connect to any of them:\n  callboard status %s\n", flags)
+}
