@@ -36,7 +36,7 @@ links follow. The servers of --player, --player-cfg and --ros go to the brokers 
 Given host names, it also writes certificates and a token, and uses only the port of --listen.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
-all robots of a Stage world, from port 6665 upward.`,
+all robots of a Stage world, from --player-port upward.`,
 		examples: []string{
 			"callboard init",
 			"callboard init --player localhost:6665",
@@ -49,11 +49,12 @@ all robots of a Stage world, from port 6665 upward.`,
 		},
 		flags: []cli.Flag{
 			repeated("player", "a running Player server to query, `[NAME=]HOST:PORT` (repeatable)"),
-			repeated("player-cfg", "read the robots in the Player configuration `FILE.cfg` (repeatable)"),
+			playerCfgFlag("read"),
 			rosFlag("query"),
 			&cli.StringFlag{Name: "listen", Value: defaultListen, Usage: "`HOST:PORT` for clients and the web UI; a non-loopback address also gets an access token"},
 			&cli.StringFlag{Name: "gateway", Usage: "`HOST:PORT` of the gateway for Player programs (default none)"},
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`"},
+			playerPortFlag(" (with --world; default 6665)"),
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		},
@@ -64,6 +65,9 @@ all robots of a Stage world, from port 6665 upward.`,
 			}
 			if c.IsSet("world") {
 				return p.initFromWorld(c, args)
+			}
+			if _, given := playerPort(c); given {
+				return usagef("--player-port needs --world; to read a configuration on other ports, use --player-cfg FILE.cfg@HOST:PORT")
 			}
 			if c.IsSet("brokers") {
 				return p.initNetwork(ctx, c, args)
@@ -175,7 +179,8 @@ func (l *plan) add(ctx context.Context, player config.Player) error {
 		if err != nil {
 			return err
 		}
-		l.servers = append(l.servers, plannedServer{player: config.Player{CFG: file}})
+		player.CFG = file
+		l.servers = append(l.servers, plannedServer{player: player})
 		return nil
 	}
 	devices, err := askServer(ctx, player.Address)
@@ -217,13 +222,11 @@ func (p *program) interview(ctx context.Context, l *plan) error {
 		if answer == "" {
 			break
 		}
-		player := config.Player{CFG: answer}
+		var player config.Player
 		var err error
-		if !strings.EqualFold(filepath.Ext(answer), ".cfg") {
+		if !strings.Contains(strings.ToLower(answer)+"@", ".cfg@") {
 			player, err = config.ParsePlayer(answer)
-		} else if _, wrong := os.Stat(answer); wrong != nil {
-			err = fileError(answer, wrong)
-		} else {
+		} else if player, err = parsePlayerCfg(answer); err == nil {
 			err = p.checkPlayerConfigs(player)
 		}
 		if err == nil {
@@ -266,6 +269,12 @@ func (s plannedServer) table() string {
 	switch player := s.player; {
 	case player.CFG != "":
 		fmt.Fprintf(&b, "cfg = %q\n", filepath.ToSlash(player.CFG))
+		if player.Prefix != "" {
+			fmt.Fprintf(&b, "prefix = %q\n", player.Prefix)
+		}
+		if player.Address != "" {
+			fmt.Fprintf(&b, "address = %q\n", player.Address)
+		}
 	case player.Robots == nil:
 		fmt.Fprintf(&b, "address = %q\nrobot = %q\n", player.Address, player.Robot)
 		b.WriteString("# devices = [\"*\"]                   # devices to open; default: all that conditions support\n")

@@ -45,7 +45,11 @@ func (p *program) initFromWorld(c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	text, err := stagecfg.Generate(world, filepath.ToSlash(worldPath))
+	firstPort, given := playerPort(c)
+	if !given {
+		firstPort = stagecfg.DefaultPort
+	}
+	text, err := stagecfg.Generate(world, filepath.ToSlash(worldPath), firstPort)
 	if err != nil {
 		return err
 	}

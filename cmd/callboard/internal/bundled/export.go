@@ -59,7 +59,7 @@ func exportedFiles(b worlds.Bundle) (*worldfile.World, []run.WorldFile, error) {
 	}
 	cfg := run.WorldFile{Name: nameOf(b) + ".cfg"}
 	if cfg.Data, err = worlds.Open(cfg.Name); err != nil {
-		cfg.Data, err = stagecfg.Generate(world, b.File)
+		cfg.Data, err = stagecfg.Generate(world, b.File, stagecfg.DefaultPort)
 	}
 	files = append(files, cfg)
 	return world, append(files, configurations(b)...), err
@@ -78,9 +78,9 @@ func create(name string, data []byte) error {
 	return nil
 }
 
-// configurations returns a world's broker configuration, rules and zones, if it has any.
+// configurations returns a world's broker configuration, rules, configuration for real Stage and zones, if it has any.
 func configurations(b worlds.Bundle) (files []run.WorldFile) {
-	for _, name := range []string{nameOf(b) + ".toml", nameOf(b) + "-rules.toml"} {
+	for _, name := range []string{nameOf(b) + ".toml", nameOf(b) + "-rules.toml", nameOf(b) + "-stage.cfg"} {
 		if data, err := worlds.Open(name); err == nil {
 			files = append(files, run.WorldFile{Name: name, Data: data})
 		}

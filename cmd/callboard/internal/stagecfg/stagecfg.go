@@ -3,13 +3,15 @@ package stagecfg
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"callboard/sim/worldfile"
 )
 
 const (
-	firstPort = 6665
+	// DefaultPort is where Player listens by default.
+	DefaultPort = 6665
 	// maxPorts keeps Player within the usual limit of 1,024 open files.
 	maxPorts = 256
 )
@@ -42,7 +44,7 @@ driver
 
 // Generate returns a configuration with a port for each robot; more than 256 robots share
 // ports. worldPath is the world file's path, relative to the configuration.
-func Generate(world *worldfile.World, worldPath string) ([]byte, error) {
+func Generate(world *worldfile.World, worldPath string, firstPort int) ([]byte, error) {
 	if strings.ContainsAny(worldPath, "\"\r\n") {
 		return nil, fmt.Errorf("%q: Player cannot read a path with a quotation mark or line break; rename it", worldPath)
 	}
@@ -56,6 +58,9 @@ func Generate(world *worldfile.World, worldPath string) ([]byte, error) {
 	}
 	text := fmt.Appendf(nil, header, firstPort, worldPath)
 	robotsPerPort := (len(robots) + maxPorts - 1) / maxPorts
+	if highest := math.MaxUint16 - (len(robots)-1)/robotsPerPort; firstPort < 1 || firstPort > highest {
+		return nil, fmt.Errorf("the robots of %s cannot start at port %d; expected 1 to %d", world.File, firstPort, highest)
+	}
 	nextIndex := map[string]int{} // by port and interface
 	for i, robot := range robots {
 		text = append(text, `driver ( name "stage" provides [`...)
