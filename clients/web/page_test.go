@@ -100,6 +100,7 @@ func TestPage(t *testing.T) {
 		"hold problems":                  testHoldProblems,
 		"marks":                          testMarks,
 		"a simulation":                   testSimulation,
+		"several worlds":                 testWorlds,
 		"a crowd":                        testCrowd,
 		"a small map":                    testSmallMap,
 		"a map of its own":               testViewer,

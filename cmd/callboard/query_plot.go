@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
 
 	"callboard/cmd/callboard/internal/chart"
 	"callboard/cmd/callboard/internal/worldmap"
+	"callboard/player"
+	"callboard/player/run"
 	"callboard/sim"
 )
 
@@ -51,15 +55,42 @@ func (q *querier) drawing() (*chart.Chart, error) {
 	return chart.New(c)
 }
 
-// recordedPlan returns the first floor plan that is stored without a world file.
+// plottedPlan returns the stored floor plan of the robots that the query selects.
+// It warns if they have several.
+func (q *querier) plottedPlan(file *run.File, stored *run.World) (worldmap.Plan, error) {
+	var plans []worldmap.Plan
+	for _, data := range stored.Plans() {
+		var plan worldmap.Plan
+		if err := json.Unmarshal(data, &plan); err != nil {
+			return plan, err
+		}
+		plans = append(plans, plan)
+	}
+	if len(plans) == 1 {
+		return plans[0], nil
+	}
+	devices, err := file.Begins()
+	selected := slices.DeleteFunc(slices.Clone(plans), func(plan worldmap.Plan) bool {
+		return !slices.ContainsFunc(devices, func(d *player.Device) bool { return d.World == plan.Name && q.query.WantsRobot(d.Robot) })
+	})
+	if len(selected) == 0 {
+		selected = plans
+	}
+	if slices.ContainsFunc(selected, func(plan worldmap.Plan) bool { return !reflect.DeepEqual(plan.Outlines, selected[0].Outlines) }) {
+		q.p.say(q.p.stderr, "warning: the robots are in different worlds, and the plot shows the walls of %q; choose robots with --robot", selected[0].Name)
+	}
+	return selected[0], err
+}
+
+// recordedPlan returns a floor plan that is stored in place of a world file.
 func (q *querier) recordedPlan() (walls []sim.Outline) {
 	for _, s := range q.current.Sources {
 		w, err := s.File.World()
 		if err != nil || w == nil || len(w.Plans()) == 0 {
 			continue // the scenario has reported the error
 		}
-		var plan worldmap.Plan
-		if err := json.Unmarshal(w.Plans()[0], &plan); err != nil {
+		plan, err := q.plottedPlan(s.File, w)
+		if err != nil {
 			fmt.Fprintf(q.p.stderr, "callboard query: %s: invalid floor plan: %v\n", s.File.Name(), err)
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/record"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/cmd/callboard/internal/worldmap"
 
 	"github.com/urfave/cli/v2"
 )
@@ -151,7 +152,7 @@ func (p *program) recordFrom(ctx context.Context, c *cli.Context, r *record.Conf
 			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
 		})
 	}
-	r.World, err = s.Stored()
+	r.World, err = worldmap.Stored(s, r.Logger)
 	return s.Config, err
 }
 

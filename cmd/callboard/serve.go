@@ -125,14 +125,8 @@ func (p *program) serveConfiguration(c *cli.Context, logger *slog.Logger) (*conf
 	if err != nil {
 		return nil, nil, err
 	}
-	plans := worldmap.Plans{}
-	if s.World != nil {
-		if err := plans.Add(s.Name, s.World); err != nil {
-			return nil, nil, err
-		}
-	}
-	plans.Read(s.Config.Players, logger)
-	return s.Config, &plans, nil
+	plans, err := worldmap.OfScenario(s, logger)
+	return s.Config, &plans, err
 }
 
 // printGateway prints a line for each port where Player programs find robots.

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"callboard/bridge/search"
@@ -14,20 +13,36 @@ import (
 	"callboard/player/replay"
 )
 
-// viewMaps returns a map for each source: the world file if there is one, else
+// viewMaps returns the maps of the sources: the world file if there is one, else
 // the recorded worlds, else the accumulated scans.
-func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []replay.Source, resolved *scenario.Scenario, logger *slog.Logger) ([]*floorplan.Driver, error) {
-	var shared *floorplan.Driver
-	var err error
+func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []replay.Source, resolved *scenario.Scenario, logger *slog.Logger) (worldmap.Maps, error) {
 	if givenWorld {
-		shared, err = worldmap.OfWorld(resolved.World, sources[0].Survey)
-	} else if maps := worldmap.Recorded(sources, logger); slices.ContainsFunc(maps, func(m *floorplan.Driver) bool { return m != nil }) {
+		maps := worldmap.Maps{}
+		for _, source := range sources {
+			if err := maps.AddWorld(source, resolved.World, worldmap.NameOf(resolved.World.File, sources[0].Survey)); err != nil {
+				return nil, err
+			}
+		}
 		return maps, nil
-	} else if shared, err = p.scanMap(ctx, sources, resolved); err != nil && ctx.Err() == nil {
+	}
+	maps := worldmap.Recorded(sources, logger)
+	if len(maps) > 0 {
+		return maps, nil
+	}
+	scans, err := p.scanMap(ctx, sources, resolved)
+	if err != nil && ctx.Err() == nil {
 		logger.Warn("cannot draw the recorded scans", slog.Any("error", err))
 		err = nil
 	}
-	return slices.Repeat([]*floorplan.Driver{shared}, len(sources)), err
+	for _, source := range sources {
+		for _, robot := range source.Survey.Robots {
+			// The scans are drawn in one frame, and a map would put the other worlds' robots into it.
+			if robot.World == source.Survey.Robots[0].World {
+				maps[source.RobotName(robot.Name)] = scans
+			}
+		}
+	}
+	return maps, err
 }
 
 // scanMap returns nil if the sources have no scan with a pose.

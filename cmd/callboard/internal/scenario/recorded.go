@@ -66,12 +66,16 @@ func (s *Scenario) addRecordings(recordings []Recording) (problems problem.List)
 	return problems
 }
 
+// HasCommonWorld reports whether a recording has a world file that applies to all its
+// robots. A recording of different worlds has a floor plan for each instead.
+func HasCommonWorld(w *run.World) bool { return w != nil && w.File() != "" && len(w.Plans()) == 0 }
+
 // addWorld notes the start poses of a recording. A recorded world that does not load
 // has none, which is a warning.
 func (s *Scenario) addWorld(r Recording, w *run.World) (warnings problem.List) {
 	starts := s.starts
 	s.recordedFiles = cmp.Or(s.recordedFiles, w)
-	if starts == nil && w != nil && w.File() != "" {
+	if starts == nil && HasCommonWorld(w) {
 		loaded, problems := worldfile.Load(w.Open, w.File())
 		warnings = unloaded(r.File.Name(), problems)
 		if loaded != nil && len(loaded.MissingObstacles) > 0 {

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/scenario"
+	"callboard/player/run"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
@@ -62,6 +65,38 @@ func (f Plans) Add(name string, file *worldfile.World) error {
 	}
 	f[name] = plan
 	return nil
+}
+
+// OfScenario draws the world of a scenario and those of its Player configurations.
+func OfScenario(s *scenario.Scenario, logger *slog.Logger) (Plans, error) {
+	plans := Plans{}
+	if s.World != nil {
+		if err := plans.Add(s.Name, s.World); err != nil {
+			return nil, err
+		}
+	}
+	plans.Read(s.Config.Players, logger)
+	return plans, nil
+}
+
+// Stored returns what a recorder of Player servers attaches. If one world file does not
+// describe all of them, that includes the floor plan of each world.
+func Stored(s *scenario.Scenario, logger *slog.Logger) (*run.World, error) {
+	stored, err := s.Stored()
+	servers := s.Config.Players
+	mixed := slices.ContainsFunc(servers, func(p config.Player) bool {
+		return p.World != servers[0].World && p.WorldFile != servers[0].WorldFile
+	})
+	if err != nil || !mixed {
+		return stored, err
+	}
+	plans, err := OfScenario(s, logger)
+	for _, world := range slices.Sorted(maps.Keys(plans)) {
+		if plan, ok := plans.Of(world); ok {
+			stored.Files = append(stored.Files, run.PlanFile(world, plan))
+		}
+	}
+	return stored, err
 }
 
 // Read draws the worlds that the Player configurations of robots name. One that

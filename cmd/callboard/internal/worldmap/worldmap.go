@@ -3,9 +3,11 @@
 package worldmap
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"callboard/cmd/callboard/internal/scenario"
 	"callboard/player/floorplan"
@@ -30,58 +32,80 @@ func Driver(name string, w *sim.World) (*floorplan.Driver, error) {
 	return floorplan.NewDriver(plan)
 }
 
-// Maps are the floor plans of a replay.
-type Maps = []*floorplan.Driver
+// Maps are the floor plans of a replay, by the names that its robots are served under.
+// A plan carries the name of its world, from which a broker learns the robot's world.
+type Maps map[string]*floorplan.Driver
 
-// Recorded makes the maps of the worlds that were recorded with the runs, nil
-// where there is none. A world that cannot be read is told, and the run is
-// replayed without it.
-func Recorded(sources []replay.Source, logger *slog.Logger) []*floorplan.Driver {
-	maps := make([]*floorplan.Driver, len(sources))
-	for i, s := range sources {
-		m, err := runMap(s.File, s.Survey)
-		if err != nil {
-			logger.Warn("cannot display the recorded world", slog.String("file", s.File.Name()), slog.Any("error", err))
-			continue
+// Add gives each robot of a source the map of its recorded world. draw is called once
+// for each world, and returns nil if that has no map.
+func (m Maps) Add(source replay.Source, draw func(world string) (*floorplan.Driver, error)) error {
+	byWorld := map[string]*floorplan.Driver{}
+	for _, robot := range source.Survey.Robots {
+		if _, drawn := byWorld[robot.World]; !drawn {
+			driver, err := draw(robot.World)
+			if err != nil {
+				return err
+			}
+			byWorld[robot.World] = driver
 		}
-		maps[i] = m
+		if name := source.RobotName(robot.Name); m[name] == nil && byWorld[robot.World] != nil {
+			m[name] = byWorld[robot.World]
+		}
+	}
+	return nil
+}
+
+// AddWorld gives the robots of a source the map of one world file, under the names of their
+// recorded worlds. unnamed is the name for a recording that has none.
+func (m Maps) AddWorld(source replay.Source, file *worldfile.World, unnamed string) error {
+	made, err := sim.New(sim.Config{World: file})
+	if err != nil {
+		return err
+	}
+	return m.Add(source, func(world string) (*floorplan.Driver, error) {
+		otherFrame := source.File.Format() == run.Bag && world != source.Survey.Robots[0].World
+		if otherFrame || world == "" && namesWorlds(source.Survey) {
+			return nil, nil
+		}
+		return Driver(cmp.Or(world, unnamed), made)
+	})
+}
+
+// Recorded makes the maps of the worlds that were recorded with the runs. A world
+// that cannot be read is logged, and the run is replayed without it.
+func Recorded(sources []replay.Source, logger *slog.Logger) Maps {
+	maps := Maps{}
+	for _, s := range sources {
+		if err := maps.addRecorded(s); err != nil {
+			logger.Warn("cannot display the recorded world", slog.String("file", s.File.Name()), slog.Any("error", err))
+		}
 	}
 	return maps
 }
 
-func runMap(file *run.File, survey *run.Survey) (*floorplan.Driver, error) {
-	recorded, err := file.World()
+func (m Maps) addRecorded(source replay.Source) error {
+	recorded, err := source.File.World()
 	if err != nil || recorded == nil {
-		return nil, err
+		return err
 	}
-	if recorded.File() == "" {
-		return planMap(recorded, survey)
+	if !scenario.HasCommonWorld(recorded) {
+		return m.Add(source, func(world string) (*floorplan.Driver, error) { return planMap(recorded, world, source.Survey) })
 	}
-	world, problems := worldfile.Load(recorded.Open, recorded.File())
+	file, problems := worldfile.Load(recorded.Open, recorded.File())
 	if err := problems.First(); err != nil {
-		return nil, err
+		return err
 	}
-	return OfWorld(world, survey)
+	return m.AddWorld(source, file, scenario.WorldName(file.File))
 }
 
-// OfWorld returns the map of a world, under the name that the recorded robots use.
-func OfWorld(world *worldfile.World, survey *run.Survey) (*floorplan.Driver, error) {
-	made, err := sim.New(sim.Config{World: world})
-	if err != nil {
-		return nil, err
-	}
-	return Driver(NameOf(world.File, survey), made)
-}
-
-// planMap makes a map of a floor plan that was recorded from a broker: of the first
-// robot's world, nil if there is none.
-func planMap(recorded *run.World, survey *run.Survey) (*floorplan.Driver, error) {
+// planMap makes a map of a world's recorded floor plan, or returns nil if there is none.
+func planMap(recorded *run.World, world string, survey *run.Survey) (*floorplan.Driver, error) {
 	for _, data := range recorded.Plans() {
 		var drawn Plan
 		if err := json.Unmarshal(data, &drawn); err != nil {
 			return nil, fmt.Errorf("the floor plan: %w", err)
 		}
-		if drawn.Name != NameOf(drawn.Name, survey) {
+		if drawn.Name != world && namesWorlds(survey) {
 			continue
 		}
 		plan := floorplan.Plan{World: drawn.Name, Min: [2]float64(drawn.Bounds[:2]), Max: [2]float64(drawn.Bounds[2:])}
@@ -94,6 +118,10 @@ func planMap(recorded *run.World, survey *run.Survey) (*floorplan.Driver, error)
 		return floorplan.NewDriver(plan)
 	}
 	return nil, nil
+}
+
+func namesWorlds(survey *run.Survey) bool {
+	return slices.ContainsFunc(survey.Robots, func(r run.Robot) bool { return r.World != "" })
 }
 
 // RecordedPlans returns the floor plans that were recorded from brokers, by world, as
@@ -127,9 +155,9 @@ func NameOf(file string, survey *run.Survey) string {
 }
 
 // WithMap adds the map to a port's driver, unless it has one of its own.
-func WithMap(port *replay.Port, maps []*floorplan.Driver) []server.Driver {
+func WithMap(port *replay.Port, maps Maps) []server.Driver {
 	drivers := []server.Driver{port}
-	m := maps[port.Source]
+	m := maps[port.Robots[0]]
 	if m == nil {
 		return drivers
 	}
