@@ -101,6 +101,17 @@ func (g *gate) isOpen() bool {
 	return g.node != nil
 }
 
+// RemotePlan returns another broker's floor plan while the gate is open.
+func (g *gate) RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool) {
+	g.mu.Lock()
+	n := g.node
+	g.mu.Unlock()
+	if n == nil {
+		return nil, false
+	}
+	return n.RemotePlan(ctx, world, grant)
+}
+
 // listened reports whether some client waits to be told that this side is active.
 func (g *gate) listened() bool {
 	g.mu.Lock()

@@ -26,6 +26,7 @@ const (
 type question struct {
 	Command *envelope `json:"command,omitempty"`
 	Clock   string    `json:"clock,omitempty"` // a nonce for the clockAnswer
+	Plan    string    `json:"plan,omitempty"`  // a world whose floor plan is wanted
 	List    string    `json:"list,omitempty"`
 	Robots  []string  `json:"robots"`           // what the asker's token allows; null: all
 	Queues  []string  `json:"queues,omitempty"` // likewise
@@ -147,6 +148,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
+	}
+	if q.Plan != "" {
+		return n.answerPlan(q.Plan)
 	}
 	if q.Supplies != nil {
 		return n.answerSupplies(ctx, *q.Supplies)

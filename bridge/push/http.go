@@ -292,10 +292,21 @@ func (s *Server) list(what string) http.Handler {
 	})
 }
 
+// planFetcher is a broker that can ask other brokers for a floor plan.
+type planFetcher interface {
+	RemotePlan(ctx context.Context, world string, grant attach.Grant) ([]byte, bool)
+}
+
 func (s *Server) world(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if s.config.World != nil {
 		if plan, ok := s.config.World(r.Context(), name, grantOf(r)); ok {
+			answerJSON(w, http.StatusOK, plan)
+			return
+		}
+	}
+	if broker, ok := s.config.Broker.(planFetcher); ok {
+		if plan, ok := broker.RemotePlan(r.Context(), name, grantOf(r)); ok {
 			answerJSON(w, http.StatusOK, plan)
 			return
 		}
