@@ -109,9 +109,9 @@ func (g *guess) judgeStretch(robot, model displacement) (over bool) {
 		} else {
 			g.verdict = refuted
 		}
-	case g.stalled:
 	case g.verdict == carried && model == displacement{} && robot == displacement{}:
 		g.verdict = confirmed
+	case g.stalled:
 	case max(min(robot.distance, model.distance), min(math.Abs(robot.yaw), math.Abs(model.yaw))) < stretchLength:
 		return false
 	default:

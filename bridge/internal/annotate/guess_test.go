@@ -35,6 +35,7 @@ func TestGuessedModel(t *testing.T) {
 		"mirrored odometry":     {elsewhere, []leg{{steps: 90, robot: pose{Y: -0.04, Yaw: 0.05}, model: pose{Y: 0.04, Yaw: 0.05}}}, []verdict{confirmed}},
 		"against a wall":        {elsewhere, []leg{together, {steps: 50, robot: ahead, stall: true}, together}, []verdict{confirmed}},
 		"put elsewhere":         {elsewhere, []leg{together, {steps: 1, model: pose{Y: 3}}, rest}, []verdict{confirmed, carried, confirmed}},
+		"taken off a wall":      {elsewhere, []leg{together, {steps: 1, model: pose{Y: 3}}, {steps: 9, stall: true}}, []verdict{confirmed, carried, confirmed}},
 		"alike only on a line":  {elsewhere, []leg{together, {steps: 9, robot: ahead, model: curve}, together}, []verdict{confirmed, refuted}},
 		"alike through a curve": {elsewhere, []leg{alone, {steps: 60, robot: curve, model: curve}}, []verdict{refuted, confirmed}},
 	} {

@@ -171,6 +171,7 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 		a.stopPolling(d)
 		return
 	}
+	wasTrusted := p.guess.trusted()
 	p.add(odometry)
 	wrong := p.guess.isRefuted()
 	wasWrong := p.wrong.Swap(wrong)
@@ -178,6 +179,8 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 	switch {
 	case wrong && !wasWrong:
 		a.log.Warn("the model with the robot's name does not move as the robot does, so its pose is not used", "robot", d.robot.name, "hint", modelHint)
+	case !wasTrusted && p.guess.verdict == presumed:
+		a.log.Warn("assuming that the model with the robot's name is the robot, until one of them moves", "robot", d.robot.name, "hint", modelHint)
 	case !overdue || p.overdue:
 	case !p.guess.trusted() && p.guess.start != nil:
 		a.log.Warn("the model with the robot's name may be another robot; using the next pose source until they move alike", "robot", d.robot.name, "hint", modelHint)

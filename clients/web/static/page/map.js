@@ -37,6 +37,7 @@ export class WorldMap extends Emitter {
   #marks;
   #focus = null; // bounds to fit instead of the world's
   #world = null; // its name
+  #selectedWorld; // of the selected robot, which an address can select before its world is known
   #touched = false; // the view is the user's now
   #following = false;
   #place = null; // {world, x, y, scale} to be shown once the world is known
@@ -217,6 +218,7 @@ export class WorldMap extends Emitter {
     byId("follow").disabled = name === null;
     if (name === null) this.#follow(false);
     const robot = this.#robots.get(name);
+    this.#selectedWorld = robot?.world;
     if (robot && robot.world !== this.#world) this.#enter(robot.world);
     const pose = robot?.pose(performance.now());
     if (pose && !this.#camera.sees(pose.x, pose.y, -20)) {
@@ -240,6 +242,9 @@ export class WorldMap extends Emitter {
   /** The list of robots has changed: which worlds are there to show? */
   #listed() {
     const worlds = this.#robots.worlds();
+    const selected = this.#robots.get(this.#robots.selected);
+    if (selected && ![this.#selectedWorld, this.#world].includes(selected.world)) this.#enter(selected.world);
+    this.#selectedWorld = selected?.world;
     if (!worlds.includes(this.#world)) this.#enter(worlds.find((w) => w) ?? worlds[0] ?? null);
     const choice = byId("world-choice");
     const select = byId("world-select");
