@@ -22,7 +22,8 @@ import (
 // of /api/robots, /api/brokers and /api/subscriptions. A broker with
 // neighbours asks all that it reaches, so that they are of the whole network.
 
-// maxListed bounds the sessions and routes of a broker that a list tells of.
+// maxListed bounds the sessions and routes of a broker that a list tells of. Further clients
+// appear in the list of subscriptions; named ones that have none are exempt from the bound.
 const maxListed = 1000
 
 // Robot is one robot: where it is read, and what of it arrived.
@@ -63,7 +64,7 @@ type Broker struct {
 	Error         string      `json:"error,omitempty"`
 	Neighbours    []Neighbour `json:"neighbours"` // all that are configured
 	Coverage      *Coverage   `json:"coverage,omitempty"`
-	Sessions      []Session   `json:"sessions"` // of clients that hang on it, or did last; up to 1,000; under a token for some robots its own, and so the counts of clients
+	Sessions      []Session   `json:"sessions"` // of clients that hang on it, or did last; after 1,000 only named ones without subscriptions; under a token for some robots its own, and so the counts of clients
 	Routes        []Route     `json:"routes"`   // up to 1,000; likewise
 	RouteCount    int         `json:"route_count"`
 	Queues        []Queue     `json:"queues"` // that live there, as far as the token allows them
@@ -415,7 +416,8 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		b.count(clients)
 	}
 	for _, c := range clients {
-		if c.Elsewhere || len(b.Sessions) == maxListed {
+		onlyListedHere := c.Client != "" && len(c.Subscriptions) == 0
+		if c.Elsewhere || len(b.Sessions) >= maxListed && !onlyListedHere {
 			continue
 		}
 		b.Sessions = append(b.Sessions, Session{

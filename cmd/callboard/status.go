@@ -231,6 +231,10 @@ func (p *program) printStatus(l lists, show shown) error {
 	}
 	if show.routes {
 		parts = append(parts, part{"route", "Routes", routeTable(n.brokers)})
+		if unlisted := unlistedRouteTable(n.brokers); len(unlisted.rows) > 0 {
+			parts[len(parts)-1].title = "First routes"
+			parts = append(parts, part{"more_routes", "Brokers with more routes", unlisted})
+		}
 	}
 	if !p.terminal(p.stdout) {
 		if !show.robots {

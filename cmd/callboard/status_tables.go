@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -162,6 +163,18 @@ func routeTable(brokers []node.Broker) table {
 	return t
 }
 
+// unlistedRouteTable lists the brokers that have more routes than they list.
+func unlistedRouteTable(brokers []node.Broker) table {
+	t := table{headings: []string{"BROKER", "ROUTES", "LISTED"}, right: numbers(1, 2)}
+	for _, b := range brokers {
+		if b.RouteCount > len(b.Routes) {
+			t.add(b.ID, strconv.Itoa(b.RouteCount), strconv.Itoa(len(b.Routes)))
+		}
+	}
+	t.sort()
+	return t
+}
+
 func robotTable(robots []node.Robot, now time.Time) table {
 	t := table{headings: []string{"ROBOT", "STATE", "FOR", "BROKER", "PLAYER", "GATEWAY", "WORLD", "READINGS", "MATCHED", "LOST", "DEVICES"}, right: numbers(2, 7, 8, 9),
 		spare: []int{6, 5, 8, 4}}
@@ -255,6 +268,9 @@ func (c *clientTotals) state() string {
 	return clientAway
 }
 
+// listedSessions is the length from which a broker's list of sessions may omit subscribers.
+const listedSessions = 1000
+
 // clientsOf returns the clients that have subscriptions or a name.
 func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[clientName]*clientTotals {
 	clients := map[clientName]*clientTotals{}
@@ -268,9 +284,9 @@ func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[cli
 		}
 		return c
 	}
-	told := map[string]bool{} // brokers whose sessions are known
+	told := map[string]bool{} // brokers whose sessions are all known
 	for _, b := range brokers {
-		told[b.ID] = len(b.Sessions) > 0
+		told[b.ID] = len(b.Sessions) > 0 && len(b.Sessions) < listedSessions
 		for _, s := range b.Sessions {
 			if s.Subscriptions > 0 || s.Client != "" {
 				c := take(clientName{s.Client, b.ID, s.Remote}, s.Attached, s.Sequences)
@@ -278,9 +294,10 @@ func clientsOf(brokers []node.Broker, subscriptions []node.Subscription) map[cli
 			}
 		}
 	}
+	listed := maps.Clone(clients)
 	for _, s := range subscriptions {
 		k := clientName{s.Client, s.Broker, s.Remote}
-		if told[s.Broker] {
+		if told[s.Broker] || listed[k] != nil {
 			continue
 		}
 		if clients[k] == nil {

@@ -144,7 +144,7 @@ export class Diagram {
     const up = network.links().filter((l) => l.up).length;
     const gone = network.brokers.filter((b) => b.error).length;
     setText(byId("network-count"), said.network.count(network.size, gone));
-    byId("network-diagram").setAttribute("aria-label", said.network.diagram(network.size, up, network.clients.length));
+    byId("network-diagram").setAttribute("aria-label", said.network.diagram(network.size, up, network.clientCount));
     const t = network.tally;
     byId("tally").hidden = !t;
     if (t) {

@@ -24,6 +24,11 @@ export class Network extends Emitter {
 
   get brokers() { return [...this.#brokers.values()]; }
   get clients() { return [...this.#clients.values()]; }
+  /** How many clients there are. A broker lists only its first 1,000 subscribers. */
+  get clientCount() {
+    const unlisted = this.objects.map((o) => (o.sessions?.length >= 1000 ? o.clients - o.sessions.length : 0));
+    return unlisted.reduce((sum, n) => sum + n, this.#clients.size);
+  }
   get size() { return this.#brokers.size; }
   broker(id) { return this.#brokers.get(id) ?? null; }
   client(name) { return this.#clients.get(name) ?? null; }

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"callboard/bridge/benchtest"
+	callboard "callboard/clients/go"
+	"callboard/subscribe/protocol"
+
+	"github.com/gorilla/websocket"
+)
+
+func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	fleet, err := benchtest.NewFleet(1, 8)
+	check(err)
+	broker, err := benchtest.Start(context.Background(), fleet, t.TempDir())
+	check(err)
+	defer broker.Stop()
+	url := "ws" + strings.TrimPrefix(broker.URL(), "http") + "/ws"
+	dialer := websocket.Dialer{Subprotocols: []string{protocol.Subprotocol}}
+	for i := range 1200 {
+		hello := protocol.Hello{Op: protocol.OpHello, Client: fmt.Sprint("c", i)}
+		if i%10 != 0 {
+			hello.Subscriptions = []protocol.Subscription{{ID: "near", Condition: benchtest.Near}}
+		}
+		socket, _, err := dialer.Dial(url, nil)
+		check(err)
+		check(socket.WriteJSON(hello))
+		for reply := (struct{ Op string }{}); reply.Op != protocol.OpWelcome; {
+			check(socket.ReadJSON(&reply))
+		}
+		check(socket.Close())
+	}
+	client, err := dialToAsk(t.Context(), callboard.Config{Brokers: []string{url}})
+	check(err)
+	defer client.Close()
+	answers, err := ask(t.Context(), client)
+	check(err)
+	var out strings.Builder
+	p := &program{stdout: &out, getenv: func(string) string { return "" }}
+	check(p.printStatus(answers, shown{routes: true}))
+	summary, rows, _ := strings.Cut(out.String(), "\n")
+	if listed := strings.Count(rows, "\nclient "); !strings.Contains(summary, " clients=1200 ") || listed != 1200 {
+		t.Errorf("%d clients are listed after %q; expected 1200", listed, summary)
+	}
+	if !strings.Contains(rows, "routes=1080 listed=1000") {
+		t.Error("the omitted routes are not reported")
+	}
+}
