@@ -32,9 +32,16 @@ func (in *install) missing() (n int) {
 	return n
 }
 
-// initial reports whether a subscription of the change begins with the latest readings.
-func (in *install) initial() bool {
-	return slices.ContainsFunc(in.programs, func(p *subscribe.Subscription) bool { return p != nil && p.Initial() })
+// initialPrograms returns the subscriptions that begin with the latest readings.
+func initialPrograms(changes []*install) (initial []*subscribe.Subscription) {
+	for _, in := range changes {
+		for _, program := range in.programs {
+			if program != nil && program.Initial() {
+				initial = append(initial, program)
+			}
+		}
+	}
+	return initial
 }
 
 // prepareInstall has a change carried out beside the broker's goroutine, once its
@@ -126,9 +133,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 		i.node.robots.Barrier()
 	}
 	i.updateDemand(newest)
-	if slices.ContainsFunc(some, (*install).initial) {
-		i.node.robots.Prime()
-	}
+	i.node.robots.PrimeFor(initialPrograms(some))
 	for _, in := range some {
 		if in.ends {
 			continue

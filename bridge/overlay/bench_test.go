@@ -23,7 +23,7 @@ func busy(tb testing.TB, n int, keep string, cfg Config) (b *Broker, hits []Hit)
 		b.Step(2, &Hello{Conn: Conn(i + 1), Client: fmt.Sprintf("c%05d", i), Subscriptions: []*Subscription{sub}})
 	}
 	for h, e := range b.source.entries {
-		e.inbox.session.pending = nil
+		e.inbox.session.unanswered = unanswered{}
 		e.installed = e.set
 		b.edge.becomeReady(e.inbox.session)
 		hits = append(hits, Hit{Handle: h, Set: e.set, Names: []protocol.Matched{{ID: "a"}}})
@@ -91,7 +91,7 @@ func BenchmarkSubscriptions(bench *testing.B) {
 		sub := &Subscription{Subscription: protocol.Subscription{ID: fmt.Sprint("s", i), Condition: "laser.min < 1"}}
 		b.Step(Instant(10+i), &Subscribe{Conn: 1, Subscription: sub})
 		s := b.edge.order[0]
-		s.pending = s.pending[:0]
+		s.unanswered = unanswered{}
 		b.Outputs()
 	}
 	bench.StopTimer()

@@ -87,6 +87,6 @@ func (b *edge) event(s *session, m *EventMessage) {
 	if in := b.inboxOf(m.Key); in.far != nil {
 		in.far.snapshot.asked = 0 // a source does not answer while it installs a set
 	}
-	b.retry(s)
+	b.retryAfterAnswer(s)
 	b.settlePending(s)
 }

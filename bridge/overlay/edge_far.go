@@ -6,7 +6,6 @@ import (
 
 	"callboard/bridge/overlay/internal/api"
 	"callboard/bridge/overlay/internal/network"
-	"callboard/subscribe/protocol"
 )
 
 // far is what an inbox has beside, if its source broker is another one: what
@@ -321,21 +320,6 @@ func (b *edge) deliver(in *inbox, it Item) {
 			b.bound(in.sequence)
 		}
 	}
-}
-
-// settleNamed lets the subscribed of subscriptions go before their first
-// notification.
-func (b *edge) settleNamed(s *session, names []protocol.Matched) {
-	if len(s.pending) == 0 {
-		return
-	}
-	for i := range s.pending {
-		p := &s.pending[i]
-		if slices.ContainsFunc(names, func(n protocol.Matched) bool { return n.ID == p.id }) {
-			p.lookup, p.counts = false, false
-		}
-	}
-	b.settlePending(s)
 }
 
 // refreshKeys is what a period asks for at an edge: L1 for each of the

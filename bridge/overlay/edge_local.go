@@ -121,8 +121,8 @@ func (b *edge) endLocal(in *inbox) {
 	s.local = nil
 	b.enter(s, nil)
 	if s.local != nil {
-		for i := range s.pending { // what they wait for is in what the new key is installed with
-			s.pending[i].ask = s.local.asked
+		for _, p := range s.answerQueue { // what they wait for is in what the new key is installed with
+			p.ask = s.local.asked
 		}
 	}
 	b.pump(in)

@@ -10,6 +10,15 @@ func (b *edge) lookUp(s *session) {
 	}
 }
 
+// lookUpEdit is lookUp after a change of the set.
+func (b *edge) lookUpEdit(s *session, edit setEdit) {
+	if b.networked && s.looksUp() && s.lookup == edit.before {
+		b.registry.lookUpEdit(s, edit)
+	} else {
+		b.lookUp(s)
+	}
+}
+
 // looksUp reports whether a session's set is the client's, and its client here as
 // far as is known.
 func (s *session) looksUp() bool { return s.elsewhere == 0 && !s.unsure }
@@ -31,26 +40,51 @@ func (b *edge) LookUpAll() {
 	b.registry.lookUpAll(all)
 }
 
+// An unanswered lookup is repeated each period. Sets larger than repeatedSet would add to the backlog that
+// delays the answer, so they send only their hash, with a version that makes the registry answer.
+const (
+	repeatedSet    = 8
+	outdatedAnswer = 1 // versions are 0 or times
+)
+
 // clientLookup says of a client what the registry of mode one is told: with the
 // set if it is asked for, or if that registry may not have it.
 func (b *edge) clientLookup(s *session, whole bool) ClientLookup {
-	whole = whole || !s.lookedUp || s.lookup != s.hash
-	s.lookup = s.hash
-	c := ClientLookup{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, New: s.fresh && !s.settled, Claims: s.fresh || s.claims, Began: s.began, Hash: s.hash, Version: s.answer, Whole: whole}
-	if whole {
-		for _, p := range s.pending {
-			if p.lookup {
-				c.Ask = append(c.Ask, p.id)
-			}
+	whole = whole || s.lookup != s.hash || !s.lookedUp && len(s.subs) <= repeatedSet
+	c := s.beginLookup()
+	c.Whole = whole
+	if !whole && !s.lookedUp {
+		c.Version = outdatedAnswer
+	}
+	for _, p := range s.lookupQueue {
+		if p.lookup {
+			c.Ask = append(c.Ask, p.id)
 		}
+	}
+	if whole {
 		for _, sub := range s.sorted() {
-			c.Wants = append(c.Wants, Want{ID: sub.ID, Robots: sub.Robots, Allowed: sub.Allowed, Devices: sub.Devices, Needs: sub.Needs, Requires: sub.Requires})
+			c.Wants = append(c.Wants, sub.want())
 		}
 		if s.comparing > 0 {
 			c.Wants = append(c.Wants, neighboursWant)
 		}
 	}
 	return c
+}
+
+// beginLookup notes that the registry is asked about the present set, and returns the question without wants.
+func (s *session) beginLookup() ClientLookup {
+	s.lookup = s.hash
+	return ClientLookup{Client: s.client, Session: s.birth, Attachment: s.epoch.Attachment, New: s.fresh && !s.settled, Claims: s.fresh || s.claims, Began: s.began, Hash: s.hash, Version: s.answer}
+}
+
+// memberOf returns a test for membership in ids.
+func memberOf(ids []string) func(string) bool {
+	members := make(map[string]bool, len(ids))
+	for _, id := range ids {
+		members[id] = true
+	}
+	return func(id string) bool { return members[id] }
 }
 
 // onSources takes the registry's answer: the edge subscribes at the source
@@ -94,15 +128,14 @@ func (b *edge) onSources(m *Sources) {
 		}
 		if c.Hash == s.hash {
 			s.lookedUp = true
-			for j := range s.pending {
-				if p := &s.pending[j]; p.lookup {
-					p.lookup, p.missing = false, slices.Contains(c.Missing, p.id)
-				}
-			}
+			s.endLookups(len(s.lookupQueue), memberOf(c.Missing))
 			b.settlePending(s)
 			if b.cfg.Fleet { // see awaitsSources
 				b.retry(s)
 			}
+		} else if len(s.lookupQueue) > 0 && s.lookupQueue[0].set == c.Hash { // later changes are in flight
+			s.endLookups(1, memberOf(c.Missing))
+			b.settlePending(s)
 		}
 	}
 }
@@ -124,16 +157,14 @@ func (b *edge) here(client string) *session {
 	return nil
 }
 
-// untested returns the subscriptions of a session that no directory of robots was
-// searched for yet.
+// untested returns the subscriptions of a session unless the directory of robots was
+// searched for its present set.
 func (b *edge) untested(s *session) (all []*sub) {
 	if s.lookedUp && s.lookup == s.hash {
 		return nil
 	}
 	for _, sub := range s.subs { // all are tested: order decides nothing
-		if !sub.lookedUp {
-			all = append(all, sub)
-		}
+		all = append(all, sub)
 	}
 	if len(all) > 0 && s.comparing > 0 {
 		all = append(all, subOf(&neighboursWant))
@@ -146,23 +177,13 @@ func (b *edge) untested(s *session) (all []*sub) {
 func (b *edge) tested(s *session, settled bool, missing func(*sub) bool) {
 	s.settled, s.claims = true, true
 	s.lookup, s.lookedUp = s.hash, settled
-	for _, sub := range s.subs { // each by itself: order decides nothing
-		sub.lookedUp = settled
-	}
-	for i := range s.pending {
-		if p := &s.pending[i]; p.lookup {
-			p.lookup, p.missing = false, s.subs[p.id] != nil && missing(s.subs[p.id])
-		}
-	}
+	s.endLookups(len(s.lookupQueue), func(id string) bool { return missing(s.subs[id]) })
 	b.settlePending(s)
 }
 
 // lookAgain has all be looked up again that a session wants.
 func (s *session) lookAgain() {
 	s.lookedUp = false
-	for _, sub := range s.subs { // each by itself: order decides nothing
-		sub.lookedUp = false
-	}
 }
 
 // appearedAt has those clients here subscribe at a source broker that can match a

@@ -46,7 +46,7 @@ type session struct {
 	*set
 	inboxes []*inbox // by key
 	local   *inbox   // of the live key at this source broker; nil if there is none
-	pending []pending
+	unanswered
 
 	unsure    bool    // a store that lost its end had it: its set may be an old one
 	endedAt   Epoch   // of the last end of a subscription here
@@ -76,20 +76,6 @@ type conn struct {
 	ready    bool    // all that hello listed has had its subscribed: notifications may go
 	heard    Instant // when it last said something
 
-}
-
-// pending is a subscribed that waits for the matcher.
-type pending struct {
-	id    string
-	ask   uint64 // of the entry's installs: the one whose answer counts its robots
-	hello bool   // the connection is ready when there is no such one any more
-	fresh bool   // the client has no other subscription to the same robots
-
-	lookup  bool    // it waits for the registry
-	missing bool    // which knows no robot that it can match
-	away    bool    // or is out of reach
-	counts  bool    // it waits for the counts of other source brokers
-	since   Instant // it waits no longer than a period
 }
 
 // checkID returns what is wrong with an id that a client chose, "" if nothing.
@@ -153,7 +139,8 @@ func (b *edge) disconnected(in *Disconnected) {
 func (b *edge) detach(s *session) {
 	delete(b.conns, s.conn.id)
 	b.usage.conns--
-	s.conn, s.seen, s.pending = nil, b.now, nil
+	s.conn, s.seen = nil, b.now
+	s.unanswered = unanswered{}
 	for _, in := range slices.Clone(s.inboxes) {
 		if in.ended && in.buf.Empty() {
 			b.leave(in) // hello tells whether the client knows

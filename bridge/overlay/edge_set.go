@@ -52,7 +52,9 @@ func (b *edge) endSub(s *session, old *sub) {
 	s.belief.Forget(old.ID)
 	s.endedAt = s.epoch
 	s.ends++
-	s.pending = slices.DeleteFunc(s.pending, func(p pending) bool { return p.id == old.ID })
+	for s.awaitsSubscribed(old.ID) {
+		s.removePending(s.pending[old.ID][0])
+	}
 	if !s.anonymous {
 		b.record(&SubscriptionEnded{Client: s.client, ID: old.ID})
 	}
@@ -108,10 +110,10 @@ func (b *edge) refused(s *session, c Conn, sub *Subscription, old *sub) bool {
 
 // busy refuses a change while more than a set's worth of them waits for the matcher.
 func (b *edge) busy(s *session, c Conn, id string) bool {
-	if len(s.pending) < b.cfg.Subscriptions+1000 {
+	if s.pendingCount < b.cfg.Subscriptions+1000 {
 		return false
 	}
-	b.fail(c, id, protocol.Overloaded, "%d changes of the client's subscriptions wait to be answered, which is the limit", len(s.pending))
+	b.fail(c, id, protocol.Overloaded, "%d changes of the client's subscriptions wait to be answered, which is the limit", s.pendingCount)
 	return true
 }
 
@@ -170,9 +172,9 @@ func (b *edge) unsubscribe(in *Unsubscribe) {
 func (b *edge) changeSet(s *session, before Hash, drop []string, put, tell []*sub, hello bool) {
 	away := b.networked && b.registry.away()
 	for _, sub := range tell {
-		p := pending{id: sub.ID, hello: hello, fresh: !hello && (s.selectors.Get(sub.selector) == 1 || sub.Compares), since: b.now}
+		p := &pending{id: sub.ID, set: s.hash, hello: hello, fresh: !hello && (s.selectors.Uses(sub.selector) == 1 || sub.Compares), since: b.now}
 		p.away, p.lookup, p.counts = away, b.networked && !away && !hello && s.hash != before, !hello
-		s.pending = append(s.pending, p)
+		s.addPending(p)
 	}
 	if s.local == nil && slices.ContainsFunc(put, b.source.canMatch) { // of the others it is known that none can
 		b.enter(s, tell)
@@ -180,8 +182,8 @@ func (b *edge) changeSet(s *session, before Hash, drop []string, put, tell []*su
 		b.change(s, drop, put, tell)
 	}
 	if s.local != nil {
-		for i := range s.pending[len(s.pending)-len(tell):] {
-			s.pending[len(s.pending)-len(tell)+i].ask = s.local.asked
+		for _, p := range s.answerQueue[len(s.answerQueue)-len(tell):] {
+			p.ask = s.local.asked
 		}
 	}
 	if !hello && s.hash != before {
@@ -208,38 +210,7 @@ func (b *edge) changeElsewhere(s *session, before Hash, drop []string, put []*su
 			b.subscribeFar(s, in.key, resumed{num: in.buf.Num}, before, c, missing)
 		}
 	}
-	b.lookUp(s)
-}
-
-// settlePending tells of the subscriptions that are in force now. The client
-// is ready for notifications when all that its hello listed are.
-func (b *edge) settlePending(s *session) {
-	rest := s.pending[:0]
-	waits := false
-	for _, p := range s.pending {
-		if s.local != nil && p.ask > s.local.answered || p.lookup || p.counts && s.uncounted(p.id) {
-			rest = append(rest, p)
-			waits = waits || p.hello
-			continue
-		}
-		b.tellSubscribed(s, p)
-	}
-	clear(s.pending[len(rest):])
-	s.pending = rest
-	if s.conn != nil && !s.conn.ready && s.conn.welcomed && !waits {
-		b.becomeReady(s)
-	}
-}
-
-// settleEnding answers those who wait for a subscription that ends now: each
-// subscribe and update has its subscribed, before the reply to what ends it.
-func (b *edge) settleEnding(s *session, id string) {
-	for _, p := range s.pending {
-		if p.id == id {
-			p.fresh = false // what its robots do is not wanted any more
-			b.tellSubscribed(s, p)
-		}
-	}
+	b.lookUpEdit(s, setEdit{before, drop, put})
 }
 
 // uncounted reports whether another source broker has yet to tell how many of
@@ -251,27 +222,11 @@ func (s *session) uncounted(id string) bool {
 	})
 }
 
-// settleLate tells of those that have waited for others for a period.
-func (b *edge) settleLate(s *session) {
-	late := false
-	for i := range s.pending {
-		p := &s.pending[i]
-		if (p.lookup || p.counts) && p.since+Instant(b.cfg.Heartbeat) <= b.now {
-			p.away = p.away || p.lookup
-			p.lookup, p.counts = false, false
-			late = true
-		}
-	}
-	if late {
-		b.settlePending(s)
-	}
-}
-
 // RegistryUnreachable is the warning of a subscription whose sources could not be looked up.
 const RegistryUnreachable = "the registry is unreachable: robots of other brokers are found when it is back"
 
 // tellSubscribed says that a subscription is in force.
-func (b *edge) tellSubscribed(s *session, p pending) {
+func (b *edge) tellSubscribed(s *session, p *pending) {
 	sub := s.subs[p.id]
 	if sub == nil || s.conn == nil {
 		return
@@ -291,8 +246,9 @@ func (b *edge) tellSubscribed(s *session, p pending) {
 		message.Warning = "no registered robot can match this subscription"
 	}
 	b.send(s.conn.id, message)
-	if b.retry(s); p.fresh {
-		b.review(s)
+	b.retryAfterAnswer(s)
+	if p.fresh {
+		b.reviewSelected(s, sub)
 	}
 }
 
@@ -361,11 +317,6 @@ func (s *session) unaware(sub *sub) BrokerID {
 		}
 	}
 	return ""
-}
-
-// awaitsSubscribed reports whether a subscription's subscribed has yet to be sent.
-func (s *session) awaitsSubscribed(id string) bool {
-	return slices.ContainsFunc(s.pending, func(p pending) bool { return p.id == id })
 }
 
 // dropStates forgets what remote sources said of a subscription that ends or changes.

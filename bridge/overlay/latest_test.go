@@ -55,7 +55,7 @@ func TestWindowOfHello(t *testing.T) {
 		b, hits := busy(t, 1, "", Config{})
 		first := Conn(1)
 		b.Step(3, &Hello{Conn: 2, Client: "c00000", Session: b.edge.conns[first].session.birth.String(), Window: &c.ask, Subscriptions: []*Subscription{b.edge.order[0].sorted()[0].Subscription}})
-		b.edge.order[0].pending = nil
+		b.edge.order[0].unanswered = unanswered{}
 		b.edge.becomeReady(b.edge.order[0])
 		b.Outputs()
 		for range 2000 {

@@ -90,11 +90,12 @@ type sourceToNetwork interface {
 // registry is one of two: that of mode one (central), which another broker may hold,
 // or this broker's part of that of mode every (flooded).
 type edgeToRegistry interface {
-	away() bool           // nobody can be asked (G3)
-	lookUp(*session)      // Lookup, of a client with its set
-	lookUpAll([]*session) // of all, once a period
-	attached(*session)    // Whereabouts
-	left(*session)        // the session has ended here
+	away() bool                   // nobody can be asked (G3)
+	lookUp(*session)              // Lookup, of a client with its set
+	lookUpEdit(*session, setEdit) // of a change since the last one
+	lookUpAll([]*session)         // of all, once a period
+	attached(*session)            // Whereabouts
+	left(*session)                // the session has ended here
 	watch(id BrokerID, m *Watch, heardOf bool)
 	askOthers(of BrokerID, version uint64) // Watch, of one that is out of reach
 

@@ -71,7 +71,7 @@ func (r *registered) repeats(m *Lookup) bool {
 	}
 	for i := range m.Clients {
 		c, old := &m.Clients[i], &r.listed[i]
-		if c.Whole || c.Client != old.Client || c.Session != old.Session || c.Attachment != old.Attachment || c.Hash != old.Hash || c.Version != old.Version {
+		if c.Whole || isDifference(c) || c.Client != old.Client || c.Session != old.Session || c.Attachment != old.Attachment || c.Hash != old.Hash || c.Version != old.Version {
 			return false
 		}
 	}
@@ -238,10 +238,12 @@ func (b *registry) onLookup(from BrokerID, m *Lookup) {
 		w.epoch, w.listing = epoch, l
 		if c.Whole {
 			b.takeWants(w, c)
+		} else if isDifference(c) && w.known && w.hash == c.From { // G4
+			b.editWants(w, c)
 		} else if w.hash != c.Hash {
 			w.hash, w.known, w.wants = c.Hash, false, nil
 		}
-		if c.Version != w.version || c.Whole || !w.known {
+		if c.Version != w.version || c.Whole || isDifference(c) || !w.known {
 			one := b.sourcesOf(w)
 			b.answerLookup(c, w, &one)
 			answer.Clients = append(answer.Clients, one)

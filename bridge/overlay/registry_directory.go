@@ -55,8 +55,8 @@ func (b *directory) matching(s *sub, robots map[string]bool, skip, found func(Br
 		return id == "" || skip(id) || !b.robots[id][name].mayMatch(s) || found(id)
 	}
 	switch {
-	case s.selector.Names() != nil: // only these can
-		for _, name := range s.selector.Names() {
+	case s.candidates() != nil: // only these can
+		for _, name := range s.candidates() {
 			if (robots == nil || robots[name]) && !test(name) {
 				return
 			}

@@ -23,15 +23,25 @@ func (p *place) told() ClientPlace {
 }
 
 // lookUp finds the source brokers that a client's set can match among those that
-// have a bulletin (D2). Only what is new in the set is looked up.
+// have a bulletin (D2).
 func (b *flooded) lookUp(s *session) {
 	found := map[BrokerID]bool{}
 	for _, sub := range b.edge.untested(s) {
-		b.matching(sub, nil, func(id BrokerID) bool { return found[id] }, func(id BrokerID) bool {
-			found[id] = true
-			return true
-		})
+		b.findSources(sub, found)
 	}
+	b.nameSources(s, found)
+}
+
+// findSources adds the brokers that a subscription can match to found.
+func (b *flooded) findSources(sub *sub, found map[BrokerID]bool) {
+	b.matching(sub, nil, func(id BrokerID) bool { return found[id] }, func(id BrokerID) bool {
+		found[id] = true
+		return true
+	})
+}
+
+// nameSources completes a lookup.
+func (b *flooded) nameSources(s *session, found map[BrokerID]bool) {
 	settled := true
 	for _, id := range base.SortedKeys(found) {
 		settled = b.edge.nameSource(s, SourceBroker{Broker: id, Stamp: b.bulletins[id].stamp}) && settled

@@ -98,6 +98,9 @@ func interfaceOf(d string) string {
 
 // anyCanMatch reports whether a robot is registered that sub can match.
 func (r *robots) anyCanMatch(sub *sub) bool {
+	if names := sub.candidates(); names != nil {
+		return slices.ContainsFunc(names, func(name string) bool { return r.named[name] != nil && r.named[name].canMatch(sub) })
+	}
 	if !sub.selector.MatchesSome(r.names, r.version) {
 		return false
 	}

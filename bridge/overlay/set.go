@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/few"
 	"callboard/bridge/overlay/internal/api"
 	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
@@ -17,7 +16,7 @@ type set struct {
 	subs      map[string]*sub
 	hash      Hash // of the set
 	bytes     int  // of its texts
-	selectors few.Map[*selector.Selector, int]
+	selectors selector.Set
 	latest    int    // subscriptions that keep the latest only
 	changes   int    // subscriptions with the trigger change
 	comparing int    // subscriptions that compare robots
@@ -35,6 +34,21 @@ func (s *set) whole() *SetChange {
 
 // member returns what a message says of a subscription.
 func (s *sub) member() Member { return Member{Subscription: s.Subscription, Since: s.began()} }
+
+// want returns what the registry needs to know of a subscription.
+func (s *sub) want() Want {
+	return Want{ID: s.ID, Robots: s.Robots, Allowed: s.Allowed, Devices: s.Devices, Needs: s.Needs, Requires: s.Requires}
+}
+
+// candidates returns the only robots that can match, or nil if the subscription does not name them.
+func (s *sub) candidates() []string {
+	for _, required := range s.Requires {
+		if required.Name == "robot" && required.Texts != nil {
+			return required.Texts
+		}
+	}
+	return s.selector.Names()
+}
 
 // began returns since when the client of a subscription that is told at first what
 // holds is to be told it; zero if no other one may have had its id, and of others.
@@ -71,12 +85,7 @@ func (s *sub) count(source BrokerID, robots int) {
 // selects reports whether a subscription of the set selects the robot of the
 // present event, or may count it as a neighbour.
 func (s *set) selects(r *selector.Pool, robot string) bool {
-	for sel := range s.selectors.Keys() { // one is enough, whichever
-		if r.Ask(sel, robot) {
-			return true
-		}
-	}
-	return s.comparing > 0
+	return s.comparing > 0 || s.selectors.Selects(robot, r.Ask)
 }
 
 // diff returns what a message changes in a set. What is alike and has begun after this
@@ -125,7 +134,6 @@ type sub struct {
 	hash     Hash
 	selector *selector.Selector
 	counted  []sourceCount   // robots that matched when they were last counted
-	lookedUp bool            // the directory of robots here was searched for it
 	updated  bool            // so a pending subscribed does not show that it is new
 	failed   bool            // its condition failed while it ran
 	untold   *protocol.Error // and the client was away
@@ -175,12 +183,7 @@ func (s *set) sorted() []*sub {
 
 // wants reports whether a subscription selects the robot, or may count it as a neighbour.
 func (s *set) wants(name string) bool {
-	for sel := range s.selectors.Keys() { // one is enough, whichever
-		if sel.Matches(name) {
-			return true
-		}
-	}
-	return s.comparing > 0
+	return s.comparing > 0 || s.selectors.Selects(name, (*selector.Selector).Matches)
 }
 
 func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision uint64) *sub {
@@ -193,7 +196,7 @@ func (b *step) putSub(s *set, subscription *Subscription, hash Hash, revision ui
 	s.hash = api.AddHash(s.hash, hash)
 	s.bytes += api.SubscriptionSize(subscription)
 	b.usage.count(subscription, 1)
-	s.selectors.Put(added.selector, s.selectors.Get(added.selector)+1)
+	s.selectors.Add(added.selector, 1)
 	if api.KeepsLatest(added.Subscription) {
 		s.latest++
 	}
@@ -232,11 +235,7 @@ func (b *step) takeSub(s *set, old *sub) {
 	s.hash = api.SubtractHash(s.hash, old.hash)
 	s.bytes -= api.SubscriptionSize(old.Subscription)
 	b.usage.count(old.Subscription, -1)
-	if n := s.selectors.Get(old.selector); n > 1 {
-		s.selectors.Put(old.selector, n-1)
-	} else {
-		s.selectors.Delete(old.selector)
-	}
+	s.selectors.Add(old.selector, -1)
 	b.selectors.Release(old.selector)
 	if api.KeepsLatest(old.Subscription) {
 		s.latest--

@@ -59,7 +59,11 @@ func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 			}
 		}
 	}
-	for name, one := range r.now().byName {
+	local := r.now().byName
+	if !compares {
+		local = r.candidates(sub)
+	}
+	for name, one := range local {
 		if source, ok := one.matching.PoseSource(); ok && (compares || source == player.SourceOdometry && sub.WantsRobot(name)) {
 			all = append(all, Placement{Robot: name, World: one.session.server.World, PoseSource: source.String(), SharedOdometry: one.sharesOdometry()})
 		}

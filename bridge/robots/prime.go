@@ -1,13 +1,37 @@
 package robots
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"callboard/subscribe"
+)
 
 // Prime tests the subscriptions just installed on each robot's latest readings, if they
 // ask for that. Like Barrier, it returns when the sink has the matches.
-func (r *Robots) Prime() {
-	all := r.now()
-	for _, name := range all.names {
-		one := all.byName[name]
+func (r *Robots) Prime() { r.primeNamed(r.now().names) }
+
+// PrimeFor is Prime for only the robots that may notify the given subscriptions.
+func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
+	var all []string
+	for _, sub := range subs {
+		names, limited := candidateNames(sub)
+		if !limited {
+			r.Prime()
+			return
+		}
+		all = append(all, names...)
+	}
+	slices.Sort(all)
+	r.primeNamed(slices.Compact(all))
+}
+
+func (r *Robots) primeNamed(names []string) {
+	for _, name := range names {
+		one := r.find(name)
+		if one == nil {
+			continue
+		}
 		one.session.testing.Lock()
 		one.reviewTopics()
 		if !one.behind() {

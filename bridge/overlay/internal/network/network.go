@@ -103,6 +103,10 @@ func (b *Network) onRegistry(from api.BrokerID, body api.RegistryMessage) {
 		}
 		b.source.OnWatch(from, m)
 	case *api.Robots:
+		if m.Version == 0 && m.Of == "" {
+			b.edge.OnAlive(from)
+			break
+		}
 		b.edge.OnRobots(from, m)
 	case *api.Told:
 		b.edge.OnTold(m)

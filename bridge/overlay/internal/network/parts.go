@@ -14,6 +14,7 @@ type Edge interface {
 
 	LookUpAll()
 	OnRobots(api.BrokerID, *api.Robots)
+	OnAlive(api.BrokerID)
 	OnAskOther(api.BrokerID, *api.Watch)
 	OnTold(*api.Told)
 	OnRecalled(*api.Recalled)

@@ -19,6 +19,7 @@ type State[R any] struct {
 // Table holds the newest states of a sequence, delivered or not. The zero value is empty.
 type Table[R any] struct {
 	robots map[string]map[string]*State[R]
+	counts map[string]int // of states by subscription, so that Forget need not search for a new one
 }
 
 // Put adds a state, unless a newer one is there.
@@ -29,6 +30,7 @@ func (t *Table[R]) Put(s State[R]) {
 			put(&t.robots, s.Robot, map[string]*State[R]{})
 		}
 		t.robots[s.Robot][s.ID] = new(s)
+		put(&t.counts, s.ID, t.counts[s.ID]+1)
 	case old.Seq <= s.Seq:
 		*old = s
 	}
@@ -39,6 +41,13 @@ func (t *Table[R]) Get(robot, id string) *State[R] { return t.robots[robot][id] 
 
 // Delete removes a state.
 func (t *Table[R]) Delete(robot, id string) {
+	if t.Get(robot, id) == nil {
+		return
+	}
+	t.counts[id]--
+	if t.counts[id] == 0 {
+		delete(t.counts, id)
+	}
 	if delete(t.robots[robot], id); len(t.robots[robot]) == 0 {
 		delete(t.robots, robot)
 	}
@@ -46,7 +55,11 @@ func (t *Table[R]) Delete(robot, id string) {
 
 // Forget removes a subscription's states, and returns them sorted by robot.
 func (t *Table[R]) Forget(id string) (removed []State[R]) {
+	count := t.counts[id]
 	for robot, states := range t.robots { // sorted below
+		if len(removed) == count {
+			break
+		}
 		if s := states[id]; s != nil {
 			removed = append(removed, *s)
 			t.Delete(robot, id)

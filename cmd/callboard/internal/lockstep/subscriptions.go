@@ -157,6 +157,9 @@ func (r *robot) canMatch(s *subscribe.Subscription) bool {
 			return false
 		}
 	}
+	if names, limited := s.Candidates(); limited && s.Spec.Trigger != protocol.TriggerChange && !slices.Contains(names, r.name) {
+		return false
+	}
 	return s.WantsRobot(r.name) && has(s.Spec.Devices)
 }
 
