@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	supplyWait  = 3 * time.Second // how long a poll waits for a change
+	supplyWait  = 3 * time.Second // how long a poll waits for a change, at most
 	supplyRetry = time.Second
 	listedEvery = 3 * time.Second // between lists of a broker that cannot be polled
 )
@@ -81,14 +81,20 @@ func (n *Node) refreshUnplaced() {
 
 // answerSupplies answers another broker's poll, as soon as something has changed.
 func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor) ([]byte, error) {
-	for deadline := time.Now().Add(supplyWait); ; {
+	for deadline := time.Now().Add(untilMultiple(supplyWait) - blindEvery/2); ; {
 		if changes := n.suppliesSince(c); changes.Cursor != c || !time.Now().Before(deadline) {
 			return json.Marshal(changes)
 		}
-		if !pause(ctx, blindEvery) {
+		if !pause(ctx, untilMultiple(blindEvery)) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// untilMultiple returns the time until the clock is a multiple of period. Polls that wait for it
+// share one wake-up, and one write to each link.
+func untilMultiple(period time.Duration) time.Duration {
+	return period - time.Duration(time.Now().UnixNano())%period
 }
 
 // network is what the robots of all brokers supply. It belongs to the goroutine of watchBlindness.
@@ -200,17 +206,27 @@ func (n *Node) poll(ctx context.Context, id overlay.BrokerID, p *peer) {
 	}
 }
 
+// The beginnings of a poll and of its answer in JSON, by which brokers on their route recognize them.
+const (
+	supplyQuestionPrefix = `{"list":"robots","robots":null,"supplies":`
+	supplyAnswerPrefix   = `{"epoch":`
+)
+
+func supplyQuestion(c blind.Cursor) question {
+	return question{Supplies: &c, List: "robots"} // an older broker answers the list
+}
+
 // askSupplies polls a broker once, and returns how long to wait before the next time.
 func (n *Node) askSupplies(ctx context.Context, id overlay.BrokerID, c blind.Cursor) (changes blind.Changes, wait time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, supplyWait+listTime)
 	defer cancel()
-	body, err := n.askBroker(ctx, id, "", question{Supplies: &c, List: "robots"}) // an older broker answers the list
+	body, err := n.askBroker(ctx, id, "", supplyQuestion(c))
 	if err != nil {
 		return changes, 0, err
 	}
 	if len(body) == 0 || body[0] != '[' {
 		err = json.Unmarshal(body, &changes)
-		return changes, blindEvery / 2, err
+		return changes, untilMultiple(blindEvery / 2), err
 	}
 	var listed []Robot
 	if err := json.Unmarshal(body, &listed); err != nil {

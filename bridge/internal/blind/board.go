@@ -86,6 +86,9 @@ func (b *Board) SetUnplaced(byWorld map[string][]string) {
 // Since returns what has changed after a cursor.
 func (b *Board) Since(c Cursor) Changes {
 	out := Changes{Cursor: b.Cursor(), Whole: c.Epoch != b.epoch || c.Version < b.removed, Unplaced: b.unplaced}
+	if c == out.Cursor {
+		return out
+	}
 	for name, r := range b.robots {
 		if out.Whole || b.changed[name] > c.Version {
 			out.Robots = append(out.Robots, *r)

@@ -65,6 +65,8 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]overlay.Message, erro
 	for i := range all {
 		if n := d.notify(len(all) - i); n != nil {
 			all[i] = n
+		} else if r := d.refresh(); r != nil {
+			all[i] = r
 		} else if s := d.costs(); s != nil {
 			all[i] = s
 		} else {

@@ -54,6 +54,8 @@ func (e *Encoder) Append(b []byte, all []overlay.Message, shared ...*overlay.Rea
 	for i := range all {
 		if n, is := all[i].(*overlay.NotifyMessage); is && n != nil {
 			e.notify(n)
+		} else if r, is := all[i].(*overlay.RefreshMessage); is && r != nil {
+			e.refresh(r)
 		} else if !e.costs(all[i]) {
 			messages.encode(e, reflect.ValueOf(&all[i]).Elem())
 		}

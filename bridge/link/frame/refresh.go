@@ -1,0 +1,65 @@
+package frame
+
+import (
+	"math"
+	"unsafe"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/protocol/cbor"
+)
+
+// Refreshes are nearly all that an idle link carries, so they avoid reflection, like notifications.
+
+// refreshHead begins a refresh that has exactly the fields of this release. Others follow their plan.
+const refreshHead = "\x82\x01\x85"
+
+func (e *Encoder) refresh(m *overlay.RefreshMessage) {
+	e.b = append(e.b, refreshHead...)
+	e.key(&m.Key)
+	e.epoch(m.Epoch)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Num)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Known)
+	e.b = append(e.b, cbor.Array|2)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Cursor.Incarnation)
+	e.b = cbor.AppendHead(e.b, cbor.Uint, m.Cursor.Seq)
+}
+
+// refresh reads the next message if it begins with refreshHead, and returns nil otherwise.
+func (d *Decoder) refresh() *overlay.RefreshMessage {
+	if d.rest() < len(refreshHead) || string(d.data[d.at:][:len(refreshHead)]) != refreshHead {
+		return nil
+	}
+	d.at += len(refreshHead) - 1
+	d.charge(int(unsafe.Sizeof(overlay.RefreshMessage{})))
+	m := &overlay.RefreshMessage{}
+	left := d.head(cbor.Array, "RefreshMessage")
+	if d.has(&left) {
+		d.key(&m.Key)
+	}
+	if d.has(&left) {
+		m.Epoch = d.epoch()
+	}
+	if d.has(&left) {
+		m.Num = d.uint(math.MaxUint64)
+	}
+	if d.has(&left) {
+		m.Known = d.uint(math.MaxUint64)
+	}
+	if d.has(&left) {
+		m.Cursor = d.cursor()
+	}
+	return m
+}
+
+func (d *Decoder) cursor() (c protocol.Cursor) {
+	left := d.head(cbor.Array, "Cursor")
+	if d.has(&left) {
+		c.Incarnation = d.uint(math.MaxUint64)
+	}
+	if d.has(&left) {
+		c.Seq = d.uint(math.MaxUint64)
+	}
+	d.skip(left)
+	return c
+}
