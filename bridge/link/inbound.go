@@ -165,7 +165,7 @@ func (s *session) hand(decoder *frame.Decoder, all []*arrival) error {
 			s.noteSkipped()
 		}
 		s.peer.received.count(len(messages), a.frame)
-		s.peer.links.cfg.Handler.Frame(s.peer.id, s.number, messages)
+		s.backlog.add(messages)
 		if a.number > 0 {
 			last = a
 		}

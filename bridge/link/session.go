@@ -44,6 +44,7 @@ type session struct {
 	raw      net.Conn
 	conn     *idleTimeoutConn
 	r        *bufio.Reader
+	backlog  *backlog
 	since    time.Time
 	beat     time.Duration // longest own silence
 	maxFrame int           // that the other side takes, bytes
@@ -182,6 +183,7 @@ func (s *session) why() error {
 // run carries the session until it ends: the reader and the writer are gone
 // when it returns, and the connection is closed.
 func (s *session) run(stop func() error) {
+	s.backlog = newBacklog(s.peer.links.cfg.Handler, s.peer.id, s.number, s.peer.links.cfg.QueueBytes)
 	var wg sync.WaitGroup
 	wg.Go(func() { s.end(s.read()) })
 	wg.Go(func() { s.end(s.write()) })
@@ -193,6 +195,7 @@ func (s *session) run(stop func() error) {
 	}
 	wg.Wait()
 	s.close()
+	s.backlog.draining.Wait()
 }
 
 // close sends the other side the reason, if that can still be sent, and closes the
@@ -327,7 +330,7 @@ func (s *session) read() error {
 		}
 		s.peer.received.count(len(messages), len(plain))
 		buf = keep(content)
-		s.peer.links.cfg.Handler.Frame(s.peer.id, s.number, messages)
+		s.backlog.add(messages)
 	}
 }
 
