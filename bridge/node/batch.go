@@ -12,7 +12,8 @@ const batchTime = overlay.Instant(overlay.Second / 100)
 
 // urgentInputs overtake the node's queue.
 type urgentInputs struct {
-	backlog atomic.Bool // inputs that have left the queue wait for a later batch
+	backlog atomic.Bool  // inputs that have left the queue wait for a later batch
+	busyAt  atomic.Int64 // when there last was a backlog
 
 	mu     sync.Mutex
 	inputs []overlay.Input
@@ -42,5 +43,8 @@ func (n *Node) stepBatch(items []item) []item {
 		}
 	}
 	n.urgent.backlog.Store(len(items) > 0)
+	if len(items) > 0 {
+		n.urgent.busyAt.Store(int64(n.instant()))
+	}
 	return items
 }

@@ -134,6 +134,9 @@ func (n *Node) watchBlindness(ctx context.Context) {
 			return
 		}
 		now := time.Since(started)
+		if incomplete && n.recentlyBusy() {
+			now = 0 // first reports wait beyond their allowance: unknown robots would count as away
+		}
 		n.reportBlindness(now, incomplete || n.networked() && now < blind.Allowance) // links take time
 		if !pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) { // a large fleet leaves CPU time for readings
 			return

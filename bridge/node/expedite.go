@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"slices"
 
 	"callboard/bridge/overlay"
 )
@@ -9,10 +10,17 @@ import (
 // maxUrgent bounds the urgent inputs of a node that has stalled. Further ones keep their place.
 const maxUrgent = 4096
 
+// excuseHops bounds the route of an answer without a version.
+const excuseHops = 64
+
 // Delays reports whether a frame would wait for other work, or keep the next frame waiting.
 func (h *Neighbours) Delays(messages []overlay.Message) bool {
 	n := h.node
 	if n.urgent.backlog.Load() || max(n.queue.length(), n.jobs.length(), n.installs.length()) >= little {
+		n.urgent.busyAt.Store(int64(n.instant()))
+		return true
+	}
+	if slices.ContainsFunc(messages, isRosterPoll) && n.recentlyBusy() {
 		return true
 	}
 	for step := range overlay.Steps(messages, overlay.StepMembers) {
@@ -21,6 +29,21 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 		}
 	}
 	return false
+}
+
+// recentlyBusy reports whether the node had a backlog within three heartbeats. Its queue may be
+// empty at times while the work waits in its links.
+func (n *Node) recentlyBusy() bool {
+	return int64(n.instant())-n.urgent.busyAt.Load() < 3*n.blindness.heartbeat.Microseconds()
+}
+
+func isRosterPoll(m overlay.Message) bool {
+	routed, ok := m.(*overlay.RoutedMessage)
+	if !ok {
+		return false
+	}
+	poll, ok := routed.Body.(*overlay.Watch)
+	return ok && poll.Of == ""
 }
 
 // Expedite lets the polls of a delayed frame overtake all waiting work, so that a busy broker does
@@ -35,11 +58,16 @@ func (h *Neighbours) Expedite(neighbour overlay.BrokerID, session uint64, messag
 }
 
 // splitPolls separates the messages that show whether a source is reachable. A roster must not
-// overtake the readings before it, so an answer without a version goes ahead in its place.
+// overtake the readings before it, so an answer without a version goes ahead in its place. A poll gets
+// such an answer at once, because on a long busy route even an urgent message may take several periods.
 func splitPolls(messages []overlay.Message) (urgent, rest []overlay.Message) {
 	for _, m := range messages {
 		routed, isRouted := m.(*overlay.RoutedMessage)
-		if isRouted && mayOvertake(routed.Body) {
+		if isRosterPoll(m) {
+			urgent = append(urgent, &overlay.RoutedMessage{From: routed.To, To: routed.From, Hops: excuseHops, Body: &overlay.Robots{}})
+		}
+		_, isLinkState := m.(*overlay.LinkState)
+		if isLinkState || isRouted && mayOvertake(routed.Body) {
 			urgent = append(urgent, m)
 			continue
 		}

@@ -26,7 +26,8 @@ func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 	}
 	n.queue.must(item{ask: func() {
 		for len(links.frames) > 0 {
-			if routed, ok := (<-links.frames).Messages[0].(*overlay.RoutedMessage); ok {
+			messages := (<-links.frames).Messages
+			if routed, ok := messages[len(messages)-1].(*overlay.RoutedMessage); ok {
 				roster, ok := routed.Body.(*overlay.Robots)
 				answered = answered || ok && roster.Asked == 7
 			}

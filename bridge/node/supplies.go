@@ -20,6 +20,8 @@ const (
 	supplyWait  = 3 * time.Second // how long a poll waits for a change, at most
 	supplyRetry = time.Second
 	listedEvery = 3 * time.Second // between lists of a broker that cannot be polled
+
+	busyHeartbeats = 30 // for which a backlog excuses failed polls of a broker that is still linked
 )
 
 // supplies is what this broker's robots supply to conditions. It is refreshed on demand.
@@ -133,7 +135,11 @@ func (n *Node) survey(ctx context.Context, w *network) (all map[string]*blind.Ro
 	changed = n.findPeers(ctx, w) || changed
 	for id, p := range w.peers {
 		p.mu.Lock()
-		lost := !p.failing.IsZero() && time.Since(p.failing) > 3*heartbeat
+		patience := 3 * heartbeat
+		if !p.lost && p.reachable.Equal(w.askedAt) && n.recentlyBusy() {
+			patience = busyHeartbeats * heartbeat
+		}
+		lost := !p.failing.IsZero() && time.Since(p.failing) > patience
 		changed, incomplete = changed || p.changed || lost != p.lost, incomplete || !p.heard && !lost
 		p.changed, p.lost = false, lost
 		p.mu.Unlock()

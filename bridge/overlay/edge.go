@@ -21,7 +21,8 @@ type edge struct {
 	touched  []*session        // reconciled when the step ends
 	inReview []*inbox          // whose ways up are looked at when the step ends
 
-	rosters map[BrokerID]*roster // this broker's own, which is the source's, among them
+	rosters      map[BrokerID]*roster // this broker's own, which is the source's, among them
+	excusedSince map[BrokerID]Instant // see OnAlive
 }
 
 // Take takes what the source of a key, or its old edge, says to the edge of its

@@ -1,10 +1,19 @@
 package overlay
 
-// OnAlive notes that a source has answered a poll, although the answer itself still waits in a
-// broker's backlog. A source that counts as unreachable returns only with that answer.
+// busyPeriods is how long busy brokers can excuse a source's missing answers.
+const busyPeriods = 30
+
+// OnAlive notes that a poll or its answer has met a backlog on its route. That excuses a source
+// only while the links, whose heartbeats need no state machine, still lead to it.
 func (b *edge) OnAlive(source BrokerID) {
-	if v := b.rosters[source]; v != nil && !v.out {
+	v := b.rosters[source]
+	if v == nil || v.out || !b.network.Reaches(source) {
+		return
+	}
+	if b.excusedSince[source] <= v.heard {
+		b.excusedSince[source] = b.now
+	}
+	if b.now-b.excusedSince[source] < busyPeriods*Instant(b.cfg.Heartbeat) {
 		v.missed = 0
-		v.heard = b.now
 	}
 }

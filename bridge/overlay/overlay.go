@@ -11,6 +11,7 @@
 package overlay
 
 import (
+	"maps"
 	"slices"
 
 	"callboard/bridge/overlay/internal/api"
@@ -44,14 +45,15 @@ func New(cfg Config) (*Broker, error) {
 	b := &Broker{
 		step: s,
 		edge: &edge{
-			step:        s,
-			windowCount: max(1, min(cfg.Window, cfg.Inbox.Count/2)),
-			windowBytes: min(cfg.WindowBytes, WindowBytes(cfg.Inbox.Bytes)),
-			sessions:    map[string]*session{},
-			ids:         map[string][]*session{},
-			conns:       map[Conn]*conn{},
-			far:         map[Handle]*inbox{},
-			rosters:     map[BrokerID]*roster{},
+			step:         s,
+			windowCount:  max(1, min(cfg.Window, cfg.Inbox.Count/2)),
+			windowBytes:  min(cfg.WindowBytes, WindowBytes(cfg.Inbox.Bytes)),
+			sessions:     map[string]*session{},
+			ids:          map[string][]*session{},
+			conns:        map[Conn]*conn{},
+			far:          map[Handle]*inbox{},
+			rosters:      map[BrokerID]*roster{},
+			excusedSince: map[BrokerID]Instant{},
 		},
 		source: &source{
 			step:      s,
@@ -226,6 +228,7 @@ func (b *Broker) passTime() {
 		b.edge.passRosters()
 		b.registry.pass()
 		b.network.ForgetBrokers()
+		maps.DeleteFunc(b.edge.excusedSince, func(id BrokerID, _ Instant) bool { return b.edge.rosters[id] == nil })
 		b.network.Announce()
 		b.network.ForgetCalls()
 	} else {

@@ -109,8 +109,10 @@ func TestAnswersWithoutVersionKeepASourceReachable(t *testing.T) {
 	if source.out {
 		t.Error("a busy source counts as unreachable")
 	}
-	receiveEachPeriod()
+	for range busyPeriods / outPeriods {
+		receiveEachPeriod(alive)
+	}
 	if !source.out {
-		t.Error("a silent source counts as reachable")
+		t.Error("a stalled source is excused for ever")
 	}
 }
