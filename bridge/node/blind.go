@@ -134,7 +134,7 @@ func (n *Node) watchBlindness(ctx context.Context) {
 			return
 		}
 		now := time.Since(started)
-		if incomplete && n.recentlyBusy() {
+		if incomplete && n.busyWithin(busyHeartbeats) {
 			now = 0 // first reports wait beyond their allowance: unknown robots would count as away
 		}
 		n.reportBlindness(now, incomplete || n.networked() && now < blind.Allowance) // links take time

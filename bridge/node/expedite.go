@@ -20,7 +20,7 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 		n.urgent.busyAt.Store(int64(n.instant()))
 		return true
 	}
-	if slices.ContainsFunc(messages, isRosterPoll) && n.recentlyBusy() {
+	if slices.ContainsFunc(messages, isRosterPoll) && n.busyWithin(3) {
 		return true
 	}
 	for step := range overlay.Steps(messages, overlay.StepMembers) {
@@ -31,10 +31,10 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 	return false
 }
 
-// recentlyBusy reports whether the node had a backlog within three heartbeats. Its queue may be
+// busyWithin reports whether the node had a backlog within so many heartbeats. Its queue may be
 // empty at times while the work waits in its links.
-func (n *Node) recentlyBusy() bool {
-	return int64(n.instant())-n.urgent.busyAt.Load() < 3*n.blindness.heartbeat.Microseconds()
+func (n *Node) busyWithin(heartbeats int64) bool {
+	return int64(n.instant())-n.urgent.busyAt.Load() < heartbeats*n.blindness.heartbeat.Microseconds()
 }
 
 func isRosterPoll(m overlay.Message) bool {

@@ -17,6 +17,8 @@ func routedToB1(body overlay.RegistryMessage) overlay.Message {
 func TestPollIsAnsweredBeforeTheBacklog(t *testing.T) {
 	b, links := beginLinked(t)
 	n := b.node
+	n.Neighbours().Frame("b2", 1, []overlay.Message{&overlay.LinkState{Broker: "b2", Number: 1, Neighbours: []overlay.BrokerID{"b1"}}})
+	b.rest()
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	poll := []overlay.Message{routedToB1(&overlay.Watch{Asked: 7})}

@@ -136,7 +136,7 @@ func (n *Node) survey(ctx context.Context, w *network) (all map[string]*blind.Ro
 	for id, p := range w.peers {
 		p.mu.Lock()
 		patience := 3 * heartbeat
-		if !p.lost && p.reachable.Equal(w.askedAt) && n.recentlyBusy() {
+		if !p.lost && p.reachable.Equal(w.askedAt) && n.busyWithin(busyHeartbeats) {
 			patience = busyHeartbeats * heartbeat
 		}
 		lost := !p.failing.IsZero() && time.Since(p.failing) > patience

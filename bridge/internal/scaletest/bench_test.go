@@ -49,13 +49,18 @@ func BenchmarkBusy(b *testing.B) {
 	workload{"one", 20, 100, 10000, "every"}.measure(b, 100, 5000)
 }
 
+func oneRobotEach(count, robots int, trigger string) []protocol.Subscription {
+	subs := make([]protocol.Subscription, count)
+	for i := range subs {
+		subs[i] = protocol.Subscription{ID: fmt.Sprint("s", i), Condition: benchtest.Near, Trigger: trigger, Robots: []string{fmt.Sprint("r", i%robots)}}
+	}
+	return subs
+}
+
 func (w workload) measure(b *testing.B, robots, subscriptions int) {
 	ring := startNetwork(b, w.mode, w.brokers, robots)
 	clients := ring.connect(b, w.clients)
-	subs := make([]protocol.Subscription, subscriptions)
-	for i := range subs {
-		subs[i] = protocol.Subscription{ID: fmt.Sprint("s", i), Condition: benchtest.Near, Trigger: w.trigger, Robots: []string{fmt.Sprint("r", i%robots)}}
-	}
+	subs := oneRobotEach(subscriptions, robots, w.trigger)
 	share := len(subs) / len(clients)
 	time.Sleep(time.Second) // rosters follow the robots' start-up with a delay
 	idle := ring.cores(b, 2*time.Second)
