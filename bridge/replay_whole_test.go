@@ -79,7 +79,7 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 		condition string
 	}{
 		"readings at another broker":  {1, "position.x >= 0"},
-		"ticks at the robots' broker": {0, "nearest.distance < 1.001"},
+		"ticks at the robots' broker": {0, "nearest.distance < 1.001 && fleet_min(position.speed) > 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

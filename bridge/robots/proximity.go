@@ -173,9 +173,13 @@ func (s *session) resetPace(begun bool) {
 }
 
 func (s *session) setPace(pace poses.Pace) {
-	if pace != s.pace {
-		s.owner.comparing.hub.ChangePace(s.server.World, s.pace, pace)
-		s.pace = pace
+	if pace == s.pace || len(s.robots) == 0 {
+		return
+	}
+	s.owner.comparing.hub.ChangePace(s.server.World, s.pace, pace)
+	s.pace = pace
+	for _, r := range s.robots {
+		r.matching.Inputs().Unpaced = pace == poses.Waiting || pace == poses.Streaming
 	}
 }
 

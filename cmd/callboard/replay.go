@@ -68,7 +68,7 @@ starting late in a large file takes longer.`,
 			if err != nil {
 				return err
 			}
-			servers, err := replayServers(r, sources, worldmap.Recorded(sources, logger), c.String("listen"), logger)
+			servers, err := replayServers(r, worldmap.Recorded(sources, logger), c.String("listen"), logger)
 			if err != nil {
 				return err
 			}
@@ -198,7 +198,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.0f MB", float64(n)/1e6) }
 type playerServers []robotPort
 
 // replayServers makes a Player server for each of the recording.
-func replayServers(r *replay.Replay, sources []replay.Source, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
+func replayServers(r *replay.Replay, maps worldmap.Maps, listen string, logger *slog.Logger) (playerServers, error) {
 	var servers playerServers
 	if listen == "" {
 		if err := samePorts(r); err != nil {

@@ -176,7 +176,7 @@ func replayedFor(t *testing.T, name string, asked []protocol.Subscription, n int
 	if err != nil {
 		t.Fatal(err)
 	}
-	servers, err := replayServers(r, sources, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
+	servers, err := replayServers(r, worldmap.Recorded(sources, slog.New(slog.DiscardHandler)), "127.0.0.1:0", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,7 +98,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				return err
 			}
 			defer os.RemoveAll(data)
-			servers, err := replayServers(r, sources, maps, "127.0.0.1:0", logger)
+			servers, err := replayServers(r, maps, "127.0.0.1:0", logger)
 			if err != nil {
 				return err
 			}

@@ -147,7 +147,7 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
 	expiry := in.running.expiry(r.now.running, in.delay, need)
-	if r.Live { // a simulator that answers only between its steps seems late in running time
+	if r.Live && !r.Unpaced { // a simulator that answers only between its steps seems late in running time
 		expiry.Left = max(expiry.Left, r.ArrivalExpiry(in, need).Left)
 	}
 	return expiry

@@ -13,6 +13,9 @@ type Record struct {
 	// Live says that arrival times are the present, and that RoundTrip reports the replies
 	// of the robot's server. Set it before the first reading.
 	Live bool
+	// Unpaced says that a live source is a replay at full speed. Its arrival times depend on
+	// its readers, so running time follows the robot's clock. It may change at any time.
+	Unpaced bool
 	// OnReset is called at each clock reset, while Clock and Offset still describe the time before it.
 	OnReset func(in *Input, from, to float64)
 
@@ -65,7 +68,7 @@ func (r *Record) Find(name string) *Input {
 }
 
 // Clear forgets all inputs and times, as at the start of a connection.
-func (r *Record) Clear() { *r = Record{Live: r.Live, OnReset: r.OnReset} }
+func (r *Record) Clear() { *r = Record{Live: r.Live, Unpaced: r.Unpaced, OnReset: r.OnReset} }
 
 // Forget forgets the input's readings.
 func (in *Input) Forget() {
@@ -78,7 +81,12 @@ func (in *Input) Forget() {
 func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset bool) {
 	r.readings++
 	restarted := !in.stamps.begun
+	hadClock := r.hasClock
+	previous := r.clock
 	steady, reset = r.align(in, stamp)
+	if r.Unpaced && hadClock && !reset {
+		r.now.running += max(0, r.clock-previous)
+	}
 	at, byStamps := r.place(stamp, arrival, reset)
 	if r.begun {
 		in.take(stamp, at, restarted || reset, byStamps)

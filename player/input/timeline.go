@@ -50,7 +50,10 @@ func (r *Record) Advance(arrival float64) {
 		r.begin(arrival, arrival)
 	}
 	r.timed = true
-	if arrival > r.now.arrival {
+	if r.Unpaced {
+		r.now.arrival = max(r.now.arrival, arrival)
+		r.lost = r.now.arrival - r.now.running
+	} else if arrival > r.now.arrival {
 		r.now = moment{arrival, arrival - r.lost}
 	}
 }
@@ -69,6 +72,9 @@ func (r *Record) begin(arrival, readingTime float64) {
 func (r *Record) place(stamp, arrival float64, reset bool) (at moment, byStamps bool) {
 	if r.Live {
 		r.Advance(arrival)
+		if r.Unpaced {
+			return r.now, true
+		}
 		return moment{arrival, arrival - r.lost}, false
 	}
 	if !r.hasClock {
@@ -159,7 +165,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	} else if !r.sharesClock && onlyServerRan {
 		return
 	}
-	if lost := sent - taken - unsent; lost > r.lost {
+	if lost := sent - taken - unsent; lost > r.lost && !r.Unpaced {
 		r.lost = lost
 		r.now.running = r.now.arrival - lost
 	}
