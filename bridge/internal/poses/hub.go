@@ -254,6 +254,10 @@ func (h *Hub) Run(ctx context.Context) {
 // maxLead is how many ticks a replayed robot may be ahead of its world.
 const maxLead = 100
 
+// maxStreamingLead replaces it while a tick waits for poses. Holding one robot stops a streaming
+// replay at its next checkpoint, and the missing poses may come later in the recording.
+const maxStreamingLead = 1000
+
 // Room returns nil if a robot whose last Report returned at may be read further. Otherwise it
 // returns a channel that is closed when that may have changed.
 func (h *Hub) Room(world string, at int64) <-chan struct{} {
@@ -263,7 +267,14 @@ func (h *Hub) Room(world string, at int64) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w, c := h.worlds[world], &h.config.Stage
-	if w == nil || w.stage == nil || w.stage.due == never || at-w.stage.reached <= (maxLead*c.Tick+c.Stale).Microseconds() {
+	if w == nil || w.stage == nil || w.stage.due == never {
+		return nil
+	}
+	lead := maxLead * c.Tick
+	if w.stage.paces.streaming() && w.stage.due != 0 {
+		lead = maxStreamingLead * c.Tick
+	}
+	if at-w.stage.reached <= (lead + c.Stale).Microseconds() {
 		return nil
 	}
 	if h.room == nil {
