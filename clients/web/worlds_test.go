@@ -23,8 +23,9 @@ func testWorlds(t *testing.T, chromium context.Context) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := open(t, chromium, start(t, file).URL+"/#robot=patrol-r0")
-	p.until(`callboard.map.world === "patrol"`)
+	p := visit(t, chromium, start(t, file).URL+"/#robot=patrol-r0")
+	p.look(1100, 640, 1, false)
+	p.until(`window.callboard?.map.world === "patrol"`)
 	p.until(`callboard.robots.length === 2 && callboard.robots.every((r) => r.x !== undefined)`)
 	for _, world := range []string{"cave", "patrol"} {
 		p.choose(world + "-r0")
