@@ -119,6 +119,9 @@ func (l *timeline) start() time.Duration {
 	if len(s.expected) > 0 || l.parent != nil && (l.parent.members > 0 || !l.parent.begun) {
 		return l.born + s.config.Lateness
 	}
+	if s.streaming { // awaitsReplay has gathered them
+		return l.born
+	}
 	return l.born + s.gather
 }
 

@@ -271,7 +271,7 @@ func (h *Hub) Room(world string, at int64) <-chan struct{} {
 		return nil
 	}
 	lead := maxLead * c.Tick
-	if w.stage.paces.streaming() && w.stage.due != 0 {
+	if w.stage.paces.streaming() && w.stage.due != 0 && h.now() >= w.stage.opens {
 		lead = maxStreamingLead * c.Tick
 	}
 	if at-w.stage.reached <= (lead + c.Stale).Microseconds() {
