@@ -25,6 +25,7 @@ type sequence struct {
 	states    stateTable
 	points    setPoints // by which sets items were tested
 	outside   uint64    // of an own one: the highest number that anyone beside this broker can know of
+	ackedAt   Instant   // when the client last acknowledged a new number
 	inbox     *inbox    // that sends from it; nil: the edge is elsewhere
 
 	asked    uint64 // changes of an own one's set that the matcher was told
@@ -132,8 +133,12 @@ func (b *step) recordGap(q *sequence, g buffer.Item, fresh uint64) {
 	}
 }
 
-// expire gives up what has waited since before the given time.
+// expire gives up what has waited since before the given time, unless the client has made progress
+// since. A replay at full speed leaves a backlog that a slow client may need hours for.
 func (b *step) expire(q *sequence, before Instant) {
+	if q.ackedAt >= before {
+		return
+	}
 	for {
 		i, ok := q.buf.OldestVictim()
 		if !ok || q.buf.Items[i].At() >= before || !b.giveUp(q, WhyExpired) {
@@ -215,6 +220,7 @@ func (b *step) retire(q *sequence, num uint64) {
 		return
 	}
 	q.buf.Drop(num)
+	q.ackedAt = b.now
 	b.markSent(q, num)
 	if q.stored() {
 		b.record(&AckedRecord{Handle: q.handle, Num: num})
