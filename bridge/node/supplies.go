@@ -83,11 +83,11 @@ func (n *Node) refreshUnplaced() {
 
 // answerSupplies answers another broker's poll, as soon as something has changed.
 func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor) ([]byte, error) {
-	for deadline := time.Now().Add(untilMultiple(supplyWait) - blindEvery/2); ; {
+	for deadline := time.Now().Add(n.untilMultiple(supplyWait) - blindEvery/2); ; {
 		if changes := n.suppliesSince(c); changes.Cursor != c || !time.Now().Before(deadline) {
 			return json.Marshal(changes)
 		}
-		if !pause(ctx, untilMultiple(blindEvery)) {
+		if !pause(ctx, n.untilMultiple(blindEvery)) {
 			return nil, ctx.Err()
 		}
 	}
@@ -95,8 +95,8 @@ func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor) ([]byte, erro
 
 // untilMultiple returns the time until the clock is a multiple of period. Polls that wait for it
 // share one wake-up, and one write to each link.
-func untilMultiple(period time.Duration) time.Duration {
-	return period - time.Duration(time.Now().UnixNano())%period
+func (n *Node) untilMultiple(period time.Duration) time.Duration {
+	return period - (time.Duration(n.instant())*time.Microsecond)%period
 }
 
 // network is what the robots of all brokers supply. It belongs to the goroutine of watchBlindness.
@@ -232,7 +232,7 @@ func (n *Node) askSupplies(ctx context.Context, id overlay.BrokerID, c blind.Cur
 	}
 	if len(body) == 0 || body[0] != '[' {
 		err = json.Unmarshal(body, &changes)
-		return changes, untilMultiple(blindEvery / 2), err
+		return changes, n.untilMultiple(blindEvery / 2), err
 	}
 	var listed []Robot
 	if err := json.Unmarshal(body, &listed); err != nil {
