@@ -43,7 +43,7 @@ func (c *Config) expand() problem.List {
 			for _, name := range one.Names() {
 				if other, twice := taken[name]; twice {
 					problems = append(problems, c.source.problem(key, fmt.Sprintf(
-						"robot %q of %s is defined twice; expected a unique name (the other is %s); set a prefix, or use NAME=FILE.cfg", name, p.CFG, other)))
+						"robot %q of %s is defined twice; expected a unique name (the other is %s); set a prefix of its own, or use NAME=FILE.cfg", name, p.CFG, other)))
 				}
 				if what := nameProblem(name); what != "" && p.Prefix != "" {
 					problems = append(problems, c.source.problem(element("player", i)+".prefix", "a robot's name "+what))

@@ -199,7 +199,7 @@ func translate(err error, server, robot string, c *command) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &nack) && c.property:
-		return fail(protocol.NotFound, "%s: the simulation of the Player server %s refused %s; expected %s", robot, server, c.name, c.args)
+		return fail(protocol.NotFound, "the simulation of the Player server %s refused %s for its model %s; usage: %s %s", server, c.name, robot, c.name, c.args)
 	case errors.As(err, &nack) && c.interf == player.InterfaceSimulation:
 		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, server, c.name, robot)
 	case errors.As(err, &nack):

@@ -135,8 +135,8 @@ func (c *call) route() (ready bool, err error) {
 		return false, err
 	}
 	usesModelPose := c.known.name == "get_pose" || c.known.name == "set_pose"
-	if usesModelPose && c.robot.session.annotator.HasWrongModel(c.robot.name) {
-		return false, fail(protocol.Conflict, "%s: the model of that name does not move as the robot does; set the robot's model, or use --player-cfg", c.robot.name)
+	if usesModelPose && c.robot.session.annotator.HasDoubtfulModel(c.robot.name) {
+		return false, fail(protocol.Conflict, "%s: the model of that name has not moved as the robot does, so it may be another robot; set the robot's model, or use --player-cfg", c.robot.name)
 	}
 	c.Device = player.Addr{Interf: c.known.interf, Index: uint16(index)}
 	if p := c.robot.pilot; p.motorsOff.Load() && p.guides.Load().Dormant(c.Device) {

@@ -113,11 +113,11 @@ func (a *Annotator) Moved(robot string) {
 	}
 }
 
-// HasWrongModel reports whether the model with a robot's name does not move as the
-// robot does. It is safe for concurrent use.
-func (a *Annotator) HasWrongModel(robot string) bool {
+// HasDoubtfulModel reports whether the model with a robot's name may be another robot.
+// It is safe for concurrent use.
+func (a *Annotator) HasDoubtfulModel(robot string) bool {
 	p, ok := a.polls.Load(robot)
-	return ok && p.(*poll).wrong.Load()
+	return ok && p.(*poll).doubtful.Load()
 }
 
 func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }

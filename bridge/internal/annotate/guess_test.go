@@ -77,7 +77,7 @@ func TestNamesakeGivesNoPose(t *testing.T) {
 		if a := settings.Annotate(base, s.steps(1)); a.Pending || a.Source != player.SourceOdometry {
 			t.Errorf("a query of the recording gets %+v, want odometry", a)
 		}
-		if !s.annotator.HasWrongModel("rover") {
+		if !s.annotator.HasDoubtfulModel("rover") {
 			t.Error("the model is not reported as wrong")
 		}
 	})
@@ -108,4 +108,19 @@ func TestVerdictOutlastsAConnection(t *testing.T) {
 	if a.guessFor("rover", 0.1).trusted() {
 		t.Error("a restarted simulation kept the verdict")
 	}
+}
+
+// Before either has moved far, set_pose could teleport another robot.
+func TestUnprovenNamesakeIsNotCommanded(t *testing.T) {
+	s := &stage{}
+	s.run(t, config.Robot{}, func(t *testing.T) {
+		s.steps(2)
+		if !s.annotator.HasDoubtfulModel("rover") {
+			t.Error("a model at another pose than the odometry is trusted before it has moved alike")
+		}
+		s.steps(5)
+		if s.annotator.HasDoubtfulModel("rover") {
+			t.Error("a model that has moved alike is in doubt")
+		}
+	})
 }

@@ -45,7 +45,7 @@ type simulation struct {
 type poll struct {
 	track
 	moved    atomic.Bool
-	wrong    atomic.Bool // the guess is refuted
+	doubtful atomic.Bool // the guess has been compared with the odometry, and is not trusted
 	answer   chan answer // of the request in flight; nil: there is none
 	outdated bool        // that request was sent before the robot was moved
 	failed   bool        // the last request was not answered
@@ -172,9 +172,11 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 		return
 	}
 	wasTrusted := p.guess.trusted()
+	wasWrong := p.guess.isRefuted()
 	p.add(odometry)
 	wrong := p.guess.isRefuted()
-	wasWrong := p.wrong.Swap(wrong)
+	doubtful := wrong || !p.guess.trusted() && p.guess.start != nil
+	p.doubtful.Store(doubtful)
 	overdue := wrong || !p.known && now.Sub(p.lost) > maxPending
 	switch {
 	case wrong && !wasWrong:
@@ -182,7 +184,7 @@ func (a *Annotator) step(d *device, now time.Time, odometry sample) {
 	case !wasTrusted && p.guess.verdict == presumed:
 		a.log.Warn("assuming that the model with the robot's name is the robot, until one of them moves", "robot", d.robot.name, "hint", modelHint)
 	case !overdue || p.overdue:
-	case !p.guess.trusted() && p.guess.start != nil:
+	case doubtful:
 		a.log.Warn("the model with the robot's name may be another robot; using the next pose source until they move alike", "robot", d.robot.name, "hint", modelHint)
 	default:
 		a.log.Warn("the simulation does not report the robot's true pose; using the next pose source", "robot", d.robot.name)

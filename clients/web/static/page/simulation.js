@@ -49,7 +49,9 @@ export class Simulation {
       const pace = { ...(await this.#command(robot, "get_speed")), ...(await this.#command(robot, "get_paused")) };
       if (changes === this.#changes) this.#show(pace);
     } catch (error) {
-      if (refused(error)) this.#unpaced.add(key);
+      if (!refused(error)) return;
+      this.#unpaced.add(key);
+      this.#show(null);
     }
   }
 
