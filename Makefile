@@ -93,7 +93,8 @@ build/nats-server: go.mod
 
 bench: build build/nats-server ## Go benchmarks, then callboard bench
 	@.ci/setup mosquitto g++ libnorm-dev
-	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(GO) test -run '^$$' -bench . -benchmem $$($(GO) list ./... | grep -v /scaletest)
+	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/scaletest
 	$(BIN) bench match
 	$(BIN) bench mcap
 	$(BIN) bench player

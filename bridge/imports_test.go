@@ -304,6 +304,7 @@ var wallClock = map[string]string{
 	"bridge/link/link.go":                   "where the count of dials begins",
 	"bridge/push/rosgraph/graph.go":         "the time that messages tell",
 	"bridge/node/list.go":                   "told: since when a link is up",
+	"bridge/alive.go":                       "when the previous process last ran",
 	"bridge/reload.go":                      "a certificate's expiry, as a metric",
 	"bridge/robots/clips.go":                "the time of a clip, for listings",
 	"bridge/search/file.go":                 "recorded arrival times, to merge files",
