@@ -180,6 +180,7 @@ type querier struct {
 	// These belong to the run that is being searched.
 	number   int
 	current  runs.Run
+	worlds   *worldTimes
 	scenario *scenario.Scenario
 	query    *query.Query
 
@@ -286,7 +287,8 @@ func (q *querier) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := q.compile(ctx, first); err != nil {
+	q.worlds = &worldTimes{sources: q.current.Sources, first: first}
+	if err := q.compile(ctx); err != nil {
 		return err
 	}
 	drawn, err := q.drawing()
@@ -309,7 +311,7 @@ func (q *querier) search(ctx context.Context) error {
 	} else if q.judges && len(states.rules) > 0 {
 		c.Sink = states.sink
 	}
-	if err := q.beginClips(&c, first); err != nil {
+	if err := q.beginClips(&c); err != nil {
 		return err
 	}
 	if q.measures != nil {
@@ -332,8 +334,8 @@ func (q *querier) search(ctx context.Context) error {
 	if q.faults = (faults{}); err != nil {
 		return err
 	}
-	if from := momentOf(q.from, first); from != nil && *from > result.Last {
-		return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s", result.Last-first)
+	if err := q.worlds.check(q.from, result.Last); err != nil {
+		return err
 	}
 	if damaged && q.judges {
 		endProgress := q.p.progress("measuring", true, func(time.Duration) string { return "the damage" })
@@ -361,7 +363,7 @@ func (q *querier) search(ctx context.Context) error {
 }
 
 // compile compiles the conditions, and says how to print what is found.
-func (q *querier) compile(ctx context.Context, first float64) (err error) {
+func (q *querier) compile(ctx context.Context) (err error) {
 	rules, err := q.rules()
 	if err != nil {
 		return err
@@ -370,8 +372,11 @@ func (q *querier) compile(ctx context.Context, first float64) (err error) {
 	c := query.Config{
 		Subscriptions: q.asked, Rules: rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
-		From: momentOf(q.from, first), To: momentOf(q.to, first), Spans: q.summary || q.episodes || q.plot != "",
+		Spans: q.summary || q.episodes || q.plot != "",
 	}
+	c.From, c.RelativeFrom = splitPoint(q.from)
+	c.To, c.RelativeTo = splitPoint(q.to)
+	c.WorldStart = func(world string) float64 { return q.worlds.start(ctx, world) }
 	if q.plot != "" {
 		c.Also = []view.Kind{view.KindPosition, view.KindLaser}
 	}

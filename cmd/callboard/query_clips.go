@@ -21,8 +21,8 @@ type queryClips struct {
 	written []clips.File
 }
 
-// beginClips makes the search of a run that begins at first, in s, cut clips.
-func (q *querier) beginClips(c *search.Config, first float64) error {
+// beginClips makes the search of a run cut clips.
+func (q *querier) beginClips(c *search.Config) error {
 	if q.clips == nil {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (q *querier) beginClips(c *search.Config, first float64) error {
 	}
 	run := w.NewRun(clips.Config{
 		Label: scenario.WorldName(q.current.Name()), Jobs: 1, Arrival: q.query.UsesArrival(),
-		From: momentOf(q.from, first), To: momentOf(q.to, first), Annotate: q.scenario.Annotate,
+		Range: q.query.Range, Annotate: q.scenario.Annotate,
 	})
 	q.clips.run = run
 	taps, next := map[string]search.Tap{}, c.Sink

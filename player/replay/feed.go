@@ -206,7 +206,8 @@ func (f *feed) advance(ctx context.Context, s *source) {
 		case err == nil:
 			s.record = rec
 			if rec.Kind == run.Data {
-				s.line = s.clocks.place(rec.Robot, s.clocks.robotTime(rec))
+				offset := f.replay.cfg.Sources[s.index].Survey.ClockOffsets[rec.Robot]
+				s.line = s.clocks.place(rec.Robot, s.clocks.robotTime(rec)-offset)
 			}
 			return
 		case errors.As(err, &problem):

@@ -23,6 +23,11 @@ type Survey struct {
 	Lost               uint64    // messages that the recorder told it missed
 	Backwards          uint64    // messages older than the one before of the same device
 
+	// ClockOffsets aligns the clocks of several worlds: a robot's timestamps less its
+	// offset, in s, are on one timeline from First to Last-Skew. It is nil for one world.
+	ClockOffsets map[string]float64
+	Skew         float64
+
 	// FirstProblem is the first error among Problems, or else the first warning.
 	FirstProblem *problem.Problem
 	// Usable and Undescribed divide the devices that have messages. Undescribed
@@ -122,6 +127,7 @@ func (f *File) Begins() ([]*player.Device, error) {
 
 type surveyor struct {
 	out    Survey
+	clocks worldClocks
 	robots map[string]*Robot
 	last   map[place]*sender
 }
@@ -165,6 +171,7 @@ func (s *surveyor) message(rec *Record) {
 		s.out.First, s.out.Last = t, t
 	}
 	s.out.Messages++
+	s.clocks.add(rec)
 	s.out.First, s.out.Last = min(s.out.First, t), max(s.out.Last, t)
 	if at := rec.Logged; !at.IsZero() {
 		if s.out.FirstLog.IsZero() {
@@ -247,6 +254,7 @@ func (r *Robot) know(d *player.Device) {
 }
 
 func (s *surveyor) end() *Survey {
+	s.clocks.apply(&s.out)
 	for _, r := range s.robots {
 		s.out.Robots = append(s.out.Robots, *r)
 	}

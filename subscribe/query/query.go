@@ -47,6 +47,11 @@ type Config struct {
 	// From and To bound the readings' times, in s; nil: no bound. What is
 	// outside is as if it had not been recorded.
 	From, To *float64
+	// RelativeFrom and RelativeTo are like From and To, but count from the start of each world.
+	RelativeFrom, RelativeTo *float64
+	// WorldStart returns the time of a world's first reading, in s. Relative bounds
+	// require it. It may be called from several goroutines.
+	WorldStart func(world string) float64
 	// Bare leaves readings out of notifications: nobody wants them.
 	Bare bool
 	// Also are kinds of readings that Sink.Observe is to be told, beside those
@@ -79,6 +84,7 @@ const (
 // Robots are not.
 type Query struct {
 	config   Config
+	absolute timeRange // Config.From and Config.To
 	matcher  *subscribe.Matcher
 	subs     []*subscribe.Subscription
 	criteria *judge.Criteria
@@ -94,7 +100,10 @@ func New(c Config) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := &Query{config: c, matcher: m, ids: map[string]int{}}
+	if c.WorldStart == nil && (c.RelativeFrom != nil || c.RelativeTo != nil) {
+		return nil, fmt.Errorf("query: relative bounds need Config.WorldStart")
+	}
+	q := &Query{config: c, absolute: newTimeRange(0, c.From, c.To), matcher: m, ids: map[string]int{}}
 	if len(c.Subscriptions)+len(c.Rules)+len(c.Measures) == 0 {
 		return nil, fmt.Errorf("query: no conditions given, expected Config.Subscriptions")
 	}
@@ -226,11 +235,6 @@ func (q *Query) End(last float64) float64 {
 		return min(last, *q.config.To)
 	}
 	return last
-}
-
-// inside reports whether a time is asked for. One that is no number is.
-func (q *Query) inside(time float64) bool {
-	return !(q.config.From != nil && time < *q.config.From) && !(q.config.To != nil && time > *q.config.To)
 }
 
 // never is a time before all others.

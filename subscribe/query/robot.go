@@ -60,12 +60,15 @@ type Robot struct {
 	arrival     float64 // s; see SetArrival
 	uncorrected bool    // its pose is plain odometry
 
+	searched timeRange
+	hasRange bool // searched is that of its world
+
 	pacer      player.Addr // see advance
 	pace       view.Stamps // of pacer
 	resets     int         // of the clock
 	firstReset view.Reset
 	skew       string          // a warning about its devices' clocks
-	outside    bool            // the latest message was not between Config.From and Config.To
+	outside    bool            // the latest message was not in the searched range
 	missed     condition.Cause // since that message, if it was
 	states     map[string]bool // that were last notified, by id
 	held       []span          // by condition
@@ -81,6 +84,7 @@ func (q *Query) NewRobot(name string, sink Sink) *Robot { return q.NewRun().NewR
 // of it.
 func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	r.judged.SetWorld(world)
+	r.setRange(world)
 	if !r.wanted && r.run.offline == nil {
 		return
 	}
@@ -167,7 +171,7 @@ func (r *Robot) Known(d *player.Device) {
 // Arrive takes a message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
 	r.resume(m.Time)
-	if r.up && r.query.inside(m.Time) {
+	if r.up && r.searched.contains(m.Time) {
 		r.stamp = m.Time
 		m.Device = r.annotate(m.Device)
 		r.session.Arrive(m)
@@ -179,7 +183,7 @@ func (r *Robot) Arrive(m player.Reading) {
 // Pass takes a message of which only the time is needed, see Query.Choose.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 	r.resume(time)
-	if r.up && r.query.inside(time) {
+	if r.up && r.searched.contains(time) {
 		r.stamp = time
 		r.session.Pass(r.annotate(d), subtype, time)
 		r.run.advance(r)
@@ -192,7 +196,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 func (r *Robot) advance(d *player.Device, time float64) {
 	if r.up {
 		r.judged.CatchUp()
-	} else if r.session == nil && r.query.inside(time) {
+	} else if r.session == nil && r.searched.contains(time) {
 		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
 			steady, _ := r.pace.Take(time)
 			r.judged.Advance(steady)
@@ -212,7 +216,10 @@ func (r *Robot) Miss(cause condition.Cause) {
 
 // resume counts the messages missing before one with this time, unless they are out of range.
 func (r *Robot) resume(time float64) {
-	if r.outside = !r.query.inside(time); !r.outside && r.missed != "" {
+	if r.query.absolute.contains(time) { // unlike relative bounds, these can cut worlds unequally
+		r.judged.NoteArrival(r.arrival)
+	}
+	if r.outside = !r.searched.contains(time); !r.outside && r.missed != "" {
 		r.judged.Miss(r.missed)
 	}
 	r.missed = ""

@@ -51,7 +51,7 @@ func (q *Query) OnTicks() bool {
 func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
 	return &Robot{query: q, run: run, judged: q.criteria.NewWatchedRobot(name, sink.Rule), sink: sink, name: name, wanted: q.WantsRobot(name),
-		stamp: never, outside: q.config.From != nil, ticks: clock{never, never},
+		stamp: never, searched: q.absolute, outside: q.config.From != nil || q.config.RelativeFrom != nil, ticks: clock{never, never},
 		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 }
 
@@ -59,7 +59,6 @@ func (run *Run) NewRobot(name string, sink Sink) *Robot {
 // It shows late inputs, and aligns the clocks of robots that are compared.
 func (r *Robot) SetArrival(time float64) {
 	r.arrival = time
-	r.judged.NoteArrival(time)
 }
 
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it

@@ -1,11 +1,29 @@
 package judge
 
-import "cmp"
+import (
+	"cmp"
+	"math"
+)
 
 // presence is where and when a robot was recorded.
 type presence struct {
 	world                     string
 	firstArrival, lastArrival float64 // s; 0 if unknown
+	cutoff                    *cutoff // nil: judged to the end of the run
+}
+
+// cutoff is the last reading time that is judged in a world, and the length of the judged part, in s.
+type cutoff struct{ end, length float64 }
+
+// SetCutoff notes that only length seconds of the robot's world are judged, up to the reading time end.
+func (r *Robot) SetCutoff(end, length float64) { r.presence.cutoff = &cutoff{end, length} }
+
+// endOf returns the time at which a run that ends at end does so for the robot.
+func (r *Robot) endOf(end float64) float64 {
+	if c := r.presence.cutoff; c != nil {
+		return min(end, c.end)
+	}
+	return end
 }
 
 // SetWorld notes the robot's world.
@@ -31,16 +49,20 @@ func (l length) including(r *Robot) length {
 // speeds, so a world lacks only the time that its arrival times lack too, if it has any.
 func runLengths(robots []*Robot) map[string]float64 {
 	var whole length
+	limit := math.Inf(1)
 	byWorld := map[string]length{}
 	for _, r := range robots {
+		if c := r.presence.cutoff; c != nil {
+			limit = c.length
+		}
 		whole = whole.including(r)
 		byWorld[r.presence.world] = byWorld[r.presence.world].including(r)
 	}
 	lengths := map[string]float64{}
 	for world, own := range byWorld {
 		lengths[world] = whole.reading
-		if own.arrival > 0 {
-			lengths[world] = own.reading + (whole.arrival - own.arrival)
+		if own.arrival > 0 && own.reading > 0 {
+			lengths[world] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
 		}
 	}
 	return lengths

@@ -101,7 +101,7 @@ func (c *Criteria) result(i int, robots []*Robot, end float64) Result {
 		case r.Rule.Expect == Never && f.held != nil:
 			r.Failures = append(r.Failures, Failure{robot.name, *f.held})
 		case r.Rule.Expect == Eventually && !robot.monitor.watches[i].heldInSight:
-			r.Failures = append(r.Failures, Failure{robot.name, end})
+			r.Failures = append(r.Failures, Failure{robot.name, robot.endOf(end)})
 		}
 	}
 	switch {

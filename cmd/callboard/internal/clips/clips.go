@@ -78,10 +78,10 @@ func New(s *scenario.Scenario, store *folder.Store) (*Writer, error) {
 
 // Config describes one run.
 type Config struct {
-	Label    string   // in file names, before the time
-	Jobs     int      // runs that share the memory; at least 1
-	Arrival  bool     // ticks are in arrival time
-	From, To *float64 // s; readings outside are left out
+	Label    string                                // in file names, before the time
+	Jobs     int                                   // runs that share the memory; at least 1
+	Arrival  bool                                  // ticks are in arrival time
+	Range    func(world string) (from, to float64) // s; readings outside are left out; nil: none are
 	Annotate func(*player.Device) *player.Device
 
 	Experiment string         // see run.Clip
@@ -151,8 +151,9 @@ type Robot struct {
 	run         *Run
 	name, world string
 	cutter      *clip.Cutter
-	holds       map[int]bool  // by rule
-	devices     []player.Addr // of the session, without hosts and ports; nil while it is away
+	excludes    func(time float64) bool // by the Config.Range of its first world; may be nil
+	holds       map[int]bool            // by rule
+	devices     []player.Addr           // of the session, without hosts and ports; nil while it is away
 }
 
 // Sink adds the robot's callbacks to a sink.
@@ -176,6 +177,10 @@ func (r *Robot) Sink(sink query.Sink) query.Sink {
 
 // Up begins a session, or continues it where query.Robot.Up does.
 func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
+	if r.excludes == nil && r.run.config.Range != nil {
+		from, to := r.run.config.Range(world)
+		r.excludes = func(time float64) bool { return time < from || time > to }
+	}
 	addrs := []player.Addr{}
 	for _, d := range devices {
 		addrs = append(addrs, player.Addr{Interf: d.Interf, Index: d.Index})
@@ -196,7 +201,7 @@ func (r *Robot) Known(d *player.Device) { r.cutter.Known(d) }
 
 // Arrive takes a reading, and when it was recorded in µs since 1970, or 0.
 func (r *Robot) Arrive(x player.Reading, logged int64) {
-	if c := &r.run.config; r.devices != nil && !(c.From != nil && x.Time < *c.From) && !(c.To != nil && x.Time > *c.To) {
+	if r.devices != nil && (r.excludes == nil || !r.excludes(x.Time)) {
 		r.report(r.cutter.Arrive(x, logged))
 	}
 }

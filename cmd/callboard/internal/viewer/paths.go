@@ -57,6 +57,7 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 		return nil, err
 	}
 	names, kept := v.robots(), map[string]*extremes{}
+	offsets := v.clockOffsets()
 	atFailure := make([]*point, len(names))
 	for _, name := range names {
 		e := v.newExtremes(min(max(allPathBuckets/len(names), minPathBuckets), maxPathBuckets))
@@ -69,9 +70,10 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 				return
 			}
 			if p, known := a.Now.Position.World(); known && !math.IsNaN(p.X+p.Y) && !math.IsInf(p.X+p.Y, 0) {
-				kept[robot].add(point{a.Time, p.X, p.Y})
-				if v.Failure != nil && a.Time <= v.Failure.Cue+1e-6 {
-					atFailure[index] = &point{a.Time, p.X, p.Y}
+				at := a.Time - offsets[robot]
+				kept[robot].add(point{at, p.X, p.Y})
+				if v.Failure != nil && at <= v.Failure.Cue+1e-6 {
+					atFailure[index] = &point{at, p.X, p.Y}
 				}
 			}
 		}}

@@ -82,6 +82,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	answer := &plotAnswer{Matching: matching}
 	var measures []query.Measure
 	var measured []*plot
+	offsets := v.clockOffsets()
 	for i, expression := range asked.Expressions {
 		p := v.newPlot(expression)
 		if answer.Plots = append(answer.Plots, p); p.Problem != nil || asked.Check || matching == 0 {
@@ -93,7 +94,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 		measured = append(measured, p)
 		measures = append(measures, query.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
 			if i := slices.Index(names, robot); i >= 0 {
-				p.Lines[i].kept.add(point{time, value})
+				p.Lines[i].kept.add(point{time - offsets[robot], value})
 				p.Lines[i].valued = p.Lines[i].valued || !math.IsNaN(value)
 			}
 		}})

@@ -76,6 +76,17 @@ func (v *Viewer) start() float64 {
 	return first
 }
 
+// clockOffsets returns, by robot, how many seconds its world's clock is ahead of the replay's timeline.
+func (v *Viewer) clockOffsets() map[string]float64 {
+	offsets := map[string]float64{}
+	for _, s := range v.sources {
+		for robot, offset := range s.Survey.ClockOffsets {
+			offsets[s.RobotName(robot)] = offset
+		}
+	}
+	return offsets
+}
+
 // State returns the object at /api/replay.
 func (v *Viewer) State() any {
 	p := v.replay.Progress()
@@ -142,7 +153,7 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
-	marks := &marks{first: v.start(), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
+	marks := &marks{first: v.start(), offsets: v.clockOffsets(), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
 	result, err := v.search(ctx, search.Config{Query: q, Format: formatMark, Write: marks.add})
 	if err != nil {
 		return nil, err
@@ -168,7 +179,8 @@ func formatMark(dst []byte, n *protocol.Notify) []byte {
 
 // marks gathers notifications: those of a robot that are close together are one mark.
 type marks struct {
-	first, apart float64 // s
+	first, apart float64            // s
+	offsets      map[string]float64 // see clockOffsets
 	list         []mark
 	newest       map[string]int // robot → in list
 	more         bool
@@ -183,7 +195,7 @@ func (m *marks) add(_ uint64, text []byte) error {
 	if err != nil {
 		return err
 	}
-	t -= m.first
+	t -= m.first + m.offsets[string(robot)]
 	if i, had := m.newest[string(robot)]; had && t >= m.list[i].From && t-m.list[i].To <= m.apart {
 		m.list[i].To = max(m.list[i].To, t)
 		m.list[i].Count++

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/run"
+)
+
+// clockedWorld is a world with one robot of the same name, whose x is the time since start.
+type clockedWorld struct {
+	name         string
+	start, speed float64
+}
+
+// recordClockedWorlds writes a recording of 4 s of real time, and returns its path.
+func recordClockedWorlds(t *testing.T, worlds ...clockedWorld) string {
+	t.Helper()
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var out bytes.Buffer
+	writer, err := run.NewMCAPWriter(run.MCAPConfig{W: &out, Plain: true})
+	check(err)
+	for step := range 65 {
+		logged := time.Unix(1e9, 0).Add(time.Duration(step) * time.Second / 16)
+		for i, world := range worlds {
+			addr := player.Addr{Robot: uint32(6665 + i), Interf: player.InterfacePosition2D}
+			base := &player.Device{Addr: addr, Robot: world.name, World: world.name}
+			if step == 0 {
+				check(writer.Write(&run.Record{Kind: run.Up, Robot: world.name, World: world.name, Logged: logged, Devices: []*player.Device{base}}))
+			}
+			elapsed := float64(step) / 16 * world.speed
+			check(writer.Write(&run.Record{
+				Kind: run.Data, Robot: world.name, World: world.name, Logged: logged, Device: base,
+				Header:  player.Header{Addr: addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: world.start + elapsed},
+				Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: elapsed}},
+			}))
+		}
+	}
+	check(writer.Close())
+	path := filepath.Join(t.TempDir(), "worlds.mcap")
+	check(os.WriteFile(path, out.Bytes(), 0o600))
+	return path
+}
+
+func TestQueryRangeOfWorldClocks(t *testing.T) {
+	apart := recordClockedWorlds(t, clockedWorld{"b", 2, 1}, clockedWorld{"a", 12, 1})
+	speeds := recordClockedWorlds(t, clockedWorld{"b", 50, 1}, clockedWorld{"a", 2, 4})
+	for _, c := range []struct{ file, flags, want string }{
+		{apart, `--to 3 --never world=="a"&&position.x>1`, `^fail`},
+		{apart, `--to 3 --never position.x>3 --min-coverage 1`, `^pass`},
+		{apart, `--from 2 --never position.x<2 --min-coverage 1`, `^pass`},
+		{apart, `--to 3 --eventually world=="b"&&position.x>1`, `15\.0`},
+		{apart, `--to @5 --never position.x>9`, `coverage (49|50)`},
+		{apart, `--to @13 --never position.x>9`, `coverage 6\d`},
+		{apart, `--from 5 position.x>0`, `past the end.* 4\.000 s`},
+		{speeds, `--to 3 --never position.x>3 --min-coverage 1`, `^pass`},
+		{speeds, `--from 2 --never position.x<2 --min-coverage 1`, `^pass`},
+		{speeds, `--from 10 --never position.x<10`, `coverage (49|50)`},
+	} {
+		_, stdout, stderr := runProgram(t.Context(), append([]string{"query", c.file}, strings.Fields(c.flags)...)...)
+		if !regexp.MustCompile(c.want).MatchString(stdout + stderr) {
+			t.Errorf("%s: got %q, want %s", c.flags, stdout+stderr, c.want)
+		}
+	}
+}
