@@ -282,8 +282,11 @@ func (s playerServers) print(p *program) {
 	}
 }
 
-// replayProgress shows on a terminal how a replay goes, until it is stopped.
+// replayProgress shows on a terminal how a replay goes, until it is stopped. Elsewhere it reports only the end.
 func (p *program) replayProgress(r *replay.Replay, s playerServers) (stop func()) {
+	if !p.terminal(p.stderr) {
+		return p.reportReplayEnd(r)
+	}
 	before, at := r.Progress(), time.Now()
 	return p.statusLine(progressEvery, func(now time.Time) string {
 		after := r.Progress()

@@ -2,6 +2,10 @@ package main
 
 import (
 	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -72,5 +76,45 @@ func TestQueryRangeOfWorldClocks(t *testing.T) {
 		if !regexp.MustCompile(c.want).MatchString(stdout + stderr) {
 			t.Errorf("%s: got %q, want %s", c.flags, stdout+stderr, c.want)
 		}
+	}
+}
+
+func TestReplayLengthOfWorldClocks(t *testing.T) {
+	path := recordClockedWorlds(t, clockedWorld{"a", 50, 1}, clockedWorld{"b", 2, 1})
+	p := &program{stdout: io.Discard, stderr: io.Discard, getenv: func(string) string { return "" }}
+	r, sources, err := p.openReplay(t.Context(), []string{path}, newPlayback(), false, nil)
+	defer closeRuns(sources)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, timestamp := range []float64{3, 51} {
+		err := r.Cue(timestamp)
+		if got := r.Progress(); err != nil || got.At != time.Second || got.Length != 4*time.Second {
+			t.Errorf("cue at %g: got %+v and %v, want 1 s of 4 s", timestamp, got, err)
+		}
+	}
+}
+
+// finishWatcher calls itself with each line that reports the end of a replay.
+type finishWatcher func(error)
+
+func (w finishWatcher) Write(line []byte) (int, error) {
+	if bytes.HasPrefix(line, []byte("finished")) {
+		w(errors.New(strings.TrimSpace(string(line))))
+	}
+	return len(line), nil
+}
+
+// The replay does not wait for the 50 minutes between the clocks, and reports its end without a terminal.
+func TestReplayOfWorldClocksFinishes(t *testing.T) {
+	path := recordClockedWorlds(t, clockedWorld{"b", 2, 1}, clockedWorld{"a", 3002, 1})
+	limited, stop := context.WithTimeout(t.Context(), limit)
+	defer stop()
+	ctx, cancel := context.WithCancelCause(limited)
+	defer cancel(nil)
+	p := &program{name: "callboard", stdout: io.Discard, stderr: finishWatcher(cancel), getenv: func(string) string { return "" }}
+	p.run(ctx, []string{"view", path, "--once", "--speed", "20", "--listen", "127.0.0.1:0"})
+	if got := fmt.Sprint(context.Cause(ctx)); got != "finished: 130 messages" {
+		t.Errorf("got %s, want all 130 messages", got)
 	}
 }

@@ -16,6 +16,7 @@ const (
 // Cue pauses the replay at a timestamp of the recording, in seconds.
 // Clients receive the readings up to and including that time. It may be called before Run.
 func (r *Replay) Cue(timestamp float64) error {
+	timestamp = r.onTimeline(timestamp)
 	from, to := max(r.first, r.cfg.From.at(r.first, r.first)), r.first+r.length
 	if !(timestamp >= from-before && timestamp <= to+before) {
 		return fmt.Errorf("expected a reading time from %.3f to %.3f", from, to)

@@ -131,6 +131,11 @@ func New(cfg Config) (*Replay, error) {
 	if err := r.arrange(); err != nil {
 		return nil, err
 	}
+	for _, bound := range []*Point{&r.cfg.From, &r.cfg.To} {
+		if bound.Absolute {
+			bound.Seconds = r.onTimeline(bound.Seconds)
+		}
+	}
 	if err := r.measure(); err != nil {
 		return nil, err
 	}
@@ -143,7 +148,7 @@ func (r *Replay) measure() error {
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, s := range r.cfg.Sources {
 		if s.Survey.Messages > 0 {
-			first, last = min(first, s.Survey.First), max(last, s.Survey.Last)
+			first, last = min(first, s.Survey.First), max(last, s.Survey.Last-s.Survey.Skew)
 		}
 	}
 	if r.cfg.From.at(first, first) > last {

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"sync"
+	"time"
+
+	"callboard/player/replay"
+)
+
+// reportReplayEnd prints a line each time a replay has finished, until it is stopped.
+func (p *program) reportReplayEnd(r *replay.Replay) (stop func()) {
+	done := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		ticker := time.NewTicker(progressEvery)
+		defer ticker.Stop()
+		var reported replay.Progress
+		for {
+			select {
+			case <-done:
+				return
+			case <-ticker.C:
+			}
+			now := r.Progress()
+			if now.Ended && (!reported.Ended || now.Messages != reported.Messages) {
+				p.say(p.stderr, "finished: %s", plural(int(now.Messages), "message"))
+				reported = now
+			}
+		}
+	})
+	return func() {
+		close(done)
+		running.Wait()
+	}
+}
