@@ -23,7 +23,8 @@ func testWorlds(t *testing.T, chromium context.Context) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := visit(t, chromium, start(t, file).URL+"/#robot=patrol-r0")
+	url := start(t, file).URL
+	p := visit(t, chromium, url+"/#robot=patrol-r0")
 	p.look(1100, 640, 1, false)
 	p.until(`window.callboard?.map.world === "patrol"`)
 	p.until(`callboard.robots.length === 2 && callboard.robots.every((r) => r.x !== undefined)`)
@@ -34,5 +35,8 @@ func testWorlds(t *testing.T, chromium context.Context) {
 			t.Errorf("the map shows %s, and its list says %s", world, listed)
 		}
 		p.until(`callboard.map.plan`)
+		p.until(fmt.Sprintf(`location.hash.includes("world=%s")`, world))
 	}
+	shared := visit(t, chromium, url+"/#world=patrol")
+	shared.until(`window.callboard?.map.world === "patrol"`)
 }

@@ -35,6 +35,7 @@ export class Address {
     if (said.has("view")) views.show(said.get("view"));
     const [x, y, scale] = (said.get("map") ?? "").split(",").map(Number);
     if ([x, y, scale].every(Number.isFinite) && scale > 0) map.look(said.get("world"), x, y, scale);
+    else if (said.has("world")) map.look(said.get("world"));
     const until = Date.parse(said.get("until") ?? "");
     if (Number.isFinite(until)) timeline.look(until);
     const at = Number(said.get("at") ?? NaN);
@@ -49,10 +50,8 @@ export class Address {
     if (views.current !== "conditions") said.set("view", views.current);
     if (robots.selected !== null) said.set("robot", robots.selected);
     const { view } = map;
-    if (map.touched) {
-      if (view.world) said.set("world", view.world);
-      said.set("map", [view.x.toFixed(2), view.y.toFixed(2), view.scale.toPrecision(4)].join());
-    }
+    if (view.world && (map.touched || robots.worlds().length > 1)) said.set("world", view.world);
+    if (map.touched) said.set("map", [view.x.toFixed(2), view.y.toFixed(2), view.scale.toPrecision(4)].join());
     if (!timeline.window.following) said.set("until", new Date(timeline.window.to).toISOString());
     if (replay.view && !replay.view.playing) said.set("at", replay.view.at.toFixed(3).replace(/0{1,2}$/, ""));
     for (const source of plot.sources) said.append("plot", source);

@@ -94,7 +94,7 @@ export class WorldMap extends Emitter {
   /** Whether somebody has chosen what is shown. */
   get touched() { return this.#touched; }
 
-  /** Shows a part of a world, as soon as that is known. */
+  /** Shows a part of a world, as soon as that is known. Without a scale, it shows the whole world. */
   look(world, x, y, scale) {
     this.#place = { world, x, y, scale };
     this.#arrive();
@@ -105,6 +105,7 @@ export class WorldMap extends Emitter {
     if (!place || (place.world && place.world !== this.#world && !this.#robots.worlds().includes(place.world))) return;
     this.#place = null;
     if (place.world && place.world !== this.#world) this.#enter(place.world);
+    if (place.scale === undefined) return;
     Object.assign(this.#camera, { x: place.x, y: place.y, scale: Math.min(Camera.most, Math.max(Camera.least, place.scale)) });
     this.#touched = true;
     this.draw();
@@ -266,6 +267,7 @@ export class WorldMap extends Emitter {
     this.#touched = false;
     this.#follow(false);
     this.refit();
+    this.emit("view");
   }
 
   /** A floor plan has come. */
