@@ -363,6 +363,9 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			return
 		}
 		w.note("%d notifications were lost: %s", *e.To-e.From+1, e.Why)
+		if w.resumed && e.Why == gapAcknowledged {
+			w.note("another watch has received them: %s is an older copy of its session", w.session.Name())
+		}
 	case *callboard.Robot:
 		e.Seen = nil // the library's business
 		w.note("%s", safetext.Line(robotState(e)))

@@ -16,6 +16,9 @@ import (
 	"callboard/subscribe/protocol"
 )
 
+// gapAcknowledged is the reason of a gap for notifications that the session has had.
+const gapAcknowledged = "acknowledged"
+
 // openSession opens the file of --resume.
 func (w *watcher) openSession(name string) error {
 	if name == "" {

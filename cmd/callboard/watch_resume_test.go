@@ -198,3 +198,18 @@ func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 	_, out := b.start("watch", anyNumber, "--client", "me", "--broker", b.ws)
 	out.await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
 }
+
+func TestResumeFromAnOlderCopy(t *testing.T) {
+	a, _ := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 10)
+	file := filepath.Join(a.dir, "session")
+	older, err := os.ReadFile(file)
+	a.must(err)
+	a.resume(anyNumber, "--count", "5")
+	a.exits(0)
+	a.must(os.WriteFile(file, older, 0o600))
+	a.resume(anyNumber)
+	a.stopAfter("another watch has received them", os.Interrupt, 0)
+}
