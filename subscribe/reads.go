@@ -1,7 +1,6 @@
 package subscribe
 
 import (
-	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -51,13 +50,9 @@ func (m *Matcher) Expression(text string) (*condition.Program, *protocol.Problem
 	return m.compile(text, false)
 }
 
-// Pass takes a message whose payload nobody looks at: of a kind that no
-// installed subscription names. Its time is a reading's time all the same.
-func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
-	s.begin()
-	defer s.end()
-	s.noteArrival()
-	if s.robot.Pass(d, subtype, time) {
+// passTime takes the time of a message that is not tested.
+func (s *Session) passTime(time float64, isReset bool) {
+	if isReset {
 		s.epoch++
 		s.restart()
 	}

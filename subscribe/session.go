@@ -84,7 +84,9 @@ type Session struct {
 	commands        commands
 	jumps           Jumps
 
-	robot *view.Robot
+	feed          *feed
+	robot         *view.Robot // the feed's, except during a tick
+	wantsMessages bool        // a subscription asks for the messages of readings
 
 	snapshot *snapshot // that the last reading met
 	scopes   []uint64  // of it, that the robot is in
@@ -139,41 +141,13 @@ type found struct {
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
-	s.robot = view.NewRobot(s.test)
+	s.feed = newFeed(s)
+	s.robot = s.feed.robot
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World
 	s.devices.Store(new([]player.Addr))
 	return s
-}
-
-// Up begins a session with the robot's Player server: trigger state begins
-// anew. devices are all that were opened of this robot.
-func (s *Session) Up(devices []*player.Device) {
-	s.begin()
-	defer s.end()
-	s.leave()
-	s.outages = nil
-	s.robot.Up(devices)
-	s.reportStanding()
-	addrs := make([]player.Addr, 0, len(devices))
-	for _, d := range devices {
-		addrs = append(addrs, d.Addr)
-	}
-	s.devices.Store(&addrs)
-}
-
-// Changed takes what was learned of a device since: its geometry, its
-// configuration, its annotation, or that it exists.
-func (s *Session) Changed(d *player.Device) {
-	s.begin()
-	defer s.end()
-	old := s.robot.Device(d.Addr)
-	s.robot.Changed(d)
-	s.know(d.Addr)
-	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
-		s.retract(d)
-	}
 }
 
 func (s *Session) know(a player.Addr) {
@@ -183,45 +157,11 @@ func (s *Session) know(a player.Addr) {
 	}
 }
 
-// Arrive takes one reading. A scan that may still be completed is held until
-// a later reading or Flush.
-func (s *Session) Arrive(r player.Reading) {
-	s.begin()
-	defer s.end()
-	s.noteArrival()
-	known := s.robot.Devices()
-	s.robot.Arrive(r)
-	if s.robot.Devices() != known {
-		s.know(r.Device.Addr)
-		s.retract(r.Device)
-	}
-}
-
 // Offset returns the seconds that put a device's times on the robot's clock.
 func (s *Session) Offset(a player.Addr) float64 { return s.robot.Offset(a) }
 
 // Holding reports whether something is held that Flush would return.
 func (s *Session) Holding() bool { return s.robot.Holding() }
-
-// Flush returns what is held for completion: the input ran dry for now.
-func (s *Session) Flush() {
-	s.begin()
-	defer s.end()
-	s.robot.Flush()
-}
-
-// Down ends the session with the robot's Player server: what is held is
-// given, states of the trigger "change" that were true are told to be false
-// (with the last reading of the device that tested them), and all readings
-// cease to stand.
-func (s *Session) Down() {
-	s.begin()
-	defer s.end()
-	s.robot.Flush()
-	s.leave()
-	s.robot.Down()
-	s.devices.Store(new([]player.Addr))
-}
 
 // Find tests a reading and returns how many subscriptions it matches, without
 // telling: the work of the matcher alone, for measuring. Policies see it.
@@ -238,7 +178,8 @@ func (s *Session) begin() {
 		snap = s.by.snapshot
 	}
 	if snap != s.snapshot {
-		s.robot.Keep(slices.ContainsFunc(snap.messages, func(e *entry) bool { return e.sub.wantsRobot(s.config.Robot) }))
+		s.wantsMessages = slices.ContainsFunc(snap.messages, func(e *entry) bool { return e.sub.wantsRobot(s.config.Robot) })
+		s.feed.reviewKeeping()
 	}
 	s.take(snap)
 	if sharing := s.matcher.sharing.Load(); snap.demand != s.demand || sharing != s.sharing {

@@ -15,7 +15,10 @@ import (
 // newest, and tell nobody what matches.
 func (s *Session) Shadow(by *Change) { s.by, s.mute = by, true }
 
-// Alone ends that: readings are tested by what is installed, and matches are told.
+// Pin has the session test readings by a change until the next Pin, whatever is published meanwhile.
+func (s *Session) Pin(by *Change) { s.by = by }
+
+// Alone ends Shadow: readings are tested by what is installed, and matches are told.
 func (s *Session) Alone() { s.by, s.mute, s.blind = nil, false, false }
 
 // Blind has the session take readings in that it does not test.

@@ -177,6 +177,9 @@ func (k Kind) Interfaces() []player.Interface { return slices.Clone(kindTable[k]
 // Kinds is a set of kinds.
 type Kinds uint32
 
+// This does not compile unless Kinds has a bit for each kind, and one for the conditions that name none.
+const _ = Kinds(1 << AllKinds)
+
 // Set is the set of k alone.
 func (k Kind) Set() Kinds { return 1 << k }
 

@@ -1,0 +1,155 @@
+package subscribe
+
+import (
+	"slices"
+
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+// feed is one robot's view and input record, and the sessions that test its readings, in order.
+type feed struct {
+	robot    *view.Robot
+	sessions []*Session
+}
+
+func newFeed(s *Session) *feed {
+	f := &feed{sessions: []*Session{s}}
+	f.robot = view.NewRobot(f.test)
+	return f
+}
+
+// Precede makes a new session test the readings of another, before that does. They share its
+// view and input record, so Up, Changed, Arrive, Pass, Flush and Down on either act on both.
+// They belong to one goroutine from then on.
+func (s *Session) Precede(next *Session) {
+	s.feed = next.feed
+	s.robot = next.feed.robot
+	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
+	s.Prime()
+}
+
+// Close ends a session that precedes another, and frees its history. It reports no states.
+func (s *Session) Close() {
+	s.feed.sessions = slices.DeleteFunc(s.feed.sessions, func(other *Session) bool { return other == s })
+	for _, h := range s.histories {
+		h.release()
+	}
+}
+
+func (f *feed) test(a *view.Arrival) {
+	isReset := a.Back
+	for _, s := range f.sessions {
+		a.Back = isReset // a session that looks at the reading again gets it without
+		s.test(a)
+	}
+}
+
+func (f *feed) begin() {
+	for _, s := range f.sessions {
+		s.begin()
+	}
+}
+
+func (f *feed) end() {
+	for _, s := range f.sessions {
+		s.end()
+	}
+}
+
+// reviewKeeping keeps the messages of readings while a subscription of any session asks for them.
+func (f *feed) reviewKeeping() {
+	f.robot.Keep(slices.ContainsFunc(f.sessions, func(s *Session) bool { return s.wantsMessages }))
+}
+
+// Up begins a session with the robot's Player server, and resets the trigger state.
+// devices are all that were opened of this robot.
+func (s *Session) Up(devices []*player.Device) {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	for _, s := range f.sessions {
+		s.leave()
+		s.outages = nil
+	}
+	f.robot.Up(devices)
+	addrs := make([]player.Addr, 0, len(devices))
+	for _, d := range devices {
+		addrs = append(addrs, d.Addr)
+	}
+	for _, s := range f.sessions {
+		s.reportStanding()
+		s.devices.Store(&addrs)
+	}
+}
+
+// Changed takes what was learned of a device since: its geometry, its
+// configuration, its annotation, or that it exists.
+func (s *Session) Changed(d *player.Device) {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	old := f.robot.Device(d.Addr)
+	f.robot.Changed(d)
+	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
+		f.reviewDevice(d)
+	}
+}
+
+// reviewDevice follows a device that is new, silent, or may have another role.
+func (f *feed) reviewDevice(d *player.Device) {
+	for _, s := range f.sessions {
+		s.know(d.Addr)
+		s.retract(d)
+	}
+}
+
+// Arrive takes one reading. A scan that may still be completed is held until
+// a later reading or Flush.
+func (s *Session) Arrive(r player.Reading) {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	s.noteArrival()
+	known := f.robot.Devices()
+	f.robot.Arrive(r)
+	if f.robot.Devices() != known {
+		f.reviewDevice(r.Device)
+	}
+}
+
+// Pass takes a message whose payload nobody looks at: of a kind that no
+// installed subscription names. Its time is a reading's time all the same.
+func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	s.noteArrival()
+	isReset := f.robot.Pass(d, subtype, time)
+	for _, s := range f.sessions {
+		s.passTime(time, isReset)
+	}
+}
+
+// Flush tests what is held for completion, because no more input is waiting.
+func (s *Session) Flush() {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	f.robot.Flush()
+}
+
+// Down ends the session with the robot's Player server. It tests what is held, reports the true
+// states of the trigger "change" as false (with the last reading of the device that tested
+// them), and discards all readings.
+func (s *Session) Down() {
+	f := s.feed
+	f.begin()
+	defer f.end()
+	f.robot.Flush()
+	for _, s := range f.sessions {
+		s.leave()
+		s.devices.Store(new([]player.Addr))
+	}
+	f.robot.Down()
+}
