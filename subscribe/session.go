@@ -33,6 +33,9 @@ type SessionConfig struct {
 	// Observe is told of each reading after it was tested; what it points to is
 	// valid during the call. nil means nobody is told.
 	Observe func(*view.Arrival)
+	// Retested is called instead of Observe when time has passed without a reading and conditions
+	// were tested again on a device's last one, which has the later time. nil: nobody is notified.
+	Retested func(*view.Arrival)
 	// Sight takes what the robot supplies, whenever that may have changed. nil: nobody does.
 	Sight func(view.Sight)
 	// Report takes the robot's reports for its world's stage while poses are needed.
