@@ -48,8 +48,8 @@ func (b *blackBox) change(why clip.Cause, do func()) {
 	case wanted && b.cutter == nil:
 		w := s.owner.clips
 		b.cutter = clip.New(clip.Config{
-			Robot: b.robot.name, Rules: b.rules, Pool: &w.pool, Arrival: s.owner.config.Proximity.Arrival,
-			Cut: func(c *clip.Clip) { w.put(c, s) }, Opened: w.addPending,
+			Robot: b.robot.name, Rules: b.rules, Pool: w.Pool(), Arrival: s.owner.config.Proximity.Arrival,
+			Cut: func(c *clip.Clip) { w.Put(c, s.worldName) }, Opened: w.Opened,
 		})
 		b.cutter.Up(b.devices)
 	case !wanted && b.cutter != nil:

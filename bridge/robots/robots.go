@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/internal/sender"
@@ -171,7 +172,7 @@ type Robots struct {
 	rulebook atomic.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
-	clips    *clipWriter
+	clips    *clipwriter.Writer
 
 	ledger    ledger
 	comparing comparing
@@ -201,7 +202,7 @@ func New(c Config) (*Robots, error) {
 		r.active.open()
 	}
 	r.ruled, r.ruleLog = make(chan struct{}, 1), lograte.New(c.Logger)
-	r.clips = newClipWriter(r)
+	r.clips = clipwriter.New(clipwriter.Config{Memory: c.ClipMemory, Files: c.ClipFiles, Logger: c.Logger, RuleLog: r.ruleLog})
 	r.rulebook.Store(&rulebook{criteria: new(query.Criteria)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
@@ -215,7 +216,7 @@ func New(c Config) (*Robots, error) {
 		r.measure(c.Metrics)
 		r.measureProximity(c.Metrics)
 		r.measureRules(c.Metrics)
-		r.clips.measure(c.Metrics)
+		r.clips.Measure(c.Metrics)
 	}
 	return r, nil
 }

@@ -83,7 +83,7 @@ func (all *roster) extend(r *Robots, servers []Server) (added []*session, err er
 func (r *Robots) Run(ctx context.Context) error {
 	defer r.comings.Close()
 	defer r.ruleLog.Close()
-	defer r.clips.start()()
+	defer r.clips.Start()()
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })

@@ -72,7 +72,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		one.guard.adopt(next)
 		one.guard.mu.Unlock()
 	}
-	r.clips.signal()
+	r.clips.SetRules(rules)
 	r.compareFor(next.criteria.Subscriptions())
 	select {
 	case r.ruled <- struct{}{}:

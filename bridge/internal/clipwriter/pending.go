@@ -1,4 +1,4 @@
-package robots
+package clipwriter
 
 import (
 	"context"
@@ -16,14 +16,12 @@ const (
 	pendingSavePause = 50 * time.Millisecond // between two writes of that file
 )
 
-// ListPendingClipsIn makes Run list the unwritten clips in a directory, and report those that
-// an earlier process left there. Only one process may use the directory. Call it before Run.
-func (r *Robots) ListPendingClipsIn(dir string) {
-	r.clips.pendingPath = filepath.Join(dir, pendingClipsFile)
-}
+// ListPendingIn makes the writer list the unwritten clips in a directory, and report those that
+// an earlier process left there. Call it before Start.
+func (w *Writer) ListPendingIn(dir string) { w.pendingPath = filepath.Join(dir, pendingClipsFile) }
 
-// addPending notes a clip that has just been opened.
-func (w *clipWriter) addPending(c *clip.Clip) {
+// Opened notes a clip that has just been opened.
+func (w *Writer) Opened(c *clip.Clip) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.pending[c] = folder.Pending{Rule: c.Rule, Robot: c.Robot, Happened: c.Happened, Dir: c.Record().Dir}
@@ -31,14 +29,14 @@ func (w *clipWriter) addPending(c *clip.Clip) {
 }
 
 // removePending notes that a clip was written, or reported as lost.
-func (w *clipWriter) removePending(c *clip.Clip) {
+func (w *Writer) removePending(c *clip.Clip) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.pending, c)
 	w.signalPending()
 }
 
-func (w *clipWriter) signalPending() {
+func (w *Writer) signalPending() {
 	select {
 	case w.pendingChanged <- struct{}{}:
 	default:
@@ -47,7 +45,7 @@ func (w *clipWriter) signalPending() {
 
 // trackPending keeps the list on disk up to date until ctx ends. It has its own goroutine,
 // because the list matters most when the writing of clips has stalled.
-func (w *clipWriter) trackPending(ctx context.Context) {
+func (w *Writer) trackPending(ctx context.Context) {
 	if w.pendingPath == "" {
 		return
 	}
@@ -66,23 +64,23 @@ func (w *clipWriter) trackPending(ctx context.Context) {
 	}
 }
 
-func (w *clipWriter) savePending() {
+func (w *Writer) savePending() {
 	w.mu.Lock()
 	clips := slices.Collect(maps.Values(w.pending))
 	w.mu.Unlock()
 	slices.SortFunc(clips, func(a, b folder.Pending) int { return a.Happened.Compare(b.Happened) })
 	if err := folder.SavePending(w.pendingPath, clips); err != nil {
-		w.owner.ruleLog.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
+		w.config.RuleLog.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
 	}
 }
 
-func (w *clipWriter) reportEarlierLosses() {
+func (w *Writer) reportEarlierLosses() {
 	lost, err := w.store.Lost(w.pendingPath)
 	if err != nil {
-		w.owner.log.Warn("cannot read the list of pending clips; the previous process may have lost clips", "error", err)
+		w.config.Logger.Warn("cannot read the list of pending clips; the previous process may have lost clips", "error", err)
 	}
 	for _, c := range lost {
 		w.count(clipCount{clipsLost, c.Rule, lostCrash})
-		w.owner.log.Warn("clip lost", "rule", c.Rule, "robot", c.Robot, "event", c.Happened.UTC(), "error", "the previous process ended before it wrote the clip")
+		w.config.Logger.Warn("clip lost", "rule", c.Rule, "robot", c.Robot, "event", c.Happened.UTC(), "error", "the previous process ended before it wrote the clip")
 	}
 }
