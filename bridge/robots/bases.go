@@ -1,8 +1,6 @@
 package robots
 
-import (
-	"callboard/player"
-)
+import "callboard/player"
 
 // warnOfSeveralBases warns if the devices of several robots seem to count as one robot.
 func (r *robot) warnOfSeveralBases(devices []*player.Device) {
@@ -13,7 +11,7 @@ func (r *robot) warnOfSeveralBases(devices []*player.Device) {
 	if base.Driver == "p2os" { // it also serves its gyro and compass as position2d
 		return
 	}
-	if r.pilot.drive != nil { // a ROS robot has a device for each Odometry topic, but one output
+	if r.pilot.HasDrive() { // a ROS robot has a device for each Odometry topic, but one output
 		return
 	}
 	bases := 0

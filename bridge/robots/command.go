@@ -1,213 +1,100 @@
 package robots
 
 import (
-	"errors"
+	"context"
 	"fmt"
-	"math"
-	"slices"
-	"strings"
 
+	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/pilot"
 	"callboard/player"
 	"callboard/player/client"
-	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
 
-// command says how a named command becomes one Player message. Lengths are m
-// and m/s, angles rad and rad/s.
-type command struct {
-	name     string
-	aliases  []string
-	args     string // for error messages
-	interf   player.Interface
-	least    int // arguments
-	most     int
-	request  bool                      // answered by Player; else it is sent and that is all
-	places   bool                      // sets the true pose or the odometry, which outdates the correction
-	property bool                      // of a simulation, which may not have it
-	valid    func(args []float64) bool // nil: all numbers are
-	build    func(robot string, args []float64) (subtype uint8, body, answer any)
-	result   func(answer any) any
-}
+// Drive is the base of a ROS robot. It replaces the Player connection for velocities, and may
+// lose any of them. Its methods are called from several goroutines.
+type Drive = pilot.Drive
 
-// table lists the commands in the order of messages.
-var table = append([]command{
-	{
-		name: "velocity", args: "VX [VY [VYAW [FOR]]] in m/s, rad/s and s", interf: player.InterfacePosition2D, least: 1, most: 4,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			v := iface.Pose2D{Px: a[0], Py: at(a, 1), Pa: at(a, 2)}
-			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{Vel: v, State: 1}, nil
-		},
-	},
-	extendCommand,
-	{
-		name: "stop", args: "no arguments", interf: player.InterfacePosition2D,
-		build: func(string, []float64) (uint8, any, any) {
-			return iface.CmdPosition2DVel, &iface.Position2DCmdVel{State: 1}, nil
-		},
-	},
-	{name: protocol.CommandHold, args: "no arguments; stops the robot until release", interf: player.InterfacePosition2D},
-	{name: protocol.CommandTake, args: "no arguments; a hold that lets this connection drive", interf: player.InterfacePosition2D},
-	{name: protocol.CommandRelease, args: "no arguments", interf: player.InterfacePosition2D},
-	{
-		name: "goto", args: "X Y YAW in m and rad, in the odometry frame", interf: player.InterfacePosition2D, least: 3, most: 3,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			return iface.CmdPosition2DPos, &iface.Position2DCmdPos{Pos: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}, State: 1}, nil
-		},
-	},
-	{
-		name: "goal", args: "X Y YAW in m and rad, for a path planner", interf: player.InterfacePlanner, least: 3, most: 3,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			return iface.CmdPlannerGoal, &iface.PlannerCmd{Goal: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
-		},
-	},
-	{
-		name: "localize", args: "X Y YAW [VXX VYY VAA] in m, rad and their squares, for a localizer", interf: player.InterfaceLocalize, least: 3, most: 6, request: true,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			set := &iface.LocalizeSetPose{Mean: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}, Cov: [6]float64{0.25, 0.25, 0.07}}
-			for i := range set.Cov {
-				if i+3 < len(a) {
-					set.Cov[i] = a[i+3]
-				}
-			}
-			return iface.ReqLocalizeSetPose, set, nil
-		},
-	},
-	{
-		name: "motor_power", aliases: []string{"power", "motors"}, args: "on or off", interf: player.InterfacePosition2D, least: 1, most: 1, request: true,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			return iface.ReqPosition2DMotorPower, &iface.Position2DPowerConfig{State: uint8(a[0])}, nil
-		},
-	},
-	{
-		name: "set_odometry", places: true, aliases: []string{"odometry"}, args: "X Y YAW in m and rad", interf: player.InterfacePosition2D, least: 3, most: 3, request: true,
-		build: func(_ string, a []float64) (uint8, any, any) {
-			return iface.ReqPosition2DSetOdom, &iface.Position2DSetOdomReq{Pose: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
-		},
-	},
-	{
-		name: "reset_odometry", places: true, args: "no arguments", interf: player.InterfacePosition2D, request: true,
-		build: func(string, []float64) (uint8, any, any) { return iface.ReqPosition2DResetOdom, nil, nil },
-	},
-	{
-		name: "set_pose", places: true, aliases: []string{"pose"}, args: "X Y YAW in m and rad, in a simulation", interf: player.InterfaceSimulation, least: 3, most: 3, request: true,
-		build: func(robot string, a []float64) (uint8, any, any) {
-			return iface.ReqSimulationSetPose2D, &iface.SimulationPose2DReq{Name: iface.CString(robot), Pose: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
-		},
-	},
-	{
-		name: "get_pose", args: "no arguments; in a simulation", interf: player.InterfaceSimulation, request: true,
-		build: func(robot string, _ []float64) (uint8, any, any) {
-			return iface.ReqSimulationGetPose2D, &iface.SimulationPose2DReq{Name: iface.CString(robot)}, &iface.SimulationPose2DReq{}
-		},
-		result: func(answer any) any {
-			p := answer.(*iface.SimulationPose2DReq).Pose
-			return map[string]float64{"x": p.Px, "y": p.Py, "yaw": p.Pa}
-		},
-	},
-}, properties...)
+// Driver describes the motion that a robot was last commanded to make.
+type Driver = pilot.Driver
 
-// lasts returns how long a velocity lasts (s); 0: until another one comes.
-func (c *command) lasts(args []float64) float64 {
-	if c.name != "velocity" {
-		return 0
-	}
-	return at(args, 3)
-}
-
-func at(a []float64, i int) float64 {
-	if i < len(a) {
-		return a[i]
-	}
-	return 0
-}
+// ErrInDoubt is returned by Config.Fence if another broker may have taken over.
+var ErrInDoubt = motion.ErrInDoubt
 
 // CommandNames lists the commands with their arguments, for help and errors.
-func CommandNames() []string {
-	out := make([]string, len(table))
-	for i, c := range table {
-		out[i] = c.name + " (" + c.args + ")"
-	}
-	return out
+func CommandNames() []string { return pilot.CommandNames() }
+
+// ParseCommand checks a command's name and arguments, but not a robot's limits. It returns
+// the command's canonical name and its arguments.
+func ParseCommand(c protocol.Command) (name string, args []float64, err error) {
+	return pilot.ParseCommand(c)
 }
 
-// lookup finds the command and checks what was given with it.
-func lookup(c protocol.Command) (*command, []float64, error) {
-	for i := range table {
-		known := &table[i]
-		if known.name != c.Name && !slices.Contains(known.aliases, c.Name) {
-			continue
-		}
-		if c.Interface != "" && c.Interface != known.interf.String() {
-			return nil, nil, fail(protocol.BadMessage, "command %s is for %s, not for %s", known.name, known.interf, c.Interface)
-		}
-		if len(c.Args) < known.least || len(c.Args) > known.most {
-			return nil, nil, fail(protocol.BadMessage, "command %s got %d arguments; expected %s", known.name, len(c.Args), known.args)
-		}
-		args, err := numbers(known, c.Args)
-		return known, args, err
-	}
-	return nil, nil, fail(protocol.BadMessage, "unknown command %q; expected one of %s", c.Name, strings.Join(CommandNames(), ", "))
+// Movable reports whether the motion owner controls the devices of an interface.
+func Movable(i player.Interface) bool { return layout.Movable(i) }
+
+// MovesBase reports whether a Player command sets a robot in motion, rather than stopping it.
+// relevant is false if it does neither. A nil body is a stop.
+func MovesBase(device player.Addr, body any) (moves, relevant bool) {
+	return pilot.MovesBase(device, body)
 }
 
-// numbers reads arguments: finite numbers, or for switches on, off, true, false.
-func numbers(c *command, args []any) ([]float64, error) {
-	out := make([]float64, len(args))
-	for i, a := range args {
-		switch v := a.(type) {
-		case float64:
-			out[i] = v
-		case bool:
-			if v {
-				out[i] = 1
-			}
-		case string:
-			if v != "on" && v != "off" {
-				return nil, fail(protocol.BadMessage, "command %s: argument %d is %q; expected %s", c.name, i+1, v, c.args)
-			}
-			if v == "on" {
-				out[i] = 1
-			}
-		default:
-			return nil, fail(protocol.BadMessage, "command %s: argument %d is not a number; expected %s", c.name, i+1, c.args)
+// Command carries one command to its robot, after its sender's earlier ones,
+// and waits for the answer.
+func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
+	one := r.find(c.Robot)
+	if one == nil {
+		return nil, noRobot(c.Robot)
+	}
+	if one.session.client == nil {
+		return nil, takesNoCommands(c.Robot)
+	}
+	if controlsReplay(c) {
+		return one.controlPlayback(ctx, c)
+	}
+	if r.config.Recorded {
+		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)
+	}
+	return one.pilot.Do(ctx, c)
+}
+
+// Forward queues an encoded command or request for a robot, without blocking. h.Addr
+// is the address at the robot's Player server, and body is copied. The context only
+// supplies the sender. Unless Forward returns an error, answer is called once for a
+// request, as by client.Pass, and for a command only if it fails. answer may be nil
+// for a command and must not block. Errors include those of client.Pass.
+func (r *Robots) Forward(ctx context.Context, robot string, h player.Header, body []byte, answer func(player.Header, []byte, error)) error {
+	one := r.find(robot)
+	if one == nil || one.session.client == nil {
+		return client.ErrAway
+	}
+	return one.pilot.Forward(ctx, h, body, answer)
+}
+
+// Release stops a robot's motions that are tied to the context's sender, without
+// blocking. With devices, it stops only those.
+func (r *Robots) Release(ctx context.Context, robot string, devices ...player.Addr) {
+	if one := r.find(robot); one != nil {
+		one.pilot.Release(ctx, devices...)
+	}
+}
+
+// StopGuarded stops the unbounded motions of the robots with limit rules, and waits up to a
+// second for their servers. Call it before a handover: afterwards the fence refuses the
+// stops, and the successor does not know of the motions.
+func (r *Robots) StopGuarded() {
+	var pilots []*pilot.Pilot
+	for _, s := range r.now().players {
+		for _, one := range s.robots {
+			pilots = append(pilots, one.pilot)
 		}
-		if math.IsNaN(out[i]) || math.IsInf(out[i], 0) {
-			return nil, fail(protocol.BadMessage, "command %s: argument %d is not finite; expected %s", c.name, i+1, c.args)
-		}
 	}
-	if c.valid != nil && !c.valid(out) {
-		return nil, fail(protocol.BadMessage, "command %s got %v; expected %s", c.name, out, c.args)
-	}
-	if c.name == "motor_power" && out[0] != 0 && out[0] != 1 {
-		return nil, fail(protocol.BadMessage, "command motor_power: argument 1 is %v; expected on or off", out[0])
-	}
-	if c.name == "velocity" && len(out) == 4 && !(out[3] > 0 && out[3] <= longestTTL.Seconds()) {
-		return nil, fail(protocol.BadMessage, "command velocity: argument 4 is %v; expected more than 0 and at most %v s", out[3], longestTTL.Seconds())
-	}
-	return out, nil
+	pilot.StopGuarded(pilots)
 }
 
 func fail(code protocol.Code, format string, args ...any) error {
 	return &protocol.Problem{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// translate words a session's error for the client that asked.
-func translate(err error, server, robot string, c *command) error {
-	var nack *client.NackError
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &nack) && c.property:
-		return fail(protocol.NotFound, "the simulation of the Player server %s refused %s for its model %s; usage: %s %s", server, c.name, robot, c.name, c.args)
-	case errors.As(err, &nack) && c.interf == player.InterfaceSimulation:
-		return fail(protocol.Unavailable, "%s: the simulation of the Player server %s refused %s; expected that it has a model named %s", robot, server, c.name, robot)
-	case errors.As(err, &nack):
-		return fail(protocol.Unavailable, "%s: the Player server refused %s", robot, c.name)
-	case errors.As(err, new(*motion.LimitError)):
-		return fail(protocol.Conflict, "%s: %s: %v", robot, c.name, err)
-	case errors.Is(err, client.ErrAway):
-		return fail(protocol.Unavailable, "%s: the Player server %s is not connected", robot, server)
-	}
-	return fail(protocol.Unavailable, "%s: %s: %v", robot, c.name, err)
-}
+func noRobot(name string) error { return fail(protocol.NotFound, "no robot is named %q here", name) }

@@ -197,7 +197,7 @@ func (g *guard) sendLimits() {
 	}
 	if !slices.Equal(limits, g.limits) {
 		g.limits = limits
-		g.robot.pilot.restrict(limits)
+		g.robot.pilot.Restrict(limits)
 	}
 }
 

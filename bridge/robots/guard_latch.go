@@ -17,7 +17,7 @@ func (g *guard) reviewLatch(rule *config.Rule, n *ruleNote) {
 }
 
 func (g *guard) latch(rule *config.Rule) {
-	g.robot.pilot.latch(rule.Name)
+	g.robot.pilot.Latch(rule.Name)
 	g.robot.session.owner.ruleLog.Warn("rule latched; the robot is held until it is released", "rule", rule.Name, "robot", g.robot.name)
 }
 

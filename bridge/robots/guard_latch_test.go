@@ -27,11 +27,11 @@ func TestStandbyLatchesRiseDuringOutage(t *testing.T) {
 	r.guard.noteActiveProgress()
 	r.guard.changed(0, query.RuleState{Holds: true}, 1)
 	r.guard.changed(0, query.RuleState{}, 2)
-	if hold := r.pilot.currentHold(); hold != nil {
+	if hold := r.pilot.Hold(); hold != nil {
 		t.Fatalf("a standby has the hold %+v", hold)
 	}
 	r.guard.takeOver()
-	if hold := r.pilot.currentHold(); hold == nil || hold.Rule != "bump" {
+	if hold := r.pilot.Hold(); hold == nil || hold.Rule != "bump" {
 		t.Errorf("after the takeover, the hold is %+v", hold)
 	}
 }

@@ -1,20 +1,14 @@
 package robots
 
 import (
-	"errors"
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/pilot"
 	"callboard/player"
-	"callboard/player/client"
+	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
-
-// localServer completes "the Player server" in errors.
-const localServer = "of this run"
 
 // Local commands robots of a simulation in the same process. It applies a broker's checks
 // and runs its motion owner, synchronously and on simulated time. The zero value has no
@@ -24,186 +18,75 @@ type Local struct {
 	Latching func(robot string) []string
 
 	now    time.Duration
-	robots []*localRobot // a fixed order keeps runs deterministic
-	byName map[string]*localRobot
+	robots []*pilot.Local // a fixed order keeps runs deterministic
+	byName map[string]*pilot.Local
 
 	published       map[string]*localPublished // by robot
 	publishedRobots int                        // that are not simulated
 }
 
-// localRobot is the synchronous counterpart of pilot.
-type localRobot struct {
-	settings config.Robot
-	limits   limits
-	devices  []*player.Device
-	handle   func(player.Header, any) (any, bool)
-	machine  motion.Machine
-	due      time.Time // when the machine next has work; zero: never
-
-	wheels   []player.Addr          // the obstacle avoiders, then the base
-	disabled map[player.Addr]bool   // planners that recall has disabled
-	pausedBy map[player.Addr]string // the programs that have disabled planners
-	outcomes guide.Outcomes
-	pause    shownPause
-}
-
 // Add adds a robot. handle applies a Player command or request
 // at once. It returns the decoded answer, and false for a refusal.
 func (l *Local) Add(name string, settings config.Robot, devices []*player.Device, handle func(h player.Header, body any) (answer any, ok bool)) {
-	r := &localRobot{settings: settings, limits: newLimits(settings), devices: devices, handle: handle, machine: newMachine(settings), disabled: map[player.Addr]bool{}}
-	r.pausedBy = map[player.Addr]string{}
-	var moving []player.Addr
-	for _, d := range devices {
-		if movable(d.Interf) {
-			moving = append(moving, local(d.Addr))
-		}
-		if d.Interf == player.InterfacePosition2D && guide.Is(d.Addr, d.Driver) {
-			r.wheels = append(r.wheels, local(d.Addr))
-		}
-	}
-	if base := player.Base(devices); base != nil {
-		r.machine.Guides(local(base.Addr), r.wheels)
-		r.wheels = append(r.wheels, local(base.Addr))
-	}
-	r.machine.Connected(moving)
-	r.machine.AtRest()
 	if l.byName == nil {
-		l.byName = map[string]*localRobot{}
+		l.byName = map[string]*pilot.Local{}
 	}
-	l.robots, l.byName[name] = append(l.robots, r), r
+	r := pilot.NewLocal(settings, devices, handle)
+	l.robots = append(l.robots, r)
+	l.byName[name] = r
 }
-
-// clock returns the simulated time in the form that machines take.
-func (l *Local) clock() time.Time { return time.Unix(0, int64(l.now)) }
 
 // Advance sets the simulated time, and sends the automatic stops that are due.
 func (l *Local) Advance(to time.Duration) {
 	l.now = to
-	now := l.clock()
 	for _, r := range l.robots {
-		if !r.due.IsZero() && !now.Before(r.due) {
-			r.run(now)
-		}
+		r.Advance(to)
 	}
 }
 
 // Command carries out a command of a connection, with the results and errors of
 // Robots.Command. It never waits, so a valid ttl has no effect.
 func (l *Local) Command(connection string, m protocol.Command) (any, error) {
-	r, now := l.byName[m.Robot], l.clock()
-	if r == nil && l.published[m.Robot] != nil {
+	if r := l.byName[m.Robot]; r != nil {
+		return r.Command(l.now, connection, m, l.Latching)
+	}
+	if l.published[m.Robot] != nil {
 		return nil, takesNoCommands(m.Robot)
 	}
-	if r == nil {
-		return nil, noRobot(m.Robot)
-	}
-	o, err := newOrder(now, sender.Sender{ID: connection}, m, r.settings.Model, r.limits)
-	if err != nil {
-		return nil, err
-	}
-	if o.changesHold() {
-		return l.changeHold(r, o)
-	}
-	index := 0
-	if o.known.interf != player.InterfaceSimulation {
-		index, err = o.known.target(m.Robot, r.settings.Base, r.devices, m.Index)
-	} else if m.Index != nil && *m.Index != 0 {
-		err = noSimulation(m.Robot, *m.Index)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if o.extends() {
-		defer r.run(now) // finds the new deadline
-		return nil, o.extend(now, &r.machine, index)
-	}
-	o.Device = player.Addr{Interf: o.known.interf, Index: uint16(index)}
-	h := player.Header{Addr: o.Device, Type: player.Command, Subtype: o.subtype}
-	if o.known.request {
-		h.Type = player.Request
-	}
-	t := &task{body: o.body, subtype: o.subtype}
-	answer, err := r.submit(now, &o.Command, h, t)
-	if err != nil {
-		return nil, translate(err, localServer, o.name, o.known)
-	}
-	if o.known.result == nil {
-		return t.outcome(), nil
-	}
-	return o.known.result(answer), nil
+	return nil, noRobot(m.Robot)
 }
 
-var errUnanswered = errors.New("the motion owner did not answer it")
-
-// submit passes a Player message through the machine, and returns the outcome.
-func (r *localRobot) submit(now time.Time, c *motion.Command, h player.Header, t *task) (answer any, err error) {
-	err = errUnanswered
-	t.done = func(outcome error) { err = outcome }
-	t.send = func(body any) (refused error) {
-		answer, refused = r.send(h, body)
-		return refused
-	}
-	c.Payload = t
-	r.machine.Submit(now, c)
-	r.run(now)
-	r.machine.Cancel(c) // a command that was reported as failed must not start later
-	return answer, err
+// Forward carries out a Player program's command or request, with the checks of
+// Robots.Forward. body is the decoded message, and may be modified. The robot must have been added.
+func (l *Local) Forward(connection, robot string, h player.Header, body any) (answer any, err error) {
+	return l.byName[robot].Forward(l.now, connection, h, body)
 }
 
-func (r *localRobot) send(h player.Header, body any) (any, error) {
-	answer, ok := r.handle(h, body)
-	if !ok {
-		return nil, &client.NackError{}
-	}
-	return answer, nil
+// Release stops a robot's motions that a connection has forwarded. With devices, it stops only those.
+func (l *Local) Release(connection, robot string, devices ...player.Addr) {
+	l.byName[robot].Release(l.now, connection, devices...)
 }
 
-// run performs the machine's actions until it waits. No successor can take the robot over
-// and no message is ever in flight, so fences, records and confirmations succeed at once.
-func (r *localRobot) run(now time.Time) {
-	m := &r.machine
-	for {
-		a := m.Next(now)
-		for a.Op == motion.Fence {
-			a = m.Fenced(now, nil)
-		}
-		r.pause.follow(m, &r.outcomes)
-		switch a.Op {
-		case motion.Wait:
-			r.due = a.At
-			return
-		case motion.Reply:
-			t := a.Command.Payload.(*task)
-			t.pausedBy = a.Command.PausedBy()
-			t.done(a.Err)
-		case motion.Send:
-			t := a.Command.Payload.(*task)
-			t.limitedBy = a.Rules()
-			err := t.send(t.bodyFor(a))
-			if err == nil && a.Command.Guided() {
-				err = r.beginGoal(a.Command, t.body)
-			}
-			m.Sent(now, a.Command, err)
-		case motion.Recall:
-			m.Recalled(now, a, r.recall(a.Devices))
-		case motion.Park:
-			m.Parked()
-		case motion.Reduce:
-			t := a.Command.Payload.(*task)
-			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: t.subtype}, t.bodyFor(a))
-			m.Reduced(a, err)
-		case motion.Halt:
-			subtype, body := guide.ZeroVelocity(a.Device.Interf)
-			_, err := r.send(player.Header{Addr: a.Device, Type: player.Command, Subtype: subtype}, body)
-			m.Halted(now, a, err)
-		case motion.Confirm:
-			m.Confirmed(now, nil)
-		case motion.Keep:
-			m.Kept(now, nil)
-		case motion.Record:
-			m.Recorded(now, a.Owed, nil)
-		default:
-			panic("robots: a local robot never ends")
-		}
+// Correct returns the payload of a reading as a broker passes it on: a planner's goal that the
+// motion owner has ended is neither valid nor done. It does not modify payload.
+func (l *Local) Correct(robot string, device player.Addr, payload any) any {
+	if _, isPlanner := payload.(*iface.PlannerData); !isPlanner || l.byName[robot] == nil {
+		return payload
 	}
+	return l.byName[robot].Correct(device, payload)
 }
+
+// Restrict replaces the limits in force on a robot, and reduces its velocity at once.
+// The robot must have been added.
+func (l *Local) Restrict(robot string, holds []Hold) {
+	l.byName[robot].Restrict(l.now, limitsOf(holds))
+}
+
+// PausedBy returns the rules that have paused a robot's goal. The robot must have been added.
+func (l *Local) PausedBy(robot string) []string { return l.byName[robot].PausedBy() }
+
+// Latch holds a robot on behalf of a rule. The robot must have been added.
+func (l *Local) Latch(robot, rule string) { l.byName[robot].Latch(l.now, rule) }
+
+// Held returns a robot's hold, in simulated time, or nil. The robot must have been added.
+func (l *Local) Held(robot string) *protocol.Hold { return l.byName[robot].Hold() }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -47,10 +48,10 @@ func (l *Local) OpenPublished(name, world string, x *published.Reading) (*player
 		return nil, err
 	}
 	if simulated != nil {
-		if slices.ContainsFunc(simulated.devices, func(d *player.Device) bool { return local(d.Addr) == x.Addr() }) {
+		if slices.ContainsFunc(simulated.Devices(), func(d *player.Device) bool { return layout.Bare(d.Addr) == x.Addr() }) {
 			return nil, servedByPlayer(name, x.Addr())
 		}
-		if err := checkPublishedIndex(name, simulated.devices, x.Addr()); err != nil {
+		if err := checkPublishedIndex(name, simulated.Devices(), x.Addr()); err != nil {
 			return nil, err
 		}
 	} else if len(r.devices) == 0 {

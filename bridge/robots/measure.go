@@ -78,18 +78,16 @@ func (r *Robots) figures(to *metric.Scrape) {
 	}
 	all := r.now()
 	for _, name := range all.names {
-		p := all.byName[name].pilot
-		p.mu.Lock()
-		for _, reason := range slices.Sorted(maps.Keys(p.stops)) {
-			count(robotStops, p.stops[reason], name, string(reason))
+		counts := all.byName[name].pilot.Counts()
+		for _, reason := range slices.Sorted(maps.Keys(counts.Stops)) {
+			count(robotStops, counts.Stops[reason], name, string(reason))
 		}
-		for _, rule := range sortedKeys(p.reductions) {
-			count(ruleReduced, p.reductions[rule], rule, name)
+		for _, rule := range sortedKeys(counts.Reductions) {
+			count(ruleReduced, counts.Reductions[rule], rule, name)
 		}
-		for _, rule := range sortedKeys(p.refusals) {
-			count(ruleRefused, p.refusals[rule], rule, name)
+		for _, rule := range sortedKeys(counts.Refusals) {
+			count(ruleRefused, counts.Refusals[rule], rule, name)
 		}
-		p.mu.Unlock()
 	}
 	seen := map[string]bool{} // two connections with one server count as one
 	for _, s := range r.now().sessions {

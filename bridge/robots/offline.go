@@ -1,19 +1,6 @@
 package robots
 
-import (
-	"callboard/player"
-	"callboard/subscribe/protocol"
-)
-
-// ParseCommand checks a command's name and arguments, but not a robot's limits. It returns
-// the command's canonical name and its arguments.
-func ParseCommand(c protocol.Command) (name string, args []float64, err error) {
-	known, args, err := lookup(c)
-	if err != nil {
-		return "", nil, err
-	}
-	return known.name, args, nil
-}
+import "callboard/player"
 
 // ListDevices describes all devices of one robot, as Robot.Devices does.
 func ListDevices(robot []*player.Device) []Device {

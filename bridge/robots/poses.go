@@ -6,28 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/internal/motion"
 	"callboard/player"
 )
 
-// MovesBase reports whether a Player command sets a robot in motion, rather than stopping it.
-// relevant is false if it does neither. A nil body is a stop.
-func MovesBase(device player.Addr, body any) (moves, relevant bool) {
-	d := demandOf(body)
-	moves = d.kind == motion.Goal || d.turns || norm(d.linear) > 0 || norm(d.angular) > 0
-	drives := body == nil || moves || d.kind == motion.Velocity
-	return moves, drives && (isPosition(device) || device.Interf == player.InterfacePlanner)
-}
-
 func isPosition(a player.Addr) bool {
 	return a.Interf == player.InterfacePosition2D || a.Interf == player.InterfacePosition3D
-}
-
-// noteCommand notifies the robot's session of a motion or stop.
-func (p *pilot) noteCommand(device player.Addr, body any) {
-	if moves, relevant := MovesBase(device, body); relevant {
-		p.robot.matching.Commanded(moves)
-	}
 }
 
 // mayHavePosition reports whether device patterns can select a position device.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/published"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -71,7 +72,7 @@ func (r *robot) admit(a player.Addr) error {
 		return fail(protocol.Unavailable, "%s is away; its Player server must be connected", r.name)
 	}
 	listed, _ := s.client.Devices() // none, if it has just gone away
-	if slices.ContainsFunc(listed, func(b player.Addr) bool { return local(b) == a }) && (s.server.Robots == nil || s.robotOf(a) == r) {
+	if slices.ContainsFunc(listed, func(b player.Addr) bool { return layout.Bare(b) == a }) && (s.server.Robots == nil || s.robotOf(a) == r) {
 		return servedByPlayer(r.name, a)
 	}
 	r.mu.Lock()

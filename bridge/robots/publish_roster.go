@@ -58,8 +58,7 @@ func (r *Robots) addPublished(name string, world worldOf) error {
 		return fail(protocol.Overloaded, "this broker has %d published robots, which is the limit", maxPublishedRobots)
 	}
 	s := &session{owner: r, server: Server{Robot: name, World: world.configured}, world: world.listed}
-	one := newRobot(s, name, nil)
-	s.robots = []*robot{one}
+	one := s.addRobot(name, nil)
 	s.stop = func() {
 		s.testing.Lock()
 		defer s.testing.Unlock()

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
-	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/pilot"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -19,32 +18,32 @@ func controlsReplay(m protocol.Command) bool { return m.Name == "pause" || m.Nam
 
 // controlPlayback carries out such a command. Only a connected server shows which of the two it is.
 func (r *robot) controlPlayback(ctx context.Context, m protocol.Command) (any, error) {
-	o, err := newOrder(time.Now(), sender.From(ctx), m, "", r.pilot.limits)
+	ttl, err := pilot.Lifetime(m)
 	if err != nil {
 		return nil, err
 	}
 	s := r.session
-	ctx, cancel := context.WithDeadline(ctx, o.Expires)
+	ctx, cancel := context.WithTimeout(ctx, ttl)
 	defer cancel()
 	select {
 	case <-s.stands.passed():
 	case <-ctx.Done():
-		return nil, fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", r.name, m.Name, o.ttl)
+		return nil, fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", r.name, m.Name, ttl)
 	}
 	log, isReplay := s.replayLog(m.Index)
 	if !isReplay {
-		return r.pilot.do(ctx, m)
+		return r.pilot.Do(ctx, m)
 	}
 	if fence := s.owner.config.Fence; fence != nil {
 		if err := fence(ctx, r.name); err != nil {
-			return nil, translate(err, s.server.Address, r.name, o.known)
+			return nil, pilot.Translate(err, s.server.Address, m)
 		}
 	}
 	result, err := s.controlLog(ctx, log, m)
 	if errors.As(err, new(*client.NackError)) {
 		return nil, fail(protocol.NotFound, "%s: %s of the Player server %s refused %s; expected a replay", r.name, log, s.server.Address, m.Name)
 	}
-	return result, translate(err, s.server.Address, r.name, o.known)
+	return result, pilot.Translate(err, s.server.Address, m)
 }
 
 // replayLog returns the log device of a server that may be a replay. Real Stage can have a
@@ -54,7 +53,7 @@ func (s *session) replayLog(asked *int) (player.Addr, bool) {
 	if err != nil || s.simulated.Load() && !s.client.Native() {
 		return player.Addr{}, false
 	}
-	index, found := pick(listed, func(a player.Addr) player.Addr { return a }, player.InterfaceLog, asked)
+	index, found := pilot.Pick(listed, player.InterfaceLog, asked)
 	return player.Addr{Interf: player.InterfaceLog, Index: uint16(index)}, found
 }
 
@@ -69,7 +68,7 @@ func (s *session) controlLog(ctx context.Context, log player.Addr, m protocol.Co
 		}
 		return map[string]any{"paused": state.State == 0}, nil
 	}
-	_, args, err := lookup(m)
+	_, args, err := pilot.ParseCommand(m)
 	if err != nil {
 		return nil, err
 	}

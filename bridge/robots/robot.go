@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/few"
+	"callboard/bridge/internal/pilot"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/subscribe"
@@ -24,7 +25,7 @@ type robot struct {
 	trail    *shadow.Trail        // nil: of no pair
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
-	pilot    *pilot
+	pilot    *pilot.Pilot
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
@@ -182,23 +183,9 @@ func (r *robot) tell(e Event) {
 	r.session.owner.config.Sink.Robot(e)
 }
 
-// target returns the session and the index of the device that a command is for.
-func (r *robot) target(c *command, asked *int) (*session, int, error) {
-	if c.interf == player.InterfaceSimulation {
-		return r.simulation(c, asked)
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	index, err := c.target(r.name, r.session.server.Settings[r.name].Base, r.served(), asked)
-	if err != nil {
-		return nil, 0, err
-	}
-	return r.session, index, nil
-}
-
 func (r *robot) describe() Robot {
-	stats, driver, rules := r.matching.Stats(), r.pilot.driver(), r.guard.describe()
-	hold := r.pilot.currentHold()
+	stats, driver, rules := r.matching.Stats(), r.pilot.Driver(), r.guard.describe()
+	hold := r.pilot.Hold()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Robot{

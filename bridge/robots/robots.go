@@ -18,9 +18,9 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/clipwriter"
+	"callboard/bridge/internal/ledger"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
-	"callboard/bridge/internal/sender"
 	"callboard/bridge/lograte"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
@@ -174,7 +174,7 @@ type Robots struct {
 	ruleLog  *lograte.Log
 	clips    *clipwriter.Writer
 
-	ledger    ledger
+	ledger    *ledger.Ledger
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
 
@@ -196,7 +196,7 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
-	r.ledger.held, r.ledger.warned = map[*robot][]OwedStop{}, map[OwedStop]bool{}
+	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
 	if !c.Shadow {
 		r.active.open()
@@ -208,7 +208,7 @@ func New(c Config) (*Robots, error) {
 	if _, err := all.extend(r, c.Servers); err != nil {
 		return nil, err
 	}
-	r.publish(all)
+	r.handOver(all, nil)
 	if err := r.SetRules(c.Rules); err != nil {
 		return nil, err
 	}
@@ -252,28 +252,6 @@ func (r *Robots) Count(sub *subscribe.Subscription) int {
 
 // Reads reports whether a robot is one of these.
 func (r *Robots) Reads(robot string) bool { return r.find(robot) != nil }
-
-// Command carries one command to its robot, after its sender's earlier ones,
-// and waits for the answer.
-func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
-	one := r.find(c.Robot)
-	if one == nil {
-		return nil, noRobot(c.Robot)
-	}
-	if one.session.client == nil {
-		return nil, takesNoCommands(c.Robot)
-	}
-	if controlsReplay(c) {
-		return one.controlPlayback(ctx, c)
-	}
-	if r.config.Recorded {
-		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)
-	}
-	if c.Name == sender.Renew && sender.From(ctx).Lease > 0 {
-		return one.pilot.renew(ctx)
-	}
-	return one.pilot.do(ctx, c)
-}
 
 // Device is one device as lists show it.
 type Device struct {
@@ -388,19 +366,6 @@ type Robot struct {
 
 	// WorldFromMap reports that no world is configured, and World is the name of the robot's map.
 	WorldFromMap bool `json:"world_from_map,omitempty"`
-}
-
-// Driver describes the motion that a robot was last commanded to make.
-type Driver struct {
-	Name    string  `json:"name"`            // of the sender; "" if it is anonymous
-	Command string  `json:"command"`         // "velocity", "goto" or "goal"
-	Until   float64 `json:"until,omitempty"` // s, Unix; 0: it has no deadline
-	Tied    bool    `json:"tied,omitempty"`  // it stops when the sender disconnects
-	// LimitedBy names the rules that have reduced the velocity; nil: none. The pointer keeps
-	// Driver comparable.
-	LimitedBy *[]string `json:"limited_by,omitempty"`
-	// PausedBy names the rules whose limits a goal waits for; nil: none.
-	PausedBy *[]string `json:"paused_by,omitempty"`
 }
 
 // List describes all robots, by name.

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"callboard/bridge/internal/motion"
 )
 
 // roster is the sessions and robots that there are at one time. Once others can see it,
@@ -87,7 +85,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	var polling sync.WaitGroup
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
-	polling.Go(func() { r.reviewStops(ctx) })
+	polling.Go(func() { r.activateLedger(ctx) })
 	polling.Go(func() { r.reviewRules(ctx) })
 	polling.Go(func() { r.reviewInputs(ctx) })
 	r.changing.Lock()
@@ -142,7 +140,7 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	for _, s := range gone {
 		for _, one := range s.robots {
 			if next := all.byName[one.name]; next != nil {
-				next.pilot.succeed(one.pilot)
+				next.pilot.Succeed(one.pilot)
 			}
 			if next := all.byName[one.name]; next != nil && next.session.server.Turn == s.server.Turn {
 				next.silent = maps.Clone(one.silent) // so that these devices are reported as up again
@@ -205,15 +203,17 @@ func (s *session) start() {
 	running.Go(func() { _ = s.annotator.Run(connected) }) // its error is the context's
 	running.Go(func() { s.fetchPlans(serving) })
 	for _, one := range s.robots {
-		pilots.Go(func() { one.pilot.run(piloting) })
+		pilots.Go(func() { one.pilot.Run(piloting) })
 	}
 	s.stop = func() {
 		cancel()
 		close(s.ending)
+		var lastStops time.Duration
 		for _, one := range s.robots {
-			one.pilot.update((*motion.Machine).End)
+			one.pilot.End()
+			lastStops = max(lastStops, one.pilot.LastStopsTime())
 		}
-		limit := time.AfterFunc(s.lastStopsTime(), abandon)
+		limit := time.AfterFunc(lastStops, abandon)
 		pilots.Wait()
 		limit.Stop()
 		disconnect()

@@ -2,9 +2,7 @@ package robots
 
 import (
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,7 +10,9 @@ import (
 	"callboard/bridge/few"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/guide"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/layout"
+	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/pilot"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/shadow"
@@ -31,8 +31,6 @@ type session struct {
 	server  Server
 	client  *client.Client // nil for a published robot
 	robots  []*robot
-	plain   map[string]int // by pattern: the first of robots that has it
-	wild    []int          // robots that have a pattern with wildcards, or none; the last first
 	devices few.Map[device, *opened]
 	begun   bool          // its server is connected, or its published robot is there
 	stop    func()        // of one that was started
@@ -61,6 +59,9 @@ type session struct {
 	planMu sync.Mutex
 	world  string // that the server's map is of, once that is known
 	plan   []byte // of it, as JSON
+
+	configured ledger.Server // its layout is in the order of robots; zero for a published robot
+	commanded  pilot.Server  // as pilots see it
 }
 
 // device identifies a device within one connection.
@@ -82,7 +83,7 @@ type opened struct {
 func (o *opened) noteVelocity(v iface.Pose2D) {
 	was := o.moving
 	if o.moving = v != (iface.Pose2D{}); was && !o.moving {
-		o.robot.pilot.update(func(m *motion.Machine) { m.Rested(local(o.known.Addr)) })
+		o.robot.pilot.Rested(o.known.Addr)
 	}
 }
 
@@ -102,13 +103,11 @@ func (s *session) isDormant(a player.Addr) bool {
 
 func newSession(owner *Robots, server Server) (*session, error) {
 	s := &session{owner: owner, server: server, upped: make(chan struct{}, 1), ending: make(chan struct{})}
-	if server.Robots == nil && server.Robot != "" {
-		s.robots = append(s.robots, newRobot(s, server.Robot, server.Devices))
+	s.configured = ledger.Server{Address: server.Address, Fleet: server.Turn != 0, Layout: layoutOf(server)}
+	s.commanded = pilot.Server{Address: server.Address, IsUp: s.stands.isOpen, Outcomes: &s.outcomes}
+	for _, r := range s.configured.Layout.Robots {
+		s.addRobot(r.Name, r.Patterns)
 	}
-	for _, name := range sortedKeys(server.Robots) {
-		s.robots = append(s.robots, newRobot(s, name, server.Robots[name]))
-	}
-	s.index()
 	s.expectConfiguredPoses()
 	connection := client.Config{
 		Address: server.Address,
@@ -148,70 +147,36 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		return nil, fmt.Errorf("robots: Player server %s: %w", server.Address, err)
 	}
 	s.client = s.annotator.Client()
+	s.commanded.Connection = s.client
 	if server.Attach != nil {
 		server.Attach(s.client)
 	}
 	return s, nil
 }
 
-// index sorts the robots' patterns, so that a server with a thousand robots does not try
-// each pattern on each device.
-func (s *session) index() {
-	s.plain = map[string]int{}
-	for i, r := range slices.Backward(s.robots) {
-		wild := len(r.patterns) == 0
-		for _, p := range r.patterns {
-			s.plain[p], wild = i, wild || strings.ContainsAny(p, `*?[\`)
-		}
-		if wild {
-			s.wild = append(s.wild, i)
-		}
+func layoutOf(server Server) layout.Layout {
+	var robots []layout.Robot
+	if server.Robots == nil && server.Robot != "" {
+		robots = append(robots, layout.Robot{Name: server.Robot, Patterns: server.Devices})
 	}
+	for _, name := range sortedKeys(server.Robots) {
+		robots = append(robots, layout.Robot{Name: name, Patterns: server.Robots[name]})
+	}
+	return layout.New(robots)
 }
 
-// robotOf returns which robot a device belongs to: the first that asks for it. nil means
-// that it is not to be opened.
+// robotOf returns which robot a device belongs to. nil means that it is not to be opened.
 func (s *session) robotOf(a player.Addr) *robot {
-	first := len(s.robots)
-	for _, name := range []string{a.String(), a.Interf.String()} {
-		if i, named := s.plain[name]; named {
-			first = min(first, i)
-		}
+	if i, ok := s.configured.Layout.Owner(a); ok {
+		return s.robots[i]
 	}
-	for _, i := range slices.Backward(s.wild) {
-		if i < first && wanted(s.robots[i].patterns, a) {
-			return s.robots[i]
-		}
-	}
-	if first == len(s.robots) {
-		return nil
-	}
-	return s.robots[first]
-}
-
-// wanted reports whether patterns ask for a device. "*" stands for all that
-// conditions know; what is named is opened whatever it is.
-func wanted(patterns []string, a player.Addr) bool {
-	known := func() bool {
-		return a.Interf == player.InterfaceTopic || slices.Contains(subscribe.Interfaces(), a.Interf.String())
-	}
-	if len(patterns) == 0 {
-		return known()
-	}
-	for _, p := range patterns {
-		whole, _ := path.Match(p, a.String())
-		kind, _ := path.Match(p, a.Interf.String())
-		if (whole || kind) && (p != "*" || known()) {
-			return true
-		}
-	}
-	return false
+	return nil
 }
 
 // named reports whether a device is asked for by more than "*".
 func (s *session) named(a player.Addr) bool {
 	r := s.robotOf(a)
-	return r != nil && slices.ContainsFunc(r.patterns, func(p string) bool { return p != "*" && wanted([]string{p}, a) })
+	return r != nil && slices.ContainsFunc(r.patterns, func(p string) bool { return p != "*" && layout.Wanted([]string{p}, a) })
 }
 
 // Up takes the devices of a session that begins.
@@ -226,7 +191,7 @@ func (s *session) Up(devices []client.Device) {
 	s.expectListedPoses(listed)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	for _, r := range s.robots {
-		r.pilot.guides.Store(&guide.Set{Outcomes: &s.outcomes})
+		r.pilot.ForgetGuides()
 	}
 	byRobot := map[*robot][]*player.Device{}
 	topics := map[*robot][]client.Device{}
@@ -235,7 +200,7 @@ func (s *session) Up(devices []client.Device) {
 			topics[r] = append(topics[r], d)
 		} else if r != nil {
 			known := s.describe(r, d)
-			s.devices.Put(device{d.Interf, d.Index}, &opened{robot: r, known: known, guide: r.pilot.noteDevice(d), dormant: d.Dormant})
+			s.devices.Put(device{d.Interf, d.Index}, &opened{robot: r, known: known, guide: r.pilot.NoteDevice(d), dormant: d.Dormant})
 			byRobot[r] = append(byRobot[r], known)
 		}
 	}
@@ -291,11 +256,11 @@ func (s *session) Changed(d client.Device) {
 			return
 		}
 		s.devices.Put(device{d.Interf, d.Index}, o)
-		defer o.robot.pilot.opened(local(d.Addr))
+		defer o.robot.pilot.Opened(layout.Bare(d.Addr))
 	}
 	r, known := o.robot, s.describe(o.robot, d)
 	news := o.known == nil || o.known.Annotation.Silent != d.Annotation.Silent
-	o.known, o.guide, o.dormant = known, r.pilot.noteDevice(d), d.Dormant
+	o.known, o.guide, o.dormant = known, r.pilot.NoteDevice(d), d.Dormant
 	if d.Annotation.Silent { // no reading follows that would carry the change
 		s.decoded = time.Now()
 		r.past.add(entry{at: s.decoded, device: known, silent: true})
@@ -345,12 +310,10 @@ func (s *session) Message(h player.Header, payload any) {
 		if _, corrected := payload.(*iface.PlannerData); corrected {
 			payload = s.annotator.PlannerReport()
 		}
-		o.robot.pilot.guides.Load().Observe(local(h.Addr), payload)
+		o.robot.pilot.ObserveGuide(h.Addr, payload)
 	}
 	if isPosition {
-		if hint := o.robot.pilot.watch.observe(h, state); hint != "" {
-			s.owner.comings.Warn("robot is commanded but does not move", "robot", o.robot.name, "hint", hint)
-		}
+		o.robot.pilot.ObservePosition(h, state)
 	}
 }
 
@@ -388,7 +351,7 @@ func (s *session) Down(err error) {
 	s.resetDevices(false)
 	s.stands.shut()
 	for _, r := range s.robots {
-		r.pilot.update((*motion.Machine).Disconnected)
+		r.pilot.Disconnected()
 	}
 	s.depart()
 	s.setPace(poses.Disconnected)
@@ -399,9 +362,10 @@ func (s *session) Down(err error) {
 	}
 }
 
-func newRobot(s *session, name string, patterns []string) *robot {
+func (s *session) addRobot(name string, patterns []string) *robot {
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
-	r.pilot = newPilot(r)
+	r.pilot = s.owner.newPilot(r, len(s.robots))
+	s.robots = append(s.robots, r)
 	c := &s.owner.config
 	emit := func(m *subscribe.Matched) {
 		if r.collects {
@@ -418,7 +382,8 @@ func newRobot(s *session, name string, patterns []string) *robot {
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}
-	r.guard.robot, r.box.robot, r.pilot.sent = r, r, r.box.sent
+	r.guard.robot = r
+	r.box.robot = r
 	if book := s.owner.rulebook.Load(); book.selects(name) {
 		r.guard.open(book)
 	}

@@ -10,7 +10,7 @@ import (
 
 // silenceCause explains why a robot whose devices are all silent is away.
 func (r *robot) silenceCause() string {
-	if r.pilot.drive != nil {
+	if r.pilot.HasDrive() {
 		return "all sensors are silent; the bridge, its link or the robot's nodes have stalled"
 	}
 	return "all devices are silent, although the Player server answers"

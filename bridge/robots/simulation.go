@@ -3,9 +3,8 @@ package robots
 import (
 	"sync"
 
-	"callboard/player"
+	"callboard/bridge/internal/pilot"
 	"callboard/player/client"
-	"callboard/subscribe/protocol"
 )
 
 // findSimulation finds the session with a session's simulation, if that is named. There is
@@ -40,45 +39,12 @@ func (s *session) simulationDevice() (*client.Client, uint16) {
 	return simulation.client, s.server.Simulation.Index
 }
 
-// simulation returns the session and the index of the simulation that the robot
-// is in: that of its own Player server, else the one that the configuration
-// names. It is not opened and belongs to no robot.
-func (r *robot) simulation(c *command, asked *int) (*session, int, error) {
-	own := r.session
-	devices, err := own.client.Devices()
-	if err != nil { // it went away just now
-		return nil, 0, translate(err, own.server.Address, r.name, c)
+// simulationServer returns the simulation that the configuration names, or nil.
+func (s *session) simulationServer() (*pilot.Server, uint16) {
+	if s.server.Simulation == nil {
+		return nil, 0
 	}
-	index, ok := pick(devices, func(a player.Addr) player.Addr { return a }, c.interf, asked)
-	at := own.server.Simulation
-	switch {
-	case ok:
-		return own, index, nil
-	case at != nil && (asked == nil || *asked == int(at.Index)):
-		return own.simulation.Load(), int(at.Index), nil
-	case asked != nil:
-		return nil, 0, noSimulation(r.name, *asked)
-	}
-	return nil, 0, fail(protocol.NotFound, "%s needs a simulation, and the Player server %s of %s has none; "+
-		"expected one there, or a Player configuration (--player-cfg) that says where it is", c.name, own.server.Address, r.name)
-}
-
-func noSimulation(robot string, index int) error {
-	return fail(protocol.NotFound, "%s has no device %s:%d", robot, player.InterfaceSimulation, index)
-}
-
-// pick returns the index of the device that is asked for, else the lowest of an
-// interface; false: there is none.
-func pick[D any](devices []D, addr func(D) player.Addr, interf player.Interface, asked *int) (int, bool) {
-	lowest := -1
-	for _, d := range devices {
-		switch a := addr(d); {
-		case a.Interf != interf || asked != nil && int(a.Index) != *asked:
-		case lowest < 0 || int(a.Index) < lowest:
-			lowest = int(a.Index)
-		}
-	}
-	return max(lowest, 0), lowest >= 0
+	return &s.simulation.Load().commanded, s.server.Simulation.Index
 }
 
 // gate is what others wait at; its zero value is shut.

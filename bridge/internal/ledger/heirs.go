@@ -1,0 +1,70 @@
+package ledger
+
+import (
+	"strings"
+
+	"callboard/bridge/internal/layout"
+	"callboard/bridge/internal/owed"
+)
+
+// heirs are the robots that can inherit stops or holds.
+type heirs struct {
+	byAddress map[string][]*Server
+	byName    map[string]Robot
+	digests   map[*Server]string // of the layouts that ofHold has compared
+}
+
+func newHeirs() heirs {
+	return heirs{byAddress: map[string][]*Server{}, byName: map[string]Robot{}, digests: map[*Server]string{}}
+}
+
+func (h heirs) add(s *Server) {
+	h.byAddress[s.Address] = append(h.byAddress[s.Address], s)
+	for _, r := range s.robots() {
+		h.byName[r.name()] = r
+	}
+}
+
+// ofStop returns the robots that must send a stop. sure is false if they may not have the device.
+func (h heirs) ofStop(stop owed.Stop) (robots []Robot, sure bool) {
+	device, known := layout.ParseDevice(stop.Device)
+	namesake, named := h.byName[stop.Robot]
+	if !known && named && (stop.Address == "" || stop.Address == namesake.Server.Address) {
+		return []Robot{namesake}, true
+	}
+	for _, s := range h.byAddress[stop.Address] {
+		if !known { // any device of the server
+			robots = append(robots, s.robots()...)
+		} else if index, ok := s.Layout.Stopper(device); ok {
+			robots = append(robots, Robot{s, index})
+		}
+	}
+	if len(robots) == 0 && named { // its address may be spelt differently, or have changed
+		return []Robot{namesake}, false
+	}
+	return robots, true
+}
+
+// ofHold returns the robots that may have a held robot's devices, or else its namesake.
+func (h heirs) ofHold(hold owed.Hold) (robots []Robot) {
+	namesake, named := h.byName[hold.Robot]
+	if named && namesake.Server.Address == hold.Address && h.digest(namesake.Server) == hold.Layout {
+		return []Robot{namesake}
+	}
+	for _, s := range h.byAddress[hold.Address] {
+		for _, index := range s.Layout.Stoppers(strings.Fields(hold.Devices)) {
+			robots = append(robots, Robot{s, index})
+		}
+	}
+	if len(robots) == 0 && named { // its address may be spelt differently, or have changed
+		return []Robot{namesake}
+	}
+	return robots
+}
+
+func (h heirs) digest(s *Server) string {
+	if h.digests[s] == "" {
+		h.digests[s] = s.Layout.Digest()
+	}
+	return h.digests[s]
+}

@@ -1,0 +1,61 @@
+package pilot
+
+import (
+	"context"
+	"time"
+
+	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/motion"
+)
+
+// inherit passes on the stop and the hold that an earlier broker or pilot left, unless the
+// machine has a newer hold.
+func (p *Pilot) inherit() {
+	legacy := p.config.Ledger.Inherit(p.config.Account)
+	p.update(func(m *motion.Machine) {
+		if legacy.OwesStop {
+			m.Inherit()
+		}
+		if hold := legacy.Hold; hold != nil && m.HoldState().Hold == nil {
+			m.Hold(&motion.Hold{By: hold.By, Rule: hold.Rule, Since: hold.Since})
+		}
+	})
+}
+
+// Succeed takes over from the robot's ended pilot. Owed stops and holds follow their devices
+// instead: see Legacy.
+func (p *Pilot) Succeed(old *Pilot) { p.motorsOff.Store(old.motorsOff.Load()) }
+
+// Legacy returns what the ledger must pass on. Call it after Run has returned.
+func (p *Pilot) Legacy() ledger.Legacy {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return ledger.Legacy{Robot: p.config.Account, OwesStop: p.machine.Owes(), Hold: describeHold(p.machine.HoldState())}
+}
+
+func (p *Pilot) record(ctx context.Context, owed bool) {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	var err error
+	if owed {
+		listed, _ := p.server.Connection.Devices() // none, if the connection has just ended
+		err = p.config.Ledger.OweStops(ctx, p.config.Account, listed)
+	} else {
+		err = p.config.Ledger.ClearStops(ctx, p.config.Account)
+	}
+	p.update(func(m *motion.Machine) { m.Recorded(time.Now(), owed, err) })
+}
+
+func (p *Pilot) keep(ctx context.Context, hold *motion.Hold) {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	err := p.config.Ledger.StoreHold(ctx, p.config.Account, describeHold(motion.HoldState{Hold: hold}))
+	var failedBefore bool
+	p.update(func(m *motion.Machine) {
+		failedBefore = m.HoldState().StoreErr != nil
+		m.Kept(time.Now(), err)
+	})
+	if err != nil && !failedBefore {
+		p.config.RobotLog.Warn("could not store a hold or release; retrying", "robot", p.name, "error", err)
+	}
+}
