@@ -16,6 +16,7 @@ type episodeRow struct {
 	Start    float64                 `json:"start"`
 	End      float64                 `json:"end"`
 	Duration float64                 `json:"duration"`
+	Blind    float64                 `json:"blind,omitempty"` // the part of Duration in which an input was missing
 	Ongoing  bool                    `json:"ongoing,omitempty"`
 	Values   map[string]*query.Range `json:"values,omitempty"` // null without a finite value
 	File     string                  `json:"file,omitempty"`
@@ -41,7 +42,7 @@ func (q *querier) addEpisodes(all []query.Episode) {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.Condition, b.Condition))
 	})
 	for _, e := range all {
-		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start)}
+		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Blind, e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start)}
 		for _, name := range q.names {
 			if row.Values[name] = nil; e.Values != nil {
 				if r, ok := e.Values[name]; ok {
@@ -61,7 +62,13 @@ func (q *querier) printEpisodes() (err error) {
 			fmt.Fprintf(q.p.stderr, "callboard query: warning: --select %s never had a finite numeric value\n", name)
 		}
 	}
-	out := q.newRows("episode", q.withFile(q.several, "file", headings...), 2, len(headings))
+	showsBlind := q.csv || slices.ContainsFunc(q.episodeRows, func(r episodeRow) bool { return r.Blind > 0 })
+	columns := q.withFile(q.several, "file", headings...)
+	if showsBlind { // last, because scripts may count the columns
+		columns = append(columns, "blind")
+	}
+	out := q.newRows("episode", columns, 2, len(headings))
+	out.table.right[len(columns)-1] = showsBlind || !q.several
 	for _, row := range q.episodeRows {
 		cells := []any{row.ID, row.Robot, &row.Start, &row.End, &row.Duration}
 		for _, name := range q.names {
@@ -73,6 +80,9 @@ func (q *querier) printEpisodes() (err error) {
 		}
 		if q.several {
 			cells = append(cells, row.File)
+		}
+		if showsBlind {
+			cells = append(cells, &row.Blind)
 		}
 		err = cmp.Or(err, out.add(row, cells...))
 	}

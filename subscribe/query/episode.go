@@ -15,6 +15,9 @@ type Episode struct {
 	Start, End float64          // s, as for Sink.Span
 	Ongoing    bool             // it still held at the robot's last reading
 	Values     map[string]Range // of the selected expressions that had a finite value
+	// Blind is the part of its duration, in s, in which the condition lacked an input. It is 0
+	// without Config.Coverage.
+	Blind float64
 }
 
 // Duration returns the episode's length in s, in whole microseconds as reading times are compared.

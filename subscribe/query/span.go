@@ -17,10 +17,11 @@ type span struct {
 	device player.Addr
 	values map[string]Range
 
-	cut   bool    // the clock has been reset since it began
-	cutAt float64 // s, the time before that
-	ended bool    // the next must not begin before floor
-	floor float64 // s, on the robot's clock
+	cut      bool    // the clock has been reset since it began
+	cutAt    float64 // s, the time before that
+	cutBlind float64 // s for which it was blind until then
+	ended    bool    // the next must not begin before floor
+	floor    float64 // s, on the robot's clock
 }
 
 // clock follows the times of a robot's ticks, in s. They run backwards only at a reset.
@@ -62,6 +63,7 @@ func (r *Robot) cut() {
 		s := &r.held[i]
 		if s.ended = false; s.open && !s.cut && !r.query.subs[i].OnTicks() {
 			s.cut, s.cutAt = true, r.present(i)
+			s.cutBlind = r.blindTime(i)
 		}
 	}
 }
@@ -79,6 +81,17 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 		time = s.floor - offset
 	}
 	*s = span{open: true, from: time, device: m.Device.Addr}
+	if r.query.config.Coverage {
+		r.judged.StartEpisode(condition)
+	}
+}
+
+// blindTime returns the seconds of a condition's latest span in which it was blind.
+func (r *Robot) blindTime(condition int) float64 {
+	if !r.query.config.Coverage {
+		return 0
+	}
+	return r.judged.EpisodeBlind(condition)
 }
 
 // close ends a span. If the clock was reset since it began, it ended there.
@@ -99,7 +112,12 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		r.sink.Span(condition, s.from, to)
 	}
 	if r.sink.Episode != nil {
-		r.sink.Episode(Episode{r.name, condition, s.from, to, ongoing, s.values})
+		e := Episode{Robot: r.name, Condition: condition, Start: s.from, End: to, Ongoing: ongoing, Values: s.values, Blind: s.cutBlind}
+		if !s.cut {
+			e.Blind = r.blindTime(condition)
+		}
+		e.Blind = min(e.Blind, e.Duration())
+		r.sink.Episode(e)
 	}
 }
 

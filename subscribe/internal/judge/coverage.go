@@ -38,6 +38,9 @@ type ledger struct {
 	firstHeldAt  float64 // s, the reading time of the first such moment
 	ticked       bool
 	previousLack condition.Lack // of the state before the latest
+
+	episodeStart float64 // elapsed
+	episodeBlind float64 // the part of blind after episodeStart
 }
 
 func (l *ledger) add(lack condition.Lack, seconds float64) {
@@ -53,7 +56,39 @@ func (l *ledger) add(lack condition.Lack, seconds float64) {
 // account counts the present state up to an elapsed time.
 func (w *watch) account(until float64) {
 	w.add(w.state.Lack, until-w.since)
+	w.episodeBlind = w.episodeBlindUntil(until)
 	w.since = max(w.since, until)
+}
+
+// episodeBlindUntil returns the blind seconds from the start of the episode to an elapsed time.
+func (w *watch) episodeBlindUntil(until float64) float64 {
+	if !w.state.Blind() {
+		return w.episodeBlind
+	}
+	return w.episodeBlind + max(0, until-max(w.since, w.episodeStart))
+}
+
+// StartEpisode makes EpisodeBlind count from the present, for one of Config.Conditions.
+// Both may be called from SessionConfig.Emit.
+func (r *Robot) StartEpisode(condition int) {
+	w := &r.monitor.watches[len(r.criteria.rules)+condition]
+	w.episodeStart = r.monitor.reachPresent(w).elapsed
+	w.episodeBlind = 0
+}
+
+// EpisodeBlind returns the seconds since StartEpisode in which a condition was blind.
+func (r *Robot) EpisodeBlind(condition int) float64 {
+	w := &r.monitor.watches[len(r.criteria.rules)+condition]
+	return round(w.episodeBlindUntil(r.monitor.reachPresent(w).elapsed))
+}
+
+// reachPresent moves to the latest reading or tick that tests a watch, and returns its time.
+func (m *Monitor) reachPresent(w *watch) instant {
+	if w.lateTicks {
+		return m.reachTick(m.session.TickMoment())
+	}
+	m.advance()
+	return m.now
 }
 
 // Miss reports that messages are missing between the latest one and the next.

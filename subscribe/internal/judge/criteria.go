@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"callboard/subscribe"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -33,15 +32,13 @@ type Criteria struct {
 	rules       []Rule
 	subs        []*subscribe.Subscription // by rule
 	index       map[string]int            // of a rule, by name
-	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions
+	probes      []*subscribe.Probe        // of the rules, then of Config.Conditions, then of the measures
+	conditions  int                       // the number of Config.Conditions
 	bounds      []bound
 	minCoverage float64
 	tick        float64 // s
 	lateTicks   bool
-	measures    []Measure
-	programs    []*condition.Program      // by measure
-	feeds       []*subscribe.Subscription // that give measures their history and ticks
-	fed         map[string]int            // the measure of each of those, by id
+	measures    []compiledMeasure
 }
 
 // Config says what is judged.
@@ -62,7 +59,9 @@ func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.measures, c.minCoverage, c.tick, c.fed = config.Measures, config.MinCoverage, config.Tick.Seconds(), map[string]int{}
+	c.minCoverage = config.MinCoverage
+	c.tick = config.Tick.Seconds()
+	c.conditions = len(config.Conditions)
 	c.lateTicks = config.LateTicks
 	for _, sub := range config.Conditions {
 		probe, problem := m.NewProbe(sub)
@@ -71,7 +70,7 @@ func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
 		}
 		c.probes = append(c.probes, probe)
 	}
-	for _, measure := range c.measures {
+	for _, measure := range config.Measures {
 		if err := c.addMeasure(m, measure); err != nil {
 			return nil, err
 		}
@@ -109,44 +108,26 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 
 // Apply installs the criteria in their matcher, in place of any others.
 func (c *Criteria) Apply(m *subscribe.Matcher) {
-	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.feeds}, {Key: boundKey, Subscriptions: c.boundSubscriptions()}}).Publish()
+	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.measureSubscriptions()}, {Key: boundKey, Subscriptions: c.boundSubscriptions()}}).Publish()
 }
 
-// addMeasure compiles a measure. One that needs history or ticks gets them from a
-// subscription that selects it and never matches.
-func (c *Criteria) addMeasure(m *subscribe.Matcher, measure Measure) error {
-	p, problem := m.Expression(measure.Expression)
-	if problem != nil {
-		return &Problem{"measure", measure.Name, measure.Expression, problem}
-	}
-	if err := p.ZoneError(); err != nil {
-		return fmt.Errorf("--measure %q: %w", measure.Name, err)
-	}
-	c.programs = append(c.programs, p)
-	spec := protocol.Subscription{ID: fmt.Sprint("measure-", len(c.programs)), Condition: "time < 0", Robots: measure.Robots, Select: map[string]string{"value": measure.Expression}}
-	if p.UsesProximity() {
-		spec.Condition = "nearest.distance < 0"
-	} else if len(p.Operators()) == 0 {
-		return nil
-	}
-	sub, problem := m.Compile(spec)
-	if problem != nil {
-		return &Problem{"measure", measure.Name, measure.Expression, problem}
-	}
-	c.feeds, c.fed[spec.ID] = append(c.feeds, sub), len(c.programs)-1
-	return nil
-}
-
-// Subscriptions returns what is installed: first one for each rule, then those of measures and bounds.
+// Subscriptions returns one subscription for each rule, then those that give measures their
+// history or ticks, then those of bounds.
 func (c *Criteria) Subscriptions() []*subscribe.Subscription {
-	return slices.Concat(c.subs, c.feeds, c.boundSubscriptions())
+	all := slices.Clone(c.subs)
+	for _, m := range c.measures {
+		if m.keepsState() {
+			all = append(all, m.probe.Subscription)
+		}
+	}
+	return append(all, c.boundSubscriptions()...)
 }
 
 // Kinds returns the kinds of readings that the measures need.
 func (c *Criteria) Kinds() (kinds []view.Kind) {
-	for _, p := range c.programs {
+	for _, m := range c.measures {
 		for k := range view.Kind(view.NumKinds) {
-			if k == view.KindPosition || (p.Named() | p.Mentioned()).Has(k.Set()) {
+			if k == view.KindPosition || (m.program.Named() | m.program.Mentioned()).Has(k.Set()) {
 				kinds = append(kinds, k)
 			}
 		}
@@ -156,7 +137,7 @@ func (c *Criteria) Kinds() (kinds []view.Kind) {
 
 // Measures reports whether any measure concerns a robot.
 func (c *Criteria) Measures(robot string) bool {
-	return slices.ContainsFunc(c.measures, func(m Measure) bool { return subscribe.MatchesAny(m.Robots, robot) })
+	return slices.ContainsFunc(c.measures, func(m compiledMeasure) bool { return subscribe.MatchesAny(m.Robots, robot) })
 }
 
 // Warnings lists the likely mistakes in the rules, such as an angle in degrees. Those of

@@ -2,12 +2,15 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
 
@@ -15,7 +18,7 @@ import (
 type Measure struct {
 	Name, Expression string
 	Robots           []string // patterns; default all
-	// Sample takes each value with its reading time in s; NaN if it is not a finite number.
+	// Sample takes each value with its reading time in s; NaN if it is skipped.
 	// Calls for different robots may be concurrent. Default: nothing does.
 	Sample func(robot string, time, value float64)
 }
@@ -27,7 +30,8 @@ type Statistics struct {
 	Max   float64 `json:"max"`
 	Last  float64 `json:"last"` // the mean of each robot's last value
 	Count int64   `json:"count"`
-	// Skipped is the share of the samples, from 0 to 1, that were not finite numbers. Count leaves them out.
+	// Skipped is the share of the samples, from 0 to 1, that were blind or not finite numbers.
+	// Count leaves them out.
 	Skipped float64 `json:"skipped"`
 }
 
@@ -37,6 +41,78 @@ type Summary struct {
 	Statistics *Statistics // nil without values
 	Samples    int64       // those that were skipped included
 	Failure    string      // why some samples could not be evaluated; "": all could
+	// Coverage says when its inputs were missing. It is nil if it has none, and in a RobotVerdict.
+	Coverage *Coverage
+}
+
+// compiledMeasure is a measure with the condition that stands for it in the matcher and the
+// monitor. The condition has the same inputs and history, and its matches mean nothing.
+type compiledMeasure struct {
+	Measure
+	program *condition.Program
+	probe   *subscribe.Probe // nil: it is never blind
+	watch   int              // the index of the probe
+}
+
+func (c *Criteria) addMeasure(m *subscribe.Matcher, measure Measure) error {
+	p, problem := m.Expression(measure.Expression)
+	if problem != nil {
+		return &Problem{"measure", measure.Name, measure.Expression, problem}
+	}
+	if err := p.ZoneError(); err != nil {
+		return fmt.Errorf("--measure %q: %w", measure.Name, err)
+	}
+	spec := protocol.Subscription{ID: fmt.Sprint("measure-", len(c.measures)), Condition: measure.Expression, Robots: measure.Robots}
+	probe, problem := newMeasureProbe(m, spec, p)
+	if problem != nil {
+		return &Problem{"measure", measure.Name, measure.Expression, problem}
+	}
+	compiled := compiledMeasure{Measure: measure, program: p, probe: probe, watch: len(c.probes)}
+	if probe != nil {
+		c.probes = append(c.probes, probe)
+	}
+	c.measures = append(c.measures, compiled)
+	return nil
+}
+
+// newMeasureProbe returns the probe of a subscription whose Condition is the expression p, or
+// nil if that has no inputs or is never a number. A number is blind like a bound, and a truth
+// value like a rule.
+func newMeasureProbe(m *subscribe.Matcher, spec protocol.Subscription, p *condition.Program) (*subscribe.Probe, *protocol.Problem) {
+	if p.Named()|p.Mentioned() == 0 && len(p.Operators()) == 0 {
+		return nil, nil
+	}
+	if p.IsNumber() {
+		// Unlike arithmetic, this accepts a field that turns out to be a boolean. The newline ends a comment.
+		spec.Condition = "let measured_ = (" + spec.Condition + "\n); measured_ != measured_"
+	}
+	sub, problem := m.Compile(spec)
+	switch {
+	case problem == nil:
+		return m.NewProbe(sub)
+	case p.IsNumber():
+		return nil, problem
+	}
+	return nil, nil
+}
+
+// keepsState reports whether the measure's values depend on its subscription, for history or ticks.
+func (m *compiledMeasure) keepsState() bool {
+	return m.probe != nil && (m.program.UsesProximity() || len(m.program.Operators()) > 0)
+}
+
+func (c *Criteria) measureSubscriptions() (all []*subscribe.Subscription) {
+	for _, m := range c.measures {
+		if m.probe != nil {
+			all = append(all, m.probe.Subscription)
+		}
+	}
+	return all
+}
+
+// measureIndex returns the index of the measure whose subscription has an id.
+func (c *Criteria) measureIndex(id string) int {
+	return slices.IndexFunc(c.measures, func(m compiledMeasure) bool { return m.probe != nil && m.probe.Spec.ID == id })
 }
 
 // meter samples one measure on one robot.
@@ -51,6 +127,12 @@ type meter struct {
 
 func (m *meter) fail(message string) { m.failure = cmp.Or(m.failure, message) }
 
+// isBlinded reports whether a cause applies to the measure. Its condition alone can fail on
+// the type of a field.
+func (m *meter) isBlinded(cause condition.Cause) bool {
+	return cause != "" && (cause != condition.Failed || m.failure != "")
+}
+
 // samples reports whether an arrival gives a measure a new value: a tick if it compares
 // robots, else a reading that it names, or a position if it names none.
 func samples(p *condition.Program, a *view.Arrival) bool {
@@ -63,21 +145,29 @@ func samples(p *condition.Program, a *view.Arrival) bool {
 	return p.Named().Has(a.Kind.Set()) || p.Named() == 0 && a.IsBase()
 }
 
+// measure samples a reading or tick that the monitor has observed.
 func (r *Robot) measure(a *view.Arrival) {
-	for i, p := range r.criteria.programs {
-		if samples(p, a) && subscribe.MatchesAny(r.criteria.measures[i].Robots, r.name) {
-			r.env.Take(a)
-			r.env.History = r.session.History(measureKey, p.Text())
-			v := r.meters[i].sample(p, &r.env)
-			if take := r.criteria.measures[i].Sample; take != nil {
-				take(r.name, a.Time, v)
-			}
+	for i := range r.criteria.measures {
+		m := &r.criteria.measures[i]
+		if !samples(m.program, a) || !subscribe.MatchesAny(m.Robots, r.name) {
+			continue
+		}
+		r.env.Take(a)
+		r.env.History = nil
+		isBlind := false
+		if m.probe != nil {
+			r.env.History = r.session.History(measureKey, m.probe.Spec.Condition)
+			isBlind = r.meters[i].isBlinded(r.monitor.watches[m.watch].lack().Cause)
+		}
+		v := r.meters[i].sample(m.program, &r.env, isBlind)
+		if m.Sample != nil {
+			m.Sample(r.name, a.Time, v)
 		}
 	}
 }
 
 // sample returns the value that it has counted, or NaN.
-func (m *meter) sample(p *condition.Program, env *condition.Env) float64 {
+func (m *meter) sample(p *condition.Program, env *condition.Env, isBlind bool) float64 {
 	m.samples++
 	var err error
 	if m.text, err = p.AppendValue(m.text[:0], &m.machine, env); err != nil {
@@ -88,7 +178,7 @@ func (m *meter) sample(p *condition.Program, env *condition.Env) float64 {
 	if !ok && p.Topics() != nil && strings.ContainsAny(string(m.text[:1]), `"[{`) {
 		m.fail("the field is not a number; to get the seconds of a time, add 0 to it")
 	}
-	if !ok {
+	if !ok || isBlind {
 		return math.NaN()
 	}
 	if m.count++; m.count == 1 {

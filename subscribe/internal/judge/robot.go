@@ -156,7 +156,9 @@ func (r *Robot) failed(f subscribe.Failure) bool {
 	case boundKey: // it makes the bound blind, which counts only while its rule holds
 		return true
 	case measureKey:
-		r.meters[r.criteria.fed[f.ID]].fail(f.Message)
+		if i := r.criteria.measureIndex(f.ID); r.criteria.measures[i].keepsState() { // others fail when they are sampled
+			r.meters[i].fail(f.Message)
+		}
 	}
 	return f.Key == ruleKey || f.Key == measureKey
 }

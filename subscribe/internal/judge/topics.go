@@ -11,8 +11,8 @@ import (
 
 // MeasuredTopics returns the names of the ROS topics in the measures.
 func (c *Criteria) MeasuredTopics() (all []string) {
-	for _, p := range c.programs {
-		all = append(all, p.Topics()...)
+	for _, m := range c.measures {
+		all = append(all, m.program.Topics()...)
 	}
 	return all
 }
@@ -29,8 +29,8 @@ func (c *Criteria) CheckTopics(m *subscribe.Matcher, topics []*player.Topic) err
 			return &Problem{"rule", c.rules[b.rule].Name, b.expression, problem}
 		}
 	}
-	for i, measure := range c.measures {
-		if problem := m.CheckMeasuredTopics(c.programs[i], topics); problem != nil {
+	for _, measure := range c.measures {
+		if problem := m.CheckMeasuredTopics(measure.program, topics); problem != nil {
 			return &Problem{"measure", measure.Name, measure.Expression, problem}
 		}
 	}

@@ -59,11 +59,17 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 	for i := range c.rules {
 		v.Rules = append(v.Rules, c.result(i, robots, end))
 	}
-	for i := len(c.rules); i < len(c.probes); i++ {
-		v.Conditions = append(v.Conditions, c.coverage(i, robots))
+	for i := range c.conditions {
+		v.Conditions = append(v.Conditions, c.coverage(len(c.rules)+i, robots))
 	}
-	for i := range c.measures {
-		v.Measures = append(v.Measures, c.summarise(i, robots))
+	for i, measure := range c.measures {
+		summary := c.summarise(i, robots)
+		if measure.probe != nil {
+			summary.Coverage = new(c.coverage(measure.watch, robots))
+			isFailure := func(b Blind) bool { return b.Code == condition.Failed } // Summary.Failure describes it
+			summary.Coverage.Blind = slices.DeleteFunc(summary.Coverage.Blind, isFailure)
+		}
+		v.Measures = append(v.Measures, summary)
 	}
 	for _, r := range robots {
 		v.Robots = append(v.Robots, c.robotVerdict(r))

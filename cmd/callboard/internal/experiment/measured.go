@@ -56,11 +56,17 @@ func (m *Measured) SkippedCells(measures []Measure) (cells []Cell) {
 	return cells
 }
 
-// MeasureWarnings lists the measures that could not always be evaluated.
+// MeasureWarnings lists the measures that were blind, or could not always be evaluated.
 func MeasureWarnings(summaries []query.MeasureSummary) (all []string) {
 	for _, s := range summaries {
 		if s.Failure != "" {
 			all = append(all, fmt.Sprintf("measure %q skipped values that could not be evaluated: %s", s.Name, s.Failure))
+		}
+		if s.Coverage == nil {
+			continue
+		}
+		for _, cause := range s.Coverage.Causes() {
+			all = append(all, fmt.Sprintf("measure %q was blind: %s", s.Name, cause))
 		}
 	}
 	return all
