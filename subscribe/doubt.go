@@ -15,6 +15,17 @@ type doubt struct {
 	misledUntil float64        // µs up to which an invalid sample may have changed the value
 }
 
+// hold follows a series whose latest sample stands for some more µs.
+func (d *doubt) hold(step float64) {
+	if !d.current {
+		return
+	}
+	if d.misledUntil >= d.until {
+		d.misledUntil += step
+	}
+	d.until += step
+}
+
 // noteValidity examines the sample x that an operator has just taken.
 func (h *history) noteValidity(terms *condition.Terms, operator int, s *series, t, x float64) {
 	session := h.session

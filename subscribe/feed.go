@@ -11,11 +11,13 @@ import (
 type feed struct {
 	robot    *view.Robot
 	sessions []*Session
+	events   eventInputs
 }
 
 func newFeed(s *Session) *feed {
 	f := &feed{sessions: []*Session{s}}
 	f.robot = view.NewRobot(f.test)
+	f.events.robot = f.robot
 	return f
 }
 
@@ -25,6 +27,7 @@ func newFeed(s *Session) *feed {
 func (s *Session) Precede(next *Session) {
 	s.feed = next.feed
 	s.robot = next.feed.robot
+	s.retester.events = &s.feed.events
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
 	s.Prime()
 }
@@ -39,9 +42,51 @@ func (s *Session) Close() {
 
 func (f *feed) test(a *view.Arrival) {
 	isReset := a.Back
+	if isReset {
+		f.events.clear()
+	}
+	if device := a.Device; f.events.kinds != 0 && f.passToClock(a) {
+		f.robot.Last(device.Addr) // the retests have reused a
+	}
+	f.events.take(a)
 	for _, s := range f.sessions {
 		a.Back = isReset // a session that looks at the reading again gets it without
 		s.test(a)
+	}
+}
+
+// passToClock lets time pass up to a reading, which is nil if it is not tested. It reports whether
+// anything was retested.
+func (f *feed) passToClock(a *view.Arrival) bool {
+	f.events.followClock()
+	if a != nil && f.events.named(a.Name) != nil { // Arrive has done that, while the last event stood
+		return false
+	}
+	return f.passUntil(atClock(f.events.clock))
+}
+
+// passUntil lets time pass up to a reading.
+func (f *feed) passUntil(now moment) (tested bool) {
+	for _, s := range f.sessions {
+		if !s.retester.isIdle() && s.retester.passUntil(now) {
+			tested = true
+		}
+		s.retester.holdWindows(now.clock, now)
+	}
+	return tested
+}
+
+func (f *feed) wait(arrival float64) {
+	isWaiting := func(s *Session) bool { return !s.retester.isIdle() }
+	if f.events.kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
+		return
+	}
+	f.begin()
+	defer f.end()
+	f.robot.Inputs().Advance(arrival)
+	now := f.events.now()
+	for _, s := range f.sessions {
+		s.retester.passUntil(now)
 	}
 }
 
@@ -72,6 +117,7 @@ func (s *Session) Up(devices []*player.Device) {
 		s.leave()
 		s.outages = nil
 	}
+	f.events.clear()
 	f.robot.Up(devices)
 	addrs := make([]player.Addr, 0, len(devices))
 	for _, d := range devices {
@@ -111,6 +157,11 @@ func (s *Session) Arrive(r player.Reading) {
 	f.begin()
 	defer f.end()
 	s.noteArrival()
+	if f.events.kinds != 0 {
+		if now, replaces := f.events.before(r); replaces {
+			f.passUntil(now)
+		}
+	}
 	known := f.robot.Devices()
 	f.robot.Arrive(r)
 	if f.robot.Devices() != known {
@@ -126,6 +177,11 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	defer f.end()
 	s.noteArrival()
 	isReset := f.robot.Pass(d, subtype, time)
+	if isReset {
+		f.events.clear()
+	} else if f.events.kinds != 0 {
+		f.passToClock(nil)
+	}
 	for _, s := range f.sessions {
 		s.passTime(time, isReset)
 	}
@@ -151,5 +207,6 @@ func (s *Session) Down() {
 		s.leave()
 		s.devices.Store(new([]player.Addr))
 	}
+	f.events.clear()
 	f.robot.Down()
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unsafe"
 
-	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/view"
@@ -30,6 +29,10 @@ type history struct {
 	// exceeded is the error message once a memory limit was reached. The expression
 	// then has no value until the history resets.
 	exceeded string
+
+	holds      bool // the condition did at its latest test
+	isWithheld bool // a retest made it true, but min_interval has kept that from being reported
+	polling    polling
 }
 
 // series is an operator's history on one device of each kind that it names.
@@ -40,6 +43,9 @@ type series struct {
 	// a sample. It is nil for other operators. A standby does not get it.
 	sampled *temporal.Series
 	doubt   *doubt // nil: no sample was found invalid
+
+	latest [2]uint64 // sample; see sampleBits
+	isHeld bool      // that has been held
 }
 
 // Value implements condition.History.
@@ -74,11 +80,7 @@ func (h *history) Filled(operator int, e *condition.Env) bool {
 // time returns the time of a reading in µs, on the clock of a series' first device, or on
 // the robot's if it has none.
 func (h *history) time(devices []deviceID, e *condition.Env) float64 {
-	offset := e.Offset
-	if len(devices) > 0 {
-		offset -= h.session.robot.Offset(player.Addr{Interf: devices[0].interf, Index: devices[0].index})
-	}
-	return temporal.Micros(e.Time + offset)
+	return temporal.Micros(e.Time + (e.Offset - h.offsetOf(devices)))
 }
 
 // devices appends the devices whose readings an operator's arguments see. A topic's name
@@ -131,7 +133,11 @@ func (h *history) add(operator int, x, y float64) {
 	ok := s != nil && s.Add(&w, t, x, y, h)
 	if w.Function = temporal.Once; !ok || s.sampled != nil && !s.sampled.Add(&w, t, 1, 0, h) {
 		h.release()
-	} else if terms := h.track.terms.Load(); terms != nil {
+		return
+	}
+	s.latest = sampleBits(x, y)
+	s.isHeld = false
+	if terms := h.track.terms.Load(); terms != nil {
 		h.noteValidity(terms, operator, s, t, x)
 	}
 }
@@ -167,6 +173,7 @@ func (h *history) charge(bytes int64) (own, all int64) {
 func (h *history) release() {
 	h.charge(-h.bytes)
 	h.series = nil
+	h.polling = polling{}
 }
 
 // HistoryMemory returns the bytes that temporal operators hold, and their limit.

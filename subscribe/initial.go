@@ -62,7 +62,7 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 	var decisive *player.Device
 	holds := false
 	for _, d := range devices {
-		a, truth := s.retest(e, d)
+		a, truth := s.retest(e, s.robot.Last(d.Addr))
 		switch {
 		case a == nil:
 		case !e.sub.stateful():
@@ -75,14 +75,13 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 		}
 	}
 	if decisive != nil {
-		report(s.retest(e, decisive))
+		report(s.retest(e, s.robot.Last(decisive.Addr)))
 	}
 }
 
 // retest evaluates an entry on a device's latest reading. It returns nil if that
 // reading does not test the entry.
-func (s *Session) retest(e *entry, d *player.Device) (a *view.Arrival, truth bool) {
-	a = s.robot.Last(d.Addr)
+func (s *Session) retest(e *entry, a *view.Arrival) (tested *view.Arrival, truth bool) {
 	if named := e.sub.Kinds(); named != 0 && !named.Has(a.Kind.Set()) {
 		return nil, false
 	}

@@ -48,10 +48,11 @@ func (s *Session) noteArrival() {
 func (s *Session) Review(now float64) {
 	record := s.Inputs()
 	record.Advance(now)
+	s.Wait(now)
 	s.reviewPose()
 	for in, kind := range s.robot.InputKinds {
 		expiry := record.Expiry(in, input.Need{First: firstTimeout})
-		if expiry.Current() || expiry.Fault == input.Unread || expiry.Fault == input.Silent && reportsEvents(in, kind) {
+		if expiry.Current() || expiry.Fault == input.Unread || expiry.Fault == input.Silent && !s.feed.events.maySilence(in, kind) {
 			s.endOutage(in.Name)
 		} else {
 			s.continueOutage(in.Name, expiry.Fault, now)

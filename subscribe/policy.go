@@ -1,6 +1,8 @@
 package subscribe
 
 import (
+	"math"
+
 	"callboard/player"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -34,11 +36,13 @@ type state struct {
 
 // timeOf returns a reading's steady time for the policy: on the robot's clock, unless only one
 // kind of reading tests the condition.
-func (s *Subscription) timeOf(a *view.Arrival) float64 {
-	if k := s.Kinds(); a.Offset == 0 || k != 0 && k&(k-1) == 0 {
-		return a.Steady()
+func (s *Subscription) timeOf(a *view.Arrival) float64 { return s.policyTime(a.Steady(), a.Offset) }
+
+func (s *Subscription) policyTime(steady, offset float64) float64 {
+	if k := s.Kinds(); offset == 0 || k != 0 && k&(k-1) == 0 {
+		return steady
 	}
-	return a.Steady() + a.Offset
+	return steady + offset
 }
 
 // step takes a reading's time and what the condition gave, and says whether
@@ -76,6 +80,29 @@ func (st *state) step(s *protocol.Subscription, time float64, truth bool) (notif
 	st.notified, st.at, st.pending = true, time, false
 	st.told, st.was = true, held
 	return true, held
+}
+
+// wasReported reports whether there was a notification since the condition became true.
+func (st *state) wasReported() bool { return st.holds && st.notified && st.at >= st.since }
+
+// due returns the time in s at which `for` or min_interval ends a wait, or +Inf if none does.
+func (st *state) due(s *protocol.Subscription) float64 {
+	due := math.Inf(1)
+	held := st.holds && (s.For <= 0 || st.lasted)
+	if st.holds && !held {
+		due = st.since + s.For
+	}
+	isWithheld := held && !st.wasReported()
+	switch trigger(s) {
+	case protocol.TriggerRising:
+		isWithheld = st.pending
+	case protocol.TriggerChange:
+		isWithheld = st.was != held
+	}
+	if isWithheld && st.notified {
+		due = min(due, st.at+s.MinInterval)
+	}
+	return due
 }
 
 // settled reports that readings which do not match change nothing.

@@ -1,4 +1,343 @@
 package subscribe
 
-// Wait lets time pass until an arrival time in s, for all sessions of the robot, in order.
-func (s *Session) Wait(arrival float64) {}
+import (
+	"math"
+	"slices"
+
+	"callboard/player/input"
+	"callboard/subscribe/view"
+)
+
+// Times in s.
+const (
+	instant      = 2e-6 // the least step that policies and windows can tell
+	pollInterval = 0.05 // between two tests of a window
+	// A shadow lets arrival time pass this much later, so that it does not discard a notification
+	// that the active broker has not lived to send.
+	shadowDelay = 5
+)
+
+// Wait lets time pass until an arrival time in s, for all sessions of the robot, in order. While
+// no device reports at a steady rate, that advances the conditions on inputs that report only changes.
+func (s *Session) Wait(arrival float64) { s.feed.wait(arrival) }
+
+// retester tests a session's conditions again while their inputs report nothing new.
+type retester struct {
+	session *Session
+	events  *eventInputs
+	waiters []waiter
+
+	// The waiters were found for these.
+	snapshot *snapshot
+	readings uint64
+	changes  uint64
+}
+
+// waiter is an entry whose result may change without a reading. Its times are ages of the input, in s.
+type waiter struct {
+	entry   *entry
+	history *history    // of its condition; nil if that is not temporal
+	input   *eventInput // that tested it last
+	due     float64     // +Inf: never
+	limit   float64     // up to which time passes at moment
+}
+
+// polling is the progress of a history's retests since a reading. Its times are ages of that, in s.
+type polling struct {
+	reading uint64  // see eventInputs.readings; 0: it is not retested
+	done    float64 // the latest retest
+	end     float64 // after which no window changes
+}
+
+func (r *retester) isOutdated() bool {
+	return r.snapshot != r.session.snapshot || r.readings != r.events.readings || r.changes != r.events.robot.Changes()
+}
+
+// isIdle reports that the passing of time changes no result.
+func (r *retester) isIdle() bool { return len(r.waiters) == 0 && !r.isOutdated() }
+
+// findWaiters finds the entries that only event inputs test, and that have a window or a pending state.
+func (r *retester) findWaiters() {
+	s := r.session
+	r.snapshot = s.snapshot
+	r.readings = r.events.readings
+	r.changes = r.events.robot.Changes()
+	clear(r.waiters)
+	r.waiters = r.waiters[:0]
+	for _, h := range s.histories {
+		if h.series != nil && h.track.program.Text() == h.entry.sub.program.Text() {
+			r.add(waiter{entry: h.entry, history: h})
+		}
+	}
+	for k := range view.Kind(view.AllKinds) {
+		if !r.events.kinds.Has(k.Set()) {
+			continue
+		}
+		for _, w := range s.watching[k] {
+			isFirstList := w.state.watched&r.events.kinds&(k.Set()-1) == 0
+			if isFirstList && w.entry.sub.program.Operators() == nil && isFinite(w.state.due(&w.entry.sub.Spec)) {
+				r.add(waiter{entry: w.entry})
+			}
+		}
+	}
+}
+
+func (r *retester) add(w waiter) {
+	sub := w.entry.sub
+	if sub.Kinds()&r.events.kinds == 0 || sub.OnTicks() || r.session.over(w.entry) {
+		return
+	}
+	onlyEvents := r.events.testing(sub, func(in *eventInput) {
+		if w.input == nil || in.reading > w.input.reading {
+			w.input = in
+		}
+	})
+	h := w.history
+	if !onlyEvents || w.input == nil {
+		if h != nil {
+			h.polling = polling{}
+		}
+		return
+	}
+	if h != nil && h.polling.reading != w.input.reading {
+		ahead := max(0, h.latestTime()-w.input.time())
+		h.polling = polling{reading: w.input.reading, end: ahead + h.reach()}
+	}
+	r.waiters = append(r.waiters, w)
+	r.schedule(&r.waiters[len(r.waiters)-1])
+}
+
+// time returns the time of the input's latest reading on the robot's clock, in s.
+func (in *eventInput) time() float64 { return in.stamp + in.offset }
+
+// schedule sets when a waiter is due next.
+func (r *retester) schedule(w *waiter) {
+	sub := w.entry.sub
+	w.due = math.Inf(1)
+	if st := r.session.states[w.entry]; st != nil && sub.stateful() {
+		w.due = max(0, st.due(&sub.Spec)-sub.policyTime(w.input.stamp, w.input.offset))
+	}
+	if h := w.history; h != nil && (h.polling.done <= h.polling.end || h.isWithheld) {
+		w.due = min(w.due, nextPoll(h.polling.done, w.limit))
+	}
+}
+
+// nextPoll returns the age of the poll after one. Steps grow in a long gap, as after a clock's leap.
+func nextPoll(done, limit float64) float64 {
+	const longGap = 60 // s
+	if limit-done > longGap {
+		done *= 1.001
+	}
+	return (math.Floor((done+instant)/pollInterval) + 1) * pollInterval
+}
+
+// passUntil retests all that becomes due up to a time, in order, and reports whether it has tested any.
+func (r *retester) passUntil(now moment) (tested bool) {
+	if r.session.blind {
+		return false
+	}
+	if r.session.mute {
+		now.arrival -= shadowDelay
+	}
+	if r.isOutdated() {
+		r.findWaiters()
+	}
+	for i := range r.waiters {
+		r.setLimit(&r.waiters[i], now)
+	}
+	for first := r.firstDue(); first != nil; first = r.firstDue() {
+		r.retestAll(first.input, first.due, now)
+		tested = true
+	}
+	r.waiters = slices.DeleteFunc(r.waiters, func(w waiter) bool { return math.IsInf(w.due, 1) })
+	return tested
+}
+
+// setLimit lets a waiter's time pass for as long as all its inputs are current.
+func (r *retester) setLimit(w *waiter, now moment) {
+	w.limit = r.events.age(w.input, now)
+	if w.limit < w.input.grace {
+		w.limit = math.Inf(-1)
+	}
+	if !w.isDue() {
+		return
+	}
+	sub := w.entry.sub
+	sight := r.events.sources()
+	for _, d := range sight.Devices {
+		if d.Read && sub.NeedsDevice(sight, d) {
+			w.limit = min(w.limit, r.lastCurrentAge(sub, d, w.input))
+		}
+	}
+}
+
+func (w *waiter) isDue() bool { return w.due <= w.limit+instant/4 }
+
+// lastCurrentAge returns the age of an input up to which a subscription takes a device for current.
+func (r *retester) lastCurrentAge(sub *Subscription, d view.Source, aged *eventInput) float64 {
+	record := r.events.robot.Inputs()
+	in := record.Find(d.Name)
+	need := input.Need{First: firstTimeout}
+	hasOwnNeed := false
+	if needOf := r.session.config.Need; needOf != nil {
+		if own, ok := needOf(sub, d); ok {
+			need = own
+			hasOwnNeed = true
+		}
+	}
+	expiry := record.Expiry(in, need)
+	kind, _ := view.KindNamed(d.Kind)
+	switch {
+	case d.Silent, expiry.Fault != input.Silent && !expiry.Current():
+		return math.Inf(-1)
+	case math.IsInf(expiry.Left, 1), !hasOwnNeed && !r.events.maySilence(in, kind):
+		return math.Inf(1)
+	}
+	return r.events.age(aged, r.events.now()) + expiry.Left
+}
+
+func (r *retester) firstDue() (first *waiter) {
+	for i := range r.waiters {
+		w := &r.waiters[i]
+		if w.isDue() && (first == nil || w.input.time()+w.due < first.input.time()+first.due) {
+			first = w
+		}
+	}
+	return first
+}
+
+// retestAll tests the waiters that are due at one age of an input, and reports what has changed.
+func (r *retester) retestAll(in *eventInput, age float64, now moment) {
+	s := r.session
+	time := in.time() + age
+	r.holdWindows(time, now)
+	s.found = s.found[:0]
+	for i := range r.waiters {
+		w := &r.waiters[i]
+		if w.input != in || !w.isDue() || w.due > age+instant/4 {
+			continue
+		}
+		if w.history != nil {
+			w.history.polling.done = max(w.history.polling.done, age)
+			r.retestWindows(w, time)
+		} else if st := s.states[w.entry]; st != nil {
+			r.advancePolicy(w, st, time)
+		}
+		r.schedule(w)
+		if w.due <= age { // a stamp can be too large for so short a step
+			w.due = math.Inf(1)
+		}
+	}
+	a := r.arrivalAt(in, time)
+	s.env.Take(a)
+	if len(s.found) > 0 {
+		s.emit(a)
+	}
+	if s.config.Retested != nil {
+		s.config.Retested(a)
+	}
+}
+
+// arrivalAt returns an input's latest reading as if it were taken at a time of the robot's clock.
+func (r *retester) arrivalAt(in *eventInput, time float64) *view.Arrival {
+	a := r.events.robot.Last(in.device)
+	a.Time = in.stampAt(time)
+	a.Offset = in.offset
+	a.Slip = 0
+	return a
+}
+
+func (in *eventInput) stampAt(time float64) float64 { return math.Round((time-in.offset)*1e6) / 1e6 }
+
+// retestWindows evaluates a temporal condition again.
+func (r *retester) retestWindows(w *waiter, time float64) {
+	s := r.session
+	e := w.entry
+	h := w.history
+	if e.sub.stateful() {
+		st := s.state(e)
+		r.events.testing(e.sub, func(in *eventInput) {
+			if in != w.input && in.kind != view.KindTopic {
+				r.judgeAgain(w, st, in, time)
+			}
+		})
+		r.judgeAgain(w, st, w.input, time)
+		r.advancePolicy(w, st, time)
+		if !st.settled(&e.sub.Spec) {
+			s.watch(e, st)
+		}
+		return
+	}
+	wasReported := h.holds && !h.isWithheld
+	before := len(s.found)
+	a, truth := r.evaluate(w, w.input, time)
+	if truth && !wasReported {
+		s.match(e, a)
+	}
+	h.isWithheld = truth && !wasReported && len(s.found) == before
+}
+
+func (r *retester) judgeAgain(w *waiter, st *state, in *eventInput, time float64) {
+	if a, truth := r.evaluate(w, in, time); a != nil {
+		st.dev = a.Device
+		r.session.judge(w.entry.sub, st, a, truth)
+	}
+}
+
+// evaluate returns a nil arrival if the input does not test the entry.
+func (r *retester) evaluate(w *waiter, in *eventInput, time float64) (*view.Arrival, bool) {
+	a := r.arrivalAt(in, time)
+	r.session.env.Take(a)
+	w.history.resample()
+	return r.session.retest(w.entry, a)
+}
+
+// advancePolicy applies a stateful entry's policy to its latest verdicts.
+func (r *retester) advancePolicy(w *waiter, st *state, time float64) {
+	e := w.entry
+	at := e.sub.policyTime(w.input.stampAt(time), w.input.offset)
+	isNews := len(st.verdicts) > 0 && !st.wasReported()
+	if notify, held := st.step(&e.sub.Spec, at, isNews); notify {
+		r.session.found = append(r.session.found, found{e.key, e, held})
+	}
+}
+
+// holdWindows extends the latest samples of event inputs up to a time of the robot's clock.
+func (r *retester) holdWindows(time float64, now moment) {
+	for _, h := range r.session.histories {
+		if h.entry.sub.OnTicks() {
+			continue
+		}
+		for operator, list := range h.series {
+			o := &h.operators[operator]
+			if o.Every || !r.events.kinds.Has(o.Kinds) {
+				continue
+			}
+			for i := range list {
+				h.hold(operator, &list[i], min(time-instant, r.holdsUntil(h.entry.sub, o.Topics, &list[i], now)))
+			}
+		}
+	}
+}
+
+// holdsUntil returns the robot's time up to which the latest sample of a series stands. It is
+// -Inf unless all its inputs report only changes.
+func (r *retester) holdsUntil(sub *Subscription, topics []string, s *series, now moment) float64 {
+	until := math.Inf(1)
+	for _, in := range r.events.inputs {
+		isSampled := slices.Contains(s.devices, deviceID{in.device.Interf, in.device.Index})
+		if !isSampled && (!in.Topic || len(topics) == 0) {
+			continue
+		}
+		for _, d := range r.events.sources().Devices {
+			switch {
+			case d.Name != in.Name, !isSampled && !slices.ContainsFunc(topics, d.HasTopic):
+			case in.steady, r.events.age(in, now) < in.grace:
+				return math.Inf(-1)
+			default:
+				until = min(until, in.clock+r.lastCurrentAge(sub, d, in))
+			}
+		}
+	}
+	return until
+}

@@ -112,6 +112,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 			}
 		}
 	}
+	if len(h.operators) > 1 && h.polling.reading == 0 {
+		h.resample()
+	}
 	h.reportExceeded()
 }
 
@@ -200,6 +203,10 @@ func (s *Session) verdict(e *entry) result {
 		s.counts.failures++
 		s.noteFailure(e.sub.program, err.Error)
 		s.failed(e, err.Error())
+	}
+	if h, ok := s.env.History.(*history); ok {
+		h.holds = truth
+		h.isWithheld = false
 	}
 	return result{truth: truth}
 }

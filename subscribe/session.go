@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"callboard/player"
+	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -36,6 +37,9 @@ type SessionConfig struct {
 	// Retested is called instead of Observe when time has passed without a reading and conditions
 	// were tested again on a device's last one, which has the later time. nil: nobody is notified.
 	Retested func(*view.Arrival)
+	// Need returns how long a subscription takes a device's reading for current, as a rule's
+	// timeouts say. With nil or false, a device that reports only changes stays current.
+	Need func(*Subscription, view.Source) (input.Need, bool)
 	// Sight takes what the robot supplies, whenever that may have changed. nil: nobody does.
 	Sight func(view.Sight)
 	// Report takes the robot's reports for its world's stage while poses are needed.
@@ -111,6 +115,8 @@ type Session struct {
 	found        []found                // others that match
 	buffer       []byte
 
+	retester retester
+
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first
 	historyBytes int64
@@ -146,6 +152,7 @@ func (m *Matcher) NewSession(c SessionConfig) *Session {
 	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
 	s.feed = newFeed(s)
 	s.robot = s.feed.robot
+	s.retester = retester{session: s, events: &s.feed.events}
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World

@@ -106,6 +106,46 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 	return true
 }
 
+// Hold lets the latest sample stand until a later time t, as if it had been repeated all the time.
+// It still counts once in Avg and Count, and takes no memory.
+func (s *Series) Hold(w *Window, t float64) {
+	if !s.started || t <= s.last || w.Function == Age {
+		return
+	}
+	switch w.Function {
+	case Avg, Min, Max:
+		s.moveNewest(s.last, t)
+	case Once, Historically, Since:
+		s.moveNewest(s.last+w.Far, t+w.Far)
+	case Elapsed:
+		if s.x != 0 {
+			s.y = t
+		}
+	}
+	s.last = t
+}
+
+// moveNewest changes the time of the newest item, if that is the latest sample's.
+func (s *Series) moveNewest(from, to float64) {
+	if s.n > 0 && s.at(s.n-1).t == from {
+		s.at(s.n - 1).t = to
+	}
+}
+
+// Latest returns the time of the latest sample, or up to which it was held.
+func (s *Series) Latest() float64 { return s.last }
+
+// Reach returns for how long after a sample the function's value can change without another.
+func (w *Window) Reach() float64 {
+	switch {
+	case w.Function == Elapsed || w.Function == Age:
+		return math.Inf(1)
+	case math.IsInf(w.Far, 1):
+		return w.Near
+	}
+	return w.Far
+}
+
 // witness maintains the disjoint intervals of time, from item.x to item.t, during
 // which the window contains a sample that decides the operator.
 func (s *Series) witness(w *Window, t float64, decides bool, b Budget) bool {

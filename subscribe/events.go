@@ -1,0 +1,244 @@
+package subscribe
+
+import (
+	"math"
+	"slices"
+
+	"callboard/player"
+	"callboard/player/input"
+	"callboard/subscribe/view"
+)
+
+// Until an input's rate is known, it may be steady. Time passes for it only once its next reading
+// is overdue, unless that would take long. Times are in s.
+const (
+	firstGrace     = 0.15
+	gracePeriods   = 1.5
+	maxGracePeriod = 0.25
+)
+
+// streamingKinds never report only changes.
+const streamingKinds view.Kinds = 1<<view.KindLaser | 1<<view.KindSonar | 1<<view.KindPosition
+
+// eventInputs follows which of a robot's inputs report only changes, and how much time has passed
+// since each did.
+type eventInputs struct {
+	robot    *view.Robot
+	inputs   []*eventInput // all that may, and have a reading
+	kinds    view.Kinds    // of those that do
+	readings uint64        // of those
+
+	clock        float64 // s, the robot's
+	clockArrival float64 // s, the arrival time at which it last advanced
+
+	sight        view.Sight
+	sightChanges uint64 // of the robot, when sight was taken
+}
+
+// eventInput is a device that may report only changes. Its times are those of its latest reading, in s.
+type eventInput struct {
+	*input.Input
+	device  player.Addr
+	kind    view.Kind
+	steady  bool // it has turned out to report at a rate
+	toggles toggleTest
+
+	reading uint64  // see eventInputs.readings
+	stamp   float64 // without jitter
+	offset  float64 // puts stamp on the robot's clock
+	clock   float64 // the robot's, which is later if another device is ahead
+	arrival float64
+	grace   float64
+}
+
+// moment is a time in s up to which time passes.
+type moment struct {
+	clock   float64 // the robot's
+	arrival float64 // -Inf while the robot's readings tell the time
+}
+
+func atClock(clock float64) moment { return moment{clock, math.Inf(-1)} }
+
+// toggleTest recognizes a switch even if it is operated at even intervals: it never repeats a
+// reading, but returns to the one before.
+type toggleTest struct {
+	latest, previous uint64 // fingerprints
+	readings         int
+	passed, failed   bool
+}
+
+func (t *toggleTest) take(a *view.Arrival) {
+	const maxUndecided = 16 // readings
+	if t.failed {
+		return
+	}
+	fingerprint, ok := a.Fingerprint()
+	repeats := t.readings > 0 && fingerprint == t.latest
+	returns := t.readings > 1 && fingerprint == t.previous
+	t.failed = !ok || repeats || !t.passed && t.readings >= maxUndecided
+	t.passed = !t.failed && (t.passed || returns)
+	t.previous = t.latest
+	t.latest = fingerprint
+	t.readings++
+}
+
+// clear forgets all readings.
+func (e *eventInputs) clear() {
+	e.inputs = nil
+	e.kinds = 0
+	e.readings++
+}
+
+func (e *eventInputs) find(device player.Addr) *eventInput {
+	for _, in := range e.inputs {
+		if in.device.Interf == device.Interf && in.device.Index == device.Index {
+			return in
+		}
+	}
+	return nil
+}
+
+// named returns the input with a name if it reports only changes, or else nil.
+func (e *eventInputs) named(name string) *eventInput {
+	for _, in := range e.inputs {
+		if !in.steady && in.Name == name {
+			return in
+		}
+	}
+	return nil
+}
+
+// take takes a reading, before it is tested.
+func (e *eventInputs) take(a *view.Arrival) {
+	if streamingKinds.Has(a.Kind.Set()) || !isFinite(a.Time) {
+		return
+	}
+	record := e.robot.Inputs()
+	in := e.find(a.Device.Addr)
+	isFirst := in == nil
+	if isFirst {
+		in = &eventInput{Input: record.Find(a.Name), device: a.Device.Addr, kind: a.Kind, steady: true}
+		e.inputs = append(e.inputs, in)
+	}
+	in.toggles.take(a)
+	steady := !in.toggles.passed && hasRate(record, in.Input)
+	if steady && in.steady {
+		return
+	}
+	e.readings++
+	e.setSteady(in, steady)
+	e.followClock()
+	in.reading = e.readings
+	in.stamp = a.Steady()
+	in.offset = a.Offset
+	in.clock = e.clock
+	in.arrival = record.Arrival()
+	switch period := in.Period().Seconds(); {
+	case isFirst:
+		in.grace = firstGrace
+	case period <= maxGracePeriod && !in.toggles.passed:
+		in.grace = gracePeriods * period
+	default:
+		in.grace = 0
+	}
+}
+
+func hasRate(record *input.Record, in *input.Input) bool {
+	if in.Topic {
+		return !math.IsInf(record.Expiry(in, input.Need{}).Left, 1)
+	}
+	return in.Period().Regular()
+}
+
+func (e *eventInputs) setSteady(changed *eventInput, steady bool) {
+	changed.steady = steady
+	e.kinds = 0
+	for _, in := range e.inputs {
+		if !in.steady {
+			e.kinds |= in.kind.Set()
+		}
+	}
+}
+
+func (e *eventInputs) followClock() {
+	if clock, ok := e.robot.Clock(); ok && clock != e.clock {
+		e.clock = clock
+		e.clockArrival = e.robot.Inputs().Arrival()
+	}
+}
+
+// before returns the time just before a message that will replace an event. It reports false for
+// other messages.
+func (e *eventInputs) before(m player.Reading) (moment, bool) {
+	in := e.find(m.Device.Addr)
+	if in == nil || in.steady || !isFinite(m.Time) {
+		return moment{}, false
+	}
+	clock := max(e.clock, m.Time+in.offset-instant)
+	if in.offset != 0 && e.hasTimekeeper() { // its last message may only have been late
+		clock = e.clock
+	}
+	return atClock(clock), true
+}
+
+// now returns the present of the robot's record.
+func (e *eventInputs) now() moment {
+	record := e.robot.Inputs()
+	if record.Unpaced || e.hasTimekeeper() {
+		return atClock(e.clock)
+	}
+	return moment{e.clock, record.Arrival()}
+}
+
+// hasTimekeeper reports whether a device with a steady rate has reported just now. That stays
+// true while a simulator is paused.
+func (e *eventInputs) hasTimekeeper() bool {
+	record := e.robot.Inputs()
+	for in, kind := range e.robot.InputKinds {
+		isSteady := streamingKinds.Has(kind.Set()) || e.named(in.Name) == nil && hasRate(record, in)
+		if isSteady && record.Expiry(in, input.Need{Timeout: input.MinTimeout}).Current() {
+			return true
+		}
+	}
+	return false
+}
+
+// age returns the seconds from an input's latest reading to a time.
+func (e *eventInputs) age(in *eventInput, at moment) float64 {
+	return at.clock - in.clock + max(0, at.arrival-max(e.clockArrival, in.arrival))
+}
+
+// sources returns the robot's devices. The caller must not change them.
+func (e *eventInputs) sources() view.Sight {
+	if e.sightChanges != e.robot.Changes() {
+		e.sightChanges = e.robot.Changes()
+		e.sight = e.robot.Sight()
+	}
+	return e.sight
+}
+
+// testing calls do for each device whose readings test a condition, and reports whether all of
+// them report only changes.
+func (e *eventInputs) testing(sub *Subscription, do func(*eventInput)) bool {
+	sight := e.sources()
+	return !slices.ContainsFunc(sight.Devices, func(d view.Source) bool {
+		if !d.Read || !sub.wantsDevice(d.Interface, d.Name) || !sub.NeedsDevice(sight, d) {
+			return false
+		}
+		in := e.named(d.Name)
+		if in != nil {
+			do(in)
+		}
+		return in == nil
+	})
+}
+
+// maySilence reports whether a subscriber, who has no timeouts, takes an input's silence for a fault.
+func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
+	if event := e.named(in.Name); event != nil && event.toggles.passed {
+		return false
+	}
+	return !reportsEvents(in, kind)
+}
+
+func isFinite(v float64) bool { return v-v == 0 }

@@ -1,0 +1,77 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/player"
+	"callboard/subscribe/internal/temporal"
+)
+
+// offsetOf returns the seconds that put the times of a series on the robot's clock.
+func (h *history) offsetOf(devices []deviceID) float64 {
+	if len(devices) == 0 {
+		return 0
+	}
+	return h.session.robot.Offset(player.Addr{Interf: devices[0].interf, Index: devices[0].index})
+}
+
+// hold lets the latest sample of a series stand until a time of the robot's clock, in s.
+func (h *history) hold(operator int, s *series, until float64) {
+	t := temporal.Micros(until - h.offsetOf(s.devices))
+	step := t - s.Latest()
+	if !(step > 0) {
+		return
+	}
+	w := h.operators[operator].Window
+	s.isHeld = true
+	s.Hold(&w, t)
+	if s.doubt != nil {
+		s.doubt.hold(step)
+	}
+	if s.sampled != nil {
+		w.Function = temporal.Once
+		s.sampled.Hold(&w, t)
+	}
+}
+
+// resample samples the held operators whose arguments have changed, as those with a window of their own can.
+func (h *history) resample() {
+	session := h.session
+	for i := 1; i < len(h.series); i++ {
+		var room [4]deviceID
+		o := &h.operators[i]
+		s := h.find(i, h.devices(room[:0], i, &session.env))
+		session.env.History = h
+		if s == nil || !s.isHeld || !o.Ready(&session.env) {
+			continue
+		}
+		x, y, _ := o.Sample(&session.machine, &session.env)
+		if s.latest != sampleBits(x, y) {
+			h.add(i, x, y)
+		}
+	}
+}
+
+// sampleBits makes samples comparable even if they are NaN.
+func sampleBits(x, y float64) [2]uint64 { return [2]uint64{math.Float64bits(x), math.Float64bits(y)} }
+
+// latestTime returns the robot's time in s up to which the history has samples.
+func (h *history) latestTime() float64 {
+	latest := math.Inf(-1)
+	for _, list := range h.series {
+		for i := range list {
+			if list[i].Started() {
+				latest = max(latest, list[i].Latest()/1e6+h.offsetOf(list[i].devices))
+			}
+		}
+	}
+	return latest
+}
+
+// reach returns for how many seconds after its latest sample the history's values can change.
+func (h *history) reach() (seconds float64) {
+	for i := range h.operators {
+		seconds += h.operators[i].Window.Reach()/1e6 + pollInterval
+	}
+	return seconds
+}
