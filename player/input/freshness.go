@@ -29,8 +29,7 @@ const (
 type Need struct {
 	Timeout float64 // how long a reading is current; default: by the input's period
 	First   float64 // the same while it has no period yet; default MinTimeout
-	// RealTime counts the time in which a simulator is paused. A limit needs that, because it
-	// must act before a pause can be told from a stalled link.
+	// RealTime counts the time in which a simulator is paused. It is implied for a RealServer.
 	RealTime bool
 }
 
@@ -55,6 +54,9 @@ type freshness struct {
 	delay    float64 // of the latest lag over the usual one
 	inBurst  bool
 
+	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
+	ownSteps
+
 	arrival, running pace
 	messages         Period // of a topic: between all its messages, whether or not the stamp advanced
 }
@@ -74,19 +76,23 @@ func (in *Input) Period() *Period { return &in.running.period }
 func (in *Input) InBurst() bool { return in.inBurst }
 
 // take takes a reading. restarted says that its clock may have been reset.
-func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
+func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps bool) {
 	if !in.heard {
 		in.stamp = math.Inf(-1)
+		in.accounted = r.stepped
 	}
 	if restarted && stamp < in.stamp {
-		in.stamp = math.Inf(-1)
-		in.lagCount = 0
+		r.takeReset(in, stamp, at.running)
+	} else if stamp <= in.stamp {
+		r.noticeShortStep(in, stamp, at.running, byStamps)
 	}
 	previousDelay := in.delay
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.stamp = stamp
-		in.measureDelay(at.running, byStamps)
+		in.hasLower = false
+		r.measureAcrossSteps(in, at.running, byStamps)
+		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
 		in.inBurst = false
@@ -99,6 +105,9 @@ func (in *Input) take(stamp float64, at moment, restarted, byStamps bool) {
 		in.heard = true
 		in.arrival.advanced = at.arrival
 		in.running.advanced = at.running
+	case advances && r.stoodAt > in.arrival.advanced: // a pause is no period
+		in.arrival.advanced = at.arrival
+		in.running.advance(at.running, in.delay-previousDelay)
 	case advances:
 		in.arrival.advance(at.arrival, in.delay-previousDelay)
 		in.running.advance(at.running, in.delay-previousDelay)
@@ -137,7 +146,7 @@ func (p *pace) advance(at, addedDelay float64) {
 
 // Expiry returns how long an input stays current.
 func (r *Record) Expiry(in *Input, need Need) Expiry {
-	if r.Live && need.RealTime {
+	if r.Live && (need.RealTime || r.Server == RealServer) {
 		return r.ArrivalExpiry(in, need)
 	}
 	if !in.heard {
@@ -146,11 +155,18 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
-	expiry := in.running.expiry(r.now.running, in.delay, need)
-	if r.Live && !r.Unpaced { // a simulator that answers only between its steps seems late in running time
+	expiry := in.running.expiry(r.now.running, r.delayOf(in), need)
+	if r.Live && !r.Unpaced && !r.leftBehind(in, need) {
+		// A simulator that answers only between its steps seems late in running time.
 		expiry.Left = max(expiry.Left, r.ArrivalExpiry(in, need).Left)
 	}
 	return expiry
+}
+
+// leftBehind reports whether a simulator's other readings show that an input has expired.
+func (r *Record) leftBehind(in *Input, need Need) bool {
+	age := r.clock - in.stamp - in.offset
+	return r.Server == SimulatedServer && !in.Published && age > need.timeout(in.running.period.seconds)
 }
 
 // ArrivalExpiry is Expiry in arrival time. In a recording of a simulation, it also shows the
@@ -162,7 +178,7 @@ func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
-	return in.arrival.expiry(r.now.arrival, in.delay, need)
+	return in.arrival.expiry(r.now.arrival, r.delayOf(in), need)
 }
 
 // neverExpires reports whether the input is a topic of events that has no timeout.

@@ -16,6 +16,8 @@ type Record struct {
 	// Unpaced says that a live source is a replay at full speed. Its arrival times depend on
 	// its readers, so running time follows the robot's clock. It may change at any time.
 	Unpaced bool
+	// Server is the kind of a live robot's server. Set it before the first reading of a connection.
+	Server Server
 	// OnReset is called at each clock reset, while Clock and Offset still describe the time before it.
 	OnReset func(in *Input, from, to float64)
 
@@ -26,7 +28,11 @@ type Record struct {
 	hasClock bool
 	leaptAt  uint64 // the reading at which the clock last advanced by more than MaxLag
 
+	former map[string]freshness // of the inputs of earlier connections, by name
+
 	timeline
+	link
+	clockSteps
 }
 
 // Input is a device, or any other stream of stamped readings.
@@ -67,9 +73,6 @@ func (r *Record) Find(name string) *Input {
 	return nil
 }
 
-// Clear forgets all inputs and times, as at the start of a connection.
-func (r *Record) Clear() { *r = Record{Live: r.Live, Unpaced: r.Unpaced, OnReset: r.OnReset} }
-
 // Forget forgets the input's readings.
 func (in *Input) Forget() {
 	in.alignment = alignment{}
@@ -88,8 +91,14 @@ func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset 
 		r.now.running += max(0, r.clock-previous)
 	}
 	at, byStamps := r.place(stamp, arrival, reset)
+	if hadClock && !restarted && !reset {
+		at.running += r.keepUp(in, stamp, r.clock-previous)
+	}
+	if !in.heard && r.former != nil {
+		r.resume(in, stamp)
+	}
 	if r.begun {
-		in.take(stamp, at, restarted || reset, byStamps)
+		r.take(in, stamp, at, restarted || reset, byStamps)
 	}
 	return steady, reset
 }

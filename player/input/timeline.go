@@ -38,6 +38,9 @@ func (r *Record) Now() (float64, bool) {
 	return r.now.running, r.begun
 }
 
+// Running returns the running time of Now. A round trip can set it back.
+func (r *Record) Running() float64 { return r.now.running }
+
 // Origin returns what turns a time of Now into one for people: for a recording, reading time.
 func (r *Record) Origin() float64 { return r.origin }
 
@@ -134,7 +137,8 @@ func (r *Record) front() (taken, step float64, ok bool) {
 // RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
 	taken, step, ok := r.front()
-	return ok && (!r.compared || r.now.running-taken > step+suspectDelay)
+	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay
+	return ok && (inDoubt || r.now.running-taken > step+suspectDelay)
 }
 
 // RoundTrip takes the reply to a request that was sent at an arrival time, in order with the
@@ -157,6 +161,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	}
 	r.compared = true
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
+	r.takeReply(sent, r.replied && serverClock == r.serverClock && r.clock == r.robotClock)
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock

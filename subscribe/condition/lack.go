@@ -27,11 +27,14 @@ const (
 type Lack struct {
 	Cause Cause
 	Of    string
-	Why   string `json:",omitempty"` // with OtherRobot: why a fleet function has no value of that robot
+	Why   string `json:",omitempty"` // with OtherRobot: why a fleet function has no value of that robot; else the remedy
 }
 
 // String describes the lack for people, such as "no bumper".
 func (l Lack) String() string {
+	if l.Why != "" && l.Cause != OtherRobot {
+		return Lack{Cause: l.Cause, Of: l.Of}.String() + " (" + l.Why + ")"
+	}
 	switch l.Cause {
 	case NoDevice:
 		return "no " + l.Of

@@ -55,6 +55,7 @@ type Robot struct {
 	skipped [NumReasons]uint64 // messages that gave no reading
 	base    int                // in byKind[KindPosition]
 	unready []Source           // see findUnready
+	missing []Source           // see noteMissing
 	several Kinds
 	keeps   bool // the messages that readings came of
 
@@ -73,8 +74,9 @@ func NewRobot(give func(*Arrival)) *Robot {
 	return &Robot{out: give}
 }
 
-// Up begins a session with these devices; nothing of before stands.
+// Up begins a session with these devices. No earlier reading stands.
 func (r *Robot) Up(devices []*player.Device) {
+	r.noteMissing()
 	r.devices = nil
 	r.inputs.Clear()
 	r.sorted, r.held, r.have = r.sorted[:0], r.held[:0], 0

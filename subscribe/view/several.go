@@ -33,6 +33,7 @@ func (r *Robot) findUnready(hasLaser, hasSonar bool) {
 			add(v, kind)
 		}
 	}
+	r.addMissing()
 	for k, list := range r.byKind {
 		if len(list) > 1 && Kind(k) != KindTopic {
 			r.several |= Kind(k).Set()

@@ -18,6 +18,7 @@ type Source struct {
 	// Unready is set if it is not open, or its geometry or configuration is missing. Such a ranger
 	// may be listed twice: as a laser and as a sonar.
 	Unready    bool       `json:"unready,omitempty"`
+	Missing    bool       `json:"missing,omitempty"`   // with Unready: only an earlier connection had it
 	Directions Directions `json:"directions,omitzero"` // of a laser or sonar
 	Topic      string     `json:"topic,omitempty"`     // the absolute name of a ROS topic
 	Namespace  string     `json:"namespace,omitempty"` // of the robot, with Topic

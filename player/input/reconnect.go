@@ -1,0 +1,58 @@
+package input
+
+// Clear forgets all inputs, as at the start or end of a connection. Unless the Server is AnyServer,
+// the devices of the next connection continue with their stamps and lags, so that one which
+// was frozen or late remains so.
+func (r *Record) Clear() {
+	next := Record{Live: r.Live, Unpaced: r.Unpaced, OnReset: r.OnReset, Server: r.Server}
+	if r.Live && r.Server != AnyServer {
+		next.former = r.remember()
+		next.clockSteps = r.clockSteps
+		next.begun = r.begun
+		next.now = r.now
+		next.lost = r.lost
+	}
+	*r = next
+}
+
+func (r *Record) remember() map[string]freshness {
+	all := r.former
+	for _, in := range r.inputs {
+		if !in.heard || in.Published || in.Sparse {
+			continue
+		}
+		if all == nil {
+			all = map[string]freshness{}
+		}
+		all[in.Name] = in.freshness
+	}
+	return all
+}
+
+// resume lets an input continue from an earlier connection with its first stamp.
+func (r *Record) resume(in *Input, stamp float64) {
+	former, known := r.former[in.Name]
+	if !known {
+		return
+	}
+	delete(r.former, in.Name)
+	if stamp < former.stamp && r.Server == SimulatedServer {
+		r.forgetSimulation()
+		return
+	}
+	in.freshness = former
+	in.inherited = true
+}
+
+// forgetSimulation discards what is known of a simulation that has restarted.
+func (r *Record) forgetSimulation() {
+	r.former = nil
+	for _, in := range r.inputs {
+		in.lagCount = 0
+		in.delay = 0
+	}
+}
+
+// LateSinceRestart reports whether the input has been late ever since a reconnect or clock reset.
+// Its driver may have restarted on another clock, which looks the same.
+func (in *Input) LateSinceRestart() bool { return in.inherited && in.delay > MinTimeout }
