@@ -141,7 +141,8 @@ var siblings = map[string]map[string]string{
 	"subscribe": {
 		".":              "condition internal/temporal protocol proximity view",
 		"condition":      "condition/internal/notation internal/temporal protocol proximity view",
-		"query":          ". condition internal/judge protocol proximity view",
+		"query":          ". condition internal/core internal/judge protocol proximity view",
+		"internal/core":  ". condition internal/judge proximity view",
 		"internal/judge": ". condition protocol view",
 		"protocol":       "internal/decimal protocol/cbor",
 		"view":           "internal/decimal protocol proximity",

@@ -59,21 +59,26 @@ const (
 
 // Judged returns the part of the rule that the judge evaluates.
 func (r *Rule) Judged() query.Rule {
-	return query.Rule{Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For, Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Restricts(), Bounds: r.Limit.expressions()}
+	return query.Rule{
+		Name: r.Name, When: r.When, Expect: query.Expect(r.Expect), Robots: r.Robots, Devices: r.Devices, For: r.For,
+		Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Restricts(), Bounds: r.Limit.expressions(), Action: *r.action(),
+	}
+}
+
+func (r *Rule) action() *query.Action {
+	return &query.Action{
+		Limit: r.Limit.velocity(), Latch: r.Latch, IgnoresBlind: r.Blind == BlindIgnore, PausesGoals: r.Goals == GoalsPause, Passive: r.Passive,
+	}
 }
 
 // Restricts reports whether the rule can slow down or stop a robot.
 func (r *Rule) Restricts() bool { return r.Limit != nil || r.Latch }
 
 // StopsBlind reports whether the rule allows no motion in a state, because it latches and is blind.
-func (r *Rule) StopsBlind(s query.RuleState) bool {
-	return r.Latch && s.Blind() && !s.OfBound && r.Blind != BlindIgnore
-}
+func (r *Rule) StopsBlind(s query.RuleState) bool { return r.action().StopsBlind(s) }
 
 // Limits reports whether the rule limits the robot in a state.
-func (r *Rule) Limits(s query.RuleState) bool {
-	return r.StopsBlind(s) || r.Limit != nil && (s.Holds || s.Blind() && r.Blind != BlindIgnore)
-}
+func (r *Rule) Limits(s query.RuleState) bool { return r.action().Limits(s) }
 
 // LimitsDigest identifies the rules that have a limit or a latch, with the zones that they name, so that
 // brokers can compare theirs. It is "" if there are none.

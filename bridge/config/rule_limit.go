@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/player/problem"
+	"callboard/subscribe/query"
 )
 
 // Limit bounds a robot's velocity while its rule holds. A nil field bounds nothing, unless
@@ -62,6 +63,25 @@ func (l *Limit) expressions() (all []string) {
 		}
 	}
 	return all
+}
+
+func (l *Limit) velocity() *query.Velocity {
+	if l == nil {
+		return nil
+	}
+	quantity := func(value *float64, expression string) query.Quantity {
+		if value == nil {
+			return query.Quantity{Value: math.Inf(1), Expression: expression}
+		}
+		return query.Quantity{Value: *value, Expression: expression}
+	}
+	return &query.Velocity{
+		Forward:  quantity(l.Forward, l.Computed.Forward),
+		Backward: quantity(l.Backward, l.Computed.Backward),
+		Sideways: quantity(l.Sideways, l.Computed.Sideways),
+		Speed:    quantity(l.Speed, l.Computed.Speed),
+		Turn:     quantity(l.Turn, l.Computed.Turn),
+	}
 }
 
 // Evaluate returns the limit with numbers in place of its expressions. +Inf bounds nothing.

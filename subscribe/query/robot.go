@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/core"
 	"callboard/subscribe/internal/judge"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -36,6 +38,8 @@ type Sink struct {
 	// Rule takes each new state of one of Config.Rules, by index, and the reading time in s at
 	// which it began. Before the first, the rule is blind.
 	Rule func(rule int, s RuleState, at float64)
+	// Decided takes those changes too, with the limits, latches and rises that follow from them.
+	Decided func(*Ready)
 	// End takes the robot's last time in s, after everything else, if it had a message.
 	End func(at float64)
 }
@@ -48,6 +52,7 @@ type Robot struct {
 	name      string
 	wanted    bool
 	session   *subscribe.Session
+	core      *core.Robot
 	judged    *judge.Robot
 	up        bool
 	devices   []*player.Device                  // of the session
@@ -89,7 +94,7 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	if r.session == nil {
-		r.session = r.judged.Follow(r.config(world), r.open)
+		r.session = r.core.Follow(r.config(world), r.open)
 	}
 	if r.up && (continued || !r.covers(devices)) {
 		for _, d := range devices {
@@ -98,13 +103,12 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 		return
 	}
 	r.Flush()
-	r.judged.Up()
 	r.up = true
 	r.devices = slices.Clone(devices)
 	for i, d := range devices {
 		r.devices[i] = r.annotate(d)
 	}
-	r.session.Up(r.devices)
+	r.core.Up(r.devices, input.AnyServer)
 	r.cut()
 }
 
@@ -164,7 +168,7 @@ func (r *Robot) Known(d *player.Device) {
 		if !has(r.devices, d) {
 			r.devices = append(r.devices, d)
 		}
-		r.session.Changed(r.annotate(d))
+		r.core.Known(r.annotate(d))
 	}
 }
 
@@ -174,7 +178,7 @@ func (r *Robot) Arrive(m player.Reading) {
 	if r.up && r.searched.contains(m.Time) {
 		r.stamp = m.Time
 		m.Device = r.annotate(m.Device)
-		r.session.Arrive(m)
+		r.core.Arrive(m)
 		r.run.advance(r)
 	}
 	r.advance(m.Device, m.Time)
@@ -195,7 +199,7 @@ func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
 // time of one device, since the others may have other clocks.
 func (r *Robot) advance(d *player.Device, time float64) {
 	if r.up {
-		r.judged.CatchUp()
+		core.CatchUp(r.core)
 	} else if r.session == nil && r.searched.contains(time) {
 		if r.pacer = cmp.Or(r.pacer, d.Addr); r.pacer == d.Addr {
 			steady, _ := r.pace.Take(time)
@@ -226,20 +230,15 @@ func (r *Robot) resume(time float64) {
 }
 
 // Flush tests a scan that is held for completion.
-func (r *Robot) Flush() {
-	if r.up && r.session.Holding() {
-		r.session.Flush()
-	}
-}
+func (r *Robot) Flush() { r.core.Flush() }
 
 // Down ends the session: the robot has gone away.
 func (r *Robot) Down() {
 	if r.up {
 		r.Flush()
-		r.judged.Down()
 		r.noteClocks()
 		r.up = false
-		r.session.Down()
+		r.core.Down()
 	}
 }
 
@@ -260,8 +259,20 @@ func (r *Robot) End() {
 			r.judged.Miss(condition.Unreadable)
 		}
 	}
-	if last := r.judged.End(); r.sink.End != nil && !math.IsNaN(last) {
+	if last := core.End(r.core); r.sink.End != nil && !math.IsNaN(last) {
 		r.sink.End(last)
+	}
+}
+
+// decided passes on the output of the robot's core.
+func (r *Robot) decided(ready *Ready) {
+	for _, event := range ready.Events {
+		if event.Kind == Changed && r.sink.Rule != nil {
+			r.sink.Rule(event.Rule, event.State, event.At)
+		}
+	}
+	if r.sink.Decided != nil {
+		r.sink.Decided(ready)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe"
+	"callboard/subscribe/internal/core"
 )
 
 // Run is a set of robots that can see each other. If the query uses proximity, they
@@ -50,9 +51,11 @@ func (q *Query) OnTicks() bool {
 // after the last reading of all of them.
 func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
-	return &Robot{query: q, run: run, judged: q.criteria.NewWatchedRobot(name, sink.Rule), sink: sink, name: name, wanted: q.WantsRobot(name),
+	r := &Robot{query: q, run: run, sink: sink, name: name, wanted: q.WantsRobot(name),
 		stamp: never, searched: q.absolute, outside: q.config.From != nil || q.config.RelativeFrom != nil, ticks: clock{never, never},
 		held: make([]span, len(q.subs)), tally: newTally(name, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
+	r.core, r.judged = core.NewJudged(core.Config{Name: name, Output: r.decided}, q.criteria)
+	return r
 }
 
 // SetArrival sets the time in s at which the next messages were recorded; 0 if unknown.
@@ -63,7 +66,7 @@ func (r *Robot) SetArrival(time float64) {
 
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
 // after each step, so that rules notice a robot that sends nothing.
-func (r *Robot) Wait(arrival float64) { r.judged.Wait(arrival) }
+func (r *Robot) Wait(arrival float64) { r.core.Advance(arrival) }
 
 func (run *Run) newSession(r *Robot, c subscribe.SessionConfig) *subscribe.Session {
 	c.Arrival = func() float64 { return r.arrival }

@@ -107,9 +107,7 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 }
 
 // Apply installs the criteria in their matcher, in place of any others.
-func (c *Criteria) Apply(m *subscribe.Matcher) {
-	m.Prepare([]subscribe.Set{{Key: ruleKey, Subscriptions: c.subs}, {Key: measureKey, Subscriptions: c.measureSubscriptions()}, {Key: boundKey, Subscriptions: c.boundSubscriptions()}}).Publish()
-}
+func (c *Criteria) Apply(m *subscribe.Matcher) { Publish(c, m) }
 
 // Subscriptions returns one subscription for each rule, then those that give measures their
 // history or ticks, then those of bounds.

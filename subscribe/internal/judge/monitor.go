@@ -30,6 +30,7 @@ type Monitor struct {
 	ordered  []*watch // the bounds first, because the states of rules depend on them
 	base     baseReading
 	supplied view.Sight
+	round    uint64            // counts the events that may have changed an input's expiry
 	pending  []subscribe.Match // of the reading being tested, or of a device that is gone
 	gone     condition.Lack    // of that device
 
@@ -95,6 +96,7 @@ func (m *Monitor) Follow(config subscribe.SessionConfig, open func(subscribe.Ses
 	if config.Arrival == nil {
 		config.Arrival = m.config.Clock
 	}
+	config.Need = m.needOf
 	config.Emit = func(x *subscribe.Matched) {
 		m.queueMatches(x)
 		if next.Emit != nil {
@@ -105,6 +107,13 @@ func (m *Monitor) Follow(config subscribe.SessionConfig, open func(subscribe.Ses
 		m.observe(a)
 		if next.Observe != nil {
 			next.Observe(a)
+		}
+	}
+	config.Retested = func(a *view.Arrival) {
+		m.advance()
+		m.takeTest(a)
+		if next.Retested != nil {
+			next.Retested(a)
 		}
 	}
 	config.Sight = func(s view.Sight) {
@@ -160,14 +169,10 @@ func (m *Monitor) Deadline() float64 {
 
 // Review reports the inputs that are no longer current at an arrival time in s.
 func (m *Monitor) Review(now float64) {
-	if m.up && m.session != nil {
-		m.session.Inputs().Advance(now)
-	}
-	m.advance()
 	if m.isLive() { // a round trip may have excused an input
 		m.deadline = math.Inf(-1)
 	}
-	m.refreshIfDue()
+	Advance(m, now)
 }
 
 func (m *Monitor) refreshIfDue() {
@@ -224,6 +229,11 @@ func (m *Monitor) observe(a *view.Arrival) {
 	if a.IsBase() {
 		m.recordOdometry(a)
 	}
+	m.takeTest(a)
+}
+
+// takeTest brings the watches up to date with a test of a device's latest reading.
+func (m *Monitor) takeTest(a *view.Arrival) {
 	m.applyMatches()
 	earliest := math.Inf(1)
 	for _, w := range m.ordered {

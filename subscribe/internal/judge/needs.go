@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"callboard/player/input"
+	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
 )
@@ -30,6 +31,23 @@ type neededInput struct {
 	need   input.Need
 	kind   view.Kind
 	source *view.Source // nil for ticks
+	check  *check       // likewise
+}
+
+// check is an input's latest expiry for a need. The watches that have both share it.
+type check struct {
+	round  uint64 // of the monitor
+	expiry input.Expiry
+}
+
+// checkFor returns the check of an earlier input that is the same, or a new one.
+func checkFor(earlier []neededInput, in *input.Input, need input.Need) *check {
+	for i := range earlier {
+		if earlier[i].Input == in && earlier[i].need == need {
+			return earlier[i].check
+		}
+	}
+	return new(check)
 }
 
 func (in *neededInput) lack(fault input.Fault) condition.Lack {
@@ -46,6 +64,7 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 
 // findInputs works out which inputs each condition depends on.
 func (m *Monitor) findInputs() {
+	m.round++
 	all := make([]neededInput, 0, len(m.watches)) // adjacent, because each reading visits them
 	for i := range m.watches {
 		w := &m.watches[i]
@@ -59,12 +78,13 @@ func (m *Monitor) findInputs() {
 			in := m.session.Inputs().Find(d.Name)
 			if in != nil && (w.anyOne && d.Topic == "" || sub.NeedsDevice(m.supplied, d)) {
 				kind, _ := view.KindNamed(d.Kind)
-				all = append(all, neededInput{in, m.need(w, d), kind, &m.supplied.Devices[j]})
+				need := m.need(w, d)
+				all = append(all, neededInput{in, need, kind, &m.supplied.Devices[j], checkFor(all, in, need)})
 				w.kinds |= kind.Set()
 			}
 		}
 		if w.limits() && sub.OnTicks() && !w.lateTicks {
-			all = append(all, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest, nil})
+			all = append(all, neededInput{&m.tick, m.need(w, view.Source{}), view.KindNearest, nil, nil})
 		}
 		w.inputs = all[first:]
 	}
@@ -72,6 +92,9 @@ func (m *Monitor) findInputs() {
 
 func (m *Monitor) need(w *watch, d view.Source) input.Need {
 	need := input.Need{RealTime: w.limits()}
+	if m.session.Inputs().Server == input.SimulatedServer { // round trips show its pauses in time
+		need.RealTime = false
+	}
 	if !w.limits() && !m.isLive() {
 		need.First = firstTimeout
 	}
@@ -79,6 +102,16 @@ func (m *Monitor) need(w *watch, d view.Source) input.Need {
 		need.Timeout = w.rule.timeoutOf(d)
 	}
 	return need
+}
+
+// needOf implements subscribe.SessionConfig.Need.
+func (m *Monitor) needOf(sub *subscribe.Subscription, d view.Source) (input.Need, bool) {
+	for i := range m.watches {
+		if w := &m.watches[i]; w.rule != nil && w.probe != nil && w.probe.Subscription == sub {
+			return m.need(w, d), true
+		}
+	}
+	return input.Need{}, false
 }
 
 // refresh reads a watch's supply from the robot's record.
@@ -94,6 +127,9 @@ func (m *Monitor) refresh(w *watch) {
 			s.unread = in.lack(input.Unread)
 		case !expiry.Current() && in.InBurst() && w.latestSupply().outdated == in.lack(input.Silent):
 			s.markOutdated(in, input.Silent) // a silence and its backlog are one outage
+		case !expiry.Current() && expiry.Fault == input.Stale && in.LateSinceRestart() && s.outdated.Cause == "":
+			s.markOutdated(in, input.Stale)
+			s.outdated.Why = "it has been late since a reconnect or clock reset; if it has a new clock, restart the broker"
 		case !expiry.Current():
 			s.markOutdated(in, expiry.Fault)
 		case m.now.elapsed+expiry.Left < w.due:
@@ -127,10 +163,14 @@ func (m *Monitor) decidingInputs(w *watch) []neededInput {
 
 func (m *Monitor) expiry(in *neededInput) input.Expiry {
 	if in.kind == view.KindNearest {
-		m.ticks.Advance(m.now.elapsed)
+		m.ticks.Advance(m.tickTime)
 		return m.ticks.Expiry(in.Input, in.need)
 	}
-	return m.session.Inputs().Expiry(in.Input, in.need)
+	if c := in.check; c.round != m.round {
+		c.round = m.round
+		c.expiry = m.session.Inputs().Expiry(in.Input, in.need)
+	}
+	return in.check.expiry
 }
 
 func (s *supply) markOutdated(in *neededInput, fault input.Fault) {

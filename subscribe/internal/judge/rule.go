@@ -33,10 +33,11 @@ type Rule struct {
 	// Timeouts replaces Timeout for some inputs, by device ("laser:1"), interface, kind ("custom") or topic.
 	Timeouts map[string]float64
 	// Limits says that it restricts the robot. It then holds until readings show it false, and
-	// a paused simulation blinds it.
+	// a recorded pause blinds it.
 	Limits bool
 	// Bounds are the numeric expressions of its limit. While it holds, their inputs are its own.
 	Bounds []string
+	Action Action
 }
 
 func (r *Rule) timeoutOf(d view.Source) float64 {

@@ -107,7 +107,8 @@ func (m *Monitor) applyBacklog(w *watch, until float64) {
 
 func (m *Monitor) observeTick(a *view.Arrival) {
 	at := m.reachTick(m.session.TickMoment())
-	m.ticks.Take(&m.tick, at.elapsed, at.elapsed)
+	takenAt := m.tickTime + at.elapsed - m.now.elapsed
+	m.ticks.Take(&m.tick, takenAt, takenAt)
 	m.applyMatches()
 	for _, w := range m.ordered {
 		if w.probe == nil || !w.probe.OnTicks() {

@@ -7,7 +7,7 @@ import (
 	"callboard/subscribe/condition"
 )
 
-// instant is a time in s on a monitor's two scales. They are the same for a live robot.
+// instant is a time in s on a monitor's two scales. For a live robot, they are running time and arrival time.
 type instant struct {
 	elapsed float64 // from the robot's first reading, across connections and clock resets
 	shown   float64 // reading time
@@ -25,6 +25,9 @@ type timeline struct {
 	start   float64 // elapsed before this connection
 	step    float64 // the latest advance
 
+	tickTime   float64 // on which ticks age
+	tickedUpTo float64 // of a live robot: the running time that it covers
+
 	arrival float64           // of the latest reading
 	lost    float64           // arrival time that the stamps of a simulation lack
 	missed  []condition.Cause // of messages, since the time last advanced
@@ -35,15 +38,16 @@ func (m *Monitor) hasTime() bool { return m.running || !m.up && !math.IsNaN(m.no
 
 func (m *Monitor) restartTimeline() {
 	m.wasAway = !m.up
+	m.tickedUpTo = math.Inf(-1)
 	m.running = m.isLive()
 	if m.isLive() {
-		now := m.config.Clock()
-		m.now = instant{now, now}
+		m.now.shown = m.config.Clock()
 	}
 }
 
 // advance moves to the present of the robot's record.
 func (m *Monitor) advance() {
+	m.round++
 	if !m.up || m.session == nil {
 		return
 	}
@@ -53,7 +57,10 @@ func (m *Monitor) advance() {
 		return
 	}
 	if m.isLive() {
-		m.now = instant{now, now}
+		// Ticks take real time to compute, but do not come while a simulator stands.
+		m.tickTime += max(0, min(now-m.now.shown, record.Running()-m.tickedUpTo))
+		m.tickedUpTo = max(m.tickedUpTo, record.Running())
+		m.now = instant{record.Running(), now}
 		return
 	}
 	shown := now + record.Origin()
@@ -63,6 +70,7 @@ func (m *Monitor) advance() {
 		m.pass(m.start+now-m.now.elapsed, record.Arrival()-m.arrival)
 	}
 	m.now = instant{m.start + now, shown}
+	m.tickTime = m.now.elapsed
 	m.arrival = record.Arrival()
 }
 

@@ -1,0 +1,132 @@
+package core
+
+import (
+	"math"
+	"testing"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/input"
+	"callboard/subscribe"
+	"callboard/subscribe/internal/judge"
+	"callboard/subscribe/protocol"
+)
+
+var base = &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: "r0"}
+
+// rig is a live robot with one rule, and a client that subscribes to every reading.
+type rig struct {
+	*Robot
+	now      float64
+	latches  int
+	limits   []Limit
+	onClient func()
+}
+
+func newRig(t *testing.T, standby bool, rule judge.Rule) *rig {
+	t.Helper()
+	r := &rig{now: 100, onClient: func() {}}
+	clock := func() float64 { return r.now }
+	newMatcher := func() *subscribe.Matcher {
+		m, err := subscribe.New(subscribe.Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m
+	}
+	clients := newMatcher()
+	every, problem := clients.Compile(protocol.Subscription{ID: "all", Condition: "true"})
+	if problem != nil {
+		t.Fatal(problem)
+	}
+	clients.Install(1, []*subscribe.Subscription{every})
+	config := Config{Name: "r0", Clock: clock, Standby: standby, Output: r.take}
+	if !standby {
+		config.Clients = clients.NewSession(subscribe.SessionConfig{Robot: "r0", Live: true, Arrival: clock, Emit: func(*subscribe.Matched) { r.onClient() }})
+	}
+	r.Robot = NewLive(config)
+	rules := newMatcher()
+	r.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, rules.NewSession)
+	r.Up([]*player.Device{base}, input.RealServer)
+	book, err := new(Rulebook).Revise(rules, []judge.Rule{rule})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.SetRules(book, func() {})
+	return r
+}
+
+func (r *rig) take(ready *Ready) {
+	if ready.LimitsChanged {
+		r.limits = ready.Limits
+	}
+	for _, event := range ready.Events {
+		if event.Kind == Latched {
+			r.latches++
+		}
+	}
+}
+
+func (r *rig) report(stall uint8) {
+	r.now += 0.1
+	r.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: r.now, Payload: &iface.Position2DData{Stall: stall}})
+}
+
+var latchOnStall = judge.Rule{Name: "stall", When: "position.stall", Limits: true, Action: judge.Action{Latch: true}}
+
+func TestStandbyLatchesRiseDuringOutage(t *testing.T) {
+	for name, activeSawIt := range map[string]bool{"missed": false, "seen": true} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, true, latchOnStall)
+			r.ActiveProgress()
+			r.report(1)
+			for range 20 {
+				r.report(0)
+			}
+			if r.latches != 0 {
+				t.Fatal("a standby has latched")
+			}
+			if activeSawIt {
+				r.ActiveProgress()
+			}
+			r.TakeOver()
+			if latched := r.latches == 1; latched == activeSawIt {
+				t.Errorf("%d latches after the takeover", r.latches)
+			}
+		})
+	}
+}
+
+func TestRulesDecideBeforeClients(t *testing.T) {
+	r := newRig(t, false, latchOnStall)
+	r.report(0)
+	seen := -1
+	r.onClient = func() { seen = r.latches }
+	r.report(1)
+	if seen != 1 {
+		t.Errorf("the client was tested after %d latches, want 1", seen)
+	}
+}
+
+func TestSlowClientDelaysNoDeadline(t *testing.T) {
+	r := newRig(t, false, latchOnStall)
+	r.report(0)
+	var during []Limit
+	r.onClient = func() {
+		if deadline := r.Deadline(); math.Abs(deadline-r.now-input.MinTimeout) > 1e-3 {
+			t.Errorf("the deadline is in %v s", deadline-r.now)
+		}
+		r.now++
+		r.Expire(r.now)
+		during = r.limits
+	}
+	r.report(0)
+	if len(during) != 1 || during[0].Speed != 0 || during[0].Blind != "position2d:0 is silent" {
+		t.Errorf("while the client was busy, the limits were %+v", during)
+	}
+	r.onClient = func() {}
+	r.report(0)
+	if len(r.limits) != 0 {
+		t.Errorf("after the next reading, the limits are %+v", r.limits)
+	}
+}

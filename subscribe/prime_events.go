@@ -1,0 +1,44 @@
+package subscribe
+
+import (
+	"slices"
+
+	"callboard/player"
+)
+
+// PrimeEvents tests the "change" subscriptions that have had no test, and whose inputs all report
+// only changes, on the latest readings. They might otherwise wait for hours. Like a retest, it
+// calls SessionConfig.Retested.
+func (s *Session) PrimeEvents() {
+	s.begin()
+	defer s.end()
+	events := &s.feed.events
+	var waiting []*entry
+	for e, st := range s.states { // emit sorts
+		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.over(e)
+		if isUntested && e.sub.Kinds()&events.kinds != 0 && events.testing(e.sub, func(*eventInput) {}) {
+			waiting = append(waiting, e)
+		}
+	}
+	if len(waiting) == 0 {
+		return
+	}
+	s.seed(slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !slices.Contains(waiting, h.entry) }))
+	devices := s.robot.Reporting()
+	due := map[*player.Device][]found{}
+	for _, e := range waiting {
+		s.prime(e, devices, due)
+	}
+	for _, d := range devices {
+		if len(due[d]) == 0 {
+			continue
+		}
+		a := s.robot.Last(d.Addr)
+		s.env.Take(a)
+		s.found = due[d]
+		s.emit(a)
+		if s.config.Retested != nil {
+			s.config.Retested(a)
+		}
+	}
+}
