@@ -18,6 +18,23 @@ type Hold struct {
 	Exceeded bool // with Pauses: the measured velocity is above the limit, or unknown
 }
 
+// fullStop is the limit of a latching rule that is blind.
+var fullStop = config.Limit{Speed: new(0.0), Turn: new(0.0)}
+
+// HoldOf returns a limit of the robot core as a Hold.
+func HoldOf(l query.Limit) Hold {
+	bound := func(v float64) *float64 {
+		if math.IsInf(v, 1) {
+			return nil
+		}
+		return new(v)
+	}
+	return Hold{
+		Rule: l.Rule, Blind: l.Blind, Pauses: l.Pauses, Exceeded: l.Exceeded,
+		Limit: config.Limit{Forward: bound(l.Forward), Backward: bound(l.Backward), Sideways: bound(l.Sideways), Speed: bound(l.Speed), Turn: bound(l.Turn)},
+	}
+}
+
 // Holds returns the rules that limit a robot, given their states by index. It has no measurements,
 // so computed bounds act as 0 and goals pause; see Restraint.
 func Holds(rules []config.Rule, state func(rule int) query.RuleState) (holds []Hold) {
@@ -39,11 +56,12 @@ func holdOf(rule *config.Rule, s query.RuleState) Hold {
 	return h
 }
 
-func (h Hold) motionLimit(valueOf func(expression string) float64) motion.Limit {
+// motionLimit takes computed bounds for 0.
+func (h Hold) motionLimit() motion.Limit {
 	bound := func(v *float64, expression string) float64 {
 		switch {
 		case expression != "":
-			return valueOf(expression)
+			return 0
 		case v == nil:
 			return math.Inf(1)
 		}
@@ -62,7 +80,7 @@ func (h Hold) motionLimit(valueOf func(expression string) float64) motion.Limit 
 
 func limitsOf(holds []Hold) (all []motion.Limit) {
 	for _, h := range holds {
-		all = append(all, h.motionLimit(func(string) float64 { return 0 }))
+		all = append(all, h.motionLimit())
 	}
 	return all
 }

@@ -2,49 +2,107 @@ package robots
 
 import (
 	"context"
+	"slices"
 	"time"
+
+	"callboard/player"
+	"callboard/player/input"
 )
 
-// reviewInputsEach is how often the robots' records learn that time has passed.
-const reviewInputsEach = 100 * time.Millisecond
+const (
+	deadlineEach = 20 * time.Millisecond  // how often the rules' deadlines are checked
+	advanceEach  = 100 * time.Millisecond // how often all cores learn that time has passed
+	odometryEach = 500 * time.Millisecond // how often the frames of compared robots are checked
+)
 
-// reviewInputs notices late and silent inputs for subscribers, and starts the round trips that
-// tell a backlog from a slow simulator, until ctx ends.
-func (r *Robots) reviewInputs(ctx context.Context) {
-	ticker := time.NewTicker(reviewInputsEach)
-	defer ticker.Stop()
+// replayDriver is the driver of the devices that Player or Callboard replays.
+const replayDriver = "readlog"
+
+// keepTime gives the robots' cores the time that no reading brings, until ctx ends.
+func (r *Robots) keepTime(ctx context.Context) {
+	deadlines := time.NewTicker(deadlineEach)
+	defer deadlines.Stop()
+	advances := time.NewTicker(advanceEach)
+	defer advances.Stop()
+	odometry := time.NewTicker(odometryEach)
+	defer odometry.Stop()
 	for {
+		due := deadlines.C
+		if len(r.rulebook.Load().rules) == 0 {
+			due = nil
+		}
 		select {
-		case <-ticker.C:
+		case <-due:
+			r.meetDeadlines()
+		case <-advances.C:
+			r.advanceQuiet()
+		case <-odometry.C:
+			r.warnOfOdometry()
 		case <-ctx.Done():
 			return
-		}
-		for _, s := range r.now().sessions {
-			// A connection with readings reviews itself, while its state is in the CPU's cache.
-			// One that is blocked must not hold up the others.
-			quiet := s.reviewDue.Swap(true)
-			if quiet && s.testing.TryLock() {
-				s.reviewInputs(s.now())
-				s.testing.Unlock()
-			}
 		}
 	}
 }
 
-// reviewInputs requires the testing lock.
-func (s *session) reviewInputs(now float64) {
-	behind := false
-	for _, r := range s.robots {
-		r.matching.Review(now)
-		behind = behind || r.matching.Inputs().WantsRoundTrip() || r.shadow != nil && r.guard.wantsRoundTrip(now)
-		r.reviewStart(now)
-		r.reviewTopics()
-		r.warnOfClocks()
-		r.warnOfJumps()
+func (r *Robots) meetDeadlines() {
+	now := float64(r.config.Clock.Micro()) / 1e6
+	for _, s := range r.now().sessions {
+		for _, one := range s.robots {
+			if !one.guard.isDue(now) {
+				continue
+			}
+			if !s.testing.TryLock() { // clients are being tested
+				one.core.Expire(s.now())
+				continue
+			}
+			s.decoded = time.Now()
+			one.advance(s.now())
+			s.testing.Unlock()
+		}
 	}
-	if behind && s.client != nil {
+}
+
+// advanceQuiet advances the connections without readings. The others advance themselves, while
+// their state is in the CPU's cache. One that is blocked must not hold up the rest.
+func (r *Robots) advanceQuiet() {
+	for _, s := range r.now().sessions {
+		quiet := s.advanceDue.Swap(true)
+		if quiet && s.testing.TryLock() {
+			s.decoded = time.Now()
+			s.advance(s.now())
+			s.testing.Unlock()
+		}
+	}
+}
+
+// advance requires the testing lock.
+func (s *session) advance(now float64) {
+	wantsClock := false
+	for _, r := range s.robots {
+		r.advance(now)
+		wantsClock = wantsClock || r.core.WantsRoundTrip() || r.delayed && r.matching.Inputs().WantsRoundTrip()
+	}
+	if wantsClock && s.client != nil {
 		s.client.AskClock()
 	}
+}
+
+func (r *robot) advance(now float64) {
+	r.core.Advance(now)
+	if r.delayed {
+		r.matching.Review(now)
+	}
+	r.post()
+	if paused := r.matching.Inputs().Paused(); paused != r.paused.Load() {
+		r.paused.Store(paused)
+	}
+	if !r.session.simulated.Load() { // a simulation may only be paused
+		r.clips.EndIfQuiet()
+	}
+	r.reviewStart(now)
+	r.reviewTopics()
+	r.warnOfClocks()
+	r.warnOfJumps()
 }
 
 func (r *robot) warnOfClocks() {
@@ -63,19 +121,26 @@ func (s *session) takeClock(asked time.Time, serverClock float64) {
 	defer s.testing.Unlock()
 	sent := s.owner.config.Clock.SecondsAt(asked)
 	for _, r := range s.robots {
-		r.matching.Inputs().RoundTrip(sent, serverClock)
-		r.guard.with(func() { r.guard.session.Inputs().RoundTrip(sent, serverClock) })
+		r.core.RoundTrip(sent, serverClock)
+		if r.delayed {
+			r.matching.Inputs().Advance(s.now())
+			r.matching.Inputs().RoundTrip(sent, serverClock)
+		}
 	}
 }
 
 // arrival returns when the message being tested came, in s, Unix. It requires the testing lock.
 func (s *session) arrival() float64 { return s.owner.config.Clock.SecondsAt(s.decoded) }
 
-// wantsRoundTrip is for a standby, whose other session gets its readings later.
-func (g *guard) wantsRoundTrip(now float64) (behind bool) {
-	g.with(func() {
-		g.monitor.Review(now)
-		behind = g.session.Inputs().WantsRoundTrip()
-	})
-	return behind
+// serverKind says whether the time of a robot with some devices can stand still.
+func (s *session) serverKind(devices []*player.Device) input.Server {
+	isVirtual := func(d *player.Device) bool { return d.Simulated() || d.Driver == replayDriver }
+	base := player.Base(devices)
+	switch {
+	case s.client == nil:
+		return input.AnyServer
+	case s.simulated.Load(), base != nil && isVirtual(base), base == nil && slices.ContainsFunc(devices, isVirtual):
+		return input.SimulatedServer
+	}
+	return input.RealServer
 }

@@ -81,7 +81,7 @@ func (r piloted) HasLimitRules() bool {
 }
 
 func (r piloted) Latching() (rules []string) {
-	for _, rule := range r.guard.describe() {
+	for _, rule := range r.guard.describe(1) {
 		if rule.Latch && rule.State == RuleActive {
 			rules = append(rules, rule.Name)
 		}
@@ -91,7 +91,7 @@ func (r piloted) Latching() (rules []string) {
 
 func (r piloted) Commanded(moves bool) { r.matching.Commanded(moves) }
 
-func (r piloted) Sent(h player.Header, body any) { r.box.sent(h, body) }
+func (r piloted) Sent(h player.Header, body any) { r.clips.Sent(h, body) }
 
 func (r piloted) Placing() (done func()) {
 	r.matching.ExpectJump()

@@ -203,7 +203,7 @@ func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
 		return
 	}
 	r.resumed = nil
-	r.guard.tick(f, r.matching.Epoch())
+	r.core.Tick(f, r.matching.Epoch())
 	decoded := s.decoded
 	s.decoded = closed
 	r.matching.Tick(f)

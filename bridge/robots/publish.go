@@ -187,8 +187,11 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 	old := r.publishedDevice(x.Addr)
 	d := r.listPublished(x)
 	if d != old {
-		r.guard.known(d)
-		r.matching.Changed(d)
+		r.clips.Known(d)
+		r.core.Known(d)
+		if r.delayed {
+			r.matching.Changed(d)
+		}
 		r.past.add(entry{at: r.session.decoded, device: d, silent: true})
 	}
 	if payload != nil {
@@ -197,8 +200,7 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 		r.session.owner.fields.note(payload)
 		r.past.add(entry{at: r.session.decoded, device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
 		reading := player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body}
-		r.guard.arrive(reading)
-		r.matching.Arrive(reading)
+		r.test(reading)
 	}
 	if r.trail != nil {
 		x.Version = r.matching.Version()

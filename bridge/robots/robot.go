@@ -6,14 +6,17 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/few"
+	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/pilot"
 	"callboard/bridge/shadow"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
 )
 
 // robot is one robot: its readings' matching, its commands, and its state.
@@ -21,7 +24,10 @@ type robot struct {
 	name     string
 	patterns []string // of its devices; none means all that conditions know
 	session  *session
-	matching *subscribe.Session
+	core     *query.Core
+	matching *subscribe.Session // of the clients
+	delayed  bool               // matching has a view of its own, which has followed an active broker
+	clips    *clipwriter.Recorder
 	trail    *shadow.Trail        // nil: of no pair
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
@@ -37,6 +43,7 @@ type robot struct {
 	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
 	namedTopics []string                 // see reviewTopics
 
+	paused         atomic.Bool
 	warnedOfClocks bool
 	loggedJumps    int
 	startingUntil  float64 // s, Unix; 0 unless its last supply was Starting
@@ -57,7 +64,6 @@ type robot struct {
 	// The large parts are last, so that a reading finds the rest in few cache lines.
 	past   past
 	guard  guard
-	box    blackBox
 	bounds bounds
 }
 
@@ -137,7 +143,7 @@ func (r *robot) overflow(lost uint64) {
 	r.mu.Lock()
 	r.lost += lost
 	r.mu.Unlock()
-	r.box.lost(lost)
+	r.clips.Lost(lost)
 	r.tell(Event{State: protocol.RobotOverflow, Lost: lost})
 }
 
@@ -183,8 +189,9 @@ func (r *robot) tell(e Event) {
 	r.session.owner.config.Sink.Robot(e)
 }
 
-func (r *robot) describe() Robot {
-	stats, driver, rules := r.matching.Stats(), r.pilot.Driver(), r.guard.describe()
+// describe lists the robot among so many.
+func (r *robot) describe(listed int) Robot {
+	stats, driver, rules := r.matching.Stats(), r.pilot.Driver(), r.guard.describe(listed)
 	hold := r.pilot.Hold()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -195,6 +202,7 @@ func (r *robot) describe() Robot {
 		Readings: stats.Readings, Matched: stats.Matched, Failures: stats.Failures, Skipped: stats.Skipped, Rules: rules,
 	}
 	out.Hold = hold
+	out.Paused = r.paused.Load()
 	out.WorldFromMap = out.World != r.session.server.World
 	for i, d := range r.devices {
 		out.Devices[i] = newDevice(d, r.devices)

@@ -170,7 +170,6 @@ type Robots struct {
 	supplyChanges atomic.Uint64
 
 	rulebook atomic.Pointer[rulebook]
-	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
 	clips    *clipwriter.Writer
 
@@ -201,9 +200,9 @@ func New(c Config) (*Robots, error) {
 	if !c.Shadow {
 		r.active.open()
 	}
-	r.ruled, r.ruleLog = make(chan struct{}, 1), lograte.New(c.Logger)
+	r.ruleLog = lograte.New(c.Logger)
 	r.clips = clipwriter.New(clipwriter.Config{Memory: c.ClipMemory, Files: c.ClipFiles, Logger: c.Logger, RuleLog: r.ruleLog})
-	r.rulebook.Store(&rulebook{criteria: new(query.Criteria)})
+	r.rulebook.Store(&rulebook{compiled: new(query.Rulebook)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
 		return nil, err
@@ -360,6 +359,7 @@ type Robot struct {
 	Hold  *protocol.Hold `json:"hold,omitempty"`  // nil: it is not held
 
 	SharedOdometry bool `json:"shared_odometry,omitempty"` // its odometry is taken to be in the world frame
+	Paused         bool `json:"paused,omitempty"`          // its simulator or replay is
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
 
 	ROS *roslive.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
@@ -377,7 +377,7 @@ func (r *Robots) List() []Robot {
 		maps.Copy(opening, s.opening())
 	}
 	for i, name := range all.names {
-		out[i] = all.byName[name].describe()
+		out[i] = all.byName[name].describe(len(all.names))
 		out[i].Opening = opening[all.byName[name]]
 		if report := all.byName[name].session.server.ROS; report != nil {
 			out[i].ROS = report(name)

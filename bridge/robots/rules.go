@@ -1,49 +1,23 @@
 package robots
 
 import (
-	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/metric"
-	"callboard/subscribe"
 	"callboard/subscribe/query"
-)
-
-const (
-	reviewEach = 20 * time.Millisecond  // how often silent inputs are looked for
-	reportEach = 500 * time.Millisecond // how often lasting blindness is looked for
 )
 
 // rulebook is the rules in force. It is immutable.
 type rulebook struct {
 	rules    []config.Rule
-	criteria *query.Criteria
+	compiled *query.Rulebook
 }
 
-func (b *rulebook) selects(robot string) bool {
-	return slices.ContainsFunc(b.rules, func(r config.Rule) bool { return subscribe.MatchesAny(r.Robots, robot) })
-}
+func (b *rulebook) compares(rule int) bool { return b.compiled.Subscriptions()[rule].OnTicks() }
 
-func (b *rulebook) compares(rule int) bool { return b.criteria.Subscriptions()[rule].OnTicks() }
-
-// revise compiles rules. They are not in force until the result is applied.
-func (b *rulebook) revise(matcher *subscribe.Matcher, rules []config.Rule) (*rulebook, error) {
-	if matcher == nil {
-		return nil, errors.New("robots: rules need Config.RuleMatcher")
-	}
-	judged := make([]query.Rule, len(rules))
-	for i := range rules {
-		judged[i] = rules[i].Judged()
-	}
-	criteria, err := b.criteria.Revise(matcher, judged)
-	return &rulebook{rules, criteria}, err
-}
-
-// SetRules replaces the rules of all robots at once. An unchanged rule keeps its state and
-// history; any other is blind until its inputs arrive. After an error the old rules stay in force.
+// SetRules replaces the rules of all robots. An unchanged rule keeps its state and history;
+// any other is blind until its inputs arrive. After an error the old rules stay in force.
 func (r *Robots) SetRules(rules []config.Rule) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
@@ -51,63 +25,27 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	if len(rules)+len(old.rules) == 0 {
 		return nil
 	}
-	next, err := old.revise(r.config.RuleMatcher, rules)
+	if r.config.RuleMatcher == nil {
+		return errors.New("robots: rules need Config.RuleMatcher")
+	}
+	judged := make([]query.Rule, len(rules))
+	for i := range rules {
+		judged[i] = rules[i].Judged()
+	}
+	compiled, err := old.compiled.Revise(r.config.RuleMatcher, judged)
 	if err != nil {
 		return err
 	}
-	all := r.now().byName
-	for _, one := range all {
-		if next.selects(one.name) {
-			one.session.testing.Lock()
-			one.guard.open(old)
-			one.session.testing.Unlock()
-		}
-	}
-	for _, one := range all {
-		one.guard.mu.Lock()
-	}
-	next.criteria.Apply(r.config.RuleMatcher)
+	next := &rulebook{rules: rules, compiled: compiled}
 	r.rulebook.Store(next)
-	for _, one := range all {
-		one.guard.adopt(next)
-		one.guard.mu.Unlock()
-	}
 	r.clips.SetRules(rules)
-	r.compareFor(next.criteria.Subscriptions())
-	select {
-	case r.ruled <- struct{}{}:
-	default:
+	for _, one := range r.now().byName {
+		one.session.testing.Lock()
+		one.guard.setRules(next)
+		one.session.testing.Unlock()
 	}
+	r.compareFor(compiled.Subscriptions())
 	return nil
-}
-
-// reviewRules notices silent inputs, which no reading reports, until ctx ends.
-func (r *Robots) reviewRules(ctx context.Context) {
-	ticker, reported := time.NewTicker(reviewEach), time.Now()
-	defer ticker.Stop()
-	for {
-		ticks := ticker.C
-		if len(r.rulebook.Load().rules) == 0 {
-			ticks = nil
-		}
-		select {
-		case <-ticks:
-		case <-r.ruled:
-		case <-ctx.Done():
-			return
-		}
-		report := time.Since(reported) >= reportEach
-		if report {
-			reported = time.Now()
-			r.warnOfOdometry()
-		}
-		now := float64(r.config.Clock.Micro()) / 1e6
-		for _, s := range r.now().sessions {
-			for _, one := range s.robots {
-				one.guard.review(now, report)
-			}
-		}
-	}
 }
 
 // RuleState describes one rule on one robot.
@@ -153,7 +91,7 @@ func (r *Robots) measureRules(to *metric.Set) {
 	to.Add(func(to *metric.Scrape) {
 		all := r.now()
 		for _, name := range all.names {
-			for _, s := range all.byName[name].guard.describe() {
+			for _, s := range all.byName[name].guard.describe(len(all.names)) {
 				to.Give(ruleActive, metric.Bool(s.State == RuleActive), s.Name, name)
 				to.Give(ruleBlind, metric.Bool(s.State == RuleBlind), s.Name, name, s.Code)
 				to.Give(ruleEvents, float64(s.Count), s.Name, name)

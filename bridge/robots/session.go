@@ -2,6 +2,7 @@ package robots
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 
 	"callboard/bridge/few"
 	"callboard/bridge/internal/annotate"
+	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/guide"
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/ledger"
@@ -21,6 +23,8 @@ import (
 	"callboard/player/iface"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
+	"callboard/subscribe/query"
 )
 
 // session is the connection with one Player server, and its robots. It is the
@@ -48,8 +52,8 @@ type session struct {
 	pace     poses.Pace   // as reported to the hub
 
 	// testing is held while readings are tested, see Robots.Barrier.
-	testing   sync.Mutex
-	reviewDue atomic.Bool // the next reading is to call reviewInputs
+	testing    sync.Mutex
+	advanceDue atomic.Bool // the next reading is to call advance
 
 	simulation atomic.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
 	simulated  atomic.Bool             // there is that one, or this server has a simulation
@@ -299,12 +303,11 @@ func (s *session) Message(h player.Header, payload any) {
 		o.noteVelocity(state.Vel)
 	}
 	reading := player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw}
-	held := o.robot.guard.arrive(reading)
-	s.holds = o.robot.arrive(reading) || held
+	s.holds = o.robot.arrive(reading)
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
-	if s.reviewDue.Load() {
-		s.reviewDue.Store(false)
-		s.reviewInputs(s.arrival())
+	if s.advanceDue.Load() {
+		s.advanceDue.Store(false)
+		s.advance(s.arrival())
 	}
 	if o.guide {
 		if _, corrected := payload.(*iface.PlannerData); corrected {
@@ -322,7 +325,6 @@ func (s *session) Round() {
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	for _, r := range s.robots {
-		r.guard.flush()
 		r.flush()
 	}
 }
@@ -382,10 +384,28 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 	}
-	r.guard.robot = r
-	r.box.robot = r
-	if book := s.owner.rulebook.Load(); book.selects(name) {
-		r.guard.open(book)
-	}
+	s.owner.addCore(r)
 	return r
+}
+
+// addCore gives a robot its core, and what carries out the core's decisions.
+func (r *Robots) addCore(one *robot) {
+	s := one.session
+	one.delayed = one.shadow != nil
+	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
+	config := query.CoreConfig{Name: one.name, Clock: s.now, Output: one.guard.carryOut, Exclusion: &one.guard, Standby: one.delayed}
+	if !one.delayed {
+		config.Clients = one.matching
+	}
+	one.core = query.NewCore(config)
+	one.guard = guard{core: one.core, robot: one.name, pilot: one.pilot, clips: one.clips, log: r.ruleLog}
+	one.guard.deadline.Store(math.Float64bits(math.Inf(1)))
+	one.core.Follow(subscribe.SessionConfig{
+		Robot: one.name, World: s.server.World, Bare: true, Clock: s.now, Arrival: s.arrival,
+		Report:    func(proximity.Report) {}, // the clients' session reports its poses
+		OnlyTicks: true,
+		Observe:   one.clips.Observe,
+		Retested:  one.clips.Observe,
+	}, r.config.RuleMatcher.NewSession)
+	one.guard.setRules(r.rulebook.Load())
 }

@@ -3,6 +3,8 @@ package robots
 import (
 	"time"
 
+	"callboard/bridge/clip"
+	"callboard/bridge/internal/layout"
 	"callboard/bridge/overlay"
 	"callboard/bridge/shadow"
 	"callboard/player"
@@ -16,25 +18,38 @@ import (
 // begin begins a session with the robot's Player server.
 func (r *robot) begin(devices []*player.Device) {
 	r.published = nil
-	r.guard.up(devices)
+	server := r.session.serverKind(devices)
+	r.clips.Up(devices)
+	r.core.Up(devices, server)
+	r.matching.Inputs().Server = server
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)
 		return
 	}
-	r.matching.Up(devices)
+	if r.delayed {
+		r.matching.Up(devices)
+	}
 	r.anew(true)
 }
 
 // end ends it.
 func (r *robot) end() {
 	r.published = nil
-	r.guard.down()
+	r.core.Down()
+	select {
+	case <-r.session.ending:
+		r.clips.Down(clip.Stopped)
+	default:
+		r.clips.Down(clip.Away)
+	}
 	r.past.add(entry{at: time.Now(), down: true})
 	if r.follows() {
 		r.shadow.Down()
 		return
 	}
-	r.matching.Down()
+	if r.delayed {
+		r.matching.Down()
+	}
 	r.anew(false)
 }
 
@@ -55,10 +70,11 @@ func (r *robot) follows() bool {
 }
 
 func (r *robot) changed(d *player.Device) {
-	r.guard.known(d)
+	r.clips.Known(d)
+	r.core.Known(d)
 	if r.shadow != nil {
 		r.shadow.Changed(d)
-	} else {
+	} else if r.delayed {
 		r.matching.Changed(d)
 	}
 	r.post()
@@ -67,20 +83,29 @@ func (r *robot) changed(d *player.Device) {
 // arrive takes a message. It reports whether something is held for completion.
 func (r *robot) arrive(x player.Reading) (holds bool) {
 	r.past.add(entry{at: r.session.decoded, device: x.Device, subtype: x.Subtype, time: x.Time, body: r.session.raw})
-	a := x.Device.Addr
-	switch {
-	case r.shadow != nil:
+	if r.shadow != nil {
+		r.clips.Arrive(x)
+		r.core.Arrive(x)
 		r.shadow.Message(r.instant(), x.Device, shadow.Message{Subtype: x.Subtype, Time: x.Time, Body: r.session.raw})
 		r.passed()
-	case r.trail != nil:
-		r.matching.Arrive(x)
-		r.trail.Tested(player.Addr{Interf: a.Interf, Index: a.Index}, r.matching.Version(), x.Subtype, x.Time, r.session.raw)
-	default:
-		r.matching.Arrive(x)
-		return r.matching.Holding()
+		r.post()
+		return r.core.Holding() || !r.behind() && r.matching.Holding()
 	}
-	r.post()
-	return !r.behind() && r.matching.Holding()
+	r.test(x)
+	if r.trail != nil {
+		r.trail.Tested(layout.Bare(x.Device.Addr), r.matching.Version(), x.Subtype, x.Time, r.session.raw)
+		r.post()
+	}
+	return r.matching.Holding() || r.delayed && r.core.Holding()
+}
+
+// test tests a reading against the rules and the clients' subscriptions.
+func (r *robot) test(x player.Reading) {
+	r.clips.Arrive(x)
+	r.core.Arrive(x)
+	if r.delayed {
+		r.matching.Arrive(x)
+	}
 }
 
 // behind reports whether the robot only follows the active.
@@ -95,6 +120,9 @@ func (r *robot) passed() {
 
 // flush gives what is held for completion.
 func (r *robot) flush() {
+	if r.delayed {
+		r.core.Flush()
+	}
 	if r.behind() || !r.matching.Holding() {
 		return
 	}
@@ -225,7 +253,7 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	if !r.behind() {
 		return
 	}
-	r.guard.noteActiveProgress()
+	r.core.ActiveProgress()
 	for _, x := range items {
 		_, version := of(x)
 		r.followDevices(x)
@@ -297,7 +325,9 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	defer r.changing.Unlock()
 	r.tookOver = true
 	for _, one := range r.now().byName {
-		one.guard.takeOver()
+		one.session.testing.Lock()
+		one.core.TakeOver()
+		one.session.testing.Unlock()
 	}
 	r.active.open()
 	r.TellAgain()

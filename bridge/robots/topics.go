@@ -70,16 +70,6 @@ func (r *robot) forgetTopics() {
 	r.topics = nil
 }
 
-// openTopics returns the devices of the robot's open topics. It requires the testing lock.
-func (r *robot) openTopics() (all []*player.Device) {
-	for index := range r.topics {
-		if o := r.session.devices.Get(device{player.InterfaceTopic, index}); o != nil {
-			all = append(all, o.known)
-		}
-	}
-	return all
-}
-
 // Topics returns the ROS topics of all robots that are up, whether or not they are open.
 func (r *Robots) Topics() (topics []*player.Topic) {
 	all := r.now()

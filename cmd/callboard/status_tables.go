@@ -211,6 +211,9 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		case r.State == protocol.RobotAway && r.Error != "" && len(r.Opening) == 0:
 			about = r.Error
 		}
+		if r.Paused && state == protocol.RobotUp {
+			state = "paused"
+		}
 		if r.Published {
 			r.Player = "published"
 		}

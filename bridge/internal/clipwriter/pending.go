@@ -20,8 +20,8 @@ const (
 // an earlier process left there. Call it before Start.
 func (w *Writer) ListPendingIn(dir string) { w.pendingPath = filepath.Join(dir, pendingClipsFile) }
 
-// Opened notes a clip that has just been opened.
-func (w *Writer) Opened(c *clip.Clip) {
+// opened notes a clip that has just been opened.
+func (w *Writer) opened(c *clip.Clip) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.pending[c] = folder.Pending{Rule: c.Rule, Robot: c.Robot, Happened: c.Happened, Dir: c.Record().Dir}

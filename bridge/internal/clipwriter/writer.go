@@ -88,9 +88,6 @@ func New(c Config) *Writer {
 	return w
 }
 
-// Pool returns the memory that the buffers of all robots share.
-func (w *Writer) Pool() *clip.Pool { return &w.pool }
-
 // SetRules replaces the rules in force. Their folders are checked in the background.
 func (w *Writer) SetRules(rules []config.Rule) {
 	recording := slices.DeleteFunc(slices.Clone(rules), func(r config.Rule) bool { return r.Record == nil })
@@ -98,9 +95,9 @@ func (w *Writer) SetRules(rules []config.Rule) {
 	w.signal()
 }
 
-// Put queues a clip, or loses it if too many wait. world names the robot's world. It is
+// put queues a clip, or loses it if too many wait. world names the robot's world. It is
 // called when the clip is written, because a server's map may arrive late.
-func (w *Writer) Put(c *clip.Clip, world func() string) {
+func (w *Writer) put(c *clip.Clip, world func() string) {
 	w.mu.Lock()
 	fits := len(w.waiting) == 0 || len(w.waiting) < maxWaitingClips && w.bytes+int64(c.Bytes) <= w.pool.Bytes
 	if fits {
