@@ -24,7 +24,7 @@ func (s *ruleStates) sink(robot string) query.Sink {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.limits = append(s.limits, r)
-	return query.Sink{Rule: r.Change, End: r.End}
+	return query.Sink{Decided: r.Take, End: r.End}
 }
 
 // limitColumns follow the other columns of CSV if a rule has a limit.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"math"
 	"slices"
 
 	"callboard/bridge/config"
@@ -11,12 +10,12 @@ import (
 	"callboard/player/replay"
 )
 
-// shownRules returns rules as the broker of view runs them: they send no commands and write no clips,
-// and a pause does not make their inputs silent.
+// shownRules returns rules as the broker of view runs them: they send no commands and write no clips.
 func shownRules(rules []config.Rule) []config.Rule {
 	rules = slices.Clone(rules)
 	for i := range rules {
-		rules[i].Passive, rules[i].Record, rules[i].Timeout = true, nil, math.MaxInt32
+		rules[i].Passive = true
+		rules[i].Record = nil
 	}
 	return rules
 }

@@ -114,7 +114,7 @@ func (r *Run) NewRobot(name string) *Robot {
 	if rules == nil {
 		return nil
 	}
-	one := &Robot{run: r, name: name, holds: map[int]bool{}}
+	one := &Robot{run: r, name: name}
 	c := clip.Config{Robot: name, Rules: rules, Pool: &r.pool, Arrival: r.config.Arrival, Cut: one.write}
 	if annotate := r.config.Annotate; annotate != nil {
 		c.Annotate = func(d *player.Device) *player.Device {
@@ -152,19 +152,20 @@ type Robot struct {
 	name, world string
 	cutter      *clip.Cutter
 	excludes    func(time float64) bool // by the Config.Range of its first world; may be nil
-	holds       map[int]bool            // by rule
 	devices     []player.Addr           // of the session, without hosts and ports; nil while it is away
 }
 
 // Sink adds the robot's callbacks to a sink.
 func (r *Robot) Sink(sink query.Sink) query.Sink {
 	next := sink
-	sink.Rule = func(rule int, s query.RuleState, at float64) {
-		if s.Holds && !r.holds[rule] {
-			r.cutter.Rose(rule)
+	sink.Decided = func(ready *query.Ready) {
+		for _, event := range ready.Events {
+			if event.Kind == query.Rose {
+				r.cutter.Rose(event.Rule)
+			}
 		}
-		if r.holds[rule] = s.Holds; next.Rule != nil {
-			next.Rule(rule, s, at)
+		if next.Decided != nil {
+			next.Decided(ready)
 		}
 	}
 	sink.Observe = func(a *view.Arrival, holds func(int) bool) {

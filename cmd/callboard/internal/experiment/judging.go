@@ -24,6 +24,7 @@ type judging struct {
 	robots []*query.Robot
 	rules  []config.Rule     // of the scenario; they come first in the query
 	limits []*limiting.Robot // by robot; none without those
+	orders []*orders         // likewise
 	clips  []*clips.Robot    // by robot, if there is a query; nil unless a rule records it
 }
 
@@ -79,7 +80,7 @@ func newJudging(c *Config, cutting *clips.Run, stepper *simdriver.Stepper, devic
 // addRobot starts to judge a robot at a time in s.
 func (j *judging) addRobot(cutting *clips.Run, name, world string, devices []*player.Device, now float64) {
 	i := len(j.robots)
-	sink := j.sink(name, now)
+	sink := j.sink(name)
 	if j.clips = append(j.clips, nil); cutting != nil {
 		j.clips[i] = cutting.NewRobot(name)
 	}
@@ -89,20 +90,25 @@ func (j *judging) addRobot(cutting *clips.Run, name, world string, devices []*pl
 	}
 	j.robots = append(j.robots, j.run.NewRobot(name, sink))
 	if j.limits != nil {
-		j.limits[i].SetGauges(j.robots[i].Monitor())
+		j.robots[i].Core().Begin(now)
 	}
 	j.robots[i].Up(world, devices, false)
 }
 
-// sink takes each state of the scenario's rules on the next robot.
-func (j *judging) sink(robot string, now float64) query.Sink {
+// sink takes what the scenario's rules decide for the next robot.
+func (j *judging) sink(robot string) query.Sink {
 	if len(j.rules) == 0 {
 		return query.Sink{}
 	}
-	r := limiting.NewRobot(robot, j.rules)
-	r.Start(now)
-	j.limits = append(j.limits, r)
-	return query.Sink{Rule: r.Change}
+	report := limiting.NewRobot(robot, j.rules)
+	report.Enforced = true
+	due := &orders{rules: j.rules}
+	j.limits = append(j.limits, report)
+	j.orders = append(j.orders, due)
+	return query.Sink{Decided: func(ready *query.Ready) {
+		report.Take(ready)
+		due.take(ready)
+	}}
 }
 
 func (j *judging) changed(robot int, d *player.Device) {

@@ -7,7 +7,33 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/robots"
 	"callboard/player/input"
+	"callboard/subscribe/query"
 )
+
+// orders are what a robot's core has decided. They take effect between steps.
+type orders struct {
+	rules   []config.Rule
+	holds   []robots.Hold
+	changed bool     // holds has since the last step
+	latches []string // the rules that have latched since then
+	latched bool     // any has
+}
+
+func (o *orders) take(ready *query.Ready) {
+	if ready.LimitsChanged {
+		o.changed = true
+		o.holds = nil
+		for _, limit := range ready.Limits {
+			o.holds = append(o.holds, robots.HoldOf(limit))
+		}
+	}
+	for _, event := range ready.Events {
+		if event.Kind == query.Latched {
+			o.latches = append(o.latches, o.rules[event.Rule].Name)
+			o.latched = true
+		}
+	}
+}
 
 // previewRules shows the rules the first readings before any command, since they would otherwise
 // be blind. A copy of the world takes those readings, so the trial keeps its steps and its digest.
@@ -26,8 +52,8 @@ func (t *trial) previewRules(e *Experiment) error {
 		twin.stepper.Step(twin)
 		twin.judge.settle(twin.world.Seconds())
 	}
-	for i, r := range t.judge.limits {
-		r.Preview(twin.judge.limits[i])
+	for i, r := range t.judge.robots {
+		r.Core().Preview(twin.judge.robots[i].Core())
 	}
 	return twin.err
 }
@@ -51,10 +77,9 @@ func (t *trial) firstReadingsDue() time.Duration {
 // connectRules makes wandering obey limits and holds, and lets a release name the rules that are still true.
 func (t *trial) connectRules() {
 	names := t.stepper.Robots()
-	t.holds = make([][]robots.Hold, len(names))
 	if t.controller != nil && t.judge.limits != nil {
 		t.controller.Motion().Latching = func(robot string) []string {
-			return t.judge.limits[slices.Index(names, robot)].Latching()
+			return t.latching(slices.Index(names, robot))
 		}
 	}
 	if !t.config.Wander || t.controller == nil && t.judge.limits == nil {
@@ -65,41 +90,50 @@ func (t *trial) connectRules() {
 			if t.isHeld(i) {
 				return 0, 0
 			}
-			return robots.Reduce(t.holds[i], forward, turn)
+			if t.judge.orders == nil {
+				return forward, turn
+			}
+			return robots.Reduce(t.judge.orders[i].holds, forward, turn)
 		})
 	}
 }
 
+// latching returns the latching rules whose condition is true for a robot.
+func (t *trial) latching(robot int) (names []string) {
+	for _, status := range t.judge.robots[robot].Core().Statuses() {
+		if status.Rule < len(t.judge.rules) && t.judge.rules[status.Rule].Latch && status.State.Proven() {
+			names = append(names, t.judge.rules[status.Rule].Name)
+		}
+	}
+	return names
+}
+
 func (t *trial) isHeld(robot int) bool {
 	if t.controller == nil { // nobody can release it
-		return t.judge.limits[robot].HasLatched()
+		return t.judge.orders[robot].latched
 	}
 	return t.controller.Motion().Held(t.stepper.Robots()[robot]) != nil
 }
 
 // restrict puts the latches and limits that the latest readings call for in force for the next step.
 func (t *trial) restrict() {
-	for i, r := range t.judge.limits {
-		if i == len(t.holds) {
-			return // the other robots are published, and take no commands
-		}
+	if t.judge.orders == nil {
+		return
+	}
+	for i, name := range t.stepper.Robots() { // the other robots are published, and take no commands
 		if t.steps == t.previewSteps {
-			r.EndPreview(t.world.Seconds())
+			t.judge.robots[i].Core().EndPreview(t.world.Seconds())
 		}
-		latches := r.TakeLatches()
-		holds, changed := r.Holds()
-		if changed {
-			t.holds[i] = holds
+		due := t.judge.orders[i]
+		if t.controller != nil {
+			for _, rule := range due.latches {
+				t.controller.Motion().Latch(name, rule)
+			}
+			if due.changed {
+				t.controller.Motion().Restrict(name, due.holds)
+			}
 		}
-		if t.controller == nil {
-			continue
-		}
-		name := t.stepper.Robots()[i]
-		for _, rule := range latches {
-			t.controller.Motion().Latch(name, rule)
-		}
-		if changed {
-			t.controller.Motion().Restrict(name, holds)
-		}
+		due.latches = nil
+		due.changed = false
 	}
 }

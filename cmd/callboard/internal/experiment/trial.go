@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/clips"
 	"callboard/cmd/callboard/internal/cores"
 	"callboard/cmd/callboard/internal/lockstep"
@@ -36,8 +35,7 @@ type trial struct {
 	steps      int64
 	err        error // the first within a step
 
-	holds        [][]robots.Hold // the limits in force, by robot
-	previewSteps int64           // see previewRules
+	previewSteps int64 // see previewRules
 
 	published []string       // the robots that the controller has added
 	indexes   map[string]int // see indexOf

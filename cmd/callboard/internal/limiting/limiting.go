@@ -1,4 +1,4 @@
-// Package limiting follows when rules limit or latch robots in a simulation or a recording.
+// Package limiting reports when rules limit or latch robots in a simulation or a recording.
 package limiting
 
 import (
@@ -7,9 +7,6 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/robots"
-	"callboard/subscribe"
-	"callboard/subscribe/condition"
 	"callboard/subscribe/query"
 )
 
@@ -36,25 +33,21 @@ func (i Interval) Duration() float64 { return round(i.To - i.From) }
 
 func round(seconds float64) float64 { return math.Round(seconds*1e6) / 1e6 }
 
-// Robot follows the limits of one robot. It is not safe for concurrent use.
+// Robot records when the limits of one robot applied. It is not safe for concurrent use.
 type Robot struct {
-	name       string
-	rules      []config.Rule
-	tracks     []track // by rule
-	gauges     robots.Gauges
-	newLatches []string // rules, since TakeLatches
+	// Enforced says that the robot was under the limits, so that exceeding one is reported.
+	Enforced bool
+
+	name   string
+	rules  []config.Rule
+	tracks []track // by rule
 }
 
 type track struct {
-	state query.RuleState
-	open  Interval // its State is "" unless the limit applies
-	past  []Interval
-
-	restraint    robots.Restraint
-	latches      []Latch
-	exceeded     bool             // at any time
-	firstSighted *query.RuleState // the first state that was not blind
-	preview      *preview         // nil unless state is a twin's
+	open     Interval // its State is "" unless the limit applies
+	past     []Interval
+	latches  []Latch
+	exceeded bool // at any time
 }
 
 // NewRobot returns a robot that no limit applies to yet.
@@ -62,42 +55,34 @@ func NewRobot(name string, rules []config.Rule) *Robot {
 	return &Robot{name: name, rules: rules, tracks: make([]track, len(rules))}
 }
 
-// Start makes the rules that select the robot blind from a time in s, before its first reading.
-func (r *Robot) Start(at float64) {
-	for i, rule := range r.rules {
-		if subscribe.MatchesAny(rule.Robots, r.name) {
-			r.Change(i, query.RuleState{Lack: condition.Lack{Cause: condition.NoReading, Of: "the robot"}}, at)
+// Take is a query.Sink.Decided. It ignores rules that follow the robot's own.
+func (r *Robot) Take(ready *query.Ready) {
+	for _, event := range ready.Events {
+		if event.Rule >= len(r.rules) {
+			continue
+		}
+		switch t := &r.tracks[event.Rule]; event.Kind {
+		case query.Changed:
+			r.change(event.Rule, event.State, event.At)
+		case query.Latched:
+			t.latches = append(t.latches, Latch{Robot: r.name, Time: round(event.At)})
+		case query.Exceeded:
+			t.exceeded = r.Enforced
 		}
 	}
 }
 
-// Change is a query.Sink.Rule. It ignores rules that follow the robot's own.
-func (r *Robot) Change(rule int, s query.RuleState, at float64) {
-	if rule >= len(r.rules) || !r.rules[rule].Restricts() {
-		return
-	}
-	t, next := &r.tracks[rule], Interval{Robot: r.name, From: round(at)}
-	if t.preview != nil && s.Blind() {
-		t.preview.actual = s
-		return
-	}
-	t.preview = nil
-	t.state = s
-	if t.firstSighted == nil && !s.Blind() {
-		t.firstSighted = new(s)
-	}
-	if t.restraint.Latches(&r.rules[rule], s) {
-		t.latches = append(t.latches, Latch{Robot: r.name, Time: round(at)})
-		r.newLatches = append(r.newLatches, r.rules[rule].Name)
-	}
+func (r *Robot) change(rule int, s query.RuleState, at float64) {
+	next := Interval{Robot: r.name, From: round(at)}
 	switch {
 	case !r.rules[rule].Limits(s):
 	case !s.Blind():
 		next.State = Held
 	default:
-		next.State, next.Cause = Blind, s.Lack.String()
+		next.State = Blind
+		next.Cause = s.Lack.String()
 	}
-	if next.State != t.open.State || next.Cause != t.open.Cause {
+	if t := &r.tracks[rule]; next.State != t.open.State || next.Cause != t.open.Cause {
 		t.close(at)
 		t.open = next
 	}
