@@ -19,7 +19,7 @@ func (s *Session) Clock() (float64, bool) { return s.robot.Clock() }
 
 // publishSight calls SessionConfig.Sight if the sight may have changed.
 func (s *Session) publishSight() {
-	if n := s.robot.Changes(); n != s.sighted {
+	if n := s.robot.Changes() + s.feed.health.changes; n != s.sighted {
 		s.sighted = n
 		s.config.Sight(s.robot.Sight())
 	}
@@ -167,36 +167,5 @@ func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) b
 // counts. It reports false if the reading does not test the subscription.
 // silent are the kinds whose readings are outdated. Call it from SessionConfig.Observe.
 func (s *Session) Examine(p *Probe, a *view.Arrival, silent view.Kinds) (condition.Lack, bool) {
-	return s.examineWith(p.Subscription, a, func(a *view.Arrival) condition.Lack { return s.examiner().lack(p, a, silent) })
-}
-
-// examineWith calls examine while the Env has the subscription's base and history.
-func (s *Session) examineWith(sub *Subscription, a *view.Arrival, examine func(*view.Arrival) condition.Lack) (condition.Lack, bool) {
-	switch named := sub.Kinds(); {
-	case sub.OnTicks():
-		if !s.tests(sub, a) {
-			return condition.Lack{}, false
-		}
-	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsDevice(a.Interface, a.Name):
-		return condition.Lack{}, false
-	case sub.program.UsesBase() && s.robot.Positions() > 1:
-		if a = s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
-			return condition.Lack{}, false
-		}
-		s.env.Take(a)
-		defer func() { s.env.Take(s.robot.Last(a.Device.Addr)) }()
-	}
-	s.env.History = nil
-	if sub.program.Operators() != nil {
-		for _, h := range s.histories {
-			if h.entry.sub != sub || h.track.program.Text() != sub.program.Text() {
-				continue
-			}
-			if h.exceeded != "" {
-				return condition.Lack{Cause: condition.Failed, Of: h.exceeded}, true
-			}
-			s.env.History = h
-		}
-	}
-	return examine(a), true
+	return s.examiner().examineWith(p.Subscription, a, func(a *view.Arrival) condition.Lack { return s.examiner().lack(p, a, silent) })
 }

@@ -31,11 +31,11 @@ type argumentInput struct {
 	reached int64 // µs, of its latest reading
 }
 
-func (s *Session) newContribution(a *argument) *contribution {
+func newContribution(a *argument, x *examiner) *contribution {
 	c := &contribution{argument: a}
 	if a.probe != nil && a.probe.temporal() {
 		track := a.probe.tracks[0]
-		c.history = &history{session: s, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
+		c.history = &history{session: x.session, entry: &entry{sub: a.probe.Subscription}, track: track, operators: track.program.Operators()}
 	}
 	return c
 }
@@ -50,7 +50,7 @@ func (c *contribution) reset() {
 }
 
 // findInputs works out which of the robot's devices the argument reads.
-func (c *contribution) findInputs(s *Session, sight view.Sight) {
+func (c *contribution) findInputs(record *input.Record, sight view.Sight) {
 	if c.probe == nil {
 		return
 	}
@@ -58,7 +58,7 @@ func (c *contribution) findInputs(s *Session, sight view.Sight) {
 	old := c.inputs
 	c.inputs = nil
 	for _, d := range sight.Devices {
-		in := s.robot.Inputs().Find(d.Name)
+		in := record.Find(d.Name)
 		anyWillDo := c.readsAnyDevice() && d.Topic == ""
 		if in == nil || !anyWillDo && !c.probe.NeedsDevice(sight, d) {
 			continue
@@ -78,8 +78,8 @@ func (c *contribution) readsAnyDevice() bool {
 }
 
 // take evaluates the argument if a reading at a time in µs tests it, and reports whether it does.
-// The session's Env must have the reading.
-func (c *contribution) take(s *Session, a *view.Arrival, at int64) bool {
+// The examiner must have the reading.
+func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
 	if c.probe == nil {
 		return false
 	}
@@ -88,12 +88,12 @@ func (c *contribution) take(s *Session, a *view.Arrival, at int64) bool {
 			c.inputs[i].reached = at
 		}
 	}
-	failures := s.counts.failures
+	failures := x.session.counts.failures
 	if c.history != nil {
 		c.history.sample(a, true)
 	}
-	lack, tested := s.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(s, a, at) })
-	if s.counts.failures != failures {
+	lack, tested := x.examineWith(c.probe.Subscription, a, func(a *view.Arrival) condition.Lack { return c.evaluate(x, a, at) })
+	if x.session.counts.failures != failures {
 		lack = condition.Lack{Cause: condition.Failed, Of: "the argument of a function over time"}
 	}
 	if tested {
@@ -105,14 +105,14 @@ func (c *contribution) take(s *Session, a *view.Arrival, at int64) bool {
 
 // evaluate sets the value, or returns what it lacks. With several devices of a kind, a number
 // is the lowest, and a condition is true if it is with any.
-func (c *contribution) evaluate(s *Session, a *view.Arrival, at int64) condition.Lack {
+func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) condition.Lack {
 	if c.history != nil {
 		if c.history.exceeded != "" {
 			return condition.Lack{Cause: condition.Failed, Of: c.history.exceeded}
 		}
-		s.env.History = c.history
+		x.session.env.History = c.history
 	}
-	if lack := s.examiner().lack(c.probe, a, 0); lack.Cause != "" {
+	if lack := x.lack(c.probe, a, 0); lack.Cause != "" {
 		return lack
 	}
 	sign := 1.0
@@ -120,8 +120,8 @@ func (c *contribution) evaluate(s *Session, a *view.Arrival, at int64) condition
 		sign = -1
 	}
 	var failure error
-	number := sign * s.examiner().lowestValue(c.probe.Subscription, a, func() float64 {
-		number, text, err := c.evaluator.Evaluate(&s.machine, &s.env)
+	number := sign * x.lowestValue(c.probe.Subscription, a, func() float64 {
+		number, text, err := c.evaluator.Evaluate(&x.session.machine, &x.session.env)
 		c.value.Text = text
 		if err != nil {
 			failure = err
@@ -164,8 +164,7 @@ func (c *contribution) expiry(record *input.Record) (left float64, lack conditio
 	for i := range c.inputs {
 		in := &c.inputs[i]
 		expiry := record.Expiry(in.Input, input.Need{First: firstTimeout})
-		streams := in.kind == view.KindPosition && !in.Published
-		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && !streams && reportsEvents(in.Input, in.kind) {
+		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && reportsEvents(in.Input, in.kind) {
 			continue
 		}
 		decides := expiry.Left < left

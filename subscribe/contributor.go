@@ -8,9 +8,13 @@ import (
 	"callboard/subscribe/view"
 )
 
-// contributor evaluates the arguments of fleet functions on a session's robot. Each is evaluated
+// contributor evaluates the arguments of fleet functions on a robot. Each is evaluated
 // once, however many subscriptions and brokers use it.
 type contributor struct {
+	robot      *view.Robot
+	examiner   *examiner
+	hadReading bool // in an earlier connection
+
 	contributions []*contribution
 	kinds         view.Kinds // that they read
 	reported      bool       // the stage has values of the robot
@@ -20,17 +24,10 @@ type contributor struct {
 	time    int64  // µs, of the latest reading; Never before the first
 }
 
-// followArguments starts to evaluate new arguments, on the latest readings, and drops those
-// that are no longer needed.
-func (s *Session) followArguments(sharing *demand) {
-	var wanted []*argument
-	for _, d := range []*demand{sharing, s.demand} {
-		if d != nil && !s.config.OnlyTicks {
-			wanted = mergeArguments(wanted, d.arguments.values())
-		}
-	}
-	c := &s.ticker.contributor
-	s.resetAfterRestart()
+// follow starts to evaluate new arguments, on the latest readings, and drops those that are no
+// longer wanted. timeOf converts a stamp as poseReporter.timeOf does.
+func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float64) (int64, bool)) {
+	c.resetAfterRestart(epoch)
 	old := c.contributions
 	var added []*contribution
 	c.contributions = nil
@@ -41,7 +38,7 @@ func (s *Session) followArguments(sharing *demand) {
 			c.contributions = append(c.contributions, old[i])
 			old = slices.Delete(old, i, i+1)
 		} else {
-			added = append(added, s.newContribution(a))
+			added = append(added, newContribution(a, c.examiner))
 			c.contributions = append(c.contributions, added[len(added)-1])
 		}
 		if a.probe != nil {
@@ -52,34 +49,26 @@ func (s *Session) followArguments(sharing *demand) {
 		k.reset()
 	}
 	if len(added) > 0 {
-		s.seedContributions(added)
+		c.seed(added, timeOf)
 	}
 }
 
-func (s *Session) seedContributions(added []*contribution) {
-	c := &s.ticker.contributor
-	s.findArgumentInputs()
-	for _, d := range s.robot.Reporting() {
-		a := s.robot.Last(d.Addr)
-		at, ok := s.tickTime(a.Steady() - s.robot.Lead(d.Addr))
-		if !ok {
-			continue
-		}
-		c.time = max(c.time, at)
-		s.env.Take(a)
-		for _, k := range added {
-			k.take(s, a, at)
+func (c *contributor) seed(added []*contribution, timeOf func(float64) (int64, bool)) {
+	c.findInputs()
+	for _, d := range c.robot.Reporting() {
+		a := c.robot.Last(d.Addr)
+		if at, ok := timeOf(a.Steady() - c.robot.Lead(d.Addr)); ok {
+			c.evaluate(added, a, at)
 		}
 	}
 }
 
 // resetAfterRestart forgets the readings before a reconnect or a clock reset.
-func (s *Session) resetAfterRestart() {
-	c := &s.ticker.contributor
-	if c.epoch == s.epoch {
+func (c *contributor) resetAfterRestart(epoch uint32) {
+	if c.epoch == epoch {
 		return
 	}
-	c.epoch = s.epoch
+	c.epoch = epoch
 	c.time = proximity.Never
 	c.changes = math.MaxUint64
 	for _, k := range c.contributions {
@@ -87,34 +76,36 @@ func (s *Session) resetAfterRestart() {
 	}
 }
 
-func (s *Session) findArgumentInputs() {
-	c := &s.ticker.contributor
-	c.changes = s.robot.Changes()
-	sight := s.robot.Sight()
+func (c *contributor) findInputs() {
+	c.changes = c.robot.Changes()
+	sight := c.robot.Sight()
 	for _, k := range c.contributions {
-		k.findInputs(s, sight)
+		k.findInputs(c.robot.Inputs(), sight)
 	}
 }
 
-// updateContributor brings the contributor up to date with the robot's connection and devices.
-func (s *Session) updateContributor() {
-	s.resetAfterRestart()
-	if s.ticker.contributor.changes != s.robot.Changes() {
-		s.findArgumentInputs()
+// update follows the robot's connection and devices.
+func (c *contributor) update(epoch uint32) {
+	c.resetAfterRestart(epoch)
+	if c.changes != c.robot.Changes() {
+		c.findInputs()
 	}
 }
 
-// evaluateArguments takes a reading at a time in µs, and reports whether it has tested an argument.
-func (s *Session) evaluateArguments(a *view.Arrival, at int64) (tested bool) {
-	c := &s.ticker.contributor
-	s.updateContributor()
+// take takes a reading, and reports whether it has tested an argument.
+func (c *contributor) take(a *view.Arrival, at view.Moment) bool {
+	c.update(at.Epoch)
+	if c.robot.Positions() > 1 {
+		defer func(saved view.Arrival) { *a = saved }(*a) // the examiner reuses the robot's arrival
+	}
+	return c.evaluate(c.contributions, a, at.Time)
+}
+
+func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (tested bool) {
 	c.time = max(c.time, at)
-	if s.robot.Positions() > 1 {
-		defer func(saved view.Arrival) { *a = saved }(*a) // examineWith reuses the robot's arrival
-	}
-	s.env.Take(a)
-	for _, k := range c.contributions {
-		tested = k.take(s, a, at) || tested
+	c.examiner.take(a)
+	for _, k := range all {
+		tested = k.take(c.examiner, a, at) || tested
 	}
 	return tested
 }
@@ -132,55 +123,54 @@ func (c *contributor) through() int64 {
 	return through
 }
 
-// currentValues returns the values to report, or nil if none are needed.
-func (s *Session) currentValues() *proximity.Values {
-	c := &s.ticker.contributor
+// values returns the values to report, or nil if none are needed.
+func (c *contributor) values() *proximity.Values {
 	if len(c.contributions) == 0 && !c.reported {
 		return nil
 	}
 	c.reported = len(c.contributions) > 0 // an empty list withdraws the earlier values
-	values := &proximity.Values{New: !s.hadReading && s.robot.Have() == 0, List: make([]proximity.Value, len(c.contributions))}
+	values := &proximity.Values{New: !c.hadReading && c.robot.Have() == 0, List: make([]proximity.Value, len(c.contributions))}
 	if c.time != proximity.Never {
 		values.Time = c.time
 	}
 	for i, k := range c.contributions {
-		values.List[i] = k.valueAt(values.Time, s.robot.Inputs())
+		values.List[i] = k.valueAt(values.Time, c.robot.Inputs())
 	}
 	return values
 }
 
-// reportValues reports the values without a pose.
-func (s *Session) reportValues() {
-	if len(s.ticker.contributor.contributions) > 0 {
-		s.updateContributor()
+// standingValues is values for a report without a pose.
+func (c *contributor) standingValues(epoch uint32) *proximity.Values {
+	if len(c.contributions) > 0 {
+		c.update(epoch)
 	}
-	if values := s.currentValues(); values != nil {
-		values.Away = s.robot.Devices() == 0
-		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Valued, Time: values.Time, Values: values})
+	values := c.values()
+	if values != nil {
+		values.Away = c.robot.Devices() == 0
 	}
+	return values
 }
 
-// withdrawValues reports that the robot is away after its latest reading.
-func (s *Session) withdrawValues() {
-	if values := s.currentValues(); values != nil {
+// lastValues is values for a robot that is away after its latest reading.
+func (c *contributor) lastValues() *proximity.Values {
+	c.hadReading = c.hadReading || c.robot.Have() != 0
+	values := c.values()
+	if values != nil {
 		values.Time++
 		values.Away = true
-		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Valued, Time: values.Time, Values: values})
 	}
+	return values
 }
 
-// reviewValues reports the values whose inputs have expired. A stage that starts later could
-// not tell that from the robot's last report.
-func (s *Session) reviewValues() {
-	if s.ticker == nil || len(s.ticker.contributor.contributions) == 0 {
-		return
+// hasExpired reports whether the input of a reported value has expired. A stage that starts later
+// could not tell that from the robot's last report.
+func (c *contributor) hasExpired(epoch uint32) bool {
+	if len(c.contributions) == 0 {
+		return false
 	}
-	s.updateContributor()
-	expired := func(k *contribution) bool {
-		left, _ := k.expiry(s.robot.Inputs())
+	c.update(epoch)
+	return slices.ContainsFunc(c.contributions, func(k *contribution) bool {
+		left, _ := k.expiry(c.robot.Inputs())
 		return k.current && left <= 0
-	}
-	if slices.ContainsFunc(s.ticker.contributor.contributions, expired) {
-		s.reportValues()
-	}
+	})
 }

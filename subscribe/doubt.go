@@ -5,6 +5,7 @@ import (
 
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
 )
 
 // doubt records the invalid samples of a series.
@@ -24,6 +25,46 @@ func (d *doubt) hold(step float64) {
 		d.misledUntil += step
 	}
 	d.until += step
+}
+
+// termsFor returns the terms with which to examine an operator's sample x, or nil if it is valid.
+// A subscription without a Probe gets them at its first sample that may be invalid.
+func (h *history) termsFor(operator int, x float64) *condition.Terms {
+	if terms := h.track.terms.Load(); terms != nil {
+		return terms
+	}
+	s := h.session
+	if h.lateTerms != nil || s.config.Sight == nil || !h.isOfCondition() {
+		return h.lateTerms
+	}
+	needs := h.track.program.Needs()
+	mayBeInvalid := math.IsNaN(x)
+	for i := range needs {
+		isSampled := h.operators[operator].Kinds.Has(needs[i].Kind.Set()) && s.env.Have.Has(needs[i].Kind.Set())
+		mayBeInvalid = mayBeInvalid || isSampled && needs[i].Check(&s.env.State) == view.Invalid
+	}
+	if mayBeInvalid {
+		if probe, problem := s.matcher.sharedProbe(h.entry.sub); problem == nil {
+			h.lateTerms = probe.Terms
+		}
+	}
+	return h.lateTerms
+}
+
+// isOfCondition reports whether the history is not that of a selected expression.
+func (h *history) isOfCondition() bool { return h.track.program.Text() == h.entry.sub.program.Text() }
+
+// invalidSample returns the lack of an invalid sample that a condition's window still holds.
+func (h *history) invalidSample() condition.Lack {
+	for _, list := range h.series {
+		for i := range list {
+			s := &list[i]
+			if d := s.doubt; d != nil && (d.current || s.Latest() <= max(d.until, d.misledUntil)) && h.isOfCondition() {
+				return d.lack
+			}
+		}
+	}
+	return condition.Lack{}
 }
 
 // noteValidity examines the sample x that an operator has just taken.

@@ -69,17 +69,17 @@ type toggleTest struct {
 
 func (t *toggleTest) take(a *view.Arrival) {
 	const maxUndecided = 16 // readings
+	t.readings++
 	if t.failed {
 		return
 	}
 	fingerprint, ok := a.Fingerprint()
-	repeats := t.readings > 0 && fingerprint == t.latest
-	returns := t.readings > 1 && fingerprint == t.previous
+	repeats := t.readings > 1 && fingerprint == t.latest
+	returns := t.readings > 2 && fingerprint == t.previous
 	t.failed = !ok || repeats || !t.passed && t.readings >= maxUndecided
 	t.passed = !t.failed && (t.passed || returns)
 	t.previous = t.latest
 	t.latest = fingerprint
-	t.readings++
 }
 
 // clear forgets all readings.
@@ -235,10 +235,19 @@ func (e *eventInputs) testing(sub *Subscription, do func(*eventInput)) bool {
 
 // maySilence reports whether a subscriber, who has no timeouts, takes an input's silence for a fault.
 func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
-	if event := e.named(in.Name); event != nil && event.toggles.passed {
-		return false
+	event := e.named(in.Name)
+	if event == nil {
+		return !reportsEvents(in, kind)
 	}
-	return !reportsEvents(in, kind)
+	return !event.toggles.passed && (!reportsEvents(in, kind) || event.beganAsStream())
+}
+
+// beganAsStream reports whether a device's readings are too few to show a rate, but came in quick
+// succession and not from a switch.
+func (in *eventInput) beganAsStream() bool {
+	const leastRegular = 4 // readings
+	period := in.Period().Seconds()
+	return !in.Topic && in.toggles.failed && in.toggles.readings < leastRegular && period > 0 && period <= maxGracePeriod
 }
 
 func isFinite(v float64) bool { return v-v == 0 }

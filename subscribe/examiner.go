@@ -123,3 +123,38 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 	}
 	return !needed && x.anyCombination(kinds, unread, test)
 }
+
+// take makes a reading the one that is examined.
+func (x *examiner) take(a *view.Arrival) { x.session.env.Take(a) }
+
+// examineWith calls examine while the Env has the subscription's base and history.
+func (x *examiner) examineWith(sub *Subscription, a *view.Arrival, examine func(*view.Arrival) condition.Lack) (condition.Lack, bool) {
+	s := x.session
+	switch named := sub.Kinds(); {
+	case sub.OnTicks():
+		if !s.tests(sub, a) {
+			return condition.Lack{}, false
+		}
+	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsDevice(a.Interface, a.Name):
+		return condition.Lack{}, false
+	case sub.program.UsesBase() && s.robot.Positions() > 1:
+		if a = s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
+			return condition.Lack{}, false
+		}
+		s.env.Take(a)
+		defer func() { s.env.Take(s.robot.Last(a.Device.Addr)) }()
+	}
+	s.env.History = nil
+	if sub.program.Operators() != nil {
+		for _, h := range s.histories {
+			if h.entry.sub != sub || h.track.program.Text() != sub.program.Text() {
+				continue
+			}
+			if h.exceeded != "" {
+				return condition.Lack{Cause: condition.Failed, Of: h.exceeded}, true
+			}
+			s.env.History = h
+		}
+	}
+	return examine(a), true
+}

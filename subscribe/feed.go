@@ -7,17 +7,20 @@ import (
 	"callboard/subscribe/view"
 )
 
-// feed is one robot's view and input record, and the sessions that test its readings, in order.
+// feed is one robot's view, input record and health, and the sessions that test its readings, in order.
 type feed struct {
 	robot    *view.Robot
 	sessions []*Session
-	events   eventInputs
+	parking  parking
+	health   health
 }
 
 func newFeed(s *Session) *feed {
 	f := &feed{sessions: []*Session{s}}
 	f.robot = view.NewRobot(f.test)
-	f.events.robot = f.robot
+	f.health.robot = f.robot
+	f.health.events.robot = f.robot
+	f.health.isSupplied = s.config.Sight != nil
 	return f
 }
 
@@ -27,7 +30,8 @@ func newFeed(s *Session) *feed {
 func (s *Session) Precede(next *Session) {
 	s.feed = next.feed
 	s.robot = next.feed.robot
-	s.retester.events = &s.feed.events
+	s.retester.events = &s.feed.health.events
+	s.feed.health.isSupplied = s.feed.health.isSupplied || s.config.Sight != nil
 	s.feed.sessions = slices.Insert(s.feed.sessions, 0, s)
 	s.Prime()
 }
@@ -43,12 +47,15 @@ func (s *Session) Close() {
 func (f *feed) test(a *view.Arrival) {
 	isReset := a.Back
 	if isReset {
-		f.events.clear()
+		f.health.events.clear()
 	}
-	if device := a.Device; f.events.kinds != 0 && f.passToClock(a) {
+	if device := a.Device; f.health.events.kinds != 0 && f.passToClock(a) {
 		f.robot.Last(device.Addr) // the retests have reused a
 	}
-	f.events.take(a)
+	f.health.take(a)
+	if a.IsBase() {
+		f.parking.noteMotion(a.Now.Position)
+	}
 	for _, s := range f.sessions {
 		a.Back = isReset // a session that looks at the reading again gets it without
 		s.test(a)
@@ -58,11 +65,11 @@ func (f *feed) test(a *view.Arrival) {
 // passToClock lets time pass up to a reading, which is nil if it is not tested. It reports whether
 // anything was retested.
 func (f *feed) passToClock(a *view.Arrival) bool {
-	f.events.followClock()
-	if a != nil && f.events.named(a.Name) != nil { // Arrive has done that, while the last event stood
+	f.health.events.followClock()
+	if a != nil && f.health.events.named(a.Name) != nil { // Arrive has done that, while the last event stood
 		return false
 	}
-	return f.passUntil(atClock(f.events.clock))
+	return f.passUntil(atClock(f.health.events.clock))
 }
 
 // passUntil lets time pass up to a reading.
@@ -78,15 +85,21 @@ func (f *feed) passUntil(now moment) (tested bool) {
 
 func (f *feed) wait(arrival float64) {
 	isWaiting := func(s *Session) bool { return !s.retester.isIdle() }
-	if f.events.kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
+	if f.health.events.kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
 		return
 	}
 	f.begin()
 	defer f.end()
 	f.robot.Inputs().Advance(arrival)
-	now := f.events.now()
+	now := f.health.events.now()
 	for _, s := range f.sessions {
 		s.retester.passUntil(now)
+	}
+}
+
+func (f *feed) setArrival(arrival func() float64) {
+	if arrival != nil {
+		f.robot.SetArrival(arrival())
 	}
 }
 
@@ -115,9 +128,8 @@ func (s *Session) Up(devices []*player.Device) {
 	defer f.end()
 	for _, s := range f.sessions {
 		s.leave()
-		s.outages = nil
 	}
-	f.events.clear()
+	f.health.beginConnection()
 	f.robot.Up(devices)
 	addrs := make([]player.Addr, 0, len(devices))
 	for _, d := range devices {
@@ -156,9 +168,9 @@ func (s *Session) Arrive(r player.Reading) {
 	f := s.feed
 	f.begin()
 	defer f.end()
-	s.noteArrival()
-	if f.events.kinds != 0 {
-		if now, replaces := f.events.before(r); replaces {
+	f.setArrival(s.config.Arrival)
+	if f.health.events.kinds != 0 {
+		if now, replaces := f.health.events.before(r); replaces {
 			f.passUntil(now)
 		}
 	}
@@ -175,11 +187,11 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f := s.feed
 	f.begin()
 	defer f.end()
-	s.noteArrival()
+	f.setArrival(s.config.Arrival)
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset {
-		f.events.clear()
-	} else if f.events.kinds != 0 {
+		f.health.events.clear()
+	} else if f.health.events.kinds != 0 {
 		f.passToClock(nil)
 	}
 	for _, s := range f.sessions {
@@ -207,6 +219,6 @@ func (s *Session) Down() {
 		s.leave()
 		s.devices.Store(new([]player.Addr))
 	}
-	f.events.clear()
+	f.health.forgetReadings()
 	f.robot.Down()
 }

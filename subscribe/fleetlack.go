@@ -4,57 +4,16 @@ import (
 	"callboard/subscribe/condition"
 )
 
-// fleetOutage is a call of a fleet function that has no value, as Review has seen it.
-type fleetOutage struct {
-	since    float64        // s, from when its lack has differed from the reported one
-	reported condition.Lack // the zero value until it has lasted
-}
-
-// reviewFleet follows which fleet functions lacked a value at the latest tick.
-func (s *Session) reviewFleet(now float64) {
-	old := s.fleetOutages
-	s.fleetOutages = nil
-	if t := s.ticker; t != nil && t.selected && t.now != nil {
-		for _, call := range s.demand.calls {
-			lack := call.value.Lack(t.now)
-			if lack.Cause != condition.OtherRobot { // a window that is filling is not reported
-				continue
-			}
-			outage, lasts := old[call.id]
-			delete(old, call.id)
-			s.continueFleetOutage(call.id, outage, lasts, lack, now)
+// noteFleetLacks notes the calls of fleet functions that lacked a value at the latest tick.
+func noteFleetLacks(lacks *lasting[uint64, condition.Lack], d *demand, t *ticker) {
+	if !t.selected || t.now == nil {
+		return
+	}
+	for _, call := range d.calls {
+		if lack := call.value.Lack(t.now); lack.Cause == condition.OtherRobot { // a window that is filling is not reported
+			lacks.note(call.id, lack)
 		}
 	}
-	for _, ended := range old {
-		if ended.reported.Cause != "" {
-			s.supplyChanged()
-		}
-	}
-}
-
-func (s *Session) continueFleetOutage(call uint64, o fleetOutage, lasts bool, lack condition.Lack, now float64) {
-	switch {
-	case !lasts || o.reported == lack:
-		o.since = now
-	case now-o.since >= reportAfter-slack:
-		o = fleetOutage{since: now, reported: lack}
-		s.supplyChanged()
-	}
-	if s.fleetOutages == nil {
-		s.fleetOutages = map[uint64]fleetOutage{}
-	}
-	s.fleetOutages[call] = o
-}
-
-// fleetLacks returns Supply.Fleet.
-func (s *Session) fleetLacks() map[uint64]condition.Lack {
-	lacks := map[uint64]condition.Lack{}
-	for call, outage := range s.fleetOutages {
-		if outage.reported.Cause != "" {
-			lacks[call] = outage.reported
-		}
-	}
-	return lacks
 }
 
 // fleetLack returns what the condition's fleet functions lack at a robot's ticks.

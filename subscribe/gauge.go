@@ -64,7 +64,7 @@ func (g *Gauge) Warnings() []string { return (&Subscription{program: g.value}).W
 // is NaN if it is unknown.
 func (s *Session) ExamineGauge(g *Gauge, a *view.Arrival) (value float64, lack condition.Lack, tested bool) {
 	value = math.NaN()
-	lack, tested = s.examineWith(g.Subscription, a, func(a *view.Arrival) condition.Lack {
+	lack, tested = s.examiner().examineWith(g.Subscription, a, func(a *view.Arrival) condition.Lack {
 		lack := s.examiner().lack(g.Probe, a, 0)
 		if lack.Cause == "" {
 			value = s.examiner().lowestValue(g.Subscription, a, func() float64 { return s.examiner().evaluateNumber(g.value) })

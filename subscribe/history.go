@@ -33,6 +33,8 @@ type history struct {
 	holds      bool // the condition did at its latest test
 	isWithheld bool // a retest made it true, but min_interval has kept that from being reported
 	polling    polling
+
+	lateTerms *condition.Terms // see termsFor
 }
 
 // series is an operator's history on one device of each kind that it names.
@@ -137,7 +139,7 @@ func (h *history) add(operator int, x, y float64) {
 	}
 	s.latest = sampleBits(x, y)
 	s.isHeld = false
-	if terms := h.track.terms.Load(); terms != nil {
+	if terms := h.termsFor(operator, x); terms != nil {
 		h.noteValidity(terms, operator, s, t, x)
 	}
 }

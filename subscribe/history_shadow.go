@@ -45,7 +45,7 @@ func (s *Session) Histories() (all []History) {
 func (s *Session) SetHistories(all []History) {
 	s.begin()
 	defer s.end()
-	s.retester.snapshot = nil
+	s.retester.invalidate()
 	for _, h := range s.histories {
 		h.release()
 	}

@@ -8,24 +8,9 @@ import (
 	"callboard/subscribe/view"
 )
 
-// Times in s for what subscribers are told. Together they stay within 2 s of a limit.
-const (
-	reportAfter  = 1 // a fault must last, so that the reports do not flicker
-	firstTimeout = 1 // a device's first reading is current
-)
-
-// outage is a fault of an input, as Review has seen it.
-type outage struct {
-	since    float64     // s, from when the fault has differed from the reported one
-	reported input.Fault // Unread until it has lasted
-}
-
 // Inputs returns the record of the robot's inputs.
 func (s *Session) Inputs() *input.Record {
-	if s.ahead != nil {
-		return s.ahead.Inputs()
-	}
-	return s.robot.Inputs()
+	return s.feed.robot.Inputs()
 }
 
 // InputKinds returns the kinds of readings that the condition needs.
@@ -38,74 +23,30 @@ func (s *Subscription) InputKinds() (kinds []view.Kind) {
 	return kinds
 }
 
-func (s *Session) noteArrival() {
-	if s.config.Arrival != nil {
-		s.robot.SetArrival(s.config.Arrival())
-	}
-}
-
-// Review updates the Supply for an arrival time in s. Call it several times a second.
+// Review updates the Supply for an arrival time in s, and includes Wait. Call it several times a second.
 func (s *Session) Review(now float64) {
-	record := s.Inputs()
-	record.Advance(now)
+	s.Inputs().Advance(now)
 	s.Wait(now)
-	s.reviewPose()
-	for in, kind := range s.robot.InputKinds {
-		expiry := record.Expiry(in, input.Need{First: firstTimeout})
-		if expiry.Current() || expiry.Fault == input.Unread || expiry.Fault == input.Silent && !s.feed.events.maySilence(in, kind) {
-			s.endOutage(in.Name)
-		} else {
-			s.continueOutage(in.Name, expiry.Fault, now)
+	if s.robot.Devices() == 0 && s.by == nil {
+		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
+	}
+	s.feed.health.review(now)
+	if t := s.ticker; t != nil {
+		t.review(s.epoch)
+		noteFleetLacks(&s.fleetLacks, s.demand, t)
+	}
+	for _, h := range s.histories {
+		if lack := h.invalidSample(); lack.Cause != "" {
+			s.windowLacks.note(h.entry.sub.Digest(), lack)
 		}
 	}
-	s.reviewMeaning(now)
-	s.reviewValues()
-	s.reviewFleet(now)
+	fleetChanged := s.fleetLacks.settle(now)
+	windowsChanged := s.windowLacks.settle(now)
+	if fleetChanged || windowsChanged {
+		s.supplyChanged()
+	}
 	if s.config.Sight != nil {
 		s.publishSight()
-	}
-}
-
-// reportsEvents reports whether an input's silence means nothing. A subscription has no timeout
-// with which to excuse such a device.
-func reportsEvents(in *input.Input, kind view.Kind) bool {
-	return kind != view.KindLaser && kind != view.KindSonar && !in.Period().Regular()
-}
-
-func (s *Session) continueOutage(name string, fault input.Fault, now float64) {
-	o := s.outages[name]
-	switch {
-	case o == nil && s.outages == nil:
-		s.outages = map[string]*outage{name: {since: now}}
-	case o == nil:
-		s.outages[name] = &outage{since: now}
-	case o.reported == fault:
-		o.since = now
-	case now-o.since >= reportAfter-slack:
-		o.reported = fault
-		o.since = now
-		s.supplyChanged()
-	}
-}
-
-func (s *Session) endOutage(name string) {
-	o := s.outages[name]
-	if o == nil {
-		return
-	}
-	delete(s.outages, name)
-	if o.reported != input.Unread {
-		s.supplyChanged()
-	}
-}
-
-// markOutages marks the devices whose faults have lasted.
-func (s *Session) markOutages(devices []view.Source) {
-	for i := range devices {
-		if d, o := &devices[i], s.outages[devices[i].Name]; o != nil {
-			d.Silent = d.Silent || o.reported == input.Silent
-			d.Stale = o.reported == input.Stale
-		}
 	}
 }
 
@@ -138,15 +79,11 @@ func (s *Session) IsTrue(sub *Subscription) bool {
 // if there is none, or no ticks test the robot.
 func (s *Session) PoseMoment() (view.Moment, bool) {
 	t := s.ticker
-	if t == nil || !t.placed || !t.selected {
+	if t == nil || !t.poses.placed || !t.selected {
 		return view.Moment{}, false
 	}
-	return view.Moment{Epoch: t.pose.Epoch, Time: t.pose.Time}, true
+	return view.Moment{Epoch: t.poses.pose.Epoch, Time: t.poses.pose.Time}, true
 }
 
 // TickMoment returns the time of the tick that SessionConfig.Observe is being told of.
-func (s *Session) TickMoment() view.Moment {
-	t := s.ticker
-	f, _ := t.now.Frame()
-	return view.Moment{Epoch: t.epoch, Time: f.Time - t.shift}
-}
+func (s *Session) TickMoment() view.Moment { return s.ticker.moment() }

@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"math"
+	"sync/atomic"
 
 	"callboard/player"
 	"callboard/subscribe/view"
@@ -21,13 +22,19 @@ type Jumps struct {
 }
 
 // Jumps returns the jumps that have moved the robot's pose.
-func (s *Session) Jumps() Jumps { return s.jumps }
+func (s *Session) Jumps() Jumps { return s.feed.health.jumps.found }
 
 // ExpectJump excuses the next jump, because a command sets the pose or odometry. Safe for concurrent use.
-func (s *Session) ExpectJump() { s.commands.toJump.Store(true) }
+func (s *Session) ExpectJump() { s.feed.health.jumps.isExpected.Store(true) }
 
-// noteJump compares a reading of the base with the one before.
-func (s *Session) noteJump(a *view.Arrival) {
+// jumpDetector finds a robot's Jumps.
+type jumpDetector struct {
+	found      Jumps
+	isExpected atomic.Bool // its pose or odometry was set since the last jump
+}
+
+// take compares a reading of the base with the one before.
+func (d *jumpDetector) take(a *view.Arrival) {
 	if a.Back || a.Now.Pose == nil || a.Prev.Pose == nil || a.Device.Annotation.Source == player.SourceSimulation {
 		return
 	}
@@ -39,7 +46,7 @@ func (s *Session) noteJump(a *view.Arrival) {
 	explained := jumpMargin + 2*max(now.Speed, before.Speed, assumedSpeed)*math.Abs(now.Time-before.Time)
 	inOdometry := now.Distance(before.X, before.Y)
 	inWorld := math.Hypot(a.Now.Pose.X-a.Prev.Pose.X, a.Now.Pose.Y-a.Prev.Pose.Y)
-	if min(inOdometry, inWorld) > explained && !clearFlag(&s.commands.toJump) {
-		s.jumps = Jumps{Count: s.jumps.Count + 1, Distance: inOdometry, Time: a.Time}
+	if min(inOdometry, inWorld) > explained && !clearFlag(&d.isExpected) {
+		d.found = Jumps{Count: d.found.Count + 1, Distance: inOdometry, Time: a.Time}
 	}
 }

@@ -155,8 +155,8 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 			s.env.Take(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
 		}
 		s.recall(e, sel.program)
-		if sel.program.UsesProximity() {
-			s.lendTick()
+		if sel.program.UsesProximity() && s.ticker != nil {
+			s.ticker.lend(&s.env)
 		}
 		var err error
 		if b, err = sel.program.AppendValue(b, &s.machine, &s.env); err != nil {

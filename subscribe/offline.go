@@ -90,7 +90,9 @@ func (o *Offline) Settle() {
 			if s.Holding() {
 				s.Flush()
 			}
-			s.reviewParking()
+			if s.ticker != nil {
+				s.ticker.poses.reviewParking()
+			}
 		}
 		w.stage.Settle()
 	}

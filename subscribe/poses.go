@@ -5,15 +5,7 @@ import (
 
 	"callboard/player"
 	"callboard/subscribe/condition"
-	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
-)
-
-// Limits on the readings of one device that wait for a tick.
-const (
-	maxDelayed        = 1 << 13
-	maxDelayedOffline = 1 << 20
-	maxDelayedIdle    = 64 // while the robot has no fresh pose, and so no ticks
 )
 
 // UsesProximity reports whether the condition or a selected expression reveals other robots.
@@ -111,181 +103,52 @@ func readAtTicks(p *condition.Program) view.Kinds {
 // which the stage of a paused world gives new subscriptions their first state.
 func (s *Session) followDemand(sharing *demand) {
 	d := s.snapshot.demand
-	if s.demand, s.sharing = d, sharing; s.config.Report == nil {
+	s.demand = d
+	s.sharing = sharing
+	if s.config.Report == nil {
 		return
 	}
 	if d == nil && sharing == nil {
-		s.reportGone()
-		if s.ticker != nil {
-			s.followArguments(nil)
-			s.reportValues()
+		if t := s.ticker; t != nil {
+			t.poses.reportGone()
+			t.contributor.follow(nil, s.epoch, t.poses.timeOf)
+			t.reportValues(s.epoch)
 		}
 		s.ticker = nil
 		return
 	}
 	if s.ticker == nil {
-		s.ticker = &ticker{device: &player.Device{Robot: s.config.Robot, World: s.config.World}}
+		s.ticker = newTicker(s)
 	}
-	t := s.ticker
-	t.kinds, t.selected = 0, d != nil && (len(s.indexes[view.KindNearest]) > 0 || d.selectOnly > 0)
-	for k := 0; t.selected && k < view.AllKinds; k++ {
-		if d.kinds[k] > 0 {
-			t.kinds |= 1 << k
+	var wanted []*argument
+	for _, of := range []*demand{sharing, d} {
+		if of != nil && !s.config.OnlyTicks {
+			wanted = mergeArguments(wanted, of.arguments.values())
 		}
 	}
-	if !t.selected {
-		t.tested, t.now, t.before = view.Moment{}, nil, nil
+	if d != nil && len(s.indexes[view.KindNearest]) == 0 && d.selectOnly == 0 {
+		d = nil // it concerns other robots
 	}
-	if t.kinds == 0 {
-		t.delay = nil
-	} else {
-		if t.delay == nil {
-			t.delay = new(view.Delay)
-		}
-		t.delay.Follow(s.robot, t.kinds, s.epoch)
-	}
-	s.followArguments(sharing)
+	s.ticker.follow(d, s.epoch)
+	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.timeOf)
 	s.reportStanding()
 }
 
-// reportStanding reports the latest pose, that one is expected, or that the robot is away.
+func newTicker(s *Session) *ticker {
+	c := &s.config
+	return &ticker{
+		tester:      s,
+		robot:       s.feed.robot,
+		offline:     s.offline,
+		device:      &player.Device{Robot: c.Robot, World: c.World},
+		poses:       poseReporter{name: c.Robot, send: c.Report, clock: c.Clock, config: &s.matcher.proximity, parking: &s.feed.parking},
+		contributor: contributor{robot: s.feed.robot, examiner: s.examiner(), hadReading: s.hadReading},
+	}
+}
+
 func (s *Session) reportStanding() {
-	t := s.ticker
-	if t == nil {
-		return
-	}
-	defer s.reportValues()
-	if s.robot.Positions() == 0 {
-		if s.mobile || s.expected {
-			s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Gone})
-		}
-		return
-	}
-	if !t.placed {
-		for _, d := range s.robot.Reporting() {
-			a := s.robot.Last(d.Addr)
-			if at, ok := s.tickTime(a.Steady()); ok {
-				s.takePose(a, at)
-			}
-		}
-	}
-	r := proximity.Report{Robot: s.config.Robot, Kind: proximity.Expected}
-	if t.placed {
-		r = t.pose
-		r.Kind = proximity.Standing
-	}
-	t.announced = true
-	s.config.Report(r)
-}
-
-// tickTime returns the time in µs at which a reading counts for ticks.
-func (s *Session) tickTime(stamp float64) (int64, bool) {
-	if s.matcher.proximity.Arrival && s.config.Clock != nil {
-		stamp = s.config.Clock()
-	}
-	return proximity.Micros(stamp)
-}
-
-// takePose stores the pose of a reading, and reports whether it has one.
-func (s *Session) takePose(a *view.Arrival, at int64) bool {
-	if !a.IsBase() {
-		return false
-	}
-	v := a.Now.Position
-	p, known := v.World()
-	if t := s.ticker; known {
-		t.pose = proximity.Report{Robot: s.config.Robot, Time: at, X: p.X, Y: p.Y, Yaw: p.Yaw, Epoch: s.epoch}
-		t.pose.Parked = s.parks(a)
-		if n := &a.Device.Annotation; n.Replayed {
-			t.pose.Lag, t.pose.Replayed = proximity.Micros(n.Lag - a.Slip)
-		}
-		t.pose.Through, t.reached, t.placed, t.announced = s.through(), at, true, true
-	}
-	return known
-}
-
-// through returns the time up to which the readings that ticks need have arrived.
-// A device that has not reached the pose's time is assumed to lag no more than before.
-func (s *Session) through() int64 {
-	t := s.ticker
-	devices := t.contributor.through()
-	onlyBase := t.kinds == view.KindPosition.Set() && s.robot.Positions() == 1
-	if t.kinds != 0 && !onlyBase {
-		devices = min(devices, t.delay.Through(s.robot, t.kinds, s.epoch))
-	}
-	return min(t.pose.Time, max(t.pose.Time-t.lag-1, devices))
-}
-
-// contribute keeps a reading for later ticks and reports it to the stage.
-func (s *Session) contribute(a *view.Arrival) {
-	if a.Back {
-		s.epoch++
-	}
-	at, ok := s.tickTime(a.Steady() - s.robot.Lead(a.Device.Addr))
-	if t := s.ticker; !t.announced && a.IsBase() { // so that it is missed if no pose comes of this
-		t.announced = true
-		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Expected})
-	}
-	if !ok {
-		return
-	}
-	if t := s.ticker; t.kinds.Has(a.Kind.Set()) {
-		stale, limit := s.matcher.proximity.Stale.Microseconds(), maxDelayed
-		if s.offline {
-			limit = maxDelayedOffline
-		}
-		if !t.placed && len(t.ends) == 0 || t.dropped && at > t.pose.Time+stale {
-			limit = maxDelayedIdle
-		}
-		if oldest, full := t.delay.Push(s.robot, a, view.Moment{Epoch: s.epoch, Time: at}, limit); full {
-			s.enterTick()
-			s.replay(oldest)
-			s.leaveTick()
-		}
-	}
-	t := s.ticker
-	if (t.kinds | t.contributor.kinds).Has(a.Kind.Set()) {
-		if lag := t.pose.Time - at; t.pose.Epoch == s.epoch && lag <= s.matcher.proximity.Stale.Microseconds() {
-			t.lag = max(t.lag, lag)
-		}
-	}
-	evaluated := len(t.contributor.contributions) > 0 && s.evaluateArguments(a, at)
-	if s.losesPose(a) {
-		s.reportValues()
-		s.reportLostPose(at)
-		return
-	}
-	if s.takePose(a, at) {
-		pose := t.pose
-		pose.Values = s.currentValues()
-		s.config.Report(pose)
-		return
-	}
-	if evaluated || a.IsBase() {
-		s.reportValues()
-	}
-	s.reportProgress(at)
-}
-
-// reportProgress reports a reading other than a pose, if it reaches or completes a tick.
-func (s *Session) reportProgress(at int64) {
-	t, c := s.ticker, &s.matcher.proximity
-	if !t.placed || t.pose.Epoch != s.epoch {
-		return
-	}
-	if at > t.pose.Time+2*(c.Stale+c.Tick).Microseconds() { // another clock, or long after the last pose
-		at = t.reached
-	}
-	if through := s.through(); c.Floor(at) > t.reached || c.Floor(through) > t.pose.Through {
-		t.reached, t.pose.Through = max(t.reached, at), through
-		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Progress, Time: t.reached, Through: through})
-	}
-}
-
-func (s *Session) reportGone() {
-	if t := s.ticker; t != nil && t.announced {
-		t.announced = false
-		s.config.Report(proximity.Report{Robot: s.config.Robot, Kind: proximity.Gone})
+	if s.ticker != nil {
+		s.ticker.reportStanding(s.epoch, s.mobile || s.expected)
 	}
 }
 
@@ -293,11 +156,10 @@ func (s *Session) reportGone() {
 // keep calling Tick while AwaitsTick is true, and only then call Down.
 func (s *Session) Depart() {
 	s.Flush()
-	s.reportGone()
+	if s.ticker != nil {
+		s.ticker.poses.reportGone()
+	}
 }
 
 // AwaitsTick reports whether a tick up to the robot's latest pose is still untested.
-func (s *Session) AwaitsTick() bool {
-	t := s.ticker
-	return t != nil && t.selected && t.placed && (t.tested.Epoch != t.pose.Epoch || t.tested.Time < s.matcher.proximity.Floor(t.pose.Time))
-}
+func (s *Session) AwaitsTick() bool { return s.ticker != nil && s.ticker.awaitsTick() }

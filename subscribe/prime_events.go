@@ -12,7 +12,7 @@ import (
 func (s *Session) PrimeEvents() {
 	s.begin()
 	defer s.end()
-	events := &s.feed.events
+	events := &s.feed.health.events
 	var waiting []*entry
 	for e, st := range s.states { // emit sorts
 		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.over(e)
@@ -23,6 +23,7 @@ func (s *Session) PrimeEvents() {
 	if len(waiting) == 0 {
 		return
 	}
+	s.retester.invalidate()
 	s.seed(slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !slices.Contains(waiting, h.entry) }))
 	devices := s.robot.Reporting()
 	due := map[*player.Device][]found{}

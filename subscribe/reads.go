@@ -57,8 +57,6 @@ func (s *Session) passTime(time float64, isReset bool) {
 		s.restart()
 	}
 	if s.ticker != nil {
-		if at, ok := s.tickTime(time); ok {
-			s.reportProgress(at)
-		}
+		s.ticker.pass(time, s.epoch)
 	}
 }

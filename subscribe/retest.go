@@ -53,6 +53,9 @@ func (r *retester) isOutdated() bool {
 	return r.snapshot != r.session.snapshot || r.readings != r.events.readings || r.changes != r.events.robot.Changes()
 }
 
+// invalidate follows a change of states or histories that no reading has caused.
+func (r *retester) invalidate() { r.snapshot = nil }
+
 // isIdle reports that the passing of time changes no result.
 func (r *retester) isIdle() bool { return len(r.waiters) == 0 && !r.isOutdated() }
 
@@ -65,7 +68,7 @@ func (r *retester) findWaiters() {
 	clear(r.waiters)
 	r.waiters = r.waiters[:0]
 	for _, h := range s.histories {
-		if h.series != nil && h.track.program.Text() == h.entry.sub.program.Text() {
+		if h.series != nil && h.isOfCondition() {
 			r.add(waiter{entry: h.entry, history: h})
 		}
 	}

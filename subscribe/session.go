@@ -83,13 +83,11 @@ type Session struct {
 	ticker          *ticker     // nil while no poses are needed
 	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
 	epoch           uint32      // see proximity.Report
-	sighted         uint64      // the robot's Changes when Sight was last called
+	sighted         uint64      // the changes of the robot and its health when Sight was last called
 	mobile          bool        // the robot has had a position device
 	offline         bool        // it belongs to an Offline
 	expected        bool        // see ExpectPose
 	hadReading      bool        // in an earlier connection
-	commands        commands
-	jumps           Jumps
 
 	feed          *feed
 	robot         *view.Robot // the feed's, except during a tick
@@ -99,21 +97,21 @@ type Session struct {
 	scopes   []uint64  // of it, that the robot is in
 	upTo     uint64    // scopes up to this number have been looked at
 
-	reading      uint64          // numbers readings, and the passes of each
-	pass         int             // see base.go
-	unplaced     bool            // the pass's position has no pose yet
-	results      table[result]   // of programs, for this reading
-	seen         table[struct{}] // groups that were visited, in this index
-	states       map[*entry]*state
-	endedAt      uint64 // ended entries when the states were swept last
-	told         map[*group]bool
-	supplied     supplied
-	outages      map[string]*outage     // by input
-	fleetOutages map[uint64]fleetOutage // by the key of a call
-	sure         []*entry               // that match, found at once
-	candidates   []candidate            // to be evaluated
-	found        []found                // others that match
-	buffer       []byte
+	reading     uint64          // numbers readings, and the passes of each
+	pass        int             // see base.go
+	unplaced    bool            // the pass's position has no pose yet
+	results     table[result]   // of programs, for this reading
+	seen        table[struct{}] // groups that were visited, in this index
+	states      map[*entry]*state
+	endedAt     uint64 // ended entries when the states were swept last
+	told        map[*group]bool
+	failures    failures                        // kept only with SessionConfig.Sight
+	windowLacks lasting[uint64, condition.Lack] // by the digest of a condition
+	fleetLacks  lasting[uint64, condition.Lack] // by the key of a call
+	sure        []*entry                        // that match, found at once
+	candidates  []candidate                     // to be evaluated
+	found       []found                         // others that match
+	buffer      []byte
 
 	retester retester
 
@@ -149,10 +147,10 @@ type found struct {
 
 // NewSession makes the matching state of one robot.
 func (m *Matcher) NewSession(c SessionConfig) *Session {
-	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, snapshot: &snapshot{}}
+	s := &Session{matcher: m, config: c, epoch: 1, states: map[*entry]*state{}, told: map[*group]bool{}, failures: failures{}, snapshot: &snapshot{}}
 	s.feed = newFeed(s)
 	s.robot = s.feed.robot
-	s.retester = retester{session: s, events: &s.feed.events}
+	s.retester = retester{session: s, events: &s.feed.health.events}
 	s.robot.OnReset(c.Reset)
 	s.robot.Inputs().Live = c.Live
 	s.env.Robot, s.env.World = c.Robot, c.World

@@ -67,7 +67,7 @@ func (s *Session) Policies() (all []Policy, version uint64) {
 func (s *Session) SetPolicies(all []Policy) {
 	s.begin()
 	defer s.end()
-	s.retester.snapshot = nil
+	s.retester.invalidate()
 	clear(s.states)
 	for k := range s.watching {
 		clear(s.watching[k])

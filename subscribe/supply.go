@@ -3,7 +3,6 @@ package subscribe
 import (
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -24,41 +23,22 @@ type Supply struct {
 	// Fleet is what the fleet functions lack at the robot's ticks, by condition.FleetCall.Key.
 	// It is nil from a broker that has no fleet functions.
 	Fleet map[uint64]condition.Lack `json:"fleet,omitzero"`
+	// Windows are the invalid samples in the windows of installed conditions, by Subscription.Digest.
+	// Older brokers do not send it.
+	Windows map[uint64]condition.Lack `json:"windows,omitempty"`
 }
 
-const (
-	maxSuppliedFields = 1024 // with more, any field may have been published
-	maxFailing        = 256  // conditions of one robot; the others get only their error
-	recovery          = 1    // s of readings without a failure that end it
-)
-
-// supplied is the state behind a Supply. It is kept only with SessionConfig.Sight.
-type supplied struct {
-	fields  map[string]bool
-	failing map[string]*failing // by condition
-
-	validity       map[string]*ValiditySamples
-	sampledAt      float64 // s
-	sampledChanges uint64  // of the robot, at the last review
-}
-
-// failing is the latest failure of a condition.
-type failing struct {
-	message string
-	fresh   bool // the current reading has failed
-	device  string
-	time    float64 // s
-}
+// maxSuppliedFields is the most custom fields of a Supply. With more, any field may have been published.
+const maxSuppliedFields = 1024
 
 // Supply returns what the robot supplies. SessionConfig.Sight is called when it changes.
 func (s *Session) Supply() Supply {
-	out := Supply{Sight: s.Sight(), Fleet: s.fleetLacks()}
-	s.markOutages(out.Devices)
-	out.Validity = s.supplied.validity
-	if len(s.supplied.fields) < maxSuppliedFields {
-		out.Fields = slices.Sorted(maps.Keys(s.supplied.fields))
+	out := Supply{Sight: s.Sight(), Fleet: s.fleetLacks.all()}
+	s.feed.health.describe(&out)
+	if windows := s.windowLacks.all(); len(windows) > 0 {
+		out.Windows = windows
 	}
-	for text, f := range s.supplied.failing {
+	for text, f := range s.failures {
 		if out.Failures == nil {
 			out.Failures = map[uint64]string{}
 		}
@@ -67,50 +47,20 @@ func (s *Session) Supply() Supply {
 	return out
 }
 
-// supplyChanged makes publishSight call SessionConfig.Sight.
-func (s *Session) supplyChanged() { s.sighted = math.MaxUint64 }
-
-func (s *Session) noteFields(c *view.Custom) {
-	if s.supplied.fields == nil {
-		s.supplied.fields = map[string]bool{}
-	}
-	for name := range c.Names {
-		if !s.supplied.fields[name] && len(s.supplied.fields) < maxSuppliedFields {
-			s.supplied.fields[strings.Clone(name)] = true
-			s.supplyChanged()
-		}
-	}
-}
-
 // noteFailure records that a condition has failed for the current reading.
 func (s *Session) noteFailure(p *condition.Program, message func() string) {
-	if f := s.supplied.failing[p.Text()]; f != nil {
-		f.fresh = true
-	} else if s.config.Sight != nil && len(s.supplied.failing) < maxFailing {
-		if s.supplied.failing == nil {
-			s.supplied.failing = map[string]*failing{}
-		}
-		s.supplied.failing[p.Text()] = &failing{message: message(), fresh: true}
+	if s.config.Sight != nil && s.failures.note(p.Text(), message) {
 		s.supplyChanged()
 	}
 }
 
-// reviewFailures ends the failures that a device's readings no longer repeat.
-func (s *Session) reviewFailures(a *view.Arrival) {
-	for text, f := range s.supplied.failing {
-		if f.fresh {
-			f.fresh, f.device, f.time = false, a.Name, a.Time
-		} else if f.device == a.Name && !(math.Abs(a.Time-f.time) < recovery) {
-			delete(s.supplied.failing, text)
-			s.supplyChanged()
-		}
-	}
-}
+// supplyChanged makes publishSight call SessionConfig.Sight.
+func (s *Session) supplyChanged() { s.sighted = math.MaxUint64 }
 
 // Fails returns the error of a subscription's condition, if it has failed within the last second
 // of readings. It needs SessionConfig.Sight.
 func (s *Session) Fails(sub *Subscription) (message string, failed bool) {
-	if f := s.supplied.failing[sub.program.Text()]; f != nil {
+	if f := s.failures[sub.program.Text()]; f != nil {
 		return f.message, true
 	}
 	return "", false
@@ -122,11 +72,11 @@ func digest(text string) uint64 {
 	return h.Sum64()
 }
 
-// Digest identifies the condition in Supply.Failures.
+// Digest identifies the condition in Supply.Failures and Supply.Windows.
 func (s *Subscription) Digest() uint64 { return digest(s.program.Text()) }
 
 // Shape returns a string that is equal for subscriptions that select the same robots and,
-// failures and other robots aside, lack the same inputs.
+// failures, windows and other robots aside, lack the same inputs.
 func (s *Subscription) Shape() string {
 	text := s.program.Text()
 	if !strings.Contains(text, "robot") { // otherwise the robot's name may decide it
@@ -163,10 +113,11 @@ func (s *Subscription) SupplyLack(robot string, from *Supply) condition.Lack {
 	if l := s.fleetLack(from); l.Cause != "" && !s.Excludes(robot) {
 		return l
 	}
-	if len(from.Failures) > 0 {
-		if message, failed := from.Failures[s.Digest()]; failed {
-			return condition.Lack{Cause: condition.Failed, Of: message}
-		}
+	if len(from.Failures)+len(from.Windows) == 0 {
+		return condition.Lack{}
 	}
-	return condition.Lack{}
+	if message, failed := from.Failures[s.Digest()]; failed {
+		return condition.Lack{Cause: condition.Failed, Of: message}
+	}
+	return from.Windows[s.Digest()]
 }

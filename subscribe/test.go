@@ -8,15 +8,11 @@ import (
 
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
-	if a.IsBase() {
-		s.commands.noteMotion(a.Now.Position)
-		s.noteJump(a)
-	}
 	if s.ticker != nil {
-		s.contribute(a)
-	}
-	if a.Kind == view.KindCustom && s.config.Sight != nil {
-		s.noteFields(a.View.(*view.Custom))
+		if a.Back {
+			s.epoch++
+		}
+		s.ticker.take(a, s.epoch)
 	}
 	if s.blind {
 		if a.Back {
@@ -32,8 +28,9 @@ func (s *Session) test(a *view.Arrival) {
 	if a.Kind == view.KindPosition {
 		s.endPoseStates(a)
 	}
-	if s.find(a); len(s.supplied.failing) > 0 {
-		s.reviewFailures(a)
+	s.find(a)
+	if len(s.failures) > 0 && s.failures.review(a) {
+		s.supplyChanged()
 	}
 	for _, e := range s.sure {
 		s.found = append(s.found, found{e.key, e, true})
@@ -203,9 +200,14 @@ func (s *Session) failed(e *entry, message string) {
 // leave reports that states which were true have ended with the robot's going
 // away, and begins all policies anew.
 func (s *Session) leave() {
-	s.supplied = supplied{}
+	clear(s.failures)
+	s.windowLacks = lasting[uint64, condition.Lack]{}
 	s.hadReading = s.hadReading || s.robot.Have() != 0
-	s.endConnection()
+	s.mobile = s.mobile || s.robot.Positions() > 0
+	if s.ticker != nil {
+		s.ticker.endConnection(s.epoch)
+	}
+	s.epoch++
 	s.found = s.found[:0]
 	for e, st := range s.states {
 		if s.owns(e) && !s.over(e) && st.leave(&e.sub.Spec) {

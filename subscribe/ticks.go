@@ -3,45 +3,9 @@ package subscribe
 import (
 	"slices"
 
-	"callboard/player"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
-
-// ticker is a session's state while poses are needed. Ticks run behind readings, so
-// the entries that they test are sampled, reset and ended separately: see Session.owns.
-type ticker struct {
-	selected bool        // some subscription needs this robot's ticks
-	kinds    view.Kinds  // that those read
-	delay    *view.Delay // of those kinds; nil for none
-
-	announced bool             // the stage knows the robot
-	placed    bool             // pose is of the current connection
-	pose      proximity.Report // the latest
-	reached   int64            // µs, the latest time reported
-	lag       int64            // µs, the most that a delayed reading was behind pose
-
-	tested      view.Moment   // the latest tick
-	dropped     bool          // its pose has gone stale since
-	now, before *view.Nearest // of the last two ticks; they point into views
-	views       [2]view.Nearest
-	index       int      // in the latest frame
-	epoch       uint32   // of the pose there
-	shift       int64    // µs, of that pose
-	unplaced    []string // of the latest frame
-
-	ended  uint32        // ticks up to this epoch are ignored
-	ends   []view.Moment // offline: the last ticks of connections that have ended
-	ticked uint64        // entries up to this number have seen a tick
-	primed uint64        // entries up to this number have seen a tick or a preview
-
-	device   *player.Device // that notifications come from
-	patterns []string       // the device selection being tested
-	preview  bool           // a preview is being tested
-
-	tickDevices
-	contributor contributor
-}
 
 // owns reports whether the current work, a tick or a reading, concerns an entry.
 func (s *Session) owns(e *entry) bool { return e.sub.OnTicks() == (s.ahead != nil) }
@@ -69,67 +33,13 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	if t == nil || !t.selected {
 		return
 	}
-	t.unplaced = f.Unplaced
 	failures := s.counts.failures
 	s.enterTick()
-	if i, ok := f.Find(s.config.Robot, t.index); ok {
-		p := f.Poses[i]
-		if p.Epoch = s.epoch - min(epoch-p.Epoch, s.epoch); !p.Passive && p.Epoch > t.ended {
-			at := view.Moment{Epoch: p.Epoch, Time: f.Time - p.Shift}
-			if !t.repeats(at, p.Shift) {
-				t.index, t.epoch, t.shift = i, p.Epoch, p.Shift
-				s.testFrame(f, at)
-			}
-		}
-	} else if _, ok := slices.BinarySearch(f.Dropped, s.config.Robot); ok && t.now != nil {
-		t.now.Time, t.dropped = float64(f.Time-t.shift)/1e6, true
-		s.endTickStates()
-		if s.config.Unplaced != nil {
-			s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
-		}
+	if t.takeFrame(f, epoch, s.epoch) && s.config.Unplaced != nil {
+		s.config.Unplaced(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift})
 	}
 	if s.leaveTick(); s.counts.failures != failures {
 		s.count()
-	}
-}
-
-// repeats reports whether a tick was tested already, because the robot's shift has grown a little.
-// That must not look like a time reset.
-func (t *ticker) repeats(at view.Moment, shift int64) bool {
-	const little = 2_000_000 // µs
-	return shift > t.shift && at.Epoch == t.tested.Epoch && at.Time <= t.tested.Time && t.tested.Time-at.Time <= little
-}
-
-// testFrame tests a frame that contains the robot.
-func (s *Session) testFrame(f *proximity.Frame, at view.Moment) {
-	t := s.ticker
-	for ; len(t.ends) > 0 && t.ends[0].Epoch < at.Epoch; t.ends = t.ends[1:] {
-		s.endTickStates()
-	}
-	if t.tested.Epoch != 0 && (at.Epoch != t.tested.Epoch || at.Time < t.tested.Time) {
-		s.restartTicks()
-	} else if at == t.tested && !f.Preview {
-		return
-	}
-	if t.delay != nil {
-		s.replay(at)
-	}
-	if t.now == nil || !t.preview && at != t.tested {
-		if t.before, t.now = t.now, &t.views[0]; t.before == t.now {
-			t.now = &t.views[1]
-		}
-	}
-	*t.now, t.preview, t.dropped = view.NewNearest(f, t.index), f.Preview, false
-	for _, selection := range s.demand.selections {
-		s.testTick(s.tickArrival(at, selection.patterns))
-	}
-	if t.primed = s.snapshot.entries; !f.Preview {
-		t.tested, t.ticked = at, t.primed
-	}
-	if len(t.ends) > 0 && t.ends[0] == at {
-		t.ends = t.ends[1:]
-		s.endTickStates()
-		s.restartTicks()
 	}
 }
 
@@ -142,19 +52,12 @@ func (s *Session) replay(to view.Moment) {
 	s.ticker.delay.Advance(to, sample)
 }
 
-// tickArrival returns the latest tick as entries with a device selection see it.
-func (s *Session) tickArrival(at view.Moment, patterns []string) *view.Arrival {
-	t := s.ticker
-	a := s.ahead.TickArrival(t.device, t.now, t.before)
-	t.patterns = patterns
-	t.alternatives = t.alternatives[:0]
-	clear(t.matchedWith)
-	if t.delay != nil {
-		selects := func(interf, name string) bool { return WantsDevice(patterns, interf, name) }
-		t.delay.Tick(a, at, selects)
-		t.alternatives = t.delay.Alternatives(t.alternatives, a, at, selects)
+// testTicks implements tickTester.
+func (s *Session) testTicks(at view.Moment) uint64 {
+	for _, selection := range s.demand.selections {
+		s.testTick(s.ticker.arrival(at, selection.patterns))
 	}
-	return a
+	return s.snapshot.entries
 }
 
 // testTick tests the entries of the current device selection.
@@ -178,7 +81,9 @@ func (s *Session) testTick(a *view.Arrival) {
 		s.lookAtTick(a)
 		s.watchers(int(view.KindNearest), a)
 	}
-	s.reviewFailures(a)
+	if s.failures.review(a) {
+		s.supplyChanged()
+	}
 	if len(s.found) > 0 {
 		s.emit(a)
 	}
@@ -232,47 +137,7 @@ func (s *Session) endTickStates() {
 			s.endState(e, st)
 		}
 		if len(s.found) > 0 {
-			f, _ := t.now.Frame()
-			a := s.tickArrival(view.Moment{Epoch: t.epoch, Time: f.Time - t.shift}, selection.patterns)
-			s.emitBlind(a)
-		}
-	}
-}
-
-// restartTicks resets the trigger state and history of the entries that ticks test.
-func (s *Session) restartTicks() {
-	t := s.ticker
-	t.tested, t.now, t.before, t.ticked, t.primed = view.Moment{}, nil, nil, 0, 0
-	s.restart()
-}
-
-// endConnection withdraws the robot from its stage. Offline, its open ticks are
-// still tested, because the input cannot wait for them.
-func (s *Session) endConnection() {
-	s.mobile = s.mobile || s.robot.Positions() > 0
-	if t := s.ticker; t != nil {
-		s.reportGone()
-		s.withdrawValues()
-		if s.offline && s.AwaitsTick() {
-			t.ends = append(t.ends, view.Moment{Epoch: t.pose.Epoch, Time: s.matcher.proximity.Floor(t.pose.Time)})
-		} else if len(t.ends) == 0 {
-			s.enterTick()
-			s.endTickStates()
-			s.restartTicks()
-			s.leaveTick()
-			t.ended = s.epoch
-		}
-		t.placed, t.lag = false, 0
-	}
-	s.epoch++
-}
-
-// lendTick lets an expression that is selected on a reading see the latest tick.
-func (s *Session) lendTick() {
-	if t := s.ticker; t != nil && t.now != nil && !t.dropped {
-		s.env.Nearest, s.env.Have = t.now, s.env.Have|view.KindNearest.Set()
-		if t.before != nil {
-			s.env.Prev.Nearest, s.env.HavePrev = t.before, s.env.HavePrev|view.KindNearest.Set()
+			s.emitBlind(t.arrival(t.moment(), selection.patterns))
 		}
 	}
 }

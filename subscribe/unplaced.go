@@ -1,8 +1,6 @@
 package subscribe
 
 import (
-	"math"
-
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -16,14 +14,6 @@ func (s *Session) ExpectPose(expected bool) {
 	s.expected = expected
 }
 
-// reviewPose reports what has changed about the robot's pose without a reading.
-func (s *Session) reviewPose() {
-	if s.robot.Devices() == 0 && s.by == nil {
-		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
-	}
-	s.reviewParking()
-}
-
 // UnplacedRobots returns, sorted, the robots that were missing from the latest tick that was
 // tested. The caller must not change the result.
 func (s *Session) UnplacedRobots() []string {
@@ -31,32 +21,6 @@ func (s *Session) UnplacedRobots() []string {
 		return t.unplaced
 	}
 	return nil
-}
-
-// losesPose reports whether a reading withdraws the robot's previous pose from the ticks.
-func (s *Session) losesPose(a *view.Arrival) bool {
-	if !a.IsBase() {
-		return false
-	}
-	// By timestamp, a repeated pose grows old by itself.
-	frozen := s.matcher.proximity.Arrival && a.Prev.Position != nil && a.Prev.Position.Time == a.Time
-	return a.Now.Position.Lost() || frozen && s.isStale(s.robot.BaseInput())
-}
-
-// reportLostPose leaves the robot out of the ticks from a time in µs on.
-func (s *Session) reportLostPose(at int64) {
-	t := s.ticker
-	if !t.placed {
-		return
-	}
-	t.pose.X = math.NaN()
-	t.pose.Parked = false
-	t.reached = at
-	lost := t.pose
-	lost.Time = at
-	lost.Through = at
-	lost.Epoch = s.epoch
-	s.config.Report(lost)
 }
 
 func lacksSource(s *view.State) bool { return s.Pose == nil && s.Position != nil && s.Position.Lost() }

@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"math"
+	"slices"
 
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
@@ -33,39 +34,86 @@ func (v *ValiditySamples) after(latest view.Validity, due bool) *ValiditySamples
 	return &ValiditySamples{v[1], v[2], latest}
 }
 
-// reviewMeaning samples the validity of the latest readings for Supply, at a time in s.
-func (s *Session) reviewMeaning(now float64) {
-	p := &s.supplied
-	due := !(math.Abs(now-p.sampledAt) < validityInterval)
-	if s.config.Sight == nil || !due && p.sampledChanges == s.robot.Changes() {
-		return
-	}
-	p.sampledChanges = s.robot.Changes()
-	if due {
-		p.sampledAt = now
-	}
-	if s.keepsValidity(due) {
-		return
-	}
-	next := map[string]*ValiditySamples{}
-	for name, v := range s.robot.Validities {
-		next[name] = p.validity[name].after(v, due)
-	}
-	p.validity = next
-	s.supplyChanged()
-	s.publishSight()
+// validities samples the validity of a robot's readings.
+type validities struct {
+	samples map[string]*ValiditySamples // by device; immutable
+	at      float64                     // s, of the latest samples
+	changes uint64                      // of the robot, at the last review
+
+	// A scanner that keeps going dark counts as dark in between, too.
+	dark      lasting[string, bool]
+	darkScans map[string]view.Validity // the latest of each
+	scan      view.Arrival             // being examined
 }
 
-// keepsValidity reports whether the latest readings leave all samples as they are.
-func (s *Session) keepsValidity(due bool) bool {
+// wholeScans are the needs that a dark scan does not meet.
+var wholeScans = []view.Need{view.SectorNeed(view.KindLaser, 0, 360), view.SectorNeed(view.KindSonar, 0, 360)}
+
+// review samples the latest readings if that is due at a time in s, and reports whether the samples have changed.
+func (v *validities) review(robot *view.Robot, now float64) bool {
+	v.noteDarkScans(robot)
+	v.dark.settle(now)
+	due := !(math.Abs(now-v.at) < validityInterval)
+	if !due && v.changes == robot.Changes() {
+		return false
+	}
+	v.changes = robot.Changes()
+	if due {
+		v.at = now
+	}
+	if v.stay(robot, due) {
+		return false
+	}
+	next := map[string]*ValiditySamples{}
+	for name, latest := range robot.Validities {
+		next[name] = v.after(name, latest, due)
+	}
+	v.samples = next
+	return true
+}
+
+func (v *validities) noteDarkScans(robot *view.Robot) {
+	for in, kind := range robot.InputKinds {
+		i := slices.IndexFunc(wholeScans, func(n view.Need) bool { return n.Kind == kind })
+		if i < 0 {
+			continue
+		}
+		robot.Substitute(&v.scan, kind, in.Name)
+		if v.scan.Have.Has(kind.Set()) && wholeScans[i].Check(&v.scan.Now) == view.Invalid {
+			v.noteDarkScan(robot, in.Name)
+		}
+	}
+}
+
+func (v *validities) noteDarkScan(robot *view.Robot, device string) {
+	v.dark.note(device, true)
+	if v.darkScans == nil {
+		v.darkScans = map[string]view.Validity{}
+	}
+	for name, latest := range robot.Validities {
+		if name == device {
+			v.darkScans[name] = latest
+		}
+	}
+}
+
+func (v *validities) after(device string, latest view.Validity, due bool) *ValiditySamples {
+	if v.dark.recurs(device) {
+		latest = v.darkScans[device]
+	}
+	return v.samples[device].after(latest, due)
+}
+
+// stay reports whether the latest readings leave all samples as they are.
+func (v *validities) stay(robot *view.Robot, due bool) bool {
 	devices := 0
-	for name, v := range s.robot.Validities {
-		if old := s.supplied.validity[name]; old.after(v, due) != old {
+	for name, latest := range robot.Validities {
+		if v.after(name, latest, due) != v.samples[name] {
 			return false
 		}
 		devices++
 	}
-	return devices == len(s.supplied.validity)
+	return devices == len(v.samples)
 }
 
 // validityLack returns the first field or sector that is invalid on a needed device.

@@ -14,7 +14,7 @@ type fleet struct {
 	robots   map[string]*Robot
 	before   map[string]*Robot // of robots that are starting: their last state before that
 	names    []string          // sorted
-	failures map[uint64]bool   // digests of the conditions that fail anywhere
+	failures map[uint64]bool   // digests of the conditions that fail, or have a blind window, anywhere
 	targets  map[target][]string
 }
 
@@ -39,6 +39,9 @@ func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 			next.before[name] = old
 		}
 		for digest := range r.Failures {
+			next.failures[digest] = true
+		}
+		for digest := range r.Windows {
 			next.failures[digest] = true
 		}
 	}

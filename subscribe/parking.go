@@ -1,0 +1,54 @@
+package subscribe
+
+import (
+	"sync/atomic"
+
+	"callboard/player/input"
+	"callboard/subscribe/view"
+)
+
+// parking decides whether a robot that stands may stop reporting its pose. Its fields are set from
+// other goroutines.
+type parking struct {
+	toMove    atomic.Bool // it was told to move; no stop has followed, and no reading has shown the motion
+	sincePose atomic.Bool // it was told to move since the latest pose, even if it has been stopped
+}
+
+// Commanded takes a motion that was sent to the robot, or with false a stop. A parked robot must
+// report again after a motion, or it loses its pose. Safe for concurrent use.
+func (s *Session) Commanded(motion bool) { s.feed.parking.command(motion) }
+
+func (p *parking) command(motion bool) {
+	p.toMove.Store(motion)
+	if motion {
+		p.sincePose.Store(true)
+	}
+}
+
+// noteMotion takes a new reading of the base.
+func (p *parking) noteMotion(position *view.Position) {
+	clearFlag(&p.sincePose)
+	if moves(position) {
+		clearFlag(&p.toMove)
+	}
+}
+
+func moves(p *view.Position) bool { return p.VX != 0 || p.VY != 0 || p.VYaw != 0 }
+
+// parks reports whether a reading of the base keeps the robot placed until the next one.
+func (p *parking) parks(robot *view.Robot, a *view.Arrival) bool {
+	if moves(a.Now.Position) {
+		return false
+	}
+	expectedAgain := a.Device.Annotation.Published && robot.BaseInput().Period().Regular()
+	commanded := p.toMove.Load() || p.sincePose.Load()
+	return !commanded && !expectedAgain && !hasStaleBase(robot)
+}
+
+func hasStaleBase(robot *view.Robot) bool {
+	expiry := robot.Inputs().Expiry(robot.BaseInput(), input.Need{First: firstTimeout})
+	return !expiry.Current() && expiry.Fault == input.Stale
+}
+
+// clearFlag returns a flag's value and clears it. It avoids a write for each reading.
+func clearFlag(flag *atomic.Bool) bool { return flag.Load() && flag.Swap(false) }
