@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -183,6 +184,21 @@ func TestFailureConcernsOneCondition(t *testing.T) {
 	r.expect("bad [r0] the evaluation failed: out of range")
 	r.set(robot("r0", "laser"))
 	r.expect("bad")
+}
+
+func TestBlindWindowConcernsOneCondition(t *testing.T) {
+	const long = "min_over(laser.min, 9) < 1"
+	r := newRig(t)
+	r.set(robot("r0", "laser"), robot("r1", "laser"), robot("r2", "laser"))
+	r.put("long", long)
+	r.put("short", "min_over(laser.min, 1) < 1")
+	r.expect()
+	dark := robot("r0", "laser")
+	dark.Windows = map[uint64]condition.Lack{r.compile("long", long).Digest(): {Cause: condition.NoValue, Of: "laser.min"}}
+	r.set(dark)
+	r.expect("long [r0] laser.min has no value")
+	r.set(robot("r0", "laser"))
+	r.expect("long")
 }
 
 // crowd has 1,000 robots without a bumper, and 10,000 subscriptions in 100 different states.
