@@ -240,7 +240,7 @@ func (d *demoRun) cluster(s *simulation, data string, patrols bool) (*demo.Clust
 	c := demo.Config{
 		World: world, FloorPlan: plan, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: clipViewer(d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
-			return d.settings(change, s.driver.Robots(), !patrols)
+			return d.settings(change, s.driver.Robots())
 		},
 	}
 	switch {

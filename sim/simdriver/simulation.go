@@ -138,6 +138,10 @@ func New(cfg Config) (*Simulation, error) {
 // sit on no other.
 func (s *Simulation) Robots() []string { return s.names }
 
+// Wanderers returns the drivers of idle robots, or nil without Config.Wander. Use them only before
+// Run, or in Do.
+func (s *Simulation) Wanderers() *sim.Wanderers { return s.wanderers }
+
 // Clock returns the simulated time in s; for server.Config.Clock. Any goroutine
 // may call it.
 func (s *Simulation) Clock() float64 { return float64(s.clock.Load()) / 1e6 }

@@ -30,6 +30,10 @@ type Cluster struct {
 	field   *field   // nil unless the mode is Adhoc
 	mode    Mode
 	patrol  bool
+
+	roster     *roster
+	restricted bool       // a rule has a limit or a latch
+	wandering  *wandering // nil: the robots do not wander
 }
 
 // NewCluster creates the brokers and divides the Player servers among them. Call it before
@@ -37,7 +41,7 @@ type Cluster struct {
 func NewCluster(d Config) (*Cluster, error) {
 	w := d.World
 	low, high := w.Model.Bounds()
-	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high), robots: w.Driver.Robots()}
+	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high), robots: w.Driver.Robots(), roster: newRoster()}
 	for i := range d.Brokers {
 		n.ids = append(n.ids, brokerID(i, d.Brokers))
 	}
@@ -66,6 +70,10 @@ func NewCluster(d Config) (*Cluster, error) {
 			return nil, errors.Join(err, n.close())
 		}
 		n.brokers = append(n.brokers, b)
+		n.roster.urls = append(n.roster.urls, b.URL())
+	}
+	if w.Driver.Wanderers() != nil {
+		n.wandering = newWandering(w, n.roster, n.restricted, d.Logger)
 	}
 	return n, nil
 }
@@ -143,6 +151,10 @@ func (d *Config) broker(n *Cluster, i int, links []net.Listener, made bridge.Con
 		made.Extra = map[string]func() any{"roam": func() any { return n.tally.stats() }}
 	}
 	n.token = programToken(settings.Tokens)
+	n.restricted = slices.ContainsFunc(settings.Rules, func(r config.Rule) bool { return r.Restricts() })
+	if err := n.roster.admit(settings); err != nil {
+		return nil, err
+	}
 	b, err := bridge.New(made)
 	for tries := 0; errors.Is(err, syscall.EADDRINUSE) && tries < 2; tries++ { // once for the web UI, once for the gateway
 		taken := &settings.Broker.Listen
@@ -192,6 +204,9 @@ func (n *Cluster) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, b := range n.brokers {
 		group.Go(func() error { return b.Run(ctx) })
+	}
+	if n.wandering != nil {
+		group.Go(func() error { return n.wandering.run(ctx) })
 	}
 	switch n.mode {
 	case Roam:
