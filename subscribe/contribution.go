@@ -164,7 +164,8 @@ func (c *contribution) expiry(record *input.Record) (left float64, lack conditio
 	for i := range c.inputs {
 		in := &c.inputs[i]
 		expiry := record.Expiry(in.Input, input.Need{First: firstTimeout})
-		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && reportsEvents(in.Input, in.kind) {
+		streams := in.kind == view.KindPosition && !in.Published
+		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && !streams && reportsEvents(in.Input, in.kind) {
 			continue
 		}
 		decides := expiry.Left < left

@@ -246,8 +246,13 @@ func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
 // succession and not from a switch.
 func (in *eventInput) beganAsStream() bool {
 	const leastRegular = 4 // readings
+	return !in.Topic && in.toggles.failed && in.toggles.readings < leastRegular && isQuick(in.Input)
+}
+
+// isQuick reports whether an input's readings have come in quick succession, however few they are.
+func isQuick(in *input.Input) bool {
 	period := in.Period().Seconds()
-	return !in.Topic && in.toggles.failed && in.toggles.readings < leastRegular && period > 0 && period <= maxGracePeriod
+	return period > 0 && period <= maxGracePeriod
 }
 
 func isFinite(v float64) bool { return v-v == 0 }

@@ -96,6 +96,8 @@ func (h *health) describe(out *Supply) {
 // reportsEvents reports whether an input's silence means nothing. A subscription has no timeout
 // with which to excuse such a device.
 func reportsEvents(in *input.Input, kind view.Kind) bool {
-	streams := kind == view.KindLaser || kind == view.KindSonar || kind == view.KindPosition && !in.Published
+	// A parked robot may send a single pose.
+	isOdometry := kind == view.KindPosition && !in.Published && isQuick(in)
+	streams := kind == view.KindLaser || kind == view.KindSonar || isOdometry
 	return !streams && !in.Period().Regular()
 }

@@ -55,6 +55,7 @@ func TestSubscribersLearnOfFaultsThatLast(t *testing.T) {
 		want            string
 	}{
 		{"position dies early", "position.speed > 1", position, dropped, 3, 200, 1, 1, `1 "silent position2d:0"`},
+		{"parked after one pose", "position.speed > 1", position, dropped, 1, 200, 1, 1, ""},
 		{"power dies early", "power.volts < 1", power, dropped, 3, 200, 1, 1, `1 "silent power:0"`},
 		{"two gaps", "position.speed > 1", position, dropped, 50, 80, 8, 15, ""},
 		{"recurring gaps", "position.speed > 1", position, dropped, 50, 140, 8, 15, `8 "silent position2d:0", 15 ""`},
