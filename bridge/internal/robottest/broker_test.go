@@ -1,0 +1,279 @@
+package robottest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"callboard/bridge/clip"
+	"callboard/bridge/config"
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+	"callboard/player/input"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+)
+
+const epoch = 1.7e9 // s, Unix, at which a schedule starts
+
+// broker drives the production code as bridge/robots does, without its sockets and goroutines.
+type broker struct {
+	world        *world
+	standby      bool
+	link         *link // nil while it is disconnected
+	asking       bool
+	ruleMatcher  *subscribe.Matcher
+	book         *query.Rulebook
+	rules        []config.Rule
+	matcher      *subscribe.Matcher
+	subscription *subscribe.Subscription // with the obstacle rule's condition
+	robots       []*robot
+}
+
+// robot is what a broker has of a robot.
+type robot struct {
+	core    *query.Core
+	clients *subscribe.Session
+	machine motion.Machine
+	devices []*player.Device
+
+	cutter        *clip.Cutter
+	rises, events int // of the obstacle rule, and in its clips
+	state         query.RuleState
+	notified      bool // the subscriber's state
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func newBroker(w *world, standby bool) *broker {
+	b := &broker{world: w, standby: standby, book: new(query.Rulebook)}
+	b.matcher = must(subscribe.New(subscribe.Config{}))
+	b.ruleMatcher = must(subscribe.New(subscribe.Config{}))
+	for i, body := range w.server.bodies {
+		b.robots = append(b.robots, b.newRobot(i, body.name))
+	}
+	b.setRules(w.rules)
+	if !standby {
+		b.inherit()
+	}
+	return b
+}
+
+func (b *broker) newRobot(index int, name string) *robot {
+	r := &robot{}
+	clock := func() float64 { return epoch + b.world.now }
+	r.clients = b.matcher.NewSession(subscribe.SessionConfig{
+		Robot: name, Bare: true, Initial: true, Live: true, Clock: clock, Arrival: clock,
+		Sight: func(view.Sight) {},
+		Emit:  func(m *subscribe.Matched) { r.notified = *m.Matches[0].Subscriptions[0].State },
+	})
+	r.core = query.NewCore(query.CoreConfig{
+		Name: name, Clock: clock, Clients: r.clients, Standby: b.standby,
+		Output: func(ready *query.Ready) { b.apply(index, r, ready) },
+	})
+	r.cutter = clip.New(clip.Config{Robot: name, Pool: &clip.Pool{Bytes: 1 << 24}, Cut: func(c *clip.Clip) { r.events += len(c.Events) }})
+	r.core.Follow(subscribe.SessionConfig{
+		Robot: name, Bare: true, OnlyTicks: true, Report: func(proximity.Report) {}, Observe: r.cutter.Observe, Retested: r.cutter.Observe,
+	}, b.ruleMatcher.NewSession)
+	return r
+}
+
+func (b *broker) apply(index int, r *robot, ready *query.Ready) {
+	for _, e := range ready.Events {
+		b.world.log("r%d: event %d of %s: %+v", index, e.Kind, b.rules[e.Rule].Name, e.State)
+		switch {
+		case e.Kind == query.Latched:
+			r.machine.Hold(&motion.Hold{Rule: b.rules[e.Rule].Name})
+		case e.Kind == query.Changed && e.Rule == obstacleRule:
+			r.state = e.State
+		case e.Kind == query.Rose && e.Rule == obstacleRule:
+			r.rises++
+			r.cutter.Rose(e.Rule)
+		}
+	}
+	if !ready.LimitsChanged {
+		return
+	}
+	var limits []motion.Limit
+	for _, limit := range ready.Limits {
+		limits = append(limits, motion.Limit(limit))
+	}
+	r.machine.Restrict(limits)
+}
+
+func (b *broker) setRules(rules []config.Rule) {
+	var judged []query.Rule
+	for i := range rules {
+		judged = append(judged, rules[i].Judged())
+	}
+	b.book = must(b.book.Revise(b.ruleMatcher, judged))
+	b.rules = rules
+	obstacle := rules[obstacleRule]
+	sub, problem := b.matcher.Compile(protocol.Subscription{ID: "near", Condition: obstacle.When, For: obstacle.For, Trigger: protocol.TriggerChange})
+	if problem != nil {
+		panic(problem)
+	}
+	b.subscription = sub
+	b.matcher.Install(1, []*subscribe.Subscription{sub})
+	for i, r := range b.robots {
+		r.cutter.SetRules(clip.Rules(rules, func(int) bool { return false }, b.world.server.bodies[i].name))
+		r.core.SetRules(b.book, func() {})
+		r.state = r.core.Statuses()[obstacleRule].State
+	}
+}
+
+// inherit takes the stored holds and owed stops.
+func (b *broker) inherit() {
+	for i, r := range b.robots {
+		if b.world.store[i].owed {
+			r.machine.Inherit()
+		}
+		if stored := b.world.store[i].hold; stored != nil {
+			r.machine.Hold(stored)
+		}
+	}
+}
+
+func (b *broker) takeOver() {
+	b.standby = false
+	b.inherit()
+	for _, r := range b.robots {
+		r.core.TakeOver()
+	}
+}
+
+func (b *broker) connect() {
+	w := b.world
+	b.link = &link{schedule: w.schedule, random: rand.New(rand.NewPCG(w.seed, 3))}
+	b.asking = false
+	w.server.links = append(w.server.links, b.link)
+	kind := input.RealServer
+	if w.simulated {
+		kind = input.SimulatedServer
+	}
+	for i, r := range b.robots {
+		body := w.server.bodies[i]
+		r.devices = w.server.devices(i, w.now)
+		r.cutter.Up(r.devices)
+		r.core.Up(slices.Clone(r.devices), kind)
+		r.machine.Connected([]player.Addr{body.base.Addr})
+		b.link.put(message{robot: i, reading: w.server.buttonReading(body)}, w.now) // the topic is latched
+	}
+}
+
+func (b *broker) disconnect() {
+	server := b.world.server
+	server.links = slices.DeleteFunc(server.links, func(l *link) bool { return l == b.link })
+	b.link = nil
+	for _, r := range b.robots {
+		r.machine.Disconnected()
+		r.core.Down()
+		r.cutter.Down()
+	}
+}
+
+// advance does what the connection's goroutine and the timers do in one step.
+func (b *broker) advance(tick int) {
+	w := b.world
+	now := epoch + w.now
+	busy := w.has(slowClients, -1, w.now)
+	if b.link != nil && !busy {
+		b.read()
+	}
+	for _, r := range b.robots {
+		due := tick%2 == 0 && now > r.core.Deadline()
+		switch {
+		case busy && due:
+			r.core.Expire(now)
+		case !busy && (due || tick%10 == 5):
+			r.core.Advance(now)
+		}
+		if tick%10 == 5 && !busy && b.link != nil && !b.asking && r.core.WantsRoundTrip() {
+			b.asking = true
+			b.link.put(message{askedAt: now, clock: w.server.stamp()}, w.now)
+		}
+	}
+}
+
+func (b *broker) read() {
+	w := b.world
+	for m, ok := b.link.take(w.now); ok; m, ok = b.link.take(w.now) {
+		if m.askedAt != 0 {
+			b.asking = false
+			for _, r := range b.robots {
+				r.core.RoundTrip(m.askedAt, m.clock)
+			}
+			continue
+		}
+		r := b.robots[m.robot]
+		if !slices.Contains(r.devices, m.reading.Device) { // it has opened late
+			r.devices = append(r.devices, m.reading.Device)
+			r.core.Known(m.reading.Device)
+		}
+		must(0, r.cutter.Arrive(m.reading, 0))
+		r.core.Arrive(m.reading)
+		if !b.standby {
+			w.delivered(m)
+		}
+	}
+	for _, r := range b.robots {
+		r.core.Flush()
+	}
+}
+
+func (w *world) clock() time.Time { return time.Unix(epoch, 0).Add(time.Duration(w.now * 1e9)) }
+
+func (b *broker) command(robot int, velocity float64) {
+	now := b.world.clock()
+	b.robots[robot].machine.Submit(now, &motion.Command{
+		From: sender.Sender{ID: "controller"}, Kind: motion.Velocity, Device: b.world.server.bodies[robot].base.Addr,
+		Expires: now.Add(100 * time.Millisecond), Twist: motion.Twist{Linear: [3]float64{velocity}},
+	})
+}
+
+// pilot performs the actions of a robot's motion owner.
+func (b *broker) pilot(robot int) {
+	w := b.world
+	m := &b.robots[robot].machine
+	now := w.clock()
+	for {
+		a := m.Next(now)
+		for a.Op == motion.Fence {
+			a = m.Fenced(now, nil)
+		}
+		switch a.Op {
+		case motion.Wait:
+			return
+		case motion.Reply:
+		case motion.Send:
+			w.write(robot, a.Command.Device, a.Command.Twist.Linear[0])
+			m.Sent(now, a.Command, nil)
+		case motion.Reduce:
+			w.write(robot, a.Device, a.Twist.Linear[0])
+			m.Reduced(a, nil)
+		case motion.Halt:
+			w.write(robot, a.Device, 0)
+			m.Halted(now, a, nil)
+		case motion.Confirm:
+			m.Confirmed(now, nil)
+		case motion.Keep:
+			w.store[robot].hold = a.Hold
+			m.Kept(now, nil)
+		case motion.Record:
+			w.store[robot].owed = a.Owed
+			m.Recorded(now, a.Owed, nil)
+		default:
+			panic(fmt.Sprint("unexpected action ", a.Op))
+		}
+	}
+}

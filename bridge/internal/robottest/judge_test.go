@@ -1,0 +1,262 @@
+package robottest
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"callboard/bridge/clip"
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/query"
+)
+
+// Allowances in s.
+const (
+	recovery      = 5   // from the last fault until a robot obeys again
+	quickRecovery = 1   // the same after a start, or a simulator's restart
+	agreement     = 2.5 // for subscribers to be told what a rule knows
+	latchDelay    = 0.3 // beyond the rule's for
+)
+
+// judge is what the checks remember of one robot.
+type judge struct {
+	held      bool    // by the operator
+	pressedAt float64 // when a press reached the broker that still has it; 0: none has
+	releaseAt float64
+
+	disturbedAt float64 // the last time at which a rule or hold had a right to slow the robot
+	nearAt      float64 // the last time, on the robots' clock, at which the wall was within reach
+	agreedAt    float64 // the last time at which rule and subscriber agreed
+	blindTime   float64 // of the obstacle rule
+	wasPaused   bool    // since the controller's last command
+}
+
+// delivered takes a reading that has reached the active broker.
+func (w *world) delivered(m message) {
+	w.recording = append(w.recording, recorded{m, w.now})
+	topic, isButton := m.reading.Payload.(*iface.TopicData)
+	if !isButton {
+		return
+	}
+	j := &w.judges[m.robot]
+	j.pressedAt = 0
+	if binary.LittleEndian.Uint64(topic.Data) != 0 {
+		j.pressedAt = w.now
+	}
+}
+
+func (w *world) judge(robot int) {
+	w.checkSafety(robot)
+	if w.active == nil {
+		w.judges[robot].agreedAt = w.now
+		return
+	}
+	w.checkWork(robot)
+	w.checkSubscriber(robot)
+}
+
+// checkSafety: while commands get through, a guarded robot hits nothing, and a held one does not move.
+func (w *world) checkSafety(robot int) {
+	b := w.server.bodies[robot]
+	j := &w.judges[robot]
+	if b.gap <= 0 {
+		w.fail("%s hit the wall", b.name)
+	}
+	if !w.commandsGetThrough() {
+		j.pressedAt = 0
+		return
+	}
+	if j.pressedAt != 0 && (w.has(pause, -1, w.now) || w.has(slowClients, -1, w.now) || w.reloadsNow()) {
+		j.pressedAt = w.now // its for begins again, or waits
+	}
+	latched := j.pressedAt != 0 && w.now-j.pressedAt > w.rules[1].For/min(1, w.pace)+latchDelay
+	if j.held {
+		w.marks["held"]++
+	}
+	if latched {
+		w.marks["latched"]++
+	}
+	if (j.held || latched) && b.velocity != 0 {
+		w.fail("%s moves, although it is held or its button is pressed", b.name)
+	}
+}
+
+func (w *world) reloadsNow() bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == reload && w.reaches(f.from) })
+}
+
+// recovering reports whether a fault may still affect a robot. A pause is no fault.
+func (w *world) recovering(robot int) bool {
+	window := restartAfter / w.pace
+	if w.now < quickRecovery/min(1, w.pace)+window {
+		return true
+	}
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		until := f.to + recovery + window
+		switch f.kind {
+		case pause, hold, press:
+			return false
+		case newWorld:
+			until = f.to + quickRecovery/min(1, w.pace) + window
+		case dropScans, freezeScans, lagScans, spoilScans, dropOdometry, loseScanner:
+			if f.robot != robot {
+				return false
+			}
+		}
+		return f.from <= w.now && w.now < until+w.pausedBetween(f.from, w.now)
+	})
+}
+
+func (w *world) pausedBetween(from, to float64) (seconds float64) {
+	for _, f := range w.faults {
+		if f.kind == pause {
+			seconds += max(0, min(f.to, to)-max(f.from, from))
+		}
+	}
+	return seconds
+}
+
+// checkWork: a healthy robot obeys its controller, unless it is held or its blind cause names a remedy.
+func (w *world) checkWork(robot int) {
+	b := w.server.bodies[robot]
+	r := w.active.robots[robot]
+	c := &w.controllers[robot]
+	j := &w.judges[robot]
+	if b.gap < reach+0.01 || j.nearAt > w.server.elapsed {
+		j.nearAt = w.server.elapsed
+	}
+	if r.state.Lack.Why != "" {
+		w.marks["remedy"]++
+	}
+	mayBeLimited := w.server.elapsed-j.nearAt < restartAfter+3*period && c.velocity > 0
+	mayBeHeld := j.held || r.machine.HoldState().Hold != nil && w.now <= j.releaseAt+step
+	if mayBeLimited || mayBeHeld || w.recovering(robot) || r.state.Lack.Why != "" && w.hasNoEvidence(robot) {
+		j.disturbedAt = w.now
+	}
+	if c.sentAt == w.now {
+		j.wasPaused = false
+	}
+	if c.sentAt <= j.disturbedAt {
+		return
+	}
+	if b.velocity != c.velocity {
+		w.fail("%s drives at %.2f m/s instead of %.2f, %.2f m from the wall; its rule has %+v", b.name, b.velocity, c.velocity, b.gap, r.state)
+	}
+	w.checkPause(robot)
+}
+
+// hasNoEvidence reports whether a late scanner has recovered while its robot's clock or connection
+// changed. Only then may a healthy robot need a remedy.
+func (w *world) hasNoEvidence(robot int) bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == lagScans && f.robot == robot }) && w.draws(stepClock)
+}
+
+// checkPause: a robot is listed as paused exactly while its simulator is.
+func (w *world) checkPause(robot int) {
+	j := &w.judges[robot]
+	paused := w.active.robots[robot].clients.Inputs().Paused()
+	f, pauses := w.current(pause, -1, w.now)
+	switch {
+	case pauses && w.now > f.from+2 && !paused:
+		w.fail("the pause is not known")
+	case !pauses && paused && w.pausedBetween(w.now-0.5, w.now) == 0:
+		w.fail("it is listed as paused")
+	case paused:
+		w.marks["paused"]++
+		j.wasPaused = true
+	case j.wasPaused && !pauses:
+		w.marks["resumed"]++
+	}
+}
+
+// checkSubscriber: a subscriber to a rule's condition is told the same.
+func (w *world) checkSubscriber(robot int) {
+	b := w.server.bodies[robot]
+	r := w.active.robots[robot]
+	j := &w.judges[robot]
+	if r.state.Blind() {
+		j.blindTime += step
+	}
+	if math.Mod(w.now+step/2, 0.1) > step { // a supply is expensive
+		return
+	}
+	supply := r.clients.Supply()
+	told := w.active.subscription.SupplyLack(b.name, &supply)
+	agrees := (told.Cause != "") == r.state.Blind() && (r.state.Blind() || r.notified == r.state.Holds)
+	unreported := r.state.Lack.Cause == condition.Filling || r.state.Lack.Cause == condition.Away
+	// A true condition needs no other scanner, but subscribers hear of every missing one.
+	if agrees || unreported || r.state.Proven() && r.notified || w.has(slowClients, -1, w.now) {
+		j.agreedAt = w.now
+	}
+	if agrees && told.Cause != "" {
+		w.marks["blind subscriber"]++
+	}
+	if w.now-j.agreedAt > agreement/min(1, w.pace)+w.pausedBetween(j.agreedAt, w.now) {
+		w.fail("the rule of %s has %+v, but its subscriber has %t and lacks %q", b.name, r.state, r.notified, told)
+	}
+}
+
+// checkClips: each rise of a rule is an event of a clip.
+func (w *world) checkClips() {
+	for i, r := range w.active.robots {
+		r.cutter.Close(clip.Finished)
+		w.marks["clip"] += r.events
+		if r.events != r.rises {
+			w.fail("the rule of r%d rose %d times, but its clips have %d events", i, r.rises, r.events)
+		}
+	}
+}
+
+// checkRecording: a query of what the broker read finds the same blind time, and measures only
+// what was seen. A recording has no round trips, so this leaves out the faults that need them.
+func (w *world) checkRecording() {
+	needsRoundTrips := func(f fault) bool {
+		isShortStepBack := f.kind == stepClock && f.size >= -1 && f.size < 0
+		return !isShortStepBack && !slices.Contains(sensorFaults, f.kind)
+	}
+	if w.simulated || slices.ContainsFunc(w.faults, needsRoundTrips) {
+		return
+	}
+	q := must(query.New(query.Config{
+		Rules:    []query.Rule{w.rules[obstacleRule].Judged()},
+		Measures: []query.Measure{{Name: "clearance", Expression: "laser.min", Sample: w.checkSample}},
+	}))
+	var robots []*query.Robot
+	for i, b := range w.server.bodies {
+		robots = append(robots, q.NewRobot(b.name, query.Sink{}))
+		robots[i].Up("", w.server.devices(i, 0), false)
+	}
+	for _, m := range w.recording {
+		robots[m.robot].SetArrival(4990 + m.at)
+		if q.Choose(m.reading.Device.Interf) == query.Whole {
+			robots[m.robot].Arrive(m.reading)
+		} else if m.reading.Device.Interf != player.InterfaceTopic {
+			robots[m.robot].Pass(m.reading.Device, m.reading.Subtype, m.reading.Time)
+		}
+		robots[m.robot].Flush()
+	}
+	for i, r := range robots {
+		r.End()
+		seconds := 0.0
+		for _, blind := range q.Verdict(robots[i:i+1], duration).Rules[0].Coverage.Blind {
+			seconds += blind.Seconds
+		}
+		if live := w.judges[i].blindTime; math.Abs(seconds-live) > 0.3*float64(1+len(w.faults)) {
+			w.fail("the rule of r%d was blind for %.2f s, but a query finds %.2f s", i, live, seconds)
+		}
+		w.marks["same coverage"]++
+	}
+}
+
+// checkSample takes a value of the measure. Invalid ranges would count as the maximum.
+func (w *world) checkSample(robot string, at, value float64) {
+	everFar := func(m recorded) bool {
+		odometry, isBase := m.reading.Payload.(*iface.Position2DData)
+		return isBase && -odometry.Pos.Px > maxRange-1
+	}
+	if value == maxRange && !w.server.twoScanners && !slices.ContainsFunc(w.recording, everFar) {
+		w.fail("a measure of %s counted an invalid scan at %.2f s", robot, at)
+	}
+}

@@ -1,0 +1,192 @@
+package robottest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"callboard/bridge/config"
+)
+
+// Times are in s from the start of a schedule, and distances in m.
+const (
+	step      = 0.01
+	faultsEnd = 20 // no fault begins later
+	duration  = 36
+	speed     = 0.5 // m/s, at which controllers drive
+	reach     = 1.5 // of the obstacle rules
+)
+
+type faultKind string
+
+const (
+	dropScans    faultKind = "drop"
+	freezeScans  faultKind = "freeze"
+	lagScans     faultKind = "lag" // they fall behind at half speed, by up to size
+	spoilScans   faultKind = "invalid"
+	dropOdometry faultKind = "drop odometry"
+	loseScanner  faultKind = "lose scanner" // it is silent, and later connections do not list it
+	freezeClock  faultKind = "freeze clock"
+	stepClock    faultKind = "step clock" // by size
+	throttle     faultKind = "throttle"   // the link carries the share size of the traffic
+	stall        faultKind = "stall"
+	jitter       faultKind = "jitter"
+	slowClients  faultKind = "slow clients" // they keep the connection's goroutine busy
+	pause        faultKind = "pause"
+	disconnect   faultKind = "disconnect"
+	newWorld     faultKind = "new world" // the simulator restarts, with one scanner
+	reload       faultKind = "reload"
+	restart      faultKind = "restart"
+	takeover     faultKind = "takeover"
+	hold         faultKind = "hold"
+	press        faultKind = "press"
+)
+
+// fault is a fault, or an operator's act.
+type fault struct {
+	kind     faultKind
+	robot    int // if it concerns only one
+	from, to float64
+	size     float64
+}
+
+func (f fault) String() string {
+	return fmt.Sprintf("%s(r%d, %.2f to %.2f, %g)", f.kind, f.robot, f.from, f.to, f.size)
+}
+
+func (f fault) overlaps(other fault) bool { return f.from <= other.to && other.from <= f.to }
+
+// schedule is all that is drawn before a run.
+type schedule struct {
+	seed      uint64
+	robots    int
+	simulated bool
+	pace      float64 // of the robots' time
+	streams   bool    // controllers repeat their velocity; otherwise they send only changes
+	rules     [2][]config.Rule
+	faults    []fault
+}
+
+// kind biases schedules toward some faults.
+type kind struct {
+	name      string
+	simulated bool
+	faults    []faultKind
+	marks     []string // situations that an ordinary test run must reach
+}
+
+var (
+	sensorFaults = []faultKind{dropScans, freezeScans, lagScans, spoilScans, dropOdometry}
+	linkFaults   = []faultKind{throttle, stall, jitter, slowClients, disconnect}
+	brokerFaults = []faultKind{reload, restart, takeover}
+	orders       = []faultKind{hold, press}
+)
+
+var kinds = []kind{
+	{name: "Sensors", faults: sensorFaults, marks: []string{"blind subscriber", "same coverage", "clip"}},
+	{name: "Clocks", faults: []faultKind{stepClock, stepClock, freezeClock, lagScans, dropScans, throttle}, marks: []string{"same coverage"}},
+	{name: "Reconnects", faults: []faultKind{disconnect, disconnect, freezeScans, lagScans, loseScanner, stepClock}, marks: []string{"remedy"}},
+	{name: "Orders", faults: slices.Concat(orders, orders, brokerFaults, linkFaults), marks: []string{"held", "latched"}},
+	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
+	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
+	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner})},
+}
+
+const (
+	obstacleRule = 0 // index in each list of rules
+	buttonFor    = 0.2
+	restartAfter = 2 // the window of a rule
+)
+
+func pick[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
+
+func drawRules(random *rand.Rand) []config.Rule {
+	near := fmt.Sprint("laser.min < ", reach)
+	stop := &config.Limit{Forward: new(0.0)}
+	obstacle := pick(random,
+		config.Rule{When: near, Limit: stop},
+		config.Rule{When: near, Limit: stop, For: 0.2},
+		config.Rule{When: fmt.Sprint("corridor(laser, 0.6) < ", reach), Limit: stop},
+		config.Rule{When: fmt.Sprintf("min_over(laser.min, %d) < %g", restartAfter, reach), Limit: stop},
+		config.Rule{When: near, Limit: &config.Limit{Computed: config.Computed{Forward: "laser.min - 1.3"}}},
+	)
+	obstacle.Name = "obstacle"
+	obstacle.Record = &config.Record{Before: 1, After: 1, Longest: 5}
+	return []config.Rule{
+		obstacle,
+		{Name: "button", When: `topic("estop").data > 0`, For: pick(random, 0, buttonFor), Latch: true},
+		{Name: "no-crash", When: "position.stall", Expect: "never"},
+	}
+}
+
+func draw(k kind, seed uint64) *schedule {
+	random := rand.New(rand.NewPCG(seed, 1))
+	s := &schedule{seed: seed, robots: 1 + random.IntN(2), simulated: k.simulated, pace: 1, streams: random.IntN(3) > 0}
+	if k.simulated {
+		s.pace = pick(random, 1, 1, 0.4, 2)
+	}
+	s.rules[0] = drawRules(random)
+	s.rules[1] = pick(random, s.rules[0], drawRules(random))
+	center := 3 + random.Float64()*(faultsEnd-8)
+	for range 1 + random.IntN(4) {
+		f := drawFault(random, pick(random, k.faults...), center)
+		f.robot = random.IntN(s.robots)
+		if !slices.ContainsFunc(s.faults, func(other fault) bool { return excludes(f, other) || excludes(other, f) }) {
+			s.faults = append(s.faults, f)
+		}
+	}
+	return s
+}
+
+// drawFault keeps near a time, so that faults overlap.
+func drawFault(random *rand.Rand, k faultKind, center float64) fault {
+	f := fault{kind: k, from: center + 5*random.Float64()}
+	f.to = f.from + pick(random, 0.3, 1, 3, 8)*(0.5+random.Float64()/2)
+	switch k {
+	case stepClock:
+		f.size = pick(random, -0.05, -0.4, -0.9, -1, -1.5, -30, -1000, 0.3, 0.9, 3, 1000)
+		f.to = f.from
+	case lagScans:
+		f.size = pick(random, 0.3, 1, 4, 4)
+		f.from = center - 3*random.Float64()
+		f.to = f.from + pick(random, 1.0, 4, 14)
+	case throttle:
+		f.size = pick(random, 0.3, 0.6, 0.8)
+	case disconnect, newWorld, restart, takeover:
+		f.to = f.from + pick(random, 0.05, 0.3, 1.5)
+	case reload:
+		f.to = f.from
+	case loseScanner:
+		f.to = pick(random, f.to, duration)
+	}
+	return f
+}
+
+// excludes reports the combinations that are not drawn. A broker that starts during a fault knows
+// nothing of the time before: it takes a delay for a clock difference, and misses no sensor.
+func excludes(a, b fault) bool {
+	switch a.kind {
+	case restart:
+		return b.kind == restart || b.kind == takeover || (b.kind == lagScans || b.kind == loseScanner) && a.overlaps(b)
+	case takeover:
+		return b.kind == takeover
+	case hold, press, lagScans, freezeScans, freezeClock, throttle:
+		return b.kind == a.kind && a.overlaps(b)
+	}
+	return false
+}
+
+// current returns a fault of a kind that lasts at a time. robot is -1 for one that concerns all.
+func (s *schedule) current(k faultKind, robot int, now float64) (fault, bool) {
+	for _, f := range s.faults {
+		if f.kind == k && (robot < 0 || f.robot == robot) && f.from <= now && now < f.to {
+			return f, true
+		}
+	}
+	return fault{}, false
+}
+
+func (s *schedule) has(k faultKind, robot int, now float64) bool {
+	_, found := s.current(k, robot, now)
+	return found
+}

@@ -1,0 +1,226 @@
+package robottest
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"math/rand/v2"
+
+	"callboard/player"
+	"callboard/player/iface"
+)
+
+const (
+	period   = 0.1 // s of the robots' time between readings
+	maxRange = 8
+	watchdog = 0.2 // s without a broker after which a robot stops by itself
+	beams    = 19
+)
+
+// body is the truth about one robot.
+type body struct {
+	name     string
+	gap      float64 // to the wall ahead
+	velocity float64
+	pressed  bool
+
+	base, front, rear, button *player.Device
+
+	scans   []player.Reading // of front, which its driver has not sent yet
+	takenAt []float64        // of those
+	last    player.Reading   // that was sent
+}
+
+func newBody(index int, gap float64) *body {
+	b := &body{name: fmt.Sprint("r", index), gap: gap}
+	device := func(interf player.Interface, index int) *player.Device {
+		return &player.Device{Addr: player.Addr{Interf: interf, Index: uint16(index)}, Robot: b.name}
+	}
+	b.base = device(player.InterfacePosition2D, index)
+	b.front = device(player.InterfaceLaser, 2*index)
+	b.rear = device(player.InterfaceLaser, 2*index+1)
+	b.rear.Annotation.HasMount = true
+	b.rear.Annotation.Mount = player.Pose{Yaw: math.Pi}
+	b.button = device(player.InterfaceTopic, index)
+	b.button.Annotation.Topic = &player.Topic{Name: "/" + b.name + "/estop", Namespace: b.name, Type: "std_msgs/Float64", Encoding: "ros1", Definition: "float64 data"}
+	return b
+}
+
+// server is one Player server with all robots, and their physics.
+type server struct {
+	*schedule
+	bodies      []*body
+	links       []*link
+	twoScanners bool
+	elapsed     float64 // s of the robots' time
+	offset      float64 // of their clock
+	readings    int     // rounds so far
+	alone       float64 // s without an active broker
+}
+
+func newServer(s *schedule, random *rand.Rand) *server {
+	v := &server{schedule: s, twoScanners: random.IntN(2) == 0}
+	if !s.simulated {
+		v.offset = 5000
+	}
+	for i := range s.robots {
+		v.bodies = append(v.bodies, newBody(i, 2+2*random.Float64()))
+	}
+	return v
+}
+
+// clock advances in steps in a simulator.
+func (v *server) clock() float64 {
+	if v.simulated {
+		return v.offset + float64(v.readings)*period
+	}
+	return v.offset + v.elapsed
+}
+
+func (v *server) loadWorld() {
+	v.elapsed = 0
+	v.readings = 0
+	v.twoScanners = false
+	for i := range v.bodies {
+		v.bodies[i] = newBody(i, 3)
+	}
+}
+
+func (v *server) devices(robot int, now float64) []*player.Device {
+	b := v.bodies[robot]
+	all := []*player.Device{b.base, b.button}
+	if !v.has(loseScanner, robot, now) {
+		all = append(all, b.front)
+	}
+	if v.twoScanners {
+		all = append(all, b.rear)
+	}
+	return all
+}
+
+// advance moves the robots, and sends what their sensors have seen.
+func (v *server) advance(now float64, commanded bool) {
+	v.alone += step
+	if commanded {
+		v.alone = 0
+	}
+	for _, b := range v.bodies {
+		if v.alone > watchdog {
+			b.velocity = 0
+		}
+	}
+	if v.has(pause, -1, now) {
+		return
+	}
+	v.elapsed += step * v.pace
+	if v.has(freezeClock, -1, now) {
+		v.offset -= step * v.pace
+	}
+	for i, b := range v.bodies {
+		b.gap -= b.velocity * step * v.pace
+		if pressed := v.has(press, i, now); pressed != b.pressed {
+			b.pressed = pressed
+			v.send(i, v.buttonReading(b), now)
+		}
+	}
+	if v.elapsed < float64(v.readings+1)*period-1e-9 {
+		return
+	}
+	v.readings++
+	for i := range v.bodies {
+		v.sense(i, now)
+	}
+}
+
+func (v *server) stamp() float64 { return math.Round(v.clock()*1e6) / 1e6 }
+
+func (v *server) buttonReading(b *body) player.Reading {
+	value := 0.0
+	if b.pressed {
+		value = 1
+	}
+	data := binary.LittleEndian.AppendUint64(nil, math.Float64bits(value))
+	return player.Reading{Device: b.button, Subtype: iface.DataTopicMessage, Time: v.stamp(), Payload: &iface.TopicData{Data: data}}
+}
+
+func (v *server) scan(d *player.Device, distance float64) player.Reading {
+	data := &iface.LaserData{MinAngle: -math.Pi / 2, MaxAngle: math.Pi / 2, Resolution: math.Pi / (beams - 1), MaxRange: maxRange}
+	for i := range beams {
+		angle := float64(data.MinAngle) + float64(i)*float64(data.Resolution)
+		data.Ranges = append(data.Ranges, float32(min(maxRange, distance/math.Abs(math.Cos(angle)))))
+	}
+	return player.Reading{Device: d, Subtype: iface.DataLaserScan, Time: v.stamp(), Payload: data}
+}
+
+func (v *server) sense(robot int, now float64) {
+	b := v.bodies[robot]
+	if !v.has(dropOdometry, robot, now) {
+		state := &iface.Position2DData{Pos: iface.Pose2D{Px: -b.gap}, Vel: iface.Pose2D{Px: b.velocity}}
+		v.send(robot, player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stamp(), Payload: state}, now)
+	}
+	if v.twoScanners {
+		v.send(robot, v.scan(b.rear, maxRange), now)
+	}
+	distance := b.gap
+	if v.has(spoilScans, robot, now) {
+		distance = math.NaN()
+	}
+	b.scans = append(b.scans, v.scan(b.front, distance))
+	b.takenAt = append(b.takenAt, v.elapsed)
+	lag := 0.0
+	if f, lags := v.current(lagScans, robot, now); lags {
+		lag = min(f.size, (now-f.from)*v.pace/2)
+	}
+	for len(b.scans) > 0 && b.takenAt[0] <= v.elapsed-lag {
+		if !v.has(freezeScans, robot, now) || b.last.Device == nil {
+			b.last = b.scans[0]
+		}
+		b.scans = b.scans[1:]
+		b.takenAt = b.takenAt[1:]
+		if !v.has(dropScans, robot, now) && !v.has(loseScanner, robot, now) {
+			v.send(robot, b.last, now)
+		}
+	}
+}
+
+func (v *server) send(robot int, reading player.Reading, now float64) {
+	for _, l := range v.links {
+		l.put(message{robot: robot, reading: reading}, now)
+	}
+}
+
+// message is a reading, or the reply to a request that was sent at askedAt.
+type message struct {
+	robot   int
+	reading player.Reading
+	askedAt float64
+	clock   float64
+	due     float64
+}
+
+// link is a connection from the server to a broker. It keeps the order of messages.
+type link struct {
+	*schedule
+	random *rand.Rand
+	queue  []message
+}
+
+func (l *link) put(m message, now float64) {
+	m.due = now
+	if f, slow := l.current(throttle, -1, now); slow {
+		m.due = min(f.to, f.from+(now-f.from)/f.size)
+	}
+	if l.has(jitter, -1, now) {
+		m.due += 0.25 * l.random.Float64()
+	}
+	l.queue = append(l.queue, m)
+}
+
+func (l *link) take(now float64) (message, bool) {
+	if len(l.queue) == 0 || l.queue[0].due > now || l.has(stall, -1, now) {
+		return message{}, false
+	}
+	m := l.queue[0]
+	l.queue = l.queue[1:]
+	return m, true
+}
