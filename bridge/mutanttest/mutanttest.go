@@ -110,6 +110,9 @@ func nameOf(f *ast.FuncDecl) string {
 	if generic, ok := of.(*ast.IndexExpr); ok {
 		of = generic.X
 	}
+	if generic, ok := of.(*ast.IndexListExpr); ok {
+		of = generic.X
+	}
 	return of.(*ast.Ident).Name + "." + f.Name.Name
 }
 

@@ -41,6 +41,7 @@ func (r *Record) resume(in *Input, stamp float64) {
 		return
 	}
 	in.freshness = former
+	in.peer = nil
 	in.inherited = true
 }
 

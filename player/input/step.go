@@ -22,6 +22,9 @@ type ownSteps struct {
 	lower     float64 // its latest stamp, which is below its highest
 	peak      float64 // its highest stamp before its latest short step back
 	accounted float64 // of clockSteps.stepped
+
+	peer     *Input  // another device of the robot
+	overPeer float64 // its usual lag minus that one's, when both were last on time
 }
 
 // addStepBack takes a step that an input shows. Other inputs may have shown all or part of it.
@@ -66,6 +69,7 @@ func (r *Record) noticeShortStep(in *Input, stamp, now float64, byStamps bool) {
 // measureAcrossSteps is measureDelay, without the steps of the clock.
 func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	r.followSteps(in, now-in.stamp, now)
+	r.followPeer(in, now-in.stamp)
 	usualLag := in.usualLag
 	in.measureDelay(now, byStamps)
 	fall := usualLag - in.usualLag
@@ -85,14 +89,52 @@ func (r *Record) followSteps(in *Input, lag, now float64) {
 	if pending == 0 {
 		return
 	}
-	switch share := (lag - in.lastLag) / pending; {
+	grown := lag - in.lastLag
+	switch {
 	case in.lagCount == 0:
-	case share > 0.5:
-		shift := min(share, 1) * pending
-		in.usualLag += shift
-		in.lastLag += shift
-	case now-in.delay < r.steppedAt+maxJitter: // it may have been taken before the step
+		in.accounted = r.stepped
+	case pending < 0 && grown < -minStepForward: // further steps may follow
+		in.shift(max(grown, pending))
+	case pending > 0 && grown > pending/2: // its delay may have ended meanwhile
+		in.shift(min(grown+in.delay, pending))
+		in.accounted = r.stepped
+	case now-in.delay >= r.steppedAt+maxJitter: // it was taken after the steps, on another clock
+		in.accounted = r.stepped
+	}
+}
+
+func (in *Input) shift(seconds float64) {
+	in.usualLag += seconds
+	in.lastLag += seconds
+	in.accounted += seconds
+}
+
+// followPeer ends the delay of an input that has its usual distance from a peer that is on time.
+// Steps can escape followSteps if they coincide with the end of a fault, or with each other.
+func (r *Record) followPeer(in *Input, lag float64) {
+	if in.peer == nil {
+		r.choosePeer(in)
 		return
 	}
-	in.accounted = r.stepped
+	peer := in.peer
+	switch {
+	case peer.lagCount == 0, peer.delay > suspectDelay, peer.accounted != r.stepped:
+	case lag-in.usualLag <= suspectDelay:
+		if in.accounted == r.stepped {
+			in.overPeer = in.usualLag - peer.usualLag
+		}
+	case math.Abs(lag-peer.usualLag-in.overPeer) < suspectDelay/2:
+		in.usualLag = lag
+		in.accounted = r.stepped
+	}
+}
+
+func (r *Record) choosePeer(in *Input) {
+	for _, other := range r.inputs {
+		if other != in && other.lagCount > 0 && !other.Sparse && in.lagCount > 0 {
+			in.peer = other
+			in.overPeer = in.usualLag - other.usualLag
+			return
+		}
+	}
 }

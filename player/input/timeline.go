@@ -156,8 +156,11 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 			upToDate = upToDate || in.stamp == serverClock
 		}
 	}
-	if lead := r.clock - serverClock; !r.compared || lead > r.clockLead {
+	lead := r.clock - serverClock
+	if !r.compared {
 		r.clockLead = lead
+	} else if r.clock > r.robotClock { // one reply may only show that the server's clock was set back
+		r.clockLead = max(r.clockLead, min(lead, r.robotClock-r.serverClock))
 	}
 	r.compared = true
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock

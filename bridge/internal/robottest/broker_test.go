@@ -118,18 +118,25 @@ func (b *broker) setRules(rules []config.Rule) {
 	}
 	b.book = must(b.book.Revise(b.ruleMatcher, judged))
 	b.rules = rules
-	obstacle := rules[obstacleRule]
-	sub, problem := b.matcher.Compile(protocol.Subscription{ID: "near", Condition: obstacle.When, For: obstacle.For, Trigger: protocol.TriggerChange})
-	if problem != nil {
-		panic(problem)
-	}
-	b.subscription = sub
-	b.matcher.Install(1, []*subscribe.Subscription{sub})
+	b.subscribe(rules[obstacleRule])
 	for i, r := range b.robots {
 		r.cutter.SetRules(clip.Rules(rules, func(int) bool { return false }, b.world.server.bodies[i].name))
 		r.core.SetRules(b.book, func() {})
 		r.state = r.core.Statuses()[obstacleRule].State
 	}
+}
+
+// subscribe gives the subscriber a rule's condition, unless it has that.
+func (b *broker) subscribe(rule config.Rule) {
+	if old := b.subscription; old != nil && old.Spec.Condition == rule.When && old.Spec.For == rule.For {
+		return
+	}
+	sub, problem := b.matcher.Compile(protocol.Subscription{ID: "near", Condition: rule.When, For: rule.For, Trigger: protocol.TriggerChange})
+	if problem != nil {
+		panic(problem)
+	}
+	b.subscription = sub
+	b.matcher.Install(1, []*subscribe.Subscription{sub})
 }
 
 // inherit takes the stored holds and owed stops.
