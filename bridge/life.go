@@ -290,3 +290,12 @@ func (b *life) server(p config.Player) robots.Server {
 	}
 	return s
 }
+
+// Restriction returns what the broker allows a robot. It reports false unless it reads the robot,
+// and the robot is up.
+func (b *Bridge) Restriction(robot string) (robots.Restriction, bool) {
+	if l := b.life.Load(); l != nil && l.robots != nil {
+		return l.robots.Restriction(robot)
+	}
+	return robots.Restriction{}, false
+}

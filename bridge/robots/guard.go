@@ -100,6 +100,16 @@ func (g *guard) limitOf(rule *config.Rule) config.Limit {
 	return config.Limit{}
 }
 
+// holds returns the limits in force.
+func (g *guard) holds() (all []Hold) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, limit := range g.limits {
+		all = append(all, HoldOf(limit))
+	}
+	return all
+}
+
 // describe returns the states of the rules that select the robot, for a list of so many robots.
 func (g *guard) describe(listed int) (all []RuleState) {
 	g.mu.Lock()

@@ -31,7 +31,6 @@ type Cluster struct {
 	mode    Mode
 	patrol  bool
 
-	roster     *roster
 	restricted bool       // a rule has a limit or a latch
 	wandering  *wandering // nil: the robots do not wander
 }
@@ -41,7 +40,7 @@ type Cluster struct {
 func NewCluster(d Config) (*Cluster, error) {
 	w := d.World
 	low, high := w.Model.Bounds()
-	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high), robots: w.Driver.Robots(), roster: newRoster()}
+	n := &Cluster{mode: d.Mode, patrol: d.Patrol, cells: coverage(d.Brokers, low, high), robots: w.Driver.Robots()}
 	for i := range d.Brokers {
 		n.ids = append(n.ids, brokerID(i, d.Brokers))
 	}
@@ -70,10 +69,9 @@ func NewCluster(d Config) (*Cluster, error) {
 			return nil, errors.Join(err, n.close())
 		}
 		n.brokers = append(n.brokers, b)
-		n.roster.urls = append(n.roster.urls, b.URL())
 	}
 	if w.Driver.Wanderers() != nil {
-		n.wandering = newWandering(w, n.roster, n.restricted, d.Logger)
+		n.wandering = newWandering(w, n.brokers, n.restricted)
 	}
 	return n, nil
 }
@@ -152,9 +150,6 @@ func (d *Config) broker(n *Cluster, i int, links []net.Listener, made bridge.Con
 	}
 	n.token = programToken(settings.Tokens)
 	n.restricted = slices.ContainsFunc(settings.Rules, func(r config.Rule) bool { return r.Restricts() })
-	if err := n.roster.admit(settings); err != nil {
-		return nil, err
-	}
 	b, err := bridge.New(made)
 	for tries := 0; errors.Is(err, syscall.EADDRINUSE) && tries < 2; tries++ { // once for the web UI, once for the gateway
 		taken := &settings.Broker.Listen

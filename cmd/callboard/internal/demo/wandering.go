@@ -2,9 +2,9 @@ package demo
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
+	"callboard/bridge"
 	"callboard/bridge/robots"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -23,8 +23,7 @@ const (
 // commands, so a client can still take a robot over.
 type wandering struct {
 	driver     *simdriver.Simulation
-	roster     *roster
-	logger     *slog.Logger
+	brokers    []*bridge.Bridge
 	restricted bool                 // a rule has a limit or a latch
 	robots     map[string]*wanderer // their fields belong to the simulation's goroutine
 }
@@ -40,8 +39,8 @@ type wanderer struct {
 }
 
 // newWandering must be called before the simulation starts.
-func newWandering(w World, roster *roster, restricted bool, logger *slog.Logger) *wandering {
-	g := &wandering{driver: w.Driver, roster: roster, logger: logger, restricted: restricted, robots: map[string]*wanderer{}}
+func newWandering(w World, brokers []*bridge.Bridge, restricted bool) *wandering {
+	g := &wandering{driver: w.Driver, brokers: brokers, restricted: restricted, robots: map[string]*wanderer{}}
 	for _, name := range w.Driver.Robots() {
 		r := &wanderer{model: w.Model.Find(name), stands: restricted}
 		g.robots[name] = r
@@ -65,31 +64,37 @@ func (g *wandering) run(ctx context.Context) error {
 	}
 	ticker := time.NewTicker(period)
 	defer ticker.Stop()
-	defer g.roster.transport.CloseIdleConnections()
-	warned := false
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 		}
-		listed, err := g.roster.list(ctx, g.driver.Robots())
-		if applyErr := g.driver.Do(ctx, func(w *sim.World) { g.apply(listed, w.Time()) }); applyErr != nil {
-			err = applyErr
-		}
-		if err != nil && ctx.Err() == nil && g.restricted && !warned {
-			warned = true
-			g.logger.Warn("could not read the limits of some robots; they do not wander meanwhile", "error", err)
-		}
+		allowed := g.restrictions()
+		// It fails only if the simulation has ended, or is too busy until the next tick.
+		_ = g.driver.Do(ctx, func(w *sim.World) { g.apply(allowed, w.Time()) })
 	}
 }
 
+// restrictions returns those of the robots that are up, by name.
+func (g *wandering) restrictions() map[string]robots.Restriction {
+	all := map[string]robots.Restriction{}
+	for _, name := range g.driver.Robots() {
+		for _, broker := range g.brokers {
+			if restriction, isUp := broker.Restriction(name); isUp {
+				all[name] = restriction
+			}
+		}
+	}
+	return all
+}
+
 // apply takes the robots that are up, at a simulated time.
-func (g *wandering) apply(listed map[string]listedRobot, now time.Duration) {
+func (g *wandering) apply(allowed map[string]robots.Restriction, now time.Duration) {
 	for name, r := range g.robots {
-		status, isUp := listed[name]
+		restriction, isUp := allowed[name]
 		if !g.restricted {
-			r.stands = status.Hold != nil
+			r.stands = restriction.Held
 			continue
 		}
 		if isUp && r.startsAt == 0 {
@@ -98,11 +103,11 @@ func (g *wandering) apply(listed map[string]listedRobot, now time.Duration) {
 		// Rules are blind at first, so the broker stops the robot. The simulator takes that for a client's command.
 		if isUp && !r.started && now >= r.startsAt {
 			r.started = true
-			if status.Driver == nil {
+			if !restriction.Driven {
 				g.driver.Wanderers().Pause(r.model, now)
 			}
 		}
-		r.stands = !isUp || !r.started || status.Hold != nil
-		r.limits = status.limits()
+		r.stands = !isUp || !r.started || restriction.Held
+		r.limits = restriction.Limits
 	}
 }
