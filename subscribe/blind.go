@@ -99,6 +99,9 @@ func (s *Subscription) deviceLack(sight view.Sight, kind view.Kind) (l condition
 
 // unreadLack describes a device without a reading, by its kind if that is precise enough.
 func unreadLack(sight view.Sight, d view.Source) condition.Lack {
+	if d.Missing {
+		return condition.Lack{Cause: condition.NoDevice, Of: d.Name, Why: "it is missing since a reconnect; if it was removed, restart the broker"}
+	}
 	if d.Unready || slices.ContainsFunc(sight.Devices, func(other view.Source) bool { return other.Kind == d.Kind && other.Read }) {
 		return condition.Lack{Cause: condition.NoReading, Of: d.Name}
 	}

@@ -111,7 +111,7 @@ func (m *Monitor) Follow(config subscribe.SessionConfig, open func(subscribe.Ses
 	}
 	config.Retested = func(a *view.Arrival) {
 		m.advance()
-		m.takeTest(a)
+		m.takeRetest(a)
 		if next.Retested != nil {
 			next.Retested(a)
 		}
@@ -232,6 +232,16 @@ func (m *Monitor) observe(a *view.Arrival) {
 	m.takeTest(a)
 }
 
+// takeRetest takes a test between two readings. A recording's changes get the time of that test,
+// not of the reading which has shown that it was due.
+func (m *Monitor) takeRetest(a *view.Arrival) {
+	if !m.isLive() && m.running {
+		m.backdating = m.now.shown - a.Time - a.Offset
+	}
+	m.takeTest(a)
+	m.backdating = 0
+}
+
 // takeTest brings the watches up to date with a test of a device's latest reading.
 func (m *Monitor) takeTest(a *view.Arrival) {
 	m.applyMatches()
@@ -288,7 +298,7 @@ func (m *Monitor) reportPresent(w *watch) {
 	case !m.hasTime(): // it is due as soon as there is one
 		m.deadline = math.Inf(-1)
 	case !w.lateTicks:
-		m.report(w, m.now)
+		m.report(w, m.now.after(-m.backdating))
 	}
 }
 

@@ -48,6 +48,10 @@ func (c *Criteria) NewWatchedRobot(name string, changed func(rule int, s State, 
 // Monitor returns the robot's monitor.
 func (r *Robot) Monitor() *Monitor { return r.monitor }
 
+// Up reports the start of a session. Call it before subscribe.Session.Up. The time since
+// the last session counts as away if that ended with Down.
+func (r *Robot) Up() { r.monitor.Up() }
+
 // Down reports the end of a session. Call it before subscribe.Session.Down.
 func (r *Robot) Down() {
 	r.noteLastExpiry()
@@ -59,6 +63,9 @@ func (r *Robot) CatchUp() {
 	r.monitor.advance()
 	r.monitor.refreshIfDue()
 }
+
+// Wait lets the time pass without a reading, up to an arrival time in s.
+func (r *Robot) Wait(arrival float64) { r.monitor.Review(arrival) }
 
 // Advance takes the time of a message of a robot that has no session, because the
 // longest time of any robot is the length of the run.

@@ -25,6 +25,7 @@ type timeline struct {
 	start   float64 // elapsed before this connection
 	step    float64 // the latest advance
 
+	backdating float64 // see takeRetest
 	tickTime   float64 // on which ticks age
 	tickedUpTo float64 // of a live robot: the running time that it covers
 
