@@ -18,46 +18,47 @@ const (
 // replayDriver is the driver of the devices that Player or Callboard replays.
 const replayDriver = "readlog"
 
+// meetDeadlines makes the rules blind whose inputs expire, until ctx ends. It does no work for
+// clients, and never waits for any.
+func (r *Robots) meetDeadlines(ctx context.Context) {
+	ticker := time.NewTicker(deadlineEach)
+	defer ticker.Stop()
+	for {
+		ticks := ticker.C
+		if len(r.rulebook.Load().rules) == 0 {
+			ticks = nil
+		}
+		select {
+		case <-ticks:
+		case <-r.ruled:
+		case <-ctx.Done():
+			return
+		}
+		now := float64(r.config.Clock.Micro()) / 1e6
+		for _, s := range r.now().sessions {
+			for _, one := range s.robots {
+				if one.guard.isDue(now) {
+					one.core.Expire(now)
+				}
+			}
+		}
+	}
+}
+
 // keepTime gives the robots' cores the time that no reading brings, until ctx ends.
 func (r *Robots) keepTime(ctx context.Context) {
-	deadlines := time.NewTicker(deadlineEach)
-	defer deadlines.Stop()
 	advances := time.NewTicker(advanceEach)
 	defer advances.Stop()
 	odometry := time.NewTicker(odometryEach)
 	defer odometry.Stop()
 	for {
-		due := deadlines.C
-		if len(r.rulebook.Load().rules) == 0 {
-			due = nil
-		}
 		select {
-		case <-due:
-			r.meetDeadlines()
 		case <-advances.C:
 			r.advanceQuiet()
 		case <-odometry.C:
 			r.warnOfOdometry()
 		case <-ctx.Done():
 			return
-		}
-	}
-}
-
-func (r *Robots) meetDeadlines() {
-	now := float64(r.config.Clock.Micro()) / 1e6
-	for _, s := range r.now().sessions {
-		for _, one := range s.robots {
-			if !one.guard.isDue(now) {
-				continue
-			}
-			if !s.testing.TryLock() { // clients are being tested
-				one.core.Expire(s.now())
-				continue
-			}
-			s.decoded = time.Now()
-			one.advance(s.now())
-			s.testing.Unlock()
 		}
 	}
 }

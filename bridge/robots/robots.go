@@ -170,6 +170,7 @@ type Robots struct {
 	supplyChanges atomic.Uint64
 
 	rulebook atomic.Pointer[rulebook]
+	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
 	clips    *clipwriter.Writer
 
@@ -200,6 +201,7 @@ func New(c Config) (*Robots, error) {
 	if !c.Shadow {
 		r.active.open()
 	}
+	r.ruled = make(chan struct{}, 1)
 	r.ruleLog = lograte.New(c.Logger)
 	r.clips = clipwriter.New(clipwriter.Config{Memory: c.ClipMemory, Files: c.ClipFiles, Logger: c.Logger, RuleLog: r.ruleLog})
 	r.rulebook.Store(&rulebook{compiled: new(query.Rulebook)})

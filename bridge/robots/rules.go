@@ -38,6 +38,10 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	}
 	next := &rulebook{rules: rules, compiled: compiled}
 	r.rulebook.Store(next)
+	select {
+	case r.ruled <- struct{}{}:
+	default:
+	}
 	r.clips.SetRules(rules)
 	for _, one := range r.now().byName {
 		one.session.testing.Lock()

@@ -198,11 +198,10 @@ func (b *broker) advance(tick int) {
 		b.read()
 	}
 	for _, r := range b.robots {
-		due := tick%2 == 0 && now > r.core.Deadline()
-		switch {
-		case busy && due:
+		if tick%2 == 0 && now > r.core.Deadline() {
 			r.core.Expire(now)
-		case !busy && (due || tick%10 == 5):
+		}
+		if tick%10 == 5 && !busy {
 			r.core.Advance(now)
 		}
 		if tick%10 == 5 && !busy && b.link != nil && !b.asking && r.core.WantsRoundTrip() {

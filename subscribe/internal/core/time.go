@@ -33,7 +33,7 @@ func End(r *Robot) (last float64) {
 	return last
 }
 
-// Deadline returns the arrival time in s after which a rule needs Advance or Expire. The caller
+// Deadline returns the arrival time in s after which Expire has work to do. The caller
 // must hold Config.Exclusion.
 func (r *Robot) Deadline() float64 {
 	if r.monitor == nil {
