@@ -43,6 +43,9 @@ type eventInput struct {
 	steady  bool // it has turned out to report at a rate
 	toggles toggleTest
 
+	latestStamp float64 // also while it is steady
+	stoppedAs   uint64  // the fingerprint of its latest reading while the clock stood
+
 	reading uint64  // see eventInputs.readings
 	stamp   float64 // without jitter
 	offset  float64 // puts stamp on the robot's clock
@@ -89,6 +92,24 @@ func (e *eventInputs) clear() {
 	e.readings++
 }
 
+// restart follows a clock reset. The last readings of the inputs that report only changes still
+// stand, so they count from now.
+func (e *eventInputs) restart() {
+	e.followClock()
+	for _, in := range e.inputs {
+		if in.steady {
+			continue
+		}
+		e.robot.Restamp(in.device, e.clock)
+		e.readings++
+		in.reading = e.readings
+		in.stamp = e.clock
+		in.offset = 0
+		in.clock = e.clock
+		in.arrival = e.robot.Inputs().Arrival()
+	}
+}
+
 func (e *eventInputs) find(device player.Addr) *eventInput {
 	for _, in := range e.inputs {
 		if in.device.Interf == device.Interf && in.device.Index == device.Index {
@@ -121,8 +142,11 @@ func (e *eventInputs) take(a *view.Arrival) {
 		e.inputs = append(e.inputs, in)
 	}
 	in.toggles.take(a)
-	steady := !in.toggles.passed && hasRate(record, in.Input)
-	if steady && in.steady {
+	// By default, a published reading has the robot's time, which may have stopped.
+	isStopped := in.Published && in.latestStamp == a.Steady() && !isFirst && !e.hasTimekeeper()
+	in.latestStamp = a.Steady()
+	steady := !isStopped && !in.toggles.passed && hasRate(record, in.Input)
+	if steady && in.steady || isStopped && in.repeats(a) {
 		return
 	}
 	e.readings++
@@ -141,6 +165,13 @@ func (e *eventInputs) take(a *view.Arrival) {
 	default:
 		in.grace = 0
 	}
+}
+
+// repeats reports whether a reading equals the previous one with the same stamp. It is then no event.
+func (in *eventInput) repeats(a *view.Arrival) bool {
+	previous := in.stoppedAs
+	in.stoppedAs, _ = a.Fingerprint()
+	return !in.steady && in.stamp == a.Steady() && in.stoppedAs == previous
 }
 
 func hasRate(record *input.Record, in *input.Input) bool {

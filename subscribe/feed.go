@@ -36,6 +36,9 @@ func (s *Session) Precede(next *Session) {
 	s.Prime()
 }
 
+// Succeed makes a new session of a robot remember the faults that an ended one knew of.
+func (s *Session) Succeed(ended *Session) { s.feed.robot.Succeed(ended.feed.robot) }
+
 // Close ends a session that precedes another, and frees its history. It reports no states.
 func (s *Session) Close() {
 	s.feed.sessions = slices.DeleteFunc(s.feed.sessions, func(other *Session) bool { return other == s })
@@ -47,9 +50,8 @@ func (s *Session) Close() {
 func (f *feed) test(a *view.Arrival) {
 	isReset := a.Back
 	if isReset {
-		f.health.events.clear()
-	}
-	if device := a.Device; f.health.events.kinds != 0 && f.passToClock(a) {
+		f.health.events.restart()
+	} else if device := a.Device; f.health.events.kinds != 0 && f.passToClock(a) {
 		f.robot.Last(device.Addr) // the retests have reused a
 	}
 	f.health.take(a)
@@ -59,6 +61,18 @@ func (f *feed) test(a *view.Arrival) {
 	for _, s := range f.sessions {
 		a.Back = isReset // a session that looks at the reading again gets it without
 		s.test(a)
+	}
+	if isReset {
+		f.retestEvents()
+	}
+}
+
+// retestEvents follows a reset of the sessions' states, which no event may follow for hours.
+func (f *feed) retestEvents() {
+	for _, s := range f.sessions {
+		if !s.blind {
+			s.primeEvents(false)
+		}
 	}
 }
 
@@ -190,12 +204,15 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	f.setArrival(s.config.Arrival)
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset {
-		f.health.events.clear()
+		f.health.events.restart()
 	} else if f.health.events.kinds != 0 {
 		f.passToClock(nil)
 	}
 	for _, s := range f.sessions {
 		s.passTime(time, isReset)
+	}
+	if isReset {
+		f.retestEvents()
 	}
 }
 

@@ -6,17 +6,21 @@ import (
 	"callboard/player"
 )
 
-// PrimeEvents tests the "change" subscriptions that have had no test, and whose inputs all report
-// only changes, on the latest readings. They might otherwise wait for hours. Like a retest, it
-// calls SessionConfig.Retested.
+// PrimeEvents tests the "change" subscriptions that have had no test on the latest readings, if the
+// next may not come for hours: their inputs all report only changes, or the simulator is paused.
+// Like a retest, it calls SessionConfig.Retested.
 func (s *Session) PrimeEvents() {
 	s.begin()
 	defer s.end()
+	s.primeEvents(s.Inputs().Paused())
+}
+
+func (s *Session) primeEvents(anyInput bool) {
 	events := &s.feed.health.events
 	var waiting []*entry
 	for e, st := range s.states { // emit sorts
 		isUntested := e.sub.tellsFalse() && !st.told && !e.sub.OnTicks() && !s.over(e)
-		if isUntested && e.sub.Kinds()&events.kinds != 0 && events.testing(e.sub, func(*eventInput) {}) {
+		if isUntested && (anyInput || e.sub.Kinds()&events.kinds != 0 && events.testing(e.sub, func(*eventInput) {})) {
 			waiting = append(waiting, e)
 		}
 	}

@@ -70,6 +70,17 @@ type robot struct {
 // now is Unix time in s.
 func (s *session) now() float64 { return float64(s.owner.config.Clock.Micro()) / 1e6 }
 
+// succeed takes over from the robot of a replaced session. If it reads the same devices, the
+// replacement is only a reconnect, and ends no fault.
+func (r *robot) succeed(old *robot) {
+	r.pilot.Succeed(old.pilot)
+	if r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns) {
+		old.session.testing.Lock()
+		defer old.session.testing.Unlock()
+		r.matching.Succeed(old.matching)
+	}
+}
+
 func (r *robot) up(devices []*player.Device) {
 	r.mu.Lock()
 	r.state, r.since, r.devices, r.err = protocol.RobotUp, r.session.now(), devices, nil

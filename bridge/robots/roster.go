@@ -140,7 +140,7 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 	for _, s := range gone {
 		for _, one := range s.robots {
 			if next := all.byName[one.name]; next != nil {
-				next.pilot.Succeed(one.pilot)
+				next.succeed(one)
 			}
 			if next := all.byName[one.name]; next != nil && next.session.server.Turn == s.server.Turn {
 				next.silent = maps.Clone(one.silent) // so that these devices are reported as up again

@@ -34,6 +34,14 @@ func (r *Robot) note(v *device, stamp, arrived float64) (reset bool) {
 	return reset
 }
 
+// Restamp gives a device's latest reading another time, in s.
+func (r *Robot) Restamp(a player.Addr, time float64) {
+	if v := r.devices.get(a); v != nil {
+		v.time = time
+		v.slip = 0
+	}
+}
+
 // Clock returns the robot's time in s: that of its latest reading, on one clock for all
 // devices. It reports false before the first reading.
 func (r *Robot) Clock() (float64, bool) { return r.inputs.Clock() }

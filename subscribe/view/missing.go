@@ -9,6 +9,12 @@ import (
 // A real robot that returns without one of its sensors may have lost it. The sensor therefore
 // stays in its Sight. A simulator may have loaded another world instead.
 
+// Succeed takes over what another Robot, which is down, remembers of earlier connections.
+func (r *Robot) Succeed(ended *Robot) {
+	r.missing = ended.missing
+	r.inputs = ended.inputs
+}
+
 // noteMissing remembers the sensors of a connection that ends.
 func (r *Robot) noteMissing() {
 	if r.inputs.Server != input.RealServer {

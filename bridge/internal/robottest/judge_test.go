@@ -17,7 +17,7 @@ const (
 	recovery      = 5   // from the last fault until a robot obeys again
 	quickRecovery = 1   // the same after a start, or a simulator's restart
 	agreement     = 2.5 // for subscribers to be told what a rule knows
-	latchDelay    = 0.3 // beyond the rule's for
+	latchDelay    = 0.8 // beyond the rule's for: the robot's time may first have to be found silent
 )
 
 // judge is what the checks remember of one robot.
@@ -68,8 +68,8 @@ func (w *world) checkSafety(robot int) {
 		j.pressedAt = 0
 		return
 	}
-	if j.pressedAt != 0 && (w.has(pause, -1, w.now) || w.has(slowClients, -1, w.now) || w.reloadsNow()) {
-		j.pressedAt = w.now // its for begins again, or waits
+	if j.pressedAt != 0 && w.restartsFor() {
+		j.pressedAt = w.now
 	}
 	latched := j.pressedAt != 0 && w.now-j.pressedAt > w.rules[1].For/min(1, w.pace)+latchDelay
 	if j.held {
@@ -83,8 +83,19 @@ func (w *world) checkSafety(robot int) {
 	}
 }
 
-func (w *world) reloadsNow() bool {
-	return slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == reload && w.reaches(f.from) })
+// restartsFor reports whether the for of a rule begins again now, or waits.
+func (w *world) restartsFor() bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		until := f.to + step
+		switch f.kind {
+		case stepClock:
+			until += 1 // after a short step back, the robot's time waits for its stamps
+		case pause, slowClients, reload:
+		default:
+			return false
+		}
+		return f.from <= w.now && w.now <= until
+	})
 }
 
 // recovering reports whether a fault may still affect a robot. A pause is no fault.

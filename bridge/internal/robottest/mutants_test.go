@@ -25,6 +25,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "clients delay no deadline", In: "core.Robot.Expire", From: "judge.Expire(r.monitor, now)", To: ""},
 		{Rule: "a reloaded rule needs no new event", In: "core.Robot.SetRules", From: "r.session.PrimeEvents()", To: ""},
 		{Rule: "time passes between events", In: "retester.passUntil", From: "if r.session.blind {", To: "if true {"},
+		{Rule: "an event outlasts a clock reset", In: "feed.retestEvents", From: "!s.blind", To: "false"},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }

@@ -87,6 +87,7 @@ var kinds = []kind{
 	{name: "Clocks", faults: []faultKind{stepClock, stepClock, freezeClock, lagScans, dropScans, throttle}, marks: []string{"same coverage"}},
 	{name: "Reconnects", faults: []faultKind{disconnect, disconnect, freezeScans, lagScans, loseScanner, stepClock}, marks: []string{"remedy"}},
 	{name: "Orders", faults: slices.Concat(orders, orders, brokerFaults, linkFaults), marks: []string{"held", "latched"}},
+	{name: "Buttons", faults: []faultKind{press, press, stepClock, stepClock, freezeClock, reload}, marks: []string{"latched"}},
 	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
 	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner})},
@@ -94,7 +95,6 @@ var kinds = []kind{
 
 const (
 	obstacleRule = 0 // index in each list of rules
-	buttonFor    = 0.2
 	restartAfter = 2 // the window of a rule
 )
 
@@ -114,7 +114,7 @@ func drawRules(random *rand.Rand) []config.Rule {
 	obstacle.Record = &config.Record{Before: 1, After: 1, Longest: 5}
 	return []config.Rule{
 		obstacle,
-		{Name: "button", When: `topic("estop").data > 0`, For: pick(random, 0, buttonFor), Latch: true},
+		{Name: "button", When: `topic("estop").data > 0`, For: pick(random, 0, 0.2, 2), Latch: true},
 		{Name: "no-crash", When: "position.stall", Expect: "never"},
 	}
 }
