@@ -29,6 +29,7 @@ export class Address {
 
   /** Shows what the address says. */
   take() {
+    this.#written = location.hash;
     const said = new URLSearchParams(location.hash.slice(1));
     const { views, robots, watches, map, timeline, replay, plot } = this.#parts;
     if (said.has("robot")) robots.want(said.get("robot"));
@@ -45,6 +46,7 @@ export class Address {
   }
 
   #note() {
+    if (location.hash !== this.#written) return; // somebody has changed it, and hashchange follows
     const { views, robots, watches, map, timeline, replay, plot } = this.#parts;
     const said = new URLSearchParams();
     if (views.current !== "conditions") said.set("view", views.current);
@@ -59,6 +61,7 @@ export class Address {
     for (const { spec: s } of watches.all.slice(0, mostConditions)) said.append("condition", words(s));
     this.#written = said.size ? `#${said}` : "";
     if (location.hash !== this.#written) history.replaceState(null, "", this.#written || location.pathname + location.search);
+    this.#written = location.hash;
   }
 }
 
