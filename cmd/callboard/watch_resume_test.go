@@ -204,6 +204,8 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 	a.resume(anyNumber)
 	a.stopAfter("watching", os.Interrupt, 0)
 	a.publish("oven", 10)
+	a.resume(anyNumber, "--count", "1")
+	a.exits(0)
 	file := filepath.Join(a.dir, "session")
 	older, err := os.ReadFile(file)
 	a.must(err)
