@@ -63,9 +63,9 @@ func (r *Record) Paused() bool {
 }
 
 // keepUp returns the running time by which a simulator is ahead of real time, and advances to it.
-// The input's reading has advanced the robot's clock by step.
+// The input's reading has advanced the robot's clock by step. One with an offset may only be catching up.
 func (r *Record) keepUp(in *Input, stamp, step float64) float64 {
-	if r.Server != SimulatedServer || r.Unpaced || in.lagCount == 0 {
+	if r.Server != SimulatedServer || r.Unpaced || in.lagCount == 0 || in.offset != 0 {
 		return 0
 	}
 	gain := min(step, in.usualLag-(r.now.running-stamp))

@@ -88,8 +88,8 @@ func (w *world) restartsFor() bool {
 	return slices.ContainsFunc(w.faults, func(f fault) bool {
 		until := f.to + step
 		switch f.kind {
-		case stepClock:
-			until += 1 // after a short step back, the robot's time waits for its stamps
+		case stepClock, freezeClock: // for counts the robot's time, which waits after a short step back
+			until += 1
 		case pause, slowClients, reload:
 		default:
 			return false

@@ -49,6 +49,23 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
+// TestHardSeeds runs schedules that have found faults, and are too rare for an ordinary run.
+func TestHardSeeds(t *testing.T) {
+	for _, k := range kinds {
+		for _, seed := range hardSeeds[k.name] {
+			if _, err := run(draw(k, seed), nil); err != nil {
+				t.Errorf("%s, seed %d: %v", k.name, seed, err)
+			}
+		}
+	}
+}
+
+var hardSeeds = map[string][]uint64{
+	"Clocks":     {438, 934, 1336},
+	"Simulation": {4002834215},
+	"Everything": {82, 626, 782},
+}
+
 func TestSeed(t *testing.T) {
 	if os.Getenv("CALLBOARD_SEED") == "" {
 		t.Skip("CALLBOARD_SEED is not set")
