@@ -1,6 +1,9 @@
 package input
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 const (
 	rounding     = 1e-6
@@ -121,8 +124,11 @@ func (r *Record) placeByArrival(arrival float64, reset bool) moment {
 // step of the stamps. It reports false if the server has sent nothing.
 func (r *Record) front() (taken, step float64, ok bool) {
 	taken = math.Inf(-1)
+	// An input with few readings may have had them all in one backlog, and then shows no delay.
+	showsDelay := func(in *Input) bool { return in.lagCount > 1 && !in.Sparse }
+	anyShowsDelay := slices.ContainsFunc(r.inputs, showsDelay)
 	for _, in := range r.inputs {
-		if in.Published || !in.heard {
+		if in.Published || !in.heard || anyShowsDelay && !showsDelay(in) {
 			continue
 		}
 		taken = max(taken, in.running.advanced-in.delay)

@@ -45,7 +45,8 @@ type robot struct {
 	cutter        *clip.Cutter
 	rises, events int // of the obstacle rule, and in its clips
 	state         query.RuleState
-	notified      bool // the subscriber's state
+	scannedAt     float64 // see message
+	notified      bool    // the subscriber's state
 }
 
 func must[T any](value T, err error) T {
@@ -228,6 +229,9 @@ func (b *broker) read() {
 		}
 		must(0, r.cutter.Arrive(m.reading, 0))
 		r.core.Arrive(m.reading)
+		if m.reading.Device == w.server.bodies[m.robot].front {
+			r.scannedAt = m.scannedAt
+		}
 		if !b.standby {
 			w.delivered(m)
 		}

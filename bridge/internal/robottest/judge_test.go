@@ -53,6 +53,7 @@ func (w *world) judge(robot int) {
 		w.judges[robot].agreedAt = w.now
 		return
 	}
+	w.checkEvidence(robot)
 	w.checkWork(robot)
 	w.checkSubscriber(robot)
 }
@@ -80,6 +81,17 @@ func (w *world) checkSafety(robot int) {
 	}
 	if (j.held || latched) && b.velocity != 0 {
 		w.fail("%s moves, although it is held or its button is pressed", b.name)
+	}
+}
+
+// checkEvidence: a robot at the edge of a clear rule's reach could not have driven to the wall since
+// its scan was taken. The wall itself shows that only if the robot happens to be there.
+func (w *world) checkEvidence(robot int) {
+	r := w.active.robots[robot]
+	justStarted := slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == restart && w.now >= f.from && w.now < f.to+quickRecovery })
+	age := w.server.elapsed - r.scannedAt
+	if r.state == (query.RuleState{}) && age > reach/speed && !justStarted {
+		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
 	}
 }
 

@@ -62,7 +62,7 @@ func TestHardSeeds(t *testing.T) {
 
 var hardSeeds = map[string][]uint64{
 	"Clocks":     {438, 934, 1336},
-	"Simulation": {4002834215},
+	"Simulation": {4002834215, 260436491164, 1000590530172},
 	"Everything": {82, 626, 782},
 }
 

@@ -29,6 +29,7 @@ type body struct {
 	scans   []player.Reading // of front, which its driver has not sent yet
 	takenAt []float64        // of those
 	last    player.Reading   // that was sent
+	lastAt  float64          // when that was taken
 }
 
 func newBody(index int, gap float64) *body {
@@ -174,6 +175,7 @@ func (v *server) sense(robot int, now float64) {
 	for len(b.scans) > 0 && b.takenAt[0] <= v.elapsed-lag {
 		if !v.has(freezeScans, robot, now) || b.last.Device == nil {
 			b.last = b.scans[0]
+			b.lastAt = b.takenAt[0]
 		}
 		b.scans = b.scans[1:]
 		b.takenAt = b.takenAt[1:]
@@ -185,17 +187,18 @@ func (v *server) sense(robot int, now float64) {
 
 func (v *server) send(robot int, reading player.Reading, now float64) {
 	for _, l := range v.links {
-		l.put(message{robot: robot, reading: reading}, now)
+		l.put(message{robot: robot, reading: reading, scannedAt: v.bodies[robot].lastAt}, now)
 	}
 }
 
 // message is a reading, or the reply to a request that was sent at askedAt.
 type message struct {
-	robot   int
-	reading player.Reading
-	askedAt float64
-	clock   float64
-	due     float64
+	robot     int
+	reading   player.Reading
+	askedAt   float64
+	scannedAt float64 // of the front scanner's latest reading, in the robots' time
+	clock     float64
+	due       float64
 }
 
 // link is a connection from the server to a broker. It keeps the order of messages.
