@@ -142,6 +142,7 @@ func (e *eventInputs) take(a *view.Arrival) {
 		e.inputs = append(e.inputs, in)
 	}
 	in.toggles.take(a)
+	in.Switch = in.toggles.passed
 	// By default, a published reading has the robot's time, which may have stopped.
 	isStopped := in.Published && in.latestStamp == a.Steady() && !isFirst && !e.hasTimekeeper()
 	in.latestStamp = a.Steady()

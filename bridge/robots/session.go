@@ -262,9 +262,12 @@ func (s *session) Changed(d client.Device) {
 		s.devices.Put(device{d.Interf, d.Index}, o)
 		defer o.robot.pilot.Opened(layout.Bare(d.Addr))
 	}
-	r, known := o.robot, s.describe(o.robot, d)
+	r := o.robot
+	known := s.describe(r, d)
 	news := o.known == nil || o.known.Annotation.Silent != d.Annotation.Silent
-	o.known, o.guide, o.dormant = known, r.pilot.NoteDevice(d), d.Dormant
+	o.known = known
+	o.guide = r.pilot.NoteDevice(d)
+	o.dormant = d.Dormant
 	if d.Annotation.Silent { // no reading follows that would carry the change
 		s.decoded = time.Now()
 		r.past.add(entry{at: s.decoded, device: known, silent: true})

@@ -21,6 +21,9 @@ func (r *robot) begin(devices []*player.Device) {
 	server := r.session.serverKind(devices)
 	r.clips.Up(devices)
 	r.core.Up(devices, server)
+	if client := r.session.client; client != nil {
+		r.core.MeasureLink(client.SetupRoundTrip().Seconds())
+	}
 	r.matching.Inputs().Server = server
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)

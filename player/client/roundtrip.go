@@ -18,6 +18,16 @@ func (c *Client) AskClock() {
 	}
 }
 
+// SetupRoundTrip returns how long the server took to answer this connection's first request, or
+// 0 without a connection.
+func (c *Client) SetupRoundTrip() time.Duration {
+	s, err := c.current()
+	if err != nil {
+		return 0
+	}
+	return s.setupRoundTrip
+}
+
 // askClock sends a request that the server answers itself, however busy its drivers are.
 func (s *session) askClock(now time.Time) error {
 	if s.askingClock || len(s.listed) == 0 {

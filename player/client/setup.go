@@ -95,6 +95,7 @@ func (s *session) begin(now time.Time) error {
 		if err := a.failed(); err != nil {
 			return fmt.Errorf("set the data mode: %w", err)
 		}
+		s.setupRoundTrip = time.Since(now)
 		return s.own(time.Now(), self, player.PlayerDevlist, nil, s.list)
 	})
 }

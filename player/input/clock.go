@@ -1,6 +1,9 @@
 package input
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // The inputs of one robot can stamp their readings with different clocks. Each has an offset
 // that puts its stamps on the robot's clock. All are 0 while the clocks agree.
@@ -46,8 +49,14 @@ func (r *Record) Skewed() (in *Input, seconds float64) {
 	return nil, 0
 }
 
-// align puts a stamp on the robot's clock.
-func (r *Record) align(in *Input, stamp float64) (steady float64, reset bool) {
+// isOnTime reports whether a stamp is about as far from its arrival time as the input's earlier ones.
+func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
+	lag := arrival - r.lost - stamp
+	return r.timed && !r.Unpaced && in.lagCount > 0 && math.Abs(lag-in.usualLag) < MinTimeout
+}
+
+// align puts a stamp on the robot's clock. One that is on time is no leap, even if the clock had fallen behind.
+func (r *Record) align(in *Input, stamp float64, onTime bool) (steady float64, reset bool) {
 	previous := in.stamps.highest
 	first := !in.stamps.begun
 	if in.Topic && !first && stamp < previous && r.hasDeviceClock() { // only a device shows a reset then
@@ -79,19 +88,18 @@ func (r *Record) align(in *Input, stamp float64) (steady float64, reset bool) {
 		in.offset = max(0, r.clock-steady)
 	}
 	in.reading = r.readings
+	if steady+in.offset-r.clock > MaxLag && !onTime {
+		r.leaptAt = r.readings
+	}
 	r.advanceClock(steady+in.offset, first)
 	return steady, reset
 }
 
 func (r *Record) advanceClock(to float64, newInput bool) {
-	step := to - r.clock
-	if !(step > 0) {
+	if !(to > r.clock) {
 		return
 	}
 	r.clock = to
-	if step > MaxLag {
-		r.leaptAt = r.readings
-	}
 	if newInput {
 		r.compared = false
 	}

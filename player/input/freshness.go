@@ -52,6 +52,7 @@ type freshness struct {
 	lastLag  float64
 	lagCount int
 	delay    float64 // of the latest lag over the usual one
+	excused  float64 // its further delay; see Record.excusedSince
 	inBurst  bool
 
 	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
@@ -87,11 +88,13 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		r.noticeShortStep(in, stamp, at.running, byStamps)
 	}
 	previousDelay := in.delay
+	previousExcused := in.excused
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.stamp = stamp
 		in.hasLower = false
 		r.measureAcrossSteps(in, at.running, byStamps)
+		in.excused = r.excusedSince(at.running - in.delay)
 		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
@@ -109,7 +112,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.arrival.advanced = at.arrival
 		in.running.advance(at.running, in.delay-previousDelay)
 	case advances:
-		in.arrival.advance(at.arrival, in.delay-previousDelay)
+		in.arrival.advance(at.arrival, in.delay-previousDelay+in.excused-previousExcused)
 		in.running.advance(at.running, in.delay-previousDelay)
 	}
 	in.arrival.arrived = at.arrival
@@ -190,6 +193,9 @@ func (in *Input) neverExpires(need Need) bool {
 // clock advances in steps, so steady messages can have uneven stamps. A burst within one step is not steady.
 func (in *Input) hasSteadyRate() bool {
 	stamps := &in.running.period
+	if in.Switch && stamps.rested { // a person may press it a few times in a rhythm
+		return stamps.credit > maxSteadyCredit/2
+	}
 	return stamps.steady() || in.messages.steady() && stamps.count >= leastSteadyGaps
 }
 

@@ -15,6 +15,7 @@ type Period struct {
 	regular bool
 	even    bool // regular by a stricter test, which few series of events pass
 	credit  int  // each even gap adds one, and each uneven gap takes one
+	rested  bool // its first even gaps followed one that would have been a silence
 }
 
 // Add takes the seconds between two readings. It ignores a gap that is not positive.
@@ -27,6 +28,9 @@ func (p *Period) Add(gap float64) {
 	if old := float64(*slot); gap >= 1.01*old || old >= 1.01*gap {
 		*slot = float32(gap)
 		p.estimate()
+	}
+	if p.even && p.credit == 0 {
+		p.rested = p.rested || float64(slices.Max(p.gaps[:])) > Need{}.timeout(p.seconds)
 	}
 	if p.even {
 		p.credit = min(p.credit+1, maxSteadyCredit)

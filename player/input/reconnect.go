@@ -11,6 +11,7 @@ func (r *Record) Clear() {
 		next.begun = r.begun
 		next.now = r.now
 		next.lost = r.lost
+		next.excuses = r.excuses
 	}
 	*r = next
 }

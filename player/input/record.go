@@ -46,6 +46,8 @@ type Input struct {
 	// Topic says that it is a ROS topic. One without a steady rate reports events, and expires
 	// only by a Need.Timeout. Its stamps may come from several publishers.
 	Topic bool
+	// Switch says that its readings alternate, as those of a button do.
+	Switch bool
 
 	alignment
 	freshness
@@ -86,13 +88,13 @@ func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset 
 	restarted := !in.stamps.begun
 	hadClock := r.hasClock
 	previous := r.clock
-	steady, reset = r.align(in, stamp)
+	steady, reset = r.align(in, stamp, r.isOnTime(in, stamp, arrival))
 	if r.Unpaced && hadClock && !reset {
 		r.now.running += max(0, r.clock-previous)
 	}
 	at, byStamps := r.place(stamp, arrival, reset)
 	if hadClock && !restarted && !reset {
-		at.running += r.keepUp(in, stamp, r.clock-previous)
+		at.running += r.keepUp(in, stamp)
 	}
 	if !in.heard && r.former != nil {
 		r.resume(in, stamp)

@@ -16,15 +16,40 @@ const (
 // pausedAfter is how long a server's clock must stand before it is called paused, rather than slow.
 const pausedAfter = 1
 
+// maxRoundTrip is the longest that a round trip can take without a backlog. Stamps do not show
+// one that was there before the first reading.
+const maxRoundTrip = MinTimeout
+
 // link is what round trips have shown of a connection.
 type link struct {
 	repliedAt     float64 // arrival time of the latest reply
-	quickest      float64 // the shortest round trip
-	backlog       float64 // of the latest round trip over that
+	measured      bool    // a round trip has ended
+	quickest      float64 // the shortest
+	backlog       float64 // of the latest round trip over that, or over maxRoundTrip
+	gained        float64 // by a simulator on real time
 	standing      bool    // the clocks were the same in the last two replies
 	standingSince float64 // arrival time of the first such reply
 	stoodAt       float64 // arrival time of the latest
 }
+
+// MeasureLink takes the duration of a round trip. RoundTrip does that too, so only those that set
+// up a connection need it.
+func (r *Record) MeasureLink(seconds float64) {
+	if !r.measured || seconds < r.quickest {
+		r.quickest = seconds
+	}
+	r.measured = true
+	r.backlog = seconds - min(r.quickest, maxRoundTrip)
+}
+
+// mayOutrunBacklog reports whether a fast simulator is due for a round trip. Its readings can keep
+// up with real time even through a growing backlog.
+func (r *Record) mayOutrunBacklog() bool {
+	return r.gained > MinTimeout && r.now.arrival-r.repliedAt > MinTimeout/2
+}
+
+// HasSlowLink reports whether every round trip of the connection has had a backlog.
+func (r *Record) HasSlowLink() bool { return r.quickest > maxRoundTrip }
 
 // takeReply takes a reply that has just arrived. stands says that no clock has advanced since the one before.
 func (r *Record) takeReply(sent float64, stands bool) {
@@ -32,11 +57,7 @@ func (r *Record) takeReply(sent float64, stands bool) {
 		return
 	}
 	now := r.now.arrival
-	took := max(0, now-sent)
-	if r.repliedAt == 0 || took < r.quickest {
-		r.quickest = took
-	}
-	r.backlog = took - r.quickest
+	r.MeasureLink(max(0, now-sent))
 	if !r.standing {
 		r.standingSince = r.repliedAt
 	}
@@ -53,7 +74,8 @@ func (r *Record) delayOf(in *Input) float64 {
 	if in.Published || r.Unpaced {
 		return in.delay
 	}
-	return max(in.delay, r.backlog)
+	hidden := max(0, r.quickest-maxRoundTrip) // in its usual lag
+	return max(in.delay+in.excused+hidden, r.backlog)
 }
 
 // Paused reports whether the server is a simulator or replay that still answers, and whose clock stands.
@@ -63,15 +85,21 @@ func (r *Record) Paused() bool {
 }
 
 // keepUp returns the running time by which a simulator is ahead of real time, and advances to it.
-// The input's reading has advanced the robot's clock by step. One with an offset may only be catching up.
-func (r *Record) keepUp(in *Input, stamp, step float64) float64 {
+// An input with an offset may only be catching up, and so may any up to the others' stamps.
+func (r *Record) keepUp(in *Input, stamp float64) float64 {
 	if r.Server != SimulatedServer || r.Unpaced || in.lagCount == 0 || in.offset != 0 {
 		return 0
 	}
-	gain := min(step, in.usualLag-(r.now.running-stamp))
+	gain := in.usualLag - (r.now.running - stamp)
+	for i := 0; i < len(r.inputs) && gain > 0; i++ {
+		if other := r.inputs[i]; other.offset == 0 && other.stamps.begun {
+			gain = min(gain, stamp-other.stamp)
+		}
+	}
 	if !(gain > 0) {
 		return 0
 	}
+	r.gained += gain
 	r.lost -= gain
 	r.now.running += gain
 	return gain

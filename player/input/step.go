@@ -22,6 +22,7 @@ type ownSteps struct {
 	lower     float64 // its latest stamp, which is below its highest
 	peak      float64 // its highest stamp before its latest short step back
 	accounted float64 // of clockSteps.stepped
+	resetAt   float64 // running time of its latest reset
 
 	peer     *Input  // another device of the robot
 	overPeer float64 // its usual lag minus that one's, when both were last on time
@@ -38,6 +39,7 @@ func (r *Record) addStepBack(in *Input, seconds, now float64) {
 // takeReset takes a stamp that is below the input's highest after a reset or a reconnect.
 func (r *Record) takeReset(in *Input, stamp, now float64) {
 	in.stamp = math.Inf(-1)
+	in.resetAt = now
 	if in.lagCount > 0 && finite(stamp) {
 		r.addStepBack(in, now-stamp-in.lastLag, now)
 	}
@@ -69,8 +71,11 @@ func (r *Record) noticeShortStep(in *Input, stamp, now float64, byStamps bool) {
 // measureAcrossSteps is measureDelay, without the steps of the clock.
 func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	r.followSteps(in, now-in.stamp, now)
-	r.followPeer(in, now-in.stamp)
+	r.followPeer(in, now-in.stamp, now)
 	usualLag := in.usualLag
+	if now-in.stamp < usualLag-minStepForward && r.Server != AnyServer { // only a round trip can show that its delay has ended
+		r.backlog = max(r.backlog, in.delay)
+	}
 	in.measureDelay(now, byStamps)
 	fall := usualLag - in.usualLag
 	if fall < minStepForward || in.lagCount <= learningReadings {
@@ -93,6 +98,8 @@ func (r *Record) followSteps(in *Input, lag, now float64) {
 	switch {
 	case in.lagCount == 0:
 		in.accounted = r.stepped
+	case pending < 0 && lag < in.usualLag-minStepForward: // it may have become late meanwhile
+		in.shift(pending)
 	case pending < 0 && grown < -minStepForward: // further steps may follow
 		in.shift(max(grown, pending))
 	case pending > 0 && grown > pending/2: // its delay may have ended meanwhile
@@ -111,19 +118,21 @@ func (in *Input) shift(seconds float64) {
 
 // followPeer ends the delay of an input that has its usual distance from a peer that is on time.
 // Steps can escape followSteps if they coincide with the end of a fault, or with each other.
-func (r *Record) followPeer(in *Input, lag float64) {
+func (r *Record) followPeer(in *Input, lag, now float64) {
 	if in.peer == nil {
 		r.choosePeer(in)
 		return
 	}
 	peer := in.peer
+	// It has that distance too if it is as late as a step back that it has yet to reach.
+	mayPrecedeStep := in.accounted < r.stepped && in.resetAt < r.steppedAt && now-(lag-in.usualLag) < r.steppedAt
 	switch {
 	case peer.lagCount == 0, peer.delay > suspectDelay, peer.accounted != r.stepped:
 	case lag-in.usualLag <= suspectDelay:
 		if in.accounted == r.stepped {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
-	case math.Abs(lag-peer.usualLag-in.overPeer) < suspectDelay/2:
+	case math.Abs(lag-peer.usualLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
 		in.usualLag = lag
 		in.accounted = r.stepped
 	}

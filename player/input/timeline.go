@@ -24,6 +24,8 @@ type timeline struct {
 	lost   float64 // arrival time minus running time
 	origin float64 // of a recording: reading time minus running time
 
+	excuses []excuse // oldest first
+
 	replied     bool    // a round trip has ended
 	sharesClock bool    // the server's clock is that of the stamps
 	compared    bool    // one has since the robot's clock last changed its source
@@ -143,7 +145,7 @@ func (r *Record) front() (taken, step float64, ok bool) {
 // RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
 	taken, step, ok := r.front()
-	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay
+	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.mayOutrunBacklog()
 	return ok && (inDoubt || r.now.running-taken > step+suspectDelay)
 }
 
@@ -180,7 +182,6 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 		return
 	}
 	if lost := sent - taken - unsent; lost > r.lost && !r.Unpaced {
-		r.lost = lost
-		r.now.running = r.now.arrival - lost
+		r.excuseLoss(lost-r.lost, taken)
 	}
 }

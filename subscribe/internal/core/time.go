@@ -55,6 +55,13 @@ func (r *Robot) Expire(now float64) {
 	r.putOut()
 }
 
+// MeasureLink takes the seconds that a round trip took while the connection was set up. Call it after Up.
+func (r *Robot) MeasureLink(seconds float64) {
+	if s := r.input(); s != nil {
+		s.Inputs().MeasureLink(seconds)
+	}
+}
+
 // WantsRoundTrip reports whether a live robot's server should be asked for its clock.
 func (r *Robot) WantsRoundTrip() bool {
 	s := r.input()

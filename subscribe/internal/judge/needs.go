@@ -127,11 +127,8 @@ func (m *Monitor) refresh(w *watch) {
 			s.unread = in.lack(input.Unread)
 		case !expiry.Current() && in.InBurst() && w.latestSupply().outdated == in.lack(input.Silent):
 			s.markOutdated(in, input.Silent) // a silence and its backlog are one outage
-		case !expiry.Current() && expiry.Fault == input.Stale && in.LateSinceRestart() && s.outdated.Cause == "":
-			s.markOutdated(in, input.Stale)
-			s.outdated.Why = "it has been late since a reconnect or clock reset; if it has a new clock, restart the broker"
 		case !expiry.Current():
-			s.markOutdated(in, expiry.Fault)
+			m.markOutdated(&s, in, expiry.Fault)
 		case m.now.elapsed+expiry.Left < w.due:
 			w.due = m.now.elapsed + expiry.Left
 			w.dueInput = in
@@ -171,6 +168,19 @@ func (m *Monitor) expiry(in *neededInput) input.Expiry {
 		c.expiry = m.session.Inputs().Expiry(in.Input, in.need)
 	}
 	return in.check.expiry
+}
+
+// markOutdated also names the remedy, if the first fault may be a harmless change.
+func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
+	isFirst := s.outdated.Cause == ""
+	s.markOutdated(in, fault)
+	switch {
+	case !isFirst || fault != input.Stale:
+	case m.session.Inputs().HasSlowLink():
+		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout"
+	case in.LateSinceRestart():
+		s.outdated.Why = "it has been late since a reconnect or clock reset; if it has a new clock, restart the broker"
+	}
 }
 
 func (s *supply) markOutdated(in *neededInput, fault input.Fault) {
