@@ -91,6 +91,16 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 	return nil
 }
 
+// Share lets a new session test the readings of a judged robot, on the same view. It reports false
+// if the robot has none, because nothing is asked of it.
+func (r *Robot) Share(clients *subscribe.Session) bool {
+	if r.session == nil {
+		return false
+	}
+	clients.Precede(r.session) // the order is free: a simulation acts on neither before its step ends
+	return true
+}
+
 // decideBefore returns a callback for the end of a test. next may be nil.
 func (r *Robot) decideBefore(next func(*view.Arrival)) func(*view.Arrival) {
 	return func(a *view.Arrival) {
@@ -170,6 +180,7 @@ func (r *Robot) SetRules(book *Rulebook, adopted func()) {
 		r.monitor.Adopt(criteria)
 		adopted()
 		r.rules.adopt(rules, r.monitor, r.config.Clock())
+		judge.Advance(r.monitor, r.config.Clock()) // Expire needs the new deadlines
 	})
 	switch {
 	case !selected:

@@ -26,6 +26,8 @@ type judging struct {
 	limits []*limiting.Robot // by robot; none without those
 	orders []*orders         // likewise
 	clips  []*clips.Robot    // by robot, if there is a query; nil unless a rule records it
+
+	hasClients bool // the controller's subscriptions share the robots' views, so they need all readings
 }
 
 // compile returns nil if there is nothing to judge. Each trial has its own query, because
@@ -138,10 +140,10 @@ func (j *judging) arrive(robot int, r player.Reading, arrival int64) {
 		j.clips[robot].Arrive(r, arrival)
 	}
 	j.robots[robot].SetArrival(float64(arrival) / 1e6)
-	switch j.query.Choose(r.Device.Interf) {
-	case query.Whole:
+	switch choice := j.query.Choose(r.Device.Interf); {
+	case choice == query.Whole, j.hasClients:
 		j.robots[robot].Arrive(r)
-	case query.Time:
+	case choice == query.Time:
 		j.robots[robot].Pass(r.Device, r.Subtype, r.Time)
 	}
 }

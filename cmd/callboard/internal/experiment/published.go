@@ -8,6 +8,7 @@ import (
 	"callboard/cmd/callboard/internal/lockstep"
 	"callboard/player"
 	"callboard/player/run"
+	"callboard/subscribe"
 )
 
 // mayPublish reports whether robots may join a trial.
@@ -25,7 +26,8 @@ func (t *trial) deliverPublished() {
 	for _, p := range controller.DeliverPublished(now) {
 		d := p.Device
 		if p.NewRobot {
-			t.join(d, arrival)
+			t.published = append(t.published, d.Robot)
+			t.recordAt(arrival, d, run.Record{Kind: run.Up, Devices: []*player.Device{d}, Header: player.Header{Timestamp: now}})
 		}
 		robot := t.indexOf(d.Robot)
 		if p.NewDevice && !p.NewRobot {
@@ -39,16 +41,19 @@ func (t *trial) deliverPublished() {
 	}
 }
 
-// join adds the robot of a published device, at a time in simulated µs. Rules and measures
-// select it as any other robot, as at a broker and in a query.
-func (t *trial) join(d *player.Device, arrival int64) {
-	now := float64(arrival) / 1e6
-	devices := []*player.Device{d}
-	t.published = append(t.published, d.Robot)
-	if t.judge.query != nil {
-		t.judge.addRobot(t.clips, d.Robot, d.World, devices, now)
+// share implements lockstep.Config.Share. Rules and measures select a published robot as any
+// other, as at a broker and in a query.
+func (t *trial) share(robot string, devices []*player.Device, clients *subscribe.Session) bool {
+	i := t.indexOf(robot)
+	if t.judge.query == nil {
+		return false
 	}
-	t.recordAt(arrival, d, run.Record{Kind: run.Up, Devices: devices, Header: player.Header{Timestamp: now}})
+	if i == len(t.judge.robots) {
+		stepEnd := t.world.Microseconds() + t.world.Interval().Microseconds()
+		t.judge.addRobot(t.clips, robot, devices[0].World, devices, float64(stepEnd)/1e6)
+	}
+	t.judge.hasClients = true
+	return t.judge.robots[i].Core().Share(clients)
 }
 
 func (t *trial) recordAt(arrival int64, d *player.Device, record run.Record) {

@@ -50,6 +50,9 @@ type Config struct {
 	Settings func(robot string) config.Robot
 	// Sent takes each command that a robot, by index, has accepted. Default: nobody does.
 	Sent func(robot int, h player.Header, body any)
+	// Share offers a robot's core the session of the controller's subscriptions. If it reports
+	// true, the core passes on the robot's readings. Default: the Controller does.
+	Share func(robot string, devices []*player.Device, clients *subscribe.Session) bool
 	// Limits bounds the controller's messages and subscriptions. The zero value means the defaults.
 	Limits config.Limits
 }
@@ -73,6 +76,7 @@ type robot struct {
 	world     string
 	devices   []*player.Device
 	session   *subscribe.Session
+	shared    bool                // see Config.Share
 	published bool                // it is not simulated, so it takes no commands
 	latest    map[player.Addr]any // the last payload of each published device
 }
@@ -169,20 +173,28 @@ func open(cfg Config) (*Controller, error) {
 // addRobot starts the session of a robot.
 func (c *Controller) addRobot(name, world string, devices []*player.Device) *robot {
 	r := &robot{name: name, world: world, devices: devices}
-	r.session = c.offline.NewSession(subscribe.SessionConfig{Robot: name, World: world, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted})
+	r.session = c.offline.NewSession(subscribe.SessionConfig{
+		Robot: name, World: world, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted, Arrival: c.stepEnd,
+	})
 	c.blind.Add(name, r.session)
-	r.session.Up(slices.Clone(devices))
+	r.shared = c.config.Share != nil && c.config.Share(name, slices.Clone(devices), r.session)
+	if !r.shared {
+		r.session.Up(slices.Clone(devices))
+	}
 	c.robots = append(c.robots, r)
 	c.byName[name] = r
 	return r
 }
+
+// stepEnd returns the simulated time in s at which the readings of this step arrive.
+func (c *Controller) stepEnd() float64 { return (c.now + c.config.Interval).Seconds() }
 
 // simulated returns the robots that take commands.
 func (c *Controller) simulated() []*robot { return c.robots[:len(c.config.Stepper.Robots())] }
 
 // Arrive tests a reading against the controller's subscriptions.
 func (c *Controller) Arrive(reading player.Reading) {
-	if r := c.byName[reading.Device.Robot]; r != nil {
+	if r := c.byName[reading.Device.Robot]; r != nil && !r.shared {
 		r.session.Arrive(reading)
 	}
 }
@@ -193,7 +205,9 @@ func (c *Controller) Changed(d *player.Device) {
 	if r == nil {
 		return
 	}
-	r.session.Changed(d)
+	if !r.shared {
+		r.session.Changed(d)
+	}
 	if i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
 		r.devices[i] = d
 		return

@@ -49,7 +49,7 @@ func (c *Controller) DeliverPublished(now float64) (all []Published) {
 			r.latest = map[player.Addr]any{}
 		}
 		r.latest[d.Addr] = reading.Payload
-		r.session.Arrive(reading)
+		c.Arrive(reading)
 		all = append(all, p)
 	}
 	return all
