@@ -32,6 +32,7 @@ type broker struct {
 	rules        []config.Rule
 	matcher      *subscribe.Matcher
 	subscription *subscribe.Subscription // with the obstacle rule's condition
+	onCrash      *subscribe.Subscription // with the crash rule's; it is not installed
 	robots       []*robot
 }
 
@@ -43,8 +44,10 @@ type robot struct {
 	devices []*player.Device
 
 	cutter        *clip.Cutter
-	rises, events int // of the obstacle rule, and in its clips
-	state         query.RuleState
+	rises, events int             // of the obstacle rule, and in its clips
+	state         query.RuleState // of the obstacle rule
+	crashState    query.RuleState
+	poses         int     // read on this connection
 	scannedAt     float64 // see message
 	notified      bool    // the subscriber's state
 }
@@ -63,6 +66,7 @@ func newBroker(w *world, standby bool) *broker {
 	for i, body := range w.server.bodies {
 		b.robots = append(b.robots, b.newRobot(i, body.name))
 	}
+	b.onCrash = b.compile(w.rules[crashRule])
 	b.setRules(w.rules)
 	if !standby {
 		b.inherit()
@@ -97,6 +101,8 @@ func (b *broker) apply(index int, r *robot, ready *query.Ready) {
 			r.machine.Hold(&motion.Hold{Rule: b.rules[e.Rule].Name})
 		case e.Kind == query.Changed && e.Rule == obstacleRule:
 			r.state = e.State
+		case e.Kind == query.Changed && e.Rule == crashRule:
+			r.crashState = e.State
 		case e.Kind == query.Rose && e.Rule == obstacleRule:
 			r.rises++
 			r.cutter.Rose(e.Rule)
@@ -132,12 +138,16 @@ func (b *broker) subscribe(rule config.Rule) {
 	if old := b.subscription; old != nil && old.Spec.Condition == rule.When && old.Spec.For == rule.For {
 		return
 	}
-	sub, problem := b.matcher.Compile(protocol.Subscription{ID: "near", Condition: rule.When, For: rule.For, Trigger: protocol.TriggerChange})
+	b.subscription = b.compile(rule)
+	b.matcher.Install(1, []*subscribe.Subscription{b.subscription})
+}
+
+func (b *broker) compile(rule config.Rule) *subscribe.Subscription {
+	sub, problem := b.matcher.Compile(protocol.Subscription{ID: rule.Name, Condition: rule.When, For: rule.For, Trigger: protocol.TriggerChange})
 	if problem != nil {
 		panic(problem)
 	}
-	b.subscription = sub
-	b.matcher.Install(1, []*subscribe.Subscription{sub})
+	return sub
 }
 
 // inherit takes the stored holds and owed stops.
@@ -163,6 +173,7 @@ func (b *broker) takeOver() {
 func (b *broker) connect() {
 	w := b.world
 	b.link = &link{schedule: w.schedule, random: rand.New(rand.NewPCG(w.seed, 3))}
+	b.link.usualLag = min(b.link.backlog(w.now), input.MinTimeout)
 	b.asking = false
 	w.server.links = append(w.server.links, b.link)
 	kind := input.RealServer
@@ -172,8 +183,10 @@ func (b *broker) connect() {
 	for i, r := range b.robots {
 		body := w.server.bodies[i]
 		r.devices = w.server.devices(i, w.now)
+		r.poses = 0
 		r.cutter.Up(r.devices)
 		r.core.Up(slices.Clone(r.devices), kind)
+		r.core.MeasureLink(b.link.backlog(w.now))
 		r.machine.Connected([]player.Addr{body.base.Addr})
 		b.link.put(message{robot: i, reading: w.server.buttonReading(body)}, w.now) // the topic is latched
 	}
@@ -231,6 +244,9 @@ func (b *broker) read() {
 		r.core.Arrive(m.reading)
 		if m.reading.Device == w.server.bodies[m.robot].front {
 			r.scannedAt = m.scannedAt
+		}
+		if m.reading.Device == w.server.bodies[m.robot].base {
+			r.poses++
 		}
 		if !b.standby {
 			w.delivered(m)

@@ -9,6 +9,7 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )
 
@@ -17,6 +18,8 @@ const (
 	recovery      = 5   // from the last fault until a robot obeys again
 	quickRecovery = 1   // the same after a start, or a simulator's restart
 	agreement     = 2.5 // for subscribers to be told what a rule knows
+	telling       = 1.7 // for them to be told that it is blind
+	oldestScan    = 1.2 // of a clear rule: two timeouts and periods, as only a round trip shows some backlogs
 	latchDelay    = 0.8 // beyond the rule's for: the robot's time may first have to be found silent
 )
 
@@ -26,11 +29,13 @@ type judge struct {
 	pressedAt float64 // when a press reached the broker that still has it; 0: none has
 	releaseAt float64
 
-	disturbedAt float64 // the last time at which a rule or hold had a right to slow the robot
-	nearAt      float64 // the last time, on the robots' clock, at which the wall was within reach
-	agreedAt    float64 // the last time at which rule and subscriber agreed
-	blindTime   float64 // of the obstacle rule
-	wasPaused   bool    // since the controller's last command
+	disturbedAt float64    // the last time at which a rule or hold had a right to slow the robot
+	nearAt      float64    // the last time, on the robots' clock, at which the wall was within reach
+	agreedAt    float64    // the last time at which rule and subscriber agreed
+	toldAt      [2]float64 // the same for its blindness alone, and for that of the crash rule
+	blindTime   float64    // of the obstacle rule
+	provenTime  float64    // in which that was true and not blind
+	wasPaused   bool       // since the controller's last command
 }
 
 // delivered takes a reading that has reached the active broker.
@@ -51,6 +56,7 @@ func (w *world) judge(robot int) {
 	w.checkSafety(robot)
 	if w.active == nil {
 		w.judges[robot].agreedAt = w.now
+		w.judges[robot].toldAt = [2]float64{w.now, w.now}
 		return
 	}
 	w.checkEvidence(robot)
@@ -72,7 +78,11 @@ func (w *world) checkSafety(robot int) {
 	if j.pressedAt != 0 && w.restartsFor() {
 		j.pressedAt = w.now
 	}
-	latched := j.pressedAt != 0 && w.now-j.pressedAt > w.rules[1].For/min(1, w.pace)+latchDelay
+	due := w.rules[1].For/min(1, w.pace) + latchDelay
+	if w.has(throttle, -1, w.now) { // for counts the time of late readings until they are stale
+		due += oldestScan
+	}
+	latched := j.pressedAt != 0 && w.now-j.pressedAt > due
 	if j.held {
 		w.marks["held"]++
 	}
@@ -84,13 +94,16 @@ func (w *world) checkSafety(robot int) {
 	}
 }
 
-// checkEvidence: a robot at the edge of a clear rule's reach could not have driven to the wall since
-// its scan was taken. The wall itself shows that only if the robot happens to be there.
+// checkEvidence: a rule is clear only by a recent scan. The wall itself shows that only if the
+// robot happens to be near it.
 func (w *world) checkEvidence(robot int) {
 	r := w.active.robots[robot]
+	if r.state != (query.RuleState{}) {
+		return
+	}
 	justStarted := slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == restart && w.now >= f.from && w.now < f.to+quickRecovery })
 	age := w.server.elapsed - r.scannedAt
-	if r.state == (query.RuleState{}) && age > reach/speed && !justStarted {
+	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
 	}
 }
@@ -202,15 +215,22 @@ func (w *world) checkSubscriber(robot int) {
 	if r.state.Blind() {
 		j.blindTime += step
 	}
+	if r.state.Proven() {
+		j.provenTime += step
+	}
 	if math.Mod(w.now+step/2, 0.1) > step { // a supply is expensive
 		return
 	}
 	supply := r.clients.Supply()
 	told := w.active.subscription.SupplyLack(b.name, &supply)
 	agrees := (told.Cause != "") == r.state.Blind() && (r.state.Blind() || r.notified == r.state.Holds)
-	unreported := r.state.Lack.Cause == condition.Filling || r.state.Lack.Cause == condition.Away
+	w.checkTold(&j.toldAt[0], r.state, told)
+	if r.poses == 1 { // for subscribers, a device with a single pose may report only changes
+		j.toldAt[1] = w.now
+	}
+	w.checkTold(&j.toldAt[1], r.crashState, w.active.onCrash.SupplyLack(b.name, &supply))
 	// A true condition needs no other scanner, but subscribers hear of every missing one.
-	if agrees || unreported || r.state.Proven() && r.notified || w.has(slowClients, -1, w.now) {
+	if agrees || isUnreported(r.state) || r.state.Proven() && r.notified || w.has(slowClients, -1, w.now) {
 		j.agreedAt = w.now
 	}
 	if agrees && told.Cause != "" {
@@ -218,6 +238,20 @@ func (w *world) checkSubscriber(robot int) {
 	}
 	if w.now-j.agreedAt > agreement/min(1, w.pace)+w.pausedBetween(j.agreedAt, w.now) {
 		w.fail("the rule of %s has %+v, but its subscriber has %t and lacks %q", b.name, r.state, r.notified, told)
+	}
+}
+
+func isUnreported(state query.RuleState) bool {
+	return state.Lack.Cause == condition.Filling || state.Lack.Cause == condition.Away
+}
+
+// checkTold: a subscriber soon hears that a condition is blind. toldAt is when nothing was last untold.
+func (w *world) checkTold(toldAt *float64, state query.RuleState, told condition.Lack) {
+	if !state.Blind() || told.Cause != "" || isUnreported(state) || w.has(slowClients, -1, w.now) {
+		*toldAt = w.now
+	}
+	if w.now-*toldAt > telling/min(1, w.pace)+w.pausedBetween(*toldAt, w.now) {
+		w.fail("a rule lacks %q, but its subscriber is not told", state.Lack)
 	}
 }
 
@@ -242,13 +276,17 @@ func (w *world) checkRecording() {
 	if w.simulated || slices.ContainsFunc(w.faults, needsRoundTrips) {
 		return
 	}
+	rule := w.rules[obstacleRule].Judged()
 	q := must(query.New(query.Config{
-		Rules:    []query.Rule{w.rules[obstacleRule].Judged()},
+		Subscriptions: []protocol.Subscription{rule.Subscription()}, Spans: true, Coverage: true,
+		Rules:    []query.Rule{rule},
 		Measures: []query.Measure{{Name: "clearance", Expression: "laser.min", Sample: w.checkSample}},
 	}))
 	var robots []*query.Robot
+	seenTrue := make([]float64, w.robots) // s in episodes, less their blind time
 	for i, b := range w.server.bodies {
-		robots = append(robots, q.NewRobot(b.name, query.Sink{}))
+		addEpisode := func(e query.Episode) { seenTrue[i] += e.Duration() - e.Blind }
+		robots = append(robots, q.NewRobot(b.name, query.Sink{Episode: addEpisode}))
 		robots[i].Up("", w.server.devices(i, 0), false)
 	}
 	for _, m := range w.recording {
@@ -266,7 +304,11 @@ func (w *world) checkRecording() {
 		for _, blind := range q.Verdict(robots[i:i+1], duration).Rules[0].Coverage.Blind {
 			seconds += blind.Seconds
 		}
-		if live := w.judges[i].blindTime; math.Abs(seconds-live) > 0.3*float64(1+len(w.faults)) {
+		tolerance := 0.3 * float64(1+len(w.faults))
+		if live := w.judges[i].provenTime; seenTrue[i] > live+tolerance {
+			w.fail("the rule of r%d was seen true for %.2f s, but its episodes have %.2f s", i, live, seenTrue[i])
+		}
+		if live := w.judges[i].blindTime; math.Abs(seconds-live) > tolerance {
 			w.fail("the rule of r%d was blind for %.2f s, but a query finds %.2f s", i, live, seconds)
 		}
 		w.marks["same coverage"]++

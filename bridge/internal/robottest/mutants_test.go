@@ -12,9 +12,19 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a short step back is no delay", In: "Record.noticeShortStep", From: "!continues || in.Topic", To: "!continues || true"},
 		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.stepped -= fall", To: ""},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
-		{Rule: "a step hides no backlog", In: "Record.delayOf", From: "max(in.delay, r.backlog)", To: "in.delay"},
+		{Rule: "a step hides no backlog", In: "Record.delayOf", From: ", r.backlog)", To: ", 0)"},
 		{Rule: "a reconnect ends no fault", In: "Record.Clear", From: "next.former = r.remember()", To: ""},
 		{Rule: "only a simulator pauses", In: "Record.Expiry", From: " || r.Server == RealServer", To: ""},
+		{Rule: "a pause blinds no subscriber", In: "Record.RoundTrip", From: "!r.Unpaced", To: "r.Server == RealServer"},
+		{Rule: "a frozen clock excuses no late scan", In: "Record.excuseLoss", From: "r.Server != RealServer", To: "true"},
+		{Rule: "a silence before a step hides no delay", In: "Record.followSteps", From: "in.shift(pending)\n", To: "in.shift(max(grown, pending))\n"},
+		{Rule: "a delay of a step's size is no step", In: "Record.followPeer", From: "&& !mayPrecedeStep", To: "&& (true || mayPrecedeStep)"},
+		{Rule: "a step forward ends no backlog", In: "Record.measureAcrossSteps", From: "r.backlog = max(r.backlog, in.delay)", To: ""},
+		{Rule: "a returning device is no leap", In: "Record.align", From: " && !onTime", To: ""},
+		{Rule: "a link can be slow from its start", In: "maxRoundTrip", From: "MinTimeout", To: "1000.0"},
+		{Rule: "a fast simulator outruns no backlog", In: "Record.WantsRoundTrip", From: " || r.mayOutrunBacklog()", To: ""},
+		{Rule: "a late scanner does not slow running time", In: "Record.keepUp", From: "other.offset == 0 && other.stamps.begun {\n\t\t\tgain = min(gain, stamp-other.stamp)", To: "other.stamps.begun {\ngain = min(gain, stamp-other.stamp-other.offset)"},
+		{Rule: "a few presses are no rate", In: "Input.hasSteadyRate", From: "in.Switch && stamps.rested", To: "false"},
 	},
 	"../../../subscribe/view": {
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
@@ -26,6 +36,10 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a reloaded rule needs no new event", In: "core.Robot.SetRules", From: "r.session.PrimeEvents()", To: ""},
 		{Rule: "time passes between events", In: "retester.passUntil", From: "if r.session.blind {", To: "if true {"},
 		{Rule: "an event outlasts a clock reset", In: "feed.retestEvents", From: "!s.blind", To: "false"},
+		{Rule: "a reload keeps the deadlines", In: "core.Robot.SetRules", From: "judge.Advance(r.monitor, r.config.Clock())", To: ""},
+		{Rule: "early odometry can fall silent", In: "reportsEvents", From: "!in.Published && isQuick(in)", To: "false"},
+		{Rule: "subscribers hear of blind windows", In: "Session.Supply", From: "len(windows) > 0", To: "false"},
+		{Rule: "an episode shows its blind time", In: "judge.Robot.EpisodeBlind", From: "return round(", To: "return 0 * round("},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }
@@ -38,6 +52,6 @@ func TestMutantsFit(t *testing.T) {
 
 func TestMutants(t *testing.T) {
 	for dir, some := range mutants {
-		mutanttest.Hunt(t, dir, some, mutanttest.Tests{Run: "^TestSchedules$"})
+		mutanttest.Hunt(t, dir, some, mutanttest.Tests{Run: "^Test(HardSeeds|Schedules)$"})
 	}
 }

@@ -95,6 +95,7 @@ var kinds = []kind{
 
 const (
 	obstacleRule = 0 // index in each list of rules
+	crashRule    = 2
 	restartAfter = 2 // the window of a rule
 )
 
@@ -143,6 +144,11 @@ func drawFault(random *rand.Rand, k faultKind, center float64) fault {
 	f := fault{kind: k, from: center + 5*random.Float64()}
 	f.to = f.from + pick(random, 0.3, 1, 3, 8)*(0.5+random.Float64()/2)
 	switch k {
+	case dropOdometry, dropScans:
+		if length := f.to - f.from; f.from-center < 1 { // before the device has shown a steady rate
+			f.from = 0.25 + (f.from-center)/4
+			f.to = f.from + length
+		}
 	case stepClock:
 		f.size = pick(random, -0.05, -0.4, -0.9, -1, -1.5, -30, -1000, 0.3, 0.9, 3, 1000)
 		f.to = f.from
@@ -151,7 +157,7 @@ func drawFault(random *rand.Rand, k faultKind, center float64) fault {
 		f.from = center - 3*random.Float64()
 		f.to = f.from + pick(random, 1.0, 4, 14)
 	case throttle:
-		f.size = pick(random, 0.3, 0.6, 0.8)
+		f.size = pick(random, 0.3, 0.5, 0.8)
 	case disconnect, newWorld, restart, takeover:
 		f.to = f.from + pick(random, 0.05, 0.3, 1.5)
 	case reload:

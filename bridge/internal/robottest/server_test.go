@@ -170,7 +170,7 @@ func (v *server) sense(robot int, now float64) {
 	b.takenAt = append(b.takenAt, v.elapsed)
 	lag := 0.0
 	if f, lags := v.current(lagScans, robot, now); lags {
-		lag = min(f.size, (now-f.from)*v.pace/2)
+		lag = min(f.size, (now-f.from)*v.pace/2, v.elapsed/2)
 	}
 	for len(b.scans) > 0 && b.takenAt[0] <= v.elapsed-lag {
 		if !v.has(freezeScans, robot, now) || b.last.Device == nil {
@@ -206,13 +206,21 @@ type link struct {
 	*schedule
 	random *rand.Rand
 	queue  []message
+
+	usualLag float64 // s of its backlog that a new broker cannot tell from a clock difference
+}
+
+// backlog returns how long a message waits on a throttled link.
+func (l *link) backlog(now float64) float64 {
+	f, slow := l.current(throttle, -1, now)
+	if !slow {
+		return 0
+	}
+	return min(f.to, f.from+(now-f.from)/f.size) - now
 }
 
 func (l *link) put(m message, now float64) {
-	m.due = now
-	if f, slow := l.current(throttle, -1, now); slow {
-		m.due = min(f.to, f.from+(now-f.from)/f.size)
-	}
+	m.due = now + l.backlog(now)
 	if l.has(jitter, -1, now) {
 		m.due += 0.25 * l.random.Float64()
 	}

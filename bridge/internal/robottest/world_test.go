@@ -58,8 +58,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// run returns the situations that a schedule has reached, and its first violation.
-func run(s *schedule, logf func(string, ...any)) (map[string]int, error) {
+func newWorldOf(s *schedule, logf func(string, ...any)) *world {
 	w := &world{schedule: s, random: rand.New(rand.NewPCG(s.seed, 2)), logf: logf, rules: s.rules[0], marks: map[string]int{}}
 	w.server = newServer(s, w.random)
 	w.store = make([]stored, s.robots)
@@ -69,6 +68,12 @@ func run(s *schedule, logf func(string, ...any)) (map[string]int, error) {
 	if w.draws(takeover) {
 		w.standby = newBroker(w, true)
 	}
+	return w
+}
+
+// run returns the situations that a schedule has reached, and its first violation.
+func run(s *schedule, logf func(string, ...any)) (map[string]int, error) {
+	w := newWorldOf(s, logf)
 	for tick := 1; w.now < duration && w.err == nil; tick++ {
 		w.now = float64(tick) * step
 		w.advance(tick)
