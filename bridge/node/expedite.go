@@ -7,9 +7,6 @@ import (
 	"callboard/bridge/overlay"
 )
 
-// maxUrgent bounds the urgent inputs of a node that has stalled. Further ones keep their place.
-const maxUrgent = 4096
-
 // excuseHops bounds the route of an answer without a version.
 const excuseHops = 64
 
@@ -99,12 +96,12 @@ func mayOvertake(body overlay.RegistryMessage) bool {
 	return false
 }
 
-func (u *urgentInputs) offer(in overlay.Input) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if len(u.inputs) >= maxUrgent {
-		return false
+// linkStatesOf returns the link states among the messages.
+func linkStatesOf(messages []overlay.Message) (states []overlay.Message) {
+	for _, m := range messages {
+		if _, isLinkState := m.(*overlay.LinkState); isLinkState {
+			states = append(states, m)
+		}
 	}
-	u.inputs = append(u.inputs, in)
-	return true
+	return states
 }

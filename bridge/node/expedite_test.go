@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"callboard/bridge/internal/blind"
@@ -66,5 +67,75 @@ func TestRosterKeepsItsPlace(t *testing.T) {
 	urgent, rest := splitPolls(frame)
 	if diff := cmp.Diff(frame, rest) + cmp.Diff([]overlay.Message{routedToB1(&overlay.Robots{})}, urgent); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func linkState(broker overlay.BrokerID, neighbours ...overlay.BrokerID) overlay.Message {
+	return &overlay.LinkState{Broker: broker, Number: 1, Neighbours: neighbours}
+}
+
+func TestUrgentMessagesFollowWhatTheyNeed(t *testing.T) {
+	states := []overlay.Message{linkState("b3", "b1", "b4"), linkState("b4", "b3")}
+	poll := []overlay.Message{&overlay.RoutedMessage{From: "b4", To: "b1", Hops: 1, Body: &overlay.Watch{Asked: 7}}}
+	expedite := func(h *Neighbours, session uint64, messages []overlay.Message) {
+		if rest := h.Expedite("b3", session, messages); len(rest) > 0 {
+			h.Frame("b3", session, rest)
+		}
+	}
+	for name, c := range map[string]struct {
+		linked  bool // session 1 is up before the backlog
+		arrive  func(h *Neighbours)
+		reaches bool // b4, in the end
+	}{
+		"new neighbour": {reaches: true, arrive: func(h *Neighbours) {
+			h.Up("b3", 1)
+			expedite(h, 1, states)
+			expedite(h, 1, poll)
+		}},
+		"replaced session": {linked: true, reaches: true, arrive: func(h *Neighbours) {
+			h.Frame("b3", 1, states[:1])
+			h.Down("b3", 1)
+			h.Up("b3", 2)
+			expedite(h, 2, states)
+			expedite(h, 2, poll)
+		}},
+		"session that has ended": {arrive: func(h *Neighbours) {
+			h.Up("b3", 1)
+			expedite(h, 1, states)
+			h.Down("b3", 1)
+		}},
+		"nothing urgent": {linked: true, reaches: true, arrive: func(h *Neighbours) {
+			h.Frame("b3", 1, states)
+		}},
+		"queued link states": {linked: true, reaches: true, arrive: func(h *Neighbours) {
+			h.Frame("b3", 1, states)
+			expedite(h, 1, poll)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b, _ := beginLinked(t)
+			n := b.node
+			h := n.Neighbours()
+			if c.linked {
+				h.Up("b3", 1)
+				b.rest()
+			}
+			n.stepping.Lock()
+			defer n.stepping.Unlock()
+			for range chunk {
+				n.queue.must(item{ask: func() {}})
+			}
+			c.arrive(h)
+			n.work(n.queue.take(nil))
+			if lost := n.broker.Stats().Undeliverable; lost > 0 {
+				t.Errorf("%d messages were undeliverable", lost)
+			}
+			if got := slices.Contains(n.broker.Reachable(), "b4"); got != c.reaches {
+				t.Errorf("b4 is reachable: %v, want %v", got, c.reaches)
+			}
+			if left := len(n.urgent.inputs) + len(n.urgent.queuedStates) + len(n.urgent.held); left > 0 {
+				t.Errorf("%d frames or sessions are still recorded", left)
+			}
+		})
 	}
 }

@@ -27,6 +27,7 @@ func (h *Neighbours) Up(neighbour overlay.BrokerID, session uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sessions[neighbour] = session
+	h.node.urgent.hold(linkSession{neighbour, session})
 	h.node.queue.must(item{in: &overlay.LinkUp{Neighbour: neighbour, Session: session, Cost: h.costs[neighbour], Foreign: h.foreign[neighbour]}})
 	delete(h.foreign, neighbour)
 }
@@ -60,6 +61,10 @@ func (h *Neighbours) SetCosts(costs map[overlay.BrokerID]overlay.Cost) {
 // anything; a node that has ended drops it. Large sets are taken in one after the
 // other, and what others have posted meanwhile comes between.
 func (h *Neighbours) Frame(neighbour overlay.BrokerID, session uint64, messages []overlay.Message) {
+	if states := linkStatesOf(messages); len(states) > 0 {
+		forget := h.node.urgent.noteQueued(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: states})
+		defer h.node.queue.must(item{ask: forget})
+	}
 	seal(messages)
 	for _, full := range []<-chan struct{}{h.node.jobs.full(), h.node.installs.full()} {
 		if full != nil {
