@@ -77,9 +77,11 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 	for name, c := range map[string]struct {
 		edge      int
 		condition string
+		publishes bool
 	}{
-		"readings at another broker":  {1, "position.x >= 0"},
-		"ticks at the robots' broker": {0, "nearest.distance < 1.001 && fleet_min(position.speed) > 0"},
+		"readings at another broker":  {edge: 1, condition: "position.x >= 0"},
+		"ticks at the robots' broker": {condition: "nearest.distance < 1.001 && fleet_min(position.speed) > 0"},
+		"ticks beside a publisher":    {condition: "nearest.distance < 1.001", publishes: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,6 +108,12 @@ func TestWholeReplayReachesAStalledSubscriber(t *testing.T) {
 			}
 			defer slow.Close()
 			subscribe(t, slow, protocol.Subscription{ID: "a", Condition: c.condition})
+			if c.publishes {
+				door := callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}
+				if err := attach(t, brokers[0]).Publish(ctx, door); err != nil {
+					t.Fatal(err)
+				}
+			}
 
 			pause("off")
 			<-stalled.Done()

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/metric"
+	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
@@ -163,6 +164,7 @@ func (s *session) takePace(waits, streaming bool) {
 // begins, and its last ticks can still wait after it has ended.
 func (s *session) resetPace(begun bool) {
 	switch {
+	case begun && s.client == nil: // see updatePublishedPace
 	case begun && s.pace == poses.Disconnected:
 		s.setPace(poses.Live)
 	case !begun && s.pace == poses.Live:
@@ -170,6 +172,21 @@ func (s *session) resetPace(begun bool) {
 	case !begun && s.pace == poses.Streaming:
 		s.setPace(poses.Waiting)
 	}
+}
+
+// updatePublishedPace counts a published robot as live only while it publishes a position.
+// Other publishers must not keep a replay's ticks from waiting.
+func (r *robot) updatePublishedPace() {
+	if r.session.client != nil {
+		return
+	}
+	pace := poses.Disconnected
+	for _, d := range r.published {
+		if role(d) == player.InterfacePosition2D && !d.Annotation.Silent {
+			pace = poses.Live
+		}
+	}
+	r.session.setPace(pace)
 }
 
 func (s *session) setPace(pace poses.Pace) {

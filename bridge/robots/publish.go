@@ -222,6 +222,7 @@ func (r *robot) listPublished(x *shadow.Published) *player.Device {
 		r.up([]*player.Device{d})
 	}
 	r.noteSilence(d)
+	r.updatePublishedPace()
 	return d
 }
 
