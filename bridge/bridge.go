@@ -91,6 +91,7 @@ type Bridge struct {
 	clock    clock.Clock
 	listener net.Listener
 	store    *spool.Store
+	stopped  overlay.Instant // when the previous process last ran; 0: unknown
 	metrics  *metric.Set
 	push     *push.Server
 	clips    clips
@@ -142,6 +143,7 @@ func (b *Bridge) build() error {
 			return fmt.Errorf("cannot listen on %s: %w", c.Broker.Listen, err)
 		}
 	}
+	b.stopped = b.lastAlive()
 	if b.store, err = spool.Open(spool.Config{Dir: c.Broker.Data, Broker: overlay.BrokerID(c.Broker.ID), Logger: b.config.Logger, Stop: b.config.Stop}); err != nil {
 		return err
 	}
@@ -298,6 +300,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	if b.role != nil {
 		err = b.role.run(ctx)
 	} else {
+		defer b.markStopped()
 		stores.Go(func() error { b.markAlive(storing); return nil })
 		err = b.life.Load().run(ctx, b.push.Run)
 	}

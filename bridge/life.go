@@ -107,7 +107,7 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 		Coverage: b.config.Coverage,
 		Plan:     b.config.World,
 		Restore:  records,
-		Stopped:  b.lastAlive(),
+		Stopped:  b.stopped,
 		Matcher:  b.matcher,
 		Metrics:  b.metrics,
 		Logger:   b.config.Logger,
