@@ -34,8 +34,7 @@ func (c *Config) expand() problem.List {
 		key := element("player", i) + ".cfg"
 		players, wrong := c.readCFG(element("player", i), p)
 		problems = append(problems, wrong...)
-		// Files without a prefix may describe different robots of one server.
-		if shared, earlier := owners.claim(i, players); shared != "" && p.Prefix != c.Players[earlier].Prefix {
+		if shared, earlier := owners.claim(c.Players, i, players); shared != "" {
 			problems = append(problems, c.source.problem(element("player", i)+".address", fmt.Sprintf(
 				"%s also belongs to %s; expected separate ports for each instance, set by address or FILE.cfg@HOST:PORT", shared, element("player", earlier))))
 		}

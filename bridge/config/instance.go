@@ -88,8 +88,9 @@ func instanceWorld(p Player, file *playercfg.File) string {
 // serverOwners maps each Player server to the index of the first [[player]] whose cfg uses it.
 type serverOwners map[string]int
 
-// claim notes the servers of one table, and returns one that an earlier table uses, or "".
-func (o serverOwners) claim(table int, servers []Player) (shared string, earlier int) {
+// claim notes all servers of one table. It returns the first that an earlier table with another
+// prefix uses, or "". Files with the same prefix may describe different robots of one server.
+func (o serverOwners) claim(tables []Player, table int, servers []Player) (shared string, earlier int) {
 	for _, server := range servers {
 		addresses := []string{server.Address}
 		if server.Simulation != nil {
@@ -97,11 +98,14 @@ func (o serverOwners) claim(table int, servers []Player) (shared string, earlier
 		}
 		for _, address := range addresses {
 			canonical := strings.Replace(strings.ToLower(address), localhost+":", "127.0.0.1:", 1)
-			if owner, used := o[canonical]; used && owner != table {
-				return address, owner
+			owner, used := o[canonical]
+			if !used {
+				o[canonical] = table
+			} else if shared == "" && tables[owner].Prefix != tables[table].Prefix {
+				shared = address
+				earlier = owner
 			}
-			o[canonical] = table
 		}
 	}
-	return "", 0
+	return shared, earlier
 }

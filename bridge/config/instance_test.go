@@ -49,6 +49,31 @@ func TestInstances(t *testing.T) {
 	}
 }
 
+func TestAllowedSharingHidesNoConflict(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"one.cfg": `driver ( name "stage" provides [ "6665:position2d:0" ] model "r0" )`,
+		"two.cfg": `driver ( name "stage" provides [ "6665:position2d:1" ] model "r1" )
+driver ( name "stage" provides [ "6666:position2d:0" ] model "r2" )`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const one, two, third = `{ cfg = "one.cfg" },`, `{ cfg = "two.cfg" },`, `{ cfg = "one.cfg", prefix = "a-", address = "6666" },`
+	for tables, want := range map[string]string{
+		one + two:         "",
+		one + two + third: "localhost:6666 also belongs to player[1]",
+		one + third + two: "localhost:6666 also belongs to player[1]",
+	} {
+		_, problems := Parse(filepath.Join(dir, "lab.toml"), "player = ["+tables+"]", nil)
+		got := strings.Join(problems.Lines(false), "; ")
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s:\ngot  %s\nwant %s", tables, got, want)
+		}
+	}
+}
+
 func FuzzInstanceAddress(f *testing.F) {
 	for _, seed := range []string{"", "lab", "lab:7000", ":7000", "7000", "[::1]", "[::1]:1", "[", "-1", "fe80::1%a b"} {
 		f.Add(seed)
