@@ -110,7 +110,8 @@ func TestVerdictOutlastsAConnection(t *testing.T) {
 	}
 }
 
-// Before either has moved far, set_pose could teleport another robot.
+// A robot that has already moved is in doubt until the model moves alike. One that has never
+// moved is presumed to be the model and accepts set_pose, which this test does not cover.
 func TestUnprovenNamesakeIsNotCommanded(t *testing.T) {
 	s := &stage{}
 	s.run(t, config.Robot{}, func(t *testing.T) {
