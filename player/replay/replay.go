@@ -148,7 +148,8 @@ func (r *Replay) measure() error {
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, s := range r.cfg.Sources {
 		if s.Survey.Messages > 0 {
-			first, last = min(first, s.Survey.First), max(last, s.Survey.Last-s.Survey.Skew)
+			first = min(first, s.Survey.First)
+			last = max(last, s.Survey.Last-s.Survey.Skew)
 		}
 	}
 	if r.cfg.From.at(first, first) > last {
