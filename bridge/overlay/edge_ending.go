@@ -1,24 +1,48 @@
 package overlay
 
 import (
+	"math"
 	"slices"
 
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/subscribe/protocol"
 )
 
 // Unsubscribed ends a key that a neighbour has ended.
 func (b *edge) Unsubscribed(k Key) {
-	if in := b.inboxOf(k); in != nil {
+	in := b.inboxOf(k)
+	switch {
+	case in == nil:
+	case in.leaving || !in.session.isAttached():
 		b.dropKey(in)
+	case in.own: // U4
+		b.source.HearOf("", k, in.session.epoch, math.MaxUint64, protocol.Cursor{})
+	default:
+		b.endFar(in, 0)
 	}
+}
+
+// isAttached reports whether the client is connected here, and is not known to have moved.
+func (s *session) isAttached() bool { return s.conn != nil && s.elsewhere == 0 }
+
+// pastTombstones returns the key that an attached client uses in place of k (U4). Asking the
+// source for a stamp could meet more tombstones on the route, so the edge counts up instead.
+func (b *edge) pastTombstones(s *session, k Key) Key {
+	for s.isAttached() && b.network.IsDead(k) {
+		k.Stamp++
+	}
+	return k
 }
 
 // endFar ends the sequence of a key whose source has forgotten it: the client
 // gets what is left of it, is told that it has ended, and another begins, the
 // same at all edges since its stamp comes from the source. Stamp 0: the client
-// has ended it itself.
+// has ended it itself, and gets a successor only if it is attached here (U4).
 func (b *edge) endFar(in *inbox, stamp Stamp) {
 	s := in.session
+	if stamp == 0 && s.isAttached() {
+		stamp = in.key.Stamp + 1
+	}
 	if stamp == 0 || s.elsewhere != 0 {
 		b.dropKey(in)
 		return
@@ -36,6 +60,7 @@ func (b *edge) endFar(in *inbox, stamp Stamp) {
 func (b *edge) follow(in *inbox) {
 	next := in.key
 	next.Stamp = in.next
+	next = b.pastTombstones(in.session, next)
 	if in.next == 0 || in.session.follower(next.Source) != nil || in.session.hasEnded(next) || b.network.IsDead(next) {
 		return
 	}

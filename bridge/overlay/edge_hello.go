@@ -354,6 +354,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case r.source != b.cfg.ID && b.network.IsDead(key): // U3
 			in := b.emptyInbox(s, key, r.num)
 			in.ended = true
+			in.next = key.Stamp + 1 // U4
 			b.addInbox(s, in)
 		case r.source != b.cfg.ID:
 			b.resumeFar(s, key, r, before, nil)

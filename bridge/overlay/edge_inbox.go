@@ -16,6 +16,7 @@ type inbox struct {
 	told    uint64          // the highest number that the client has been told of on this connection
 	lostTo  uint64          // gaps up to this number are counted in the session's lost
 	endTold bool            // that the sequence has ended it was told on this connection
+	leaving bool            // this edge unsubscribes the key
 	yields  bool            // the next item waits for its turn, a roster or a subscribed
 	next    Stamp           // of the key that follows one that has ended; 0: not known
 	far     *far            // of a key whose source is elsewhere
@@ -54,6 +55,7 @@ func (b *edge) leave(in *inbox) {
 		b.dropKey(in)
 		return
 	}
+	in.leaving = true
 	b.network.UnsubscribeKey(b.cfg.ID, in.key, b.network.Path(in.key.Source))
 }
 

@@ -216,7 +216,7 @@ func (b *edge) nameSource(s *session, source SourceBroker) bool {
 	if slices.ContainsFunc(s.inboxes, func(in *inbox) bool { return in.key.Source == source.Broker && in.key.Stamp >= source.Stamp }) {
 		return false
 	}
-	k := Key{Client: s.client, Session: s.birth, Source: source.Broker, Stamp: source.Stamp}
+	k := b.pastTombstones(s, Key{Client: s.client, Session: s.birth, Source: source.Broker, Stamp: source.Stamp})
 	if b.network.IsDead(k) {
 		return false
 	}

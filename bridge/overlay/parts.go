@@ -34,6 +34,7 @@ type edgeToSource interface {
 	canMatch(*sub) bool
 	present() Stamp
 	newStamp()
+	HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool)
 	outlive(Key) Stamp
 	supersedes(stamp Stamp, known uint64, old Key) bool
 }
@@ -84,6 +85,7 @@ type sourceToNetwork interface {
 
 	RouteOf(Key) *network.Route
 	DropRoute(Key)
+	IsDead(Key) bool
 }
 
 // edgeToRegistry is what an edge tells the registry of its clients, and asks it. The

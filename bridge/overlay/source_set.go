@@ -10,6 +10,7 @@ import (
 // TakeInFrom takes the set of a key whose edge is elsewhere into the local
 // registry (S7). It reports whether the key goes on.
 func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
+	b.openSuccessor(m.Key)
 	b.endRevived(m)
 	e := b.keys[m.Key]
 	ended := e != nil && e.ended // its store was lost: it gives no more numbers
@@ -59,6 +60,15 @@ func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 		b.recordEntry(e)
 	}
 	return true
+}
+
+// openSuccessor opens the stamp of a key that follows a tombstone (U4). Otherwise that
+// stamp would count as lost, and the client would get a second gap.
+func (b *source) openSuccessor(k Key) {
+	k.Stamp--
+	if k.Stamp == b.stamp && b.network.IsDead(k) {
+		b.advanceStamp()
+	}
 }
 
 // brings reports whether the message lets the source have the set that it names.

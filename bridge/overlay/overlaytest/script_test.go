@@ -34,6 +34,7 @@ type script struct {
 //	move c b1                                     with the old connection until the new one is welcome
 //	take c                                        it takes what has come over the connection in use
 //	forget c                                      the program starts anew
+//	goodbye c                                     it ends its session, but keeps its state for the next attach
 //	save c | resume c                             it notes its numbers, and starts anew with those
 //	double c b3 2                                 another process says hello with c's id and that attachment
 //	knows c b1 50                                 it has had up to that number of b1, which nobody else knows
@@ -146,6 +147,13 @@ func (s *script) do(t *testing.T, d *datadriven.TestData, f []string) {
 		p.detach()
 		p.session, p.subs, p.nums, p.lives = "", map[string]*asked{}, map[string]uint64{}, map[string]notified{}
 		p.processed, p.written, p.belief, p.seen = newStates(), newStates(), newBelief(), protocol.Versions{}
+	case "goodbye":
+		p := s.client(f[1])
+		for _, word := range p.words() {
+			s.lost[p.key(word).Source] = true
+		}
+		s.step(p.at, &overlay.Disconnected{Conn: p.conn, Goodbye: true})
+		p.detach()
 	case "save":
 		s.saved = maps.Clone(s.client(f[1]).nums)
 	case "resume":

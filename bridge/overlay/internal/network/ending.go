@@ -24,8 +24,6 @@ func (b *Network) UnsubscribeKey(from api.BrokerID, k api.Key, path []api.Broker
 	if r != nil && r.Down != from && !b.local(r) { // U2: a roam is under way
 		b.Tell(r.Down, &api.GoneMessage{Key: k})
 	}
-	b.edge.Unsubscribed(k)
-	b.source.Unsubscribed(k)
 	if r != nil && r.Up != "" {
 		path = r.Rest
 	} else if at := slices.Index(path, b.Config.ID); at >= 0 {
@@ -36,6 +34,8 @@ func (b *Network) UnsubscribeKey(from api.BrokerID, k api.Key, path []api.Broker
 	if k.Source != b.Config.ID && len(path) > 1 {
 		b.Tell(path[1], &api.UnsubscribeMessage{Key: k, Path: path[1:]})
 	}
+	b.edge.Unsubscribed(k) // last, so that a successor (U4) does not overtake the unsubscribe
+	b.source.Unsubscribed(k)
 }
 
 // onGone says that a key is over: the route goes, and it is passed on.
