@@ -67,6 +67,16 @@ func (in *inbox) resumeAt(num uint64, c protocol.Cursor) {
 	}
 }
 
+// unlistedNum returns the number after which a key continues if the hello does not list it. A
+// client that reports a belief lists every live key that it knows. It has therefore resumed from
+// an older state, and gets a gap for what was acknowledged since.
+func (in *inbox) unlistedNum() uint64 {
+	if in.session.reports && !in.ended {
+		return 0
+	}
+	return in.buf.Num
+}
+
 // tellIncarnation brings a client's cursor up to date, before its next number.
 func (b *edge) tellIncarnation(in *inbox) {
 	if now := in.history.Current(); now != in.client.Incarnation && now != 0 && in.session.reports {

@@ -21,7 +21,8 @@ func TestRevivedKey(t *testing.T) {
 		issued bool // the store has reached the stamp of lost
 	}{
 		{"listed", map[string]uint64{old: 1}, &protocol.Belief{}, []string{old + " #2", old + " #3"}, false},
-		{"omitted", nil, &protocol.Belief{}, []string{old + " #2", old + " #3"}, false},
+		{"omitted", nil, &protocol.Belief{}, []string{old + " lacks 1 to 1: acknowledged", old + " #2", old + " #3"}, false},
+		{"omitted without a belief", nil, nil, []string{old + " #2", old + " #3"}, false},
 		{"lost stamp", map[string]uint64{lost: 0}, nil, []string{lost + " ends, next " + next, next + " #1"}, false},
 		{"used successor", map[string]uint64{lost: 1}, nil, []string{lost + " ends, next b1.3000001", "b1.3000001 #1"}, true},
 	} {
@@ -45,7 +46,11 @@ func TestRevivedKey(t *testing.T) {
 							case *protocol.Welcome:
 								session = m.Session
 							case *protocol.Gap:
-								got = append(got, m.Source+" ends, next "+m.Next)
+								if m.To != nil {
+									got = append(got, fmt.Sprintf("%s lacks %d to %d: %s", m.Source, m.From, *m.To, m.Why))
+								} else {
+									got = append(got, m.Source+" ends, next "+m.Next)
+								}
 							}
 						}
 					}

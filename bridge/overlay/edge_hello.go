@@ -323,7 +323,7 @@ func (b *edge) resume(s *session, nums []resumed, before Hash, change *SetChange
 		case at < 0 && newer: // it has ended, and the client knows
 			b.leave(in)
 		case at < 0: // the client has not been told of it yet, or of what it acknowledged last
-			in.resumeAt(in.buf.Num, protocol.Cursor{})
+			in.resumeAt(in.unlistedNum(), protocol.Cursor{})
 			b.goOn(s, in, before, change)
 		case in.key.Source == b.cfg.ID && (nums[at].foreign || nums[at].unproven(in) || nums[at].num > in.known() || in.diverges(nums[at].cursor)):
 			b.source.outlive(in.key)

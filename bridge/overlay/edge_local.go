@@ -47,7 +47,8 @@ func (b *edge) adopt(q *sequence, s *session, num uint64, tell []*sub) {
 	s.local = in
 	b.addInbox(s, in)
 	b.acknowledge(in, num)
-	in.told, in.resumed = q.buf.Num, q.buf.Num
+	in.told = in.unlistedNum()
+	in.resumed = in.told
 	b.change(s, drop, put, tell)
 }
 

@@ -58,7 +58,7 @@ func (r *execRig) printed(from, to int) {
 	if got := r.numbers(); !slices.Equal(got, want) {
 		r.Fatalf("watch printed %v, want %d to %d", got, from, to)
 	}
-	r.out.lacks("lost|warning|violated")
+	r.out.lacks("lost|missing|warning|violated")
 }
 
 const anyNumber = "custom.n >= 0"
@@ -200,18 +200,40 @@ func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 }
 
 func TestResumeFromAnOlderCopy(t *testing.T) {
-	a, _ := newResumeRig(t, "")
-	a.resume(anyNumber)
-	a.stopAfter("watching", os.Interrupt, 0)
-	a.publish("oven", 10)
-	a.resume(anyNumber, "--count", "1")
-	a.exits(0)
-	file := filepath.Join(a.dir, "session")
-	older, err := os.ReadFile(file)
-	a.must(err)
-	a.resume(anyNumber, "--count", "5")
-	a.exits(0)
-	a.must(os.WriteFile(file, older, 0o600))
-	a.resume(anyNumber)
-	a.stopAfter("another watch has received them", os.Interrupt, 0)
+	for _, c := range []struct {
+		name                        string
+		knowsSource                 bool
+		usedAtEdge, isResumedAtEdge bool
+	}{
+		{name: "after a notification", knowsSource: true},
+		{name: "before any source"},
+		{name: "at an edge", usedAtEdge: true, isResumedAtEdge: true},
+		{name: "moving to an edge", isResumedAtEdge: true},
+		{name: "moving to the source", usedAtEdge: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			a, b := newResumeRig(t, "")
+			atEdge := map[bool]*execRig{false: a, true: b}
+			used := atEdge[c.usedAtEdge]
+			used.resume(anyNumber)
+			used.stopAfter("watching", os.Interrupt, 0)
+			a.publish("oven", 10)
+			if c.knowsSource {
+				used.resume(anyNumber, "--count", "1")
+				used.exits(0)
+			}
+			older := a.read("session")
+			used.resume(anyNumber, "--count", "5")
+			used.exits(0)
+			a.write("session", older)
+			resumed := atEdge[c.isResumedAtEdge]
+			resumed.resume(anyNumber)
+			resumed.stopAfter("n=9", os.Interrupt, 0)
+			resumed.out.lacks("violated")
+			if c.usedAtEdge && !c.isResumedAtEdge && resumed.numbers()[0] == 0 {
+				return // the source hears of an edge's acknowledgements only each period
+			}
+			resumed.out.await(1, "another watch has received them")
+		})
+	}
 }
