@@ -188,6 +188,7 @@ type watcher struct {
 
 	session *sessionfile.File // nil without --resume
 	resumed bool              // the file had a subscription
+	expired bool              // no broker had that subscription any more
 	saved   chan struct{}     // closed once the file has the subscription
 	pipe    pipeReader        // of stdout
 
@@ -357,8 +358,8 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	case *callboard.Gap:
 		if e.To == nil {
 			w.note("the sequence of source %s ended: %s", e.Source, e.Why)
-			if w.resumed {
-				w.note("notifications may be missing: the session has expired (limits.inbox.seconds), or that broker lacks its data")
+			if w.resumed && !w.expired {
+				w.note(mayHaveExpired)
 			}
 			return
 		}

@@ -19,6 +19,8 @@ import (
 // gapAcknowledged is the reason of a gap for notifications that the session has had.
 const gapAcknowledged = "acknowledged"
 
+const mayHaveExpired = "notifications may be missing: the session has expired (limits.inbox.seconds), or a broker lacks its data"
+
 // openSession opens the file of --resume.
 func (w *watcher) openSession(name string) error {
 	if name == "" {
@@ -118,33 +120,71 @@ func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end 
 	return w.failure == nil
 }
 
-// dialOnce connects with the saved session, or warns of the session that a new one replaces.
+// dialOnce connects, and warns if the client's earlier session has expired or is replaced.
 func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
 	if w.resumed {
 		config.Resume = new(w.session.State())
-	}
-	if w.resumed || config.Client == "" {
+	} else if config.Client == "" {
 		return callboard.Dial(ctx, config)
 	}
-	probe, err := callboard.Dial(ctx, callboard.Config{
+	probe, probeErr := callboard.Dial(ctx, callboard.Config{
 		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
 	})
-	if outOfReach(err) && !isOverloaded(err) {
-		return nil, err
+	if outOfReach(probeErr) && !isOverloaded(probeErr) {
+		return nil, probeErr
 	}
-	var warning string
-	if err == nil {
-		warning, err = replacedSession(ctx, probe, config.Client)
+	id := config.Client
+	if w.resumed {
+		id = config.Resume.Client
+	}
+	var earlier *node.Subscription
+	if probeErr == nil {
+		earlier, probeErr = findSubscription(ctx, probe, id)
 		probe.Close()
 	}
-	if err != nil {
-		warning = fmt.Sprintf("discarding any notifications that wait for client %q (cannot count them: %v)", config.Client, err)
-	}
+	w.expired = w.resumed && probeErr == nil && earlier == nil
 	client, err := callboard.Dial(ctx, config)
-	if err == nil && warning != "" {
-		w.note("warning: %s; --resume FILE continues a session", warning)
+	if err != nil {
+		return nil, err
 	}
-	return client, err
+	if w.resumed {
+		w.warnOfExpiry(config.Resume, probeErr)
+	} else {
+		w.warnOfReplacement(id, earlier, probeErr)
+	}
+	return client, nil
+}
+
+// knowsSource reports whether a saved session has a sequence of notifications.
+func knowsSource(state *callboard.State) bool {
+	for source := range state.Num {
+		if source != protocol.Corrections {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfExpiry is needed because a gap reports only the loss of a source that the state knows.
+func (w *watcher) warnOfExpiry(state *callboard.State, probeErr error) {
+	if w.expired {
+		w.note(mayHaveExpired)
+	} else if probeErr != nil && !knowsSource(state) {
+		w.note("notifications may be missing: cannot check whether the session has expired: %v", probeErr)
+	}
+}
+
+func (w *watcher) warnOfReplacement(id string, earlier *node.Subscription, probeErr error) {
+	const advice = "--resume FILE continues a session"
+	if probeErr != nil {
+		w.note("warning: discarding any notifications that wait for client %q (cannot count them: %v); %s", id, probeErr, advice)
+	} else if earlier != nil {
+		waiting := 0
+		for _, sequence := range earlier.Sequence {
+			waiting += sequence.Sent + sequence.Waiting
+		}
+		w.note("warning: replacing the session of client %q at %s, and discarding %s; %s", id, earlier.Broker, plural(waiting, "waiting notification"), advice)
+	}
 }
 
 // isOverloaded reports whether a broker has no room for a client. It may still let one replace its session.
@@ -153,32 +193,27 @@ func isOverloaded(err error) bool {
 	return ok && refusal.Code == protocol.Overloaded
 }
 
-// replacedSession describes what a new session of a client discards, or returns "".
-func replacedSession(ctx context.Context, probe *callboard.Client, id string) (string, error) {
+// findSubscription returns a subscription of a client at any broker, or nil.
+func findSubscription(ctx context.Context, probe *callboard.Client, id string) (*node.Subscription, error) {
 	subscriptions, err := listAs[node.Subscription](ctx, probe, "subscriptions")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	for _, s := range subscriptions {
-		if s.Client != id {
-			continue
+		if s.Client == id {
+			return &s, nil
 		}
-		waiting := 0
-		for _, sequence := range s.Sequence {
-			waiting += sequence.Sent + sequence.Waiting
-		}
-		return fmt.Sprintf("replacing the session of client %q at %s, and discarding %s", id, s.Broker, plural(waiting, "waiting notification")), nil
 	}
 	brokers, err := listAs[node.OtherBroker](ctx, probe, "brokers")
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	for _, broker := range brokers {
 		if broker.Error != "" {
-			return "", fmt.Errorf("broker %s does not answer", broker.ID)
+			return nil, fmt.Errorf("broker %s does not answer", broker.ID)
 		}
 	}
-	return "", nil
+	return nil, nil
 }
 
 func listAs[T any](ctx context.Context, client *callboard.Client, what string) (list []T, err error) {

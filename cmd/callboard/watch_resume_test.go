@@ -237,3 +237,31 @@ func TestResumeFromAnOlderCopy(t *testing.T) {
 		})
 	}
 }
+
+func TestResumeExpiredBeforeAnySource(t *testing.T) {
+	a, b := newResumeRig(t, "[limits.inbox]\nseconds = 1\n")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 3)
+	a.shows("/api/subscriptions", "custom", false)
+	saved := a.read("session")
+	for _, r := range []*execRig{a, b} {
+		a.write("session", saved)
+		r.resume(anyNumber)
+		r.stopAfter("notifications may be missing: the session has expired", os.Interrupt, 0)
+		a.shows("/api/subscriptions", "custom", false)
+	}
+}
+
+func TestResumeAfterTheEdgeFailed(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	b.resume(anyNumber, "--count", "1")
+	b.out.await(1, "watching")
+	a.publish("oven", 3)
+	b.exits(0)
+	b.must(b.process.Process.Kill())
+	a.shows("/api/brokers", `"links":\["b1"\]`, false)
+	a.resume(anyNumber, "--count", "2")
+	a.exits(0)
+	a.printed(1, 2)
+}
