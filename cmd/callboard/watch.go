@@ -43,6 +43,10 @@ condition at any broker of the network: it continues with nothing lost or repeat
 After kill -9 it may repeat notifications, but loses none. Brokers keep a session
 within limits.inbox, and watch reports any loss beyond that.
 
+If stdout is a pipe on Linux, watch --resume waits until each line is read. A line
+that is unread when watch stops is printed again next time, with a warning. On other
+systems and on sockets, a line counts as read once it is written.
+
 With --exec, watch runs a shell command for each notification instead of printing it,
 one at a time and in order. The command gets the notification as JSON on stdin and
 the robot's name in CALLBOARD_ROBOT. A failed command is reported, and watch continues
@@ -340,20 +344,32 @@ func matchingNow(s callboard.Subscribed) string {
 	return fmt.Sprintf("%d robots", s.Robots)
 }
 
+// print reports whether it has written a notification to stdout.
+func (w *watcher) print(n *callboard.Notification, end context.CancelCauseFunc) bool {
+	if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
+		return false
+	}
+	if err := w.out.print(n); err != nil {
+		w.failure = fmt.Errorf("writing to stdout: %w", err)
+		end(w.failure)
+	}
+	return w.failure == nil
+}
+
+// countPrinted ends the watch once --count is reached.
+func (w *watcher) countPrinted(end context.CancelCauseFunc) {
+	w.printed++
+	if w.printed == w.most {
+		end(errEnough)
+	}
+}
+
 // handle prints one event; it runs in the client's goroutine.
 func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 	switch e := event.(type) {
 	case *callboard.Notification:
-		if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
-			return
-		}
-		if err := w.out.print(e); err != nil {
-			w.failure = fmt.Errorf("writing to stdout: %w", err)
-			end(w.failure)
-			return
-		}
-		if w.printed++; w.printed == w.most {
-			end(errEnough)
+		if w.print(e, end) {
+			w.countPrinted(end)
 		}
 	case *callboard.Gap:
 		if e.To == nil {

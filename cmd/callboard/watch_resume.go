@@ -98,7 +98,8 @@ func watchArguments(s callboard.Subscription) string {
 
 // handleOrLeave reports whether an event was handled. If not, it is left for the next watch.
 func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end context.CancelCauseFunc) bool {
-	if _, is := event.(*callboard.Notification); !is {
+	notification, is := event.(*callboard.Notification)
+	if !is {
 		w.handle(event, end)
 		return true
 	}
@@ -112,12 +113,23 @@ func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end 
 	if w.exec != nil {
 		return w.execute(ctx, []callboard.Event{event}, end)
 	}
-	w.handle(event, end)
-	if w.failure == nil && w.pipe.closesUnread(ctx, w.p.stdout) {
-		w.failure = errUnread
-		end(errUnread)
+	if !w.print(notification, end) || !w.awaitRead(ctx, end) {
+		return false
 	}
-	return w.failure == nil
+	w.countPrinted(end)
+	return true
+}
+
+// awaitRead reports whether the reader of stdout has taken the last line.
+func (w *watcher) awaitRead(ctx context.Context, end context.CancelCauseFunc) bool {
+	err := w.pipe.awaitEmpty(ctx, w.p.stdout, w.note)
+	if errors.Is(err, errUnread) {
+		w.failure = err
+		end(err)
+	} else if err != nil {
+		w.note("warning: the last line is still unread in the pipe; the next --resume prints it again")
+	}
+	return err == nil
 }
 
 // dialOnce connects, and warns if the client's earlier session has expired or is replaced.

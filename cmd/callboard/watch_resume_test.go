@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"fmt"
 	"os"
 	"os/exec"
@@ -264,4 +265,56 @@ func TestResumeAfterTheEdgeFailed(t *testing.T) {
 	a.resume(anyNumber, "--count", "2")
 	a.exits(0)
 	a.printed(1, 2)
+}
+
+// resumeIntoPipe starts a watch, and returns the unread pipe of its stdout.
+func (r *execRig) resumeIntoPipe(flags ...string) *os.File {
+	if runtime.GOOS != "linux" {
+		r.Skip("only Linux shows the unread bytes of a pipe")
+	}
+	reader, writer, err := os.Pipe()
+	r.must(err)
+	defer writer.Close()
+	r.out = r.newLog("watch")
+	r.watch = exec.CommandContext(r.Context(), "callboard", append([]string{"watch", anyNumber, "--broker", r.ws, "--resume", "session"}, flags...)...)
+	r.watch.Dir = r.dir
+	r.watch.Stdout = writer
+	r.watch.Stderr = r.out
+	r.must(r.watch.Start())
+	r.Cleanup(func() { reader.Close() })
+	return reader
+}
+
+func TestResumeWaitsForALateReader(t *testing.T) {
+	a, _ := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 20)
+	for n, flags := range [][]string{nil, {"--count", "1"}} {
+		pipe := a.resumeIntoPipe(flags...)
+		a.out.await(1, "waiting for the reader of stdout")
+		line, err := bufio.NewReader(pipe).ReadString('\n')
+		a.must(err)
+		a.must(pipe.Close())
+		a.exits(0)
+		if !strings.Contains(line, fmt.Sprint(" n=", n)) {
+			t.Fatalf("read %q, want n=%d", line, n)
+		}
+	}
+	a.resume(anyNumber, "--count", "18")
+	a.exits(0)
+	a.printed(2, 19)
+}
+
+func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
+	a, _ := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	a.publish("oven", 3)
+	a.resumeIntoPipe()
+	a.stopAfter("waiting for the reader of stdout", os.Interrupt, 0)
+	a.out.await(1, "warning: the last line is still unread")
+	a.resume(anyNumber, "--count", "3")
+	a.exits(0)
+	a.printed(0, 2)
 }
