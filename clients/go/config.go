@@ -46,7 +46,8 @@ type Config struct {
 	// Save stores the State for a later Resume. The client calls it before it
 	// acknowledges anything, after a subscription changes, and when it ends. A program
 	// that is killed may therefore get notifications again, but misses none. Calls do
-	// not overlap, and must not call the client. An error ends the client. Default none.
+	// not overlap, and must not call the client. An error ends the client. It needs Handle
+	// or HandleMany, because Events cannot show when an event has been handled. Default none.
 	Save func(State) error
 	// Token is the secret that the broker asks for. Default none.
 	Token string
@@ -138,6 +139,9 @@ func (c Config) defaulted() (Config, error) {
 	}
 	if c.Anonymous && (c.Client != "" || c.Resume != nil || c.Save != nil) {
 		return c, errors.New("callboard: an anonymous client cannot have an id or a state to resume")
+	}
+	if c.Save != nil && c.Handle == nil && c.HandleMany == nil {
+		return c, errors.New("callboard: Save is set without Handle or HandleMany; with Events, the saved state would include the event that is still being handled")
 	}
 	if err := c.checkLimits(); err != nil {
 		return c, err

@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -29,4 +30,11 @@ func TestStateKeepsASourceUntilItsEndIsHandled(t *testing.T) {
 			t.Error("the state has s1 after its end")
 		}
 	})
+}
+
+func TestSaveNeedsAHandler(t *testing.T) {
+	_, err := New(Config{Brokers: []string{"ws://broker/ws"}, Save: func(State) error { return nil }})
+	if err == nil || !strings.Contains(err.Error(), "Handle") {
+		t.Errorf("got %v, want an error that asks for Handle", err)
+	}
 }
