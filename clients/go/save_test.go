@@ -1,7 +1,10 @@
 package callboard
 
 import (
+	"context"
+	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -37,4 +40,41 @@ func TestSaveNeedsAHandler(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "Handle") {
 		t.Errorf("got %v, want an error that asks for Handle", err)
 	}
+}
+
+// answeredContext is cancelled, but shows that only once a subscription has been confirmed.
+type answeredContext struct {
+	context.Context
+	confirm func()
+}
+
+func (c answeredContext) Done() <-chan struct{} {
+	c.confirm()
+	return c.Context.Done()
+}
+
+func TestSubscriptionIsSavedIfAnsweredAsItsContextEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker := newFakeBroker(t)
+		var saved atomic.Int64
+		client := start(t, broker, Config{Handle: func(Event) {}, Save: func(s State) error {
+			saved.Store(int64(len(s.Subscriptions)))
+			return nil
+		}})
+		peer := broker.accept()
+		peer.welcome("one")
+		synctest.Wait()
+		cancelled, cancel := context.WithCancel(t.Context())
+		cancel()
+		for count := int64(1); count <= 30; count++ { // select chooses at random
+			id := fmt.Sprint("s", count)
+			ctx := answeredContext{cancelled, func() {
+				peer.send(protocol.Subscribed{Op: protocol.OpSubscribed, ID: id})
+				synctest.Wait()
+			}}
+			if _, err := client.Subscribe(ctx, Subscription{ID: id, Condition: "true"}); err != nil || saved.Load() != count {
+				t.Fatalf("got %v with %d subscriptions saved, want %d", err, saved.Load(), count)
+			}
+		}
+	})
 }

@@ -159,22 +159,27 @@ func (c *Client) change(ctx context.Context, id string, prepare func(*entry) (*o
 	if err != nil {
 		return Subscribed{}, err
 	}
+	a := c.awaitAnswer(ctx, id, o)
+	if a.err == nil {
+		a.err = c.save()
+	}
+	return a.subscribed, a.err
+}
+
+// awaitAnswer returns an operation's answer, or abandons it when ctx ends first.
+func (c *Client) awaitAnswer(ctx context.Context, id string, o *op) answer {
 	select {
 	case a := <-o.answer:
-		if a.err == nil {
-			a.err = c.save()
-		}
-		return a.subscribed, a.err
+		return a
 	case <-ctx.Done():
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(o.answer) > 0 {
-		a := <-o.answer
-		return a.subscribed, a.err
+		return <-o.answer
 	}
 	c.abandon(id)
-	return Subscribed{}, fmt.Errorf("callboard: subscription %q: %w", id, ctx.Err())
+	return answer{err: fmt.Errorf("callboard: subscription %q: %w", id, ctx.Err())}
 }
 
 // beginChange puts an operation into its entry once that has none.
