@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -29,30 +30,34 @@ func (p *program) viewMaps(ctx context.Context, givenWorld bool, sources []repla
 	if len(maps) > 0 {
 		return maps, nil
 	}
-	scans, err := p.scanMap(ctx, sources, resolved)
+	maps, err := p.scanMaps(ctx, sources, resolved)
 	if err != nil && ctx.Err() == nil {
 		logger.Warn("cannot draw the recorded scans", slog.Any("error", err))
 		err = nil
 	}
-	for _, source := range sources {
-		for _, robot := range source.Survey.Robots {
-			// The scans are drawn in one frame, and a map would put the other worlds' robots into it.
-			if robot.World == source.Survey.Robots[0].World {
-				maps[source.RobotName(robot.Name)] = scans
-			}
-		}
-	}
 	return maps, err
 }
 
-// scanMap returns nil if the sources have no scan with a pose.
-func (p *program) scanMap(ctx context.Context, sources []replay.Source, resolved *scenario.Scenario) (*floorplan.Driver, error) {
+// scanMaps draws a map for each world that has scans with a pose.
+func (p *program) scanMaps(ctx context.Context, sources []replay.Source, resolved *scenario.Scenario) (worldmap.Maps, error) {
 	var files []search.Source
-	for _, s := range sources {
-		files = append(files, search.Source{File: s.File, Name: s.RobotName})
+	byWorld := map[string]*scanmap.Map{}
+	byRobot := map[string]*scanmap.Map{}
+	unnamed := worldmap.NameOf("scans", sources[0].Survey)
+	for _, source := range sources {
+		files = append(files, search.Source{File: source.File, Name: source.RobotName})
+		for _, robot := range source.Survey.Robots {
+			if robot.World == "" && worldmap.NamesWorlds(source.Survey) {
+				continue // a map would put it into that map's world
+			}
+			world := cmp.Or(robot.World, unnamed)
+			if byWorld[world] == nil {
+				byWorld[world] = &scanmap.Map{}
+			}
+			byRobot[source.RobotName(robot.Name)] = byWorld[world]
+		}
 	}
-	var scans scanmap.Map
-	s, err := scans.Search(files, resolved.Annotate)
+	s, err := scanmap.Search(byRobot, files, resolved.Annotate)
 	if err != nil {
 		return nil, err
 	}
@@ -63,10 +68,20 @@ func (p *program) scanMap(ctx context.Context, sources []replay.Source, resolved
 	if _, err := s.Run(ctx); err != nil {
 		return nil, err
 	}
-	plan := scans.Plan()
-	if len(plan.Outlines) == 0 {
-		return nil, nil
+	drivers := map[*scanmap.Map]*floorplan.Driver{}
+	for world, scans := range byWorld {
+		plan := scans.Plan()
+		if len(plan.Outlines) == 0 {
+			continue
+		}
+		plan.World = world
+		if drivers[scans], err = floorplan.NewDriver(plan); err != nil {
+			return nil, err
+		}
 	}
-	plan.World = worldmap.NameOf("scans", sources[0].Survey)
-	return floorplan.NewDriver(plan)
+	maps := worldmap.Maps{}
+	for robot, scans := range byRobot {
+		maps[robot] = drivers[scans]
+	}
+	return maps, nil
 }

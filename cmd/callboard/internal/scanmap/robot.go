@@ -70,9 +70,9 @@ func (r *robot) move(time float64, pose player.Transform) {
 	r.pose, r.time, r.located, r.waiting = pose, time, true, r.waiting[:0]
 }
 
-// Search returns a search that adds all scans of the sources to the map when it
+// Search returns a search that adds the scans of each robot in maps to its map when it
 // runs. annotate applies the robots' settings, as in query.Config.
-func (m *Map) Search(sources []search.Source, annotate func(*player.Device) *player.Device) (*search.Search, error) {
+func Search(maps map[string]*Map, sources []search.Source, annotate func(*player.Device) *player.Device) (*search.Search, error) {
 	q, err := query.New(query.Config{
 		Subscriptions: []protocol.Subscription{{ID: "scans", Condition: "laser.count < 0"}}, // never notifies
 		Also:          []view.Kind{view.KindPosition}, Bare: true, Annotate: annotate,
@@ -80,8 +80,11 @@ func (m *Map) Search(sources []search.Source, annotate func(*player.Device) *pla
 	if err != nil {
 		return nil, err
 	}
-	return search.New(search.Config{Sources: sources, Query: q, Sink: func(string) query.Sink {
-		observe := m.Observer()
+	return search.New(search.Config{Sources: sources, Query: q, Sink: func(robot string) query.Sink {
+		if maps[robot] == nil {
+			return query.Sink{}
+		}
+		observe := maps[robot].Observer()
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) { observe(a) }}
 	}})
 }

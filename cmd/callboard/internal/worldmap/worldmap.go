@@ -64,7 +64,7 @@ func (m Maps) AddWorld(source replay.Source, file *worldfile.World, unnamed stri
 	}
 	return m.Add(source, func(world string) (*floorplan.Driver, error) {
 		otherFrame := source.File.Format() == run.Bag && world != source.Survey.Robots[0].World
-		if otherFrame || world == "" && namesWorlds(source.Survey) {
+		if otherFrame || world == "" && NamesWorlds(source.Survey) {
 			return nil, nil
 		}
 		return Driver(cmp.Or(world, unnamed), made)
@@ -105,7 +105,7 @@ func planMap(recorded *run.World, world string, survey *run.Survey) (*floorplan.
 		if err := json.Unmarshal(data, &drawn); err != nil {
 			return nil, fmt.Errorf("the floor plan: %w", err)
 		}
-		if drawn.Name != world && namesWorlds(survey) {
+		if drawn.Name != world && NamesWorlds(survey) {
 			continue
 		}
 		plan := floorplan.Plan{World: drawn.Name, Min: [2]float64(drawn.Bounds[:2]), Max: [2]float64(drawn.Bounds[2:])}
@@ -120,7 +120,8 @@ func planMap(recorded *run.World, world string, survey *run.Survey) (*floorplan.
 	return nil, nil
 }
 
-func namesWorlds(survey *run.Survey) bool {
+// NamesWorlds reports whether a recording names the world of any robot.
+func NamesWorlds(survey *run.Survey) bool {
 	return slices.ContainsFunc(survey.Robots, func(r run.Robot) bool { return r.World != "" })
 }
 
