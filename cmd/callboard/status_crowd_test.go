@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -54,5 +55,13 @@ func TestStatusCountsClientsBeyondTheListedOnes(t *testing.T) {
 	}
 	if !strings.Contains(rows, "routes=1080 listed=1000") {
 		t.Error("the omitted routes are not reported")
+	}
+	if !strings.Contains(rows, fmt.Sprintf(" listed=%d\n", listedSessions)) {
+		t.Errorf("status assumes lists of %d entries, but the broker has another bound", listedSessions)
+	}
+	script, err := os.ReadFile("../../clients/web/static/page/network.js")
+	check(err)
+	if !strings.Contains(string(script), fmt.Sprintf("const listedSessions = %d;", listedSessions)) {
+		t.Errorf("the web UI does not assume lists of %d entries", listedSessions)
 	}
 }

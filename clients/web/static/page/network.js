@@ -3,6 +3,7 @@ import { text } from "./text.js";
 
 const forgotten = 10_000; // ms after which a client that no broker tells of is not shown any more
 const kept = 20; // moves remembered
+const listedSessions = 1000; // length from which a broker's list of sessions may omit subscribers
 const shown = 1200; // ms that a move is animated
 
 /**
@@ -26,7 +27,7 @@ export class Network extends Emitter {
   get clients() { return [...this.#clients.values()]; }
   /** How many clients there are. A broker lists only its first 1,000 subscribers. */
   get clientCount() {
-    const unlisted = this.objects.map((o) => (o.sessions?.length >= 1000 ? o.clients - o.sessions.length : 0));
+    const unlisted = this.objects.map((o) => (o.sessions?.length >= listedSessions ? o.clients - o.sessions.length : 0));
     return unlisted.reduce((sum, n) => sum + n, this.#clients.size);
   }
   get size() { return this.#brokers.size; }
