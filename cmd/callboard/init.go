@@ -168,8 +168,9 @@ type plan struct {
 
 // plannedServer is a Player server that a plan has, or a Player configuration.
 type plannedServer struct {
-	player config.Player
-	notes  []string // what its devices are
+	player   config.Player
+	notes    []string // what its devices are
+	givenCFG string   // player.CFG as seen from the working directory
 }
 
 // add asks a Player server what it has, and takes it into the plan.
@@ -179,8 +180,9 @@ func (l *plan) add(ctx context.Context, player config.Player) error {
 		if err != nil {
 			return err
 		}
-		player.CFG = file
-		l.servers = append(l.servers, plannedServer{player: player})
+		server := plannedServer{player: player, givenCFG: player.CFG}
+		server.player.CFG = file
+		l.servers = append(l.servers, server)
 		return nil
 	}
 	devices, err := askServer(ctx, player.Address)

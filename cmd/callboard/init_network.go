@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"callboard/cmd/callboard/internal/authority"
 	"callboard/cmd/callboard/internal/netplan"
+	"callboard/cmd/callboard/internal/scenario"
 
 	"github.com/urfave/cli/v2"
 )
@@ -40,6 +42,10 @@ func (p *program) initNetwork(ctx context.Context, c *cli.Context, args []string
 	for i := len(tables); i < len(network.Brokers); i++ {
 		network.Brokers[i].Sources = examplePlayerTable
 	}
+	playerFiles, err := sources.playerFiles(len(network.Brokers))
+	if err != nil {
+		return err
+	}
 	now := time.Now()
 	files, err := network.Files(now)
 	if err != nil {
@@ -51,8 +57,34 @@ func (p *program) initNetwork(ctx context.Context, c *cli.Context, args []string
 	if len(tables) == 0 {
 		fmt.Fprintln(p.stderr, "No broker reads robots yet. Add [[player]] to a file, or --player-cfg to its command.")
 	}
-	p.explainNetwork(folder, network, now)
+	p.explainNetwork(folder, network, playerFiles, now)
 	return nil
+}
+
+// playerFiles returns, for each broker, the files that its Player configurations need, relative
+// to the network's folder. The sources go to the brokers in the order of sourceTables.
+func (l *plan) playerFiles(brokers int) ([][]string, error) {
+	files := make([][]string, brokers)
+	for i, server := range l.servers {
+		if server.player.CFG == "" {
+			continue
+		}
+		paths, err := scenario.FilesOfPlayerConfig(server.givenCFG)
+		if err != nil {
+			return nil, err
+		}
+		broker := (len(l.bridges) + i) % brokers
+		for _, path := range paths {
+			relative, err := pathFromFile(l.file, path)
+			if err != nil {
+				return nil, err
+			}
+			if word := shellPath(relative); !slices.Contains(files[broker], word) {
+				files[broker] = append(files[broker], word)
+			}
+		}
+	}
+	return files, nil
 }
 
 // writeFolder writes nothing if one of the files exists, unless --force is set.
@@ -86,10 +118,15 @@ func recreateFile(path string, content []byte, mode fs.FileMode) error {
 }
 
 // explainNetwork prints the commands that start a network and connect to it.
-func (p *program) explainNetwork(folder string, network *netplan.Network, created time.Time) {
+func (p *program) explainNetwork(folder string, network *netplan.Network, playerFiles [][]string, created time.Time) {
 	path := func(name string) string { return shellPath(filepath.Join(folder, name)) }
 	if network.HasTLS {
 		fmt.Fprintf(p.stderr, "Copy each broker's .toml, .crt and .key to its host, with %s and %s.\n", netplan.AuthorityFile, netplan.TokenFile)
+		for i, broker := range network.Brokers {
+			if len(playerFiles[i]) > 0 {
+				fmt.Fprintf(p.stderr, "%[1]s on %[2]s also needs, relative to %[1]s.toml: %[3]s\n", broker.ID, broker.Host, strings.Join(playerFiles[i], " "))
+			}
+		}
 		fmt.Fprintf(p.stderr, "Keep %s off the hosts: its holder can add a broker.\n", netplan.AuthorityKeyFile)
 		fmt.Fprintf(p.stderr, "The brokers' certificates expire on %s.\n", created.Add(authority.BrokerLifetime).Format(time.DateOnly))
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -86,6 +87,11 @@ func parseBrokers(text string) (count int, hosts []string, err error) {
 		if net.ParseIP(host).IsUnspecified() {
 			return 0, nil, fmt.Errorf("--brokers: no broker can connect to %s; expected the host's name or address", host)
 		}
+	}
+	local := slices.IndexFunc(hosts, IsLoopback)
+	remote := slices.IndexFunc(hosts, func(host string) bool { return !IsLoopback(host) })
+	if local >= 0 && remote >= 0 {
+		return 0, nil, fmt.Errorf("--brokers: %s cannot connect to %s; expected this machine's name or address, or only loopback hosts", hosts[remote], hosts[local])
 	}
 	return count, hosts, nil
 }

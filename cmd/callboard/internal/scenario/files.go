@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -116,6 +117,23 @@ func collectWorld(file string, cfgs []string) (*run.World, error) {
 		first = slices.Insert(first, 0, file)
 	}
 	return c.world(first)
+}
+
+// FilesOfPlayerConfig returns the absolute paths of a Player configuration and of the files that
+// a broker reads with it. It leaves out those that are missing or only bundled.
+func FilesOfPlayerConfig(cfg string) ([]string, error) {
+	c := &collected{data: map[string][]byte{}}
+	world, err := c.readConfigurations([]string{cfg})
+	if err != nil {
+		return nil, err
+	}
+	if world != "" {
+		worldfile.Load(c.open, world) // a broker runs even if its world has problems
+	}
+	return slices.DeleteFunc(c.names, func(name string) bool {
+		_, err := os.Stat(name)
+		return err != nil
+	}), nil
 }
 
 // collectBundled returns the files of a bundled world. Those of Player configurations
