@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -15,6 +16,10 @@ import (
 
 // localhost is the default host of a Player configuration.
 const localhost = "localhost"
+
+// mistypedPort matches a port with the letter O, I or l for a digit. A host of such a name
+// can be given as HOST:PORT.
+var mistypedPort = regexp.MustCompile(`^[1-9][0-9OoIl]{3,4}$`)
 
 // instance is where one running copy of a Player configuration is served.
 type instance struct {
@@ -50,6 +55,8 @@ func parseInstanceAddress(address string) (host string, port int, err error) {
 		if _, err := strconv.Atoi(address); err == nil {
 			host = ""
 			portText = address
+		} else if mistypedPort.MatchString(address) {
+			return "", 0, fmt.Errorf("%q looks like a mistyped port; expected only digits, or HOST:PORT if it is a host", address)
 		}
 	}
 	host = cmp.Or(host, localhost)
