@@ -56,6 +56,11 @@ func (g *guard) setRules(book *rulebook) {
 }
 
 func (g *guard) carryOut(ready *query.Ready) {
+	for _, event := range ready.Events {
+		if event.Kind == query.Latched { // before the limit of its blindness ends
+			g.pilot.Latch(g.rules[event.Rule].Name)
+		}
+	}
 	if ready.LimitsChanged {
 		g.limits = ready.Limits
 		limits := make([]motion.Limit, len(ready.Limits))
@@ -79,7 +84,6 @@ func (g *guard) handle(rule *config.Rule, event query.Event) {
 			g.log.Warn("rule broken", "rule", rule.Name, "robot", g.robot, "when", rule.When)
 		}
 	case query.Latched:
-		g.pilot.Latch(rule.Name)
 		g.log.Warn("rule latched; the robot is held until it is released", "rule", rule.Name, "robot", g.robot)
 	case query.Exceeded:
 		g.log.Warn("robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())

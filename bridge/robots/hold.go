@@ -36,7 +36,9 @@ func HoldOf(l query.Limit) Hold {
 }
 
 // Holds returns the rules that limit a robot, given their states by index. It has no measurements,
-// so computed bounds act as 0 and goals pause; see Restraint.
+// so computed bounds act as 0 and goals pause.
+//
+// Deprecated: Use the limits of a [query.Core].
 func Holds(rules []config.Rule, state func(rule int) query.RuleState) (holds []Hold) {
 	for i := range rules {
 		if s := state(i); rules[i].Limits(s) && !rules[i].Passive {

@@ -3,6 +3,7 @@ package robots
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"callboard/player"
@@ -51,10 +52,12 @@ func (r *Robots) keepTime(ctx context.Context) {
 	defer advances.Stop()
 	odometry := time.NewTicker(odometryEach)
 	defer odometry.Stop()
+	var advancing sync.WaitGroup
+	defer advancing.Wait()
 	for {
 		select {
 		case <-advances.C:
-			r.advanceQuiet()
+			r.advanceQuiet(&advancing)
 		case <-odometry.C:
 			r.warnOfOdometry()
 		case <-ctx.Done():
@@ -64,16 +67,26 @@ func (r *Robots) keepTime(ctx context.Context) {
 }
 
 // advanceQuiet advances the connections without readings. The others advance themselves, while
-// their state is in the CPU's cache. One that is blocked must not hold up the rest.
-func (r *Robots) advanceQuiet() {
+// their state is in the CPU's cache. One that is blocked, or has slow clients, must not hold up the
+// rules of the rest.
+func (r *Robots) advanceQuiet(advancing *sync.WaitGroup) {
+	hasRules := len(r.rulebook.Load().rules) > 0
 	for _, s := range r.now().sessions {
 		quiet := s.advanceDue.Swap(true)
-		if quiet && s.testing.TryLock() {
-			s.decoded = time.Now()
-			s.advance(s.now())
-			s.testing.Unlock()
+		switch {
+		case !quiet || !s.testing.TryLock():
+		case s.begun && hasRules:
+			advancing.Go(s.advanceAndUnlock)
+		default:
+			s.advanceAndUnlock()
 		}
 	}
+}
+
+func (s *session) advanceAndUnlock() {
+	defer s.testing.Unlock()
+	s.decoded = time.Now()
+	s.advance(s.now())
 }
 
 // advance requires the testing lock.

@@ -12,6 +12,8 @@ type Gauges interface {
 }
 
 // Restraint is query.Restraint for a configured rule. The zero value does nothing.
+//
+// Deprecated: Use a [query.Core].
 type Restraint struct{ core query.Restraint }
 
 // Latches takes the rule's next state, and reports whether that is a rise which holds the robot.

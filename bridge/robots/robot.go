@@ -77,7 +77,10 @@ func (r *robot) succeed(old *robot) {
 	if r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns) {
 		old.session.testing.Lock()
 		defer old.session.testing.Unlock()
-		r.matching.Succeed(old.matching)
+		r.core.Succeed(old.core)
+		if r.delayed {
+			r.matching.Succeed(old.matching)
+		}
 	}
 }
 

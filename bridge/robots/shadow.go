@@ -328,9 +328,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	defer r.changing.Unlock()
 	r.tookOver = true
 	for _, one := range r.now().byName {
-		one.session.testing.Lock()
 		one.core.TakeOver()
-		one.session.testing.Unlock()
 	}
 	r.active.open()
 	r.TellAgain()

@@ -12,8 +12,6 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/robots"
-	"callboard/player"
-	"callboard/player/server"
 	"callboard/subscribe"
 )
 
@@ -70,7 +68,7 @@ func TestLinkThatIsSlowFromItsStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				pipe := serve(t, &stage{base: base{has: []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "base"}}}})
+				pipe := serve(t, &stage{base: base{has: oneBase}})
 				var running sync.WaitGroup
 				t.Cleanup(running.Wait)
 				dial := func(ctx context.Context, address string) (net.Conn, error) {
@@ -80,8 +78,9 @@ func TestLinkThatIsSlowFromItsStart(t *testing.T) {
 					}
 					return delayed(conn, test.delay, &running), nil
 				}
-				r := newRuled(t, robots.Server{Address: "base", Dial: dial, Robot: "r0"},
-					config.Rule{Name: "stall", When: "position.stall", Timeout: test.timeout, Limit: &config.Limit{Forward: new(0.0)}})
+				rule := stallLimit
+				rule.Timeout = test.timeout
+				r := newRuled(t, robots.Server{Address: "base", Dial: dial, Robot: "r0"}, rule)
 				running.Go(func() { _ = r.Run(t.Context()) })
 				<-time.After(30 * time.Second)
 				state := r.List()[0].Rules[0]
@@ -97,9 +96,15 @@ func TestLinkThatIsSlowFromItsStart(t *testing.T) {
 	}
 }
 
+var stallLimit = config.Rule{Name: "stall", When: "position.stall", Limit: &config.Limit{Forward: new(0.0)}}
+
 func newRuled(t *testing.T, from robots.Server, rule config.Rule) *robots.Robots {
+	return newRobots(t, robots.Config{Sink: noSink{}, Servers: []robots.Server{from}, Rules: []config.Rule{rule}})
+}
+
+// newRobots adds the matchers to a configuration.
+func newRobots(t *testing.T, c robots.Config) *robots.Robots {
 	t.Helper()
-	c := robots.Config{Sink: noSink{}, Servers: []robots.Server{from}, Rules: []config.Rule{rule}}
 	var err error
 	if c.Matcher, err = subscribe.New(subscribe.Config{}); err != nil {
 		t.Fatal(err)

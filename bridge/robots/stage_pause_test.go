@@ -2,13 +2,11 @@ package robots_test
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"callboard/bridge/config"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"
@@ -50,12 +48,9 @@ func TestPausedStageBlindsNobody(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := newRuled(t, robots.Server{Address: "base", Dial: pipe.Dial, Robot: "r0"},
-				config.Rule{Name: "stall", When: "position.stall", Limit: &config.Limit{Forward: new(0.0)}})
-			var running sync.WaitGroup
-			t.Cleanup(running.Wait)
-			running.Go(func() { _ = served.Run(t.Context()) })
-			running.Go(func() { _ = r.Run(t.Context()) })
+			r := newRuled(t, robots.Server{Address: "base", Dial: pipe.Dial, Robot: "r0"}, stallLimit)
+			runUntilCleanup(t, served.Run)
+			runUntilCleanup(t, r.Run)
 			<-time.After(5 * time.Second)
 			p.paused.Store(true)
 			<-time.After(20 * time.Second)

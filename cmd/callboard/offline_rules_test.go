@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/subscribe/query"
 )
@@ -97,7 +96,7 @@ func TestRunEnforcesLimits(t *testing.T) {
 func TestViewOnlyShowsRules(t *testing.T) {
 	rules := []config.Rule{{Name: "a", Limit: &config.Limit{Speed: new(0.0)}, Record: &config.Record{}}}
 	holding := func(int) query.RuleState { return query.RuleState{Holds: true} }
-	if shown := shownRules(rules); robots.Holds(shown, holding) != nil || shown[0].Record != nil || !shown[0].Limits(holding(0)) || robots.Holds(rules, holding) == nil {
+	if shown := shownRules(rules); !shown[0].Judged().Action.Passive || shown[0].Record != nil || !shown[0].Limits(holding(0)) || rules[0].Judged().Action.Passive {
 		t.Errorf("view runs %+v for %+v", shown, rules)
 	}
 

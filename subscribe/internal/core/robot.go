@@ -286,9 +286,23 @@ func (r *Robot) Tick(f *proximity.Frame, epoch uint32) {
 }
 
 // ActiveProgress notes that the active broker of a standby was still testing the robot's readings.
-func (r *Robot) ActiveProgress() { r.followedAt = r.config.Clock() }
+func (r *Robot) ActiveProgress() {
+	r.config.Exclusion.Lock()
+	defer r.config.Exclusion.Unlock()
+	r.followedAt = r.config.Clock()
+}
 
-// TakeOver ends Config.Standby.
+// TakeOver ends Config.Standby. Like Expire, it may be called while clients are being tested.
 func (r *Robot) TakeOver() {
-	r.step(func() { r.rules.takeOver(r.followedAt, r.config.Clock()) })
+	r.config.Exclusion.Lock()
+	defer r.config.Exclusion.Unlock()
+	r.rules.takeOver(r.followedAt, r.config.Clock())
+	r.putOut()
+}
+
+// Succeed takes over the faults that the core of an ended session knew of. Call it before Up.
+func (r *Robot) Succeed(ended *Robot) {
+	if r.input() != nil && ended.input() != nil {
+		r.input().Succeed(ended.input())
+	}
 }
