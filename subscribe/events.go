@@ -62,11 +62,12 @@ type moment struct {
 
 func atClock(clock float64) moment { return moment{clock, math.Inf(-1)} }
 
-// toggleTest recognizes a switch even if it is operated at even intervals: it never repeats a
-// reading, but returns to the one before.
+// toggleTest recognizes a switch even if it is operated at even intervals: it never sends a
+// reading three times in a row, but returns to the one before.
 type toggleTest struct {
 	latest, previous uint64 // fingerprints
 	readings         int
+	repeated         bool // the latest reading
 	passed, failed   bool
 }
 
@@ -79,10 +80,13 @@ func (t *toggleTest) take(a *view.Arrival) {
 	fingerprint, ok := a.Fingerprint()
 	repeats := t.readings > 1 && fingerprint == t.latest
 	returns := t.readings > 2 && fingerprint == t.previous
-	t.failed = !ok || repeats || !t.passed && t.readings >= maxUndecided
+	t.failed = !ok || repeats && t.repeated || !t.passed && t.readings >= maxUndecided
 	t.passed = !t.failed && (t.passed || returns)
-	t.previous = t.latest
-	t.latest = fingerprint
+	t.repeated = repeats
+	if !repeats {
+		t.previous = t.latest
+		t.latest = fingerprint
+	}
 }
 
 // clear forgets all readings.
@@ -146,7 +150,7 @@ func (e *eventInputs) take(a *view.Arrival) {
 	// By default, a published reading has the robot's time, which may have stopped.
 	isStopped := in.Published && in.latestStamp == a.Steady() && !isFirst && !e.hasTimekeeper()
 	in.latestStamp = a.Steady()
-	steady := !isStopped && !in.toggles.passed && hasRate(record, in.Input)
+	steady := !isStopped && !in.toggles.passed && in.HasRate()
 	if steady && in.steady || isStopped && in.repeats(a) {
 		return
 	}
@@ -173,13 +177,6 @@ func (in *eventInput) repeats(a *view.Arrival) bool {
 	previous := in.stoppedAs
 	in.stoppedAs, _ = a.Fingerprint()
 	return !in.steady && in.stamp == a.Steady() && in.stoppedAs == previous
-}
-
-func hasRate(record *input.Record, in *input.Input) bool {
-	if in.Topic {
-		return !math.IsInf(record.Expiry(in, input.Need{}).Left, 1)
-	}
-	return in.Period().Regular()
 }
 
 func (e *eventInputs) setSteady(changed *eventInput, steady bool) {
@@ -227,7 +224,7 @@ func (e *eventInputs) now() moment {
 func (e *eventInputs) hasTimekeeper() bool {
 	record := e.robot.Inputs()
 	for in, kind := range e.robot.InputKinds {
-		isSteady := streamingKinds.Has(kind.Set()) || e.named(in.Name) == nil && hasRate(record, in)
+		isSteady := streamingKinds.Has(kind.Set()) || e.named(in.Name) == nil && in.HasRate()
 		if isSteady && record.Expiry(in, input.Need{Timeout: input.MinTimeout}).Current() {
 			return true
 		}
@@ -271,14 +268,17 @@ func (e *eventInputs) maySilence(in *input.Input, kind view.Kind) bool {
 	if event == nil {
 		return !reportsEvents(in, kind)
 	}
-	return !event.toggles.passed && (!reportsEvents(in, kind) || event.beganAsStream())
+	if event.toggles.passed { // it may be a heartbeat
+		return in.HasRate()
+	}
+	return !reportsEvents(in, kind) || event.beganAsStream()
 }
 
 // beganAsStream reports whether a device's readings are too few to show a rate, but came in quick
 // succession and not from a switch.
 func (in *eventInput) beganAsStream() bool {
 	const leastRegular = 4 // readings
-	return !in.Topic && in.toggles.failed && in.toggles.readings < leastRegular && isQuick(in.Input)
+	return !in.Topic && (in.toggles.failed || in.toggles.repeated) && in.toggles.readings < leastRegular && isQuick(in.Input)
 }
 
 // isQuick reports whether an input's readings have come in quick succession, however few they are.

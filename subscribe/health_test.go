@@ -60,7 +60,7 @@ func TestSubscribersLearnOfFaultsThatLast(t *testing.T) {
 		{"two gaps", "position.speed > 1", position, dropped, 50, 80, 8, 15, ""},
 		{"recurring gaps", "position.speed > 1", position, dropped, 50, 140, 8, 15, `8 "silent position2d:0", 15 ""`},
 		{"dark scans", "laser.min < 1", scan, dark, 50, 55, 1, 1, ""},
-		{"recurring dark scans", "laser.min < 1", scan, dark, 50, 140, 2, 10, `7 "unseen laser:0", 16 ""`},
+		{"recurring dark scans", "laser.min < 1", scan, dark, 50, 140, 2, 10, `7 "unseen laser:0", 15 ""`},
 		{"in a window", "min_over(laser.min, 5) < 1", scan, dark, 50, 55, 1, 1, `6 "unseen laser:0", 10 ""`},
 		{"in a short window", "min_over(laser.min, 0.3) < 1", scan, dark, 50, 55, 1, 1, ""},
 	} {

@@ -1,6 +1,7 @@
 package subscribe
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -54,7 +55,8 @@ func (v *validities) review(robot *view.Robot, now float64) bool {
 	v.noteDarkScans(robot)
 	v.dark.settle(now)
 	due := !(math.Abs(now-v.at) < validityInterval)
-	if !due && v.changes == robot.Changes() {
+	calmed := v.forgetCalmScanners()
+	if !calmed && !due && v.changes == robot.Changes() {
 		return false
 	}
 	v.changes = robot.Changes()
@@ -95,6 +97,20 @@ func (v *validities) noteDarkScan(robot *view.Robot, device string) {
 			v.darkScans[name] = latest
 		}
 	}
+}
+
+// forgetCalmScanners drops the samples of the scanners that have not been dark for a while, and
+// reports whether there were any.
+func (v *validities) forgetCalmScanners() (forgot bool) {
+	for device := range v.darkScans {
+		if v.dark.faults[device] == nil {
+			delete(v.darkScans, device)
+			v.samples = maps.Clone(v.samples)
+			delete(v.samples, device)
+			forgot = true
+		}
+	}
+	return forgot
 }
 
 func (v *validities) after(device string, latest view.Validity, due bool) *ValiditySamples {

@@ -31,6 +31,8 @@ type Need struct {
 	First   float64 // the same while it has no period yet; default MinTimeout
 	// RealTime counts the time in which a simulator is paused. It is implied for a RealServer.
 	RealTime bool
+	// Prompt counts a link's lasting delay too, beyond maxRoundTrip, because the reader steers the robot.
+	Prompt bool
 }
 
 // Expiry says how long an input stays current without another reading. The zero value has expired.
@@ -73,6 +75,10 @@ type pace struct {
 // Period returns the input's period, without the time that a simulator has lost.
 func (in *Input) Period() *Period { return &in.running.period }
 
+// Delay returns how much longer than usual its latest reading took to arrive, and the part of Offset
+// that makes up for that.
+func (in *Input) Delay() (seconds, inOffset float64) { return in.delay, in.late }
+
 // InBurst reports whether the input has only just become late, or is catching up.
 func (in *Input) InBurst() bool { return in.inBurst }
 
@@ -80,12 +86,12 @@ func (in *Input) InBurst() bool { return in.inBurst }
 func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps bool) {
 	if !in.heard {
 		in.stamp = math.Inf(-1)
-		in.accounted = r.stepped
+		in.passed = r.stepCount
 	}
 	if restarted && stamp < in.stamp {
-		r.takeReset(in, stamp, at.running)
+		r.takeReset(in)
 	} else if stamp <= in.stamp {
-		r.noticeShortStep(in, stamp, at.running, byStamps)
+		in.noticeShortStep(stamp, byStamps)
 	}
 	previousDelay := in.delay
 	previousExcused := in.excused
@@ -158,7 +164,7 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
-	expiry := in.running.expiry(r.now.running, r.delayOf(in), need)
+	expiry := in.running.expiry(r.now.running, r.delayOf(in, need), need)
 	if r.Live && !r.Unpaced && !r.leftBehind(in, need) {
 		// A simulator that answers only between its steps seems late in running time.
 		expiry.Left = max(expiry.Left, r.ArrivalExpiry(in, need).Left)
@@ -181,22 +187,12 @@ func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
-	return in.arrival.expiry(r.now.arrival, r.delayOf(in), need)
+	return in.arrival.expiry(r.now.arrival, r.delayOf(in, need), need)
 }
 
 // neverExpires reports whether the input is a topic of events that has no timeout.
 func (in *Input) neverExpires(need Need) bool {
-	return in.Topic && need.Timeout == 0 && !in.hasSteadyRate()
-}
-
-// hasSteadyRate reports whether a topic's stamps or messages come at a steady rate. A simulated
-// clock advances in steps, so steady messages can have uneven stamps. A burst within one step is not steady.
-func (in *Input) hasSteadyRate() bool {
-	stamps := &in.running.period
-	if in.Switch && stamps.rested { // a person may press it a few times in a rhythm
-		return stamps.credit > maxSteadyCredit/2
-	}
-	return stamps.steady() || in.messages.steady() && stamps.count >= leastSteadyGaps
+	return in.Topic && need.Timeout == 0 && !in.HasRate()
 }
 
 func (p *pace) expiry(now, delay float64, need Need) Expiry {

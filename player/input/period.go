@@ -5,6 +5,7 @@ import "slices"
 const (
 	leastSteadyGaps = 5
 	maxSteadyCredit = 64
+	maxQuickPeriod  = 0.25 // s; a person does not keep up a shorter one
 )
 
 // Period estimates the time between an input's readings. The zero value has no estimate.
@@ -14,6 +15,7 @@ type Period struct {
 	seconds float64
 	regular bool
 	even    bool // regular by a stricter test, which few series of events pass
+	timed   bool // regular without a rest, and if it is slow, too exactly for a person
 	credit  int  // each even gap adds one, and each uneven gap takes one
 	rested  bool // its first even gaps followed one that would have been a silence
 }
@@ -56,6 +58,12 @@ func (p *Period) estimate() {
 	}
 	p.regular = len(recent) >= leastRegularGaps && upper <= 2*lower
 	p.even = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
+	longest := recent[len(recent)-1]
+	if p.seconds <= maxQuickPeriod {
+		p.timed = float64(longest) <= Need{}.timeout(p.seconds)
+	} else {
+		p.timed = recent[3*len(recent)/4] <= 1.25*lower
+	}
 }
 
 // Seconds returns the period, or 0 before the first gap, or the second if the first was long.

@@ -19,7 +19,8 @@ func (r *Record) Clear() {
 func (r *Record) remember() map[string]freshness {
 	all := r.former
 	for _, in := range r.inputs {
-		if !in.heard || in.Published || in.Sparse {
+		reportsEvents := in.Sparse && !(in.Topic && in.HasRate())
+		if !in.heard || in.Published || reportsEvents {
 			continue
 		}
 		if all == nil {
@@ -37,6 +38,9 @@ func (r *Record) resume(in *Input, stamp float64) {
 		return
 	}
 	delete(r.former, in.Name)
+	if stamp < former.stamp && in.Topic && r.Server == SimulatedServer { // only a device shows a restart
+		return
+	}
 	if stamp < former.stamp && r.Server == SimulatedServer {
 		r.forgetSimulation()
 		return

@@ -1,5 +1,7 @@
 package input
 
+import "math"
+
 // Server says whether a live robot's time can stand still.
 type Server uint8
 
@@ -25,7 +27,7 @@ type link struct {
 	repliedAt     float64 // arrival time of the latest reply
 	measured      bool    // a round trip has ended
 	quickest      float64 // the shortest
-	backlog       float64 // of the latest round trip over that, or over maxRoundTrip
+	backlog       float64 // of the latest round trip over that, less the delay that stamps show
 	gained        float64 // by a simulator on real time
 	standing      bool    // the clocks were the same in the last two replies
 	standingSince float64 // arrival time of the first such reply
@@ -39,7 +41,21 @@ func (r *Record) MeasureLink(seconds float64) {
 		r.quickest = seconds
 	}
 	r.measured = true
-	r.backlog = seconds - min(r.quickest, maxRoundTrip)
+	r.backlog = max(0, seconds-r.quickest-r.leastDelay())
+}
+
+// leastDelay returns the delay that all of the server's devices have.
+func (r *Record) leastDelay() float64 {
+	least := math.Inf(1)
+	for _, in := range r.inputs {
+		if in.heard && !in.Published && !in.Sparse {
+			least = min(least, in.delay)
+		}
+	}
+	if !finite(least) {
+		return 0
+	}
+	return least
 }
 
 // mayOutrunBacklog reports whether a fast simulator is due for a round trip. Its readings can keep
@@ -48,7 +64,7 @@ func (r *Record) mayOutrunBacklog() bool {
 	return r.gained > MinTimeout && r.now.arrival-r.repliedAt > MinTimeout/2
 }
 
-// HasSlowLink reports whether every round trip of the connection has had a backlog.
+// HasSlowLink reports whether every round trip of the connection has taken over maxRoundTrip.
 func (r *Record) HasSlowLink() bool { return r.quickest > maxRoundTrip }
 
 // takeReply takes a reply that has just arrived. stands says that no clock has advanced since the one before.
@@ -70,12 +86,15 @@ func (r *Record) takeReply(sent float64, stands bool) {
 
 // delayOf returns how late an input is. A step of its clock can hide a backlog from its stamps,
 // but not from a round trip.
-func (r *Record) delayOf(in *Input) float64 {
+func (r *Record) delayOf(in *Input, need Need) float64 {
 	if in.Published || r.Unpaced {
 		return in.delay
 	}
-	hidden := max(0, r.quickest-maxRoundTrip) // in its usual lag
-	return max(in.delay+in.excused+hidden, r.backlog)
+	delay := in.delay + in.excused + r.backlog
+	if need.Prompt && r.HasSlowLink() {
+		delay += r.quickest - maxRoundTrip
+	}
+	return delay
 }
 
 // Paused reports whether the server is a simulator or replay that still answers, and whose clock stands.

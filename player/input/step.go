@@ -3,48 +3,58 @@ package input
 import "math"
 
 // A step of the robot's clock changes the lag of all later readings, but not their delay. The first
-// input that shows a step adds it to the record's sum. Each input then takes it out of its usual
-// lag when its own readings show it, so one that was late stays late, and one that was silent does
+// input that shows a step lists it in the record. Each other input takes it out of its usual lag
+// when its own readings show it, so one that was late stays late, and one that was silent does
 // not become so.
 
-// minStepForward is the least fall of an input's usual lag that is a step of the clock.
-const minStepForward = 0.25
+const (
+	minStepForward = 0.25 // the least fall below an input's usual lag that is a step of the clock
+	maxSteps       = 16   // that a record keeps
+)
 
-// clockSteps sums up the steps of the robot's clock. A step back is positive.
+// clockStep is a step of the robot's clock. A step back is positive.
+type clockStep struct {
+	seconds float64
+	at      float64 // the running time at which it was first seen
+}
+
+// clockSteps are the latest steps, oldest first.
 type clockSteps struct {
-	stepped   float64
-	steppedAt float64 // running time of the latest
+	steps     []clockStep
+	stepCount int // of all so far
 }
 
 // ownSteps is an input's part in them.
 type ownSteps struct {
-	hasLower  bool
-	lower     float64 // its latest stamp, which is below its highest
-	peak      float64 // its highest stamp before its latest short step back
-	accounted float64 // of clockSteps.stepped
-	resetAt   float64 // running time of its latest reset
+	hasLower bool
+	lower    float64 // its latest stamp, which is below its highest
+	peak     float64 // its highest stamp before its latest short step back
+	wentBack bool    // its next stamp follows a step back
+	passed   int     // the steps that its usual lag allows for
 
 	peer     *Input  // another device of the robot
 	overPeer float64 // its usual lag minus that one's, when both were last on time
 }
 
-// addStepBack takes a step that an input shows. Other inputs may have shown all or part of it.
-func (r *Record) addStepBack(in *Input, seconds, now float64) {
-	if unknown := seconds - (r.stepped - in.accounted); unknown > 0 {
-		r.stepped += unknown
-		r.steppedAt = now
+func (s *clockSteps) addStep(seconds, at float64) {
+	if len(s.steps) == maxSteps {
+		s.steps = append(s.steps[:0], s.steps[1:]...)
 	}
+	s.steps = append(s.steps, clockStep{seconds, at})
+	s.stepCount++
+}
+
+// pending returns the steps that an input's readings have yet to show.
+func (s *clockSteps) pending(in *Input) []clockStep {
+	return s.steps[max(0, len(s.steps)-(s.stepCount-in.passed)):]
 }
 
 // takeReset takes a stamp that is below the input's highest after a reset or a reconnect.
-func (r *Record) takeReset(in *Input, stamp, now float64) {
+func (r *Record) takeReset(in *Input) {
 	in.stamp = math.Inf(-1)
-	in.resetAt = now
-	if in.lagCount > 0 && finite(stamp) {
-		r.addStepBack(in, now-stamp-in.lastLag, now)
-	}
 	if r.Server == RealServer {
 		in.inherited = true
+		in.wentBack = true
 	} else { // a simulation or recording begins again
 		in.lagCount = 0
 	}
@@ -52,68 +62,90 @@ func (r *Record) takeReset(in *Input, stamp, now float64) {
 
 // noticeShortStep takes any other stamp that is not above the input's highest. A backlog never
 // makes stamps go back, so two such stamps that advance show a step, unless the input repeats them.
-func (r *Record) noticeShortStep(in *Input, stamp, now float64, byStamps bool) {
+func (in *Input) noticeShortStep(stamp float64, byStamps bool) {
 	first := in.lower
 	continues := in.hasLower && stamp > first && in.stamp != in.peak
 	in.hasLower = stamp < in.stamp
 	in.lower = stamp
-	if !continues || in.Topic {
+	if !continues || in.Topic || byStamps { // by stamps, running time waits until they have caught up
 		return
 	}
-	period := stamp - first
-	r.addStepBack(in, in.stamp+period-first, now)
 	in.peak = in.stamp
-	if !byStamps { // otherwise the running time waits until the stamps have caught up
-		in.stamp = first
-	}
+	in.stamp = first
+	in.wentBack = true
 }
 
 // measureAcrossSteps is measureDelay, without the steps of the clock.
 func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
-	r.followSteps(in, now-in.stamp, now)
-	r.followPeer(in, now-in.stamp, now)
-	usualLag := in.usualLag
-	if now-in.stamp < usualLag-minStepForward && r.Server != AnyServer { // only a round trip can show that its delay has ended
-		r.backlog = max(r.backlog, in.delay)
-	}
-	in.measureDelay(now, byStamps)
-	fall := usualLag - in.usualLag
-	if fall < minStepForward || in.lagCount <= learningReadings {
-		return
-	}
-	if in.accounted == r.stepped {
-		r.stepped -= fall
-		r.steppedAt = now
-	}
-	in.accounted = r.stepped
-}
-
-// followSteps takes the steps out of the input's usual lag, as far as a reading's lag shows them.
-func (r *Record) followSteps(in *Input, lag, now float64) {
-	pending := r.stepped - in.accounted
-	if pending == 0 {
-		return
-	}
-	grown := lag - in.lastLag
+	lag := now - in.stamp
 	switch {
 	case in.lagCount == 0:
-		in.accounted = r.stepped
-	case pending < 0 && lag < in.usualLag-minStepForward: // it may have become late meanwhile
-		in.shift(pending)
-	case pending < 0 && grown < -minStepForward: // further steps may follow
-		in.shift(max(grown, pending))
-	case pending > 0 && grown > pending/2: // its delay may have ended meanwhile
-		in.shift(min(grown+in.delay, pending))
-		in.accounted = r.stepped
-	case now-in.delay >= r.steppedAt+maxJitter: // it was taken after the steps, on another clock
-		in.accounted = r.stepped
+		in.passed = r.stepCount
+	case r.followSteps(in, lag, now):
+	case in.wentBack, in.delay > suspectDelay && in.isAhead(lag) && r.Server == RealServer:
+		grown := lag - in.lastLag
+		in.shift(grown)
+		r.addOwnStep(in, grown, now)
 	}
+	in.wentBack = false
+	r.followPeer(in, lag, now)
+	usualLag := in.usualLag
+	isAhead := in.isAhead(lag)
+	in.measureDelay(now, byStamps)
+	if fall := usualLag - in.usualLag; isAhead && fall >= minStepForward {
+		r.addOwnStep(in, -fall, now)
+	}
+}
+
+// isAhead reports whether a lag is too small for any cause but a step forward.
+func (in *Input) isAhead(lag float64) bool {
+	return in.lagCount >= learningReadings && lag < in.usualLag-minStepForward
+}
+
+// addOwnStep lists a step that an input is the first to show.
+func (r *Record) addOwnStep(in *Input, seconds, now float64) {
+	r.addStep(seconds, now)
+	in.passed = r.stepCount
+}
+
+// followSteps takes the pending steps out of the input's usual lag that best explain a reading's
+// lag. It reports whether there were any.
+func (r *Record) followSteps(in *Input, lag, now float64) bool {
+	pending := r.pending(in)
+	grown := lag - (in.usualLag + in.delay) // its last reading may have shown a step forward already
+	shown := 0
+	shownSeconds := 0.0
+	sum := 0.0
+	for i, step := range pending {
+		sum += step.seconds
+		if math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
+			shown = i + 1
+			shownSeconds = sum
+		}
+	}
+	in.shift(shownSeconds)
+	pending = pending[shown:]
+	taken := now - (lag - in.usualLag)
+	for len(pending) > 0 && taken >= pending[0].at+maxJitter { // it was a step of another clock
+		pending = pending[1:]
+	}
+	in.passed = r.stepCount - len(pending)
+	return shown > 0
 }
 
 func (in *Input) shift(seconds float64) {
 	in.usualLag += seconds
 	in.lastLag += seconds
-	in.accounted += seconds
+}
+
+// followServer lists a step forward that only the server's clock has shown yet, because all inputs
+// are late. They would seem to catch up. gained is that clock's advance, less the time between the requests.
+func (r *Record) followServer(gained, sent float64) {
+	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
+	took := r.now.arrival - sent
+	if r.Server == RealServer && isNew && gained > minStepForward+took && r.leastDelay() > suspectDelay {
+		r.addStep(-gained, r.now.running)
+	}
 }
 
 // followPeer ends the delay of an input that has its usual distance from a peer that is on time.
@@ -124,23 +156,24 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 		return
 	}
 	peer := in.peer
+	pending := r.pending(in)
 	// It has that distance too if it is as late as a step back that it has yet to reach.
-	mayPrecedeStep := in.accounted < r.stepped && in.resetAt < r.steppedAt && now-(lag-in.usualLag) < r.steppedAt
+	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at
 	switch {
-	case peer.lagCount == 0, peer.delay > suspectDelay, peer.accounted != r.stepped:
+	case peer.lagCount == 0, peer.delay > suspectDelay, peer.passed != r.stepCount:
 	case lag-in.usualLag <= suspectDelay:
-		if in.accounted == r.stepped {
+		if len(pending) == 0 {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case math.Abs(lag-peer.usualLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
 		in.usualLag = lag
-		in.accounted = r.stepped
+		in.passed = r.stepCount
 	}
 }
 
 func (r *Record) choosePeer(in *Input) {
 	for _, other := range r.inputs {
-		if other != in && other.lagCount > 0 && !other.Sparse && in.lagCount > 0 {
+		if other != in && other.lagCount > 0 && !other.Sparse && in.lagCount > 0 && other.passed == in.passed {
 			in.peer = other
 			in.overPeer = in.usualLag - other.usualLag
 			return

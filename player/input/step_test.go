@@ -13,12 +13,14 @@ func TestClockStepInARecording(t *testing.T) {
 		for _, hasArrivals := range []bool{true, false} {
 			t.Run(fmt.Sprint(step, hasArrivals), func(t *testing.T) {
 				var record input.Record
-				base, laser := &input.Input{}, &input.Input{}
+				base := &input.Input{}
+				laser := &input.Input{}
 				record.Add(base)
 				record.Add(laser)
 				for i := range 300 {
 					now := 1000 + float64(i)/10
-					stamp, arrival := now, 0.0
+					stamp := now
+					arrival := 0.0
 					if i >= 100 {
 						stamp -= step
 					}

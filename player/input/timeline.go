@@ -30,7 +30,9 @@ type timeline struct {
 	sharesClock bool    // the server's clock is that of the stamps
 	compared    bool    // one has since the robot's clock last changed its source
 	clockLead   float64 // the most that the robot's clock has been ahead of the server's
-	serverClock float64 // in the latest reply
+	askedAt     float64 // arrival time of the latest request
+	lastLead    float64 // in the latest reply
+	serverClock float64 // in that reply
 	robotClock  float64 // at that reply
 }
 
@@ -122,10 +124,18 @@ func (r *Record) placeByArrival(arrival float64, reset bool) moment {
 	return moment{arrival, arrival - r.lost}
 }
 
-// front returns the running time at which the server's newest reading was taken, and the shortest
-// step of the stamps. It reports false if the server has sent nothing.
-func (r *Record) front() (taken, step float64, ok bool) {
-	taken = math.Inf(-1)
+// front describes the server's newest readings.
+type front struct {
+	taken  float64 // the running time at which the newest was
+	step   float64 // the shortest of their stamps
+	clock  float64 // the highest of those, on the robot's clock
+	isLate bool    // an input has been late since a reconnect or reset
+}
+
+// front reports false if the server has sent nothing.
+func (r *Record) front() (f front, ok bool) {
+	f.taken = math.Inf(-1)
+	f.clock = math.Inf(-1)
 	// An input with few readings may have had them all in one backlog, and then shows no delay.
 	showsDelay := func(in *Input) bool { return in.lagCount > 1 && !in.Sparse }
 	anyShowsDelay := slices.ContainsFunc(r.inputs, showsDelay)
@@ -133,27 +143,36 @@ func (r *Record) front() (taken, step float64, ok bool) {
 		if in.Published || !in.heard || anyShowsDelay && !showsDelay(in) {
 			continue
 		}
-		taken = max(taken, in.running.advanced-in.delay)
-		if period := in.running.period.seconds; period > 0 && (step == 0 || period < step) {
-			step = period
+		f.taken = max(f.taken, in.running.advanced-in.delay)
+		if period := in.running.period.seconds; period > 0 && (f.step == 0 || period < f.step) {
+			f.step = period
+		}
+		if in.LateSinceRestart() { // its offset may only be its delay
+			f.isLate = true
+			f.clock = max(f.clock, in.stamp)
+		} else if in.stamps.begun {
+			f.clock = max(f.clock, in.stamp+in.offset)
 		}
 	}
-	return taken, step, r.hasClock && finite(taken)
+	if !finite(f.clock) {
+		f.clock = r.clock
+	}
+	return f, r.hasClock && finite(f.taken)
 }
 
 // WantsRoundTrip reports whether a live robot has fallen behind. It counts as late until
 // RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
-	taken, step, ok := r.front()
-	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.mayOutrunBacklog()
-	return ok && (inDoubt || r.now.running-taken > step+suspectDelay)
+	newest, ok := r.front()
+	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.HasSlowLink() || r.mayOutrunBacklog()
+	return ok && (inDoubt || r.now.running-newest.taken > newest.step+suspectDelay)
 }
 
 // RoundTrip takes the reply to a request that was sent at an arrival time, in order with the
 // readings. All that the server had sent by then has arrived, so the time that the stamps lack
 // up to then was lost by its clock, and not on the link. serverClock is the reply's stamp.
 func (r *Record) RoundTrip(sent, serverClock float64) {
-	taken, unsent, ok := r.front()
+	newest, ok := r.front()
 	if !ok {
 		return
 	}
@@ -164,24 +183,38 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 			upToDate = upToDate || in.stamp == serverClock
 		}
 	}
-	lead := r.clock - serverClock
-	if !r.compared {
-		r.clockLead = lead
-	} else if r.clock > r.robotClock { // one reply may only show that the server's clock was set back
-		r.clockLead = max(r.clockLead, min(lead, r.robotClock-r.serverClock))
-	}
-	r.compared = true
+	r.compareClocks(newest, serverClock)
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
+	if r.replied && r.sharesClock {
+		r.followServer(serverClock-r.serverClock-(sent-r.askedAt), sent)
+	}
+	r.askedAt = sent
 	r.takeReply(sent, r.replied && serverClock == r.serverClock && r.clock == r.robotClock)
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock
+	unsent := newest.step
 	if r.sharesClock && !upToDate {
-		unsent = max(unsent, serverClock-r.clock+r.clockLead)
+		unsent = max(unsent, serverClock-newest.clock+r.clockLead)
 	} else if !r.sharesClock && onlyServerRan {
 		return
 	}
-	if lost := sent - taken - unsent; lost > r.lost && !r.Unpaced {
-		r.excuseLoss(lost-r.lost, taken)
+	if lost := sent - newest.taken - unsent; lost > r.lost && !r.Unpaced {
+		r.excuseLoss(lost-r.lost, newest.taken)
 	}
+}
+
+// compareClocks measures how far the stamps are ahead of the server's clock when nothing is unsent.
+func (r *Record) compareClocks(newest front, serverClock float64) {
+	lead := newest.clock - serverClock
+	switch {
+	case !r.compared && newest.isLate: // a backlog must not pass for a difference of the clocks
+		r.clockLead = max(lead, 0)
+	case !r.compared:
+		r.clockLead = lead
+	case r.clock > r.robotClock: // one reply may only show that the server's clock was set back
+		r.clockLead = max(r.clockLead, min(lead, r.lastLead))
+	}
+	r.lastLead = lead
+	r.compared = true
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/player"
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -14,12 +15,13 @@ import (
 type span struct {
 	open   bool
 	from   float64 // s
-	device player.Addr
+	device *player.Device
 	values map[string]Range
 
 	cut      bool    // the clock has been reset since it began
 	cutAt    float64 // s, the time before that
 	cutBlind float64 // s for which it was blind until then
+	staleEnd float64 // s of blindness that follow its end, because a stale reading dates that
 	ended    bool    // the next must not begin before floor
 	floor    float64 // s, on the robot's clock
 }
@@ -44,7 +46,7 @@ func (r *Robot) present(condition int) float64 {
 		return r.ticks.latest
 	}
 	if now, ok := r.session.Clock(); ok {
-		return now - r.session.Offset(s.device)
+		return now - r.session.Offset(s.device.Addr)
 	}
 	return s.from
 }
@@ -72,7 +74,10 @@ func (r *Robot) cut() {
 func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	s, time, offset := &r.held[condition], m.Time+m.Slip, r.session.Offset(m.Device.Addr)
 	if !holds {
-		r.close(condition, time+(offset-r.session.Offset(s.device)), false)
+		if s.open {
+			s.staleEnd = r.staleEnd(s, m.Device)
+			r.close(condition, time+(offset-r.session.Offset(s.device.Addr)), false)
+		}
 		return
 	}
 	r.close(condition, r.ticks.peak, false) // if it is open, the clock was reset
@@ -80,10 +85,33 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	if s.ended && time+offset < s.floor { // this device lags behind the one that ended the last span
 		time = s.floor - offset
 	}
-	*s = span{open: true, from: time, device: m.Device.Addr}
+	*s = span{open: true, from: time, device: m.Device}
 	if r.query.config.Coverage {
-		r.judged.StartEpisode(condition)
+		delay, _ := r.staleBy(m.Device)
+		r.judged.StartEpisode(condition, delay)
 	}
+}
+
+// staleBy returns the delay in s of a device's latest reading, and the part of its offset that makes
+// up for that. Both are 0 if the reading is current.
+func (r *Robot) staleBy(d *player.Device) (seconds, inOffset float64) {
+	name := d.Addr.String()
+	if topic := d.Annotation.Topic; topic != nil {
+		name = view.TopicInput(topic.Name)
+	}
+	record := r.session.Inputs()
+	in := record.Find(name)
+	if in == nil || record.Expiry(in, input.Need{}).Current() {
+		return 0, 0
+	}
+	return in.Delay()
+}
+
+// staleEnd returns the seconds by which stale readings date the end of a span before the present.
+func (r *Robot) staleEnd(s *span, ending *player.Device) float64 {
+	delay, added := r.staleBy(ending)
+	_, subtracted := r.staleBy(s.device)
+	return max(0, delay-added+subtracted)
 }
 
 // blindTime returns the seconds of a condition's latest span in which it was blind.
@@ -106,7 +134,7 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		to = r.ticks.peak
 	}
 	to = max(to, s.from)
-	s.open, s.ended, s.floor = false, !s.cut && !ticks, to+r.session.Offset(s.device)
+	s.open, s.ended, s.floor = false, !s.cut && !ticks, to+r.session.Offset(s.device.Addr)
 	r.tally.held(condition, s.from, to)
 	if r.sink.Span != nil {
 		r.sink.Span(condition, s.from, to)
@@ -114,7 +142,7 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	if r.sink.Episode != nil {
 		e := Episode{Robot: r.name, Condition: condition, Start: s.from, End: to, Ongoing: ongoing, Values: s.values, Blind: s.cutBlind}
 		if !s.cut {
-			e.Blind = r.blindTime(condition)
+			e.Blind = max(0, r.blindTime(condition)-s.staleEnd)
 		}
 		e.Blind = min(e.Blind, e.Duration())
 		r.sink.Episode(e)

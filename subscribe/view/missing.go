@@ -22,16 +22,25 @@ func (r *Robot) noteMissing() {
 		return
 	}
 	for _, v := range r.sorted {
-		isSensor := v.latest != nil && v.kind != KindTopic && !v.dev.Annotation.Published
+		isSensor := (v.usable || v.latest != nil) && v.kind != KindTopic && !v.dev.Annotation.Published
 		isSecondary := v.kind == KindPosition && v.usable && v != r.byKind[KindPosition][r.base]
 		if !isSensor || isSecondary {
 			continue
 		}
-		r.missing = slices.DeleteFunc(r.missing, func(s Source) bool { return s.Name == v.name })
-		r.missing = append(r.missing, Source{
-			Interface: v.interf, Name: v.name, Kind: v.kind.String(), Directions: v.directions(), Unready: true, Missing: true,
-		})
+		r.remember(Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Directions: v.directions()})
 	}
+	for _, source := range r.unready {
+		if !source.Secondary && !source.Missing {
+			r.remember(source)
+		}
+	}
+}
+
+func (r *Robot) remember(sensor Source) {
+	sensor.Unready = true
+	sensor.Missing = true
+	r.missing = slices.DeleteFunc(r.missing, func(s Source) bool { return s.Name == sensor.Name })
+	r.missing = append(r.missing, sensor)
 }
 
 // addMissing lists the remembered sensors that the present connection lacks among the unready ones.

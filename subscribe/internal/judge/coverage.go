@@ -68,12 +68,13 @@ func (w *watch) episodeBlindUntil(until float64) float64 {
 	return w.episodeBlind + max(0, until-max(w.since, w.episodeStart))
 }
 
-// StartEpisode makes EpisodeBlind count from the present, for one of Config.Conditions.
+// StartEpisode makes EpisodeBlind count from the present, for one of Config.Conditions. late
+// is the time in s by which a stale reading dates the start earlier.
 // Both may be called from SessionConfig.Emit.
-func (r *Robot) StartEpisode(condition int) {
+func (r *Robot) StartEpisode(condition int, late float64) {
 	w := &r.monitor.watches[len(r.criteria.rules)+condition]
 	w.episodeStart = r.monitor.reachPresent(w).elapsed
-	w.episodeBlind = 0
+	w.episodeBlind = late
 }
 
 // EpisodeBlind returns the seconds since StartEpisode in which a condition was blind.

@@ -22,7 +22,7 @@ func Publish(c *Criteria, m *subscribe.Matcher) *subscribe.Change {
 	return change
 }
 
-// Advance is Review, unless a round trip has changed the robot's record.
+// Advance lets the time pass up to an arrival time in s, and reports the inputs that were due by then.
 func Advance(m *Monitor, now float64) {
 	if m.up && m.session != nil {
 		m.session.Inputs().Advance(now)

@@ -91,7 +91,7 @@ func (m *Monitor) findInputs() {
 }
 
 func (m *Monitor) need(w *watch, d view.Source) input.Need {
-	need := input.Need{RealTime: w.limits()}
+	need := input.Need{RealTime: w.limits(), Prompt: w.limits()}
 	if m.session.Inputs().Server == input.SimulatedServer { // round trips show its pauses in time
 		need.RealTime = false
 	}
@@ -176,7 +176,7 @@ func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
 	s.markOutdated(in, fault)
 	switch {
 	case !isFirst || fault != input.Stale:
-	case m.session.Inputs().HasSlowLink():
+	case in.need.Prompt && m.session.Inputs().HasSlowLink():
 		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout"
 	case in.LateSinceRestart():
 		s.outdated.Why = "it has been late since a reconnect or clock reset; if it has a new clock, restart the broker"

@@ -1,0 +1,179 @@
+package core
+
+import (
+	"encoding/binary"
+	"math"
+	"testing"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/input"
+	"callboard/subscribe"
+	"callboard/subscribe/internal/judge"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+var (
+	bumper     = &player.Device{Addr: player.Addr{Interf: player.InterfaceBumper}, Robot: "r0"}
+	rangeTopic = &player.Device{Addr: player.Addr{Interf: player.InterfaceTopic}, Robot: "r0", Annotation: player.Annotation{
+		Topic: &player.Topic{Name: "/r0/range", Namespace: "r0", Type: "std_msgs/Float64", Encoding: "ros1", Definition: "float64 data"},
+	}}
+)
+
+// watched is a real robot with one latching rule, and a subscriber to its condition.
+type watched struct {
+	*Robot
+	now          float64
+	devices      []*player.Device
+	clients      *subscribe.Session
+	subscription *subscribe.Subscription
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func newWatched(t *testing.T, rule judge.Rule, devices ...*player.Device) *watched {
+	t.Helper()
+	w := &watched{now: 100, devices: append(devices, base)}
+	clock := func() float64 { return w.now }
+	clients := must(subscribe.New(subscribe.Config{}))
+	var problem *protocol.Problem
+	if w.subscription, problem = clients.Compile(protocol.Subscription{ID: "same", Condition: rule.When}); problem != nil {
+		t.Fatal(problem)
+	}
+	clients.Install(1, []*subscribe.Subscription{w.subscription})
+	w.clients = clients.NewSession(subscribe.SessionConfig{
+		Robot: "r0", Bare: true, Live: true, Arrival: clock, Emit: func(*subscribe.Matched) {}, Sight: func(view.Sight) {},
+	})
+	w.Robot = NewLive(Config{Name: "r0", Clock: clock, Output: func(*Ready) {}, Clients: w.clients})
+	rules := must(subscribe.New(subscribe.Config{}))
+	w.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, rules.NewSession)
+	rule.Name = "latch"
+	rule.Limits = true
+	rule.Action.Latch = true
+	w.SetRules(must(new(Rulebook).Revise(rules, []judge.Rule{rule})), func() {})
+	w.Up(w.devices, input.RealServer)
+	return w
+}
+
+// run reports the base at 10 Hz, and calls each after every pose, unless it is nil.
+func (w *watched) run(seconds float64, each func()) {
+	for range int(math.Round(seconds * 10)) {
+		w.now += 0.1
+		w.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: w.now, Payload: &iface.Position2DData{}})
+		if each != nil {
+			each()
+		}
+		w.Flush()
+		w.Advance(w.now)
+	}
+}
+
+func (w *watched) publish(stamp, value float64) {
+	data := binary.LittleEndian.AppendUint64(nil, math.Float64bits(value))
+	w.Arrive(player.Reading{Device: rangeTopic, Subtype: iface.DataTopicMessage, Time: stamp, Payload: &iface.TopicData{Data: data}})
+}
+
+func (w *watched) reconnect() {
+	w.Down()
+	w.now += 0.3
+	w.Up(w.devices, input.RealServer)
+}
+
+func (w *watched) expect(t *testing.T, state string, subscriberIsBlind bool) {
+	t.Helper()
+	status := w.Statuses()[0]
+	supply := w.clients.Supply()
+	lack := w.subscription.SupplyLack("r0", &supply)
+	if status.Name != state || (lack.Cause != "") != subscriberIsBlind {
+		t.Errorf("at %.1f s: the rule is %s (%v), and the subscriber lacks %q; want %s", w.now, status.Name, status.State.Lack, lack, state)
+	}
+}
+
+func TestReconnectEndsNoFaultOfATopic(t *testing.T) {
+	for _, fault := range []string{"none", "frozen", "late", "dead but latched"} {
+		t.Run(fault, func(t *testing.T) {
+			w := newWatched(t, judge.Rule{When: `topic("range").data < 1`}, rangeTopic)
+			w.run(10, func() { w.publish(w.now, 5) })
+			lastStamp := w.now
+			publish := map[string]func(){
+				"none":   func() { w.publish(w.now, 5) },
+				"frozen": func() { w.publish(lastStamp, 5) },
+				"late":   func() { w.publish(max((w.now+lastStamp)/2, w.now-5), 5) },
+			}[fault]
+			w.run(12, publish)
+			w.reconnect()
+			if publish == nil {
+				w.publish(lastStamp, 5)
+			}
+			w.run(30, publish)
+			if fault == "none" {
+				w.expect(t, "clear", false)
+			} else {
+				w.expect(t, "blind", true)
+			}
+		})
+	}
+}
+
+func TestAlternatingHeartbeatCanFallSilent(t *testing.T) {
+	w := newWatched(t, judge.Rule{When: `topic("range").data > 5`}, rangeTopic)
+	value := 0.0
+	w.run(10, func() {
+		value = 1 - value
+		w.publish(w.now, value)
+	})
+	w.run(3, nil)
+	w.expect(t, "blind", true)
+}
+
+func TestButtonLatchesWhateverCameBefore(t *testing.T) {
+	type message struct {
+		after   float64 // s
+		bumpers []uint8
+	}
+	up := []uint8{0}
+	down := []uint8{1}
+	for name, messages := range map[string][]message{
+		"its first state twice":  {{0.1, up}, {5, up}, {3, down}, {4, up}, {20, down}},
+		"a bouncing contact":     {{0.1, up}, {5, up}, {0.1, up}, {0.1, up}, {0.1, down}},
+		"states that all differ": {{0.1, up}, {5, []uint8{0, 0}}, {3, []uint8{0, 0, 0}}, {4, down}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWatched(t, judge.Rule{When: "bumper.any", For: 0.2, Timeout: 3600}, bumper)
+			for _, m := range messages {
+				w.run(m.after, nil)
+				w.Arrive(player.Reading{Device: bumper, Subtype: iface.DataBumperState, Time: w.now, Payload: &iface.BumperData{Bumpers: m.bumpers}})
+			}
+			w.run(0.5, nil)
+			w.expect(t, "active", false)
+		})
+	}
+}
+
+func TestScannerThatNeverReportedIsMissed(t *testing.T) {
+	front := &player.Device{Addr: player.Addr{Interf: player.InterfaceLaser}, Robot: "r0"}
+	rear := &player.Device{Addr: player.Addr{Interf: player.InterfaceLaser, Index: 1}, Robot: "r0"}
+	w := newWatched(t, judge.Rule{When: "laser.min < 1"}, front, rear)
+	scan := func() {
+		data := &iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Resolution: 1.5, MaxRange: 8, Ranges: []float32{5, 5, 5}}
+		w.Arrive(player.Reading{Device: rear, Subtype: iface.DataLaserScan, Time: w.now, Payload: data})
+	}
+	w.run(5, scan)
+	w.devices = w.devices[1:]
+	w.reconnect()
+	w.run(5, scan)
+	w.expect(t, "blind", true)
+}
+
+func TestSlowLinkBlindsOnlyLimits(t *testing.T) {
+	w := newWatched(t, judge.Rule{When: "position.stall"})
+	w.MeasureLink(1.2)
+	w.run(5, nil)
+	w.expect(t, "blind", false)
+}
