@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/clip"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
@@ -33,6 +34,7 @@ type broker struct {
 	matcher      *subscribe.Matcher
 	subscription *subscribe.Subscription // with the obstacle rule's condition
 	onCrash      *subscribe.Subscription // with the crash rule's; it is not installed
+	layout       layout.Layout
 	robots       []*robot
 }
 
@@ -40,6 +42,8 @@ type broker struct {
 type robot struct {
 	core    *query.Core
 	clients *subscribe.Session
+	ownView bool // its clients do not share the core's, because it began on a standby
+	base    player.Addr
 	machine motion.Machine
 	devices []*player.Device
 
@@ -63,8 +67,9 @@ func newBroker(w *world, standby bool) *broker {
 	b := &broker{world: w, standby: standby, book: new(query.Rulebook)}
 	b.matcher = must(subscribe.New(subscribe.Config{}))
 	b.ruleMatcher = must(subscribe.New(subscribe.Config{}))
-	for i, body := range w.server.bodies {
-		b.robots = append(b.robots, b.newRobot(i, body.name))
+	b.layout = layout.New(w.server.configured())
+	for i, configured := range b.layout.Robots {
+		b.robots = append(b.robots, b.newRobot(i, configured.Name))
 	}
 	b.onCrash = b.compile(w.rules[crashRule])
 	b.setRules(w.rules)
@@ -75,17 +80,18 @@ func newBroker(w *world, standby bool) *broker {
 }
 
 func (b *broker) newRobot(index int, name string) *robot {
-	r := &robot{}
+	r := &robot{ownView: b.standby}
 	clock := func() float64 { return epoch + b.world.now }
 	r.clients = b.matcher.NewSession(subscribe.SessionConfig{
 		Robot: name, Bare: true, Initial: true, Live: true, Clock: clock, Arrival: clock,
 		Sight: func(view.Sight) {},
 		Emit:  func(m *subscribe.Matched) { r.notified = *m.Matches[0].Subscriptions[0].State },
 	})
-	r.core = query.NewCore(query.CoreConfig{
-		Name: name, Clock: clock, Clients: r.clients, Standby: b.standby,
-		Output: func(ready *query.Ready) { b.apply(index, r, ready) },
-	})
+	config := query.CoreConfig{Name: name, Clock: clock, Standby: b.standby, Output: func(ready *query.Ready) { b.apply(index, r, ready) }}
+	if !r.ownView {
+		config.Clients = r.clients
+	}
+	r.core = query.NewCore(config)
 	r.cutter = clip.New(clip.Config{Robot: name, Pool: &clip.Pool{Bytes: 1 << 24}, Cut: func(c *clip.Clip) { r.events += len(c.Events) }})
 	r.core.Follow(subscribe.SessionConfig{
 		Robot: name, Bare: true, OnlyTicks: true, Report: func(proximity.Report) {}, Observe: r.cutter.Observe, Retested: r.cutter.Observe,
@@ -181,15 +187,24 @@ func (b *broker) connect() {
 		kind = input.SimulatedServer
 	}
 	for i, r := range b.robots {
-		body := w.server.bodies[i]
-		r.devices = w.server.devices(i, w.now)
+		r.devices = slices.DeleteFunc(w.server.list(w.now), func(d *player.Device) bool { return b.robotOf(d) != r })
+		r.base = player.Base(r.devices).Addr
 		r.poses = 0
 		r.cutter.Up(r.devices)
 		r.core.Up(slices.Clone(r.devices), kind)
 		r.core.MeasureLink(b.link.backlog(w.now))
-		r.machine.Connected([]player.Addr{body.base.Addr})
-		b.link.put(message{robot: i, reading: w.server.buttonReading(body)}, w.now) // the topic is latched
+		if r.ownView {
+			r.clients.Inputs().Server = kind
+			r.clients.Up(slices.Clone(r.devices))
+		}
+		r.machine.Connected([]player.Addr{r.base})
+		b.link.put(message{robot: i, reading: w.server.buttonReading(w.server.bodies[i])}, w.now) // the topic is latched
 	}
+}
+
+func (b *broker) robotOf(d *player.Device) *robot {
+	index, _ := b.layout.Owner(d.Addr)
+	return b.robots[index]
 }
 
 func (b *broker) disconnect() {
@@ -200,6 +215,9 @@ func (b *broker) disconnect() {
 		r.machine.Disconnected()
 		r.core.Down()
 		r.cutter.Down()
+		if r.ownView {
+			r.clients.Down()
+		}
 	}
 }
 
@@ -215,10 +233,15 @@ func (b *broker) advance(tick int) {
 		if tick%2 == 0 && now > r.core.Deadline() {
 			r.core.Expire(now)
 		}
-		if tick%10 == 5 && !busy {
-			r.core.Advance(now)
+		if tick%10 != 5 || busy {
+			continue
 		}
-		if tick%10 == 5 && !busy && b.link != nil && !b.asking && r.core.WantsRoundTrip() {
+		r.core.Advance(now)
+		if r.ownView {
+			r.clients.Review(now)
+		}
+		wantsClock := r.core.WantsRoundTrip() || r.ownView && r.clients.Inputs().WantsRoundTrip()
+		if wantsClock && b.link != nil && !b.asking {
 			b.asking = true
 			b.link.put(message{askedAt: now, clock: w.server.stamp()}, w.now)
 		}
@@ -229,31 +252,50 @@ func (b *broker) read() {
 	w := b.world
 	for m, ok := b.link.take(w.now); ok; m, ok = b.link.take(w.now) {
 		if m.askedAt != 0 {
-			b.asking = false
-			for _, r := range b.robots {
-				r.core.RoundTrip(m.askedAt, m.clock)
-			}
-			continue
-		}
-		r := b.robots[m.robot]
-		if !slices.Contains(r.devices, m.reading.Device) { // it has opened late
-			r.devices = append(r.devices, m.reading.Device)
-			r.core.Known(m.reading.Device)
-		}
-		must(0, r.cutter.Arrive(m.reading, 0))
-		r.core.Arrive(m.reading)
-		if m.reading.Device == w.server.bodies[m.robot].front {
-			r.scannedAt = m.scannedAt
-		}
-		if m.reading.Device == w.server.bodies[m.robot].base {
-			r.poses++
-		}
-		if !b.standby {
-			w.delivered(m)
+			b.takeClock(m)
+		} else {
+			b.takeReading(m)
 		}
 	}
 	for _, r := range b.robots {
 		r.core.Flush()
+		if r.ownView && r.clients.Holding() {
+			r.clients.Flush()
+		}
+	}
+}
+
+func (b *broker) takeClock(m message) {
+	b.asking = false
+	for _, r := range b.robots {
+		r.core.RoundTrip(m.askedAt, m.clock)
+		if r.ownView {
+			r.clients.Inputs().Advance(epoch + b.world.now)
+			r.clients.Inputs().RoundTrip(m.askedAt, m.clock)
+		}
+	}
+}
+
+func (b *broker) takeReading(m message) {
+	device := m.reading.Device
+	r := b.robotOf(device)
+	if !slices.Contains(r.devices, device) { // it has opened late
+		r.devices = append(r.devices, device)
+		r.core.Known(device)
+	}
+	must(0, r.cutter.Arrive(m.reading, 0))
+	r.core.Arrive(m.reading)
+	if r.ownView {
+		r.clients.Arrive(m.reading)
+	}
+	switch body := b.world.server.bodies[m.robot]; device {
+	case body.front:
+		r.scannedAt = m.scannedAt
+	case body.base:
+		r.poses++
+	}
+	if !b.standby {
+		b.world.delivered(m)
 	}
 }
 
@@ -262,7 +304,7 @@ func (w *world) clock() time.Time { return time.Unix(epoch, 0).Add(time.Duration
 func (b *broker) command(robot int, velocity float64) {
 	now := b.world.clock()
 	b.robots[robot].machine.Submit(now, &motion.Command{
-		From: sender.Sender{ID: "controller"}, Kind: motion.Velocity, Device: b.world.server.bodies[robot].base.Addr,
+		From: sender.Sender{ID: "controller"}, Kind: motion.Velocity, Device: b.robots[robot].base,
 		Expires: now.Add(100 * time.Millisecond), Twist: motion.Twist{Linear: [3]float64{velocity}},
 	})
 }

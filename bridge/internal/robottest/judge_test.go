@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/clip"
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -29,13 +30,19 @@ type judge struct {
 	pressedAt float64 // when a press reached the broker that still has it; 0: none has
 	releaseAt float64
 
-	disturbedAt float64    // the last time at which a rule or hold had a right to slow the robot
-	nearAt      float64    // the last time, on the robots' clock, at which the wall was within reach
-	agreedAt    float64    // the last time at which rule and subscriber agreed
-	toldAt      [2]float64 // the same for its blindness alone, and for that of the crash rule
-	blindTime   float64    // of the obstacle rule
-	provenTime  float64    // in which that was true and not blind
-	wasPaused   bool       // since the controller's last command
+	disturbedAt float64   // the last time at which a rule or hold had a right to slow the robot
+	nearAt      float64   // the last time, on the robots' clock, at which the wall was within reach
+	agreedAt    float64   // the last time at which rule and subscriber agreed
+	untold      [2]untold // of the obstacle rule, and of the crash rule
+	blindTime   float64   // of the obstacle rule
+	provenTime  float64   // in which that was true and not blind
+	wasPaused   bool      // since the controller's last command
+}
+
+// untold is a rule's blindness of which its subscriber has not heard.
+type untold struct {
+	lack  condition.Lack
+	since float64
 }
 
 // delivered takes a reading that has reached the active broker.
@@ -56,7 +63,7 @@ func (w *world) judge(robot int) {
 	w.checkSafety(robot)
 	if w.active == nil {
 		w.judges[robot].agreedAt = w.now
-		w.judges[robot].toldAt = [2]float64{w.now, w.now}
+		w.judges[robot].untold = [2]untold{}
 		return
 	}
 	w.checkEvidence(robot)
@@ -136,7 +143,7 @@ func (w *world) recovering(robot int) bool {
 			return false
 		case newWorld:
 			until = f.to + quickRecovery/min(1, w.pace) + window
-		case dropScans, freezeScans, lagScans, spoilScans, dropOdometry, loseScanner:
+		case dropScans, freezeScans, lagScans, spoilScans, dropOdometry, lagOdometry, loseScanner:
 			if f.robot != robot {
 				return false
 			}
@@ -183,10 +190,13 @@ func (w *world) checkWork(robot int) {
 	w.checkPause(robot)
 }
 
-// hasNoEvidence reports whether a late scanner has recovered while its robot's clock or connection
-// changed. Only then may a healthy robot need a remedy.
+// hasNoEvidence reports whether the clock has stepped while a robot's scanner was late.
+// Only then may a healthy robot need a remedy.
 func (w *world) hasNoEvidence(robot int) bool {
-	return slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == lagScans && f.robot == robot }) && w.draws(stepClock)
+	return slices.ContainsFunc(w.faults, func(lag fault) bool {
+		stepsDuring := func(f fault) bool { return f.kind == stepClock && f.overlaps(lag) }
+		return lag.kind == lagScans && lag.robot == robot && slices.ContainsFunc(w.faults, stepsDuring)
+	})
 }
 
 // checkPause: a robot is listed as paused exactly while its simulator is.
@@ -224,13 +234,13 @@ func (w *world) checkSubscriber(robot int) {
 	supply := r.clients.Supply()
 	told := w.active.subscription.SupplyLack(b.name, &supply)
 	agrees := (told.Cause != "") == r.state.Blind() && (r.state.Blind() || r.notified == r.state.Holds)
-	w.checkTold(&j.toldAt[0], r.state, told)
+	w.checkTold(&j.untold[0], r.state, told)
 	if r.poses == 1 { // for subscribers, a device with a single pose may report only changes
-		j.toldAt[1] = w.now
+		j.untold[1] = untold{}
 	}
-	w.checkTold(&j.toldAt[1], r.crashState, w.active.onCrash.SupplyLack(b.name, &supply))
+	w.checkTold(&j.untold[1], r.crashState, w.active.onCrash.SupplyLack(b.name, &supply))
 	// A true condition needs no other scanner, but subscribers hear of every missing one.
-	if agrees || isUnreported(r.state) || r.state.Proven() && r.notified || w.has(slowClients, -1, w.now) {
+	if agrees || isUnreported(r.state) || r.state.Proven() && r.notified || w.mayDiffer() {
 		j.agreedAt = w.now
 	}
 	if agrees && told.Cause != "" {
@@ -245,12 +255,17 @@ func isUnreported(state query.RuleState) bool {
 	return state.Lack.Cause == condition.Filling || state.Lack.Cause == condition.Away
 }
 
-// checkTold: a subscriber soon hears that a condition is blind. toldAt is when nothing was last untold.
-func (w *world) checkTold(toldAt *float64, state query.RuleState, told condition.Lack) {
-	if !state.Blind() || told.Cause != "" || isUnreported(state) || w.has(slowClients, -1, w.now) {
-		*toldAt = w.now
+// mayDiffer reports whether subscribers may lack what a limit knows: they are busy, or only a limit minds the link.
+func (w *world) mayDiffer() bool {
+	return w.has(slowClients, -1, w.now) || w.active.link != nil && w.active.link.usualLag == input.MinTimeout && w.has(throttle, -1, w.now)
+}
+
+// checkTold: a subscriber soon hears of a fault that makes a condition blind.
+func (w *world) checkTold(u *untold, state query.RuleState, told condition.Lack) {
+	if state.Lack != u.lack || !state.Blind() || told.Cause != "" || isUnreported(state) || w.mayDiffer() {
+		*u = untold{state.Lack, w.now}
 	}
-	if w.now-*toldAt > telling/min(1, w.pace)+w.pausedBetween(*toldAt, w.now) {
+	if w.now-u.since > telling/min(1, w.pace)+w.pausedBetween(u.since, w.now) {
 		w.fail("a rule lacks %q, but its subscriber is not told", state.Lack)
 	}
 }
@@ -284,8 +299,13 @@ func (w *world) checkRecording() {
 	}))
 	var robots []*query.Robot
 	seenTrue := make([]float64, w.robots) // s in episodes, less their blind time
+	episodes := make([]float64, w.robots)
 	for i, b := range w.server.bodies {
-		addEpisode := func(e query.Episode) { seenTrue[i] += e.Duration() - e.Blind }
+		addEpisode := func(e query.Episode) {
+			w.log("episode %+v", e)
+			episodes[i]++
+			seenTrue[i] += e.Duration() - e.Blind
+		}
 		robots = append(robots, q.NewRobot(b.name, query.Sink{Episode: addEpisode}))
 		robots[i].Up("", w.server.devices(i, 0), false)
 	}
@@ -305,7 +325,8 @@ func (w *world) checkRecording() {
 			seconds += blind.Seconds
 		}
 		tolerance := 0.3 * float64(1+len(w.faults))
-		if live := w.judges[i].provenTime; seenTrue[i] > live+tolerance {
+		dating := tolerance + episodes[i]*input.MinTimeout/2 // a current reading can still be a little late
+		if live := w.judges[i].provenTime; seenTrue[i] > live+dating || seenTrue[i] < live-dating-w.steppedBack() {
 			w.fail("the rule of r%d was seen true for %.2f s, but its episodes have %.2f s", i, live, seenTrue[i])
 		}
 		if live := w.judges[i].blindTime; math.Abs(seconds-live) > tolerance {
@@ -313,6 +334,16 @@ func (w *world) checkRecording() {
 		}
 		w.marks["same coverage"]++
 	}
+}
+
+// steppedBack returns the seconds that stamps lack, and so episodes.
+func (w *world) steppedBack() (seconds float64) {
+	for _, f := range w.faults {
+		if f.kind == stepClock {
+			seconds -= min(0, f.size)
+		}
+	}
+	return seconds
 }
 
 // checkSample takes a value of the measure. Invalid ranges would count as the maximum.

@@ -9,26 +9,31 @@ import (
 // mutants switch off one promise each, by the directory of their package.
 var mutants = map[string][]mutanttest.Mutant{
 	"../../../player/input": {
-		{Rule: "a short step back is no delay", In: "Record.noticeShortStep", From: "!continues || in.Topic", To: "!continues || true"},
-		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.stepped -= fall", To: ""},
+		{Rule: "a short step back is no delay", In: "Input.noticeShortStep", From: "in.Topic ||", To: "true ||"},
+		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.addOwnStep(in, -fall, now)", To: ""},
+		{Rule: "a step forward ends no backlog", In: "Record.measureAcrossSteps", From: "in.delay > suspectDelay &&", To: "false &&"},
+		{Rule: "a step forward is no catching up", In: "Record.followServer", From: "r.addStep(-gained, r.now.running)", To: ""},
+		{Rule: "a late input shows one step at a time", In: "Record.followSteps", From: "shownSeconds = sum", To: "shownSeconds = sum\nshown = len(pending)"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
-		{Rule: "a step hides no backlog", In: "Record.delayOf", From: ", r.backlog)", To: ", 0)"},
+		{Rule: "a step hides no backlog", In: "Record.delayOf", From: " + r.backlog", To: ""},
 		{Rule: "a reconnect ends no fault", In: "Record.Clear", From: "next.former = r.remember()", To: ""},
 		{Rule: "only a simulator pauses", In: "Record.Expiry", From: " || r.Server == RealServer", To: ""},
 		{Rule: "a pause blinds no subscriber", In: "Record.RoundTrip", From: "!r.Unpaced", To: "r.Server == RealServer"},
 		{Rule: "a frozen clock excuses no late scan", In: "Record.excuseLoss", From: "r.Server != RealServer", To: "true"},
-		{Rule: "a silence before a step hides no delay", In: "Record.followSteps", From: "in.shift(pending)\n", To: "in.shift(max(grown, pending))\n"},
 		{Rule: "a delay of a step's size is no step", In: "Record.followPeer", From: "&& !mayPrecedeStep", To: "&& (true || mayPrecedeStep)"},
-		{Rule: "a step forward ends no backlog", In: "Record.measureAcrossSteps", From: "r.backlog = max(r.backlog, in.delay)", To: ""},
 		{Rule: "a returning device is no leap", In: "Record.align", From: " && !onTime", To: ""},
 		{Rule: "a link can be slow from its start", In: "maxRoundTrip", From: "MinTimeout", To: "1000.0"},
 		{Rule: "a fast simulator outruns no backlog", In: "Record.WantsRoundTrip", From: " || r.mayOutrunBacklog()", To: ""},
 		{Rule: "a late scanner does not slow running time", In: "Record.keepUp", From: "other.offset == 0 && other.stamps.begun {\n\t\t\tgain = min(gain, stamp-other.stamp)", To: "other.stamps.begun {\ngain = min(gain, stamp-other.stamp-other.offset)"},
-		{Rule: "a few presses are no rate", In: "Input.hasSteadyRate", From: "in.Switch && stamps.rested", To: "false"},
+		{Rule: "a few presses are no rate", In: "Input.HasRate", From: "case in.Switch &&", To: "case false &&"},
+		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "if in.LateSinceRestart()", To: "if false"},
 	},
 	"../../../subscribe/view": {
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
 		{Rule: "a new world misses no sensor", In: "Robot.noteMissing", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
+	},
+	"../../../subscribe/query": {
+		{Rule: "a stale end shortens an episode's blindness", In: "Robot.staleEnd", From: "delay-added+subtracted", To: "0*(delay-added+subtracted)"},
 	},
 	"../../../subscribe": {
 		{Rule: "a pause blinds no limit", In: "judge.Monitor.need", From: "need.RealTime = false", To: ""},
@@ -40,6 +45,8 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "early odometry can fall silent", In: "reportsEvents", From: "!in.Published && isQuick(in)", To: "false"},
 		{Rule: "subscribers hear of blind windows", In: "Session.Supply", From: "len(windows) > 0", To: "false"},
 		{Rule: "an episode shows its blind time", In: "judge.Robot.EpisodeBlind", From: "return round(", To: "return 0 * round("},
+		{Rule: "an episode is blind from a stale start", In: "judge.Robot.StartEpisode", From: "= late", To: "= 0"},
+		{Rule: "subscribers hear that flickering has ended", In: "validities.forgetCalmScanners", From: "delete(v.samples, device)", To: ""},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }
@@ -52,6 +59,6 @@ func TestMutantsFit(t *testing.T) {
 
 func TestMutants(t *testing.T) {
 	for dir, some := range mutants {
-		mutanttest.Hunt(t, dir, some, mutanttest.Tests{Run: "^Test(HardSeeds|Schedules)$"})
+		mutanttest.Hunt(t, dir, some, mutanttest.Tests{Run: "^Test(HardSchedules|Schedules)$"})
 	}
 }

@@ -21,26 +21,6 @@ func number(t *testing.T, variable string, fallback int) uint64 {
 	return n
 }
 
-// TestHardSeeds runs schedules that have found faults, and are too rare for an ordinary run.
-func TestHardSeeds(t *testing.T) {
-	for _, k := range kinds {
-		for _, seed := range hardSeeds[k.name] {
-			if _, err := run(draw(k, seed), nil); err != nil {
-				t.Errorf("%s, seed %d: %v", k.name, seed, err)
-			}
-		}
-	}
-}
-
-var hardSeeds = map[string][]uint64{
-	"Sensors":    {337681512239},
-	"Clocks":     {438, 934, 1336, 1514},
-	"Reconnects": {169},
-	"Buttons":    {142232403162},
-	"Simulation": {161, 261, 377, 1366, 4002834215, 260436491164, 1000590530172},
-	"Everything": {82, 299, 626, 782},
-}
-
 func TestSchedules(t *testing.T) {
 	count := number(t, "CALLBOARD_SOAK", usualCount)
 	first := soaktest.FirstSeed(t)

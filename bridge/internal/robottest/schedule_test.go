@@ -22,7 +22,8 @@ type faultKind string
 const (
 	dropScans    faultKind = "drop"
 	freezeScans  faultKind = "freeze"
-	lagScans     faultKind = "lag" // they fall behind at half speed, by up to size
+	lagScans     faultKind = "lag"          // they fall behind at half speed, by up to size
+	lagOdometry  faultKind = "lag odometry" // likewise
 	spoilScans   faultKind = "invalid"
 	dropOdometry faultKind = "drop odometry"
 	loseScanner  faultKind = "lose scanner" // it is silent, and later connections do not list it
@@ -62,6 +63,7 @@ type schedule struct {
 	robots    int
 	simulated bool
 	pace      float64 // of the robots' time
+	scanners  int     // of each robot, 1 or 2
 	streams   bool    // controllers repeat their velocity; otherwise they send only changes
 	rules     [2][]config.Rule
 	faults    []fault
@@ -85,12 +87,12 @@ var (
 var kinds = []kind{
 	{name: "Sensors", faults: sensorFaults, marks: []string{"blind subscriber", "same coverage", "clip"}},
 	{name: "Clocks", faults: []faultKind{stepClock, stepClock, freezeClock, lagScans, dropScans, throttle}, marks: []string{"same coverage"}},
-	{name: "Reconnects", faults: []faultKind{disconnect, disconnect, freezeScans, lagScans, loseScanner, stepClock}, marks: []string{"remedy"}},
+	{name: "Reconnects", faults: []faultKind{disconnect, disconnect, freezeScans, lagScans, lagOdometry, loseScanner, stepClock}, marks: []string{"remedy"}},
 	{name: "Orders", faults: slices.Concat(orders, orders, brokerFaults, linkFaults), marks: []string{"held", "latched"}},
 	{name: "Buttons", faults: []faultKind{press, press, stepClock, stepClock, freezeClock, reload}, marks: []string{"latched"}},
 	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
-	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner})},
+	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner, lagOdometry})},
 }
 
 const (
@@ -123,6 +125,7 @@ func drawRules(random *rand.Rand) []config.Rule {
 func draw(k kind, seed uint64) *schedule {
 	random := rand.New(rand.NewPCG(seed, 1))
 	s := &schedule{seed: seed, robots: 1 + random.IntN(2), simulated: k.simulated, pace: 1, streams: random.IntN(3) > 0}
+	s.scanners = 1 + random.IntN(2)
 	if k.simulated {
 		s.pace = pick(random, 1, 1, 0.4, 2)
 	}
@@ -151,8 +154,9 @@ func drawFault(random *rand.Rand, k faultKind, center float64) fault {
 		}
 	case stepClock:
 		f.size = pick(random, -0.05, -0.4, -0.9, -1, -1.5, -30, -1000, 0.3, 0.9, 3, 1000)
+		f.size += 1e-4 * (f.from - center) // exactly the same stamps again would be a driver's loop, not a step
 		f.to = f.from
-	case lagScans:
+	case lagScans, lagOdometry:
 		f.size = pick(random, 0.3, 1, 4, 4)
 		f.from = center - 3*random.Float64()
 		f.to = f.from + pick(random, 1.0, 4, 14)
@@ -173,10 +177,11 @@ func drawFault(random *rand.Rand, k faultKind, center float64) fault {
 func excludes(a, b fault) bool {
 	switch a.kind {
 	case restart:
-		return b.kind == restart || b.kind == takeover || (b.kind == lagScans || b.kind == loseScanner) && a.overlaps(b)
+		needsHistory := b.kind == lagScans || b.kind == lagOdometry || b.kind == loseScanner
+		return b.kind == restart || b.kind == takeover || needsHistory && a.overlaps(b)
 	case takeover:
 		return b.kind == takeover
-	case hold, press, lagScans, freezeScans, freezeClock, throttle:
+	case hold, press, lagScans, lagOdometry, freezeScans, freezeClock, throttle:
 		return b.kind == a.kind && a.overlaps(b)
 	}
 	return false

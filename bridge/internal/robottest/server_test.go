@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 
+	"callboard/bridge/internal/layout"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -26,10 +28,14 @@ type body struct {
 
 	base, front, rear, button *player.Device
 
-	scans   []player.Reading // of front, which its driver has not sent yet
-	takenAt []float64        // of those
-	last    player.Reading   // that was sent
-	lastAt  float64          // when that was taken
+	scans, poses []sample // that the drivers of front and base have not sent yet
+	last         sample   // scan that was sent
+}
+
+// sample is a reading, and the robots' time at which it was taken.
+type sample struct {
+	player.Reading
+	takenAt float64
 }
 
 func newBody(index int, gap float64) *body {
@@ -60,7 +66,7 @@ type server struct {
 }
 
 func newServer(s *schedule, random *rand.Rand) *server {
-	v := &server{schedule: s, twoScanners: random.IntN(2) == 0}
+	v := &server{schedule: s, twoScanners: s.scanners == 2}
 	if !s.simulated {
 		v.offset = 5000
 	}
@@ -95,6 +101,23 @@ func (v *server) devices(robot int, now float64) []*player.Device {
 	}
 	if v.twoScanners {
 		all = append(all, b.rear)
+	}
+	return all
+}
+
+// list returns the devices of all robots, the last robot's first.
+func (v *server) list(now float64) (all []*player.Device) {
+	for i := range slices.Backward(v.bodies) {
+		all = append(all, v.devices(i, now)...)
+	}
+	return all
+}
+
+// configured returns each robot as a configuration file names it and its devices.
+func (v *server) configured() (all []layout.Robot) {
+	for _, b := range v.bodies {
+		patterns := []string{b.base.Addr.String(), b.front.Addr.String(), b.rear.Addr.String(), b.button.Addr.String()}
+		all = append(all, layout.Robot{Name: b.name, Patterns: patterns})
 	}
 	return all
 }
@@ -155,9 +178,12 @@ func (v *server) scan(d *player.Device, distance float64) player.Reading {
 
 func (v *server) sense(robot int, now float64) {
 	b := v.bodies[robot]
-	if !v.has(dropOdometry, robot, now) {
-		state := &iface.Position2DData{Pos: iface.Pose2D{Px: -b.gap}, Vel: iface.Pose2D{Px: b.velocity}}
-		v.send(robot, player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stamp(), Payload: state}, now)
+	state := &iface.Position2DData{Pos: iface.Pose2D{Px: -b.gap}, Vel: iface.Pose2D{Px: b.velocity}}
+	b.poses = append(b.poses, sample{player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stamp(), Payload: state}, v.elapsed})
+	for _, pose := range v.takeDue(&b.poses, lagOdometry, robot, now) {
+		if !v.has(dropOdometry, robot, now) {
+			v.send(robot, pose.Reading, now)
+		}
 	}
 	if v.twoScanners {
 		v.send(robot, v.scan(b.rear, maxRange), now)
@@ -166,28 +192,35 @@ func (v *server) sense(robot int, now float64) {
 	if v.has(spoilScans, robot, now) {
 		distance = math.NaN()
 	}
-	b.scans = append(b.scans, v.scan(b.front, distance))
-	b.takenAt = append(b.takenAt, v.elapsed)
-	lag := 0.0
-	if f, lags := v.current(lagScans, robot, now); lags {
-		lag = min(f.size, (now-f.from)*v.pace/2, v.elapsed/2)
-	}
-	for len(b.scans) > 0 && b.takenAt[0] <= v.elapsed-lag {
+	b.scans = append(b.scans, sample{v.scan(b.front, distance), v.elapsed})
+	for _, scan := range v.takeDue(&b.scans, lagScans, robot, now) {
 		if !v.has(freezeScans, robot, now) || b.last.Device == nil {
-			b.last = b.scans[0]
-			b.lastAt = b.takenAt[0]
+			b.last = scan
 		}
-		b.scans = b.scans[1:]
-		b.takenAt = b.takenAt[1:]
 		if !v.has(dropScans, robot, now) && !v.has(loseScanner, robot, now) {
-			v.send(robot, b.last, now)
+			v.send(robot, b.last.Reading, now)
 		}
 	}
 }
 
+// takeDue removes the samples from a driver's queue that its lag no longer holds back.
+func (v *server) takeDue(queue *[]sample, lagKind faultKind, robot int, now float64) []sample {
+	lag := 0.0
+	if f, lags := v.current(lagKind, robot, now); lags {
+		lag = min(f.size, (now-f.from)*v.pace/2, v.elapsed/2)
+	}
+	count := 0
+	for count < len(*queue) && (*queue)[count].takenAt <= v.elapsed-lag {
+		count++
+	}
+	due := (*queue)[:count]
+	*queue = (*queue)[count:]
+	return due
+}
+
 func (v *server) send(robot int, reading player.Reading, now float64) {
 	for _, l := range v.links {
-		l.put(message{robot: robot, reading: reading, scannedAt: v.bodies[robot].lastAt}, now)
+		l.put(message{robot: robot, reading: reading, scannedAt: v.bodies[robot].last.takenAt}, now)
 	}
 }
 

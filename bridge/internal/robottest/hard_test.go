@@ -1,0 +1,62 @@
+package robottest
+
+import "testing"
+
+// hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
+var hardSchedules = map[string]schedule{
+	"a short step back":                {faults: []fault{at(stepClock, 8, -0.9)}},
+	"a late scanner at a reset":        {faults: []fault{lag(2.76, 4), at(stepClock, 8.05, -1.5)}},
+	"a late scanner, a frozen clock":   {faults: []fault{lag(10.37, 4), during(freezeClock, 12.5, 20.44)}},
+	"a delay of the step's size":       {scanners: 2, faults: []fault{lag(4.27, 4), at(stepClock, 5.48, -1)}},
+	"a frozen scan after a step":       {faults: []fault{during(loseScanner, 3.84, 6.53), at(stepClock, 5.24, 1000), during(freezeScans, 5.35, 10.36)}},
+	"a step forward in a backlog":      {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
+	"two steps forward in a backlog":   {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
+	"a late scanner at two resets":     {faults: []fault{lag(11.9, 4), at(stepClock, 13.06, -30), at(stepClock, 13.52, -1.5)}},
+	"a late scanner at opposite steps": {faults: []fault{lag(8.27, 4), at(stepClock, 11.28, 3), at(stepClock, 11.96, -30)}},
+	"a step forward on a late robot":   {faults: []fault{lag(5, 1), {kind: lagOdometry, from: 5, to: 19, size: 1}, at(stepClock, 12, 0.9)}},
+	"a leap forward on a late robot":   {faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}, at(stepClock, 14, 1000)}},
+	"opposite steps":                   {scanners: 2, faults: []fault{at(stepClock, 3.75, 3), at(stepClock, 4.26, -1000)}},
+	"a late scanner ends an episode":   {scanners: 2, faults: []fault{lag(2, 4)}},
+	"a scanner stops flickering":       {faults: []fault{during(spoilScans, 8.06, 8.85), during(spoilScans, 9.04, 9.22), during(spoilScans, 9.4, 14.77)}},
+	"odometry returns to a late scan":  {faults: []fault{lag(9.16, 1), during(dropOdometry, 12.54, 15.02), during(dropOdometry, 16.04, 23.47)}},
+	"a late robot reconnects":          {faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}, during(disconnect, 14, 14.3)}},
+	"a reconnect without a scanner":    {scanners: 2, faults: []fault{during(loseScanner, 10, duration), during(disconnect, 11, 11.3)}},
+	"a stale scan starts an episode":   {faults: []fault{during(dropScans, 3.39, 6.65), during(freezeScans, 3.83, 8.93)}},
+	"three quick presses":              {faults: []fault{during(press, 9.39, 10.08), during(press, 10.13, 10.37), during(press, 10.59, 10.75), at(stepClock, 8.48, 0.9)}},
+	"a reset during a press":           {faults: []fault{during(press, 9, 16), at(stepClock, 9.1, -1000)}},
+	"odometry ends before it is known": {faults: []fault{during(dropOdometry, 0.35, 6)}},
+	"busy clients at a reload":         {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
+	"a start on a congested link":      {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},
+	"a fast simulator's backlog":       {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},
+	"a fast simulator's late scanner":  {simulated: true, pace: 2, scanners: 2, faults: []fault{lag(6.68, 4), during(disconnect, 10.72, 11.02)}},
+}
+
+func at(k faultKind, time, size float64) fault {
+	return fault{kind: k, from: time, to: time, size: size}
+}
+
+func during(k faultKind, from, to float64) fault { return fault{kind: k, from: from, to: to} }
+
+func lag(from, size float64) fault {
+	return fault{kind: lagScans, from: from, to: from + 14, size: size}
+}
+
+func throttled(from, to, share float64) fault {
+	return fault{kind: throttle, from: from, to: to, size: share}
+}
+
+func TestHardSchedules(t *testing.T) {
+	for name, hard := range hardSchedules {
+		for seed := range uint64(5) {
+			s := draw(kinds[0], seed)
+			s.robots = 1
+			s.simulated = hard.simulated
+			s.pace = max(1, hard.pace)
+			s.scanners = max(1, hard.scanners)
+			s.faults = hard.faults
+			if _, err := run(s, nil); err != nil {
+				t.Errorf("%s, seed %d: %v", name, seed, err)
+			}
+		}
+	}
+}
