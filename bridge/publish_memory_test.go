@@ -60,7 +60,7 @@ func TestPublishedMemoryIsCounted(t *testing.T) {
 }
 
 func TestPublishedMemoryIsLimited(t *testing.T) {
-	b := bare(t, func(c *config.Config) { c.Limits.Memory = 24 << 20 })
+	b := bare(t, func(c *config.Config) { c.Limits.Memory = 20 << 20 })
 	c := plainHello(t, b.WebSocketURL())
 	refused := publishNames(c, "r", "custom", `{"heat":1}`)
 	if n := len(robotsNow(t, b)); refused < 200 || refused > 300 || n != 500-refused {

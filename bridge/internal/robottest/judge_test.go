@@ -36,6 +36,7 @@ type judge struct {
 	untold      [2]untold // of the obstacle rule, and of the crash rule
 	blindTime   float64   // of the obstacle rule
 	provenTime  float64   // in which that was true and not blind
+	wasTold     bool      // its subscriber, of a lack
 	wasPaused   bool      // since the controller's last command
 }
 
@@ -241,6 +242,10 @@ func (w *world) checkSubscriber(robot int) {
 	w.checkTold(&j.untold[1], r.crashState, w.active.onCrash.SupplyLack(b.name, &supply))
 	// A true condition needs no other scanner, but subscribers hear of every missing one.
 	if agrees || isUnreported(r.state) || r.state.Proven() && r.notified || w.mayDiffer() {
+		j.agreedAt = w.now
+	}
+	if isTold := told.Cause != ""; isTold != j.wasTold { // it has caught up with the fault before
+		j.wasTold = isTold
 		j.agreedAt = w.now
 	}
 	if agrees && told.Cause != "" {
