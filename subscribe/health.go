@@ -31,6 +31,9 @@ func (h *health) take(a *view.Arrival) {
 	if a.IsBase() {
 		h.jumps.take(a)
 	}
+	if h.isSupplied {
+		h.validity.take(a)
+	}
 	if a.Kind == view.KindCustom && h.isSupplied {
 		h.noteFields(a.View.(*view.Custom))
 	}

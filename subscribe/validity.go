@@ -44,7 +44,7 @@ type validities struct {
 	// A scanner that keeps going dark counts as dark in between, too.
 	dark      lasting[string, bool]
 	darkScans map[string]view.Validity // the latest of each
-	scan      view.Arrival             // being examined
+	darkNow   []string                 // whose latest scan is dark
 }
 
 // wholeScans are the needs that a dark scan does not meet.
@@ -52,7 +52,9 @@ var wholeScans = []view.Need{view.SectorNeed(view.KindLaser, 0, 360), view.Secto
 
 // review samples the latest readings if that is due at a time in s, and reports whether the samples have changed.
 func (v *validities) review(robot *view.Robot, now float64) bool {
-	v.noteDarkScans(robot)
+	for _, device := range v.darkNow {
+		v.noteDarkScan(robot, device)
+	}
 	v.dark.settle(now)
 	due := !(math.Abs(now-v.at) < validityInterval)
 	calmed := v.forgetCalmScanners()
@@ -74,15 +76,14 @@ func (v *validities) review(robot *view.Robot, now float64) bool {
 	return true
 }
 
-func (v *validities) noteDarkScans(robot *view.Robot) {
-	for in, kind := range robot.InputKinds {
-		i := slices.IndexFunc(wholeScans, func(n view.Need) bool { return n.Kind == kind })
-		if i < 0 {
-			continue
-		}
-		robot.Substitute(&v.scan, kind, in.Name)
-		if v.scan.Have.Has(kind.Set()) && wholeScans[i].Check(&v.scan.Now) == view.Invalid {
-			v.noteDarkScan(robot, in.Name)
+// take notes whether a scan is dark, while it is in the CPU's cache.
+func (v *validities) take(a *view.Arrival) {
+	for i := range wholeScans {
+		if need := &wholeScans[i]; need.Kind == a.Kind {
+			v.darkNow = slices.DeleteFunc(v.darkNow, func(device string) bool { return device == a.Name })
+			if need.Check(&a.Now) == view.Invalid {
+				v.darkNow = append(v.darkNow, a.Name)
+			}
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
 }
 
 // align puts a stamp on the robot's clock. One that is on time is no leap, even if the clock had fallen behind.
-func (r *Record) align(in *Input, stamp float64, onTime bool) (steady float64, reset bool) {
+func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset bool) {
 	previous := in.stamps.highest
 	first := !in.stamps.begun
 	if in.Topic && !first && stamp < previous && r.hasDeviceClock() { // only a device shows a reset then
@@ -88,7 +88,7 @@ func (r *Record) align(in *Input, stamp float64, onTime bool) (steady float64, r
 		in.offset = max(0, r.clock-steady)
 	}
 	in.reading = r.readings
-	if steady+in.offset-r.clock > MaxLag && !onTime {
+	if steady+in.offset-r.clock > MaxLag && !r.isOnTime(in, stamp, arrival) {
 		r.leaptAt = r.readings
 	}
 	r.advanceClock(steady+in.offset, first)

@@ -88,7 +88,7 @@ func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset 
 	restarted := !in.stamps.begun
 	hadClock := r.hasClock
 	previous := r.clock
-	steady, reset = r.align(in, stamp, r.isOnTime(in, stamp, arrival))
+	steady, reset = r.align(in, stamp, arrival)
 	if r.Unpaced && hadClock && !reset {
 		r.now.running += max(0, r.clock-previous)
 	}

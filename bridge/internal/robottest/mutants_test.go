@@ -21,7 +21,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a pause blinds no subscriber", In: "Record.RoundTrip", From: "!r.Unpaced", To: "r.Server == RealServer"},
 		{Rule: "a frozen clock excuses no late scan", In: "Record.excuseLoss", From: "r.Server != RealServer", To: "true"},
 		{Rule: "a delay of a step's size is no step", In: "Record.followPeer", From: "&& !mayPrecedeStep", To: "&& (true || mayPrecedeStep)"},
-		{Rule: "a returning device is no leap", In: "Record.align", From: " && !onTime", To: ""},
+		{Rule: "a returning device is no leap", In: "Record.align", From: " && !r.isOnTime(in, stamp, arrival)", To: ""},
 		{Rule: "a link can be slow from its start", In: "maxRoundTrip", From: "MinTimeout", To: "1000.0"},
 		{Rule: "a fast simulator outruns no backlog", In: "Record.WantsRoundTrip", From: " || r.mayOutrunBacklog()", To: ""},
 		{Rule: "a late scanner does not slow running time", In: "Record.keepUp", From: "other.offset == 0 && other.stamps.begun {\n\t\t\tgain = min(gain, stamp-other.stamp)", To: "other.stamps.begun {\ngain = min(gain, stamp-other.stamp-other.offset)"},
