@@ -56,6 +56,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if r.config.Recorded {
 		return nil, fail(protocol.Conflict, "%s is a recording, which takes no commands", c.Robot)
 	}
+	if count := stepCount(c); count > 1 && r.rulebook.Load().restricts() {
+		return one.stepSingly(ctx, c, count)
+	}
 	return one.pilot.Do(ctx, c)
 }
 

@@ -2,6 +2,7 @@ package robots
 
 import (
 	"errors"
+	"slices"
 
 	"callboard/bridge/config"
 	"callboard/bridge/metric"
@@ -15,6 +16,10 @@ type rulebook struct {
 }
 
 func (b *rulebook) compares(rule int) bool { return b.compiled.Subscriptions()[rule].OnTicks() }
+
+func (b *rulebook) restricts() bool {
+	return slices.ContainsFunc(b.rules, func(rule config.Rule) bool { return rule.Restricts() })
+}
 
 // SetRules replaces the rules of all robots. An unchanged rule keeps its state and history;
 // any other is blind until its inputs arrive. After an error the old rules stay in force.

@@ -3,6 +3,8 @@
 package main
 
 import (
+	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -30,6 +32,29 @@ func TestPausedSimulatorBlindsNoLimit(t *testing.T) {
 	}
 	send("pause off")
 	b.shows("/api/robots", `"paused":true`, false)
+}
+
+func TestLimitActsWithinABatchOfSteps(t *testing.T) {
+	r := newReloadRig(t)
+	b := r.serve("a", "127.0.0.1:0", r.players()[0]+"[[rule]]\nname = 'turning'\nwhen = 'abs(position.vyaw) > 0.01'\nlimit = { turn = 0 }\ntimeout = 1\n")
+	send := func(command string) string {
+		return r.output(append(strings.Fields("send r0 "+command), "--broker", b.url)...)
+	}
+	heading := func() float64 {
+		var x, y, yaw float64
+		if _, err := fmt.Sscanf(send("get_pose"), "x=%g y=%g yaw=%g", &x, &y, &yaw); err != nil {
+			t.Fatal(err)
+		}
+		return yaw
+	}
+	b.shows("/api/robots", `"state":"clear"`, true)
+	send("pause on")
+	before := heading()
+	send("velocity 0 0 0.1")
+	send("step 200")
+	if turned := math.Abs(math.Remainder(heading()-before, 2*math.Pi)); turned == 0 || turned > 0.5 {
+		t.Errorf("it turned by %.2f rad; all steps are 2 rad", turned)
+	}
 }
 
 func TestViewShowsTheBlindnessOfQuery(t *testing.T) {
