@@ -69,18 +69,27 @@ type toggleTest struct {
 	readings         int
 	repeated         bool // the latest reading
 	passed, failed   bool
+
+	isDiscrete bool // it has failed by repeating a reading
+	changed    bool // the latest reading of a discrete input differs from the one before
 }
 
 func (t *toggleTest) take(a *view.Arrival) {
 	const maxUndecided = 16 // readings
 	t.readings++
-	if t.failed {
+	if t.failed && !t.isDiscrete {
 		return
 	}
 	fingerprint, ok := a.Fingerprint()
+	if t.failed {
+		t.changed = fingerprint != t.latest
+		t.latest = fingerprint
+		return
+	}
 	repeats := t.readings > 1 && fingerprint == t.latest
 	returns := t.readings > 2 && fingerprint == t.previous
-	t.failed = !ok || repeats && t.repeated || !t.passed && t.readings >= maxUndecided
+	t.isDiscrete = ok && repeats && t.repeated
+	t.failed = !ok || t.isDiscrete || !t.passed && t.readings >= maxUndecided
 	t.passed = !t.failed && (t.passed || returns)
 	t.repeated = repeats
 	if !repeats {
@@ -149,8 +158,11 @@ func (e *eventInputs) take(a *view.Arrival) {
 	in.Switch = in.toggles.passed
 	// By default, a published reading has the robot's time, which may have stopped.
 	isStopped := in.Published && in.latestStamp == a.Steady() && !isFirst && !e.hasTimekeeper()
+	isOffBeat := !isFirst && in.isOffBeat(a.Steady())
 	in.latestStamp = a.Steady()
-	steady := !isStopped && !in.toggles.passed && in.HasRate()
+	// A button may also repeat its state at a rate, and yet send nothing after a change.
+	mayBeLast := in.toggles.changed || isOffBeat
+	steady := !isStopped && !in.toggles.passed && !mayBeLast && in.HasRate()
 	if steady && in.steady || isStopped && in.repeats(a) {
 		return
 	}
@@ -165,11 +177,22 @@ func (e *eventInputs) take(a *view.Arrival) {
 	switch period := in.Period().Seconds(); {
 	case isFirst:
 		in.grace = firstGrace
-	case period <= maxGracePeriod && !in.toggles.passed:
+	case in.toggles.passed:
+		in.grace = 0
+	case period <= maxGracePeriod, in.HasRate() && !isOffBeat:
 		in.grace = gracePeriods * period
 	default:
 		in.grace = 0
 	}
+}
+
+// isOffBeat reports whether a stamp follows a rest, or comes well before a slow input's is due.
+func (in *eventInput) isOffBeat(stamp float64) bool {
+	const earlyShare = 0.75
+	gap := stamp - in.latestStamp
+	period := in.Period().Seconds()
+	isEarly := period > maxGracePeriod && gap < earlyShare*period
+	return isEarly || gap > max(input.MinTimeout, 2*period)
 }
 
 // repeats reports whether a reading equals the previous one with the same stamp. It is then no event.
@@ -213,7 +236,9 @@ func (e *eventInputs) before(m player.Reading) (moment, bool) {
 // now returns the present of the robot's record.
 func (e *eventInputs) now() moment {
 	record := e.robot.Inputs()
-	if record.Unpaced || e.hasTimekeeper() {
+	// After a short step back, a real robot's clock waits for its stamps.
+	clockWaits := record.Server == input.RealServer && record.Arrival()-e.clockArrival > maxGracePeriod
+	if record.Unpaced || e.hasTimekeeper() && !clockWaits {
 		return atClock(e.clock)
 	}
 	return moment{e.clock, record.Arrival()}

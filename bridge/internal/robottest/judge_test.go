@@ -121,9 +121,7 @@ func (w *world) restartsFor() bool {
 	return slices.ContainsFunc(w.faults, func(f fault) bool {
 		until := f.to + step
 		switch f.kind {
-		case stepClock, freezeClock: // for counts the robot's time, which waits after a short step back
-			until += 1
-		case pause, slowClients, reload:
+		case stepClock, pause, slowClients, reload:
 		default:
 			return false
 		}

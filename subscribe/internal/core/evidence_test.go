@@ -3,6 +3,7 @@ package core
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"testing"
 
 	"callboard/player"
@@ -28,6 +29,11 @@ type watched struct {
 	devices      []*player.Device
 	clients      *subscribe.Session
 	subscription *subscribe.Subscription
+	latched      bool
+}
+
+func (w *watched) take(ready *Ready) {
+	w.latched = w.latched || slices.ContainsFunc(ready.Events, func(e Event) bool { return e.Kind == Latched })
 }
 
 func must[T any](value T, err error) T {
@@ -50,7 +56,7 @@ func newWatched(t *testing.T, rule judge.Rule, devices ...*player.Device) *watch
 	w.clients = clients.NewSession(subscribe.SessionConfig{
 		Robot: "r0", Bare: true, Live: true, Arrival: clock, Emit: func(*subscribe.Matched) {}, Sight: func(view.Sight) {},
 	})
-	w.Robot = NewLive(Config{Name: "r0", Clock: clock, Output: func(*Ready) {}, Clients: w.clients})
+	w.Robot = NewLive(Config{Name: "r0", Clock: clock, Output: w.take, Clients: w.clients})
 	rules := must(subscribe.New(subscribe.Config{}))
 	w.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, rules.NewSession)
 	rule.Name = "latch"
@@ -141,6 +147,8 @@ func TestButtonLatchesWhateverCameBefore(t *testing.T) {
 	down := []uint8{1}
 	for name, messages := range map[string][]message{
 		"its first state twice":  {{0.1, up}, {5, up}, {3, down}, {4, up}, {20, down}},
+		"a heartbeat":            append(slices.Repeat([]message{{2, up}}, 9), message{0.3, down}),
+		"a quick heartbeat":      append(slices.Repeat([]message{{0.1, up}}, 50), message{0.1, down}),
 		"a bouncing contact":     {{0.1, up}, {5, up}, {0.1, up}, {0.1, up}, {0.1, down}},
 		"states that all differ": {{0.1, up}, {5, []uint8{0, 0}}, {3, []uint8{0, 0, 0}}, {4, down}},
 	} {
@@ -176,4 +184,17 @@ func TestSlowLinkBlindsOnlyLimits(t *testing.T) {
 	w.MeasureLink(1.2)
 	w.run(5, nil)
 	w.expect(t, "blind", false)
+}
+
+func TestConnectionEndsDuringAPress(t *testing.T) {
+	for _, pressed := range []uint8{0, 1} {
+		w := newWatched(t, judge.Rule{When: "bumper.any", For: 2, Timeout: 3600}, bumper)
+		w.run(1, nil)
+		w.Arrive(player.Reading{Device: bumper, Subtype: iface.DataBumperState, Time: w.now, Payload: &iface.BumperData{Bumpers: []uint8{pressed}}})
+		w.run(0.5, nil)
+		w.reconnect()
+		if w.latched != (pressed == 1) {
+			t.Errorf("pressed is %d, but latched is %t", pressed, w.latched)
+		}
+	}
 }

@@ -264,6 +264,9 @@ func (r *Robot) Flush() {
 // Down takes the end of a connection.
 func (r *Robot) Down() {
 	r.Flush()
+	if r.session != nil && r.evidence == nil {
+		r.step(r.latchPending)
+	}
 	r.up = false
 	r.devices = nil
 	switch {
@@ -274,6 +277,16 @@ func (r *Robot) Down() {
 	}
 	if s := r.input(); s != nil {
 		s.Down()
+	}
+}
+
+// latchPending latches the rules that are true and still wait for their `for`. The connection
+// ends, so nothing will show whether that would have passed.
+func (r *Robot) latchPending() {
+	for i := range r.rules.records {
+		if r.rules.rules[i].Action.Latch && judge.IsPending(r.monitor, i) {
+			r.rules.latch(i, r.config.Clock())
+		}
 	}
 }
 

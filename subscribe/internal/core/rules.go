@@ -110,8 +110,14 @@ func (s *ruleSet) enter(i int, state judge.State, at float64) {
 
 func (s *ruleSet) reviewLatch(i int, at float64) {
 	r := &s.records[i]
-	if r.restraint.Latches(&s.rules[i], r.State) && !s.rules[i].Action.Passive {
-		r.roseAt = at
+	if r.restraint.Latches(&s.rules[i], r.State) {
+		s.latch(i, at)
+	}
+}
+
+func (s *ruleSet) latch(i int, at float64) {
+	if !s.rules[i].Action.Passive {
+		s.records[i].roseAt = at
 		s.emit(Latched, i, at)
 	}
 }

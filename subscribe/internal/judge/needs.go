@@ -177,9 +177,9 @@ func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
 	switch {
 	case !isFirst || fault != input.Stale:
 	case in.need.Prompt && m.session.Inputs().HasSlowLink():
-		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout"
+		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout, and its distance to match"
 	case in.LateSinceRestart():
-		s.outdated.Why = "it has been late since a reconnect or clock reset; if it has a new clock, restart the broker"
+		s.outdated.Why = "it has been late since a reconnect or clock reset; only if it has a new clock and no real delay, restart the broker"
 	}
 }
 
