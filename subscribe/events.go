@@ -52,6 +52,8 @@ type eventInput struct {
 	clock   float64 // the robot's, which is later if another device is ahead
 	arrival float64
 	grace   float64
+
+	outlastedClock bool // a real robot's clock has stood since then, so it lacks part of the reading's age
 }
 
 // moment is a time in s up to which time passes.
@@ -120,6 +122,7 @@ func (e *eventInputs) restart() {
 		in.offset = 0
 		in.clock = e.clock
 		in.arrival = e.robot.Inputs().Arrival()
+		in.outlastedClock = false
 	}
 }
 
@@ -174,6 +177,7 @@ func (e *eventInputs) take(a *view.Arrival) {
 	in.offset = a.Offset
 	in.clock = e.clock
 	in.arrival = record.Arrival()
+	in.outlastedClock = false
 	switch period := in.Period().Seconds(); {
 	case isFirst:
 		in.grace = firstGrace
@@ -213,10 +217,23 @@ func (e *eventInputs) setSteady(changed *eventInput, steady bool) {
 }
 
 func (e *eventInputs) followClock() {
-	if clock, ok := e.robot.Clock(); ok && clock != e.clock {
-		e.clock = clock
-		e.clockArrival = e.robot.Inputs().Arrival()
+	clock, ok := e.robot.Clock()
+	if !ok || clock == e.clock {
+		return
 	}
+	if e.clockStands() {
+		for _, in := range e.inputs {
+			in.outlastedClock = true
+		}
+	}
+	e.clock = clock
+	e.clockArrival = e.robot.Inputs().Arrival()
+}
+
+// clockStands reports whether a real robot's clock is frozen, or waits for its stamps after a short step back.
+func (e *eventInputs) clockStands() bool {
+	record := e.robot.Inputs()
+	return record.Server == input.RealServer && record.Arrival()-e.clockArrival > maxGracePeriod
 }
 
 // before returns the time just before a message that will replace an event. It reports false for
@@ -236,9 +253,7 @@ func (e *eventInputs) before(m player.Reading) (moment, bool) {
 // now returns the present of the robot's record.
 func (e *eventInputs) now() moment {
 	record := e.robot.Inputs()
-	// After a short step back, a real robot's clock waits for its stamps.
-	clockWaits := record.Server == input.RealServer && record.Arrival()-e.clockArrival > maxGracePeriod
-	if record.Unpaced || e.hasTimekeeper() && !clockWaits {
+	if record.Unpaced || e.hasTimekeeper() && !e.clockStands() {
 		return atClock(e.clock)
 	}
 	return moment{e.clock, record.Arrival()}
@@ -259,7 +274,11 @@ func (e *eventInputs) hasTimekeeper() bool {
 
 // age returns the seconds from an input's latest reading to a time.
 func (e *eventInputs) age(in *eventInput, at moment) float64 {
-	return at.clock - in.clock + max(0, at.arrival-max(e.clockArrival, in.arrival))
+	age := at.clock - in.clock + max(0, at.arrival-max(e.clockArrival, in.arrival))
+	if in.outlastedClock {
+		return max(age, e.clockArrival-in.arrival)
+	}
+	return age
 }
 
 // sources returns the robot's devices. The caller must not change them.

@@ -52,7 +52,7 @@ func TestLimitActsWithinABatchOfSteps(t *testing.T) {
 	before := heading()
 	send("velocity 0 0 0.1")
 	send("step 200")
-	if turned := math.Abs(math.Remainder(heading()-before, 2*math.Pi)); turned == 0 || turned > 0.5 {
+	if turned := math.Abs(math.Remainder(heading()-before, 2*math.Pi)); turned == 0 || turned > 0.055 {
 		t.Errorf("it turned by %.2f rad; all steps are 2 rad", turned)
 	}
 }

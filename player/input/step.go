@@ -165,8 +165,8 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 		if len(pending) == 0 {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
-	case math.Abs(lag-peer.usualLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
-		in.usualLag = lag
+	case math.Abs(lag-peer.lastLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
+		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}
 }

@@ -302,6 +302,9 @@ func (b *broker) takeReading(m message) {
 func (w *world) clock() time.Time { return time.Unix(epoch, 0).Add(time.Duration(w.now * 1e9)) }
 
 func (b *broker) command(robot int, velocity float64) {
+	if b.robots[robot].devices == nil { // it has never been up
+		return
+	}
 	now := b.world.clock()
 	b.robots[robot].machine.Submit(now, &motion.Command{
 		From: sender.Sender{ID: "controller"}, Kind: motion.Velocity, Device: b.robots[robot].base,

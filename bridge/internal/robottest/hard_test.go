@@ -25,6 +25,8 @@ var hardSchedules = map[string]schedule{
 	"three quick presses":              {faults: []fault{during(press, 9.39, 10.08), during(press, 10.13, 10.37), during(press, 10.59, 10.75), at(stepClock, 8.48, 0.9)}},
 	"a reset during a press":           {faults: []fault{during(press, 9, 16), at(stepClock, 9.1, -1000)}},
 	"a press after a short step back":  {faults: []fault{at(stepClock, 9, -1), during(press, 9.05, 16), at(stepClock, 10.15, -0.9)}},
+	"a press outlasts a frozen clock":  {faults: []fault{during(press, 6.07, 13.19), during(freezeClock, 6.17, 7.95)}},
+	"a scanner returns during a step":  {faults: []fault{during(dropScans, 10.39, 13.34), during(freezeClock, 12.63, 13.41), at(stepClock, 13.13, -0.9995)}},
 	"odometry ends before it is known": {faults: []fault{during(dropOdometry, 0.35, 6)}},
 	"busy clients at a reload":         {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
 	"a start on a congested link":      {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},

@@ -109,7 +109,9 @@ func (w *world) checkEvidence(robot int) {
 	if r.state != (query.RuleState{}) {
 		return
 	}
-	justStarted := slices.ContainsFunc(w.faults, func(f fault) bool { return f.kind == restart && w.now >= f.from && w.now < f.to+quickRecovery })
+	justStarted := slices.ContainsFunc(w.faults, func(f fault) bool {
+		return f.kind == restart && w.now >= f.from && w.now < f.to+quickRecovery/min(1, w.pace)
+	})
 	age := w.server.elapsed - r.scannedAt
 	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)

@@ -14,6 +14,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a step forward ends no backlog", In: "Record.measureAcrossSteps", From: "in.delay > suspectDelay &&", To: "false &&"},
 		{Rule: "a step forward is no catching up", In: "Record.followServer", From: "r.addStep(-gained, r.now.running)", To: ""},
 		{Rule: "a late input shows one step at a time", In: "Record.followSteps", From: "shownSeconds = sum", To: "shownSeconds = sum\nshown = len(pending)"},
+		{Rule: "a peer ends a delay that a step has left", In: "Record.followPeer", From: "in.usualLag = lag - peer.delay", To: ""},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
 		{Rule: "a step hides no backlog", In: "Record.delayOf", From: " + r.backlog", To: ""},
 		{Rule: "a reconnect ends no fault", In: "Record.Clear", From: "next.former = r.remember()", To: ""},
@@ -47,6 +48,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "an episode shows its blind time", In: "judge.Robot.EpisodeBlind", From: "return round(", To: "return 0 * round("},
 		{Rule: "an episode is blind from a stale start", In: "judge.Robot.StartEpisode", From: "= late", To: "= 0"},
 		{Rule: "subscribers hear that flickering has ended", In: "validities.forgetCalmScanners", From: "delete(v.samples, device)", To: ""},
+		{Rule: "a press ages while the clock stands", In: "eventInputs.clockStands", From: "record.Server == input.RealServer", To: "false"},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }

@@ -117,7 +117,7 @@ func (w *world) advance(tick int) {
 	}
 	reachable := !w.has(disconnect, -1, w.now) && !w.has(newWorld, -1, w.now)
 	for _, b := range w.brokers() {
-		if reachable && b.link == nil {
+		if reachable && b.link == nil && !w.has(slowClients, -1, w.now) { // a busy goroutine does not connect
 			b.connect()
 		} else if !reachable && b.link != nil {
 			b.disconnect()
