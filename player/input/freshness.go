@@ -146,6 +146,21 @@ func (in *Input) measureDelay(now float64, byStamps bool) {
 	in.delay = max(0, lag-in.usualLag)
 }
 
+// shareDelay keeps an input's first reading from passing for on time while the whole robot is behind.
+// Round trips would then never excuse the other inputs.
+func (r *Record) shareDelay(in *Input) {
+	if !r.replied || in.Sparse || math.Abs(r.clock-in.stamp) > suspectDelay {
+		return
+	}
+	for _, other := range r.inputs {
+		isSameStep := math.Abs(other.stamp-in.stamp) <= suspectDelay+rounding
+		if isSameStep && other.lagCount > 0 && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
+			in.usualLag = min(in.usualLag, other.usualLag+suspectDelay)
+		}
+	}
+	in.delay = in.lastLag - in.usualLag
+}
+
 // advance takes a reading with a new stamp. A growing delay does not lengthen the period.
 func (p *pace) advance(at, addedDelay float64) {
 	p.period.Add(at - p.advanced - addedDelay)

@@ -92,6 +92,9 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	usualLag := in.usualLag
 	isAhead := in.isAhead(lag)
 	in.measureDelay(now, byStamps)
+	if in.lagCount == 1 {
+		r.shareDelay(in)
+	}
 	if fall := usualLag - in.usualLag; isAhead && fall >= minStepForward {
 		r.addOwnStep(in, -fall, now)
 	}
@@ -165,6 +168,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 		if len(pending) == 0 {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
+	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
 	case math.Abs(lag-peer.lastLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount

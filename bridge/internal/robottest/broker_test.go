@@ -1,6 +1,7 @@
 package robottest
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -52,6 +53,7 @@ type robot struct {
 	state         query.RuleState // of the obstacle rule
 	crashState    query.RuleState
 	poses         int     // read on this connection
+	firstScanAt   float64 // when it read one
 	scannedAt     float64 // see message
 	notified      bool    // the subscriber's state
 }
@@ -291,6 +293,7 @@ func (b *broker) takeReading(m message) {
 	switch body := b.world.server.bodies[m.robot]; device {
 	case body.front:
 		r.scannedAt = m.scannedAt
+		r.firstScanAt = cmp.Or(r.firstScanAt, b.world.now)
 	case body.base:
 		r.poses++
 	}

@@ -109,9 +109,7 @@ func (w *world) checkEvidence(robot int) {
 	if r.state != (query.RuleState{}) {
 		return
 	}
-	justStarted := slices.ContainsFunc(w.faults, func(f fault) bool {
-		return f.kind == restart && w.now >= f.from && w.now < f.to+quickRecovery/min(1, w.pace)
-	})
+	justStarted := w.now < r.firstScanAt+quickRecovery/min(1, w.pace) // one scan cannot show that it is frozen
 	age := w.server.elapsed - r.scannedAt
 	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
@@ -228,6 +226,9 @@ func (w *world) checkSubscriber(robot int) {
 	}
 	if r.state.Proven() {
 		j.provenTime += step
+	}
+	if w.active.link == nil { // subscribers hear that the robot is away
+		j.untold = [2]untold{}
 	}
 	if math.Mod(w.now+step/2, 0.1) > step { // a supply is expensive
 		return

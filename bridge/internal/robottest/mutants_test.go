@@ -15,6 +15,8 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a step forward is no catching up", In: "Record.followServer", From: "r.addStep(-gained, r.now.running)", To: ""},
 		{Rule: "a late input shows one step at a time", In: "Record.followSteps", From: "shownSeconds = sum", To: "shownSeconds = sum\nshown = len(pending)"},
 		{Rule: "a peer ends a delay that a step has left", In: "Record.followPeer", From: "in.usualLag = lag - peer.delay", To: ""},
+		{Rule: "a first reading shares the robot's delay", In: "Record.measureAcrossSteps", From: "r.shareDelay(in)", To: ""},
+		{Rule: "peers that fall behind excuse nothing", In: "Record.followPeer", From: "lag-in.usualLag-peer.delay < suspectDelay/2", To: "false"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
 		{Rule: "a step hides no backlog", In: "Record.delayOf", From: " + r.backlog", To: ""},
 		{Rule: "a reconnect ends no fault", In: "Record.Clear", From: "next.former = r.remember()", To: ""},
