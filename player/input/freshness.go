@@ -146,7 +146,7 @@ func (in *Input) measureDelay(now float64, byStamps bool) {
 	in.delay = max(0, lag-in.usualLag)
 }
 
-// shareDelay keeps an input's first reading from passing for on time while the whole robot is behind.
+// shareDelay keeps an input's first readings from passing for on time while the whole robot is behind.
 // Round trips would then never excuse the other inputs.
 func (r *Record) shareDelay(in *Input) {
 	if !r.replied || in.Sparse || math.Abs(r.clock-in.stamp) > suspectDelay {
@@ -158,7 +158,7 @@ func (r *Record) shareDelay(in *Input) {
 			in.usualLag = min(in.usualLag, other.usualLag+suspectDelay)
 		}
 	}
-	in.delay = in.lastLag - in.usualLag
+	in.delay = max(0, in.lastLag-in.usualLag)
 }
 
 // advance takes a reading with a new stamp. A growing delay does not lengthen the period.

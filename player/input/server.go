@@ -1,7 +1,5 @@
 package input
 
-import "math"
-
 // Server says whether a live robot's time can stand still.
 type Server uint8
 
@@ -41,27 +39,22 @@ func (r *Record) MeasureLink(seconds float64) {
 		r.quickest = seconds
 	}
 	r.measured = true
-	r.backlog = max(0, seconds-r.quickest-r.leastDelay())
+	r.backlog = max(0, seconds-r.quickest-r.frontDelay())
 }
 
-// leastDelay returns the delay that all of the server's devices have.
-func (r *Record) leastDelay() float64 {
-	least := math.Inf(1)
-	for _, in := range r.inputs {
-		if in.heard && !in.Published && !in.Sparse {
-			least = min(least, in.delay)
-		}
-	}
-	if !finite(least) {
+// frontDelay returns the delay of the server's newest reading.
+func (r *Record) frontDelay() float64 {
+	newest, ok := r.front()
+	if !ok {
 		return 0
 	}
-	return least
+	return newest.input.delay
 }
 
 // mayOutrunBacklog reports whether a fast simulator is due for a round trip. Its readings can keep
 // up with real time even through a growing backlog.
 func (r *Record) mayOutrunBacklog() bool {
-	return r.gained > MinTimeout && r.now.arrival-r.repliedAt > MinTimeout/2
+	return r.gained > MinTimeout && r.replied && r.now.arrival-r.repliedAt > MinTimeout/2
 }
 
 // HasSlowLink reports whether every round trip of the connection has taken over maxRoundTrip.
@@ -91,6 +84,9 @@ func (r *Record) delayOf(in *Input, need Need) float64 {
 		return in.delay
 	}
 	delay := in.delay + in.excused + r.backlog
+	if r.mayOutrunBacklog() { // a request is due or in flight, so this is the least that it takes
+		delay = max(delay, r.now.arrival-r.repliedAt-MinTimeout-r.quickest)
+	}
 	if need.Prompt && r.HasSlowLink() {
 		delay += r.quickest - maxRoundTrip
 	}

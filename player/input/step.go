@@ -78,6 +78,8 @@ func (in *Input) noticeShortStep(stamp float64, byStamps bool) {
 // measureAcrossSteps is measureDelay, without the steps of the clock.
 func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	lag := now - in.stamp
+	previousDelay := in.delay
+	wasBacklogged := r.Server == RealServer && in.delay > suspectDelay && r.frontDelay() > suspectDelay
 	switch {
 	case in.lagCount == 0:
 		in.passed = r.stepCount
@@ -92,11 +94,15 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	usualLag := in.usualLag
 	isAhead := in.isAhead(lag)
 	in.measureDelay(now, byStamps)
-	if in.lagCount == 1 {
+	if in.lagCount <= learningReadings && in.delay == 0 {
 		r.shareDelay(in)
 	}
 	if fall := usualLag - in.usualLag; isAhead && fall >= minStepForward {
 		r.addOwnStep(in, -fall, now)
+	}
+	// The server has dropped its backlog, or the clock has stepped forward. Only a round trip can tell.
+	if skipped := previousDelay - in.delay; wasBacklogged && skipped > minStepForward+in.Period().Seconds() {
+		r.backlog += skipped
 	}
 }
 
@@ -141,13 +147,14 @@ func (in *Input) shift(seconds float64) {
 	in.lastLag += seconds
 }
 
-// followServer lists a step forward that only the server's clock has shown yet, because all inputs
-// are late. They would seem to catch up. gained is that clock's advance, less the time between the requests.
-func (r *Record) followServer(gained, sent float64) {
+// followServer lists a step that only the server's clock has shown yet, because all inputs are
+// late. They would seem to catch up, or their clock to have lost time.
+func (r *Record) followServer(serverClock, sent float64) {
+	lost := sent - r.askedAt - (serverClock - r.serverClock)
+	isStep := serverClock < r.serverClock || -lost > minStepForward+r.now.arrival-sent
 	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
-	took := r.now.arrival - sent
-	if r.Server == RealServer && isNew && gained > minStepForward+took && r.leastDelay() > suspectDelay {
-		r.addStep(-gained, r.now.running)
+	if r.Server == RealServer && isStep && isNew && r.frontDelay() > suspectDelay {
+		r.addStep(lost, r.now.running)
 	}
 }
 

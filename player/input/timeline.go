@@ -126,7 +126,8 @@ func (r *Record) placeByArrival(arrival float64, reset bool) moment {
 
 // front describes the server's newest readings.
 type front struct {
-	taken  float64 // the running time at which the newest was
+	input  *Input  // of the newest
+	taken  float64 // the running time at which that was
 	step   float64 // the shortest of their stamps
 	clock  float64 // the highest of those, on the robot's clock
 	isLate bool    // an input has been late since a reconnect or reset
@@ -143,7 +144,10 @@ func (r *Record) front() (f front, ok bool) {
 		if in.Published || !in.heard || anyShowsDelay && !showsDelay(in) {
 			continue
 		}
-		f.taken = max(f.taken, in.running.advanced-in.delay)
+		if taken := in.running.advanced - in.delay; taken > f.taken {
+			f.taken = taken
+			f.input = in
+		}
 		if period := in.running.period.seconds; period > 0 && (f.step == 0 || period < f.step) {
 			f.step = period
 		}
@@ -183,16 +187,22 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 			upToDate = upToDate || in.stamp == serverClock
 		}
 	}
-	r.compareClocks(newest, serverClock)
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
 	if r.replied && r.sharesClock {
-		r.followServer(serverClock-r.serverClock-(sent-r.askedAt), sent)
+		r.followServer(serverClock, sent)
 	}
 	r.askedAt = sent
+	precedesStep := len(r.pending(newest.input)) > 0 && newest.input.delay > suspectDelay
+	if !precedesStep {
+		r.compareClocks(newest, serverClock)
+	}
 	r.takeReply(sent, r.replied && serverClock == r.serverClock && r.clock == r.robotClock)
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock
+	if precedesStep { // its stamps and the reply's are on different clocks
+		return
+	}
 	unsent := newest.step
 	if r.sharesClock && !upToDate {
 		unsent = max(unsent, serverClock-newest.clock+r.clockLead)

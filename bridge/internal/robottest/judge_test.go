@@ -227,8 +227,10 @@ func (w *world) checkSubscriber(robot int) {
 	if r.state.Proven() {
 		j.provenTime += step
 	}
-	if w.active.link == nil { // subscribers hear that the robot is away
-		j.untold = [2]untold{}
+	for i, state := range []query.RuleState{r.state, r.crashState} {
+		if state.Lack != j.untold[i].lack {
+			j.untold[i] = untold{state.Lack, w.now}
+		}
 	}
 	if math.Mod(w.now+step/2, 0.1) > step { // a supply is expensive
 		return
@@ -238,7 +240,7 @@ func (w *world) checkSubscriber(robot int) {
 	agrees := (told.Cause != "") == r.state.Blind() && (r.state.Blind() || r.notified == r.state.Holds)
 	w.checkTold(&j.untold[0], r.state, told)
 	if r.poses == 1 { // for subscribers, a device with a single pose may report only changes
-		j.untold[1] = untold{}
+		j.untold[1].since = w.now
 	}
 	w.checkTold(&j.untold[1], r.crashState, w.active.onCrash.SupplyLack(b.name, &supply))
 	// A true condition needs no other scanner, but subscribers hear of every missing one.
@@ -268,7 +270,7 @@ func (w *world) mayDiffer() bool {
 
 // checkTold: a subscriber soon hears of a fault that makes a condition blind.
 func (w *world) checkTold(u *untold, state query.RuleState, told condition.Lack) {
-	if state.Lack != u.lack || !state.Blind() || told.Cause != "" || isUnreported(state) || w.mayDiffer() {
+	if !state.Blind() || told.Cause != "" || isUnreported(state) || w.mayDiffer() {
 		*u = untold{state.Lack, w.now}
 	}
 	if w.now-u.since > telling/min(1, w.pace)+w.pausedBetween(u.since, w.now) {
