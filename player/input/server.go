@@ -23,6 +23,7 @@ const maxRoundTrip = MinTimeout
 // link is what round trips have shown of a connection.
 type link struct {
 	repliedAt     float64 // arrival time of the latest reply
+	replies       int
 	measured      bool    // a round trip has ended
 	quickest      float64 // the shortest
 	backlog       float64 // of the latest round trip over that, less the delay that stamps show
@@ -51,10 +52,12 @@ func (r *Record) frontDelay() float64 {
 	return newest.input.delay
 }
 
-// mayOutrunBacklog reports whether a fast simulator is due for a round trip. Its readings can keep
-// up with real time even through a growing backlog.
+// mayOutrunBacklog reports whether a simulator that is fast, or not known yet, is due for a round
+// trip. Its readings can keep up with real time even through a growing backlog.
 func (r *Record) mayOutrunBacklog() bool {
-	return r.gained > MinTimeout && r.replied && r.now.arrival-r.repliedAt > MinTimeout/2
+	const repliesToKnow = 8
+	mayBeFast := r.gained > MinTimeout || r.Server == SimulatedServer && r.replies < repliesToKnow
+	return mayBeFast && r.replies > 0 && r.now.arrival-r.repliedAt > MinTimeout/2
 }
 
 // HasSlowLink reports whether every round trip of the connection has taken over maxRoundTrip.
@@ -71,6 +74,7 @@ func (r *Record) takeReply(sent float64, stands bool) {
 		r.standingSince = r.repliedAt
 	}
 	r.repliedAt = now
+	r.replies++
 	r.standing = stands && r.Server == SimulatedServer
 	if r.standing {
 		r.stoodAt = now

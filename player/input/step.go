@@ -33,6 +33,7 @@ type ownSteps struct {
 	passed   int     // the steps that its usual lag allows for
 
 	peer     *Input  // another device of the robot
+	peerName string  // which outlasts a reconnect
 	overPeer float64 // its usual lag minus that one's, when both were last on time
 }
 
@@ -183,9 +184,14 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 }
 
 func (r *Record) choosePeer(in *Input) {
+	if former := r.Find(in.peerName); former != nil && in.peerName != "" {
+		in.peer = former
+		return
+	}
 	for _, other := range r.inputs {
 		if other != in && other.lagCount > 0 && !other.Sparse && in.lagCount > 0 && other.passed == in.passed {
 			in.peer = other
+			in.peerName = other.Name
 			in.overPeer = in.usualLag - other.usualLag
 			return
 		}
