@@ -136,7 +136,7 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	in.shift(shownSeconds)
 	pending = pending[shown:]
 	taken := now - (lag - in.usualLag)
-	for len(pending) > 0 && taken >= pending[0].at+maxJitter { // it was a step of another clock
+	for len(pending) > 0 && !in.isAhead(lag) && taken >= pending[0].at+maxJitter { // it was a step of another clock
 		pending = pending[1:]
 	}
 	in.passed = r.stepCount - len(pending)
@@ -173,7 +173,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	switch {
 	case peer.lagCount == 0, peer.delay > suspectDelay, peer.passed != r.stepCount:
 	case lag-in.usualLag <= suspectDelay:
-		if len(pending) == 0 {
+		if len(pending) == 0 && !in.isAhead(lag) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together

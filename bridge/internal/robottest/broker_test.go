@@ -52,7 +52,8 @@ type robot struct {
 	rises, events int             // of the obstacle rule, and in its clips
 	state         query.RuleState // of the obstacle rule
 	crashState    query.RuleState
-	poses         int     // read on this connection
+	poses         int // with different stamps, on this connection
+	poseStamp     float64
 	firstScanAt   float64 // when it read one
 	scannedAt     float64 // see message
 	notified      bool    // the subscriber's state
@@ -192,6 +193,7 @@ func (b *broker) connect() {
 		r.devices = slices.DeleteFunc(w.server.list(w.now), func(d *player.Device) bool { return b.robotOf(d) != r })
 		r.base = player.Base(r.devices).Addr
 		r.poses = 0
+		r.poseStamp = 0
 		r.cutter.Up(r.devices)
 		r.core.Up(slices.Clone(r.devices), kind)
 		r.core.MeasureLink(b.link.backlog(w.now))
@@ -295,7 +297,10 @@ func (b *broker) takeReading(m message) {
 		r.scannedAt = m.scannedAt
 		r.firstScanAt = cmp.Or(r.firstScanAt, b.world.now)
 	case body.base:
-		r.poses++
+		if m.reading.Time != r.poseStamp {
+			r.poses++
+		}
+		r.poseStamp = m.reading.Time
 	}
 	if !b.standby {
 		b.world.delivered(m)

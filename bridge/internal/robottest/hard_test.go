@@ -34,6 +34,7 @@ var hardSchedules = map[string]schedule{
 	"a step of the backlog's size":           {faults: []fault{throttled(14.75, 20.08, 0.5), at(stepClock, 16.5, 1.8)}},
 	"a lag ends during an outage and a step": {faults: []fault{{kind: lagScans, from: 12.06, to: 16.06, size: 1}, at(stepClock, 16.29, 0.9), during(disconnect, 15.84, 17.34)}},
 	"a start just before a backlog":          {simulated: true, pace: 2, faults: []fault{during(restart, 15.64, 15.69), throttled(15.98, 23.9, 0.5)}},
+	"two steps during a silence":             {faults: []fault{at(stepClock, 8.11, -0.9996), at(stepClock, 9.16, 3), during(dropScans, 8.3, 9.15)}},
 	"odometry ends before it is known":       {faults: []fault{during(dropOdometry, 0.35, 6)}},
 	"busy clients at a reload":               {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
 	"a start on a congested link":            {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},

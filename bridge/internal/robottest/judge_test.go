@@ -37,7 +37,8 @@ type judge struct {
 	blindTime   float64   // of the obstacle rule
 	provenTime  float64   // in which that was true and not blind
 	wasTold     bool      // its subscriber, of a lack
-	wasPaused   bool      // since the controller's last command
+	lastCause   condition.Cause
+	wasPaused   bool // since the controller's last command
 }
 
 // untold is a rule's blindness of which its subscriber has not heard.
@@ -251,6 +252,10 @@ func (w *world) checkSubscriber(robot int) {
 		j.wasTold = isTold
 		j.agreedAt = w.now
 	}
+	if cause := r.state.Lack.Cause; cause != "" && cause != j.lastCause { // each fault must last by itself
+		j.lastCause = cause
+		j.agreedAt = w.now
+	}
 	if agrees && told.Cause != "" {
 		w.marks["blind subscriber"]++
 	}
@@ -296,7 +301,8 @@ func (w *world) checkRecording() {
 		isShortStepBack := f.kind == stepClock && f.size >= -1 && f.size < 0
 		return !isShortStepBack && !slices.Contains(sensorFaults, f.kind)
 	}
-	if w.simulated || slices.ContainsFunc(w.faults, needsRoundTrips) {
+	mayAddUpToReset := w.steppedBack() > 1
+	if w.simulated || mayAddUpToReset || slices.ContainsFunc(w.faults, needsRoundTrips) {
 		return
 	}
 	rule := w.rules[obstacleRule].Judged()
