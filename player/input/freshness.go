@@ -114,11 +114,11 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.heard = true
 		in.arrival.advanced = at.arrival
 		in.running.advanced = at.running
-	case advances && r.stoodAt > in.arrival.advanced: // a pause is no period
+	case advances && (r.stoodAt > in.arrival.advanced || in.excused != previousExcused): // a pause is no period
 		in.arrival.advanced = at.arrival
 		in.running.advance(at.running, in.delay-previousDelay)
 	case advances:
-		in.arrival.advance(at.arrival, in.delay-previousDelay+in.excused-previousExcused)
+		in.arrival.advance(at.arrival, in.delay-previousDelay)
 		in.running.advance(at.running, in.delay-previousDelay)
 	}
 	in.arrival.arrived = at.arrival

@@ -128,7 +128,8 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	sum := 0.0
 	for i, step := range pending {
 		sum += step.seconds
-		if math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
+		isCertain := in.wentBack && shown == 0 && step.seconds > 0
+		if isCertain || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
 			shownSeconds = sum
 		}
@@ -171,7 +172,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	// It has that distance too if it is as late as a step back that it has yet to reach.
 	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at
 	switch {
-	case peer.lagCount == 0, peer.delay > suspectDelay, peer.passed != r.stepCount:
+	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount:
 	case lag-in.usualLag <= suspectDelay:
 		if len(pending) == 0 && !in.isAhead(lag) {
 			in.overPeer = in.usualLag - peer.usualLag

@@ -35,6 +35,8 @@ var hardSchedules = map[string]schedule{
 	"a lag ends during an outage and a step": {faults: []fault{{kind: lagScans, from: 12.06, to: 16.06, size: 1}, at(stepClock, 16.29, 0.9), during(disconnect, 15.84, 17.34)}},
 	"a start just before a backlog":          {simulated: true, pace: 2, faults: []fault{during(restart, 15.64, 15.69), throttled(15.98, 23.9, 0.5)}},
 	"two steps during a silence":             {faults: []fault{at(stepClock, 8.11, -0.9996), at(stepClock, 9.16, 3), during(dropScans, 8.3, 9.15)}},
+	"a late scanner, a step and a freeze":    {faults: []fault{lag(2.32, 4), at(stepClock, 5.09, -0.9999), throttled(6.92, 7.68, 0.3), during(freezeClock, 5.44, 11.97)}},
+	"a freeze lengthens no timeout":          {faults: []fault{during(freezeClock, 5.61, 8.39), throttled(4.82, 12.51, 0.8), during(dropScans, 9.08, 9.81)}},
 	"odometry ends before it is known":       {faults: []fault{during(dropOdometry, 0.35, 6)}},
 	"busy clients at a reload":               {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
 	"a start on a congested link":            {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},

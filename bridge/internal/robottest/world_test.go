@@ -116,8 +116,9 @@ func (w *world) advance(tick int) {
 		}
 	}
 	reachable := !w.has(disconnect, -1, w.now) && !w.has(newWorld, -1, w.now)
+	canSetUp := !w.has(slowClients, -1, w.now) && !w.has(stall, -1, w.now)
 	for _, b := range w.brokers() {
-		if reachable && b.link == nil && !w.has(slowClients, -1, w.now) { // a busy goroutine does not connect
+		if reachable && b.link == nil && canSetUp {
 			b.connect()
 		} else if !reachable && b.link != nil {
 			b.disconnect()
