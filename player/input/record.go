@@ -93,11 +93,11 @@ func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset 
 		r.now.running += max(0, r.clock-previous)
 	}
 	at, byStamps := r.place(stamp, arrival, reset)
-	if hadClock && !restarted && !reset {
-		at.running += r.keepUp(in, stamp)
-	}
 	if !in.heard && r.former != nil {
 		r.resume(in, stamp)
+	}
+	if !reset && (!restarted || in.inherited) {
+		at.running += r.keepUp(in, stamp)
 	}
 	if r.begun {
 		r.take(in, stamp, at, restarted || reset, byStamps)

@@ -106,12 +106,12 @@ func (r *Record) Paused() bool {
 // keepUp returns the running time by which a simulator is ahead of real time, and advances to it.
 // An input with an offset may only be catching up, and so may any up to the others' stamps.
 func (r *Record) keepUp(in *Input, stamp float64) float64 {
-	if r.Server != SimulatedServer || r.Unpaced || in.lagCount == 0 || in.offset != 0 {
+	if r.Server != SimulatedServer || r.Unpaced || in.lagCount == 0 || in.offset != 0 || in.Sparse {
 		return 0
 	}
 	gain := in.usualLag - (r.now.running - stamp)
 	for i := 0; i < len(r.inputs) && gain > 0; i++ {
-		if other := r.inputs[i]; other.offset == 0 && other.stamps.begun {
+		if other := r.inputs[i]; other.offset == 0 && other.stamps.begun && !other.Sparse {
 			gain = min(gain, stamp-other.stamp)
 		}
 	}

@@ -95,7 +95,7 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	usualLag := in.usualLag
 	isAhead := in.isAhead(lag)
 	in.measureDelay(now, byStamps)
-	if in.lagCount <= learningReadings && in.delay == 0 {
+	if in.lagCount <= learningReadings {
 		r.shareDelay(in)
 	}
 	if fall := usualLag - in.usualLag; isAhead && fall >= minStepForward {

@@ -130,7 +130,7 @@ type front struct {
 	taken  float64 // the running time at which that was
 	step   float64 // the shortest of their stamps
 	clock  float64 // the highest of those, on the robot's clock
-	isLate bool    // an input has been late since a reconnect or reset
+	isLate bool    // an input has not been on time since a reconnect or reset
 }
 
 // front reports false if the server has sent nothing.
@@ -151,10 +151,12 @@ func (r *Record) front() (f front, ok bool) {
 		if period := in.running.period.seconds; period > 0 && (f.step == 0 || period < f.step) {
 			f.step = period
 		}
-		if in.LateSinceRestart() { // its offset may only be its delay
+		switch {
+		case len(r.pending(in)) > 0: // its stamp may be from before a step
+		case in.inherited: // its offset may only be its delay
 			f.isLate = true
 			f.clock = max(f.clock, in.stamp)
-		} else if in.stamps.begun {
+		case in.stamps.begun:
 			f.clock = max(f.clock, in.stamp+in.offset)
 		}
 	}
@@ -192,15 +194,15 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 		r.followServer(serverClock, sent)
 	}
 	r.askedAt = sent
-	precedesStep := len(r.pending(newest.input)) > 0 && newest.input.delay > suspectDelay
-	if !precedesStep {
+	isComparable := r.isComparable(newest)
+	if isComparable {
 		r.compareClocks(newest, serverClock)
 	}
 	r.takeReply(sent, r.replied && serverClock == r.serverClock && r.clock == r.robotClock)
 	r.replied = true
 	r.serverClock = serverClock
 	r.robotClock = r.clock
-	if precedesStep { // its stamps and the reply's are on different clocks
+	if !isComparable {
 		return
 	}
 	unsent := newest.step
@@ -212,6 +214,16 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	if lost := sent - newest.taken - unsent; lost > r.lost && !r.Unpaced {
 		r.excuseLoss(lost-r.lost, newest.taken)
 	}
+}
+
+// isComparable reports false if the newest reading precedes a step that the reply follows, or if an
+// input's first reading shows that it is not the newest.
+func (r *Record) isComparable(newest front) bool {
+	precedesStep := len(r.pending(newest.input)) > 0 && newest.input.delay > suspectDelay
+	isNewer := func(in *Input) bool {
+		return in.lagCount == 1 && !in.Sparse && in.stamp+in.offset > newest.clock+MinTimeout/2
+	}
+	return !precedesStep && !slices.ContainsFunc(r.inputs, isNewer)
 }
 
 // compareClocks measures how far the stamps are ahead of the server's clock when nothing is unsent.

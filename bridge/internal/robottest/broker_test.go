@@ -54,7 +54,7 @@ type robot struct {
 	crashState    query.RuleState
 	poses         int // with different stamps, on this connection
 	poseStamp     float64
-	firstScanAt   float64 // when it read one
+	firstScanAt   float64 // when it read one of this world
 	scannedAt     float64 // see message
 	notified      bool    // the subscriber's state
 }

@@ -139,7 +139,30 @@ func draw(k kind, seed uint64) *schedule {
 			s.faults = append(s.faults, f)
 		}
 	}
+	s.dropUnknowableFaults()
 	return s
+}
+
+// dropUnknowableFaults removes the faults that a restarted broker finds when it first connects. It
+// knows nothing of the time before: it takes a delay for a clock difference, and misses no sensor.
+func (s *schedule) dropUnknowableFaults() {
+	i := slices.IndexFunc(s.faults, func(f fault) bool { return f.kind == restart })
+	if i < 0 {
+		return
+	}
+	outage := s.faults[i]
+	for range s.faults {
+		for _, f := range s.faults {
+			delaysConnection := f.kind == disconnect || f.kind == stall || f.kind == slowClients
+			if delaysConnection && f.overlaps(outage) {
+				outage.to = max(outage.to, f.to)
+			}
+		}
+	}
+	s.faults = slices.DeleteFunc(s.faults, func(f fault) bool {
+		needsHistory := f.kind == lagScans || f.kind == lagOdometry || f.kind == loseScanner
+		return needsHistory && f.overlaps(outage)
+	})
 }
 
 // drawFault keeps near a time, so that faults overlap.
@@ -172,13 +195,11 @@ func drawFault(random *rand.Rand, k faultKind, center float64) fault {
 	return f
 }
 
-// excludes reports the combinations that are not drawn. A broker that starts during a fault knows
-// nothing of the time before: it takes a delay for a clock difference, and misses no sensor.
+// excludes reports the combinations that are not drawn.
 func excludes(a, b fault) bool {
 	switch a.kind {
 	case restart:
-		needsHistory := b.kind == lagScans || b.kind == lagOdometry || b.kind == loseScanner
-		return b.kind == restart || b.kind == takeover || needsHistory && a.overlaps(b)
+		return b.kind == restart || b.kind == takeover
 	case takeover:
 		return b.kind == takeover
 	case hold, press, lagScans, lagOdometry, freezeScans, freezeClock, throttle:
