@@ -49,10 +49,18 @@ func (r *Record) Skewed() (in *Input, seconds float64) {
 	return nil, 0
 }
 
-// isOnTime reports whether a stamp is about as far from its arrival time as the input's earlier ones.
+// isOnTime reports whether a stamp is about as far from its arrival time as the input's earlier
+// ones, or before those, as another input's.
 func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
 	lag := arrival - r.lost - stamp
-	return r.timed && !r.Unpaced && in.lagCount > 0 && math.Abs(lag-in.usualLag) < MinTimeout
+	agrees := func(other *Input) bool { return other.lagCount > 0 && math.Abs(lag-other.usualLag) < MinTimeout }
+	switch {
+	case !r.timed || r.Unpaced:
+		return false
+	case in.lagCount > 0:
+		return agrees(in)
+	}
+	return slices.ContainsFunc(r.inputs, agrees)
 }
 
 // align puts a stamp on the robot's clock. One that is on time is no leap, even if the clock had fallen behind.
