@@ -238,5 +238,5 @@ func (r *Record) compareClocks(newest front, serverClock float64) {
 		r.clockLead = max(r.clockLead, min(lead, r.lastLead))
 	}
 	r.lastLead = lead
-	r.compared = true
+	r.compared = !newest.input.Sparse || r.allSparse() // a topic's last message can be from before a step
 }

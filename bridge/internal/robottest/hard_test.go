@@ -41,6 +41,7 @@ var hardSchedules = map[string]schedule{
 	"a fast simulator gains during an outage": {simulated: true, pace: 2, faults: []fault{during(stall, 13.36, 18.27), during(disconnect, 16.01, 16.06), lag(10.76, 4)}},
 	"odometry starts beside a frozen scan":    {simulated: true, faults: []fault{during(dropOdometry, 15.63, 17.4), during(freezeScans, 16.25, 22.1), during(newWorld, 15.51, 15.56)}},
 	"odometry starts beside a late scan":      {simulated: true, faults: []fault{lag(5.09, 4), during(newWorld, 10.34, 10.39), during(dropOdometry, 10.33, 15.46)}},
+	"a step just after a reconnect":           {faults: []fault{during(disconnect, 6.04, 7.535), at(stepClock, 7.545, -0.8996)}},
 	"odometry ends before it is known":        {faults: []fault{during(dropOdometry, 0.35, 6)}},
 	"busy clients at a reload":                {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
 	"a start on a congested link":             {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},

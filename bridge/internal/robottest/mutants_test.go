@@ -21,6 +21,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "skipped stamps end no backlog", In: "Record.measureAcrossSteps", From: "r.backlog += skipped", To: ""},
 		{Rule: "a peer outlasts a reconnect", In: "Record.choosePeer", From: "former != nil", To: "false"},
 		{Rule: "a new simulator may be fast", In: "Record.mayOutrunBacklog", From: "repliesToKnow = 8", To: "repliesToKnow = 0"},
+		{Rule: "a topic does not settle the clocks' difference", In: "Record.compareClocks", From: "!newest.input.Sparse ||", To: "true ||"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
 		{Rule: "a step hides no backlog", In: "Record.delayOf", From: " + r.backlog", To: ""},
 		{Rule: "a reconnect ends no fault", In: "Record.Clear", From: "next.former = r.remember()", To: ""},
