@@ -55,6 +55,7 @@ type freshness struct {
 	lagCount int
 	delay    float64 // of the latest lag over the usual one
 	excused  float64 // its further delay; see Record.excusedSince
+	backlog  float64 // on the link, by the round trips before and after it
 	inBurst  bool
 
 	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
@@ -101,6 +102,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.hasLower = false
 		r.measureAcrossSteps(in, at.running, byStamps)
 		in.excused = r.excusedSince(at.running - in.delay)
+		in.backlog = r.backlog
 		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late

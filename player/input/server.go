@@ -41,6 +41,11 @@ func (r *Record) MeasureLink(seconds float64) {
 	}
 	r.measured = true
 	r.backlog = max(0, seconds-r.quickest-r.frontDelay())
+	for _, in := range r.inputs {
+		if in.arrival.advanced >= r.repliedAt {
+			in.backlog = max(in.backlog, r.backlog)
+		}
+	}
 }
 
 // frontDelay returns the delay of the server's newest reading.
@@ -82,12 +87,12 @@ func (r *Record) takeReply(sent float64, stands bool) {
 }
 
 // delayOf returns how late an input is. A step of its clock can hide a backlog from its stamps,
-// but not from a round trip.
+// but not from a round trip. A reading stays that late when the link recovers.
 func (r *Record) delayOf(in *Input, need Need) float64 {
 	if in.Published || r.Unpaced {
 		return in.delay
 	}
-	delay := in.delay + in.excused + r.backlog
+	delay := in.delay + in.excused + max(in.backlog, r.backlog)
 	if r.mayOutrunBacklog() { // a request is due or in flight, so this is the least that it takes
 		delay = max(delay, r.now.arrival-r.repliedAt-MinTimeout-r.quickest)
 	}

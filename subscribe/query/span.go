@@ -134,7 +134,9 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		to = r.ticks.peak
 	}
 	to = max(to, s.from)
-	s.open, s.ended, s.floor = false, !s.cut && !ticks, to+r.session.Offset(s.device.Addr)
+	s.open = false
+	s.ended = !s.cut && !ticks
+	s.floor = to + r.session.Offset(s.device.Addr)
 	r.tally.held(condition, s.from, to)
 	if r.sink.Span != nil {
 		r.sink.Span(condition, s.from, to)
