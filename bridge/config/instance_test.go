@@ -60,7 +60,9 @@ driver ( name "stage" provides [ "6666:position2d:0" ] model "r2" )`,
 			t.Fatal(err)
 		}
 	}
-	const one, two, third = `{ cfg = "one.cfg" },`, `{ cfg = "two.cfg" },`, `{ cfg = "one.cfg", prefix = "a-", address = "6666" },`
+	const one = `{ cfg = "one.cfg" },`
+	const two = `{ cfg = "two.cfg" },`
+	const third = `{ cfg = "one.cfg", prefix = "a-", address = "6666" },`
 	for tables, want := range map[string]string{
 		one + two:         "",
 		one + two + third: "localhost:6666 also belongs to player[1]",

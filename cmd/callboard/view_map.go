@@ -75,9 +75,11 @@ func (p *program) scanMaps(ctx context.Context, sources []replay.Source, resolve
 			continue
 		}
 		plan.World = world
-		if drivers[scans], err = floorplan.NewDriver(plan); err != nil {
+		driver, err := floorplan.NewDriver(plan)
+		if err != nil {
 			return nil, err
 		}
+		drivers[scans] = driver
 	}
 	maps := worldmap.Maps{}
 	for robot, scans := range byRobot {

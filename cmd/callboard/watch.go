@@ -246,6 +246,9 @@ func (w *watcher) run(ctx context.Context) error {
 		if w.exec != nil {
 			return fmt.Errorf("the command ran for %d of %d notifications within %s", w.printed, w.most, w.timeout)
 		}
+		if w.session != nil { // a line counts once the reader of a pipe has taken it
+			return fmt.Errorf("%d of %d notifications were read within %s", w.printed, w.most, w.timeout)
+		}
 		return fmt.Errorf("%d of %d notifications arrived within %s", w.printed, w.most, w.timeout)
 	case errors.Is(cause, context.Canceled) && ctx.Err() != nil:
 		return nil // asked to stop

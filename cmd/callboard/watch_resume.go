@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
@@ -18,6 +19,10 @@ import (
 
 // gapAcknowledged is the reason of a gap for notifications that the session has had.
 const gapAcknowledged = "acknowledged"
+
+// checkTime bounds the search for a client's session. It ends before a broker leaves a stalled one
+// out of a list, which would look like an expired session.
+const checkTime = time.Second
 
 const mayHaveExpired = "notifications may be missing: the session has expired (limits.inbox.seconds), or a broker lacks its data"
 
@@ -113,7 +118,10 @@ func (w *watcher) handleOrLeave(ctx context.Context, event callboard.Event, end 
 	if w.exec != nil {
 		return w.execute(ctx, []callboard.Event{event}, end)
 	}
-	if !w.print(notification, end) || !w.awaitRead(ctx, end) {
+	if !w.print(notification, end) {
+		return false
+	}
+	if !w.awaitRead(ctx, end) {
 		return false
 	}
 	w.countPrinted(end)
@@ -207,6 +215,8 @@ func isOverloaded(err error) bool {
 
 // findSubscription returns a subscription of a client at any broker, or nil.
 func findSubscription(ctx context.Context, probe *callboard.Client, id string) (*node.Subscription, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
 	subscriptions, err := listAs[node.Subscription](ctx, probe, "subscriptions")
 	if err != nil {
 		return nil, err
@@ -229,9 +239,10 @@ func findSubscription(ctx context.Context, probe *callboard.Client, id string) (
 }
 
 func listAs[T any](ctx context.Context, client *callboard.Client, what string) (list []T, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
 	text, err := client.List(ctx, what)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, fmt.Errorf("a broker does not answer within %s", checkTime)
+	}
 	if err == nil {
 		err = json.Unmarshal(text, &list)
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -317,4 +318,14 @@ func TestResumeRepeatsALineUnreadAtAStop(t *testing.T) {
 	a.resume(anyNumber, "--count", "3")
 	a.exits(0)
 	a.printed(0, 2)
+}
+
+func TestResumeBesideAStalledBroker(t *testing.T) {
+	a, b := newResumeRig(t, "")
+	a.resume(anyNumber)
+	a.stopAfter("watching", os.Interrupt, 0)
+	b.must(b.process.Process.Signal(syscall.SIGSTOP))
+	defer b.process.Process.Kill()
+	a.resume(anyNumber)
+	a.stopAfter("cannot check whether the session has expired: a broker does not answer within 1s", os.Interrupt, 0)
 }
