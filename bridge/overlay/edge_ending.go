@@ -1,11 +1,9 @@
 package overlay
 
 import (
-	"math"
 	"slices"
 
 	"callboard/bridge/overlay/internal/reconcile"
-	"callboard/subscribe/protocol"
 )
 
 // Unsubscribed ends a key that a neighbour has ended.
@@ -16,7 +14,7 @@ func (b *edge) Unsubscribed(k Key) {
 	case in.leaving || !in.session.isAttached():
 		b.dropKey(in)
 	case in.own: // U4
-		b.source.HearOf("", k, in.session.epoch, math.MaxUint64, protocol.Cursor{})
+		b.source.EndKey(k, in.session.epoch)
 	default:
 		b.endFar(in, 0)
 	}
@@ -35,9 +33,9 @@ func (b *edge) pastTombstones(s *session, k Key) Key {
 }
 
 // endFar ends the sequence of a key whose source has forgotten it: the client
-// gets what is left of it, is told that it has ended, and another begins, the
-// same at all edges since its stamp comes from the source. Stamp 0: the client
-// has ended it itself, and gets a successor only if it is attached here (U4).
+// gets what is left of it, is told that it has ended, and another begins with
+// the source's stamp. Stamp 0: the client has ended it itself, and gets a
+// successor only if it is attached here, with a stamp that this edge picks (U4).
 func (b *edge) endFar(in *inbox, stamp Stamp) {
 	s := in.session
 	if stamp == 0 && s.isAttached() {

@@ -34,7 +34,7 @@ type edgeToSource interface {
 	canMatch(*sub) bool
 	present() Stamp
 	newStamp()
-	HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c protocol.Cursor) (ended bool)
+	EndKey(k Key, epoch Epoch)
 	outlive(Key) Stamp
 	supersedes(stamp Stamp, known uint64, old Key) bool
 }

@@ -65,6 +65,20 @@ func (b *source) HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c prot
 		return false
 	}
 	b.stats.Behind++
+	b.endEntry(from, e, epoch)
+	return true
+}
+
+// EndKey ends a key that is live here. The client gets a final gap, and another key begins.
+func (b *source) EndKey(k Key, epoch Epoch) {
+	if e := b.keys[k]; e != nil && !e.ended {
+		b.endEntry("", e, epoch)
+	}
+}
+
+// endEntry ends a key, and tells its edge unless that lies in the direction from.
+func (b *source) endEntry(from BrokerID, e *entry, epoch Epoch) {
+	k := e.key
 	b.outlive(k)
 	switch in := e.inbox; {
 	case in == nil:
@@ -81,7 +95,6 @@ func (b *source) HearOf(from BrokerID, k Key, epoch Epoch, number uint64, c prot
 		b.recordEntry(e)
 		b.edge.endLocal(in)
 	}
-	return true
 }
 
 // awayEntries returns, in order, those keys of the local registry whose edge is

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay/internal/reconcile"
-	"callboard/subscribe/protocol"
 )
 
 // A rollback can undo the end of a key. The client has deleted its cursor by then, so A3
@@ -56,6 +55,6 @@ func (b *source) supersedes(stamp Stamp, known uint64, old Key) bool {
 func (b *source) endRevived(m *SubscribeMessage) {
 	if e := b.live(m.Key); e != nil && b.supersedes(m.Key.Stamp, m.Known, e.key) && e.epoch.Compare(m.Epoch) < 0 {
 		b.outlive(m.Key)
-		b.HearOf("", e.key, m.Epoch, math.MaxUint64, protocol.Cursor{})
+		b.EndKey(e.key, m.Epoch)
 	}
 }

@@ -63,7 +63,8 @@ func (b *source) TakeInFrom(from BrokerID, m *SubscribeMessage) bool {
 }
 
 // openSuccessor opens the stamp of a key that follows a tombstone (U4). Otherwise that
-// stamp would count as lost, and the client would get a second gap.
+// stamp would count as lost, and the client would get a second gap. After a restart of the
+// source it still does, because a restored stamp jumps ahead.
 func (b *source) openSuccessor(k Key) {
 	k.Stamp--
 	if k.Stamp == b.stamp && b.network.IsDead(k) {

@@ -206,7 +206,7 @@ var mutants = []mutanttest.Mutant{
 		From: "m.Last > 0 && ", To: ""},
 	{Rule: "G1: a sequence without a successor is looked up again", In: "edge.tellEnd",
 		From: "in.session.lookAgain()", To: ""},
-	{Rule: "an old store: the present edge is told", In: "source.HearOf",
+	{Rule: "an old store: the present edge is told", In: "source.endEntry",
 		From: "		b.network.Tell(r.Down, &GoneMessage{Key: k, Stamp: b.stamp})\n", To: ""},
 	{Rule: "subscribed comes before the reply that ends it", In: "edge.unsubscribe",
 		From: "		b.settleEnding(s, in.ID)\n", To: ""},
