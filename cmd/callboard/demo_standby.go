@@ -44,10 +44,16 @@ func (d *demoRun) pair(ctx context.Context, s *simulation, data string) error {
 	p.say(p.stderr, "An active/standby pair reads %s in %s. The active side is killed every %v; %d clients count their readings.", plural(len(s.driver.Robots()), "robot"), s.file.Name, d.killEach(), demo.PairClients)
 	p.say(p.stderr, "Check the pair's status from another terminal:")
 	fmt.Fprintf(p.stdout, "%s standby status --broker %s --broker %s\n", p.commandName(), sockets[0], sockets[1])
-	return pair.Run(ctx, d.killEach(), func(f demo.Failover) {
-		before, now := f.Before, f.After
-		fmt.Fprintf(p.stdout, "%s side %s was killed; side %s went on: all %d programs had the next reading after %v; %d readings since, %d lost, %d doubled, %d declared missing\n",
-			f.Killed.Format(time.TimeOnly), f.From, f.To, demo.PairClients, f.Took.Round(100*time.Microsecond),
-			now.Readings-before.Readings, now.Lost-before.Lost, now.Doubled-before.Doubled, now.Declared-before.Declared)
-	})
+	group, running := errgroup.WithContext(ctx)
+	group.Go(func() error { return pair.Restrain(running, d.served(s)) })
+	group.Go(func() error { return pair.Run(running, d.killEach(), d.printFailover) })
+	return group.Wait()
+}
+
+func (d *demoRun) printFailover(f demo.Failover) {
+	before := f.Before
+	now := f.After
+	fmt.Fprintf(d.p.stdout, "%s side %s was killed; side %s went on: all %d programs had the next reading after %v; %d readings since, %d lost, %d doubled, %d declared missing\n",
+		f.Killed.Format(time.TimeOnly), f.From, f.To, demo.PairClients, f.Took.Round(100*time.Microsecond),
+		now.Readings-before.Readings, now.Lost-before.Lost, now.Doubled-before.Doubled, now.Declared-before.Declared)
 }

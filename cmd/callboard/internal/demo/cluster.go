@@ -14,6 +14,7 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
+	"callboard/bridge/robots"
 	"callboard/clients/web"
 
 	"golang.org/x/sync/errgroup"
@@ -71,7 +72,7 @@ func NewCluster(d Config) (*Cluster, error) {
 		n.brokers = append(n.brokers, b)
 	}
 	if w.Driver.Wanderers() != nil {
-		n.wandering = newWandering(w, n.brokers, n.restricted)
+		n.wandering = newWandering(w, n.restrictions, n.restricted)
 	}
 	return n, nil
 }
@@ -221,4 +222,17 @@ func (n *Cluster) close() error {
 		errs = append(errs, b.Close())
 	}
 	return errors.Join(errs...)
+}
+
+// restrictions asks the brokers what they allow the robots that are up.
+func (n *Cluster) restrictions(context.Context) (map[string]robots.Restriction, error) {
+	all := map[string]robots.Restriction{}
+	for _, name := range n.robots {
+		for _, broker := range n.brokers {
+			if restriction, isUp := broker.Restriction(name); isUp {
+				all[name] = restriction
+			}
+		}
+	}
+	return all, nil
 }

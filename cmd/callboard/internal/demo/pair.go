@@ -7,7 +7,10 @@ import (
 	"log/slog"
 	"time"
 
+	"callboard/bridge/robots"
+	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/bench/twins"
+	"callboard/sim"
 	"callboard/subscribe/protocol"
 )
 
@@ -24,6 +27,7 @@ const (
 type Pair struct {
 	twins    *twins.Twins
 	programs []*twins.Program
+	observer *callboard.Client // lists the holds for wandering
 }
 
 // Failover describes the result of killing the active side once.
@@ -53,7 +57,41 @@ func StartPair(ctx context.Context, w World, dir string, logger *slog.Logger) (*
 		}
 		p.programs = append(p.programs, one)
 	}
+	p.observer, err = callboard.Dial(ctx, callboard.Config{Brokers: t.URLs(), Anonymous: true, BackoffMax: restartDelay})
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
 	return p, nil
+}
+
+// Restrain makes the world's wandering obey the pair's holds, until ctx ends.
+func (p *Pair) Restrain(ctx context.Context, w World) error {
+	var g *wandering
+	if err := w.Driver.Do(ctx, func(*sim.World) { g = newWandering(w, p.restrictions, false) }); err != nil {
+		return err
+	}
+	return g.run(ctx)
+}
+
+// restrictions asks the active side for its holds. A pair has no rules.
+func (p *Pair) restrictions(ctx context.Context) (map[string]robots.Restriction, error) {
+	text, err := p.observer.List(ctx, "robots")
+	if err != nil {
+		return nil, err
+	}
+	var listed []struct {
+		Robot string
+		Hold  *protocol.Hold
+	}
+	if err := json.Unmarshal(text, &listed); err != nil {
+		return nil, err
+	}
+	all := map[string]robots.Restriction{}
+	for _, r := range listed {
+		all[r.Robot] = robots.Restriction{Held: r.Hold != nil}
+	}
+	return all, nil
 }
 
 // URLs returns the web UI and WebSocket addresses of side A, side B and the witness.
@@ -68,6 +106,9 @@ func (p *Pair) URLs() (pages, sockets []string) {
 func (p *Pair) Close() {
 	for _, one := range p.programs {
 		one.Close()
+	}
+	if p.observer != nil {
+		p.observer.Close()
 	}
 	_ = p.twins.Close() // killed processes exit with an error
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"callboard/bridge"
 	"callboard/bridge/robots"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -23,10 +22,13 @@ const (
 // commands, so a client can still take a robot over.
 type wandering struct {
 	driver     *simdriver.Simulation
-	brokers    []*bridge.Bridge
+	ask        restrictions
 	restricted bool                 // a rule has a limit or a latch
 	robots     map[string]*wanderer // their fields belong to the simulation's goroutine
 }
+
+// restrictions returns those of the robots that are up, by name.
+type restrictions func(context.Context) (map[string]robots.Restriction, error)
 
 // wanderer is what the brokers allow one wandering robot.
 type wanderer struct {
@@ -38,9 +40,9 @@ type wanderer struct {
 	started  bool
 }
 
-// newWandering must be called before the simulation starts.
-func newWandering(w World, brokers []*bridge.Bridge, restricted bool) *wandering {
-	g := &wandering{driver: w.Driver, brokers: brokers, restricted: restricted, robots: map[string]*wanderer{}}
+// newWandering must be called before the simulation starts, or on its goroutine.
+func newWandering(w World, ask restrictions, restricted bool) *wandering {
+	g := &wandering{driver: w.Driver, ask: ask, restricted: restricted, robots: map[string]*wanderer{}}
 	for _, name := range w.Driver.Robots() {
 		r := &wanderer{model: w.Model.Find(name), stands: restricted}
 		g.robots[name] = r
@@ -70,23 +72,13 @@ func (g *wandering) run(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		}
-		allowed := g.restrictions()
+		allowed, err := g.ask(ctx)
+		if err != nil { // a broker is changing over, so the last answer stands
+			continue
+		}
 		// It fails only if the simulation has ended, or is too busy until the next tick.
 		_ = g.driver.Do(ctx, func(w *sim.World) { g.apply(allowed, w.Time()) })
 	}
-}
-
-// restrictions returns those of the robots that are up, by name.
-func (g *wandering) restrictions() map[string]robots.Restriction {
-	all := map[string]robots.Restriction{}
-	for _, name := range g.driver.Robots() {
-		for _, broker := range g.brokers {
-			if restriction, isUp := broker.Restriction(name); isUp {
-				all[name] = restriction
-			}
-		}
-	}
-	return all
 }
 
 // apply takes the robots that are up, at a simulated time.
