@@ -151,7 +151,7 @@ func (in *Input) measureDelay(now float64, byStamps bool) {
 // shareDelay keeps an input's first readings from passing for on time while the whole robot is behind.
 // Round trips would then never excuse the other inputs.
 func (r *Record) shareDelay(in *Input) {
-	if !r.replied || in.Sparse || math.Abs(r.clock-in.stamp) > suspectDelay {
+	if !r.replied || in.Published || in.Sparse || math.Abs(r.clock-in.stamp) > suspectDelay {
 		return
 	}
 	for _, other := range r.inputs {

@@ -42,7 +42,7 @@ func (r *Record) MeasureLink(seconds float64) {
 	r.measured = true
 	r.backlog = max(0, seconds-r.quickest-r.frontDelay())
 	for _, in := range r.inputs {
-		if in.arrival.advanced >= r.repliedAt {
+		if in.arrival.advanced >= max(r.repliedAt, r.now.arrival-seconds) {
 			in.backlog = max(in.backlog, r.backlog)
 		}
 	}
@@ -57,12 +57,12 @@ func (r *Record) frontDelay() float64 {
 	return newest.input.delay
 }
 
-// mayOutrunBacklog reports whether a simulator that is fast, or not known yet, is due for a round
-// trip. Its readings can keep up with real time even through a growing backlog.
+// mayOutrunBacklog reports whether the server is a simulator that is fast, or not known yet. Its
+// readings can keep up with real time even through a growing backlog.
 func (r *Record) mayOutrunBacklog() bool {
 	const repliesToKnow = 8
 	mayBeFast := r.gained > MinTimeout || r.Server == SimulatedServer && r.replies < repliesToKnow
-	return mayBeFast && r.replies > 0 && r.now.arrival-r.repliedAt > MinTimeout/2
+	return mayBeFast && r.replies > 0
 }
 
 // HasSlowLink reports whether every round trip of the connection has taken over maxRoundTrip.
@@ -93,8 +93,8 @@ func (r *Record) delayOf(in *Input, need Need) float64 {
 		return in.delay
 	}
 	delay := in.delay + in.excused + max(in.backlog, r.backlog)
-	if r.mayOutrunBacklog() { // a request is due or in flight, so this is the least that it takes
-		delay = max(delay, r.now.arrival-r.repliedAt-MinTimeout-r.quickest)
+	if r.mayOutrunBacklog() { // its readings are only known to follow the latest request that was answered
+		delay = max(delay, r.now.arrival-r.askedAt-MinTimeout-r.quickest)
 	}
 	if need.Prompt && r.HasSlowLink() {
 		delay += r.quickest - maxRoundTrip

@@ -81,15 +81,7 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	lag := now - in.stamp
 	previousDelay := in.delay
 	wasBacklogged := r.Server == RealServer && in.delay > suspectDelay && r.frontDelay() > suspectDelay
-	switch {
-	case in.lagCount == 0:
-		in.passed = r.stepCount
-	case r.followSteps(in, lag, now):
-	case in.wentBack, in.delay > suspectDelay && in.isAhead(lag) && r.Server == RealServer:
-		grown := lag - in.lastLag
-		in.shift(grown)
-		r.addOwnStep(in, grown, now)
-	}
+	r.takeSteps(in, lag, now)
 	in.wentBack = false
 	r.followPeer(in, lag, now)
 	usualLag := in.usualLag
@@ -104,6 +96,21 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	// The server has dropped its backlog, or the clock has stepped forward. Only a round trip can tell.
 	if skipped := previousDelay - in.delay; wasBacklogged && skipped > minStepForward+in.Period().Seconds() {
 		r.backlog += skipped
+	}
+}
+
+// takeSteps takes the steps that a reading shows out of the input's usual lag, and lists one that is new.
+func (r *Record) takeSteps(in *Input, lag, now float64) {
+	if in.lagCount == 0 {
+		in.passed = r.stepCount
+		return
+	}
+	showsListed := r.followSteps(in, lag, now)
+	leaptWhileLate := in.delay > suspectDelay && in.isAhead(lag) && r.Server == RealServer
+	if !showsListed && (in.wentBack || leaptWhileLate) {
+		grown := lag - in.lastLag
+		in.shift(grown)
+		r.addOwnStep(in, grown, now)
 	}
 }
 

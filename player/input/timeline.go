@@ -30,7 +30,7 @@ type timeline struct {
 	sharesClock bool    // the server's clock is that of the stamps
 	compared    bool    // one has since the robot's clock last changed its source
 	clockLead   float64 // the most that the robot's clock has been ahead of the server's
-	askedAt     float64 // arrival time of the latest request
+	askedAt     float64 // arrival time of the latest request that was answered
 	lastLead    float64 // in the latest reply
 	serverClock float64 // in that reply
 	robotClock  float64 // at that reply
@@ -170,7 +170,8 @@ func (r *Record) front() (f front, ok bool) {
 // RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
 	newest, ok := r.front()
-	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.HasSlowLink() || r.mayOutrunBacklog()
+	isDue := r.mayOutrunBacklog() && r.now.arrival-r.askedAt > MinTimeout/2
+	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.HasSlowLink() || isDue
 	return ok && (inDoubt || r.now.running-newest.taken > newest.step+suspectDelay)
 }
 

@@ -32,7 +32,8 @@ type judge struct {
 
 	disturbedAt float64   // the last time at which a rule or hold had a right to slow the robot
 	nearAt      float64   // the last time, on the robots' clock, at which the wall was within reach
-	agreedAt    float64   // the last time at which rule and subscriber agreed
+	equalAt     float64   // the last time at which rule and subscriber agreed
+	agreedAt    float64   // the same, or at which another fault began or was told
 	untold      [2]untold // of the obstacle rule, and of the crash rule
 	blindTime   float64   // of the obstacle rule
 	provenTime  float64   // in which that was true and not blind
@@ -65,6 +66,7 @@ func (w *world) judge(robot int) {
 	w.checkSafety(robot)
 	if w.active == nil {
 		w.judges[robot].agreedAt = w.now
+		w.judges[robot].equalAt = w.now
 		w.judges[robot].untold = [2]untold{}
 		return
 	}
@@ -247,6 +249,7 @@ func (w *world) checkSubscriber(robot int) {
 	// A true condition needs no other scanner, but subscribers hear of every missing one.
 	if agrees || isUnreported(r.state) || r.state.Proven() && r.notified || w.mayDiffer() {
 		j.agreedAt = w.now
+		j.equalAt = w.now
 	}
 	if isTold := told.Cause != ""; isTold != j.wasTold { // it has caught up with the fault before
 		j.wasTold = isTold
@@ -259,7 +262,10 @@ func (w *world) checkSubscriber(robot int) {
 	if agrees && told.Cause != "" {
 		w.marks["blind subscriber"]++
 	}
-	if w.now-j.agreedAt > agreement/min(1, w.pace)+w.pausedBetween(j.agreedAt, w.now) {
+	allowance := agreement / min(1, w.pace)
+	isLate := w.now-j.agreedAt > allowance+w.pausedBetween(j.agreedAt, w.now)
+	flaps := w.now-j.equalAt > float64(max(1, len(w.faults)))*allowance+w.pausedBetween(j.equalAt, w.now)
+	if isLate || flaps {
 		w.fail("the rule of %s has %+v, but its subscriber has %t and lacks %q", b.name, r.state, r.notified, told)
 	}
 }

@@ -11,7 +11,7 @@ var mutants = map[string][]mutanttest.Mutant{
 	"../../../player/input": {
 		{Rule: "a short step back is no delay", In: "Input.noticeShortStep", From: "in.Topic ||", To: "true ||"},
 		{Rule: "a step forward hides no delay", In: "Record.measureAcrossSteps", From: "r.addOwnStep(in, -fall, now)", To: ""},
-		{Rule: "a step forward ends no backlog", In: "Record.measureAcrossSteps", From: "in.wentBack, in.delay > suspectDelay", To: "in.wentBack, false"},
+		{Rule: "a step forward ends no backlog", In: "Record.takeSteps", From: "|| leaptWhileLate", To: "|| leaptWhileLate && false"},
 		{Rule: "a step forward is no catching up", In: "Record.followServer", From: "r.addStep(lost, r.now.running)", To: ""},
 		{Rule: "a late input shows one step at a time", In: "Record.followSteps", From: "shownSeconds = sum", To: "shownSeconds = sum\nshown = len(pending)"},
 		{Rule: "a peer ends a delay that a step has left", In: "Record.followPeer", From: "in.usualLag = lag - peer.delay", To: ""},
