@@ -159,7 +159,7 @@ func (r *retester) passUntil(now moment) (tested bool) {
 // setLimit lets a waiter's time pass for as long as all its inputs are current.
 func (r *retester) setLimit(w *waiter, now moment) {
 	w.limit = r.events.age(w.input, now)
-	if w.limit < w.input.grace {
+	if w.limit < r.graceOf(w.entry.sub, w.input) {
 		w.limit = math.Inf(-1)
 	}
 	if !w.isDue() {
@@ -172,6 +172,19 @@ func (r *retester) setLimit(w *waiter, now moment) {
 			w.limit = min(w.limit, r.lastCurrentAge(sub, d, w.input))
 		}
 	}
+}
+
+// graceOf returns the age of an input before which no time passes for a subscription. A slow input's
+// change near its beat may be a sample or a press. A rule that steers the robot takes it for a press.
+func (r *retester) graceOf(sub *Subscription, in *eventInput) float64 {
+	if in.grace == 0 || in.Period().Seconds() <= maxGracePeriod || r.session.config.Need == nil {
+		return in.grace
+	}
+	need, _ := r.session.config.Need(sub, view.Source{})
+	if need.Prompt {
+		return 0
+	}
+	return in.grace
 }
 
 func (w *waiter) isDue() bool { return w.due <= w.limit+instant/4 }
@@ -335,7 +348,7 @@ func (r *retester) holdsUntil(sub *Subscription, topics []string, s *series, now
 		for _, d := range r.events.sources().Devices {
 			switch {
 			case d.Name != in.Name, !isSampled && !slices.ContainsFunc(topics, d.HasTopic):
-			case in.steady, r.events.age(in, now) < in.grace:
+			case in.steady, r.events.age(in, now) < r.graceOf(sub, in):
 				return math.Inf(-1)
 			default:
 				until = min(until, in.clock+r.lastCurrentAge(sub, d, in))

@@ -198,3 +198,63 @@ func TestConnectionEndsDuringAPress(t *testing.T) {
 		}
 	}
 }
+
+func (w *watched) press(state uint8) {
+	w.Arrive(player.Reading{Device: bumper, Subtype: iface.DataBumperState, Time: w.now, Payload: &iface.BumperData{Bumpers: []uint8{state}}})
+}
+
+// serve is run with a server that answers at once whenever it is asked.
+func (w *watched) serve(seconds float64, each func()) {
+	w.run(seconds, func() {
+		if each != nil {
+			each()
+		}
+		if w.WantsRoundTrip() {
+			w.RoundTrip(w.now, w.now)
+		}
+	})
+}
+
+func TestPublishedDeviceOfAPlayerRobotIsCurrent(t *testing.T) {
+	battery := &player.Device{Addr: player.Addr{Interf: player.InterfacePower}, Robot: "r0", Annotation: player.Annotation{Published: true}}
+	w := newWatched(t, judge.Rule{When: "power.percent < 10", Timeout: 1}, battery)
+	w.serve(10, func() {
+		w.Arrive(player.Reading{Device: battery, Subtype: iface.DataPowerState, Time: w.now, Payload: &iface.PowerData{Valid: 0xff, Percent: 80}})
+	})
+	w.expect(t, "clear", false)
+}
+
+func TestStallLeavesAQuietButtonCurrent(t *testing.T) {
+	w := newWatched(t, judge.Rule{When: "bumper.any", Timeout: 3600}, bumper)
+	w.serve(2, nil)
+	w.press(0)
+	w.serve(60, nil)
+	stalledAt := w.now
+	for range 20 {
+		w.now += 0.1
+		w.Advance(w.now)
+	}
+	for i := 1; i <= 20; i++ {
+		w.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: stalledAt + float64(i)/10, Payload: &iface.Position2DData{}})
+	}
+	w.RoundTrip(stalledAt+0.3, w.now)
+	w.serve(5, nil)
+	w.expect(t, "clear", false)
+}
+
+func TestPressLatchesAtEveryPhaseOfAHeartbeat(t *testing.T) {
+	const period = 2
+	for _, phase := range []float64{0.3, 0.8, 0.9, 1} {
+		w := newWatched(t, judge.Rule{When: "bumper.any", For: 0.2, Timeout: 3 * period}, bumper)
+		for range 10 {
+			w.serve(period, nil)
+			w.press(0)
+		}
+		w.serve(phase*period, nil)
+		w.press(1)
+		w.serve(0.5, nil)
+		if !w.latched {
+			t.Errorf("a press at phase %g has not latched", phase)
+		}
+	}
+}
