@@ -73,11 +73,13 @@ func (r *Robots) advanceQuiet(advancing *sync.WaitGroup) {
 	hasRules := len(r.rulebook.Load().rules) > 0
 	for _, s := range r.now().sessions {
 		quiet := s.advanceDue.Swap(true)
-		switch {
-		case !quiet || !s.testing.TryLock():
-		case s.begun && hasRules:
+		if !quiet {
+			continue
+		}
+		isLocked := s.testing.TryLock()
+		if isLocked && s.begun && hasRules {
 			advancing.Go(s.advanceAndUnlock)
-		default:
+		} else if isLocked {
 			s.advanceAndUnlock()
 		}
 	}

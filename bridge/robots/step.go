@@ -2,32 +2,34 @@ package robots
 
 import (
 	"context"
-	"math"
+	"fmt"
 
 	"callboard/subscribe/protocol"
 )
 
-// maxSteps is the most that one step command may ask for.
-const maxSteps = 1000
-
 // stepCount returns the argument of a valid step command, and otherwise 0.
 func stepCount(c protocol.Command) int {
-	if c.Name != "step" || len(c.Args) != 1 {
+	if c.Name != "step" {
 		return 0
 	}
-	count, isNumber := c.Args[0].(float64)
-	if !isNumber || count != math.Trunc(count) || count > maxSteps {
+	_, args, err := ParseCommand(c)
+	if err != nil || len(args) == 0 {
 		return 0
 	}
-	return int(count)
+	return int(args[0])
 }
 
 // stepSingly asks for one step at a time. A simulator would finish them all before a limit reached it.
 func (r *robot) stepSingly(ctx context.Context, c protocol.Command, count int) (result any, err error) {
 	c.Args = nil
-	for range count {
-		if result, err = r.pilot.Do(ctx, c); err != nil {
+	for done := range count {
+		result, err = r.pilot.Do(ctx, c)
+		if err != nil && done == 0 {
 			return nil, err
+		}
+		if err != nil {
+			problem := protocol.ProblemOf(err)
+			return nil, &protocol.Problem{Code: problem.Code, Message: fmt.Sprintf("%s, after %d of %d steps", problem.Message, done, count)}
 		}
 	}
 	return result, nil

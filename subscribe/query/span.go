@@ -63,8 +63,10 @@ func (r *Robot) reset(how view.Reset) {
 func (r *Robot) cut() {
 	for i := range r.held {
 		s := &r.held[i]
-		if s.ended = false; s.open && !s.cut && !r.query.subs[i].OnTicks() {
-			s.cut, s.cutAt = true, r.present(i)
+		s.ended = false
+		if s.open && !s.cut && !r.query.subs[i].OnTicks() {
+			s.cut = true
+			s.cutAt = r.present(i)
 			s.cutBlind = r.blindTime(i)
 		}
 	}
@@ -72,7 +74,9 @@ func (r *Robot) cut() {
 
 // changed takes that a condition begins or ceases to hold.
 func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
-	s, time, offset := &r.held[condition], m.Time+m.Slip, r.session.Offset(m.Device.Addr)
+	s := &r.held[condition]
+	time := m.Time + m.Slip
+	offset := r.session.Offset(m.Device.Addr)
 	if !holds {
 		if s.open {
 			s.staleEnd = r.staleEnd(s, m.Device)
@@ -124,12 +128,14 @@ func (r *Robot) blindTime(condition int) float64 {
 
 // close ends a span. If the clock was reset since it began, it ended there.
 func (r *Robot) close(condition int, to float64, ongoing bool) {
-	s, ticks := &r.held[condition], r.query.subs[condition].OnTicks()
+	s := &r.held[condition]
+	ticks := r.query.subs[condition].OnTicks()
 	switch {
 	case !s.open:
 		return
 	case s.cut:
-		to, ongoing = s.cutAt, false
+		to = s.cutAt
+		ongoing = false
 	case ticks && to < s.from:
 		to = r.ticks.peak
 	}
