@@ -20,7 +20,7 @@ import (
 // gapAcknowledged is the reason of a gap for notifications that the session has had.
 const gapAcknowledged = "acknowledged"
 
-// checkTime bounds the search for a client's session. It ends before a broker leaves a stalled one
+// checkTime bounds each list in the search for a client's session. It ends before a broker leaves a stalled one
 // out of a list, which would look like an expired session.
 const checkTime = time.Second
 
@@ -215,8 +215,6 @@ func isOverloaded(err error) bool {
 
 // findSubscription returns a subscription of a client at any broker, or nil.
 func findSubscription(ctx context.Context, probe *callboard.Client, id string) (*node.Subscription, error) {
-	ctx, cancel := context.WithTimeout(ctx, checkTime)
-	defer cancel()
 	subscriptions, err := listAs[node.Subscription](ctx, probe, "subscriptions")
 	if err != nil {
 		return nil, err
@@ -239,6 +237,8 @@ func findSubscription(ctx context.Context, probe *callboard.Client, id string) (
 }
 
 func listAs[T any](ctx context.Context, client *callboard.Client, what string) (list []T, err error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTime)
+	defer cancel()
 	text, err := client.List(ctx, what)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fmt.Errorf("a broker does not answer within %s", checkTime)

@@ -62,7 +62,7 @@ func (r *Record) frontDelay() float64 {
 func (r *Record) mayOutrunBacklog() bool {
 	const repliesToKnow = 8
 	mayBeFast := r.gained > MinTimeout || r.Server == SimulatedServer && r.replies < repliesToKnow
-	return mayBeFast && r.replies > 0
+	return mayBeFast && r.measured
 }
 
 // HasSlowLink reports whether every round trip of the connection has taken over maxRoundTrip.
@@ -93,13 +93,23 @@ func (r *Record) delayOf(in *Input, need Need) float64 {
 		return in.delay
 	}
 	delay := in.delay + in.excused + max(in.backlog, r.backlog)
-	if r.mayOutrunBacklog() { // its readings are only known to follow the latest request that was answered
-		delay = max(delay, r.now.arrival-r.askedAt-MinTimeout-r.quickest)
+	if r.mayOutrunBacklog() {
+		delay = max(delay, r.unconfirmed(need))
 	}
 	if need.Prompt && r.HasSlowLink() {
 		delay += r.quickest - maxRoundTrip
 	}
 	return delay
+}
+
+// unconfirmed returns the delay that no round trip rules out. Readings are only known to follow
+// the latest request that was answered, and the next reply is a second round trip away.
+func (r *Record) unconfirmed(need Need) float64 {
+	usual := MinTimeout + r.quickest
+	if !need.Prompt {
+		usual += r.quickest
+	}
+	return r.now.arrival - r.askedAt - usual
 }
 
 // Paused reports whether the server is a simulator or replay that still answers, and whose clock stands.

@@ -47,6 +47,7 @@ var hardSchedules = map[string]schedule{
 	"a restart on a congested link":           {faults: []fault{throttled(2, 24, 0.8), during(restart, 12, 12.3)}},
 	"odometry ends before it is known":        {faults: []fault{during(dropOdometry, 0.35, 6)}},
 	"busy clients at a reload":                {faults: []fault{at(reload, 8.12, 0), during(slowClients, 8.12, 11.09)}},
+	"a start before a slow first reply":       {simulated: true, pace: 2, faults: []fault{throttled(16.82, 22.1, 0.5), during(newWorld, 16.28, 17.78)}},
 	"a start on a congested link":             {simulated: true, pace: 2, faults: []fault{throttled(11.31, 16.68, 0.3), during(newWorld, 11.09, 12.59)}},
 	"a fast simulator seems to catch up":      {simulated: true, pace: 2, faults: []fault{during(stall, 15.76, 17.86), throttled(16.52, 21.02, 0.3)}},
 	"a fast simulator's backlog":              {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},

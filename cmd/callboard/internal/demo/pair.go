@@ -68,7 +68,8 @@ func StartPair(ctx context.Context, w World, dir string, logger *slog.Logger) (*
 // Restrain makes the world's wandering obey the pair's holds, until ctx ends.
 func (p *Pair) Restrain(ctx context.Context, w World) error {
 	var g *wandering
-	if err := w.Driver.Do(ctx, func(*sim.World) { g = newWandering(w, p.restrictions, false) }); err != nil {
+	begin := func(*sim.World) { g = newWandering(w, p.restrictions, false) }
+	if err := w.Driver.Do(ctx, begin); err != nil {
 		return err
 	}
 	return g.run(ctx)
@@ -76,7 +77,7 @@ func (p *Pair) Restrain(ctx context.Context, w World) error {
 
 // restrictions asks the active side for its holds. A pair has no rules.
 func (p *Pair) restrictions(ctx context.Context) (map[string]robots.Restriction, error) {
-	text, err := p.observer.List(ctx, "robots")
+	text, err := p.observer.List(ctx, "robots") // it waits through a takeover
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"callboard/bridge/robots"
@@ -73,8 +74,11 @@ func (g *wandering) run(ctx context.Context) error {
 		case <-ticker.C:
 		}
 		allowed, err := g.ask(ctx)
-		if err != nil { // a broker is changing over, so the last answer stands
-			continue
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("listing the holds of wandering robots: %w", err)
 		}
 		// It fails only if the simulation has ended, or is too busy until the next tick.
 		_ = g.driver.Do(ctx, func(w *sim.World) { g.apply(allowed, w.Time()) })
