@@ -30,6 +30,8 @@ type watched struct {
 	clients      *subscribe.Session
 	subscription *subscribe.Subscription
 	latched      bool
+	matcher      *subscribe.Matcher // of the rule
+	book         *Rulebook
 }
 
 func (w *watched) take(ready *Ready) {
@@ -57,14 +59,20 @@ func newWatched(t *testing.T, rule judge.Rule, devices ...*player.Device) *watch
 		Robot: "r0", Bare: true, Live: true, Arrival: clock, Emit: func(*subscribe.Matched) {}, Sight: func(view.Sight) {},
 	})
 	w.Robot = NewLive(Config{Name: "r0", Clock: clock, Output: w.take, Clients: w.clients})
-	rules := must(subscribe.New(subscribe.Config{}))
-	w.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, rules.NewSession)
+	w.matcher = must(subscribe.New(subscribe.Config{}))
+	w.book = new(Rulebook)
+	w.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, w.matcher.NewSession)
+	w.setRule(rule)
+	w.Up(w.devices, input.RealServer)
+	return w
+}
+
+func (w *watched) setRule(rule judge.Rule) {
 	rule.Name = "latch"
 	rule.Limits = true
 	rule.Action.Latch = true
-	w.SetRules(must(new(Rulebook).Revise(rules, []judge.Rule{rule})), func() {})
-	w.Up(w.devices, input.RealServer)
-	return w
+	w.book = must(w.book.Revise(w.matcher, []judge.Rule{rule}))
+	w.SetRules(w.book, func() {})
 }
 
 // run reports the base at 10 Hz, and calls each after every pose, unless it is nil.
@@ -256,5 +264,43 @@ func TestPressLatchesAtEveryPhaseOfAHeartbeat(t *testing.T) {
 		if !w.latched {
 			t.Errorf("a press at phase %g has not latched", phase)
 		}
+	}
+}
+
+func TestRuleThatIsAddedAsAPauseBeginsGetsItsInputs(t *testing.T) {
+	w := newWatched(t, judge.Rule{When: "position.speed > 5"})
+	w.Down()
+	w.Up(w.devices, input.SimulatedServer)
+	w.serve(2, nil)
+	stoppedAt := w.now
+	stand := func(ticks int) {
+		for range ticks {
+			w.now += 0.1
+			w.Advance(w.now)
+			w.RoundTrip(w.now, stoppedAt)
+		}
+	}
+	stand(3)
+	w.setRule(judge.Rule{When: "position.speed > 6"})
+	stand(20)
+	w.expect(t, "clear", false)
+}
+
+func TestShortStepBackHardlyDelaysAPublishedButton(t *testing.T) {
+	button := &player.Device{Addr: bumper.Addr, Robot: "r0", Annotation: player.Annotation{Published: true}}
+	w := newWatched(t, judge.Rule{When: "bumper.any", For: 0.2, Timeout: 60}, button)
+	publish := func(stamp float64, state uint8) {
+		w.Arrive(player.Reading{Device: button, Subtype: iface.DataBumperState, Time: stamp, Payload: &iface.BumperData{Bumpers: []uint8{state}}})
+	}
+	publish(w.now, 0)
+	w.serve(5, nil)
+	publish(w.now, 1)
+	for range 4 {
+		w.now += 0.1
+		w.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: w.now - 0.9, Payload: &iface.Position2DData{}})
+		w.Advance(w.now)
+	}
+	if !w.latched {
+		t.Error("no latch within 0.4 s")
 	}
 }

@@ -80,4 +80,7 @@ func (r *Robot) RoundTrip(sent, serverClock float64) {
 	if r.monitor != nil {
 		r.step(func() { r.monitor.Review(now) })
 	}
+	if r.session != nil && s.Inputs().Paused() { // a rule may have come before the pause was known
+		r.session.PrimeEvents()
+	}
 }
