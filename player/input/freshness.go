@@ -96,6 +96,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	}
 	previousDelay := in.delay
 	previousExcused := in.excused
+	followsStep := in.wentBack
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.stamp = stamp
@@ -112,7 +113,7 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.messages.Add(at.running - in.running.arrived)
 	}
 	switch {
-	case !in.heard:
+	case !in.heard, advances && followsStep: // the wait for a step's second stamp is no period
 		in.heard = true
 		in.arrival.advanced = at.arrival
 		in.running.advanced = at.running

@@ -85,7 +85,7 @@ func (in *Input) Forget() {
 // without jitter, and reports whether it has reset the robot's clock.
 func (r *Record) Take(in *Input, stamp, arrival float64) (steady float64, reset bool) {
 	r.readings++
-	if r.readings == 1 { // the request that opened its device
+	if r.askedAt == 0 && !in.Published { // the request that opened its device
 		r.askedAt = arrival - r.quickest
 	}
 	restarted := !in.stamps.begun

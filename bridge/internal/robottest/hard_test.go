@@ -10,6 +10,7 @@ var hardSchedules = map[string]schedule{
 	"a delay of the step's size":              {scanners: 2, faults: []fault{lag(4.27, 4), at(stepClock, 5.48, -1)}},
 	"a frozen scan after a step":              {faults: []fault{during(loseScanner, 3.84, 6.53), at(stepClock, 5.24, 1000), during(freezeScans, 5.35, 10.36)}},
 	"a last scan in a hidden backlog":         {faults: []fault{during(dropScans, 6.86, 12.03), during(freezeClock, 4.34, 7.24), throttled(5.11, 7.86, 0.3), at(stepClock, 5.81, -30)}},
+	"a step lengthens no timeout":             {faults: []fault{at(stepClock, 4.18, -0.39999), during(dropScans, 0.49, 4.95), lag(2.89, 4)}},
 	"a step forward in a backlog":             {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
 	"two steps forward in a backlog":          {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
 	"a late scanner at two resets":            {faults: []fault{lag(11.9, 4), at(stepClock, 13.06, -30), at(stepClock, 13.52, -1.5)}},

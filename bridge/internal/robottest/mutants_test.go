@@ -22,6 +22,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a peer outlasts a reconnect", In: "Record.choosePeer", From: "former != nil", To: "false"},
 		{Rule: "a simulator may be fast before its first reply", In: "Record.mayOutrunBacklog", From: "r.measured", To: "r.replies > 0"},
 		{Rule: "a fast simulator's catching up proves nothing", In: "Record.unconfirmed", From: "r.askedAt", To: "max(r.askedAt, r.repliedAt)"},
+		{Rule: "a step back is no period", In: "Record.take", From: "advances && followsStep", To: "false && followsStep"},
 		{Rule: "a new simulator may be fast", In: "Record.mayOutrunBacklog", From: "repliesToKnow = 8", To: "repliesToKnow = 0"},
 		{Rule: "a topic does not settle the clocks' difference", In: "Record.compareClocks", From: "!newest.input.Sparse ||", To: "true ||"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},

@@ -75,12 +75,13 @@ func (r *Robot) RoundTrip(sent, serverClock float64) {
 		return
 	}
 	now := r.config.Clock()
+	wasPaused := s.Inputs().Paused()
 	s.Inputs().Advance(now)
 	s.Inputs().RoundTrip(sent, serverClock)
 	if r.monitor != nil {
 		r.step(func() { r.monitor.Review(now) })
 	}
-	if r.session != nil && s.Inputs().Paused() { // a rule may have come before the pause was known
+	if r.session != nil && !wasPaused && s.Inputs().Paused() { // a rule may have come before the pause was known
 		r.session.PrimeEvents()
 	}
 }

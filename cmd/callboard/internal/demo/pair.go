@@ -77,7 +77,7 @@ func (p *Pair) Restrain(ctx context.Context, w World) error {
 
 // restrictions asks the active side for its holds. A pair has no rules.
 func (p *Pair) restrictions(ctx context.Context) (map[string]robots.Restriction, error) {
-	text, err := p.observer.List(ctx, "robots") // it waits through a takeover
+	text, err := p.observer.List(ctx, "robots")
 	if err != nil {
 		return nil, err
 	}

@@ -2,12 +2,15 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"callboard/bridge/robots"
+	callboard "callboard/clients/go"
 	"callboard/sim"
 	"callboard/sim/simdriver"
+	"callboard/subscribe/protocol"
 )
 
 const (
@@ -76,6 +79,9 @@ func (g *wandering) run(ctx context.Context) error {
 		allowed, err := g.ask(ctx)
 		if ctx.Err() != nil {
 			return nil
+		}
+		if refusal, ok := errors.AsType[*callboard.Error](err); ok && refusal.Code == protocol.Unavailable {
+			continue // a pair is changing sides, so the last answer stands
 		}
 		if err != nil {
 			return fmt.Errorf("listing the holds of wandering robots: %w", err)
