@@ -1,9 +1,7 @@
 package input
 
-const (
-	maxExcuses = 32               // that a record keeps; a reading from before them all is long out of date
-	sameTime   = suspectDelay / 2 // readings that were taken less far apart may have the same stamp
-)
+// maxExcuses is how many a record keeps. A reading from before them all is long out of date.
+const maxExcuses = 32
 
 // excuse is time that round trips have shown a real robot's clock to have lost.
 type excuse struct {
@@ -29,9 +27,10 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 }
 
 // excusedSince returns the time that a real robot's clock has lost since a reading was taken. The
-// robot has moved meanwhile, so the reading is that much older than its stamp shows.
+// robot has moved meanwhile, so the reading is that much older than its stamp shows. A step forward that is
+// too small to be noticed blurs when it was taken.
 func (r *Record) excusedSince(taken float64) (seconds float64) {
-	for i := len(r.excuses) - 1; i >= 0 && r.excuses[i].after > taken-sameTime; i-- {
+	for i := len(r.excuses) - 1; i >= 0 && r.excuses[i].after > taken-minStepForward; i-- {
 		seconds += r.excuses[i].seconds
 	}
 	return seconds

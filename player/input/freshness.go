@@ -55,8 +55,11 @@ type freshness struct {
 	lagCount int
 	delay    float64 // of the latest lag over the usual one
 	excused  float64 // its further delay; see Record.excusedSince
-	backlog  float64 // on the link, by the round trips before and after it
+	backlog  float64 // its age that only round trips show
 	inBurst  bool
+
+	answered    bool    // a round trip has ended since its stamp advanced
+	answerClock float64 // the server's clock in the first
 
 	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
 	ownSteps
@@ -100,10 +103,12 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.stamp = stamp
+		in.backlog = r.backlog + r.undated(in, at)
 		in.hasLower = false
+		in.answered = false
 		r.measureAcrossSteps(in, at.running, byStamps)
 		in.excused = r.excusedSince(at.running - in.delay)
-		in.backlog = r.backlog
+		in.backlog = max(in.backlog, r.backlog)
 		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
@@ -216,7 +221,7 @@ func (in *Input) neverExpires(need Need) bool {
 func (p *pace) expiry(now, delay float64, need Need) Expiry {
 	period := p.period.seconds
 	timeout := need.timeout(period)
-	if delay > timeout+rounding {
+	if delay > (Need{Timeout: need.Timeout}).timeout(period)+rounding { // First only waits for a slow device
 		return Expiry{Fault: Stale}
 	}
 	end := p.advanced + timeout

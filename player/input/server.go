@@ -40,7 +40,10 @@ func (r *Record) MeasureLink(seconds float64) {
 		r.quickest = seconds
 	}
 	r.measured = true
-	r.backlog = max(0, seconds-r.quickest-r.frontDelay())
+	r.backlog = seconds - r.quickest - r.frontDelay()
+	if r.backlog < suspectDelay/2 { // no further round trip would end such noise
+		r.backlog = 0
+	}
 	for _, in := range r.inputs {
 		if in.arrival.advanced >= max(r.repliedAt, r.now.arrival-seconds) {
 			in.backlog = max(in.backlog, r.backlog)
@@ -83,6 +86,19 @@ func (r *Record) takeReply(sent float64, stands bool) {
 	r.standing = stands && r.Server == SimulatedServer
 	if r.standing {
 		r.stoodAt = now
+	}
+}
+
+// ageRepeats ages the readings that a simulator has sent again by the time that its clock has run.
+// Running time may stand meanwhile, if no other device shows that clock.
+func (r *Record) ageRepeats(serverClock float64) {
+	for _, in := range r.inputs {
+		if !in.answered {
+			in.answered = true
+			in.answerClock = serverClock
+		} else if in.arrival.arrived > r.repliedAt && r.replied && !in.Sparse {
+			in.backlog = max(in.backlog, r.serverClock-in.answerClock)
+		}
 	}
 }
 

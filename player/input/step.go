@@ -114,6 +114,16 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 	}
 }
 
+// undated returns the age that a step of a real robot's clock may hide in an input's new reading.
+// Unless two stamps have shown the step, the reading is only known to follow the one before.
+func (r *Record) undated(in *Input, at moment) float64 {
+	mayFollowStep := in.isAhead(at.running-in.stamp) || len(r.pending(in)) > 0
+	if r.Server != RealServer || !mayFollowStep || in.hasLower || !in.Period().Regular() {
+		return 0
+	}
+	return max(0, at.arrival-in.arrival.advanced-in.arrival.period.seconds)
+}
+
 // isAhead reports whether a lag is too small for any cause but a step forward.
 func (in *Input) isAhead(lag float64) bool {
 	return in.lagCount >= learningReadings && lag < in.usualLag-minStepForward
@@ -135,6 +145,9 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	sum := 0.0
 	for i, step := range pending {
 		sum += step.seconds
+		if !in.mayShow(sum, lag) {
+			continue
+		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
 		if isCertain || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
@@ -149,6 +162,16 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	}
 	in.passed = r.stepCount - len(pending)
 	return shown > 0
+}
+
+// mayShow reports whether a reading can follow steps that add up to some seconds. If it were
+// wrong about a step back, a late input would seem to have caught up.
+func (in *Input) mayShow(seconds, lag float64) bool {
+	isLate := in.delay+in.excused > MinTimeout
+	if seconds <= 0 || !isLate {
+		return true
+	}
+	return in.wentBack && lag > in.usualLag+seconds-minStepForward
 }
 
 func (in *Input) shift(seconds float64) {
@@ -167,7 +190,8 @@ func (r *Record) followServer(serverClock, sent float64) {
 	}
 }
 
-// followPeer ends the delay of an input that has its usual distance from a peer that is on time.
+// followPeer ends the delay of an input that has its usual distance from a peer that is on time,
+// and keeps that of one that leaps without reaching it.
 // Steps can escape followSteps if they coincide with the end of a fault, or with each other.
 func (r *Record) followPeer(in *Input, lag, now float64) {
 	if in.peer == nil {
@@ -178,14 +202,18 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	pending := r.pending(in)
 	// It has that distance too if it is as late as a step back that it has yet to reach.
 	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at
+	behindPeer := lag - peer.lastLag - in.overPeer
+	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount:
+	case leapt && behindPeer > minStepForward && r.Server == RealServer: // a backlog hid that step in the peer
+		in.shift(lag - in.lastLag)
 	case lag-in.usualLag <= suspectDelay:
 		if len(pending) == 0 && !in.isAhead(lag) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
-	case math.Abs(lag-peer.lastLag-in.overPeer) < suspectDelay/2 && !mayPrecedeStep:
+	case math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep:
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}

@@ -194,6 +194,9 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	if r.replied && r.sharesClock {
 		r.followServer(serverClock, sent)
 	}
+	if r.Server == SimulatedServer {
+		r.ageRepeats(serverClock)
+	}
 	r.askedAt = sent
 	isComparable := r.isComparable(newest)
 	if isComparable {

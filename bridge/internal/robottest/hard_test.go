@@ -1,6 +1,9 @@
 package robottest
 
-import "testing"
+import (
+	"cmp"
+	"testing"
+)
 
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
 var hardSchedules = map[string]schedule{
@@ -11,6 +14,15 @@ var hardSchedules = map[string]schedule{
 	"a frozen scan after a step":              {faults: []fault{during(loseScanner, 3.84, 6.53), at(stepClock, 5.24, 1000), during(freezeScans, 5.35, 10.36)}},
 	"a last scan in a hidden backlog":         {faults: []fault{during(dropScans, 6.86, 12.03), during(freezeClock, 4.34, 7.24), throttled(5.11, 7.86, 0.3), at(stepClock, 5.81, -30)}},
 	"a step lengthens no timeout":             {faults: []fault{at(stepClock, 4.18, -0.39999), during(dropScans, 0.49, 4.95), lag(2.89, 4)}},
+	"a backlog hides a late scanner's step":   {faults: []fault{at(stepClock, 11.81, 3), throttled(10.34, 14.79, 0.3), lag(8.76, 4)}},
+	"a late scanner has not reached a step":   {faults: []fault{lag(5.12, 4), during(freezeClock, 6.23, 6.92), at(stepClock, 7.73, -1.4998)}},
+	"a late scanner at part of a step":        {faults: []fault{during(disconnect, 12.32, 13.82), at(stepClock, 12.62, -1000), at(stepClock, 12.26, -0.8998), lag(7.3, 4)}},
+	"a frozen clock steps a little":           {faults: []fault{at(stepClock, 12.73, 0.3004), lag(7.69, 4), during(freezeClock, 10.68, 18.54)}},
+	"a scan freezes during an outage":         {faults: []fault{during(freezeScans, 14.84, 22.62), at(stepClock, 14.29, 1000), during(disconnect, 14.03, 15.53)}},
+	"a press beside a frozen scan":            {simulated: true, pace: 0.4, faults: []fault{during(press, 18.46, 19.07), during(disconnect, 18.71, 18.76), during(freezeScans, 15.51, 21.71), during(dropOdometry, 17.12, 20.03)}},
+	"a frozen scan from before a step":        {faults: []fault{during(freezeScans, 12.73, 14.4), at(stepClock, 13, -0.8998), during(loseScanner, 11.35, 13.34)}},
+	"a step back on a slightly late scanner":  {faults: []fault{at(stepClock, 14.37, -0.9996), lag(9.28, 0.3)}},
+	"a late scanner has no period yet":        {simulated: true, faults: []fault{lag(13.53, 4), during(freezeScans, 15.84, 17.83), during(newWorld, 15.1, 16.6)}},
 	"a step forward in a backlog":             {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
 	"two steps forward in a backlog":          {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
 	"a late scanner at two resets":            {faults: []fault{lag(11.9, 4), at(stepClock, 13.06, -30), at(stepClock, 13.52, -1.5)}},
@@ -75,7 +87,7 @@ func TestHardSchedules(t *testing.T) {
 			s := draw(kinds[0], seed)
 			s.robots = 1
 			s.simulated = hard.simulated
-			s.pace = max(1, hard.pace)
+			s.pace = cmp.Or(hard.pace, 1)
 			s.scanners = max(1, hard.scanners)
 			s.faults = hard.faults
 			if _, err := run(s, nil); err != nil {

@@ -305,7 +305,8 @@ func (w *world) checkClips() {
 func (w *world) checkRecording() {
 	needsRoundTrips := func(f fault) bool {
 		isShortStepBack := f.kind == stepClock && f.size >= -1 && f.size < 0
-		return !isShortStepBack && !slices.Contains(sensorFaults, f.kind)
+		isShown := isShortStepBack && !w.isUnseen(f)
+		return !isShown && !slices.Contains(sensorFaults, f.kind)
 	}
 	mayAddUpToReset := w.steppedBack() > 1
 	if w.simulated || mayAddUpToReset || slices.ContainsFunc(w.faults, needsRoundTrips) {
@@ -354,6 +355,18 @@ func (w *world) checkRecording() {
 		}
 		w.marks["same coverage"]++
 	}
+}
+
+// isUnseen reports whether a clock steps while a robot sends no new stamp at all. Without round
+// trips, that looks like a backlog that began meanwhile.
+func (w *world) isUnseen(clockStep fault) bool {
+	for robot := range w.robots {
+		isDuring := func(k faultKind) bool { return w.has(k, robot, clockStep.from+2*period) }
+		if w.scanners == 1 && isDuring(dropOdometry) && (isDuring(dropScans) || isDuring(freezeScans)) {
+			return true
+		}
+	}
+	return false
 }
 
 // steppedBack returns the seconds that stamps lack, and so episodes.
