@@ -213,10 +213,17 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
-	case math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep:
+	case math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep, r.isInStep(in, peer, now):
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}
+}
+
+// isInStep reports whether a simulator has just given an input and its peer the same stamp. Their
+// usual distance is wrong if one of them began in a backlog.
+func (r *Record) isInStep(in, peer *Input, now float64) bool {
+	isRecent := now-peer.running.advanced < suspectDelay
+	return r.Server == SimulatedServer && in.stamp == peer.stamp && isRecent && peer.lagCount >= learningReadings
 }
 
 func (r *Record) choosePeer(in *Input) {

@@ -23,6 +23,7 @@ var hardSchedules = map[string]schedule{
 	"a frozen scan from before a step":        {faults: []fault{during(freezeScans, 12.73, 14.4), at(stepClock, 13, -0.8998), during(loseScanner, 11.35, 13.34)}},
 	"a step back on a slightly late scanner":  {faults: []fault{at(stepClock, 14.37, -0.9996), lag(9.28, 0.3)}},
 	"a late scanner has no period yet":        {simulated: true, faults: []fault{lag(13.53, 4), during(freezeScans, 15.84, 17.83), during(newWorld, 15.1, 16.6)}},
+	"odometry starts in a backlog":            {simulated: true, pace: 2, faults: []fault{during(newWorld, 14.72, 15.02), lag(9.14, 1), throttled(15.17, 19.69, 0.3), during(dropOdometry, 14.49, 16.12)}},
 	"a step forward in a backlog":             {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
 	"two steps forward in a backlog":          {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
 	"a late scanner at two resets":            {faults: []fault{lag(11.9, 4), at(stepClock, 13.06, -30), at(stepClock, 13.52, -1.5)}},

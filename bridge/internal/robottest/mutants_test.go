@@ -30,6 +30,8 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a step forward dates no reading", In: "Record.undated", From: "in.isAhead(at.running-in.stamp) ||", To: ""},
 		{Rule: "a pending step dates no reading", In: "Record.undated", From: "|| len(r.pending(in)) > 0", To: ""},
 		{Rule: "a repeated reading ages with the simulator", In: "Record.RoundTrip", From: "r.ageRepeats(serverClock)", To: ""},
+		{Rule: "a simulator's equal stamps are equally late", In: "Record.followPeer", From: ", r.isInStep(in, peer, now)", To: ""},
+		{Rule: "a late reading is stale before its period is known", In: "pace.expiry", From: "(Need{Timeout: need.Timeout}).timeout(period)", To: "timeout"},
 		{Rule: "a new simulator may be fast", In: "Record.mayOutrunBacklog", From: "repliesToKnow = 8", To: "repliesToKnow = 0"},
 		{Rule: "a topic does not settle the clocks' difference", In: "Record.compareClocks", From: "!newest.input.Sparse ||", To: "true ||"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
