@@ -26,11 +26,14 @@ func (r *Record) excuseLoss(seconds, taken float64) {
 	r.excuses = append(r.excuses, excuse{taken, seconds})
 }
 
-// excusedSince returns the time that a real robot's clock has lost since a reading was taken. The
-// robot has moved meanwhile, so the reading is that much older than its stamp shows. A step forward that is
-// too small to be noticed blurs when it was taken.
-func (r *Record) excusedSince(taken float64) (seconds float64) {
-	for i := len(r.excuses) - 1; i >= 0 && r.excuses[i].after > taken-minStepForward; i-- {
+// excusedSince returns the time that a real robot's clock has lost since a reading was taken.
+// The robot has moved meanwhile, so the reading is that much older than its stamp shows.
+func (r *Record) excusedSince(taken float64, wasLate bool) (seconds float64) {
+	blur := suspectDelay / 2 // readings that were taken less far apart may have the same stamp
+	if wasLate {
+		blur = minStepForward // and a smaller step goes unnoticed
+	}
+	for i := len(r.excuses) - 1; i >= 0 && r.excuses[i].after > taken-blur; i-- {
 		seconds += r.excuses[i].seconds
 	}
 	return seconds

@@ -57,9 +57,7 @@ type freshness struct {
 	excused  float64 // its further delay; see Record.excusedSince
 	backlog  float64 // its age that only round trips show
 	inBurst  bool
-
-	answered    bool    // a round trip has ended since its stamp advanced
-	answerClock float64 // the server's clock in the first
+	repeats  repeats
 
 	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
 	ownSteps
@@ -103,12 +101,12 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	advances := stamp > in.stamp && finite(stamp)
 	if advances {
 		in.stamp = stamp
-		in.backlog = r.backlog + r.undated(in, at)
+		undated := r.undated(in, at)
 		in.hasLower = false
-		in.answered = false
+		in.repeats = repeats{}
 		r.measureAcrossSteps(in, at.running, byStamps)
-		in.excused = r.excusedSince(at.running - in.delay)
-		in.backlog = max(in.backlog, r.backlog)
+		in.excused = r.excusedSince(at.running-in.delay, previousDelay > minStepForward)
+		in.backlog = r.backlog + undated
 		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout
 	} else if in.delay < MinTimeout { // it is frozen, not late
@@ -187,6 +185,9 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
+	if in.repeats.seconds > need.timeout(in.running.period.seconds) {
+		return Expiry{Fault: Stale}
+	}
 	expiry := in.running.expiry(r.now.running, r.delayOf(in, need), need)
 	if r.Live && !r.Unpaced && !r.leftBehind(in, need) {
 		// A simulator that answers only between its steps seems late in running time.
@@ -197,7 +198,10 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 
 // leftBehind reports whether a simulator's other readings show that an input has expired.
 func (r *Record) leftBehind(in *Input, need Need) bool {
-	age := r.clock - in.stamp - in.offset
+	age := r.clock - in.stamp
+	if !in.inherited { // or its offset may only be its delay
+		age -= in.offset
+	}
 	return r.Server == SimulatedServer && !in.Published && age > need.timeout(in.running.period.seconds)
 }
 
@@ -221,7 +225,7 @@ func (in *Input) neverExpires(need Need) bool {
 func (p *pace) expiry(now, delay float64, need Need) Expiry {
 	period := p.period.seconds
 	timeout := need.timeout(period)
-	if delay > (Need{Timeout: need.Timeout}).timeout(period)+rounding { // First only waits for a slow device
+	if delay > (Need{Timeout: need.Timeout}).timeout(period)+rounding { // Need.First only waits for a slow device
 		return Expiry{Fault: Stale}
 	}
 	end := p.advanced + timeout

@@ -89,15 +89,22 @@ func (r *Record) takeReply(sent float64, stands bool) {
 	}
 }
 
-// ageRepeats ages the readings that a simulator has sent again by the time that its clock has run.
-// Running time may stand meanwhile, if no other device shows that clock.
-func (r *Record) ageRepeats(serverClock float64) {
+// repeats measures for how long a simulator has sent one stamp. Running time may stand meanwhile,
+// if no other device shows the server's clock.
+type repeats struct {
+	answered bool    // a round trip has ended since the stamp advanced
+	from     float64 // the server's clock in the first
+	seconds  float64
+}
+
+// measureRepeats takes the server's clock in a reply.
+func (r *Record) measureRepeats(serverClock float64) {
 	for _, in := range r.inputs {
-		if !in.answered {
-			in.answered = true
-			in.answerClock = serverClock
+		if !in.repeats.answered {
+			in.repeats = repeats{answered: true, from: serverClock}
 		} else if in.arrival.arrived > r.repliedAt && r.replied && !in.Sparse {
-			in.backlog = max(in.backlog, r.serverClock-in.answerClock)
+			// A replay's replies can follow several clocks.
+			in.repeats.seconds = min(r.serverClock-in.repeats.from, in.arrival.arrived-in.arrival.advanced)
 		}
 	}
 }

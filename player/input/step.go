@@ -191,7 +191,7 @@ func (r *Record) followServer(serverClock, sent float64) {
 }
 
 // followPeer ends the delay of an input that has its usual distance from a peer that is on time,
-// and keeps that of one that leaps without reaching it.
+// and measures it by that distance after a leap.
 // Steps can escape followSteps if they coincide with the end of a fault, or with each other.
 func (r *Record) followPeer(in *Input, lag, now float64) {
 	if in.peer == nil {
@@ -204,24 +204,25 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	mayPrecedeStep := len(pending) > 0 && now-(lag-in.usualLag) < pending[0].at
 	behindPeer := lag - peer.lastLag - in.overPeer
 	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
+	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount:
-	case leapt && behindPeer > minStepForward && r.Server == RealServer: // a backlog hid that step in the peer
-		in.shift(lag - in.lastLag)
+	case leapt && behindPeer > minStepForward && r.Server == RealServer: // it may be a step that a backlog hid in the peer
+		in.usualLag = min(in.usualLag, lag-behindPeer-peer.delay)
 	case lag-in.usualLag <= suspectDelay:
 		if len(pending) == 0 && !in.isAhead(lag) {
 			in.overPeer = in.usualLag - peer.usualLag
 		}
 	case lag-in.usualLag-peer.delay < suspectDelay/2: // they fall behind together
-	case math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep, r.isInStep(in, peer, now):
+	case hasUsualDistance || r.hasSameStamp(in, peer, now):
 		in.usualLag = lag - peer.delay
 		in.passed = r.stepCount
 	}
 }
 
-// isInStep reports whether a simulator has just given an input and its peer the same stamp. Their
+// hasSameStamp reports whether a simulator has just given an input and its peer the same stamp. Their
 // usual distance is wrong if one of them began in a backlog.
-func (r *Record) isInStep(in, peer *Input, now float64) bool {
+func (r *Record) hasSameStamp(in, peer *Input, now float64) bool {
 	isRecent := now-peer.running.advanced < suspectDelay
 	return r.Server == SimulatedServer && in.stamp == peer.stamp && isRecent && peer.lagCount >= learningReadings
 }

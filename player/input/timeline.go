@@ -195,7 +195,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 		r.followServer(serverClock, sent)
 	}
 	if r.Server == SimulatedServer {
-		r.ageRepeats(serverClock)
+		r.measureRepeats(serverClock)
 	}
 	r.askedAt = sent
 	isComparable := r.isComparable(newest)

@@ -28,6 +28,7 @@ const (
 type judge struct {
 	held      bool    // by the operator
 	pressedAt float64 // when a press reached the broker that still has it; 0: none has
+	isDown    bool    // the button, by the last message that reached any broker
 	releaseAt float64
 
 	disturbedAt float64   // the last time at which a rule or hold had a right to slow the robot
@@ -57,7 +58,8 @@ func (w *world) delivered(m message) {
 	}
 	j := &w.judges[m.robot]
 	j.pressedAt = 0
-	if binary.LittleEndian.Uint64(topic.Data) != 0 {
+	j.isDown = binary.LittleEndian.Uint64(topic.Data) != 0
+	if j.isDown {
 		j.pressedAt = w.now
 	}
 }
@@ -305,8 +307,7 @@ func (w *world) checkClips() {
 func (w *world) checkRecording() {
 	needsRoundTrips := func(f fault) bool {
 		isShortStepBack := f.kind == stepClock && f.size >= -1 && f.size < 0
-		isShown := isShortStepBack && !w.isUnseen(f)
-		return !isShown && !slices.Contains(sensorFaults, f.kind)
+		return !isShortStepBack && !slices.Contains(sensorFaults, f.kind)
 	}
 	mayAddUpToReset := w.steppedBack() > 1
 	if w.simulated || mayAddUpToReset || slices.ContainsFunc(w.faults, needsRoundTrips) {
@@ -341,6 +342,9 @@ func (w *world) checkRecording() {
 	}
 	for i, r := range robots {
 		r.End()
+		if w.missesStep(i) {
+			continue
+		}
 		seconds := 0.0
 		for _, blind := range q.Verdict(robots[i:i+1], duration).Rules[0].Coverage.Blind {
 			seconds += blind.Seconds
@@ -357,16 +361,14 @@ func (w *world) checkRecording() {
 	}
 }
 
-// isUnseen reports whether a clock steps while a robot sends no new stamp at all. Without round
+// missesStep reports whether the clock steps while a robot sends no new stamp at all. Without round
 // trips, that looks like a backlog that began meanwhile.
-func (w *world) isUnseen(clockStep fault) bool {
-	for robot := range w.robots {
-		isDuring := func(k faultKind) bool { return w.has(k, robot, clockStep.from+2*period) }
-		if w.scanners == 1 && isDuring(dropOdometry) && (isDuring(dropScans) || isDuring(freezeScans)) {
-			return true
-		}
-	}
-	return false
+func (w *world) missesStep(robot int) bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		isDuring := func(k faultKind) bool { return w.has(k, robot, f.from+2*period) }
+		isMute := w.scanners == 1 && isDuring(dropOdometry) && (isDuring(dropScans) || isDuring(freezeScans))
+		return f.kind == stepClock && isMute
+	})
 }
 
 // steppedBack returns the seconds that stamps lack, and so episodes.

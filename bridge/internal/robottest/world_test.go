@@ -188,7 +188,7 @@ func (w *world) operate(robot int) {
 	case w.has(hold, robot, w.now) && !j.held:
 		machine.Hold(&motion.Hold{By: "operator"})
 		j.held = true
-	case w.has(hold, robot, w.now) || w.has(press, robot, w.now) || j.pressedAt != 0:
+	case w.has(hold, robot, w.now) || w.has(press, robot, w.now) || j.isDown:
 		j.releaseAt = w.now + 1
 	case w.now > j.releaseAt && machine.HoldState().Hold != nil:
 		machine.Unhold()
