@@ -117,7 +117,7 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 // undated returns the age that a step of a real robot's clock may hide in an input's new reading.
 // Unless two stamps have shown the step, the reading is only known to follow the one before.
 func (r *Record) undated(in *Input, at moment) float64 {
-	mayFollowStep := in.isAhead(at.running-in.stamp) || len(r.pending(in)) > 0
+	mayFollowStep := in.inherited || in.isAhead(at.running-in.stamp) || len(r.pending(in)) > 0
 	if r.Server != RealServer || !mayFollowStep || in.hasLower || !in.Period().Regular() {
 		return 0
 	}

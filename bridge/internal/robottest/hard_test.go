@@ -26,6 +26,8 @@ var hardSchedules = map[string]schedule{
 	"odometry starts in a backlog":               {simulated: true, pace: 2, faults: []fault{during(newWorld, 14.72, 15.02), lag(9.14, 1), throttled(15.17, 19.69, 0.3), during(dropOdometry, 14.49, 16.12)}},
 	"a slow simulator's late scanner":            {simulated: true, pace: 0.4, faults: []fault{during(disconnect, 7.265, 7.315), lag(2.13, 4)}},
 	"odometry starts before a freeze is excused": {faults: []fault{during(restart, 8.85, 10.35), during(freezeClock, 8.07, 14.7), during(dropOdometry, 8.47, 12.8), during(stall, 11.28, 12.78)}},
+	"a step hides a freeze during an outage":     {faults: []fault{during(disconnect, 6.5, 8), during(freezeScans, 7.35, 14.28), at(stepClock, 7.04, 0.9003)}},
+	"a silent scanner freezes after a leap":      {faults: []fault{during(dropScans, 6.5, 8), during(dropOdometry, 6.5, 9), during(freezeScans, 7.25, 14), at(stepClock, 7.04, 1000)}},
 	"a step forward in a backlog":                {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
 	"two steps forward in a backlog":             {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
 	"a late scanner at two resets":               {faults: []fault{lag(11.9, 4), at(stepClock, 13.06, -30), at(stepClock, 13.52, -1.5)}},
