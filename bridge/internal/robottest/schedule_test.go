@@ -143,14 +143,22 @@ func draw(k kind, seed uint64) *schedule {
 	return s
 }
 
-// dropUnknowableFaults removes the faults that a restarted broker finds when it first connects. It
-// knows nothing of the time before: it takes a delay for a clock difference, and misses no sensor.
+// dropUnknowableFaults removes the faults that a broker finds when it first connects, after its own
+// restart or to a world that has run for a while. It knows nothing of the time before: it takes a
+// delay for a clock difference, and misses no sensor.
 func (s *schedule) dropUnknowableFaults() {
-	i := slices.IndexFunc(s.faults, func(f fault) bool { return f.kind == restart })
-	if i < 0 {
-		return
+	for _, start := range slices.Clone(s.faults) {
+		outage := s.untilConnected(start)
+		isUnknown := start.kind == restart || start.kind == newWorld && outage.to > start.to
+		s.faults = slices.DeleteFunc(s.faults, func(f fault) bool {
+			needsHistory := f.kind == lagScans || f.kind == lagOdometry || f.kind == loseScanner
+			return isUnknown && needsHistory && f.overlaps(outage)
+		})
 	}
-	outage := s.faults[i]
+}
+
+// untilConnected extends an outage by the faults that delay the next connection.
+func (s *schedule) untilConnected(outage fault) fault {
 	for range s.faults {
 		for _, f := range s.faults {
 			delaysConnection := f.kind == disconnect || f.kind == stall || f.kind == slowClients
@@ -159,10 +167,7 @@ func (s *schedule) dropUnknowableFaults() {
 			}
 		}
 	}
-	s.faults = slices.DeleteFunc(s.faults, func(f fault) bool {
-		needsHistory := f.kind == lagScans || f.kind == lagOdometry || f.kind == loseScanner
-		return needsHistory && f.overlaps(outage)
-	})
+	return outage
 }
 
 // drawFault keeps near a time, so that faults overlap.
