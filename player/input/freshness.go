@@ -105,7 +105,8 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 		in.hasLower = false
 		in.repeats = repeats{}
 		r.measureAcrossSteps(in, at.running, byStamps)
-		in.excused = r.excusedSince(at.running-in.delay, previousDelay > minStepForward)
+		wasLate := previousDelay > minStepForward || previousExcused > 2*MinTimeout
+		in.excused = r.excusedSince(at.running-in.delay, wasLate)
 		in.backlog = r.backlog + undated
 		in.inherited = in.inherited && in.delay > MinTimeout
 		in.inBurst = in.delay < previousDelay || previousDelay < MinTimeout

@@ -50,3 +50,45 @@ func TestHealthyScannerIsCurrent(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultyScannerIsNotCurrent(t *testing.T) {
+	for name, c := range map[string]struct {
+		server    input.Server
+		clock     func(elapsed float64) float64
+		taken     func(elapsed float64) float64 // of the scan that is sent then
+		baseUntil float64
+		from      float64
+	}{
+		"late, at a step beside a silent base": {input.RealServer, func(elapsed float64) float64 {
+			return elapsed + 1.7*math.Floor(elapsed/15.02)
+		}, func(elapsed float64) float64 { return max(min(elapsed, 5), elapsed-2) }, 14, 8},
+		"late, at a small step and a freeze": {input.RealServer, func(elapsed float64) float64 {
+			return min(elapsed, 15) + 0.2*min(1, math.Floor(elapsed/11))
+		}, func(elapsed float64) float64 { return max(min(elapsed, 5), elapsed-4) }, 30, 8},
+		"frozen in a fast simulator": {input.SimulatedServer, func(elapsed float64) float64 {
+			return 5 * elapsed
+		}, func(elapsed float64) float64 { return min(elapsed, 15) }, 14, 15.8},
+	} {
+		record := input.Record{Live: true, Server: c.server}
+		base := &input.Input{Name: "base"}
+		scanner := &input.Input{Name: "scanner"}
+		record.Add(base)
+		record.Add(scanner)
+		for i := range 300 {
+			elapsed := float64(i) / 10
+			now := 100 + elapsed
+			if elapsed < c.baseUntil {
+				record.Take(base, 1000+c.clock(elapsed), now)
+			}
+			record.Take(scanner, 1000+c.clock(c.taken(elapsed)), now)
+			record.Advance(now + 0.05)
+			if record.WantsRoundTrip() {
+				record.RoundTrip(now+0.05, 1000+c.clock(elapsed+0.05))
+			}
+			if elapsed >= c.from && record.Expiry(scanner, input.Need{}).Current() {
+				t.Errorf("%s: it is current at %.1f s", name, elapsed)
+				break
+			}
+		}
+	}
+}

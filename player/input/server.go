@@ -103,8 +103,11 @@ func (r *Record) measureRepeats(serverClock float64) {
 		if !in.repeats.answered {
 			in.repeats = repeats{answered: true, from: serverClock}
 		} else if in.arrival.arrived > r.repliedAt && r.replied && !in.Sparse {
-			// A replay's replies can follow several clocks.
-			in.repeats.seconds = min(r.serverClock-in.repeats.from, in.arrival.arrived-in.arrival.advanced)
+			seconds := r.serverClock - in.repeats.from
+			if r.gained <= MinTimeout { // a replay's replies can follow several clocks
+				seconds = min(seconds, in.arrival.arrived-in.arrival.advanced)
+			}
+			in.repeats.seconds = max(in.repeats.seconds, seconds)
 		}
 	}
 }

@@ -180,12 +180,12 @@ func (in *Input) shift(seconds float64) {
 }
 
 // followServer lists a step that only the server's clock has shown yet, because all inputs are
-// late. They would seem to catch up, or their clock to have lost time.
-func (r *Record) followServer(serverClock, sent float64) {
+// late or silent. They would seem to catch up, or their clock to have lost time.
+func (r *Record) followServer(newest front, serverClock, sent float64) {
 	lost := sent - r.askedAt - (serverClock - r.serverClock)
 	isStep := serverClock < r.serverClock || -lost > minStepForward+r.now.arrival-sent
 	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
-	if r.Server == RealServer && isStep && isNew && r.frontDelay() > suspectDelay {
+	if r.Server == RealServer && isStep && isNew && r.isBehind(newest) {
 		r.addStep(lost, r.now.running)
 	}
 }
@@ -208,6 +208,9 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	switch {
 	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount:
 	case leapt && behindPeer > minStepForward && r.Server == RealServer: // it may be a step that a backlog hid in the peer
+		if now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
+			in.shift(lag - in.lastLag)
+		}
 		in.usualLag = min(in.usualLag, lag-behindPeer-peer.delay)
 	case lag-in.usualLag <= suspectDelay:
 		if len(pending) == 0 && !in.isAhead(lag) {

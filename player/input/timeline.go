@@ -166,13 +166,23 @@ func (r *Record) front() (f front, ok bool) {
 	return f, r.hasClock && finite(f.taken)
 }
 
+// isBehind reports whether even the newest reading is late, or is followed by silence.
+func (r *Record) isBehind(newest front) bool {
+	return newest.input.delay > suspectDelay || r.isOverdue(newest)
+}
+
+// isOverdue reports whether a newer reading should have arrived.
+func (r *Record) isOverdue(newest front) bool {
+	return r.now.running-newest.taken > newest.step+suspectDelay
+}
+
 // WantsRoundTrip reports whether a live robot has fallen behind. It counts as late until
 // RoundTrip shows that its simulator is slow or paused. A new clock wants one too, while it is on time.
 func (r *Record) WantsRoundTrip() bool {
 	newest, ok := r.front()
 	isDue := r.mayOutrunBacklog() && r.now.arrival-r.askedAt > MinTimeout/2
 	inDoubt := !r.compared || r.standing || r.backlog > suspectDelay || r.HasSlowLink() || isDue
-	return ok && (inDoubt || r.now.running-newest.taken > newest.step+suspectDelay)
+	return ok && (inDoubt || r.isOverdue(newest))
 }
 
 // RoundTrip takes the reply to a request that was sent at an arrival time, in order with the
@@ -192,7 +202,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 	}
 	onlyServerRan := r.replied && serverClock > r.serverClock && r.clock == r.robotClock
 	if r.replied && r.sharesClock {
-		r.followServer(serverClock, sent)
+		r.followServer(newest, serverClock, sent)
 	}
 	if r.Server == SimulatedServer {
 		r.measureRepeats(serverClock)
@@ -223,7 +233,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 // isComparable reports false if the newest reading precedes a step that the reply follows, or if an
 // input's first reading shows that it is not the newest.
 func (r *Record) isComparable(newest front) bool {
-	precedesStep := len(r.pending(newest.input)) > 0 && newest.input.delay > suspectDelay
+	precedesStep := len(r.pending(newest.input)) > 0 && r.isBehind(newest)
 	isNewer := func(in *Input) bool {
 		return in.lagCount == 1 && !in.Sparse && in.stamp+in.offset > newest.clock+MinTimeout/2
 	}
