@@ -1,6 +1,9 @@
 package input
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A step of the robot's clock changes the lag of all later readings, but not their delay. The first
 // input that shows a step lists it in the record. Each other input takes it out of its usual lag
@@ -185,7 +188,10 @@ func (r *Record) followServer(newest front, serverClock, sent float64) {
 	lost := sent - r.askedAt - (serverClock - r.serverClock)
 	isStep := serverClock < r.serverClock || -lost > minStepForward+r.now.arrival-sent
 	isNew := len(r.steps) == 0 || r.steps[len(r.steps)-1].at < r.repliedAt-r.lost
-	if r.Server == RealServer && isStep && isNew && r.isBehind(newest) {
+	// A gateway answers with the stamp of its last message, which may be any device's.
+	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock || in.stamp == r.serverClock })
+	isMissed := newest.input.delay > suspectDelay || !isEcho && r.mayMiss(newest, lost)
+	if r.Server == RealServer && isStep && isNew && isMissed {
 		r.addStep(lost, r.now.running)
 	}
 }

@@ -166,9 +166,10 @@ func (r *Record) front() (f front, ok bool) {
 	return f, r.hasClock && finite(f.taken)
 }
 
-// isBehind reports whether even the newest reading is late, or is followed by silence.
-func (r *Record) isBehind(newest front) bool {
-	return newest.input.delay > suspectDelay || r.isOverdue(newest)
+// mayMiss reports whether even the newest reading may precede a step of some seconds. During a
+// silence, only a long step counts, because the stamps of replies can jitter.
+func (r *Record) mayMiss(newest front, seconds float64) bool {
+	return newest.input.delay > suspectDelay || r.isOverdue(newest) && math.Abs(seconds) > maxJitter
 }
 
 // isOverdue reports whether a newer reading should have arrived.
@@ -233,7 +234,7 @@ func (r *Record) RoundTrip(sent, serverClock float64) {
 // isComparable reports false if the newest reading precedes a step that the reply follows, or if an
 // input's first reading shows that it is not the newest.
 func (r *Record) isComparable(newest front) bool {
-	precedesStep := len(r.pending(newest.input)) > 0 && r.isBehind(newest)
+	precedesStep := slices.ContainsFunc(r.pending(newest.input), func(s clockStep) bool { return r.mayMiss(newest, s.seconds) })
 	isNewer := func(in *Input) bool {
 		return in.lagCount == 1 && !in.Sparse && in.stamp+in.offset > newest.clock+MinTimeout/2
 	}

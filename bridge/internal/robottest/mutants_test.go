@@ -34,7 +34,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a late reading is stale before its period is known", In: "pace.expiry", From: "(Need{Timeout: need.Timeout}).timeout(period)", To: "timeout"},
 		{Rule: "a reconnect turns no delay into an offset", In: "Record.leftBehind", From: "!in.inherited", To: "true"},
 		{Rule: "a reconnect dates no reading", In: "Record.undated", From: "in.inherited ||", To: ""},
-		{Rule: "a step beside silent inputs is no lost time", In: "Record.isBehind", From: "|| r.isOverdue(newest)", To: ""},
+		{Rule: "a step beside silent inputs is no lost time", In: "Record.mayMiss", From: "|| r.isOverdue(newest) && math.Abs(seconds) > maxJitter", To: ""},
 		{Rule: "a new simulator may be fast", In: "Record.mayOutrunBacklog", From: "repliesToKnow = 8", To: "repliesToKnow = 0"},
 		{Rule: "a topic does not settle the clocks' difference", In: "Record.compareClocks", From: "!newest.input.Sparse ||", To: "true ||"},
 		{Rule: "a reset hides no delay", In: "Record.takeReset", From: "r.Server == RealServer", To: "false"},
