@@ -92,3 +92,37 @@ func TestFaultyScannerIsNotCurrent(t *testing.T) {
 		}
 	}
 }
+
+// A gateway answers with the stamp of its last message. While the base is silent, a scanner
+// repeats its last scan and continues 2 s late, so the server's clock seems to be set back.
+func TestEchoedStampIsNoStep(t *testing.T) {
+	record := input.Record{Live: true, Server: input.RealServer}
+	base := &input.Input{Name: "base"}
+	scanner := &input.Input{Name: "scanner"}
+	record.Add(base)
+	record.Add(scanner)
+	lastStamp := 0.0
+	for i := range 150 {
+		elapsed := float64(i) / 10
+		now := 100 + elapsed
+		if elapsed < 6.5 || elapsed >= 7.5 {
+			lastStamp = 1000 + elapsed
+			record.Take(base, lastStamp, now)
+		}
+		isLate := elapsed >= 7
+		if elapsed <= 5 {
+			lastStamp = 1000 + elapsed
+			record.Take(scanner, lastStamp, now)
+		} else if isLate {
+			lastStamp = 1000 + elapsed - 2
+			record.Take(scanner, lastStamp, now)
+		}
+		record.Advance(now + 0.05)
+		if i%5 == 0 { // one reply follows the repeated scan
+			record.RoundTrip(now+0.05, lastStamp)
+		}
+		if isLate && record.Expiry(scanner, input.Need{}).Current() {
+			t.Fatalf("the late scanner is current at %.1f s", elapsed)
+		}
+	}
+}
