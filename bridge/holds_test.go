@@ -215,6 +215,16 @@ func TestStoredHoldOfRemovedRobot(t *testing.T) {
 	s.wantHeld(s.failOver(), "r0")
 }
 
+func TestHoldInDoubtIsLogged(t *testing.T) {
+	t.Setenv("CALLBOARD_TEST_LOG", "1")
+	s := newSuccession(t, "restart")
+	s.order(s.connect(s.active), "r0", "hold")
+	s.active.Kill()
+	s.edit(s.file, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", freeAddress(t)))
+	_, awaitWarning := s.startLogged(s.file, "belong to different robots")
+	awaitWarning("r1, r0")
+}
+
 // serveFile runs a broker in this process.
 func (s *succession) serveFile(file string) (p *benchtest.Process, reload, stop func()) {
 	load := func() (*config.Config, error) {
@@ -251,8 +261,8 @@ func TestStoredHoldFollowsDevices(t *testing.T) {
 	}
 	for name, c := range map[string]struct{ before, after, held, free string }{
 		"unchanged":       {two("r0", "r1"), two("r0", "r1"), "r0", "r1"},
-		"swapped servers": {one("$A", "r0") + one("$B", "r1"), one("$A", "r1") + one("$B", "r0"), "r1", "r0"},
-		"swapped devices": {two("r0", "r1"), two("r1", "r0"), "r1", "r0"},
+		"swapped servers": {one("$A", "r0") + one("$B", "r1"), one("$A", "r1") + one("$B", "r0"), "r1 r0", ""},
+		"swapped devices": {two("r0", "r1"), two("r1", "r0"), "r0 r1", ""},
 		"renamed":         {two("r1", "r0"), two("r1", "new"), "new", "r1"},
 		"split":           {one("$A", "r0"), two("r0", "x") + one("$B", "y"), "r0 x", "y"},
 		"merged":          {two("r0", "r1"), one("$A", "x"), "x", ""},

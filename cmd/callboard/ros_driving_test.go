@@ -308,6 +308,21 @@ func TestROSDrivingHoldOutlastsCrash(t *testing.T) {
 	d.base.keepsSpeed(-0.25, 10)
 }
 
+func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
+	d := driveTwistBase(t, withOutput)
+	d.command("hold", accepted)
+	d.reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
+	d.shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
+	d.commander.send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
+	d.commander.await(1, `is held by.*"id":"renamed"`)
+	d.reload(d.tables)
+	d.shows("/api/robots", `"robot":"r0".*"state":"up"`, true)
+	d.command("velocity 0.5", "conflict.*held")
+	d.base.keepsSpeed(0, 5)
+	d.command("release", accepted)
+	d.drive(0.25)
+}
+
 func TestROSDrivingThroughGateway(t *testing.T) {
 	gateway := newReloadRig(t).address()
 	rule := "[[rule]]\nname = \"slow\"\nwhen = \"laser.min > 0\"\nlimit = { speed = 0.25 }\n"

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"slices"
 	"strings"
 
 	"callboard/bridge/internal/layout"
@@ -10,16 +11,20 @@ import (
 // heirs are the robots that can inherit stops or holds.
 type heirs struct {
 	byAddress map[string][]*Server
+	byBridge  map[string][]*Server // those whose address is "BRIDGE#NAME"
 	byName    map[string]Robot
 	digests   map[*Server]string // of the layouts that ofHold has compared
 }
 
 func newHeirs() heirs {
-	return heirs{byAddress: map[string][]*Server{}, byName: map[string]Robot{}, digests: map[*Server]string{}}
+	return heirs{byAddress: map[string][]*Server{}, byBridge: map[string][]*Server{}, byName: map[string]Robot{}, digests: map[*Server]string{}}
 }
 
 func (h heirs) add(s *Server) {
 	h.byAddress[s.Address] = append(h.byAddress[s.Address], s)
+	if bridge, _, hasName := strings.Cut(s.Address, "#"); hasName {
+		h.byBridge[bridge] = append(h.byBridge[bridge], s)
+	}
 	for _, r := range s.robots() {
 		h.byName[r.name()] = r
 	}
@@ -45,21 +50,32 @@ func (h heirs) ofStop(stop owed.Stop) (robots []Robot, sure bool) {
 	return robots, true
 }
 
-// ofHold returns the robots that may have a held robot's devices, or else its namesake.
-func (h heirs) ofHold(hold owed.Hold) (robots []Robot) {
+// ofHold returns the robots that may be a held one: those that may have its devices, and its
+// namesake. inDoubt reports that its name and its devices now belong to different robots.
+func (h heirs) ofHold(hold owed.Hold) (robots []Robot, inDoubt bool) {
 	namesake, named := h.byName[hold.Robot]
 	if named && namesake.Server.Address == hold.Address && h.digest(namesake.Server) == hold.Layout {
-		return []Robot{namesake}
+		return []Robot{namesake}, false
 	}
-	for _, s := range h.byAddress[hold.Address] {
+	for _, s := range h.serversAt(hold.Address) {
 		for _, index := range s.Layout.Stoppers(strings.Fields(hold.Devices)) {
 			robots = append(robots, Robot{s, index})
 		}
 	}
-	if len(robots) == 0 && named { // its address may be spelt differently, or have changed
-		return []Robot{namesake}
+	if !named || slices.Contains(robots, namesake) {
+		return robots, false
 	}
-	return robots
+	return append(robots, namesake), len(robots) > 0
+}
+
+// serversAt returns the servers at an address. A robot of a ROS bridge has the address
+// "BRIDGE#NAME", or "BRIDGE" if the configuration names it, so each form stands for the other.
+func (h heirs) serversAt(address string) []*Server {
+	bridge, _, hasName := strings.Cut(address, "#")
+	if hasName {
+		return slices.Concat(h.byAddress[address], h.byAddress[bridge])
+	}
+	return slices.Concat(h.byAddress[address], h.byBridge[address])
 }
 
 func (h heirs) digest(s *Server) string {

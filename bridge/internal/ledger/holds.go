@@ -164,7 +164,14 @@ func (l *Ledger) assignHolds(ended []Legacy) {
 	if l.config.Holds != nil {
 		offered = append(offered, b.untracked(l.config.Holds.Holds())...)
 	}
-	bequeath := func(h owed.Hold) bool { return b.bequeath(h, fresh.ofHold(h)) }
+	bequeath := func(h owed.Hold) bool {
+		robots, inDoubt := fresh.ofHold(h)
+		if inDoubt && !b.isTracked(h) {
+			l.config.Logger.Warn("a held robot's name and devices now belong to different robots, so all of them are held; release those that may move",
+				"robot", h.Robot, "player", h.Address, "held", namesOf(robots))
+		}
+		return b.bequeath(h, robots)
+	}
 	b.left = slices.DeleteFunc(b.left, bequeath)
 	b.warn(l.config.Logger, slices.Concat(b.left, slices.DeleteFunc(offered, bequeath)))
 	for _, legacy := range ended {
@@ -184,6 +191,24 @@ func (b *holdBook) untracked(stored []owed.Hold) []owed.Hold {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(stored), func(h owed.Hold) bool { return tracked[h] })
+}
+
+// isTracked reports whether a record belongs to a server of the ledger.
+func (b *holdBook) isTracked(h owed.Hold) bool {
+	for _, server := range b.servers {
+		if _, tracked := server.records[h]; tracked {
+			return true
+		}
+	}
+	return false
+}
+
+func namesOf(robots []Robot) string {
+	var names []string
+	for _, r := range robots {
+		names = append(names, r.name())
+	}
+	return strings.Join(names, ", ")
 }
 
 // bequeath holds the heirs of a record, and reports whether there are any.
