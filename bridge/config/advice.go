@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"regexp"
 
 	"callboard/player/problem"
 )
@@ -14,5 +15,18 @@ func (c *Config) Advice() problem.List {
 		k.warn("neighbour", fmt.Sprintf("registry.broker is not set, so this broker sees only the robots of brokers that set it to %q; expected the same registry.broker on all brokers, or registry.mode = %q", c.Broker.ID, RegistryEvery))
 	}
 	k.suggestTurn()
+	k.suggestLimit()
 	return k.problems
+}
+
+// readsButton matches the inputs that a stop button can be. A latch on another input, such as a
+// bumper, may have to let the robot drive away while it is true.
+var readsButton = regexp.MustCompile(`\b(custom|dio)\b|\btopic\(`)
+
+func (k *checks) suggestLimit() {
+	for i, r := range k.c.Rules {
+		if r.Latch && r.Limit == nil && readsButton.MatchString(r.When) {
+			k.warn(element("rule", i)+".latch", "has no limit, so a release lets the robot drive while the condition is still true; for a stop button, add limit = { speed = 0, turn = 0 }")
+		}
+	}
 }

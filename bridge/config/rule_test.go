@@ -91,6 +91,22 @@ func TestRuleWarnings(t *testing.T) {
 	}
 }
 
+func TestLatchOnAButtonShouldHaveALimit(t *testing.T) {
+	for keys, isAdvised := range map[string]bool{
+		"when = 'custom.pressed'":                                  true,
+		`when = 'topic("estop").data'`:                             true,
+		`when = 'other("button", custom.pressed)'`:                 true,
+		"when = 'custom.pressed'\nlimit = { speed = 0, turn = 0 }": false,
+		"when = 'bumper.any'":                                      false,
+	} {
+		c, _ := Parse("r.toml", "[[rule]]\nname = 'a'\nlatch = true\n"+keys, nil)
+		advice := strings.Join(c.Advice().Lines(true), "\n")
+		if strings.Contains(advice, "add limit = { speed = 0, turn = 0 }") != isAdvised {
+			t.Errorf("%s\ngot %q", keys, advice)
+		}
+	}
+}
+
 func TestRuleWithoutRobot(t *testing.T) {
 	_, problems := Parse("r.toml", "[[player]]\naddress = 'lab:6665'\nrobot = 'r0'\n[[rule]]\nname = 'a'\nwhen = 'true'\nexpect = 'never'\nrobots = ['r*', 'fork*']", nil)
 	if lines := problems.Lines(true); problems.Err() != nil || len(lines) != 1 || !strings.Contains(lines[0], `rule[0].robots[1]: "fork*" matches no robot`) {
