@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"callboard/bridge/internal/sender"
@@ -47,6 +48,47 @@ func TestHoldRefusesEveryMotion(t *testing.T) {
 		d.at(30)
 		d.goes()
 		d.at(31, goes)
+	})
+}
+
+func TestHoldRefusesArmsAndGrippers(t *testing.T) {
+	inBubbleWith(t, baseWith(player.InterfaceActarray, player.InterfaceLimb, player.InterfaceGripper, player.InterfacePTZ), func(d *driven) {
+		isRefused := func(interf player.Interface, subtype uint8) bool {
+			known, _ := iface.Lookup(interf, player.Command, subtype)
+			body, _ := iface.Append(nil, known.New())
+			var refused atomic.Bool
+			answer := func(_ player.Header, _ []byte, err error) {
+				refused.Store(strings.Contains(fmt.Sprint(err), "is held by"))
+			}
+			header := player.Header{Addr: player.Addr{Interf: interf}, Type: player.Command, Subtype: subtype}
+			if err := d.Forward(tied("a"), "r0", header, body, answer); err != nil {
+				t.Error(err)
+			}
+			synctest.Wait()
+			return refused.Load()
+		}
+		d.sendAs(operator, "", "hold")
+		d.at(0, stops)
+		for _, c := range []struct {
+			interf  player.Interface
+			subtype uint8
+			want    bool
+		}{
+			{player.InterfaceActarray, iface.CmdActarraySpeed, true},
+			{player.InterfaceLimb, iface.CmdLimbSetPosition, true},
+			{player.InterfaceGripper, iface.CmdGripperOpen, true},
+			{player.InterfaceLimb, iface.CmdLimbStop, false},
+			{player.InterfaceGripper, iface.CmdGripperStop, false},
+			{player.InterfacePTZ, iface.CmdPTZState, false},
+		} {
+			if got := isRefused(c.interf, c.subtype); got != c.want {
+				t.Errorf("command %d of %s: refused is %t", c.subtype, c.interf, got)
+			}
+		}
+		d.at(1, "CMD 1 of ptz:0: ")
+		d.send("", "release")
+		isRefused(player.InterfaceActarray, iface.CmdActarraySpeed)
+		d.at(2, "CMD 3 of actarray:0: ")
 	})
 }
 

@@ -59,6 +59,8 @@ func (b *base) Handle(c *server.Call) {
 		b.note(c, fmt.Sprint(p.Pos, p.State))
 	case *iface.Position2DCmdCar, *iface.Position2DCmdVelHead, *iface.Position3DCmdVel, *iface.Position3DCmdPos, *iface.Position1DCmdVel:
 		b.note(c, fmt.Sprint(p))
+	case *iface.ActarraySpeedCmd, *iface.PTZCmd:
+		b.note(c)
 	case *iface.PlannerEnableReq:
 		b.note(c, fmt.Sprint(p.State))
 		c.Ack(nil)

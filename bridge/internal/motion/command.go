@@ -43,6 +43,7 @@ type Command struct {
 	Twist    Twist     // of a Velocity; after Submit, the machine lowers it
 	Steering Steering  // of a Velocity
 	Opaque   bool      // of kind Other: it may move the robot in an unknown way
+	MovesArm bool      // of kind Other: only a hold refuses it
 	Disables bool      // of kind Other: it switches the motors off
 	Yields   bool      // it is rejected while a command that does not yield is in control
 	// Route, if set, fills in Device and reports whether the device is

@@ -133,7 +133,7 @@ func (m *Machine) heldBack(c *Command) bool {
 		return false
 	}
 	zeroVelocity := c.Kind == Stop && c.Scope == Known
-	return c.moves() || c.Opaque || zeroVelocity && m.taker != nil
+	return c.moves() || c.Opaque || c.MovesArm || zeroVelocity && m.taker != nil
 }
 
 // stopAll makes a stop due for every device, whoever has commanded it.

@@ -101,6 +101,7 @@ func (p *Pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	moves = moves && (h.Interf != player.InterfacePlanner || !p.guides.Load().Offline(c.Device))
 	if !ok || !moves && !powers {
 		c.Opaque = h.Type == player.Command && layout.Movable(h.Interf) && !p.guides.Load().Offline(c.Device)
+		c.MovesArm = movesArm(h)
 		return slices.Clone(body), nil
 	}
 	decoded := known.New()
@@ -124,6 +125,19 @@ func effectOf(h player.Header) (moves, powers bool) {
 	powers = h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
 		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
 	return moves, powers
+}
+
+// movesArm reports whether a message can move an arm or a gripper.
+func movesArm(h player.Header) bool {
+	switch h.Interf {
+	case player.InterfaceActarray:
+		return h.Type == player.Command
+	case player.InterfaceLimb:
+		return h.Type == player.Command && h.Subtype != iface.CmdLimbStop
+	case player.InterfaceGripper:
+		return h.Type == player.Command && h.Subtype != iface.CmdGripperStop
+	}
+	return false
 }
 
 // passError maps the machine's errors to those of client.Pass.
