@@ -27,7 +27,7 @@ var hardSchedules = map[string]schedule{
 	"a slow simulator's late scanner":            {simulated: true, pace: 0.4, faults: []fault{during(disconnect, 7.265, 7.315), lag(2.13, 4)}},
 	"odometry starts before a freeze is excused": {faults: []fault{during(restart, 8.85, 10.35), during(freezeClock, 8.07, 14.7), during(dropOdometry, 8.47, 12.8), during(stall, 11.28, 12.78)}},
 	"a step hides a freeze during an outage":     {faults: []fault{during(disconnect, 6.5, 8), during(freezeScans, 7.35, 14.28), at(stepClock, 7.04, 0.9003)}},
-	"a silent scanner freezes after a leap":      {faults: []fault{during(dropScans, 6.5, 8), during(dropOdometry, 6.5, 9), during(freezeScans, 7.25, 14), at(stepClock, 7.04, 1000)}},
+	"a silent scanner freezes after a step":      {faults: []fault{during(dropScans, 6.5, 8), during(dropOdometry, 6.5, 9), during(freezeScans, 7.35, 14), at(stepClock, 7.04, 0.99)}},
 	"a reset beside silent odometry":             {faults: []fault{during(dropOdometry, 10.25, 16.95), at(stepClock, 11.56, -30), lag(3.84, 4)}},
 	"a step forward in a backlog":                {faults: []fault{throttled(13.78, 16.63, 0.3), at(stepClock, 14.43, 1000), during(freezeClock, 13.04, 13.95)}},
 	"two steps forward in a backlog":             {faults: []fault{throttled(7.9, 10.6, 0.3), at(stepClock, 8.07, 1000), at(stepClock, 8.61, 1000)}},
