@@ -53,9 +53,12 @@ func TestHoldRefusesEveryMotion(t *testing.T) {
 
 func TestHoldRefusesArmsAndGrippers(t *testing.T) {
 	inBubbleWith(t, baseWith(player.InterfaceActarray, player.InterfaceLimb, player.InterfaceGripper, player.InterfacePTZ), func(d *driven) {
-		isRefused := func(interf player.Interface, subtype uint8) bool {
-			known, _ := iface.Lookup(interf, player.Command, subtype)
-			body, _ := iface.Append(nil, known.New())
+		isRefused := func(interf player.Interface, subtype uint8, command any) bool {
+			if command == nil {
+				known, _ := iface.Lookup(interf, player.Command, subtype)
+				command = known.New()
+			}
+			body, _ := iface.Append(nil, command)
 			var refused atomic.Bool
 			answer := func(_ player.Header, _ []byte, err error) {
 				refused.Store(strings.Contains(fmt.Sprint(err), "is held by"))
@@ -72,22 +75,26 @@ func TestHoldRefusesArmsAndGrippers(t *testing.T) {
 		for _, c := range []struct {
 			interf  player.Interface
 			subtype uint8
+			command any
 			want    bool
 		}{
-			{player.InterfaceActarray, iface.CmdActarraySpeed, true},
-			{player.InterfaceLimb, iface.CmdLimbSetPosition, true},
-			{player.InterfaceGripper, iface.CmdGripperOpen, true},
-			{player.InterfaceLimb, iface.CmdLimbStop, false},
-			{player.InterfaceGripper, iface.CmdGripperStop, false},
-			{player.InterfacePTZ, iface.CmdPTZState, false},
+			{player.InterfaceActarray, iface.CmdActarraySpeed, &iface.ActarraySpeedCmd{Speed: 1}, true},
+			{player.InterfaceActarray, iface.CmdActarraySpeed, &iface.ActarraySpeedCmd{Joint: 2}, false},
+			{player.InterfaceActarray, iface.CmdActarrayMultiSpeed, &struct{ Speeds []float32 }{[]float32{0, 1}}, true},
+			{player.InterfaceActarray, iface.CmdActarrayMultiSpeed, &struct{ Speeds []float32 }{[]float32{0, 0}}, false},
+			{player.InterfaceLimb, iface.CmdLimbSetPosition, nil, true},
+			{player.InterfaceGripper, iface.CmdGripperOpen, nil, true},
+			{player.InterfaceLimb, iface.CmdLimbStop, nil, false},
+			{player.InterfaceGripper, iface.CmdGripperStop, nil, false},
+			{player.InterfacePTZ, iface.CmdPTZState, nil, false},
 		} {
-			if got := isRefused(c.interf, c.subtype); got != c.want {
+			if got := isRefused(c.interf, c.subtype, c.command); got != c.want {
 				t.Errorf("command %d of %s: refused is %t", c.subtype, c.interf, got)
 			}
 		}
-		d.at(1, "CMD 1 of ptz:0: ")
+		d.at(1, "CMD 3 of actarray:0: ", "CMD 1 of ptz:0: ")
 		d.send("", "release")
-		isRefused(player.InterfaceActarray, iface.CmdActarraySpeed)
+		isRefused(player.InterfaceActarray, iface.CmdActarraySpeed, &iface.ActarraySpeedCmd{Speed: 1})
 		d.at(2, "CMD 3 of actarray:0: ")
 	})
 }

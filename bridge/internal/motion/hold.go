@@ -133,7 +133,8 @@ func (m *Machine) heldBack(c *Command) bool {
 		return false
 	}
 	zeroVelocity := c.Kind == Stop && c.Scope == Known
-	return c.moves() || c.Opaque || c.MovesArm || zeroVelocity && m.taker != nil
+	mayMove := c.moves() || c.Opaque || c.MovesArm
+	return mayMove || zeroVelocity && m.taker != nil
 }
 
 // stopAll makes a stop due for every device, whoever has commanded it.

@@ -101,7 +101,7 @@ func (p *Pilot) inspect(c *motion.Command, h player.Header, body []byte) ([]byte
 	moves = moves && (h.Interf != player.InterfacePlanner || !p.guides.Load().Offline(c.Device))
 	if !ok || !moves && !powers {
 		c.Opaque = h.Type == player.Command && layout.Movable(h.Interf) && !p.guides.Load().Offline(c.Device)
-		c.MovesArm = movesArm(h)
+		c.MovesArm = movesArm(h, body)
 		return slices.Clone(body), nil
 	}
 	decoded := known.New()
@@ -128,14 +128,27 @@ func effectOf(h player.Header) (moves, powers bool) {
 }
 
 // movesArm reports whether a message can move an arm or a gripper.
-func movesArm(h player.Header) bool {
+func movesArm(h player.Header, body []byte) bool {
 	switch h.Interf {
 	case player.InterfaceActarray:
-		return h.Type == player.Command
+		return h.Type == player.Command && !stopsJoints(h.Subtype, body)
 	case player.InterfaceLimb:
 		return h.Type == player.Command && h.Subtype != iface.CmdLimbStop
 	case player.InterfaceGripper:
 		return h.Type == player.Command && h.Subtype != iface.CmdGripperStop
+	}
+	return false
+}
+
+// stopsJoints reports whether a command sets joints of an actarray to speed 0, which is its only stop.
+func stopsJoints(subtype uint8, body []byte) bool {
+	switch subtype {
+	case iface.CmdActarraySpeed:
+		var one iface.ActarraySpeedCmd
+		return iface.Decode(body, &one) == nil && one.Speed == 0
+	case iface.CmdActarrayMultiSpeed:
+		var all struct{ Speeds []float32 }
+		return iface.Decode(body, &all) == nil && !slices.ContainsFunc(all.Speeds, func(speed float32) bool { return speed != 0 })
 	}
 	return false
 }

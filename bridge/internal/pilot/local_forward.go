@@ -21,7 +21,8 @@ func (r *Local) Forward(at time.Duration, connection string, h player.Header, bo
 	c := &motion.Command{From: sender.Sender{ID: connection, Tied: true}, Device: layout.Bare(h.Addr), Expires: now.Add(defaultTTL), Streamed: true}
 	if moves, powers := effectOf(h); body == nil || !moves && !powers {
 		c.Opaque = h.Type == player.Command && layout.Movable(h.Interf)
-		c.MovesArm = movesArm(h)
+		encoded, _ := iface.Append(nil, body) // a body that cannot be encoded is no stop
+		c.MovesArm = movesArm(h, encoded)
 	} else if c.Kind, _, err = r.limits.apply(body, true); err != nil {
 		r.machine.Release(connection, motion.Failure, c.Device) // the program cannot know that its old motion continues
 		r.run(now)
