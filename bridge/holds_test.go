@@ -221,7 +221,7 @@ func TestHoldInDoubtIsLogged(t *testing.T) {
 	s.order(s.connect(s.active), "r0", "hold")
 	s.active.Kill()
 	s.edit(s.file, `robot = "r0"`, fmt.Sprintf("robot = \"r1\"\n[[player]]\naddress = %q\nrobot = \"r0\"", freeAddress(t)))
-	_, awaitWarning := s.startLogged(s.file, "belong to different robots")
+	_, awaitWarning := s.startLogged(s.file, "cannot be identified for certain")
 	awaitWarning("r1, r0")
 }
 

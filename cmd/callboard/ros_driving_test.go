@@ -313,6 +313,7 @@ func TestROSHoldOutlastsAChangeOfTheRobotKey(t *testing.T) {
 	d.command("hold", accepted)
 	d.reload(strings.Replace(d.tables, "robot = \"r0\"\n", "", 1))
 	d.shows("/api/robots", `"robot":"robot".*"state":"up".*"hold":`, true)
+	d.await(1, "cannot be identified for certain")
 	d.commander.send(`{"op":"command","id":"renamed","robot":"robot","name":"velocity","args":[0.5]}`)
 	d.commander.await(1, `is held by.*"id":"renamed"`)
 	d.reload(d.tables)

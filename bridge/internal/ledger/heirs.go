@@ -51,7 +51,7 @@ func (h heirs) ofStop(stop owed.Stop) (robots []Robot, sure bool) {
 }
 
 // ofHold returns the robots that may be a held one: those that may have its devices, and its
-// namesake. inDoubt reports that its name and its devices now belong to different robots.
+// namesake. inDoubt reports that one of them may be another robot.
 func (h heirs) ofHold(hold owed.Hold) (robots []Robot, inDoubt bool) {
 	namesake, named := h.byName[hold.Robot]
 	if named && namesake.Server.Address == hold.Address && h.digest(namesake.Server) == hold.Layout {
@@ -62,10 +62,11 @@ func (h heirs) ofHold(hold owed.Hold) (robots []Robot, inDoubt bool) {
 			robots = append(robots, Robot{s, index})
 		}
 	}
-	if !named || slices.Contains(robots, namesake) {
-		return robots, false
+	if named && !slices.Contains(robots, namesake) {
+		return append(robots, namesake), len(robots) > 0
 	}
-	return append(robots, namesake), len(robots) > 0
+	hasNothingInCommon := func(r Robot) bool { return r.Server.Address != hold.Address && r.name() != hold.Robot }
+	return robots, slices.ContainsFunc(robots, hasNothingInCommon)
 }
 
 // serversAt returns the servers at an address. A robot of a ROS bridge has the address

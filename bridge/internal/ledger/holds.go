@@ -166,8 +166,8 @@ func (l *Ledger) assignHolds(ended []Legacy) {
 	}
 	bequeath := func(h owed.Hold) bool {
 		robots, inDoubt := fresh.ofHold(h)
-		if inDoubt && !b.isTracked(h) {
-			l.config.Logger.Warn("a held robot's name and devices now belong to different robots, so all of them are held; release those that may move",
+		if inDoubt && !b.isTracked(h) { // an ended robot's record is offered by the store too
+			l.config.Logger.Warn("a held robot cannot be identified for certain, so all that may be it are held; check the holds",
 				"robot", h.Robot, "player", h.Address, "held", namesOf(robots))
 		}
 		return b.bequeath(h, robots)
