@@ -12,6 +12,7 @@ const (
 type Period struct {
 	gaps    [8]float32 // s, the latest; a ring
 	count   int
+	longest float32 // s, of all gaps
 	seconds float64
 	regular bool
 	even    bool // regular by a stricter test, which few series of events pass
@@ -27,12 +28,13 @@ func (p *Period) Add(gap float64) {
 	}
 	slot := &p.gaps[p.count%len(p.gaps)]
 	p.count++
+	p.longest = max(p.longest, float32(gap))
 	if old := float64(*slot); gap >= 1.01*old || old >= 1.01*gap {
 		*slot = float32(gap)
 		p.estimate()
 	}
 	if p.even && p.credit == 0 {
-		p.rested = p.rested || float64(slices.Max(p.gaps[:])) > Need{}.timeout(p.seconds)
+		p.rested = p.rested || float64(p.longest) > Need{}.timeout(p.seconds)
 	}
 	if p.even {
 		p.credit = min(p.credit+1, maxSteadyCredit)
@@ -43,6 +45,9 @@ func (p *Period) Add(gap float64) {
 
 // steady reports whether the gaps are even, or were for longer than they have been uneven.
 func (p *Period) steady() bool { return p.credit > 0 }
+
+// proven reports whether the gaps have been even for longer than a person keeps up a rhythm.
+func (p *Period) proven() bool { return p.credit > maxSteadyCredit/2 }
 
 // estimate takes the upper quartile, so that neither a burst nor one outage is the period.
 func (p *Period) estimate() {

@@ -4,14 +4,21 @@ package input
 // can press a button a few times in a rhythm, and its contact can bounce.
 func (in *Input) HasRate() bool {
 	stamps := &in.running.period
-	isProven := stamps.credit > maxSteadyCredit/2
 	switch {
-	case in.Switch && (stamps.rested || !in.Topic):
-		return isProven
 	case in.Topic:
 		// A simulated clock advances in steps, so steady messages can have uneven stamps. A burst
 		// within one step is not steady.
-		return stamps.steady() || in.messages.steady() && stamps.count >= leastSteadyGaps
+		return in.isSteadyBy(stamps) || in.isSteadyBy(&in.messages) && stamps.count >= leastSteadyGaps
+	case in.Switch:
+		return stamps.proven()
 	}
-	return stamps.regular && (isProven || stamps.timed)
+	return stamps.regular && (stamps.proven() || stamps.timed)
+}
+
+// isSteadyBy reports whether one of a topic's periods shows a rate. A switch that has rested needs more evidence.
+func (in *Input) isSteadyBy(period *Period) bool {
+	if in.Switch && period.rested {
+		return period.proven()
+	}
+	return period.steady()
 }
