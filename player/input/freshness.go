@@ -59,7 +59,7 @@ type freshness struct {
 	inBurst  bool
 	repeats  repeats
 
-	inherited bool // its usual lag is from before a reconnect or reset, and no reading has confirmed it
+	inherited bool // its usual lag is from before a reconnect or step, and no reading has confirmed it
 	ownSteps
 
 	arrival, running pace

@@ -59,6 +59,6 @@ func (r *Record) forgetSimulation() {
 	}
 }
 
-// LateSinceRestart reports whether the input has been late ever since a reconnect or clock reset.
+// LateSinceRestart reports whether the input has been late ever since a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
 func (in *Input) LateSinceRestart() bool { return in.inherited && in.delay > MinTimeout }

@@ -152,6 +152,10 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 			continue
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
+		if r.mayHide(in, sum, now) && sum < shownSeconds {
+			isCertain = true
+			in.inherited = true
+		}
 		if isCertain || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
 			shownSeconds = sum
@@ -165,6 +169,14 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	}
 	in.passed = r.stepCount - len(pending)
 	return shown > 0
+}
+
+// mayHide reports whether an input has been silent for long enough to return as late as steps
+// forward of some seconds. It then looks as if its own clock had not stepped, and must count as late.
+func (r *Record) mayHide(in *Input, seconds, now float64) bool {
+	silence := now - in.running.advanced
+	wasSilent := silence > in.Period().Seconds()+minStepForward
+	return r.Server == RealServer && !in.Sparse && wasSilent && seconds < 0 && -seconds <= silence+in.delay+minStepForward
 }
 
 // mayShow reports whether a reading can follow steps that add up to some seconds. If it were

@@ -42,6 +42,8 @@ var hardSchedules = map[string]schedule{
 	"a late robot reconnects":                    {faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}, during(disconnect, 14, 14.3)}},
 	"a reconnect without a scanner":              {scanners: 2, faults: []fault{during(loseScanner, 10, duration), during(disconnect, 11, 11.3)}},
 	"three quick presses":                        {faults: []fault{during(press, 9.39, 10.08), during(press, 10.13, 10.37), during(press, 10.59, 10.75), at(stepClock, 8.48, 0.9)}},
+	"a backlog evens out three presses":          {faults: []fault{throttled(15.97, 18.8, 0.3), during(press, 14.17, 14.41), during(press, 15.1, 15.68), during(press, 16.12, 16.39)}},
+	"a silent scanner returns a step late":       {faults: []fault{lag(8.75, 3), at(stepClock, 11.75, 3), during(dropScans, 8.68, 15.65)}},
 	"a reset during a press":                     {faults: []fault{during(press, 9, 16), at(stepClock, 9.1, -1000)}},
 	"a press after a short step back":            {faults: []fault{at(stepClock, 9, -1), during(press, 9.05, 16), at(stepClock, 10.15, -0.9)}},
 	"a press outlasts a frozen clock":            {faults: []fault{during(press, 6.07, 13.19), during(freezeClock, 6.17, 7.95)}},
