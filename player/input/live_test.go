@@ -126,3 +126,49 @@ func TestEchoedStampIsNoStep(t *testing.T) {
 		}
 	}
 }
+
+func TestStepDuringASilence(t *testing.T) {
+	silence := math.NaN()
+	// in returns a function of the elapsed time that has an offset before, during and after a silence.
+	in := func(before, during, after float64) func(float64) float64 {
+		return func(elapsed float64) float64 {
+			switch {
+			case elapsed < 10:
+				return elapsed + before
+			case elapsed < 12.5:
+				return elapsed + during
+			}
+			return elapsed + after
+		}
+	}
+	for name, c := range map[string]struct {
+		clock, other, silent func(elapsed float64) float64
+		isCurrent            bool
+	}{
+		"it returns with the step":                {in(0, 3, 3), in(0, 3, 3), in(0, silence, 3), true},
+		"it returns with a part of the step":      {in(0, 3, 3), in(0, 3, 3), in(0, silence, 1), false},
+		"it has a clock of its own":               {in(0, 2, 2), in(0, 2, 2), in(-500, silence, -500), true},
+		"another input only ends its lasting lag": {in(0, 0, 0), in(-2, 0, 0), in(0, silence, 0), true},
+	} {
+		record := input.Record{Live: true, Server: input.RealServer}
+		other := &input.Input{Name: "other"}
+		silent := &input.Input{Name: "silent"}
+		record.Add(other)
+		record.Add(silent)
+		for i := range 200 {
+			elapsed := float64(i) / 10
+			now := 100 + elapsed
+			record.Take(other, 1000+c.other(elapsed), now)
+			if stamp := c.silent(elapsed); !math.IsNaN(stamp) {
+				record.Take(silent, 1000+stamp, now)
+			}
+			record.Advance(now + 0.05)
+			if record.WantsRoundTrip() {
+				record.RoundTrip(now+0.05, 1000+c.clock(elapsed+0.05))
+			}
+		}
+		if got := record.Expiry(silent, input.Need{}).Current(); got != c.isCurrent {
+			t.Errorf("%s: current is %t", name, got)
+		}
+	}
+}

@@ -12,7 +12,7 @@ const (
 type Period struct {
 	gaps    [8]float32 // s, the latest; a ring
 	count   int
-	longest float32 // s, of all gaps
+	longest float32 // s, of the gaps since they were last even
 	seconds float64
 	regular bool
 	even    bool // regular by a stricter test, which few series of events pass
@@ -38,6 +38,7 @@ func (p *Period) Add(gap float64) {
 	}
 	if p.even {
 		p.credit = min(p.credit+1, maxSteadyCredit)
+		p.longest = 0
 	} else {
 		p.credit = max(p.credit-1, 0)
 	}

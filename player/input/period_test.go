@@ -2,6 +2,7 @@ package input
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -48,5 +49,17 @@ func TestOneLongGapIsNoPeriod(t *testing.T) {
 	p.Add(4)
 	if p.Seconds() != 4 {
 		t.Errorf("the period is %v s after two gaps, want 4", p.Seconds())
+	}
+}
+
+func TestOutageIsNoRest(t *testing.T) {
+	var p Period
+	for _, gaps := range [][]float64{slices.Repeat([]float64{0.1}, 6), {5}, slices.Repeat([]float64{0.1}, 8), slices.Repeat([]float64{0.05, 0.15}, 20), slices.Repeat([]float64{0.1}, 8)} {
+		for _, gap := range gaps {
+			p.Add(gap)
+		}
+	}
+	if p.rested {
+		t.Error("a heartbeat counts as a button, because it had an outage long ago")
 	}
 }

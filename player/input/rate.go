@@ -17,7 +17,8 @@ func (in *Input) HasRate() bool {
 
 // isSteadyBy reports whether one of a topic's periods shows a rate. A switch that has rested needs more evidence.
 func (in *Input) isSteadyBy(period *Period) bool {
-	if in.Switch && period.rested {
+	hasRested := in.running.period.rested || in.messages.rested
+	if in.Switch && hasRested {
 		return period.proven()
 	}
 	return period.steady()

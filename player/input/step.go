@@ -19,6 +19,7 @@ const (
 type clockStep struct {
 	seconds float64
 	at      float64 // the running time at which it was first seen
+	fromLag float64 // the usual lag, before it, of the input that showed it
 }
 
 // clockSteps are the latest steps, oldest first.
@@ -40,11 +41,11 @@ type ownSteps struct {
 	overPeer float64 // its usual lag minus that one's, when both were last on time
 }
 
-func (s *clockSteps) addStep(seconds, at float64) {
+func (s *clockSteps) addStep(step clockStep) {
 	if len(s.steps) == maxSteps {
 		s.steps = append(s.steps[:0], s.steps[1:]...)
 	}
-	s.steps = append(s.steps, clockStep{seconds, at})
+	s.steps = append(s.steps, step)
 	s.stepCount++
 }
 
@@ -134,7 +135,7 @@ func (in *Input) isAhead(lag float64) bool {
 
 // addOwnStep lists a step that an input is the first to show.
 func (r *Record) addOwnStep(in *Input, seconds, now float64) {
-	r.addStep(seconds, now)
+	r.addStep(clockStep{seconds: seconds, at: now, fromLag: in.usualLag - seconds})
 	in.passed = r.stepCount
 }
 
@@ -146,21 +147,21 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	shown := 0
 	shownSeconds := 0.0
 	sum := 0.0
+	isUnconfirmed := false
 	for i, step := range pending {
 		sum += step.seconds
 		if !in.mayShow(sum, lag) {
 			continue
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
-		if r.mayHide(in, sum, now) && sum < shownSeconds {
-			isCertain = true
-			in.inherited = true
-		}
-		if isCertain || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
+		isAssumed := sum < shownSeconds && step.isOfClockWith(in.usualLag+sum-step.seconds) && r.mayHide(in, grown-sum, now)
+		if isCertain || isAssumed || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
 			shownSeconds = sum
+			isUnconfirmed = isAssumed
 		}
 	}
+	in.inherited = in.inherited || isUnconfirmed
 	in.shift(shownSeconds)
 	pending = pending[shown:]
 	taken := now - (lag - in.usualLag)
@@ -171,12 +172,19 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	return shown > 0
 }
 
-// mayHide reports whether an input has been silent for long enough to return as late as steps
-// forward of some seconds. It then looks as if its own clock had not stepped, and must count as late.
-func (r *Record) mayHide(in *Input, seconds, now float64) bool {
+// isOfClockWith reports whether the step is one forward that began at about a lag. One that ends
+// there has only brought another clock, or a late input, into line.
+func (s clockStep) isOfClockWith(lag float64) bool { return math.Abs(lag-s.fromLag) < -s.seconds/2 }
+
+// mayHide reports whether an input has been silent for long enough to return with some added
+// delay. After a step forward, that looks as if its own clock had not stepped.
+func (r *Record) mayHide(in *Input, addedDelay, now float64) bool {
+	if r.Server != RealServer || in.Sparse {
+		return false
+	}
 	silence := now - in.running.advanced
 	wasSilent := silence > in.Period().Seconds()+minStepForward
-	return r.Server == RealServer && !in.Sparse && wasSilent && seconds < 0 && -seconds <= silence+in.delay+minStepForward
+	return wasSilent && addedDelay <= silence+minStepForward
 }
 
 // mayShow reports whether a reading can follow steps that add up to some seconds. If it were
@@ -204,7 +212,7 @@ func (r *Record) followServer(newest front, serverClock, sent float64) {
 	isEcho := slices.ContainsFunc(r.inputs, func(in *Input) bool { return in.stamp == serverClock || in.stamp == r.serverClock })
 	isMissed := newest.input.delay > suspectDelay || !isEcho && r.mayMiss(newest, lost)
 	if r.Server == RealServer && isStep && isNew && isMissed {
-		r.addStep(lost, r.now.running)
+		r.addStep(clockStep{seconds: lost, at: r.now.running, fromLag: newest.input.usualLag})
 	}
 }
 

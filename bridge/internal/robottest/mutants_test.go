@@ -50,7 +50,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a fast simulator outruns no backlog", In: "Record.mayOutrunBacklog", From: "r.gained > MinTimeout", To: "false"},
 		{Rule: "a late scanner does not slow running time", In: "Record.keepUp", From: "other.offset == 0 && other.stamps.begun && !other.Sparse {\n\t\t\tgain = min(gain, stamp-other.stamp)", To: "other.stamps.begun {\ngain = min(gain, stamp-other.stamp-other.offset)"},
 		{Rule: "a few presses are no rate", In: "Input.isSteadyBy", From: "in.Switch &&", To: "false &&"},
-		{Rule: "a silence hides no step", In: "Record.mayHide", From: "&& wasSilent", To: "&& wasSilent && false"},
+		{Rule: "a silence hides no step", In: "Record.mayHide", From: "return wasSilent", To: "return false && wasSilent"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
 	"../../../subscribe/view": {
