@@ -26,6 +26,7 @@ var (
 type watched struct {
 	*Robot
 	now          float64
+	behind       float64 // s by which the base's stamps are
 	devices      []*player.Device
 	clients      *subscribe.Session
 	subscription *subscribe.Subscription
@@ -79,7 +80,7 @@ func (w *watched) setRule(rule judge.Rule) {
 func (w *watched) run(seconds float64, each func()) {
 	for range int(math.Round(seconds * 10)) {
 		w.now += 0.1
-		w.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: w.now, Payload: &iface.Position2DData{}})
+		w.Arrive(player.Reading{Device: base, Subtype: iface.DataPosition2DState, Time: w.now - w.behind, Payload: &iface.Position2DData{}})
 		if each != nil {
 			each()
 		}
@@ -302,5 +303,33 @@ func TestShortStepBackHardlyDelaysAPublishedButton(t *testing.T) {
 	}
 	if !w.latched {
 		t.Error("no latch within 0.4 s")
+	}
+}
+
+func TestInterruptedForLatches(t *testing.T) {
+	const timeout = 1
+	for name, c := range map[string]struct {
+		pressedFor, stepBack float64
+		timeout              float64
+		latches              bool
+	}{
+		"a press outlasts the timeout":    {pressedFor: 4, timeout: timeout, latches: true},
+		"a tap outlasts the timeout":      {pressedFor: 1.3, timeout: timeout},
+		"the clock resets during a press": {pressedFor: 1.8, stepBack: 20, latches: true},
+		"the clock resets during a tap":   {pressedFor: 1.2, stepBack: 20},
+	} {
+		w := newWatched(t, judge.Rule{When: `topic("range").data < 1`, For: 1.5, Timeout: c.timeout}, rangeTopic)
+		w.run(3, nil)
+		w.publish(w.now, 5)
+		w.run(0.5, nil)
+		w.publish(w.now, 0)
+		w.run(0.8, nil)
+		w.behind = c.stepBack
+		w.run(c.pressedFor-0.8, nil)
+		w.publish(w.now-w.behind, 5)
+		w.run(3, nil)
+		if w.latched != c.latches {
+			t.Errorf("%s: latched is %t", name, w.latched)
+		}
 	}
 }

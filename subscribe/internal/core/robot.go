@@ -140,6 +140,7 @@ func (r *Robot) step(change func()) {
 }
 
 func (r *Robot) decide() {
+	judge.MayHaveLasted(r.monitor, r.rules.latch)
 	r.rules.restrain(r.monitor)
 	r.putOut()
 }

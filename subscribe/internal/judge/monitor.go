@@ -37,6 +37,9 @@ type Monitor struct {
 	up         bool
 	connection int // counts the calls of Up
 
+	hasInterrupted bool  // some watch may be pending and interrupted
+	mayHaveLasted  []int // rules that are to latch
+
 	timeline
 	ticks    input.Record // of a robot whose ticks keep up with its readings
 	tick     input.Input
@@ -225,6 +228,9 @@ func (m *Monitor) observe(a *view.Arrival) {
 		return
 	}
 	m.advance()
+	for i := 0; a.Back && i < len(m.watches); i++ {
+		m.interrupt(&m.watches[i])
+	}
 	m.markPose(a)
 	if a.IsBase() {
 		m.recordOdometry(a)
@@ -285,6 +291,9 @@ func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
 	t.value = value
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
+	if w.latchesLater() && lack.Cause == "" {
+		m.notePending(w)
+	}
 	t.holdsWithout = 0
 	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 && m.holdsWithout(w, a, outdated) {
 		t.holdsWithout = outdated
@@ -314,6 +323,9 @@ func (m *Monitor) report(w *watch, at instant) {
 	}
 	w.state = state
 	w.reported = true
+	if state.Blind() && w.latchesLater() && !w.rule.Action.IgnoresBlind {
+		m.interrupt(w)
+	}
 	if state.Proven() && !w.heldInSight {
 		w.heldInSight = true
 		w.firstHeldAt = at.shown

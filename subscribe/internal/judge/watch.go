@@ -34,6 +34,7 @@ type watch struct {
 
 	supply   supply
 	test     test
+	pending  pending
 	state    State
 	reported bool // the state has been passed on
 
