@@ -161,7 +161,7 @@ func (r *Record) shareDelay(in *Input) {
 	}
 	for _, other := range r.inputs {
 		isSameStep := math.Abs(other.stamp-in.stamp) <= suspectDelay+rounding
-		if isSameStep && other.lagCount > 0 && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
+		if isSameStep && other.lagCount > 0 && !r.precedesRestart(other) && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
 			in.usualLag = min(in.usualLag, other.usualLag+suspectDelay)
 		}
 	}

@@ -57,11 +57,13 @@ func (s *clockSteps) pending(in *Input) []clockStep {
 // takeReset takes a stamp that is below the input's highest after a reset or a reconnect.
 func (r *Record) takeReset(in *Input) {
 	in.stamp = math.Inf(-1)
-	if r.Server == RealServer {
+	staysLate := r.Server == SimulatedServer && !r.Unpaced && in.delay > MinTimeout
+	if r.Server == RealServer || staysLate {
 		in.inherited = true
 		in.wentBack = true
 	} else { // a simulation or recording begins again
 		in.lagCount = 0
+		r.restartedAt = r.now.running
 	}
 }
 
@@ -232,7 +234,7 @@ func (r *Record) followPeer(in *Input, lag, now float64) {
 	leapt := in.delay > MinTimeout && in.lastLag-lag > minStepForward+in.Period().Seconds()
 	hasUsualDistance := math.Abs(behindPeer) < suspectDelay/2 && !mayPrecedeStep
 	switch {
-	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount:
+	case peer.lagCount == 0, peer.delay > 2*suspectDelay, peer.passed != r.stepCount, r.precedesRestart(in):
 	case leapt && behindPeer > minStepForward && r.Server == RealServer: // it may be a step that a backlog hid in the peer
 		if now-peer.running.advanced > MinTimeout { // a silent peer cannot rule out a step
 			in.shift(lag - in.lastLag)

@@ -24,7 +24,8 @@ type timeline struct {
 	lost   float64 // arrival time minus running time
 	origin float64 // of a recording: reading time minus running time
 
-	excuses []excuse // oldest first
+	excuses     []excuse // oldest first
+	restartedAt float64  // the running time at which a simulation last began again on this connection
 
 	replied     bool    // a round trip has ended
 	sharesClock bool    // the server's clock is that of the stamps
@@ -138,7 +139,7 @@ func (r *Record) front() (f front, ok bool) {
 	f.taken = math.Inf(-1)
 	f.clock = math.Inf(-1)
 	// An input with few readings may have had them all in one backlog, and then shows no delay.
-	showsDelay := func(in *Input) bool { return in.lagCount > 1 && !in.Sparse }
+	showsDelay := func(in *Input) bool { return in.lagCount > 1 && !in.Sparse && !r.precedesRestart(in) }
 	anyShowsDelay := slices.ContainsFunc(r.inputs, showsDelay)
 	for _, in := range r.inputs {
 		if in.Published || !in.heard || anyShowsDelay && !showsDelay(in) {
@@ -164,6 +165,11 @@ func (r *Record) front() (f front, ok bool) {
 		f.clock = r.clock
 	}
 	return f, r.hasClock && finite(f.taken)
+}
+
+// precedesRestart reports whether a simulation has begun again since an input's latest reading was taken.
+func (r *Record) precedesRestart(in *Input) bool {
+	return r.Server == SimulatedServer && in.running.advanced-in.delay < r.restartedAt-suspectDelay
 }
 
 // mayMiss reports whether even the newest reading may precede a step of some seconds. During a
