@@ -31,12 +31,16 @@ type watched struct {
 	clients      *subscribe.Session
 	subscription *subscribe.Subscription
 	latched      bool
+	latches      int
 	matcher      *subscribe.Matcher // of the rule
 	book         *Rulebook
 }
 
 func (w *watched) take(ready *Ready) {
-	w.latched = w.latched || slices.ContainsFunc(ready.Events, func(e Event) bool { return e.Kind == Latched })
+	if slices.ContainsFunc(ready.Events, func(e Event) bool { return e.Kind == Latched }) {
+		w.latched = true
+		w.latches++
+	}
 }
 
 func must[T any](value T, err error) T {
@@ -330,6 +334,32 @@ func TestInterruptedForLatches(t *testing.T) {
 		w.run(3, nil)
 		if w.latched != c.latches {
 			t.Errorf("%s: latched is %t", name, w.latched)
+		}
+	}
+}
+
+func TestOnePressLatchesOnce(t *testing.T) {
+	for name, interrupt := range map[string]func(w *watched){
+		"a reset": func(w *watched) { w.behind = 20 },
+		"a reconnect": func(w *watched) {
+			w.reconnect()
+			w.publish(w.now, 0)
+		},
+		"an outage, after which it is false": func(w *watched) {
+			w.Down()
+			w.now += 30
+			w.Up(w.devices, input.RealServer)
+			w.publish(w.now, 5)
+		},
+	} {
+		w := newWatched(t, judge.Rule{When: `topic("range").data < 1`, For: 3}, rangeTopic)
+		w.run(3, nil)
+		w.publish(w.now, 0)
+		w.run(1, nil)
+		interrupt(w)
+		w.run(10, nil)
+		if w.latches != 1 {
+			t.Errorf("%s: it has latched %d times", name, w.latches)
 		}
 	}
 }

@@ -140,7 +140,7 @@ func (r *Robot) step(change func()) {
 }
 
 func (r *Robot) decide() {
-	judge.MayHaveLasted(r.monitor, r.rules.latch)
+	judge.TakeEarlyLatches(r.monitor, r.rules.latch)
 	r.rules.restrain(r.monitor)
 	r.putOut()
 }
@@ -266,7 +266,7 @@ func (r *Robot) Flush() {
 func (r *Robot) Down() {
 	r.Flush()
 	if r.session != nil && r.evidence == nil {
-		r.step(r.latchPending)
+		r.step(func() { judge.EndCountdowns(r.monitor) })
 	}
 	r.up = false
 	r.devices = nil
@@ -278,16 +278,6 @@ func (r *Robot) Down() {
 	}
 	if s := r.input(); s != nil {
 		s.Down()
-	}
-}
-
-// latchPending latches the rules that are true and still wait for their `for`. The connection
-// ends, so nothing will show whether that would have passed.
-func (r *Robot) latchPending() {
-	for i := range r.rules.records {
-		if r.rules.rules[i].Action.Latch && judge.IsPending(r.monitor, i) {
-			r.rules.latch(i, r.config.Clock())
-		}
 	}
 }
 

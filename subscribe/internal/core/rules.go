@@ -17,6 +17,7 @@ const (
 // ruleSet turns the states of one robot's rules into limits, latches and events.
 type ruleSet struct {
 	rules   []judge.Rule
+	monitor *judge.Monitor
 	records []record // by rule
 	standby bool
 
@@ -51,6 +52,7 @@ func (s *ruleSet) adopt(rules []judge.Rule, monitor *judge.Monitor, now float64)
 		}
 	}
 	s.rules = rules
+	s.monitor = monitor
 	s.records = records
 	for i := range records {
 		r := &records[i]
@@ -110,7 +112,7 @@ func (s *ruleSet) enter(i int, state judge.State, at float64) {
 
 func (s *ruleSet) reviewLatch(i int, at float64) {
 	r := &s.records[i]
-	if r.restraint.Latches(&s.rules[i], r.State) {
+	if r.restraint.Latches(&s.rules[i], r.State) && !judge.HasLatchedEarly(s.monitor, i) {
 		s.latch(i, at)
 	}
 }

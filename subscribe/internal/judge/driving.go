@@ -46,9 +46,3 @@ func Expire(m *Monitor, now float64) {
 		m.report(w, instant{elapsed, now}) // one of its bounds may have expired
 	}
 }
-
-// IsPending reports whether a rule's condition is true, but has not been for as long as its `for` asks.
-func IsPending(m *Monitor, rule int) bool {
-	w := &m.watches[rule]
-	return w.probe != nil && !w.state.Holds && m.session.IsTrue(w.probe.Subscription)
-}

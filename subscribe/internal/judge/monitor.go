@@ -37,8 +37,8 @@ type Monitor struct {
 	up         bool
 	connection int // counts the calls of Up
 
-	hasInterrupted bool  // some watch may be pending and interrupted
-	mayHaveLasted  []int // rules that are to latch
+	hasInterrupted bool  // the countdown of some watch may be interrupted
+	earlyLatches   []int // rules, until TakeEarlyLatches
 
 	timeline
 	ticks    input.Record // of a robot whose ticks keep up with its readings
@@ -85,6 +85,9 @@ func (m *Monitor) Adopt(c *Criteria) {
 		w.index = i
 		if i < len(c.rules) {
 			w.rule = &c.rules[i]
+		}
+		if !w.hasCountdown() {
+			w.countdown = countdown{}
 		}
 	}
 	m.linkBounds()
@@ -228,8 +231,8 @@ func (m *Monitor) observe(a *view.Arrival) {
 		return
 	}
 	m.advance()
-	for i := 0; a.Back && i < len(m.watches); i++ {
-		m.interrupt(&m.watches[i])
+	if a.Back {
+		m.interruptAll()
 	}
 	m.markPose(a)
 	if a.IsBase() {
@@ -291,8 +294,8 @@ func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
 	t.value = value
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
-	if w.latchesLater() && lack.Cause == "" {
-		m.notePending(w)
+	if w.hasCountdown() && lack.Cause == "" {
+		m.noteCountdown(w)
 	}
 	t.holdsWithout = 0
 	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 && m.holdsWithout(w, a, outdated) {
@@ -323,7 +326,8 @@ func (m *Monitor) report(w *watch, at instant) {
 	}
 	w.state = state
 	w.reported = true
-	if state.Blind() && w.latchesLater() && !w.rule.Action.IgnoresBlind {
+	lacksInput := state.Blind() && state.Lack.Cause != condition.Filling
+	if lacksInput && w.hasCountdown() && !w.rule.Action.IgnoresBlind {
 		m.interrupt(w)
 	}
 	if state.Proven() && !w.heldInSight {

@@ -32,11 +32,11 @@ type watch struct {
 	bound  *bound   // nil unless it watches one of the rule's bounds instead of its condition
 	bounds []*watch // those that do
 
-	supply   supply
-	test     test
-	pending  pending
-	state    State
-	reported bool // the state has been passed on
+	supply    supply
+	test      test
+	countdown countdown
+	state     State
+	reported  bool // the state has been passed on
 
 	lateTicks bool           // ticks test it long after their readings
 	backlog   []supplyChange // that those have not reached yet
