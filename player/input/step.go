@@ -36,6 +36,11 @@ type ownSteps struct {
 	wentBack bool    // its next stamp follows a step back
 	passed   int     // the steps that its usual lag allows for
 
+	// Of its latest reset in a simulation, in running time.
+	wasLate          bool
+	takenBeforeReset float64 // its last reading
+	resetAt          float64
+
 	peer     *Input  // another device of the robot
 	peerName string  // which outlasts a reconnect
 	overPeer float64 // its usual lag minus that one's, when both were last on time
@@ -57,14 +62,29 @@ func (s *clockSteps) pending(in *Input) []clockStep {
 // takeReset takes a stamp that is below the input's highest after a reset or a reconnect.
 func (r *Record) takeReset(in *Input) {
 	in.stamp = math.Inf(-1)
-	staysLate := r.Server == SimulatedServer && !r.Unpaced && in.delay > MinTimeout
-	if r.Server == RealServer || staysLate {
+	if r.Server == RealServer {
 		in.inherited = true
 		in.wentBack = true
-	} else { // a simulation or recording begins again
-		in.lagCount = 0
+		return
+	}
+	in.lagCount = 0 // a simulation or recording begins again
+	in.wasLate = r.Server == SimulatedServer && !r.Unpaced && in.delay > MinTimeout
+	in.takenBeforeReset = in.running.advanced - in.delay
+	in.resetAt = r.now.running
+	if !in.wasLate {
 		r.restartedAt = r.now.running
 	}
+}
+
+// keepDistance measures an input that was late when its simulation began again by its usual
+// distance from its peer, once that has begun again too.
+func (in *Input) keepDistance() {
+	if !in.wasLate || in.peer == nil || in.peer.resetAt <= in.takenBeforeReset {
+		return
+	}
+	in.wasLate = false
+	in.usualLag = min(in.usualLag, in.peer.usualLag+in.overPeer)
+	in.delay = max(0, in.lastLag-in.usualLag)
 }
 
 // noticeShortStep takes any other stamp that is not above the input's highest. A backlog never
@@ -95,6 +115,7 @@ func (r *Record) measureAcrossSteps(in *Input, now float64, byStamps bool) {
 	in.measureDelay(now, byStamps)
 	if in.lagCount <= learningReadings {
 		r.shareDelay(in)
+		in.keepDistance()
 	}
 	if fall := usualLag - in.usualLag; isAhead && fall >= minStepForward {
 		r.addOwnStep(in, -fall, now)
@@ -156,7 +177,8 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 			continue
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
-		isAssumed := sum < shownSeconds && step.isOfClockWith(in.usualLag+sum-step.seconds) && r.mayHide(in, grown-sum, now)
+		lagBeforeStep := in.usualLag + sum - step.seconds
+		isAssumed := sum < shownSeconds && step.leftBehind(lagBeforeStep) && r.mayHide(in, grown-sum, now)
 		if isCertain || isAssumed || math.Abs(grown-sum) < math.Abs(grown-shownSeconds) {
 			shown = i + 1
 			shownSeconds = sum
@@ -174,9 +196,9 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	return shown > 0
 }
 
-// isOfClockWith reports whether the step is one forward that began at about a lag. One that ends
-// there has only brought another clock, or a late input, into line.
-func (s clockStep) isOfClockWith(lag float64) bool { return math.Abs(lag-s.fromLag) < -s.seconds/2 }
+// leftBehind reports whether it is a step forward of a clock that agreed with an input's usual lag.
+// Any other step is of another clock, or is the recovery of an input that was late from its start.
+func (s clockStep) leftBehind(lag float64) bool { return math.Abs(lag-s.fromLag) < -s.seconds/2 }
 
 // mayHide reports whether an input has been silent for long enough to return with some added
 // delay. After a step forward, that looks as if its own clock had not stepped.
