@@ -64,6 +64,9 @@ func (m *Member) dropHolds(c claim) []string {
 	keys := owed.NewKeys(c.Owed)
 	holds := keys.Holds()
 	for _, h := range holds {
+		if h.Detail != "" {
+			continue
+		}
 		m.log.Warn("a held robot has left the fleet for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
 	}
 	maps.Copy(keys, owed.HoldChanges(nil, holds))
@@ -76,7 +79,7 @@ func (m *Member) warnAbandonedHolds() {
 	for _, key := range m.board.abandoned() {
 		for _, h := range owed.NewKeys(m.board.claims[key].Owed).Holds() {
 			warned[h] = true
-			if !m.warnedHolds[h] {
+			if h.Detail == "" && !m.warnedHolds[h] {
 				m.log.Warn("a hold is stored for a Player server that was removed from the fleet; it applies again when the robot is added", "robot", h.Robot, "player", h.Address)
 			}
 		}

@@ -46,6 +46,7 @@ func (p *lockstepPatterns) expand(m protocol.Command) (all []protocol.Command, e
 		if m.Matches(robot) {
 			one := m
 			one.Robot = robot
+			one.SelectedBy = m.Robot
 			all = append(all, one)
 		}
 	}
@@ -67,7 +68,7 @@ func (s *session) lockstepCommand(ctx context.Context, m protocol.Command) (any,
 	if err != nil {
 		return nil, err
 	}
-	var all protocol.PatternResult
+	all := protocol.PatternResult{LockedOut: m.Reason != ""}
 	for _, one := range expanded {
 		result, err := s.server.lockstep.Command(ctx, *s.grant, one)
 		all.Robots = append(all.Robots, protocol.NewRobotResult(one.Robot, result, err))

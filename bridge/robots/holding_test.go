@@ -92,7 +92,7 @@ func TestHoldRefusesArmsAndGrippers(t *testing.T) {
 				t.Errorf("command %d of %s: refused is %t", c.subtype, c.interf, got)
 			}
 		}
-		d.at(1, "CMD 3 of actarray:0: ", "CMD 1 of ptz:0: ")
+		d.at(1, "CMD 3 of actarray:0: ", "CMD 2 of limb:0: ", "CMD 3 of gripper:0: ", "CMD 1 of ptz:0: ")
 		d.send("", "release")
 		isRefused(player.InterfaceActarray, iface.CmdActarraySpeed, &iface.ActarraySpeedCmd{Speed: 1})
 		d.at(2, "CMD 3 of actarray:0: ")
@@ -186,4 +186,28 @@ func TestHoldKeepsSimulatedRobotFromWandering(t *testing.T) {
 		d.send("", "release")
 		d.at(20)
 	}, func(c *robots.Config) { c.Servers[0].Simulation = &robots.Simulation{Address: c.Servers[0].Address} })
+}
+
+func TestHoldStopsArmsButKeepsAGrip(t *testing.T) {
+	for gripper, gripperStops := range map[uint8][]string{iface.CmdGripperOpen: {"CMD 3 of gripper:0: "}, iface.CmdGripperClose: nil} {
+		inBubbleWith(t, baseWith(player.InterfaceActarray, player.InterfaceLimb, player.InterfaceGripper), func(d *driven) {
+			forward := func(interf player.Interface, subtype uint8, command any) string {
+				var body []byte
+				if command != nil {
+					body, _ = iface.Append(nil, command)
+				}
+				header := player.Header{Addr: player.Addr{Interf: interf}, Type: player.Command, Subtype: subtype}
+				if err := d.Forward(tied("a"), "r0", header, body, nil); err != nil {
+					t.Error(err)
+				}
+				return fmt.Sprintf("CMD %d of %s:0: ", subtype, interf)
+			}
+			d.at(0.1,
+				forward(player.InterfaceActarray, iface.CmdActarrayPos, &iface.ActarrayPositionCmd{Joint: 2, Position: 1}),
+				forward(player.InterfaceLimb, iface.CmdLimbHome, nil),
+				forward(player.InterfaceGripper, gripper, nil))
+			d.sendAs(operator, "", "hold")
+			d.at(1, append([]string{stops, "CMD 3 of actarray:0: ", "CMD 2 of limb:0: "}, gripperStops...)...)
+		})
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/clipwriter"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
@@ -111,6 +112,9 @@ type Config struct {
 	// error prevents the sending; automatic stops are retried. Default: no error.
 	// ErrInDoubt prevents everything but stops.
 	Fence func(ctx context.Context, robot string) error
+	// Stranded reports whether the broker ends because it has lost its store. No client could stop the robots
+	// afterwards, so they all stop. Default: false.
+	Stranded func() bool
 	// Recorded says that the servers replay a recording, so Command only pauses and resumes it.
 	Recorded bool
 	// Proximity configures the worlds' stages. It must equal the Matcher's.
@@ -175,6 +179,7 @@ type Robots struct {
 	clips    *clipwriter.Writer
 
 	ledger    *ledger.Ledger
+	orders    holds.Book
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
 

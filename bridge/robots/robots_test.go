@@ -59,7 +59,7 @@ func (b *base) Handle(c *server.Call) {
 		b.note(c, fmt.Sprint(p.Pos, p.State))
 	case *iface.Position2DCmdCar, *iface.Position2DCmdVelHead, *iface.Position3DCmdVel, *iface.Position3DCmdPos, *iface.Position1DCmdVel:
 		b.note(c, fmt.Sprint(p))
-	case *iface.ActarraySpeedCmd, *iface.PTZCmd:
+	case *iface.ActarraySpeedCmd, *iface.ActarrayPositionCmd, *iface.PTZCmd:
 		b.note(c)
 	case *iface.PlannerEnableReq:
 		b.note(c, fmt.Sprint(p.State))
@@ -86,6 +86,9 @@ func (b *base) Handle(c *server.Call) {
 		}
 		c.Ack(p)
 	default:
+		if interf := c.Header.Interf; c.Header.Type == player.Command && (interf == player.InterfaceLimb || interf == player.InterfaceGripper) {
+			b.note(c)
+		}
 		if lag := b.lag.Load(); lag > 0 {
 			time.AfterFunc(time.Duration(lag), func() { c.Nack(nil) })
 			return

@@ -86,6 +86,7 @@ func (r *Robots) Run(ctx context.Context) error {
 	defer polling.Wait()
 	polling.Go(func() { r.comparing.hub.Run(ctx) })
 	polling.Go(func() { r.activateLedger(ctx) })
+	polling.Go(func() { r.followOrders(ctx) })
 	polling.Go(func() { r.meetDeadlines(ctx) })
 	polling.Go(func() { r.keepTime(ctx) })
 	r.changing.Lock()

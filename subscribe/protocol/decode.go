@@ -85,7 +85,7 @@ func (o *object) message() (any, *Invalid) {
 		return m, o.take(false, fields{
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
 			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
-			"untimed": truth(&m.Untimed),
+			"untimed": truth(&m.Untimed), "reason": text(&m.Reason), "label": text(&m.Label),
 		})
 	case OpStep:
 		return nil, &Invalid{Code: BadMessage, Field: "op", Message: `"step" works only in a controller; start this program with callboard run WORLD --controller COMMAND`}
@@ -142,7 +142,7 @@ func check(m any) *Invalid {
 		}
 		return validKey(m.Key)
 	case *Command:
-		i := firstInvalid(validID(m.ID), required("robot", m.Robot), required("name", m.Name), validSeconds("ttl", m.TTL), validKey(m.Key))
+		i := firstInvalid(validID(m.ID), required("robot", m.Robot), required("name", m.Name), validSeconds("ttl", m.TTL), validKey(m.Key), m.checkHoldTexts())
 		if i != nil {
 			i.Code = BadMessage
 		}

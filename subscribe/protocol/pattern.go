@@ -27,6 +27,8 @@ func (c Command) CheckPattern() error {
 	switch _, err := path.Match(c.Robot, ""); {
 	case err != nil:
 		why = fmt.Sprintf("%.64q is not a valid pattern; expected a name, or one with *, ? or [a-z]", c.Robot)
+	case len(c.Robot) > MaxID:
+		why = fmt.Sprintf("the pattern has %d bytes; the limit is %d", len(c.Robot), MaxID)
 	case len(c.Args) > 0:
 		why = fmt.Sprintf("command %s got %d arguments; expected no arguments", c.Name, len(c.Args))
 	case c.Key != "":
@@ -48,7 +50,12 @@ func NewRobotResult(robot string, result any, err error) RobotResult {
 		problem := ProblemOf(err)
 		return RobotResult{Robot: robot, Error: &ErrorInfo{Code: problem.Code, Message: problem.Message}}
 	}
-	return RobotResult{Robot: robot, OK: true, Warnings: resultAs[HoldResult](result).Warnings}
+	held := resultAs[HoldResult](result)
+	outcome := RobotResult{Robot: robot, OK: true, Released: held.Released}
+	if len(held.Warnings) > 0 {
+		outcome.Warnings = held.Warnings
+	}
+	return outcome
 }
 
 // resultAs converts a command's result, decoded or not. Other results give the zero value.

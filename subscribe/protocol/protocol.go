@@ -204,6 +204,12 @@ type Command struct {
 	// Untimed says that a velocity's duration only guards against its sender's failure. The
 	// robot's command timeout then applies too, as if it had none.
 	Untimed bool `json:"untimed,omitempty"`
+	// Reason makes a hold a lock-out: it refuses take, and a release must name the robot or repeat the pattern.
+	Reason string `json:"reason,omitempty"`
+	// Label marks a hold. A release with a label ends only the holds that have it.
+	Label string `json:"label,omitempty"`
+	// SelectedBy is the pattern that a lockstep broker has replaced by Robot. Clients leave it empty.
+	SelectedBy string `json:"-"`
 }
 
 // OfWorld reports whether the command acts on all robots of a simulation, whichever it names.

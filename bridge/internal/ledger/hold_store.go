@@ -3,17 +3,18 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/owed"
-	"callboard/subscribe/protocol"
 )
 
-// StoreHold records the hold of a robot that has inherited; nil clears it. Calls for one robot
+// StoreHold records the holds of a robot that has inherited. Calls for one robot
 // must not overlap. After an error, call it again.
-func (l *Ledger) StoreHold(ctx context.Context, r Robot, hold *protocol.Hold) error {
+func (l *Ledger) StoreHold(ctx context.Context, r Robot, list holds.List) error {
 	l.mu.Lock()
 	entry := l.holds.find(r)
-	entry.set(hold)
+	entry.set(list)
 	entry.server.changes++
 	change := entry.server.changes
 	l.mu.Unlock()
@@ -26,10 +27,6 @@ func (l *Ledger) Caveat(robot string) string {
 		return store.Caveat(robot)
 	}
 	return "this broker has no store, so a restart ends the hold"
-}
-
-func restoredHold(h owed.Hold) *protocol.Hold {
-	return &protocol.Hold{By: h.By, Rule: h.Rule, Since: h.Since}
 }
 
 // writeHolds brings the store up to date for all robots of a server. They share a write, so the
@@ -63,23 +60,24 @@ func (l *Ledger) writeHolds(ctx context.Context, robot string, server *serverHol
 
 // UnstoredHolds returns the holds that the store may lack, except those of a fleet's robots.
 // last has every robot of the present servers, whose pilots have ended.
-func (l *Ledger) UnstoredHolds(last []Legacy) (holds []owed.Hold) {
+func (l *Ledger) UnstoredHolds(last []Legacy) (unstored []owed.Hold) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, legacy := range last {
 		if e := l.holds.find(legacy.Robot); e != nil && !legacy.Robot.Server.Fleet {
-			e.follow(legacy.Hold)
-			if e.held && !e.server.records[e.record] {
-				holds = append(holds, e.record)
+			e.follow(legacy.Holds)
+			records := e.records()
+			if slices.ContainsFunc(records, func(h owed.Hold) bool { return !e.server.records[h] }) {
+				unstored = append(unstored, records...)
 			}
 		}
 	}
-	return append(holds, l.holds.left...)
+	return append(unstored, l.holds.left...)
 }
 
 // InheritHolds takes over the UnstoredHolds of a predecessor. Call it before Activate.
-func (l *Ledger) InheritHolds(holds []owed.Hold) {
+func (l *Ledger) InheritHolds(records []owed.Hold) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.holds.left = append(l.holds.left, holds...)
+	l.holds.left = append(l.holds.left, records...)
 }

@@ -1,17 +1,13 @@
 package ledger
 
 import (
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
 	"strings"
 
 	"callboard/bridge/internal/owed"
-	"callboard/subscribe/protocol"
 )
-
-const maxStoredPatterns = 2048 // bytes; a robot with more counts as having all devices
 
 // holdBook tracks which robot each stored hold belongs to. The ledger's lock guards it.
 type holdBook struct {
@@ -32,53 +28,15 @@ type serverHolds struct {
 	records map[owed.Hold]bool
 }
 
-// holdEntry is what the store should have of one robot.
-type holdEntry struct {
-	server  *serverHolds
-	record  owed.Hold
-	held    bool
-	piloted bool // the pilot has inherited the hold, and owns it now
-}
-
-func (e *holdEntry) set(hold *protocol.Hold) {
-	e.held = hold != nil
-	if e.held {
-		e.record.By = storableName(hold.By)
-		e.record.Rule = storableName(hold.Rule)
-		e.record.Since = hold.Since
-	}
-}
-
-// follow takes the last state of a pilot that has ended.
-func (e *holdEntry) follow(hold *protocol.Hold) {
-	if hold != nil || e.piloted {
-		e.set(hold)
-	}
-}
-
-func storablePatterns(patterns []string) string {
-	joined := strings.Join(patterns, " ")
-	if len(joined) > maxStoredPatterns || slices.Contains(patterns, "*") {
-		return ""
-	}
-	return joined
-}
-
-// storableName bounds a name, because a record is a key of the store.
-func storableName(name string) string {
-	return fmt.Sprintf("%.512s", strings.ToValidUTF8(name, "?"))
-}
-
 // beginWrite returns the changes that the store lacks, and marks their records as uncertain.
 func (s *serverHolds) beginWrite() (add, remove []owed.Hold) {
 	outdated := maps.Clone(s.records)
 	for _, e := range s.entries {
-		if !e.held {
-			continue
-		}
-		delete(outdated, e.record)
-		if !s.records[e.record] {
-			add = append(add, e.record)
+		for _, record := range e.records() {
+			delete(outdated, record)
+			if !s.records[record] {
+				add = append(add, record)
+			}
 		}
 	}
 	remove = slices.Collect(maps.Keys(outdated))
@@ -116,35 +74,45 @@ func (b *holdBook) enter(s *Server) {
 	}
 	digest := s.Layout.Digest()
 	for i, one := range s.Layout.Robots {
-		record := owed.Hold{Robot: one.Name, Address: s.Address, Devices: storablePatterns(one.Patterns), Layout: digest}
-		server.entries[Robot{s, i}] = &holdEntry{server: server, record: record}
+		place := owed.Hold{Robot: one.Name, Address: s.Address, Devices: storablePatterns(one.Patterns), Layout: digest}
+		server.entries[Robot{s, i}] = &holdEntry{server: server, place: place}
 	}
 }
 
-// retire removes the entry of an ended robot, and returns its hold, stored or not.
-func (b *holdBook) retire(legacy Legacy) (record owed.Hold, held bool) {
+// retire removes the entry of an ended robot, and returns the records of its holds, stored or not.
+func (b *holdBook) retire(legacy Legacy) []owed.Hold {
 	r := legacy.Robot
 	e := b.find(r)
 	if e == nil {
-		return owed.Hold{}, false
+		return nil
 	}
 	delete(e.server.entries, r)
-	e.follow(legacy.Hold)
-	if !e.held { // nobody retries a release that is not stored, so the store decides
-		maps.DeleteFunc(e.server.records, func(h owed.Hold, _ bool) bool { return h.Robot == r.name() })
-		return owed.Hold{}, false
+	e.follow(legacy.Holds)
+	records := e.records()
+	if records != nil && r.Server.Fleet && e.server.records[records[0]] { // it moves with the fleet's claim
+		b.warned[records[0]] = true
 	}
-	if r.Server.Fleet && e.server.records[e.record] { // it moves with the fleet's claim
-		b.warned[e.record] = true
-	}
-	delete(e.server.records, e.record)
-	return e.record, true
+	// Nobody retries a release that is not stored, so the store decides.
+	maps.DeleteFunc(e.server.records, func(h owed.Hold, _ bool) bool { return h.Robot == r.name() })
+	return records
 }
 
 // assignHolds gives the stored holds and those of ended robots to the robots that are new,
 // and warns of each hold that none inherits. It requires l.mu.
 func (l *Ledger) assignHolds(ended []Legacy) {
 	b := &l.holds
+	var offered []owed.Hold // only now: in a fleet, another broker may release them
+	for _, legacy := range ended {
+		if records := b.retire(legacy); legacy.Robot.Server.Fleet {
+			offered = append(offered, records...)
+		} else {
+			b.left = append(b.left, records...)
+		}
+	}
+	if l.config.Holds != nil {
+		offered = append(offered, b.untracked(l.config.Holds.Holds())...)
+	}
+	inDoubt := b.inDoubt()
 	fresh := newHeirs()
 	for _, s := range l.servers {
 		if b.find(Robot{s, 0}) == nil {
@@ -152,34 +120,29 @@ func (l *Ledger) assignHolds(ended []Legacy) {
 			fresh.add(s)
 		}
 	}
-	var offered []owed.Hold // only now: in a fleet, another broker may release them
-	for _, legacy := range ended {
-		record, held := b.retire(legacy)
-		if held && legacy.Robot.Server.Fleet {
-			offered = append(offered, record)
-		} else if held {
-			b.left = append(b.left, record)
-		}
+	inherited := map[owed.Hold]bool{}
+	for anchor, records := range byAnchor(slices.Concat(b.left, offered, inDoubt)) {
+		inherited[anchor] = l.bequeath(fresh, anchor, records)
 	}
-	if l.config.Holds != nil {
-		offered = append(offered, b.untracked(l.config.Holds.Holds())...)
-	}
-	bequeath := func(h owed.Hold) bool {
-		robots, inDoubt := fresh.ofHold(h)
-		if inDoubt && !b.isTracked(h) { // an ended robot's record is offered by the store too
-			l.config.Logger.Warn("a held robot cannot be identified for certain, so all that may be it are held; check the holds",
-				"robot", h.Robot, "player", h.Address, "held", namesOf(robots))
-		}
-		return b.bequeath(h, robots)
-	}
-	b.left = slices.DeleteFunc(b.left, bequeath)
-	b.warn(l.config.Logger, slices.Concat(b.left, slices.DeleteFunc(offered, bequeath)))
+	isInherited := func(h owed.Hold) bool { return inherited[h.Anchor()] }
+	b.left = slices.DeleteFunc(b.left, isInherited)
+	b.warn(l.config.Logger, slices.Concat(b.left, slices.DeleteFunc(offered, isInherited)))
 	for _, legacy := range ended {
 		s := legacy.Robot.Server
 		if server := b.servers[s.Address]; s.Fleet && server != nil && len(server.entries) == 0 {
 			delete(b.servers, s.Address)
 		}
 	}
+}
+
+func byAnchor(records []owed.Hold) map[owed.Hold][]owed.Hold {
+	groups := map[owed.Hold][]owed.Hold{}
+	for _, h := range records {
+		if !slices.Contains(groups[h.Anchor()], h) {
+			groups[h.Anchor()] = append(groups[h.Anchor()], h)
+		}
+	}
+	return groups
 }
 
 // untracked returns the records that belong to no server of the ledger.
@@ -193,14 +156,13 @@ func (b *holdBook) untracked(stored []owed.Hold) []owed.Hold {
 	return slices.DeleteFunc(slices.Clone(stored), func(h owed.Hold) bool { return tracked[h] })
 }
 
-// isTracked reports whether a record belongs to a server of the ledger.
-func (b *holdBook) isTracked(h owed.Hold) bool {
+func (b *holdBook) inDoubt() (records []owed.Hold) {
 	for _, server := range b.servers {
-		if _, tracked := server.records[h]; tracked {
-			return true
+		for _, e := range server.entries {
+			records = append(records, e.inDoubt...)
 		}
 	}
-	return false
+	return records
 }
 
 func namesOf(robots []Robot) string {
@@ -211,13 +173,25 @@ func namesOf(robots []Robot) string {
 	return strings.Join(names, ", ")
 }
 
-// bequeath holds the heirs of a record, and reports whether there are any.
-func (b *holdBook) bequeath(h owed.Hold, robots []Robot) bool {
+// bequeath passes the records of an anchor to its heirs, and reports whether there are any.
+// Without the anchor itself, they hold nobody, and the heirs' next write removes them.
+func (l *Ledger) bequeath(candidates heirs, anchor owed.Hold, records []owed.Hold) bool {
+	robots, inDoubt := candidates.ofHold(anchor)
+	isHeld := slices.Contains(records, anchor)
+	if inDoubt && isHeld {
+		l.config.Logger.Warn("a held robot cannot be identified for certain, so all that may be it are held; check the holds",
+			"robot", anchor.Robot, "player", anchor.Address, "held", namesOf(robots))
+	}
 	for _, one := range robots {
-		e := b.find(one)
-		e.server.records[h] = false
-		if !e.held {
-			e.set(restoredHold(h))
+		e := l.holds.find(one)
+		for _, h := range records {
+			e.server.records[h] = false
+		}
+		if isHeld {
+			e.set(e.holds.With(holdsOf(anchor, records)...).ByAge())
+		}
+		if isHeld && inDoubt && !one.Server.Fleet {
+			e.inDoubt = append(e.inDoubt, records...)
 		}
 	}
 	return len(robots) > 0
@@ -227,7 +201,7 @@ func (b *holdBook) bequeath(h owed.Hold, robots []Robot) bool {
 func (b *holdBook) warn(log *slog.Logger, orphans []owed.Hold) {
 	warned := map[owed.Hold]bool{}
 	for _, h := range orphans {
-		if !b.warned[h] && !warned[h] {
+		if h.Detail == "" && !b.warned[h] && !warned[h] {
 			log.Warn("a hold remains for a robot that this broker does not read; if another broker reads it, hold it there", "robot", h.Robot, "player", h.Address)
 		}
 		warned[h] = true

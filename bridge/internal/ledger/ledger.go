@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"sync"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/owed"
-	"callboard/subscribe/protocol"
 )
 
 // StopStore durably records the stops that are owed. It must be safe for concurrent use.
@@ -70,7 +70,7 @@ func (s *Server) robots() []Robot {
 type Legacy struct {
 	Robot    Robot
 	OwesStop bool
-	Hold     *protocol.Hold // nil: it is not held
+	Holds    holds.List
 }
 
 // Ledger is safe for concurrent use.
@@ -141,8 +141,6 @@ func (l *Ledger) inherit(r Robot) Legacy {
 	legacy := Legacy{Robot: r, OwesStop: len(l.stops.due[r]) > 0}
 	entry := l.holds.find(r)
 	entry.piloted = true
-	if entry.held {
-		legacy.Hold = restoredHold(entry.record)
-	}
+	legacy.Holds = entry.holds
 	return legacy
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
 )
@@ -132,7 +133,7 @@ const (
 	Record            // store Owed durably, then call Recorded
 	Recall            // end the goals of Devices, stop the guides and the base, then call Recalled
 	Park              // make recalled guides ready for any program's next goal, then call Parked
-	Keep              // store Hold durably, or clear it if nil, then call Kept. The store checks the fence itself
+	Keep              // store Holds durably, then call Kept. The store checks the fence itself
 	Resend            // write Command again with Twist, or a stop for Device if it is nil, then call Resent
 	Exit              // the machine has ended
 )
@@ -146,7 +147,7 @@ type Action struct {
 	Devices []player.Addr
 	Reason  Reason
 	Owed    bool
-	Hold    *Hold
+	Holds   holds.List
 	At      time.Time
 
 	*Reduction // of a Reduce, or of a Send whose velocity is reduced; else nil

@@ -128,7 +128,7 @@ func (m *Machine) Recalled(now time.Time, a Action, err error) {
 // mayPark reports whether recalled guides can be parked without disturbing a motion.
 // Parking takes a goal, which no limit or hold allows.
 func (m *Machine) mayPark() bool {
-	return m.unparked && len(m.limits) == 0 && m.hold == nil && m.paused == nil && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
+	return m.unparked && len(m.limits) == 0 && !m.hasHolds() && m.paused == nil && !m.recalling && !slices.ContainsFunc(m.queue, (*Command).moves) && !m.driven()
 }
 
 // driven reports whether the base or a guide may have a motion.

@@ -5,24 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
 )
-
-// Hold says who keeps a robot stopped. It is immutable.
-type Hold struct {
-	By    string  // the name of a sender
-	Rule  string  // or that of a rule
-	Since float64 // s, on the caller's clock
-}
-
-// Holder names the sender or rule in a message.
-func (h *Hold) Holder() string {
-	if h.Rule != "" {
-		return `rule "` + h.Rule + `"`
-	}
-	return cmp.Or(h.By, "an anonymous client")
-}
 
 // stopProgress is how far the stop of a hold has come on the current connection.
 type stopProgress uint8
@@ -34,11 +20,13 @@ const (
 	stopCovered // the confirmation in flight follows it
 )
 
-// holding is the state of the robot's hold.
+// holding is the state of the robot's holds.
 type holding struct {
-	hold       *Hold
+	holds      holds.List
+	present    time.Time      // as last given, for the ages in refusals
 	taker      *sender.Sender // who may drive all the same
-	takenUntil time.Time      // zero: the take has no lease
+	takenWith  holds.Hold
+	takenUntil time.Time // zero: the take has no lease
 
 	progress stopProgress
 	refusal  error     // of a guide that did not give up its goal
@@ -52,7 +40,7 @@ type holding struct {
 
 // HoldState describes a hold, and the evidence for it.
 type HoldState struct {
-	Hold     *Hold // nil: the robot is not held
+	Holds    holds.List // empty: the robot is not held
 	Taken    bool
 	Stopped  bool  // the connected server has read the stop
 	Refusal  error // a guide may still be driving
@@ -63,7 +51,7 @@ type HoldState struct {
 // HoldState returns the current state.
 func (m *Machine) HoldState() HoldState {
 	return HoldState{
-		Hold:     m.hold,
+		Holds:    m.holds,
 		Taken:    m.taker != nil,
 		Stopped:  m.connected && m.progress == stopConfirmed,
 		Refusal:  m.refusal,
@@ -72,13 +60,53 @@ func (m *Machine) HoldState() HoldState {
 	}
 }
 
-// Hold stops the robot and refuses all motions until Unhold. It ends a take.
-func (m *Machine) Hold(h *Hold) {
-	m.unkept = m.unkept || m.hold != h
-	m.hold = h
+// Hold stops the robot and refuses all motions until the hold is released. It ends a take.
+func (m *Machine) Hold(h holds.Hold) {
+	m.replaceHolds(m.holds.With(h))
+	m.enforceHolds()
+}
+
+// Take is a Hold that lets one sender drive, until Release or the end of the sender's lease.
+func (m *Machine) Take(now time.Time, h holds.Hold, taker sender.Sender) {
+	m.Hold(h)
+	m.taker = &taker
+	m.takenWith = h
+	m.renewTake(now, taker)
+}
+
+// SetHolds replaces the holds. A new one acts as Hold does. A stop that has not reached the robot yet stays due.
+func (m *Machine) SetHolds(list holds.List) {
+	hasNew := len(list.Without(m.holds)) > 0
+	endsTake := m.taker != nil && !list.Has(m.takenWith)
+	m.replaceHolds(list)
+	switch {
+	case len(list) == 0:
+		m.endTake()
+	case hasNew || endsTake:
+		m.enforceHolds()
+	}
+}
+
+func (m *Machine) replaceHolds(list holds.List) {
+	m.unkept = m.unkept || !slices.Equal(m.holds, list)
+	m.holds = list
+}
+
+func (m *Machine) hasHolds() bool { return len(m.holds) > 0 }
+
+func (m *Machine) heldError() *LimitError {
+	return &LimitError{Holds: m.holds, at: float64(m.present.UnixMicro()) / 1e6}
+}
+
+func (m *Machine) endTake() {
 	m.taker = nil
 	m.takenUntil = time.Time{}
-	refusal := &LimitError{Hold: h}
+}
+
+// enforceHolds ends a take, and all motions.
+func (m *Machine) enforceHolds() {
+	m.endTake()
+	refusal := m.heldError()
 	m.reject(refusal, m.heldBack)
 	m.endPause(refusal)
 	m.answerHeld(refusal)
@@ -88,21 +116,6 @@ func (m *Machine) Hold(h *Hold) {
 		}
 	}
 	m.stopAll()
-}
-
-// Take is a Hold that lets one sender drive, until Release or the end of the sender's lease.
-func (m *Machine) Take(now time.Time, h *Hold, taker sender.Sender) {
-	m.Hold(h)
-	m.taker = &taker
-	m.renewTake(now, taker)
-}
-
-// Unhold ends the hold. A stop that has not reached the robot yet stays due.
-func (m *Machine) Unhold() {
-	m.unkept = m.unkept || m.hold != nil
-	m.hold = nil
-	m.taker = nil
-	m.takenUntil = time.Time{}
 }
 
 func (m *Machine) takenBy(id string) bool { return m.taker != nil && m.taker.ID == id }
@@ -120,22 +133,24 @@ func (m *Machine) renewTake(now time.Time, from sender.Sender) bool {
 }
 
 func (m *Machine) expireTake(now time.Time) {
+	m.present = now
 	lapsed := !m.takenUntil.IsZero() && !now.Before(m.takenUntil)
 	if m.taker != nil && (lapsed || m.ending) {
-		m.Hold(m.hold)
+		m.enforceHolds()
 	}
 }
 
 // heldBack reports whether the hold refuses a command. During a take, that includes the zero
 // velocities with which a controller would fight the taker.
 func (m *Machine) heldBack(c *Command) bool {
-	if m.hold == nil || m.takenBy(c.From.ID) {
+	if !m.hasHolds() || m.takenBy(c.From.ID) {
 		return false
 	}
 	zeroVelocity := c.Kind == Stop && c.Scope == Known
-	mayMove := c.moves() || c.Opaque || c.MovesArm
-	return mayMove || zeroVelocity && m.taker != nil
+	return c.mayMove() || zeroVelocity && m.taker != nil
 }
+
+func (c *Command) mayMove() bool { return c.moves() || c.Opaque || c.MovesArm }
 
 // stopAll makes a stop due for every device, whoever has commanded it.
 func (m *Machine) stopAll() {
@@ -160,7 +175,7 @@ func (m *Machine) stopAll() {
 
 // repeatStop keeps a base stopped that would start by itself after a time without commands.
 func (m *Machine) repeatStop(now time.Time) {
-	mustRest := (m.hold != nil || m.paused != nil) && !m.driven()
+	mustRest := (m.hasHolds() || m.paused != nil) && !m.driven()
 	switch {
 	case m.RepeatStop == 0 || !mustRest || !m.connected || m.base == (player.Addr{}):
 		m.repeatAt = time.Time{}

@@ -3,6 +3,8 @@ package motion
 import (
 	"slices"
 	"time"
+
+	"callboard/bridge/internal/holds"
 )
 
 // holdAccount is the world's own account of one broker's hold.
@@ -24,7 +26,7 @@ func (w *world) changeHold() {
 	case 0:
 		w.after(b, 0, func() {
 			w.noteHold(b, "")
-			b.Hold(&Hold{})
+			b.Hold(holds.Hold{})
 		})
 	case 1:
 		w.after(b, 0, func() {
@@ -32,7 +34,7 @@ func (w *world) changeHold() {
 				return
 			}
 			w.noteHold(b, taker.ID)
-			b.Take(w.clock(b), &Hold{}, taker)
+			b.Take(w.clock(b), holds.Hold{}, taker)
 		})
 	default:
 		w.release(b)
@@ -43,7 +45,7 @@ func (w *world) release(b *broker) {
 	w.after(b, 0, func() {
 		b.isHeld = false
 		b.takerID = ""
-		b.Unhold()
+		b.SetHolds(nil)
 	})
 }
 
@@ -61,11 +63,11 @@ func (b *broker) noteSubmit(o *order) {
 }
 
 // keep writes to the store. A write that reports failure may have happened.
-func (w *world) keep(b *broker, hold *Hold) {
+func (w *world) keep(b *broker, list holds.List) {
 	w.after(b, w.upTo(target), func() {
 		err := w.authority(b)
 		if b == w.active && (err == nil || w.IntN(2) == 0) {
-			w.storedHold = hold
+			w.storedHold = list
 		}
 		b.Kept(w.clock(b), err)
 	})

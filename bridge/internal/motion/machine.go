@@ -55,6 +55,8 @@ type Machine struct {
 	// Repeat is how often the base gets its velocity or an unconfirmed stop again; 0: never.
 	// It is for a base that can lose messages. A Confirm must then show the robot at rest.
 	Repeat time.Duration
+	// AwaitsOrders makes motions wait in the queue, because another broker may know of a hold.
+	AwaitsOrders bool
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered
@@ -94,7 +96,7 @@ func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
 // Connected reports a new connection, with the robot's devices that can move.
 func (m *Machine) Connected(devices []player.Addr) {
 	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
-	if m.hold != nil || m.progress != stopConfirmed {
+	if m.hasHolds() || m.progress != stopConfirmed {
 		m.stopAll()
 	}
 	m.enforce()
@@ -138,7 +140,7 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 	}
 	m.expireTake(now)
 	if m.heldBack(c) {
-		m.reply(c, &LimitError{Hold: m.hold})
+		m.reply(c, m.heldError())
 		return
 	}
 	if c.Kind == Stop { // even if it cannot be sent
@@ -176,7 +178,7 @@ func (m *Machine) Release(id string, why Reason, devices ...player.Addr) {
 		m.paused = nil
 	}
 	if m.takenBy(id) && len(devices) == 0 {
-		m.Hold(m.hold)
+		m.enforceHolds()
 	}
 	for _, d := range m.devices {
 		if owns(d.motion) {
@@ -203,9 +205,13 @@ func (m *Machine) End() {
 
 // StopGuarded stops the unbounded motions of a robot with limit rules.
 func (m *Machine) StopGuarded() {
-	if m.HasLimitRules == nil || !m.HasLimitRules() {
-		return
+	if m.HasLimitRules != nil && m.HasLimitRules() {
+		m.StopUnbounded()
 	}
+}
+
+// StopUnbounded stops the motions that have no end of their own.
+func (m *Machine) StopUnbounded() {
 	m.paused = nil
 	for _, d := range m.devices {
 		mayMove := d.motion != nil || d.opaque || d.due != ""

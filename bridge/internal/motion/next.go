@@ -47,7 +47,7 @@ func (m *Machine) choose(now time.Time) Action {
 	case len(m.replies) > 0:
 		return m.replies[0]
 	case m.keepDue(now):
-		return Action{Op: Keep, Hold: m.hold}
+		return Action{Op: Keep, Holds: m.holds}
 	case a.Op != Wait:
 		return a
 	case m.ending && !m.keeping && !m.recording && !m.confirming && !m.recalling && !m.parking && !(m.connected && (m.Owes() || m.progress != stopConfirmed)):
@@ -158,6 +158,9 @@ func (m *Machine) runnable() *Command {
 				m.reject(err, func(o *Command) bool { return o == c })
 				return nil
 			}
+		}
+		if m.AwaitsOrders && c.mayMove() {
+			continue // a stop may overtake it
 		}
 		if ready && !blocked[c.From.ID] && m.refuse(c) {
 			return nil

@@ -26,7 +26,7 @@ func (m *Machine) needsRepeat(d *device) bool {
 	if m.Repeat == 0 || !slices.Contains(m.listed, d.addr) || d.due != "" {
 		return false
 	}
-	return d.motion != nil || d.exposed || m.hold != nil
+	return d.motion != nil || d.exposed || m.hasHolds()
 }
 
 // scheduleRepeat sets the time of the next Resend. A velocity that may have been interrupted

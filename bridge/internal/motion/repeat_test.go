@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
 )
@@ -90,7 +91,7 @@ func (r *repeating) apply(event string) {
 	case "unlimit":
 		r.Restrict(nil)
 	case "hold":
-		r.Hold(&Hold{})
+		r.Hold(holds.Hold{})
 	case "unfenced":
 		r.Fenced(r.now, errors.New("another broker is active"))
 	case "reconnect":

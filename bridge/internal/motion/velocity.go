@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"callboard/bridge/internal/holds"
 )
 
 // Twist is a velocity in the robot's frame.
@@ -38,12 +40,13 @@ type Limit struct {
 type LimitError struct {
 	Limits   []Limit
 	TimedOut bool // they have paused a goal for LongestPause
-	Hold     *Hold
+	Holds    holds.List
+	at       float64 // s, the time of a refusal by holds
 }
 
 func (e *LimitError) Error() string {
-	if e.Hold != nil {
-		return "the robot is held by " + e.Hold.Holder() + "; send release to let it move"
+	if e.Holds != nil {
+		return "the robot is held by " + e.Holds.Describe(e.at) + "; send release to let it move"
 	}
 	parts := make([]string, len(e.Limits))
 	for i, l := range e.Limits {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/player"
 )
@@ -82,7 +83,7 @@ type world struct {
 	owed    bool // in the store
 
 	hasHolds   bool
-	storedHold *Hold
+	storedHold holds.List
 
 	storeDown, linkStalled, troubled time.Duration // until
 
@@ -276,7 +277,7 @@ func (w *world) takeOver() {
 	}
 	if w.storedHold != nil {
 		w.noteHold(b, "")
-		b.Hold(w.storedHold)
+		b.SetHolds(w.storedHold)
 	}
 	w.active, w.brokers = b, append(w.brokers, b)
 	w.tellLimits(b)
@@ -414,7 +415,7 @@ func (w *world) perform(b *broker, a Action) {
 			w.after(b, w.upTo(target), func() { b.Confirmed(w.clock(b), lost) })
 		})
 	case Keep:
-		w.keep(b, a.Hold)
+		w.keep(b, a.Holds)
 	case Record:
 		w.record(b, a.Owed)
 	}

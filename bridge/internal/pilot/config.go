@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/clock"
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
 	"callboard/bridge/lograte"
 	"callboard/player"
@@ -22,12 +23,15 @@ type Config struct {
 	// Simulation returns the server and index of the simulation that the configuration names, or nil.
 	Simulation func() (*Server, uint16)
 
+	Orders  *holds.Book
 	Ledger  *ledger.Ledger
 	Account ledger.Robot    // the robot in the ledger
 	Active  <-chan struct{} // closed once the broker is not a standby
 	// Fence is called before anything is sent, and an error prevents that. With
 	// motion.ErrInDoubt, stops still pass. Default: no error.
 	Fence func(ctx context.Context, robot string) error
+	// Stranded reports whether End leaves the robot without any broker that could stop it. Default: false.
+	Stranded func() bool
 
 	Clock    clock.Clock // of the times in Hold and Driver
 	Logger   *slog.Logger

@@ -51,6 +51,9 @@ func (p *Pilot) Forward(ctx context.Context, h player.Header, body []byte, answe
 			answer(player.Header{Addr: h.Addr, Type: player.Ack, Subtype: h.Subtype, Timestamp: h.Timestamp}, nil, nil)
 			return nil
 		}
+		if c.MovesArm && h.Type == player.Command {
+			p.arms.note(h, body)
+		}
 		return p.server.Connection.Pass(h, body, answer)
 	}
 	t.done = func(err error) {
@@ -125,32 +128,6 @@ func effectOf(h player.Header) (moves, powers bool) {
 	powers = h.Type == player.Request && (h.Interf == player.InterfacePosition2D && h.Subtype == iface.ReqPosition2DMotorPower ||
 		h.Interf == player.InterfacePlanner && h.Subtype == iface.ReqPlannerEnable)
 	return moves, powers
-}
-
-// movesArm reports whether a message can move an arm or a gripper.
-func movesArm(h player.Header, body []byte) bool {
-	switch h.Interf {
-	case player.InterfaceActarray:
-		return h.Type == player.Command && !stopsJoints(h.Subtype, body)
-	case player.InterfaceLimb:
-		return h.Type == player.Command && h.Subtype != iface.CmdLimbStop
-	case player.InterfaceGripper:
-		return h.Type == player.Command && h.Subtype != iface.CmdGripperStop
-	}
-	return false
-}
-
-// stopsJoints reports whether a command sets joints of an actarray to speed 0, which is its only stop.
-func stopsJoints(subtype uint8, body []byte) bool {
-	switch subtype {
-	case iface.CmdActarraySpeed:
-		var one iface.ActarraySpeedCmd
-		return iface.Decode(body, &one) == nil && one.Speed == 0
-	case iface.CmdActarrayMultiSpeed:
-		var all struct{ Speeds []float32 }
-		return iface.Decode(body, &all) == nil && !slices.ContainsFunc(all.Speeds, func(speed float32) bool { return speed != 0 })
-	}
-	return false
 }
 
 // passError maps the machine's errors to those of client.Pass.

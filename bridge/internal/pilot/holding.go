@@ -3,10 +3,13 @@ package pilot
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/transit"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,40 +22,80 @@ func (o *order) changesHold() bool {
 	return name == protocol.CommandHold || name == protocol.CommandTake || name == protocol.CommandRelease
 }
 
-// applyHold passes a hold, take or release to a machine.
-func (o *order) applyHold(now time.Time, m *motion.Machine, hold *motion.Hold) {
-	switch o.known.name {
-	case protocol.CommandHold:
-		m.Hold(hold)
-	case protocol.CommandTake:
-		m.Take(now, hold, o.From)
-	default:
-		m.Unhold()
-	}
+// holdChange is a hold, take or release for one robot.
+type holdChange struct {
+	*order
+	holds.Request
+	book *holds.Book
+
+	ended holds.List // by a release
 }
 
+// apply passes the change to a machine. before are the holds that a take's sender may know of.
+func (c *holdChange) apply(now time.Time, m *motion.Machine, before holds.List) error {
+	current := m.HoldState().Holds
+	lockouts := current.Select(holds.Hold.IsLockout)
+	switch {
+	case c.Release != nil:
+		m.SetHolds(c.book.Release(c.name, current, c.Release))
+		c.ended = current.Without(m.HoldState().Holds)
+	case !current.HasRoomFor(*c.Hold) && !c.book.Stands(*c.Hold):
+		m.Hold(current[len(current)-1]) // it still ends a take
+		return fail(protocol.Overloaded, "%s already has %d holds, so this one was not added; the robot stays held", c.name, len(current))
+	case c.known.name == protocol.CommandHold:
+		m.Hold(*c.Hold)
+	case lockouts != nil:
+		return fail(protocol.Conflict, "%s: take: the robot is held by %s; release that first", c.name, lockouts.Describe(unixSeconds(now)))
+	case current.Without(before) != nil:
+		return heldAgain(c.name, current.Without(before), now)
+	default:
+		m.Take(now, *c.Hold, c.From)
+	}
+	return nil
+}
+
+func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
+
 // changeHold carries out hold, take or release. ctx ends with the ttl.
-func (p *Pilot) changeHold(ctx context.Context, o *order) (any, error) {
-	if err := p.applyHold(ctx, o); err != nil {
+func (p *Pilot) changeHold(ctx context.Context, o *order, m protocol.Command) (any, error) {
+	c := &holdChange{order: o, Request: transit.From(ctx).Accepted, book: p.config.Orders}
+	if c.Request == (holds.Request{}) {
+		c.Request = c.book.Accept(m, o.From, nil, p.now())
+	}
+	if c.Hold != nil {
+		c.book.Note(*c.Hold)
+	}
+	if err := p.applyHold(ctx, c); err != nil {
 		return nil, err
 	}
-	p.config.RobotLog.Info("robot hold changed", "robot", p.name, "command", o.known.name, "by", o.From.Name)
+	p.logHoldChange(c)
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithDeadline(ctx, deadline.Add(-min(replyMargin, o.ttl/10)))
 	defer cancel()
-	state, unstored := p.awaitHold(ctx)
-	if o.known.name == protocol.CommandRelease {
-		return p.answerRelease(state, unstored)
+	state, unstored := p.awaitHold(ctx, c.Release == nil)
+	if c.Release == nil {
+		return p.answerHold(c, state, unstored)
 	}
-	return p.answerHold(o, state, unstored)
+	var warnings []string
+	if state.Storing || state.StoreErr != nil {
+		warnings = append(warnings, "the release is not stored, so a restart or takeover may hold the robot again: "+unstored)
+	}
+	return c.answerRelease(time.Now(), state.Holds, p.robot.Latching(), warnings)
 }
 
-// applyHold applies a hold at once. A take or release allows motion, so it needs the fence,
-// and gives way to a hold that arrives during that check.
-func (p *Pilot) applyHold(ctx context.Context, o *order) (err error) {
-	allowsMotion := o.known.name != protocol.CommandHold
+func (p *Pilot) logHoldChange(c *holdChange) {
+	state, _ := p.holdState()
+	attributes := []any{"robot", p.name, "command", c.known.name, "by", c.From.Name, "held_by", state.Holds.Describe(p.now())}
+	if c.Release != nil {
+		attributes = append(attributes, "ended", c.ended.Describe(p.now()))
+	}
+	p.config.RobotLog.Info("robot hold changed", attributes...)
+}
+
+// applyHold applies a hold at once. A take or release allows motion, so it needs the fence.
+func (p *Pilot) applyHold(ctx context.Context, c *holdChange) (err error) {
 	var before motion.HoldState
-	if allowsMotion {
+	if c.known.name != protocol.CommandHold {
 		select {
 		case <-p.started:
 			before, _ = p.holdState()
@@ -62,23 +105,36 @@ func (p *Pilot) applyHold(ctx context.Context, o *order) (err error) {
 		}
 	}
 	if err != nil {
-		return translate(err, "", o.name, o.known)
+		return translate(err, "", c.name, c.known)
 	}
 	p.update(func(m *motion.Machine) {
-		switch current := m.HoldState().Hold; {
-		case p.ended:
-			err = translate(motion.ErrEnded, "", o.name, o.known)
-		case allowsMotion && current != nil && current != before.Hold:
-			err = heldAgain(o.name, current)
-		default:
-			o.applyHold(time.Now(), m, &motion.Hold{By: o.From.Name, Since: p.now()})
+		if p.ended {
+			err = translate(motion.ErrEnded, "", c.name, c.known)
+			return
 		}
+		err = c.apply(time.Now(), m, before.Holds)
+		p.applyOrders(m)
 	})
 	return err
 }
 
+// ApplyOrders follows a change of Config.Orders. It does not block.
+func (p *Pilot) ApplyOrders() { p.update(p.applyOrders) }
+
+// applyOrders requires p.mu.
+func (p *Pilot) applyOrders(m *motion.Machine) {
+	book := p.config.Orders
+	m.AwaitsOrders = book.IsUndecided() // first, so that no order is missing once it is decided
+	before := m.HoldState().Holds
+	after := book.Apply(p.name, before)
+	m.SetHolds(after)
+	if !slices.Equal(before, after) {
+		p.config.RobotLog.Info("a hold on a pattern has changed a robot's holds", "robot", p.name, "held_by", after.Describe(p.now()))
+	}
+}
+
 // awaitHold returns holdState once the store has answered and a hold's stop is confirmed, or ctx ends.
-func (p *Pilot) awaitHold(ctx context.Context) (motion.HoldState, string) {
+func (p *Pilot) awaitHold(ctx context.Context, needsStop bool) (motion.HoldState, string) {
 	for {
 		p.mu.Lock()
 		if p.changed == nil {
@@ -87,7 +143,7 @@ func (p *Pilot) awaitHold(ctx context.Context) (motion.HoldState, string) {
 		changed := p.changed
 		p.mu.Unlock()
 		state, unstored := p.holdState()
-		if !state.Storing && (state.Hold == nil || state.Stopped) || ctx.Err() != nil {
+		if !state.Storing && (!needsStop || state.Holds == nil || state.Stopped) || ctx.Err() != nil {
 			return state, unstored
 		}
 		select {
@@ -107,19 +163,19 @@ func (p *Pilot) holdState() (state motion.HoldState, unstored string) {
 		unstored = "the store has not answered yet"
 	case state.StoreErr != nil:
 		unstored = state.StoreErr.Error()
-	case state.Hold != nil:
+	case state.Holds != nil:
 		unstored = p.config.Ledger.Caveat(p.name)
 	}
 	return state, unstored
 }
 
-func (p *Pilot) answerHold(o *order, state motion.HoldState, unstored string) (any, error) {
+func (p *Pilot) answerHold(o *holdChange, state motion.HoldState, unstored string) (any, error) {
 	var warnings []string
 	if unstored != "" {
 		warnings = append(warnings, "the hold is not stored safely, so a restart or takeover may end it: "+unstored)
 	}
 	switch {
-	case state.Hold == nil:
+	case state.Holds == nil:
 		return nil, fail(protocol.Conflict, "%s has been released in the meantime", o.name)
 	case state.Refusal != nil:
 		return nil, unconfirmedHold(o.name, state.Refusal.Error(), warnings)
@@ -130,28 +186,35 @@ func (p *Pilot) answerHold(o *order, state motion.HoldState, unstored string) (a
 	case !state.Stopped:
 		return nil, unconfirmedHold(o.name, "its Player server has not answered", warnings)
 	case o.known.name == protocol.CommandTake && !state.Taken:
-		return nil, heldAgain(o.name, state.Hold)
+		return nil, heldAgain(o.name, state.Holds[len(state.Holds)-1:], time.Now())
 	}
-	return holdResult(warnings), nil
+	return holdResult(protocol.HoldResult{Warnings: warnings, LockedOut: o.Hold.IsLockout()}), nil
 }
 
-func (p *Pilot) answerRelease(state motion.HoldState, unstored string) (any, error) {
-	if state.Hold != nil {
-		return nil, heldAgain(p.name, state.Hold)
+// answerRelease reports what the release has ended. It fails if a hold remains, unless a label has excluded that.
+func (c *holdChange) answerRelease(now time.Time, remaining holds.List, latching, warnings []string) (any, error) {
+	var outcome string
+	if c.ended != nil {
+		outcome = "; the release has ended only the hold by " + c.ended.Describe(unixSeconds(now))
 	}
-	warnings := stillTrue(p.robot.Latching())
-	if unstored != "" {
-		warnings = append(warnings, "the release is not stored, so a restart or takeover may hold the robot again: "+unstored)
+	later := remaining.Select(c.Release.IsFor)
+	switch {
+	case later != nil:
+		return nil, fail(protocol.Conflict, "%s has been held by %s in the meantime%s", c.name, later.Describe(unixSeconds(now)), outcome)
+	case remaining == nil:
+		warnings = append(stillTrue(latching), warnings...)
+	case c.Release.Label == "":
+		return nil, fail(protocol.Conflict, "%s is still held by %s; name the robot, or repeat the pattern of that hold%s", c.name, remaining.Describe(unixSeconds(now)), outcome)
 	}
-	return holdResult(warnings), nil
+	return holdResult(protocol.HoldResult{Warnings: warnings, Released: c.ended.Entries()}), nil
 }
 
 func unconfirmedHold(robot, why string, warnings []string) error {
 	return fail(protocol.Unavailable, "%s is held, but its stop is not confirmed: %s", robot, strings.Join(append([]string{why}, warnings...), "; "))
 }
 
-func heldAgain(robot string, hold *motion.Hold) error {
-	return fail(protocol.Conflict, "%s has been held by %s in the meantime", robot, hold.Holder())
+func heldAgain(robot string, by holds.List, now time.Time) error {
+	return fail(protocol.Conflict, "%s has been held by %s in the meantime", robot, by.Describe(unixSeconds(now)))
 }
 
 func stillTrue(rules []string) (warnings []string) {
@@ -161,20 +224,22 @@ func stillTrue(rules []string) (warnings []string) {
 	return warnings
 }
 
-func holdResult(warnings []string) any {
-	if warnings == nil {
+// holdResult returns nil for a result that says nothing. Programs expect the warnings of any other to be a list.
+func holdResult(result protocol.HoldResult) any {
+	if result.Warnings == nil && result.Released == nil && !result.LockedOut {
 		return nil
 	}
-	return protocol.HoldResult{Warnings: warnings}
+	result.Warnings = append([]string{}, result.Warnings...)
+	return result
 }
 
 // Latch holds the robot on behalf of a rule. It does not block.
 func (p *Pilot) Latch(rule string) {
-	hold := &motion.Hold{Rule: rule, Since: p.now()}
+	hold := p.config.Orders.Stamped(holds.Hold{Rule: rule, Since: p.now()})
 	p.update(func(m *motion.Machine) { m.Hold(hold) })
 }
 
-// Hold describes the robot's hold, or returns nil.
+// Hold describes the robot's holds, or returns nil.
 func (p *Pilot) Hold() *protocol.Hold {
 	state, unstored := p.holdState()
 	hold := describeHold(state)
@@ -185,17 +250,21 @@ func (p *Pilot) Hold() *protocol.Hold {
 }
 
 func describeHold(s motion.HoldState) *protocol.Hold {
-	if s.Hold == nil {
+	if len(s.Holds) == 0 {
 		return nil
 	}
-	return &protocol.Hold{By: s.Hold.By, Rule: s.Hold.Rule, Since: s.Hold.Since, Taken: s.Taken, Confirmed: s.Stopped && s.Refusal == nil}
+	latest := s.Holds[len(s.Holds)-1]
+	return &protocol.Hold{
+		By: latest.By, Rule: latest.Rule, Since: latest.Since, All: new(s.Holds.Entries()),
+		Taken: s.Taken, Confirmed: s.Stopped && s.Refusal == nil,
+	}
 }
 
 // noteHeldBack logs a refusal that a Player program cannot be told.
-func (p *Pilot) noteHeldBack(c *motion.Command, hold *motion.Hold) {
+func (p *Pilot) noteHeldBack(c *motion.Command, by holds.List) {
 	message := "a hold refused a command of " + streamerOf(c)
 	if c.Streamed && time.Since(p.logged[message].at) >= limitLogEach {
 		p.logged[message] = limitLine{at: time.Now()}
-		p.config.RuleLog.Warn(message, "robot", p.name, "held_by", hold.Holder(), "program", c.From.Name)
+		p.config.RuleLog.Warn(message, "robot", p.name, "held_by", by.Describe(p.now()), "program", c.From.Name)
 	}
 }

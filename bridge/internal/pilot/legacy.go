@@ -4,21 +4,21 @@ import (
 	"context"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
 	"callboard/bridge/internal/motion"
 )
 
-// inherit passes on the stop and the hold that an earlier broker or pilot left, unless the
-// machine has a newer hold.
+// inherit passes on the stop and the holds that an earlier broker or pilot left.
 func (p *Pilot) inherit() {
 	legacy := p.config.Ledger.Inherit(p.config.Account)
+	p.config.Orders.Note(legacy.Holds...)
 	p.update(func(m *motion.Machine) {
 		if legacy.OwesStop {
 			m.Inherit()
 		}
-		if hold := legacy.Hold; hold != nil && m.HoldState().Hold == nil {
-			m.Hold(&motion.Hold{By: hold.By, Rule: hold.Rule, Since: hold.Since})
-		}
+		m.SetHolds(legacy.Holds.With(m.HoldState().Holds...))
+		p.applyOrders(m)
 	})
 }
 
@@ -30,7 +30,7 @@ func (p *Pilot) Succeed(old *Pilot) { p.motorsOff.Store(old.motorsOff.Load()) }
 func (p *Pilot) Legacy() ledger.Legacy {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return ledger.Legacy{Robot: p.config.Account, OwesStop: p.machine.Owes(), Hold: describeHold(p.machine.HoldState())}
+	return ledger.Legacy{Robot: p.config.Account, OwesStop: p.machine.Owes(), Holds: p.machine.HoldState().Holds}
 }
 
 func (p *Pilot) record(ctx context.Context, owed bool) {
@@ -46,10 +46,10 @@ func (p *Pilot) record(ctx context.Context, owed bool) {
 	p.update(func(m *motion.Machine) { m.Recorded(time.Now(), owed, err) })
 }
 
-func (p *Pilot) keep(ctx context.Context, hold *motion.Hold) {
+func (p *Pilot) keep(ctx context.Context, list holds.List) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	err := p.config.Ledger.StoreHold(ctx, p.config.Account, describeHold(motion.HoldState{Hold: hold}))
+	err := p.config.Ledger.StoreHold(ctx, p.config.Account, list)
 	var failedBefore bool
 	p.update(func(m *motion.Machine) {
 		failedBefore = m.HoldState().StoreErr != nil

@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/internal/guide"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
@@ -25,6 +26,7 @@ type Local struct {
 	devices  []*player.Device
 	handle   func(player.Header, any) (any, bool)
 	machine  motion.Machine
+	book     holds.Book
 	due      time.Time // when the machine next has work; zero: never
 
 	wheels   []player.Addr          // the obstacle avoiders, then the base
@@ -92,7 +94,7 @@ func (r *Local) Command(at time.Duration, connection string, m protocol.Command,
 		return nil, err
 	}
 	if o.changesHold() {
-		return r.changeHold(at, o, latching)
+		return r.changeHold(at, o, m, latching)
 	}
 	index := 0
 	if o.known.interf != player.InterfaceSimulation {

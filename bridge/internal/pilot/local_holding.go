@@ -4,27 +4,36 @@ import (
 	"cmp"
 	"time"
 
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/sender"
 	"callboard/subscribe/protocol"
 )
 
-// changeHold carries out hold, take or release.
-func (r *Local) changeHold(at time.Duration, o *order, latching func(robot string) []string) (any, error) {
-	o.applyHold(instant(at), &r.machine, &motion.Hold{By: cmp.Or(o.From.Name, "the controller"), Since: at.Seconds()})
+// changeHold carries out hold, take or release. No robot joins a run later, so its book has no orders.
+func (r *Local) changeHold(at time.Duration, o *order, m protocol.Command, latching func(robot string) []string) (any, error) {
+	m.Robot = cmp.Or(m.SelectedBy, m.Robot)
+	c := &holdChange{order: o, book: &r.book, Request: r.book.Accept(m, sender.Sender{Name: "the controller"}, nil, at.Seconds())}
+	err := c.apply(instant(at), &r.machine, r.machine.HoldState().Holds)
 	r.run(instant(at))
 	state := r.machine.HoldState()
-	if state.Hold != nil && state.Refusal != nil {
+	var stillLatching []string
+	if latching != nil {
+		stillLatching = latching(o.name)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case c.Release != nil:
+		return c.answerRelease(instant(at), state.Holds, stillLatching, nil)
+	case state.Refusal != nil:
 		return nil, unconfirmedHold(o.name, state.Refusal.Error(), nil)
 	}
-	if state.Hold == nil && latching != nil {
-		return holdResult(stillTrue(latching(o.name))), nil
-	}
-	return nil, nil
+	return holdResult(protocol.HoldResult{LockedOut: c.Hold.IsLockout()}), nil
 }
 
 // Latch holds the robot on behalf of a rule.
 func (r *Local) Latch(at time.Duration, rule string) {
-	r.machine.Hold(&motion.Hold{Rule: rule, Since: at.Seconds()})
+	r.machine.Hold(r.book.Stamped(holds.Hold{Rule: rule, Since: at.Seconds()}))
 	r.run(instant(at))
 }
 

@@ -48,6 +48,7 @@ type Pilot struct {
 	driven     map[player.Addr]bool // devices that were sent a motion or a stop
 	failing    bool                 // the last stop failed
 	logged     map[string]limitLine // by message
+	arms       arms
 
 	mu        sync.Mutex
 	machine   motion.Machine
@@ -87,7 +88,13 @@ func (p *Pilot) now() float64 { return float64(p.config.Clock.Micro()) / 1e6 }
 // End refuses further commands, and makes Run return after the last stops. Call it once.
 func (p *Pilot) End() {
 	close(p.ending)
-	p.update((*motion.Machine).End)
+	isStranded := p.config.Stranded != nil && p.config.Stranded()
+	p.update(func(m *motion.Machine) {
+		if isStranded {
+			m.StopUnbounded()
+		}
+		m.End()
+	})
 }
 
 // StopGuarded stops the unbounded motions of those robots that have limit rules, and waits up
@@ -164,6 +171,9 @@ func (p *Pilot) Run(ctx context.Context) {
 			p.running.Go(func() { p.powerOn(ctx) })
 		}
 		a := p.next(ctx)
+		if a.Op == motion.Confirm || a.Op == motion.Wait || a.Op == motion.Exit { // the base comes first
+			p.stopArms(ctx)
+		}
 		if a.Op == motion.Exit {
 			p.drain(ctx)
 			return
@@ -250,8 +260,8 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 			p.update(func(m *motion.Machine) { m.Confirmed(time.Now(), err) })
 		})
 	case motion.Keep:
-		hold := a.Hold
-		p.running.Go(func() { p.keep(ctx, hold) })
+		list := a.Holds
+		p.running.Go(func() { p.keep(ctx, list) })
 	case motion.Record:
 		owed := a.Owed
 		p.running.Go(func() { p.record(ctx, owed) })
@@ -267,8 +277,8 @@ func (p *Pilot) reply(a motion.Action) {
 	p.forwarded -= t.size
 	t.pausedBy = a.Command.PausedBy()
 	p.mu.Unlock()
-	if refusal, ok := errors.AsType[*motion.LimitError](a.Err); ok && refusal.Hold != nil {
-		p.noteHeldBack(a.Command, refusal.Hold)
+	if refusal, ok := errors.AsType[*motion.LimitError](a.Err); ok && refusal.Holds != nil {
+		p.noteHeldBack(a.Command, refusal.Holds)
 	} else {
 		p.noteRefusal(a.Command, a.Err)
 	}

@@ -42,7 +42,7 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	ctx, cancel := context.WithDeadline(ctx, o.Expires)
 	defer cancel()
 	if o.changesHold() {
-		return p.changeHold(ctx, o)
+		return p.changeHold(ctx, o, m)
 	}
 	c, known := &call{order: o, ctx: ctx}, o.known
 	c.Route = func() (bool, error) { return p.route(c) }
@@ -195,6 +195,8 @@ func (p *Pilot) expired(c *call) error {
 		return p.notAtRest()
 	case c.Started():
 		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
+	case p.machine.AwaitsOrders && c.Kind != motion.Stop:
+		return fail(protocol.Unavailable, "%s: its broker has just started, and is still asking its neighbours for holds; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case !p.robot.IsUp():
 		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case c.server != nil && !c.server.IsUp():

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/clip"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/layout"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/sender"
@@ -107,7 +108,7 @@ func (b *broker) apply(index int, r *robot, ready *query.Ready) {
 		b.world.log("r%d: event %d of %s: %+v", index, e.Kind, b.rules[e.Rule].Name, e.State)
 		switch {
 		case e.Kind == query.Latched:
-			r.machine.Hold(&motion.Hold{Rule: b.rules[e.Rule].Name})
+			r.machine.Hold(holds.Hold{Rule: b.rules[e.Rule].Name})
 		case e.Kind == query.Changed && e.Rule == obstacleRule:
 			r.state = e.State
 		case e.Kind == query.Changed && e.Rule == crashRule:
@@ -165,9 +166,7 @@ func (b *broker) inherit() {
 		if b.world.store[i].owed {
 			r.machine.Inherit()
 		}
-		if stored := b.world.store[i].hold; stored != nil {
-			r.machine.Hold(stored)
-		}
+		r.machine.SetHolds(b.world.store[i].holds.With(r.machine.HoldState().Holds...))
 	}
 }
 
@@ -346,7 +345,7 @@ func (b *broker) pilot(robot int) {
 		case motion.Confirm:
 			m.Confirmed(now, nil)
 		case motion.Keep:
-			w.store[robot].hold = a.Hold
+			w.store[robot].holds = a.Holds
 			m.Kept(now, nil)
 		case motion.Record:
 			w.store[robot].owed = a.Owed

@@ -178,7 +178,7 @@ func (w *world) checkWork(robot int) {
 		w.marks["remedy"]++
 	}
 	mayBeLimited := w.server.elapsed-j.nearAt < restartAfter+3*period && c.velocity > 0
-	mayBeHeld := j.held || r.machine.HoldState().Hold != nil && w.now <= j.releaseAt+step
+	mayBeHeld := j.held || r.machine.HoldState().Holds != nil && w.now <= j.releaseAt+step
 	if mayBeLimited || mayBeHeld || w.recovering(robot) || r.state.Lack.Why != "" && w.hasNoEvidence(robot) {
 		j.disturbedAt = w.now
 	}

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 
 	"callboard/bridge/config"
-	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/holds"
 	"callboard/player"
 )
 
@@ -30,8 +30,8 @@ type world struct {
 
 // stored is what outlasts a broker.
 type stored struct {
-	hold *motion.Hold
-	owed bool
+	holds holds.List
+	owed  bool
 }
 
 // controller drives at the wall, and backs off now and then.
@@ -186,12 +186,12 @@ func (w *world) operate(robot int) {
 	j := &w.judges[robot]
 	switch {
 	case w.has(hold, robot, w.now) && !j.held:
-		machine.Hold(&motion.Hold{By: "operator"})
+		machine.Hold(holds.Hold{By: "operator"})
 		j.held = true
 	case w.has(hold, robot, w.now) || w.has(press, robot, w.now) || j.isDown:
 		j.releaseAt = w.now + 1
-	case w.now > j.releaseAt && machine.HoldState().Hold != nil:
-		machine.Unhold()
+	case w.now > j.releaseAt && machine.HoldState().Holds != nil:
+		machine.SetHolds(nil)
 		j.held = false
 		j.disturbedAt = w.now
 	}

@@ -11,6 +11,8 @@ import (
 type Sender struct {
 	ID   string `json:"id,omitempty"`   // of the connection, unique in the network
 	Name string `json:"name,omitempty"` // shown to users
+	// Token is the name of the sender's token.
+	Token string `json:"token,omitempty"`
 	// Tied marks a motion that must stop when the sender's connection ends.
 	Tied bool `json:"tied,omitempty"`
 	// Release marks a stop that ends only this sender's own tied motion.

@@ -5,6 +5,8 @@ package transit
 import (
 	"context"
 	"time"
+
+	"callboard/bridge/internal/holds"
 )
 
 // Ticket is what a client's connection knows about one of its commands.
@@ -14,6 +16,8 @@ type Ticket struct {
 	Position  Position     `json:"position,omitzero"`
 	Cancelled bool         `json:"cancelled,omitempty"` // before it left the connection
 	After     Predecessors `json:"after,omitempty"`
+	// Accepted is the zero value if the client's broker is of release b60bbd7c.
+	Accepted holds.Request `json:"accepted,omitzero"`
 }
 
 type key struct{}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/owed"
 	"callboard/bridge/internal/sender"
@@ -50,7 +51,7 @@ func (s *side) startPilot() {
 	s.pilot = p
 	p.machine.Connected([]player.Addr{base})
 	for _, h := range p.records {
-		p.machine.Hold(&motion.Hold{By: h.By, Since: h.Since})
+		p.machine.Hold(holds.Hold{By: h.By, Since: h.Since})
 	}
 	p.run()
 }
@@ -73,7 +74,7 @@ func (w *world) command() {
 }
 
 func (p *pilot) receiveCommand() {
-	hold := &motion.Hold{By: operator.ID, Since: float64(p.w.now)}
+	hold := holds.Hold{By: operator.ID, Since: float64(p.w.now)}
 	switch p.w.choice.Intn(8) {
 	case 0:
 		p.noteOrder("hold")
@@ -87,7 +88,7 @@ func (p *pilot) receiveCommand() {
 	case 2:
 		p.afterFence(func() {
 			p.noteOrder("release")
-			p.machine.Unhold()
+			p.machine.SetHolds(nil)
 		})
 	default:
 		p.afterFence(func() {
@@ -142,11 +143,11 @@ func (p *pilot) store(records []overlay.Record, done func(index uint64)) {
 func (p *pilot) active() bool { return p.on && p.side.pilot == p }
 
 // keep stores a hold or its end, and promises it unless a later order has been applied.
-func (p *pilot) keep(hold *motion.Hold) {
+func (p *pilot) keep(list holds.List) {
 	outdated := p.records
 	p.records = nil
-	if hold != nil {
-		p.records = []owed.Hold{{Robot: "r", By: hold.By, Since: hold.Since}}
+	for _, hold := range list {
+		p.records = append(p.records, owed.Hold{Robot: "r", By: hold.By, Since: hold.Since})
 	}
 	changes := owed.HoldChanges(p.records, outdated)
 	var records []overlay.Record
@@ -189,7 +190,7 @@ func (p *pilot) run() {
 		case motion.Record:
 			m.Recorded(now, a.Owed, nil)
 		case motion.Keep:
-			p.keep(m.HoldState().Hold)
+			p.keep(m.HoldState().Holds)
 		default:
 			failf("%s: unexpected action %v", p.name, a.Op)
 		}

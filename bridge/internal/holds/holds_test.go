@@ -1,0 +1,72 @@
+package holds
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+
+	"callboard/bridge/internal/sender"
+	"callboard/subscribe/protocol"
+)
+
+func accept(b *Book, by, name, robots string) Request {
+	return b.Accept(protocol.Command{Name: name, Robot: robots}, sender.Sender{Name: by}, nil, 1)
+}
+
+func TestStandingOrdersAreBoundedButNeverEvicted(t *testing.T) {
+	b := new(Book)
+	for i := range MaxOrders {
+		if !b.Add(*accept(b, fmt.Sprint("operator", i), "hold", "s*").Hold) {
+			t.Fatalf("order %d was refused", i)
+		}
+	}
+	if b.Add(*accept(b, "another", "hold", "s*").Hold) {
+		t.Error("an order past the limit was added")
+	}
+	if !b.Add(*accept(b, "operator0", "hold", "s*").Hold) {
+		t.Error("a repetition was refused")
+	}
+	other := new(Book)
+	other.Start("other", 0, false)
+	for i := range 3 * maxEnded {
+		pattern := fmt.Sprint("r*", i)
+		other.Add(*accept(other, "ada", "hold", pattern).Hold)
+		other.ReleaseOrders(accept(other, "ada", "release", pattern).Release)
+	}
+	b.Merge(other.State())
+	if kept := len(b.State().Orders); kept != MaxOrders+maxEnded || len(b.Apply("s0", nil)) != MaxOrders {
+		t.Errorf("the book keeps %d orders, of which %d stand", kept, len(b.Standing()))
+	}
+}
+
+func TestRepetitionsOfAnAnonymousClientAreOneHold(t *testing.T) {
+	b := new(Book)
+	var list List
+	for port := range 3 {
+		hold := *accept(b, fmt.Sprint("10.0.0.1:500", port), "hold", "r0").Hold
+		hold.Since = float64(port + 1)
+		list = list.With(hold)
+	}
+	if len(list) != 1 || list[0].Since != 1 || list[0].Number != 3 {
+		t.Errorf("the holds are %+v", list)
+	}
+}
+
+func FuzzParseKeys(f *testing.F) {
+	b := new(Book)
+	b.Add(*accept(b, "ada", "hold", "*").Hold)
+	b.Release("r0", nil, accept(b, "ada", "release", "r0").Release)
+	keys := slices.Sorted(maps.Keys(b.State().Keys()))
+	f.Add(keys[0], keys[1], keys[2])
+	f.Fuzz(func(t *testing.T, first, second, third string) {
+		state, _ := ParseKeys([]string{first, second, third})
+		b := new(Book)
+		b.Merge(state)
+		stored := b.State().Keys()
+		again, unread := ParseKeys(slices.Collect(maps.Keys(stored)))
+		if unread != nil || len(again.Orders) != len(b.State().Orders) {
+			t.Errorf("%v was read as %+v, without %v", stored, again, unread)
+		}
+	})
+}
