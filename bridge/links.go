@@ -27,6 +27,7 @@ func (b *life) newLinks() error {
 		Transport:  currentTransport{bridge: b.Bridge},
 		Handler:    handler,
 		Served:     handler.Served,
+		Knock:      true,
 		Logger:     b.config.Logger,
 
 		RegistryBroker: overlay.BrokerID(c.Registry.Broker),

@@ -240,7 +240,11 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 	case h.Side != "":
 		err = o.checkPeer(l, h, n)
 	case p.dials():
-		err = refuse("broker %q waits to be dialed, since its id is not the lower one", h.ID)
+		err = refuse("broker %q %s, since its id is not the lower one", h.ID, waitsToBeDialed)
+		if h.Attempt == 0 && o.checkPeer(l, h, n) == nil {
+			p.takeKnock()
+			err = errors.Join(err, errKnocked)
+		}
 	default:
 		if err = o.checkPeer(l, h, n); err == nil {
 			err = p.stale(h)

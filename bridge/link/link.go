@@ -58,6 +58,8 @@ type Config struct {
 	// RegistryBroker holds the registry. A neighbour that names another is reported.
 	// Default: it is not compared.
 	RegistryBroker overlay.BrokerID
+	// Knock makes Run ask the neighbours with lower ids to dial at once; see Links.Tried.
+	Knock bool
 }
 
 // Links are a broker's links with its neighbours.
@@ -68,6 +70,7 @@ type Links struct {
 	attempts   atomic.Uint64 // dials made; begins with the time
 	term       atomic.Uint64 // that was announced last
 	limit      *listener.Limit
+	tried      chan struct{}
 
 	side          string        // of a pair, for Call
 	takeOverAfter time.Duration // of that pair
@@ -91,6 +94,10 @@ func New(cfg Config) (*Links, error) {
 	l := &Links{cfg: cfg, log: lograte.New(cfg.Logger), limit: listener.New(listener.Limits{}), leaving: map[overlay.BrokerID]<-chan struct{}{}}
 	for _, s := range cfg.Segments {
 		l.segments = append(l.segments, newSegment(l, s))
+	}
+	l.tried = make(chan struct{})
+	if !cfg.Knock {
+		close(l.tried)
 	}
 	l.attempts.Store(uint64(time.Now().UnixMicro()))
 	l.neighbours.Store(&neighbours{})
@@ -153,6 +160,9 @@ func (l *Links) Run(ctx context.Context) error {
 	l.running = ctx
 	l.begin(l.neighbours.Load())
 	l.mu.Unlock()
+	if l.cfg.Knock {
+		l.wg.Go(func() { l.tryNeighbours(ctx) })
+	}
 	var failed error
 	if l.cfg.Listener != nil {
 		l.wg.Go(func() {

@@ -27,6 +27,9 @@ type peer struct {
 	before  <-chan struct{}         // closed once an earlier link with the neighbour has ended; nil: there was none
 	stop    context.CancelCauseFunc // nil until it runs; under links.mu
 	ended   chan struct{}
+	knocked chan struct{} // holds one
+	tried   chan struct{} // closed by noteTry, at the first session or failed dial
+	noteTry func()
 
 	mu        sync.Mutex
 	neighbour Neighbour // as it is configured now
@@ -39,7 +42,9 @@ type peer struct {
 }
 
 func newPeer(l *Links, n Neighbour, before <-chan struct{}) *peer {
+	tried := make(chan struct{})
 	return &peer{
+		knocked: make(chan struct{}, 1), tried: tried, noteTry: sync.OnceFunc(func() { close(tried) }),
 		id: n.ID, links: l, log: l.cfg.Logger.With("link", string(n.ID)), neighbour: n,
 		offered: make(chan *session), before: before, ended: make(chan struct{}),
 	}
@@ -109,6 +114,7 @@ func (p *peer) dialOn(ctx context.Context) {
 		}
 		if err != nil {
 			p.logProblem(err)
+			p.noteTry()
 		} else {
 			p.carry(ctx, s)
 			if time.Since(s.since) > s.conn.deadline { // it was a real one
@@ -121,6 +127,8 @@ func (p *peer) dialOn(ctx context.Context) {
 			timer.Stop()
 			return
 		case <-timer.C:
+		case <-p.knocked:
+			timer.Stop()
 		}
 		wait = min(2*wait, cfg.DialMax)
 	}
@@ -183,6 +191,7 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 		served(p.id, s.served)
 	}
 	handler.Up(p.id, s.number)
+	p.noteTry()
 	s.run(func() error {
 		select {
 		case <-s.ended:
@@ -301,7 +310,7 @@ func (l *Links) admit(ctx context.Context, place *listener.Conn) {
 		}
 	}
 	raw.Close()
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && !errors.Is(err, errKnocked) {
 		told := l.log.Warn
 		if r := new(refusal); l.cfg.Moving && (errors.As(err, &r) || errors.Is(err, io.EOF)) { // a move has cut it short
 			told = l.log.Info

@@ -1,0 +1,95 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/player/deadline"
+)
+
+// A broker that starts must know soon which neighbours it can reach. One that is to be dialed
+// knocks: it sends a hello, which the other side refuses, and takes as a reason to dial at once.
+
+// reachTime is how long a neighbour has to answer before it counts as unreachable.
+const reachTime = 2 * time.Second
+
+// waitsToBeDialed is part of the refusal of a knock, in all releases.
+const waitsToBeDialed = "waits to be dialed"
+
+var errKnocked = errors.New("the neighbour has asked to be dialed")
+
+// Tried returns a channel that is closed once each neighbour from the start of Run has a session,
+// or has been found unreachable. Without Config.Knock, it is closed from the start.
+func (l *Links) Tried() <-chan struct{} { return l.tried }
+
+func (l *Links) tryNeighbours(ctx context.Context) {
+	var trying sync.WaitGroup
+	for _, p := range l.neighbours.Load().all {
+		trying.Go(func() { p.awaitFirstTry(ctx) })
+	}
+	trying.Wait()
+	close(l.tried)
+}
+
+func (p *peer) awaitFirstTry(ctx context.Context) {
+	wait := reachTime
+	if !p.dials() {
+		// A neighbour of an earlier release ignores a knock, and one without an address gets none.
+		if p.configured().Address != "" && !p.knock(ctx) {
+			return
+		}
+		wait += p.links.cfg.DialMax
+	}
+	select {
+	case <-p.tried:
+	case <-p.ended:
+	case <-time.After(wait):
+	case <-ctx.Done():
+	}
+}
+
+// knock reports whether the neighbour runs at one of its addresses, or has dialed meanwhile.
+func (p *peer) knock(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	defer cancel()
+	var knocking sync.WaitGroup
+	var answers atomic.Bool
+	n := p.configured()
+	for _, address := range n.addresses() {
+		knocking.Go(func() {
+			if p.knockAt(ctx, n, address) {
+				answers.Store(true)
+				cancel()
+			}
+		})
+	}
+	knocking.Wait()
+	return answers.Load() || p.currentSession() != nil
+}
+
+func (p *peer) knockAt(ctx context.Context, n Neighbour, address string) bool {
+	raw, err := p.links.cfg.Transport.Dial(ctx, address)
+	if err != nil {
+		return false
+	}
+	raw = deadline.New(raw)
+	defer raw.Close()
+	defer context.AfterFunc(ctx, func() { raw.Close() })()
+	o, err := p.links.open(ctx, raw, true)
+	if err == nil {
+		_, err = o.greet(p.links, n, 0, 0)
+	}
+	return err != nil && strings.Contains(err.Error(), waitsToBeDialed)
+}
+
+// takeKnock ends the wait before the next dial.
+func (p *peer) takeKnock() {
+	select {
+	case p.knocked <- struct{}{}:
+	default:
+	}
+}
