@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
 	"callboard/bridge/stream"
@@ -24,6 +25,7 @@ type candidate struct {
 	next   *life // restores, and is to be started
 
 	unstoredHolds []robots.StoredHold // of its last term
+	orders        holds.State         // likewise
 }
 
 func (b *Bridge) newCandidate() error {
@@ -102,12 +104,17 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 	var store errgroup.Group
 	store.Go(func() error { return term.Run(storing) })
 	l.tenure = term
+	l.stranded = func() bool {
+		_, refused := term.Kept()
+		return errors.Is(refused, stream.ErrSteppedDown)
+	}
 	l.node.Begin(term, term.Lost, nil)
 	err := l.build(nil)
 	if err != nil {
 		err = fmt.Errorf("this process has become the broker and cannot serve: %w", err)
 	} else {
 		l.robots.InheritHolds(p.unstoredHolds)
+		l.robots.Orders().Merge(p.orders)
 		p.life.Store(l)
 		err = l.run(ctx, func(ctx context.Context) error {
 			p.gate.open(l.node, nil)
@@ -121,6 +128,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 		})
 		p.life.Store(nil)
 		p.unstoredHolds = l.robots.UnstoredHolds()
+		p.orders = l.robots.Orders().State()
 	}
 	closing := l.close() // before the lease is free: the next process may want the same ports
 	stop()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/node"
 	"callboard/bridge/pair"
 	"callboard/subscribe/protocol"
@@ -297,6 +298,17 @@ func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 		return nil, err
 	}
 	return n.Command(ctx, grant, m)
+}
+
+// Accept does not wait at a shut gate. The broker then accepts the command when it gets it.
+func (g *gate) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request {
+	g.mu.Lock()
+	n := g.node
+	g.mu.Unlock()
+	if n == nil {
+		return holds.Request{}
+	}
+	return n.Accept(ctx, grant, m)
 }
 
 func (g *gate) List(ctx context.Context, what string, grant attach.Grant) (any, error) {

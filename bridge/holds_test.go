@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -39,8 +40,10 @@ func (s *succession) wantHeld(c *callboard.Client, robot string) string {
 	if err == nil || !strings.Contains(err.Error(), "conflict") {
 		s.Fatalf("a velocity for the held robot %s: %v", robot, err)
 	}
-	return err.Error()
+	return ages.ReplaceAllString(err.Error(), "(for some time")
 }
+
+var ages = regexp.MustCompile(`\(for [0-9hms]+`)
 
 // wantMotions is wantSpeeds without the stops.
 func (s *succession) wantMotions(want ...float64) {

@@ -49,8 +49,9 @@ type life struct {
 	shares       map[string]share            // by address; guarded by reloading
 	setOwn       func([]config.Player)       // reports the configured servers to the fleet; nil without one
 
-	tenure tenure                        // of a pair's side or a store's process; otherwise nil
-	claims func(robot string) fleetClaim // nil without a fleet
+	tenure   tenure                        // of a pair's side or a store's process; otherwise nil
+	stranded func() bool                   // of a store's process; see robots.Config
+	claims   func(robot string) fleetClaim // nil without a fleet
 
 	fleetRobots func() []string     // nil without a fleet
 	allClaims   func() []fleetClaim // those that claims returns; nil without a fleet
@@ -157,7 +158,7 @@ func (b *life) newRobots() error {
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.recorder, Post: b.node.Post, Shadow: b.side != nil, Recorded: b.config.Recorded,
-		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Proximity: b.config.Config.Proximity.Stage(),
+		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.stranded, Proximity: b.config.Config.Proximity.Stage(),
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles,
 	}

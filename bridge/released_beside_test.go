@@ -199,3 +199,29 @@ func TestBesideReleaseHold(t *testing.T) {
 		})
 	}
 }
+
+// A hold on a pattern reaches the robots of both versions, and a later release ends it there.
+func TestBesideReleaseOrders(t *testing.T) {
+	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+		d := newDeployment(t, "", "link")
+		r0, player := d.runaway("r0")
+		edge := freeAddress(t)
+		links := []string{freeAddress(t), freeAddress(t)}
+		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
+		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
+		d.awaitRobot(edge)
+		c := r0.connect(&benchtest.Process{URL: "http://" + edge})
+		r0.drive(c, 0.5)
+		for _, robots := range []string{"*", "r0"} {
+			result, err := c.LockOut(t.Context(), robots, "repair")
+			if err != nil || !strings.Contains(fmt.Sprint(result.Warnings), "earlier release") {
+				t.Errorf("the hold on %s warns of %q: %v", robots, result.Warnings, err)
+			}
+			r0.awaitSpeed(0)
+			r0.wantHeld(c, "r0")
+			r0.order(c, robots, "release")
+			r0.drive(c, 0.2)
+		}
+	})
+}

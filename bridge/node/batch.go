@@ -33,4 +33,7 @@ func (n *Node) stepUrgent(now overlay.Instant) {
 	for _, frame := range n.urgent.take() {
 		n.take(now, frame)
 	}
+	for _, it := range n.urgent.takeItems() {
+		n.step(now, &it)
+	}
 }

@@ -64,7 +64,8 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant atta
 	if m.Session == "" { // a resuming client has been warned, and should not wait
 		n.learnOdometry(ctx, compiled...)
 	}
-	return n.queue.post(ctx, item{in: in, compiled: compiled, repeat: m.Blind})
+	mayOnlyStop := m.Client == "" && len(m.Subscriptions) == 0
+	return n.post(ctx, item{in: in, compiled: compiled, repeat: m.Blind}, mayOnlyStop)
 }
 
 // seen returns the patterns of the robots that a grant lets be seen: nil means

@@ -37,7 +37,7 @@ func (n *Node) deliver(ctx context.Context, e *envelope) (any, error) {
 	if e.Ticket.Cancelled {
 		return nil, &protocol.Problem{Code: protocol.Cancelled, Message: "the command was cancelled before it started"}
 	}
-	ctx = sender.With(ctx, e.Sender)
+	ctx = transit.With(sender.With(ctx, e.Sender), e.Ticket)
 	m := e.Command
 	if !n.robots.Reads(m.Robot) {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no robot is named %q here", m.Robot)}

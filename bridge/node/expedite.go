@@ -17,6 +17,9 @@ func (h *Neighbours) Delays(messages []overlay.Message) bool {
 		n.urgent.busyAt.Store(int64(n.instant()))
 		return true
 	}
+	if n.urgent.paused.Load() {
+		return true
+	}
 	if slices.ContainsFunc(messages, isRosterPoll) && n.busyWithin(3) {
 		return true
 	}
@@ -50,7 +53,6 @@ func (h *Neighbours) Expedite(neighbour overlay.BrokerID, session uint64, messag
 	if len(urgent) == 0 || !h.node.urgent.offer(&overlay.FrameReceived{Neighbour: neighbour, Session: session, Messages: urgent}) {
 		return messages
 	}
-	h.node.queue.must(item{ask: func() {}}) // the queue may have emptied meanwhile
 	return rest
 }
 
@@ -64,7 +66,7 @@ func splitPolls(messages []overlay.Message) (urgent, rest []overlay.Message) {
 			urgent = append(urgent, &overlay.RoutedMessage{From: routed.To, To: routed.From, Hops: excuseHops, Body: &overlay.Robots{}})
 		}
 		_, isLinkState := m.(*overlay.LinkState)
-		if isLinkState || isRouted && mayOvertake(routed.Body) {
+		if isLinkState || isUrgentCall(m) || isRouted && mayOvertake(routed.Body) {
 			urgent = append(urgent, m)
 			continue
 		}

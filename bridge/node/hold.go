@@ -49,7 +49,9 @@ func (n *Node) hold(records []overlay.Record, outputs []overlay.Output) {
 		case *overlay.Install, *overlay.Uninstall:
 			n.do(out, false)
 		default:
-			step.outputs = append(step.outputs, out)
+			if rest := n.doUnstored(out); rest != nil {
+				step.outputs = append(step.outputs, rest)
+			}
 		}
 	}
 	if len(step.outputs) > 0 {

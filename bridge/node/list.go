@@ -41,33 +41,34 @@ type Robot struct {
 
 // Broker is one broker and its load.
 type Broker struct {
-	ID            string      `json:"id"`
-	URL           string      `json:"url"`
-	Source        string      `json:"source"`
-	RegistryMode  string      `json:"registry_mode"` // "one" or "every"
-	Registry      string      `json:"registry"`      // the broker that holds the registry; "" if each does
-	Robots        int         `json:"robots"`
-	Up            int         `json:"up"` // robots that are not away
-	Clients       int         `json:"clients"`
-	Attached      int         `json:"attached"` // clients that are not away
-	Subscriptions int         `json:"subscriptions"`
-	Waiting       int         `json:"waiting"` // notifications not acknowledged
-	Bytes         int64       `json:"bytes"`   // of them
-	Lost          uint64      `json:"lost"`    // numbers that became a gap here
-	Memory        int64       `json:"memory"`  // bytes of inboxes, sessions, sets and connections, about
-	MemoryLimit   int64       `json:"memory_limit"`
-	Disk          int64       `json:"disk"` // bytes of what of them is stored, about
-	DiskLimit     int64       `json:"disk_limit"`
-	GaveWay       uint64      `json:"gave_way"` // inboxes that gave up what waited in them for one of these limits
-	Links         []string    `json:"links"`    // neighbours whose links are up
-	Here          bool        `json:"here"`     // it is the broker that answers
-	Error         string      `json:"error,omitempty"`
-	Neighbours    []Neighbour `json:"neighbours"` // all that are configured
-	Coverage      *Coverage   `json:"coverage,omitempty"`
-	Sessions      []Session   `json:"sessions"` // of clients that hang on it, or did last; after 1,000 only named ones without subscriptions; under a token for some robots its own, and so the counts of clients
-	Routes        []Route     `json:"routes"`   // up to 1,000; likewise
-	RouteCount    int         `json:"route_count"`
-	Queues        []Queue     `json:"queues"` // that live there, as far as the token allows them
+	ID            string               `json:"id"`
+	URL           string               `json:"url"`
+	Source        string               `json:"source"`
+	RegistryMode  string               `json:"registry_mode"` // "one" or "every"
+	Registry      string               `json:"registry"`      // the broker that holds the registry; "" if each does
+	Robots        int                  `json:"robots"`
+	Up            int                  `json:"up"` // robots that are not away
+	Clients       int                  `json:"clients"`
+	Attached      int                  `json:"attached"` // clients that are not away
+	Subscriptions int                  `json:"subscriptions"`
+	Waiting       int                  `json:"waiting"` // notifications not acknowledged
+	Bytes         int64                `json:"bytes"`   // of them
+	Lost          uint64               `json:"lost"`    // numbers that became a gap here
+	Memory        int64                `json:"memory"`  // bytes of inboxes, sessions, sets and connections, about
+	MemoryLimit   int64                `json:"memory_limit"`
+	Disk          int64                `json:"disk"` // bytes of what of them is stored, about
+	DiskLimit     int64                `json:"disk_limit"`
+	GaveWay       uint64               `json:"gave_way"` // inboxes that gave up what waited in them for one of these limits
+	Links         []string             `json:"links"`    // neighbours whose links are up
+	Here          bool                 `json:"here"`     // it is the broker that answers
+	Error         string               `json:"error,omitempty"`
+	Neighbours    []Neighbour          `json:"neighbours"` // all that are configured
+	Coverage      *Coverage            `json:"coverage,omitempty"`
+	Standing      []protocol.HoldEntry `json:"standing,omitempty"` // holds on patterns; under a token for some robots its own
+	Sessions      []Session            `json:"sessions"`           // of clients that hang on it, or did last; after 1,000 only named ones without subscriptions; under a token for some robots its own, and so the counts of clients
+	Routes        []Route              `json:"routes"`             // up to 1,000; likewise
+	RouteCount    int                  `json:"route_count"`
+	Queues        []Queue              `json:"queues"` // that live there, as far as the token allows them
 
 	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
 }
@@ -366,6 +367,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		RegistryMode: string(cmp.Or(n.config.Overlay.Mode, overlay.ModeOne)), Registry: string(n.config.Overlay.Registry),
 		Neighbours: n.neighbours(), Coverage: n.config.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
+	b.Standing = n.standingHolds(grant)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}

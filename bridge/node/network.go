@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -32,6 +33,7 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
+	Orders     *orderNews       `json:"orders,omitempty"`
 	Publishing *publishQuestion `json:"publishing,omitempty"`
 	Supplies   *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
 }
@@ -43,6 +45,9 @@ func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string,
 	if err != nil {
 		return nil, fmt.Errorf("encoding a request to another broker: %w", err)
 	}
+	if q.isUrgent() {
+		body = markUrgent(body)
+	}
 	until := n.instant() + overlay.Instant(answerTime/time.Microsecond)
 	if deadline, ok := ctx.Deadline(); ok {
 		until = overlay.Instant(n.config.Clock.MicroAt(deadline))
@@ -50,7 +55,7 @@ func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string,
 	number, answered := n.lastCall.Add(1), make(chan *overlay.Answered, 1)
 	n.calls.Store(number, answered)
 	defer n.calls.Delete(number)
-	if err := n.queue.post(ctx, item{in: &overlay.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}}); err != nil {
+	if err := n.post(ctx, item{in: &overlay.Ask{Call: number, To: to, Robot: robot, Body: body, Until: until}}, isUrgent(body)); err != nil {
 		return nil, err
 	}
 	select {
@@ -58,7 +63,7 @@ func (n *Node) askBroker(ctx context.Context, to overlay.BrokerID, robot string,
 		if a.Code != "" {
 			return nil, &protocol.Problem{Code: a.Code, Message: a.Message}
 		}
-		return a.Body, nil
+		return bytes.TrimPrefix(a.Body, []byte{urgentMark}), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -90,7 +95,10 @@ func (n *Node) asked(a *overlay.Asked) {
 				answer.Code, answer.Message = p.Code, p.Message
 			}
 		}
-		_ = n.queue.post(n.asking, item{in: answer}) // a node that ends answers nothing
+		if isUrgent(a.Body) {
+			answer.Body = markUrgent(answer.Body)
+		}
+		_ = n.post(n.asking, item{in: answer}, isUrgent(a.Body)) // a node that ends answers nothing
 	})
 }
 
@@ -149,6 +157,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
 	}
+	if q.Orders != nil {
+		return n.answerOrders(q.Orders)
+	}
 	if q.Plan != "" {
 		return n.answerPlan(q.Plan)
 	}
@@ -163,14 +174,14 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 		return json.Marshal(result)
 	}
 	if q.Command != nil && q.Command.HasPattern() {
-		part, err := n.deliverPattern(ctx, attach.Grant{Robots: q.Robots}, *q.Command)
+		part, err := n.answerPattern(ctx, attach.Grant{Robots: q.Robots}, *q.Command)
 		if err != nil {
 			return nil, err
 		}
 		return json.Marshal(part)
 	}
 	if q.Command != nil {
-		result, err := n.deliver(ctx, q.Command)
+		result, err := n.deliverNamed(ctx, q.Command)
 		return protocol.Object(result), err
 	}
 	list, err := n.listHere(ctx, q.List, attach.Grant{Robots: q.Robots, Token: q.Token, Queues: q.Queues})
@@ -182,11 +193,15 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
 	e := n.wrap(ctx, m)
+	n.acceptOnce(grant, e)
 	if m.HasPattern() {
 		return n.commandPattern(ctx, grant, e)
 	}
+	if m.Name == protocol.CommandHold {
+		defer n.awaitExchange(ctx)
+	}
 	if !n.networked() || n.reads(m.Robot) {
-		return n.deliver(ctx, e)
+		return n.deliverNamed(ctx, e)
 	}
 	if lifetime, limited := m.Lifetime(); limited && !e.Sender.Release && time.Since(e.Ticket.Issued) >= lifetime {
 		return nil, e.dropped(errExpired.Error())
@@ -194,6 +209,9 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 	result, err := n.forwardCommand(ctx, "", grant, e)
 	if p := (*protocol.Problem)(nil); errors.As(err, &p) && protocol.PredatesHolds(p.Code, p.Message) {
 		return n.substituteForHold(ctx, "", grant, *e)
+	}
+	if err == nil && m.Reason != "" && !protocol.IsLockedOut(result) {
+		return withWarnings(result, protocol.NoLockout), nil
 	}
 	return result, err
 }

@@ -107,7 +107,8 @@ type Node struct {
 	asking    context.Context // of those: until Run ends
 	running   sync.WaitGroup  // those that are being answered
 
-	owed owedStops
+	owed     owedStops
+	exchange exchange
 
 	odometryAt atomic.Pointer[time.Time] // see learnOdometry
 	recheck    chan struct{}             // holds one: see recheckOdometry
@@ -174,7 +175,9 @@ func New(c Config) (*Node, error) {
 		compiled:   map[*overlay.Subscription]*subscribe.Subscription{},
 		conns:      map[overlay.Conn]*conn{},
 		lost:       map[string]uint64{},
-		owed:       owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}},
+		owed:       owedStops{keys: map[string]bool{}, synced: map[robots.OwedStop]bool{}, orders: map[string]bool{}},
+		exchange:   exchange{review: make(chan struct{}, 1), partners: map[overlay.BrokerID]*partner{}},
+		urgent:     urgentInputs{ready: make(chan struct{}, 1)},
 	}
 	n.store(c.Store)
 	n.blindness.init(c.Matcher, broker)
@@ -251,6 +254,9 @@ func (n *Node) Run(ctx context.Context) error {
 	n.running.Go(func() { n.recheckOdometry(beside) })
 	n.running.Go(func() { n.runPublishing(beside) })
 	n.running.Go(func() { n.watchBlindness(beside) })
+	n.running.Go(func() { n.keepOrders(beside) })
+	n.running.Go(func() { n.exchangeOrders(beside) })
+	n.running.Go(func() { n.awaitNeighbours(beside) })
 	defer stop()
 	var record <-chan time.Time
 	if n.terms != nil && n.config.Recorder != nil {
@@ -269,11 +275,16 @@ func (n *Node) Run(ctx context.Context) error {
 		if n.kept != nil && n.full() { // time stands still, too: what has arrived comes before any verdict
 			ready, timer = nil, nil
 		}
+		n.urgent.paused.Store(ready == nil)
 		n.busySince.Store(0)
 		select {
 		case <-ready:
 		case <-timer:
 			due = true
+		case <-n.urgent.ready:
+			n.busySince.Store(int64(n.instant()))
+			n.turnUrgent()
+			continue
 		case <-n.kept:
 			n.busySince.Store(int64(n.instant()))
 			if err := n.storeSays(); err != nil {
@@ -423,6 +434,7 @@ func (n *Node) begin(ctx context.Context) bool {
 	n.restoreOwed(n.config.Restore)
 	n.publishing.restore(n.config.Restore)
 	n.config.Restore = nil
+	n.restoreOrders()
 	n.take(now, &overlay.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {
 		n.take(now, &overlay.Advertise{Robot: r.Robot, World: r.World})

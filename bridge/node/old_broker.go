@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"callboard/bridge/attach"
@@ -11,7 +12,7 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// Brokers up to release 20cc19f6 know neither holds nor patterns.
+// Brokers up to release 20cc19f6 know neither holds nor patterns. Those of b60bbd7c have no orders.
 
 // expandForOldBroker sends a command for a pattern to each of a broker's matching robots.
 func (n *Node) expandForOldBroker(ctx context.Context, to overlay.BrokerID, grant attach.Grant, e *envelope) (part patternPart, err error) {
@@ -67,4 +68,21 @@ func explainOldSource(e *protocol.Error) {
 		e.Message = "a broker of an earlier release does not know `" + name + "`, so its robots are blind; upgrade it"
 		e.Position = nil
 	}
+}
+
+// warnOfOldBrokers says what a hold or release for a pattern has done at brokers without orders.
+func warnOfOldBrokers(m protocol.Command, brokers []string) (warnings []string) {
+	var effect string
+	switch m.Name {
+	case protocol.CommandHold:
+		effect = "it holds only the robots that it has now, without a lock-out, and any release ends their holds"
+	case protocol.CommandRelease:
+		effect = "it has ended every hold of its matching robots"
+	default:
+		return nil
+	}
+	for _, id := range slices.Sorted(slices.Values(brokers)) {
+		warnings = append(warnings, "broker "+id+" is of an earlier release, so "+effect+"; upgrade it")
+	}
+	return warnings
 }

@@ -18,6 +18,7 @@ type owedStops struct {
 	keys   owed.Keys                // a key that was ever set stays, as false
 	synced map[robots.OwedStop]bool // their keys survive a power cut
 	holds  owed.Keys                // apart from keys, which assumeOwed revives
+	orders map[string]bool          // the keys of the holds.State
 }
 
 // Owed reports whether a robot is owed a stop. It is valid once Restored is closed.

@@ -17,6 +17,8 @@ import (
 type patternPart struct {
 	protocol.PatternResult
 	Fleet []string `json:"fleet,omitempty"` // the matching robots of its fleet
+	// HasOrders says that the broker is later than release b60bbd7c.
+	HasOrders bool `json:"has_orders,omitempty"`
 }
 
 // patternParts collects the brokers' parts of a command for a pattern.
@@ -25,6 +27,7 @@ type patternParts struct {
 	robots   map[string]protocol.RobotResult
 	answered map[string]bool // by broker, of all that any part knows
 	fleet    []string
+	old      []string // brokers without orders
 }
 
 // add records a broker's part, or with an error that it has none.
@@ -33,6 +36,9 @@ func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error)
 	defer p.mu.Unlock()
 	p.answered[string(broker)] = err == nil
 	p.fleet = append(p.fleet, part.Fleet...)
+	if err == nil && !part.HasOrders {
+		p.old = append(p.old, string(broker))
+	}
 	for _, id := range part.Unreachable {
 		if _, known := p.answered[id]; !known {
 			p.answered[id] = false
@@ -62,18 +68,14 @@ func (p *patternParts) unreachable() []string {
 // commandPattern has every broker run a command on its matching robots. None waits for another.
 func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
 	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
+	standing := n.robots.Orders().Standing()
+	warnings := n.beginPattern(e.Ticket.Accepted)
 	var asking sync.WaitGroup
-	defer asking.Wait()
 	asking.Go(func() {
 		part, err := n.deliverPattern(ctx, grant, *e)
 		parts.add(n.config.Overlay.ID, part, err)
 	})
-	var others []overlay.BrokerID
-	if n.networked() {
-		if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
-			return nil, err
-		}
-	}
+	others, err := n.reachable(ctx)
 	for _, id := range others {
 		asking.Go(func() {
 			part, err := n.forwardPattern(ctx, id, grant, e)
@@ -84,23 +86,40 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 		})
 	}
 	asking.Wait()
+	if err != nil {
+		return nil, err
+	}
 
-	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable()}
+	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
 	if len(result.Unreachable) > 0 {
 		n.addUnconfirmed(ctx, grant, e.Command, parts.robots)
 	}
 	parts.addUnread(e.Name)
-	if len(parts.robots)+len(result.Unreachable) == 0 {
-		return nil, protocol.NoMatch(e.Robot)
-	}
 	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
 		result.Robots = append(result.Robots, parts.robots[name])
+	}
+	result.Warnings = append(result.Warnings, warnOfOldBrokers(e.Command, parts.old)...)
+	n.finishPattern(ctx, e.Ticket.Accepted, standing, &result)
+	if len(result.Robots)+len(result.Unreachable)+len(result.Ended) == 0 {
+		return nil, protocol.NoMatch(e.Robot)
 	}
 	return result, nil
 }
 
+// answerPattern returns this broker's part of another's command. A hold stands only if that broker has made it an order.
+func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
+	book := n.robots.Orders()
+	if hold := e.Ticket.Accepted.Hold; hold != nil && book.Add(*hold) {
+		defer book.Announce() // in case that broker fails before it does
+	}
+	n.acceptOnce(grant, &e)
+	return n.deliverPattern(ctx, grant, e)
+}
+
 // addUnconfirmed adds a failure for each known robot that matches and has no result.
 func (n *Node) addUnconfirmed(ctx context.Context, grant attach.Grant, m protocol.Command, results map[string]protocol.RobotResult) {
+	ctx, cancel := context.WithTimeout(ctx, 2*listTime) // a stalled store delays lists
+	defer cancel()
 	known, _ := n.wholeRobots(ctx, grant) // without a list, the result still names the brokers
 	for _, entry := range known {
 		name := entry.value.Robot.Robot
@@ -136,6 +155,7 @@ func (e *envelope) patternTime() time.Duration {
 
 // deliverPattern returns this broker's part.
 func (n *Node) deliverPattern(ctx context.Context, grant attach.Grant, e envelope) (part patternPart, err error) {
+	part.HasOrders = true
 	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
 		issued, err := n.localTime(ctx, e.Origin, e.Time, lifetime)
 		if err != nil {
@@ -187,7 +207,7 @@ func (n *Node) unreachableBrokers(ctx context.Context) ([]string, error) {
 	for _, neighbour := range n.neighbours() { // it may never have connected
 		missing[neighbour.ID] = true
 	}
-	err := n.ask(ctx, func() {
+	err := n.askUrgently(ctx, func() {
 		for _, state := range n.broker.LinkStates() {
 			missing[string(state.Broker)] = true
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/owed"
 	"callboard/bridge/overlay"
 	"callboard/bridge/robots"
@@ -23,7 +24,13 @@ func (n *Node) StoreHolds(ctx context.Context, add, remove []robots.StoredHold) 
 	for key, held := range owed.HoldChanges(add, remove) {
 		records = append(records, overlay.NewHoldRecord(key, held))
 	}
+	return n.storeKeys(ctx, func() []overlay.Record { return records })
+}
+
+// storeKeys stores the records that changes returns between two steps, as StoreHolds does.
+func (n *Node) storeKeys(ctx context.Context, changes func() []overlay.Record) error {
 	err := n.awaitStored(ctx, func() uint64 {
+		records := changes()
 		n.restoreOwed(records)
 		if n.config.Store == nil {
 			return 0
@@ -44,11 +51,15 @@ func (n *Node) StoreHolds(ctx context.Context, add, remove []robots.StoredHold) 
 	return nil
 }
 
-// mirrorHold applies a record, if it is that of a hold. The caller holds the lock.
+// mirrorHold applies a record, if it is that of a hold or an order. The caller holds the lock.
 func (o *owedStops) mirrorHold(r overlay.Record) {
 	key, value, _ := overlay.ParsePublishing(r)
 	_, isHold := owed.ParseHold(key)
 	switch {
+	case holds.IsKey(key) && value == 0:
+		delete(o.orders, key)
+	case holds.IsKey(key):
+		o.orders[key] = true
 	case !isHold:
 	case value == 0:
 		delete(o.holds, key)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/attach"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -32,6 +33,7 @@ func (n *Node) Task(ctx context.Context, c uint64, m any) error {
 		in = r
 	case *protocol.Command:
 		e := n.wrap(ctx, *m)
+		n.acceptOnce(attach.Grant{}, e) // it names one robot
 		body, err := json.Marshal(e)
 		if err != nil {
 			return fmt.Errorf("encoding a command: %w", err)
@@ -69,7 +71,7 @@ func (n *Node) execute(o *overlay.Execute) {
 		err := json.Unmarshal(o.Body, &e)
 		if err == nil {
 			var result any
-			if result, err = n.deliver(ctx, &e); err == nil {
+			if result, err = n.deliverNamed(ctx, &e); err == nil {
 				done.Body = protocol.AppendJSON(nil, result)
 			}
 		}

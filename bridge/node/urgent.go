@@ -19,10 +19,13 @@ type linkSession struct {
 // urgentInputs overtake the node's queue, but not what they depend on: their session's LinkUp,
 // and the link states that give them a route.
 type urgentInputs struct {
-	backlog atomic.Bool  // inputs that have left the queue wait for a later batch
-	busyAt  atomic.Int64 // when there last was a backlog
+	backlog atomic.Bool   // inputs that have left the queue wait for a later batch
+	busyAt  atomic.Int64  // when there last was a backlog
+	paused  atomic.Bool   // the store lets no other inputs in
+	ready   chan struct{} // holds one while some may wait
 
 	mu           sync.Mutex
+	items        []item // that depend on nothing
 	inputs       []*overlay.FrameReceived
 	held         []linkSession            // whose LinkUp is still queued
 	queuedStates []*overlay.FrameReceived // copies of the link states in the queue
@@ -38,7 +41,35 @@ func (u *urgentInputs) offer(frame *overlay.FrameReceived) bool {
 	u.inputs = append(u.inputs, u.queuedStates...)
 	u.inputs = append(u.inputs, frame)
 	u.queuedStates = nil
+	u.signal()
 	return true
+}
+
+// offerItem adds an input, and reports whether there was room.
+func (u *urgentInputs) offerItem(it item) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.items) >= maxUrgent {
+		return false
+	}
+	u.items = append(u.items, it)
+	u.signal()
+	return true
+}
+
+func (u *urgentInputs) signal() {
+	select {
+	case u.ready <- struct{}{}:
+	default:
+	}
+}
+
+func (u *urgentInputs) takeItems() []item {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	taken := u.items
+	u.items = nil
+	return taken
 }
 
 // take removes and returns the frames of all sessions that are not held.

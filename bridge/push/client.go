@@ -208,7 +208,7 @@ func (s *session) Command(ctx context.Context, m protocol.Command, answer attach
 		answer(s.lockstepCommand(sender.With(ctx, from), m))
 		return nil
 	}
-	ticket := s.ticket(m)
+	ticket := s.ticket(ctx, from, m)
 	if err := s.unanswered.add(m, ticket.Position.Number); err != nil {
 		return err
 	}

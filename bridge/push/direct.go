@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
+	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
 	"callboard/subscribe/protocol"
 )
@@ -16,6 +18,15 @@ const maxHolds = 4096
 // isDirect reports whether a command bypasses the lanes. In a lane, a hold would wait for
 // stuck commands, and a pattern would make every robot wait for the slowest.
 func isDirect(m protocol.Command) bool { return m.Name == protocol.CommandHold || m.HasPattern() }
+
+// accepter is a broker that orders holds and releases by when it has read them.
+type accepter interface {
+	Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request
+}
+
+func changesHold(m protocol.Command) bool {
+	return m.Name == protocol.CommandHold || m.Name == protocol.CommandTake || m.Name == protocol.CommandRelease
+}
 
 // unanswered tracks a session's pending commands without a key, so that the robot's broker can
 // order those that the lanes do not.
@@ -84,8 +95,11 @@ func (u *unanswered) remove(m protocol.Command, number uint64) {
 }
 
 // ticket returns the ticket of a command that has just been read.
-func (s *session) ticket(m protocol.Command) transit.Ticket {
+func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Command) transit.Ticket {
 	ticket := s.tickets.next(m)
+	if broker, ok := s.server.config.Broker.(accepter); ok && changesHold(m) {
+		ticket.Accepted = broker.Accept(sender.With(ctx, from), *s.grant, m)
+	}
 	ticket.After = s.unanswered.predecessors(m)
 	if isDirect(m) {
 		s.keyed.addPredecessors(m.Robot, &ticket.After)

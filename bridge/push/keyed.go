@@ -36,7 +36,8 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	if m.Name == protocol.CommandTake {
 		return badMessage("a take ends with its connection, so it cannot have a key; send it without one")
 	}
-	from, ticket := s.sender(ctx), s.ticket(m)
+	from := s.sender(ctx)
+	ticket := s.ticket(ctx, from, m)
 	send := func(ctx context.Context) error {
 		ticket.Cancelled = s.keyed.leaveLane(m.Key)
 		s.keyed.add(m, from, ticket)

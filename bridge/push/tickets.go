@@ -64,5 +64,8 @@ func (t *tickets) withClock(message any) any {
 func (s *session) sender(ctx context.Context) sender.Sender {
 	from := sender.From(ctx)
 	from.ID, from.Name = cmp.Or(from.ID, s.tickets.id), cmp.Or(s.client, from.Name, s.remoteAddr)
+	if shown := s.credential.Load(); shown != nil {
+		from.Token = shown.grant.Token
+	}
 	return from
 }

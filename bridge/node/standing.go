@@ -1,0 +1,151 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/internal/holds"
+	"callboard/bridge/internal/sender"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// orderStoreTime is how long a reply waits for the store to keep the orders.
+const orderStoreTime = time.Second
+
+// Accept fixes the place of the context's sender's hold, take or release among all holds. Call it in
+// the order of a connection's commands, and pass the result in the ticket. It does not block.
+func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request {
+	return n.robots.Orders().Accept(m, sender.From(ctx), grant.Robots, n.instant().Seconds())
+}
+
+// acceptOnce accepts a command that its client's broker has not.
+func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
+	if e.Ticket.Accepted == (holds.Request{}) {
+		e.Ticket.Accepted = n.Accept(sender.With(context.Background(), e.Sender), grant, e.Command)
+	}
+}
+
+// restoreOrders opens the book with the stored orders, and lists those that stand.
+func (n *Node) restoreOrders() {
+	n.owed.mu.Lock()
+	state, unread := holds.ParseKeys(slices.Sorted(maps.Keys(n.owed.orders)))
+	for _, key := range unread {
+		n.log.Error("a stored hold on a pattern cannot be read; check the holds", "record", key)
+		delete(n.owed.orders, key) // so it stays in the store
+	}
+	n.owed.mu.Unlock()
+	book := n.robots.Orders()
+	book.Start(string(n.config.Overlay.ID), uint64(n.instant()), n.networked())
+	book.Merge(state)
+	for _, h := range book.Standing() {
+		n.log.Warn("a hold on a pattern is standing; it holds each matching robot until it is released",
+			"pattern", h.Pattern, "held_by", holds.List{h}.Describe(n.instant().Seconds()))
+	}
+}
+
+// keepOrders stores each change of the book, until ctx ends.
+func (n *Node) keepOrders(ctx context.Context) {
+	for {
+		_, changed := n.robots.Orders().Watch()
+		if len(n.orderChanges()) > 0 {
+			if err := n.storeKeys(ctx, n.orderChanges); err != nil && ctx.Err() == nil {
+				n.log.Warn("could not store the standing holds", "error", err)
+			}
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// orderChanges returns the records that the store lacks of the book.
+func (n *Node) orderChanges() (records []overlay.Record) {
+	wanted := n.robots.Orders().State().Keys()
+	n.owed.mu.Lock()
+	defer n.owed.mu.Unlock()
+	for key := range n.owed.orders {
+		if !wanted[key] {
+			records = append(records, overlay.NewHoldRecord(key, false))
+		}
+	}
+	for key := range wanted {
+		if !n.owed.orders[key] {
+			records = append(records, overlay.NewHoldRecord(key, true))
+		}
+	}
+	return records
+}
+
+// settleOrders follows a command that has changed the orders. It returns a warning unless they are stored.
+func (n *Node) settleOrders(ctx context.Context) (warnings []string) {
+	n.awaitExchange(ctx)
+	ctx, cancel := context.WithTimeout(ctx, orderStoreTime)
+	defer cancel()
+	n.endSpentOrders(ctx)
+	if err := n.storeKeys(ctx, n.orderChanges); err != nil {
+		return []string{fmt.Sprintf("broker %s has not stored this change of the standing holds, so its restart may undo it: %v", n.config.Overlay.ID, err)}
+	}
+	return nil
+}
+
+// beginPattern makes a hold on a pattern stand, and returns a warning if there is no room.
+func (n *Node) beginPattern(request holds.Request) (warnings []string) {
+	if request.Hold == nil || n.robots.Orders().Add(*request.Hold) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%d holds on patterns are standing, which is the limit, so this one will not hold robots that appear later", holds.MaxOrders)}
+}
+
+// finishPattern brings the orders up to date with a hold or release that every broker has been sent.
+// before are the orders that stood when it began.
+func (n *Node) finishPattern(ctx context.Context, request holds.Request, before holds.List, result *protocol.PatternResult) {
+	book := n.robots.Orders()
+	switch hold := request.Hold; {
+	case request.Release != nil:
+		book.ReleaseOrders(request.Release)
+		result.Warnings = append(result.Warnings, n.settleOrders(ctx)...)
+		result.Ended = before.Without(book.Standing()).Select(request.Release.Ends).Entries()
+	case hold == nil:
+	case len(result.Robots)+len(result.Unreachable) == 0 && !before.HasRepetitionOf(*hold):
+		book.Withdraw(*hold)
+		n.settleOrders(ctx) // the reply is an error anyway
+	default:
+		book.Announce()
+		result.LockedOut = hold.IsLockout()
+		result.Warnings = append(result.Warnings, n.settleOrders(ctx)...)
+	}
+}
+
+// deliverNamed is deliver for a command that names its robot. A release of that may change orders.
+func (n *Node) deliverNamed(ctx context.Context, e *envelope) (any, error) {
+	if e.Name != protocol.CommandRelease {
+		return n.deliver(ctx, e)
+	}
+	before, _ := n.robots.Orders().Watch()
+	result, err := n.deliver(ctx, e)
+	if after, _ := n.robots.Orders().Watch(); after.Orders != before.Orders {
+		return withWarnings(result, n.settleOrders(ctx)...), err
+	}
+	return result, err
+}
+
+// withWarnings adds warnings to the result of a hold or release.
+func withWarnings(result any, warnings ...string) any {
+	if len(warnings) == 0 {
+		return result
+	}
+	outcome := protocol.NewRobotResult("", result, nil)
+	return protocol.HoldResult{Warnings: append(outcome.Warnings, warnings...), Released: outcome.Released}
+}
+
+// standingHolds returns the orders that a token may see.
+func (n *Node) standingHolds(grant attach.Grant) []protocol.HoldEntry {
+	return n.robots.Orders().Standing().Select(func(h holds.Hold) bool { return own(grant, h.Token) }).Entries()
+}

@@ -1,0 +1,269 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/bridge/internal/holds"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+const (
+	exchangeRetry  = 100 * time.Millisecond
+	exchangeReview = time.Second            // of the reachable brokers, beside that after each link state
+	exchangeWait   = 200 * time.Millisecond // of a reply, for other brokers to hear of its change
+)
+
+// orderNews is what a broker tells another of its book, and what that answers.
+type orderNews struct {
+	holds.State
+	HasOrders bool          `json:"has_orders,omitempty"` // otherwise they are left out, because they have not changed
+	Spent     []holds.Stamp `json:"spent,omitempty"`      // in an answer; see holds.Book.Spent
+}
+
+// exchange is the state of the exchange of orders with all reachable brokers.
+type exchange struct {
+	review chan struct{} // holds one
+
+	mu       sync.Mutex
+	partners map[overlay.BrokerID]*partner
+	progress chan struct{} // closed when a partner has changed; nil: nobody waits
+}
+
+// partner is a reachable broker.
+type partner struct {
+	isBusy   bool
+	answered bool
+	told     holds.Version // in the latest answered question
+	spent    []holds.Stamp // in that answer
+	isOld    bool          // it has no orders
+}
+
+func (p *partner) knows(version holds.Version) bool { return p.answered && p.told.Told >= version.Told }
+
+func (x *exchange) wake() {
+	select {
+	case x.review <- struct{}{}:
+	default:
+	}
+}
+
+// update changes the partners.
+func (x *exchange) update(change func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	change()
+	if x.progress != nil {
+		close(x.progress)
+		x.progress = nil
+	}
+}
+
+// await waits until the partners meet a condition, or ctx ends.
+func (x *exchange) await(ctx context.Context, isMet func() bool) {
+	for ctx.Err() == nil {
+		x.mu.Lock()
+		if x.progress == nil {
+			x.progress = make(chan struct{})
+		}
+		progress := x.progress
+		done := isMet()
+		x.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-progress:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// allKnow requires x.mu.
+func (x *exchange) allKnow(version holds.Version) bool {
+	for _, p := range x.partners {
+		if !p.knows(version) {
+			return false
+		}
+	}
+	return true
+}
+
+// exchangeOrders tells each reachable broker of each change of the book, until ctx ends.
+func (n *Node) exchangeOrders(ctx context.Context) {
+	x := &n.exchange
+	review := time.NewTicker(exchangeReview)
+	defer review.Stop()
+	for {
+		version, changed := n.robots.Orders().Watch()
+		reachable, err := n.reachable(ctx)
+		if err != nil {
+			return
+		}
+		x.update(func() {
+			maps.DeleteFunc(x.partners, func(id overlay.BrokerID, _ *partner) bool { return !slices.Contains(reachable, id) })
+			for _, id := range reachable {
+				n.tellIfBehind(ctx, id, version)
+			}
+		})
+		n.endSpentOrders(ctx)
+		select {
+		case <-changed:
+		case <-x.review:
+		case <-review.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// reachable returns the other brokers that have a route, without waiting for the store or a backlog.
+func (n *Node) reachable(ctx context.Context) (others []overlay.BrokerID, err error) {
+	if !n.networked() {
+		return nil, nil
+	}
+	var found []overlay.BrokerID
+	if err := n.askUrgently(ctx, func() { found = n.broker.Reachable() }); err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+// tellIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
+func (n *Node) tellIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
+	x := &n.exchange
+	if x.partners[id] == nil {
+		x.partners[id] = new(partner)
+	}
+	p := x.partners[id]
+	if p.isBusy || p.knows(version) {
+		return
+	}
+	p.isBusy = true
+	withOrders := !p.answered || p.told.Orders != version.Orders
+	n.running.Go(func() {
+		defer x.wake()
+		answer, err := n.tellOrders(ctx, id, withOrders)
+		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
+		if err != nil && !isOld {
+			pause(ctx, exchangeRetry)
+			x.update(func() { p.isBusy = false })
+			return
+		}
+		x.update(func() { *p = partner{answered: true, told: version, spent: answer.Spent, isOld: isOld} })
+	})
+}
+
+func (n *Node) ownNews(withOrders bool) *orderNews {
+	news := &orderNews{State: n.robots.Orders().State(), HasOrders: withOrders}
+	if !withOrders {
+		news.Orders = nil
+	}
+	return news
+}
+
+// tellOrders sends the book to a broker, and merges that broker's.
+func (n *Node) tellOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
+	ctx, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	body, err := n.askBroker(ctx, to, "", question{Orders: n.ownNews(withOrders)})
+	if err != nil {
+		return answer, err
+	}
+	if err := json.Unmarshal(body, &answer); err != nil {
+		return answer, err
+	}
+	n.robots.Orders().Merge(answer.State)
+	return answer, nil
+}
+
+func (n *Node) answerOrders(news *orderNews) ([]byte, error) {
+	n.robots.Orders().Merge(news.State)
+	answer := n.ownNews(news.HasOrders)
+	answer.Spent = n.spentOrders()
+	return json.Marshal(answer)
+}
+
+// spentOrders counts the robots of the whole fleet, and those with a stored hold, which may appear at any time.
+func (n *Node) spentOrders() []holds.Stamp {
+	book := n.robots.Orders()
+	if book.Spent(nil) == nil {
+		return nil
+	}
+	names := n.robots.Commandable()
+	if fleet := n.config.FleetRobots; fleet != nil {
+		names = append(names, fleet()...)
+	}
+	for _, stored := range n.StoredHolds() {
+		names = append(names, stored.Robot)
+	}
+	return book.Spent(names)
+}
+
+// endSpentOrders ends the orders whose robots are all released, once every broker has said so.
+func (n *Node) endSpentOrders(ctx context.Context) {
+	book := n.robots.Orders()
+	version, _ := book.Watch()
+	answers := [][]holds.Stamp{n.spentOrders()}
+	if answers[0] == nil {
+		return
+	}
+	reachable, err := n.reachable(ctx)
+	if err != nil {
+		return
+	}
+	if missing, err := n.unreachableBrokers(ctx); err != nil || len(missing) > 0 {
+		return
+	}
+	x := &n.exchange
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, id := range reachable {
+		switch p := x.partners[id]; {
+		case p == nil || !p.answered || p.told.Orders < version.Orders:
+			return
+		case !p.isOld:
+			answers = append(answers, p.spent)
+		}
+	}
+	book.End(answers)
+}
+
+// awaitExchange waits briefly until the reachable brokers know the book, so that a release through any of them ends a new hold.
+func (n *Node) awaitExchange(ctx context.Context) {
+	version, _ := n.robots.Orders().Watch()
+	ctx, cancel := context.WithTimeout(ctx, exchangeWait)
+	defer cancel()
+	n.exchange.await(ctx, func() bool { return n.exchange.allKnow(version) })
+}
+
+// awaitNeighbours lets the robots move once the neighbours that can be reached have told their orders.
+func (n *Node) awaitNeighbours(ctx context.Context) {
+	book := n.robots.Orders()
+	if !book.IsUndecided() {
+		return
+	}
+	if links, ok := n.links.(interface{ Tried() <-chan struct{} }); ok {
+		select {
+		case <-links.Tried():
+		case <-ctx.Done():
+		}
+	}
+	within, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	x := &n.exchange
+	isUnheard := func(one Neighbour) bool { return one.Up && x.partners[overlay.BrokerID(one.ID)] == nil }
+	x.await(within, func() bool { return x.allKnow(holds.Version{}) && !slices.ContainsFunc(n.neighbours(), isUnheard) })
+	if ctx.Err() != nil {
+		return
+	}
+	if within.Err() != nil {
+		n.log.Warn("a broker has not said in time which holds are standing; robots may move until it does")
+	}
+	book.Decide()
+}

@@ -1,0 +1,126 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// No stop may wait for the store. What carries one therefore overtakes both the inputs and the
+// outputs that wait: the hello of an anonymous client, and the calls of brokers with urgentMark.
+
+// urgentMark starts the body of an urgent question, and of its answer. Any JSON reader skips it.
+const urgentMark = ' '
+
+func isUrgent(body []byte) bool { return len(body) > 0 && body[0] == urgentMark }
+
+func markUrgent(body []byte) []byte { return append([]byte{urgentMark}, body...) }
+
+// isUrgent reports whether a stop may depend on the question.
+func (q *question) isUrgent() bool {
+	stops := q.Command != nil && (q.Command.Name == "stop" || q.Command.Name == protocol.CommandHold)
+	return stops || q.Clock != "" || q.Orders != nil
+}
+
+func isUrgentCall(m overlay.Message) bool {
+	routed, ok := m.(*overlay.RoutedMessage)
+	if !ok {
+		return false
+	}
+	switch call := routed.Body.(type) {
+	case *overlay.Call:
+		return isUrgent(call.Body)
+	case *overlay.CallAnswer:
+		return isUrgent(call.Body)
+	}
+	return false
+}
+
+// post passes an input to the broker's goroutine, ahead of all others if it is urgent.
+func (n *Node) post(ctx context.Context, it item, urgent bool) error {
+	select {
+	case <-n.queue.ended:
+		return errStopped
+	default:
+	}
+	if urgent && n.urgent.offerItem(it) {
+		return nil
+	}
+	return n.queue.post(ctx, it)
+}
+
+// askUrgently is ask ahead of the queue.
+func (n *Node) askUrgently(ctx context.Context, f func()) error {
+	done := make(chan struct{})
+	run := func() {
+		f()
+		close(done)
+	}
+	if err := n.post(ctx, item{ask: run}, true); err != nil {
+		return err
+	}
+	select {
+	case <-done:
+		return nil
+	case <-n.queue.ended:
+		return errStopped
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// turnUrgent takes only the urgent inputs, even while the store lets no others in.
+func (n *Node) turnUrgent() {
+	n.stepping.Lock()
+	defer n.stepping.Unlock()
+	n.stepUrgent(n.instant())
+	n.carryOut()
+	n.arm()
+}
+
+// doUnstored carries out the part of an output that promises nothing about the store, and returns
+// the rest, or nil. A side of a pair has no such part, because its outputs show that it is active.
+func (n *Node) doUnstored(out overlay.Output) overlay.Output {
+	if n.terms != nil {
+		return out
+	}
+	var isUnstored bool
+	switch o := out.(type) {
+	case *overlay.Send:
+		welcome, isWelcome := o.Message.(*protocol.Welcome)
+		isUnstored = isWelcome && welcome.Client == ""
+	case *overlay.Asked:
+		isUnstored = isUrgent(o.Body)
+	case *overlay.Answered:
+		isUnstored = isUrgent(o.Body)
+	case *overlay.Frame:
+		return n.sendUrgentCalls(o)
+	}
+	if !isUnstored {
+		return out
+	}
+	n.do(out, false)
+	return nil
+}
+
+func (n *Node) sendUrgentCalls(frame *overlay.Frame) overlay.Output {
+	if n.links == nil || !slices.ContainsFunc(frame.Messages, isUrgentCall) {
+		return frame
+	}
+	urgent := &overlay.Frame{To: frame.To, First: true}
+	rest := &overlay.Frame{To: frame.To, First: frame.First}
+	for _, m := range frame.Messages {
+		if isUrgentCall(m) {
+			urgent.Messages = append(urgent.Messages, m)
+		} else {
+			rest.Messages = append(rest.Messages, m)
+		}
+	}
+	n.links.Send(urgent)
+	if rest.Messages == nil {
+		return nil
+	}
+	return rest
+}

@@ -1,0 +1,412 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"callboard/bridge/benchtest"
+	"callboard/bridge/engine/enginetest"
+	"callboard/bridge/node"
+	callboard "callboard/clients/go"
+	"callboard/player/server"
+	"callboard/subscribe/protocol"
+)
+
+// depot is a network of broker processes b0, b1 and so on, each with a Player server of runaways.
+// Robot r12 is the third of b1, if each has ten.
+type depot struct {
+	*succession
+	bases   [][]*runaway
+	files   []string
+	brokers []*benchtest.Process
+}
+
+func newDepot(t testing.TB, brokers, robotsEach int, tables func(broker int) string) *depot {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Cleanup(cancel)
+	d := &depot{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*runaway, brokers), brokers: make([]*benchtest.Process, brokers)}
+	var links []string
+	for range brokers {
+		links = append(links, freeAddress(t))
+	}
+	for b := range brokers {
+		var drivers []server.Driver
+		var robots strings.Builder
+		for i := range robotsEach {
+			base := &runaway{index: uint16(i)}
+			d.bases[b] = append(d.bases[b], base)
+			drivers = append(drivers, base)
+			fmt.Fprintf(&robots, "r%d = [\"position2d:%d\"]\n", b*robotsEach+i, i)
+		}
+		text := fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\n%s", d.serve(drivers...), &robots)
+		for other := range brokers {
+			if other != b {
+				text += fmt.Sprintf("[[neighbour]]\nid = \"b%d\"\naddress = %q\n", other, links[other])
+			}
+		}
+		if tables != nil {
+			text += tables(b)
+		}
+		file := d.configure(fmt.Sprint("b", b), "[registry]\nmode = \"every\"\n"+text)
+		d.edit(file, "[beacon]", fmt.Sprintf("links = %q\n[beacon]", links[b]))
+		d.files = append(d.files, file)
+		d.start(b)
+	}
+	for b := range brokers {
+		d.awaitUp(b, brokers*robotsEach)
+	}
+	return d
+}
+
+func (d *depot) start(broker int) { d.brokers[broker] = startProcess(d, d.files[broker]) }
+
+func (d *depot) awaitUp(broker, robots int) {
+	d.Helper()
+	d.until("the robots are up", func() bool { return benchtest.Up(d.ctx, d.brokers[broker].URL, robots) == nil })
+}
+
+// client returns a client of a broker. Without a name, it is anonymous.
+func (d *depot) client(broker int, name string) *callboard.Client {
+	d.Helper()
+	c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
+	d.must(err)
+	d.Cleanup(c.Close)
+	return c
+}
+
+func (d *depot) push(c *callboard.Client, robot string, speed float64) error {
+	_, err := c.Command(d.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}})
+	return err
+}
+
+func (d *depot) awaitFree(c *callboard.Client, robot string) {
+	d.Helper()
+	d.until(robot+" drives", func() bool { return d.push(c, robot, 0.2) == nil })
+}
+
+func (d *depot) standing(c *callboard.Client) (all []protocol.HoldEntry) {
+	text, err := c.List(d.ctx, "brokers")
+	d.must(err)
+	var brokers []node.Broker
+	d.must(json.Unmarshal(text, &brokers))
+	for _, b := range brokers {
+		all = append(all, b.Standing...)
+	}
+	return all
+}
+
+func (r *runaway) isStill() bool {
+	all := r.commands()
+	return len(all) > 0 && all[len(all)-1].speed == 0
+}
+
+func (d *depot) awaitStill(bases ...*runaway) {
+	d.Helper()
+	d.until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *runaway) bool { return !r.isStill() }) })
+}
+
+// addRobot gives a broker that is down a further server.
+func (d *depot) addRobot(broker int, name string) {
+	d.edit(d.files[broker], "[registry]", fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n[registry]", d.serve(&runaway{}), name))
+}
+
+// control drives a broker's robots through that broker, as fast as it answers, until the test ends.
+func (d *depot) control(broker int) {
+	ctx, cancel := context.WithCancel(d.ctx)
+	var running sync.WaitGroup
+	d.Cleanup(running.Wait)
+	d.Cleanup(cancel)
+	c := d.client(broker, "")
+	count := len(d.bases[broker])
+	running.Go(func() {
+		for i := 0; ctx.Err() == nil; i++ {
+			_, _ = c.Command(ctx, callboard.Command{Robot: fmt.Sprint("r", broker*count+i%count), Name: "velocity", Args: []any{0.5}})
+		}
+	})
+}
+
+func TestFleetStaysHeldThroughKills(t *testing.T) {
+	const robotsEach = 34
+	d := newDepot(t, 3, robotsEach, nil)
+	all := slices.Concat(d.bases...)
+	motions := func() (count int) {
+		for _, base := range all {
+			count += len(slices.DeleteFunc(base.commands(), func(c wheelCommand) bool { return c.speed == 0 }))
+		}
+		return count
+	}
+	awaitMotion := func() {
+		d.until("all robots drive", func() bool {
+			return !slices.ContainsFunc(all, func(r *runaway) bool { return len(r.commands()) == 0 || r.isStill() })
+		})
+	}
+	for b := range d.brokers {
+		d.control(b)
+	}
+	awaitMotion()
+	d.brokers[2].Kill()
+	if result, err := d.client(0, "").Hold(d.ctx, "*"); err == nil || !slices.Equal(result.Unreachable, []string{"b2"}) {
+		t.Fatalf("the hold has the unreachable brokers %v: %v", result.Unreachable, err)
+	}
+	d.awaitStill(all[:2*robotsEach]...)
+	before := motions()
+	for _, b := range []int{2, 0, 1} {
+		d.brokers[b].Kill()
+		d.start(b)
+		d.awaitUp(b, len(all))
+		d.wantHeld(d.client(b, ""), fmt.Sprint("r", b*robotsEach))
+		d.awaitStill(all...)
+	}
+	if after := motions(); after != before {
+		t.Fatalf("held robots were sent %d motions", after-before)
+	}
+	_, err := d.client(1, "").Release(d.ctx, "*")
+	d.must(err)
+	awaitMotion()
+}
+
+// b1 lacks the address of b0, which is slow to dial.
+func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	d.brokers[1].Kill()
+	_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
+	d.must(d.brokers[0].Signal(syscall.SIGSTOP))
+	d.edit(d.files[1], "id = \"b0\"\naddress", "id = \"b0\"\n# address")
+	d.start(1)
+	c := d.client(1, "")
+	d.order(c, "r1", "stop") // a stop does not wait
+	refusal := make(chan error, 1)
+	go func() {
+		_, err := c.Command(d.ctx, callboard.Command{Robot: "r1", Name: "velocity", Args: []any{forbidden}, TTL: 60})
+		refusal <- err
+	}()
+	d.awaitUp(1, 1)
+	d.must(d.brokers[0].Signal(syscall.SIGCONT))
+	if err := <-refusal; err == nil || !strings.Contains(err.Error(), "the robot is held by ada") {
+		t.Errorf("the first motion: %v", err)
+	}
+}
+
+func TestUnreachableNeighbourBlocksNoRobot(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	for b, robot := range []string{"r0", "r1"} {
+		d.brokers[0].Kill()
+		d.brokers[1].Kill()
+		d.start(b)
+		d.must(d.push(d.client(b, ""), robot, 0.2))
+	}
+}
+
+func TestOrderHoldsLaterRobotsUntilAllAreReleased(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	restartWith := func(robot string, robots int) {
+		d.brokers[1].Kill()
+		d.addRobot(1, robot)
+		d.start(1)
+		d.awaitUp(0, robots)
+	}
+	c := d.client(0, "ada")
+	if _, err := c.Hold(d.ctx, "x*"); err == nil || !strings.Contains(err.Error(), "not_found") {
+		t.Errorf("a hold without a match: %v", err)
+	}
+	d.order(c, "r*", "hold")
+	d.order(c, "r0", "release")
+	restartWith("r2", 3)
+	d.awaitFree(c, "r0")
+	d.wantHeld(c, "r1")
+	d.wantHeld(c, "r2")
+	d.order(c, "r1", "release")
+	d.order(c, "r2", "release")
+	d.until("the order ends", func() bool { return d.standing(c) == nil })
+	restartWith("r3", 4)
+	restartWith("x0", 5)
+	d.awaitFree(c, "r3")
+	d.awaitFree(c, "x0")
+}
+
+func TestReloadAddsARobotUnderAStoredOrder(t *testing.T) {
+	t.Parallel()
+	s := &succession{TB: t, ctx: t.Context()}
+	table := func(name string) string {
+		return fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n", s.serve(&runaway{}), name)
+	}
+	file := s.configure("a", table("r0"))
+	p, _, stop := s.serveFile(file)
+	s.order(s.connect(p), "*", "hold")
+	stop()
+	p, reload, _ := s.serveFile(file)
+	s.edit(file, "[[player]]", table("r1")+"[[player]]")
+	reload()
+	s.wantHeld(s.connect(p), "r1")
+}
+
+func TestReleaseReachesABrokerThatWasDown(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	c := d.client(0, "ada")
+	d.order(c, "*", "hold")
+	d.brokers[1].Kill()
+	d.order(c, "*", "release")
+	d.start(1)
+	d.awaitFree(c, "r1")
+}
+
+func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	d.order(d.client(1, "early"), "r1", "hold")
+	d.brokers[1].Kill()
+	ada := d.client(0, "ada")
+	d.until("b1 is unreachable", func() bool { return benchtest.Up(d.ctx, d.brokers[0].URL, 2) != nil })
+	raw := d.rawClient(0, "queuer")
+	raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
+	raw.send("list", wireObject{"id": "2", "what": "robots"})
+	raw.next("reply") // so the broker has read the release
+	_, _ = ada.Hold(d.ctx, "*") // b1 is unreachable
+	d.start(1)
+	if reply := fmt.Sprint(raw.next("reply")); !strings.Contains(reply, "held by ada") || !strings.Contains(reply, "ended only the hold by early") {
+		t.Errorf("the release has the reply %s", reply)
+	}
+	d.wantHeld(ada, "r1")
+}
+
+func (d *depot) rawClient(broker int, name string) *wireClient {
+	wire := newDeployment(d.TB.(*testing.T), "", "link")
+	wire.address = strings.TrimPrefix(d.brokers[broker].URL, "http://")
+	return wire.hello(wireObject{"client": name})
+}
+
+func TestLockout(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 2, 1, nil)
+	ada := d.client(0, "ada")
+	bob := d.client(1, "bob")
+	if result, err := ada.LockOut(d.ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
+		t.Fatalf("the lock-out warns of %v: %v", result.Warnings, err)
+	}
+	d.order(bob, "r1", "hold")
+	d.brokers[1].Kill()
+	d.start(1)
+	d.awaitUp(0, 2)
+	d.awaitUp(1, 2)
+	if refusal := d.wantHeld(ada, "r1"); !strings.Contains(refusal, "the robot is held by ada (for ") || !strings.Contains(refusal, `"new wheels") and bob (for `) {
+		t.Errorf("the refusal is %s", refusal)
+	}
+	if _, err := bob.Take(d.ctx, "r1"); err == nil || !strings.Contains(err.Error(), "new wheels") {
+		t.Errorf("take: %v", err)
+	}
+	if _, err := bob.Release(d.ctx, "*"); err == nil || !strings.Contains(err.Error(), "still held by ada") {
+		t.Errorf("a release of another pattern: %v", err)
+	}
+	if result, err := bob.Release(d.ctx, "r0"); err != nil || len(result.Released) != 1 || result.Released[0].Reason != "new wheels" {
+		t.Errorf("a release by name has ended %+v: %v", result.Released, err)
+	}
+	d.awaitFree(bob, "r0")
+	d.wantHeld(bob, "r1")
+	if result, err := bob.Release(d.ctx, "r*"); err != nil || len(result.Ended) != 1 {
+		t.Errorf("a release of the same pattern has ended %+v: %v", result.Ended, err)
+	}
+	d.awaitFree(bob, "r1")
+}
+
+// newStoredDepot has brokers whose store is NATS, each with a subscriber whose notifications wait for that.
+func newStoredDepot(t testing.TB, robotsEach int, lease float64) *depot {
+	nats := enginetest.For(t, 1)
+	d := newDepot(t, 2, robotsEach, func(int) string { return fmt.Sprintf("[store]\nlease = %v\n%s", lease, nats.TOML()) })
+	d.nats = nats
+	t.Cleanup(func() { _ = nats[0].Thaw() })
+	for b := range d.brokers {
+		c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.brokers[b].URL}, Client: fmt.Sprint("watcher", b), Handle: func(callboard.Event) {}})
+		d.must(err)
+		t.Cleanup(c.Close)
+		_, err = c.Subscribe(d.ctx, callboard.Subscription{ID: "all", Condition: "position.x == 0"})
+		d.must(err)
+	}
+	return d
+}
+
+// stall freezes NATS, and waits until a change of each broker waits for it.
+func (d *depot) stall() {
+	var clients []*callboard.Client
+	for b := range d.brokers {
+		clients = append(clients, d.client(b, fmt.Sprint("staller", b)))
+	}
+	d.must(d.nats[0].Freeze())
+	for b, c := range clients {
+		robot := fmt.Sprint("r", b*len(d.bases[b]))
+		if _, err := c.Command(d.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{0.1, 0, 0, 60}, TTL: 0.3}); err == nil {
+			d.Fatal("a motion that must be stored first has started")
+		}
+	}
+}
+
+func (d *depot) pushAll(c *callboard.Client) {
+	for i := range slices.Concat(d.bases...) {
+		d.must(d.push(c, fmt.Sprint("r", i), 0.5))
+	}
+}
+
+func TestNoStopWaitsForTheStore(t *testing.T) {
+	for _, command := range []callboard.Command{{Robot: "*", Name: "hold"}, {Robot: "*", Name: "stop"}, {Robot: "r1", Name: "stop", TTL: 30}} {
+		t.Run(command.Name+" "+command.Robot, func(t *testing.T) {
+			t.Parallel()
+			d := newStoredDepot(t, 1, 120)
+			d.pushAll(d.client(0, ""))
+			d.stall()
+			_, err := d.client(0, "").Command(d.ctx, command)
+			d.must(err)
+			d.awaitStill(d.bases[1]...)
+		})
+	}
+}
+
+func TestSteppingDownStopsTheRobots(t *testing.T) {
+	eachSuccession(t, "store", func(s *succession) {
+		s.drive(s.connect(s.active), 0.5)
+		s.nats[0].Kill()
+		s.awaitSpeed(0)
+	})
+}
+
+// BenchmarkHoldAll measures the time from dialing a broker to the last stop of 100 robots on two.
+func BenchmarkHoldAll(b *testing.B) {
+	for _, store := range []string{"working", "stalled"} {
+		b.Run(store, func(b *testing.B) {
+			d := newStoredDepot(b, 50, 120)
+			all := slices.Concat(d.bases...)
+			c := d.client(0, "")
+			var total time.Duration
+			for b.Loop() {
+				d.pushAll(c)
+				if store == "stalled" {
+					d.stall()
+				}
+				began := time.Now()
+				d.order(d.client(0, ""), "*", "hold")
+				d.awaitStill(all...)
+				var slowest time.Duration
+				for _, base := range all {
+					commands := base.commands()
+					first := slices.IndexFunc(commands, func(c wheelCommand) bool { return c.at.After(began) })
+					slowest = max(slowest, commands[first].at.Sub(began))
+				}
+				total += slowest
+				d.must(d.nats[0].Thaw())
+				d.order(c, "*", "release")
+			}
+			b.ReportMetric(total.Seconds()*1000/float64(b.N), "ms/last-stop")
+		})
+	}
+}
