@@ -55,6 +55,15 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a silence hides no step", In: "Record.mayHide", From: "return wasSilent", To: "return false && wasSilent"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
+	"../holds": {
+		{Rule: "a release ends no later hold", In: "Release.Ends", From: " && r.Seen.Has(h.Stamp)", To: ""},
+		{Rule: "a lock-out needs its name or pattern", In: "Release.IsFor", From: "!h.IsLockout()", To: "true"},
+		{Rule: "a label ends only its holds", In: "Release.IsFor", From: `r.Label == ""`, To: "true"},
+		{Rule: "an order holds a later robot", In: "Book.Apply", From: "o.holds(robot) &&", To: "false &&"},
+		{Rule: "a token limits an order", In: "Scope.Has", From: `s.Allowed == ""`, To: "true"},
+		{Rule: "an order ends only if no broker needs it", In: "Book.End", From: "!isNeeded", To: "(!isNeeded || len(o.Released) > 0)"},
+		{Rule: "an order ends with its last robot", In: "Book.End", From: "o.Ended = true", To: ""},
+	},
 	"../../../subscribe/view": {
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
 		{Rule: "a new world misses no sensor", In: "Robot.noteMissing", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
