@@ -19,8 +19,11 @@ type Goal struct{ protocol.Goal }
 
 func (*Goal) event() {}
 
-// HoldResult is the result of Hold, Take and Release. A name gives Warnings, and a pattern the other fields.
+// HoldResult is the result of Hold, Take and Release. A name gives Released, and a pattern Robots,
+// Unreachable and Ended.
 type HoldResult struct {
+	Released    []protocol.HoldEntry   `json:"released,omitempty"` // the robot's holds that a release has ended
+	Ended       []protocol.HoldEntry   `json:"ended,omitempty"`    // the standing holds that it has ended
 	Warnings    []string               `json:"warnings,omitempty"`
 	Robots      []protocol.RobotResult `json:"robots,omitempty"`
 	Unreachable []string               `json:"unreachable,omitempty"` // brokers
@@ -32,13 +35,29 @@ func (c *Client) Hold(ctx context.Context, robot string) (HoldResult, error) {
 	return c.changeHold(ctx, robot, protocol.CommandHold)
 }
 
+// LockOut is Hold with a reason. The hold refuses Take, and a Release must name the robot or repeat the pattern.
+func (c *Client) LockOut(ctx context.Context, robot, reason string) (HoldResult, error) {
+	if reason == "" {
+		return HoldResult{}, &Error{Code: protocol.BadMessage, Message: "a lock-out needs a reason"}
+	}
+	text, err := c.Command(ctx, Command{Robot: robot, Name: protocol.CommandHold, Reason: reason})
+	if err != nil {
+		return HoldResult{}, err
+	}
+	result, err := requireConfirmed(text)
+	if !protocol.IsLockedOut(text) && !slices.Contains(result.Warnings, protocol.NoLockout) {
+		result.Warnings = append(result.Warnings, protocol.NoLockout)
+	}
+	return result, err
+}
+
 // Take holds one robot, but lets the current connection drive it. It becomes a plain
 // hold when that connection ends, also by a reconnect or a move to another broker.
 func (c *Client) Take(ctx context.Context, robot string) (HoldResult, error) {
 	return c.changeHold(ctx, robot, protocol.CommandTake)
 }
 
-// Release ends the hold of a robot, or of all that match a pattern. It starts no motion.
+// Release ends the holds of a robot, or of all that match a pattern. It starts no motion.
 func (c *Client) Release(ctx context.Context, robot string) (HoldResult, error) {
 	return c.changeHold(ctx, robot, protocol.CommandRelease)
 }

@@ -37,6 +37,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			"callboard send r0 stop",
 			"callboard send '*' hold",
 			"callboard send 'r*' release",
+			"callboard send r0 hold --reason 'changing a wheel'",
 			"callboard send r0 motor_power on",
 			"callboard send r0 set_odometry 0 0 0",
 		},
@@ -44,6 +45,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			&cli.StringFlag{Name: "interface", Usage: "`NAME` of the device's interface (default the command's own)"},
 			&cli.GenericFlag{Name: "index", Value: index, Usage: "device index `N` "},
 			&cli.GenericFlag{Name: "ttl", Value: ttl, Usage: "maximum `TIME` to wait for the robot "},
+			&cli.StringFlag{Name: "reason", Usage: "make a hold a lock-out for `TEXT`: it refuses take, and a release must name the robot or repeat the pattern"},
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON"},
 		}, logFlags("error")),
 		words: func(before []string) []string {
@@ -62,7 +64,10 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 			}
 			command := callboard.Command{
 				Robot: args[0], Name: args[1], Args: commandArguments(args[2:]),
-				Interface: c.String("interface"), Index: index.v, TTL: ttl.v.Seconds(),
+				Interface: c.String("interface"), Index: index.v, TTL: ttl.v.Seconds(), Reason: c.String("reason"),
+			}
+			if c.IsSet("reason") && (command.Name != protocol.CommandHold || strings.TrimSpace(command.Reason) == "") {
+				return usagef("--reason needs a text, and the command hold")
 			}
 			return p.sendCommand(ctx, config, command, c.Bool("json"))
 		},
@@ -108,6 +113,10 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	if err != nil {
 		return explainCommand(err)
 	}
+	isReported := slices.Contains(protocol.NewRobotResult("", result, nil).Warnings, protocol.NoLockout)
+	if command.Reason != "" && !protocol.IsLockedOut(result) && !isReported {
+		fmt.Fprintln(p.stderr, "warning:", protocol.NoLockout)
+	}
 	if command.HasPattern() {
 		return p.printPatternResult(result, asJSON)
 	}
@@ -131,7 +140,7 @@ func commandInTime(ctx context.Context, client *callboard.Client, command callbo
 
 func (p *program) printCommandResult(result json.RawMessage, asJSON bool) {
 	pausedBy := protocol.PausedBy(result)
-	warnings := protocol.NewRobotResult("", result, nil).Warnings
+	held := protocol.NewRobotResult("", result, nil)
 	switch rules := protocol.LimitedBy(result); {
 	case asJSON && len(result) == 0:
 		fmt.Fprintln(p.stdout, "null")
@@ -141,8 +150,8 @@ func (p *program) printCommandResult(result json.RawMessage, asJSON bool) {
 		fmt.Fprintln(p.stdout, "ok, limited by rule", strings.Join(rules, ", "))
 	case pausedBy != nil:
 		fmt.Fprintln(p.stdout, "ok, paused by rule", strings.Join(pausedBy, ", "))
-	case warnings != nil:
-		fmt.Fprintln(p.stdout, okWithWarnings(warnings))
+	case held.Warnings != nil || held.Released != nil || protocol.IsLockedOut(result):
+		fmt.Fprintln(p.stdout, safetext.Line(describeSuccess(held)))
 	case len(result) == 0 || string(result) == "null":
 		fmt.Fprintln(p.stdout, "ok")
 	default:

@@ -30,7 +30,13 @@ func TestSendPatterns(t *testing.T) {
 		{"admin", "status", 0, "hold r2 state=held"},
 		{"admin", "send * hold", 1, "away failed: away is held, but its stop is not confirmed"},
 		{"admin", "status", 0, "stop=unconfirmed"},
+		{"admin", "status", 0, "standing * by="},
+		{"admin", "send r1 hold --reason wheel", 0, "ok\n"},
+		{"admin", "status", 0, "token=admin reason=wheel"},
+		{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
+		{"admin", "send r1 release", 0, `locked out: "wheel")`},
 		{"admin", "send * release", 0, "away ok\nr0 ok\n"},
+		{"admin", "send r1 stop --reason x", 2, "--reason needs"},
 		{"admin", "send x* hold", 1, "no robot"},
 		{"admin", "send * velocity 1", 2, "only stop, hold and release"},
 	} {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -25,7 +26,7 @@ func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
 	slices.SortFunc(result.Robots, func(a, b protocol.RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
 	failed := 0
 	for _, r := range result.Robots {
-		outcome := okWithWarnings(r.Warnings)
+		outcome := describeSuccess(r)
 		if !r.OK {
 			failed++
 			why := cmp.Or(r.Error, &protocol.ErrorInfo{Code: protocol.Unknown, Message: "the broker gave no reason"})
@@ -34,6 +35,9 @@ func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
 		if !asJSON {
 			fmt.Fprintln(p.stdout, safetext.Line(r.Robot+" "+outcome))
 		}
+	}
+	if !asJSON {
+		p.printStandingHolds(result)
 	}
 	var problems []string
 	if failed > 0 {
@@ -48,6 +52,22 @@ func (p *program) printPatternResult(text json.RawMessage, asJSON bool) error {
 	return nil
 }
 
-func okWithWarnings(warnings []string) string {
-	return strings.Join(append([]string{"ok"}, warnings...), "; warning: ")
+func (p *program) printStandingHolds(result protocol.PatternResult) {
+	if result.Ended != nil {
+		fmt.Fprintln(p.stdout, safetext.Line("no longer standing: the hold by "+protocol.DescribeHolds(result.Ended, unixNow())))
+	}
+	for _, warning := range result.Warnings {
+		fmt.Fprintln(p.stderr, safetext.Line("warning: "+warning))
+	}
 }
+
+// describeSuccess says what a release has ended, and adds the warnings.
+func describeSuccess(r protocol.RobotResult) string {
+	outcome := "ok"
+	if r.Released != nil {
+		outcome += ", ended the hold by " + protocol.DescribeHolds(r.Released, unixNow())
+	}
+	return strings.Join(append([]string{outcome}, r.Warnings...), "; warning: ")
+}
+
+func unixNow() float64 { return float64(time.Now().UnixMicro()) / 1e6 }

@@ -220,6 +220,9 @@ func (p *program) printStatus(l lists, show shown) error {
 	if holds := holdTable(n.robots); len(holds.rows) > 0 {
 		parts = append(parts, part{"hold", "Holds", holds})
 	}
+	if standing := standingTable(n.brokers); len(standing.rows) > 0 {
+		parts = append(parts, part{"standing", "Standing holds", standing})
+	}
 	if paused := pauseTable(n.robots); len(paused.rows) > 0 {
 		parts = append(parts, part{"paused", "Paused goals", paused})
 	}

@@ -1,15 +1,17 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"callboard/bridge/node"
+	"callboard/subscribe/protocol"
 )
 
-// holdTable shows the held robots.
+// holdTable shows each hold of the held robots.
 func holdTable(robots []node.Robot) table {
-	t := table{headings: []string{"ROBOT", "STATE", "BY", "SINCE", "STOP", "STORED"}}
+	t := table{headings: []string{"ROBOT", "STATE", "BY", "SINCE", "STOP", "STORED", "AGE", "TOKEN", "PATTERN", "REASON"}}
 	for _, r := range robots {
 		hold := r.Hold
 		if hold == nil {
@@ -19,10 +21,6 @@ func holdTable(robots []node.Robot) table {
 		if hold.Taken {
 			state = "taken"
 		}
-		holder := dash(hold.By)
-		if hold.Rule != "" {
-			holder = "rule " + hold.Rule
-		}
 		stop := "unconfirmed"
 		if hold.Confirmed {
 			stop = "confirmed"
@@ -31,9 +29,35 @@ func holdTable(robots []node.Robot) table {
 		if hold.Unstored != "" {
 			stored = "no: " + hold.Unstored
 		}
-		t.add(r.Robot.Robot, state, holder, time.Unix(int64(hold.Since), 0).Format(time.RFC3339), stop, stored)
+		all := []protocol.HoldEntry{{By: hold.By, Rule: hold.Rule, Since: hold.Since}}
+		if hold.All != nil {
+			all = *hold.All
+		}
+		for _, e := range all {
+			holder := dash(e.By)
+			if e.Rule != "" {
+				holder = "rule " + e.Rule
+			}
+			since := time.Unix(int64(e.Since), 0).Format(time.RFC3339)
+			t.add(r.Robot.Robot, state, holder, since, stop, stored, e.Age(unixNow()).String(), dash(e.Token), dash(e.Pattern), dash(e.Reason))
+		}
 	}
 	t.sort()
+	return t
+}
+
+// standingTable shows the holds on patterns that any broker knows.
+func standingTable(brokers []node.Broker) table {
+	t := table{headings: []string{"PATTERN", "BY", "AGE", "TOKEN", "REASON"}}
+	var shown []protocol.HoldEntry
+	for _, b := range brokers {
+		for _, e := range b.Standing {
+			if !slices.Contains(shown, e) {
+				shown = append(shown, e)
+				t.add(e.Pattern, dash(e.By), e.Age(unixNow()).String(), dash(e.Token), dash(e.Reason))
+			}
+		}
+	}
 	return t
 }
 
