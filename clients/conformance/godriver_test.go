@@ -128,6 +128,9 @@ func (d *goDriver) call(c call) {
 		m := args[callboard.Command](c)
 		calls := map[string]func(context.Context, string) (callboard.HoldResult, error){"hold": d.client.Hold, "take": d.client.Take, "release": d.client.Release}
 		v, err = calls[m.Name](ctx, m.Robot)
+	case "lock_out":
+		m := args[callboard.Command](c)
+		v, err = d.client.LockOut(ctx, m.Robot, m.Reason)
 	case "command":
 		v, err = d.client.Command(ctx, args[callboard.Command](c))
 	case "publish":

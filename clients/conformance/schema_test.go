@@ -81,6 +81,8 @@ func TestSchemaFields(t *testing.T) {
 		"accepted": protocol.Accepted{}, "task": protocol.Task{}, "cancelled": protocol.CancelledTask{}, "progress": protocol.Progress{}, "position": protocol.Position{},
 		"publish": protocol.Publish{}, "belief": protocol.Belief{}, "cursor": protocol.Cursor{}, "believed": protocol.BelievedState{},
 		"step": protocol.Step{}, "step_command": protocol.StepCommand{}, "stepped": protocol.Stepped{}, "step_error": protocol.StepError{},
+		"hold": protocol.Hold{}, "hold_entry": protocol.HoldEntry{}, "hold_result": protocol.HoldResult{},
+		"pattern_result": protocol.PatternResult{}, "robot_result": protocol.RobotResult{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -117,6 +119,8 @@ var wholes = []string{
 	`{"op":"done","task":"t","error":{"message":"m"}}`,
 	`{"op":"done","task":"t","progress":0.5}`,
 	`{"op":"command","id":"i","robot":"r0","interface":"position2d","index":1,"name":"velocity","args":[1,"x"],"ttl":2.5,"key":"k"}`,
+	`{"op":"command","id":"i","robot":"r0","name":"hold","reason":"wheel off","label":"night"}`,
+	`{"op":"command","id":"i","robot":"r0","name":"release","label":"night"}`,
 	`{"op":"publish","id":"i","publisher":"p","robot":"oven","interface":"custom","index":1,"time":1.5,"reading":{"heat":41}}`,
 	`{"op":"list","id":"i","what":"brokers"}`,
 }

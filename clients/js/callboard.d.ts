@@ -136,12 +136,33 @@ export interface Goal {
   reason: string;
 }
 
-/** The result of hold, take and release. A name gives warnings, and a pattern the other fields. */
+/** One hold of a robot, or a standing hold on a pattern. */
+export interface HoldEntry {
+  /** The sender's name. Absent for a rule. */
+  by?: string;
+  /** The name of the sender's token. */
+  token?: string;
+  /** The rule that latched. */
+  rule?: string;
+  /** Of a lock-out. */
+  reason?: string;
+  /** Absent for a hold on one robot. */
+  pattern?: string;
+  label?: string;
+  /** s, Unix. */
+  since: number;
+}
+
+/** The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended. */
 export interface HoldResult {
   warnings: string[];
-  robots: { robot: string; ok: boolean; error?: { code: string; message: string }; warnings?: string[] }[];
+  robots: { robot: string; ok: boolean; error?: { code: string; message: string }; warnings?: string[]; released?: HoldEntry[] }[];
   /** Brokers. */
   unreachable: string[];
+  /** The robot's holds that a release has ended. */
+  released: HoldEntry[];
+  /** The standing holds that a release has ended. */
+  ended: HoldEntry[];
 }
 
 /** A subscription is in force again after a resume. */
@@ -309,10 +330,14 @@ export interface Command {
   ttl?: number;
   /** A lasting name, unique for this client: it is carried out once, whatever becomes of connections and brokers meanwhile. */
   key?: string;
+  /** Makes a hold a lock-out. Up to 256 bytes. */
+  reason?: string;
+  /** Marks a hold. A release with a label ends only the holds that have it. Up to 64 bytes. */
+  label?: string;
 }
 
 /** A command that is sent with a step. */
-export type StepCommand = Omit<Command, "ttl" | "key">;
+export type StepCommand = Omit<Command, "ttl" | "key" | "reason" | "label">;
 
 /** One step of a simulation, or of live robots. */
 export interface Step {
@@ -438,11 +463,16 @@ export class Client {
    * A velocity that rules reduced resolves to `{limited_by: [names]}`.
    */
   command(command: Command, options?: { signal?: AbortSignal }): Promise<any>;
-  /** Stops a robot, or all that match a pattern, until release. It rejects unless every robot and broker has confirmed. */
-  hold(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
+  /**
+   * Stops a robot, or all that match a pattern, until release. It rejects unless every robot and broker has confirmed.
+   *
+   * A reason makes it a lock-out: it refuses take, and a release must name the robot or repeat
+   * the pattern. If an older broker ignores the reason, the result has a warning.
+   */
+  hold(robot: string, options?: { reason?: string; signal?: AbortSignal }): Promise<HoldResult>;
   /** Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends. */
   take(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
-  /** Ends the hold of a robot, or of all that match a pattern. It starts no motion. */
+  /** Ends the holds of a robot, or of all that match a pattern. It starts no motion. */
   release(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
   /**
    * Sends a reading, and resolves once the broker has tested it. It is resent after a

@@ -16,7 +16,7 @@
  */
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
-import { explainOldBroker, requireConfirmed } from "./hold.js";
+import { explainOldBroker, requireConfirmed, warnUnlessLockedOut } from "./hold.js";
 import { Lockstep } from "./lockstep.js";
 import { checkSurplus, checked, shapes } from "./options.js";
 import { Queue } from "./queue.js";
@@ -153,7 +153,13 @@ export class Client extends Emitter {
     }
   }
 
-  async hold(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "hold" }, ...options)); }
+  async hold(robot, options = {}, ...surplus) {
+    const { reason, signal } = checked(shapes.holdOptions, options, surplus);
+    if (reason === "") throw new CallboardError({ code: "bad_message", message: "a lock-out needs a reason" });
+    const reply = await this.command({ robot, name: "hold", reason }, { signal });
+    return requireConfirmed(reason === undefined ? reply : warnUnlessLockedOut(reply));
+  }
+
   async take(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "take" }, ...options)); }
   async release(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "release" }, ...options)); }
 

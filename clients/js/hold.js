@@ -2,6 +2,8 @@ import { CallboardError, unavailable } from "./errors.js";
 
 /** @typedef {import("./callboard.js").HoldResult} HoldResult */
 
+const noLockout = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it";
+
 /**
  * @param {{robot: string, name: string}} command
  * @returns {boolean} whether it is a stop, hold or release for a pattern of names
@@ -15,12 +17,25 @@ export function hasPattern({ robot, name }) { return ["stop", "hold", "release"]
 export function refusedByHold({ code, message }) { return code === "conflict" && Boolean(message?.includes("the robot is held by ")); }
 
 /**
+ * @param {(Partial<HoldResult> & {locked_out?: boolean}) | null} reply to a hold with a reason
+ * @returns {Partial<HoldResult> | null} the reply, with a warning unless it confirms the lock-out
+ */
+export function warnUnlessLockedOut(reply) {
+  const warnings = reply?.warnings ?? [];
+  if (reply?.locked_out || warnings.includes(noLockout)) return reply;
+  return { ...reply, warnings: [...warnings, noLockout] };
+}
+
+/**
  * Throws unless every robot and broker has confirmed.
  * @param {Partial<HoldResult> | null} reply
  * @returns {HoldResult}
  */
 export function requireConfirmed(reply) {
-  const result = { warnings: reply?.warnings ?? [], robots: reply?.robots ?? [], unreachable: reply?.unreachable ?? [] };
+  const result = {
+    warnings: reply?.warnings ?? [], robots: reply?.robots ?? [], unreachable: reply?.unreachable ?? [],
+    released: reply?.released ?? [], ended: reply?.ended ?? [],
+  };
   const failed = result.robots.filter((robot) => !robot.ok);
   const problems = [];
   if (failed.length > 0) problems.push(`${failed.length} of ${result.robots.length} robots did not confirm`);

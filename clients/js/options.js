@@ -97,8 +97,9 @@ export const shapes = {
   subscribe: { call: "subscribe", rules: subscription, required: ["condition"] },
   handlers: { call: "subscribe handlers", rules: { notify: callback, changed: callback, error: callback }, instances: true },
   update: { call: "update", rules: subscription },
-  command: { call: "command", rules: { ...stepCommand, ttl: seconds, key: string }, required: ["robot", "name"] },
+  command: { call: "command", rules: { ...stepCommand, ttl: seconds, key: string, reason: string, label: string }, required: ["robot", "name"] },
   commandOptions: { call: "command options", rules: { signal } },
+  holdOptions: { call: "hold options", rules: { reason: string, signal } },
   stepCommand: { call: "step.command", rules: stepCommand, required: ["robot", "name"] },
   velocity: { call: "step.velocity", rules: { robot: string, forward: finite, sideways: finite, turn: finite }, required: ["robot", "forward", "sideways", "turn"] },
   publish: {

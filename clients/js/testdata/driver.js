@@ -79,6 +79,7 @@ const actions = {
     await s.unsubscribe();
   },
   change_hold: ({ name, robot }) => client[name](robot),
+  lock_out: ({ robot, reason }) => client.hold(robot, { reason }),
   command: (a) => client.command(a),
   publish: ({ confirm, ranges, ...r }) => client.publish(ranges ? { ...r, reading: { ranges: Float32Array.from(ranges) } } : r, { confirm }),
   stream: async ({ count, confirm = true, ...r }) => {

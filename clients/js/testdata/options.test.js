@@ -48,6 +48,10 @@ test("calls refuse wrong options", async (t) => {
     ...[NaN, null, Infinity, "1", -1].map((ttl) => [() => c.command({ ...velocity, ttl }), /ttl is .*; expected a number of seconds/]),
     ...[NaN, null, undefined, Infinity, 1n].map((v) => [() => c.command({ ...velocity, args: [0.5, 0, 0, v] }), /args\[3\] is .*; expected a finite number/]),
     [() => c.command({ ...velocity, args: new Array(1) }), /args\[0\] is undefined/],
+    [() => c.hold("r0", { reson: "x" }), /did you mean "reason"\?/],
+    [() => c.hold("r0", { reason: 1 }), /reason is 1; expected a string/],
+    [() => c.hold("r0", {}, 1), /too many arguments/],
+    [() => c.release("r0", { reason: "x" }), /unknown option "reason"/],
     [() => c.subscribe({ ...spec, minInterval: 1 }), /"minInterval"; did you mean "min_interval"\?/],
     [() => c.subscribe({ ...spec, trigger: "risng" }), /trigger is "risng"; did you mean "rising"\?/],
     [() => c.subscribe({ ...spec, for: NaN }), /for is NaN/],
@@ -74,6 +78,7 @@ test("calls refuse wrong options", async (t) => {
     [() => c.steps({ count: 1 }), /too many arguments/],
   ]) assert.throws(call, { name: "TypeError", message }, String(call));
   await assert.rejects(c.command(velocity, { signal: AbortSignal.abort() }), { name: "AbortError" });
+  await assert.rejects(c.hold("r0", { signal: AbortSignal.abort() }), { name: "AbortError" });
   assert.deepEqual(sent, []);
 });
 

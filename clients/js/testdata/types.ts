@@ -40,4 +40,7 @@ ended.code.length;
 const answer = await client.request("docks", { robot: "r2" }, { ttl: 60, key: "k", signal: AbortSignal.timeout(5), accepted: (ahead) => ahead.toFixed(), progress: (p) => p.half });
 answer.dock;
 await client.command({ robot: "r0", name: "stop", key: "k2" });
+await client.hold("r0", { reason: "wheel off" });
+await client.command({ robot: "*", name: "release", label: "night" });
+(await client.release("r0")).released[0].since.toFixed();
 await docks.stop();

@@ -128,8 +128,8 @@ class Client:
     def command(self, robot: str, name: str, *args: Any, **options: Any) -> Any:
         return self._do(self._client.command(robot, name, *args, **options))
 
-    def hold(self, robot: str) -> dict[str, Any]:
-        return self._do(self._client.hold(robot))
+    def hold(self, robot: str, *, reason: str | None = None) -> dict[str, Any]:
+        return self._do(self._client.hold(robot, reason=reason))
 
     def take(self, robot: str) -> dict[str, Any]:
         return self._do(self._client.take(robot))

@@ -11,7 +11,7 @@ from typing import Any, Callable, Self, cast
 
 from .errors import CallboardError, closed
 from .events import BlindCause, Event, State, Subscribed
-from .hold import raise_if_old_broker, require_confirmed
+from .hold import raise_if_old_broker, require_confirmed, warn_unless_locked_out
 from .lockstep import Step, Steps
 from .options import checked
 from .queue import Item, Queue
@@ -277,6 +277,8 @@ class Client:
         index: int | None = None,
         ttl: float | None = None,
         key: str | None = None,
+        reason: str | None = None,
+        label: str | None = None,
     ) -> Any:
         """Sends a command to a robot, once attached, and returns its result.
 
@@ -285,10 +287,13 @@ class Client:
         a lasting name that is unique for this client, it is carried out once,
         whatever becomes of connections and brokers meanwhile.
 
+        A reason makes a hold a lock-out. A label marks a hold, and a release with a
+        label ends only the holds that have it.
+
         A velocity that rules reduced returns {"limited_by": [names]}.
         """
         self._open()
-        fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key)
+        fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, reason=reason, label=label)
         message = {"op": "command", "robot": robot, "name": name, **fields}
         try:
             return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
@@ -296,16 +301,28 @@ class Client:
             raise_if_old_broker(message, error)
             raise
 
-    async def hold(self, robot: str) -> dict[str, Any]:
-        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed."""
-        return require_confirmed(await self.command(robot, "hold"))
+    @checked
+    async def hold(self, robot: str, *, reason: str | None = None) -> dict[str, Any]:
+        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
+
+        A reason makes it a lock-out: it refuses take, and a release must name the robot or
+        repeat the pattern. If an older broker ignores the reason, the result has a warning.
+        """
+        if reason == "":
+            raise CallboardError("bad_message", "a lock-out needs a reason")
+        reply = await self.command(robot, "hold", reason=reason)
+        return require_confirmed(reply if reason is None else warn_unless_locked_out(reply))
 
     async def take(self, robot: str) -> dict[str, Any]:
         """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
         return require_confirmed(await self.command(robot, "take"))
 
     async def release(self, robot: str) -> dict[str, Any]:
-        """Ends the hold of a robot, or of all that match a pattern. It starts no motion."""
+        """Ends the holds of a robot, or of all that match a pattern. It starts no motion.
+
+        For a name, the result lists those holds in "released". For a pattern, each of its
+        "robots" does, and "ended" lists the standing holds that have ended.
+        """
         return require_confirmed(await self.command(robot, "release"))
 
     @checked

@@ -10,6 +10,7 @@ from .messages import Message
 
 _ABOUT_ONE_ROBOT = ("no robot is named", "the token does not allow commands to robot", "the registry at broker")
 _TOO_OLD = "the broker is too old for hold, take, release and patterns, so nothing was done; upgrade it, or send stop to each robot"
+_NO_LOCKOUT = "the hold is no lock-out, because a broker of an earlier release has ignored its reason; upgrade it"
 
 
 def has_pattern(command: Message) -> bool:
@@ -21,9 +22,18 @@ def refused_by_hold(error: CallboardError) -> bool:
     return error.code == "conflict" and "the robot is held by " in error.message
 
 
+def warn_unless_locked_out(reply: dict[str, Any] | None) -> dict[str, Any]:
+    """Returns the reply to a hold with a reason, with a warning unless it confirms the lock-out."""
+    reply = reply or {}
+    warnings = reply.get("warnings") or []
+    if reply.get("locked_out") or _NO_LOCKOUT in warnings:
+        return reply
+    return {**reply, "warnings": [*warnings, _NO_LOCKOUT]}
+
+
 def require_confirmed(reply: dict[str, Any] | None) -> dict[str, Any]:
     """Raises unless every robot and broker has confirmed."""
-    result: dict[str, Any] = {"warnings": [], "robots": [], "unreachable": [], **(reply or {})}
+    result: dict[str, Any] = {"warnings": [], "robots": [], "unreachable": [], "released": [], "ended": [], **(reply or {})}
     problems = []
     if failed := [robot for robot in result["robots"] if not robot["ok"]]:
         problems.append(f"{len(failed)} of {len(result['robots'])} robots did not confirm")

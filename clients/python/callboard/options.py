@@ -73,7 +73,7 @@ _argument = _rule("a finite number, a string, True or False", lambda v: _is_fini
 
 # A parameter's name means the same in every call.
 _RULES: Mapping[str, Rule] = {
-    **dict.fromkeys(["id", "condition", "robot", "name", "interface", "key", "queue", "world"], _string),
+    **dict.fromkeys(["id", "condition", "robot", "name", "interface", "key", "queue", "world", "reason", "label"], _string),
     **dict.fromkeys(["client", "token"], _optional_string),
     **dict.fromkeys(["anonymous", "compression", "cbor", "initial", "confirm"], _boolean),
     **dict.fromkeys(["choose", "accepted", "progress", "handler"], _callback),

@@ -145,6 +145,8 @@ async def main() -> None:
             return await client.unsubscribe(a["id"])
         if name == "change_hold":
             return await getattr(client, a["name"])(a["robot"])
+        if name == "lock_out":
+            return await client.hold(a["robot"], reason=a["reason"])
         if name == "command":
             return await client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a)
         if name == "publish":

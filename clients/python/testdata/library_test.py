@@ -24,7 +24,7 @@ except ImportError:  # before 13
 
 
 class Broker:
-    """Answers hello, subscribe, list and request, sends notifications for "true" and an error for anything else.
+    """Answers hello, subscribe, list, command and request, sends notifications for "true" and an error for anything else.
 
     A server gets a task, and is told that it is cancelled when it says how that comes on.
     """
@@ -60,6 +60,8 @@ class Broker:
                     await say(op="error", id=m["id"], code="bad_condition", message="no", position={"line": 1, "column": 2})
                 case "list":
                     await say(op="reply", id=m["id"], ok=True, result=["x"])
+                case "command":  # like a broker that ignores a hold's reason
+                    await say(op="reply", id=m["id"], ok=True)
                 case "ack":
                     self.acked = m["num"]
                 case "request":
@@ -110,6 +112,11 @@ class Blocking(unittest.TestCase):
         with self.assertRaises(callboard.CallboardError) as gone:
             client.list("robots")
         self.assertEqual(gone.exception.code, "closed")
+
+    def test_lock_out(self) -> None:
+        with Client(self.broker.url) as client:
+            self.assertEqual(client.hold("r0")["warnings"], [])
+            self.assertRegex(str(client.hold("r0", reason="wheel off")["warnings"]), "no lock-out")
 
     def test_tasks(self) -> None:
         told: list[Any] = []
