@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"callboard/subscribe/protocol"
@@ -32,13 +33,76 @@ func testHold(t *testing.T, chromium context.Context) {
 	p.until(`Math.abs(callboard.robots[0].yaw - heldYaw) > 0.3`)
 	p.click("#drive-stop")
 
-	// Release all only asks, so r1 stays held.
+	// End Hold all only asks, so r1 stays held.
 	p.click("#release-all")
 	p.click("#robot-release")
 	p.until(`callboard.robots.map((r) => r.marks).join() === ",held"`)
 	p.accessible("holds")
 	p.click("#release-confirm")
 	p.until(`document.querySelector("#holds").hidden && callboard.robots[1].marks.length === 0`)
+}
+
+// testOtherHolds ends Hold all from a second tab of a real broker, and then the remaining holds one by one.
+func testOtherHolds(t *testing.T, chromium context.Context) {
+	url := crowd(t, 3).URL
+	p := open(t, chromium, url)
+	p.until(`callboard.robots.length === 3 && callboard.connection === "attached"`)
+	p.do(`import("/callboard.js").then(async ({ Client }) => {
+		const ada = await Client.dial({ brokers: [location.host], client: "ada" });
+		await ada.hold("r1", { reason: "<b>wheel</b> off" });
+		await ada.hold("r2");
+		await ada.close();
+		window.heldByAda = true;
+	})`)
+	p.until(`window.heldByAda === true`)
+	p.click("#hold-all")
+	p.says("#holds-summary", "3 of 3 robots held")
+	p.choose("r1")
+	p.says("#robot-holds", "locked out: <b>wheel</b> off")
+	p.says("#robot-holds", "you, with Hold all")
+	p.says("#robot-hold-state", "Locked out")
+
+	p = open(t, chromium, strings.Replace(url, "127.0.0.1", "localhost", 1)) // another origin, so another client
+	p.until(`callboard.robots.length === 3 && callboard.connection === "attached"`)
+	p.click("#release-all")
+	p.click("#release-confirm")
+	p.until(`callboard.robots.map((r) => r.marks).join() === ",held,held" && document.querySelector("#release-all").hidden`)
+	p.says(`#other-holds [data-robot="r1"]`, "locked out: <b>wheel</b> off")
+	p.says(`#other-holds [data-robot="r2"]`, "ada, for ")
+	p.choose("r1")
+	p.accessible("other holds")
+	p.shot("other-holds")
+	p.click(`#other-holds [data-robot="r1"] button`)
+	p.until(`callboard.robots.map((r) => r.marks).join() === ",,held"`)
+	p.click(`#other-holds [data-robot="r2"] button`)
+	p.until(`["#holds", "#other-holds"].every((s) => !document.querySelector(s).checkVisibility())`)
+}
+
+// testStandingHolds checks holds on patterns that cover no robot at the moment, and a refused release.
+func testStandingHolds(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	standing := []protocol.HoldEntry{{By: "ada", Pattern: "*", Label: "hold-all"}, {By: "bob", Token: "shift", Pattern: "fork-*", Reason: "recall"}}
+	b.do(func() {
+		b.brokers = []object{{"id": "b1", "here": true, "standing": standing}}
+		b.result = protocol.PatternResult{Robots: []protocol.RobotResult{}, Ended: standing[:1]}
+	})
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	p.says("#holds-summary", "New robots may be held")
+	p.click("#release-all")
+	p.click("#release-confirm")
+	p.says("#other-holds", "shift as bob, on fork-*, for ")
+	b.do(func() {
+		if len(b.commands) != 1 || b.commands[0].Robot != "*" || b.commands[0].Name != "release" || b.commands[0].Label != "hold-all" {
+			t.Errorf("got %+v, want one release for * with the label hold-all", b.commands)
+		}
+		b.forbid = true
+		b.listed = map[string]object{"r0": {"hold": protocol.Hold{Rule: "bump", Confirmed: true, All: &[]protocol.HoldEntry{{Rule: "bump"}}}}}
+	})
+	p.choose("r0")
+	p.says(`#other-holds [data-robot="r0"]`, "rule bump")
+	p.click(`#other-holds [data-robot="r0"] button`)
+	p.says("#other-holds-answer", "not allowed to send commands")
 }
 
 // testHoldProblems checks that Hold all reports each way in which it can fall short.
@@ -52,7 +116,7 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	b.do(func() {
 		b.forbid = false
 		b.listed = map[string]object{"r0": {"hold": protocol.Hold{Confirmed: true}}, "r1": {"hold": protocol.Hold{}}}
-		b.result = protocol.PatternResult{Unreachable: []string{"b7"}, Robots: []protocol.RobotResult{
+		b.result = protocol.PatternResult{Unreachable: []string{"b7"}, Warnings: []string{"broker b3 is old"}, Robots: []protocol.RobotResult{
 			{Robot: "r0", OK: true, Warnings: []string{"the disk is full"}},
 			{Robot: "r1", Error: &protocol.ErrorInfo{Message: "robot r1 is silent"}},
 			{Robot: "r2", Error: &protocol.ErrorInfo{Message: "robot r2 is silent"}},
@@ -60,7 +124,7 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	})
 	p.click("#hold-all")
 	p.says("#holds-summary", "1 of 3 robots held")
-	for _, note := range []string{"did not reach b7", "Not confirmed for 2 robots (the robot is silent): r1, r2", "(the disk is full): r0"} {
+	for _, note := range []string{"did not reach b7", "Warning: broker b3 is old", "Not confirmed for 2 robots (the robot is silent): r1, r2", "(the disk is full): r0"} {
 		p.says("#holds-notes", note)
 	}
 	b.do(func() { b.listed["r1"] = b.listed["r0"] })
@@ -82,14 +146,15 @@ func testHoldProblems(t *testing.T, chromium context.Context) {
 	p.until(`callboard.connection === "waiting" && callboard.viewing === "waiting"`)
 	p.says("#holds-summary", "unknown")
 	p.click("#release-all")
+	p.says("#release-question", "also ends every other hold of r0") // its hold has no list
 	p.click("#release-confirm")
-	p.says("#holds-notes", "Release all failed")
+	p.says("#holds-notes", "End Hold all failed")
 	p.click("#hold-all")
 	p.says("#holds-notes", "robots may be moving")
 	b.refuse(false)
 	p.says("#holds-notes", "did not reach b7")
 	b.do(func() {
-		other := slices.ContainsFunc(b.commands, func(c protocol.Command) bool { return c.Robot != "*" || c.Name != "hold" })
+		other := slices.ContainsFunc(b.commands, func(c protocol.Command) bool { return c.Robot != "*" || c.Name != "hold" || c.Label != "hold-all" })
 		if other || len(b.commands) != 3 {
 			t.Errorf("got %+v, want three holds for *", b.commands)
 		}

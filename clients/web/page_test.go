@@ -97,6 +97,8 @@ func TestPage(t *testing.T) {
 		"the driver":                     testDriver,
 		"rules and clips":                testRules,
 		"hold and release":               testHold,
+		"other holds":                    testOtherHolds,
+		"standing holds":                 testStandingHolds,
 		"hold problems":                  testHoldProblems,
 		"marks":                          testMarks,
 		"a simulation":                   testSimulation,

@@ -87,8 +87,8 @@ async function start() {
   const drive = new Drive({ client, robots, words, refresh: () => list() });
   const goals = new Goals({ client, robots, map, words, zones, drive });
   new Rules({ robots, views, words, theme, clips: new Clips({ robots, views, words }) });
-  new Holds({ client, viewer, robots, words, refresh: () => listNow() });
-  new RobotHold({ client, viewer, robots, words, refresh: () => listNow() });
+  new Holds({ client, viewer, robots, network, words, refresh: () => listNow() });
+  new RobotHold({ client, viewer, robots, network, words, refresh: () => listNow() });
   new Simulation({ client, robots, map });
   new Link({ client, viewer, robots });
   new Fleet({ client: viewer, network, views });

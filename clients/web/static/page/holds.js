@@ -1,14 +1,15 @@
 import { byId, h, setText } from "./dom.js";
 import { clock } from "./format.js";
+import { holdAllLabel, holdsOf, isHoldAll, standingHolds } from "./holdentries.js";
+import { OtherHolds } from "./otherholds.js";
 import { text } from "./text.js";
 
 /**
- * @typedef {{by?: string, rule?: string, since: number, taken?: boolean, confirmed: boolean, unstored?: string}} Hold
  * @typedef {{robot: string, ok: boolean, error?: {message: string}, warnings?: string[]}} RobotResult
- * @typedef {{client: any, viewer: any, robots: import("./robots.js").Robots, words: import("./words.js").Words, refresh: () => Promise<void>}} Parts
+ * @typedef {{client: any, viewer: any, robots: import("./robots.js").Robots, network: import("./network.js").Network, words: import("./words.js").Words, refresh: () => Promise<void>}} Parts
  */
 /**
- * The latest Hold all or Release all.
+ * The latest Hold all or End Hold all.
  * @typedef {object} Attempt
  * @property {"hold" | "release"} command
  * @property {"waiting" | "sent" | "answered" | "failed"} state a hold is waiting while there is no connection
@@ -17,6 +18,7 @@ import { text } from "./text.js";
  * @property {string} error
  * @property {RobotResult[]} robots
  * @property {string[]} unreachable brokers
+ * @property {string[]} warnings that concern no single robot
  */
 
 const natural = new Intl.Collator("en", { numeric: true }).compare;
@@ -32,9 +34,10 @@ function summarise(heading, notes) {
   return [...groups].map(([message, robots]) => text.holds.note(heading, [...robots].sort(natural), message));
 }
 
-/** Hold all and Release all, and the state of the fleet's holds. Only a reply or a recent list of robots counts as evidence. */
+/** Hold all and End Hold all, and the state of the fleet's holds. Only a reply or a recent list of robots counts as evidence. */
 export class Holds {
   #parts;
+  #others;
   /** @type {Attempt | null} */
   #attempt = null;
   /** @type {Set<string>} the robots listed since the last time without holds; a list omits those of a silent broker */
@@ -44,6 +47,7 @@ export class Holds {
   /** @param {Parts} parts refresh asks for the list of robots */
   constructor(parts) {
     this.#parts = parts;
+    this.#others = new OtherHolds(parts);
     byId("hold-all").addEventListener("click", () => this.#start("hold"));
     byId("release-all").addEventListener("click", () => this.#askToRelease(true));
     byId("release-cancel").addEventListener("click", () => this.#askToRelease(false));
@@ -61,6 +65,7 @@ export class Holds {
     for (const client of [parts.client, parts.viewer]) client.on("status", review);
     parts.robots.on("listed", () => this.#listed());
     parts.words.on("change", () => this.#show());
+    parts.network.on("change", () => this.#show());
     setInterval(review, 1000); // a list becomes stale without an event
     const masthead = byId("masthead");
     new ResizeObserver(() => document.body.style.setProperty("--masthead", `${masthead.offsetHeight}px`)).observe(masthead);
@@ -75,7 +80,7 @@ export class Holds {
   /** @param {Attempt["command"]} command */
   #start(command) {
     const { client, viewer } = this.#parts;
-    this.#attempt = { command, state: "sent", clicked: Date.now(), answered: Infinity, error: "", robots: [], unreachable: [] };
+    this.#attempt = { command, state: "sent", clicked: Date.now(), answered: Infinity, error: "", robots: [], unreachable: [], warnings: [] };
     this.#send(this.#attempt);
     byId("release-question").hidden = true;
     for (const one of [client, viewer]) if (one.status.name === "waiting") one.connect();
@@ -93,12 +98,14 @@ export class Holds {
     }
     attempt.state = "sent";
     try {
-      const result = await client.command({ robot: "*", name: attempt.command });
+      const result = await client.command({ robot: "*", name: attempt.command, label: holdAllLabel });
       if (!Array.isArray(result?.robots)) throw new Error(text.holds.noResults);
       attempt.robots = result.robots;
       attempt.unreachable = result.unreachable ?? [];
+      attempt.warnings = result.warnings ?? [];
       attempt.answered = performance.now();
       attempt.state = "answered";
+      if (attempt.command === "release") this.#others.setOpen(true);
     } catch (error) {
       const { code, message } = /** @type {Error & {code?: string}} */ (error);
       attempt.state = code === "lost" ? unanswered : "failed";
@@ -124,11 +131,12 @@ export class Holds {
   /** Returns the problems of the latest attempt. @returns {string[]} */
   #attemptNotes() {
     if (!this.#attempt) return [];
-    const { command, state, clicked, error, robots, unreachable } = this.#attempt;
+    const { command, state, clicked, error, robots, unreachable, warnings } = this.#attempt;
     if (state === "waiting") return [text.holds.waiting];
     if (state === "failed") return [text.holds.failed(command, clock(clicked), error)];
     return [
       ...unreachable.length > 0 ? [text.holds.unreachable(command, clock(clicked), unreachable)] : [],
+      ...warnings.map((warning) => `${text.holds.warning}: ${warning}`),
       ...summarise(text.holds.unconfirmed[command], robots.filter((r) => !r.ok).map((r) => [r.robot, r.error?.message ?? ""])),
       ...summarise(text.holds.warning, robots.flatMap((r) => (r.warnings ?? []).map((warning) => [r.robot, warning]))),
     ];
@@ -150,15 +158,27 @@ export class Holds {
 
   /** @param {boolean} anyHeld */
   #summary(anyHeld) {
-    const { robots, viewer } = this.#parts;
+    const { robots, viewer, network } = this.#parts;
     const attempt = this.#attempt;
     if (attempt?.state === "sent") return text.holds.sending[attempt.command];
     const replyIsNewer = attempt?.state === "answered" && robots.listedAt < attempt.answered;
     if (replyIsNewer) return text.holds.replied(attempt.command, clock(attempt.clicked), attempt.robots.filter((r) => r.ok).length, attempt.robots.length);
-    if (!anyHeld) return "";
+    if (!anyHeld && standingHolds(network).length === 0) return "";
     if (viewer.status.name !== "attached" || robots.stale) return text.holds.unknown;
+    if (!anyHeld) return text.holds.standing;
     const all = robots.all.filter((robot) => robot.holdable);
     return text.holds.count(all.filter((robot) => robot.stoppedByHold).length, all.filter((robot) => robot.hold?.taken).length, all.length + this.#missing.length);
+  }
+
+  /** Offers End Hold all while it may have something to end. A broker of release b60bbd7c knows no labels. */
+  #showRelease() {
+    const { robots, network } = this.#parts;
+    const unlabelled = robots.all.filter((robot) => robot.hold && !robot.hold.all).map((robot) => robot.name);
+    const entries = [...standingHolds(network), ...robots.all.flatMap(holdsOf)];
+    const isOffered = entries.some(isHoldAll) || unlabelled.length > 0;
+    byId("release-all").hidden = !isOffered;
+    if (!isOffered) byId("release-question").hidden = true;
+    setText(byId("release-warning"), text.holds.question(unlabelled));
   }
 
   #show() {
@@ -167,10 +187,10 @@ export class Holds {
     const notes = anyHeld ? [...attemptNotes, ...this.#listNotes()] : attemptNotes;
     const summary = this.#summary(anyHeld);
     byId("hold-all").hidden = this.#parts.words.extras.includes("replay");
-    byId("holds").hidden = summary === "";
+    this.#showRelease();
+    this.#others.show();
+    byId("holds").hidden = summary === "" && byId("other-holds-toggle").hidden;
     setText(byId("holds-summary"), summary);
-    byId("release-all").hidden = !anyHeld;
-    if (!anyHeld) byId("release-question").hidden = true;
     byId("holds-problems").hidden = notes.length === 0;
     byId("holds-dismiss").hidden = attemptNotes.length === 0 && this.#missing.length === 0;
     setText(byId("holds-dismiss"), this.#attempt?.state === "waiting" ? text.holds.cancel : text.holds.dismiss);

@@ -1,5 +1,6 @@
-import { byId, setText } from "./dom.js";
+import { byId, h, setText } from "./dom.js";
 import { clock } from "./format.js";
+import { changeHold, describeEntry, holdsOf } from "./holdentries.js";
 import { text } from "./text.js";
 
 /** Hold, take and release for the selected robot. They share the drive pad's connection, which a take belongs to. */
@@ -25,15 +26,7 @@ export class RobotHold {
   async #send(name) {
     const { client, robots, refresh } = this.#parts;
     const number = ++this.#sent;
-    let answer;
-    try {
-      if (client.status.name !== "attached") throw new Error(text.drive.detached); // a queued command would come late
-      const result = await client.command({ robot: robots.selected, name });
-      answer = (result?.warnings ?? []).join("\n");
-    } catch (error) {
-      const { code, message } = /** @type {Error & {code?: string}} */ (error);
-      answer = code === "forbidden" ? text.drive.forbidden : message;
-    }
+    const answer = await changeHold(client, robots.selected, name);
     if (number === this.#sent) setText(byId("robot-hold-answer"), answer);
     refresh();
   }
@@ -46,7 +39,11 @@ export class RobotHold {
     const { hold } = robot;
     const state = byId("robot-hold-state");
     state.classList.toggle("holding", hold !== null);
-    if (viewer.status.name !== "attached" || robots.stale || robot.unreachable) setText(state, text.holds.unknown);
+    const isUnknown = viewer.status.name !== "attached" || robots.stale || robot.unreachable;
+    const lines = isUnknown ? [] : holdsOf(robot).map((entry) => describeEntry(entry, client.id));
+    const list = byId("robot-holds");
+    if (list.textContent !== lines.join("")) list.replaceChildren(...lines.map((line) => h("li", {}, line)));
+    if (isUnknown) setText(state, text.holds.unknown);
     else if (hold) setText(state, text.holds.describe(hold, hold.by === client.id, clock(hold.since * 1000)));
     else setText(state, text.holds.notHeld);
   }

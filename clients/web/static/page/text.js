@@ -6,7 +6,7 @@ const number = (name) => ({ name, number: true });
 /** A rule's limit: "forward ≤ 0 m/s, turn ≤ 0.5 rad/s". */
 const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${typeof v === "number" ? Number(v.toPrecision(3)) : `(${v})`} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
 const listLimits = (heading, rules) => rules.length > 0 && `${heading} ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit ?? r.computed)})`).join(", ")}`;
-const fleetCommands = { hold: "Hold all", release: "Release all" };
+const fleetCommands = { hold: "Hold all", release: "End Hold all" };
 
 export const text = {
   plot: {
@@ -153,7 +153,23 @@ export const text = {
     waiting: "Hold all is not confirmed: there is no connection, and robots may be moving. It will be sent when a broker answers.",
     failed: (command, time, why) => `${fleetCommands[command]} failed at ${time}: ${why}`,
     noResults: "the broker reported no results",
-    unreachable: (command, time, brokers) => `${fleetCommands[command]} at ${time} did not reach ${brokers.join(", ")}. Robots there may ${command === "hold" ? "be moving" : "still be held"}. Repeat it when they are reachable.`,
+    unreachable: (command, time, brokers) => `${fleetCommands[command]} at ${time} did not reach ${brokers.join(", ")}. ${command === "hold" ? "Robots there may move until their broker is reachable again; it then holds them." : "Robots there are released when their broker is reachable again."}`,
+    question: (unlabelled) => [
+      "Release the robots that Hold all stopped? Controllers can then drive those without another hold at once.",
+      unlabelled.length > 0 && `A broker of an earlier release also ends every other hold of ${unlabelled.slice(0, 8).join(", ")}${unlabelled.length > 8 ? ` and ${count(unlabelled.length - 8)} more` : ""}.`,
+    ].filter(Boolean).join(" "),
+    standing: "New robots may be held",
+    newRobots: "New robots",
+    release: "Release",
+    releaseRobot: (robot) => `Release ${robot} from all its holds`,
+    answer: (robot, message) => `Release of ${robot}: ${message}`,
+    owner: ({ by, token, rule }, own) => (rule ? `rule ${rule}` : own ? "you" : [token, by].filter(Boolean).join(" as ") || "an unnamed client"),
+    entry: (entry, own, isHoldAll, age) => [
+      text.holds.owner(entry, own),
+      isHoldAll ? "with Hold all" : entry.pattern && `on ${entry.pattern}`,
+      `for ${since(age)}`,
+      entry.reason && `locked out: ${entry.reason}`,
+    ].filter(Boolean).join(", "),
     replied: (command, time, confirmed, all) => `${count(confirmed)} of ${count(all)} confirmed the ${command} of ${time}`,
     count: (held, taken, all) => `${count(held)} of ${plural(all, "robot")} held${taken ? `, ${count(taken)} taken` : ""}`,
     unknown: "Hold state unknown",
@@ -164,10 +180,10 @@ export const text = {
     cancel: "Cancel",
     dismiss: "Dismiss",
     notHeld: "Not held.",
-    describe: ({ by, rule, taken, confirmed }, own, time) => [
-      `${taken ? "Taken" : "Held"} by ${rule ? `rule ${rule}` : own ? "you" : by || "an unnamed client"} since ${time}.`,
+    describe: ({ by, rule, taken, confirmed, all }, own, time) => [
+      `${taken ? "Taken" : "Held"} by ${text.holds.owner({ by, rule }, own)} since ${time}.`,
       !confirmed && "The stop is not confirmed.",
-      taken && own ? "Only this tab can drive." : "Take control to drive.",
+      taken && own ? "Only this tab can drive." : all?.some((entry) => entry.reason) ? "Locked out until it is released." : "Take control to drive.",
     ].filter(Boolean).join(" "),
   },
   clips: {
