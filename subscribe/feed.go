@@ -166,6 +166,19 @@ func (s *Session) Changed(d *player.Device) {
 	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {
 		f.reviewDevice(d)
 	}
+	if old == nil && f.robot.Devices() == 1 {
+		f.reportArrival()
+	}
+}
+
+// reportArrival follows the first device of a robot that came up without any, as a published one
+// does. Its values say that it is away, and it may have no reading that would replace them.
+func (f *feed) reportArrival() {
+	for _, s := range f.sessions {
+		if s.ticker != nil {
+			s.ticker.reportValues(s.epoch)
+		}
+	}
 }
 
 // reviewDevice follows a device that is new, silent, or may have another role.
