@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -88,6 +89,8 @@ func (s *Subscription) deviceLack(sight view.Sight, kind view.Kind) (l condition
 		case healthy || d.Kind != kind.String() || !s.NeedsDevice(sight, d):
 		case d.Silent:
 			return condition.Lack{Cause: condition.Silent, Of: d.Name}
+		case d.Stale && d.Late:
+			return condition.Lack{Cause: condition.Stale, Of: d.Name, Why: remedy.Late}
 		case d.Stale:
 			return condition.Lack{Cause: condition.Stale, Of: d.Name}
 		default:
@@ -100,7 +103,7 @@ func (s *Subscription) deviceLack(sight view.Sight, kind view.Kind) (l condition
 // unreadLack describes a device without a reading, by its kind if that is precise enough.
 func unreadLack(sight view.Sight, d view.Source) condition.Lack {
 	if d.Missing {
-		return condition.Lack{Cause: condition.NoDevice, Of: d.Name, Why: "it is missing since a reconnect; if it was removed, restart the broker"}
+		return condition.Lack{Cause: condition.NoDevice, Of: d.Name, Why: remedy.Missing}
 	}
 	if d.Unready || slices.ContainsFunc(sight.Devices, func(other view.Source) bool { return other.Kind == d.Kind && other.Read }) {
 		return condition.Lack{Cause: condition.NoReading, Of: d.Name}

@@ -16,31 +16,76 @@ func (r *Robot) Succeed(ended *Robot) {
 }
 
 // noteMissing remembers the sensors of a connection that ends.
-func (r *Robot) noteMissing() {
+func (r *Robot) noteMissing() { r.missing = r.Sensors() }
+
+// Sensors returns the sensors that the robot's next connection must have. Only a real robot has any.
+func (r *Robot) Sensors() []Source {
 	if r.inputs.Server != input.RealServer {
-		r.missing = nil
-		return
+		return nil
 	}
+	all := slices.Clone(r.missing)
 	for _, v := range r.sorted {
 		isSensor := (v.usable || v.latest != nil) && v.kind != KindTopic && !v.dev.Annotation.Published
 		isSecondary := v.kind == KindPosition && v.usable && v != r.byKind[KindPosition][r.base]
 		if !isSensor || isSecondary {
 			continue
 		}
-		r.remember(Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Directions: v.directions()})
+		all = withSensor(all, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Directions: v.directions()})
 	}
 	for _, source := range r.unready {
 		if !source.Secondary && !source.Missing {
-			r.remember(source)
+			all = withSensor(all, source)
 		}
 	}
+	return all
 }
 
-func (r *Robot) remember(sensor Source) {
+// ExpectSensors adds the Sensors of an earlier process, unless the robot is known not to be real.
+func (r *Robot) ExpectSensors(sensors []Source) {
+	if r.inputs.Server == input.AnyServer && len(r.sorted) == 0 { // it has not connected yet
+		r.inputs.Server = input.RealServer
+	}
+	if r.inputs.Server != input.RealServer {
+		return
+	}
+	for _, sensor := range sensors {
+		r.missing = withSensor(r.missing, sensor)
+	}
+	r.assign()
+}
+
+// ForgetFaults forgets the missing sensors, and the lag of those that are late since a reconnect
+// or a step of the clock. It returns their names.
+func (r *Robot) ForgetFaults() (names []string) {
+	for _, source := range r.missing {
+		if !r.hasSensor(source.Name) {
+			names = append(names, source.Name)
+		}
+	}
+	r.missing = nil
+	for _, v := range r.sorted {
+		if v.input.LateSinceRestart() {
+			v.input.Forget()
+			names = append(names, v.name)
+		}
+	}
+	if len(names) > 0 {
+		r.assign()
+	}
+	return names
+}
+
+// hasSensor reports whether the present connection has a sensor, even if it cannot be read.
+func (r *Robot) hasSensor(name string) bool {
+	isOpen := slices.ContainsFunc(r.sorted, func(v *device) bool { return v.name == name })
+	return isOpen || slices.ContainsFunc(r.unready, func(s Source) bool { return s.Name == name && !s.Missing })
+}
+
+func withSensor(all []Source, sensor Source) []Source {
 	sensor.Unready = true
 	sensor.Missing = true
-	r.missing = slices.DeleteFunc(r.missing, func(s Source) bool { return s.Name == sensor.Name })
-	r.missing = append(r.missing, sensor)
+	all = slices.DeleteFunc(all, func(s Source) bool { return s.Name == sensor.Name })
+	return append(all, sensor)
 }
 
 // addMissing lists the remembered sensors that the present connection lacks among the unready ones.
@@ -49,9 +94,7 @@ func (r *Robot) addMissing() {
 		return
 	}
 	for _, source := range r.missing {
-		isOpen := slices.ContainsFunc(r.sorted, func(v *device) bool { return v.name == source.Name })
-		isListed := slices.ContainsFunc(r.unready, func(s Source) bool { return s.Name == source.Name })
-		if isOpen || isListed {
+		if r.hasSensor(source.Name) {
 			continue
 		}
 		kind, _ := KindNamed(source.Kind)

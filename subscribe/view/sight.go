@@ -14,6 +14,7 @@ type Source struct {
 	Read      bool   `json:"read,omitempty"`      // it has given a reading
 	Silent    bool   `json:"silent,omitempty"`    // it has stopped sending
 	Stale     bool   `json:"stale,omitempty"`     // its stamp does not advance, or its delay has grown
+	Late      bool   `json:"late,omitempty"`      // its delay dates from a reconnect or a step of the clock
 	Secondary bool   `json:"secondary,omitempty"` // a position device that is not the base
 	// Unready is set if it is not open, or its geometry or configuration is missing. Such a ranger
 	// may be listed twice: as a laser and as a sonar.
@@ -28,7 +29,7 @@ type Source struct {
 func (r *Robot) Sight() (s Sight) {
 	for _, v := range r.sorted {
 		if v.usable {
-			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent,
+			s.Devices = append(s.Devices, Source{Interface: v.interf, Name: v.name, Kind: v.kind.String(), Read: v.latest != nil, Silent: v.dev.Annotation.Silent, Late: v.input.LateSinceRestart(),
 				Secondary: v.kind == KindPosition && v != r.byKind[KindPosition][r.base], Directions: v.directions()})
 		}
 		if v.usable && v.kind == KindTopic {

@@ -66,7 +66,7 @@ var mutants = map[string][]mutanttest.Mutant{
 	},
 	"../../../subscribe/view": {
 		{Rule: "a sensor is missed after a reconnect", In: "Robot.Up", From: "r.noteMissing()", To: ""},
-		{Rule: "a new world misses no sensor", In: "Robot.noteMissing", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
+		{Rule: "a new world misses no sensor", In: "Robot.Sensors", From: "r.inputs.Server != input.RealServer", To: "r.inputs.Server == input.AnyServer"},
 	},
 	"../../../subscribe/query": {
 		{Rule: "a stale end shortens an episode's blindness", In: "Robot.staleEnd", From: "delay-added+subtracted", To: "0*(delay-added+subtracted)"},

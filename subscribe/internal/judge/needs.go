@@ -6,6 +6,7 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/view"
 )
 
@@ -179,7 +180,7 @@ func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
 	case in.need.Prompt && m.session.Inputs().HasSlowLink():
 		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout, and its distance to match"
 	case in.LateSinceRestart():
-		s.outdated.Why = "it has been late since a reconnect or a step of the clock; only if it has a new clock and no real delay, restart the broker"
+		s.outdated.Why = remedy.Late
 	}
 }
 

@@ -1,0 +1,8 @@
+// Package remedy holds the advice that rules and subscriptions give for the same blind causes.
+package remedy
+
+// The values of condition.Lack.Why for a sensor.
+const (
+	Missing = "it is missing since a reconnect; if it was removed, use `send ROBOT forget`"
+	Late    = "it has been late since a reconnect or a step of the clock; only if it has a new clock and no real delay, use `send ROBOT forget`"
+)

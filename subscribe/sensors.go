@@ -1,0 +1,21 @@
+package subscribe
+
+import "callboard/subscribe/view"
+
+// Sensors returns the sensors that a real robot has or had; see view.Robot.Sensors.
+func (s *Session) Sensors() []view.Source { return s.feed.robot.Sensors() }
+
+// ExpectSensors makes the robot miss the Sensors of an earlier process.
+func (s *Session) ExpectSensors(sensors []view.Source) {
+	s.feed.begin()
+	defer s.feed.end()
+	s.feed.robot.ExpectSensors(sensors)
+}
+
+// ForgetFaults forgets the missing sensors, and the lag of those that are late since a reconnect
+// or a step of the clock. It returns their names.
+func (s *Session) ForgetFaults() []string {
+	s.feed.begin()
+	defer s.feed.end()
+	return s.feed.robot.ForgetFaults()
+}
