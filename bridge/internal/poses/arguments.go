@@ -78,6 +78,7 @@ func (h *Hub) SetArguments(list []condition.Argument) {
 			w.stage.arguments = ""
 		case hadNone:
 			w.stage.restoreValues(&w.journal)
+			w.stage.seedMembers()
 		}
 	}
 	signal(h.changed)

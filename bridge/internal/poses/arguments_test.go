@@ -30,7 +30,7 @@ func TestArgumentsDifferAfterValuesWereForgotten(t *testing.T) {
 func TestUnvaluedRobotCountsBeforeItsFirstPose(t *testing.T) {
 	h := New(Config{Logger: slog.New(slog.DiscardHandler)})
 	h.SetArguments([]condition.Argument{{Text: "true", Type: condition.BoolArgument}})
-	s := h.newStage("", &journal{base: latest{}})
+	s := h.newStage("", h.world(""))
 	move := func(at int64) {
 		s.report(local, proximity.Report{Robot: "new", Kind: proximity.Moved, Time: at, Values: &proximity.Values{Time: at}}, 0)
 	}

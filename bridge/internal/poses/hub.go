@@ -34,11 +34,14 @@ type Hub struct {
 	changed chan struct{}
 	running atomic.Bool // some world has a stage
 
+	membersChanged chan struct{}
+
 	mu        sync.Mutex
 	worlds    map[string]*world
 	paces     map[string]*paces // by world
 	wanted    map[string]bool
 	refused   map[string]bool // local robots whose names belong to another broker
+	dismissed map[string]bool // local robots that were forgotten
 	arguments Arguments       // of this broker's fleet functions
 	round     int             // see request
 	standby   bool
@@ -48,11 +51,12 @@ type Hub struct {
 	room      chan struct{}               // closed after Run's next round; nil if nobody waits
 }
 
-// world is the state of the local robots of one world.
+// world is the state of one world.
 type world struct {
 	journal   journal
 	listeners []*Listener
-	stage     *Stage // nil unless a subscription tests one of the robots
+	members   map[string]*Remembered // other brokers' robots, which outlast the stage
+	stage     *Stage                 // nil unless a subscription tests one of the robots
 }
 
 // New returns a hub without stages.
@@ -62,6 +66,7 @@ func New(c Config) *Hub {
 		config: c, log: lograte.New(c.Logger), started: time.Now(), standby: c.Standby,
 		wake: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 		worlds: map[string]*world{}, refused: map[string]bool{}, paces: map[string]*paces{},
+		dismissed: map[string]bool{}, membersChanged: make(chan struct{}, 1),
 	}
 }
 
@@ -79,7 +84,7 @@ func signal(c chan struct{}) {
 
 func (h *Hub) world(name string) *world {
 	if h.worlds[name] == nil {
-		h.worlds[name] = &world{journal: journal{base: latest{}}}
+		h.worlds[name] = &world{journal: journal{base: latest{}}, members: map[string]*Remembered{}}
 	}
 	return h.worlds[name]
 }
@@ -92,7 +97,7 @@ func (h *Hub) ReportAt(world string, r proximity.Report) (at int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := h.world(world)
-	if !h.refused[r.Robot] {
+	if !h.refused[r.Robot] && !h.dismissed[r.Robot] {
 		h.report(w, r)
 	}
 	if w.stage == nil {
@@ -109,6 +114,7 @@ func (h *Hub) ReportAt(world string, r proximity.Report) (at int64) {
 func (h *Hub) Remove(world, robot string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	delete(h.dismissed, robot)
 	if w := h.worlds[world]; w != nil {
 		h.report(w, proximity.Report{Robot: robot, Kind: proximity.Gone, Removed: true})
 	}
@@ -149,12 +155,16 @@ func (h *Hub) Want(worlds map[string]bool) {
 	h.arrange()
 }
 
-// Forget discards all reports. Call it when the sessions have stopped reporting.
+// Forget discards all reports, but no members. Call it when the sessions have stopped reporting.
 func (h *Hub) Forget() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for name, w := range h.worlds {
-		if w.stage == nil && len(w.listeners) == 0 {
+		if w.stage != nil || len(w.listeners) > 0 {
+			continue
+		}
+		w.journal = journal{base: latest{}}
+		if len(w.members) == 0 {
 			delete(h.worlds, name)
 		}
 	}
@@ -180,7 +190,7 @@ func (h *Hub) arrange() {
 	}
 	for name := range h.wanted {
 		if w := h.world(name); w.stage == nil {
-			w.stage = h.newStage(name, &w.journal)
+			w.stage = h.newStage(name, w)
 		}
 	}
 	h.running.Store(len(h.wanted) > 0)

@@ -27,9 +27,10 @@ type Stage struct {
 	hub      *Hub // its lock guards the rest
 	stage    *proximity.Stage
 	paces    *paces
-	owners   map[string]string // by robot: the broker that reported it last
-	awaited  map[string]bool   // after a takeover: robots of the last frame whose backlog is missing
-	resuming bool              // no tick has closed since the takeover
+	owners   map[string]string      // by robot: the broker that reported it last
+	members  map[string]*Remembered // the world's
+	awaited  map[string]bool        // after a takeover: robots of the last frame whose backlog is missing
+	resuming bool                   // no tick has closed since the takeover
 	opens    time.Duration
 	frame    *proximity.Frame // closed, but not delivered
 	due      time.Duration    // when Run looks at it next
@@ -43,21 +44,23 @@ type Stage struct {
 	warned proximity.Stats
 }
 
-func (h *Hub) newStage(world string, j *journal) *Stage {
+func (h *Hub) newStage(name string, w *world) *Stage {
 	now, wait := h.now(), openTimeout
-	s := &Stage{World: world, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
-	s.paces = h.pacesOf(world)
-	if after, ok := h.resume[world]; ok && now < h.resumed+resumeTimeout {
+	s := &Stage{World: name, After: Present, hub: h, stage: proximity.NewStage(h.config.Stage), owners: map[string]string{}, reached: Present}
+	s.paces = h.pacesOf(name)
+	s.members = w.members
+	if after, ok := h.resume[name]; ok && now < h.resumed+resumeTimeout {
 		s.After, s.resuming, s.awaited, wait = s.stage.Resume(after), true, map[string]bool{}, resumeTimeout
 		for _, p := range after.Poses {
 			s.awaited[p.Robot] = true
 		}
-		delete(h.resume, world)
+		delete(h.resume, name)
 	}
 	s.opens = now + max(wait, h.config.Stage.Lateness)
-	for _, r := range j.since(s.After) {
+	for _, r := range w.journal.since(s.After) {
 		s.report(local, r, now)
 	}
+	s.seedMembers()
 	s.caughtUp(local)
 	return s
 }
@@ -125,8 +128,9 @@ func (s *Stage) Away(broker, robot string) {
 
 func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 	leaves := r.Kind == proximity.Gone || r.Kind == proximity.Valued && r.Values != nil && r.Values.Away
-	switch owner, known := s.owners[r.Robot]; {
-	case known && owner != broker && (leaves || owner == local):
+	owner, known := s.owners[r.Robot]
+	switch {
+	case known && owner != broker && (leaves || owner == local), r.Removed && s.belongsElsewhere(broker, r.Robot):
 		return // the robot has moved to another broker
 	case leaves:
 		delete(s.owners, r.Robot)
@@ -134,6 +138,9 @@ func (s *Stage) report(broker string, r proximity.Report, now time.Duration) {
 		s.owners[r.Robot] = broker
 	case s.resuming && r.Kind == proximity.Standing: // a repeated pose must not skip the outage's ticks
 		r.Kind = proximity.Moved
+	}
+	if broker != local || !known || owner != local {
+		s.noteMember(broker, &r)
 	}
 	if r.Kind == proximity.Moved && s.reached == Present {
 		shift, _ := s.stage.Shift(r.Robot)
