@@ -37,10 +37,11 @@ func TestNeighbourThatWasNeverUp(t *testing.T) {
 	down := newPuppets(t, "r1")
 	down.stop()
 	b := watchNeighbour(t, down.player)
-	awaitRule(t, b.URL(), "apart", "blind limiting: r1 cannot be placed")
+	const cause = "r1 cannot be placed (if it is gone for good, use `send r1 forget`)"
+	awaitRule(t, b.URL(), "apart", "blind limiting: "+cause)
 	c := attach(t, b)
 	subscribe(t, c, protocol.Subscription{ID: "near", Condition: "nearest.distance < 1", Robots: []string{"r0"}})
-	awaitBlind(t, c, "near", "[r0] r1 cannot be placed")
+	awaitBlind(t, c, "near", "[r0] "+cause)
 }
 
 func TestNeighbourWithoutPosition(t *testing.T) {

@@ -23,7 +23,7 @@ type Driver = pilot.Driver
 var ErrInDoubt = motion.ErrInDoubt
 
 // CommandNames lists the commands with their arguments, for help and errors.
-func CommandNames() []string { return pilot.CommandNames() }
+func CommandNames() []string { return append(pilot.CommandNames(), forgetUsage) }
 
 // ParseCommand checks a command's name and arguments, but not a robot's limits. It returns
 // the command's canonical name and its arguments.
@@ -43,6 +43,9 @@ func MovesBase(device player.Addr, body any) (moves, relevant bool) {
 // Command carries one command to its robot, after its sender's earlier ones,
 // and waits for the answer.
 func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
+	if c.Name == protocol.CommandForget { // a current broker carries it out before it gets here
+		return nil, fail(protocol.Conflict, "the broker that you are connected to is too old for forget; upgrade it, or connect to another")
+	}
 	one := r.find(c.Robot)
 	if one == nil {
 		return nil, noRobot(c.Robot)

@@ -2,11 +2,14 @@ package robots
 
 import (
 	"math"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"callboard/bridge/clip"
 	"callboard/bridge/config"
+	"callboard/bridge/internal/blind"
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/motion"
 	"callboard/bridge/internal/pilot"
@@ -24,11 +27,12 @@ const (
 // guard carries out what a robot's core decides. It is also the core's lock, which is free while
 // clients are tested, so that they delay neither a rule's deadline nor a list.
 type guard struct {
-	core  *query.Core
-	robot string
-	pilot *pilot.Pilot
-	clips *clipwriter.Recorder
-	log   *lograte.Log
+	core   *query.Core
+	robot  string
+	pilot  *pilot.Pilot
+	clips  *clipwriter.Recorder
+	log    *lograte.Log
+	isAway func(robot string) bool // another of its world
 
 	deadline atomic.Uint64 // the bits of the core's
 
@@ -88,10 +92,17 @@ func (g *guard) handle(rule *config.Rule, event query.Event) {
 	case query.Exceeded:
 		g.log.Warn("robot exceeds a rule's limit; another program may be driving it", "rule", rule.Name, "robot", g.robot, "limit", g.limitOf(rule).String())
 	case query.Blinded:
-		g.log.Warn("rule is blind", "rule", rule.Name, "robot", g.robot, "cause", event.State.Lack.String(), "limiting", rule.Limits(event.State))
+		g.log.Warn("rule is blind", "rule", rule.Name, "robot", g.robot, "cause", g.causeOf(rule, event.State.Lack), "limiting", rule.Limits(event.State))
 	case query.Sighted:
 		g.log.Info("rule is no longer blind", "rule", rule.Name, "robot", g.robot)
 	}
+}
+
+// causeOf describes why a rule is blind. A rule that names a robot still needs it after a forget.
+func (g *guard) causeOf(rule *config.Rule, lack condition.Lack) string {
+	return blind.Describe(lack, func(robot string) bool {
+		return g.isAway(robot) && !strings.Contains(rule.When, strconv.Quote(robot))
+	})
 }
 
 // limitOf returns a rule's limit that is in force.
@@ -120,16 +131,16 @@ func (g *guard) describe(listed int) (all []RuleState) {
 	defer g.mu.Unlock()
 	changes := max(minHistory, listedChanges/max(listed*len(g.rules), 1))
 	for _, status := range g.core.Statuses() {
-		all = append(all, describeRule(&g.rules[status.Rule], status, changes))
+		all = append(all, g.describeRule(&g.rules[status.Rule], status, changes))
 	}
 	return all
 }
 
-func describeRule(rule *config.Rule, status query.RuleStatus, changes int) RuleState {
+func (g *guard) describeRule(rule *config.Rule, status query.RuleStatus, changes int) RuleState {
 	history := status.History[max(0, len(status.History)-changes):]
 	s := RuleState{
 		Name: rule.Name, When: rule.When, Expect: rule.Expect, Limit: rule.Limit, Record: rule.Record != nil, Latch: rule.Latch,
-		State: status.Name, Cause: status.State.Lack.String(), Code: string(status.State.Lack.Cause),
+		State: status.Name, Cause: g.causeOf(rule, status.State.Lack), Code: string(status.State.Lack.Cause),
 		Limiting: status.Applies && !status.Exceeded, Exceeded: status.Exceeded, Since: status.Since, Count: status.Count, History: &history,
 	}
 	if rule.Goals == config.GoalsPause {

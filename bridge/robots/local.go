@@ -47,6 +47,9 @@ func (l *Local) Advance(to time.Duration) {
 // Command carries out a command of a connection, with the results and errors of
 // Robots.Command. It never waits, so a valid ttl has no effect.
 func (l *Local) Command(connection string, m protocol.Command) (any, error) {
+	if m.Name == protocol.CommandForget {
+		return nil, fail(protocol.NotFound, "nothing to forget: the robots and devices of a run stay until it ends")
+	}
 	if r := l.byName[m.Robot]; r != nil {
 		return r.Command(l.now, connection, m, l.Latching)
 	}

@@ -35,6 +35,8 @@ type robot struct {
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
+	forgotten bool // its world does not miss it; guarded by the testing lock
+
 	published  []*player.Device
 	collects   bool    // matches go to matched, also outside a pair
 	playerTime float64 // s, of the latest Player reading
@@ -74,9 +76,10 @@ func (s *session) now() float64 { return float64(s.owner.config.Clock.Micro()) /
 // replacement is only a reconnect, and ends no fault.
 func (r *robot) succeed(old *robot) {
 	r.pilot.Succeed(old.pilot)
+	old.session.testing.Lock()
+	defer old.session.testing.Unlock()
+	r.forgotten = old.forgotten && r.session.server.World == old.session.server.World
 	if r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns) {
-		old.session.testing.Lock()
-		defer old.session.testing.Unlock()
 		r.core.Succeed(old.core)
 		if r.delayed {
 			r.matching.Succeed(old.matching)

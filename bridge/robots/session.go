@@ -401,7 +401,7 @@ func (r *Robots) addCore(one *robot) {
 		config.Clients = one.matching
 	}
 	one.core = query.NewCore(config)
-	one.guard = guard{core: one.core, robot: one.name, pilot: one.pilot, clips: one.clips, log: r.ruleLog}
+	one.guard = guard{core: one.core, robot: one.name, pilot: one.pilot, clips: one.clips, log: r.ruleLog, isAway: s.isAway}
 	one.guard.deadline.Store(math.Float64bits(math.Inf(1)))
 	one.core.Follow(subscribe.SessionConfig{
 		Robot: one.name, World: s.server.World, Bare: true, Clock: s.now, Arrival: s.arrival,

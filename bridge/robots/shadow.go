@@ -18,6 +18,7 @@ import (
 // begin begins a session with the robot's Player server.
 func (r *robot) begin(devices []*player.Device) {
 	r.published = nil
+	r.recall()
 	server := r.session.serverKind(devices)
 	r.clips.Up(devices)
 	r.core.Up(devices, server)

@@ -41,7 +41,7 @@ expect = "never"
 	}
 	status("admin", `rule touch state=blind limiting=yes limit=speed=0.1 events=0 count=2 robots=r0,r1 cause="no bumper"`)
 	status("admin", `"name":"touch".*"state":"blind","cause":"no bumper"`, "--json")
-	status("admin", `rule apart state=blind .*cause="secret cannot be placed"`)
+	status("admin", `rule apart state=blind .*cause="secret cannot be placed`)
 	if out := status("one", `rule apart .* robots=r1 cause="another robot cannot be placed"`); strings.Contains(string(out), "r0") {
 		t.Errorf("a token for r1 sees r0:\n%s", out)
 	}

@@ -84,7 +84,7 @@ func (c *FleetCall) Lack(n *view.Nearest) Lack {
 	case proximity.Absent:
 		l.Why = "there is no such robot in this world"
 	case proximity.Away:
-		l.Why = Lack{Cause: Away}.String()
+		l.Why = Lack{Cause: Away}.String() + c.remedy(m.Robot, "if it is gone for good")
 	case proximity.Unsent:
 		l.Why = "no value of the argument has arrived; its broker may be unreachable or too old"
 	case proximity.Unheard:
@@ -96,6 +96,9 @@ func (c *FleetCall) Lack(n *view.Nearest) Lack {
 			return Lack{Cause: inner.Cause, Of: inner.Of + " on " + m.Robot}
 		}
 		l.Why = inner.String()
+		if inner.Cause == NoDevice {
+			l.Why += c.deviceRemedy(m.Robot, inner.Of)
+		}
 	default:
 		return Lack{}
 	}

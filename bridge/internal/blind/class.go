@@ -122,6 +122,10 @@ func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 func (c *class) causes(f *fleet) (all []protocol.BlindCause, unsettled bool) {
 	all = []protocol.BlindCause{}
 	index := map[condition.Lack]int{}
+	canForget := func(robot string) bool {
+		isAway := f.robots[robot] == nil || f.robots[robot].Away
+		return isAway && !slices.Contains(c.named, robot)
+	}
 	for _, name := range c.names(f) {
 		l, starting := c.lack(f, name)
 		if unsettled = unsettled || starting; l == (condition.Lack{}) {
@@ -130,7 +134,7 @@ func (c *class) causes(f *fleet) (all []protocol.BlindCause, unsettled bool) {
 		i, known := index[l]
 		if !known {
 			i, index[l] = len(all), len(all)
-			all = append(all, protocol.BlindCause{Cause: string(l.Cause), Of: l.Of, Message: l.String()})
+			all = append(all, protocol.BlindCause{Cause: string(l.Cause), Of: l.Of, Message: Describe(l, canForget)})
 		}
 		all[i].Robots = append(all[i].Robots, name)
 	}
@@ -160,7 +164,7 @@ func (c *class) describe(f *fleet) {
 	h := sha256.New()
 	for _, cause := range causes {
 		c.counts[cause.Cause] += len(cause.Robots)
-		fmt.Fprintf(h, "%q %q %q\n", cause.Cause, cause.Of, cause.Robots)
+		fmt.Fprintf(h, "%q %q %q %q\n", cause.Cause, cause.Of, cause.Message, cause.Robots)
 	}
 	c.digest = digest(h.Sum(nil))
 }
