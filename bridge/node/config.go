@@ -94,6 +94,10 @@ type Config struct {
 	Sides func() []protocol.SideURL
 	// FleetRobots returns the robots of the broker's fleet, whether or not anybody reads them; nil: none.
 	FleetRobots func() []string
+	// FindsRobots reports whether the broker may gain robots that its configuration does not name; nil: it does not.
+	FindsRobots func() bool
+	// FindsNeighbours says that neighbours come and go without a change of the configuration.
+	FindsNeighbours bool
 	// Recorder notes what is tested, for the standby of that pair, which is told each
 	// RecordEach at least.
 	Recorder   *shadow.Recorder

@@ -35,6 +35,7 @@ type question struct {
 
 	Orders     *orderNews       `json:"orders,omitempty"`
 	Publishing *publishQuestion `json:"publishing,omitempty"`
+	Members    *membersQuestion `json:"members,omitempty"`
 	Supplies   *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
 }
 

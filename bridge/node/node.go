@@ -120,6 +120,7 @@ type Node struct {
 	supplies     supplies
 	blindness    blindness
 	publishing   publishing
+	members      membership
 	commands     commands
 	backpressure backpressure
 	dropped      *metric.Counter // readings for which the queue had no room

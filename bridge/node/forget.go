@@ -1,0 +1,167 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/overlay"
+	"callboard/subscribe/protocol"
+)
+
+// forgetQuestion is one of the two rounds of a forget. The first is for the robot's own broker. The
+// second is for the brokers that remember it, which cannot always tell whether it is absent.
+type forgetQuestion struct {
+	Robot  string `json:"robot"`
+	Second bool   `json:"second,omitempty"`
+	UpAt   string `json:"up_at,omitempty"` // in the second: the broker to which the robot is connected
+}
+
+type forgetAnswer struct {
+	protocol.Forgotten
+	IsUp bool `json:"is_up,omitempty"`
+}
+
+// forgetting collects the brokers' answers to a forget.
+type forgetting struct {
+	mu          sync.Mutex
+	upAt        string
+	forgotten   map[string]protocol.Forgotten // by broker
+	unreachable map[string]bool
+	outdated    map[string]bool
+}
+
+func (f *forgetting) add(broker string, answer forgetAnswer, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage: // it took the question for a list
+		f.outdated[broker] = true
+	case err != nil:
+		f.unreachable[broker] = true
+	case answer.Robot || len(answer.Devices) > 0:
+		earlier := f.forgotten[broker]
+		f.forgotten[broker] = protocol.Forgotten{Broker: broker, Robot: earlier.Robot || answer.Robot, Devices: append(earlier.Devices, answer.Devices...)}
+	}
+	if answer.IsUp {
+		f.upAt = broker
+	}
+}
+
+func (f *forgetting) result(robot string) (any, error) {
+	result := protocol.ForgetResult{Unreachable: slices.Sorted(maps.Keys(f.unreachable)), Outdated: slices.Sorted(maps.Keys(f.outdated))}
+	for _, broker := range slices.Sorted(maps.Keys(f.forgotten)) {
+		result.Forgotten = append(result.Forgotten, f.forgotten[broker])
+	}
+	if len(result.Forgotten) > 0 {
+		return result, nil
+	}
+	why := fmt.Sprintf("nothing to forget: no absent robot named %.64q is remembered", robot)
+	if f.upAt != "" {
+		why = "nothing to forget: " + robot + " is connected, and none of its sensors is missing or late since a reconnect"
+	}
+	if len(result.Unreachable) > 0 {
+		why += "; unreachable brokers: " + strings.Join(result.Unreachable, ", ")
+	}
+	if len(result.Outdated) > 0 {
+		why += "; brokers that are too old for forget: " + strings.Join(result.Outdated, ", ")
+	}
+	return nil, &protocol.Problem{Code: protocol.NotFound, Message: why}
+}
+
+func checkForget(grant attach.Grant, m protocol.Command) error {
+	switch {
+	case !grant.AllRobots():
+		return &protocol.Problem{Code: protocol.Forbidden, Message: "forget can let other robots move, so it needs a token for all robots"}
+	case protocol.IsPattern(m.Robot):
+		return &protocol.Problem{Code: protocol.BadMessage, Message: "forget needs the name of one robot, not a pattern"}
+	case len(m.Args) > 0:
+		return &protocol.Problem{Code: protocol.BadMessage, Message: fmt.Sprintf("command forget got %d arguments; expected no arguments", len(m.Args))}
+	case m.Interface != "":
+		return &protocol.Problem{Code: protocol.BadMessage, Message: "forget is for all missing devices of a robot; send it without an interface"}
+	}
+	return nil
+}
+
+// forget carries out the command at all reachable brokers.
+func (n *Node) forget(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+	if err := checkForget(grant, m); err != nil {
+		return nil, err
+	}
+	var others []overlay.BrokerID
+	if err := n.ask(ctx, func() { others = n.broker.Reachable() }); err != nil {
+		return nil, err
+	}
+	f := &forgetting{forgotten: map[string]protocol.Forgotten{}, unreachable: map[string]bool{}, outdated: map[string]bool{}}
+	unreachable, err := n.unreachableBrokers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range unreachable {
+		f.unreachable[id] = true
+	}
+	n.askToForget(ctx, others, forgetQuestion{Robot: m.Robot}, f)
+	n.askToForget(ctx, others, forgetQuestion{Robot: m.Robot, Second: true, UpAt: f.upAt}, f)
+	return f.result(m.Robot)
+}
+
+func (n *Node) askToForget(ctx context.Context, others []overlay.BrokerID, q forgetQuestion, f *forgetting) {
+	ctx, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	for _, id := range others {
+		asking.Go(func() {
+			var answer forgetAnswer
+			body, err := n.askBroker(ctx, id, "", question{Members: &membersQuestion{Forget: &q}})
+			if err == nil {
+				err = json.Unmarshal(body, &answer)
+			}
+			f.add(string(id), answer, err)
+		})
+	}
+	answer, err := n.forgetHere(ctx, q)
+	f.add(string(n.config.Overlay.ID), answer, err)
+}
+
+func (n *Node) forgetHere(ctx context.Context, q forgetQuestion) (answer forgetAnswer, err error) {
+	if err := n.awaitPublishing(ctx); err != nil {
+		return answer, err
+	}
+	if q.Second {
+		answer.Robot = n.forgetMember(q.Robot, q.UpAt)
+	} else if n.reads(q.Robot) {
+		answer = n.forgetOwn(q.Robot)
+	}
+	if answer.Robot || len(answer.Devices) > 0 {
+		n.log.Info("forgotten on command", "robot", q.Robot, "absent", answer.Robot, "devices", answer.Devices)
+		n.storeMembers()
+	}
+	return answer, nil
+}
+
+func (n *Node) forgetOwn(robot string) (answer forgetAnswer) {
+	h := n.publishing.lockHost(robot) // no reading is published meanwhile
+	defer n.unlockHost(h)
+	answer.Forgotten, answer.IsUp = n.robots.Memory().Forget(robot)
+	if !answer.IsUp && n.robots.IsPublished(robot) {
+		n.evict(h)
+		answer.Robot = true
+	}
+	return answer
+}
+
+func (n *Node) forgetMember(robot, upAt string) (dropped bool) {
+	remote := n.remoteMembers()
+	for _, m := range remote.Absent() {
+		if m.Robot == robot && m.Broker != upAt && remote.Drop(m) {
+			dropped = true
+		}
+	}
+	return dropped
+}

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"callboard/subscribe/protocol"
+)
+
+// printForgotten prints the result of a forget. An unreachable broker is no failure, because it is
+// the usual reason for the command.
+func (p *program) printForgotten(robot string, text json.RawMessage) error {
+	var result protocol.ForgetResult
+	if err := json.Unmarshal(text, &result); err != nil {
+		return fmt.Errorf("reading the result of forget: %w", err)
+	}
+	for _, f := range result.Forgotten {
+		if f.Robot {
+			fmt.Fprintf(p.stdout, "broker %s forgot %s\n", f.Broker, robot)
+		}
+		if len(f.Devices) > 0 {
+			fmt.Fprintf(p.stdout, "broker %s forgot %s of %s\n", f.Broker, strings.Join(f.Devices, ", "), robot)
+		}
+	}
+	for _, broker := range result.Unreachable {
+		fmt.Fprintf(p.stdout, "broker %s is unreachable, and may still remember %s\n", broker, robot)
+	}
+	for _, broker := range result.Outdated {
+		fmt.Fprintf(p.stdout, "broker %s is too old for forget; upgrade or restart it\n", broker)
+	}
+	return nil
+}
