@@ -113,6 +113,8 @@ func (b *life) newNode(records []overlay.Record) (*node.Node, error) {
 		Metrics:  b.metrics,
 		Logger:   b.config.Logger,
 	}
+	n.FindsRobots = func() bool { return b.settings.Load().FindsRobots() }
+	n.FindsNeighbours = c.Adhoc != nil
 	if b.side != nil {
 		n.Sides = b.side.sides
 		n.Recorder, n.RecordEach = b.recorder, seconds(c.Standby.Heartbeat)

@@ -164,6 +164,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	if q.Plan != "" {
 		return n.answerPlan(q.Plan)
 	}
+	if q.Members != nil {
+		return n.answerMembers(ctx, q.Members)
+	}
 	if q.Supplies != nil {
 		return n.answerSupplies(ctx, *q.Supplies)
 	}
@@ -193,6 +196,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 // reads it. What has no lifetime of its own waits for the other broker so
 // long as for one of this.
 func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Command) (any, error) {
+	if m.Name == protocol.CommandForget {
+		return n.forget(ctx, grant, m)
+	}
 	e := n.wrap(ctx, m)
 	n.acceptOnce(grant, e)
 	if m.HasPattern() {

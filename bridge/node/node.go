@@ -249,6 +249,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	}
 	beside, stop := context.WithCancel(ctx)
+	n.startMembers(beside)
 	n.running.Go(func() { n.compileAll(beside) })
 	n.running.Go(func() { (&installer{node: n, sets: n.followed.hand()}).run(beside) })
 	n.running.Go(func() { n.fetchPoses(beside) })
@@ -298,6 +299,7 @@ func (n *Node) Run(ctx context.Context) error {
 			n.tellStandby()
 			continue
 		case <-ctx.Done():
+			n.storeMembers()
 			n.end()
 			return nil
 		}

@@ -36,6 +36,9 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	if m.Name == protocol.CommandTake {
 		return badMessage("a take ends with its connection, so it cannot have a key; send it without one")
 	}
+	if m.Name == protocol.CommandForget {
+		return badMessage("forget acts on all brokers at once, so it cannot have a key; send it without one")
+	}
 	from := s.sender(ctx)
 	ticket := s.ticket(ctx, from, m)
 	send := func(ctx context.Context) error {

@@ -120,6 +120,9 @@ func (p *program) sendCommand(ctx context.Context, config callboard.Config, comm
 	if command.HasPattern() {
 		return p.printPatternResult(result, asJSON)
 	}
+	if command.Name == protocol.CommandForget && !asJSON {
+		return p.printForgotten(command.Robot, result)
+	}
 	p.printCommandResult(result, asJSON)
 	if protocol.PausedBy(result) != nil {
 		return p.awaitResume(ctx, goal)
