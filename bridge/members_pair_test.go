@@ -1,0 +1,53 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"callboard/bridge/node"
+	callboard "callboard/clients/go"
+)
+
+// The side that takes over last has never seen the second laser.
+func TestMembersAcrossTakeovers(t *testing.T) {
+	r0 := newRover(t, "r0", 0)
+	w := newTwinsWith(t, true, r0.address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
+	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	defer cancel()
+	awaitCause := func(side int, cause string) {
+		until(t, "the cause is "+cause, func() bool {
+			return slices.ContainsFunc(apiList[node.Robot](t, w.sides[side].URL, "robots"), func(r node.Robot) bool {
+				return len(r.Rules) > 0 && strings.HasPrefix(r.Rules[0].State+": "+r.Rules[0].Cause, cause)
+			})
+		})
+	}
+	active := w.inStep(ctx)
+	awaitCause(active, "clear")
+	r0.restartWith(1)
+	for range 2 {
+		awaitCause(active, "blind: no laser:1")
+		w.lose("killed", active)()
+		active = w.inStep(ctx)
+	}
+	awaitCause(active, "blind: no laser:1")
+	c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{"ws://" + w.listens[active] + "/ws"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	s := &site{t: t, client: c}
+	if speed, arrived := s.drive(r0); !arrived || speed != 0 {
+		t.Fatalf("the robot got %v m/s", speed)
+	}
+	if got := s.forget("r0"); !strings.Contains(got, `[{"broker":"p","devices":["laser:1"]}]`) {
+		t.Fatalf("forget: got %s", got)
+	}
+	until(t, "the robot drives", func() bool {
+		speed, _ := s.drive(r0)
+		return speed > 0
+	})
+}
