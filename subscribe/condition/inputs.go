@@ -71,7 +71,7 @@ func (c *Compiler) findPartial(k *checker, p *Program, n node, condition bool) {
 	}
 	// A condition only needs to be true. An argument or a selected value may also be false.
 	either := k.argument || !condition
-	if !either && ast.Find(n, func(n node) bool { return logicOf(n) == opOr || logicOf(n) == opNot }) == nil {
+	if !either && !k.fleet.found && ast.Find(n, func(n node) bool { return logicOf(n) == opOr || logicOf(n) == opNot }) == nil {
 		return
 	}
 	needs := requirements{k, map[node][2]inputs{}}.of(n)

@@ -24,8 +24,9 @@ type termNode struct {
 	names     []string // of their functions
 	decider   int      // see checker.decider
 	decides   bool
-	others    []string // patterns of the robots that it compares
-	targets   []string // patterns given to distance_to
+	others    []string   // patterns of the robots that it compares
+	targets   []string   // patterns given to distance_to
+	threshold *threshold // nil unless it is one
 }
 
 // truth is a value of three-valued logic.
@@ -140,6 +141,7 @@ func (c *checker) split(root node) (t *Terms, trees []node) {
 // describe notes what a term depends on besides readings.
 func (c *checker) describe(t *termNode, term node) {
 	t.decider, t.decides = c.decider(term)
+	t.threshold = c.thresholdOf(term)
 	pattern := func(k *ast.CallNode, i int) string {
 		if i < len(k.Arguments) {
 			if s, ok := k.Arguments[i].(*ast.StringNode); ok {
@@ -226,7 +228,7 @@ func (v *evaluation) term(n *termNode) truth {
 		if n.decider >= 0 && e.History != nil && (!v.strict || !n.program.complete(e)) && (e.History.Value(n.decider, e) != 0) == n.decides {
 			return truthOf(n.decides)
 		}
-		return unknown
+		return n.decideThreshold(e)
 	}
 	holds, err := n.program.Test(v.machine, e, nil)
 	if err != nil {

@@ -1,6 +1,7 @@
 package proximity
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -48,12 +49,13 @@ type Missing struct {
 	Value  *Value // if it is Blind
 }
 
-// Summary aggregates the values of a Selection. It is valid only if Missing has no reason.
+// Summary aggregates the values of a Selection, on the robots that have one.
 type Summary struct {
 	Robots        int
 	Sum, Min, Max float64
-	First         string // the robot on which a condition has held longest; the first name wins a tie
-	Missing       Missing
+	First         string  // the robot on which a condition has held longest; the first name wins a tie
+	Missing       Missing // the first value that is missing
+	Lacking       float64 // the number of robots without a value; +Inf if that is not known
 }
 
 func findMember(members []Member, robot string) (int, bool) {
@@ -99,7 +101,7 @@ func (m *Member) valueAt(tick int64, argument uint64) (*Value, Missing) {
 // Summarize aggregates a selection. The frame remembers the result, which the caller must not change.
 func (f *Frame) Summarize(of Selection) *Summary {
 	if f.Fleet == nil {
-		return &Summary{Missing: Missing{Reason: Unsent, Robot: "*"}}
+		return &Summary{Missing: Missing{Reason: Unsent, Robot: "*"}, Lacking: math.Inf(1)}
 	}
 	var known map[Selection]*Summary
 	if stored := f.Fleet.summaries.Load(); stored != nil {
@@ -116,10 +118,11 @@ func (f *Frame) Summarize(of Selection) *Summary {
 }
 
 func (f *Frame) summarize(of Selection) *Summary {
-	if f.Fleet.Unheard != "" {
-		return &Summary{Missing: Missing{Reason: Unheard, Robot: f.Fleet.Unheard}}
-	}
 	summary := &Summary{Min: math.Inf(1), Max: math.Inf(-1)}
+	if f.Fleet.Unheard != "" {
+		summary.Missing = Missing{Reason: Unheard, Robot: f.Fleet.Unheard}
+		summary.Lacking = math.Inf(1)
+	}
 	var firstSince int64
 	for i := range f.Fleet.Members {
 		m := &f.Fleet.Members[i]
@@ -128,7 +131,9 @@ func (f *Frame) summarize(of Selection) *Summary {
 		}
 		v, missing := m.valueAt(f.Time, of.Argument)
 		if v == nil {
-			return &Summary{Missing: missing}
+			summary.Missing = cmp.Or(summary.Missing, missing)
+			summary.Lacking++
+			continue
 		}
 		summary.Robots++
 		summary.Sum += v.Number
