@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
 )
 
 // Limits on the different arguments of fleet functions.
@@ -20,14 +22,23 @@ const (
 type argument struct {
 	condition.Argument
 	id        uint64
-	probe     *Probe // nil if it does not compile
+	plainID   uint64            // of Argument.Plain
+	policy    *freshness.Policy // nil for a subscription's
+	probe     *Probe            // nil if it does not compile
 	evaluator *condition.Evaluator
 	failure   string // why it does not
 }
 
 // compileArgument compiles an argument. One from another broker may fail, as when it names an unknown zone.
 func (m *Matcher) compileArgument(a condition.Argument) *argument {
-	out := &argument{Argument: a, id: a.ID()}
+	out := &argument{Argument: a, id: a.ID(), plainID: a.Plain().ID()}
+	if a.Freshness != "" {
+		var err error
+		if out.policy, err = freshness.Decode(a.Freshness); err != nil {
+			out.failure = "the rule's timeouts are unreadable: " + err.Error()
+			return out
+		}
+	}
 	evaluator, err := m.compiler.Evaluator(a)
 	if err != nil {
 		out.failure = err.Message
@@ -107,6 +118,15 @@ func (s *Subscription) Arguments() (all []condition.Argument) {
 		all = append(all, a.Argument)
 	}
 	return all
+}
+
+// ArgumentInputs returns the kinds of readings and the topics that those arguments need.
+func (s *Subscription) ArgumentInputs() (kinds []view.Kind, topics []string) {
+	for _, a := range s.arguments {
+		kinds = append(kinds, a.probe.InputKinds()...)
+		topics = append(topics, a.probe.InputTopics()...)
+	}
+	return kinds, topics
 }
 
 // ShareValues is SharePoses(true), and makes sessions report the values of arguments that no

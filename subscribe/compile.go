@@ -12,10 +12,16 @@ import (
 // and options. Texts that are installed, or were compiled of late, are not
 // compiled again. Safe for concurrent use.
 func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Problem) {
+	return m.CompileRule(s, "")
+}
+
+// CompileRule is Compile for a rule, whose timeouts apply to the arguments of the fleet functions
+// in its condition; see condition.Argument.Freshness.
+func (m *Matcher) CompileRule(s protocol.Subscription, freshness string) (*Subscription, *protocol.Problem) {
 	if f := s.Validate(); f != nil {
 		return nil, &protocol.Problem{Code: f.Code, Message: f.Error()}
 	}
-	p, problem := m.compile(s.Condition, true)
+	p, problem := m.compileWith(s.Condition, freshness, true)
 	if problem != nil {
 		return nil, problem
 	}
@@ -51,22 +57,39 @@ func (m *Matcher) SetZones(zones map[string][][2]float64) error { return m.compi
 
 // compile returns the program of a text.
 func (m *Matcher) compile(text string, truth bool) (*condition.Program, *protocol.Problem) {
-	if p := m.snapshot.Load().findText(text, truth); p != nil && p.program.ZoneError() == nil {
+	if p := m.snapshot.Load().findText(text, "", truth); p != nil && p.program.ZoneError() == nil {
 		return p.program, nil
 	}
 	recent := &m.recent[hash(m.seed, text)%maxRecent]
 	if c := recent.Load(); c != nil && c.truth == truth && c.program.Text() == text && c.program.ZoneError() == nil {
 		return c.program, nil
 	}
-	compile := m.compiler.Expression
+	p, problem := compileBy(m.compiler, text, truth)
+	if problem != nil {
+		return nil, problem
+	}
+	recent.Store(&compiled{p, truth})
+	return p, nil
+}
+
+// compileWith is compile with the freshness of the program's arguments.
+func (m *Matcher) compileWith(text, freshness string, truth bool) (*condition.Program, *protocol.Problem) {
+	p, problem := m.compile(text, truth)
+	if problem != nil || freshness == "" || p.FleetCalls() == nil {
+		return p, problem
+	}
+	return compileBy(m.compiler.WithFreshness(freshness), text, truth)
+}
+
+func compileBy(c *condition.Compiler, text string, truth bool) (*condition.Program, *protocol.Problem) {
+	compile := c.Expression
 	if truth {
-		compile = m.compiler.Condition
+		compile = c.Condition
 	}
 	p, err := compile(text)
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	recent.Store(&compiled{p, truth})
 	return p, nil
 }
 

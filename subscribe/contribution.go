@@ -6,11 +6,13 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
 
-// contribution is one argument of fleet functions on one robot.
+// contribution is one argument of fleet functions on one robot. Rules and subscriptions share it,
+// whatever their timeouts.
 type contribution struct {
 	*argument
 	history *history // nil without temporal operators
@@ -18,15 +20,15 @@ type contribution struct {
 	inputs []argumentInput
 	supply condition.Lack // what the robot's devices lack
 
-	tested  bool
-	lack    condition.Lack  // at the latest test
-	value   proximity.Value // likewise
-	current bool            // it was last reported with a value
+	tested bool
+	lack   condition.Lack  // at the latest test
+	value  proximity.Value // likewise
 }
 
 // argumentInput is a device that an argument reads.
 type argumentInput struct {
 	*input.Input
+	source  view.Source
 	kind    view.Kind
 	reached int64 // µs, of its latest reading
 }
@@ -68,6 +70,7 @@ func (c *contribution) findInputs(record *input.Record, sight view.Sight) {
 		if i := slices.IndexFunc(old, func(o argumentInput) bool { return o.Input == in }); i >= 0 {
 			next = old[i]
 		}
+		next.source = d
 		c.inputs = append(c.inputs, next)
 	}
 }
@@ -155,17 +158,22 @@ func (c *contribution) testLack() condition.Lack {
 	return condition.Lack{Cause: condition.NoReading, Of: "the robot"}
 }
 
-// expiry returns for how many seconds the value stays current, and what it lacks then.
-func (c *contribution) expiry(record *input.Record) (left float64, lack condition.Lack) {
+// expiry returns for how many seconds the value stays current, and what it lacks then. policy
+// is a rule's, or nil.
+func (c *contribution) expiry(events *eventInputs, policy *freshness.Policy) (left float64, lack condition.Lack) {
 	if lack = c.testLack(); lack.Cause != "" {
 		return 0, lack
 	}
+	record := events.robot.Inputs()
 	left = math.Inf(1)
 	for i := range c.inputs {
 		in := &c.inputs[i]
-		expiry := record.Expiry(in.Input, input.Need{First: firstTimeout})
-		streams := in.kind == view.KindPosition && !in.Published
-		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && !streams && reportsEvents(in.Input, in.kind) {
+		need := input.Need{First: firstTimeout}
+		if policy != nil {
+			need = policy.Need(in.source, record.Server, record.Live)
+		}
+		expiry := record.Expiry(in.Input, need)
+		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && in.mayRest(events, need) {
 			continue
 		}
 		decides := expiry.Left < left
@@ -183,19 +191,8 @@ func (c *contribution) expiry(record *input.Record) (left float64, lack conditio
 	return left, lack
 }
 
-// valueAt returns the value to report at a time in µs.
-func (c *contribution) valueAt(now int64, record *input.Record) proximity.Value {
-	left, lack := c.expiry(record)
-	v := c.value
-	v.Argument = c.id
-	v.Cause = string(lack.Cause)
-	v.Of = lack.Of
-	v.Until = proximity.Forever
-	c.current = left > 0
-	if !c.current {
-		v.Until = proximity.Never
-	} else if micros, finite := proximity.Micros(left); finite {
-		v.Until = now + micros
-	}
-	return v
+// mayRest reports whether the input's silence is no fault, because it reports only events and has no timeout.
+func (in *argumentInput) mayRest(events *eventInputs, need input.Need) bool {
+	isOdometry := in.kind == view.KindPosition && !in.Published
+	return need.Timeout <= 0 && !isOdometry && !events.maySilence(in.Input, in.kind)
 }

@@ -13,15 +13,41 @@ import (
 type contributor struct {
 	robot      *view.Robot
 	examiner   *examiner
+	events     *eventInputs
 	hadReading bool // in an earlier connection
 
 	contributions []*contribution
+	listings      []listing
 	kinds         view.Kinds // that they read
 	reported      bool       // the stage has values of the robot
 
 	epoch   uint32 // of their readings
 	changes uint64 // of the robot, when their inputs were found
 	time    int64  // µs, of the latest reading; Never before the first
+}
+
+// listing is a contribution as it is reported for one rule's timeouts, or for subscriptions.
+type listing struct {
+	*argument
+	of      *contribution
+	current bool // it was last reported with a value
+}
+
+// valueAt returns the value to report at a time in µs.
+func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
+	left, lack := l.of.expiry(events, l.policy)
+	v := l.of.value
+	v.Argument = l.id
+	v.Cause = string(lack.Cause)
+	v.Of = lack.Of
+	v.Until = proximity.Forever
+	l.current = left > 0
+	if !l.current {
+		v.Until = proximity.Never
+	} else if micros, finite := proximity.Micros(left); finite {
+		v.Until = now + micros
+	}
+	return v
 }
 
 // follow starts to evaluate new arguments, on the latest readings, and drops those that are no
@@ -31,16 +57,23 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 	old := c.contributions
 	var added []*contribution
 	c.contributions = nil
+	c.listings = nil
 	c.kinds = 0
 	for _, a := range wanted[:min(len(wanted), maxEvaluated)] {
-		i := slices.IndexFunc(old, func(k *contribution) bool { return k.id == a.id && k.failure == a.failure })
-		if i >= 0 {
-			c.contributions = append(c.contributions, old[i])
+		evaluates := func(k *contribution) bool { return k.plainID == a.plainID && k.failure == a.failure }
+		var k *contribution
+		if i := slices.IndexFunc(c.contributions, evaluates); i >= 0 {
+			k = c.contributions[i]
+		} else if i := slices.IndexFunc(old, evaluates); i >= 0 {
+			k = old[i]
 			old = slices.Delete(old, i, i+1)
+			c.contributions = append(c.contributions, k)
 		} else {
-			added = append(added, newContribution(a, c.examiner))
-			c.contributions = append(c.contributions, added[len(added)-1])
+			k = newContribution(a, c.examiner)
+			added = append(added, k)
+			c.contributions = append(c.contributions, k)
 		}
+		c.listings = append(c.listings, listing{argument: a, of: k})
 		if a.probe != nil {
 			c.kinds |= a.probe.program.Inputs()
 		}
@@ -129,12 +162,12 @@ func (c *contributor) values() *proximity.Values {
 		return nil
 	}
 	c.reported = len(c.contributions) > 0 // an empty list withdraws the earlier values
-	values := &proximity.Values{New: !c.hadReading && c.robot.Have() == 0, List: make([]proximity.Value, len(c.contributions))}
+	values := &proximity.Values{New: !c.hadReading && c.robot.Have() == 0, List: make([]proximity.Value, len(c.listings)), Timed: true}
 	if c.time != proximity.Never {
 		values.Time = c.time
 	}
-	for i, k := range c.contributions {
-		values.List[i] = k.valueAt(values.Time, c.robot.Inputs())
+	for i := range c.listings {
+		values.List[i] = c.listings[i].valueAt(values.Time, c.events)
 	}
 	return values
 }
@@ -169,8 +202,8 @@ func (c *contributor) hasExpired(epoch uint32) bool {
 		return false
 	}
 	c.update(epoch)
-	return slices.ContainsFunc(c.contributions, func(k *contribution) bool {
-		left, _ := k.expiry(c.robot.Inputs())
-		return k.current && left <= 0
+	return slices.ContainsFunc(c.listings, func(l listing) bool {
+		left, _ := l.of.expiry(c.events, l.policy)
+		return l.current && left <= 0
 	})
 }

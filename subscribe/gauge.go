@@ -21,7 +21,12 @@ type Gauge struct {
 // NewGauge compiles a subscription whose Condition is a numeric expression. Devices that select
 // no interface of the expression do not restrict it.
 func (m *Matcher) NewGauge(spec protocol.Subscription) (*Gauge, *protocol.Problem) {
-	value, problem := m.Expression(spec.Condition)
+	return m.NewRuleGauge(spec, "")
+}
+
+// NewRuleGauge is NewGauge for a rule; see CompileRule.
+func (m *Matcher) NewRuleGauge(spec protocol.Subscription, freshness string) (*Gauge, *protocol.Problem) {
+	value, problem := m.compileWith(spec.Condition, freshness, false)
 	if problem != nil {
 		return nil, problem
 	}
@@ -32,7 +37,7 @@ func (m *Matcher) NewGauge(spec protocol.Subscription) (*Gauge, *protocol.Proble
 		spec.Devices = nil
 	}
 	spec.Condition = "(" + spec.Condition + "\n) + 0.0 < -1e300" // the newline ends a comment
-	sub, problem := m.Compile(spec)
+	sub, problem := m.CompileRule(spec, freshness)
 	if problem != nil {
 		return nil, problem
 	}

@@ -188,7 +188,7 @@ func (m *Matcher) place(s *snapshot, e *entry, put bool) {
 
 // intern returns the one program of a text, and counts one more use of it.
 func (m *Matcher) intern(s *snapshot, p *condition.Program, truth bool) *program {
-	found := s.findText(p.Text(), truth)
+	found := s.findText(p.Text(), p.Freshness(), truth)
 	if found == nil {
 		m.programs++
 		found = &program{number: m.programs, program: p, truth: truth, slots: m.slotsOf(p)}
@@ -249,7 +249,7 @@ func (m *Matcher) release(s *snapshot, e *entry) {
 	}
 	drop(e.program)
 	for _, sel := range e.sub.selected {
-		if p := s.findText(sel.program.Text(), false); p != nil {
+		if p := s.findText(sel.program.Text(), sel.program.Freshness(), false); p != nil {
 			drop(p)
 		}
 	}

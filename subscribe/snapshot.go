@@ -133,11 +133,11 @@ func hash(seed maphash.Seed, s string) uint64 {
 	return maphash.String(seed, s) >> (64 - bits)
 }
 
-// findText returns the installed program of a text, nil if there is none.
-func (s *snapshot) findText(text string, truth bool) *program {
+// findText returns the installed program of a text and its arguments' freshness, nil if there is none.
+func (s *snapshot) findText(text, freshness string, truth bool) *program {
 	list, _ := s.texts.get(hash(s.seed, text))
 	for _, p := range list {
-		if p.truth == truth && p.program.Text() == text {
+		if p.truth == truth && p.program.Text() == text && p.program.Freshness() == freshness {
 			return p
 		}
 	}

@@ -14,6 +14,8 @@ import (
 type Argument struct {
 	Text string       `json:"text"`
 	Type ArgumentType `json:"type"`
+	// Freshness encodes the timeouts of the rule that has the argument. It is "" for a subscription.
+	Freshness string `json:"freshness,omitempty"`
 }
 
 // ArgumentType is the type of an Argument's value.
@@ -37,7 +39,10 @@ func argumentTypeOf(t Type) ArgumentType {
 }
 
 // ID is equal for equal arguments, on any broker.
-func (a Argument) ID() uint64 { return identify(string(a.Type) + " " + a.Text) }
+func (a Argument) ID() uint64 { return identify(a.Freshness + string(a.Type) + " " + a.Text) }
+
+// Plain returns the argument without its Freshness. Both have the same value and history.
+func (a Argument) Plain() Argument { return Argument{Text: a.Text, Type: a.Type} }
 
 func identify(text string) uint64 {
 	sum := sha256.Sum256([]byte(text))

@@ -38,15 +38,18 @@ type Config struct {
 type Compiler struct {
 	length  int
 	history int64
-	zones   atomic.Pointer[zoneTable]
+	zones   *atomic.Pointer[zoneTable]
 	names   *conf.Config // what the parser needs; it is only read
 
-	recentNeeds [256]atomic.Pointer[[]Need] // by hash
+	recentNeeds *[256]atomic.Pointer[[]Need] // by hash
+	freshness   string                       // see WithFreshness
 }
 
 // New makes a Compiler. A zone that is no polygon is an error.
 func New(c Config) (*Compiler, error) {
 	k := &Compiler{length: c.Length, history: min(cmp.Or(c.History, MaxHistory), MaxHistory), names: parserConfig()}
+	k.zones = new(atomic.Pointer[zoneTable])
+	k.recentNeeds = new([256]atomic.Pointer[[]Need])
 	if k.length == 0 {
 		k.length = DefaultLength
 	}
@@ -57,6 +60,16 @@ func New(c Config) (*Compiler, error) {
 		return nil, err
 	}
 	return k, nil
+}
+
+// WithFreshness returns a compiler with the same zones, whose programs have this Argument.Freshness.
+func (c *Compiler) WithFreshness(freshness string) *Compiler {
+	if freshness == c.freshness {
+		return c
+	}
+	derived := *c
+	derived.freshness = freshness
+	return &derived
 }
 
 // Error says what is wrong with a text, and where. Message is for people;

@@ -31,10 +31,18 @@ func (p *Program) FleetCalls() []*FleetCall {
 	return *p.fleet
 }
 
+// Freshness returns that of the program's arguments, or "" if it has none.
+func (p *Program) Freshness() string {
+	if p.fleet == nil {
+		return ""
+	}
+	return (*p.fleet)[0].Argument.Freshness
+}
+
 // withType completes a call whose argument has a type.
 func (c FleetCall) withType(t Type) *FleetCall {
 	c.Argument.Type = argumentTypeOf(t)
-	c.selection = proximity.Selection{Argument: c.Argument.ID(), Pattern: c.robots}
+	c.selection = proximity.Selection{Argument: c.Argument.ID(), Fallback: c.Argument.Plain().ID(), Pattern: c.robots}
 	c.key = identify(fmt.Sprintf("%s %t %q %d", c.function, c.ofNearest, c.robots, c.selection.Argument))
 	return &c
 }
@@ -50,11 +58,11 @@ func (c *FleetCall) otherValue(n *view.Nearest) (*proximity.Value, proximity.Mis
 	f, _ := n.Frame()
 	switch {
 	case !c.ofNearest:
-		return f.ValueOf(c.robots, -1, c.selection.Argument)
+		return f.SelectedValue(c.robots, -1, c.selection)
 	case n.Robot == "":
 		return &noRobot, proximity.Missing{}
 	}
-	return f.ValueOf(n.Robot, n.IndexInFrame(), c.selection.Argument)
+	return f.SelectedValue(n.Robot, n.IndexInFrame(), c.selection)
 }
 
 func (c *FleetCall) summary(n *view.Nearest) *proximity.Summary {

@@ -141,6 +141,7 @@ func (c *checker) fleetArgument(k call, i int, target FleetCall, preferred Type)
 	c.visits = inner.visits
 	c.zones = append(c.zones, inner.zones...)
 	target.Argument.Text = argumentText(c.place.text, k.node.Location().From, i)
+	target.Argument.Freshness = c.compiler.freshness
 	u := &uncheckedCall{call: target, typ: inner.coerce(tree, preferred), untyped: inner.untyped(tree, preferred, map[node]bool{})}
 	c.fleet.warnings = append(c.fleet.warnings, inner.lint(tree, u.typ == Bool)...)
 	if u.typ == Float && target.function == "other" {

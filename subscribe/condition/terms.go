@@ -83,6 +83,7 @@ func (c *Compiler) compilePart(whole *checker, n node, configure func(*checker),
 
 // Terms takes a condition apart. It fails only if a zone has been removed since p was compiled.
 func (c *Compiler) Terms(p *Program) (*Terms, *Error) {
+	c = c.WithFreshness(p.Freshness())
 	t, problem := c.terms(p.text, part{})
 	if problem != nil {
 		return nil, problem

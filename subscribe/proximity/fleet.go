@@ -28,6 +28,8 @@ type Fleet struct {
 type Selection struct {
 	Argument uint64
 	Pattern  string // "": all
+	// Fallback replaces Argument on a robot whose broker does not apply timeouts; see Values.Timed.
+	Fallback uint64
 }
 
 // Reason is why a robot has no value.
@@ -65,26 +67,35 @@ func findMember(members []Member, robot string) (int, bool) {
 // ValueOf returns a robot's value of an argument, or nil and what is missing. hint is the
 // robot's likely index in Poses.
 func (f *Frame) ValueOf(robot string, hint int, argument uint64) (*Value, Missing) {
+	return f.SelectedValue(robot, hint, Selection{Argument: argument})
+}
+
+// SelectedValue is ValueOf with a selection's fallback. It ignores the pattern.
+func (f *Frame) SelectedValue(robot string, hint int, of Selection) (*Value, Missing) {
 	if f.Fleet == nil {
 		return nil, Missing{Reason: Unsent, Robot: robot}
 	}
 	members := f.Fleet.Members
 	if uint(hint) < uint(len(members)) && members[hint].Robot == robot {
-		return members[hint].valueAt(f.Time, argument)
+		return members[hint].valueAt(f.Time, of)
 	}
 	i, found := findMember(members, robot)
 	if !found {
 		return nil, Missing{Reason: Absent, Robot: robot}
 	}
-	return members[i].valueAt(f.Time, argument)
+	return members[i].valueAt(f.Time, of)
 }
 
-func (m *Member) valueAt(tick int64, argument uint64) (*Value, Missing) {
+func (m *Member) valueAt(tick int64, of Selection) (*Value, Missing) {
 	switch {
 	case m.Values == nil:
 		return nil, Missing{Reason: Unsent, Robot: m.Robot}
 	case m.Values.Away:
 		return nil, Missing{Reason: Away, Robot: m.Robot}
+	}
+	argument := of.Argument
+	if !m.Values.Timed && of.Fallback != 0 {
+		argument = of.Fallback
 	}
 	for i := range m.Values.List {
 		switch v := &m.Values.List[i]; {
@@ -129,7 +140,7 @@ func (f *Frame) summarize(of Selection) *Summary {
 		if of.Pattern != "" && !matches(of.Pattern, m.Robot) {
 			continue
 		}
-		v, missing := m.valueAt(f.Time, of.Argument)
+		v, missing := m.valueAt(f.Time, of)
 		if v == nil {
 			summary.Missing = cmp.Or(summary.Missing, missing)
 			summary.Lacking++

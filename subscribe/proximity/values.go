@@ -27,6 +27,9 @@ type Values struct {
 	List []Value `wire:"2"`
 	Away bool    `wire:"3"`
 	New  bool    `wire:"4"` // the robot has had no reading yet, so earlier ticks do not miss it
+	// Timed is set if the robot's broker applies the timeouts of rules. An older one reports each
+	// argument only as a subscription has it.
+	Timed bool `wire:"5"`
 }
 
 // valueSample is a robot's values on a timeline.

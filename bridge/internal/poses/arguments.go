@@ -24,7 +24,7 @@ func encodeArguments(round int, list []condition.Argument) Arguments {
 		return ""
 	}
 	sorted := slices.SortedFunc(slices.Values(list), func(a, b condition.Argument) int {
-		return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Type, b.Type))
+		return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Type, b.Type), cmp.Compare(a.Freshness, b.Freshness))
 	})
 	text, _ := json.Marshal(request{round, sorted}) // it always encodes
 	return Arguments(text)

@@ -31,11 +31,11 @@ func (c *Criteria) addBounds(m *subscribe.Matcher, index int, old *Criteria) err
 		if c.findBound(spec.ID) != nil {
 			continue
 		}
-		gauge, problem := m.NewGauge(spec)
+		gauge, problem := m.NewRuleGauge(spec, rule.freshness().Encode())
 		if problem != nil {
 			return &Problem{"rule", rule.Name, expression, problem}
 		}
-		if kept := old.findBound(spec.ID); kept != nil {
+		if kept := old.findBound(spec.ID); kept != nil && slices.Equal(kept.Arguments(), gauge.Arguments()) {
 			gauge = kept.Gauge
 		}
 		c.bounds = append(c.bounds, bound{Gauge: gauge, rule: index, expression: expression})

@@ -88,8 +88,8 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 			return nil, fmt.Errorf("two rules are named %q", rule.Name)
 		}
 		var probe *subscribe.Probe
-		sub, problem := m.Compile(rule.Subscription())
-		if old, had := c.index[rule.Name]; problem == nil && had && reflect.DeepEqual(c.subs[old].Spec, sub.Spec) {
+		sub, problem := m.CompileRule(rule.Subscription(), rule.freshness().Encode())
+		if old, had := c.index[rule.Name]; problem == nil && had && isSameCondition(c.subs[old], sub) {
 			probe = c.probes[old]
 		} else if problem == nil {
 			probe, problem = m.NewProbe(sub)
@@ -104,6 +104,11 @@ func (c *Criteria) Revise(m *subscribe.Matcher, rules []Rule) (*Criteria, error)
 		next.index[rule.Name], next.subs, next.probes = i, append(next.subs, probe.Subscription), append(next.probes, probe)
 	}
 	return next, nil
+}
+
+// isSameCondition also compares the timeouts of fleet functions, which are part of their arguments.
+func isSameCondition(a, b *subscribe.Subscription) bool {
+	return reflect.DeepEqual(a.Spec, b.Spec) && slices.Equal(a.Arguments(), b.Arguments())
 }
 
 // Apply installs the criteria in their matcher, in place of any others.

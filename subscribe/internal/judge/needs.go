@@ -6,13 +6,10 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/view"
 )
-
-// firstTimeout is how long, in s, a recorded device's first reading counts for a rule without a
-// limit. A limit cannot wait that long to learn the period.
-const firstTimeout = 3
 
 // needs are the inputs of a watch, and when the first of them expires.
 type needs struct {
@@ -92,17 +89,11 @@ func (m *Monitor) findInputs() {
 }
 
 func (m *Monitor) need(w *watch, d view.Source) input.Need {
-	need := input.Need{RealTime: w.limits(), Prompt: w.limits()}
-	if m.session.Inputs().Server == input.SimulatedServer { // round trips show its pauses in time
-		need.RealTime = false
-	}
-	if !w.limits() && !m.isLive() {
-		need.First = firstTimeout
-	}
+	var policy freshness.Policy
 	if w.rule != nil {
-		need.Timeout = w.rule.timeoutOf(d)
+		policy = w.rule.freshness()
 	}
-	return need
+	return policy.Need(d, m.session.Inputs().Server, m.isLive())
 }
 
 // needOf implements subscribe.SessionConfig.Need.

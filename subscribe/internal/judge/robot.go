@@ -6,6 +6,7 @@ import (
 	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/view"
 )
 
@@ -96,7 +97,7 @@ func (r *Robot) noteLastExpiry() {
 	record := r.session.Inputs()
 	r.lastExpiry = 0
 	for _, in := range record.Inputs() {
-		r.lastExpiry = max(r.lastExpiry, record.Expiry(in, input.Need{First: firstTimeout}).Left)
+		r.lastExpiry = max(r.lastExpiry, record.Expiry(in, input.Need{First: freshness.FirstTimeout}).Left)
 	}
 }
 

@@ -3,11 +3,10 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 
+	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/protocol"
-	"callboard/subscribe/view"
 )
 
 // Expect is what a rule requires of its condition.
@@ -40,8 +39,8 @@ type Rule struct {
 	Action Action
 }
 
-func (r *Rule) timeoutOf(d view.Source) float64 {
-	return cmp.Or(r.topicTimeout(d), r.Timeouts[d.Name], r.Timeouts[d.Interface], r.Timeouts[d.Kind], r.Timeout)
+func (r *Rule) freshness() freshness.Policy {
+	return freshness.Policy{Timeout: r.Timeout, Timeouts: r.Timeouts, Limits: r.Limits}
 }
 
 // String returns the rule as the flags --never and --eventually state it, or else its name.

@@ -37,16 +37,6 @@ func (c *Criteria) CheckTopics(m *subscribe.Matcher, topics []*player.Topic) err
 	return nil
 }
 
-// topicTimeout returns the timeout that a rule gives a topic by name, or 0.
-func (r *Rule) topicTimeout(d view.Source) (seconds float64) {
-	for name, timeout := range r.Timeouts {
-		if d.HasTopic(name) && (seconds == 0 || timeout < seconds) {
-			seconds = timeout
-		}
-	}
-	return seconds
-}
-
 // holdsWithout reports whether a watch's condition has a result without its outdated inputs.
 func (m *Monitor) holdsWithout(w *watch, a *view.Arrival, outdated view.Kinds) bool {
 	isSilent := func(topic string) bool {
