@@ -241,6 +241,9 @@ func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher, rec
 		case wrong == nil:
 			inputs = append(inputs, compiled.InputKinds()...)
 			topics = append(topics, compiled.InputTopics()...)
+			argumentKinds, argumentTopics := compiled.ArgumentInputs()
+			inputs = append(inputs, argumentKinds...)
+			topics = append(topics, argumentTopics...)
 			for _, text := range compiled.Warnings() {
 				k.warn(key, text)
 			}
@@ -277,6 +280,7 @@ func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher, rec
 type compiledExpression interface {
 	InputKinds() []view.Kind
 	InputTopics() []string
+	ArgumentInputs() ([]view.Kind, []string)
 	Warnings() []string
 }
 
