@@ -60,6 +60,11 @@ func (m *Matcher) compileArgument(a condition.Argument) *argument {
 	return out
 }
 
+// readsEvents reports whether the argument reads a kind that may report only changes.
+func (a *argument) readsEvents() bool {
+	return a.probe != nil && a.probe.program.Inputs()&^(streamingKinds|view.KindPose.Set()) != 0
+}
+
 // addArguments compiles the arguments of one of a subscription's programs.
 func (m *Matcher) addArguments(sub *Subscription, p *condition.Program) *protocol.Problem {
 	for _, call := range p.FleetCalls() {

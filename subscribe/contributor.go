@@ -38,6 +38,7 @@ func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
 	left, lack := l.of.expiry(events, l.policy)
 	v := l.of.value
 	v.Argument = l.id
+	v.Event = l.readsEvents()
 	v.Cause = string(lack.Cause)
 	v.Of = lack.Of
 	v.Until = proximity.Forever

@@ -24,7 +24,7 @@ type Frame struct {
 	Time    int64    // µs
 	Poses   []Pose   // sorted by name
 	Dropped []string // robots of the previous frame that are now left out, sorted
-	Preview bool     // the world is paused: the frame gives first states and closes no tick
+	Preview bool     // the world is paused or has no poses: the frame gives first states and closes no tick
 	// Unplaced lists, sorted, the robots of the world that have or had a position device and
 	// are not in Poses, so that nobody can be compared with them.
 	Unplaced []string

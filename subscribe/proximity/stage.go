@@ -23,8 +23,11 @@ type Stage struct {
 	aligner aligner
 
 	contributors       map[string]*contributor
-	sortedContributors []*contributor // by name; nil after a change
-	poseless           member         // stands for the robots that only have values
+	sortedContributors []*contributor       // by name; nil after a change
+	poseless           member               // stands for the robots that only have values
+	events             map[string]*eventLog // by robot
+	lastTick           int64                // µs, of the latest frame
+	lastTickAt         time.Duration        // when that was made
 
 	robots   map[string]*track
 	expected map[string]bool
@@ -52,6 +55,7 @@ func NewStage(c Config) *Stage {
 		horizon: max(time.Minute, 2*(c.Tick+c.Stale)).Microseconds(), gather: min(c.Lateness, time.Second),
 		members: map[string]*member{}, aligner: newAligner(c), contributors: map[string]*contributor{},
 		robots: map[string]*track{}, expected: map[string]bool{}, deadline: noDeadline,
+		events: map[string]*eventLog{},
 	}
 }
 
@@ -291,6 +295,8 @@ func (s *Stage) Next(now time.Duration) *Frame {
 		l := s.lines[i]
 		f, due := l.poll(now)
 		if f != nil {
+			s.lastTick = f.Time
+			s.lastTickAt = now
 			return f
 		}
 		if l.begun && l.members == 0 {
@@ -303,7 +309,7 @@ func (s *Stage) Next(now time.Duration) *Frame {
 		}
 		s.deadline = min(s.deadline, due)
 	}
-	return nil
+	return s.previewEvents(now)
 }
 
 // Deadline returns when Next should be called if no report arrives. It is valid

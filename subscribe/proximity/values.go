@@ -16,6 +16,8 @@ type Value struct {
 	Until    int64   `wire:"5"` // the last time at which its inputs are current; Never if it is blind
 	Cause    string  `wire:"6"` // why it is blind after Until
 	Of       string  `wire:"7"` // the input that Cause refers to
+	// Event is set if it reads a kind that may report only changes. Ticks then miss no short change.
+	Event bool `wire:"8"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.
@@ -79,6 +81,7 @@ func (s *Stage) addValues(robot string, values *Values, t *track, shift int64) {
 	} else if line != nil {
 		sample = s.placeBeside(sample, max(line.front, line.standing))
 	}
+	s.logEvents(c, sample, line)
 	if line != c.line || line == nil {
 		c.queue = nil
 		c.current = valueSample{}
@@ -110,6 +113,7 @@ func (s *Stage) endValues(robot string, t *track) {
 }
 
 func (s *Stage) removeValues(robot string) {
+	delete(s.events, robot)
 	if s.contributors[robot] != nil {
 		delete(s.contributors, robot)
 		s.sortedContributors = nil
@@ -119,6 +123,7 @@ func (s *Stage) removeValues(robot string) {
 // ForgetValues discards all values. Call it when reports no longer keep them up to date.
 func (s *Stage) ForgetValues() {
 	clear(s.contributors)
+	clear(s.events)
 	s.sortedContributors = nil
 }
 
@@ -147,6 +152,9 @@ func (l *timeline) sampleAt(c *contributor, tick int64, preview bool) valueSampl
 		c.current = l.stage.placeBeside(c.newest(), tick-1)
 		c.queue = nil
 		c.line = l
+		if log := l.stage.events[c.robot]; log != nil {
+			log.dueBy(Never, Never)
+		}
 	}
 	switch {
 	case c.line != l:
@@ -167,13 +175,22 @@ func (l *timeline) fleet(f *Frame) *Fleet {
 	if len(s.contributors) == 0 {
 		return nil
 	}
+	fleet := s.fleet(f, func(c *contributor) valueSample { return l.sampleAt(c, f.Time, f.Preview) })
+	if !f.Preview {
+		s.showEvents(fleet.Members, f.Time, f.Time)
+	}
+	return fleet
+}
+
+// fleet lists the robots of a frame with their samples.
+func (s *Stage) fleet(f *Frame, sampleOf func(*contributor) valueSample) *Fleet {
 	if s.sortedContributors == nil {
 		byName := func(a, b *contributor) int { return strings.Compare(a.robot, b.robot) }
 		s.sortedContributors = slices.SortedFunc(maps.Values(s.contributors), byName)
 	}
 	members := make([]Member, 0, len(s.contributors))
 	for _, c := range s.sortedContributors {
-		sample := l.sampleAt(c, f.Time, f.Preview)
+		sample := sampleOf(c)
 		c.counts = c.counts || sample.values != nil
 		if c.counts {
 			members = append(members, Member{Robot: c.robot, Values: sample.values, Offset: sample.offset})
