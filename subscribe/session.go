@@ -59,6 +59,9 @@ type SessionConfig struct {
 	Live bool
 	// Unplaced is called at the first tick that leaves the robot out. nil: nobody is notified.
 	Unplaced func(view.Moment)
+	// Fleet takes each frame that has values of fleet functions, after its test. absent reports that
+	// it has no pose of the robot, and so has tested nothing. nil: nobody is notified.
+	Fleet func(f *proximity.Frame, absent bool)
 }
 
 // Failure is an expression that failed while it ran.

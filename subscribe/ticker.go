@@ -51,6 +51,7 @@ type ticker struct {
 	epoch       uint32   // of the pose there
 	shift       int64    // µs, of that pose
 	unplaced    []string // of the latest frame
+	absent      bool     // that frame has no pose of the robot's present connection
 
 	ended  uint32        // ticks up to this epoch are ignored
 	ends   []view.Moment // offline: the last ticks of connections that have ended
@@ -215,10 +216,12 @@ func (t *ticker) moment() view.Moment {
 // a robot that was placed.
 func (t *ticker) takeFrame(f *proximity.Frame, frameEpoch, epoch uint32) (isDropped bool) {
 	t.unplaced = f.Unplaced
+	t.absent = true
 	if i, ok := f.Find(t.poses.name, t.index); ok {
 		p := f.Poses[i]
 		at := view.Moment{Epoch: epoch - min(frameEpoch-p.Epoch, epoch), Time: f.Time - p.Shift}
-		if !p.Passive && at.Epoch > t.ended && !t.repeats(at, p.Shift) {
+		t.absent = p.Passive || at.Epoch <= t.ended
+		if !t.absent && !t.repeats(at, p.Shift) {
 			t.index = i
 			t.epoch = at.Epoch
 			t.shift = p.Shift

@@ -41,6 +41,9 @@ func (s *Session) FollowTick(f *proximity.Frame, epoch uint32) {
 	if s.leaveTick(); s.counts.failures != failures {
 		s.count()
 	}
+	if f.Fleet != nil && s.config.Fleet != nil {
+		s.config.Fleet(f, t.absent)
+	}
 }
 
 // replay takes the delayed readings up to a moment into the histories of ticks.

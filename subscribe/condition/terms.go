@@ -19,14 +19,15 @@ type termNode struct {
 	op   operator // opAnd, opOr, opNot or opTest
 	x, y int      // the operands
 
-	program   *Program
-	operators []int    // the temporal operators in it, also nested ones
-	names     []string // of their functions
-	decider   int      // see checker.decider
-	decides   bool
-	others    []string   // patterns of the robots that it compares
-	targets   []string   // patterns given to distance_to
-	threshold *threshold // nil unless it is one
+	program    *Program
+	operators  []int    // the temporal operators in it, also nested ones
+	names      []string // of their functions
+	decider    int      // see checker.decider
+	decides    bool
+	others     []string   // patterns of the robots that it compares
+	targets    []string   // patterns given to distance_to
+	readsStamp bool       // it uses the variable time, interface or index
+	threshold  *threshold // nil unless it is one
 }
 
 // truth is a value of three-valued logic.
@@ -155,6 +156,9 @@ func (c *checker) describe(t *termNode, term node) {
 		if of := c.types[n]; of.base == baseView && of.kind == view.KindNearest {
 			t.others = append(t.others, "*")
 		}
+		if id, ok := n.(*ast.IdentifierNode); ok && slices.Contains([]string{"time", "interface", "index"}, id.Value) {
+			t.readsStamp = true
+		}
 		k, ok := n.(*ast.CallNode)
 		if !ok {
 			return
@@ -178,6 +182,7 @@ type evaluation struct {
 	machine   *Machine
 	env       *Env
 	strict    bool       // each Lack makes a term unknown, not only a missing reading
+	absent    bool       // see DecideAbsent
 	operators []Operator // with strict
 	silent    view.Kinds // with strict
 	values    [MaxNodes + 1]truth
@@ -224,6 +229,9 @@ func (v *evaluation) lacks(n *termNode) Lack { return n.lack(v.machine, v.env, v
 
 func (v *evaluation) term(n *termNode) truth {
 	e := v.env
+	if v.absent && n.needsPresence() {
+		return unknown
+	}
 	if !n.program.complete(e) || v.strict && v.lacks(n) != (Lack{}) {
 		// One sample decides once and historically, whatever else is missing.
 		if n.decider >= 0 && e.History != nil && (!v.strict || !n.program.complete(e)) && (e.History.Value(n.decider, e) != 0) == n.decides {

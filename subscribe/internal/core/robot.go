@@ -82,6 +82,7 @@ func NewJudged(config Config, criteria *judge.Criteria) (*Robot, *judge.Robot) {
 func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.SessionConfig) *subscribe.Session) *subscribe.Session {
 	config.Observe = r.decideBefore(config.Observe)
 	config.Retested = r.decideBefore(config.Retested)
+	config.Fleet = func(f *proximity.Frame, absent bool) { r.step(func() { r.latchByFleet(config.World, f, absent) }) }
 	openGuarded := func(c subscribe.SessionConfig) *subscribe.Session { return open(r.guard(c)) }
 	if r.evidence != nil {
 		r.session = r.evidence.Follow(config, openGuarded)

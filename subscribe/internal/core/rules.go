@@ -33,6 +33,7 @@ type ruleSet struct {
 type record struct {
 	Status
 	restraint Restraint
+	absence   absence
 
 	holds            bool    // by its readings, whatever a preview says
 	roseAt           float64 // s; of a latching rule
