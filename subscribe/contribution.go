@@ -23,6 +23,7 @@ type contribution struct {
 	tested bool
 	lack   condition.Lack  // at the latest test
 	value  proximity.Value // likewise
+	streak streak
 }
 
 // argumentInput is a device that an argument reads.
@@ -42,13 +43,14 @@ func newContribution(a *argument, x *examiner) *contribution {
 	return c
 }
 
-// reset forgets the robot's readings.
+// reset forgets the robot's readings, except for the streak.
 func (c *contribution) reset() {
 	if c.history != nil {
 		c.history.release()
 		c.history.exceeded = ""
 	}
-	*c = contribution{argument: c.argument, history: c.history}
+	*c = contribution{argument: c.argument, history: c.history, streak: c.streak}
+	c.streak.interrupted = true
 }
 
 // findInputs works out which of the robot's devices the argument reads.
@@ -136,11 +138,20 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 		return condition.Lack{Cause: condition.Failed, Of: failure.Error()}
 	case math.IsNaN(number):
 		return condition.Lack{Cause: condition.NoValue, Of: "`" + c.Text + "`"}
-	case c.value.Number == 0:
-		c.value.Since = at
 	}
+	record := x.session.Inputs()
 	c.value.Number = number
+	c.value.Since = c.streak.take(number != 0, at, takenAt(record, a), record.Server)
 	return condition.Lack{}
+}
+
+// takenAt returns the arrival time in s that a reading would have had without an unusual delay.
+func takenAt(record *input.Record, a *view.Arrival) float64 {
+	var delay float64
+	if in := record.Find(a.Name); in != nil {
+		delay, _ = in.Delay()
+	}
+	return record.Arrival() - delay
 }
 
 // testLack returns why the latest test gave no value, or the zero Lack.

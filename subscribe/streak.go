@@ -1,0 +1,46 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/player/input"
+)
+
+// maxClockDrift is by how many µs a real robot's clock may differ from arrival time across a
+// reconnect, and still count as the same clock.
+const maxClockDrift = 1e6
+
+// streak is the time for which an argument has been true. It outlasts a reconnect or a clock reset
+// if the argument is still true afterwards, so that the robot keeps its place for fleet_first.
+type streak struct {
+	holds       bool
+	since       int64   // µs on the robot's clock
+	latest      int64   // likewise, of the latest result
+	takenAt     float64 // the same as an arrival time in s, without a delay on the link
+	interrupted bool    // the clock may have changed since then
+}
+
+// take takes a result at a time in µs, and returns since when the argument has been true.
+func (s *streak) take(holds bool, at int64, takenAt float64, server input.Server) (since int64) {
+	if !s.holds {
+		s.since = at
+	} else if s.interrupted {
+		s.since += s.clockStep(at, takenAt, server)
+	}
+	s.holds = holds
+	s.latest = at
+	s.takenAt = takenAt
+	s.interrupted = false
+	return s.since
+}
+
+// clockStep returns the µs by which the clock was set since the latest result. Only a real
+// robot's clock keeps pace with arrival time, so only there can a step forward be seen.
+func (s *streak) clockStep(at int64, takenAt float64, server input.Server) int64 {
+	advance := at - s.latest
+	step := advance - int64(math.Round(1e6*max(0, takenAt-s.takenAt)))
+	if advance < 0 || server == input.RealServer && step > maxClockDrift {
+		return step
+	}
+	return 0
+}
