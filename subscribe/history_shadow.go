@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"callboard/player"
+	"callboard/subscribe/proximity"
 )
 
 // History is one robot's state of a temporal expression, for a standby.
@@ -13,6 +14,8 @@ type History struct {
 	Text     string   `wire:"3"` // the condition or selected expression
 	Exceeded string   `wire:"4"` // the error message, if it reached a memory limit
 	Series   []Series `wire:"5"`
+	// Value is set, instead of Key, ID and Text, for the argument of a fleet function.
+	Value *proximity.Value `wire:"6"`
 }
 
 // Series is the state of one temporal operator on some devices.
@@ -22,21 +25,27 @@ type Series struct {
 	Samples  []byte        `wire:"3"`
 }
 
-// Histories returns the state of all temporal expressions. Call it right after
-// Policies: it describes the same version.
+// Histories returns the state of all temporal expressions and arguments of fleet functions. Call it
+// right after Policies: it describes the same version.
 func (s *Session) Histories() (all []History) {
 	for _, h := range s.histories {
-		out := History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded}
-		for operator, list := range h.series {
-			for i := range list {
-				one := Series{Operator: uint64(operator), Samples: list[i].Encode()}
-				for _, d := range list[i].devices {
-					one.Devices = append(one.Devices, player.Addr{Interf: d.interf, Index: d.index})
-				}
-				out.Series = append(out.Series, one)
+		all = append(all, History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded, Series: h.save()})
+	}
+	if s.ticker != nil {
+		all = append(all, s.ticker.contributor.histories()...)
+	}
+	return all
+}
+
+func (h *history) save() (all []Series) {
+	for operator, list := range h.series {
+		for i := range list {
+			one := Series{Operator: uint64(operator), Samples: list[i].Encode()}
+			for _, d := range list[i].devices {
+				one.Devices = append(one.Devices, player.Addr{Interf: d.interf, Index: d.index})
 			}
+			all = append(all, one)
 		}
-		all = append(all, out)
 	}
 	return all
 }
@@ -58,11 +67,20 @@ func (s *Session) SetHistories(all []History) {
 		saved[name{h.Key, h.ID, h.Text}] = h
 	}
 	for _, h := range s.histories {
-		from := saved[name{h.entry.key, h.entry.sub.Spec.ID, h.track.program.Text()}]
-		if h.exceeded = from.Exceeded; !h.restore(from.Series) {
-			h.release()
-			h.exceeded = cmp.Or(h.exceeded, "the standby could not read the subscription's history: subscribe again")
-		}
+		h.replace(saved[name{h.entry.key, h.entry.sub.Spec.ID, h.track.program.Text()}])
+	}
+	if t := s.ticker; t != nil {
+		t.contributor.setHistories(all)
+		t.reportValues(s.epoch)
+	}
+}
+
+func (h *history) replace(from History) {
+	h.release()
+	h.exceeded = from.Exceeded
+	if !h.restore(from.Series) {
+		h.release()
+		h.exceeded = cmp.Or(h.exceeded, "the standby could not read the subscription's history: subscribe again")
 	}
 }
 
