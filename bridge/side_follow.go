@@ -40,6 +40,8 @@ func (s *side) follow(b standby.Batch) {
 		switch x := item.(type) {
 		case *shadow.Limits:
 			s.activeLimits.Store(&x.Digest)
+		case *shadow.Arguments:
+			l.robots.FollowArguments(x.List)
 		case *shadow.Roster:
 			l.node.FollowRoster(x)
 		case *shadow.Sets:

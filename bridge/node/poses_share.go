@@ -54,6 +54,7 @@ func (i *installer) updateDemand(changes []*install) {
 	}
 	comparing := slices.Concat(slices.Collect(maps.Values(d.comparing))...)
 	n.robots.CompareWith(comparing, len(d.listeners)+len(requests) > 0, slices.Concat(slices.Collect(maps.Values(d.asked))...))
+	i.tellArguments()
 	for _, in := range requests {
 		asked := in.Put[0].Poses
 		d.listeners[in.Handle] = n.robots.Poses().ListenTo(asked.World, asked.After, poses.Arguments(asked.Arguments), func(l *poses.Listener) {

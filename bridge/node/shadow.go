@@ -104,6 +104,7 @@ func (i *installer) tell() {
 			send(true)
 		}
 	}
+	i.tellArguments() // before the sets are complete, and the standby asks for the robots' states
 	send(false)
 	for _, robot := range n.robots.Published() { // the standby cannot know of them
 		n.robots.Tell(robot)

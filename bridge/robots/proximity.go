@@ -64,9 +64,21 @@ func (r *Robots) compareFor(rules []*subscribe.Subscription) {
 	}
 }
 
-func (r *Robots) compare() {
+// FollowArguments has a standby's robots evaluate the arguments that other brokers need of the active.
+func (r *Robots) FollowArguments(asked []condition.Argument) {
 	c := &r.comparing
-	subs, share := slices.Concat(c.clients, c.rules), c.share || len(c.rules) > 0
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	c.asked = asked
+	c.share = len(asked) > 0
+	r.shareValues()
+}
+
+// shareValues sets what the sessions report besides the needs of the clients' subscriptions, and
+// reports whether that is anything.
+func (r *Robots) shareValues() bool {
+	c := &r.comparing
+	share := c.share || len(c.rules) > 0
 	own := argumentsOf(slices.Concat(c.rules, c.clients)) // rules first: clients must not displace theirs
 	c.hub.SetArguments(own)
 	if share {
@@ -74,6 +86,13 @@ func (r *Robots) compare() {
 	} else {
 		r.config.Matcher.SharePoses(false)
 	}
+	return share
+}
+
+func (r *Robots) compare() {
+	c := &r.comparing
+	subs := slices.Concat(c.clients, c.rules)
+	share := r.shareValues()
 	r.Prime()
 	c.mu.Lock()
 	c.subs = subs

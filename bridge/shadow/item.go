@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/standby"
 	"callboard/player"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 )
 
 // Item is something that the active has done, beside what it stores: codec lists
@@ -103,6 +104,13 @@ type Limits struct {
 
 func (*Limits) item() {}
 
+// Arguments are those of other brokers' fleet functions that the active evaluates.
+type Arguments struct {
+	List []condition.Argument `wire:"1"`
+}
+
+func (*Arguments) item() {}
+
 func (*Sets) item() {}
 
 func (*Roster) item() {}
@@ -130,6 +138,7 @@ var codec = frame.NewCodec(frame.Types{
 	11: reflect.TypeFor[Ticked](),
 	12: reflect.TypeFor[Published](),
 	13: reflect.TypeFor[Limits](),
+	14: reflect.TypeFor[Arguments](),
 })
 
 // Append appends an item.

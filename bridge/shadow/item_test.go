@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/player"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 )
@@ -24,6 +25,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Frame{Number: 2, Time: 100, Poses: []proximity.Pose{{Robot: "r", X: 1, Epoch: 1}}, Dropped: []string{"s"}},
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 		&Limits{"0a1b"},
+		&Arguments{[]condition.Argument{{Text: "pose.x", Type: condition.NumberArgument, Freshness: "{}"}}},
 	}
 	var current [][]byte
 	var later []byte

@@ -12,10 +12,10 @@ import (
 
 // Argument is the expression that a fleet function evaluates on each robot. Brokers exchange it as JSON.
 type Argument struct {
-	Text string       `json:"text"`
-	Type ArgumentType `json:"type"`
+	Text string       `json:"text" wire:"1"`
+	Type ArgumentType `json:"type" wire:"2"`
 	// Freshness encodes the timeouts of the rule that has the argument. It is "" for a subscription.
-	Freshness string `json:"freshness,omitempty"`
+	Freshness string `json:"freshness,omitempty" wire:"3"`
 }
 
 // ArgumentType is the type of an Argument's value.
