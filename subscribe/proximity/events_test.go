@@ -1,0 +1,39 @@
+package proximity
+
+import (
+	"testing"
+	"time"
+)
+
+func buttonValues(at int64, pressed float64) *Values {
+	return &Values{Time: at, Timed: true, List: []Value{{Argument: 1, Number: pressed, Until: Forever, Event: true}}}
+}
+
+// The journal repeats a press at 1 s, which the last frame before the takeover may have covered.
+func TestResumedStageShowsOnlyNewPresses(t *testing.T) {
+	for covered, want := range map[int64]float64{0: 1, 1_040_000: 0} {
+		last := NewFrame(1_100_000, nil, nil, false)
+		last.Fleet = &Fleet{Members: []Member{{Robot: "button", Values: buttonValues(covered, 0)}}}
+		s := NewStage(Config{Reading: true})
+		s.Resume(last)
+		for _, values := range []*Values{buttonValues(1_000_000, 1), buttonValues(1_040_000, 0)} {
+			s.Report(Report{Robot: "button", Kind: Valued, Time: values.Time, Values: values}, 0)
+		}
+		s.Report(Report{Robot: "r0", Kind: Moved, Time: 1_200_000, Through: 1_200_000}, 0)
+		if v, missing := s.Next(time.Second).ValueOf("button", -1, 1); v == nil || v.Number != want {
+			t.Errorf("covered up to %d µs: got %+v, %+v; want %v", covered, v, missing, want)
+		}
+	}
+}
+
+func TestOnlyOlderBrokerFallsBack(t *testing.T) {
+	for _, timed := range []bool{false, true} {
+		values := buttonValues(0, 1)
+		values.Timed = timed
+		f := NewFrame(0, nil, nil, false)
+		f.Fleet = &Fleet{Members: []Member{{Robot: "button", Values: values}}}
+		if v, _ := f.SelectedValue("button", -1, Selection{Argument: 2, Fallback: 1}); (v == nil) != timed {
+			t.Errorf("timed %t: got %+v", timed, v)
+		}
+	}
+}
