@@ -72,7 +72,7 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a stale end shortens an episode's blindness", In: "Robot.staleEnd", From: "delay-added+subtracted", To: "0*(delay-added+subtracted)"},
 	},
 	"../../../subscribe": {
-		{Rule: "a pause blinds no limit", In: "judge.Monitor.need", From: "need.RealTime = false", To: ""},
+		{Rule: "a pause blinds no limit", In: "freshness.Policy.Need", From: "&& server != input.SimulatedServer", To: ""},
 		{Rule: "clients delay no deadline", In: "core.Robot.Expire", From: "judge.Expire(r.monitor, now)", To: ""},
 		{Rule: "a reloaded rule needs no new event", In: "core.Robot.SetRules", From: "r.session.PrimeEvents()", To: ""},
 		{Rule: "time passes between events", In: "retester.passUntil", From: "if r.session.blind {", To: "if true {"},
@@ -84,6 +84,11 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "an episode is blind from a stale start", In: "judge.Robot.StartEpisode", From: "= late", To: "= 0"},
 		{Rule: "subscribers hear that flickering has ended", In: "validities.forgetCalmScanners", From: "delete(v.samples, device)", To: ""},
 		{Rule: "a press ages while the clock stands", In: "eventInputs.clockStands", From: "record.Server == input.RealServer", To: "false"},
+		{Rule: "a fleet argument has its rule's timeout", In: "contribution.expiry", From: "policy != nil", To: "false"},
+		{Rule: "a fleet's tick shows a short press", In: "argument.readsEvents", From: "a.probe != nil", To: "false"},
+		{Rule: "a fleet latch holds an absent robot", In: "Session.FollowTick", From: "f.Fleet != nil", To: "false"},
+		{Rule: "a fleet's order outlasts a reconnect", In: "contribution.reset", From: ", streak: c.streak", To: ""},
+		{Rule: "a fleet's order outlasts a reboot", In: "streak.take", From: "s.since += s.clockStep(at, takenAt, server)", To: ""},
 		{Rule: "a measure skips blind samples", In: "judge.meter.sample", From: "!ok || isBlind", To: "!ok"},
 	},
 }

@@ -24,6 +24,7 @@ func number(t *testing.T, variable string, fallback int) uint64 {
 func TestSchedules(t *testing.T) {
 	count := number(t, "CALLBOARD_SOAK", usualCount)
 	first := soaktest.FirstSeed(t)
+	t.Run("fleet", func(t *testing.T) { runFleetSchedules(t, first, count) })
 	for i, k := range kinds {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
