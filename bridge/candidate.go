@@ -114,7 +114,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 		err = fmt.Errorf("this process has become the broker and cannot serve: %w", err)
 	} else {
 		l.robots.InheritHolds(p.unstoredHolds)
-		l.robots.Orders().Merge(p.orders)
+		holds.Open(l.robots.Orders()).Merge(p.orders)
 		p.life.Store(l)
 		err = l.run(ctx, func(ctx context.Context) error {
 			p.gate.open(l.node, nil)
@@ -128,7 +128,7 @@ func (p *candidate) serve(ctx context.Context, term *stream.Term) error {
 		})
 		p.life.Store(nil)
 		p.unstoredHolds = l.robots.UnstoredHolds()
-		p.orders = l.robots.Orders().State()
+		p.orders = holds.Open(l.robots.Orders()).State()
 	}
 	closing := l.close() // before the lease is free: the next process may want the same ports
 	stop()

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/holds"
 	"callboard/bridge/node"
 	"callboard/bridge/pair"
 	"callboard/subscribe/protocol"
@@ -301,12 +300,12 @@ func (g *gate) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 }
 
 // Accept does not wait at a shut gate. The broker then accepts the command when it gets it.
-func (g *gate) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request {
+func (g *gate) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
 	g.mu.Lock()
 	n := g.node
 	g.mu.Unlock()
 	if n == nil {
-		return holds.Request{}
+		return ctx
 	}
 	return n.Accept(ctx, grant, m)
 }

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package bridge_test
 
@@ -21,19 +21,19 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// depot is a network of broker processes b0, b1 and so on, each with a Player server of runaways.
+// campus is a network of broker processes b0, b1 and so on, each with a Player server of runaways.
 // Robot r12 is the third of b1, if each has ten.
-type depot struct {
+type campus struct {
 	*succession
 	bases   [][]*runaway
 	files   []string
 	brokers []*benchtest.Process
 }
 
-func newDepot(t testing.TB, brokers, robotsEach int, tables func(broker int) string) *depot {
+func newCampus(t testing.TB, brokers, robotsEach int, tables func(broker int) string) *campus {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	t.Cleanup(cancel)
-	d := &depot{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*runaway, brokers), brokers: make([]*benchtest.Process, brokers)}
+	d := &campus{succession: &succession{TB: t, ctx: ctx}, bases: make([][]*runaway, brokers), brokers: make([]*benchtest.Process, brokers)}
 	var links []string
 	for range brokers {
 		links = append(links, freeAddress(t))
@@ -67,15 +67,15 @@ func newDepot(t testing.TB, brokers, robotsEach int, tables func(broker int) str
 	return d
 }
 
-func (d *depot) start(broker int) { d.brokers[broker] = startProcess(d, d.files[broker]) }
+func (d *campus) start(broker int) { d.brokers[broker] = startProcess(d, d.files[broker]) }
 
-func (d *depot) awaitUp(broker, robots int) {
+func (d *campus) awaitUp(broker, robots int) {
 	d.Helper()
 	d.until("the robots are up", func() bool { return benchtest.Up(d.ctx, d.brokers[broker].URL, robots) == nil })
 }
 
 // client returns a client of a broker. Without a name, it is anonymous.
-func (d *depot) client(broker int, name string) *callboard.Client {
+func (d *campus) client(broker int, name string) *callboard.Client {
 	d.Helper()
 	c, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.brokers[broker].URL}, Client: name, Anonymous: name == ""})
 	d.must(err)
@@ -83,17 +83,17 @@ func (d *depot) client(broker int, name string) *callboard.Client {
 	return c
 }
 
-func (d *depot) push(c *callboard.Client, robot string, speed float64) error {
+func (d *campus) push(c *callboard.Client, robot string, speed float64) error {
 	_, err := c.Command(d.ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}})
 	return err
 }
 
-func (d *depot) awaitFree(c *callboard.Client, robot string) {
+func (d *campus) awaitFree(c *callboard.Client, robot string) {
 	d.Helper()
 	d.until(robot+" drives", func() bool { return d.push(c, robot, 0.2) == nil })
 }
 
-func (d *depot) standing(c *callboard.Client) (all []protocol.HoldEntry) {
+func (d *campus) standing(c *callboard.Client) (all []protocol.HoldEntry) {
 	text, err := c.List(d.ctx, "brokers")
 	d.must(err)
 	var brokers []node.Broker
@@ -109,18 +109,18 @@ func (r *runaway) isStill() bool {
 	return len(all) > 0 && all[len(all)-1].speed == 0
 }
 
-func (d *depot) awaitStill(bases ...*runaway) {
+func (d *campus) awaitStill(bases ...*runaway) {
 	d.Helper()
 	d.until("the robots stand", func() bool { return !slices.ContainsFunc(bases, func(r *runaway) bool { return !r.isStill() }) })
 }
 
 // addRobot gives a broker that is down a further server.
-func (d *depot) addRobot(broker int, name string) {
+func (d *campus) addRobot(broker int, name string) {
 	d.edit(d.files[broker], "[registry]", fmt.Sprintf("[[player]]\naddress = %q\nrobot = %q\n[registry]", d.serve(&runaway{}), name))
 }
 
 // control drives a broker's robots through that broker, as fast as it answers, until the test ends.
-func (d *depot) control(broker int) {
+func (d *campus) control(broker int) {
 	ctx, cancel := context.WithCancel(d.ctx)
 	var running sync.WaitGroup
 	d.Cleanup(running.Wait)
@@ -136,7 +136,7 @@ func (d *depot) control(broker int) {
 
 func TestFleetStaysHeldThroughKills(t *testing.T) {
 	const robotsEach = 34
-	d := newDepot(t, 3, robotsEach, nil)
+	d := newCampus(t, 3, robotsEach, nil)
 	all := slices.Concat(d.bases...)
 	motions := func() (count int) {
 		for _, base := range all {
@@ -177,7 +177,7 @@ func TestFleetStaysHeldThroughKills(t *testing.T) {
 // b1 lacks the address of b0, which is slow to dial.
 func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	d.brokers[1].Kill()
 	_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
 	d.must(d.brokers[0].Signal(syscall.SIGSTOP))
@@ -199,7 +199,7 @@ func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 
 func TestUnreachableNeighbourBlocksNoRobot(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	for b, robot := range []string{"r0", "r1"} {
 		d.brokers[0].Kill()
 		d.brokers[1].Kill()
@@ -210,7 +210,7 @@ func TestUnreachableNeighbourBlocksNoRobot(t *testing.T) {
 
 func TestOrderHoldsLaterRobotsUntilAllAreReleased(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	restartWith := func(robot string, robots int) {
 		d.brokers[1].Kill()
 		d.addRobot(1, robot)
@@ -254,7 +254,7 @@ func TestReloadAddsARobotUnderAStoredOrder(t *testing.T) {
 
 func TestReleaseReachesABrokerThatWasDown(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	c := d.client(0, "ada")
 	d.order(c, "*", "hold")
 	d.brokers[1].Kill()
@@ -265,7 +265,7 @@ func TestReleaseReachesABrokerThatWasDown(t *testing.T) {
 
 func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	d.order(d.client(1, "early"), "r1", "hold")
 	d.brokers[1].Kill()
 	ada := d.client(0, "ada")
@@ -282,7 +282,7 @@ func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	d.wantHeld(ada, "r1")
 }
 
-func (d *depot) rawClient(broker int, name string) *wireClient {
+func (d *campus) rawClient(broker int, name string) *wireClient {
 	wire := newDeployment(d.TB.(*testing.T), "", "link")
 	wire.address = strings.TrimPrefix(d.brokers[broker].URL, "http://")
 	return wire.hello(wireObject{"client": name})
@@ -290,7 +290,7 @@ func (d *depot) rawClient(broker int, name string) *wireClient {
 
 func TestLockout(t *testing.T) {
 	t.Parallel()
-	d := newDepot(t, 2, 1, nil)
+	d := newCampus(t, 2, 1, nil)
 	ada := d.client(0, "ada")
 	bob := d.client(1, "bob")
 	if result, err := ada.LockOut(d.ctx, "r*", "new wheels"); err != nil || result.Warnings != nil {
@@ -321,10 +321,10 @@ func TestLockout(t *testing.T) {
 	d.awaitFree(bob, "r1")
 }
 
-// newStoredDepot has brokers whose store is NATS, each with a subscriber whose notifications wait for that.
-func newStoredDepot(t testing.TB, robotsEach int, lease float64) *depot {
+// newStoredCampus has brokers whose store is NATS, each with a subscriber whose notifications wait for that.
+func newStoredCampus(t testing.TB, robotsEach int, lease float64) *campus {
 	nats := enginetest.For(t, 1)
-	d := newDepot(t, 2, robotsEach, func(int) string { return fmt.Sprintf("[store]\nlease = %v\n%s", lease, nats.TOML()) })
+	d := newCampus(t, 2, robotsEach, func(int) string { return fmt.Sprintf("[store]\nlease = %v\n%s", lease, nats.TOML()) })
 	d.nats = nats
 	t.Cleanup(func() { _ = nats[0].Thaw() })
 	for b := range d.brokers {
@@ -338,7 +338,7 @@ func newStoredDepot(t testing.TB, robotsEach int, lease float64) *depot {
 }
 
 // stall freezes NATS, and waits until a change of each broker waits for it.
-func (d *depot) stall() {
+func (d *campus) stall() {
 	var clients []*callboard.Client
 	for b := range d.brokers {
 		clients = append(clients, d.client(b, fmt.Sprint("staller", b)))
@@ -352,7 +352,7 @@ func (d *depot) stall() {
 	}
 }
 
-func (d *depot) pushAll(c *callboard.Client) {
+func (d *campus) pushAll(c *callboard.Client) {
 	for i := range slices.Concat(d.bases...) {
 		d.must(d.push(c, fmt.Sprint("r", i), 0.5))
 	}
@@ -362,7 +362,7 @@ func TestNoStopWaitsForTheStore(t *testing.T) {
 	for _, command := range []callboard.Command{{Robot: "*", Name: "hold"}, {Robot: "*", Name: "stop"}, {Robot: "r1", Name: "stop", TTL: 30}} {
 		t.Run(command.Name+" "+command.Robot, func(t *testing.T) {
 			t.Parallel()
-			d := newStoredDepot(t, 1, 120)
+			d := newStoredCampus(t, 1, 120)
 			d.pushAll(d.client(0, ""))
 			d.stall()
 			_, err := d.client(0, "").Command(d.ctx, command)
@@ -384,7 +384,7 @@ func TestSteppingDownStopsTheRobots(t *testing.T) {
 func BenchmarkHoldAll(b *testing.B) {
 	for _, store := range []string{"working", "stalled"} {
 		b.Run(store, func(b *testing.B) {
-			d := newStoredDepot(b, 50, 120)
+			d := newStoredCampus(b, 50, 120)
 			all := slices.Concat(d.bases...)
 			c := d.client(0, "")
 			var total time.Duration

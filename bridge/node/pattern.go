@@ -68,7 +68,7 @@ func (p *patternParts) unreachable() []string {
 // commandPattern has every broker run a command on its matching robots. None waits for another.
 func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelope) (any, error) {
 	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
-	standing := n.robots.Orders().Standing()
+	standing := n.orders().Standing()
 	warnings := n.beginPattern(e.Ticket.Accepted)
 	var asking sync.WaitGroup
 	asking.Go(func() {
@@ -108,7 +108,7 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 
 // answerPattern returns this broker's part of another's command. A hold stands only if that broker has made it an order.
 func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
-	book := n.robots.Orders()
+	book := n.orders()
 	if hold := e.Ticket.Accepted.Hold; hold != nil && book.Add(*hold) {
 		defer book.Announce() // in case that broker fails before it does
 	}

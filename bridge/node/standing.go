@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
+	"callboard/bridge/internal/transit"
 	"callboard/bridge/overlay"
 	"callboard/subscribe/protocol"
 )
@@ -17,16 +18,20 @@ import (
 // orderStoreTime is how long a reply waits for the store to keep the orders.
 const orderStoreTime = time.Second
 
-// Accept fixes the place of the context's sender's hold, take or release among all holds. Call it in
-// the order of a connection's commands, and pass the result in the ticket. It does not block.
-func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request {
-	return n.robots.Orders().Accept(m, sender.From(ctx), grant.Robots, n.instant().Seconds())
+func (n *Node) orders() *holds.Book { return holds.Open(n.robots.Orders()) }
+
+// Accept fixes the place of a hold, take or release among all holds, and returns the context with
+// which to send it. Call it in the order of a connection's commands. It does not block.
+func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
+	ticket := transit.From(ctx)
+	ticket.Accepted = n.orders().Accept(m, sender.From(ctx), grant.Robots, n.instant().Seconds())
+	return transit.With(ctx, ticket)
 }
 
 // acceptOnce accepts a command that its client's broker has not.
 func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
 	if e.Ticket.Accepted == (holds.Request{}) {
-		e.Ticket.Accepted = n.Accept(sender.With(context.Background(), e.Sender), grant, e.Command)
+		e.Ticket.Accepted = n.orders().Accept(e.Command, e.Sender, grant.Robots, n.instant().Seconds())
 	}
 }
 
@@ -39,7 +44,7 @@ func (n *Node) restoreOrders() {
 		delete(n.owed.orders, key) // so it stays in the store
 	}
 	n.owed.mu.Unlock()
-	book := n.robots.Orders()
+	book := n.orders()
 	book.Start(string(n.config.Overlay.ID), uint64(n.instant()), n.networked())
 	book.Merge(state)
 	for _, h := range book.Standing() {
@@ -51,7 +56,7 @@ func (n *Node) restoreOrders() {
 // keepOrders stores each change of the book, until ctx ends.
 func (n *Node) keepOrders(ctx context.Context) {
 	for {
-		_, changed := n.robots.Orders().Watch()
+		_, changed := n.orders().Watch()
 		if len(n.orderChanges()) > 0 {
 			if err := n.storeKeys(ctx, n.orderChanges); err != nil && ctx.Err() == nil {
 				n.log.Warn("could not store the standing holds", "error", err)
@@ -67,7 +72,7 @@ func (n *Node) keepOrders(ctx context.Context) {
 
 // orderChanges returns the records that the store lacks of the book.
 func (n *Node) orderChanges() (records []overlay.Record) {
-	wanted := n.robots.Orders().State().Keys()
+	wanted := n.orders().State().Keys()
 	n.owed.mu.Lock()
 	defer n.owed.mu.Unlock()
 	for key := range n.owed.orders {
@@ -97,7 +102,7 @@ func (n *Node) settleOrders(ctx context.Context) (warnings []string) {
 
 // beginPattern makes a hold on a pattern stand, and returns a warning if there is no room.
 func (n *Node) beginPattern(request holds.Request) (warnings []string) {
-	if request.Hold == nil || n.robots.Orders().Add(*request.Hold) {
+	if request.Hold == nil || n.orders().Add(*request.Hold) {
 		return nil
 	}
 	return []string{fmt.Sprintf("%d holds on patterns are standing, which is the limit, so this one will not hold robots that appear later", holds.MaxOrders)}
@@ -106,7 +111,7 @@ func (n *Node) beginPattern(request holds.Request) (warnings []string) {
 // finishPattern brings the orders up to date with a hold or release that every broker has been sent.
 // before are the orders that stood when it began.
 func (n *Node) finishPattern(ctx context.Context, request holds.Request, before holds.List, result *protocol.PatternResult) {
-	book := n.robots.Orders()
+	book := n.orders()
 	switch hold := request.Hold; {
 	case request.Release != nil:
 		book.ReleaseOrders(request.Release)
@@ -128,9 +133,9 @@ func (n *Node) deliverNamed(ctx context.Context, e *envelope) (any, error) {
 	if e.Name != protocol.CommandRelease {
 		return n.deliver(ctx, e)
 	}
-	before, _ := n.robots.Orders().Watch()
+	before, _ := n.orders().Watch()
 	result, err := n.deliver(ctx, e)
-	if after, _ := n.robots.Orders().Watch(); after.Orders != before.Orders {
+	if after, _ := n.orders().Watch(); after.Orders != before.Orders {
 		return withWarnings(result, n.settleOrders(ctx)...), err
 	}
 	return result, err
@@ -142,10 +147,10 @@ func withWarnings(result any, warnings ...string) any {
 		return result
 	}
 	outcome := protocol.NewRobotResult("", result, nil)
-	return protocol.HoldResult{Warnings: append(outcome.Warnings, warnings...), Released: outcome.Released}
+	return protocol.HoldResult{Warnings: append(outcome.Warnings, warnings...), Released: outcome.Released, LockedOut: protocol.IsLockedOut(result)}
 }
 
 // standingHolds returns the orders that a token may see.
 func (n *Node) standingHolds(grant attach.Grant) []protocol.HoldEntry {
-	return n.robots.Orders().Standing().Select(func(h holds.Hold) bool { return own(grant, h.Token) }).Entries()
+	return n.orders().Standing().Select(func(h holds.Hold) bool { return own(grant, h.Token) }).Entries()
 }

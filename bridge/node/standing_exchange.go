@@ -100,7 +100,7 @@ func (n *Node) exchangeOrders(ctx context.Context) {
 	review := time.NewTicker(exchangeReview)
 	defer review.Stop()
 	for {
-		version, changed := n.robots.Orders().Watch()
+		version, changed := n.orders().Watch()
 		reachable, err := n.reachable(ctx)
 		if err != nil {
 			return
@@ -160,7 +160,7 @@ func (n *Node) tellIfBehind(ctx context.Context, id overlay.BrokerID, version ho
 }
 
 func (n *Node) ownNews(withOrders bool) *orderNews {
-	news := &orderNews{State: n.robots.Orders().State(), HasOrders: withOrders}
+	news := &orderNews{State: n.orders().State(), HasOrders: withOrders}
 	if !withOrders {
 		news.Orders = nil
 	}
@@ -178,12 +178,12 @@ func (n *Node) tellOrders(ctx context.Context, to overlay.BrokerID, withOrders b
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return answer, err
 	}
-	n.robots.Orders().Merge(answer.State)
+	n.orders().Merge(answer.State)
 	return answer, nil
 }
 
 func (n *Node) answerOrders(news *orderNews) ([]byte, error) {
-	n.robots.Orders().Merge(news.State)
+	n.orders().Merge(news.State)
 	answer := n.ownNews(news.HasOrders)
 	answer.Spent = n.spentOrders()
 	return json.Marshal(answer)
@@ -191,7 +191,7 @@ func (n *Node) answerOrders(news *orderNews) ([]byte, error) {
 
 // spentOrders counts the robots of the whole fleet, and those with a stored hold, which may appear at any time.
 func (n *Node) spentOrders() []holds.Stamp {
-	book := n.robots.Orders()
+	book := n.orders()
 	if book.Spent(nil) == nil {
 		return nil
 	}
@@ -207,7 +207,7 @@ func (n *Node) spentOrders() []holds.Stamp {
 
 // endSpentOrders ends the orders whose robots are all released, once every broker has said so.
 func (n *Node) endSpentOrders(ctx context.Context) {
-	book := n.robots.Orders()
+	book := n.orders()
 	version, _ := book.Watch()
 	answers := [][]holds.Stamp{n.spentOrders()}
 	if answers[0] == nil {
@@ -236,7 +236,7 @@ func (n *Node) endSpentOrders(ctx context.Context) {
 
 // awaitExchange waits briefly until the reachable brokers know the book, so that a release through any of them ends a new hold.
 func (n *Node) awaitExchange(ctx context.Context) {
-	version, _ := n.robots.Orders().Watch()
+	version, _ := n.orders().Watch()
 	ctx, cancel := context.WithTimeout(ctx, exchangeWait)
 	defer cancel()
 	n.exchange.await(ctx, func() bool { return n.exchange.allKnow(version) })
@@ -244,7 +244,7 @@ func (n *Node) awaitExchange(ctx context.Context) {
 
 // awaitNeighbours lets the robots move once the neighbours that can be reached have told their orders.
 func (n *Node) awaitNeighbours(ctx context.Context) {
-	book := n.robots.Orders()
+	book := n.orders()
 	if !book.IsUndecided() {
 		return
 	}

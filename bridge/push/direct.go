@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"callboard/bridge/attach"
-	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/transit"
 	"callboard/subscribe/protocol"
@@ -21,7 +20,7 @@ func isDirect(m protocol.Command) bool { return m.Name == protocol.CommandHold |
 
 // accepter is a broker that orders holds and releases by when it has read them.
 type accepter interface {
-	Accept(ctx context.Context, grant attach.Grant, m protocol.Command) holds.Request
+	Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context
 }
 
 func changesHold(m protocol.Command) bool {
@@ -98,7 +97,7 @@ func (u *unanswered) remove(m protocol.Command, number uint64) {
 func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Command) transit.Ticket {
 	ticket := s.tickets.next(m)
 	if broker, ok := s.server.config.Broker.(accepter); ok && changesHold(m) {
-		ticket.Accepted = broker.Accept(sender.With(ctx, from), *s.grant, m)
+		ticket.Accepted = transit.From(broker.Accept(sender.With(ctx, from), *s.grant, m)).Accepted
 	}
 	ticket.After = s.unanswered.predecessors(m)
 	if isDirect(m) {

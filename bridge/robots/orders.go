@@ -7,7 +7,7 @@ import (
 )
 
 // Orders returns the book of holds on patterns, which the robots obey.
-func (r *Robots) Orders() *holds.Book { return &r.orders }
+func (r *Robots) Orders() holds.Handle { return holds.HandleOf(&r.orders) }
 
 // followOrders passes each change of the orders to the pilots. A new pilot reads them by itself.
 func (r *Robots) followOrders(ctx context.Context) {

@@ -32,7 +32,7 @@ func TestSendPatterns(t *testing.T) {
 		{"admin", "status", 0, "stop=unconfirmed"},
 		{"admin", "status", 0, "standing * by="},
 		{"admin", "send r1 hold --reason wheel", 0, "ok\n"},
-		{"admin", "status", 0, "token=admin reason=wheel"},
+		{"admin", "status", 0, "token=admin pattern=- reason=wheel"},
 		{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
 		{"admin", "send r1 release", 0, `locked out: "wheel")`},
 		{"admin", "send * release", 0, "away ok\nr0 ok\n"},

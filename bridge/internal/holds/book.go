@@ -278,3 +278,12 @@ func (b *Book) Merge(s State) {
 		b.changeOrders()
 	}
 }
+
+// Handle passes a Book through a public package without adding its methods to the public API.
+type Handle struct{ book *Book }
+
+// HandleOf returns the handle of a book.
+func HandleOf(b *Book) Handle { return Handle{b} }
+
+// Open returns the book of a handle.
+func Open(h Handle) *Book { return h.book }
