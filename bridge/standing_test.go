@@ -273,7 +273,7 @@ func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	raw := d.rawClient(0, "queuer")
 	raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
 	raw.send("list", wireObject{"id": "2", "what": "robots"})
-	raw.next("reply") // so the broker has read the release
+	raw.next("reply")           // so the broker has read the release
 	_, _ = ada.Hold(d.ctx, "*") // b1 is unreachable
 	d.start(1)
 	if reply := fmt.Sprint(raw.next("reply")); !strings.Contains(reply, "held by ada") || !strings.Contains(reply, "ended only the hold by early") {
@@ -409,4 +409,19 @@ func BenchmarkHoldAll(b *testing.B) {
 			b.ReportMetric(total.Seconds()*1000/float64(b.N), "ms/last-stop")
 		})
 	}
+}
+
+func TestSwapReleasesNoRobotOfAnOrder(t *testing.T) {
+	t.Parallel()
+	d := newCampus(t, 1, 2, nil)
+	c := d.client(0, "ada")
+	d.order(c, "*", "hold")
+	d.order(c, "r0", "release")
+	d.brokers[0].Kill()
+	d.edit(d.files[0], "r0 = [\"position2d:0\"]\nr1 =", "r1 = [\"position2d:0\"]\nr0 =")
+	d.start(0)
+	d.awaitUp(0, 2)
+	d.wantHeld(c, "r0")
+	d.order(c, "r1", "release")
+	d.wantHeld(c, "r0")
 }

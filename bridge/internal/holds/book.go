@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/bridge/internal/sender"
 	"callboard/subscribe/protocol"
 )
 
@@ -25,7 +24,7 @@ type Book struct {
 // Version counts the changes of a Book.
 type Version struct {
 	Orders uint64
-	Told   uint64 // of orders and of the stamps of its own holds, which other brokers must hear of
+	Shared uint64 // of orders and of the stamps of its own holds, which other brokers must hear of
 }
 
 // State is the content of a Book, as brokers exchange it.
@@ -44,7 +43,7 @@ func (b *Book) Start(broker string, floor uint64, undecided bool) {
 	b.undecided = undecided
 }
 
-// Decide says that the reachable neighbours have told their orders.
+// Decide says that the reachable neighbours have sent their orders.
 func (b *Book) Decide() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -78,7 +77,7 @@ func (b *Book) signal() {
 
 func (b *Book) changeOrders() {
 	b.version.Orders++
-	b.version.Told++
+	b.version.Shared++
 	b.signal()
 }
 
@@ -101,7 +100,7 @@ func (b *Book) Note(list ...Hold) {
 	defer b.mu.Unlock()
 	for _, h := range list {
 		if b.see(h.Stamp) {
-			b.version.Told++
+			b.version.Shared++
 		}
 	}
 }
@@ -112,13 +111,19 @@ func (b *Book) Stamped(h Hold) Hold {
 	defer b.mu.Unlock()
 	h.Stamp = Stamp{b.broker, max(b.seen[b.broker]+1, b.floor)}
 	b.see(h.Stamp)
-	b.version.Told++
+	b.version.Shared++
 	return h
+}
+
+// Owner is the sender of a command.
+type Owner struct {
+	Name  string
+	Token string // its name
 }
 
 // Accept fixes the place of a hold, take or release among all holds, at a time in s. allowed are the
 // patterns of the sender's token, or nil. It changes no order yet.
-func (b *Book) Accept(m protocol.Command, from sender.Sender, allowed []string, now float64) Request {
+func (b *Book) Accept(m protocol.Command, from Owner, allowed []string, now float64) Request {
 	scope := Scope{Pattern: m.Robot}
 	if m.HasPattern() {
 		scope = NewScope(m.Robot, allowed)
@@ -173,8 +178,14 @@ func (b *Book) Announce() {
 func (b *Book) Withdraw(h Hold) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if o := b.orders.find(h); o != nil && o.Number == h.Number && o.release(h.Scope) {
+	if o := b.orders.find(h); o != nil && o.Number == h.Number {
+		b.release(o, h.Scope)
 		b.orders.prune()
+	}
+}
+
+func (b *Book) release(o *Order, scope Scope) {
+	if o.release(scope) {
 		b.changeOrders()
 	}
 }
@@ -185,8 +196,8 @@ func (b *Book) ReleaseOrders(r *Release) {
 	defer b.mu.Unlock()
 	for i := range b.orders {
 		o := &b.orders[i]
-		if !o.Ended && r.Ends(o.Hold) && o.release(r.Scope) {
-			b.changeOrders()
+		if !o.Ended && r.Ends(o.Hold) {
+			b.release(o, r.Scope)
 		}
 	}
 	b.orders.prune()
@@ -199,8 +210,8 @@ func (b *Book) Release(robot string, list List, r *Release) List {
 	for i := range b.orders {
 		o := &b.orders[i]
 		concernsRobot := o.holds(robot) || list.find(o.Hold) >= 0
-		if concernsRobot && r.Ends(o.Hold) && o.release(Scope{Pattern: robot}) {
-			b.changeOrders()
+		if concernsRobot && r.Ends(o.Hold) {
+			b.release(o, Scope{Pattern: robot})
 		}
 	}
 	return list.Select(func(h Hold) bool { return !r.Ends(h) })
@@ -213,7 +224,7 @@ func (b *Book) Apply(robot string, list List) List {
 	defer b.mu.Unlock()
 	list = list.Select(func(h Hold) bool {
 		o := b.orders.find(h)
-		return o == nil || o.Number < h.Number || !o.isReleasedFor(robot)
+		return o == nil || h.Renamed || o.Number < h.Number || !o.isReleasedFor(robot)
 	})
 	for i := range b.orders {
 		if o := &b.orders[i]; o.holds(robot) && !list.Has(o.Hold) {

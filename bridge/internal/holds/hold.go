@@ -68,6 +68,10 @@ type Hold struct {
 	Reason string  `json:"reason,omitempty"`
 	Label  string  `json:"label,omitempty"`
 	Since  float64 `json:"since"` // s, Unix or simulated
+
+	// Renamed says that the robot may have had another name when it got the hold. What its order
+	// says of a name may then concern another robot.
+	Renamed bool `json:"renamed,omitempty"`
 }
 
 // IsLockout reports whether the hold has a reason.
@@ -77,6 +81,7 @@ func (h Hold) IsLockout() bool { return h.Reason != "" }
 func (h Hold) identity() Hold {
 	h.Number = 0
 	h.Since = 0
+	h.Renamed = false
 	if host, _, err := net.SplitHostPort(h.By); err == nil { // an anonymous client has a new port each time
 		h.By = host
 	}
@@ -119,11 +124,21 @@ func (l List) With(more ...Hold) List {
 			l = append(slices.Clip(l), h)
 			continue
 		}
+		h.Renamed = h.Renamed || l[i].Renamed && l[i].Number >= h.Number
 		h.Number = max(h.Number, l[i].Number)
 		h.Since = min(h.Since, l[i].Since)
 		l = slices.Concat(l[:i], l[i+1:], List{h})
 	}
 	return l
+}
+
+// AfterRename returns the list for a robot that may have had another name.
+func (l List) AfterRename() List {
+	renamed := slices.Clone(l)
+	for i := range renamed {
+		renamed[i].Renamed = renamed[i].Pattern != ""
+	}
+	return renamed
 }
 
 // Select returns the holds that meet a condition.

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/internal/sender"
 	"callboard/subscribe/protocol"
 )
 
 func accept(b *Book, by, name, robots string) Request {
-	return b.Accept(protocol.Command{Name: name, Robot: robots}, sender.Sender{Name: by}, nil, 1)
+	return b.Accept(protocol.Command{Name: name, Robot: robots}, Owner{Name: by}, nil, 1)
 }
 
 func TestStandingOrdersAreBoundedButNeverEvicted(t *testing.T) {
@@ -69,4 +68,21 @@ func FuzzParseKeys(f *testing.F) {
 			t.Errorf("%v was read as %+v, without %v", stored, again, unread)
 		}
 	})
+}
+
+func TestLatestEndIsKeptLongest(t *testing.T) {
+	b := new(Book)
+	b.Add(*accept(b, "ada", "hold", "*").Hold)
+	neighbour := new(Book)
+	neighbour.Merge(b.State())
+	for i := range maxEnded + 1 {
+		typo := *accept(b, "ada", "hold", fmt.Sprint("x*", i)).Hold
+		b.Add(typo)
+		b.Withdraw(typo)
+	}
+	b.ReleaseOrders(accept(b, "ada", "release", "*").Release)
+	b.Merge(neighbour.State())
+	if standing := b.Standing(); standing != nil {
+		t.Errorf("a neighbour has brought back %+v", standing)
+	}
 }

@@ -14,7 +14,7 @@ type fact struct {
 	Order    *Hold  `json:"order,omitempty"`
 	Of       Stamp  `json:"of,omitzero"` // the order that the next two concern
 	Released *Scope `json:"released,omitempty"`
-	Ended    bool   `json:"ended,omitempty"`
+	EndRank  uint64 `json:"end_rank,omitempty"`
 }
 
 // IsKey reports whether a key of the store is one of a State.
@@ -36,7 +36,7 @@ func (s State) Keys() map[string]bool {
 			add(fact{Of: o.Stamp, Released: &scope})
 		}
 		if o.Ended {
-			add(fact{Of: o.Stamp, Ended: true})
+			add(fact{Of: o.Stamp, EndRank: max(o.EndRank, 1)})
 		}
 	}
 	return keys
@@ -46,7 +46,7 @@ func (s State) Keys() map[string]bool {
 func ParseKeys(keys []string) (s State, unread []string) {
 	s.Seen = Seen{}
 	released := map[Stamp][]Scope{}
-	ended := map[Stamp]bool{}
+	ended := map[Stamp]uint64{}
 	for _, key := range keys {
 		var f fact
 		switch err := json.Unmarshal([]byte(strings.TrimPrefix(key, keyPrefix)), &f); {
@@ -58,8 +58,8 @@ func ParseKeys(keys []string) (s State, unread []string) {
 			s.Orders = append(s.Orders, Order{Hold: *f.Order})
 		case f.Released != nil:
 			released[f.Of] = append(released[f.Of], *f.Released)
-		case f.Ended:
-			ended[f.Of] = true
+		case f.EndRank > 0:
+			ended[f.Of] = f.EndRank
 		default:
 			unread = append(unread, key)
 		}
@@ -67,7 +67,8 @@ func ParseKeys(keys []string) (s State, unread []string) {
 	for i := range s.Orders {
 		o := &s.Orders[i]
 		o.Released = released[o.Stamp]
-		o.Ended = ended[o.Stamp]
+		o.EndRank = ended[o.Stamp]
+		o.Ended = o.EndRank > 0
 	}
 	return s, unread
 }

@@ -18,6 +18,8 @@ type Order struct {
 	Hold
 	Released []Scope `json:"released,omitempty"`
 	Ended    bool    `json:"ended,omitempty"` // it holds no further robot
+	// EndRank is above that of each order that was known to have ended before.
+	EndRank uint64 `json:"end_rank,omitempty"`
 }
 
 func (o *Order) isReleasedFor(robot string) bool {
@@ -61,6 +63,7 @@ func (o *Order) merge(other Order) (changed bool) {
 			changed = true
 		}
 	}
+	o.EndRank = max(o.EndRank, other.EndRank)
 	if other.Ended && !o.Ended {
 		o.Ended = true
 		changed = true
@@ -68,11 +71,11 @@ func (o *Order) merge(other Order) (changed bool) {
 	return changed
 }
 
-// orders are sorted by compareOrders, and have one entry for all repetitions of an order.
+// orders have one entry for all repetitions of an order.
 type orders []Order
 
 func compareOrders(a, b Order) int {
-	return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Broker, b.Broker))
+	return cmp.Or(cmp.Compare(a.EndRank, b.EndRank), cmp.Compare(a.Number, b.Number), cmp.Compare(a.Broker, b.Broker))
 }
 
 func (all orders) find(h Hold) *Order {
@@ -112,8 +115,17 @@ func (all *orders) merge(more []Order) (changed bool) {
 	return changed || slices.ContainsFunc(added, func(h Hold) bool { return all.find(h) != nil })
 }
 
-// prune forgets the ended orders with the lowest numbers. All brokers choose the same ones.
+// prune forgets the orders that have ended first. All brokers choose the same ones.
 func (all *orders) prune() {
+	var highest uint64
+	for _, o := range *all {
+		highest = max(highest, o.EndRank)
+	}
+	for i := range *all {
+		if o := &(*all)[i]; o.Ended && o.EndRank == 0 {
+			o.EndRank = highest + 1
+		}
+	}
 	slices.SortFunc(*all, compareOrders)
 	excess := len(*all) - len(all.standing()) - maxEnded
 	*all = slices.DeleteFunc(*all, func(o Order) bool {

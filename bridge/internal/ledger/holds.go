@@ -187,8 +187,12 @@ func (l *Ledger) bequeath(candidates heirs, anchor owed.Hold, records []owed.Hol
 		for _, h := range records {
 			e.server.records[h] = false
 		}
+		list := holdsOf(anchor, records)
+		if inDoubt || one.name() != anchor.Robot {
+			list = list.AfterRename()
+		}
 		if isHeld {
-			e.set(e.holds.With(holdsOf(anchor, records)...).ByAge())
+			e.set(e.holds.With(list...).ByAge())
 		}
 		if isHeld && inDoubt && !one.Server.Fleet {
 			e.inDoubt = append(e.inDoubt, records...)
