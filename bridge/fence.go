@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/robots"
+	"callboard/player/deadline"
 )
 
 // tenure is a right to command robots that another process can take over: being a
@@ -20,8 +21,9 @@ type tenure interface {
 // A tenure gets confirmTries × confirmWait to confirm itself. Counting tries lets a
 // process that was suspended meanwhile hear of its successor first.
 const (
-	confirmTries = 10
-	confirmWait  = 50 * time.Millisecond
+	confirmTries     = 10
+	confirmWait      = 50 * time.Millisecond
+	quickConfirmWait = time.Millisecond
 )
 
 // fence returns an error unless this broker may send to a robot now.
@@ -41,7 +43,32 @@ func (b *life) fence(ctx context.Context, robot string) error {
 	if claim := b.claim(robot); claim != nil {
 		all = append(all, claim)
 	}
-	return permit(ctx, all)
+	if b.isInLastingDoubt() {
+		return permit(ctx, all, 1, quickConfirmWait)
+	}
+	return permit(ctx, all, confirmTries, confirmWait)
+}
+
+// watchClaims keeps testing the claims of a fleet. While they are in doubt, a stop need not test that again.
+func (b *life) watchClaims(ctx context.Context) error {
+	for deadline.Pause(ctx, confirmWait) {
+		claims := b.allClaims()
+		if len(claims) == 0 {
+			continue
+		}
+		if errors.Is(permit(ctx, []tenure{claims[0]}, confirmTries, confirmWait), robots.ErrInDoubt) {
+			b.doubtedAt.Store(new(time.Now()))
+		} else {
+			b.doubtedAt.Store(nil)
+		}
+	}
+	return nil
+}
+
+// isInLastingDoubt is false in a process that has been suspended since its last test.
+func (b *life) isInLastingDoubt() bool {
+	at := b.doubtedAt.Load()
+	return at != nil && time.Since(*at) < 2*confirmTries*confirmWait
 }
 
 // checkActive fails on a standby, which reads robots before the rest of it is built.
@@ -54,13 +81,13 @@ func (b *life) checkActive() error {
 
 // permit requires all tenures to be confirmed. If they are merely in doubt, it still
 // permits stops, because there may be no successor to send them.
-func permit(ctx context.Context, all []tenure) error {
+func permit(ctx context.Context, all []tenure, tries int, wait time.Duration) error {
 	if len(all) == 0 {
 		return nil
 	}
 	err := context.DeadlineExceeded
-	for try := 0; try < confirmTries && errors.Is(err, context.DeadlineExceeded); try++ {
-		err = confirm(ctx, all)
+	for try := 0; try < tries && errors.Is(err, context.DeadlineExceeded); try++ {
+		err = confirm(ctx, all, wait)
 	}
 	for _, t := range all {
 		if t.Deposed() {
@@ -73,8 +100,8 @@ func permit(ctx context.Context, all []tenure) error {
 	return nil
 }
 
-func confirm(ctx context.Context, all []tenure) error {
-	ctx, cancel := context.WithTimeout(ctx, confirmWait)
+func confirm(ctx context.Context, all []tenure, wait time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for _, t := range all {
 		if err := t.Confirm(ctx); err != nil {

@@ -57,9 +57,9 @@ var siblings = map[string]map[string]string{
 		"gateway":             "attach config",
 		"link":                "link/frame multicast overlay",
 		"link/frame":          "overlay",
-		"node":                "attach internal/blind internal/members internal/owed internal/poses internal/published link overlay robots shadow",
+		"node":                "attach internal/blind internal/members internal/owed internal/poses internal/published link overlay robots shadow internal/transit",
 		"pair":                "link/frame overlay spool standby standby/format",
-		"push":                "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph robots",
+		"push":                "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph robots internal/transit",
 		"push/callboardv1":    "attach",
 		"push/foxglove":       "attach push/ros push/rosgraph",
 		"push/rosbridge":      "attach push/ros push/rosgraph",
@@ -69,7 +69,7 @@ var siblings = map[string]map[string]string{
 		"internal/guide":      "internal/motion",
 		"internal/layout":     "internal/guide",
 		"internal/ledger":     "internal/layout internal/owed",
-		"internal/pilot":      "config internal/guide internal/layout internal/ledger internal/motion",
+		"internal/pilot":      "config internal/guide internal/layout internal/ledger internal/motion internal/transit",
 		"internal/poses":      "internal/members link/frame",
 		"record":              "config internal/annotate internal/redial",
 		"internal/annotate":   "config internal/guide",
@@ -139,20 +139,21 @@ var siblings = map[string]map[string]string{
 		"internal/nav": "worldfile",
 	},
 	"subscribe": {
-		".":              "condition internal/remedy internal/temporal protocol proximity view",
-		"condition":      "condition/internal/notation internal/temporal protocol proximity view",
-		"query":          ". condition internal/core internal/judge protocol proximity view",
-		"internal/core":  ". condition internal/judge proximity view",
-		"internal/judge": ". condition internal/remedy protocol view",
-		"protocol":       "internal/decimal protocol/cbor",
-		"view":           "internal/decimal protocol proximity",
+		".":                  "condition internal/freshness internal/remedy internal/temporal protocol proximity view",
+		"condition":          "condition/internal/notation internal/temporal protocol proximity view",
+		"query":              ". condition internal/core internal/judge protocol proximity view",
+		"internal/core":      ". condition internal/judge proximity view",
+		"internal/judge":     ". condition internal/freshness internal/remedy protocol view",
+		"internal/freshness": "view",
+		"protocol":           "internal/decimal protocol/cbor",
+		"view":               "internal/decimal protocol proximity",
 	},
 }
 
 // shared are the packages that all of a room may import: words and tools that
 // import nothing else of it.
 var shared = map[string]string{
-	"bridge": "clock few internal/holds internal/sender internal/transit lograte metric",
+	"bridge": "clock few internal/holds internal/sender lograte metric",
 	"player": ". problem",
 }
 

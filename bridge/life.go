@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/beacon"
@@ -53,8 +54,9 @@ type life struct {
 	stranded func() bool                   // of a store's process; see robots.Config
 	claims   func(robot string) fleetClaim // nil without a fleet
 
-	fleetRobots func() []string     // nil without a fleet
-	allClaims   func() []fleetClaim // those that claims returns; nil without a fleet
+	fleetRobots func() []string           // nil without a fleet
+	allClaims   func() []fleetClaim       // those that claims returns; nil without a fleet
+	doubtedAt   atomic.Pointer[time.Time] // see watchClaims
 }
 
 // newLife makes a broker that has restored records. It can restore more before it
@@ -223,6 +225,7 @@ func (b *life) run(ctx context.Context, clients func(context.Context) error) err
 	})
 	if b.member != nil {
 		part(func(ctx context.Context) error { return b.onceRestored(ctx, b.member) })
+		part(b.watchClaims)
 	}
 	part(func(ctx context.Context) error {
 		deadline.Pause(ctx, b.linksRest) // if ctx has ended, so does Run

@@ -61,6 +61,16 @@ func (p *patternParts) addUnread(command string) {
 	}
 }
 
+// hasRefusal reports whether a robot has failed to take a release. No order may then release it instead.
+func (p *patternParts) hasRefusal() bool {
+	for _, r := range p.robots {
+		if r.Error != nil && r.Error.Code != protocol.Conflict {
+			return true
+		}
+	}
+	return false
+}
+
 func (p *patternParts) unreachable() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.answered)), func(id string) bool { return p.answered[id] })
 }
@@ -90,6 +100,9 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 		return nil, err
 	}
 
+	if release := e.Ticket.Accepted.Release; release != nil && !parts.hasRefusal() {
+		n.orders().ReleaseOrders(release)
+	}
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
 	if len(result.Unreachable) > 0 {
 		n.addUnconfirmed(ctx, grant, e.Command, parts.robots)
@@ -106,10 +119,11 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 	return result, nil
 }
 
-// answerPattern returns this broker's part of another's command. A hold stands only if that broker has made it an order.
+// answerPattern returns this broker's part of another's command. The hold of an earlier release does not stand.
 func (n *Node) answerPattern(ctx context.Context, grant attach.Grant, e envelope) (patternPart, error) {
 	book := n.orders()
-	if hold := e.Ticket.Accepted.Hold; hold != nil && book.Add(*hold) {
+	if hold := e.Ticket.Accepted.Hold; hold != nil {
+		book.Add(*hold)       // that broker has warned if there is no room
 		defer book.Announce() // in case that broker fails before it does
 	}
 	n.acceptOnce(grant, &e)

@@ -24,14 +24,18 @@ func (n *Node) orders() *holds.Book { return holds.Open(n.robots.Orders()) }
 // which to send it. Call it in the order of a connection's commands. It does not block.
 func (n *Node) Accept(ctx context.Context, grant attach.Grant, m protocol.Command) context.Context {
 	ticket := transit.From(ctx)
-	ticket.Accepted = n.orders().Accept(m, sender.From(ctx), grant.Robots, n.instant().Seconds())
+	ticket.Accepted = n.requestOf(m, sender.From(ctx), grant)
 	return transit.With(ctx, ticket)
+}
+
+func (n *Node) requestOf(m protocol.Command, from sender.Sender, grant attach.Grant) holds.Request {
+	return n.orders().Accept(m, holds.Owner{Name: from.Name, Token: from.Token}, grant.Robots, n.instant().Seconds())
 }
 
 // acceptOnce accepts a command that its client's broker has not.
 func (n *Node) acceptOnce(grant attach.Grant, e *envelope) {
 	if e.Ticket.Accepted == (holds.Request{}) {
-		e.Ticket.Accepted = n.orders().Accept(e.Command, e.Sender, grant.Robots, n.instant().Seconds())
+		e.Ticket.Accepted = n.requestOf(e.Command, e.Sender, grant)
 	}
 }
 
@@ -114,7 +118,6 @@ func (n *Node) finishPattern(ctx context.Context, request holds.Request, before 
 	book := n.orders()
 	switch hold := request.Hold; {
 	case request.Release != nil:
-		book.ReleaseOrders(request.Release)
 		result.Warnings = append(result.Warnings, n.settleOrders(ctx)...)
 		result.Ended = before.Without(book.Standing()).Select(request.Release.Ends).Entries()
 	case hold == nil:

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/internal/holds"
@@ -19,16 +20,18 @@ const (
 	exchangeWait   = 200 * time.Millisecond // of a reply, for other brokers to hear of its change
 )
 
-// orderNews is what a broker tells another of its book, and what that answers.
+// orderNews is what a broker sends another of its book, and what that answers.
 type orderNews struct {
 	holds.State
 	HasOrders bool          `json:"has_orders,omitempty"` // otherwise they are left out, because they have not changed
 	Spent     []holds.Stamp `json:"spent,omitempty"`      // in an answer; see holds.Book.Spent
+	IsAsking  bool          `json:"is_asking,omitempty"`  // the broker has just started, and awaits its own neighbours
 }
 
 // exchange is the state of the exchange of orders with all reachable brokers.
 type exchange struct {
-	review chan struct{} // holds one
+	review   chan struct{} // holds one
+	hasAsked atomic.Bool   // the neighbours have answered since the start, or are unreachable
 
 	mu       sync.Mutex
 	partners map[overlay.BrokerID]*partner
@@ -39,12 +42,15 @@ type exchange struct {
 type partner struct {
 	isBusy   bool
 	answered bool
-	told     holds.Version // in the latest answered question
+	sent     holds.Version // in the latest answered question
 	spent    []holds.Stamp // in that answer
 	isOld    bool          // it has no orders
+	isAsking bool          // see orderNews
 }
 
-func (p *partner) knows(version holds.Version) bool { return p.answered && p.told.Told >= version.Told }
+func (p *partner) knows(version holds.Version) bool {
+	return p.answered && p.sent.Shared >= version.Shared
+}
 
 func (x *exchange) wake() {
 	select {
@@ -94,7 +100,7 @@ func (x *exchange) allKnow(version holds.Version) bool {
 	return true
 }
 
-// exchangeOrders tells each reachable broker of each change of the book, until ctx ends.
+// exchangeOrders sends each change of the book to each reachable broker, until ctx ends.
 func (n *Node) exchangeOrders(ctx context.Context) {
 	x := &n.exchange
 	review := time.NewTicker(exchangeReview)
@@ -108,7 +114,7 @@ func (n *Node) exchangeOrders(ctx context.Context) {
 		x.update(func() {
 			maps.DeleteFunc(x.partners, func(id overlay.BrokerID, _ *partner) bool { return !slices.Contains(reachable, id) })
 			for _, id := range reachable {
-				n.tellIfBehind(ctx, id, version)
+				n.exchangeIfBehind(ctx, id, version)
 			}
 		})
 		n.endSpentOrders(ctx)
@@ -134,41 +140,48 @@ func (n *Node) reachable(ctx context.Context) (others []overlay.BrokerID, err er
 	return found, nil
 }
 
-// tellIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
-func (n *Node) tellIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
+// exchangeIfBehind starts an exchange with a broker that lacks a version. It requires exchange.mu.
+func (n *Node) exchangeIfBehind(ctx context.Context, id overlay.BrokerID, version holds.Version) {
 	x := &n.exchange
 	if x.partners[id] == nil {
 		x.partners[id] = new(partner)
 	}
 	p := x.partners[id]
-	if p.isBusy || p.knows(version) {
+	asksAgain := p.isAsking && n.orders().IsUndecided()
+	if p.isBusy || p.knows(version) && !asksAgain {
 		return
 	}
 	p.isBusy = true
-	withOrders := !p.answered || p.told.Orders != version.Orders
+	withOrders := !p.answered || asksAgain || p.sent.Orders != version.Orders
 	n.running.Go(func() {
 		defer x.wake()
-		answer, err := n.tellOrders(ctx, id, withOrders)
+		if asksAgain {
+			pause(ctx, exchangeRetry/4)
+		}
+		answer, err := n.sendOrders(ctx, id, withOrders)
 		isOld := err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage
 		if err != nil && !isOld {
 			pause(ctx, exchangeRetry)
 			x.update(func() { p.isBusy = false })
 			return
 		}
-		x.update(func() { *p = partner{answered: true, told: version, spent: answer.Spent, isOld: isOld} })
+		x.update(func() {
+			*p = partner{answered: true, sent: version, spent: answer.Spent, isOld: isOld, isAsking: answer.IsAsking}
+		})
 	})
 }
 
 func (n *Node) ownNews(withOrders bool) *orderNews {
-	news := &orderNews{State: n.orders().State(), HasOrders: withOrders}
+	news := &orderNews{HasOrders: withOrders, IsAsking: !n.exchange.hasAsked.Load()}
+	news.State = n.orders().State()
 	if !withOrders {
 		news.Orders = nil
 	}
 	return news
 }
 
-// tellOrders sends the book to a broker, and merges that broker's.
-func (n *Node) tellOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
+// sendOrders sends the book to a broker, and merges that broker's.
+func (n *Node) sendOrders(ctx context.Context, to overlay.BrokerID, withOrders bool) (answer orderNews, err error) {
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	body, err := n.askBroker(ctx, to, "", question{Orders: n.ownNews(withOrders)})
@@ -225,7 +238,7 @@ func (n *Node) endSpentOrders(ctx context.Context) {
 	defer x.mu.Unlock()
 	for _, id := range reachable {
 		switch p := x.partners[id]; {
-		case p == nil || !p.answered || p.told.Orders < version.Orders:
+		case p == nil || !p.answered || p.sent.Orders < version.Orders:
 			return
 		case !p.isOld:
 			answers = append(answers, p.spent)
@@ -242,10 +255,12 @@ func (n *Node) awaitExchange(ctx context.Context) {
 	n.exchange.await(ctx, func() bool { return n.exchange.allKnow(version) })
 }
 
-// awaitNeighbours lets the robots move once the neighbours that can be reached have told their orders.
+// awaitNeighbours lets the robots move once the neighbours that can be reached have sent their orders.
+// Those that are starting too must have heard from theirs.
 func (n *Node) awaitNeighbours(ctx context.Context) {
-	book := n.orders()
-	if !book.IsUndecided() {
+	x := &n.exchange
+	defer x.hasAsked.Store(true)
+	if !n.orders().IsUndecided() {
 		return
 	}
 	if links, ok := n.links.(interface{ Tried() <-chan struct{} }); ok {
@@ -256,14 +271,30 @@ func (n *Node) awaitNeighbours(ctx context.Context) {
 	}
 	within, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
-	x := &n.exchange
+	if n.config.FindsNeighbours {
+		x.await(within, func() bool { return len(x.partners) > 0 })
+		within, cancel = context.WithTimeout(ctx, listTime)
+		defer cancel()
+	}
 	isUnheard := func(one Neighbour) bool { return one.Up && x.partners[overlay.BrokerID(one.ID)] == nil }
 	x.await(within, func() bool { return x.allKnow(holds.Version{}) && !slices.ContainsFunc(n.neighbours(), isUnheard) })
+	x.hasAsked.Store(true)
+	x.await(within, x.noneIsAsking)
 	if ctx.Err() != nil {
 		return
 	}
 	if within.Err() != nil {
 		n.log.Warn("a broker has not said in time which holds are standing; robots may move until it does")
 	}
-	book.Decide()
+	n.orders().Decide()
+}
+
+// noneIsAsking requires x.mu.
+func (x *exchange) noneIsAsking() bool {
+	for _, p := range x.partners {
+		if p.isAsking {
+			return false
+		}
+	}
+	return true
 }

@@ -18,10 +18,9 @@ func isUrgent(body []byte) bool { return len(body) > 0 && body[0] == urgentMark 
 
 func markUrgent(body []byte) []byte { return append([]byte{urgentMark}, body...) }
 
-// isUrgent reports whether a stop may depend on the question.
+// isUrgent reports whether a stop may depend on the question. It follows its sender's earlier commands.
 func (q *question) isUrgent() bool {
-	stops := q.Command != nil && (q.Command.Name == "stop" || q.Command.Name == protocol.CommandHold)
-	return stops || q.Clock != "" || q.Orders != nil
+	return q.Command != nil || q.Clock != "" || q.Orders != nil
 }
 
 func isUrgentCall(m overlay.Message) bool {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"callboard/bridge/clock"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
@@ -70,4 +70,4 @@ func describeSuccess(r protocol.RobotResult) string {
 	return strings.Join(append([]string{outcome}, r.Warnings...), "; warning: ")
 }
 
-func unixNow() float64 { return float64(time.Now().UnixMicro()) / 1e6 }
+func unixNow() float64 { return float64(clock.New().Micro()) / 1e6 }

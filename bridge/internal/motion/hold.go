@@ -23,7 +23,6 @@ const (
 // holding is the state of the robot's holds.
 type holding struct {
 	holds      holds.List
-	present    time.Time      // as last given, for the ages in refusals
 	taker      *sender.Sender // who may drive all the same
 	takenWith  holds.Hold
 	takenUntil time.Time // zero: the take has no lease
@@ -74,6 +73,9 @@ func (m *Machine) Take(now time.Time, h holds.Hold, taker sender.Sender) {
 	m.renewTake(now, taker)
 }
 
+// HoldAgain acts as a Hold of a robot that has some already, without adding one.
+func (m *Machine) HoldAgain() { m.enforceHolds() }
+
 // SetHolds replaces the holds. A new one acts as Hold does. A stop that has not reached the robot yet stays due.
 func (m *Machine) SetHolds(list holds.List) {
 	hasNew := len(list.Without(m.holds)) > 0
@@ -95,7 +97,11 @@ func (m *Machine) replaceHolds(list holds.List) {
 func (m *Machine) hasHolds() bool { return len(m.holds) > 0 }
 
 func (m *Machine) heldError() *LimitError {
-	return &LimitError{Holds: m.holds, at: float64(m.present.UnixMicro()) / 1e6}
+	refusal := &LimitError{Holds: m.holds}
+	if m.HoldClock != nil {
+		refusal.at = m.HoldClock()
+	}
+	return refusal
 }
 
 func (m *Machine) endTake() {
@@ -133,7 +139,6 @@ func (m *Machine) renewTake(now time.Time, from sender.Sender) bool {
 }
 
 func (m *Machine) expireTake(now time.Time) {
-	m.present = now
 	lapsed := !m.takenUntil.IsZero() && !now.Before(m.takenUntil)
 	if m.taker != nil && (lapsed || m.ending) {
 		m.enforceHolds()
@@ -148,6 +153,12 @@ func (m *Machine) heldBack(c *Command) bool {
 	}
 	zeroVelocity := c.Kind == Stop && c.Scope == Known
 	return c.mayMove() || zeroVelocity && m.taker != nil
+}
+
+// mustAwaitOrders reports whether a queued command may move the robot, or follows one that may and is no stop.
+func (m *Machine) mustAwaitOrders(c *Command) bool {
+	upToIt := m.queue[:slices.Index(m.queue, c)+1]
+	return c.Kind != Stop && slices.ContainsFunc(upToIt, func(o *Command) bool { return o.From.ID == c.From.ID && o.mayMove() })
 }
 
 func (c *Command) mayMove() bool { return c.moves() || c.Opaque || c.MovesArm }

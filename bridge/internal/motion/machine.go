@@ -55,6 +55,8 @@ type Machine struct {
 	// Repeat is how often the base gets its velocity or an unconfirmed stop again; 0: never.
 	// It is for a base that can lose messages. A Confirm must then show the robot at rest.
 	Repeat time.Duration
+	// HoldClock returns the present on the scale of a hold's Since, for the ages in refusals. nil: they are 0.
+	HoldClock func() float64
 	// AwaitsOrders makes motions wait in the queue, because another broker may know of a hold.
 	AwaitsOrders bool
 

@@ -159,8 +159,9 @@ func (m *Machine) runnable() *Command {
 				return nil
 			}
 		}
-		if m.AwaitsOrders && c.mayMove() {
-			continue // a stop may overtake it
+		if m.AwaitsOrders && m.mustAwaitOrders(c) {
+			blocked[c.From.ID] = blocked[c.From.ID] || !c.moves() // a stop replaces only a known motion
+			continue
 		}
 		if ready && !blocked[c.From.ID] && m.refuse(c) {
 			return nil

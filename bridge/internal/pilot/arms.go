@@ -94,7 +94,7 @@ func jointsOf(subtype uint8, body []byte) (joints []int32) {
 	switch subtype {
 	case iface.CmdActarrayMultiPos, iface.CmdActarrayMultiSpeed, iface.CmdActarrayMultiCurrent:
 		var all iface.ActarrayMultiPositionCmd // the three have one layout
-		_ = iface.Decode(body, &all) // the server moves nothing by a malformed one
+		_ = iface.Decode(body, &all)           // the server moves nothing by a malformed one
 		for joint := range int32(min(len(all.Positions), maxArmStops)) {
 			joints = append(joints, joint)
 		}

@@ -26,7 +26,8 @@ func (o *order) changesHold() bool {
 type holdChange struct {
 	*order
 	holds.Request
-	book *holds.Book
+	book  *holds.Book
+	clock func() float64 // of the holds' Since
 
 	ended holds.List // by a release
 }
@@ -40,27 +41,25 @@ func (c *holdChange) apply(now time.Time, m *motion.Machine, before holds.List) 
 		m.SetHolds(c.book.Release(c.name, current, c.Release))
 		c.ended = current.Without(m.HoldState().Holds)
 	case !current.HasRoomFor(*c.Hold) && !c.book.Stands(*c.Hold):
-		m.Hold(current[len(current)-1]) // it still ends a take
+		m.HoldAgain()
 		return fail(protocol.Overloaded, "%s already has %d holds, so this one was not added; the robot stays held", c.name, len(current))
 	case c.known.name == protocol.CommandHold:
 		m.Hold(*c.Hold)
 	case lockouts != nil:
-		return fail(protocol.Conflict, "%s: take: the robot is held by %s; release that first", c.name, lockouts.Describe(unixSeconds(now)))
+		return fail(protocol.Conflict, "%s: take: the robot is held by %s; release that first", c.name, lockouts.Describe(c.clock()))
 	case current.Without(before) != nil:
-		return heldAgain(c.name, current.Without(before), now)
+		return c.heldAgain(current.Without(before))
 	default:
 		m.Take(now, *c.Hold, c.From)
 	}
 	return nil
 }
 
-func unixSeconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
-
 // changeHold carries out hold, take or release. ctx ends with the ttl.
 func (p *Pilot) changeHold(ctx context.Context, o *order, m protocol.Command) (any, error) {
-	c := &holdChange{order: o, Request: transit.From(ctx).Accepted, book: p.config.Orders}
+	c := &holdChange{order: o, Request: transit.From(ctx).Accepted, book: p.config.Orders, clock: p.now}
 	if c.Request == (holds.Request{}) {
-		c.Request = c.book.Accept(m, o.From, nil, p.now())
+		c.Request = c.book.Accept(m, holds.Owner{Name: o.From.Name, Token: o.From.Token}, nil, p.now())
 	}
 	if c.Hold != nil {
 		c.book.Note(*c.Hold)
@@ -80,7 +79,7 @@ func (p *Pilot) changeHold(ctx context.Context, o *order, m protocol.Command) (a
 	if state.Storing || state.StoreErr != nil {
 		warnings = append(warnings, "the release is not stored, so a restart or takeover may hold the robot again: "+unstored)
 	}
-	return c.answerRelease(time.Now(), state.Holds, p.robot.Latching(), warnings)
+	return c.answerRelease(state.Holds, p.robot.Latching(), warnings)
 }
 
 func (p *Pilot) logHoldChange(c *holdChange) {
@@ -186,25 +185,25 @@ func (p *Pilot) answerHold(o *holdChange, state motion.HoldState, unstored strin
 	case !state.Stopped:
 		return nil, unconfirmedHold(o.name, "its Player server has not answered", warnings)
 	case o.known.name == protocol.CommandTake && !state.Taken:
-		return nil, heldAgain(o.name, state.Holds[len(state.Holds)-1:], time.Now())
+		return nil, o.heldAgain(state.Holds[len(state.Holds)-1:])
 	}
 	return holdResult(protocol.HoldResult{Warnings: warnings, LockedOut: o.Hold.IsLockout()}), nil
 }
 
 // answerRelease reports what the release has ended. It fails if a hold remains, unless a label has excluded that.
-func (c *holdChange) answerRelease(now time.Time, remaining holds.List, latching, warnings []string) (any, error) {
+func (c *holdChange) answerRelease(remaining holds.List, latching, warnings []string) (any, error) {
 	var outcome string
 	if c.ended != nil {
-		outcome = "; the release has ended only the hold by " + c.ended.Describe(unixSeconds(now))
+		outcome = "; the release has ended only the hold by " + c.ended.Describe(c.clock())
 	}
 	later := remaining.Select(c.Release.IsFor)
 	switch {
 	case later != nil:
-		return nil, fail(protocol.Conflict, "%s has been held by %s in the meantime%s", c.name, later.Describe(unixSeconds(now)), outcome)
+		return nil, fail(protocol.Conflict, "%s has been held by %s in the meantime%s", c.name, later.Describe(c.clock()), outcome)
 	case remaining == nil:
 		warnings = append(stillTrue(latching), warnings...)
 	case c.Release.Label == "":
-		return nil, fail(protocol.Conflict, "%s is still held by %s; name the robot, or repeat the pattern of that hold%s", c.name, remaining.Describe(unixSeconds(now)), outcome)
+		return nil, fail(protocol.Conflict, "%s is still held by %s; name the robot, or repeat the pattern of that hold%s", c.name, remaining.Describe(c.clock()), outcome)
 	}
 	return holdResult(protocol.HoldResult{Warnings: warnings, Released: c.ended.Entries()}), nil
 }
@@ -213,8 +212,8 @@ func unconfirmedHold(robot, why string, warnings []string) error {
 	return fail(protocol.Unavailable, "%s is held, but its stop is not confirmed: %s", robot, strings.Join(append([]string{why}, warnings...), "; "))
 }
 
-func heldAgain(robot string, by holds.List, now time.Time) error {
-	return fail(protocol.Conflict, "%s has been held by %s in the meantime", robot, by.Describe(unixSeconds(now)))
+func (c *holdChange) heldAgain(by holds.List) error {
+	return fail(protocol.Conflict, "%s has been held by %s in the meantime", c.name, by.Describe(c.clock()))
 }
 
 func stillTrue(rules []string) (warnings []string) {

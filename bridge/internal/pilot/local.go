@@ -21,13 +21,14 @@ const localServer = "of this run"
 // Local is the synchronous counterpart of Pilot, for a robot of a simulation in the same process.
 // Its methods take the simulated time. It is not safe for concurrent use.
 type Local struct {
-	settings config.Robot
-	limits   limits
-	devices  []*player.Device
-	handle   func(player.Header, any) (any, bool)
-	machine  motion.Machine
-	book     holds.Book
-	due      time.Time // when the machine next has work; zero: never
+	settings    config.Robot
+	limits      limits
+	devices     []*player.Device
+	handle      func(player.Header, any) (any, bool)
+	machine     motion.Machine
+	book        holds.Book
+	due         time.Time // when the machine next has work; zero: never
+	submittedAt time.Time // of the latest command
 
 	wheels   []player.Addr          // the obstacle avoiders, then the base
 	disabled map[player.Addr]bool   // planners that recall has disabled
@@ -54,6 +55,7 @@ func NewLocal(settings config.Robot, devices []*player.Device, handle func(h pla
 		r.machine.Guides(layout.Bare(base.Addr), r.wheels)
 		r.wheels = append(r.wheels, layout.Bare(base.Addr))
 	}
+	r.machine.HoldClock = func() float64 { return r.submittedAt.Sub(instant(0)).Seconds() }
 	r.machine.Connected(moving)
 	r.machine.AtRest()
 	return r
@@ -126,6 +128,7 @@ var errUnanswered = errors.New("the motion owner did not answer it")
 
 // submit passes a Player message through the machine, and returns the outcome.
 func (r *Local) submit(now time.Time, c *motion.Command, h player.Header, t *task) (answer any, err error) {
+	r.submittedAt = now
 	err = errUnanswered
 	t.done = func(outcome error) { err = outcome }
 	t.send = func(body any) (refused error) {

@@ -5,14 +5,13 @@ import (
 	"time"
 
 	"callboard/bridge/internal/holds"
-	"callboard/bridge/internal/sender"
 	"callboard/subscribe/protocol"
 )
 
 // changeHold carries out hold, take or release. No robot joins a run later, so its book has no orders.
 func (r *Local) changeHold(at time.Duration, o *order, m protocol.Command, latching func(robot string) []string) (any, error) {
 	m.Robot = cmp.Or(m.SelectedBy, m.Robot)
-	c := &holdChange{order: o, book: &r.book, Request: r.book.Accept(m, sender.Sender{Name: "the controller"}, nil, at.Seconds())}
+	c := &holdChange{order: o, book: &r.book, clock: at.Seconds, Request: r.book.Accept(m, holds.Owner{Name: "the controller"}, nil, at.Seconds())}
 	err := c.apply(instant(at), &r.machine, r.machine.HoldState().Holds)
 	r.run(instant(at))
 	state := r.machine.HoldState()
@@ -24,7 +23,7 @@ func (r *Local) changeHold(at time.Duration, o *order, m protocol.Command, latch
 	case err != nil:
 		return nil, err
 	case c.Release != nil:
-		return c.answerRelease(instant(at), state.Holds, stillLatching, nil)
+		return c.answerRelease(state.Holds, stillLatching, nil)
 	case state.Refusal != nil:
 		return nil, unconfirmedHold(o.name, state.Refusal.Error(), nil)
 	}

@@ -74,6 +74,7 @@ func New(c Config) *Pilot {
 		counts:  Counts{map[motion.Reason]uint64{}, map[string]uint64{}, map[string]uint64{}},
 	}
 	p.ForgetGuides()
+	p.machine.HoldClock = p.now
 	p.machine.HasLimitRules = c.Robot.HasLimitRules
 	if p.drive != nil {
 		p.machine.Repeat = driveRepeat

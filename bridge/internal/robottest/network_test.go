@@ -12,7 +12,6 @@ import (
 
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/motion"
-	"callboard/bridge/internal/sender"
 	"callboard/bridge/internal/soaktest"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -145,7 +144,7 @@ func (n *network) endSpent() {
 func (n *network) send(from *site, m protocol.Command, by string, allowed []string) {
 	n.log("%s accepts %s %s of %s (reason %q, label %q, allowed %v)", from.name, m.Name, m.Robot, by, m.Reason, m.Label, allowed)
 	i := &instruction{Command: m, number: len(n.accepted), allowed: allowed, knew: maps.Clone(from.knows)}
-	i.Request = from.book.Accept(m, sender.Sender{Name: by}, allowed, float64(n.now.Unix()))
+	i.Request = from.book.Accept(m, holds.Owner{Name: by}, allowed, float64(n.now.Unix()))
 	n.accepted = append(n.accepted, i)
 	isOrder := i.Hold != nil && m.HasPattern()
 	if i.Hold != nil {
