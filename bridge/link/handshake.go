@@ -242,7 +242,7 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 	case p.dials():
 		err = refuse("broker %q %s, since its id is not the lower one", h.ID, waitsToBeDialed)
 		if h.Attempt == 0 && o.checkPeer(l, h, n) == nil {
-			p.takeKnock()
+			p.takeKnock(h.Term)
 			err = errors.Join(err, errKnocked)
 		}
 	default:

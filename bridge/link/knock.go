@@ -38,11 +38,10 @@ func (l *Links) tryNeighbours(ctx context.Context) {
 func (p *peer) awaitFirstTry(ctx context.Context) {
 	wait := reachTime
 	if !p.dials() {
-		// A neighbour of an earlier release ignores a knock, and one without an address gets none.
-		if p.configured().Address != "" && !p.knock(ctx) {
+		if !p.knock(ctx) {
 			return
 		}
-		wait += p.links.cfg.DialMax
+		wait += p.links.cfg.DialMax // a neighbour of an earlier release keeps to its back-off
 	}
 	select {
 	case <-p.tried:
@@ -86,8 +85,14 @@ func (p *peer) knockAt(ctx context.Context, n Neighbour, address string) bool {
 	return err != nil && strings.Contains(err.Error(), waitsToBeDialed)
 }
 
-// takeKnock ends the wait before the next dial.
-func (p *peer) takeKnock() {
+// takeKnock ends the wait before the next dial, and a session with the neighbour's predecessor.
+func (p *peer) takeKnock(term uint64) {
+	if s := p.currentSession(); s != nil {
+		isEarlierTerm := p.term.Load() != 0 && p.term.Load() < term
+		if isEarlierTerm || time.Since(s.since) > 2*reachTime { // a knock comes within reachTime of a start
+			s.end(errors.New("the neighbour has started again"))
+		}
+	}
 	select {
 	case p.knocked <- struct{}{}:
 	default:
