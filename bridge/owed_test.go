@@ -35,8 +35,17 @@ func TestOwedStopAfterKill(t *testing.T) {
 		s.drive(c, 0.4, 600)
 		const commands, batchHeader = 200, 16
 		written, bytes, began := s.written(), s.metric("callboard_spool_bytes_total"), time.Now()
-		for range commands {
-			s.must(s.velocity(c, 0.5, 600))
+		stream := func() {
+			for range commands {
+				s.must(s.velocity(c, 0.5, 600))
+			}
+		}
+		stream()
+		if s.written() == written+1 { // the robot's sensor is stored once, in the background
+			written++
+			bytes = s.metric("callboard_spool_bytes_total")
+			began = time.Now()
+			stream()
 		}
 		if now := s.written(); now != written {
 			s.Errorf("%d commands moved the store from %v to %v", commands, written, now)

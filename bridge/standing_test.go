@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -174,14 +173,16 @@ func TestFleetStaysHeldThroughKills(t *testing.T) {
 	awaitMotion()
 }
 
-// b1 lacks the address of b0, which is slow to dial.
+// b0 answers the knock of b1, but cannot dial it at first.
 func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 	t.Parallel()
 	d := newCampus(t, 2, 1, nil)
 	d.brokers[1].Kill()
 	_, _ = d.client(0, "ada").Hold(d.ctx, "*") // b1 is unreachable
-	d.must(d.brokers[0].Signal(syscall.SIGSTOP))
-	d.edit(d.files[1], "id = \"b0\"\naddress", "id = \"b0\"\n# address")
+	d.brokers[0].Kill()
+	wrongAddress := fmt.Sprintf("id = \"b1\"\naddress = %q\n# address", freeAddress(t))
+	d.edit(d.files[0], "id = \"b1\"\naddress", wrongAddress)
+	d.start(0)
 	d.start(1)
 	c := d.client(1, "")
 	d.order(c, "r1", "stop") // a stop does not wait
@@ -191,7 +192,9 @@ func TestReturningBrokerAsksBeforeAnyMotion(t *testing.T) {
 		refusal <- err
 	}()
 	d.awaitUp(1, 1)
-	d.must(d.brokers[0].Signal(syscall.SIGCONT))
+	d.brokers[0].Kill()
+	d.edit(d.files[0], wrongAddress, "id = \"b1\"\naddress")
+	d.start(0)
 	if err := <-refusal; err == nil || !strings.Contains(err.Error(), "the robot is held by ada") {
 		t.Errorf("the first motion: %v", err)
 	}
@@ -270,7 +273,7 @@ func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	d.brokers[1].Kill()
 	ada := d.client(0, "ada")
 	d.until("b1 is unreachable", func() bool { return benchtest.Up(d.ctx, d.brokers[0].URL, 2) != nil })
-	raw := d.rawClient(0, "queuer")
+	raw := d.wire(0).hello(wireObject{"client": "queuer"})
 	raw.send("command", wireObject{"id": "1", "robot": "r1", "name": "release", "key": "k", "ttl": 600})
 	raw.send("list", wireObject{"id": "2", "what": "robots"})
 	raw.next("reply")           // so the broker has read the release
@@ -282,10 +285,25 @@ func TestQueuedReleaseEndsNoLaterHold(t *testing.T) {
 	d.wantHeld(ada, "r1")
 }
 
-func (d *campus) rawClient(broker int, name string) *wireClient {
+func TestResentReleaseEndsNoHold(t *testing.T) {
+	t.Parallel()
+	d := newCampus(t, 1, 1, nil)
+	ada := d.client(0, "ada")
+	welcome := d.wire(0).hello(wireObject{"client": "queuer"}).welcome
+	issued := float64(time.Now().Unix() - 5)
+	d.order(ada, "*", "hold")
+	again := d.wire(0).hello(wireObject{"client": "queuer", "session": welcome["session"]})
+	again.send("command", wireObject{"id": "1", "robot": "r0", "name": "release", "key": "k", "ttl": 600, "issued": issued})
+	if reply := fmt.Sprint(again.next("reply")); !strings.Contains(reply, "issued before a reconnect") {
+		t.Errorf("the release has the reply %s", reply)
+	}
+	d.wantHeld(ada, "r0")
+}
+
+func (d *campus) wire(broker int) *deployment {
 	wire := newDeployment(d.TB.(*testing.T), "", "link")
 	wire.address = strings.TrimPrefix(d.brokers[broker].URL, "http://")
-	return wire.hello(wireObject{"client": name})
+	return wire
 }
 
 func TestLockout(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"callboard/bridge/attach"
@@ -216,6 +217,9 @@ func (n *Node) Command(ctx context.Context, grant attach.Grant, m protocol.Comma
 	result, err := n.forwardCommand(ctx, "", grant, e)
 	if p := (*protocol.Problem)(nil); errors.As(err, &p) && protocol.PredatesHolds(p.Code, p.Message) {
 		return n.substituteForHold(ctx, "", grant, *e)
+	}
+	if p := (*protocol.Problem)(nil); m.Name == protocol.CommandHold && errors.As(err, &p) && strings.HasSuffix(p.Message, "is unreachable") {
+		return nil, &protocol.Problem{Code: p.Code, Message: p.Message + ", so the hold was not delivered; a hold on a pattern would reach it when it returns"}
 	}
 	if err == nil && m.Reason != "" && !protocol.IsLockedOut(result) {
 		return withWarnings(result, protocol.NoLockout), nil

@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/sender"
@@ -48,6 +49,9 @@ func (s *session) Hello(ctx context.Context, m protocol.Hello) {
 	}
 	s.hello.Store(false) // one that has only listened begins anew
 	s.tickets.reports.Store(m.Clock)
+	if m.Session != "" {
+		s.tickets.resumedAt = time.Now()
+	}
 	s.anonymous.Store(m.Client == "")
 	if err := s.server.config.Broker.Hello(ctx, s.conn, m, *grant); err != nil {
 		if ctx.Err() == nil {

@@ -99,6 +99,10 @@ func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Com
 	if broker, ok := s.server.config.Broker.(accepter); ok && changesHold(m) {
 		ticket.Accepted = transit.From(broker.Accept(sender.With(ctx, from), *s.grant, m)).Accepted
 	}
+	if release := ticket.Accepted.Release; release != nil && m.Key != "" && s.tickets.predatesResume(ticket) {
+		release.Seen = nil
+		release.IsResent = true
+	}
 	ticket.After = s.unanswered.predecessors(m)
 	if isDirect(m) {
 		s.keyed.addPredecessors(m.Robot, &ticket.After)

@@ -19,6 +19,15 @@ type tickets struct {
 	reports atomic.Bool // the client asked for the clock
 	session atomic.Pointer[transit.Position]
 	last    atomic.Uint64
+
+	resumedAt time.Time // of the hello, if that has resumed a session
+}
+
+// predatesResume reports whether a command was issued during an earlier connection of its session.
+// A program may also issue one just before its library has connected.
+func (t *tickets) predatesResume(ticket transit.Ticket) bool {
+	const connectTime = time.Second
+	return !t.resumedAt.IsZero() && t.resumedAt.Sub(ticket.Issued) > connectTime
 }
 
 // welcomed orders later commands after those of the session's earlier connections.

@@ -67,7 +67,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 				Interface: c.String("interface"), Index: index.v, TTL: ttl.v.Seconds(), Reason: c.String("reason"),
 			}
 			if c.IsSet("reason") && (command.Name != protocol.CommandHold || strings.TrimSpace(command.Reason) == "") {
-				return usagef("--reason needs a text, and the command hold")
+				return usagef("only hold takes --reason, and its text must not be empty")
 			}
 			return p.sendCommand(ctx, config, command, c.Bool("json"))
 		},

@@ -36,7 +36,7 @@ func TestSendPatterns(t *testing.T) {
 		{"admin", "send * release", 1, "r1 failed: r1 is still held by admin as "},
 		{"admin", "send r1 release", 0, `locked out: "wheel")`},
 		{"admin", "send * release", 0, "away ok\nr0 ok\n"},
-		{"admin", "send r1 stop --reason x", 2, "--reason needs"},
+		{"admin", "send r1 stop --reason x", 2, "only hold takes --reason"},
 		{"admin", "send x* hold", 1, "no robot"},
 		{"admin", "send * velocity 1", 2, "only stop, hold and release"},
 	} {

@@ -177,6 +177,8 @@ type Release struct {
 	Scope
 	Label string `json:"label,omitempty"` // of the holds that it ends; "": any
 	Seen  Seen   `json:"seen,omitempty"`
+	// IsResent says that it has waited at its client since an earlier connection. It has no Seen.
+	IsResent bool `json:"resent,omitempty"`
 }
 
 // IsFor reports whether the release is meant for a hold of a robot in its scope, whenever that began.

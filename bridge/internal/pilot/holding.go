@@ -198,6 +198,8 @@ func (c *holdChange) answerRelease(remaining holds.List, latching, warnings []st
 	}
 	later := remaining.Select(c.Release.IsFor)
 	switch {
+	case later != nil && c.Release.IsResent:
+		return nil, fail(protocol.Conflict, "%s stays held by %s, because the release was issued before a reconnect and may be older; send a new one", c.name, later.Describe(c.clock()))
 	case later != nil:
 		return nil, fail(protocol.Conflict, "%s has been held by %s in the meantime%s", c.name, later.Describe(c.clock()), outcome)
 	case remaining == nil:
