@@ -172,3 +172,27 @@ func TestStepDuringASilence(t *testing.T) {
 		}
 	}
 }
+
+// A looping replay begins each pass on time, even if a device was late at the end of the recording.
+func TestLoopEndsTheLagOfItsRecording(t *testing.T) {
+	const steps = 100 // of one pass
+	record := input.Record{Live: true, Server: input.SimulatedServer}
+	base := &input.Input{Name: "base"}
+	scanner := &input.Input{Name: "scanner"}
+	record.Add(base)
+	record.Add(scanner)
+	for i := range 3 * steps {
+		now := 100 + float64(i)/10
+		clock := float64(i%steps) / 10
+		record.Take(base, 1000+clock, now)
+		record.Take(scanner, 1000+max(min(clock, 5), clock-2), now)
+		record.Advance(now + 0.05)
+		if record.WantsRoundTrip() {
+			record.RoundTrip(now+0.05, 1000+clock+0.05)
+		}
+		isCurrent := record.Expiry(scanner, input.Need{}).Current()
+		if clock < 5 && !isCurrent || clock > 7 && isCurrent {
+			t.Fatalf("pass %d, at %.1f s: current is %t", i/steps+1, clock, isCurrent)
+		}
+	}
+}
