@@ -179,7 +179,8 @@ func TestLatchOfAbsentRobot(t *testing.T) {
 
 // r0 is at 3 m, and r1 is away.
 func TestKnownRobotsDecideAggregate(t *testing.T) {
-	const blind = "false r1: the robot is away"
+	const away = "false r1: the robot is away"
+	const blind = away + " (leave it out with a pattern, or use `send r1 forget` if it is gone for good)"
 	for when, want := range map[string]string{
 		`fleet_count(pose.x > 2, "r*") > 0`:             "true ",
 		`let n = 1; n <= fleet_count(pose.x > 2, "r*")`: "true ",
@@ -196,7 +197,7 @@ func TestKnownRobotsDecideAggregate(t *testing.T) {
 		`!(fleet_min(pose.x, "r*") > 4)`:                "true ",
 		`fleet_min(pose.x, "r*") < 2`:                   blind,
 		`fleet_min(pose.x, "r1") < 2`:                   blind,
-		`other("r1", pose.x) > 1`:                       blind,
+		`other("r1", pose.x) > 1`:                       away,
 	} {
 		t.Run(when, func(t *testing.T) {
 			h := newHall(t, []query.Rule{{Name: "it", When: when}}, true)
