@@ -7,14 +7,23 @@ import (
 	"callboard/subscribe/view"
 )
 
-// DecideAbsent evaluates the condition for a robot that is not in a frame. Only its name, its world
-// and the fleet functions are known, so it reports false unless those decide the result.
-func (t *Terms) DecideAbsent(robot, world string, f *proximity.Frame) (holds, known bool) {
-	alone := proximity.NewFrame(f.Time, make([]proximity.Pose, 1), nil, f.Preview)
-	alone.Fleet = f.Fleet
-	e := &Env{Robot: robot, World: world, Have: view.KindNearest.Set()}
-	e.Nearest = new(view.NewNearest(alone, 0))
-	v := evaluation{Terms: t, machine: new(Machine), env: e, absent: true}
+// Absentee is a robot that is not in a frame. It has the memory that DecideAbsent needs, and is
+// not safe for concurrent use.
+type Absentee struct {
+	Robot, World string
+
+	machine Machine
+	env     Env
+	nearest view.Nearest
+}
+
+// DecideAbsent evaluates the condition for an absent robot. Only its name, its world and the fleet
+// functions are known, so it reports false unless those decide the result.
+func (t *Terms) DecideAbsent(a *Absentee, f *proximity.Frame) (holds, known bool) {
+	a.nearest = view.NewNearest(f.Alone(), 0)
+	a.env = Env{Robot: a.Robot, World: a.World, Have: view.KindNearest.Set()}
+	a.env.Nearest = &a.nearest
+	v := evaluation{Terms: t, machine: &a.machine, env: &a.env, absent: true}
 	result := v.value(len(t.nodes) - 1)
 	return result == isTrue, result != unknown && v.err == nil
 }

@@ -34,11 +34,23 @@ type Frame struct {
 	grid   grid
 	counts atomic.Pointer[zoneCount]
 	groups atomic.Pointer[group]
+	alone  atomic.Pointer[Frame]
 }
 
 // NewFrame indexes poses, which must be finite. It keeps the slices.
 func NewFrame(time int64, poses []Pose, dropped []string, preview bool) *Frame {
 	return &Frame{Time: time, Poses: poses, Dropped: dropped, Preview: preview, grid: newGrid(poses)}
+}
+
+// Alone returns a frame with the same time and Fleet, and one nameless pose. The frame remembers the result.
+func (f *Frame) Alone() *Frame {
+	alone := f.alone.Load()
+	if alone == nil {
+		alone = NewFrame(f.Time, make([]Pose, 1), nil, f.Preview)
+		alone.Fleet = f.Fleet
+		f.alone.Store(alone)
+	}
+	return alone
 }
 
 // Find returns a robot's index. It tries hint first, usually the index in the previous frame.

@@ -10,6 +10,7 @@ import (
 	"callboard/subscribe"
 	"callboard/subscribe/internal/judge"
 	"callboard/subscribe/protocol"
+	"callboard/subscribe/proximity"
 )
 
 var base = &player.Device{Addr: player.Addr{Interf: player.InterfacePosition2D}, Robot: "r0"}
@@ -21,6 +22,8 @@ type rig struct {
 	latches  int
 	limits   []Limit
 	onClient func()
+	matcher  *subscribe.Matcher // of the rules
+	book     *Rulebook
 }
 
 func newRig(t *testing.T, standby bool, rule judge.Rule) *rig {
@@ -48,12 +51,20 @@ func newRig(t *testing.T, standby bool, rule judge.Rule) *rig {
 	rules := newMatcher()
 	r.Follow(subscribe.SessionConfig{Robot: "r0", Bare: true}, rules.NewSession)
 	r.Up([]*player.Device{base}, input.RealServer)
-	book, err := new(Rulebook).Revise(rules, []judge.Rule{rule})
+	r.matcher = rules
+	r.book = new(Rulebook)
+	r.setRule(t, rule)
+	return r
+}
+
+func (r *rig) setRule(t *testing.T, rule judge.Rule) {
+	t.Helper()
+	book, err := r.book.Revise(r.matcher, []judge.Rule{rule})
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.book = book
 	r.SetRules(book, func() {})
-	return r
 }
 
 func (r *rig) take(ready *Ready) {
@@ -128,5 +139,33 @@ func TestSlowClientDelaysNoDeadline(t *testing.T) {
 	r.report(0)
 	if len(r.limits) != 0 {
 		t.Errorf("after the next reading, the limits are %+v", r.limits)
+	}
+}
+
+// showButton passes a frame without the robot, in which the rule's argument is true.
+func (r *rig) showButton() {
+	r.now += 0.1
+	pressed := proximity.Value{Argument: r.book.Subscriptions()[0].Arguments()[0].ID(), Number: 1, Until: proximity.Forever}
+	f := proximity.NewFrame(int64(r.now*1e6), nil, nil, false)
+	f.Fleet = &proximity.Fleet{Members: []proximity.Member{{Robot: "button", Values: &proximity.Values{Timed: true, List: []proximity.Value{pressed}}}}}
+	r.latchByFleet("", f, true)
+}
+
+func TestChangedRuleLatchesAbsentRobotAgain(t *testing.T) {
+	rule := latchOnStall
+	rule.When = `other("button", custom.pressed)`
+	r := newRig(t, false, rule)
+	r.Down()
+	r.showButton()
+	r.setRule(t, rule)
+	r.showButton()
+	if r.latches != 1 {
+		t.Fatalf("%d latches by the same rule, want 1", r.latches)
+	}
+	rule.When = `other("button", custom.alarm)`
+	r.setRule(t, rule)
+	r.showButton()
+	if r.latches != 2 {
+		t.Errorf("%d latches, want another by the changed rule", r.latches)
 	}
 }

@@ -48,6 +48,7 @@ type Restraint struct {
 }
 
 // Latches takes the rule's next state, and reports whether that is a rise which holds the robot.
+// It is for callers without a Robot, whose monitor also knows of latches that no state shows.
 func (r *Restraint) Latches(rule *judge.Rule, s judge.State) bool {
 	before := r.risen
 	r.risen = rule.Action.Latch && (s.Proven() || before && s.Holds)

@@ -82,7 +82,7 @@ func NewJudged(config Config, criteria *judge.Criteria) (*Robot, *judge.Robot) {
 func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.SessionConfig) *subscribe.Session) *subscribe.Session {
 	config.Observe = r.decideBefore(config.Observe)
 	config.Retested = r.decideBefore(config.Retested)
-	config.Fleet = func(f *proximity.Frame, absent bool) { r.step(func() { r.latchByFleet(config.World, f, absent) }) }
+	config.Fleet = func(f *proximity.Frame, absent bool) { r.latchByFleet(config.World, f, absent) }
 	openGuarded := func(c subscribe.SessionConfig) *subscribe.Session { return open(r.guard(c)) }
 	if r.evidence != nil {
 		r.session = r.evidence.Follow(config, openGuarded)
@@ -90,6 +90,22 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 	}
 	r.newSession = func() { r.session = r.monitor.Follow(config, openGuarded) }
 	return nil
+}
+
+// latchByFleet latches the rules that a frame decides without the robot's own readings.
+func (r *Robot) latchByFleet(world string, f *proximity.Frame, absent bool) {
+	if !r.rules.latchesOnTicks {
+		return
+	}
+	at := float64(f.Time) / 1e6
+	if r.config.Clock != nil {
+		at = r.config.Clock()
+	}
+	r.config.Exclusion.Lock()
+	defer r.config.Exclusion.Unlock()
+	if judge.TakeFrame(r.monitor, world, f, absent, at) {
+		r.decide()
+	}
 }
 
 // Share lets a new session test the readings of a judged robot, on the same view. It reports false

@@ -21,6 +21,8 @@ type ruleSet struct {
 	records []record // by rule
 	standby bool
 
+	latchesOnTicks bool // frames can latch the robot while it is away
+
 	ready     Ready
 	limits    []Limit // as last put out
 	outdated  bool    // those may differ from the records
@@ -33,7 +35,6 @@ type ruleSet struct {
 type record struct {
 	Status
 	restraint Restraint
-	absence   absence
 
 	holds            bool    // by its readings, whatever a preview says
 	roseAt           float64 // s; of a latching rule
@@ -55,6 +56,7 @@ func (s *ruleSet) adopt(rules []judge.Rule, monitor *judge.Monitor, now float64)
 	s.rules = rules
 	s.monitor = monitor
 	s.records = records
+	s.latchesOnTicks = monitor != nil && judge.LatchesOnTicks(monitor)
 	for i := range records {
 		r := &records[i]
 		state, selected := monitor.State(i)
@@ -112,8 +114,7 @@ func (s *ruleSet) enter(i int, state judge.State, at float64) {
 }
 
 func (s *ruleSet) reviewLatch(i int, at float64) {
-	r := &s.records[i]
-	if r.restraint.Latches(&s.rules[i], r.State) && !judge.HasLatchedEarly(s.monitor, i) {
+	if judge.Latches(s.monitor, i, s.records[i].State) {
 		s.latch(i, at)
 	}
 }
@@ -131,7 +132,7 @@ func (s *ruleSet) takeOver(followedAt, now float64) {
 	for i := range s.records {
 		r := &s.records[i]
 		mayBeMissed := r.roseAt > followedAt-latchReplication
-		if s.rules[i].Action.Latch && r.roseAt != 0 && (r.restraint.risen || mayBeMissed) {
+		if s.rules[i].Action.Latch && r.roseAt != 0 && (judge.HasLatched(s.monitor, i) || mayBeMissed) {
 			s.emit(Latched, i, now)
 		}
 	}

@@ -46,6 +46,3 @@ func Expire(m *Monitor, now float64) {
 		m.report(w, instant{elapsed, now}) // one of its bounds may have expired
 	}
 }
-
-// ProbeOf returns the probe of a rule, or nil if that does not select the robot.
-func ProbeOf(m *Monitor, rule int) *subscribe.Probe { return m.watches[rule].probe }

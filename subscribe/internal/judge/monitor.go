@@ -37,8 +37,9 @@ type Monitor struct {
 	up         bool
 	connection int // counts the calls of Up
 
-	hasInterrupted bool  // the countdown of some watch may be interrupted
-	earlyLatches   []int // rules, until TakeEarlyLatches
+	hasInterrupted bool                // the countdown of some watch may be interrupted
+	earlyLatches   []earlyLatch        // until TakeEarlyLatches
+	absentee       *condition.Absentee // nil until a frame needs it
 
 	timeline
 	ticks    input.Record // of a robot whose ticks keep up with its readings
@@ -86,7 +87,7 @@ func (m *Monitor) Adopt(c *Criteria) {
 		if i < len(c.rules) {
 			w.rule = &c.rules[i]
 		}
-		if !w.hasCountdown() {
+		if !w.latches() {
 			w.countdown = countdown{}
 		}
 	}
@@ -263,7 +264,7 @@ func (m *Monitor) takeTest(a *view.Arrival) {
 		if changed {
 			m.refresh(w)
 		}
-		tested := !w.probe.OnTicks() && m.examine(w, a)
+		tested := !w.probe.OnTicks() && m.examine(w, a, m.now)
 		if changed || tested || w.bounds != nil {
 			m.reportPresent(w)
 		}
@@ -274,7 +275,7 @@ func (m *Monitor) takeTest(a *view.Arrival) {
 
 // examine finds out whether a test had the inputs that it needs. It reports false if the
 // reading or tick did not test the condition.
-func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
+func (m *Monitor) examine(w *watch, a *view.Arrival, at instant) bool {
 	var lack condition.Lack
 	var value float64
 	var tested bool
@@ -294,8 +295,8 @@ func (m *Monitor) examine(w *watch, a *view.Arrival) bool {
 	t.value = value
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && w.state != State{} && m.session.IsTrue(w.probe.Subscription)
-	if w.hasCountdown() && lack.Cause == "" {
-		m.noteCountdown(w)
+	if w.latches() && lack.Cause == "" {
+		m.noteCountdown(w, at)
 	}
 	t.holdsWithout = 0
 	if outdated := w.supply.outdatedKinds; t.holds && outdated != 0 && m.holdsWithout(w, a, outdated) {
@@ -317,6 +318,9 @@ func (m *Monitor) reportPresent(w *watch) {
 // report derives a watch's state, and passes it on if it has changed.
 func (m *Monitor) report(w *watch, at instant) {
 	state := w.derive()
+	if c := &w.countdown; c.latched && !c.isTrue && state == (State{}) {
+		c.latched = false
+	}
 	if state == w.state && (w.reported || m.isLive()) {
 		return
 	}
@@ -326,10 +330,7 @@ func (m *Monitor) report(w *watch, at instant) {
 	}
 	w.state = state
 	w.reported = true
-	lacksInput := state.Blind() && state.Lack.Cause != condition.Filling
-	if lacksInput && w.hasCountdown() && !w.rule.Action.IgnoresBlind {
-		m.interrupt(w)
-	}
+	m.interruptIfBlind(w, state.Lack)
 	if state.Proven() && !w.heldInSight {
 		w.heldInSight = true
 		w.firstHeldAt = at.shown

@@ -86,6 +86,7 @@ func (r *Robot) End() float64 {
 	r.noteLastExpiry()
 	for i := range m.watches {
 		m.applyBacklog(&m.watches[i], math.Inf(1))
+		m.checkCountdown(&m.watches[i], m.now)
 	}
 	return m.now.shown
 }

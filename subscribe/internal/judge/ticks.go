@@ -83,6 +83,7 @@ func (m *Monitor) reachTick(tick view.Moment) instant {
 				m.expire(w)
 			}
 			m.applyBacklog(w, at.elapsed)
+			m.checkCountdown(w, at)
 		}
 	}
 	return at
@@ -118,7 +119,7 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 		if !w.lateTicks {
 			m.refresh(w)
 		}
-		if !m.examine(w, a) {
+		if !m.examine(w, a, at) {
 			continue
 		}
 		if !w.limits() && !w.ticked && at.elapsed <= 2*m.criteria.tick { // the first tick stands for the time before it
