@@ -6,15 +6,18 @@ import (
 	"time"
 )
 
-// maxPassed is how many different values of one argument a tick remembers. A switch has two.
-const maxPassed = 3
+// maxLag is for how many frames in a row passed values may replace an argument's present one.
+const maxLag = 3
+
+// maxPassed is how many different values of one argument a tick remembers. One may repeat the previous frame's.
+const maxPassed = maxLag + 1
 
 // eventLog remembers the values of one robot's events until their tick. A tick has the latest
 // value, so it would otherwise miss a button that was pressed and released since the previous one.
 type eventLog struct {
-	passed  []passedValue    // oldest first
-	shown   map[uint64]Value // by argument: its latest valid value in a frame
-	lagging bool             // the latest frame had a passed value in place of the present one
+	passed []passedValue    // oldest first
+	shown  map[uint64]Value // by argument: its latest valid value in a frame
+	lags   []lag            // of the arguments that the latest frame showed with a passed value
 
 	newest  int64 // µs on the robot's clock, of its latest values
 	resumed int64 // likewise; another stage has shown the values up to here
@@ -23,6 +26,13 @@ type eventLog struct {
 type passedValue struct {
 	time int64 // µs on the timeline; Never if any tick will do
 	Value
+}
+
+// lag is an argument whose frames are behind its present value.
+type lag struct {
+	argument uint64
+	waiting  []Value // oldest first
+	frames   int     // that have shown a passed value
 }
 
 func (v *Value) sameAs(other Value) bool { return v.Number == other.Number && v.Text == other.Text }
@@ -115,34 +125,52 @@ func (l *eventLog) add(sameTick int, v passedValue) {
 	}
 }
 
-// show returns a robot's values for a frame that covers the log up to a tick. A value that came and
-// went since the previous frame replaces the present one. at is the frame's time on the robot's clock.
+// show returns a robot's values for a frame that covers the log up to a tick. Values that came and
+// went replace the present one, each for one frame. at is the frame's time on the robot's clock.
 func (l *eventLog) show(present *Values, at, tick int64) *Values {
 	l.resumed = Never
-	l.lagging = false
 	if !present.Away && len(l.shown) > len(present.List) {
 		isWithdrawn := func(argument uint64, _ Value) bool { return present.find(argument) < 0 }
 		maps.DeleteFunc(l.shown, isWithdrawn)
 	}
-	var changed []uint64 // the frame shows one change of each argument
-	present.validEvents(at, func(v Value) {
-		if !v.sameAs(l.shown[v.Argument]) {
-			changed = append(changed, v.Argument)
-		}
-		l.shown[v.Argument] = v
-	})
 	for ; len(l.passed) > 0 && l.passed[0].time <= tick; l.passed = pop(l.passed) {
-		v := l.passed[0].Value
-		if v.sameAs(l.shown[v.Argument]) || slices.Contains(changed, v.Argument) {
-			continue
-		}
-		changed = append(changed, v.Argument)
+		l.enqueue(l.passed[0].Value)
+	}
+	l.lags = slices.DeleteFunc(l.lags, func(g lag) bool { return g.isOver(present, at) })
+	present.validEvents(at, func(v Value) { l.shown[v.Argument] = v })
+	for i := range l.lags {
+		g := &l.lags[i]
+		v := g.waiting[0]
+		g.waiting = g.waiting[1:]
+		g.frames++
 		l.shown[v.Argument] = v
-		l.lagging = true
 		v.Until = Forever
 		present = present.with(v)
 	}
 	return present
+}
+
+// enqueue lets a value wait for a frame, unless the previous frame has shown it or it waits already.
+func (l *eventLog) enqueue(v Value) {
+	i := slices.IndexFunc(l.lags, func(g lag) bool { return g.argument == v.Argument })
+	if v.sameAs(l.shown[v.Argument]) || i >= 0 && slices.ContainsFunc(l.lags[i].waiting, v.sameAs) {
+		return
+	}
+	if i < 0 {
+		i = len(l.lags)
+		l.lags = append(l.lags, lag{argument: v.Argument})
+	}
+	l.lags[i].waiting = append(l.lags[i].waiting, v)
+}
+
+// isOver reports whether a frame, at a time on the robot's clock, shows the present value again.
+func (g *lag) isOver(present *Values, at int64) bool {
+	if len(g.waiting) == 0 || g.frames == maxLag {
+		return true
+	}
+	i := present.find(g.argument)
+	isValid := !present.Away && i >= 0 && at <= present.List[i].Until
+	return isValid && len(g.waiting) == 1 && g.waiting[0].sameAs(present.List[i])
 }
 
 func (values *Values) find(argument uint64) int {
@@ -203,7 +231,7 @@ func (s *Stage) previewEvents(now time.Duration) *Frame {
 
 func (s *Stage) hasWaitingEvents() bool {
 	for robot, log := range s.events {
-		if c := s.contributors[robot]; c != nil && (len(log.passed) > 0 || log.lagging) {
+		if c := s.contributors[robot]; c != nil && (len(log.passed) > 0 || len(log.lags) > 0) {
 			return true
 		}
 	}

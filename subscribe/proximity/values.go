@@ -18,6 +18,8 @@ type Value struct {
 	Of       string  `wire:"7"` // the input that Cause refers to
 	// Event is set if it reads a kind that may report only changes. Ticks then miss no short change.
 	Event bool `wire:"8"`
+	// Missing is set if Of is a sensor that the robot had in an earlier connection.
+	Missing bool `wire:"9"`
 }
 
 // Forever is the Until of a value whose inputs do not expire.
@@ -49,6 +51,7 @@ type contributor struct {
 	counts   bool      // it is a member of the ticks
 	current  valueSample
 	queue    []valueSample
+	unplaced valueSample // precedes the queue, and waits for the first tick of line
 }
 
 // reportValues takes a Valued report. It waits behind the poses that the aligner holds.
@@ -83,12 +86,22 @@ func (s *Stage) addValues(robot string, values *Values, t *track, shift int64) {
 	}
 	s.logEvents(c, sample, line)
 	if line != c.line || line == nil {
-		c.queue = nil
-		c.current = valueSample{}
+		c.leaveLine(line != nil && c.poseless && t == nil)
 	}
 	c.line = line
 	c.poseless = t == nil
 	c.push(sample, &s.config)
+}
+
+// leaveLine drops the samples. With keepsNewest, the next timeline begins with the latest one, as
+// it would have if a tick had closed by now.
+func (c *contributor) leaveLine(keepsNewest bool) {
+	c.unplaced = valueSample{}
+	if keepsNewest {
+		c.unplaced = c.newest()
+	}
+	c.queue = nil
+	c.current = valueSample{}
 }
 
 // placeBeside moves a sample to just after the present, unless its clock agrees with the timeline's.
@@ -149,17 +162,20 @@ func (c *contributor) newest() valueSample {
 // sampleAt returns a contributor's sample at a tick. It has no values if the robot is on another timeline.
 func (l *timeline) sampleAt(c *contributor, tick int64, preview bool) valueSample {
 	if c.line != l && c.poseless && l == l.stage.main() {
-		c.current = l.stage.placeBeside(c.newest(), tick-1)
-		c.queue = nil
+		c.leaveLine(true)
 		c.line = l
 		if log := l.stage.events[c.robot]; log != nil {
 			log.dueBy(Never, Never)
 		}
 	}
-	switch {
-	case c.line != l:
+	if c.line != l {
 		return valueSample{}
-	case preview:
+	}
+	if c.unplaced.values != nil {
+		c.current = l.stage.placeBeside(c.unplaced, tick-1)
+		c.unplaced = valueSample{}
+	}
+	if preview {
 		return c.newest()
 	}
 	for len(c.queue) > 0 && c.queue[0].time <= tick {
