@@ -6,7 +6,6 @@ import (
 
 	"callboard/player/input"
 	"callboard/subscribe/condition"
-	"callboard/subscribe/internal/freshness"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -169,9 +168,9 @@ func (c *contribution) testLack() condition.Lack {
 	return condition.Lack{Cause: condition.NoReading, Of: "the robot"}
 }
 
-// expiry returns for how many seconds the value stays current, and what it lacks then. policy
-// is a rule's, or nil.
-func (c *contribution) expiry(events *eventInputs, policy *freshness.Policy) (left float64, lack condition.Lack) {
+// expiry returns for how many seconds the value stays current, and what it lacks then. needs
+// are those of its inputs.
+func (c *contribution) expiry(events *eventInputs, needs []input.Need) (left float64, lack condition.Lack) {
 	if lack = c.testLack(); lack.Cause != "" {
 		return 0, lack
 	}
@@ -179,10 +178,7 @@ func (c *contribution) expiry(events *eventInputs, policy *freshness.Policy) (le
 	left = math.Inf(1)
 	for i := range c.inputs {
 		in := &c.inputs[i]
-		need := input.Need{First: firstTimeout}
-		if policy != nil {
-			need = policy.Need(in.source, record.Server, record.Live)
-		}
+		need := needs[i]
 		expiry := record.Expiry(in.Input, need)
 		if expiry.Fault == input.Unread || expiry.Fault == input.Silent && in.mayRest(events, need) {
 			continue

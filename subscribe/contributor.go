@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"callboard/player/input"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -30,17 +32,30 @@ type contributor struct {
 type listing struct {
 	*argument
 	of      *contribution
-	current bool // it was last reported with a value
+	needs   []input.Need // of the contribution's inputs
+	current bool         // it was last reported with a value
+}
+
+func (l *listing) findNeeds(record *input.Record) {
+	l.needs = l.needs[:0]
+	for i := range l.of.inputs {
+		need := input.Need{First: firstTimeout}
+		if l.policy != nil {
+			need = l.policy.Need(l.of.inputs[i].source, record.Server, record.Live)
+		}
+		l.needs = append(l.needs, need)
+	}
 }
 
 // valueAt returns the value to report at a time in µs.
 func (l *listing) valueAt(now int64, events *eventInputs) proximity.Value {
-	left, lack := l.of.expiry(events, l.policy)
+	left, lack := l.of.expiry(events, l.needs)
 	v := l.of.value
 	v.Argument = l.id
 	v.Event = l.readsEvents()
 	v.Cause = string(lack.Cause)
 	v.Of = lack.Of
+	v.Missing = lack.Why == remedy.Missing
 	v.Until = proximity.Forever
 	l.current = left > 0
 	if !l.current {
@@ -85,6 +100,7 @@ func (c *contributor) follow(wanted []*argument, epoch uint32, timeOf func(float
 	if len(added) > 0 {
 		c.seed(added, timeOf)
 	}
+	c.findNeeds()
 }
 
 func (c *contributor) seed(added []*contribution, timeOf func(float64) (int64, bool)) {
@@ -115,6 +131,20 @@ func (c *contributor) findInputs() {
 	sight := c.robot.Sight()
 	for _, k := range c.contributions {
 		k.findInputs(c.robot.Inputs(), sight)
+	}
+	c.findNeeds()
+}
+
+func (c *contributor) findNeeds() {
+	for i := range c.listings {
+		c.listings[i].findNeeds(c.robot.Inputs())
+	}
+}
+
+// forgetStreaks takes the robot's places in fleet_first away.
+func (c *contributor) forgetStreaks() {
+	for _, k := range c.contributions {
+		k.streak = streak{}
 	}
 }
 
@@ -204,7 +234,7 @@ func (c *contributor) hasExpired(epoch uint32) bool {
 	}
 	c.update(epoch)
 	return slices.ContainsFunc(c.listings, func(l listing) bool {
-		left, _ := l.of.expiry(c.events, l.policy)
+		left, _ := l.of.expiry(c.events, l.needs)
 		return l.current && left <= 0
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/input"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -196,6 +197,39 @@ func TestFleetFunctionIsBlindForAnyRobotThatCounts(t *testing.T) {
 	w.setOpen(1)
 	w.run(1, 2)
 	w.is(false, "door: no laser")
+}
+
+func TestForgottenRobotLosesItsPlace(t *testing.T) {
+	for _, isAway := range []bool{false, true} {
+		w := newDoorWorld(t, `fleet_first(pose.x > 0) == "a"`)
+		w.run(5, 2)
+		w.is(true, "")
+		if !isAway {
+			w.sessions[0].ForgetFaults()
+		}
+		w.sessions[0].Down()
+		if isAway {
+			w.sessions[0].ForgetFaults()
+		}
+		w.sessions[0].Up(tickDevices[:2])
+		w.run(5, 2)
+		w.is(!isAway, "")
+	}
+}
+
+func TestRemedyOfArgumentWithoutDevice(t *testing.T) {
+	for server, want := range map[input.Server]string{
+		input.RealServer:      "b: no laser:0 (if it was removed, use `send b forget`)",
+		input.SimulatedServer: "b: no laser (leave it out with a pattern",
+	} {
+		w := newDoorWorld(t, `!(fleet_min(laser.min) < 1)`)
+		w.sessions[1].Inputs().Server = server
+		w.run(5, 2)
+		w.sessions[1].Down()
+		w.sessions[1].Up(tickDevices[:1])
+		w.run(5, -1)
+		w.is(false, want)
+	}
 }
 
 func TestFleetResults(t *testing.T) {

@@ -105,7 +105,7 @@ func (c *FleetCall) Lack(n *view.Nearest) Lack {
 		}
 		l.Why = inner.String()
 		if inner.Cause == NoDevice {
-			l.Why += c.deviceRemedy(m.Robot, inner.Of)
+			l.Why += c.deviceRemedy(m.Robot, m.Value.Missing)
 		}
 	default:
 		return Lack{}

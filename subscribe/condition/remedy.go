@@ -1,7 +1,5 @@
 package condition
 
-import "strings"
-
 // remedy returns the advice for a robot that leaves an aggregate without a value, or "" for a
 // call that needs that very robot.
 func (c *FleetCall) remedy(robot, when string) string {
@@ -11,9 +9,9 @@ func (c *FleetCall) remedy(robot, when string) string {
 	return " (leave it out with a pattern, or use `send " + robot + " forget` " + when + ")"
 }
 
-// deviceRemedy is remedy for a robot that lacks a device, or all devices of a kind.
-func (c *FleetCall) deviceRemedy(robot, device string) string {
-	if strings.Contains(device, ":") { // only a missing sensor is named with its index
+// deviceRemedy is remedy for a robot that misses a sensor, or never had the device.
+func (c *FleetCall) deviceRemedy(robot string, isMissing bool) string {
+	if isMissing {
 		return " (if it was removed, use `send " + robot + " forget`)"
 	}
 	return c.remedy(robot, "once it has disconnected")
