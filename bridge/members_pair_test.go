@@ -51,3 +51,54 @@ func TestMembersAcrossTakeovers(t *testing.T) {
 		return speed > 0
 	})
 }
+
+// The standby has seen the fault itself.
+func TestMembersForgetOutlastsTakeover(t *testing.T) {
+	for _, fault := range []string{"no laser:1", "laser:1 is stale"} {
+		t.Run(fault, func(t *testing.T) {
+			r0 := newRover(t, "r0", 0)
+			w := newTwinsWith(t, true, r0.address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
+			ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+			defer cancel()
+			dial := func(side int) *site {
+				c, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{"ws://" + w.listens[side] + "/ws"}})
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(c.Close)
+				return &site{t: t, client: c}
+			}
+			awaitDriving := func(s *site) {
+				until(t, "the robot drives", func() bool {
+					speed, _ := s.drive(r0)
+					return speed > 0
+				})
+			}
+			active := w.inStep(ctx)
+			awaitCause := func(part string) {
+				until(t, "the cause has "+part, func() bool {
+					return slices.ContainsFunc(apiList[node.Robot](t, w.sides[active].URL, "robots"), func(r node.Robot) bool {
+						return len(r.Rules) > 0 && strings.Contains(r.Rules[0].Cause, part)
+					})
+				})
+			}
+			s := dial(active)
+			awaitDriving(s)
+			if fault == "no laser:1" {
+				r0.restartWith(1)
+			} else {
+				r0.lag.Store(2)
+				awaitCause(fault)
+				r0.restartWith(2)
+			}
+			awaitCause(fault)
+			awaitCause("forget")
+			w.inStep(ctx)
+			s.wantForgotten("r0", `{"forgotten":[{"broker":"p","devices":["laser:1"]}]}`)
+			awaitDriving(s)
+			w.inStep(ctx)
+			w.lose("killed", active)()
+			awaitDriving(dial(w.inStep(ctx)))
+		})
+	}
+}

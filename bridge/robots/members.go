@@ -122,17 +122,25 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one.session.client == nil {
 		return dropped, isUp
 	}
-	for _, v := range one.views() {
-		dropped.Devices = append(dropped.Devices, v.ForgetFaults()...)
+	dropped.Devices = one.forgetFaults()
+	if one.trail != nil {
+		one.trail.Forgot()
 	}
-	slices.Sort(dropped.Devices)
-	dropped.Devices = slices.Compact(dropped.Devices)
 	if !isUp && !one.forgotten {
 		one.dismiss()
 		dropped.Robot = true
 	}
 	m.robots.supplyChanges.Add(1)
 	return dropped, isUp
+}
+
+// forgetFaults returns the sorted names of the sensors whose faults it has ended. It requires the testing lock.
+func (r *robot) forgetFaults() (names []string) {
+	for _, v := range r.views() {
+		names = append(names, v.ForgetFaults()...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Presence returns a robot's world, and whether it can have no pose. found is false if no world misses it.

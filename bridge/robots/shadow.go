@@ -247,6 +247,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 		return x.Robot, 0
 	case *shadow.Anew:
 		return x.Robot, 0
+	case *shadow.Forgot:
+		return x.Robot, 0
 	}
 	return "", 0
 }
@@ -259,6 +261,10 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	}
 	r.core.ActiveProgress()
 	for _, x := range items {
+		if _, is := x.(*shadow.Forgot); is {
+			r.forgetFaults()
+			continue
+		}
 		_, version := of(x)
 		r.followDevices(x)
 		r.shadow.Follow(r.instant(), x, by(version))

@@ -70,6 +70,13 @@ type Anew struct {
 	Up    bool   `wire:"2"`
 }
 
+// Forgot says that the active has carried out a forget of a robot. The standby has seen the same faults.
+type Forgot struct {
+	Robot string `wire:"1"`
+}
+
+func (*Forgot) item() {}
+
 // State is all that the active's session with a robot has come to.
 type State struct {
 	Robot     string              `wire:"1"`
@@ -139,6 +146,7 @@ var codec = frame.NewCodec(frame.Types{
 	12: reflect.TypeFor[Published](),
 	13: reflect.TypeFor[Limits](),
 	14: reflect.TypeFor[Arguments](),
+	15: reflect.TypeFor[Forgot](),
 })
 
 // Append appends an item.

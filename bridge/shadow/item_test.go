@@ -26,6 +26,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 		&Limits{"0a1b"},
 		&Arguments{[]condition.Argument{{Text: "pose.x", Type: condition.NumberArgument, Freshness: "{}"}}},
+		&Forgot{"r"},
 	}
 	var current [][]byte
 	var later []byte

@@ -128,6 +128,9 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 // Flushed notes that what was held was given.
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
+// Forgot notes that the robot's faults were forgotten.
+func (t *Trail) Forgot() { t.note(&Forgot{t.robot}) }
+
 // Primed notes that a version's initial notifications were given.
 func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }
 
