@@ -129,6 +129,30 @@ func TestMembersForgetConfiguredRobot(t *testing.T) {
 	a.awaitStopped(r0, "send r1 forget")
 }
 
+// The rule has the robot's name in a comparison, which does not need the robot.
+func TestMembersForgottenRobotGetsNewAddress(t *testing.T) {
+	t.Parallel()
+	r0 := newRover(t, "r0", 0)
+	r1 := newRover(t, "r1", 0.5)
+	a := newSite(t, "a", r0, keepApart+` && robot != "r1"`)
+	a.config.Players = append(a.config.Players, r1.player())
+	startRow(a)
+	a.awaitStopped(r0, "active")
+	r1.stop()
+	a.awaitStopped(r0, "blind", "r1")
+	t.Run("the cause names forget", func(t *testing.T) {
+		named := *a
+		named.t = t
+		named.awaitStopped(r0, "send r1 forget")
+	})
+	a.await("r1 is forgotten", func() bool { return a.forget("r1") != string(protocol.NotFound) })
+	a.awaitDriving(r0)
+	r1.address = freeAddress(t)
+	a.config.Players = []config.Player{r0.player(), r1.player()}
+	a.reload()
+	a.awaitStopped(r0, "blind", "r1")
+}
+
 func TestMembersForgetThermometer(t *testing.T) {
 	t.Parallel()
 	r0 := newRover(t, "r0", 0)

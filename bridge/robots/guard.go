@@ -2,8 +2,7 @@ package robots
 
 import (
 	"math"
-	"strconv"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -38,6 +37,7 @@ type guard struct {
 
 	mu     sync.Mutex // taken after session.testing, and before the locks of pilot and clips
 	rules  []config.Rule
+	named  map[string][]string // see rulebook
 	limits []query.Limit
 }
 
@@ -55,6 +55,7 @@ func (g *guard) isDue(now float64) bool { return now > math.Float64frombits(g.de
 func (g *guard) setRules(book *rulebook) {
 	g.core.SetRules(book.compiled, func() {
 		g.rules = book.rules
+		g.named = book.named
 		g.clips.SetRules(clip.Rules(book.rules, book.compares, g.robot))
 	})
 }
@@ -101,7 +102,7 @@ func (g *guard) handle(rule *config.Rule, event query.Event) {
 // causeOf describes why a rule is blind. A rule that names a robot still needs it after a forget.
 func (g *guard) causeOf(rule *config.Rule, lack condition.Lack) string {
 	return blind.Describe(lack, func(robot string) bool {
-		return g.isAway(robot) && !strings.Contains(rule.When, strconv.Quote(robot))
+		return g.isAway(robot) && !slices.Contains(g.named[rule.Name], robot)
 	})
 }
 

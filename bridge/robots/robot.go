@@ -78,8 +78,12 @@ func (r *robot) succeed(old *robot) {
 	r.pilot.Succeed(old.pilot)
 	old.session.testing.Lock()
 	defer old.session.testing.Unlock()
-	r.forgotten = old.forgotten && r.session.server.World == old.session.server.World
-	if r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns) {
+	hasSameDevices := r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns)
+	r.forgotten = old.forgotten
+	if !hasSameDevices || r.session.server.World != old.session.server.World {
+		r.recall()
+	}
+	if hasSameDevices {
 		r.core.Succeed(old.core)
 		if r.delayed {
 			r.matching.Succeed(old.matching)

@@ -13,6 +13,7 @@ import (
 type rulebook struct {
 	rules    []config.Rule
 	compiled *query.Rulebook
+	named    map[string][]string // by rule: the robots that its condition needs by name
 }
 
 func (b *rulebook) compares(rule int) bool { return b.compiled.Subscriptions()[rule].OnTicks() }
@@ -41,7 +42,15 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 	if err != nil {
 		return err
 	}
-	next := &rulebook{rules: rules, compiled: compiled}
+	next := &rulebook{rules: rules, compiled: compiled, named: map[string][]string{}}
+	for i, sub := range compiled.Subscriptions()[:len(rules)] {
+		if !sub.OnTicks() {
+			continue
+		}
+		if probe, problem := r.config.RuleMatcher.NewProbe(sub); problem == nil { // Revise has reported any
+			_, next.named[rules[i].Name] = probe.Others()
+		}
+	}
 	r.rulebook.Store(next)
 	select {
 	case r.ruled <- struct{}{}:
