@@ -72,6 +72,10 @@ func TestEveryFieldIsRead(t *testing.T) {
 				f.SetZero() // they contradict each other
 			}
 		}
+		if command, ok := m.(*Command); ok {
+			command.Name = "hold"   // only it takes a reason
+			command.SelectedBy = "" // it is not part of the message
+		}
 		v.FieldByName("Op").SetString(strings.ToLower(v.Type().Name()))
 		text, err := json.Marshal(m)
 		if err != nil {
