@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/node"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
@@ -66,6 +67,23 @@ func TestFleetLatchOnShortPress(t *testing.T) {
 		d.awaitHeld(r0)
 		d.awaitStopped(r0)
 		d.awaitState(r0, "clear")
+		d.release(r0)
+	}
+}
+
+// The button exists only while its publisher is connected, which is for less than a tick after the press.
+func TestFleetLatchOnLastPress(t *testing.T) {
+	t.Parallel()
+	d := newDepot(t, 1, buttonLatch("600"))
+	r0 := d.trolleys[0]
+	for range 6 {
+		publisher, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
+		d.must(err)
+		d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
+		publisher.Close()
+		d.awaitHeld(r0)
+		d.until("the button is gone", func() bool { return len(apiList[node.Robot](t, d.active.URL, "robots")) == 1 })
+		d.awaitState(r0, "blind")
 		d.release(r0)
 	}
 }

@@ -200,6 +200,9 @@ func (s *Stage) showEvents(members []Member, frameTime, tick int64) {
 		m := &members[i]
 		if log := s.events[m.Robot]; log != nil && m.Values != nil { // or it is on another timeline
 			m.Values = log.show(m.Values, frameTime-m.Offset, tick)
+			if s.contributors[m.Robot].removed && !log.isWaiting() {
+				s.removeValues(m.Robot)
+			}
 		}
 	}
 }
@@ -231,9 +234,14 @@ func (s *Stage) previewEvents(now time.Duration) *Frame {
 
 func (s *Stage) hasWaitingEvents() bool {
 	for robot, log := range s.events {
-		if c := s.contributors[robot]; c != nil && (len(log.passed) > 0 || len(log.lags) > 0) {
+		if s.contributors[robot] != nil && log.isWaiting() {
 			return true
 		}
 	}
 	return false
+}
+
+// isWaiting reports whether later frames have something to show. The log may be nil.
+func (l *eventLog) isWaiting() bool {
+	return l != nil && (len(l.passed) > 0 || len(l.lags) > 0)
 }

@@ -37,3 +37,25 @@ func TestOnlyOlderBrokerFallsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovedRobotShowsItsLastPress(t *testing.T) {
+	s := NewStage(Config{Reading: true})
+	tick := func(at int64) *Frame {
+		s.Report(Report{Robot: "r0", Kind: Moved, Time: at, Through: at}, 0)
+		var last *Frame
+		for f := s.Next(time.Duration(at) * time.Microsecond); f != nil; f = s.Next(time.Duration(at) * time.Microsecond) {
+			last = f
+		}
+		return last
+	}
+	tick(1_000_000)
+	s.Report(Report{Robot: "button", Kind: Valued, Time: 1_010_000, Values: buttonValues(1_010_000, 1)}, 0)
+	s.Report(Report{Robot: "button", Kind: Valued, Time: 1_020_000, Removed: true}, 0)
+	if v, missing := tick(1_100_000).ValueOf("button", -1, 1); v == nil || v.Number != 1 {
+		t.Errorf("after the removal: got %+v, %+v", v, missing)
+	}
+	tick(1_200_000)
+	if fleet := tick(1_300_000).Fleet; fleet != nil {
+		t.Errorf("the button stays: %+v", fleet)
+	}
+}

@@ -49,6 +49,7 @@ type contributor struct {
 	line     *timeline // of its samples; nil if there was none yet
 	poseless bool      // no pose relates its clock to the stage's, so it follows the main timeline
 	counts   bool      // it is a member of the ticks
+	removed  bool      // it stays only until a frame has shown its last events
 	current  valueSample
 	queue    []valueSample
 	unplaced valueSample // precedes the queue, and waits for the first tick of line
@@ -90,6 +91,7 @@ func (s *Stage) addValues(robot string, values *Values, t *track, shift int64) {
 	}
 	c.line = line
 	c.poseless = t == nil
+	c.removed = false
 	c.push(sample, &s.config)
 }
 
@@ -125,9 +127,16 @@ func (s *Stage) endValues(robot string, t *track) {
 	s.addValues(robot, away, t, 0)
 }
 
+// removeValues forgets a robot. If its events still wait for a frame, it is away until they are shown.
 func (s *Stage) removeValues(robot string) {
+	c := s.contributors[robot]
+	if c != nil && s.events[robot].isWaiting() {
+		s.endValues(robot, nil)
+		c.removed = true
+		return
+	}
 	delete(s.events, robot)
-	if s.contributors[robot] != nil {
+	if c != nil {
 		delete(s.contributors, robot)
 		s.sortedContributors = nil
 	}
