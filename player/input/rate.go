@@ -1,10 +1,33 @@
 package input
 
+import (
+	"path"
+	"strings"
+
+	"callboard/player"
+)
+
+// Describe takes what is known of a topic before its messages. Some topics report events, however
+// evenly they come for a while.
+func (in *Input) Describe(t *player.Topic) {
+	switch strings.Replace(t.Type, "/msg/", "/", 1) {
+	case "rosgraph_msgs/Log", "rcl_interfaces/Log", "rcl_interfaces/ParameterEvent", "lifecycle_msgs/TransitionEvent",
+		"nav2_msgs/BehaviorTreeLog", "nav2_msgs/ParticleCloud":
+		in.isEventTopic = true
+	default:
+		// AMCL publishes only while the robot moves. Steady topics have the same types.
+		name := path.Base(t.Name)
+		in.isEventTopic = name == "amcl_pose" || name == "particlecloud"
+	}
+}
+
 // HasRate reports whether the input reports at a steady rate, rather than with events. A person
 // can press a button a few times in a rhythm, and its contact can bounce.
 func (in *Input) HasRate() bool {
 	stamps := &in.running.period
 	switch {
+	case in.isEventTopic:
+		return false
 	case in.Topic:
 		// A simulated clock advances in steps, so steady messages can have uneven stamps. A burst
 		// within one step is not steady.

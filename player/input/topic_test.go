@@ -3,6 +3,8 @@ package input
 import (
 	"math"
 	"testing"
+
+	"callboard/player"
 )
 
 // TestTopicOnSteppedClock stamps messages with a simulated clock that advances 10 times a second.
@@ -28,5 +30,31 @@ func TestTopicOnSteppedClock(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestEventTopicsRest sends messages at an even rate, as AMCL does while the robot moves.
+func TestEventTopicsRest(t *testing.T) {
+	for topic, rests := range map[player.Topic]bool{
+		{Name: "/r1/amcl_pose", Type: "geometry_msgs/msg/PoseWithCovarianceStamped"}: true,
+		{Name: "/r1/ekf_pose", Type: "geometry_msgs/msg/PoseWithCovarianceStamped"}:  false,
+		{Name: "/rosout", Type: "rcl_interfaces/msg/Log"}:                            true,
+		{Name: "/rosout_agg", Type: "rosgraph_msgs/Log"}:                             true,
+	} {
+		record := &Record{Live: true}
+		in := &Input{Topic: true, Sparse: true}
+		in.Describe(&topic)
+		record.Add(in)
+		for i := range 100 {
+			now := 100 + 0.2*float64(i)
+			record.Take(in, now, now)
+		}
+		record.Advance(200)
+		if current := record.Expiry(in, Need{}).Current(); current != rests {
+			t.Errorf("%s: current after a rest is %v", topic.Name, current)
+		}
+		if record.Expiry(in, Need{Timeout: 10}).Current() {
+			t.Errorf("%s ignores a timeout", topic.Name)
+		}
 	}
 }
