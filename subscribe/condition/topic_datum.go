@@ -105,7 +105,8 @@ func (s shape) usableAs(as Type, text string) error {
 type datum struct {
 	shape
 	value rosdef.Value
-	list  []any // of datum, with chosen
+	list  []any       // of datum, with chosen
+	whole *view.Topic // if the part is a whole message
 }
 
 func datumOfValue(v rosdef.Value) datum { return datum{shape: shape{typ: v.Type()}, value: v} }

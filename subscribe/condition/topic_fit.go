@@ -120,7 +120,7 @@ func (c *checker) shapesOf(n node, shapes map[node][]shape, topics []*player.Top
 // fixedIndexError reports a constant index beyond an array whose length is part of its type.
 func fixedIndexError(n node, owner shape, text string) error {
 	member, ok := n.(*ast.MemberNode)
-	if !ok || owner.kind() != rosdef.Array || owner.typ.Length == 0 {
+	if !ok || owner.kind() != rosdef.Array || owner.chosen || owner.typ.Length == 0 {
 		return nil
 	}
 	if index, fixed := fixedInt(member.Property); fixed && (index >= owner.typ.Length || index < -owner.typ.Length) {
@@ -193,6 +193,9 @@ func topicHint(name string, topics []*player.Topic) string {
 func fieldHint(t *rosdef.Type, name string) string {
 	const maxListed = 12
 	known := t.FieldNames()
+	if view.ComponentType(t) != nil {
+		known = append(known, componentsField)
+	}
 	for _, k := range t.Constants {
 		known = append(known, k.Name)
 	}

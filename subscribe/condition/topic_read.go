@@ -7,10 +7,14 @@ import (
 
 	"callboard/player/problem"
 	"callboard/player/rosdef"
+	"callboard/subscribe/view"
 )
 
 // maxElements is the longest array that a condition may loop over.
 const maxElements = 1 << 20
+
+// componentsField is what diagnostics have besides the fields of their message.
+const componentsField = "components"
 
 // topicError is a message that does not fit the expression which reads it.
 type topicError struct{ message string }
@@ -55,7 +59,9 @@ func (r *topicRead) fromTopic(e *Env) (datum, error) {
 	if err != nil {
 		return datum{}, &topicError{err.Error()}
 	}
-	return r.follow(datumOfValue(message))
+	d := datumOfValue(message)
+	d.whole = latest
+	return r.follow(d)
 }
 
 func (r *topicRead) follow(d datum) (_ datum, err error) {
@@ -80,6 +86,8 @@ func (s *partStep) take(d datum) (datum, error) {
 		return d, err
 	case next.constant != nil:
 		return datum{shape: next}, nil
+	case s.named && next.chosen:
+		return s.components(d, next)
 	case s.named:
 		return datumOfValue(d.value.FieldAt(field)), nil
 	}
@@ -97,6 +105,22 @@ func (s *partStep) take(d datum) (datum, error) {
 	return datumOfValue(d.value.Index(index)), nil
 }
 
+// components returns the latest status of each component of a diagnostics topic.
+func (s *partStep) components(of datum, list shape) (datum, error) {
+	if of.whole == nil {
+		return of, topicErrorf("`%s` is only a part of a message, so it has no `%s`", s.owner, componentsField)
+	}
+	statuses, err := of.whole.Components()
+	if err != nil {
+		return of, &topicError{err.Error()}
+	}
+	d := datum{shape: list, list: make([]any, len(statuses))}
+	for i, status := range statuses {
+		d.list[i] = datumOfValue(status)
+	}
+	return d, nil
+}
+
 // shapeIn returns the shape that the step leads to, and the number of the field if it is one.
 func (s *partStep) shapeIn(owner shape) (next shape, field int, err error) {
 	switch {
@@ -112,6 +136,9 @@ func (s *partStep) shapeIn(owner shape) (next shape, field int, err error) {
 	t := owner.typ
 	if field = t.FieldIndex(s.field); field >= 0 {
 		return shape{typ: t.Fields[field].Type}, field, nil
+	}
+	if status := view.ComponentType(t); status != nil && s.field == componentsField {
+		return shape{typ: status, chosen: true}, 0, nil
 	}
 	if i := slices.IndexFunc(t.Constants, func(k rosdef.Constant) bool { return k.Name == s.field }); i >= 0 {
 		return shape{constant: &t.Constants[i]}, 0, nil

@@ -46,6 +46,9 @@ func (w *TopicWords) addFields(typ *rosdef.Type) {
 		}
 	}
 	typ.Leaves(func(path string, leaf *rosdef.Type) { add(Word{Name: path, Type: leaf.Name}) })
+	if status := view.ComponentType(typ); status != nil {
+		status.Leaves(func(path string, leaf *rosdef.Type) { add(Word{Name: componentsField + "[]." + path, Type: leaf.Name}) })
+	}
 	for _, k := range typ.Constants {
 		add(Word{Name: k.Name, Type: k.Type, Doc: "= " + k.Value})
 	}

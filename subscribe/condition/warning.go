@@ -3,6 +3,7 @@ package condition
 import (
 	"fmt"
 	"math"
+	"path"
 	"slices"
 	"strings"
 
@@ -62,6 +63,8 @@ func (l *linter) Visit(at *node) {
 			l.operands(n.Left, n.Right)
 			l.operands(n.Right, n.Left)
 		}
+	case *ast.MemberNode:
+		l.diagnostics(n)
 	case *ast.CallNode:
 		for _, a := range n.Arguments {
 			l.argument(n.Callee.String(), a)
@@ -73,6 +76,17 @@ func (l *linter) warn(n node, format string, args ...any) {
 	e := l.wrong(n, format, args...)
 	if len(l.warnings) < maxWarnings && !slices.ContainsFunc(l.warnings, func(w Warning) bool { return w.Message == e.Message }) {
 		l.warnings = append(l.warnings, Warning{e.Message, e.Line, e.Column})
+	}
+}
+
+// diagnostics checks for the statuses of one message on the topic that all nodes share. Types are
+// not known yet, so it goes by ROS's name for that topic.
+func (l *linter) diagnostics(n *ast.MemberNode) {
+	owner := l.topic.parts[n.Node]
+	field, named := n.Property.(*ast.StringNode)
+	if owner != nil && named && field.Value == "status" && path.Base(owner.topic) == "diagnostics" {
+		l.warn(field, "`status` has only the latest message, so any healthy node hides another's error: "+
+			"for the latest status of each component, write `%s.%s`", owner.text, componentsField)
 	}
 }
 

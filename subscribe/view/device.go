@@ -54,6 +54,8 @@ type device struct {
 	localizer player.Localizer // of a position device
 	schema    *topicSchema     // of a topic
 
+	components *components // of a diagnostics topic
+
 	// messages are those that what is in the spare view, or the latest, came of,
 	// as Player sends them; kept if anybody wants them.
 	messages []byte
@@ -152,6 +154,7 @@ func (v *device) forget() {
 	v.time = 0
 	v.slip = 0
 	v.messages = nil
+	v.components = nil
 	v.input.Forget()
 }
 

@@ -59,6 +59,8 @@ type Robot struct {
 	several Kinds
 	keeps   bool // the messages that readings came of
 
+	formerComponents map[string]*components // by topic; see keepComponents
+
 	inputs  input.Record
 	arrived float64 // s; see SetArrival
 	changes uint64  // see Changes
@@ -77,6 +79,7 @@ func NewRobot(give func(*Arrival)) *Robot {
 // Up begins a session with these devices. No earlier reading stands.
 func (r *Robot) Up(devices []*player.Device) {
 	r.noteMissing()
+	r.keepComponents()
 	r.devices = nil
 	r.inputs.Clear()
 	r.sorted, r.held, r.have = r.sorted[:0], r.held[:0], 0
@@ -256,6 +259,7 @@ func (r *Robot) Arrive(m player.Reading) {
 
 // fill reads a message into a device's spare view.
 func (r *Robot) fill(v *device, m player.Reading) (ok bool, why Reason) {
+	r.inheritComponents(v)
 	if ok, why = v.fill(m); !ok {
 		return ok, why
 	}

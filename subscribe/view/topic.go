@@ -40,6 +40,8 @@ type Topic struct {
 	data      []byte
 	validated bool
 	err       error
+
+	components *components // of diagnostics
 }
 
 // Message returns the message, or an error that names the topic. The first call validates it.
@@ -83,6 +85,7 @@ func (v *device) learnTopic(t *player.Topic) {
 	v.forget()
 	v.name = TopicInput(t.Name)
 	v.input.Name = v.name
+	v.input.Describe(t)
 	v.schema = &topicSchema{topic: t}
 	v.schema.typ, v.schema.err = TopicType(t)
 }
@@ -91,6 +94,7 @@ func (v *device) fillTopic(t *Topic, m player.Reading) bool {
 	payload, ok := m.Payload.(*iface.TopicData)
 	if ok {
 		*t = Topic{schema: v.schema, data: append(t.data[:0], payload.Data...)}
+		v.takeComponents(t, m.Time)
 	}
 	return ok
 }
