@@ -13,6 +13,9 @@ type feed struct {
 	sessions []*Session
 	parking  parking
 	health   health
+
+	recalling     bool // see Session.Recall
+	repeatsEvents bool // the readings under test are recalled ones
 }
 
 func newFeed(s *Session) *feed {
@@ -48,6 +51,10 @@ func (s *Session) Close() {
 }
 
 func (f *feed) test(a *view.Arrival) {
+	if f.recalling {
+		f.health.take(a)
+		return
+	}
 	isReset := a.Back
 	if isReset {
 		f.health.events.restart()

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/temporal"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -136,8 +137,11 @@ func (h *history) reportExceeded() {
 func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	s, o := h.session, &h.operators[i]
 	if o.Aged != 0 {
-		if o.Aged.Has(a.Kind.Set()) && !a.IsOtherTopic(o.Topics) && h.selects(a, o.Aged) || current && h.find(i, nil) == nil {
+		isAged := o.Aged.Has(a.Kind.Set()) && !a.IsOtherTopic(o.Topics) && h.selects(a, o.Aged)
+		if isAged && !s.feed.repeatsEvents {
 			h.add(i, 0, 0)
+		} else if current && h.find(i, nil) == nil {
+			h.add(i, 0, temporal.Unread)
 		}
 		return
 	}

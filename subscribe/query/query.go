@@ -91,6 +91,8 @@ type Query struct {
 	all      []*subscribe.Subscription // subs and the judge's
 	ids      map[string]int
 	choices  map[player.Interface]Choice
+
+	readsTopics bool
 }
 
 // New compiles what is asked. A wrong condition is a *Problem, and a wrong rule or
@@ -175,7 +177,8 @@ func (q *Query) choose() {
 			q.choices[code] = Whole
 		}
 	}
-	if len(q.Topics()) > 0 {
+	q.readsTopics = len(q.Topics()) > 0
+	if q.readsTopics {
 		q.choices[player.InterfaceTopic] = Whole
 	}
 	if q.choices[player.InterfacePosition2D] == Whole { // a position's pose may come from the localizer

@@ -66,7 +66,8 @@ type Robot struct {
 	uncorrected bool    // its pose is plain odometry
 
 	searched timeRange
-	hasRange bool // searched is that of its world
+	hasRange bool  // searched is that of its world
+	phase    phase // see recall
 
 	pacer      player.Addr // see advance
 	pace       view.Stamps // of pacer
@@ -174,6 +175,9 @@ func (r *Robot) Known(d *player.Device) {
 
 // Arrive takes a message of the robot's data.
 func (r *Robot) Arrive(m player.Reading) {
+	if r.recall(&m) {
+		return
+	}
 	r.resume(m.Time)
 	if r.up && r.searched.contains(m.Time) {
 		r.stamp = m.Time
@@ -186,6 +190,9 @@ func (r *Robot) Arrive(m player.Reading) {
 
 // Pass takes a message of which only the time is needed, see Query.Choose.
 func (r *Robot) Pass(d *player.Device, subtype uint8, time float64) {
+	if r.recall(&player.Reading{Device: d, Subtype: subtype, Time: time}) {
+		return
+	}
 	r.resume(time)
 	if r.up && r.searched.contains(time) {
 		r.stamp = time

@@ -53,6 +53,9 @@ func (r *Robot) present(condition int) float64 {
 
 // reset takes a reset of the robot's clock.
 func (r *Robot) reset(how view.Reset) {
+	if r.session.Recalling() {
+		return
+	}
 	if r.resets++; r.resets == 1 {
 		r.firstReset = how
 	}

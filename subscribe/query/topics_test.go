@@ -64,6 +64,9 @@ func TestWhichMessagesTestACondition(t *testing.T) {
 		{`true`, "", 101, "0"},
 		{`topic("event").data > 2 || topic("speed").data > 0.45`, "rising", 1, "0.5"},
 		{`topic("event").data == 1 && topic("speed").data > 1.45 && position.speed == 0`, "change", 3, "0"},
+		{`age(topic("event")) == 0`, "rising", 3, "1"},
+		{`0.5 > age(topic("event"))`, "rising", 3, "1"},
+		{`age(topic("event")) > 0.45`, "rising", 4, "0.5"},
 		{`age(topic("event")) > 4.95`, "rising", 0, ""},
 		{`age(topic("event")) > 4.55`, "rising", 1, "6.6"},
 		{`delta(topic("speed").data, 1) > 0.5 && topic("event").data != 0`, "rising", 1, "1"},
@@ -134,5 +137,32 @@ func TestTopicsOfAQuery(t *testing.T) {
 	_, verdict := playTopics(t, c)
 	if s := verdict.Measures[0].Statistics; s == nil || s.Count != 2 || s.Mean != 2 {
 		t.Errorf("the measure is %+v", s)
+	}
+}
+
+func TestTopicsBeforeTheRange(t *testing.T) {
+	for _, c := range []struct {
+		condition string
+		from      float64
+		want      []string
+	}{
+		{`topic("event").data == 3`, 8, []string{`{"t":8}`}},
+		{`topic("event").data == 1`, 1.55, []string{`{"t":1.55}`}},
+		{`topic("event").data == 1`, 8, nil},
+		{`topic("event").data == 3 && position.speed == 0`, 8, []string{`{"t":8}`}},
+		{`age(topic("event")) > 1.45`, 8, []string{`{"t":8.5}`}},
+		{`age(topic("event")) < 0.5`, 8, nil},
+		{`topic("speed").data > 1`, 3.05, []string{`{"t":3.1}`}},
+		{`topic("speed").data > 1`, 8, nil},
+	} {
+		spec := protocol.Subscription{ID: "c", Condition: c.condition, Trigger: "rising", Select: map[string]string{"t": "time"}}
+		if got, _ := playTopics(t, query.Config{Subscriptions: []protocol.Subscription{spec}, From: &c.from}); !slices.Equal(got, c.want) {
+			t.Errorf("%s from %v: got %v, want %v", c.condition, c.from, got, c.want)
+		}
+	}
+	rule := query.Rule{Name: "r", When: `topic("event").data > 99`, Expect: query.Never, Timeouts: map[string]float64{"event": 2}}
+	_, verdict := playTopics(t, query.Config{Rules: []query.Rule{rule}, From: new(8.0)})
+	if blind := verdict.Rules[0].Coverage.Blind; len(blind) != 1 || math.Abs(blind[0].Seconds-1.1) > 0.01 {
+		t.Errorf("the rule is blind for %+v, want from 9 s, because its timeout counts from the message at 7 s", blind)
 	}
 }

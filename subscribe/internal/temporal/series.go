@@ -30,7 +30,12 @@ const (
 type Window struct {
 	Function  Function
 	Near, Far float64 // µs
+	// NeedsReading makes Age infinite until its input has had a reading. By default it counts from the first sample.
+	NeedsReading bool
 }
+
+// Unread is the y of a sample that only starts the clock of Age.
+const Unread = 1
 
 // Micros converts seconds to whole microseconds.
 func Micros(seconds float64) float64 { return math.RoundToEven(seconds * 1e6) }
@@ -54,6 +59,7 @@ type Series struct {
 	// Avg, Min and Max: x aggregates the items after the folded ones.
 	// Delta and Moved: the latest sample.
 	// Elapsed: x is the latest sample, y the time of the latest true one.
+	// Age: y is Unread while the input has had no reading.
 	x, y float64
 
 	// folded counts the oldest items, each of which holds the aggregate from itself
@@ -102,6 +108,8 @@ func (s *Series) Add(w *Window, t, x, y float64, b Budget) bool {
 		if s.x = x; x != 0 {
 			s.y = t
 		}
+	case Age:
+		s.y = y
 	}
 	return true
 }
@@ -229,6 +237,9 @@ func (s *Series) Value(w *Window, t float64) float64 {
 			return (t - s.y) / 1e6
 		}
 	case Age:
+		if w.NeedsReading && (!s.started || s.y == Unread) {
+			return math.Inf(1)
+		}
 		if s.started {
 			return (t - s.last) / 1e6
 		}
