@@ -30,13 +30,18 @@ type bagSource struct {
 	guesses []*problem.Problem // warnings that precede the first record
 }
 
-func newBagSource(b *bag, o Options) (*bagSource, error) {
+// newBagSource reports only the guesses about interfaces that reads accepts. With nil, it reports all.
+func newBagSource(b *bag, o Options, reads func(player.Interface) bool) (*bagSource, error) {
 	v, err := b.view(o.SkipFrames)
 	if err != nil {
 		return nil, err
 	}
 	clock := b.findClock(v)
-	s := &bagSource{guesses: b.layoutWarnings(v), tracker: newTracker(), bag: b, converter: v.layout.NewConverter(o.Want)}
+	guesses := v.layout.Warnings
+	if reads != nil {
+		guesses = v.layout.WarningsFor(reads, !o.SkipFrames)
+	}
+	s := &bagSource{guesses: b.warnings(guesses), tracker: newTracker(), bag: b, converter: v.layout.NewConverter(o.Want)}
 	s.track(s.converter.Devices())
 	followed := s.followTopics(v, o.Topics)
 	if s.in, err = b.acquire(); err != nil {
@@ -159,8 +164,9 @@ type bagBlock struct {
 // blockSource reads all sensor topics whatever is chosen, so that reading times do not
 // depend on the query.
 func (b *bag) blockSource(o BlockOptions) (*bagSource, error) {
-	want := func(d *player.Device, _ uint8) bool { return o.Choose(d.Interf) == Whole }
-	return newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames})
+	reads := func(i player.Interface) bool { return o.Choose(i) == Whole }
+	want := func(d *player.Device, _ uint8) bool { return reads(d.Interf) }
+	return newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames}, reads)
 }
 
 func (s *bagSource) fill(k *Block) error {

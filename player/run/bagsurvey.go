@@ -106,8 +106,8 @@ func (b *bag) warning(text string) *problem.Problem {
 	return &problem.Problem{Place: problem.Place{File: b.name}, Warning: true, Message: text}
 }
 
-func (b *bag) layoutWarnings(v *bagView) (all []*problem.Problem) {
-	for _, text := range v.layout.Warnings {
+func (b *bag) warnings(texts []string) (all []*problem.Problem) {
+	for _, text := range texts {
 		all = append(all, b.warning(text))
 	}
 	return all
@@ -119,5 +119,5 @@ func (f *File) Guesses() []*problem.Problem {
 	if f.bag == nil || f.bag.group.survey() != nil { // a Reader reports the error
 		return nil
 	}
-	return f.bag.layoutWarnings(f.bag.full)
+	return f.bag.warnings(f.bag.full.layout.Warnings)
 }

@@ -138,7 +138,7 @@ func (s *mcapSource) damage() (Damage, error) {
 // damage tallies the bag's messages, not its readings, which wait for transforms and so are out
 // of order with the problems.
 func (b *bag) damage(topics func(*player.Topic) bool) (Damage, error) {
-	s, err := newBagSource(b, Options{Want: func(*player.Device, uint8) bool { return true }, Topics: topics})
+	s, err := newBagSource(b, Options{Want: func(*player.Device, uint8) bool { return true }, Topics: topics}, nil)
 	if err != nil {
 		return Damage{}, err
 	}

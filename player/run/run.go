@@ -179,7 +179,7 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	var err error
 	switch f.format {
 	case Bag:
-		s, err = newBagSource(f.bag, o)
+		s, err = newBagSource(f.bag, o, nil)
 	case CARMEN:
 		s, err = newCARMENSource(f, f.raw(), o)
 	case Log:

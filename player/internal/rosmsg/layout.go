@@ -98,8 +98,9 @@ type robot struct {
 // Layout assigns the topics of a bag to robots and devices. It is immutable
 // after Finish.
 type Layout struct {
-	World    string   // of the floor plan; "" without one
-	Warnings []string // about what Finish had to guess
+	World    string               // of the floor plan; "" without one
+	Warnings []string             // about what Finish had to guess
+	concerns map[string][]concern // of each of those
 
 	topics  []*Topic
 	sensors []*Topic

@@ -13,10 +13,41 @@ import (
 // lateChain is the time in ns without a pose from which a robot gets a warning.
 const lateChain = 2e9
 
-func (l *Layout) warnf(format string, values ...any) {
-	if text := fmt.Sprintf(format, values...); !slices.Contains(l.Warnings, text) {
+// concern is what a guess can make wrong: the readings of some interfaces, or only their poses and
+// mounts. The zero value is everything.
+type concern struct {
+	interfaces []player.Interface
+	onlyFrames bool
+}
+
+func mountsOf(interfaces ...player.Interface) concern { return concern{interfaces, true} }
+
+var (
+	basesConcern  = concern{interfaces: []player.Interface{player.InterfacePosition2D}}
+	posesConcern  = mountsOf(player.InterfacePosition2D)
+	framesConcern = mountsOf(player.InterfacePosition2D, player.InterfaceLaser, player.InterfaceSonar)
+)
+
+func (l *Layout) warnf(format string, values ...any) { l.warnOf(concern{}, format, values...) }
+
+func (l *Layout) warnOf(about concern, format string, values ...any) {
+	text := fmt.Sprintf(format, values...)
+	if !slices.Contains(l.Warnings, text) {
 		l.Warnings = append(l.Warnings, text)
 	}
+	if l.concerns == nil {
+		l.concerns = map[string][]concern{}
+	}
+	l.concerns[text] = append(l.concerns[text], about)
+}
+
+// WarningsFor returns the Warnings that matter to a reader of some interfaces, who may need no
+// poses or mounts.
+func (l *Layout) WarningsFor(reads func(player.Interface) bool, usesFrames bool) []string {
+	matters := func(c concern) bool {
+		return c.interfaces == nil || (usesFrames || !c.onlyFrames) && slices.ContainsFunc(c.interfaces, reads)
+	}
+	return slices.DeleteFunc(slices.Clone(l.Warnings), func(text string) bool { return !slices.ContainsFunc(l.concerns[text], matters) })
 }
 
 // list joins the first few names.
@@ -62,7 +93,7 @@ func (l *Layout) warnOfUnrotated() {
 		links = append(links, fmt.Sprintf("%d of %s -> %s", l.unrotated[k], k.parent, k.child))
 	}
 	if len(links) > 0 {
-		l.warnf("transforms with a zero quaternion are skipped, as in tf2: %s", list(links))
+		l.warnOf(framesConcern, "transforms with a zero quaternion are skipped, as in tf2: %s", list(links))
 	}
 }
 
@@ -86,20 +117,21 @@ func (l *Layout) warnOfRobots() {
 		l.warnf("tf has no base frame for %s, so topic namespaces divide the bag into %d robots. No setting changes this; record /tf and /tf_static", list(named), len(l.robots))
 	}
 	if len(ambiguous) > 0 {
-		l.warnf("%s share their tf frames, so topic namespaces tell them apart and their poses follow their Odometry topics. Set origin = [x, y, yaw] in [robot.NAME] to place each", list(ambiguous))
+		l.warnOf(posesConcern, "%s share their tf frames, so topic namespaces tell them apart and their poses follow their Odometry topics. Set origin = [x, y, yaw] in [robot.NAME] to place each", list(ambiguous))
 	}
 	if len(adrift) > 0 && len(adrift)+len(located) > 1 {
-		l.warnf("tf has no map frame for %s, so poses of different robots may not share a frame. Set origin = [x, y, yaw] in [robot.NAME] for each", list(adrift))
+		l.warnOf(posesConcern, "tf has no map frame for %s, so poses of different robots may not share a frame. Set origin = [x, y, yaw] in [robot.NAME] for each", list(adrift))
 	}
 	if maps := l.maps(); len(maps) > 1 {
-		l.warnf("the map frames %s are not connected in tf, so each is a world of its own and robots in different ones have no distance. No setting joins them; record a transform between them", list(maps))
+		l.warnOf(posesConcern, "the map frames %s are not connected in tf, so each is a world of its own and robots in different ones have no distance. No setting joins them; record a transform between them", list(maps))
 	} else if len(trees) > 1 {
-		l.warnf("%s have separate tf topics, whose frames named %s are taken as one. If they differ, set origin = [x, y, yaw] in [robot.NAME]", list(located), maps[0])
+		l.warnOf(posesConcern, "%s have separate tf topics, whose frames named %s are taken as one. If they differ, set origin = [x, y, yaw] in [robot.NAME]", list(located), maps[0])
 	}
 }
 
 func (l *Layout) warnOfMount(t *Topic) {
 	r := t.robot
+	mount := mountsOf(t.Device.Interf)
 	advice := fmt.Sprintf("Set mount = [x, y, yaw] in [%s.device.%q]", r.table(), t.Device.Addr.String())
 	guess := "so the sensor is assumed to face forward from the robot's centre"
 	if l.live != nil {
@@ -107,9 +139,9 @@ func (l *Layout) warnOfMount(t *Topic) {
 	}
 	switch {
 	case len(t.frames) == 0 && t.span.known:
-		l.warnf("%s has no frame_id, %s. %s", t.Name, guess, advice)
+		l.warnOf(mount, "%s has no frame_id, %s. %s", t.Name, guess, advice)
 	case len(t.frames) == maxTopicFrames:
-		l.warnf("%s has %d or more frames; for any further frame, tf is not used, %s. %s", t.Name, maxTopicFrames, guess, advice)
+		l.warnOf(mount, "%s has %d or more frames; for any further frame, tf is not used, %s. %s", t.Name, maxTopicFrames, guess, advice)
 	}
 	for _, name := range t.frames {
 		to := l.mountRoute(t, name)
@@ -118,16 +150,16 @@ func (l *Layout) warnOfMount(t *Topic) {
 			if base == "" {
 				base = "a base frame"
 			}
-			l.warnf("tf has no path from %s to %s, the frame of %s, %s. %s", base, name, t.Name, guess, advice)
+			l.warnOf(mount, "tf has no path from %s to %s, the frame of %s, %s. %s", base, name, t.Name, guess, advice)
 		}
-		l.warnOfRivals(slices.Concat(to.up, to.down), advice)
+		l.warnOfRivals(mount, slices.Concat(to.up, to.down), advice)
 	}
 }
 
-func (l *Layout) warnOfRivals(frames []frame, advice string) {
+func (l *Layout) warnOfRivals(about concern, frames []frame, advice string) {
 	for _, f := range frames {
 		if e := l.frames[f]; e.rival != "" {
-			l.warnf("the tf frame %s has two parents; %s is used and %s is ignored. %s", f.name, e.parent, e.rival, advice)
+			l.warnOf(about, "the tf frame %s has two parents; %s is used and %s is ignored. %s", f.name, e.parent, e.rival, advice)
 		}
 	}
 }
@@ -141,10 +173,10 @@ func (l *Layout) warnOfOdometry(r *robot) {
 			names = append(names, fmt.Sprintf("%s is %s", t.Name, t.Device.Addr))
 		}
 		other := all[slices.IndexFunc(all, func(t *Topic) bool { return t != base })]
-		l.warnf("%s has several Odometry topics (%s), and %s is taken as its base. To choose another, set base = %q in [%s]", r.name, list(names), base.Name, other.Device.Addr.String(), r.table())
+		l.warnOf(basesConcern, "%s has several Odometry topics (%s), and %s is taken as its base. To choose another, set base = %q in [%s]", r.name, list(names), base.Name, other.Device.Addr.String(), r.table())
 	}
 	if l.localized(r) && !isMap(r.root) && !isWorld(r.root) {
-		l.warnf("tf has no frame named map or world above %s, so its pose is in the root frame %s. To use odometry instead, set pose_source = \"odometry\" or origin = [x, y, yaw] in [%s]", r.name, r.root, r.table())
+		l.warnOf(posesConcern, "tf has no frame named map or world above %s, so its pose is in the root frame %s. To use odometry instead, set pose_source = \"odometry\" or origin = [x, y, yaw] in [%s]", r.name, r.root, r.table())
 	}
 }
 
@@ -159,7 +191,7 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 		advice = fmt.Sprintf("To use the Odometry topic instead, set origin = [0, 0, 0] in [%s]", r.table())
 	}
 	frames, readings := l.frames.route(from, r.root).up, t.span
-	l.warnOfRivals(frames, advice)
+	l.warnOfRivals(posesConcern, frames, advice)
 	if l.live != nil {
 		return
 	}
@@ -173,14 +205,14 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 		}
 		late, old := e.first.stamp-readings.first, readings.last-e.last.stamp
 		if distant(late) && distant(old) && (late > 0) != (old > 0) {
-			l.warnf("the stamps of %s -> %s in tf are from another clock than the odometry of %s, so receive times pair them. %s", e.parent, f.name, r.name, advice)
+			l.warnOf(posesConcern, "the stamps of %s -> %s in tf are from another clock than the odometry of %s, so receive times pair them. %s", e.parent, f.name, r.name, advice)
 			continue
 		}
 		if late > lateChain {
-			l.warnf("%s has no pose for its first %.1f s, until tf has %s -> %s. %s", r.name, float64(late)/1e9, e.parent, f.name, advice)
+			l.warnOf(posesConcern, "%s has no pose for its first %.1f s, until tf has %s -> %s. %s", r.name, float64(late)/1e9, e.parent, f.name, advice)
 		}
 		if old > tfWindow {
-			l.warnf("%s -> %s ends in tf %.1f s before the odometry of %s, whose pose continues from the last transform. %s", e.parent, f.name, float64(old)/1e9, r.name, advice)
+			l.warnOf(posesConcern, "%s -> %s ends in tf %.1f s before the odometry of %s, whose pose continues from the last transform. %s", e.parent, f.name, float64(old)/1e9, r.name, advice)
 		}
 	}
 }
