@@ -10,6 +10,7 @@ type Topic struct {
 	Encoding   string `json:"encoding,omitempty"`   // of the messages: "ros1" or "cdr"
 	Definition string `json:"definition,omitempty"` // of the type, followed by those of the types that it uses
 	Problem    string `json:"problem,omitempty"`    // why the messages cannot be decoded; "": they can
+	Foreign    bool   `json:"foreign,omitempty"`    // it is another robot's, so only its absolute name stands for it
 }
 
 // ResolveTopic returns the absolute form of a topic name that may be relative to a namespace.
@@ -25,6 +26,9 @@ func ResolveTopic(namespace, name string) string {
 
 // Relative returns the name within the robot's namespace, or "" if the topic is outside it.
 func (t *Topic) Relative() string {
+	if t.Foreign {
+		return ""
+	}
 	name := strings.TrimPrefix(t.Name, "/")
 	namespace := strings.Trim(t.Namespace, "/")
 	if namespace == "" {

@@ -86,6 +86,8 @@ type playback struct {
 	from, to *flagValue[replay.Point]
 	bags     bagSettings
 	paused   *bool
+
+	sharesTopics bool // see replay.Source
 }
 
 func newPlayback() playback {
@@ -106,6 +108,9 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 	sources, err := p.openRuns(ctx, files, b.bags)
 	if err != nil {
 		return nil, sources, err
+	}
+	for i := range sources {
+		sources[i].SharesTopics = b.sharesTopics
 	}
 	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Paused: *b.paused, Logger: logger})
 	return r, sources, err

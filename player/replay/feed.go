@@ -93,11 +93,7 @@ func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed re
 	}
 	f.several = len(robots) > 1
 	for i, s := range r.cfg.Sources {
-		o := run.Options{Bodies: true, Topics: s.File.TimingTopics()}
-		if s.topicsOnDemand() {
-			o.Topics = openTopics
-		}
-		reader, err := s.File.Reader(o)
+		reader, err := s.File.Reader(run.Options{Bodies: true, Topics: s.topicsOfFeed(openTopics)})
 		if err != nil {
 			f.close()
 			return nil, err

@@ -46,6 +46,9 @@ type Source struct {
 	// Name names the run's robots: the only one is called so, several are called
 	// so with "-" and their own name. Default: as they were recorded.
 	Name string
+	// SharesTopics offers each robot of a ROS bag the topics of the others too. A broker's token
+	// for one robot could then read them. Default: only its own.
+	SharesTopics bool
 }
 
 // Point is a moment of a run: a time since its beginning, or, if Absolute, what

@@ -16,10 +16,8 @@ import (
 
 // withTopics returns the robots of a source with a device for each topic of a ROS bag.
 func withTopics(s Source) ([]run.Robot, error) {
-	if s.File.TimingTopics() != nil { // the survey has them
-		return s.Survey.Robots, nil
-	}
 	topics, err := s.File.TopicDevices(func(*player.Topic) bool { return true })
+	topics = slices.DeleteFunc(topics, func(d *player.Device) bool { return !s.readsOnDemand(d.Annotation.Topic) })
 	robots := slices.Clone(s.Survey.Robots)
 	for i := range robots {
 		r := &robots[i]
@@ -33,16 +31,29 @@ func withTopics(s Source) ([]run.Robot, error) {
 	return robots, err
 }
 
-// topicsOnDemand reports whether the source's topics are read only while they are open.
-func (s Source) topicsOnDemand() bool {
+// readsOnDemand reports whether a topic is offered, but read only while it is open. The survey has
+// those that are always read.
+func (s Source) readsOnDemand(t *player.Topic) bool {
+	if t.Foreign {
+		return s.SharesTopics && s.File.Format() == run.Bag
+	}
 	return s.File.Format() == run.Bag && s.File.TimingTopics() == nil
+}
+
+// topicsOfFeed returns the topics that a feed reads, given those that are open.
+func (s Source) topicsOfFeed(isOpen func(*player.Topic) bool) func(*player.Topic) bool {
+	if s.File.Format() != run.Bag {
+		return nil
+	}
+	always := s.File.TimingTopics()
+	return func(t *player.Topic) bool { return always != nil && always(t) || isOpen(t) && s.readsOnDemand(t) }
 }
 
 // countTopic notes that a device was opened (1) or closed (-1).
 func (p *Port) countTopic(a player.Addr, change int) {
 	d := p.byKey[key{a.Interf, a.Index}]
 	r := p.replay
-	if d == nil || d.first.Topic == nil || !r.cfg.Sources[p.Source].topicsOnDemand() {
+	if d == nil || d.first.Topic == nil || !r.cfg.Sources[p.Source].readsOnDemand(d.first.Topic) {
 		return
 	}
 	name := d.first.Topic.Name
@@ -102,7 +113,7 @@ type skipped struct {
 }
 
 // takeMessage adds a message unless it was sent or is not wanted. Of the messages of a
-// bag's topic that a seek or a change of feed skips, the last is sent all the same,
+// bag's topic that From, a seek or a change of feed skips, the last is sent all the same,
 // because it is the topic's value until the next one.
 func (f *feed) takeMessage(b *batch, s *source, wanted bool) {
 	rec := s.record
@@ -124,9 +135,8 @@ func (f *feed) takeMessage(b *batch, s *source, wanted bool) {
 		f.encode(b, s, rec, s.line, number)
 		return
 	}
-	inPart := s.line >= f.replay.cfg.From.at(f.first, s.line)
-	if rec.Device.Interf == player.InterfaceTopic && s.isBag && inPart && !f.started {
-		line := s.line
+	if rec.Device.Interf == player.InterfaceTopic && s.isBag && !f.started {
+		line := max(s.line, f.replay.cfg.From.at(f.first, s.line))
 		if catchingUp {
 			line = f.resumed.line
 		}

@@ -13,7 +13,9 @@ import (
 
 // startBag replays a bag whose odometry runs from 100 s at 5 Hz. Its topic 2, /r1/lift,
 // has four messages, of which the second and third are at 103.22 and 103.92 s.
-func startBag(t *testing.T) *rig {
+func startBag(t *testing.T) *rig { return startBagFrom(t, replay.Point{}) }
+
+func startBagFrom(t *testing.T, from replay.Point) *rig {
 	f, err := run.Open("../../testdata/bags/topics.mcap")
 	if err != nil {
 		t.Fatal(err)
@@ -22,7 +24,7 @@ func startBag(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := start(t, replay.Config{Sources: []replay.Source{{File: f, Survey: survey}}, Speed: 1})
+	g := start(t, replay.Config{Sources: []replay.Source{{File: f, Survey: survey}}, Speed: 1, From: from})
 	g.foreign = true
 	return g
 }
@@ -57,6 +59,17 @@ func TestSeekSendsLatestTopicMessage(t *testing.T) {
 		g.replay.Seek(6 * time.Second)
 		lift := g.read(0, isLift)
 		passes(time.Minute)
+		if got := fmt.Sprintf("%.2f", lift.times()); got != "[103.92]" {
+			t.Errorf("the topic gave %s, want its last message before 106 s", got)
+		}
+	})
+}
+
+func TestFromSendsLatestTopicMessage(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		g := startBagFrom(t, replay.Point{Set: true, Seconds: 6})
+		lift := g.read(0, isLift)
+		passes(time.Second)
 		if got := fmt.Sprintf("%.2f", lift.times()); got != "[103.92]" {
 			t.Errorf("the topic gave %s, want its last message before 106 s", got)
 		}

@@ -81,12 +81,13 @@ func (b *bag) topicDevices(v *bagView, t *rosbag.Topic) []*player.Device {
 	if !numbered {
 		return nil
 	}
-	return v.layout.TopicDevices(v.topics[keyOf(t)], index)
+	ours := v.topics[keyOf(t)]
+	return append(v.layout.TopicDevices(ours, index), v.layout.ForeignTopicDevices(ours, index)...)
 }
 
 // TopicDevices returns a device of player.InterfaceTopic for each topic of a ROS
-// bag and each robot that has it. Only the topics that describe accepts have their
-// Definition or Problem. Other formats return none.
+// bag and each robot. It is Foreign if the robot does not have the topic. Only the topics
+// that describe accepts have their Definition or Problem. Other formats return none.
 func (f *File) TopicDevices(describe func(*player.Topic) bool) (all []*player.Device, err error) {
 	if f.bag == nil {
 		return nil, nil

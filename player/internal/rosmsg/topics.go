@@ -44,15 +44,32 @@ func (l *Layout) owners(t *Topic) []*robot {
 // robot that has it. The caller adds a Definition or Problem to their descriptions.
 func (l *Layout) TopicDevices(t *Topic, index uint16) (devices []*player.Device) {
 	for _, r := range l.owners(t) {
-		devices = append(devices, &player.Device{
-			Addr:       player.Addr{Robot: r.port, Interf: player.InterfaceTopic, Index: index},
-			Robot:      r.name,
-			World:      r.world,
-			Driver:     driverName,
-			Annotation: player.Annotation{Topic: &player.Topic{Name: t.Name, Namespace: r.namespace, Type: t.Type, Encoding: t.Encoding}},
-		})
+		devices = append(devices, r.topicDevice(t, index))
 	}
 	return devices
+}
+
+// ForeignTopicDevices is TopicDevices for the robots that do not have the topic.
+func (l *Layout) ForeignTopicDevices(t *Topic, index uint16) (devices []*player.Device) {
+	owners := l.owners(t)
+	for _, r := range l.robots {
+		if !slices.Contains(owners, r) {
+			d := r.topicDevice(t, index)
+			d.Annotation.Topic.Foreign = true
+			devices = append(devices, d)
+		}
+	}
+	return devices
+}
+
+func (r *robot) topicDevice(t *Topic, index uint16) *player.Device {
+	return &player.Device{
+		Addr:       player.Addr{Robot: r.port, Interf: player.InterfaceTopic, Index: index},
+		Robot:      r.name,
+		World:      r.world,
+		Driver:     driverName,
+		Annotation: player.Annotation{Topic: &player.Topic{Name: t.Name, Namespace: r.namespace, Type: t.Type, Encoding: t.Encoding}},
+	}
 }
 
 // HasSensors reports whether any robot has a device besides its topics.
@@ -115,7 +132,8 @@ type topicDevice struct {
 func (c *Converter) Follow(t *Topic, messageType *rosdef.Type, devices []*player.Device) {
 	f := &followed{messageType: messageType}
 	for _, d := range devices {
-		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats}
+		// Another robot's stamps must not move this one's clock.
+		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats || d.Annotation.Topic.Foreign}
 		f.devices = append(f.devices, &topicDevice{device: d, clock: clock})
 	}
 	c.followed[t] = f
