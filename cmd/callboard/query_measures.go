@@ -9,7 +9,6 @@ import (
 	"callboard/bridge/search"
 	"callboard/cmd/callboard/internal/experiment"
 	"callboard/cmd/callboard/internal/safetext"
-	"callboard/player/run"
 	"callboard/subscribe"
 	"callboard/subscribe/query"
 
@@ -91,6 +90,7 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 	identity, motions := q.identifyRun(v)
 	total := experiment.RobotResult{Measured: experiment.NewMeasured(v.Measures[:len(m.asked)])}
 	var robots []experiment.RobotResult
+	allReportStalls := true
 	for _, judged := range v.Robots {
 		if !subscribe.MatchesAny(q.robots, judged.Name) {
 			continue
@@ -99,7 +99,11 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 		robot := experiment.NewRobotResult(judged, v.Rules)
 		if motion, known := motions[judged.Name]; known {
 			robot.Distance = new(experiment.Millimetres(motion.Distance))
-			robot.Collisions = &motion.Collisions
+			if motion.lacksStall {
+				allReportStalls = false
+			} else {
+				robot.Collisions = &motion.Collisions
+			}
 			total.Distance = cmp.Or(total.Distance, new(0.0))
 			total.Collisions = cmp.Or(total.Collisions, new(0))
 			*total.Distance += motion.Distance
@@ -109,6 +113,9 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 	}
 	if len(robots) == 0 {
 		return fmt.Errorf("there is no robot to measure; %s", q.there())
+	}
+	if !allReportStalls {
+		total.Collisions = nil
 	}
 	if total.Distance != nil {
 		*total.Distance = experiment.Millimetres(*total.Distance)
@@ -127,7 +134,7 @@ func (q *querier) addMeasured(result *search.Result, states *ruleStates) error {
 
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
-func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]run.Motion) {
+func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]reportedMotion) {
 	identity := recordedRun{File: q.current.Name(), World: q.scenario.Name, Parameters: map[string]any{}, Outcome: query.Pass, Source: fromReadings}
 	if decisive := v.Decisive(); decisive != nil {
 		identity.Outcome = decisive.Outcome
@@ -142,18 +149,18 @@ func (q *querier) identifyRun(v *query.Verdict) (recordedRun, map[string]run.Mot
 		identity.Seed = &trial.Seed
 		maps.Copy(identity.Parameters, trial.Parameters)
 	}
-	motions := map[string]run.Motion{}
+	motions := map[string]reportedMotion{}
 	if trial != nil && !q.from.Set && !q.to.Set {
 		identity.Source = fromSimulator
 		for _, motion := range trial.Robots {
-			motions[motion.Robot] = motion
+			motions[motion.Robot] = reportedMotion{Motion: motion}
 		}
 		return identity, motions
 	}
 	for _, robot := range slices.Sorted(maps.Keys(q.measures.motions)) {
 		reported := q.measures.motions[robot]
 		if reported.started {
-			motions[robot] = reported.Motion
+			motions[robot] = *reported
 		}
 		if reported.jumps > 0 {
 			q.warn(fmt.Sprintf("the distance of %s leaves out %s of its odometry", robot, plural(reported.jumps, "jump")))

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"callboard/cmd/callboard/internal/runs"
+	"callboard/player"
 	"callboard/player/run"
 	"callboard/subscribe/query"
 	"callboard/subscribe/view"
@@ -22,6 +23,7 @@ type reportedMotion struct {
 	x, y, time float64 // of the latest finite position
 	stalled    bool
 	jumps      int
+	lacksStall bool // its base does not report stalls, so Collisions means nothing
 }
 
 func (m *reportedMotion) observe(a *view.Arrival) {
@@ -29,6 +31,7 @@ func (m *reportedMotion) observe(a *view.Arrival) {
 		return
 	}
 	p := a.Now.Position
+	m.lacksStall = m.lacksStall || a.Device.Annotation.Unreported&player.UnreportedStall != 0
 	if p.Stall && !m.stalled {
 		m.Collisions++
 	}
