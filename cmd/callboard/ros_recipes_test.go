@@ -1,0 +1,101 @@
+//go:build unix
+
+package main
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func recipeString(s string) []byte {
+	return append(binary.LittleEndian.AppendUint32(nil, uint32(len(s))), s...)
+}
+
+// recipeHeader returns a ROS 1 header without a frame.
+func recipeHeader(stamp int64) []byte {
+	header, _ := binary.Append(nil, binary.LittleEndian, []uint32{0, uint32(stamp / 1e9), uint32(stamp % 1e9), 0})
+	return header
+}
+
+func TestROSRecipeDiagnosticsLimit(t *testing.T) {
+	const rule = `[[rule]]
+name = "driver-error"
+when = 'any(topic("/diagnostics").components, .level >= 2)'
+for = 0.3
+limit = { speed = 0 }
+`
+	d := driveTwistBase(t, withInput+rule)
+	var motorLevel atomic.Int32
+	sent := 0
+	repeatROS(t, d.base.Bridge, "/diagnostics", "diagnostic_msgs/DiagnosticArray", func(stamp int64) []byte {
+		sent++
+		status := append([]byte{0}, recipeString("lidar")...)
+		if sent%2 == 0 {
+			status = append([]byte{byte(motorLevel.Load())}, recipeString("motor")...)
+		}
+		return slices.Concat(recipeHeader(stamp), []byte{1, 0, 0, 0}, status, make([]byte, 12))
+	})
+	d.base.change(func(s *baseState) { s.input = -0.25 })
+	d.base.awaitSpeed(-0.25)
+	motorLevel.Store(2)
+	d.base.awaitSpeed(0)
+	d.base.keepsSpeed(0, 20)
+	motorLevel.Store(0)
+	d.base.awaitSpeed(-0.25)
+}
+
+func TestROSRecipeLocalizerLimit(t *testing.T) {
+	const rule = `[[rule]]
+name = "lost"
+when = 'topic("amcl_pose").pose.covariance[0] > 0.25'
+for = 0.2
+limit = { speed = 0 }
+`
+	d := driveTwistBase(t, withInput+rule)
+	d.base.Advertise("/amcl_pose", "geometry_msgs/PoseWithCovarianceStamped")
+	localize := func(variance float64) {
+		pose := make([]byte, 8*(7+36))
+		binary.LittleEndian.PutUint64(pose[8*6:], math.Float64bits(1))
+		binary.LittleEndian.PutUint64(pose[8*7:], math.Float64bits(variance))
+		d.base.Publish("/amcl_pose", append(recipeHeader(time.Now().UnixNano()), pose...))
+	}
+	until(t, "the pose is read", func() bool { return d.base.Subscribed("/amcl_pose") })
+	ticks := time.Tick(50 * time.Millisecond)
+	for range 30 { // as while the robot moves
+		<-ticks
+		localize(0.01)
+	}
+	d.base.change(func(s *baseState) { s.input = -0.25 })
+	d.base.awaitSpeed(-0.25)
+	d.base.keepsSpeed(-0.25, 40)
+	localize(1)
+	d.base.awaitSpeed(0)
+}
+
+func TestROSRecipesInView(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ bag, from, robot, condition string }{
+		{"two-robots.mcap", "0", "r1", `topic("/r2/cmd_vel").linear.x > topic("/r1/cmd_vel").linear.x`},
+		{"events.mcap", "10", "robot", `topic("estop").data && position.speed > 0.1 && time < 125`},
+		{"two-publishers.mcap", "6", "robot", `any(topic("/diagnostics").components, .level >= 2) && len(topic("/diagnostics").components) == 2`},
+	} {
+		t.Run(c.bag, func(t *testing.T) {
+			r := newReloadRig(t)
+			bag, err := filepath.Abs("../../testdata/bags/" + c.bag)
+			r.must(err)
+			address := r.address()
+			viewer := &reloadable{reloadRig: r, url: fmt.Sprint("http://", address)}
+			viewer.process, viewer.lineLog = r.start("view", bag, "--from", c.from, "--listen", address)
+			viewer.await(1, `http://`)
+			client := viewer.client("")
+			client.subscribe("recipe", c.robot, c.condition)
+			client.state(1, "recipe", true)
+		})
+	}
+}
