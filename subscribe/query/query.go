@@ -45,7 +45,7 @@ type Config struct {
 	// ticks need not be looked for after each reading.
 	Stepped bool
 	// From and To bound the readings' times, in s; nil: no bound. What is
-	// outside is as if it had not been recorded.
+	// outside is as if it had not been recorded, except that a topic's last earlier message is still current.
 	From, To *float64
 	// RelativeFrom and RelativeTo are like From and To, but count from the start of each world.
 	RelativeFrom, RelativeTo *float64
