@@ -65,7 +65,7 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 		case d.Stale:
 			l = condition.Lack{Cause: condition.Stale, Of: d.Name}
 		case !d.Read && l.Cause == "":
-			l = condition.Lack{Cause: condition.NoReading, Of: d.Name}
+			l = condition.Lack{Cause: condition.NoReading, Of: d.Name, Why: d.Problem}
 		}
 	}
 	return l

@@ -143,9 +143,13 @@ func (s *Subscription) validityLack(from *Supply) condition.Lack {
 				continue
 			}
 			samples := from.Validity[d.Name]
-			if samples != nil && samples.finding(&need.Need) == view.Invalid && s.NeedsDevice(from.Sight, d) {
-				return need.Unmet(d.Name)
+			if samples == nil || samples.finding(&need.Need) != view.Invalid || !s.NeedsDevice(from.Sight, d) {
+				continue
 			}
+			if samples[1].LacksDirection(&need.Need) {
+				return condition.Unmounted(d.Name)
+			}
+			return need.Unmet(d.Name)
 		}
 	}
 	return condition.Lack{}

@@ -32,6 +32,9 @@ type Lack struct {
 
 // String describes the lack for people, such as "no bumper".
 func (l Lack) String() string {
+	if l == Unmounted(l.Of) {
+		return "the mount of " + l.Of + " is unknown (" + l.Why + ")"
+	}
 	if l.Why != "" && l.Cause != OtherRobot {
 		return Lack{Cause: l.Cause, Of: l.Of}.String() + " (" + l.Why + ")"
 	}

@@ -46,6 +46,11 @@ func (n *Need) Unmet(device string) Lack {
 	return Lack{Cause: NoValue, Of: n.Kind.String() + "." + n.Field}
 }
 
+// Unmounted returns the lack of a scanner or sonar whose direction is unknown.
+func Unmounted(device string) Lack {
+	return Lack{Cause: Unseen, Of: device, Why: "publish its transform on tf, or set its mount"}
+}
+
 // Uncovered returns the lack of a robot none of whose devices covers the need.
 func (n *Need) Uncovered() Lack {
 	if n.IsScan() {
@@ -169,6 +174,8 @@ func (e *Env) lackOf(n *Need) Lack {
 	switch finding := n.Check(e.stateOf(n)); {
 	case finding == view.Valid, finding == view.Invalid && n.sampled:
 		return Lack{}
+	case finding == view.Invalid && e.Devices != nil && n.IsScan() && n.LacksDirection(e.stateOf(n)):
+		return Unmounted(e.Devices.NameOf(n.Kind))
 	case finding == view.Invalid && e.Devices == nil:
 		return n.Unmet(n.Kind.String())
 	case finding == view.Invalid:

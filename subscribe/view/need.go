@@ -195,6 +195,11 @@ func (v *Validity) Check(n *Need) Finding {
 	return Valid
 }
 
+// LacksDirection reports whether a need depends on the unknown mount of the reading's sensor.
+func (v *Validity) LacksDirection(n *Need) bool {
+	return n.directed && v.Beams != nil && v.Beams.Unmounted
+}
+
 // Validities yields the name of each device that has a reading, and that reading's validity.
 func (r *Robot) Validities(yield func(string, Validity) bool) {
 	var s State

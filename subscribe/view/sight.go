@@ -23,6 +23,7 @@ type Source struct {
 	Directions Directions `json:"directions,omitzero"` // of a laser or sonar
 	Topic      string     `json:"topic,omitempty"`     // the absolute name of a ROS topic
 	Namespace  string     `json:"namespace,omitempty"` // of the robot, with Topic
+	Problem    string     `json:"problem,omitempty"`   // why the messages of Topic cannot be decoded
 }
 
 // Sight returns what the robot supplies.
@@ -35,6 +36,7 @@ func (r *Robot) Sight() (s Sight) {
 		if v.usable && v.kind == KindTopic {
 			source := &s.Devices[len(s.Devices)-1]
 			source.Topic = v.schema.topic.Name
+			source.Problem = v.schema.topic.Problem
 			source.Namespace = v.schema.topic.Namespace
 		}
 	}

@@ -53,7 +53,7 @@ func (in *neededInput) lack(fault input.Fault) condition.Lack {
 	case in.kind == view.KindNearest:
 		return condition.Lack{Cause: condition.NoPose}
 	case fault == input.Unread:
-		return condition.Lack{Cause: condition.NoReading, Of: in.Name}
+		return condition.Lack{Cause: condition.NoReading, Of: in.Name, Why: in.source.Problem}
 	case fault == input.Stale:
 		return condition.Lack{Cause: condition.Stale, Of: in.Name}
 	}

@@ -106,6 +106,8 @@ func (w *watch) lack() condition.Lack {
 		return condition.Lack{}
 	case unknown && missing.Cause == condition.NoDevice:
 		return missing
+	case unknown && missing.Cause == condition.NoReading && missing.Why != "": // none will come
+		return missing
 	case w.supply.outdated.Cause != "" && !holdsAnyway:
 		return w.supply.outdated
 	case !unknown && !w.test.holds:
