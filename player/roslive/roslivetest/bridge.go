@@ -20,6 +20,8 @@ type Config struct {
 	ROS2         bool     // it uses CDR and the subprotocol of version 3
 	Capabilities []string // nil: clientPublish and connectionGraph
 	TLS          bool
+	SDK          bool          // its first connection graph is empty, as in foxglove_bridge 3; see also Throttle
+	PongDelay    time.Duration // of each answer to a ping
 	// Published takes each message of a client, on that client's goroutine.
 	Published func(topic, schemaName string, data []byte)
 }
@@ -36,6 +38,8 @@ type client struct {
 	socket        *websocket.Conn
 	subscriptions map[uint32]uint32 // channel ids by subscription id
 	advertised    map[uint32]channel
+	backlog       [][]byte // see Throttle
+	credit        float64  // messages that may be sent
 }
 
 // Bridge is a running server. Its methods are safe for concurrent use.
@@ -52,6 +56,7 @@ type Bridge struct {
 	lastID   uint32
 	latched  map[uint32][][]byte
 	graph    []map[string]any
+	withheld float64 // share of the messages
 }
 
 // New starts a Bridge, which ends with the test.
@@ -94,7 +99,12 @@ func (b *Bridge) serve(w http.ResponseWriter, r *http.Request) {
 	socket.SetPingHandler(func(payload string) error {
 		b.stalled.RLock()
 		defer b.stalled.RUnlock()
-		return socket.WriteControl(websocket.PongMessage, []byte(payload), time.Time{})
+		pong := func() error { return socket.WriteControl(websocket.PongMessage, []byte(payload), time.Time{}) }
+		if b.config.PongDelay == 0 {
+			return pong()
+		}
+		time.AfterFunc(b.config.PongDelay, func() { _ = pong() })
+		return nil
 	})
 	c := &client{socket: socket, subscriptions: map[uint32]uint32{}, advertised: map[uint32]channel{}}
 	b.mu.Lock()
@@ -134,7 +144,7 @@ func (b *Bridge) takeText(c *client, frame []byte) {
 	for _, s := range o.Subscriptions {
 		c.subscriptions[s.ID] = s.ChannelID
 		for _, data := range b.latched[s.ChannelID] {
-			c.deliver(s.ID, time.Now().UnixNano(), data)
+			b.deliver(c, s.ID, time.Now().UnixNano(), data)
 		}
 	}
 	for _, id := range o.SubscriptionIDs {
@@ -147,14 +157,27 @@ func (b *Bridge) takeText(c *client, frame []byte) {
 		delete(c.advertised, id)
 	}
 	if o.Op == "subscribeConnectionGraph" {
-		_ = c.socket.WriteJSON(graphUpdate(b.graph))
+		b.sendGraph(c)
 	}
 }
 
-func (c *client) deliver(subscription uint32, received int64, data []byte) {
+func (b *Bridge) sendGraph(c *client) {
+	if !b.config.SDK {
+		_ = c.socket.WriteJSON(graphUpdate(b.graph))
+		return
+	}
+	_ = c.socket.WriteJSON(graphUpdate(nil))
+	time.AfterFunc(time.Second, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		_ = c.socket.WriteJSON(graphUpdate(b.graph))
+	})
+}
+
+func (b *Bridge) deliver(c *client, subscription uint32, received int64, data []byte) {
 	frame := binary.LittleEndian.AppendUint32([]byte{1}, subscription)
 	frame = binary.LittleEndian.AppendUint64(frame, uint64(received))
-	_ = c.socket.WriteMessage(websocket.BinaryMessage, append(frame, data...))
+	c.queue(append(frame, data...), b.withheld)
 }
 
 func (b *Bridge) broadcast(operation map[string]any) {
@@ -203,7 +226,7 @@ func (b *Bridge) PublishAt(topic string, received int64, data []byte) {
 	for c := range b.clients {
 		for subscription, subscribed := range c.subscriptions {
 			if subscribed == id {
-				c.deliver(subscription, received, data)
+				b.deliver(c, subscription, received, data)
 			}
 		}
 	}
