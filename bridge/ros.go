@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/internal/members"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/roslive"
@@ -36,7 +37,7 @@ func ROSConfig(c *config.Config, table config.ROS) roslive.Config {
 			poses[name] = setting
 		}
 	}
-	return roslive.Config{Address: table.Address, Robot: table.Robot, TLS: table.TLS, Poses: poses}
+	return roslive.Config{Address: table.Address, Robot: table.Robot, Namespace: table.Namespace, TLS: table.TLS, Poses: poses}
 }
 
 // isConfigured reports whether a [[player]] or [[ros]] names a robot.
@@ -100,7 +101,22 @@ func (b *Bridge) rosSource(c *config.Config, table config.ROS, old *rosSource) *
 		default:
 		}
 	}
-	return &rosSource{Source: roslive.New(reading), table: table, poses: reading.Poses}
+	next := &rosSource{Source: roslive.New(reading), table: table, poses: reading.Poses}
+	if old != nil {
+		identities, _ := old.Identities()
+		for robot, identity := range identities {
+			_ = next.Remember(robot, identity) // it has just been encoded
+		}
+	}
+	return next
+}
+
+// rosBridges returns the bridges of the current settings.
+func (b *Bridge) rosBridges() (all []members.Bridge) {
+	for _, s := range b.settings.Load().ros {
+		all = append(all, members.Bridge{Address: s.table.Address, Robot: s.table.Robot, World: s.table.World, Source: s.Source})
+	}
+	return all
 }
 
 // runROS reads the bridges, and adds their robots as they appear, until ctx ends.
@@ -125,6 +141,9 @@ func (b *Bridge) runROS(ctx context.Context) {
 func (b *Bridge) reviewROSRobots() {
 	b.reloading.Lock()
 	defer b.reloading.Unlock()
+	if l := b.newest; l != nil && l.robots != nil {
+		l.robots.Memory().NoteChange()
+	}
 	old := b.settings.Load()
 	next, refused := old.WithROSRobots(foundRobots(old.ros), old.Players)
 	sameRobot := func(p, q config.Player) bool { return p.Address == q.Address && p.Robot == q.Robot }
@@ -167,6 +186,7 @@ func (s *settings) sourceOf(p config.Player) *rosSource {
 
 // attach makes a server read and drive its robot through the source.
 func (s *rosSource) attach(server *robots.Server, refused func() []string) {
+	server.ROSSource = s.Source
 	server.Dial = s.Dialer(server.Robot)
 	server.Drive = func(robot string) robots.Drive { return s.Drive(robot) }
 	server.ROS = func(robot string) *roslive.Report {

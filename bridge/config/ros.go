@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -19,6 +20,7 @@ import (
 type ROS struct {
 	Address    string // ws:// or wss://
 	Robot      string // the name of its only robot; "": its robots are named as in a bag
+	Namespace  string // selects the robot, such as "/r1"; it needs Robot, for which a file has a default
 	World      string // "" if not known
 	CAFile     string // PEM certificates to trust for wss://; "": those of the system
 	Output     string // the topic that the base obeys; "": the robots are read-only
@@ -110,6 +112,12 @@ func (c *Config) FindsRobots() bool {
 func (t *table) ros() (r ROS) {
 	t.text("address", &r.Address)
 	t.text("robot", &r.Robot)
+	t.text("namespace", &r.Namespace)
+	if r.Namespace != "" {
+		inner := strings.Trim(r.Namespace, "/")
+		r.Namespace = "/" + inner
+		r.Robot = cmp.Or(r.Robot, strings.ReplaceAll(inner, "/", "-"), "robot")
+	}
 	t.text("world", &r.World)
 	t.filePath("ca_file", &r.CAFile)
 	t.text("output", &r.Output)
@@ -138,6 +146,11 @@ func (k *checks) rosBridges() {
 				k.say(key+".robot", fmt.Sprintf("robot %q is defined twice; expected a unique name", r.Robot))
 			}
 			names = append(names, r.Robot)
+		}
+		if r.Namespace != "/" && topicProblem(r.Namespace) != "" {
+			k.say(key+".namespace", fmt.Sprintf(`%q is not a ROS namespace; expected a name such as "/r1", or "/"`, problem.Short(r.Namespace)))
+		} else if r.Namespace != "" && r.Robot == "" {
+			k.say(key+".namespace", "selects a robot without a name; expected robot too")
 		}
 		if _, err := r.TLS(); err != nil {
 			k.say(key+".ca_file", err.Error())

@@ -12,14 +12,16 @@ func TestROSProblems(t *testing.T) {
 	const table = "[[ros]]\naddress = \"ws://robot:8765\"\n"
 	const player = "[[player]]\naddress = \"lab:6665\"\nrobot = \"r0\"\n"
 	for text, want := range map[string]string{
-		"[[ros]]":                           "ros[0].address: is missing",
-		"[[ros]]\naddress = \"robot:8765\"": "2:1: ros[0].address: \"robot:8765\" is not a WebSocket address",
-		table + table:                       "4:1: ros[1].address: \"ws://robot:8765\" is listed twice",
-		table + "robot = \"r0\"\n" + player: "ros[0].robot: robot \"r0\" is defined twice",
-		table + "input = \"cmd_vel\"":       "ros[0].input: has no output",
-		table + "output = \"cmd vel\"":      "ros[0].output: \"cmd vel\" is not a ROS topic",
-		table + "outptu = \"a\"":            "expected perhaps output",
-		table + "ca_file = \"missing.pem\"": "ros[0].ca_file",
+		"[[ros]]":                               "ros[0].address: is missing",
+		"[[ros]]\naddress = \"robot:8765\"":     "2:1: ros[0].address: \"robot:8765\" is not a WebSocket address",
+		table + table:                           "4:1: ros[1].address: \"ws://robot:8765\" is listed twice",
+		table + "robot = \"r0\"\n" + player:     "ros[0].robot: robot \"r0\" is defined twice",
+		table + "input = \"cmd_vel\"":           "ros[0].input: has no output",
+		table + "output = \"cmd vel\"":          "ros[0].output: \"cmd vel\" is not a ROS topic",
+		table + "namespace = \"r 1\"":           "ros[0].namespace: \"/r 1\" is not a ROS namespace",
+		table + "namespace = \"r0\"\n" + player: "robot \"r0\" is defined twice",
+		table + "outptu = \"a\"":                "expected perhaps output",
+		table + "ca_file = \"missing.pem\"":     "ros[0].ca_file",
 
 		table + "output = \"/cmd_vel\"\ninput = \"cmd_vel\"":        "ros[0].input: equals output",
 		table + "output = \"a\"\noutput_type = \"twist\"":           "expected \"Twist\" or \"TwistStamped\"",

@@ -98,7 +98,11 @@ func (s *session) advance(now float64) {
 		r.advance(now)
 		wantsClock = wantsClock || r.core.WantsRoundTrip() || r.delayed && r.matching.Inputs().WantsRoundTrip()
 	}
-	if wantsClock && s.client != nil {
+	switch {
+	case !wantsClock || s.client == nil:
+	case s.server.ROSSource != nil:
+		s.server.ROSSource.Ping(s.server.Robot, s.takePong)
+	default:
 		s.client.AskClock()
 	}
 }
@@ -135,6 +139,15 @@ func (r *robot) warnOfClocks() {
 func (s *session) takeClock(asked time.Time, serverClock float64) {
 	s.testing.Lock()
 	defer s.testing.Unlock()
+	if s.server.ROSSource != nil {
+		s.takeROSClock(asked, serverClock)
+	} else {
+		s.takeRoundTrip(asked, serverClock)
+	}
+}
+
+// takeRoundTrip requires the testing lock.
+func (s *session) takeRoundTrip(asked time.Time, serverClock float64) {
 	sent := s.owner.config.Clock.SecondsAt(asked)
 	for _, r := range s.robots {
 		r.core.RoundTrip(sent, serverClock)

@@ -46,8 +46,14 @@ func (m Memory) Keys() (all []string) {
 		}
 		s.testing.Unlock()
 	}
+	for _, bridge := range m.rosBridges() {
+		all = append(all, bridge.Keys(m.robots.rulebook.Load().dependsOn)...)
+	}
 	return all
 }
+
+// NoteChange reports that Keys may have changed.
+func (m Memory) NoteChange() { m.robots.supplyChanges.Add(1) }
 
 func (r *robot) appendKeys(all []string) []string {
 	id, isStored := r.identity()
@@ -71,6 +77,9 @@ func (m Memory) Restore(keys []string) {
 		r, _ := members.Parse(key) // any other key matches no robot
 		sensors[r.Sensor.Of] = append(sensors[r.Sensor.Of], r.Sensor.Source)
 		forgotten[r.Forgotten] = true
+	}
+	for _, stored := range members.ROSRobots(keys) {
+		m.restoreROS(stored)
 	}
 	for _, s := range m.robots.now().players {
 		s.testing.Lock()
@@ -122,7 +131,12 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one.session.client == nil {
 		return dropped, isUp
 	}
-	dropped.Devices = one.forgetFaults()
+	if source := one.session.server.ROSSource; source != nil {
+		dropped.Devices, one.renumbered = source.Forget(robot)
+	}
+	dropped.Devices = append(dropped.Devices, one.forgetFaults()...)
+	slices.Sort(dropped.Devices)
+	dropped.Devices = slices.Compact(dropped.Devices)
 	if one.trail != nil {
 		one.trail.Forgot()
 	}

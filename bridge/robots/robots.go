@@ -20,6 +20,7 @@ import (
 	"callboard/bridge/internal/clipwriter"
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
+	"callboard/bridge/internal/members"
 	"callboard/bridge/internal/poses"
 	"callboard/bridge/internal/redial"
 	"callboard/bridge/lograte"
@@ -57,6 +58,8 @@ type Server struct {
 	Drive func(robot string) Drive
 	// ROS describes each robot's topics, if they are ROS robots.
 	ROS func(robot string) *roslive.Report
+	// ROSSource measures the link and remembers the sensors, if Robot is a ROS robot.
+	ROSSource *roslive.Source
 	// Relay takes what the server sends as it comes, beside the matching; nil:
 	// nobody. Attach is told which session it is that Relay belongs to.
 	Relay  client.Relay
@@ -88,6 +91,8 @@ type Config struct {
 	// Post, those of one message together. Nil: of no pair.
 	Recorder *shadow.Recorder
 	Post     func(robot string, all []*subscribe.Matched, decoded time.Time, p *shadow.Piece)
+	// ROSBridges returns the bridges whose robots are remembered across restarts. Default: none.
+	ROSBridges func() []members.Bridge
 	// Shadow: it is the standby, which follows the active until GoOn.
 	Shadow bool
 	// Room is asked before readings of a server that waits for its clients are

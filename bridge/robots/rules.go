@@ -52,6 +52,7 @@ func (r *Robots) SetRules(rules []config.Rule) error {
 		}
 	}
 	r.rulebook.Store(next)
+	r.Memory().NoteChange() // rules decide which ROS robots are stored
 	select {
 	case r.ruled <- struct{}{}:
 	default:

@@ -21,6 +21,7 @@ import (
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
+	"callboard/player/roslive"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
@@ -43,6 +44,8 @@ type session struct {
 	annotator *annotate.Annotator // between the client and the session
 	outcomes  guide.Outcomes
 	redial    *redial.Server // nil for a ROS or published robot
+
+	pong atomic.Pointer[roslive.RoundTrip] // of a ROS bridge, until takeClock takes it
 
 	decoded time.Time // when the newest message was
 	raw     []byte    // its body

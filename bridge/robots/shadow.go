@@ -22,7 +22,9 @@ func (r *robot) begin(devices []*player.Device) {
 	server := r.session.serverKind(devices)
 	r.clips.Up(devices)
 	r.core.Up(devices, server)
-	if client := r.session.client; client != nil {
+	if r.session.server.ROSSource != nil {
+		defer r.beginROS()
+	} else if client := r.session.client; client != nil {
 		r.core.MeasureLink(client.SetupRoundTrip().Seconds())
 	}
 	r.matching.Inputs().Server = server

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -34,8 +35,12 @@ func rosFlags(c *cli.Context) (tables []config.ROS, err error) {
 	return tables, nil
 }
 
+// discoveryPause is how long a bridge must have listed no new topic before its robots count as complete.
+const discoveryPause = 1500 * time.Millisecond
+
 // openBridge connects to a bridge and waits for its robots. Call stop unless it fails.
 func openBridge(ctx context.Context, reading roslive.Config) (source *roslive.Source, stop func(), err error) {
+	reading.Settle = discoveryPause
 	source = roslive.New(reading)
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var group sync.WaitGroup
@@ -101,17 +106,20 @@ func (l *plan) addBridge(ctx context.Context, table config.ROS) error {
 	b.WriteString("\n[[ros]]\n")
 	names := source.Names()
 	var warnings []string
+	hasSensors := false
 	for _, name := range names {
 		report := source.Report(name)
 		for _, t := range report.Topics {
 			switch {
 			case t.Device != "":
+				hasSensors = true
 				note("%s: %s is %s", name, t.Topic, t.Device)
 			case strings.HasPrefix(t.Type, "geometry_msgs/Twist"):
 				note("%s: %s has velocities (%s)", name, t.Topic, t.Type)
 			}
 		}
-		warnings = append(warnings, report.Warnings...)
+		isSettled := func(text string) bool { return strings.Contains(text, "set namespace =") } // by the key below
+		warnings = append(warnings, slices.DeleteFunc(report.Warnings, isSettled)...)
 	}
 	slices.Sort(warnings)
 	for _, text := range slices.Compact(warnings) {
@@ -120,6 +128,9 @@ func (l *plan) addBridge(ctx context.Context, table config.ROS) error {
 	fmt.Fprintf(&b, "address = %q\n", table.Address)
 	if len(names) == 1 {
 		fmt.Fprintf(&b, "robot = %q\n", names[0])
+	}
+	if len(names) == 1 && hasSensors {
+		fmt.Fprintf(&b, "namespace = %q\n", source.Report(names[0]).Namespace)
 	}
 	b.WriteString("# output = \"cmd_vel_safe\"           # remap the base to this topic; without it, robots are read-only\n")
 	b.WriteString("# input = \"cmd_vel\"                 # pass this topic's velocities through the rules\n")

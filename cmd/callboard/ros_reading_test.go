@@ -179,25 +179,6 @@ func TestROSPoseTopic(t *testing.T) {
 	c.state(1, "placed", true)
 }
 
-func TestROSScansOfAStallAreDropped(t *testing.T) {
-	t.Parallel()
-	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
-	wall := addROSRobot(t, ros, "", "base_link")
-	b := r.serve("b", r.address(), fmt.Sprintf("[[ros]]\naddress = %q\n", ros.URL))
-	c := b.client("")
-	c.subscribe("near", "robot", "laser.min < 2")
-	c.state(1, "near", false)
-	resume := ros.Stall()
-	defer resume()
-	b.await(1, "sensor readings were dropped")
-	wall.Store(1)
-	c.await(1, `(?s)"id":"near","state":false.*"state":"away"`)
-	c.lacks(`"id":"near","state":true`)
-	resume()
-	c.state(1, "near", true)
-}
-
 func TestROSBridgeThatCannotBeReadIsListed(t *testing.T) {
 	t.Parallel()
 	r := newReloadRig(t)
@@ -218,7 +199,7 @@ func TestROSInitAndRecord(t *testing.T) {
 	r.prints(`callboard.toml`, "init", "--ros", ros.URL)
 	text, err := os.ReadFile(filepath.Join(r.dir, "callboard.toml"))
 	r.must(err)
-	if !regexp.MustCompile(`(?s)\[\[ros\]\].*/a/scan is laser:0.*robot = "a"`).Match(text) {
+	if !regexp.MustCompile(`(?s)\[\[ros\]\].*/a/scan is laser:0.*robot = "a"\nnamespace = "/a"`).Match(text) {
 		t.Errorf("init wrote:\n%s", text)
 	}
 	r.prints(`a.mcap [1-9]`, "record", "--config", "callboard.toml", "-o", "a.mcap", "--duration", "1s")

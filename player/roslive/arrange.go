@@ -3,6 +3,7 @@ package roslive
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,9 +15,10 @@ import (
 
 const (
 	// A new connection is surveyed before it has robots, because each new sensor restarts a session.
-	leastSurvey = 300 * time.Millisecond
-	mostSurvey  = 2 * time.Second
-	arrangeStep = 50 * time.Millisecond // between layouts
+	leastSurvey  = 300 * time.Millisecond
+	mostSurvey   = 2 * time.Second
+	mostSettling = 10 * time.Second      // see Config.Settle
+	arrangeStep  = 50 * time.Millisecond // between layouts
 
 	// A bridge can miss static transforms. A new subscription brings them again.
 	firstRefetch  = time.Second
@@ -27,11 +29,15 @@ const (
 // maintain keeps the robots up to date until ctx ends.
 func (l *link) maintain(ctx context.Context) {
 	deadline.Pause(ctx, leastSurvey)
-	for ctx.Err() == nil && time.Since(l.conn.opened) < mostSurvey && l.awaitsSensors() {
+	for ctx.Err() == nil && l.isSurveying() {
 		deadline.Pause(ctx, arrangeStep)
 	}
+	l.mu.Lock()
+	if l.source.link == l {
+		l.ctx = ctx
+	}
+	l.mu.Unlock()
 	l.markOutdated()
-	var robots []rosmsg.LiveRobot
 	pause := firstRefetch
 	refetch := time.NewTimer(pause)
 	defer refetch.Stop()
@@ -39,7 +45,9 @@ func (l *link) maintain(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-l.outdated:
-			robots = l.arrange(ctx, robots)
+			l.mu.Lock()
+			l.rearrange()
+			l.mu.Unlock()
 			deadline.Pause(ctx, arrangeStep)
 		case <-refetch.C:
 			l.refetchStatic(refetches < alwaysRefetch)
@@ -50,14 +58,22 @@ func (l *link) maintain(ctx context.Context) {
 	}
 }
 
-// awaitsSensors reports whether the bridge has listed nothing yet, or a sensor that may
-// have a publisher has sent nothing.
-func (l *link) awaitsSensors() bool {
+// isSurveying reports whether it is too early to serve robots.
+func (l *link) isSurveying() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	age := time.Since(l.conn.opened)
+	isMeasured := l.conn.quickest.Load() != 0 // otherwise the connection ends after deadAfter
+	isDiscovering := time.Since(l.listedAt) < l.source.config.Settle && age < mostSettling
+	return !isMeasured || isDiscovering || age < mostSurvey && l.awaitsSensors()
+}
+
+// awaitsSensors reports whether the bridge has listed nothing yet, or a sensor that may
+// have a publisher has sent nothing. The first graph of foxglove_bridge 3 is empty.
+func (l *link) awaitsSensors() bool {
 	return len(l.topics) == 0 || slices.ContainsFunc(l.topics, func(t *topic) bool {
-		publishers, _, known := l.conn.Nodes(t.name)
-		return t.mapped.IsAwaited() && (!known || len(publishers) > 0)
+		publishers, subscribers, _ := l.conn.Nodes(t.name)
+		return t.mapped.IsAwaited() && (len(publishers) > 0 || len(subscribers) == 0)
 	})
 }
 
@@ -72,29 +88,35 @@ func (l *link) refetchStatic(always bool) {
 	}
 }
 
-// arrange brings the ports in line with the survey. It takes the earlier layout's robots, and
-// returns the present one's.
-func (l *link) arrange(ctx context.Context, robots []rosmsg.LiveRobot) []rosmsg.LiveRobot {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+// rearrange brings the ports in line with the survey, once that has ended. It requires mu.
+func (l *link) rearrange() {
+	if l.ctx == nil {
+		return
+	}
 	isNew := l.live.Outdated()
+	named, failure := l.layOut()
+	isNew = isNew || l.live.Outdated()
+	if l.live.Outdated() { // by the pose setting of the chosen robot
+		named, failure = l.layOut()
+	}
 	if isNew {
-		robots = l.live.Arrange()
 		l.logWarnings()
 	}
-	named, failure := l.name(robots)
 	ports := map[string]*port{}
 	l.byPort = map[uint32]*port{}
 	l.unmounted = false
 	for name, robot := range named {
-		p, err := l.serve(ctx, name, robot)
+		if robot.IsAway() {
+			continue
+		}
+		p, err := l.serve(l.ctx, name, robot)
 		if err != nil {
 			l.source.noteProblem(name, fmt.Sprintf("%s cannot be served: %v", name, err))
 			continue
 		}
 		ports[name] = p
 		l.byPort[robot.Port] = p
-		l.unmounted = l.unmounted || slices.ContainsFunc(robot.Devices, lacksMount)
+		l.unmounted = l.unmounted || robot.AwaitsStatic || slices.ContainsFunc(robot.Devices, lacksMount)
 	}
 	earlier := l.ports
 	l.ports = ports
@@ -110,7 +132,8 @@ func (l *link) arrange(ctx context.Context, robots []rosmsg.LiveRobot) []rosmsg.
 	if failure != nil {
 		l.source.setFailure(failure)
 	} else {
-		l.source.setPorts(ports, reports)
+		_, simulated := l.conn.Time()
+		l.source.setPorts(ports, reports, identitiesOf(named), simulated)
 	}
 	for name, p := range earlier {
 		if ports[name] != p {
@@ -120,7 +143,29 @@ func (l *link) arrange(ctx context.Context, robots []rosmsg.LiveRobot) []rosmsg.
 			p.drive.Disconnected()
 		}
 	}
-	return robots
+}
+
+// layOut renews the layout if it is outdated, and names its robots.
+func (l *link) layOut() (map[string]*rosmsg.LiveRobot, error) {
+	if l.live.Outdated() {
+		l.robots = l.live.Arrange()
+	}
+	named, err := l.name(l.robots)
+	if config := &l.source.config; config.Robot != "" && err == nil {
+		l.live.SetPose(l.chosen, config.Poses[config.Robot])
+	}
+	return named, err
+}
+
+// identitiesOf returns the identities of the robots that stay while they are away.
+func identitiesOf(named map[string]*rosmsg.LiveRobot) map[string]rosmsg.Identity {
+	all := map[string]rosmsg.Identity{}
+	for name, robot := range named {
+		if len(robot.Devices)+len(robot.Identity.Sensors) > 0 || isDefinite(robot.Identity) {
+			all[name] = robot.Identity
+		}
+	}
+	return all
 }
 
 func lacksMount(d *player.Device) bool { return d.Annotation.Unreported&player.UnreportedMount != 0 }
@@ -139,37 +184,14 @@ func (l *link) logWarnings() {
 	}
 }
 
-// name returns the robots to serve by their names. Config.Robot stands for the robot that it stood
-// for before, or the one of that name, or the only one.
-func (l *link) name(robots []rosmsg.LiveRobot) (map[string]*rosmsg.LiveRobot, error) {
-	named := map[string]*rosmsg.LiveRobot{}
-	var names []string
-	for i := range robots[:min(len(robots), maxRobots)] {
-		named[robots[i].Name] = &robots[i]
-		names = append(names, robots[i].Name)
-	}
-	if len(robots) > maxRobots {
-		l.source.noteProblem("robots", fmt.Sprintf("the bridge has more than %d robots, and the rest are skipped", maxRobots))
-	}
-	wanted := l.source.config.Robot
-	switch {
-	case wanted == "":
-		return named, nil
-	case named[wanted] != nil:
-		l.chosen = wanted
-	case len(robots) == 1:
-		l.chosen = robots[0].Name
-	case named[l.chosen] == nil || len(named[l.chosen].Devices) == 0:
-		return nil, fmt.Errorf("the bridge has several robots (%.200s); set robot to one of them, or leave it out", strings.Join(names, ", "))
-	}
-	return map[string]*rosmsg.LiveRobot{wanted: named[l.chosen]}, nil
-}
-
 // serve returns a port with the robot's present devices.
 func (l *link) serve(ctx context.Context, name string, robot *rosmsg.LiveRobot) (p *port, err error) {
 	if p = l.ports[name]; p == nil || !p.fits(robot) {
 		if p, err = l.newPort(ctx, robot, l.source.Drive(name)); err != nil {
 			return nil, err
+		}
+		if earlier := l.ports[name]; earlier != nil && earlier.namespace == p.namespace {
+			p.open = maps.Clone(earlier.open) // so the last message of an event topic waits for the next session
 		}
 	}
 	topics := map[uint16]*player.Device{}
@@ -217,7 +239,10 @@ func (l *link) reviewDrive(name string, p *port, robot *rosmsg.LiveRobot, existe
 }
 
 func (l *link) report(robot *rosmsg.LiveRobot, warnings []string) Report {
-	report := Report{Warnings: slices.Concat(l.warnings, warnings)}
+	report := Report{Namespace: robot.Namespace, Warnings: slices.Concat(l.warnings, warnings)}
+	if c := &l.source.config; c.Robot != "" && c.Robot != robot.Name && c.Namespace == "" && robot.Namespace != "/" {
+		report.Warnings = append(report.Warnings, fmt.Sprintf("%s stands for the robot in %s, which was the only one; to confirm that, set namespace = %[2]q in [[ros]]", c.Robot, robot.Namespace))
+	}
 	drive := l.source.config.Drive
 	for _, m := range robot.Topics {
 		t := l.topics[m.Device.Index]

@@ -19,9 +19,9 @@ const (
 	maxMessage   = 30 << 20 // bytes; it still fits into a Player message
 	writeTimeout = 2 * time.Second
 
-	// Pongs queue behind data, so they show how old that data can be.
+	// Pings show whether commands reach the bridge. The robot core decides whether readings are late.
 	pingPeriod = 250 * time.Millisecond
-	lateAfter  = 750 * time.Millisecond // since the latest answered ping was sent
+	lateAfter  = 750 * time.Millisecond // since the latest answered ping was sent, beyond the usual round trip
 	lateGrace  = 250 * time.Millisecond // a bridge that resumes answers pings before it relays its backlog
 	deadAfter  = 10 * time.Second
 )
@@ -72,6 +72,9 @@ type Conn struct {
 	failure   atomic.Pointer[error] // why this side has closed the socket
 	answered  atomic.Int64          // when the latest answered ping was sent, since opened
 	lateUntil atomic.Int64          // since opened
+	quickest  atomic.Int64          // of the round trips; 0 before the first
+	pingDue   chan struct{}         // holds one
+	meter     meter
 
 	mu            sync.Mutex
 	channels      map[uint32]*Channel
@@ -175,12 +178,14 @@ func (c *Conn) takeBinary(frame []byte, h Handler) error {
 func (c *Conn) ping(ctx context.Context) {
 	ticker := time.NewTicker(pingPeriod)
 	defer ticker.Stop()
+	c.pingSoon()
 	for {
 		select {
 		case <-ctx.Done():
 			c.fail(ctx.Err())
 			return
 		case <-ticker.C:
+		case <-c.pingDue:
 		}
 		now := time.Since(c.opened)
 		if now-time.Duration(c.answered.Load()) > deadAfter {
@@ -192,24 +197,45 @@ func (c *Conn) ping(ctx context.Context) {
 	}
 }
 
+func (c *Conn) pingSoon() {
+	select {
+	case c.pingDue <- struct{}{}:
+	default:
+	}
+}
+
 func (c *Conn) takePong(payload string) error {
 	if len(payload) != 8 {
 		return nil
 	}
 	now := time.Since(c.opened)
-	if now-time.Duration(c.answered.Load()) > lateAfter {
+	sent := time.Duration(binary.LittleEndian.Uint64([]byte(payload)))
+	if int64(sent) <= c.answered.Load() || sent > now {
+		return nil
+	}
+	took := now - sent
+	if quickest := c.quickest.Load(); quickest == 0 || int64(took) < quickest {
+		c.quickest.Store(int64(took))
+	}
+	if c.isUnanswered(now) {
 		c.lateUntil.Store(int64(now + lateGrace))
 	}
-	if sent := int64(binary.LittleEndian.Uint64([]byte(payload))); sent > c.answered.Load() && sent <= int64(now) {
-		c.answered.Store(sent)
-	}
+	c.answered.Store(int64(sent))
+	c.meter.takePong(c.opened.Add(now), took, time.Duration(c.quickest.Load()))
 	return nil
 }
 
+// isUnanswered reports whether a pong is overdue at a time since opened.
+func (c *Conn) isUnanswered(now time.Duration) bool {
+	usual := min(time.Duration(c.quickest.Load()), lateAfter)
+	return now-time.Duration(c.answered.Load()) > usual+lateAfter
+}
+
 // Late reports whether the link or the bridge is stalled, or is delivering the backlog of a stall.
+// It misses a backlog that pongs overtake.
 func (c *Conn) Late() bool {
 	now := time.Since(c.opened)
-	return now-time.Duration(c.answered.Load()) > lateAfter || now < time.Duration(c.lateUntil.Load())
+	return c.isUnanswered(now) || now < time.Duration(c.lateUntil.Load())
 }
 
 // Time returns the latest simulated time in ns. It reports false unless the bridge relays /clock.

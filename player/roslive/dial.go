@@ -56,6 +56,7 @@ func Dial(ctx context.Context, address string, security *tls.Config) (*Conn, err
 		socket:        socket,
 		info:          info,
 		opened:        time.Now(),
+		pingDue:       make(chan struct{}, 1),
 		channels:      map[uint32]*Channel{},
 		subscriptions: map[uint32]*Channel{},
 		subscribed:    map[uint32]uint32{},

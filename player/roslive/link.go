@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"callboard/player"
 	"callboard/player/internal/rosmsg"
@@ -25,7 +26,10 @@ type link struct {
 	running  sync.WaitGroup
 	outdated chan struct{} // holds one: arrange is due
 
-	mu        sync.Mutex
+	mu        *sync.Mutex        // Source.arranging
+	ctx       context.Context    // of the ports; nil until the survey has ended
+	robots    []rosmsg.LiveRobot // of the current layout
+	listedAt  time.Time          // when the latest topic was added
 	live      *rosmsg.Live
 	topics    []*topic // by the index of their devices
 	byKey     map[topicKey]*topic
@@ -62,7 +66,15 @@ func newLink(s *Source, conn *Conn) *link {
 	if s.config.Robot != "" {
 		poses = map[string]PoseSetting{"": poses[s.config.Robot], s.config.Robot: poses[s.config.Robot]}
 	}
-	return &link{source: s, conn: conn, outdated: make(chan struct{}, 1), live: rosmsg.NewLive(poses), byKey: map[topicKey]*topic{}}
+	l := &link{source: s, conn: conn, outdated: make(chan struct{}, 1), mu: &s.arranging, live: rosmsg.NewLive(poses), byKey: map[topicKey]*topic{}}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.identities)) {
+		l.live.Expect(s.identities[name])
+	}
+	l.listedAt = conn.opened
+	s.link = l
+	return l
 }
 
 // run serves the connection until it ends, and returns the cause.
@@ -72,6 +84,10 @@ func (l *link) run(ctx context.Context) error {
 	l.hasGraph = l.conn.WatchGraph() == nil
 	l.running.Go(func() { l.maintain(ctx) })
 	err := l.conn.Run(ctx, l)
+	l.mu.Lock()
+	l.source.link = nil
+	l.ctx = nil
+	l.mu.Unlock()
 	cancel()
 	l.running.Wait()
 	for _, p := range l.ports {
@@ -117,8 +133,14 @@ func (l *link) addTopic(key topicKey, channel *Channel) *topic {
 		t.definition = nil
 		t.problem = err.Error()
 	}
+	if errors.As(err, new(*rosdef.UnknownTypeError)) && strings.TrimSpace(channel.Schema) != "" {
+		if _, carried := rosdef.Parse(key.messageType, encoding, channel.Schema); errors.Is(carried, rosdef.ErrIDL) {
+			t.problem = "the bridge defines it only in IDL, so " + t.problem
+		}
+	}
 	l.topics = append(l.topics, t)
 	l.byKey[key] = t
+	l.listedAt = time.Now()
 	return t
 }
 
@@ -167,6 +189,9 @@ func (l *link) Message(m Message) {
 	if t == nil || !t.followed && !t.mapped.IsNeeded() {
 		return
 	}
+	if _, simulated := l.conn.Time(); t.mapped.IsSensor() && !simulated && m.Received > earliestWall {
+		l.conn.meter.takeMessage(time.Now(), m.Received)
+	}
 	if t.followed {
 		t.latest = append(t.latest[:0], m.Data...)
 		t.latestReceived = m.Received
@@ -176,22 +201,17 @@ func (l *link) Message(m Message) {
 	if err != nil {
 		l.source.noteProblem(t.name, fmt.Sprintf("a malformed message of %s is skipped: %v", t.name, err))
 	}
-	l.publish(m.Late)
+	l.publish()
 	if l.live.Outdated() {
 		l.markOutdated()
 	}
 }
 
-// publish passes on the readings. An old scan must not clear a limit, so late sensors stay silent.
-// Other topics may report events, which would be lost.
-func (l *link) publish(late bool) {
+// publish passes on the readings. The robot core decides whether they are late.
+func (l *link) publish() {
 	for i := range l.readings {
-		r := &l.readings[i].Reading
-		switch p := l.byPort[r.Device.Addr.Robot]; {
-		case p == nil:
-		case late && r.Device.Interf != player.InterfaceTopic:
-			l.source.noteProblem("late", "sensor readings were dropped, because the link or the bridge had stalled")
-		default:
+		r := &l.readings[i]
+		if p := l.byPort[r.Device.Addr.Robot]; p != nil {
 			p.publish(r)
 		}
 	}
@@ -207,7 +227,7 @@ func (l *link) setOpen(p *port, index uint16, open bool) {
 	l.follow(t)
 	if open && t.latest != nil {
 		l.readings = l.live.Repeat(l.readings[:0], t.mapped, p.topics[index], t.latestReceived, t.latest)
-		l.publish(false)
+		l.publish()
 	}
 }
 

@@ -13,7 +13,10 @@ import (
 	"callboard/player/server"
 )
 
-const driverName = "ros"
+const (
+	driverName = "ros"
+	otherClock = 60 // s between times that have nothing to do with each other
+)
 
 // port is the Player server of one robot, with a fixed set of sensors. The link's mutex guards
 // its maps.
@@ -31,6 +34,8 @@ type port struct {
 
 	geometries atomic.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
+	// hasOtherClock says that the stamps are unrelated to the bridge's clock, as in a simulation that it does not relay.
+	hasOtherClock atomic.Bool
 }
 
 func local(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
@@ -98,8 +103,9 @@ func (p *port) provide(sensors []*player.Device, topics map[uint16]*player.Devic
 	return nil
 }
 
-func (p *port) publish(r *player.Reading) {
+func (p *port) publish(r *rosmsg.Reading) {
 	if r.Device.Interf != player.InterfaceTopic {
+		p.hasOtherClock.Store(math.Abs(r.Time-float64(r.Received)/1e9) > otherClock)
 		server.Annotate(p.pub, r.Device.Addr, r.Device.Annotation)
 		p.offset.Store(math.Float64bits(r.Time - time.Since(p.link.conn.opened).Seconds()))
 	}

@@ -12,8 +12,9 @@ const (
 
 // Report describes what a bridge offers for one robot.
 type Report struct {
-	Topics   []TopicReport `json:"topics,omitempty"`
-	Warnings []string      `json:"warnings,omitempty"`
+	Namespace string        `json:"namespace,omitempty"`
+	Topics    []TopicReport `json:"topics,omitempty"`
+	Warnings  []string      `json:"warnings,omitempty"`
 }
 
 // TopicReport says what becomes of a topic. Conditions can name any of them with topic().

@@ -8,9 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
-	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +33,11 @@ type PoseSetting = rosmsg.PoseSetting
 type Config struct {
 	Address string // ws:// or wss://
 	Robot   string // the name of its only robot; default: its robots are named as in a bag
+	// Namespace selects the robot that Robot names, such as "/r1". Default: the robot of that
+	// name, or else the only one.
+	Namespace string
+	// Settle is how long no topic must have appeared before a connection has robots, up to 10 s. Default: 0.
+	Settle time.Duration
 	// Known are the robots that an earlier Source has found at the address.
 	Known []string
 	// TLS is called for each connection. Default: the system's certificates are trusted.
@@ -54,15 +57,21 @@ type Source struct {
 	config Config
 	log    *slog.Logger
 
-	mu       sync.Mutex
-	failure  error            // why there is no connection, or why it has no robot
-	ports    map[string]*port // by robot; nil: there is no connection, or it has not settled
-	kept     map[string]bool  // robots that have had a sensor, and stay while they are away
-	names    []string
-	drives   map[string]*Drive
-	reports  map[string]Report
-	problems []recentProblem
-	changed  chan struct{} // closed and replaced when ports or failure change
+	// arranging guards the link, and precedes mu. Both are held to change identities.
+	arranging sync.Mutex
+	link      *link           // nil: there is no connection
+	others    map[string]bool // the namespaces of robots that were seen beside Config.Robot
+
+	mu         sync.Mutex
+	failure    error                      // why there is no connection, or why it has no robot
+	ports      map[string]*port           // by robot; nil: there is no connection, or it has not settled
+	identities map[string]rosmsg.Identity // by robot; these robots stay while they are away
+	simulated  bool
+	names      []string
+	drives     map[string]*Drive
+	reports    map[string]Report
+	problems   []recentProblem
+	changed    chan struct{} // closed and replaced when ports or failure change
 }
 
 // New returns a Source that Run connects.
@@ -71,7 +80,8 @@ func New(config Config) *Source {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
 	s := &Source{config: config, log: config.Logger.With("bridge", config.Address), changed: make(chan struct{})}
-	s.kept = map[string]bool{}
+	s.identities = map[string]rosmsg.Identity{}
+	s.others = map[string]bool{}
 	s.drives = map[string]*Drive{}
 	s.names = config.Known
 	return s
@@ -123,20 +133,15 @@ func (s *Source) setFailure(err error) {
 }
 
 // setPorts takes the robots of the connection.
-func (s *Source) setPorts(ports map[string]*port, reports map[string]Report) {
+func (s *Source) setPorts(ports map[string]*port, reports map[string]Report, identities map[string]rosmsg.Identity, simulated bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failure = nil
 	s.ports = ports
 	s.reports = reports
-	names := maps.Clone(s.kept)
-	for name, p := range ports {
-		names[name] = true
-		if len(p.sensors) > 0 && len(s.kept) < maxRobots {
-			s.kept[name] = true
-		}
-	}
-	s.names = slices.Sorted(maps.Keys(names))
+	s.identities = identities
+	s.simulated = simulated
+	s.listRobots()
 	s.notify()
 }
 
@@ -190,10 +195,19 @@ func (s *Source) Dialer(robot string) func(ctx context.Context, address string) 
 			return nil, err
 		}
 		if ports[robot] == nil {
-			return nil, fmt.Errorf("the bridge offers no topics of %s", robot)
+			return nil, s.whyAway(robot)
 		}
 		return ports[robot].pipe.Dial(ctx, address)
 	}
+}
+
+func (s *Source) whyAway(robot string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if id, known := s.identities[robot]; known {
+		return errAway(robot, id.Namespace)
+	}
+	return fmt.Errorf("the bridge offers no topics of %s", robot)
 }
 
 // Drive returns a robot's Drive, which outlasts connections.

@@ -15,10 +15,11 @@ const keyPrefix = "#member "
 
 // Record is one stored fact. One of its fields is set.
 type Record struct {
-	Member    Member `json:"member,omitzero"`
-	Route     Route  `json:"route,omitempty"`
-	Sensor    Sensor `json:"sensor,omitzero"`
-	Forgotten Local  `json:"forgotten,omitzero"` // a robot that its world does not miss until it is up again
+	Member    Member   `json:"member,omitzero"`
+	Route     Route    `json:"route,omitempty"`
+	Sensor    Sensor   `json:"sensor,omitzero"`
+	ROS       ROSRobot `json:"ros,omitzero"`
+	Forgotten Local    `json:"forgotten,omitzero"` // a robot that its world does not miss until it is up again
 }
 
 // Member is a robot of another broker, in one world.

@@ -57,6 +57,8 @@ type Topic struct {
 	frames          []string // in its headers, up to maxTopicFrames
 	child           string   // of its first Odometry message
 	span            span
+	pin             pin  // of a live sensor
+	expected        bool // an earlier connection had this live sensor
 
 	givesPoses bool     // it is ground truth, or may be a robot's pose_topic
 	poses      *edge    // what the survey shows of them
@@ -191,6 +193,9 @@ func (t *Topic) is(name string) bool { return path.Join("/", t.Name) == path.Joi
 func (l *Layout) Finish() (derived []*player.Device, err error) {
 	l.makeRobots()
 	for _, r := range l.robots {
+		if l.live != nil {
+			l.keepIndexes(r)
+		}
 		if err := l.choosePose(r); err != nil && l.live == nil {
 			return nil, err
 		} else if err != nil {

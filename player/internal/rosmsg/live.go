@@ -3,6 +3,7 @@ package rosmsg
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 type Live struct {
 	poses     map[string]PoseSetting
 	topics    []*LiveTopic
+	listed    int     // how many of them Add has added
 	survey    *Layout // only its tf tree is used
 	histories map[*edge]*history
 	outdated  bool
@@ -28,15 +30,25 @@ type LiveTopic struct {
 	surveyed Topic
 	arranged *Topic // in the current Layout, or nil
 	index    uint16 // of its topic devices
+	isListed bool   // Add has added it; otherwise only Expect has
+
+	expected *KnownSensor // what an earlier connection has shown of it, or nil
+	pin      pin
+	stamped  bool // see KnownSensor
 }
 
 // LiveRobot is a robot of the current Layout.
 type LiveRobot struct {
 	Name, Namespace string
 	Port            uint32           // in the addresses of its devices
-	Devices         []*player.Device // without those of topics
+	Devices         []*player.Device // without those of topics, and without missing sensors
 	Topics          []Mapping
+	Identity        Identity
+	AwaitsStatic    bool // one of its static transforms is from an earlier connection
 }
+
+// IsAway reports whether all of the robot's sensors are missing.
+func (r *LiveRobot) IsAway() bool { return len(r.Devices) == 0 && len(r.Identity.Sensors) > 0 }
 
 // Mapping says what becomes of one topic of a robot.
 type Mapping struct {
@@ -49,17 +61,44 @@ type Mapping struct {
 
 // NewLive returns a Live without topics. The settings are those of Layout.SetPoses.
 func NewLive(poses map[string]PoseSetting) *Live {
-	return &Live{poses: poses, survey: NewLayout(nil), histories: map[*edge]*history{}, outdated: true}
+	own := map[string]PoseSetting{}
+	maps.Copy(own, poses)
+	return &Live{poses: own, survey: NewLayout(nil), histories: map[*edge]*history{}, outdated: true}
 }
 
 // Add adds a topic. Until it has a message or SetPublished is called, it makes no device.
 func (l *Live) Add(name, messageType, encoding string) *LiveTopic {
-	t := &LiveTopic{surveyed: Topic{Name: name, Type: messageType, Encoding: encoding}, index: uint16(len(l.topics))}
+	t := l.find(KnownTopic{name, messageType})
+	if t == nil {
+		t = l.newTopic(name, messageType, encoding)
+	} else {
+		l.resetSurvey(t, name, messageType, encoding)
+	}
+	t.isListed = true
+	t.index = uint16(l.listed)
+	l.listed++
+	return t
+}
+
+func (l *Live) newTopic(name, messageType, encoding string) *LiveTopic {
+	t := &LiveTopic{}
+	l.resetSurvey(t, name, messageType, encoding)
+	l.topics = append(l.topics, t)
+	return t
+}
+
+func (l *Live) resetSurvey(t *LiveTopic, name, messageType, encoding string) {
+	t.surveyed = Topic{Name: name, Type: messageType, Encoding: encoding}
+	t.arranged = nil
 	NewLayout([]*Topic{&t.surveyed}).SetPoses(l.poses)
 	t.surveyed.Empty = t.surveyed.Use == Readings
-	l.topics = append(l.topics, t)
 	l.outdated = true
-	return t
+}
+
+// SetPose adds the setting of a robot, whose topic the settings of NewLive must name too.
+func (l *Live) SetPose(robot string, setting PoseSetting) {
+	l.outdated = l.outdated || l.poses[robot] != setting
+	l.poses[robot] = setting
 }
 
 // SetPublished notes that a topic has a publisher, so that a sensor counts even while it is silent.
@@ -72,6 +111,9 @@ func (l *Live) SetPublished(t *LiveTopic) {
 func (t *LiveTopic) IsNeeded() bool {
 	return t.surveyed.Use == Readings || t.surveyed.Use == Transforms || t.surveyed.Use == Poses
 }
+
+// IsSensor reports whether the topic's messages are readings.
+func (t *LiveTopic) IsSensor() bool { return t.surveyed.Use == Readings }
 
 // IsAwaited reports whether the topic is a sensor that has sent nothing yet.
 func (t *LiveTopic) IsAwaited() bool { return t.surveyed.Use == Readings && !t.surveyed.span.known }
@@ -109,22 +151,33 @@ func (l *Live) surveyTransforms(t *LiveTopic, received int64, data []byte) {
 		if e := frames[child]; e != nil {
 			before = *e
 		}
-		frames.note(child, parent, t.IsStatic(), s)
-		if e := frames[child]; e != nil && (e.parent != before.parent || e.varies != before.varies || (e.rival == "") != (before.rival == "")) {
-			l.outdated = true
+		if before.inherited {
+			delete(l.histories, frames[child])
+			delete(frames, child)
 		}
+		frames.note(child, parent, t.IsStatic(), s)
+		e := frames[child]
+		if e == nil {
+			return
+		}
+		if before.inherited && before.parent == parent && !e.static {
+			e.varies = before.varies
+		}
+		isRemounted := e.static && e.last.pose != before.last.pose
+		hasNewShape := e.parent != before.parent || e.varies != before.varies || (e.rival == "") != (before.rival == "")
+		l.outdated = l.outdated || before.inherited || isRemounted || hasNewShape
 	})
 }
 
 // traits are the results of a topic's survey that a Layout depends on.
 type traits struct {
-	frames                   int
-	child                    string
-	known, repeats, hasPoses bool
+	frames                             int
+	child                              string
+	known, repeats, advances, hasPoses bool
 }
 
 func (t *Topic) traits() traits {
-	return traits{len(t.frames), t.child, t.span.known, t.sample.repeats, t.poses != nil}
+	return traits{len(t.frames), t.child, t.span.known, t.sample.repeats, t.sample.advances, t.poses != nil}
 }
 
 func (l *Live) surveySensor(t *LiveTopic, received int64, data []byte) {
@@ -146,11 +199,7 @@ func (l *Live) Arrange() []LiveRobot {
 	slices.SortStableFunc(byName, func(a, b *LiveTopic) int { return cmp.Compare(a.surveyed.Name, b.surveyed.Name) })
 	var topics []*Topic
 	for _, t := range byName {
-		s := &t.surveyed
-		t.arranged = &Topic{
-			Name: s.Name, Type: s.Type, Encoding: s.Encoding, Empty: s.Empty,
-			sample: s.sample, frames: slices.Clone(s.frames), child: s.child, span: s.span, poses: s.poses,
-		}
+		t.arranged = t.forLayout()
 		topics = append(topics, t.arranged)
 	}
 	layout := NewLayout(topics)
@@ -167,25 +216,65 @@ func (l *Live) Arrange() []LiveRobot {
 	if l.converter != nil {
 		converter.resume(l.converter)
 	}
+	for _, t := range byName {
+		if d := converter.devices[t.arranged]; d != nil && t.stamped {
+			d.clock.judged = true
+		}
+	}
 	l.layout = layout
 	l.converter = converter
 	l.outdated = false
 	return l.robots(byName)
 }
 
+// forLayout returns what the survey shows of the topic, or else what an earlier connection did.
+func (t *LiveTopic) forLayout() *Topic {
+	s := &t.surveyed
+	next := &Topic{
+		Name: s.Name, Type: s.Type, Encoding: s.Encoding, Empty: s.Empty,
+		sample: s.sample, frames: slices.Clone(s.frames), child: s.child, span: s.span, poses: s.poses, pin: t.pin,
+	}
+	next.sample.repeats = s.sample.repeats && !t.stamped // receive times would make a frozen sensor look current
+	if t.expected != nil && !s.span.known {
+		next.Empty = false
+		next.expected = true
+		next.frames = t.expected.Frames
+		next.child = t.expected.Child
+	}
+	return next
+}
+
 func (l *Live) robots(topics []*LiveTopic) []LiveRobot {
+	missing := map[*Topic]bool{}
+	for _, t := range topics {
+		missing[t.arranged] = t.isMissing()
+	}
+	for f, t := range l.layout.derived {
+		missing[t] = l.layout.frames[f].inherited
+	}
 	all := make([]LiveRobot, len(l.layout.robots))
 	for i, r := range l.layout.robots {
-		all[i] = LiveRobot{Name: r.name, Namespace: r.namespace, Port: r.port}
+		all[i] = LiveRobot{Name: r.name, Namespace: r.namespace, Port: r.port, Identity: l.identify(r, topics)}
+		all[i].AwaitsStatic = slices.ContainsFunc(all[i].Identity.Edges, func(e KnownEdge) bool {
+			return e.Static && l.layout.frames[frame{e.Tree, e.Child}].inherited
+		})
 		for _, t := range r.topics {
-			all[i].Devices = append(all[i].Devices, l.converter.devices[t].current)
+			if !missing[t] {
+				all[i].Devices = append(all[i].Devices, l.converter.devices[t].current)
+			}
 		}
 	}
 	for _, t := range topics {
+		if !t.isListed {
+			continue
+		}
 		for _, d := range l.layout.TopicDevices(t.arranged, t.index) {
 			m := Mapping{Topic: t, Use: t.arranged.Use, Reason: t.arranged.Reason, Sensor: t.arranged.Device, Device: d}
 			if m.Sensor != nil && m.Sensor.Addr.Robot != d.Addr.Robot {
 				m = Mapping{Topic: t, Use: Skipped, Reason: "a sensor of " + m.Sensor.Robot, Device: d}
+			}
+			if m.Sensor != nil && t.isMissing() {
+				m = Mapping{Topic: t, Use: Skipped, Reason: m.Sensor.Addr.String() + " is missing since a reconnect", Device: d}
 			}
 			r := &all[d.Addr.Robot-firstPort]
 			r.Topics = append(r.Topics, m)
@@ -273,9 +362,9 @@ func (c *Converter) resume(earlier *Converter) {
 func (d *device) describeLiveMount(next *player.Device, mount chain) {
 	a := &next.Annotation
 	a.Unreported &^= player.UnreportedMount
-	a.HasMount = mount.found
+	a.HasMount = mount.found && !mount.has(func(h *history) bool { return h.inherited && !h.rigid() })
 	a.Mount = player.Pose{}
-	if mount.found {
+	if a.HasMount {
 		a.Mount = d.mount.pose()
 	} else {
 		a.Unreported |= player.UnreportedMount

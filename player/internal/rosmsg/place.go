@@ -48,6 +48,7 @@ func (c *Converter) newPlacement(t *Topic) *placement {
 	if p.above = c.chain(l.frames.route(odom, r.root)); p.above.found && l.localized(r) {
 		p.source = player.SourceLocalize
 	}
+	p.unknown = p.above.has((*history).isLost) || p.motion != nil && p.motion.isLost()
 	return p
 }
 

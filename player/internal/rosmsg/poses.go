@@ -110,9 +110,14 @@ func (l *Layout) choosePose(r *robot) error {
 		setting = l.poseSettings[r.name]
 	}
 	if setting.Topic == "" {
-		if i := slices.IndexFunc(r.topics, (*Topic).isGroundTruth); i >= 0 && r.topics[i].poses != nil && !setting.Localized {
+		i := slices.IndexFunc(r.topics, (*Topic).isGroundTruth)
+		switch {
+		case i < 0 || setting.Localized:
+		case r.topics[i].poses != nil:
 			r.pose = r.topics[i]
 			r.poseSource = player.SourceSimulation
+		case r.topics[i].expected:
+			return fmt.Errorf("%s is missing since a reconnect; if it was removed, use `send ROBOT forget`", r.topics[i].Name)
 		}
 		return nil
 	}

@@ -27,6 +27,7 @@ type edge struct {
 	static      bool   // it is on tf_static
 	varies      bool   // its pose changes
 	advances    bool   // its stamp changes
+	inherited   bool   // only an earlier connection to a live robot has shown it
 	first, last stamped
 }
 

@@ -193,6 +193,7 @@ func (l *Layout) warnOfChain(r *robot, t *Topic) {
 	frames, readings := l.frames.route(from, r.root).up, t.span
 	l.warnOfRivals(posesConcern, frames, advice)
 	if l.live != nil {
+		l.warnOfLost(r, frames)
 		return
 	}
 	if t.Use != Readings {

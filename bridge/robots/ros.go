@@ -1,0 +1,100 @@
+package robots
+
+import (
+	"slices"
+	"time"
+
+	"callboard/bridge/internal/members"
+	"callboard/player"
+	"callboard/player/roslive"
+	"callboard/subscribe"
+	"callboard/subscribe/view"
+)
+
+// beginROS gives the core what the source knows of a robot whose session has begun. It requires the testing lock.
+func (r *robot) beginROS() {
+	source := r.session.server.ROSSource
+	trip := source.LatestRoundTrip(r.name)
+	r.measureLink(trip.Quickest)
+	r.measureLink(trip.Duration)
+	for _, v := range r.views() {
+		if r.renumbered {
+			v.ForgetFaults()
+		}
+		v.ExpectSensors(unknownSensors(source.Sensors(r.name), v.Sensors()))
+	}
+	r.renumbered = false
+}
+
+// unknownSensors returns the sensors that only the source remembers, as after a restart.
+func unknownSensors(all []player.Addr, known []view.Source) (unknown []view.Source) {
+	for _, a := range all {
+		sensor := view.Source{Interface: a.Interf.String(), Name: a.String(), Kind: a.Interf.String()}
+		if a.Interf == player.InterfacePosition2D {
+			sensor.Kind = view.KindPosition.String()
+		}
+		if !slices.ContainsFunc(known, func(s view.Source) bool { return s.Name == sensor.Name }) {
+			unknown = append(unknown, sensor)
+		}
+	}
+	return unknown
+}
+
+func (r *robot) measureLink(roundTrip time.Duration) {
+	r.core.MeasureLink(roundTrip.Seconds())
+	if r.delayed {
+		r.matching.Inputs().MeasureLink(roundTrip.Seconds())
+	}
+}
+
+// takePong passes a round trip to the bridge through the Player connection, so that it follows
+// the readings that came before it.
+func (s *session) takePong(trip roslive.RoundTrip) {
+	s.pong.Store(&trip)
+	s.client.AskClock()
+}
+
+// takeROSClock takes a reply of a ROS robot's Player server. That runs in this process, so only a
+// reply that follows a pong says anything about the link. It requires the testing lock.
+func (s *session) takeROSClock(asked time.Time, serverClock float64) {
+	trip := s.pong.Load()
+	if trip == nil || asked.Before(trip.Ended) {
+		return
+	}
+	s.pong.CompareAndSwap(trip, nil)
+	if trip.Simulated {
+		s.takeRoundTrip(trip.Ended.Add(-trip.Duration), serverClock)
+		return
+	}
+	for _, r := range s.robots { // a pong has no clock, so it excuses no delay
+		r.measureLink(trip.Duration)
+	}
+}
+
+func (m Memory) rosBridges() []members.Bridge {
+	if m.robots.config.ROSBridges == nil {
+		return nil
+	}
+	return m.robots.config.ROSBridges()
+}
+
+func (m Memory) restoreROS(stored members.ROSRobot) {
+	for _, bridge := range m.rosBridges() {
+		if !bridge.Has(stored) {
+			continue
+		}
+		if err := bridge.Source.Remember(stored.Of.Robot, stored.Identity); err != nil {
+			m.robots.log.Error("cannot restore a ROS robot", "robot", stored.Of.Robot, "error", err)
+		}
+	}
+}
+
+// dependsOn reports whether a limit or latch applies to a robot, or may compare another with it.
+func (b *rulebook) dependsOn(robot string) bool {
+	for i, rule := range b.rules {
+		if rule.Restricts() && (b.compares(i) || subscribe.MatchesAny(rule.Robots, robot)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,322 @@
+//go:build unix
+
+package main
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"callboard/player/roslive/roslivetest"
+)
+
+// limitWhen returns a rule named guard that stops the robot.
+func limitWhen(condition string) string {
+	return fmt.Sprintf("[[rule]]\nname = \"guard\"\nwhen = %q\nlimit = { forward = 0 }\n", condition)
+}
+
+func bridgeTable(ros *roslivetest.Bridge, keys string) string {
+	return fmt.Sprintf("[[ros]]\naddress = %q\n%s", ros.URL, keys)
+}
+
+func (b *reloadable) guardIs(state string) {
+	b.Helper()
+	b.shows("/api/robots", `"name":"guard".*"state":"`+state, true)
+}
+
+func (b *reloadable) guardIsBlind(cause string) {
+	b.Helper()
+	b.guardIs(`blind","cause":"` + cause)
+}
+
+// restartWith restarts the broker on its data directory.
+func (b *reloadable) restartWith(configuration string) *reloadable {
+	b.must(b.process.Process.Signal(os.Interrupt))
+	b.must(b.process.Wait())
+	return b.serve("a", strings.TrimSuffix(b.file, ".toml"), configuration)
+}
+
+func (b *reloadable) forgetROS(robot string) {
+	b.Helper()
+	c := b.client("")
+	c.send(`{"op":"command","id":"f","robot":%q,"name":"forget"}`, robot)
+	if got := c.await(1, `.*"id":"f".*`); !strings.Contains(got, accepted) {
+		b.Fatalf("forget: %s", got)
+	}
+}
+
+// reconnectROS waits until the broker has a robot up again.
+func (b *reloadable) reconnectROS(ros *roslivetest.Bridge) {
+	b.Helper()
+	before := len(b.find("robot up"))
+	ros.Disconnect()
+	b.await(before+1, "robot up")
+}
+
+func TestROSThrottledLinkBlindsTheRule(t *testing.T) {
+	t.Parallel()
+	base := newLossyBase(t, roslivetest.Config{SDK: true}, "Twist", "Twist")
+	d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+	d.guardIs("clear")
+	base.Throttle(0.6)
+	d.drive(0.5)
+	until(t, "the base has stopped", func() bool { return base.state().speed == 0 })
+	if x := base.state().x; x > baseWall-0.5 {
+		t.Fatalf("the base stopped at %.2f m, and the wall is at %g m", x, baseWall)
+	}
+	d.guardIsBlind("laser:0 is stale")
+	d.command("velocity 0.5", ".")
+	base.keepsSpeed(0, 100)
+	base.Throttle(1)
+	d.guardIs("clear")
+	d.drive(0.25)
+}
+
+func TestROSSlowLink(t *testing.T) {
+	t.Parallel()
+	t.Run("usable", func(t *testing.T) {
+		t.Parallel()
+		base := newLossyBase(t, roslivetest.Config{PongDelay: 570 * time.Millisecond}, "Twist", "Twist")
+		d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+		d.guardIs("clear")
+		d.drive(0.25)
+		base.keepsSpeed(0.25, 75)
+	})
+	t.Run("too slow", func(t *testing.T) {
+		t.Parallel()
+		base := newLossyBase(t, roslivetest.Config{PongDelay: 1200 * time.Millisecond}, "Twist", "Twist")
+		d := driveROS(t, base, limitWhen("laser.min < 0.5"))
+		d.guardIsBlind("laser:0 is stale .*slow to answer.*raise the rule's timeout")
+		d.reload(d.tables + "timeout = 2\n")
+		d.guardIs("clear")
+	})
+}
+
+// A simulation may run at any rate, whether or not its bridge relays /clock.
+func TestROSSlowSimulationIsNotLate(t *testing.T) {
+	t.Parallel()
+	for _, relays := range []bool{false, true} {
+		t.Run(fmt.Sprint("relays=", relays), func(t *testing.T) {
+			t.Parallel()
+			r := newReloadRig(t)
+			ros := roslivetest.New(t, roslivetest.Config{SDK: true})
+			began := time.Now().UnixNano()
+			var scans atomic.Int32
+			repeatROS(t, ros, "/scan", "sensor_msgs/LaserScan", func(now int64) []byte {
+				stamp := 1e9 + (now-began)/2
+				if relays {
+					ros.SetTime(stamp)
+				}
+				scans.Add(1)
+				return ros.Scan(stamp, "base_link", 3, 3, 3)
+			})
+			b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+			b.guardIs("clear")
+			enough := scans.Load() + 60
+			until(t, "the simulation has lost 1.5 s", func() bool { return scans.Load() > enough })
+			b.guardIs("clear")
+			ros.Throttle(0.3)
+			b.guardIsBlind("laser:0 is stale")
+		})
+	}
+}
+
+func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
+	t.Parallel()
+	base := newLossyBase(t, roslivetest.Config{}, "Twist", "Twist")
+	repeatROS(t, base.Bridge, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
+		return base.Scan(stamp+baseClock, "base_link", slices.Repeat([]float32{9}, 9)...)
+	})
+	d := driveROS(t, base, withOutput+limitWhen("laser.min < 0.5"))
+	d.guardIs("clear")
+	base.Unadvertise("/scan")
+	staysBlind := func() {
+		t.Helper()
+		d.guardIsBlind("no laser:0 .*send ROBOT forget")
+		d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+		d.command("velocity 0.5", ".")
+		base.keepsSpeed(0, 25)
+	}
+	d.reconnectROS(base.Bridge)
+	staysBlind()
+	d.reloadable = d.restartWith(d.tables)
+	d.commander = d.client("")
+	staysBlind()
+
+	d.forgetROS("r0")
+	d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:0"`, true)
+	d.guardIs("clear")
+	d.restartWith(d.tables).guardIs("clear")
+}
+
+func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	var frozenAt atomic.Int64
+	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte {
+		if at := frozenAt.Load(); at != 0 {
+			stamp = at
+		}
+		return ros.Scan(stamp, "base_link", 3, 3, 3)
+	})
+	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.min < 0.5")))
+	b.guardIs("clear")
+	frozenAt.Store(time.Now().UnixNano())
+	b.guardIsBlind("laser:1 is stale")
+	b.reconnectROS(ros)
+	b.guardIsBlind("laser:1 is stale")
+	frozenAt.Store(0)
+	b.guardIs("clear")
+}
+
+func TestROSMountAndPoseFrameOutlastAReconnect(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "laser")
+	repeatROS(t, ros, "/tf", "tf2_msgs/TFMessage", func(stamp int64) []byte {
+		return ros.Transform(stamp, "map", "odom", roslivetest.Pose{X: 5})
+	})
+	mount := func(parent string, yaw float64) {
+		ros.Advertise("/tf_static", "tf2_msgs/TFMessage")
+		ros.Latch("/tf_static", ros.Transform(0, parent, "laser", roslivetest.Pose{Yaw: yaw}))
+	}
+	mount("base_link", math.Pi)
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("pose.x < 6")))
+	b.guardIs("clear")
+
+	ros.Unadvertise("/tf")
+	ros.Unadvertise("/tf_static")
+	b.reconnectROS(ros)
+	b.shows("/api/robots", `lacked map -\S+ odom since a reconnect.*send ROBOT forget`, true)
+	b.guardIsBlind("its pose is not known")
+	c := b.client("")
+	c.subscribe("back", "r0", "sector(laser, 150, 210) == 3")
+	c.state(1, "back", true)
+	b.forgetROS("r0")
+	b.guardIs("active")
+
+	mount("base_link", 0)
+	c.subscribe("front", "r0", "laser.front == 3")
+	c.state(1, "front", true)
+}
+
+func TestROSRobotNeverSwitchesItsNamespace(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "/robot1", "base_link")
+	addROSRobot(t, ros, "/robot2", "base_link")
+	tables := bridgeTable(ros, "robot = \"robot1\"\n"+limitWhen("laser.min < 0.5"))
+	b := r.serve("a", r.address(), tables)
+	b.guardIs("clear")
+	ros.Unadvertise("/robot1/scan")
+	ros.Unadvertise("/robot1/odom")
+	ros.Disconnect()
+	const away = `"state":"away".*no sensors of robot1 in the namespace /robot1.*send robot1 forget`
+	b.shows("/api/robots", away, true)
+	b = b.restartWith(tables)
+	b.shows("/api/robots", away, true)
+	b.forgetROS("robot1")
+	b.shows("/api/robots", `"state":"away".*only another robot, in /robot2`, true)
+
+	b = b.restartWith(bridgeTable(ros, "namespace = \"robot1\"\n"))
+	b.shows("/api/robots", `"robot":"robot1".*"state":"away".*no robot in the namespace /robot1; it has /robot2`, true)
+	b.reload(bridgeTable(ros, "robot = \"renamed\"\n"))
+	b.shows("/api/robots", `"robot":"renamed".*"state":"up".*stands for the robot in /robot2`, true)
+}
+
+func TestROSFoundRobotOutlastsARestartWhileItsBridgeIsConfigured(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "/a", "base_link")
+	addROSRobot(t, ros, "/b", "base_link")
+	tables := bridgeTable(ros, limitWhen("laser.min < 0.5"))
+	b := r.serve("a", r.address(), tables)
+	b.await(2, "robot up")
+	ros.Unadvertise("/a/scan")
+	ros.Unadvertise("/a/odom")
+	b.reconnectROS(ros)
+	b = b.restartWith(tables)
+	b.shows("/api/robots", `"robot":"a".*"state":"away".*send a forget`, true)
+
+	b = b.restartWith(bridgeTable(ros, "world = \"other\"\n"+limitWhen("laser.min < 0.5")))
+	b.guardIs("clear")
+	if got := b.get("/api/robots"); strings.Contains(got, `"robot":"a"`) {
+		t.Errorf("another world has the robot a: %s", got)
+	}
+}
+
+func TestROSPartThatStartsFirstIsNoRobot(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	ros.Advertise("/d435/imu", "sensor_msgs/Imu")
+	ros.SetNodes("/d435/imu", []string{"/d435"}, nil)
+	b := r.serve("a", r.address(), bridgeTable(ros, ""))
+	b.shows("/api/robots", `"robot":"d435"`, true)
+	addROSRobot(t, ros, "", "base_link")
+	b.shows("/api/robots", `"robot":"robot".*"state":"up".*imu:0`, true)
+	b.shows("/api/robots", `"robot":"d435"`, false)
+}
+
+func TestROSEventOutlastsANewSensor(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+	until(t, "the topic is subscribed", func() bool { return ros.Subscribed("/estop") })
+	ros.Publish("/estop", []byte{0})
+	b.guardIs("clear")
+	repeatROS(t, ros, "/a_scan", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+	b.await(2, "robot up")
+	b.guardIs("clear")
+}
+
+func TestROSBlindCausesNameTheRemedy(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "laser")
+	ros.Advertise("/heat", "lab/Heat", "module lab { struct Heat { uint8 level; }; };")
+	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen("laser.front < 1")))
+	const unmounted = "the mount of laser:0 is unknown .*set its mount"
+	b.guardIsBlind(unmounted)
+	c := b.client("")
+	c.subscribe("near", "robot", "laser.front < 1")
+	c.await(1, unmounted)
+	b.reload(bridgeTable(ros, limitWhen(`topic("heat").level > 5`)))
+	b.guardIsBlind(".*only in IDL.*--msg-path")
+}
+
+func TestROSInitWaitsForDiscovery(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{SDK: true})
+	addROSRobot(t, ros, "/a", "base_link")
+	process, log := r.start("init", "--ros", ros.URL)
+	until(t, "init has connected", func() bool { return ros.Subscribed("/a/scan") })
+	discoveries := time.Tick(400 * time.Millisecond)
+	for _, prefix := range []string{"/b", "/c"} {
+		<-discoveries
+		addROSRobot(t, ros, prefix, "base_link")
+	}
+	log.await(1, "callboard.toml")
+	r.must(process.Wait())
+	text, err := os.ReadFile(filepath.Join(r.dir, "callboard.toml"))
+	r.must(err)
+	if n := strings.Count(string(text), "/scan is laser:0"); n != 3 {
+		t.Errorf("init found %d of 3 robots:\n%s", n, text)
+	}
+}

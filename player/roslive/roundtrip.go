@@ -1,0 +1,118 @@
+package roslive
+
+import (
+	"sync"
+	"time"
+)
+
+// bridgeDrift is how much a bridge's clock may lose on this one. It is below the drift that the
+// robot core allows for stamps, so a lasting backlog does not pass for drift there.
+const bridgeDrift = 2e-4
+
+// RoundTrip is a measurement of the link to a bridge.
+type RoundTrip struct {
+	Ended time.Time
+	// Duration is that of a ping, as if it had waited in the bridge's queue of messages.
+	// All that the bridge had received that long before Ended has arrived.
+	Duration time.Duration
+	Quickest time.Duration // of the connection's pings
+	// Simulated says that the robot's stamps are simulated, so they may run slowly or stand still.
+	Simulated bool
+}
+
+// meter measures the round trips of one connection. The pongs of foxglove_bridge 3 overtake its
+// queue of messages, so the wait in that queue is taken from their receive times.
+type meter struct {
+	mu      sync.Mutex
+	latest  RoundTrip                  // zero before the first pong
+	waiting map[string]func(RoundTrip) // for the next, by robot
+
+	received int64         // ns, of the latest message
+	arrived  time.Time     // of that
+	queued   time.Duration // how much longer than the quickest message it took
+	isRecent bool          // it follows the latest pong
+}
+
+// takeMessage takes a sensor's message that the bridge received at a Unix time in ns.
+func (m *meter) takeMessage(now time.Time, received int64) {
+	const reordering = 50 * time.Millisecond // between the bridge's threads
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	elapsed := now.Sub(m.arrived)
+	advance := time.Duration(received - m.received)
+	if steppedBack := advance < -reordering; !m.arrived.IsZero() && !steppedBack {
+		m.queued = max(0, m.queued+elapsed-advance-time.Duration(bridgeDrift*float64(elapsed)))
+	}
+	m.received = received
+	m.arrived = now
+	m.isRecent = true
+}
+
+// takePong ends a round trip.
+func (m *meter) takePong(now time.Time, took, quickest time.Duration) {
+	m.mu.Lock()
+	if m.isRecent {
+		took = max(took, quickest+m.queued)
+	}
+	m.isRecent = false
+	trip := RoundTrip{Ended: now, Duration: took, Quickest: quickest}
+	m.latest = trip
+	waiting := m.waiting
+	m.waiting = nil
+	m.mu.Unlock()
+	for _, done := range waiting {
+		done(trip)
+	}
+}
+
+// await has done called at the next pong. It reports whether nobody else was waiting.
+func (m *meter) await(robot string, done func(RoundTrip)) (isFirst bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	isFirst = m.waiting == nil
+	if isFirst {
+		m.waiting = map[string]func(RoundTrip){}
+	}
+	m.waiting[robot] = done
+	return isFirst
+}
+
+func (m *meter) latestTrip() RoundTrip {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.latest
+}
+
+func (s *Source) portOf(robot string) *port {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ports[robot]
+}
+
+// Ping measures the link to a robot's bridge. Requests to the robot's Player server do not, because
+// they are answered in this process. done replaces the robot's earlier one, must not block, and is not
+// called if the connection ends first.
+func (s *Source) Ping(robot string, done func(RoundTrip)) {
+	p := s.portOf(robot)
+	if p == nil {
+		return
+	}
+	conn := p.link.conn
+	isFirst := conn.meter.await(robot, func(trip RoundTrip) {
+		_, relaysClock := conn.Time()
+		trip.Simulated = relaysClock || p.hasOtherClock.Load()
+		done(trip)
+	})
+	if isFirst {
+		conn.pingSoon()
+	}
+}
+
+// LatestRoundTrip returns the latest measurement of the link to a robot's bridge, without Simulated.
+// It is zero while the robot is away.
+func (s *Source) LatestRoundTrip(robot string) RoundTrip {
+	if p := s.portOf(robot); p != nil {
+		return p.link.conn.meter.latestTrip()
+	}
+	return RoundTrip{}
+}
