@@ -114,9 +114,10 @@ func (t *table) ros() (r ROS) {
 	t.text("robot", &r.Robot)
 	t.text("namespace", &r.Namespace)
 	if r.Namespace != "" {
-		inner := strings.Trim(r.Namespace, "/")
-		r.Namespace = "/" + inner
-		r.Robot = cmp.Or(r.Robot, strings.ReplaceAll(inner, "/", "-"), "robot")
+		r.Namespace = "/" + strings.Trim(r.Namespace, "/")
+	}
+	if isNamespace(r.Namespace) {
+		r.Robot = cmp.Or(r.Robot, strings.ReplaceAll(r.Namespace[1:], "/", "-"), "robot")
 	}
 	t.text("world", &r.World)
 	t.filePath("ca_file", &r.CAFile)
@@ -147,7 +148,7 @@ func (k *checks) rosBridges() {
 			}
 			names = append(names, r.Robot)
 		}
-		if r.Namespace != "/" && topicProblem(r.Namespace) != "" {
+		if r.Namespace != "" && !isNamespace(r.Namespace) {
 			k.say(key+".namespace", fmt.Sprintf(`%q is not a ROS namespace; expected a name such as "/r1", or "/"`, problem.Short(r.Namespace)))
 		} else if r.Namespace != "" && r.Robot == "" {
 			k.say(key+".namespace", "selects a robot without a name; expected robot too")
@@ -180,6 +181,10 @@ func (k *checks) rosDriving(key string, r ROS) {
 }
 
 var topicName = regexp.MustCompile(`^/?[A-Za-z_]\w*(/\w+)*$`)
+
+func isNamespace(name string) bool {
+	return name == "/" || strings.HasPrefix(name, "/") && topicProblem(name) == ""
+}
 
 func topicProblem(name string) string {
 	if name == "" || len(name) <= 255 && topicName.MatchString(name) {
