@@ -1,15 +1,20 @@
 """Compare callboard query with the rosbags library at counting near scans.
 
-Needs rosbags 0.11. For each format, the script writes a bag in a temporary
-folder and prints the CPU time and peak memory of both programs:
+Needs rosbags 0.11. For each workload and format, the script writes a bag in a
+temporary folder and prints the CPU time and peak memory of both programs:
 
     python3 cmd/callboard/bench/bags.py bin/callboard --megabytes 400
+
+Both workloads have odometry and tf at 50 Hz, and scans at 10 Hz. "images" adds
+camera images, which neither program reads. "small" adds an IMU at 100 Hz, and
+a wheel's tf and velocity commands at 50 Hz.
 """
 
 # mypy: disable-error-code="import-not-found, import-untyped"
 
 import argparse
 import contextlib
+import itertools
 import json
 import os
 import subprocess
@@ -20,6 +25,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 FORMATS = ("sqlite", "mcap", "ros1", "mcap-zstd")
+BYTES_PER_SCAN = {"images": 315_200, "small": 11_800}  # of all topics, by workload
 TICK_NS = 20_000_000  # odometry and tf at 50 Hz
 TICKS_PER_SCAN = 5  # scans and images at 10 Hz
 BEAMS = 720
@@ -28,7 +34,7 @@ HEIGHT = 480
 START_NS = 1_700_000_000 * 10**9
 
 
-def messages(store: Any, ros1: bool, scans: int) -> Iterator[tuple[str, int, Any]]:
+def messages(store: Any, ros1: bool, workload: str, scans: int) -> Iterator[tuple[str, int, Any]]:
     """Yield the topic, time and message of a robot whose every tenth scan is near."""
     import numpy as np
 
@@ -53,7 +59,9 @@ def messages(store: Any, ros1: bool, scans: int) -> Iterator[tuple[str, int, Any
     random = np.random.default_rng(1)
     images = random.integers(0, 256, (16, WIDTH * HEIGHT), dtype=np.uint8)
     covariance = np.zeros(36)
-    twist = make("geometry_msgs/TwistWithCovariance", make("geometry_msgs/Twist", vector(0.5), vector(0.0)), covariance)
+    velocity = make("geometry_msgs/Twist", vector(0.5), vector(0.0))
+    twist = make("geometry_msgs/TwistWithCovariance", velocity, covariance)
+    inertia = (upright, covariance[:9], vector(0.0), covariance[:9], vector(0.1), covariance[:9])
     yield "/tf_static", START_NS, transform(START_NS, "base_link", "laser", 0.1)
     for tick in range(scans * TICKS_PER_SCAN):
         time = START_NS + tick * TICK_NS
@@ -62,17 +70,24 @@ def messages(store: Any, ros1: bool, scans: int) -> Iterator[tuple[str, int, Any
         uncertain_pose = make("geometry_msgs/PoseWithCovariance", pose, covariance)
         yield "/odom", time, make("nav_msgs/Odometry", header(time, "odom"), "base_link", uncertain_pose, twist)
         yield "/tf", time, transform(time, "odom", "base_link", x)
+        if workload == "small":
+            yield "/tf", time, transform(time, "base_link", "wheel", 0.2)
+            yield "/cmd_vel", time, velocity
+            yield "/imu", time, make("sensor_msgs/Imu", header(time, "base_link"), *inertia)
         scan, phase = divmod(tick, TICKS_PER_SCAN)
         if phase == 0:
             ranges = random.uniform(0.5 if scan % 10 == 0 else 2, 9, BEAMS).astype(np.float32)
             geometry = (-3.14, 3.14, 6.28 / (BEAMS - 1), 0.0, 0.1, 0.1, 10.0)
             yield "/scan", time, make("sensor_msgs/LaserScan", header(time, "laser"), *geometry, ranges, ranges[:0])
-        elif phase == 2:
+        elif phase == 2 and workload == "images":
             layout = (HEIGHT, WIDTH, "mono8", 0, WIDTH)
             yield "/image", time, make("sensor_msgs/Image", header(time, "camera"), *layout, images[scan % len(images)])
+        if workload == "small":
+            time += TICK_NS // 2
+            yield "/imu", time, make("sensor_msgs/Imu", header(time, "base_link"), *inertia)
 
 
-def write(path: Path, kind: str, megabytes: int) -> None:
+def write(path: Path, workload: str, kind: str, megabytes: int) -> None:
     from rosbags import rosbag1, rosbag2
     from rosbags.typesys import Stores, get_types_from_msg, get_typestore
 
@@ -89,7 +104,7 @@ def write(path: Path, kind: str, megabytes: int) -> None:
     serialize = store.serialize_ros1 if ros1 else store.serialize_cdr
     connections = {}
     with writer:
-        for topic, time, message in messages(store, ros1, megabytes * 10**6 // (WIDTH * HEIGHT + 8000)):
+        for topic, time, message in messages(store, ros1, workload, megabytes * 10**6 // BYTES_PER_SCAN[workload]):
             if topic not in connections:
                 connections[topic] = writer.add_connection(topic, message.__msgtype__, typestore=store)
             writer.write(connections[topic], time, serialize(message, message.__msgtype__))
@@ -122,19 +137,20 @@ def measure(command: list[str]) -> Usage:
     return Usage(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024, output)
 
 
-def compare(callboard: str, folder: Path, kind: str, megabytes: int, runs: int) -> None:
+def compare(callboard: str, folder: Path, workload: str, kind: str, megabytes: int, runs: int) -> None:
     # A child inherits the peak memory of its parent, so this process never imports rosbags.
     script = [sys.executable, __file__]
-    bag = folder / (f"{kind}.bag" if kind == "ros1" else kind)
+    name = f"{workload}-{kind}"
+    bag = folder / (f"{name}.bag" if kind == "ros1" else name)
     if not bag.exists():
-        subprocess.run([*script, "write", str(bag), kind, str(megabytes)], check=True)
+        subprocess.run([*script, "write", str(bag), workload, kind, str(megabytes)], check=True)
     ours = min(measure([callboard, "query", str(bag), "laser.min < 1", "--summary", "--json"]) for _ in range(runs))
     theirs = min(measure([*script, "count", str(bag)]) for _ in range(runs))
     counted = json.loads(ours.output)["count"]
     if counted != int(theirs.output):
-        sys.exit(f"{kind}: callboard counts {counted} scans and rosbags {int(theirs.output)}")
+        sys.exit(f"{name}: callboard counts {counted} scans and rosbags {int(theirs.output)}")
     print(
-        f"{kind:10} callboard {ours.seconds:.3f} s {ours.megabytes:4.0f} MB"
+        f"{name:16} callboard {ours.seconds:.3f} s {ours.megabytes:4.0f} MB"
         f"   rosbags {theirs.seconds:.3f} s {theirs.megabytes:4.0f} MB   {theirs.seconds / ours.seconds:.1f} times",
         flush=True,
     )
@@ -142,7 +158,7 @@ def compare(callboard: str, folder: Path, kind: str, megabytes: int, runs: int) 
 
 def main() -> None:
     if sys.argv[1:2] == ["write"]:
-        write(Path(sys.argv[2]), sys.argv[3], int(sys.argv[4]))
+        write(Path(sys.argv[2]), sys.argv[3], sys.argv[4], int(sys.argv[5]))
         return
     if sys.argv[1:2] == ["count"]:
         print(count_near_scans(Path(sys.argv[2])))
@@ -151,12 +167,13 @@ def main() -> None:
     parser.add_argument("callboard", help="the binary to measure")
     parser.add_argument("--megabytes", type=int, default=400, help="size of each bag")
     parser.add_argument("--runs", type=int, default=3, help="runs of each program; the fastest counts")
+    parser.add_argument("--workload", action="append", choices=list(BYTES_PER_SCAN), help="default: all")
     parser.add_argument("--format", action="append", choices=FORMATS, help="default: all")
     parser.add_argument("--keep", metavar="DIR", help="keep the bags in DIR, and reuse those that are there")
     args = parser.parse_args()
-    for kind in args.format or FORMATS:
+    for workload, kind in itertools.product(args.workload or BYTES_PER_SCAN, args.format or FORMATS):
         with contextlib.nullcontext(args.keep) if args.keep else tempfile.TemporaryDirectory() as folder:
-            compare(args.callboard, Path(folder), kind, args.megabytes, args.runs)
+            compare(args.callboard, Path(folder), workload, kind, args.megabytes, args.runs)
 
 
 if __name__ == "__main__":
