@@ -39,7 +39,7 @@ func FuzzRead(f *testing.F) {
 		for _, x := range s.Metadata {
 			s.ReadMetadata(x)
 		}
-		r := s.Select(mcap.Selection{})
+		r := s.Select(mcap.Selection{ChunkAllowance: 32 << 20})
 		defer r.Close()
 		for {
 			_, err := r.Next()

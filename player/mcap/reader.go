@@ -22,6 +22,8 @@ type ReaderConfig struct {
 	Attachment func(a *Attachment) error
 	// Metadata takes a metadata record; nil: nobody does.
 	Metadata func(m *Metadata) error
+	// ChunkAllowance is as in Selection.
+	ChunkAllowance int
 }
 
 // Reader reads a file from its beginning, also one that is not finished. It
@@ -52,6 +54,7 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 		c.Name = "mcap"
 	}
 	r := &Reader{config: c, in: bufio.NewReaderSize(c.R, 64<<10), known: newKnown()}
+	r.unpacker.allowance = c.ChunkAllowance
 	magic := make([]byte, len(Magic))
 	if _, err := io.ReadFull(r.in, magic); err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
 		return nil, fmt.Errorf("mcap: reading %s: %w", c.Name, err)
@@ -302,7 +305,7 @@ func (r *Reader) salvage() error {
 			return end
 		}
 		defer z.Close()
-		b, _ = io.ReadAll(io.LimitReader(z, min(int64(min(p.size, maxChunk)), max(freeChunk, maxRatio*int64(len(b))))))
+		b, _ = io.ReadAll(io.LimitReader(z, int64(min(p.size, r.unpacker.limit(len(b))))))
 	} else if p.compression != "" && p.compression != None {
 		return end
 	}

@@ -12,6 +12,9 @@ type Selection struct {
 	Channels func(*Channel) bool // nil: all
 	// From and To are log times in ns, both included. To 0 is no end.
 	From, To uint64
+	// ChunkAllowance is the size in bytes that a chunk may unpack to however well
+	// it is compressed. The default and minimum is 16 MiB, and the maximum 512 MiB.
+	ChunkAllowance int
 }
 
 // Selected returns the messages of a selection in the order of the file. It
@@ -33,6 +36,7 @@ type Selected struct {
 // only indexed messages; see Complete.
 func (s *Summary) Select(q Selection) *Selected {
 	out := &Selected{summary: s, known: s.known.clone(), wanted: map[uint16]bool{}, from: q.From, to: q.To}
+	out.unpacker.allowance = q.ChunkAllowance
 	if q.To == 0 {
 		out.to = math.MaxUint64
 	}

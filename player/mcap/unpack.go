@@ -17,6 +17,9 @@ const (
 	maxChunk  = 512 << 20 // bytes of a chunk's records
 	freeChunk = 16 << 20  // bytes of a chunk's records in any case, above them:
 	maxRatio  = 1000      // times the compressed bytes
+
+	// zstdRatio is the most that zstd can achieve: a block of 128 KiB in 4 bytes.
+	zstdRatio = 32 << 10
 )
 
 // packed is a chunk as it stands in the file.
@@ -36,14 +39,21 @@ func (c *cursor) packed() packed {
 
 // unpacker unpacks chunks, again and again into the same memory.
 type unpacker struct {
-	decoder *zstd.Decoder
-	buf     []byte
+	allowance int // see Selection.ChunkAllowance
+	decoder   *zstd.Decoder
+	buf       []byte
+}
+
+// limit returns the most bytes that a chunk of some compressed size may unpack to.
+func (u *unpacker) limit(compressed int) uint64 {
+	allowed := min(int64(u.allowance), zstdRatio*int64(compressed))
+	return uint64(min(maxChunk, max(freeChunk, maxRatio*int64(compressed), allowed)))
 }
 
 // unpack returns a chunk's records; they are valid until the next call.
 func (u *unpacker) unpack(p *packed) ([]byte, error) {
-	if p.size > maxChunk || p.size > freeChunk && p.size/maxRatio > uint64(len(p.records)) {
-		return nil, fmt.Errorf("the chunk has %d bytes packed into %d, expected at most %d", p.size, len(p.records), max(freeChunk, min(maxChunk, maxRatio*len(p.records))))
+	if limit := u.limit(len(p.records)); p.size > limit {
+		return nil, fmt.Errorf("the chunk has %d bytes packed into %d, expected at most %d", p.size, len(p.records), limit)
 	}
 	var out []byte
 	var err error

@@ -51,3 +51,22 @@ func TestLZ4(t *testing.T) {
 		}
 	}
 }
+
+func TestChunkLimit(t *testing.T) {
+	for _, c := range []struct {
+		allowance, compressed int
+		want                  uint64
+	}{
+		{0, 10_000, 16 << 20},
+		{-1, 100_000, 100e6},
+		{256 << 20, 10_000, 256 << 20},
+		{256 << 20, 1024, 32 << 20}, // zstd cannot hold more, so the size is false
+		{256 << 20, 10, 16 << 20},
+		{1 << 30, 1 << 20, 512 << 20},
+	} {
+		u := unpacker{allowance: c.allowance}
+		if got := u.limit(c.compressed); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
