@@ -30,6 +30,7 @@ type bag struct {
 	ctx    context.Context
 	idle   atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
 	listed []*rosbag.Topic
+	sent   map[string][]*rosbag.Topic // those with messages, by name
 	plan   func() (*World, error)
 	group  *bagGroup
 
@@ -42,7 +43,9 @@ type bag struct {
 
 type topicKey struct{ name, kind, encoding string }
 
-func keyOf(t *rosbag.Topic) topicKey { return topicKey{t.Name, t.Type, t.Encoding} }
+func keyOf(t *rosbag.Topic) topicKey {
+	return topicKey{t.Name, rosbag.CanonicalType(t.Type), t.Encoding}
+}
 
 // IsBag reports whether a path is a ROS bag or a folder that contains one.
 func IsBag(name string) bool { return bagSize(name) > 0 }
@@ -104,7 +107,11 @@ func openBag(name string, size int64) (*File, error) {
 	defer b.release(in)
 	b.plan = sync.OnceValues(b.readPlan)
 	b.frameless = sync.OnceValue(b.surveyStart)
+	b.sent = map[string][]*rosbag.Topic{}
 	for _, t := range b.listed {
+		if t.Count > 0 {
+			b.sent[t.Name] = append(b.sent[t.Name], t)
+		}
 		b.types[keyOf(t)] = sync.OnceValues(func() (*rosdef.Type, error) { return b.messageType(t) })
 	}
 	b.group = newBagGroup()

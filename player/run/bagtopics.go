@@ -19,6 +19,10 @@ func (b *bag) messageType(t *rosbag.Topic) (*rosdef.Type, error) {
 	if t.Encoding != rosdef.ROS1 && t.Encoding != rosdef.CDR {
 		return nil, fmt.Errorf("the encoding is %q, expected ros1 or cdr", t.Encoding)
 	}
+	// A condition reads one type for a name, and would miss the other messages.
+	if sent := b.sent[t.Name]; len(sent) > 1 {
+		return nil, fmt.Errorf("it has messages of both %s and %s, expected one type", sent[0].Type, sent[1].Type)
+	}
 	messageType, err := b.settings.Types.Resolve(t.Type, t.Encoding, t.Definition, nil)
 	if err != nil || t.Definition != "" || t.Count == 0 {
 		return messageType, err
@@ -78,7 +82,8 @@ func (g *bagGroup) numberTopics() map[topicKey]uint16 {
 // topicDevices returns new devices for a topic, without Definition or Problem.
 func (b *bag) topicDevices(v *bagView, t *rosbag.Topic) []*player.Device {
 	index, numbered := b.group.topicIndexes()[keyOf(t)]
-	if !numbered {
+	isUnusedType := t.Count == 0 && len(b.sent[t.Name]) > 0
+	if !numbered || isUnusedType {
 		return nil
 	}
 	ours := v.topics[keyOf(t)]

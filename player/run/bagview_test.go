@@ -44,7 +44,6 @@ func TestBagOptionsChangeNoReading(t *testing.T) {
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no bags: %v", err)
 	}
-	allTopics := func(*player.Topic) bool { return true }
 	for _, name := range names {
 		if diff := cmp.Diff(sensorReadings(t, name, run.Options{}, false), sensorReadings(t, name, run.Options{SkipFrames: true}, false)); diff != "" {
 			t.Errorf("%s without frames: %s", name, diff)

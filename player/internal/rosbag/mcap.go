@@ -12,11 +12,11 @@ import (
 // mcapBag is an MCAP file.
 type mcapBag struct {
 	source
-	topics    catalog
-	channels  map[uint16]*Topic
-	stated    Span
-	summary   *mcap.Summary // nil unless it indexes every message
-	unordered bool
+	contents
+	topics   catalog
+	channels map[uint16]*Topic
+	stated   Span
+	summary  *mcap.Summary // nil unless it indexes every message
 }
 
 func loadMCAP(s source, topics catalog) (part, error) {
@@ -31,12 +31,13 @@ func loadMCAP(s source, topics catalog) (part, error) {
 		b.stated = Span{int64(summary.Statistics.StartTime), int64(summary.Statistics.EndTime)}
 	}
 	if err != nil || !summary.Complete() || len(summary.Statistics.ChannelMessages) == 0 {
-		c, err := b.open(nil)
+		c, err := b.open(nil, 1)
 		if err != nil {
 			return nil, err
 		}
 		defer c.close()
-		return b, count(c)
+		b.contents, err = count(c)
+		return b, err
 	}
 	b.summary = summary
 	for id, channel := range summary.Channels() {
@@ -63,23 +64,22 @@ func (b *mcapBag) connect(c *mcap.Channel, schema *mcap.Schema) (err error) {
 	return err
 }
 
-func (b *mcapBag) read(wanted selection) (cursor, error) {
-	if b.unordered {
-		return mergeTopics(wanted, b.open)
-	}
-	return b.open(wanted)
-}
+func (b *mcapBag) read(wanted selection) (cursor, error) { return b.inOrder(wanted, b.open) }
 
-func (b *mcapBag) open(wanted selection) (cursor, error) {
+// open returns one of several cursors that are read together. Each holds a chunk,
+// so they share the allowance for highly compressed data, such as a mostly unknown map.
+func (b *mcapBag) open(wanted selection, lanes int) (cursor, error) {
+	allowance := min(maxData, maxLaneData/lanes)
 	f, size, err := openFile(b.path)
 	if err != nil {
 		return nil, err
 	}
 	c := &mcapCursor{bag: b, file: f, size: size, wanted: wanted}
 	if b.summary != nil {
-		c.in = b.summary.WithReader(f).Select(mcap.Selection{Channels: func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }})
+		isWanted := func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }
+		c.in = b.summary.WithReader(f).Select(mcap.Selection{Channels: isWanted, ChunkAllowance: allowance})
 	} else {
-		c.in, err = mcap.NewReader(mcap.ReaderConfig{R: f, Name: b.name})
+		c.in, err = mcap.NewReader(mcap.ReaderConfig{R: f, Name: b.name, ChunkAllowance: allowance})
 	}
 	if err != nil {
 		f.Close()

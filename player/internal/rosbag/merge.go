@@ -1,6 +1,8 @@
 package rosbag
 
 import (
+	"cmp"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -14,6 +16,8 @@ const (
 	maxOverlap = 1e9
 	// maxLanes limits the chunks in memory. Further topics share lanes.
 	maxLanes = 32
+	// maxLaneData is the bytes of highly compressed MCAP chunks that all lanes may hold together.
+	maxLaneData = 512 << 20
 )
 
 // merge interleaves topics by time. Dataset converters often write one whole
@@ -22,6 +26,7 @@ type merge struct {
 	lanes    []lane
 	last     *lane
 	reported map[string]bool // lanes that share a chunk find the same damage
+	cut      error           // the end of a truncated file, held back until all lanes are done
 }
 
 type lane struct {
@@ -30,18 +35,22 @@ type lane struct {
 	done bool
 }
 
-func mergeTopics(wanted selection, open func(selection) (cursor, error)) (cursor, error) {
+// An opener returns a cursor for some topics of a file, as one of a number of lanes.
+type opener func(wanted selection, lanes int) (cursor, error)
+
+func mergeTopics(wanted selection, open opener) (cursor, error) {
 	if len(wanted) < 2 {
-		return open(wanted)
+		return open(wanted, 1)
 	}
 	m := &merge{reported: map[string]bool{}}
 	topics := slices.SortedFunc(maps.Keys(wanted), compareTopics)
-	for first := range min(len(topics), maxLanes) {
+	lanes := min(len(topics), maxLanes)
+	for first := range lanes {
 		group := selection{}
 		for i := first; i < len(topics); i += maxLanes {
 			group[topics[i]] = true
 		}
-		c, err := open(group)
+		c, err := open(group, lanes)
 		if err != nil {
 			m.close()
 			return nil, err
@@ -60,6 +69,8 @@ func (m *merge) next() (Message, error) {
 			var err error
 			if l.head, err = l.next(); err == io.EOF {
 				l.done = true
+			} else if isCut(err) {
+				m.cut = err
 			} else if err != nil && !m.reported[err.Error()] {
 				if isProblem(err) && len(m.reported) < 1000 {
 					m.reported[err.Error()] = true
@@ -72,11 +83,21 @@ func (m *merge) next() (Message, error) {
 		}
 	}
 	if first == nil {
-		return Message{}, io.EOF
+		err := cmp.Or(m.cut, io.EOF)
+		m.cut = nil
+		return Message{}, err
 	}
 	out := first.head
 	m.last, first.head = first, Message{}
 	return out, nil
+}
+
+func isCut(err error) bool {
+	if err == nil {
+		return false
+	}
+	p, ok := errors.AsType[*problem.Problem](err)
+	return ok && p.Ends
 }
 
 func (m *merge) progress() (sum float64) {

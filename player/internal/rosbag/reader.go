@@ -59,8 +59,17 @@ type cursor interface {
 // selection is a set of topics.
 type selection map[*Topic]bool
 
-// catalog holds the topics of a bag. Its keys have no Count or Definition.
+// catalog holds the topics of a bag. Its keys have the CanonicalType, and no Count or Definition.
 type catalog map[Topic]*Topic
+
+// CanonicalType returns one name for types that ROS treats as the same. A /tf topic
+// may have publishers of both tf and tf2.
+func CanonicalType(name string) string {
+	if name == "tf/tfMessage" {
+		return "tf2_msgs/TFMessage"
+	}
+	return name
+}
 
 // topic finds or adds a topic.
 func (c catalog) topic(name, kind, encoding, definition string) (*Topic, error) {
@@ -68,14 +77,20 @@ func (c catalog) topic(name, kind, encoding, definition string) (*Topic, error) 
 		return nil, fmt.Errorf("a topic's name and type have %d bytes, expected at most %d", n, maxName)
 	}
 	t := Topic{Name: "/" + strings.TrimPrefix(name, "/"), Type: strings.Replace(kind, "/msg/", "/", 1), Encoding: encoding}
-	if c[t] == nil {
+	key := t
+	key.Type = CanonicalType(t.Type)
+	if c[key] == nil {
 		if len(c) == maxTopics {
 			return nil, fmt.Errorf("the bag has more than %d topics", maxTopics)
 		}
-		c[t] = new(t)
+		c[key] = new(t)
 	}
-	c[t].Definition = cmp.Or(c[t].Definition, definition)
-	return c[t], nil
+	found := c[key]
+	if found.Type != t.Type {
+		found.Type = key.Type
+	}
+	found.Definition = cmp.Or(found.Definition, definition)
+	return found, nil
 }
 
 // Reader reads a bag. It is not safe for concurrent use.
@@ -187,20 +202,6 @@ func (r *Reader) seek(part int) {
 		r.cursor.close()
 	}
 	r.current, r.cursor = part, nil
-}
-
-// count counts the messages of a cursor. Problems are left for Next to report.
-func count(c cursor) error {
-	for {
-		switch m, err := c.next(); {
-		case err == nil:
-			m.Topic.Count++
-		case err == io.EOF:
-			return nil
-		case !isProblem(err):
-			return err
-		}
-	}
 }
 
 func isProblem(err error) bool {

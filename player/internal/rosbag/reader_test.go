@@ -19,6 +19,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"callboard/player/internal/rosbag/bagtest"
+	"callboard/player/mcap"
 	"callboard/player/problem"
 )
 
@@ -272,10 +273,18 @@ func FuzzOpen(f *testing.F) {
 		f.Add(data[:len(data)*2/3])
 	}
 	f.Add(packZstd(bagtest.ROS1(sample(2, 3)...)))
+	for _, data := range containers(f, inTopicOrder(sample(10, 3))) {
+		f.Add(data)
+		f.Add(withoutIndex(data))
+	}
+	f.Add(bagtest.ROS1(twoTransformTypes()...))
+	f.Add(bagtest.CompressedMCAP("cdr", mcap.Zstd, 1<<10, blankMap("/map", 1, 17<<20)))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if r, err := Open(write(dir, "bag", data)); err == nil {
 			defer r.Close()
+			drain(t, r)
+			r.Select(func(topic *Topic) bool { return topic.Name == "/scan" })
 			drain(t, r)
 		} else if !isProblem(err) {
 			t.Errorf("an error without a place: %v", err)

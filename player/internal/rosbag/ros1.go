@@ -8,6 +8,7 @@ import (
 // ros1Bag is a ROS 1 bag of format 2.0.
 type ros1Bag struct {
 	source
+	contents
 	topics      catalog
 	connections map[int64]*Topic
 	start       int64 // of the first record after the bag header
@@ -53,7 +54,8 @@ func loadROS1(s source, topics catalog) (part, error) {
 	if b.readIndex(&c.recordFile, head) {
 		return b, nil
 	}
-	return b, count(c)
+	b.contents, err = count(c)
+	return b, err
 }
 
 // readIndex takes the topics and counts from the index, if it is intact.
@@ -96,6 +98,9 @@ func (b *ros1Bag) readIndex(f *recordFile, head record) bool {
 	for t, n := range counts {
 		t.Count += n
 	}
+	for i := 1; i < len(chunks); i++ {
+		b.unordered = b.unordered || chunks[i].start+maxOverlap < chunks[i-1].end
+	}
 	b.index, b.chunks = index, chunks
 	return true
 }
@@ -118,16 +123,9 @@ func (b *ros1Bag) connect(header, data fields) error {
 	return err
 }
 
-func (b *ros1Bag) read(wanted selection) (cursor, error) {
-	for i := 1; i < len(b.chunks); i++ {
-		if b.chunks[i].start+maxOverlap < b.chunks[i-1].end {
-			return mergeTopics(wanted, b.openOrdered)
-		}
-	}
-	return b.openOrdered(wanted)
-}
+func (b *ros1Bag) read(wanted selection) (cursor, error) { return b.inOrder(wanted, b.openOrdered) }
 
-func (b *ros1Bag) openOrdered(wanted selection) (cursor, error) {
+func (b *ros1Bag) openOrdered(wanted selection, _ int) (cursor, error) {
 	c, err := b.open(wanted)
 	if err != nil {
 		return nil, err

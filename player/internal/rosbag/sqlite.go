@@ -22,6 +22,7 @@ const sqliteDriver = "sqlite"
 // sqliteBag is a ROS 2 bag in an SQLite database.
 type sqliteBag struct {
 	source
+	contents
 	options string
 	ids     map[int64]*Topic
 	counts  map[int64]int64
@@ -63,7 +64,8 @@ func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch)
 			return nil, err
 		}
 		defer c.close()
-		return b, count(c)
+		b.contents, err = count(c)
+		return b, err
 	}
 	for id, t := range b.ids {
 		t.Count += b.counts[id]
@@ -200,7 +202,9 @@ func (b *sqliteBag) readCounts(db *sql.DB) error {
 	return rows.Err()
 }
 
-func (b *sqliteBag) read(wanted selection) (cursor, error) {
+func (b *sqliteBag) read(wanted selection) (cursor, error) { return b.inOrder(wanted, b.openRows) }
+
+func (b *sqliteBag) openRows(wanted selection, _ int) (cursor, error) {
 	if b.table != nil {
 		return b.openTable(b.table, wanted)
 	}

@@ -16,6 +16,9 @@ type Message struct {
 	Data        []byte
 }
 
+// connection identifies the message's connection or channel.
+func (m Message) connection() string { return m.Topic + " " + m.Type }
+
 // ROS1 returns an indexed, uncompressed ROS 1 bag.
 func ROS1(messages ...Message) []byte {
 	return CompressedROS1("none", bytes.Clone, messages...)
@@ -45,10 +48,10 @@ func ros1(compression string, compress func([]byte) []byte, perChunk int, indexe
 		entries := map[int]string{}
 		start, end := group[0].Time, group[0].Time
 		for _, m := range group {
-			id, ok := ids[m.Topic]
+			id, ok := ids[m.connection()]
 			if !ok {
 				id = len(ids)
-				ids[m.Topic] = id
+				ids[m.connection()] = id
 				r := record(block("type="+m.Type), "op=\x07", "conn="+u32(id), "topic="+m.Topic)
 				chunk, connections = append(chunk, r...), append(connections, r...)
 			}
@@ -95,19 +98,24 @@ func MCAP(encoding string, messages ...Message) []byte {
 
 // ChunkedMCAP is MCAP with chunks of about chunkSize bytes.
 func ChunkedMCAP(encoding string, chunkSize int, messages ...Message) []byte {
+	return CompressedMCAP(encoding, mcap.None, chunkSize, messages...)
+}
+
+// CompressedMCAP is ChunkedMCAP with a compression of package mcap.
+func CompressedMCAP(encoding, compression string, chunkSize int, messages ...Message) []byte {
 	profile := map[string]string{"ros1": "ros1", "cdr": "ros2"}[encoding]
 	var out bytes.Buffer
-	w, err := mcap.NewWriter(mcap.WriterConfig{W: &out, Profile: profile, Compression: mcap.None, ChunkSize: chunkSize})
+	w, err := mcap.NewWriter(mcap.WriterConfig{W: &out, Profile: profile, Compression: compression, ChunkSize: chunkSize})
 	check(err)
 	ids := map[string]uint16{}
 	for _, m := range messages {
-		if _, ok := ids[m.Topic]; !ok {
+		if _, ok := ids[m.connection()]; !ok {
 			schema, err := w.AddSchema(mcap.Schema{Name: m.Type, Encoding: profile + "msg"})
 			check(err)
-			ids[m.Topic], err = w.AddChannel(mcap.Channel{SchemaID: schema, Topic: m.Topic, Encoding: encoding})
+			ids[m.connection()], err = w.AddChannel(mcap.Channel{SchemaID: schema, Topic: m.Topic, Encoding: encoding})
 			check(err)
 		}
-		check(w.Write(mcap.Message{ChannelID: ids[m.Topic], LogTime: uint64(m.Time), Data: m.Data}))
+		check(w.Write(mcap.Message{ChannelID: ids[m.connection()], LogTime: uint64(m.Time), Data: m.Data}))
 	}
 	check(w.Close())
 	return out.Bytes()

@@ -1,0 +1,59 @@
+package rosbag
+
+import "io"
+
+// contents is what a pass over a file shows, in place of its index.
+type contents struct {
+	present   selection // the topics with messages; nil if the file has an index
+	unordered bool      // the topics must be merged by time
+}
+
+// count counts the messages of a cursor. Problems are left for Next to report.
+//
+// A file is unordered if a topic starts or continues before the time that others have
+// reached. A topic that runs backwards itself shows a reset of the recorder's clock
+// instead, and only the stored order keeps the times before and after it apart.
+func count(c cursor) (contents, error) {
+	found := contents{present: selection{}}
+	latestOf := map[*Topic]int64{}
+	var latest int64
+	var lags, resets bool
+	for {
+		m, err := c.next()
+		switch {
+		case err == io.EOF:
+			for t := range latestOf {
+				found.present[t] = true
+			}
+			found.unordered = lags && !resets
+			return found, nil
+		case err == nil:
+			m.Topic.Count++
+			previous := latestOf[m.Topic]
+			lags = lags || latest-m.Time > maxOverlap
+			resets = resets || previous-m.Time > maxOverlap
+			latestOf[m.Topic] = max(previous, m.Time)
+			latest = max(latest, m.Time)
+		case !isProblem(err):
+			return found, err
+		}
+	}
+}
+
+// inOrder opens a cursor that returns the wanted topics by time.
+func (c contents) inOrder(wanted selection, open opener) (cursor, error) {
+	if !c.unordered {
+		return open(wanted, 1)
+	}
+	if c.present == nil {
+		return mergeTopics(wanted, open)
+	}
+	// Without an index each lane reads the whole file, so absent topics get none.
+	merged := selection{}
+	for t := range c.present {
+		if wanted[t] {
+			merged[t] = true
+		}
+	}
+	return mergeTopics(merged, open)
+}
