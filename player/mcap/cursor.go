@@ -117,8 +117,14 @@ func (c *cursor) channel() *Channel {
 }
 
 func (c *cursor) message(m *Message) {
-	m.ChannelID, m.Sequence = c.u16("its channel"), c.u32("its sequence")
-	m.LogTime, m.PublishTime = c.u64("its log time"), c.u64("its publish time")
+	head := c.take(messageHead, "its header")
+	if head == nil {
+		return
+	}
+	m.ChannelID = binary.LittleEndian.Uint16(head)
+	m.Sequence = binary.LittleEndian.Uint32(head[2:])
+	m.LogTime = binary.LittleEndian.Uint64(head[6:])
+	m.PublishTime = binary.LittleEndian.Uint64(head[14:])
 	m.Data = c.b[c.at:]
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // maxKnown is how many bytes the schemas and channels of a file may take.
@@ -12,11 +13,24 @@ const maxKnown = 64 << 20
 // errNoSchema ends the error for a channel whose schema is missing.
 var errNoSchema = errors.New("which the file has not defined")
 
+// channelSet is a set of channel IDs. It is consulted for each message, where a map is too slow.
+type channelSet []bool
+
+func (s channelSet) has(id uint16) bool { return int(id) < len(s) && s[id] }
+
+func (s *channelSet) add(id uint16) {
+	for len(*s) <= int(id) {
+		*s = append(*s, false)
+	}
+	(*s)[id] = true
+}
+
 // known is the schemas and channels that a file has told of.
 type known struct {
 	schemas  map[uint16]*Schema
 	channels map[uint16]*Channel
-	size     int // bytes
+	defined  channelSet // the keys of channels
+	size     int        // bytes
 }
 
 func newKnown() known {
@@ -24,7 +38,7 @@ func newKnown() known {
 }
 
 func (k *known) clone() known {
-	return known{schemas: maps.Clone(k.schemas), channels: maps.Clone(k.channels), size: k.size}
+	return known{schemas: maps.Clone(k.schemas), channels: maps.Clone(k.channels), defined: slices.Clone(k.defined), size: k.size}
 }
 
 // addSchema takes a schema; what is told again must be the same.
@@ -57,5 +71,6 @@ func (k *known) addChannel(c *Channel, size int) error {
 		return fmt.Errorf("the schemas and channels take more than %d bytes", maxKnown)
 	}
 	k.channels[c.ID] = c
+	k.defined.add(c.ID)
 	return nil
 }

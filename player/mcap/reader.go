@@ -242,7 +242,7 @@ func (r *Reader) take(op Opcode, crc uint32) (given bool, err error) {
 		if c.message(&r.message); c.fault != "" {
 			return false, r.problem("in a message " + c.fault)
 		}
-		if r.known.channels[r.message.ChannelID] == nil {
+		if !r.known.defined.has(r.message.ChannelID) {
 			return false, r.problem(fmt.Sprintf("a message of channel %d, which the file has not defined", r.message.ChannelID))
 		}
 		return true, nil

@@ -42,7 +42,7 @@ func (r *records) next(m *Message) (bool, *problem.Problem) {
 			if c.message(m); c.fault != "" {
 				return false, r.problem("in a message " + c.fault)
 			}
-			if r.known.channels[m.ChannelID] == nil {
+			if !r.known.defined.has(m.ChannelID) {
 				return false, r.problem(fmt.Sprintf("a message of channel %d, which the file has not defined", m.ChannelID))
 			}
 			return true, nil

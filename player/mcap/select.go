@@ -23,7 +23,7 @@ type Selected struct {
 	summary  *Summary
 	known    known
 	buf      []byte
-	wanted   map[uint16]bool
+	wanted   channelSet
 	from, to uint64
 	next     int // chunk
 	unpacker unpacker
@@ -35,14 +35,14 @@ type Selected struct {
 // Select makes a reader of a selection. Several may read at once. It finds
 // only indexed messages; see Complete.
 func (s *Summary) Select(q Selection) *Selected {
-	out := &Selected{summary: s, known: s.known.clone(), wanted: map[uint16]bool{}, from: q.From, to: q.To}
+	out := &Selected{summary: s, known: s.known.clone(), from: q.From, to: q.To}
 	out.unpacker.allowance = q.ChunkAllowance
 	if q.To == 0 {
 		out.to = math.MaxUint64
 	}
 	for id, c := range s.known.channels {
 		if q.Channels == nil || q.Channels(c) {
-			out.wanted[id] = true
+			out.wanted.add(id)
 		}
 	}
 	return out
@@ -60,7 +60,7 @@ func (s *Selected) has(x *ChunkIndex) bool {
 		return true
 	}
 	for id := range x.MessageIndexes {
-		if s.wanted[id] {
+		if s.wanted.has(id) {
 			return true
 		}
 	}
@@ -81,7 +81,7 @@ func (s *Selected) Next() (*Message, error) {
 				s.chunk.b = nil
 				break
 			}
-			if m := &s.message; s.wanted[m.ChannelID] && m.LogTime >= s.from && m.LogTime <= s.to {
+			if m := &s.message; s.wanted.has(m.ChannelID) && m.LogTime >= s.from && m.LogTime <= s.to {
 				return m, nil
 			}
 		}

@@ -11,10 +11,13 @@ const plainChunkHead = recordHead + 8 + 8 + 8 + 4 + 4 + 8
 
 // readSparse returns the wanted records of a chunk without reading the others. It
 // reports false if the chunk must be read whole: to decompress it, to check its
-// CRC or to describe its damage.
+// CRC, to describe its damage, or because its records are small.
 func (s *Selected) readSparse(x *ChunkIndex) ([]byte, bool) {
 	size := x.UncompressedSize
 	if x.Compression != "" || size < sparse.MinChunk || size > maxChunk || x.Length != plainChunkHead+size {
+		return nil, false
+	}
+	if x.IndexLength/indexEntry > size/sparse.MinRecord {
 		return nil, false
 	}
 	head, err := s.summary.bytesInto(s.buf, x.Offset, plainChunkHead)
@@ -51,8 +54,8 @@ func (s *Selected) readMessageIndexes(x *ChunkIndex) bool {
 		if _, listed := x.MessageIndexes[channel]; !listed || op != opMessageIndex || index.fault != "" {
 			return false
 		}
-		wanted := s.wanted[channel]
-		for ; len(entries) >= 16; entries = entries[16:] {
+		wanted := s.wanted.has(channel)
+		for ; len(entries) >= indexEntry; entries = entries[indexEntry:] {
 			offset := int64(binary.LittleEndian.Uint64(entries[8:]))
 			s.sparse.Entries = append(s.sparse.Entries, sparse.Entry{Offset: offset, Wanted: wanted})
 		}
@@ -68,7 +71,7 @@ func (s *Selected) countWanted(b []byte) (count int) {
 		if op == 0 || c.fault != "" {
 			return -1
 		}
-		if op == opMessage && s.wanted[content.u16("")] {
+		if op == opMessage && s.wanted.has(content.u16("")) {
 			count++
 		}
 	}

@@ -148,7 +148,7 @@ func (s *Summary) recordInto(buf *[]byte, at, length uint64, want Opcode) ([]byt
 // channel. If not, Select may miss messages: use a Reader. MCAP makes chunks and
 // each part of the summary optional.
 func (s *Summary) Complete() bool {
-	const indexHead, indexEntry = recordHead + 2 + 4, 8 + 8 // of a message index
+	const indexHead = recordHead + 2 + 4 // of a message index
 	var indexed uint64
 	for _, c := range s.Chunks {
 		for id := range c.MessageIndexes {

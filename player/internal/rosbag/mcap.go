@@ -14,13 +14,13 @@ type mcapBag struct {
 	source
 	contents
 	topics   catalog
-	channels map[uint16]*Topic
+	channels map[uint32]*Topic // by ID; maps have no fast path for uint16
 	stated   Span
 	summary  *mcap.Summary // nil unless it indexes every message
 }
 
 func loadMCAP(s source, topics catalog) (part, error) {
-	b := &mcapBag{source: s, topics: topics, channels: map[uint16]*Topic{}}
+	b := &mcapBag{source: s, topics: topics, channels: map[uint32]*Topic{}}
 	f, size, err := openFile(s.path)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func loadMCAP(s source, topics catalog) (part, error) {
 		if err := b.connect(channel, summary.Schema(channel.SchemaID)); err != nil {
 			return nil, inFile(s.name, err.Error())
 		}
-		b.channels[id].Count += int64(min(summary.Statistics.ChannelMessages[id], uint64(size)))
+		b.channels[uint32(id)].Count += int64(min(summary.Statistics.ChannelMessages[id], uint64(size)))
 	}
 	for i, c := range summary.Chunks[1:] {
 		b.unordered = b.unordered || c.EndTime > 0 && c.StartTime+maxOverlap < summary.Chunks[i].EndTime
@@ -60,7 +60,7 @@ func (b *mcapBag) connect(c *mcap.Channel, schema *mcap.Schema) (err error) {
 			definition = string(schema.Data)
 		}
 	}
-	b.channels[c.ID], err = b.topics.topic(c.Topic, kind, c.Encoding, definition)
+	b.channels[uint32(c.ID)], err = b.topics.topic(c.Topic, kind, c.Encoding, definition)
 	return err
 }
 
@@ -76,7 +76,7 @@ func (b *mcapBag) open(wanted selection, lanes int) (cursor, error) {
 	}
 	c := &mcapCursor{bag: b, file: f, size: size, wanted: wanted}
 	if b.summary != nil {
-		isWanted := func(c *mcap.Channel) bool { return wanted[b.channels[c.ID]] }
+		isWanted := func(c *mcap.Channel) bool { return wanted[b.channels[uint32(c.ID)]] }
 		c.in = b.summary.WithReader(f).Select(mcap.Selection{Channels: isWanted, ChunkAllowance: allowance})
 	} else {
 		c.in, err = mcap.NewReader(mcap.ReaderConfig{R: f, Name: b.name, ChunkAllowance: allowance})
@@ -114,13 +114,13 @@ func (c *mcapCursor) next() (Message, error) {
 			}
 			return Message{}, err
 		}
-		if scan, ok := c.in.(*mcap.Reader); ok && c.bag.channels[m.ChannelID] == nil {
+		if scan, ok := c.in.(*mcap.Reader); ok && c.bag.channels[uint32(m.ChannelID)] == nil {
 			channel := scan.Channel(m.ChannelID)
 			if err := c.bag.connect(channel, scan.Schema(channel.SchemaID)); err != nil {
 				return Message{}, c.problem(err.Error())
 			}
 		}
-		if t := c.bag.channels[m.ChannelID]; c.wanted == nil || c.wanted[t] {
+		if t := c.bag.channels[uint32(m.ChannelID)]; c.wanted == nil || c.wanted[t] {
 			return Message{Topic: t, Time: int64(min(m.LogTime, math.MaxInt64)), Data: m.Data}, nil
 		}
 	}

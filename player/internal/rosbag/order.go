@@ -24,8 +24,8 @@ type ordered struct {
 	place   int64 // of the chunk
 	data    []byte
 	entries []chunkEntry
-	given   int              // of entries
-	latest  map[*Topic]int64 // time in the chunk so far
+	given   int     // of entries
+	latest  []int64 // time in the chunk so far, by Topic.index
 
 	// One of these ended the entries.
 	following Message
@@ -40,7 +40,7 @@ type chunkEntry struct {
 }
 
 func inTimeOrder(name string, c chunkCursor) cursor {
-	return &ordered{chunkCursor: c, name: name, latest: map[*Topic]int64{}}
+	return &ordered{chunkCursor: c, name: name}
 }
 
 func (o *ordered) next() (Message, error) {
@@ -59,10 +59,12 @@ func (o *ordered) next() (Message, error) {
 
 // collect reads up to the next chunk, error or reset of the recorder's clock.
 func (o *ordered) collect() {
+	for i := range o.entries {
+		o.latest[o.entries[i].topic.index] = 0
+	}
 	o.data = o.data[:0]
 	o.entries = o.entries[:0]
 	o.given = 0
-	clear(o.latest)
 	if o.following.Topic == nil {
 		o.following, o.err = o.chunkCursor.next()
 	}
@@ -78,12 +80,15 @@ func (o *ordered) collect() {
 
 // add keeps a message, unless its time shows that the recorder's clock was reset.
 func (o *ordered) add(m Message) bool {
-	latest := o.latest[m.Topic]
+	for len(o.latest) <= m.Topic.index {
+		o.latest = append(o.latest, 0)
+	}
+	latest := o.latest[m.Topic.index]
 	if latest-m.Time > maxOverlap {
 		return false
 	}
 	latest = max(latest, m.Time)
-	o.latest[m.Topic] = latest
+	o.latest[m.Topic.index] = latest
 	from := len(o.data)
 	o.data = append(o.data, m.Data...)
 	o.entries = append(o.entries, chunkEntry{topic: m.Topic, time: m.Time, sortTime: latest, from: from, to: len(o.data)})

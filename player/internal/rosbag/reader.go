@@ -33,6 +33,8 @@ type Topic struct {
 	Count    int64  // messages
 
 	Definition string // of the type, as .msg text; "" if the bag has none
+
+	index int // among the topics of its bag
 }
 
 // Message is a serialized message.
@@ -83,6 +85,7 @@ func (c catalog) topic(name, kind, encoding, definition string) (*Topic, error) 
 		if len(c) == maxTopics {
 			return nil, fmt.Errorf("the bag has more than %d topics", maxTopics)
 		}
+		t.index = len(c)
 		c[key] = new(t)
 	}
 	found := c[key]

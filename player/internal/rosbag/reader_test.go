@@ -322,3 +322,16 @@ func TestOverstatedIndexLength(t *testing.T) {
 	data = slices.Insert(data, bytes.LastIndex(data, []byte("op=\x05"))-8, []byte(index)...)
 	expect(t, write(t.TempDir(), "bag", data[:len(data)-1]), all, "the file ends")
 }
+
+// FuzzRecordHeader compares the one-pass parser of message headers with the general one.
+func FuzzRecordHeader(f *testing.F) {
+	f.Add([]byte("\x04\x00\x00\x00op=\x02\x09\x00\x00\x00conn=\x01\x00\x00\x00\x0d\x00\x00\x00time=12345678"))
+	f.Add([]byte("\x03\x00\x00\x00op=\x04\x00\x00\x00op=\x02\x04\x00\x00\x00conn"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		header := fields(data)
+		got := header.recordHeader()
+		if !bytes.Equal(got.op, header.get("op")) || !bytes.Equal(got.conn, header.get("conn")) || !bytes.Equal(got.time, header.get("time")) {
+			t.Errorf("got %q", got)
+		}
+	})
+}

@@ -73,18 +73,19 @@ func (c *ros1Cursor) fromChunk() (Message, error) {
 
 // take handles a record. The result has a Topic if it is a selected message.
 func (c *ros1Cursor) take(header fields, data []byte) (Message, error) {
-	switch header.number("op") {
+	h := header.recordHeader()
+	switch number(h.op) {
 	case opConnection:
 		return Message{}, c.bag.connect(header, data)
 	case opMessage:
-		t := c.bag.connections[header.number("conn")]
+		t := c.bag.connections[number(h.conn)]
 		if t == nil {
-			return Message{}, fmt.Errorf("a message belongs to the undefined connection %d", header.number("conn"))
+			return Message{}, fmt.Errorf("a message belongs to the undefined connection %d", number(h.conn))
 		}
 		if c.wanted != nil && !c.wanted[t] {
 			return Message{}, nil
 		}
-		if time := header.time("time"); time >= 0 {
+		if time := nanoseconds(h.time); time >= 0 {
 			return Message{Topic: t, Time: time, Data: data}, nil
 		}
 	}

@@ -49,9 +49,30 @@ func (f fields) get(name string) []byte {
 	return nil
 }
 
-// number returns an unsigned field. The result is negative if it is missing or invalid.
-func (f fields) number(name string) int64 {
-	switch b := f.get(name); len(b) {
+// recordHeader holds the fields that each message has. A missing one is nil.
+type recordHeader struct{ op, conn, time []byte }
+
+// recordHeader finds those fields in one pass. Like get, it takes the first of each name.
+func (f fields) recordHeader() (h recordHeader) {
+	for b, rest, ok := cutBlock(f); ok; b, rest, ok = cutBlock(rest) {
+		switch {
+		case h.op == nil && len(b) >= 3 && string(b[:3]) == "op=":
+			h.op = b[3:]
+		case h.conn == nil && len(b) >= 5 && string(b[:5]) == "conn=":
+			h.conn = b[5:]
+		case h.time == nil && len(b) >= 5 && string(b[:5]) == "time=":
+			h.time = b[5:]
+		}
+	}
+	return h
+}
+
+func (f fields) number(name string) int64 { return number(f.get(name)) }
+func (f fields) time(name string) int64   { return nanoseconds(f.get(name)) }
+
+// number decodes an unsigned field. The result is negative if it is missing or invalid.
+func number(b []byte) int64 {
+	switch len(b) {
 	case 1:
 		return int64(b[0])
 	case 4:
@@ -62,9 +83,8 @@ func (f fields) number(name string) int64 {
 	return -1
 }
 
-// time returns a time field in nanoseconds, or -1.
-func (f fields) time(name string) int64 {
-	b := f.get(name)
+// nanoseconds decodes a time field, or returns -1.
+func nanoseconds(b []byte) int64 {
 	if len(b) != 8 {
 		return -1
 	}

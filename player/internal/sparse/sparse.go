@@ -11,6 +11,9 @@ import (
 const (
 	// MinChunk is the size in bytes below which a chunk is cheaper to read whole.
 	MinChunk = 64 << 10
+	// MinRecord is the mean size in bytes of a chunk's records below which sorting
+	// their index costs more than reading the chunk whole.
+	MinRecord = 512
 	// maxGap is the number of bytes that cost about as much as another read.
 	maxGap = 8 << 10
 )
