@@ -26,6 +26,7 @@ type bagSource struct {
 	offset    int64            // estimated, in the bag's files
 	decoded   int64            // bytes of messages
 	out       Record
+	choose    func(player.Interface) Choice // of blocks
 
 	guesses []*problem.Problem // warnings that precede the first record
 }
@@ -164,12 +165,37 @@ type bagBlock struct {
 // blockSource reads all sensor topics whatever is chosen, so that reading times do not
 // depend on the query.
 func (b *bag) blockSource(o BlockOptions) (*bagSource, error) {
-	reads := func(i player.Interface) bool { return o.Choose(i) == Whole }
+	choices := &choiceCache{ask: o.Choose}
+	reads := func(i player.Interface) bool { return choices.choose(i) == Whole }
 	want := func(d *player.Device, _ uint8) bool { return reads(d.Interf) }
-	return newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames}, reads)
+	s, err := newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames}, reads)
+	if err != nil {
+		return nil, err
+	}
+	s.choose = choices.choose
+	return s, nil
+}
+
+// choiceCache remembers the choices for the few interfaces of a bag, because each
+// message needs its choice several times.
+type choiceCache struct {
+	ask        func(player.Interface) Choice
+	interfaces []player.Interface
+	choices    []Choice
+}
+
+func (c *choiceCache) choose(interf player.Interface) Choice {
+	if i := slices.Index(c.interfaces, interf); i >= 0 {
+		return c.choices[i]
+	}
+	choice := c.ask(interf)
+	c.interfaces = append(c.interfaces, interf)
+	c.choices = append(c.choices, choice)
+	return choice
 }
 
 func (s *bagSource) fill(k *Block) error {
+	k.choose = s.choose
 	return k.fillRecords(s, func() int64 { return s.decoded })
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -65,5 +66,35 @@ func TestSkipFramesLeavesOutTF(t *testing.T) {
 			t.Errorf("with SkipFrames %v, the first warning is %v", skip, warning)
 		}
 		r.Close()
+	}
+}
+
+// Unwanted values are skipped without decoding them, which must change no time or subtype.
+func TestUnwantedPayloadsChangeNoHeader(t *testing.T) {
+	headers := func(o run.Options) (all []player.Header) {
+		r, err := openedBag(t, "../../testdata/bags/sensors.bag").Reader(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		for {
+			rec, err := r.Next()
+			switch {
+			case err == io.EOF:
+				return all
+			case err == nil && rec.Kind == run.Data:
+				all = append(all, rec.Header)
+			case err != nil && !errors.As(err, new(*problem.Problem)):
+				t.Fatal(err)
+			}
+		}
+	}
+	want := headers(run.Options{})
+	if !slices.ContainsFunc(want, func(h player.Header) bool { return h.Interf == player.InterfaceIMU }) {
+		t.Fatal("the bag has no IMU")
+	}
+	nothing := func(*player.Device, uint8) bool { return false }
+	if diff := cmp.Diff(want, headers(run.Options{Want: nothing, SkipFrames: true})); diff != "" {
+		t.Error(diff)
 	}
 }

@@ -101,7 +101,6 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 // error that ends the reading.
 func (b *Blocks) Next(k *Block) error {
 	if b.bag != nil {
-		k.choose = b.choose
 		err := b.bag.fill(k)
 		b.at.Store(b.bag.offset)
 		return err

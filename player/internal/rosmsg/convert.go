@@ -212,6 +212,8 @@ func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 		whole = c.want(d.current, iface.DataLaserScan)
 	case player.InterfacePosition2D:
 		whole = !c.layout.frameless || c.want(d.current, iface.DataPosition2DState)
+	case player.InterfaceIMU:
+		whole = c.want(d.current, iface.DataIMUEuler) || c.want(d.current, iface.DataIMUCalib)
 	case player.InterfacePower:
 		whole = c.want(d.current, iface.DataPowerState)
 	}

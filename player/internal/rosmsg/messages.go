@@ -21,7 +21,7 @@ type message struct {
 }
 
 // sensor decodes the message of a device. Unless whole is set, it skips the
-// ranges of a scan, the pose of odometry and the scale of a battery.
+// ranges of a scan, the values of odometry and of an IMU, and the scale of a battery.
 func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	m.stamp, m.frame = w.header()
 	switch t.interf {
@@ -32,7 +32,7 @@ func (w *wire) sensor(t *Topic, whole bool) (m message) {
 	case player.InterfaceSonar:
 		w.distance(&m)
 	case player.InterfaceIMU:
-		w.imu(&m)
+		w.imu(&m, whole)
 	case player.InterfaceGPS:
 		w.fix(&m)
 	case player.InterfacePower:
@@ -97,14 +97,15 @@ func tiltOf(t transform) player.Tilt {
 func (w *wire) odometry(m *message, whole bool) {
 	const covariance = 36 * 8
 	m.child = w.frame()
+	m.subtype = iface.DataPosition2DState
+	if !whole {
+		w.skipFloat64s(7 + 36 + 6 + 36) // pose and twist, each with its covariance
+		return
+	}
 	at := w.transform()
 	w.Take(covariance)
 	linear, angular := w.vector(), w.vector()
 	w.Take(covariance)
-	m.subtype = iface.DataPosition2DState
-	if !whole {
-		return
-	}
 	m.tilt = tiltOf(at)
 	m.tilt.VZ = linear.z
 	m.tilt.VRoll = angular.x
@@ -141,18 +142,27 @@ func (w *wire) measuredVector() (x, y, z float32) {
 	return float32(v.x), float32(v.y), float32(v.z)
 }
 
-func (w *wire) imu(m *message) {
-	q, oriented := w.quaternion(), w.measured()
+func (w *wire) imu(m *message, whole bool) {
+	q := w.quaternion()
+	oriented := w.measured() && q != (quaternion{})
+	m.subtype = iface.DataIMUCalib
+	if oriented {
+		m.subtype = iface.DataIMUEuler
+	}
+	if !whole {
+		w.skipFloat64s(2 * (3 + 9)) // two vectors, each with its covariance
+		return
+	}
 	d := &iface.IMUDataEuler{}
 	c, nan := &d.CalibData, float32(math.NaN())
 	c.GyroX, c.GyroY, c.GyroZ = w.measuredVector()
 	c.AccelX, c.AccelY, c.AccelZ = w.measuredVector()
 	c.MagnX, c.MagnY, c.MagnZ = nan, nan, nan
-	m.subtype, m.payload = iface.DataIMUCalib, c
-	if oriented && q != (quaternion{}) {
+	m.payload = c
+	if oriented {
 		p := transform{q: q.normalized()}.pose()
 		d.Orientation = iface.Orientation3D{Proll: p.Roll, Ppitch: p.Pitch, Pyaw: p.Yaw}
-		m.subtype, m.payload = iface.DataIMUEuler, d
+		m.payload = d
 	}
 }
 

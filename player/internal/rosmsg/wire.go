@@ -26,6 +26,12 @@ func (w *wire) vector() vector   { return vector{w.float64(), w.float64(), w.flo
 
 func (w *wire) quaternion() quaternion { return quaternion{w.vector(), w.float64()} }
 
+// skipFloat64s skips n numbers, at least one.
+func (w *wire) skipFloat64s(n int) {
+	w.Uint(8) // aligns them
+	w.Take(8 * (n - 1))
+}
+
 // transform reads a Pose or a Transform.
 func (w *wire) transform() transform { return transform{w.vector(), w.quaternion().normalized()} }
 
