@@ -25,6 +25,26 @@ type Map struct {
 	mu    sync.Mutex
 	cells map[[2]int32]struct{} // row, column
 	shift int                   // number of times the cell size has doubled
+
+	// recent has some of cells, by row and column modulo its size. Most beams hit
+	// a cell that was hit before, and this is much faster to consult than the map.
+	recent [recentSide][recentSide]recentCell
+}
+
+const recentSide = 64
+
+type recentCell struct {
+	cell  [2]int32
+	valid bool
+}
+
+func (m *Map) mark(row, column int32) {
+	hit := recentCell{cell: [2]int32{row, column}, valid: true}
+	slot := &m.recent[uint32(row)%recentSide][uint32(column)%recentSide]
+	if *slot != hit {
+		*slot = hit
+		m.cells[hit.cell] = struct{}{}
+	}
 }
 
 // add marks points that are given in the frame of a robot at a pose.
@@ -38,7 +58,7 @@ func (m *Map) add(pose player.Transform, points [][2]float64) {
 	for _, p := range points {
 		x, y := pose.X+p[0]*cos-p[1]*sin, pose.Y+p[0]*sin+p[1]*cos
 		if math.Abs(x) < maxReach && math.Abs(y) < maxReach {
-			m.cells[[2]int32{int32(math.Floor(y/minCell)) >> m.shift, int32(math.Floor(x/minCell)) >> m.shift}] = struct{}{}
+			m.mark(int32(math.Floor(y/minCell))>>m.shift, int32(math.Floor(x/minCell))>>m.shift)
 		}
 	}
 	for len(m.cells) > maxCells {
@@ -47,6 +67,7 @@ func (m *Map) add(pose player.Transform, points [][2]float64) {
 			coarse[[2]int32{c[0] >> 1, c[1] >> 1}] = struct{}{}
 		}
 		m.cells = coarse
+		clear(m.recent[:])
 		m.shift++
 	}
 }
