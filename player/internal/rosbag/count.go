@@ -4,8 +4,8 @@ import "io"
 
 // contents is what a pass over a file shows, in place of its index.
 type contents struct {
-	present   selection // the topics with messages; nil if the file has an index
-	unordered bool      // the topics must be merged by time
+	counts    map[*Topic]int64 // of readable messages; nil if the file has an index
+	unordered bool             // the topics must be merged by time
 }
 
 // count counts the messages of a cursor. Problems are left for Next to report.
@@ -14,7 +14,7 @@ type contents struct {
 // reached. A topic that runs backwards itself shows a reset of the recorder's clock
 // instead, and only the stored order keeps the times before and after it apart.
 func count(c cursor) (contents, error) {
-	found := contents{present: selection{}}
+	found := contents{counts: map[*Topic]int64{}}
 	latestOf := map[*Topic]int64{}
 	var latest int64
 	var lags, resets bool
@@ -22,13 +22,11 @@ func count(c cursor) (contents, error) {
 		m, err := c.next()
 		switch {
 		case err == io.EOF:
-			for t := range latestOf {
-				found.present[t] = true
-			}
 			found.unordered = lags && !resets
 			return found, nil
 		case err == nil:
 			m.Topic.Count++
+			found.counts[m.Topic]++
 			previous := latestOf[m.Topic]
 			lags = lags || latest-m.Time > maxOverlap
 			resets = resets || previous-m.Time > maxOverlap
@@ -45,12 +43,12 @@ func (c contents) inOrder(wanted selection, open opener) (cursor, error) {
 	if !c.unordered {
 		return open(wanted, 1)
 	}
-	if c.present == nil {
+	if c.counts == nil {
 		return mergeTopics(wanted, open)
 	}
 	// Without an index each lane reads the whole file, so absent topics get none.
 	merged := selection{}
-	for t := range c.present {
+	for t := range c.counts {
 		if wanted[t] {
 			merged[t] = true
 		}

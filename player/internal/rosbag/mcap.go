@@ -27,7 +27,9 @@ func loadMCAP(s source, topics catalog) (part, error) {
 	}
 	defer f.Close()
 	summary, err := mcap.ReadSummary(f, size, s.name)
+	var statedCounts map[uint16]uint64
 	if err == nil && summary.Statistics != nil {
+		statedCounts = summary.Statistics.ChannelMessages
 		b.stated = Span{int64(summary.Statistics.StartTime), int64(summary.Statistics.EndTime)}
 	}
 	if err != nil || !summary.Complete() || len(summary.Statistics.ChannelMessages) == 0 {
@@ -37,6 +39,7 @@ func loadMCAP(s source, topics catalog) (part, error) {
 		}
 		defer c.close()
 		b.contents, err = count(c)
+		b.countUnreadable(statedCounts, size)
 		return b, err
 	}
 	b.summary = summary
@@ -50,6 +53,20 @@ func loadMCAP(s source, topics catalog) (part, error) {
 		b.unordered = b.unordered || c.EndTime > 0 && c.StartTime+maxOverlap < summary.Chunks[i].EndTime
 	}
 	return b, nil
+}
+
+// countUnreadable adds the messages that the statistics state but the scan has not found.
+// Merged topics leave no gap in time where a chunk is damaged, so only the count shows the loss.
+func (b *mcapBag) countUnreadable(byChannel map[uint16]uint64, fileSize int64) {
+	stated := map[*Topic]int64{}
+	for id, n := range byChannel {
+		if t := b.channels[uint32(id)]; t != nil {
+			stated[t] += int64(min(n, uint64(fileSize)))
+		}
+	}
+	for t, n := range stated {
+		t.Count += max(0, n-b.counts[t])
+	}
 }
 
 func (b *mcapBag) connect(c *mcap.Channel, schema *mcap.Schema) (err error) {

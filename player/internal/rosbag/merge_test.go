@@ -98,3 +98,22 @@ func TestLanesShareChunkAllowance(t *testing.T) {
 		t.Errorf("got %d messages and %v, want the large chunk refused", len(got), problems)
 	}
 }
+
+func TestUnindexedBagCountsUnreadableMessages(t *testing.T) {
+	all := sample(14, 700)
+	data := bagtest.MCAP("cdr", inTopicOrder(all)...)
+	data[bytes.Index(data, all[4].Data)]++
+	// The statistics now state more messages than the index has. They precede the footer's CRC.
+	const statistics, footerCRC = "\x0b\x42\x00\x00\x00\x00\x00\x00\x00", 4 + len(mcap.Magic)
+	data[bytes.LastIndex(data, []byte(statistics))+len(statistics)]++
+	clear(data[len(data)-footerCRC:][:4])
+	r := must(Open(write(t.TempDir(), "bag", data)))
+	defer r.Close()
+	if r.parts[0].(*mcapBag).summary != nil {
+		t.Fatal("the bag is read by its index")
+	}
+	got, _ := drain(t, r)
+	if scans := r.Topics()[1]; scans.Count != 7 || len(only("/scan", got)) != 6 {
+		t.Errorf("read %d of %d scans, want 6 of 7", len(only("/scan", got)), scans.Count)
+	}
+}
