@@ -21,7 +21,7 @@ import (
 const (
 	withOutput = "output = \"cmd_vel_safe\"\n"
 	withInput  = withOutput + "input = \"cmd_vel\"\n"
-	accepted   = `"op":"reply"`
+	accepted   = `"ok":true`
 )
 
 // rosDriver is a broker process that drives a lossyBase named r0, and a client of it.
