@@ -93,6 +93,11 @@ func (m *Machine) requestRest(now time.Time, c *Command) {
 	m.device(c.Device).covered = false
 }
 
+// RestOverdue reports whether a stop command has gone unconfirmed, and still outranks the commands that yield.
+func (m *Machine) RestOverdue() bool {
+	return m.stopRequested && !slices.ContainsFunc(m.stops, func(c *Command) bool { return c.awaitsRest })
+}
+
 // rejectOutranked rejects the commands that yield, while another sender is in control.
 func (m *Machine) rejectOutranked() {
 	outranks := func(c *Command) bool { return c != nil && c.moves() && !c.Yields }

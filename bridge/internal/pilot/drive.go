@@ -144,11 +144,17 @@ func (p *Pilot) submitInput(topic string, v iface.Pose2D) {
 		c.Until = now.Add(inputTime)
 		c.Untimed = true
 	}
+	blocked := false
 	p.update(func(m *motion.Machine) {
 		if !p.ended && p.server.IsUp() {
+			blocked = c.Kind == motion.Velocity && m.RestOverdue()
 			m.Submit(now, c)
 		}
 	})
+	if blocked {
+		p.config.RobotLog.Warn("dropped a velocity of the input topic, because the robot is not known to be at rest after a stop",
+			"robot", p.name, "topic", topic, "cause", p.drive.Unrest())
+	}
 }
 
 // inspectForDrive addresses a forwarded message to the robot's Drive, or refuses it.
