@@ -26,6 +26,7 @@ type DriveConfig struct {
 	Output     string       // the topic that the base obeys; "": the robot is read-only
 	Input      string       // the topic whose velocities go to OnInput; "": none
 	OutputType string       // "Twist" or "TwistStamped"; default: the listed type of Output, or else of Input
+	Base       string       // the device whose odometry confirms stops, such as "position2d:1"; default: the first
 	Logger     *slog.Logger // default: discard
 }
 
@@ -47,6 +48,7 @@ type Drive struct {
 	stops    int // published since the last velocity, on this channel
 	waiter   *restWaiter
 	unrest   string // why the odometry since the latest AwaitRest shows no rest
+	input    inputRecord
 	feedback
 }
 
@@ -81,6 +83,7 @@ func (d *Drive) Disconnected() {
 	d.conn = nil
 	d.output = output{}
 	d.feedback = feedback{}
+	d.input.fault = ""
 	d.warnings = nil
 	d.stops = 0
 	d.endWait(errDisconnected)
@@ -186,7 +189,7 @@ func (d *Drive) Unrest() string {
 	case err != nil:
 		return err.Error()
 	case d.topics.odometry == "":
-		return "it has no nav_msgs/Odometry topic"
+		return d.lackOfOdometry()
 	case time.Since(d.odometryAt) > silence:
 		return "no odometry arrives on " + d.topics.odometry
 	case d.odometryFault != "" && time.Since(d.advancedAt) > silence:

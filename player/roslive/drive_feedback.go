@@ -6,24 +6,19 @@ import (
 )
 
 const (
-	lateInput      = 500 * time.Millisecond // a velocity that is older has expired on its way
-	clockStepAfter = 5 * time.Second        // a delay that lasts this long while pings are answered is a step of the clock
-	unrelatedClock = time.Minute            // between stamps and receive times; beyond it, the stamps are simulated
-	earliestWall   = 1e18                   // ns, in 2001; earlier receive times are simulated
+	unrelatedClock = time.Minute // between stamps and receive times; beyond it, the stamps are simulated
+	earliestWall   = 1e18        // ns, in 2001; earlier receive times are simulated
 )
 
 // feedback is what a Drive has learned from the messages of one connection.
 type feedback struct {
-	link         delayGauge // from the bridge to here
-	delayedSince time.Time  // zero: the latest message was not late
-	stamps       delayGauge // from the odometry's source to the bridge
+	link   delayGauge // from the bridge to here
+	stamps delayGauge // from the odometry's source to the bridge
 
 	odometryAt    time.Time // when the latest message arrived
 	advancedAt    time.Time // when the latest usable one did
 	odometryFault string    // why the latest one was unusable
 	latest        motionSample
-
-	inputFault string // why the latest input was dropped or changed
 }
 
 // Message takes a message of any topic.
@@ -46,16 +41,27 @@ func (d *Drive) linkDelay(now time.Time, m Message) time.Duration {
 	if _, simulated := d.conn.Time(); simulated || m.Received < earliestWall {
 		return 0
 	}
-	delay := d.link.excess(now, now.Sub(d.began)-time.Duration(m.Received))
-	switch {
-	case delay < lateInput || m.Late:
-		d.delayedSince = time.Time{}
-	case d.delayedSince.IsZero():
-		d.delayedSince = now
-	case now.Sub(d.delayedSince) > clockStepAfter:
-		d.link = delayGauge{}
+	d.link.measure(now, now.Sub(d.began)-time.Duration(m.Received))
+	if d.link.jump.reversed && d.link.jumpHasLasted() && !m.Late {
+		d.link.adoptJump()
 	}
-	return delay
+	return d.link.delay
+}
+
+// stampDelay returns how much longer than usual odometry took to reach the bridge. stepped says
+// that the base's clock has just been set back.
+func (d *Drive) stampDelay(now time.Time, age time.Duration, stepped bool) time.Duration {
+	if age.Abs() >= unrelatedClock {
+		return 0
+	}
+	if _, simulated := d.conn.Time(); simulated {
+		age = max(age, 0) // the bridge's copy of the clock lags after a stall, and that is no offset
+	}
+	d.stamps.measure(now, age)
+	if stepped || d.stamps.jumpHasLasted() {
+		d.stamps.adoptJump()
+	}
+	return d.stamps.delay
 }
 
 func (d *Drive) takeOdometry(now time.Time, m Message) {
@@ -71,12 +77,12 @@ func (d *Drive) takeOdometry(now time.Time, m Message) {
 		d.odometryFault = "the stamp of its odometry does not advance"
 		return
 	}
-	if age := time.Duration(m.Received - s.stamp); age.Abs() < unrelatedClock {
-		if _, simulated := d.conn.Time(); simulated {
-			age = max(age, 0) // the bridge's copy of the clock lags after a stall, and that is no offset
-		}
-		delay += d.stamps.excess(now, age)
+	stepped := s.stamp < d.latest.stamp && s.continues(d.latest)
+	if stepped && d.link.jump.reversed { // the bridge shares that clock
+		d.link.adoptJump()
+		delay = d.link.delay
 	}
+	delay += d.stampDelay(now, time.Duration(m.Received-s.stamp), stepped)
 	s.measuredAt = now.Add(-delay)
 	advanced := s.stamp > d.latest.stamp
 	d.latest = s
@@ -102,33 +108,4 @@ func (d *Drive) robotTime(now time.Time) int64 {
 		return int64(now.Sub(d.began) - d.link.least)
 	}
 	return 0
-}
-
-func (d *Drive) takeInput(m Message) {
-	twistType := twistTypeOf(m.Channel)
-	if !isTwistType(twistType) {
-		return // Review has warned of it
-	}
-	d.mu.Lock()
-	v, planar, err := decodeTwist(m.Data, d.conn.Encoding(), twistType)
-	late := d.linkDelay(time.Now(), m) >= lateInput || m.Late
-	fault := ""
-	switch {
-	case err != nil:
-		fault = "a malformed message is dropped: " + err.Error()
-	case late:
-		fault = "velocities that arrive late are dropped"
-	case !planar:
-		fault = "only linear.x, linear.y and angular.z are passed on"
-	}
-	isNews := d.inputFault == "" && fault != ""
-	d.inputFault = fault
-	receive := d.receive
-	d.mu.Unlock()
-	if isNews {
-		d.config.Logger.Warn("problem with the input topic", "topic", m.Channel.Topic, "problem", fault)
-	}
-	if err == nil && !late && receive != nil {
-		receive(m.Channel.Topic, v)
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/player"
 	"callboard/player/rosdef"
 )
 
@@ -52,6 +53,9 @@ func (d *Drive) Review(conn *Conn, namespace, odometry string) {
 	}
 	next := d.advertise(conn, topics, listed)
 	warnings = append(warnings, typeWarnings(topics, next, listed)...)
+	if topics.odometry == "" {
+		warnings = append(warnings, "no stop can be confirmed, because "+d.lackOfOdometry())
+	}
 	warnings = append(warnings, graphWarnings(conn, topics.output)...)
 
 	d.mu.Lock()
@@ -75,6 +79,26 @@ func (d *Drive) Review(conn *Conn, namespace, odometry string) {
 	}
 }
 
+// base returns the device whose odometry confirms stops, or nil.
+func (d *Drive) base(devices []*player.Device) *player.Device {
+	if d.config.Base == "" {
+		return player.Base(devices)
+	}
+	for _, device := range devices {
+		if local(device.Addr).String() == d.config.Base {
+			return device
+		}
+	}
+	return nil
+}
+
+func (d *Drive) lackOfOdometry() string {
+	if d.config.Base != "" {
+		return "the robot's base, " + d.config.Base + ", has no nav_msgs/Odometry topic"
+	}
+	return "the robot has no nav_msgs/Odometry topic"
+}
+
 // Uses reports whether the Drive needs the subscription of a topic.
 func (d *Drive) Uses(topic string) bool {
 	return d.conn != nil && topic != "" && (topic == d.topics.input || topic == d.topics.odometry)
@@ -85,8 +109,10 @@ func (d *Drive) Warnings() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	warnings := slices.Clone(d.warnings)
-	if d.inputFault != "" {
-		warnings = append(warnings, "input "+d.topics.input+": "+d.inputFault)
+	for _, problem := range []string{d.input.fault, d.input.offset} {
+		if problem != "" {
+			warnings = append(warnings, "input "+d.topics.input+": "+problem)
+		}
 	}
 	return warnings
 }
@@ -153,9 +179,6 @@ func typeWarnings(topics driveTopics, o output, listed map[string][]string) (war
 	}
 	if types := listed[topics.input]; len(types) > 0 && !slices.ContainsFunc(types, isTwistType) {
 		warnings = append(warnings, fmt.Sprintf("input %s is ignored: it is a %s, not a Twist or TwistStamped", topics.input, types[0]))
-	}
-	if topics.odometry == "" {
-		warnings = append(warnings, "no stop can be confirmed, because the robot has no nav_msgs/Odometry topic")
 	}
 	return warnings
 }

@@ -20,32 +20,21 @@ const (
 	maxSamples   = 4096
 )
 
-// clockDrift is the share by which two clocks may differ in rate.
-const clockDrift = 1e-3
-
-// delayGauge measures how much later than usual messages arrive. The least difference
-// between two clocks counts as their offset.
-type delayGauge struct {
-	least     time.Duration
-	updatedAt time.Time // zero: least is unknown
-}
-
-// excess takes the difference between a message's arrival and its time, and returns its delay.
-func (g *delayGauge) excess(now time.Time, difference time.Duration) time.Duration {
-	if g.updatedAt.IsZero() {
-		g.least = difference
-	} else {
-		g.least = min(difference, g.least+time.Duration(clockDrift*float64(now.Sub(g.updatedAt))))
-	}
-	g.updatedAt = now
-	return difference - g.least
-}
-
 // motionSample is one odometry message.
 type motionSample struct {
 	stamp          int64     // ns on the robot's clock
 	measuredAt     time.Time // on ours
 	pose, velocity iface.Pose2D
+}
+
+// continues reports whether a sample can directly follow another. A robot does not jump when its
+// clock does, but a recording that is played again does.
+func (s motionSample) continues(previous motionSample) bool {
+	const longestPeriod = 0.2 // s
+	change := iface.Pose2D{Px: s.velocity.Px - previous.velocity.Px, Py: s.velocity.Py - previous.velocity.Py, Pa: s.velocity.Pa - previous.velocity.Pa}
+	distance := math.Hypot(s.pose.Px-previous.pose.Px, s.pose.Py-previous.pose.Py)
+	reach := restDistance + longestPeriod*math.Hypot(s.velocity.Px, s.velocity.Py)
+	return isSlow(change, restPeak) && distance <= reach
 }
 
 // restWindow decides whether the odometry since a given time shows a robot at rest.

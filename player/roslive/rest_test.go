@@ -50,12 +50,14 @@ func TestDelayGaugeFollowsDriftButNotBacklog(t *testing.T) {
 	for range 100_000 {
 		now = now.Add(time.Second)
 		difference += 100 * time.Microsecond
-		if delay := g.excess(now, difference); delay != 0 {
-			t.Fatalf("drift counts as a delay of %v", delay)
+		g.measure(now, difference)
+		if g.delay != 0 {
+			t.Fatalf("drift counts as a delay of %v", g.delay)
 		}
 	}
-	if delay := g.excess(now, difference+3*time.Second); delay != 3*time.Second {
-		t.Errorf("got a delay of %v, want 3 s", delay)
+	g.measure(now, difference+3*time.Second)
+	if g.delay != 3*time.Second {
+		t.Errorf("got a delay of %v, want 3 s", g.delay)
 	}
 }
 
@@ -71,12 +73,13 @@ func FuzzDriveMessages(f *testing.F) {
 			t.Errorf("%d bytes count as odometry", len(data))
 		}
 		for _, twistType := range []string{twistPlain, twistStamped} {
-			v, _, err := decodeTwist(data, encoding, twistType)
+			m, err := decodeTwist(data, encoding, twistType)
+			v := m.velocity
 			if err != nil || math.IsNaN(v.Px+v.Py+v.Pa) {
 				continue
 			}
-			again, planar, err := decodeTwist(appendTwist(nil, encoding, twistType, 1, v), encoding, twistType)
-			if again != v || !planar || err != nil {
+			again, err := decodeTwist(appendTwist(nil, encoding, twistType, 1, v), encoding, twistType)
+			if again.velocity != v || !again.planar || err != nil {
 				t.Errorf("%v became %v, %v", v, again, err)
 			}
 		}

@@ -68,19 +68,26 @@ func readFloats(r *rosdef.Reader, into []float64) {
 	}
 }
 
-// decodeTwist decodes a Twist or TwistStamped. planar is false if it has other components than v.
-func decodeTwist(data []byte, encoding, twistType string) (v iface.Pose2D, planar bool, err error) {
+// twistMessage is a Twist or TwistStamped.
+type twistMessage struct {
+	stamp    int64 // ns; 0: it has none
+	velocity iface.Pose2D
+	planar   bool // it has no other components
+}
+
+func decodeTwist(data []byte, encoding, twistType string) (m twistMessage, err error) {
 	r := rosdef.NewReader(data, encoding)
 	if twistType == twistStamped {
-		readStamp(&r)
+		m.stamp = readStamp(&r)
 	}
 	var twist [6]float64
 	readFloats(&r, twist[:])
 	if !r.AtEnd() {
 		r.Fail("the message has %d bytes more than a %s", r.Left(), twistType)
 	}
-	planar = twist[2] == 0 && twist[3] == 0 && twist[4] == 0
-	return iface.Pose2D{Px: twist[0], Py: twist[1], Pa: twist[5]}, planar, r.Err()
+	m.planar = twist[2] == 0 && twist[3] == 0 && twist[4] == 0
+	m.velocity = iface.Pose2D{Px: twist[0], Py: twist[1], Pa: twist[5]}
+	return m, r.Err()
 }
 
 // decodeOdometry decodes a nav_msgs/Odometry.
