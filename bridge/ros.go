@@ -18,6 +18,7 @@ type rosSource struct {
 	*roslive.Source
 	table config.ROS
 	poses map[string]roslive.PoseSetting
+	bases map[string]string
 	stop  func() // ends it and waits; nil: it does not run. Guarded by Bridge.reloading.
 }
 
@@ -30,14 +31,18 @@ type rosSources struct {
 // ROSConfig returns the configuration for reading the bridge of a [[ros]], without driving.
 func ROSConfig(c *config.Config, table config.ROS) roslive.Config {
 	poses := map[string]roslive.PoseSetting{}
+	bases := map[string]string{}
 	for name, r := range c.Robots {
 		setting := roslive.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
 		isOwn := name == table.Robot || table.Robot == "" && !isConfigured(c, name)
 		if isOwn && setting != (roslive.PoseSetting{}) {
 			poses[name] = setting
 		}
+		if isOwn && r.Base != "" {
+			bases[name] = r.Base
+		}
 	}
-	return roslive.Config{Address: table.Address, Robot: table.Robot, Namespace: table.Namespace, TLS: table.TLS, Poses: poses}
+	return roslive.Config{Address: table.Address, Robot: table.Robot, Namespace: table.Namespace, TLS: table.TLS, Poses: poses, Bases: bases}
 }
 
 // isConfigured reports whether a [[player]] or [[ros]] names a robot.
@@ -86,7 +91,7 @@ func foundRobots(sources map[string]*rosSource) map[string][]string {
 // rosSource returns old if its configuration is unchanged, or else a new source.
 func (b *Bridge) rosSource(c *config.Config, table config.ROS, old *rosSource) *rosSource {
 	reading := ROSConfig(c, table)
-	if old != nil && old.table == table && maps.Equal(old.poses, reading.Poses) {
+	if old != nil && old.table == table && maps.Equal(old.poses, reading.Poses) && maps.Equal(old.bases, reading.Bases) {
 		return old
 	}
 	if old != nil && old.table.Robot == "" {
@@ -101,7 +106,7 @@ func (b *Bridge) rosSource(c *config.Config, table config.ROS, old *rosSource) *
 		default:
 		}
 	}
-	next := &rosSource{Source: roslive.New(reading), table: table, poses: reading.Poses}
+	next := &rosSource{Source: roslive.New(reading), table: table, poses: reading.Poses, bases: reading.Bases}
 	if old != nil {
 		identities, _ := old.Identities()
 		for robot, identity := range identities {

@@ -231,7 +231,7 @@ func (l *link) reviewDrive(name string, p *port, robot *rosmsg.LiveRobot, existe
 		}
 	}
 	odometry := ""
-	if base := player.Base(robot.Devices); base != nil {
+	if base := p.drive.base(robot.Devices); base != nil {
 		odometry = p.sensors[local(base.Addr)]
 	}
 	p.drive.Review(l.conn, p.namespace, odometry)

@@ -3,6 +3,7 @@
 package roslive
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -45,6 +46,8 @@ type Config struct {
 	Poses map[string]PoseSetting // by robot
 	Types *rosdef.Library        // for types that the bridge does not define; default: the built-in ones
 	Drive DriveConfig            // of each robot; default: read-only
+	// Bases replace Drive.Base, by robot.
+	Bases map[string]string
 	// SensorsOnly leaves out the devices of topic().
 	SensorsOnly bool
 	// Changed is called when Names may have changed. It must not block. Default: nothing.
@@ -217,6 +220,7 @@ func (s *Source) Drive(robot string) *Drive {
 	if s.drives[robot] == nil {
 		config := s.config.Drive
 		config.Logger = s.log.With("robot", robot)
+		config.Base = cmp.Or(s.config.Bases[robot], config.Base)
 		s.drives[robot] = NewDrive(config)
 	}
 	return s.drives[robot]
