@@ -38,6 +38,8 @@ type baseState struct {
 	deaf      bool    // it ignores all commands
 	input     float64 // m/s that a controller publishes on /cmd_vel, unless 0
 
+	clockStep time.Duration // of the odometry's stamps
+
 	x, speed float64
 	obeyed   []float64 // m/s
 	stamp    int64     // of the latest TwistStamped
@@ -101,7 +103,7 @@ func (b *lossyBase) step() {
 		b.Publish("/cmd_vel", b.Twist(b.input, 0))
 	}
 	report := func(stamp int64, x, speed float64) {
-		b.Publish("/odom", b.Odometry(stamp, "odom", "base_link", roslivetest.Pose{X: x}, speed, 0))
+		b.Publish("/odom", b.Odometry(stamp+int64(b.clockStep), "odom", "base_link", roslivetest.Pose{X: x}, speed, 0))
 	}
 	switch b.odometry {
 	case "":
