@@ -141,7 +141,7 @@ func takeOverWithEventTopic(t *testing.T, event string) {
 		return slices.Clone(times)
 	}
 	until(t, "scans have arrived for 3 s", func() bool { return len(received()) > 60 })
-	sides[1-active].shows("/api/standby", `"in_step":true`, true)
+	sides[1-active].shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
 	r.must(sides[active].process.Process.Signal(syscall.SIGSTOP))
 	before := len(received())
 	until(t, "scans arrive from the standby", func() bool { return len(received()) > before+40 })

@@ -156,8 +156,9 @@ func driveOnThrottledLink(t *testing.T, firstBreak time.Duration) {
 	link.Disconnect()
 	driveFor(3 * time.Second)
 
+	// The scan is an arc, whose edges reach the corridor at 1.04 m.
 	link.SetRate(0)
-	driveUntil("the robot has reached the rule's distance", func(s sdkRobotState) bool { return s.wall-s.x < 1 && !isMoving(s) })
+	driveUntil("the robot has reached the rule's distance", func(s sdkRobotState) bool { return s.wall-s.x < 1.1 && !isMoving(s) })
 	driveFor(time.Second)
 	end := robot.state()
 	t.Logf("the robot has stopped %.2f m before the wall", end.wall-end.x)
