@@ -34,21 +34,11 @@ type device struct {
 	known *player.Device
 	ring  standby.Ring[*message]
 	slots []slot
-	topic *topicTimes // nil, except for a ROS topic
 
 	// Up to where State has told of the device, if this side had read nothing of it by
 	// then. What it reads of that later, being late, counts no more.
 	told  standby.Mark
 	until overlay.Instant // it is looked for
-}
-
-// translate returns one of the active's marks as this side's ring needs it, and whether that must
-// wait for a message.
-func (d *device) translate(m standby.Mark) (own standby.Mark, awaited bool) {
-	if d.topic == nil {
-		return m, false
-	}
-	return d.topic.translate(m)
 }
 
 // late reports whether a message is one that State has told of.
@@ -143,9 +133,6 @@ func (r *Robot) know(k *player.Device) *device {
 	d := r.devices[address(k.Addr)]
 	if d == nil {
 		d = &device{}
-		if k.Interf == player.InterfaceTopic {
-			d.topic = &topicTimes{}
-		}
 		r.devices[address(k.Addr)] = d
 	}
 	d.known = k
@@ -184,11 +171,7 @@ func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
 	}
 	m.Body = slices.Clone(m.Body)
 	r.arrived++
-	hash := Hash(m.Subtype, m.Body)
-	if d.topic != nil {
-		d.topic.add(m.Time, hash)
-	}
-	passed := d.ring.Put(now, m.Time, hash, &message{r.arrived, d, k, m})
+	passed := d.ring.Put(now, m.Time, Hash(m.Subtype, m.Body), &message{r.arrived, d, k, m})
 	switch {
 	case r.passing:
 		r.goOn(passed)
@@ -256,7 +239,7 @@ func (r *Robot) last(by *subscribe.Change, marks bool) *group {
 func (r *Robot) advance(whole bool) {
 	for len(r.groups) > 0 {
 		g := r.groups[0]
-		if !r.reach(g, whole) && !whole {
+		if !r.reach(g) && !whole {
 			r.sound = r.sound && r.aligned()
 			return
 		}
@@ -276,8 +259,8 @@ func (r *Robot) advance(whole bool) {
 }
 
 // reach has the rings pass what a group's marks say. It reports whether all of that
-// has come. Unless whole, the mark of a topic waits for its message.
-func (r *Robot) reach(g *group, whole bool) bool {
+// has come.
+func (r *Robot) reach(g *group) bool {
 	all := true
 	for i := range g.marks {
 		m := &g.marks[i]
@@ -285,12 +268,7 @@ func (r *Robot) reach(g *group, whole bool) bool {
 		if m.reached || d == nil {
 			continue
 		}
-		own, awaited := d.translate(m.Mark)
-		if awaited && !whole {
-			all = false
-			continue
-		}
-		g.passed = append(g.passed, d.ring.Pass(own)...)
+		g.passed = append(g.passed, d.ring.Pass(m.Mark)...)
 		m.reached = d.ring.Reached()
 		all = all && m.reached
 	}
@@ -408,7 +386,6 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 		if d == nil || d.known == nil {
 			return
 		}
-		x.Mark, _ = d.translate(x.Mark)
 		x.Mark.Fresh = now-r.since > settled
 		d.ring.Agree(x.Mark)
 		d.ring.Pass(x.Mark)
