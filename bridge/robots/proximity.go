@@ -99,7 +99,7 @@ func (r *Robots) compare() {
 	c.mu.Unlock()
 	r.arrangeWorlds()
 	if len(subs) == 0 && !share {
-		c.hub.DropReports()
+		c.hub.Forget()
 	}
 }
 

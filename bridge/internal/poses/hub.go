@@ -155,8 +155,8 @@ func (h *Hub) Want(worlds map[string]bool) {
 	h.arrange()
 }
 
-// DropReports discards all reports, but no members. Call it when the sessions have stopped reporting.
-func (h *Hub) DropReports() {
+// Forget discards all reports, but no members. Call it when the sessions have stopped reporting.
+func (h *Hub) Forget() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for name, w := range h.worlds {
