@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/cmd/callboard/internal/sdktest"
 	"callboard/player/roslive/roslivetest"
-	"callboard/player/roslive/sdktest"
 )
 
 const (
