@@ -79,6 +79,8 @@ func TestFleetLatchOnLastPress(t *testing.T) {
 	for range 6 {
 		publisher, err := callboard.Dial(d.ctx, callboard.Config{Brokers: []string{d.active.URL}})
 		d.must(err)
+		d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": false}}))
+		d.awaitDriving(r0)
 		d.must(publisher.Publish(d.ctx, callboard.Reading{Robot: "button", Fields: map[string]any{"pressed": true}}))
 		publisher.Close()
 		d.awaitHeld(r0)
