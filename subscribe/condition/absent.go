@@ -15,7 +15,12 @@ type Absentee struct {
 	machine Machine
 	env     Env
 	nearest view.Nearest
+
+	lackedValue bool
 }
+
+// LackedValue reports whether a fleet function had no value in the latest DecideAbsent.
+func (a *Absentee) LackedValue() bool { return a.lackedValue }
 
 // DecideAbsent evaluates the condition for an absent robot. Only its name, its world and the fleet
 // functions are known, so it reports false unless those decide the result.
@@ -25,6 +30,7 @@ func (t *Terms) DecideAbsent(a *Absentee, f *proximity.Frame) (holds, known bool
 	a.env.Nearest = &a.nearest
 	v := evaluation{Terms: t, machine: &a.machine, env: &a.env, absent: true}
 	result := v.value(len(t.nodes) - 1)
+	a.lackedValue = v.lackedValue
 	return result == isTrue, result != unknown && v.err == nil
 }
 

@@ -188,6 +188,8 @@ type evaluation struct {
 	values    [MaxNodes + 1]truth
 	blame     [MaxNodes + 1]uint8 // the term that makes a node unknown
 	err       error
+
+	lackedValue bool // with absent: a fleet function had none
 }
 
 // value evaluates a node from left to right, and stops where the result is decided.
@@ -231,6 +233,9 @@ func (v *evaluation) term(n *termNode) truth {
 	e := v.env
 	if v.absent && n.needsPresence() {
 		return unknown
+	}
+	if v.absent && n.program.fleet != nil && !n.program.hasFleetValues(e) {
+		v.lackedValue = true
 	}
 	if !n.program.complete(e) || v.strict && v.lacks(n) != (Lack{}) {
 		// One sample decides once and historically, whatever else is missing.

@@ -143,9 +143,11 @@ func TestSlowClientDelaysNoDeadline(t *testing.T) {
 }
 
 // showButton passes a frame without the robot, in which the rule's argument is true.
-func (r *rig) showButton() {
+func (r *rig) showButton() { r.showValue(1, proximity.Forever) }
+
+func (r *rig) showValue(number float64, until int64) {
 	r.now += 0.1
-	pressed := proximity.Value{Argument: r.book.Subscriptions()[0].Arguments()[0].ID(), Number: 1, Until: proximity.Forever}
+	pressed := proximity.Value{Argument: r.book.Subscriptions()[0].Arguments()[0].ID(), Number: number, Until: until}
 	f := proximity.NewFrame(int64(r.now*1e6), nil, nil, false)
 	f.Fleet = &proximity.Fleet{Members: []proximity.Member{{Robot: "button", Values: &proximity.Values{Timed: true, List: []proximity.Value{pressed}}}}}
 	r.latchByFleet("", f, true)
@@ -167,5 +169,25 @@ func TestChangedRuleLatchesAbsentRobotAgain(t *testing.T) {
 	r.showButton()
 	if r.latches != 2 {
 		t.Errorf("%d latches, want another by the changed rule", r.latches)
+	}
+}
+
+// The robot's own term is unknown while it is away, so the condition is never shown false.
+func TestEachPressLatchesAbsentRobot(t *testing.T) {
+	rule := latchOnStall
+	rule.When = `other("button", custom.pressed) or position.stall`
+	r := newRig(t, false, rule)
+	r.Down()
+	r.showButton()
+	r.showValue(0, proximity.Never)
+	r.showButton()
+	if r.latches != 1 {
+		t.Fatalf("%d latches by a button that was blind in between, want 1", r.latches)
+	}
+	r.showValue(0, proximity.Forever)
+	r.showButton()
+	r.showButton()
+	if r.latches != 2 {
+		t.Errorf("%d latches by two presses", r.latches)
 	}
 }

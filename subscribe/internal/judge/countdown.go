@@ -11,6 +11,7 @@ import (
 // restarts it, although the condition may well have lasted. The rule then latches early, without being true.
 type countdown struct {
 	latched bool // it does not again until it has been shown false
+	lapsed  bool // since it latched, the fleet functions had values that did not make it true
 	span
 }
 
@@ -80,6 +81,7 @@ func (m *Monitor) checkCountdown(w *watch, at instant) {
 func (c *countdown) latch() bool {
 	rises := !c.latched
 	c.latched = true
+	c.lapsed = false
 	c.interrupted = false
 	return rises
 }
@@ -124,6 +126,10 @@ func (m *Monitor) decideAbsent(w *watch, world string, f *proximity.Frame, absen
 	}
 	holds, known := w.probe.DecideAbsent(m.absentee, f)
 	c := &w.countdown
+	if c.lapsed && known && holds { // a new press, although the robot's own terms cannot show the rule false
+		*c = countdown{}
+	}
+	c.lapsed = c.lapsed || c.latched && !known && !m.absentee.LackedValue()
 	switch {
 	case known && holds && !c.isTrue:
 		c.span = span{isTrue: true, since: math.Inf(1)}
