@@ -43,3 +43,18 @@ func TestOnlyAStopOfAKnownMotionOvertakesWhileOrdersAreAwaited(t *testing.T) {
 		}
 	}
 }
+
+func TestStopOvertakesACommandThatWaitsBehindAVelocity(t *testing.T) {
+	device := player.Addr{Interf: player.InterfacePosition2D}
+	now := time.Unix(1, 0)
+	m := Machine{AwaitsOrders: true}
+	m.Connected([]player.Addr{device})
+	for _, command := range []*Command{{Kind: Velocity}, {}, {Kind: Stop}} {
+		command.Device = device
+		command.Expires = now.Add(time.Second)
+		m.Submit(now, command)
+	}
+	if a := m.Fenced(now, nil); a.Op != Send || a.Command.Kind != Stop {
+		t.Errorf("the first action is %+v", a)
+	}
+}

@@ -160,7 +160,7 @@ func (m *Machine) runnable() *Command {
 			}
 		}
 		if m.AwaitsOrders && m.mustAwaitOrders(c) {
-			blocked[c.From.ID] = blocked[c.From.ID] || !c.moves() // a stop replaces only a known motion
+			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm // a stop replaces only a known motion
 			continue
 		}
 		if ready && !blocked[c.From.ID] && m.refuse(c) {
