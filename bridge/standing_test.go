@@ -290,7 +290,7 @@ func TestResentReleaseEndsNoHold(t *testing.T) {
 	d := newCampus(t, 1, 1, nil)
 	ada := d.client(0, "ada")
 	welcome := d.wire(0).hello(wireObject{"client": "queuer"}).welcome
-	issued := float64(time.Now().Unix() - 5)
+	issued := float64(time.Now().UnixMicro()) / 1e6
 	d.order(ada, "*", "hold")
 	again := d.wire(0).hello(wireObject{"client": "queuer", "session": welcome["session"]})
 	again.send("command", wireObject{"id": "1", "robot": "r0", "name": "release", "key": "k", "ttl": 600, "issued": issued})

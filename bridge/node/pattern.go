@@ -54,7 +54,7 @@ func (p *patternParts) add(broker overlay.BrokerID, part patternPart, err error)
 // addUnread adds a failure for each robot of a fleet that no broker has answered for.
 func (p *patternParts) addUnread(command string) {
 	for _, name := range p.fleet {
-		if _, found := p.robots[name]; !found {
+		if p.isUnread(name) {
 			why := name + ": no broker of its fleet reads it at the moment; send the " + command + " again"
 			p.robots[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
 		}
@@ -68,7 +68,12 @@ func (p *patternParts) hasRefusal() bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(p.fleet, p.isUnread)
+}
+
+func (p *patternParts) isUnread(robot string) bool {
+	_, found := p.robots[robot]
+	return !found
 }
 
 func (p *patternParts) unreachable() []string {
@@ -102,6 +107,8 @@ func (n *Node) commandPattern(ctx context.Context, grant attach.Grant, e *envelo
 
 	if release := e.Ticket.Accepted.Release; release != nil && !parts.hasRefusal() {
 		n.orders().ReleaseOrders(release)
+	} else if release != nil && len(parts.unreachable()) > 0 {
+		warnings = append(warnings, "the release failed for a robot, so it will not reach the brokers that are down; send it again")
 	}
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
 	if len(result.Unreachable) > 0 {

@@ -15,3 +15,11 @@ func TestPatternReportsRobotBetweenBrokers(t *testing.T) {
 		t.Errorf("the results are %+v", parts.robots)
 	}
 }
+
+func TestRobotBetweenBrokersKeepsTheOrder(t *testing.T) {
+	parts := patternParts{robots: map[string]protocol.RobotResult{}, answered: map[string]bool{}}
+	parts.add("b1", patternPart{Fleet: []string{"moving"}}, nil)
+	if !parts.hasRefusal() {
+		t.Error("the order would release a robot whose reply is an error")
+	}
+}

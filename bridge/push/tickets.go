@@ -23,11 +23,9 @@ type tickets struct {
 	resumedAt time.Time // of the hello, if that has resumed a session
 }
 
-// predatesResume reports whether a command was issued during an earlier connection of its session.
-// A program may also issue one just before its library has connected.
+// predatesResume reports whether a command was issued before this connection resumed its session.
 func (t *tickets) predatesResume(ticket transit.Ticket) bool {
-	const connectTime = time.Second
-	return !t.resumedAt.IsZero() && t.resumedAt.Sub(ticket.Issued) > connectTime
+	return ticket.Issued.Before(t.resumedAt)
 }
 
 // welcomed orders later commands after those of the session's earlier connections.
