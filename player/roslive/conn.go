@@ -192,6 +192,10 @@ func (c *Conn) ping(ctx context.Context) {
 			c.fail(fmt.Errorf("the bridge has not answered for %v", deadAfter))
 			return
 		}
+		if c.meter.backlogSpan() > longestBacklog {
+			c.fail(fmt.Errorf("the bridge's messages have been late for %v; reduce its traffic, or use a faster link", longestBacklog))
+			return
+		}
 		// A failed write shows as a missing pong.
 		_ = c.socket.WriteControl(websocket.PingMessage, binary.LittleEndian.AppendUint64(nil, uint64(now)), time.Now().Add(writeTimeout))
 	}

@@ -41,6 +41,10 @@ func (d *Drive) linkDelay(now time.Time, m Message) time.Duration {
 	if _, simulated := d.conn.Time(); simulated || m.Received < earliestWall {
 		return 0
 	}
+	if bridgeTime, known := d.conn.meter.bridgeTime(now); known { // sensors show it even while the input is idle
+		d.link = delayGauge{least: now.Sub(d.began) - time.Duration(bridgeTime), updatedAt: now}
+		return max(0, time.Duration(bridgeTime-m.Received))
+	}
 	d.link.measure(now, now.Sub(d.began)-time.Duration(m.Received))
 	if d.link.jump.reversed && d.link.jumpHasLasted() && !m.Late {
 		d.link.adoptJump()
@@ -78,10 +82,6 @@ func (d *Drive) takeOdometry(now time.Time, m Message) {
 		return
 	}
 	stepped := s.stamp < d.latest.stamp && s.continues(d.latest)
-	if stepped && d.link.jump.reversed { // the bridge shares that clock
-		d.link.adoptJump()
-		delay = d.link.delay
-	}
 	delay += d.stampDelay(now, time.Duration(m.Received-s.stamp), stepped)
 	s.measuredAt = now.Add(-delay)
 	advanced := s.stamp > d.latest.stamp

@@ -10,6 +10,8 @@ import (
 	"callboard/player/rosdef"
 )
 
+const bridgeClock = 30 * 365 * 24 * time.Hour // a bubble starts in 2000
+
 // inputRig passes a TwistStamped to a Drive every 0.1 s. It needs a synctest bubble.
 type inputRig struct {
 	*Drive
@@ -32,7 +34,6 @@ func (r *inputRig) connect() {
 // passes sends a velocity that the bridge received a while ago, and that was of some age then.
 // A negative age gives a zero stamp.
 func (r *inputRig) passes(speed float64, age, queued time.Duration) bool {
-	const bridgeClock = 30 * 365 * 24 * time.Hour // a bubble starts in 2000
 	<-time.After(100 * time.Millisecond)
 	received := time.Now().Add(bridgeClock - queued).UnixNano()
 	stamp := received - int64(age)

@@ -182,15 +182,16 @@ func (l *link) Problem(err error) {
 func (l *link) Message(m Message) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	t := l.byChannel[m.Channel]
+	isSensor := t != nil && t.mapped.IsSensor()
+	if _, simulated := l.conn.Time(); isSensor && !simulated && m.Received > earliestWall {
+		l.conn.meter.takeMessage(time.Now(), m.Received)
+	}
 	for _, p := range l.ports {
 		p.drive.Message(m)
 	}
-	t := l.byChannel[m.Channel]
 	if t == nil || !t.followed && !t.mapped.IsNeeded() {
 		return
-	}
-	if _, simulated := l.conn.Time(); t.mapped.IsSensor() && !simulated && m.Received > earliestWall {
-		l.conn.meter.takeMessage(time.Now(), m.Received)
 	}
 	if t.followed {
 		t.latest = append(t.latest[:0], m.Data...)

@@ -5,9 +5,13 @@ import (
 	"time"
 )
 
-// bridgeDrift is how much a bridge's clock may lose on this one. It is below the drift that the
-// robot core allows for stamps, so a lasting backlog does not pass for drift there.
-const bridgeDrift = 2e-4
+const (
+	bridgeDrift  = 2e-4                   // the share that a bridge's clock may lose on this one
+	leastBacklog = 250 * time.Millisecond // a longer wait in the bridge's queue is never taken for drift
+	// Drift cannot be measured during a backlog, so a connection ends if one lasts this long.
+	// The next begins with an empty queue.
+	longestBacklog = 10 * time.Minute
+)
 
 // RoundTrip is a measurement of the link to a bridge.
 type RoundTrip struct {
@@ -30,7 +34,8 @@ type meter struct {
 	received int64         // ns, of the latest message
 	arrived  time.Time     // of that
 	queued   time.Duration // how much longer than the quickest message it took
-	isRecent bool          // it follows the latest pong
+	lateFrom time.Time     // when the first message of the present backlog arrived, or else the latest
+	isRecent bool          // the latest message follows the latest pong
 }
 
 // takeMessage takes a sensor's message that the bridge received at a Unix time in ns.
@@ -38,20 +43,54 @@ func (m *meter) takeMessage(now time.Time, received int64) {
 	const reordering = 50 * time.Millisecond // between the bridge's threads
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	elapsed := now.Sub(m.arrived)
-	advance := time.Duration(received - m.received)
-	if steppedBack := advance < -reordering; !m.arrived.IsZero() && !steppedBack {
-		m.queued = max(0, m.queued+elapsed-advance-time.Duration(bridgeDrift*float64(elapsed)))
+	hadBacklog := m.queued >= leastBacklog
+	if !m.arrived.IsZero() {
+		queued := time.Duration(m.estimateClock(now) - received)
+		steppedBack := time.Duration(received-m.received) < -reordering
+		steppedForward := hadBacklog && queued < -leastBacklog // by more than the queue held
+		if !steppedBack && !steppedForward {
+			m.queued = max(0, queued)
+		}
+	}
+	if !hadBacklog || m.queued < leastBacklog {
+		m.lateFrom = now
 	}
 	m.received = received
 	m.arrived = now
 	m.isRecent = true
 }
 
+// estimateClock returns the receive time of a message that would arrive now without a wait. It requires mu.
+func (m *meter) estimateClock(now time.Time) int64 {
+	elapsed := now.Sub(m.arrived)
+	if m.queued < leastBacklog {
+		elapsed -= time.Duration(bridgeDrift * float64(elapsed))
+	}
+	return m.received + int64(m.queued+elapsed)
+}
+
+// bridgeTime returns the bridge's Unix time in ns. It reports false before a sensor's first message.
+func (m *meter) bridgeTime(now time.Time) (ns int64, known bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.arrived.IsZero() {
+		return 0, false
+	}
+	return m.estimateClock(now), true
+}
+
+// backlogSpan returns for how long every message has had a backlog.
+func (m *meter) backlogSpan() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.arrived.Sub(m.lateFrom)
+}
+
 // takePong ends a round trip.
 func (m *meter) takePong(now time.Time, took, quickest time.Duration) {
+	const silence = time.Second // after which the queue may have emptied
 	m.mu.Lock()
-	if m.isRecent {
+	if m.isRecent || now.Sub(m.arrived) < silence {
 		took = max(took, quickest+m.queued)
 	}
 	m.isRecent = false
