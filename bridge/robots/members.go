@@ -87,6 +87,9 @@ func (m Memory) Restore(keys []string) {
 			if id, isStored := one.identity(); isStored {
 				one.restore(sensors[id], forgotten[id])
 			}
+			if s.server.ROSSource != nil && one.isUp() { // a standby's session began before its takeover
+				one.expectROSSensors()
+			}
 		}
 		s.testing.Unlock()
 	}
@@ -132,7 +135,9 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 		return dropped, isUp
 	}
 	if source := one.session.server.ROSSource; source != nil {
-		dropped.Devices, one.renumbered = source.Forget(robot)
+		var restarts bool
+		dropped.Devices, restarts = source.Forget(robot)
+		one.renumbered = one.renumbered || restarts
 	}
 	dropped.Devices = append(dropped.Devices, one.forgetFaults()...)
 	slices.Sort(dropped.Devices)

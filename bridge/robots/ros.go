@@ -17,13 +17,19 @@ func (r *robot) beginROS() {
 	trip := source.LatestRoundTrip(r.name)
 	r.measureLink(trip.Quickest)
 	r.measureLink(trip.Duration)
-	for _, v := range r.views() {
-		if r.renumbered {
-			v.ForgetFaults()
-		}
-		v.ExpectSensors(unknownSensors(source.Sensors(r.name), v.Sensors()))
+	if r.renumbered {
+		r.forgetFaults()
 	}
 	r.renumbered = false
+	r.expectROSSensors()
+}
+
+// expectROSSensors makes the views miss what only the source remembers. It requires the testing lock.
+func (r *robot) expectROSSensors() {
+	remembered := r.session.server.ROSSource.Sensors(r.name)
+	for _, v := range r.views() {
+		v.ExpectSensors(unknownSensors(remembered, v.Sensors()))
+	}
 }
 
 // unknownSensors returns the sensors that only the source remembers, as after a restart.

@@ -155,6 +155,42 @@ func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
 	d.restartWith(d.tables).guardIs("clear")
 }
 
+// The standby has never seen the scanner, and learns of it only when it takes over.
+func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+	listen := [2]string{r.address(), r.address()}
+	inner := [2]string{r.address(), r.address()}
+	startSide := func(i int) *reloadable {
+		pair := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n", 'A'+i, inner[i], inner[1-i], listen[1-i])
+		return r.serve("b", listen[i], pair+bridgeTable(ros, "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
+	}
+	kill := func(side *reloadable) {
+		r.must(side.process.Process.Kill())
+		_ = side.process.Wait() // it reports the signal
+	}
+	sides := [2]*reloadable{startSide(0), startSide(1)}
+	active := 0
+	until(t, "a side is active", func() bool {
+		active = 1 - active
+		return strings.HasPrefix(sides[active].get("/readyz"), "200")
+	})
+	sides[active].guardIs("clear")
+	kill(sides[1-active])
+	ros.Unadvertise("/scan_rear")
+	sides[active].reconnectROS(ros)
+	sides[active].guardIsBlind("no laser:1")
+
+	standby := startSide(1 - active)
+	standby.await(1, "robot up")
+	standby.shows("/api/standby", `"in_step":true`, true)
+	kill(sides[active])
+	standby.guardIsBlind("no laser:1")
+}
+
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
 	r := newReloadRig(t)
