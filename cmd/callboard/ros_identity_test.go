@@ -191,6 +191,28 @@ func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
 	standby.guardIsBlind("no laser:1")
 }
 
+func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+	publishUntil := func(data byte, state string) {
+		t.Helper()
+		until(t, "the rule shows "+state, func() bool {
+			ros.Publish("/estop", []byte{data})
+			return strings.Contains(b.get("/api/robots"), state)
+		})
+	}
+	publishUntil(0, `"state":"clear"`)
+	ros.Advertise("/estop", "lab/Stop", "bool data")
+	publishUntil(0, "messages of both std_msgs/Bool and lab/Stop")
+	b.guardIsBlind(".*messages of both")
+	ros.Unadvertise("/estop") // the older type
+	publishUntil(1, `"state":"active"`)
+}
+
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
 	r := newReloadRig(t)

@@ -1,6 +1,7 @@
 package roslive
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -197,23 +198,33 @@ func (l *link) serve(ctx context.Context, name string, robot *rosmsg.LiveRobot) 
 	topics := map[uint16]*player.Device{}
 	for _, m := range robot.Topics {
 		t := l.topics[m.Device.Index]
-		description := m.Device.Annotation.Topic
 		if l.source.config.SensorsOnly {
 			break
 		}
-		if p.topics[t.index] == nil { // the server keeps the first description
-			description.Problem = t.problem
-			if t.definition != nil {
-				description.Definition = t.definition.Definition()
-			}
+		switch {
+		case l.isReplaced(t):
+		case p.topics[t.index] == nil: // the server keeps the first description
+			topics[t.index] = l.describe(t, *m.Device)
+		default:
+			topics[t.index] = m.Device
 		}
-		topics[t.index] = m.Device
 	}
 	if err := p.provide(robot.Devices, topics); err != nil {
 		p.stop()
 		return nil, err
 	}
 	return p, nil
+}
+
+// describe returns a copy of a topic's device, with its definition or problem.
+func (l *link) describe(t *topic, device player.Device) *player.Device {
+	description := *device.Annotation.Topic
+	description.Problem = cmp.Or(t.problem, l.typeConflict(t))
+	if t.definition != nil {
+		description.Definition = t.definition.Definition()
+	}
+	device.Annotation.Topic = &description
+	return &device
 }
 
 // reviewDrive connects a robot's Drive, unless its velocities would move another robot too.

@@ -33,7 +33,7 @@ type DriveConfig struct {
 // Drive publishes one robot's velocities, reads its input topic and reports when it is at
 // rest. It never decides what to send: the broker's motion owner does, repeats included.
 //
-// The connection's goroutine calls Review, Uses, Message and Disconnected. The other methods
+// Calls of Review, Uses, Message and Disconnected must not overlap. The other methods
 // are safe for concurrent use.
 type Drive struct {
 	config DriveConfig

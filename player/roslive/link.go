@@ -55,6 +55,10 @@ type topic struct {
 	definition *rosdef.Type // nil: see problem
 	problem    string
 
+	namesakes []*topic // with other types
+	wasRead   bool     // it has been followed on this connection
+	hasSent   bool     // a message has arrived while it was followed
+
 	followed bool // a device of topic() is open
 	// The latest message while it is followed. The bridge sends a latched one only once.
 	latest         []byte
@@ -138,6 +142,7 @@ func (l *link) addTopic(key topicKey, channel *Channel) *topic {
 			t.problem = "the bridge defines it only in IDL, so " + t.problem
 		}
 	}
+	l.pairNamesakes(t)
 	l.topics = append(l.topics, t)
 	l.byKey[key] = t
 	l.listedAt = time.Now()
@@ -193,6 +198,10 @@ func (l *link) Message(m Message) {
 	if t == nil || !t.followed && !t.mapped.IsNeeded() {
 		return
 	}
+	if t.followed && !t.hasSent {
+		t.hasSent = true
+		l.markOutdated() // a namesake may have sent too
+	}
 	if t.followed {
 		t.latest = append(t.latest[:0], m.Data...)
 		t.latestReceived = m.Received
@@ -241,6 +250,7 @@ func (l *link) follow(t *topic) {
 		}
 	}
 	t.followed = len(devices) > 0
+	t.wasRead = t.wasRead || t.followed
 	if !t.followed {
 		t.latest = nil
 	}

@@ -32,6 +32,8 @@ type port struct {
 	topics    map[uint16]*player.Device // the devices of topic(), by index
 	open      map[uint16]bool           // of those
 
+	unreadable map[uint16]string // see link.unreadableTypes
+
 	geometries atomic.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
 	// hasOtherClock says that the stamps are unrelated to the bridge's clock, as in a simulation that it does not relay.
@@ -57,6 +59,7 @@ func sensorsOf(robot *rosmsg.LiveRobot) map[player.Addr]string {
 // newPort starts a server without devices.
 func (l *link) newPort(ctx context.Context, robot *rosmsg.LiveRobot, drive *Drive) (*port, error) {
 	p := &port{link: l, pipe: server.NewPipeListener(robot.Name, 0), drive: drive, namespace: robot.Namespace, sensors: sensorsOf(robot), open: map[uint16]bool{}}
+	p.unreadable = l.unreadableTypes(robot)
 	made, err := server.New(server.Config{Listener: p.pipe, Drivers: []server.Driver{p}, Clock: p.clock})
 	if err != nil {
 		return nil, err
@@ -68,7 +71,8 @@ func (l *link) newPort(ctx context.Context, robot *rosmsg.LiveRobot, drive *Driv
 
 // fits reports whether the port can go on serving a robot. A client lists the sensors only once.
 func (p *port) fits(robot *rosmsg.LiveRobot) bool {
-	return p.namespace == robot.Namespace && maps.Equal(p.sensors, sensorsOf(robot))
+	hasSameSensors := p.namespace == robot.Namespace && maps.Equal(p.sensors, sensorsOf(robot))
+	return hasSameSensors && maps.Equal(p.unreadable, p.link.unreadableTypes(robot))
 }
 
 // provide updates the devices, and announces new topics.

@@ -215,17 +215,16 @@ func (b *Bridge) idOf(topic string) uint32 {
 	return 0
 }
 
-// Publish sends a message to the topic's subscribers, as received now.
+// Publish sends a message to the subscribers of each of the topic's types, as received now.
 func (b *Bridge) Publish(topic string, data []byte) { b.PublishAt(topic, time.Now().UnixNano(), data) }
 
 // PublishAt is Publish with a receive time in ns.
 func (b *Bridge) PublishAt(topic string, received int64, data []byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	id := b.idOf(topic)
 	for c := range b.clients {
-		for subscription, subscribed := range c.subscriptions {
-			if subscribed == id {
+		for subscription, id := range c.subscriptions {
+			if slices.ContainsFunc(b.channels, func(offered channel) bool { return offered.ID == id && offered.Topic == topic }) {
 				b.deliver(c, subscription, received, data)
 			}
 		}

@@ -1,0 +1,56 @@
+package roslive
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/player/internal/rosmsg"
+)
+
+// A topic has a device for each of its types, but a condition reads only one device for a name.
+
+// pairNamesakes links a new topic with those that have its name and another type.
+func (l *link) pairNamesakes(added *topic) {
+	for _, t := range l.topics {
+		if t.name == added.name {
+			t.namesakes = append(t.namesakes, added)
+			added.namesakes = append(added.namesakes, t)
+		}
+	}
+}
+
+func (l *link) isOffered(t *topic) bool { return l.byChannel[t.channel] == t }
+
+// isReplaced reports whether a topic that has been read is now offered only with other types.
+func (l *link) isReplaced(t *topic) bool {
+	return t.wasRead && !l.isOffered(t) && slices.ContainsFunc(t.namesakes, l.isOffered)
+}
+
+// typeConflict returns why a topic cannot be read beside its namesakes, or "".
+func (l *link) typeConflict(t *topic) string {
+	for _, other := range t.namesakes {
+		if t.hasSent && other.hasSent && !l.isReplaced(other) {
+			types := []string{t.messageType, other.messageType}
+			if other.index < t.index {
+				slices.Reverse(types)
+			}
+			return fmt.Sprintf("it has messages of both %s and %s, expected one type", types[0], types[1])
+		}
+	}
+	return ""
+}
+
+// unreadableTypes returns the topics of a robot that are replaced or in conflict, by index.
+// A change needs a new port, because a server neither withdraws a device nor describes it again.
+func (l *link) unreadableTypes(robot *rosmsg.LiveRobot) map[uint16]string {
+	causes := map[uint16]string{}
+	for _, m := range robot.Topics {
+		t := l.topics[m.Device.Index]
+		if l.isReplaced(t) {
+			causes[t.index] = "replaced"
+		} else if conflict := l.typeConflict(t); conflict != "" {
+			causes[t.index] = conflict
+		}
+	}
+	return causes
+}
