@@ -186,6 +186,7 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
+	need = in.withLeastTimeout(need)
 	if in.repeats.seconds > need.timeout(in.running.period.seconds) {
 		return Expiry{Fault: Stale}
 	}
@@ -215,6 +216,7 @@ func (r *Record) ArrivalExpiry(in *Input, need Need) Expiry {
 	if in.neverExpires(need) {
 		return Expiry{Left: math.Inf(1), Fault: Silent}
 	}
+	need = in.withLeastTimeout(need)
 	return in.arrival.expiry(r.now.arrival, r.delayOf(in, need), need)
 }
 

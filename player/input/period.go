@@ -5,6 +5,7 @@ import "slices"
 const (
 	leastSteadyGaps = 5
 	maxSteadyCredit = 64
+	evenRatio       = 1.5  // of the longest even gap to the shortest
 	maxQuickPeriod  = 0.25 // s; a person does not keep up a shorter one
 )
 
@@ -63,13 +64,23 @@ func (p *Period) estimate() {
 		p.seconds = 0
 	}
 	p.regular = len(recent) >= leastRegularGaps && upper <= 2*lower
-	p.even = len(recent) >= leastSteadyGaps && upper <= 1.5*lower
+	p.even = len(recent) >= leastSteadyGaps && upper <= evenRatio*lower && hasEvenRun(recent)
 	longest := recent[len(recent)-1]
 	if p.seconds <= maxQuickPeriod {
 		p.timed = float64(longest) <= Need{}.timeout(p.seconds)
 	} else {
 		p.timed = recent[3*len(recent)/4] <= 1.25*lower
 	}
+}
+
+// hasEvenRun reports whether four of the sorted gaps are even. The quartiles of few gaps span only three.
+func hasEvenRun(gaps []float32) bool {
+	for last := 3; last < len(gaps); last++ {
+		if gaps[last] <= evenRatio*gaps[last-3] {
+			return true
+		}
+	}
+	return false
 }
 
 // Seconds returns the period, or 0 before the first gap, or the second if the first was long.

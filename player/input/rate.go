@@ -7,6 +7,10 @@ import (
 	"callboard/player"
 )
 
+// diagnosticsPeriod is how often a node reports its diagnostics by default, in s. Nodes share the
+// topic, so shorter gaps between its messages say nothing about the next one.
+const diagnosticsPeriod = 1
+
 // Describe takes what is known of a topic before its messages. Some topics report events, however
 // evenly they come for a while.
 func (in *Input) Describe(t *player.Topic) {
@@ -14,6 +18,8 @@ func (in *Input) Describe(t *player.Topic) {
 	case "rosgraph_msgs/Log", "rcl_interfaces/Log", "rcl_interfaces/ParameterEvent", "lifecycle_msgs/TransitionEvent",
 		"nav2_msgs/BehaviorTreeLog", "nav2_msgs/ParticleCloud":
 		in.isEventTopic = true
+	case "diagnostic_msgs/DiagnosticArray":
+		in.leastPeriod = diagnosticsPeriod
 	default:
 		// AMCL publishes only while the robot moves. Steady topics have the same types.
 		name := path.Base(t.Name)
@@ -45,4 +51,12 @@ func (in *Input) isSteadyBy(period *Period) bool {
 		return period.proven()
 	}
 	return period.steady()
+}
+
+// withLeastTimeout returns the need with the default timeout that the input's type implies.
+func (in *Input) withLeastTimeout(need Need) Need {
+	if need.Timeout == 0 && in.leastPeriod > 0 {
+		need.Timeout = need.timeout(max(in.leastPeriod, in.running.period.seconds))
+	}
+	return need
 }

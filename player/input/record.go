@@ -49,7 +49,8 @@ type Input struct {
 	// Switch says that its readings alternate, as those of a button do.
 	Switch bool
 
-	isEventTopic bool // see Describe
+	isEventTopic bool    // see Describe
+	leastPeriod  float64 // likewise
 
 	alignment
 	freshness

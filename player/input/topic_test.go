@@ -58,3 +58,36 @@ func TestEventTopicsRest(t *testing.T) {
 		}
 	}
 }
+
+// Eight nodes report at the same moment, once a second.
+func TestDiagnosticsInBurstsStayCurrent(t *testing.T) {
+	record := &Record{Live: true}
+	in := &Input{Topic: true, Sparse: true}
+	in.Describe(&player.Topic{Name: "/diagnostics", Type: "diagnostic_msgs/msg/DiagnosticArray"})
+	record.Add(in)
+	for second := 100.0; second < 120; second++ {
+		for node := range 8 {
+			now := second + 0.002*float64(node)
+			record.Take(in, now, now)
+		}
+		if left := record.Expiry(in, Need{}).Left; left < 1 {
+			t.Fatalf("the burst at %v s stays current for %v s", second, left)
+		}
+	}
+	record.Advance(124)
+	if record.Expiry(in, Need{}).Current() {
+		t.Error("it never falls silent")
+	}
+}
+
+func TestUnevenEventsHaveNoRate(t *testing.T) {
+	record := &Record{Live: true}
+	in := &Input{Topic: true, Sparse: true}
+	record.Add(in)
+	for _, now := range []float64{100.1, 103.7, 106.3, 107.3, 115.3, 119} {
+		record.Take(in, now, now)
+	}
+	if in.HasRate() {
+		t.Error("three similar gaps among five show a rate")
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"callboard/player/iface"
 	"callboard/player/input"
 	"callboard/subscribe"
+	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/query"
 )
@@ -29,6 +30,18 @@ type comingTopic struct {
 
 	heard   float64 // the latest value that has arrived since it was opened; NaN: none
 	heardAt float64
+	gaps    []float64 // s, between all messages that have arrived
+}
+
+// seemsSteady reports whether chance has given its messages four even gaps, so that it may fall silent.
+func (t *comingTopic) seemsSteady() bool {
+	gaps := slices.Sorted(slices.Values(t.gaps))
+	for last := 3; last < len(gaps); last++ {
+		if gaps[last] <= 1.5*gaps[last-3] {
+			return true
+		}
+	}
+	return false
 }
 
 // topicWorld is one ROS robot whose topics appear, close, lose their publishers and get new
@@ -110,6 +123,7 @@ func (w *topicWorld) send(t *comingTopic, stamp float64) {
 	data := binary.LittleEndian.AppendUint64(nil, math.Float64bits(t.value))
 	w.core.Arrive(player.Reading{Device: t.device, Subtype: iface.DataTopicMessage, Time: 5000 + stamp, Payload: &iface.TopicData{Data: data}})
 	t.heard = t.value
+	t.gaps = append(t.gaps, w.now-t.heardAt)
 	t.heardAt = w.now
 }
 
@@ -169,6 +183,8 @@ func (w *topicWorld) check() error {
 		switch {
 		case isClear && (!isCurrent || t.heard != 0):
 			return fmt.Errorf("at %.1f s: the rule is clear, but its topic is %+v", w.now, *t)
+		case !t.steady && state.Lack.Cause == condition.Silent && t.seemsSteady():
+			w.marks["events in a rhythm"]++
 		case !isClear && w.now > max(faultsEnd, w.disturbedAt)+recovery:
 			return fmt.Errorf("at %.1f s: the rule on %s has not recovered: %+v", w.now, t.name, state)
 		case state.Blind():
