@@ -50,6 +50,28 @@ limit = { speed = 0 }
 	d.base.awaitSpeed(-0.25)
 }
 
+// The motor's node has had its error all along, but the broker hears the healthy node first.
+func TestROSRecipeDiagnosticsAwaitAllNodes(t *testing.T) {
+	const rule = `[[rule]]
+name = "driver-error"
+when = 'any(topic("/diagnostics").components, .level >= 2)'
+for = 2
+limit = { speed = 0 }
+`
+	d := driveTwistBase(t, withInput+rule)
+	d.base.change(func(s *baseState) { s.input = -0.25 })
+	d.base.Advertise("/diagnostics", "diagnostic_msgs/DiagnosticArray")
+	until(t, "diagnostics are read", func() bool { return d.base.Subscribed("/diagnostics") })
+	for step := range 20 {
+		status := append([]byte{0}, recipeString("lidar")...)
+		if step == 2 {
+			status = append([]byte{2}, recipeString("motor")...)
+		}
+		d.base.Publish("/diagnostics", slices.Concat(recipeHeader(time.Now().UnixNano()), []byte{1, 0, 0, 0}, status, make([]byte, 12)))
+		d.base.keepsSpeed(0, 3)
+	}
+}
+
 func TestROSRecipeLocalizerLimit(t *testing.T) {
 	const rule = `[[rule]]
 name = "lost"

@@ -13,6 +13,7 @@ type topicInputs struct {
 	named    []string // all, also in age
 	latest   []string // whose latest message it needs
 	previous []string // whose message before that it needs
+	gathered []string // whose components it reads
 	fields   []*topicRead
 }
 
@@ -79,6 +80,11 @@ func (p *Program) topicLack(e *Env, silent view.Kinds) Lack {
 			if e.IsSilent(name) {
 				return Lack{Cause: Silent, Of: view.TopicInput(name)}
 			}
+		}
+	}
+	for _, name := range p.topics.gathered {
+		if latest := e.Topics.Latest(name, false); latest != nil && latest.IsGathering() {
+			return Lack{Cause: Filling, Of: view.TopicInput(name) + "." + componentsField}
 		}
 	}
 	return Lack{}

@@ -56,6 +56,9 @@ func (c *checker) lower(n node) node {
 	read.text = part.text
 	read.as = c.types[n]
 	read.mayBeNaN = part.mayBeNaN
+	if read.topic != "" && len(read.steps) > 0 && read.steps[0].field == componentsField {
+		c.topic.gathered = appendNew(c.topic.gathered, read.topic)
+	}
 	isSingle := read.as == Float || read.as == Int || read.as == Bool || read.as == String
 	if isSingle {
 		c.topic.fields = appendRooted(c.topic.fields, read)

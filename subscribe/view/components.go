@@ -15,6 +15,8 @@ const (
 	// inheritedTime is how long, in s, a status of an earlier connection waits for its component
 	// to report again. diagnostic_aggregator takes a status for stale after the same time.
 	inheritedTime = 5
+	// gatheringTime is how long, in s, it takes until all nodes have reported. They do so once a second by default.
+	gatheringTime = 1.5
 )
 
 // component is the latest status of one part of a robot.
@@ -30,6 +32,8 @@ type components struct {
 	list  []component // in the order of their first reports
 	began float64     // s, the first message of this connection; NaN before it
 	err   error       // it lasts, because a status has been lost
+
+	gathered bool // every node has had time to report
 }
 
 // ComponentType returns the type of a status if messages of a type are diagnostics, or else nil.
@@ -56,6 +60,11 @@ func (t *Topic) Components() ([]rosdef.Value, error) {
 	return statuses, t.components.err
 }
 
+// IsGathering reports whether the components may still lack a node that has not had time to report.
+func (t *Topic) IsGathering() bool {
+	return t.components != nil && t.components.err == nil && !t.components.gathered
+}
+
 // takeComponents adds the statuses of a message to those of the device's earlier ones.
 func (v *device) takeComponents(t *Topic, time float64) {
 	if ComponentType(v.schema.typ) == nil {
@@ -79,6 +88,7 @@ func (c *components) with(schema *topicSchema, data []byte, time float64) *compo
 	if !(time >= next.began) {
 		next.began = time
 	}
+	next.gathered = c.gathered || time-next.began >= gatheringTime
 	if time-next.began > inheritedTime {
 		next.list = slices.DeleteFunc(next.list, func(old component) bool { return old.inherited })
 	}
@@ -136,7 +146,7 @@ func (r *Robot) keepComponents() {
 		if v.components == nil || v.components.err != nil {
 			continue
 		}
-		kept := &components{list: slices.Clone(v.components.list), began: math.NaN()}
+		kept := &components{list: slices.Clone(v.components.list), began: math.NaN(), gathered: v.components.gathered}
 		for i := range kept.list {
 			kept.list[i].inherited = true
 		}
@@ -147,10 +157,15 @@ func (r *Robot) keepComponents() {
 	}
 }
 
-// inheritComponents gives a topic the statuses that it had on an earlier connection.
+// inheritComponents gives a topic the statuses that it had on an earlier connection. A recording
+// has all that can be known from its first message on.
 func (r *Robot) inheritComponents(v *device) {
-	if v.kind == KindTopic && v.components == nil && len(r.formerComponents) > 0 {
-		v.components = r.formerComponents[v.name]
-		delete(r.formerComponents, v.name)
+	if v.kind != KindTopic || v.components != nil {
+		return
+	}
+	v.components = r.formerComponents[v.name]
+	delete(r.formerComponents, v.name)
+	if v.components == nil && !r.inputs.Live && v.schema != nil && ComponentType(v.schema.typ) != nil {
+		v.components = &components{began: math.NaN(), gathered: true}
 	}
 }
