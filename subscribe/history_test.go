@@ -90,7 +90,7 @@ func TestHistoryAge(t *testing.T) {
 	r.sees(laser0, 14, 1)
 	r.at(16, 0)
 	r.at(17, 0)
-	expect(t, r, "position2d:0@10 1[a=false]", "laser:0@14 1[a=true]", "position2d:0@17 1[a=false]")
+	expect(t, r, "position2d:0@10 1[a=true]", "position2d:0@13 1[a=false]", "laser:0@14 1[a=true]", "position2d:0@17 1[a=false]")
 }
 
 func TestHistoryLifetime(t *testing.T) {
@@ -124,7 +124,7 @@ func TestHistoryBeginsWithInitialReading(t *testing.T) {
 	r.config.Initial = true
 	r.sees(laser0, 1, 1)
 	r.at(9, 2)
-	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Trigger: "change", Condition: "count_over(position.x > 1, 5) == 1 && !(age(sonar) > 0)"})})
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Trigger: "change", Condition: "count_over(position.x > 1, 5) == 1 && age(sonar) < 0.001"})})
 	r.Prime()
 	expect(t, r, "position2d:0@9 1[a=true]")
 }

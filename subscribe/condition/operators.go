@@ -50,7 +50,6 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	if err != nil {
 		return r, err
 	}
-	c.noteRecency(n)
 	if c.compareParts(n) {
 		return Bool, nil
 	}

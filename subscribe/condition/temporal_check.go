@@ -106,29 +106,6 @@ func checkAge(c *checker, k call) (Type, *Error) {
 	return Float, c.addCall(k, temporalCall{window: temporal.Window{Function: temporal.Age}, aged: t.kind.Set(), topic: topic})
 }
 
-// noteRecency finds the calls of age that a comparison bounds from above. Such a term claims a
-// recent reading, so it must not hold before the first.
-func (c *checker) noteRecency(n *ast.BinaryNode) {
-	var bounded []node
-	switch n.Operator {
-	case "<", "<=":
-		bounded = []node{n.Left}
-	case ">", ">=":
-		bounded = []node{n.Right}
-	case "==", "!=":
-		bounded = []node{n.Left, n.Right}
-	}
-	for _, operand := range bounded {
-		k, isCall := operand.(*ast.CallNode)
-		if !isCall {
-			continue
-		}
-		if i := callAt(c.calls, k.Callee.Location().From); i >= 0 && c.calls[i].aged != 0 {
-			c.calls[i].window.NeedsReading = true
-		}
-	}
-}
-
 // temporalCall checks a call whose first arguments are sampled, and whose others
 // are bounds.
 func (c *checker) temporalCall(k call, f temporal.Function, sampled int, of Type) *Error {

@@ -14,7 +14,7 @@ func FuzzDecode(f *testing.F) {
 	for function := range Age + 1 {
 		var s Series
 		for i := range 9 {
-			s.Add(&Window{Function: function, Near: 2, Far: 4}, float64(i), float64(i%3), 1, unlimited{})
+			s.Add(&Window{function, 2, 4}, float64(i), float64(i%3), 1, unlimited{})
 		}
 		f.Add(s.Encode(), uint8(function))
 	}
@@ -26,7 +26,7 @@ func FuzzDecode(f *testing.F) {
 		if !again.Decode(s.Encode(), unlimited{}) || !bytes.Equal(again.Encode(), s.Encode()) {
 			t.Fatal("the encoding is not stable")
 		}
-		w := &Window{Function: Function(function) % (Age + 1), Near: 2, Far: 4}
+		w := &Window{Function(function) % (Age + 1), 2, 4}
 		for i := range 20 {
 			s.Value(w, float64(i))
 			s.Add(w, float64(i), 1, 1, unlimited{})

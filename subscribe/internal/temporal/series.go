@@ -30,12 +30,13 @@ const (
 type Window struct {
 	Function  Function
 	Near, Far float64 // µs
-	// NeedsReading makes Age infinite until its input has had a reading. By default it counts from the first sample.
-	NeedsReading bool
 }
 
 // Unread is the y of a sample that only starts the clock of Age.
 const Unread = 1
+
+// unreadAge is the least Age, in s, of an input without a reading. Only a reading has the age 0.
+const unreadAge = 1e-6
 
 // Micros converts seconds to whole microseconds.
 func Micros(seconds float64) float64 { return math.RoundToEven(seconds * 1e6) }
@@ -237,12 +238,14 @@ func (s *Series) Value(w *Window, t float64) float64 {
 			return (t - s.y) / 1e6
 		}
 	case Age:
-		if w.NeedsReading && (!s.started || s.y == Unread) {
-			return math.Inf(1)
+		if !s.started {
+			return unreadAge
 		}
-		if s.started {
-			return (t - s.last) / 1e6
+		age := (t - s.last) / 1e6
+		if s.y == Unread {
+			return max(age, unreadAge)
 		}
+		return age
 	}
 	return 0
 }
