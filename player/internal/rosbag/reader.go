@@ -140,7 +140,7 @@ func compareTopics(a, b *Topic) int {
 func (r *Reader) Select(keep func(*Topic) bool) {
 	r.seek(0)
 	r.wanted = selection{}
-	for _, t := range r.Topics() {
+	for _, t := range r.topics {
 		if keep == nil || keep(t) {
 			r.wanted[t] = true
 		}
