@@ -103,7 +103,7 @@ func (s *Search) choose(i player.Interface) run.Choice {
 func (s *Search) wake(ctx context.Context, group *errgroup.Group, f *file) error {
 	f.asleep = false
 	skipFrames := s.config.OnlyQuery && s.config.Tap == nil && !s.config.Query.UsesFrames()
-	blocks, err := f.run.Blocks(run.BlockOptions{Choose: s.choose, Topics: s.result.topics, SkipFrames: skipFrames})
+	blocks, err := f.run.Blocks(run.BlockOptions{Choose: s.choose, Topics: s.result.topics, ForeignTopics: true, SkipFrames: skipFrames})
 	if err != nil {
 		return err
 	}

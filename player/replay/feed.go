@@ -93,7 +93,7 @@ func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed re
 	}
 	f.several = len(robots) > 1
 	for i, s := range r.cfg.Sources {
-		reader, err := s.File.Reader(run.Options{Bodies: true, Topics: s.topicsOfFeed(openTopics)})
+		reader, err := s.File.Reader(run.Options{Bodies: true, Topics: s.topicsOfFeed(openTopics), ForeignTopics: s.SharesTopics})
 		if err != nil {
 			f.close()
 			return nil, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,9 +82,15 @@ type device struct {
 func (r *Replay) arrange() error {
 	r.devices = map[place]*device{}
 	a := arrangement{replay: r, robots: map[string]*served{}}
+	r.cfg.Sources = slices.Clone(r.cfg.Sources)
 	for i, s := range r.cfg.Sources {
 		if s.File == nil || s.Survey == nil {
 			return fmt.Errorf("replay: source %d has no file or survey", i+1)
+		}
+		if s.SharesTopics && len(s.Survey.Robots) > 1 && !s.canShareTopics() {
+			r.log.Warn("the bag has too many topics and robots, so each robot has only its own topics", slog.String("file", s.File.Name()))
+			s.SharesTopics = false
+			r.cfg.Sources[i] = s
 		}
 		robots, err := withTopics(s)
 		if err != nil {

@@ -47,7 +47,7 @@ type Source struct {
 	// so with "-" and their own name. Default: as they were recorded.
 	Name string
 	// SharesTopics offers each robot of a ROS bag the topics of the others too. A broker's token
-	// for one robot could then read them. Default: only its own.
+	// for one robot could then read them. Default, and in a very large fleet: only its own.
 	SharesTopics bool
 }
 

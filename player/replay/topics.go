@@ -14,9 +14,29 @@ import (
 // that are open. When a client opens another, the pass changes to a new feed,
 // which skips the messages that were already sent.
 
+// maxSharedTopics limits a bag's topics times its robots, each of which is a device with SharesTopics.
+const maxSharedTopics = 1 << 16
+
+// canShareTopics reports whether every robot has room for the topics of all.
+func (s Source) canShareTopics() bool {
+	own, _ := s.File.TopicDevices(func(*player.Topic) bool { return false }) // withTopics reports the error
+	indexes := map[uint16]bool{}
+	for _, d := range own {
+		indexes[d.Addr.Index] = true
+	}
+	isFull := func(r run.Robot) bool { return len(r.Devices)+len(indexes) > player.MaxDevices }
+	return len(indexes)*len(s.Survey.Robots) <= maxSharedTopics && !slices.ContainsFunc(s.Survey.Robots, isFull)
+}
+
 // withTopics returns the robots of a source with a device for each topic of a ROS bag.
 func withTopics(s Source) ([]run.Robot, error) {
-	topics, err := s.File.TopicDevices(func(*player.Topic) bool { return true })
+	all := func(*player.Topic) bool { return true }
+	topics, err := s.File.TopicDevices(all)
+	if err == nil && s.SharesTopics {
+		var foreign []*player.Device
+		foreign, err = s.File.ForeignTopicDevices(all)
+		topics = append(topics, foreign...)
+	}
 	topics = slices.DeleteFunc(topics, func(d *player.Device) bool { return !s.readsOnDemand(d.Annotation.Topic) })
 	robots := slices.Clone(s.Survey.Robots)
 	for i := range robots {
@@ -46,7 +66,9 @@ func (s Source) topicsOfFeed(isOpen func(*player.Topic) bool) func(*player.Topic
 		return nil
 	}
 	always := s.File.TimingTopics()
-	return func(t *player.Topic) bool { return always != nil && always(t) || isOpen(t) && s.readsOnDemand(t) }
+	return func(t *player.Topic) bool {
+		return always != nil && !t.Foreign && always(t) || isOpen(t) && s.readsOnDemand(t)
+	}
 }
 
 // countTopic notes that a device was opened (1) or closed (-1).

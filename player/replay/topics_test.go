@@ -2,11 +2,14 @@ package replay_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"callboard/player"
+	"callboard/player/internal/rosbag/bagtest"
 	"callboard/player/replay"
 	"callboard/player/run"
 )
@@ -74,4 +77,37 @@ func TestFromSendsLatestTopicMessage(t *testing.T) {
 			t.Errorf("the topic gave %s, want its last message before 106 s", got)
 		}
 	})
+}
+
+// Together the two robots have more topics than one Player server can list.
+func TestTooManyTopicsToShare(t *testing.T) {
+	var messages []bagtest.Message
+	for _, robot := range []string{"/r1", "/r2"} {
+		messages = append(messages, bagtest.Message{Topic: robot + "/cmd_vel", Type: "geometry_msgs/Twist", Time: 1e9, Data: make([]byte, 48)})
+		for i := range player.MaxDevices / 2 {
+			messages = append(messages, bagtest.Message{Topic: fmt.Sprintf("%s/t%d", robot, i), Type: "std_msgs/Int8", Time: 1e9, Data: []byte{1}})
+		}
+	}
+	name := filepath.Join(t.TempDir(), "fleet.bag")
+	if err := os.WriteFile(name, bagtest.ROS1(messages...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, err := run.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	survey, err := f.Survey(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := replay.New(replay.Config{Sources: []replay.Source{{File: f, Survey: survey, SharesTopics: true}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, port := range r.Ports() {
+		if got := len(port.Devices()); got < player.MaxDevices/2 || got > player.MaxDevices {
+			t.Errorf("a robot has %d devices, want only its own topics", got)
+		}
+	}
 }

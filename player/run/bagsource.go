@@ -44,7 +44,7 @@ func newBagSource(b *bag, o Options, reads func(player.Interface) bool) (*bagSou
 	}
 	s := &bagSource{guesses: b.warnings(guesses), tracker: newTracker(), bag: b, converter: v.layout.NewConverter(o.Want)}
 	s.track(s.converter.Devices())
-	followed := s.followTopics(v, o.Topics)
+	followed := s.followTopics(v, o)
 	if s.in, err = b.acquire(); err != nil {
 		return nil, err
 	}
@@ -66,16 +66,20 @@ func (s *bagSource) track(devices []*player.Device) {
 	}
 }
 
-// followTopics adds the topic devices that wanted accepts, and returns the topics to read for them.
-func (s *bagSource) followTopics(v *bagView, wanted func(*player.Topic) bool) map[*rosmsg.Topic]bool {
-	if wanted == nil {
+// followTopics adds the topic devices that the options choose, and returns the topics to read for them.
+func (s *bagSource) followTopics(v *bagView, o Options) map[*rosmsg.Topic]bool {
+	if o.Topics == nil {
 		return nil
 	}
+	isUnwanted := func(d *player.Device) bool { return !o.Topics(d.Annotation.Topic) }
 	followed := map[*rosmsg.Topic]bool{}
 	for _, listed := range s.bag.listed {
-		devices := slices.DeleteFunc(s.bag.topicDevices(v, listed), func(d *player.Device) bool { return !wanted(d.Annotation.Topic) })
+		devices := slices.DeleteFunc(s.bag.topicDevices(v, listed, ownDevices), isUnwanted)
 		if len(devices) == 0 {
 			continue
+		}
+		if o.ForeignTopics {
+			devices = append(devices, slices.DeleteFunc(s.bag.topicDevices(v, listed, foreignDevices), isUnwanted)...)
 		}
 		messageType := s.bag.describe(listed, devices)
 		s.track(devices)
@@ -168,7 +172,7 @@ func (b *bag) blockSource(o BlockOptions) (*bagSource, error) {
 	choices := &choiceCache{ask: o.Choose}
 	reads := func(i player.Interface) bool { return choices.choose(i) == Whole }
 	want := func(d *player.Device, _ uint8) bool { return reads(d.Interf) }
-	s, err := newBagSource(b, Options{Want: want, Topics: o.Topics, SkipFrames: o.SkipFrames}, reads)
+	s, err := newBagSource(b, Options{Want: want, Topics: o.Topics, ForeignTopics: o.ForeignTopics, SkipFrames: o.SkipFrames}, reads)
 	if err != nil {
 		return nil, err
 	}

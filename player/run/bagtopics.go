@@ -79,21 +79,37 @@ func (g *bagGroup) numberTopics() map[topicKey]uint16 {
 	return indexes
 }
 
+// A deviceMaker makes a topic's devices for some of the robots.
+type deviceMaker func(l *rosmsg.Layout, t *rosmsg.Topic, index uint16) []*player.Device
+
+var (
+	ownDevices     deviceMaker = (*rosmsg.Layout).TopicDevices
+	foreignDevices deviceMaker = (*rosmsg.Layout).ForeignTopicDevices
+)
+
 // topicDevices returns new devices for a topic, without Definition or Problem.
-func (b *bag) topicDevices(v *bagView, t *rosbag.Topic) []*player.Device {
+func (b *bag) topicDevices(v *bagView, t *rosbag.Topic, makeDevices deviceMaker) []*player.Device {
 	index, numbered := b.group.topicIndexes()[keyOf(t)]
 	isUnusedType := t.Count == 0 && len(b.sent[t.Name]) > 0
 	if !numbered || isUnusedType {
 		return nil
 	}
-	ours := v.topics[keyOf(t)]
-	return append(v.layout.TopicDevices(ours, index), v.layout.ForeignTopicDevices(ours, index)...)
+	return makeDevices(v.layout, v.topics[keyOf(t)], index)
 }
 
 // TopicDevices returns a device of player.InterfaceTopic for each topic of a ROS
-// bag and each robot. It is Foreign if the robot does not have the topic. Only the topics
-// that describe accepts have their Definition or Problem. Other formats return none.
+// bag and each robot that has it. Only the topics that describe accepts have their
+// Definition or Problem. Other formats return none.
 func (f *File) TopicDevices(describe func(*player.Topic) bool) (all []*player.Device, err error) {
+	return f.listTopicDevices(ownDevices, describe)
+}
+
+// ForeignTopicDevices is TopicDevices for each robot that does not have the topic.
+func (f *File) ForeignTopicDevices(describe func(*player.Topic) bool) ([]*player.Device, error) {
+	return f.listTopicDevices(foreignDevices, describe)
+}
+
+func (f *File) listTopicDevices(makeDevices deviceMaker, describe func(*player.Topic) bool) (all []*player.Device, err error) {
 	if f.bag == nil {
 		return nil, nil
 	}
@@ -102,7 +118,7 @@ func (f *File) TopicDevices(describe func(*player.Topic) bool) (all []*player.De
 		return nil, err
 	}
 	for _, t := range f.bag.listed {
-		devices := f.bag.topicDevices(v, t)
+		devices := f.bag.topicDevices(v, t, makeDevices)
 		if slices.ContainsFunc(devices, func(d *player.Device) bool { return describe(d.Annotation.Topic) }) {
 			f.bag.describe(t, devices)
 		}

@@ -2,6 +2,7 @@ package run_test
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/internal/rosbag/bagtest"
+	"callboard/player/problem"
 	"callboard/player/run"
 )
 
@@ -24,7 +26,7 @@ func bagOf(t *testing.T, data []byte) *run.File {
 	return openedBag(t, name)
 }
 
-// topicReadings counts the readings of each topic device. It fails on any problem.
+// topicReadings counts the readings of each topic device. It fails on any problem but a warning.
 func topicReadings(t *testing.T, f *run.File) map[player.Addr]int {
 	t.Helper()
 	r, err := f.Reader(run.Options{Topics: allTopics})
@@ -37,6 +39,9 @@ func topicReadings(t *testing.T, f *run.File) map[player.Addr]int {
 		rec, err := r.Next()
 		if err == io.EOF {
 			return counts
+		}
+		if p, ok := errors.AsType[*problem.Problem](err); ok && p.Warning {
+			continue
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -104,5 +109,30 @@ func TestLargeCompressedMap(t *testing.T) {
 	}
 	if w, err := f.World(); err != nil || w == nil {
 		t.Errorf("got the floor plan %v and %v", w, err)
+	}
+}
+
+// A program that reads all topics must not find one robot's messages among another's.
+func TestForeignTopicsOnlyOnRequest(t *testing.T) {
+	f := bagOf(t, bagtest.ROS1(
+		bagtest.Message{Topic: "/r1/cmd_vel", Type: "geometry_msgs/Twist", Time: 1e9, Data: make([]byte, 48)},
+		bagtest.Message{Topic: "/r2/cmd_vel", Type: "geometry_msgs/Twist", Time: 2e9, Data: make([]byte, 48)},
+	))
+	own, err := f.TopicDevices(allTopics)
+	if err != nil {
+		t.Fatal(err)
+	}
+	readings := topicReadings(t, f)
+	for _, d := range own {
+		if d.Annotation.Topic.Foreign {
+			t.Errorf("%s has %s", d.Robot, d.Annotation.Topic.Name)
+		}
+		delete(readings, d.Addr)
+	}
+	if len(readings) > 0 {
+		t.Errorf("foreign topics have readings: %v", readings)
+	}
+	if foreign, err := f.ForeignTopicDevices(allTopics); err != nil || len(foreign) == 0 {
+		t.Errorf("got %d foreign devices and %v", len(foreign), err)
 	}
 }

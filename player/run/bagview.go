@@ -92,7 +92,7 @@ func (f *File) TimeOptions() Options {
 }
 
 // TimingTopics returns the value of Options.Topics that a run needs for a timeline:
-// each robot's own topics for a ROS bag without sensors, and otherwise nil.
+// all topics for a ROS bag without sensors, and otherwise nil.
 func (f *File) TimingTopics() func(*player.Topic) bool {
 	if f.bag == nil {
 		return nil
@@ -100,5 +100,5 @@ func (f *File) TimingTopics() func(*player.Topic) bool {
 	if v, err := f.bag.view(true); err != nil || v.layout.HasSensors() { // a Reader reports the error
 		return nil
 	}
-	return func(t *player.Topic) bool { return !t.Foreign }
+	return func(*player.Topic) bool { return true }
 }

@@ -24,9 +24,10 @@ type BlockOptions struct {
 	// Choose says what to make of an interface's messages; nil: all are Whole.
 	// It is called from several goroutines.
 	Choose func(player.Interface) Choice
-	// Topics and SkipFrames are as in Options.
-	Topics     func(*player.Topic) bool
-	SkipFrames bool
+	// Topics, ForeignTopics and SkipFrames are as in Options.
+	Topics        func(*player.Topic) bool
+	ForeignTopics bool
+	SkipFrames    bool
 }
 
 // Blocks reads a run as Reader does, by blocks, so that several processors can

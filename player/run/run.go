@@ -153,6 +153,8 @@ type Options struct {
 	// Topics chooses the topics of a ROS bag that are read as devices of
 	// player.InterfaceTopic; nil: none. It sees no Definition or Problem.
 	Topics func(*player.Topic) bool
+	// ForeignTopics lets Topics give a topic that it has chosen to the other robots too.
+	ForeignTopics bool
 	// SkipFrames says that poses and mounts are not needed, so they may be wrong.
 	// That can save reading the transforms of a ROS bag.
 	SkipFrames bool

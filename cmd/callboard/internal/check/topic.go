@@ -22,7 +22,7 @@ type Field struct {
 
 // topicFields lists the fields of a bag's topics with a name, and validates their messages.
 func (k *Checker) topicFields(f *run.File, name string) {
-	named := func(t *player.Topic) bool { return !t.Foreign && (t.HasName(name) || t.HasName("/"+name)) }
+	named := func(t *player.Topic) bool { return t.HasName(name) || t.HasName("/"+name) }
 	devices, err := f.TopicDevices(named)
 	if err != nil {
 		k.fault(f.Name(), err)
