@@ -1,10 +1,13 @@
 package subscribe
 
 import (
+	"path"
 	"slices"
+	"strings"
 
 	"callboard/player"
 	"callboard/subscribe/condition"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -57,7 +60,7 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 	for _, name := range s.InputTopics() {
 		i := slices.IndexFunc(sight.Devices, func(d view.Source) bool { return d.HasTopic(name) })
 		if i < 0 {
-			return condition.Lack{Cause: condition.NoDevice, Of: view.TopicInput(name)}
+			return missingTopic(sight, name)
 		}
 		switch d := sight.Devices[i]; {
 		case d.Silent:
@@ -67,6 +70,20 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 		case !d.Read && l.Cause == "":
 			l = condition.Lack{Cause: condition.NoReading, Of: d.Name, Why: d.Problem}
 		}
+	}
+	return l
+}
+
+// missingTopic describes a topic that a robot does not have. A broker gives no robot the topics
+// of another, so a name in another namespace gets the remedy.
+func missingTopic(sight view.Sight, name string) condition.Lack {
+	l := condition.Lack{Cause: condition.NoDevice, Of: view.TopicInput(name)}
+	hasNamespace := path.IsAbs(name) && path.Dir(name) != "/"
+	isOwn := slices.ContainsFunc(sight.Devices, func(d view.Source) bool {
+		return strings.HasPrefix(name, path.Join("/", d.Namespace)+"/")
+	})
+	if hasNamespace && !isOwn {
+		l.Why = remedy.ForeignTopic
 	}
 	return l
 }

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"callboard/player/roslive/roslivetest"
 )
 
 func recipeString(s string) []byte {
@@ -98,6 +100,38 @@ limit = { speed = 0 }
 	d.base.keepsSpeed(-0.25, 40)
 	localize(1)
 	d.base.awaitSpeed(0)
+}
+
+func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	var speeds [2]atomic.Int32
+	for i, namespace := range []string{"/r1", "/r2"} {
+		addROSRobot(t, ros, namespace, "base_link")
+		repeatROS(t, ros, namespace+"/cmd_vel", "geometry_msgs/Twist", func(int64) []byte {
+			twist, _ := binary.Append(nil, binary.LittleEndian, [6]float64{float64(speeds[i].Load())})
+			return twist
+		})
+	}
+	const byFullName = `topic("/r2/cmd_vel").linear.x > topic("/r1/cmd_vel").linear.x`
+	const remedy = `no topic[^ ]*/r2/cmd_vel[^ ]* .if it belongs to another robot, read it inside .other`
+	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen(byFullName)))
+	b.guardIsBlind(remedy)
+	c := b.client("")
+	c.subscribe("named", "r1", byFullName)
+	c.await(1, remedy)
+
+	c.subscribe("relative", "r1", `other("r2", topic("cmd_vel").linear.x) > topic("cmd_vel").linear.x`)
+	c.subscribe("absolute", "r1", `other("r2", topic("/r2/cmd_vel").linear.x) > topic("/r1/cmd_vel").linear.x`)
+	c.state(1, "relative", false)
+	c.state(1, "absolute", false)
+	speeds[1].Store(1)
+	c.state(1, "relative", true)
+	c.state(1, "absolute", true)
+	speeds[0].Store(2)
+	c.state(2, "relative", false)
+	c.state(2, "absolute", false)
 }
 
 func TestROSRecipesInView(t *testing.T) {

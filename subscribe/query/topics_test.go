@@ -9,6 +9,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/subscribe/internal/remedy"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
 )
@@ -97,6 +98,8 @@ func TestRulesOnTopicsAreBlind(t *testing.T) {
 		{`topic("event").data > 99`, nil, []string{`no reading of topic("/r1/event")`, `topic("event").data has no value`}},
 		{`topic("event").data != topic("event").data && false`, map[string]float64{"/r1/event": 2}, []string{`no reading of topic("/r1/event")`, `topic("/r1/event") is silent`}},
 		{`topic("gone").data > 99`, nil, []string{`no topic("gone")`}},
+		{`topic("/r1/gone").data > topic("speed").data`, nil, []string{`no topic("/r1/gone")`}},
+		{`topic("/r2/speed").data > 99`, nil, []string{`no topic("/r2/speed") (` + remedy.ForeignTopic + ")"}},
 		{`topic("speed").dat > 99`, map[string]float64{"topic": 60}, []string{"the evaluation failed: `topic(\"speed\")` (std_msgs/Float64) has no `dat`: did you mean `data`?"}},
 	} {
 		_, verdict := playTopics(t, query.Config{Rules: []query.Rule{{Name: "r", When: c.when, Expect: query.Never, Timeouts: c.timeouts}}})

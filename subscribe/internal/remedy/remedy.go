@@ -6,3 +6,6 @@ const (
 	Missing = "it is missing since a reconnect; if it was removed, use `send ROBOT forget`"
 	Late    = "it has been late since a reconnect or a step of the clock; only if it has a new clock and no real delay, use `send ROBOT forget`"
 )
+
+// ForeignTopic is the condition.Lack.Why for a missing topic in a namespace.
+const ForeignTopic = "if it belongs to another robot, read it inside `other(\"ROBOT\", ...)`"
