@@ -85,7 +85,7 @@ func TestTooManyTopicsToShare(t *testing.T) {
 	for _, robot := range []string{"/r1", "/r2"} {
 		messages = append(messages, bagtest.Message{Topic: robot + "/cmd_vel", Type: "geometry_msgs/Twist", Time: 1e9, Data: make([]byte, 48)})
 		for i := range player.MaxDevices / 2 {
-			messages = append(messages, bagtest.Message{Topic: fmt.Sprintf("%s/t%d", robot, i), Type: "std_msgs/Int8", Time: 1e9, Data: []byte{1}})
+			messages = append(messages, bagtest.Message{Topic: fmt.Sprintf("%s/t%d", robot, i), Type: "lab/Unknown", Time: 1e9, Data: []byte{1}})
 		}
 	}
 	name := filepath.Join(t.TempDir(), "fleet.bag")
