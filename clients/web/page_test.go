@@ -70,6 +70,7 @@ func TestPage(t *testing.T) {
 		"another takes over":             testTakenOver,
 		"gaps and states":                testGapsAndStates,
 		"driving":                        testDrive,
+		"hold while loading":             testHoldWhileLoading,
 		"a robot's panel":                testPanel,
 		"completion":                     testCompletion,
 		"a draft":                        testDraft,

@@ -1,4 +1,5 @@
 import { byId, h, setText } from "./dom.js";
+import { takeOverHoldAll } from "./earlyhold.js";
 import { clock } from "./format.js";
 import { holdAllLabel, holdsOf, isHoldAll, standingHolds } from "./holdentries.js";
 import { OtherHolds } from "./otherholds.js";
@@ -69,6 +70,8 @@ export class Holds {
     setInterval(review, 1000); // a list becomes stale without an event
     const masthead = byId("masthead");
     new ResizeObserver(() => document.body.style.setProperty("--masthead", `${masthead.offsetHeight}px`)).observe(masthead);
+    const earlyClick = takeOverHoldAll();
+    if (earlyClick !== null) this.#start("hold", earlyClick);
   }
 
   /** @param {boolean} asking */
@@ -77,10 +80,10 @@ export class Holds {
     byId(asking ? "release-cancel" : "release-all").focus();
   }
 
-  /** @param {Attempt["command"]} command */
-  #start(command) {
+  /** @param {Attempt["command"]} command @param {number} clicked ms, Unix */
+  #start(command, clicked = Date.now()) {
     const { client, viewer } = this.#parts;
-    this.#attempt = { command, state: "sent", clicked: Date.now(), answered: Infinity, error: "", robots: [], unreachable: [], warnings: [] };
+    this.#attempt = { command, state: "sent", clicked, answered: Infinity, error: "", robots: [], unreachable: [], warnings: [] };
     this.#send(this.#attempt);
     byId("release-question").hidden = true;
     for (const one of [client, viewer]) if (one.status.name === "waiting") one.connect();
