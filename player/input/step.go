@@ -135,10 +135,22 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 	showsListed := r.followSteps(in, lag, now)
 	leaptWhileLate := in.delay > suspectDelay && in.isAhead(lag) && r.Server == RealServer
 	if !showsListed && (in.wentBack || leaptWhileLate) {
+		r.confirmLeap(in)
 		grown := lag - in.lastLag
 		in.shift(grown)
 		r.addOwnStep(in, grown, now)
 	}
+}
+
+// confirmLeap lists a step forward that only one reading had shown when the clock went back. A late
+// input has yet to reach both, and would seem to catch up at the first.
+func (r *Record) confirmLeap(in *Input) {
+	if !in.wentBack || !in.isAhead(in.lastLag) {
+		return
+	}
+	leap := in.lastLag - in.usualLag
+	in.usualLag = in.lastLag
+	r.addOwnStep(in, leap, in.running.advanced)
 }
 
 // undated returns the age that a step of a real robot's clock may hide in an input's new reading.
