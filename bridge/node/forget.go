@@ -45,8 +45,12 @@ func (f *forgetting) add(broker string, answer forgetAnswer, err error) {
 	case err != nil:
 		f.unreachable[broker] = true
 	case answer.Robot || len(answer.Devices) > 0:
-		earlier := f.forgotten[broker]
-		f.forgotten[broker] = protocol.Forgotten{Broker: broker, Robot: earlier.Robot || answer.Robot, Devices: append(earlier.Devices, answer.Devices...)}
+		all := f.forgotten[broker]
+		all.Broker = broker
+		all.Robot = all.Robot || answer.Robot
+		all.Devices = append(all.Devices, answer.Devices...)
+		all.Warnings = append(all.Warnings, answer.Warnings...)
+		f.forgotten[broker] = all
 	}
 	if answer.IsUp {
 		f.upAt = broker

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/cmd/callboard/internal/safetext"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,6 +22,9 @@ func (p *program) printForgotten(robot string, text json.RawMessage) error {
 		}
 		if len(f.Devices) > 0 {
 			fmt.Fprintf(p.stdout, "broker %s forgot %s of %s\n", f.Broker, strings.Join(f.Devices, ", "), robot)
+		}
+		for _, warning := range f.Warnings {
+			fmt.Fprintln(p.stderr, "warning:", safetext.Line(warning))
 		}
 	}
 	for _, broker := range result.Unreachable {

@@ -15,4 +15,6 @@ type Forgotten struct {
 	Broker  string   `json:"broker"`
 	Robot   bool     `json:"robot,omitempty"`   // its world no longer misses the robot
 	Devices []string `json:"devices,omitempty"` // that were missing or late, such as "laser:1"
+
+	Warnings []string `json:"warnings,omitempty"` // the consequences, such as the sensors that rules now rely on
 }
