@@ -175,6 +175,33 @@ func unlistedRouteTable(brokers []node.Broker) table {
 	return t
 }
 
+// listRobotDevices names each device once. A silent one may also be opening, because it is reopened.
+func listRobotDevices(r node.Robot, now time.Time) string {
+	opening := map[string]string{}
+	for _, o := range r.Opening {
+		opening[o.Device] = " (opening for " + ago(now, o.Since) + ")"
+	}
+	var devices []string
+	for _, d := range r.Devices {
+		name := d.Interface + ":" + strconv.Itoa(d.Index)
+		state := opening[name]
+		delete(opening, name)
+		if d.GatewayIndex != nil && *d.GatewayIndex != d.Index {
+			name += " (gateway " + strconv.Itoa(*d.GatewayIndex) + ")"
+		}
+		if d.Silent > 0 {
+			state = " (silent for " + ago(now, d.Silent) + ")"
+		}
+		devices = append(devices, name+state)
+	}
+	for _, o := range r.Opening {
+		if state, isUnlisted := opening[o.Device]; isUnlisted {
+			devices = append(devices, o.Device+state)
+		}
+	}
+	return strings.Join(devices, " ")
+}
+
 func robotTable(robots []node.Robot, now time.Time) table {
 	t := table{headings: []string{"ROBOT", "STATE", "FOR", "BROKER", "PLAYER", "GATEWAY", "WORLD", "READINGS", "MATCHED", "LOST", "DEVICES"}, right: numbers(2, 7, 8, 9),
 		spare: []int{6, 5, 8, 4}}
@@ -183,21 +210,7 @@ func robotTable(robots []node.Robot, now time.Time) table {
 		shared[r.Broker+" "+r.Gateway]++
 	}
 	for _, r := range robots {
-		var devices []string
-		for _, d := range r.Devices {
-			name := d.Interface + ":" + strconv.Itoa(d.Index)
-			if d.GatewayIndex != nil && *d.GatewayIndex != d.Index {
-				name += " (gateway " + strconv.Itoa(*d.GatewayIndex) + ")"
-			}
-			if d.Silent > 0 {
-				name += " (silent for " + ago(now, d.Silent) + ")"
-			}
-			devices = append(devices, name)
-		}
-		for _, o := range r.Opening {
-			devices = append(devices, o.Device+" (opening for "+ago(now, o.Since)+")")
-		}
-		about := strings.Join(devices, " ")
+		about := listRobotDevices(r, now)
 		gateway := dash(r.Gateway)
 		if r.Gateway != "" && shared[r.Broker+" "+r.Gateway] > 1 {
 			gateway += " index " + strconv.Itoa(r.Number)
