@@ -10,7 +10,7 @@ const (
 
 // delayGauge measures how much later than usual messages arrive. The least difference between
 // two clocks counts as their offset. A delay that jumps and then stays may be a step of a clock.
-// One that grows gradually never is: a full queue causes that.
+// One that grows gradually, but faster than clockDrift, never is: a full queue causes that.
 type delayGauge struct {
 	least     time.Duration
 	delay     time.Duration // of the latest message

@@ -93,6 +93,25 @@ func TestConstantOffsetOfInputIsAWarning(t *testing.T) {
 	})
 }
 
+func TestGradualDelayOfInput(t *testing.T) {
+	const messagesPerSecond = 10
+	for growth, isObeyed := range map[time.Duration]bool{900 * time.Microsecond: true, 2 * time.Millisecond: false} { // per second
+		synctest.Test(t, func(t *testing.T) {
+			const age = 2 * time.Second
+			r := newInputRig()
+			for grown := time.Duration(0); grown < age; grown += growth / messagesPerSecond {
+				r.passes(1, grown, 0)
+			}
+			if r.passes(1, age, 0) != isObeyed || !r.warns("behind") {
+				t.Errorf("at %v/s: obeyed is %v, with the warnings %q", growth, r.passed, r.Warnings())
+			}
+			if restarted := newInputRig(); !restarted.passes(1, age, 0) || !restarted.warns("2s behind") {
+				t.Errorf("after a restart, the delay is not reported as an offset: %q", restarted.Warnings())
+			}
+		})
+	}
+}
+
 // The SDK's queue drops its oldest messages, so its delay grows and then stays, while pings are answered.
 func TestFullQueueIsNoClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
