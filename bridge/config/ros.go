@@ -138,7 +138,7 @@ func (k *checks) rosBridges() {
 		key := element("ros", i)
 		k.say(key+".address", bridgeAddressProblem(r.Address))
 		if r.Address != "" && slices.Contains(addresses, r.Address) {
-			k.say(key+".address", fmt.Sprintf("%q is listed twice; expected one [[ros]] for all robots of a bridge", r.Address))
+			k.say(key+".address", fmt.Sprintf("%q is listed twice; expected one [[ros]] for a bridge, even for different namespaces: leave out robot and namespace to read all its robots", r.Address))
 		}
 		addresses = append(addresses, r.Address)
 		if r.Robot != "" {

@@ -23,6 +23,8 @@ func TestROSProblems(t *testing.T) {
 		table + "outptu = \"a\"":                "expected perhaps output",
 		table + "ca_file = \"missing.pem\"":     "ros[0].ca_file",
 
+		table + "namespace = \"a\"\n" + table + "namespace = \"b\"": "even for different namespaces: leave out robot and namespace",
+
 		table + "output = \"/cmd_vel\"\ninput = \"cmd_vel\"":        "ros[0].input: equals output",
 		table + "output = \"a\"\noutput_type = \"twist\"":           "expected \"Twist\" or \"TwistStamped\"",
 		player + "pose_topic = \"odom\"":                            "player[0].pose_topic: has no effect",
