@@ -136,8 +136,8 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	}
 	if source := one.session.server.ROSSource; source != nil {
 		var restarts bool
-		dropped.Devices, restarts = source.Forget(robot)
-		one.renumbered = one.renumbered || restarts
+		dropped.Devices, dropped.Warnings, restarts = source.Forget(robot)
+		one.forgetting = one.forgetting || restarts
 	}
 	dropped.Devices = append(dropped.Devices, one.forgetFaults()...)
 	slices.Sort(dropped.Devices)

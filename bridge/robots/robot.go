@@ -35,7 +35,7 @@ type robot struct {
 	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
-	renumbered bool // forget has renumbered its ROS sensors, and their session has yet to begin; guarded by the testing lock
+	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
 	published  []*player.Device

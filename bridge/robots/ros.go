@@ -17,10 +17,10 @@ func (r *robot) beginROS() {
 	trip := source.LatestRoundTrip(r.name)
 	r.measureLink(trip.Quickest)
 	r.measureLink(trip.Duration)
-	if r.renumbered {
+	if r.forgetting {
 		r.forgetFaults()
 	}
-	r.renumbered = false
+	r.forgetting = false
 	r.expectROSSensors()
 }
 

@@ -7,12 +7,15 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"callboard/bridge/node"
+	"callboard/bridge/robots"
 	"callboard/player/roslive/roslivetest"
 )
 
@@ -150,9 +153,86 @@ func TestROSCrashedScannerIsMissedUntilForget(t *testing.T) {
 	staysBlind()
 
 	d.forgetROS("r0")
-	d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:0"`, true)
 	d.guardIs("clear")
-	d.restartWith(d.tables).guardIs("clear")
+	d.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+	restarted := d.restartWith(d.tables)
+	restarted.guardIs("clear")
+	restarted.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+}
+
+func TestROSForgetDropsOnlyTheLostScanner(t *testing.T) {
+	t.Parallel()
+	for _, loss := range []string{"withdrawn", "reconnected", "unpublished"} {
+		t.Run(loss, func(t *testing.T) {
+			t.Parallel()
+			r := newReloadRig(t)
+			ros := roslivetest.New(t, roslivetest.Config{})
+			addROSRobot(t, ros, "", "base_link")
+			ros.Unadvertise("/scan")
+			repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+			const front = "/scan_front"
+			const frontRule = "[[rule]]\nname = \"front\"\ndevices = [\"laser:0\"]\nwhen = \"laser.min < 0.5\"\nlimit = { forward = 0 }\n"
+			ros.Advertise(front, "sensor_msgs/LaserScan")
+			ros.SetNodes(front, []string{"/driver"}, nil)
+			b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+frontRule+limitWhen("laser.min < 0.5")))
+			scanUntilClear := func() {
+				t.Helper()
+				until(t, "the rule reads both scanners", func() bool {
+					ros.Publish(front, ros.Scan(time.Now().UnixNano(), "base_link", 3, 3, 3))
+					listed := b.get("/api/robots")
+					return strings.Contains(listed, `"device":"laser:0"`) && strings.Contains(listed, `"state":"clear"`)
+				})
+			}
+			scanUntilClear()
+			ros.SetNodes(front, nil, []string{"/foxglove_bridge"})
+			if loss != "unpublished" {
+				ros.Unadvertise(front)
+			}
+			if loss == "reconnected" {
+				b.reconnectROS(ros)
+			}
+			b.guardIsBlind(".*laser:0")
+
+			forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.url, "http") + "/ws"}
+			b.prints(`forgot laser:0 of r0\nwarning: laser:0 was /scan_front; rules on laser now read only laser:1 \(/scan_rear\)\n`, forget...)
+			b.guardIs("clear")
+			b.shows("/api/robots", `"device":"laser:0"`, false)
+			b.shows("/api/robots", `"topic":"/scan_rear"[^}]*"laser:1"`, true)
+			b.shows("/api/robots", `"name":"front".*"state":"blind","cause":"no device laser:0 .*"name":"guard"`, true)
+			b.prints("nothing to forget", forget...)
+
+			if loss != "unpublished" {
+				ros.Advertise(front, "sensor_msgs/LaserScan")
+			}
+			scanUntilClear()
+			b.shows("/api/robots", `"topic":"/scan_front"[^}]*"laser:0"`, true)
+		})
+	}
+}
+
+func TestROSForgetWarnsOfRenumberingWhenNoSensorRemains(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "/r0", "base_link")
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen("laser.min < 0.5")))
+	b.guardIs("clear")
+	ros.Unadvertise("/r0/scan")
+	ros.Unadvertise("/r0/odom")
+	b.guardIs("blind")
+	b.prints(`warning: r0 had .*laser:0 \(/r0/scan\); its sensors may have other indexes`, "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
+	b.shows("/api/robots", `"device":"laser:0"`, false)
+	b.shows("/api/robots", `"name":"guard".*"state":"clear"`, false)
+}
+
+func TestStatusListsAReopenedDeviceOnce(t *testing.T) {
+	var robot node.Robot
+	robot.Devices = []robots.Device{{Interface: "laser", Silent: 90}, {Interface: "laser", Index: 1}}
+	robot.Opening = []robots.Opening{{Device: "laser:0", Since: 95}, {Device: "laser:1", Since: 95}, {Device: "sonar:0", Since: 95}}
+	got := listRobotDevices(robot, time.Unix(100, 0))
+	if !regexp.MustCompile(`^laser:0 \(silent[^)]*\) laser:1 \(opening[^)]*\) sonar:0 \(opening[^)]*\)$`).MatchString(got) {
+		t.Errorf("got %q, want each device once", got)
+	}
 }
 
 // The standby has never seen the scanner, and learns of it only when it takes over.

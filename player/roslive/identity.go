@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"callboard/player"
 	"callboard/player/internal/rosmsg"
@@ -42,37 +43,81 @@ func (s *Source) Remember(robot, identity string) error {
 	return nil
 }
 
-// Forget drops the sensors and transforms that a robot has lacked since a reconnect, and numbers
-// its sensors as in a bag. A robot that is away loses its whole identity. It returns the names of the
-// dropped transforms and of the devices that now have another topic. restarts reports whether the
-// robot's Player server is replaced.
-func (s *Source) Forget(robot string) (dropped []string, restarts bool) {
+// Forget drops a robot's sensors that are missing or withdrawn, and the transforms that it has lacked
+// since a reconnect. A robot that is away or has no sensor left loses its whole identity. It returns
+// the names of what it has dropped, and the consequences. restarts reports whether the robot's
+// Player server is replaced.
+func (s *Source) Forget(robot string) (dropped, warnings []string, restarts bool) {
 	s.arranging.Lock()
 	defer s.arranging.Unlock()
 	id, known := s.identities[robot]
 	if !known {
-		return nil, false
+		return nil, nil, false
 	}
 	before := s.portOf(robot)
-	if before == nil {
-		dropped = []string{"namespace " + id.Namespace}
-		s.changeIdentities(func() { delete(s.identities, robot) })
+	l := s.link
+	var sensors []rosmsg.KnownSensor
+	if l != nil {
+		sensors, dropped = l.live.Forget(id, l.isGone)
 	}
-	if l := s.link; l != nil {
-		dropped = append(dropped, l.live.Forget(id)...)
+	for _, sensor := range sensors {
+		dropped = append(dropped, sensor.Addr().String())
+	}
+	hasLostAll := len(sensors) > 0 && len(sensors) == len(id.Sensors)
+	if before == nil || hasLostAll {
+		dropped = append(dropped, "namespace "+id.Namespace)
+		warnings = warnOfRenumbering(robot, id.Sensors)
+		s.changeIdentities(func() { delete(s.identities, robot) })
+	} else {
+		warnings = warnOfDropped(robot, sensors, id.Sensors)
+	}
+	if l != nil {
 		l.rearrange()
 	}
-	after := s.portOf(robot)
-	if before == nil || after == nil {
-		return dropped, false
+	return dropped, warnings, before != nil && s.portOf(robot) != before
+}
+
+// isGone reports whether the bridge has withdrawn a topic, or its graph has lost the last publisher.
+// A subscriber can keep a topic listed.
+func (l *link) isGone(known rosmsg.KnownTopic) bool {
+	t := l.byKey[topicKey{known.Name, known.Type}]
+	if t == nil || !l.isOffered(t) {
+		return true
 	}
-	for addr, topic := range before.sensors {
-		if after.sensors[addr] != topic {
-			dropped = append(dropped, addr.String())
+	publishers, _, _ := l.conn.Nodes(t.name)
+	return t.hadPublisher && len(publishers) == 0
+}
+
+// warnOfDropped names the topic of each dropped sensor, and the sensors of its interface that remain.
+func warnOfDropped(robot string, dropped, all []rosmsg.KnownSensor) (warnings []string) {
+	for _, sensor := range dropped {
+		addr := sensor.Addr()
+		remaining := slices.DeleteFunc(slices.Clone(all), func(other rosmsg.KnownSensor) bool {
+			isDropped := slices.ContainsFunc(dropped, func(d rosmsg.KnownSensor) bool { return d.KnownTopic == other.KnownTopic })
+			return isDropped || other.Addr().Interf != addr.Interf
+		})
+		consequence := fmt.Sprintf("%s has no other %s topic", robot, addr.Interf)
+		if len(remaining) > 0 {
+			consequence = fmt.Sprintf("rules on %s now read only %s", addr.Interf, listSensors(remaining))
 		}
+		warnings = append(warnings, fmt.Sprintf("%s was %s; %s", addr, sensor.Name, consequence))
 	}
-	slices.Sort(dropped)
-	return dropped, after != before
+	return warnings
+}
+
+func warnOfRenumbering(robot string, sensors []rosmsg.KnownSensor) []string {
+	if len(sensors) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s had %s; its sensors may have other indexes when it returns", robot, listSensors(sensors))}
+}
+
+func listSensors(sensors []rosmsg.KnownSensor) string {
+	var names []string
+	for _, sensor := range sensors {
+		names = append(names, fmt.Sprintf("%s (%s)", sensor.Addr(), sensor.Name))
+	}
+	return strings.Join(names, ", ")
 }
 
 // Sensors returns the sensors that a robot has or misses. Of its positions, it returns only the base.

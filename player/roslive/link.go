@@ -55,6 +55,8 @@ type topic struct {
 	definition *rosdef.Type // nil: see problem
 	problem    string
 
+	hadPublisher bool // the graph has listed one on this connection
+
 	namesakes []*topic // with other types
 	wasRead   bool     // it has been followed on this connection
 	hasSent   bool     // a message has arrived while it was followed
@@ -160,7 +162,9 @@ func (l *link) GraphChanged() {
 // lists topics that only have subscribers.
 func (l *link) reviewPublishers() {
 	for _, t := range l.topics {
-		if publishers, _, _ := l.conn.Nodes(t.name); len(publishers) > 0 || !l.hasGraph {
+		publishers, _, _ := l.conn.Nodes(t.name)
+		t.hadPublisher = t.hadPublisher || len(publishers) > 0
+		if l.isOffered(t) && (len(publishers) > 0 || !l.hasGraph) {
 			l.live.SetPublished(t.mapped)
 		}
 	}

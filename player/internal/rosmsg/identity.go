@@ -102,15 +102,19 @@ func (l *Live) find(known KnownTopic) *LiveTopic {
 	return nil
 }
 
-// Forget drops the sensors and transforms of an Identity that this connection has not shown, and
-// numbers the other sensors as in a bag. It returns the names of the transforms.
-func (l *Live) Forget(id Identity) (transforms []string) {
+// Forget drops the sensors and transforms of an Identity that this connection has not shown, and the
+// sensors that are gone. The others keep their indexes, so that no rule reads another sensor instead.
+func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool) (sensors []KnownSensor, transforms []string) {
 	for _, known := range id.Sensors {
-		if t := l.find(known.KnownTopic); t != nil {
-			t.expected = nil
-			t.pin = pin{}
-			t.stamped = t.stamped && !t.surveyed.Empty
+		t := l.find(known.KnownTopic)
+		if t == nil || !t.surveyed.Empty && !isGone(known.KnownTopic) {
+			continue
 		}
+		l.resetSurvey(t, known.Name, known.Type, t.surveyed.Encoding)
+		t.expected = nil
+		t.pin = pin{}
+		t.stamped = false
+		sensors = append(sensors, known)
 	}
 	for _, known := range id.Edges {
 		child := frame{known.Tree, known.Child}
@@ -120,7 +124,7 @@ func (l *Live) Forget(id Identity) (transforms []string) {
 		}
 	}
 	l.outdated = true
-	return transforms
+	return sensors, transforms
 }
 
 // isMissing reports whether only an earlier connection has shown the sensor.
@@ -148,7 +152,7 @@ func (l *Layout) keepIndexes(r *robot) {
 	}
 	for i, t := range r.topics {
 		if t.Device.Index > inBagOrder[i] {
-			l.warnf("%s is %s, because it appeared later than another sensor. A first start with all sensors gives it index %d, and so does `send ROBOT forget`", t.Name, t.Device.Addr, inBagOrder[i])
+			l.warnf("%s is %s, because sensors keep their indexes when others appear or are forgotten. A bag or a first start with the present sensors gives it index %d", t.Name, t.Device.Addr, inBagOrder[i])
 		}
 	}
 	if _, base := r.positions(); base != nil && base.Device.Index != 0 {
