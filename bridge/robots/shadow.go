@@ -78,6 +78,9 @@ func (r *robot) follows() bool {
 func (r *robot) changed(d *player.Device) {
 	r.clips.Known(d)
 	r.core.Known(d)
+	if r.trail != nil {
+		r.trail.Changed(d)
+	}
 	if r.shadow != nil {
 		r.shadow.Changed(d)
 	} else if r.delayed {

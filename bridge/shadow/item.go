@@ -50,6 +50,7 @@ type Tested struct {
 	Version uint64       `wire:"2"`
 	Device  player.Addr  `wire:"3"`
 	Mark    standby.Mark `wire:"4"`
+	Topic   string       `wire:"5"` // name and type, if the device is a ROS topic
 }
 
 // Flushed says that what a robot's session held for completion was given.
@@ -95,6 +96,7 @@ type DeviceState struct {
 	Addr     player.Addr  `wire:"1"`
 	Mark     standby.Mark `wire:"2"`
 	Messages []Message    `wire:"3"`
+	Topic    string       `wire:"4"` // as in Tested
 }
 
 // Message is a DATA message of a device, as it came.

@@ -20,13 +20,15 @@ func TestWireIsPinned(t *testing.T) {
 		&Sets{Version: 7, Whole: true, Changes: []SetChange{{Handle: 4, Drop: []string{"a"}, Put: put}}},
 		&Tested{Robot: "r\xff", Version: 300, Device: addr, Mark: mark3},
 		&Flushed{"r"}, &Anew{"r", true}, &Primed{"r", 3},
-		&State{Robot: "r", Version: 9, Devices: []DeviceState{{addr, mark3, []Message{{1, 2.5, []byte{1}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},
+		&State{Robot: "r", Version: 9, Devices: []DeviceState{{Addr: addr, Mark: mark3, Messages: []Message{{1, 2.5, []byte{1}}}}}, Policies: []subscribe.Policy{{Key: 1, ID: "b", At: 2}}},
 		&Roster{From: 1, Version: 2, Robots: []overlay.Availability{{Robot: "r", Up: true, Since: 5}}},
 		&Frame{Number: 2, Time: 100, Poses: []proximity.Pose{{Robot: "r", X: 1, Epoch: 1}}, Dropped: []string{"s"}},
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 		&Limits{"0a1b"},
 		&Arguments{[]condition.Argument{{Text: "pose.x", Type: condition.NumberArgument, Freshness: "{}"}}},
 		&Forgot{"r"},
+		&Tested{Robot: "r", Mark: mark3, Topic: "/estop std_msgs/Bool"},
+		&State{Robot: "r", Devices: []DeviceState{{Mark: mark3, Topic: "/estop std_msgs/Bool"}}},
 	}
 	var current [][]byte
 	var later []byte

@@ -44,6 +44,7 @@ type marked struct {
 	marker standby.Marker
 	mark   standby.Mark
 	newest []Message // the last keptMessages
+	topic  string    // see topicName
 }
 
 // keptMessages is how many messages of a device its two newest readings are made
@@ -89,13 +90,29 @@ func (r *Recorder) Wanted() bool {
 	return r.on
 }
 
-// Tested notes that a message was tested, by a version of the matcher.
-func (t *Trail) Tested(device player.Addr, version uint64, subtype uint8, time float64, body []byte) {
-	d := t.devices[device]
+func (t *Trail) device(a player.Addr) *marked {
+	d := t.devices[a]
 	if d == nil {
 		d = &marked{}
-		t.devices[device] = d
+		t.devices[a] = d
 	}
+	return d
+}
+
+// Changed notes that a ROS topic was opened or closed. It ignores other devices.
+func (t *Trail) Changed(k *player.Device) {
+	if k.Interf != player.InterfaceTopic {
+		return
+	}
+	if d := t.device(address(k.Addr)); d.topic != topicName(k) {
+		d.topic = topicName(k)
+		d.newest = nil
+	}
+}
+
+// Tested notes that a message was tested, by a version of the matcher.
+func (t *Trail) Tested(device player.Addr, version uint64, subtype uint8, time float64, body []byte) {
+	d := t.device(device)
 	d.mark = d.marker.Test(time, Hash(subtype, body))
 	d.keep(subtype, time, body)
 	t.recorder.mu.Lock()
@@ -104,12 +121,12 @@ func (t *Trail) Tested(device player.Addr, version uint64, subtype uint8, time f
 		return
 	}
 	for _, item := range t.pending[t.fence:] {
-		if x := item.(*Tested); x.Device == device && x.Version == version {
+		if x := item.(*Tested); x.Device == device && x.Version == version && x.Topic == d.topic {
 			x.Mark.Run, x.Mark.Time, x.Mark.Hashes = d.mark.Run, d.mark.Time, append(x.Mark.Hashes[:0], d.mark.Hashes...)
 			return
 		}
 	}
-	x := &Tested{Robot: t.robot, Version: version, Device: device, Mark: d.mark}
+	x := &Tested{Robot: t.robot, Version: version, Device: device, Mark: d.mark, Topic: d.topic}
 	x.Mark.Hashes = slices.Clone(d.mark.Hashes)
 	t.pending = append(t.pending, x)
 }
@@ -165,8 +182,9 @@ func (t *Trail) Post(state *State) *Piece {
 	if state != nil {
 		state.Robot, state.Published = t.robot, t.published
 		for a, d := range t.devices { // sorted by the one who takes it
-			if len(d.newest) > 0 {
-				state.Devices = append(state.Devices, DeviceState{Addr: a, Mark: d.mark, Messages: d.newest})
+			isClosed := a.Interf == player.InterfaceTopic && d.topic == ""
+			if len(d.newest) > 0 && !isClosed {
+				state.Devices = append(state.Devices, DeviceState{Addr: a, Mark: d.mark, Messages: d.newest, Topic: d.topic})
 			}
 		}
 		slices.SortFunc(state.Devices, func(a, b DeviceState) int {

@@ -28,11 +28,15 @@ type Robot struct {
 	floors  floors
 	ticked  *Ticked // the active's latest
 	arrived uint64  // messages so far
+
+	now          overlay.Instant // of the latest message or item
+	skippedTopic bool            // the active has tested a topic that was not open here
+	lacksEvent   bool            // State is needed for a topic's message that only the active got (R12)
 }
 
 type device struct {
 	known *player.Device
-	ring  standby.Ring[*message]
+	ring  buffer
 	slots []slot
 
 	// Up to where State has told of the device, if this side had read nothing of it by
@@ -125,6 +129,12 @@ func (r *Robot) Overflow(now overlay.Instant) { r.Up(now, r.all()) }
 
 // Changed takes what was learned of a device.
 func (r *Robot) Changed(k *player.Device) {
+	if k.Interf == player.InterfaceTopic {
+		if d := r.devices[address(k.Addr)]; d != nil && topicName(d.known) != topicName(k) {
+			d.ring = r.newBuffer(k) // it was closed or opened
+		}
+		r.lacksEvent = r.lacksEvent || r.skippedTopic
+	}
 	r.know(k)
 	r.session.Changed(k)
 }
@@ -132,11 +142,18 @@ func (r *Robot) Changed(k *player.Device) {
 func (r *Robot) know(k *player.Device) *device {
 	d := r.devices[address(k.Addr)]
 	if d == nil {
-		d = &device{}
+		d = &device{ring: r.newBuffer(k)}
 		r.devices[address(k.Addr)] = d
 	}
 	d.known = k
 	return d
+}
+
+func (r *Robot) newBuffer(k *player.Device) buffer {
+	if k.Interf == player.InterfaceTopic {
+		return &topicRing{now: &r.now}
+	}
+	return &standby.Ring[*message]{}
 }
 
 // address is what both sides call a device.
@@ -159,6 +176,7 @@ func (r *Robot) lose() {
 
 // Message takes a message of this side's session.
 func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
+	r.now = now
 	d, below := r.know(k), r.floors.below(nameOf(k.Addr), m.Time)
 	if r.floors.until != 0 { // it has begun anew
 		if r.passOver(now); !below || r.done {
@@ -189,11 +207,20 @@ func (r *Robot) Message(now overlay.Instant, k *player.Device, m Message) {
 // Follow takes what the active has done. by is the change of that version. Behind
 // those that came together comes an Advance.
 func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
-	if s, is := x.(*State); is && !r.sound {
+	r.now = now
+	if s, is := x.(*State); is && (!r.sound || r.lacksEvent) {
 		r.take(now, s, by)
 		return
 	}
 	t, is := x.(*Tested)
+	var tested player.Addr
+	if is {
+		var isOpen bool
+		if tested, isOpen = r.ownAddress(t.Device, t.Topic); !isOpen {
+			r.skippedTopic = true
+			return
+		}
+	}
 	if ticked, is := x.(*Ticked); is {
 		r.ticked = ticked
 	}
@@ -201,8 +228,8 @@ func (r *Robot) Follow(now overlay.Instant, x Item, by *subscribe.Change) {
 	if !is {
 		last.then = x
 	} else {
-		r.floors.raise(nameOf(t.Device), t.Mark.Time)
-		m := mark{device: address(t.Device), Mark: t.Mark}
+		r.floors.raise(nameOf(tested), t.Mark.Time)
+		m := mark{device: tested, Mark: t.Mark}
 		m.Fresh = r.up && now-r.since > settled
 		i := slices.IndexFunc(last.marks, func(old mark) bool { return old.device == m.device })
 		if i < 0 {
@@ -271,6 +298,9 @@ func (r *Robot) reach(g *group) bool {
 		g.passed = append(g.passed, d.ring.Pass(m.Mark)...)
 		m.reached = d.ring.Reached()
 		all = all && m.reached
+		if topic, is := d.ring.(*topicRing); is && m.reached && topic.lacksMessage() {
+			r.lacksEvent = true
+		}
 	}
 	return all
 }
@@ -366,7 +396,7 @@ func (d *device) decode(m *Message) (payload any, err error) {
 
 // Wants reports whether the robot could follow if it had the active's State.
 func (r *Robot) Wants(now overlay.Instant) bool {
-	return !r.sound && !r.passing && r.up && now-r.since > settled
+	return (!r.sound || r.lacksEvent) && !r.passing && r.up && now-r.since > settled
 }
 
 // take goes on from what the active's session has come to, if it is known where
@@ -375,6 +405,9 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 	if !r.up || by == nil {
 		return
 	}
+	r.sound = false
+	r.lacksEvent = false
+	r.skippedTopic = r.localize(s)
 	type fed struct {
 		of *device
 		m  *Message

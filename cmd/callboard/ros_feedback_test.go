@@ -60,27 +60,48 @@ func TestROSDrivingStopJudgesTheConfiguredBase(t *testing.T) {
 	d.stop()
 }
 
+// eventTakeover says how the sides of a pair get the messages of an event topic.
+type eventTakeover struct {
+	latched      bool // a side gets the last message when it subscribes
+	lateStandby  bool // the standby starts after a message
+	newTopic     bool // a topic appears before that, so that the sides number the topics differently
+	repeated     bool // the same message is published all the time
+	pressesFirst bool // the button is pressed just before the hang
+	pressesLater bool // and during it
+}
+
 func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 	t.Parallel()
-	for _, event := range []string{"latched", "early", "live", "never"} {
-		t.Run(event, func(t *testing.T) {
+	for name, c := range map[string]eventTakeover{
+		"no event":                   {},
+		"pressed before":             {pressesFirst: true},
+		"repeated":                   {repeated: true, pressesLater: true},
+		"latched, then pressed":      {latched: true, pressesLater: true},
+		"latched for a late standby": {latched: true, lateStandby: true},
+		"missed by a late standby":   {lateStandby: true, pressesLater: true},
+		"numbered differently":       {lateStandby: true, newTopic: true, pressesFirst: true, pressesLater: true},
+	} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			takeOverWithEventTopic(t, event)
+			takeOverWithEventTopic(t, c)
 		})
 	}
 }
 
-// takeOverWithEventTopic hangs the active side of a pair. The topic's only message is "latched", so that
-// each side has another receive time, or is sent "early" before the standby starts, "live" or "never".
-func takeOverWithEventTopic(t *testing.T, event string) {
+// takeOverWithEventTopic hangs the active side of a pair. A client must get each scan and each press once.
+func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	r := newReloadRig(t)
-	ros := roslivetest.New(t, roslivetest.Config{})
+	ros := roslivetest.New(t, roslivetest.Config{ReceiveSkew: 200 * time.Microsecond})
 	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
-	if event == "latched" {
-		ros.Latch("/estop", []byte{0})
+	released := []byte{0}
+	if c.latched {
+		ros.Latch("/estop", released)
 	}
 	var scans atomic.Int64
 	repeatROS(t, ros, "/scan", "sensor_msgs/LaserScan", func(int64) []byte {
+		if c.repeated {
+			ros.Publish("/estop", released)
+		}
 		return ros.Scan(int64(1000*time.Second)+scans.Add(1)*int64(50*time.Millisecond), "base_link", 3, 3, 3)
 	})
 	listen := [2]string{r.address(), r.address()}
@@ -91,14 +112,6 @@ func takeOverWithEventTopic(t *testing.T, event string) {
 		const rule = "[[rule]]\nname = \"estop\"\nwhen = 'topic(\"estop\").data'\nlatch = true\n"
 		sides[i] = r.serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], ros.URL)+rule)
 	}
-	publishEvent := func(to *reloadable) {
-		until(t, "the rule has the event", func() bool {
-			if event == "early" || event == "live" {
-				ros.Publish("/estop", []byte{0})
-			}
-			return event == "never" || strings.Contains(to.get("/api/robots"), `"state":"clear"`)
-		})
-	}
 	startSide(0)
 	startSide(1)
 	active := 0
@@ -108,26 +121,32 @@ func takeOverWithEventTopic(t *testing.T, event string) {
 	})
 	sides[active].shows("/api/robots", `"state":"up"`, true)
 
-	if event == "early" {
+	if c.lateStandby {
 		r.must(sides[1-active].process.Process.Kill())
 		_ = sides[1-active].process.Wait() // it reports the signal
-		publishEvent(sides[active])
+		until(t, "the rule has the event", func() bool {
+			ros.Publish("/estop", released)
+			return strings.Contains(sides[active].get("/api/robots"), `"state":"clear"`)
+		})
+		ros.Publish("/estop", released) // the rule may have had the latched one
+		if c.newTopic {
+			ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
+		}
 		startSide(1 - active)
 	}
 	sides[1-active].await(1, "robot up")
-	if event != "early" {
-		publishEvent(sides[active])
-	}
 
 	var mu sync.Mutex
-	var times []float64
+	times := map[string][]float64{} // by subscription
 	client, err := callboard.Dial(t.Context(), callboard.Config{
 		Brokers: []string{"ws://" + listen[active], "ws://" + listen[1-active]},
 		Handle: func(e callboard.Event) {
 			mu.Lock()
 			defer mu.Unlock()
 			if n, is := e.(*callboard.Notification); is {
-				times = append(times, n.Time)
+				for _, s := range n.Subscriptions {
+					times[s.ID] = append(times[s.ID], n.Time)
+				}
 			}
 		},
 	})
@@ -135,20 +154,43 @@ func takeOverWithEventTopic(t *testing.T, event string) {
 	defer client.Close()
 	_, err = client.Subscribe(t.Context(), callboard.Subscription{ID: "scans", Condition: "laser.min > 0"})
 	r.must(err)
-	received := func() []float64 {
+	_, err = client.Subscribe(t.Context(), callboard.Subscription{ID: "presses", Condition: `topic("estop").data`})
+	r.must(err)
+	received := func(id string) []float64 {
 		mu.Lock()
 		defer mu.Unlock()
-		return slices.Clone(times)
+		return slices.Clone(times[id])
 	}
-	until(t, "scans have arrived for 3 s", func() bool { return len(received()) > 60 })
-	sides[1-active].shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
+	awaitScans := func(n int) {
+		before := len(received("scans"))
+		until(t, "scans arrive", func() bool { return len(received("scans")) >= before+n })
+	}
+	presses := 0
+	press := func() {
+		presses++
+		ros.Publish("/estop", []byte{1})
+	}
+	awaitScans(40)
+	sides[1-active].shows("/api/standby", `"in_step":true`, true)
+	until(t, "the standby is aligned, or has had 6 s for it", func() bool {
+		return strings.Contains(sides[1-active].get("/api/standby"), `"robots_unaligned":0`) || len(received("scans")) > 120
+	})
+	if c.pressesFirst {
+		press()
+		until(t, "the press arrives", func() bool { return len(received("presses")) > 0 })
+	}
 	r.must(sides[active].process.Process.Signal(syscall.SIGSTOP))
-	before := len(received())
-	until(t, "scans arrive from the standby", func() bool { return len(received()) > before+40 })
-	all := received()
+	if c.pressesLater {
+		press()
+	}
+	awaitScans(40)
+	all := received("scans")
 	for i := 1; i < len(all); i++ {
 		if gap := all[i] - all[i-1]; gap < 0.04 || gap > 0.06 {
 			t.Errorf("scan %d follows after %.2f s, want 0.05 s", i, gap)
 		}
+	}
+	if got := received("presses"); len(got) != presses {
+		t.Errorf("got presses at %v, want %d", got, presses)
 	}
 }

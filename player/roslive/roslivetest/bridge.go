@@ -4,6 +4,7 @@ package roslivetest
 import (
 	"encoding/binary"
 	"encoding/json"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -22,6 +23,7 @@ type Config struct {
 	TLS          bool
 	SDK          bool          // its first connection graph is empty, as in foxglove_bridge 3; see also Throttle
 	PongDelay    time.Duration // of each answer to a ping
+	ReceiveSkew  time.Duration // at most, between the clients' receive times of a message, as with a ROS subscription for each
 	// Published takes each message of a client, on that client's goroutine.
 	Published func(topic, schemaName string, data []byte)
 }
@@ -225,7 +227,7 @@ func (b *Bridge) PublishAt(topic string, received int64, data []byte) {
 	for c := range b.clients {
 		for subscription, id := range c.subscriptions {
 			if slices.ContainsFunc(b.channels, func(offered channel) bool { return offered.ID == id && offered.Topic == topic }) {
-				b.deliver(c, subscription, received, data)
+				b.deliver(c, subscription, received+rand.Int64N(int64(b.config.ReceiveSkew)+1), data)
 			}
 		}
 	}
