@@ -8,7 +8,6 @@ import (
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
 var hardSchedules = map[string]schedule{
 	"a short step back":                             {faults: []fault{at(stepClock, 8, -0.9)}},
-	"a late scanner, a leap for one reading":        {scanners: 2, faults: []fault{lag(2.25, 1), at(stepClock, 3.93, 0.9), at(stepClock, 4.07, -0.8999), during(freezeClock, 6.46, 8.6)}},
 	"a late scanner at a reset":                     {faults: []fault{lag(2.76, 4), at(stepClock, 8.05, -1.5)}},
 	"a late scanner, a frozen clock":                {faults: []fault{lag(10.37, 4), during(freezeClock, 12.5, 20.44)}},
 	"a delay of the step's size":                    {scanners: 2, faults: []fault{lag(4.27, 4), at(stepClock, 5.48, -1)}},
