@@ -185,7 +185,8 @@ func (r *Record) followSteps(in *Input, lag, now float64) bool {
 	isUnconfirmed := false
 	for i, step := range pending {
 		sum += step.seconds
-		if !in.mayShow(sum, lag) {
+		cancelOut := i > 0 && shown == 0 && math.Abs(sum) < suspectDelay // so no reading shows that it has passed them
+		if cancelOut || !in.mayShow(sum, lag) {
 			continue
 		}
 		isCertain := in.wentBack && shown == 0 && step.seconds > 0
