@@ -53,7 +53,7 @@ type eventInput struct {
 	arrival float64
 	grace   float64
 
-	outlastedClock bool // a real robot's clock has stood since then, so it lacks part of the reading's age
+	outlastedClock bool // the robot's clock has stood or been late since then, so it lacks part of the reading's age
 }
 
 // moment is a time in s up to which time passes.
@@ -221,7 +221,7 @@ func (e *eventInputs) followClock() {
 	if !ok || clock == e.clock {
 		return
 	}
-	if e.clockStands() {
+	if e.clockStands() || e.clockIsLate() {
 		for _, in := range e.inputs {
 			in.outlastedClock = true
 		}
@@ -234,6 +234,19 @@ func (e *eventInputs) followClock() {
 func (e *eventInputs) clockStands() bool {
 	record := e.robot.Inputs()
 	return record.Server == input.RealServer && record.Arrival()-e.clockArrival > maxGracePeriod
+}
+
+// clockIsLate reports whether a live robot's clock is only known from late readings, as on a throttled link.
+func (e *eventInputs) clockIsLate() bool {
+	record := e.robot.Inputs()
+	if e.kinds == 0 || !record.Live || record.Unpaced {
+		return false
+	}
+	isLate := func(in *input.Input) bool {
+		delay, _ := in.Delay()
+		return !in.Sparse && delay > input.MinTimeout
+	}
+	return slices.ContainsFunc(record.Inputs(), isLate) && !e.hasTimekeeper()
 }
 
 // before returns the time just before a message that will replace an event. It reports false for
