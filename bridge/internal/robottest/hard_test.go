@@ -8,6 +8,7 @@ import (
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
 var hardSchedules = map[string]schedule{
 	"a short step back":                             {faults: []fault{at(stepClock, 8, -0.9)}},
+	"a press on a link of half the rate":            {simulated: true, faults: []fault{throttled(9.32, 19, 0.5), during(press, 11.32, 18), during(jitter, 11.75, 16.77)}},
 	"a late scanner at a reset":                     {faults: []fault{lag(2.76, 4), at(stepClock, 8.05, -1.5)}},
 	"a late scanner, a frozen clock":                {faults: []fault{lag(10.37, 4), during(freezeClock, 12.5, 20.44)}},
 	"a delay of the step's size":                    {scanners: 2, faults: []fault{lag(4.27, 4), at(stepClock, 5.48, -1)}},

@@ -104,7 +104,8 @@ func (w *wire) odometry(m *message, whole bool) {
 	}
 	at := w.transform()
 	w.Take(covariance)
-	linear, angular := w.vector(), w.vector()
+	linear := w.vector()
+	angular := w.vector()
 	w.Take(covariance)
 	m.tilt = tiltOf(at)
 	m.tilt.VZ = linear.z
