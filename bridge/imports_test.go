@@ -47,7 +47,7 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview link node overlay pair push robots segment shadow spool standby stream virtual witness",
+		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview internal/members link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":               "overlay",
 		"clip":                "config",
 		"clip/folder":         "clip",
@@ -143,7 +143,7 @@ var siblings = map[string]map[string]string{
 		"condition":          "condition/internal/notation internal/temporal protocol proximity view",
 		"query":              ". condition internal/core internal/judge protocol proximity view",
 		"internal/core":      ". condition internal/judge proximity view",
-		"internal/judge":     ". condition internal/freshness internal/remedy protocol view",
+		"internal/judge":     ". condition internal/freshness internal/remedy protocol proximity view",
 		"internal/freshness": "view",
 		"protocol":           "internal/decimal protocol/cbor",
 		"view":               "internal/decimal protocol proximity",
