@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -208,7 +209,11 @@ func (s *succession) velocity(c *callboard.Client, speed float64, seconds ...any
 func (s *succession) drive(c *callboard.Client, speed float64, seconds ...any) wheelCommand {
 	s.Helper()
 	before := len(s.robot.commands())
-	s.must(s.velocity(c, speed, seconds...))
+	err := s.velocity(c, speed, seconds...)
+	if err != nil && strings.Contains(err.Error(), "still asking its neighbours") { // that can take as long as a command lives
+		err = s.velocity(c, speed, seconds...)
+	}
+	s.must(err)
 	s.until("the velocity arrives", func() bool { return slices.Contains(s.speeds()[before:], speed) })
 	return s.robot.commands()[before+slices.Index(s.speeds()[before:], speed)]
 }

@@ -115,10 +115,14 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	startSide(0)
 	startSide(1)
 	active := 0
-	until(t, "a side is active", func() bool {
-		active = 1 - active
-		return strings.HasPrefix(sides[active].get("/readyz"), "200")
-	})
+	awaitPair := func() {
+		until(t, "a side is active, and the other in step", func() bool {
+			active = 1 - active
+			isInStep := strings.Contains(sides[1-active].get("/api/standby"), `"in_step":true`)
+			return isInStep && strings.HasPrefix(sides[active].get("/readyz"), "200")
+		})
+	}
+	awaitPair()
 	sides[active].shows("/api/robots", `"state":"up"`, true)
 
 	if c.lateStandby {
@@ -135,6 +139,7 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 		startSide(1 - active)
 	}
 	sides[1-active].await(1, "robot up")
+	awaitPair()
 
 	var mu sync.Mutex
 	times := map[string][]float64{} // by subscription
