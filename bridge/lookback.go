@@ -43,14 +43,13 @@ func (b *Bridge) lookBack(ctx context.Context, body []byte, grant attach.Grant) 
 	if err != nil {
 		return nil, err
 	}
-	sub, problem := matcher.Compile(asked.Subscription)
+	sub, problem := matcher.CompileFor(asked.Subscription, grant.Robots)
 	if problem != nil {
 		return nil, problem
 	}
 	if problem := grant.MayCompare(sub.UsesProximity()); problem != nil {
 		return nil, problem
 	}
-	sub.Allowed = grant.Robots
 	return l.robots.LookBack(ctx, matcher, sub)
 }
 

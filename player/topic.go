@@ -40,8 +40,26 @@ func (t *Topic) Relative() string {
 	return ""
 }
 
+// ownMark precedes an absolute name that stands for no Foreign topic. No ROS name has it.
+const ownMark = "?"
+
+// OwnTopicName returns a name that stands for the same topic, unless that is Foreign.
+func OwnTopicName(name string) string {
+	if strings.HasPrefix(name, "/") {
+		return ownMark + name
+	}
+	return name
+}
+
+// PlainTopicName undoes OwnTopicName.
+func PlainTopicName(name string) string { return strings.TrimPrefix(name, ownMark) }
+
 // HasName reports whether an absolute or relative name stands for the topic.
 func (t *Topic) HasName(name string) bool {
+	name, mustBeOwn := strings.CutPrefix(name, ownMark)
+	if mustBeOwn && t.Foreign {
+		return false
+	}
 	if absolute, ok := strings.CutPrefix(name, "/"); ok {
 		return absolute == strings.TrimPrefix(t.Name, "/")
 	}

@@ -2,6 +2,7 @@ package subscribe
 
 import (
 	"maps"
+	"path"
 	"slices"
 
 	"callboard/subscribe/condition"
@@ -15,24 +16,46 @@ func (m *Matcher) Compile(s protocol.Subscription) (*Subscription, *protocol.Pro
 	return m.CompileRule(s, "")
 }
 
+// CompileFor is Compile for a client whose token allows some robots; see Subscription.Allowed.
+// Unless it allows all, the subscription finds no topic of one robot on another.
+func (m *Matcher) CompileFor(s protocol.Subscription, allowed []string) (*Subscription, *protocol.Problem) {
+	sub, problem := m.Compile(s)
+	isRestricted := len(allowed) > 0 && !slices.Contains(allowed, "*")
+	if problem == nil && isRestricted && slices.ContainsFunc(sub.ownTopics(), path.IsAbs) {
+		sub, problem = m.compileTexts(s, "", condition.WithOwnTopics)
+	}
+	if problem != nil {
+		return nil, problem
+	}
+	sub.Allowed = allowed
+	return sub, nil
+}
+
 // CompileRule is Compile for a rule, whose timeouts apply to the arguments of the fleet functions
 // in its condition; see condition.Argument.Freshness.
 func (m *Matcher) CompileRule(s protocol.Subscription, freshness string) (*Subscription, *protocol.Problem) {
 	if f := s.Validate(); f != nil {
 		return nil, &protocol.Problem{Code: f.Code, Message: f.Error()}
 	}
-	p, problem := m.compileWith(s.Condition, freshness, true)
+	return m.compileTexts(s, freshness, func(text string) string { return text })
+}
+
+// compileTexts compiles what rewrite makes of a subscription's condition and selected expressions.
+func (m *Matcher) compileTexts(s protocol.Subscription, freshness string, rewrite func(string) string) (*Subscription, *protocol.Problem) {
+	p, problem := m.compileWith(rewrite(s.Condition), freshness, true)
 	if problem != nil {
 		return nil, problem
 	}
 	sub := &Subscription{Spec: s, program: p}
-	sub.Spec.Condition = p.Text() // one copy for all
+	if p.Text() == s.Condition {
+		sub.Spec.Condition = p.Text() // one copy for all
+	}
 	sub.addTrack(p)
 	if problem := m.addArguments(sub, p); problem != nil {
 		return nil, problem
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
-		p, problem := m.compile(s.Select[name], false)
+		p, problem := m.compile(rewrite(s.Select[name]), false)
 		if problem != nil {
 			problem.Message = "select " + name + ": " + problem.Message
 			return nil, problem

@@ -17,7 +17,7 @@ type Subscription struct {
 	// Spec is the subscription as it was asked for.
 	Spec protocol.Subscription
 	// Allowed are the robot patterns that the client's token allows; none
-	// means all. The broker sets it, between Compile and Install.
+	// means all. CompileFor sets it.
 	Allowed []string
 
 	program  *condition.Program

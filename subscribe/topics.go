@@ -74,15 +74,19 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 	return l
 }
 
-// missingTopic describes a topic that a robot does not have. A broker gives no robot the topics
-// of another, so a name in another namespace gets the remedy.
-func missingTopic(sight view.Sight, name string) condition.Lack {
+// missingTopic describes a topic that a robot does not have. A name in another namespace gets a remedy.
+func missingTopic(sight view.Sight, lookedUp string) condition.Lack {
+	name := player.PlainTopicName(lookedUp)
 	l := condition.Lack{Cause: condition.NoDevice, Of: view.TopicInput(name)}
 	hasNamespace := path.IsAbs(name) && path.Dir(name) != "/"
 	isOwn := slices.ContainsFunc(sight.Devices, func(d view.Source) bool {
 		return strings.HasPrefix(name, path.Join("/", d.Namespace)+"/")
 	})
-	if hasNamespace && !isOwn {
+	switch {
+	case !hasNamespace || isOwn:
+	case name != lookedUp:
+		l.Why = remedy.ForbiddenTopic
+	default:
 		l.Why = remedy.ForeignTopic
 	}
 	return l

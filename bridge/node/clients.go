@@ -151,7 +151,7 @@ func (n *Node) compile(s protocol.Subscription, grant attach.Grant) (*overlay.Su
 	if p := permitted(s, grant); p != nil {
 		return nil, nil, p
 	}
-	program, bad := n.config.Matcher.Compile(s)
+	program, bad := n.config.Matcher.CompileFor(s, grant.Robots)
 	if bad == nil && n.config.Topics != nil {
 		bad = n.config.Matcher.CheckTopics(program, n.config.Topics)
 	}
@@ -161,7 +161,6 @@ func (n *Node) compile(s protocol.Subscription, grant attach.Grant) (*overlay.Su
 	if p := grant.MayCompare(program.UsesProximity()); p != nil {
 		return nil, nil, p
 	}
-	program.Allowed = grant.Robots
 	sub := &overlay.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
 	sub.Seal()
 	return sub, program, nil

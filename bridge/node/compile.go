@@ -64,14 +64,13 @@ func (n *Node) compileJob(ctx context.Context, j *job) bool {
 			return false
 		}
 		giveWay()
-		program, problem := n.config.Matcher.Compile(sub.Subscription)
+		program, problem := n.config.Matcher.CompileFor(sub.Subscription, sub.Allowed)
 		if problem != nil {
 			j.failures = append(j.failures, &overlay.RunFailed{
 				Handle: j.install.Handle, ID: sub.ID, Code: problem.Code, Message: problem.Message, Position: problem.Position,
 			})
 			continue
 		}
-		program.Allowed = sub.Allowed
 		j.install.programs[i] = program
 	}
 	return true

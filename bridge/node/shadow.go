@@ -169,12 +169,11 @@ func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) matc
 		}
 		in := &install{Install: &overlay.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put}, ends: c.Ends}
 		for _, sub := range c.Put {
-			program, problem := m.Compile(sub.Subscription)
+			program, problem := m.CompileFor(sub.Subscription, sub.Allowed)
 			if problem != nil { // so it did at the active, which has told it
 				in.programs = append(in.programs, nil)
 				continue
 			}
-			program.Allowed = sub.Allowed
 			in.programs = append(in.programs, program)
 			f.hashes[c.Handle][sub.ID] = sub.Hash()
 		}

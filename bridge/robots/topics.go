@@ -33,6 +33,9 @@ func (r *robot) reviewTopics() {
 	}
 	if names := r.wantedTopics(); !slices.Equal(names, r.namedTopics) {
 		r.namedTopics = names
+		if server := &r.session.server; server.ROSSource != nil {
+			server.ROSSource.ShareTopics(server.Robot, names)
+		}
 		r.session.client.ReviewTopics()
 	}
 }

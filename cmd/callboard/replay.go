@@ -86,8 +86,6 @@ type playback struct {
 	from, to *flagValue[replay.Point]
 	bags     bagSettings
 	paused   *bool
-
-	sharesTopics bool // see replay.Source
 }
 
 func newPlayback() playback {
@@ -110,7 +108,7 @@ func (p *program) openReplay(ctx context.Context, files []string, b playback, lo
 		return nil, sources, err
 	}
 	for i := range sources {
-		sources[i].SharesTopics = b.sharesTopics
+		sources[i].SharesTopics = true
 	}
 	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.or(1), From: b.from.v, To: b.to.v, Loop: loop, Paused: *b.paused, Logger: logger})
 	return r, sources, err

@@ -115,12 +115,17 @@ func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
 		})
 	}
 	const byFullName = `topic("/r2/cmd_vel").linear.x > topic("/r1/cmd_vel").linear.x`
-	const remedy = `no topic[^ ]*/r2/cmd_vel[^ ]* .if it belongs to another robot, read it inside .other`
-	b := r.serve("a", r.address(), bridgeTable(ros, limitWhen(byFullName)))
-	b.guardIsBlind(remedy)
-	c := b.client("")
+	tokens := r.token("operator-secret-1") + r.token("only-r1-secret-22") + "robots = [\"r1\"]\n"
+	b := r.serve("a", r.address(), tokens+bridgeTable(ros, limitWhen(byFullName)))
+	c := b.client("operator-secret-1")
 	c.subscribe("named", "r1", byFullName)
-	c.await(1, remedy)
+	c.state(1, "named", false)
+
+	// The same text stays blind for a token that covers one robot, although the topic is open.
+	restricted := b.client("only-r1-secret-22")
+	restricted.subscribe("named", "r1", byFullName)
+	restricted.await(1, `no topic[^ ]*/r2/cmd_vel[^ ]* .if it belongs to another robot, use a token for all robots`)
+	restricted.subscribe("own", "r1", byFullName+` || topic("/r1/cmd_vel").linear.x == 2`)
 
 	c.subscribe("relative", "r1", `other("r2", topic("cmd_vel").linear.x) > topic("cmd_vel").linear.x`)
 	c.subscribe("absolute", "r1", `other("r2", topic("/r2/cmd_vel").linear.x) > topic("/r1/cmd_vel").linear.x`)
@@ -129,7 +134,14 @@ func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
 	speeds[1].Store(1)
 	c.state(1, "relative", true)
 	c.state(1, "absolute", true)
+	c.state(1, "named", true)
+	b.url = strings.Replace(b.url, "//", "//operator:operator-secret-1@", 1)
+	b.guardIs("active")
 	speeds[0].Store(2)
+	restricted.state(1, "own", true)
+	if found := restricted.find(`"state":true`); len(found) != 1 {
+		t.Errorf("a token for r1 got %d true states, want only that of r1's own topic", len(found))
+	}
 	c.state(2, "relative", false)
 	c.state(2, "absolute", false)
 }

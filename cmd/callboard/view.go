@@ -61,7 +61,6 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			if play.bags, err = p.readBagSettings(c); err != nil {
 				return err
 			}
-			play.sharesTopics = true // a viewer has no tokens
 			r, sources, err := p.openReplay(ctx, args, play, !c.Bool("once"), logger)
 			defer closeRuns(sources)
 			if err != nil {

@@ -31,6 +31,7 @@ const (
 
 	annotationExtended = 1 << 16 // among the flags
 	annotationTopic    = 1 << 17
+	annotationForeign  = 1 << 18 // Topic.Foreign
 	extensionStart     = annotationSize + 4 + 8
 	extensionSize      = 6*8 + 4 + 4 // without the bytes of the string
 )
@@ -66,6 +67,9 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 		for _, text := range topicFields(a.Topic) {
 			h.Size += 4 + uint32(len(*text)+3)&^3
 		}
+	}
+	if a.Topic != nil && a.Topic.Foreign {
+		bits |= annotationForeign
 	}
 	flags, numbers := annotationFields(&a)
 	for i, set := range flags {
@@ -129,6 +133,9 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 		if err := parseExtension(body[min(extensionStart, len(body)):], &a, bits&annotationTopic != 0); err != nil {
 			return player.Annotation{}, err
 		}
+	}
+	if a.Topic != nil {
+		a.Topic.Foreign = bits&annotationForeign != 0
 	}
 	return a, nil
 }

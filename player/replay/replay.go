@@ -46,8 +46,8 @@ type Source struct {
 	// Name names the run's robots: the only one is called so, several are called
 	// so with "-" and their own name. Default: as they were recorded.
 	Name string
-	// SharesTopics offers each robot of a ROS bag the topics of the others too. A broker's token
-	// for one robot could then read them. Default, and in a very large fleet: only its own.
+	// SharesTopics offers each robot of a ROS bag the topics of the others too.
+	// Default, and in a very large fleet: only its own.
 	SharesTopics bool
 }
 

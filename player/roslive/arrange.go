@@ -110,7 +110,7 @@ func (l *link) rearrange() {
 		if robot.IsAway() {
 			continue
 		}
-		p, err := l.serve(l.ctx, name, robot)
+		p, err := l.serve(l.ctx, name, l.withForeignTopics(name, robot))
 		if err != nil {
 			l.source.noteProblem(name, fmt.Sprintf("%s cannot be served: %v", name, err))
 			continue

@@ -43,7 +43,8 @@ func (p placer) error(char int, code protocol.Code, format string, args ...any) 
 // closed, -1 if all are.
 func (c *Compiler) guard(text string) (open int, problem *Error) {
 	place := placer{text}
-	if len(text) > c.length && utf8.RuneCountInString(text) > c.length {
+	written := strings.TrimSuffix(text, ownTopicsComment)
+	if len(written) > c.length && utf8.RuneCountInString(written) > c.length {
 		return 0, &Error{Code: protocol.TooCostly, Line: 1, Column: c.length + 1,
 			Message: fmt.Sprintf("the expression has %d characters, the limit is %d", utf8.RuneCountInString(text), c.length)}
 	}

@@ -102,7 +102,7 @@ func (c *checker) topicCall(n *ast.CallNode, previous bool) (Type, *Error) {
 	if _, err := checkTopicName(c, call{node: n.Callee, name: "topic", args: n.Arguments}); err != nil {
 		return Float, err
 	}
-	name := n.Arguments[0].(*ast.StringNode).Value
+	name := c.topicName(n.Arguments[0].(*ast.StringNode).Value)
 	c.addPart(n, nil)
 	c.topic.parts[n].topic = name
 	c.topic.parts[n].previous = previous

@@ -23,6 +23,7 @@ type Source struct {
 	Directions Directions `json:"directions,omitzero"` // of a laser or sonar
 	Topic      string     `json:"topic,omitempty"`     // the absolute name of a ROS topic
 	Namespace  string     `json:"namespace,omitempty"` // of the robot, with Topic
+	Foreign    bool       `json:"foreign,omitempty"`   // Topic is another robot's
 	Problem    string     `json:"problem,omitempty"`   // why the messages of Topic cannot be decoded
 }
 
@@ -37,6 +38,7 @@ func (r *Robot) Sight() (s Sight) {
 			source := &s.Devices[len(s.Devices)-1]
 			source.Topic = v.schema.topic.Name
 			source.Problem = v.schema.topic.Problem
+			source.Foreign = v.schema.topic.Foreign
 			source.Namespace = v.schema.topic.Namespace
 		}
 	}

@@ -15,7 +15,9 @@ import (
 const maxShownMessage = 64 << 10
 
 // TopicInput returns the name of a topic as an input, which is how a condition spells it.
-func TopicInput(name string) string { return "topic(" + strconv.Quote(name) + ")" }
+func TopicInput(name string) string {
+	return "topic(" + strconv.Quote(player.PlainTopicName(name)) + ")"
+}
 
 // TopicType returns the type of a topic's messages, or why they cannot be decoded.
 func TopicType(t *player.Topic) (*rosdef.Type, error) {
@@ -128,5 +130,5 @@ func (a *Arrival) IsOtherTopic(names []string) bool {
 
 // HasTopic reports whether the source is the topic with an absolute or relative name.
 func (s *Source) HasTopic(name string) bool {
-	return s.Topic != "" && (&player.Topic{Name: s.Topic, Namespace: s.Namespace}).HasName(name)
+	return s.Topic != "" && (&player.Topic{Name: s.Topic, Namespace: s.Namespace, Foreign: s.Foreign}).HasName(name)
 }

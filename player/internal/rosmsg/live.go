@@ -283,6 +283,20 @@ func (l *Live) robots(topics []*LiveTopic) []LiveRobot {
 	return all
 }
 
+// ForeignTopic returns the mapping that gives a robot the topic of another. It reports false if
+// the robot has the topic itself.
+func (l *Live) ForeignTopic(robot *LiveRobot, t *LiveTopic) (Mapping, bool) {
+	if !t.isListed || t.arranged == nil {
+		return Mapping{}, false
+	}
+	for _, d := range l.layout.ForeignTopicDevices(t.arranged, t.index) {
+		if d.Addr.Robot == robot.Port {
+			return Mapping{Topic: t, Use: Skipped, Reason: "a topic of another robot", Device: d}, true
+		}
+	}
+	return Mapping{}, false
+}
+
 // Follow makes Convert pass on a topic's messages as readings of some of its devices, or of none.
 func (l *Live) Follow(t *LiveTopic, messageType *rosdef.Type, devices []*player.Device) {
 	if len(devices) == 0 {

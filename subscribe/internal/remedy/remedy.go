@@ -7,5 +7,8 @@ const (
 	Late    = "it has been late since a reconnect or a step of the clock; only if it has a new clock and no real delay, use `send ROBOT forget`"
 )
 
-// ForeignTopic is the condition.Lack.Why for a missing topic in a namespace.
-const ForeignTopic = "if it belongs to another robot, read it inside `other(\"ROBOT\", ...)`"
+// The condition.Lack.Why for a missing topic in a namespace.
+const (
+	ForeignTopic   = "if it belongs to a robot of another bridge or bag, read it inside `other(\"ROBOT\", ...)`"
+	ForbiddenTopic = "if it belongs to another robot, use a token for all robots"
+)
