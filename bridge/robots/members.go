@@ -134,11 +134,7 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one.session.client == nil {
 		return dropped, isUp
 	}
-	if source := one.session.server.ROSSource; source != nil {
-		var restarts bool
-		dropped.Devices, dropped.Warnings, restarts = source.Forget(robot)
-		one.forgetting = one.forgetting || restarts
-	}
+	dropped.Devices, dropped.Warnings = one.forgetROS()
 	dropped.Devices = append(dropped.Devices, one.forgetFaults()...)
 	slices.Sort(dropped.Devices)
 	dropped.Devices = slices.Compact(dropped.Devices)

@@ -24,6 +24,17 @@ func (r *robot) beginROS() {
 	r.expectROSSensors()
 }
 
+// forgetROS passes a forget to the robot's ROS source, if it has one. It requires the testing lock.
+func (r *robot) forgetROS() (dropped, warnings []string) {
+	source := r.session.server.ROSSource
+	if source == nil {
+		return nil, nil
+	}
+	dropped, warnings, restarts := source.Forget(r.name)
+	r.forgetting = r.forgetting || restarts
+	return dropped, warnings
+}
+
 // expectROSSensors makes the views miss what only the source remembers. It requires the testing lock.
 func (r *robot) expectROSSensors() {
 	remembered := r.session.server.ROSSource.Sensors(r.name)

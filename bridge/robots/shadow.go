@@ -267,6 +267,9 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	r.core.ActiveProgress()
 	for _, x := range items {
 		if _, is := x.(*shadow.Forgot); is {
+			if r.isUp() { // otherwise it would lose its namespace, which the active may have kept
+				r.forgetROS()
+			}
 			r.forgetFaults()
 			continue
 		}

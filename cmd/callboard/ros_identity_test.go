@@ -235,40 +235,79 @@ func TestStatusListsAReopenedDeviceOnce(t *testing.T) {
 	}
 }
 
-// The standby has never seen the scanner, and learns of it only when it takes over.
-func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
-	t.Parallel()
+// rosPair is a pair of brokers with a limit on a ROS robot that has two scanners.
+type rosPair struct {
+	rig           *reloadRig
+	ros           *roslivetest.Bridge
+	listen, inner [2]string
+	sides         [2]*reloadable
+	active        int
+}
+
+func newROSPair(t *testing.T) *rosPair {
 	r := newReloadRig(t)
 	ros := roslivetest.New(t, roslivetest.Config{})
 	addROSRobot(t, ros, "", "base_link")
 	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
-	listen := [2]string{r.address(), r.address()}
-	inner := [2]string{r.address(), r.address()}
-	startSide := func(i int) *reloadable {
-		pair := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n", 'A'+i, inner[i], inner[1-i], listen[1-i])
-		return r.serve("b", listen[i], pair+bridgeTable(ros, "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
-	}
-	kill := func(side *reloadable) {
-		r.must(side.process.Process.Kill())
-		_ = side.process.Wait() // it reports the signal
-	}
-	sides := [2]*reloadable{startSide(0), startSide(1)}
-	active := 0
+	p := &rosPair{rig: r, ros: ros, listen: [2]string{r.address(), r.address()}, inner: [2]string{r.address(), r.address()}}
+	p.start(0)
+	p.start(1)
 	until(t, "a side is active", func() bool {
-		active = 1 - active
-		return strings.HasPrefix(sides[active].get("/readyz"), "200")
+		p.active = 1 - p.active
+		return strings.HasPrefix(p.sides[p.active].get("/readyz"), "200")
 	})
-	sides[active].guardIs("clear")
-	kill(sides[1-active])
-	ros.Unadvertise("/scan_rear")
-	sides[active].reconnectROS(ros)
-	sides[active].guardIsBlind("no laser:1")
+	p.sides[p.active].guardIs("clear")
+	return p
+}
 
-	standby := startSide(1 - active)
+func (p *rosPair) start(i int) {
+	pair := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n", 'A'+i, p.inner[i], p.inner[1-i], p.listen[1-i])
+	p.sides[i] = p.rig.serve("b", p.listen[i], pair+bridgeTable(p.ros, "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
+}
+
+func (p *rosPair) kill(i int) {
+	p.rig.must(p.sides[i].process.Process.Kill())
+	_ = p.sides[i].process.Wait() // it reports the signal
+}
+
+func (p *rosPair) awaitStandby() *reloadable {
+	standby := p.sides[1-p.active]
 	standby.await(1, "robot up")
 	standby.shows("/api/standby", `"in_step":true`, true)
-	kill(sides[active])
+	return standby
+}
+
+// The standby has never seen the scanner, and learns of it only when it takes over.
+func TestROSCrashedScannerIsMissedAfterATakeover(t *testing.T) {
+	t.Parallel()
+	p := newROSPair(t)
+	p.kill(1 - p.active)
+	p.ros.Unadvertise("/scan_rear")
+	p.sides[p.active].reconnectROS(p.ros)
+	p.sides[p.active].guardIsBlind("no laser:1")
+
+	p.start(1 - p.active)
+	standby := p.awaitStandby()
+	p.kill(p.active)
 	standby.guardIsBlind("no laser:1")
+}
+
+func TestROSForgottenScannerStaysForgottenAfterATakeover(t *testing.T) {
+	t.Parallel()
+	p := newROSPair(t)
+	standby := p.awaitStandby()
+	active := p.sides[p.active]
+	p.ros.Unadvertise("/scan_rear")
+	active.guardIsBlind(".*laser:1")
+	active.forgetROS("r0")
+	active.guardIs("clear")
+	standby.await(2, "robot up") // without the scanner
+	standby.shows("/api/standby", `"in_step":true`, true)
+
+	p.kill(p.active)
+	standby.shows("/readyz", "^200", true)
+	standby.guardIs("clear")
+	standby.shows("/api/robots", `"device":"laser:1"`, false)
 }
 
 func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
