@@ -330,6 +330,11 @@ func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 	b.guardIsBlind(".*messages of both")
 	ros.Unadvertise("/estop") // the older type
 	publishUntil(1, `"state":"active"`)
+
+	ros.Unadvertise("/estop") // its node restarts
+	ros.Advertise("/alarm", "std_msgs/Bool", "bool data")
+	b.shows("/api/robots", `"topic":"/alarm"`, true)
+	b.shows("/api/robots", `"name":"guard".*"state":"active"`, true)
 }
 
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {

@@ -202,7 +202,7 @@ func (l *link) serve(ctx context.Context, name string, robot *rosmsg.LiveRobot) 
 			break
 		}
 		switch {
-		case l.isReplaced(t):
+		case t.isReplaced():
 		case p.topics[t.index] == nil: // the server keeps the first description
 			topics[t.index] = l.describe(t, *m.Device)
 		default:

@@ -57,9 +57,10 @@ type topic struct {
 
 	hadPublisher bool // the graph has listed one on this connection
 
-	namesakes []*topic // with other types
-	wasRead   bool     // it has been followed on this connection
-	hasSent   bool     // a message has arrived while it was followed
+	namesakes  []*topic // with other types
+	superseded bool     // another type has been offered since this one was withdrawn
+	wasRead    bool     // it has been followed on this connection
+	hasSent    bool     // a message has arrived while it was followed
 
 	followed bool // a device of topic() is open
 	// The latest message while it is followed. The bridge sends a latched one only once.
@@ -123,6 +124,7 @@ func (l *link) ChannelsChanged() {
 	for _, t := range l.byChannel {
 		l.subscribe(t)
 	}
+	l.reviewNamesakes()
 	l.reviewPublishers()
 }
 

@@ -21,15 +21,21 @@ func (l *link) pairNamesakes(added *topic) {
 
 func (l *link) isOffered(t *topic) bool { return l.byChannel[t.channel] == t }
 
-// isReplaced reports whether a topic that has been read is now offered only with other types.
-func (l *link) isReplaced(t *topic) bool {
-	return t.wasRead && !l.isOffered(t) && slices.ContainsFunc(t.namesakes, l.isOffered)
+// reviewNamesakes follows a change of the channels. A type stays superseded while its successor is withdrawn too.
+func (l *link) reviewNamesakes() {
+	for _, t := range l.topics {
+		hasSuccessor := t.superseded || slices.ContainsFunc(t.namesakes, l.isOffered)
+		t.superseded = hasSuccessor && !l.isOffered(t)
+	}
 }
+
+// isReplaced reports whether a topic that has been read has since been offered only with other types.
+func (t *topic) isReplaced() bool { return t.wasRead && t.superseded }
 
 // typeConflict returns why a topic cannot be read beside its namesakes, or "".
 func (l *link) typeConflict(t *topic) string {
 	for _, other := range t.namesakes {
-		if t.hasSent && other.hasSent && !l.isReplaced(other) {
+		if t.hasSent && other.hasSent && !other.isReplaced() {
 			types := []string{t.messageType, other.messageType}
 			if other.index < t.index {
 				slices.Reverse(types)
@@ -46,7 +52,7 @@ func (l *link) unreadableTypes(robot *rosmsg.LiveRobot) map[uint16]string {
 	causes := map[uint16]string{}
 	for _, m := range robot.Topics {
 		t := l.topics[m.Device.Index]
-		if l.isReplaced(t) {
+		if t.isReplaced() {
 			causes[t.index] = "replaced"
 		} else if conflict := l.typeConflict(t); conflict != "" {
 			causes[t.index] = conflict
