@@ -8,7 +8,6 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -116,14 +115,14 @@ func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
 		})
 	}
 	const byFullName = `topic("/r2/cmd_vel").linear.x > topic("/r1/cmd_vel").linear.x`
-	tokens := r.token("operator-secret-1") + r.token("only-r1-secret-22") + "robots = [\"r1\"]\n"
+	tokens := r.token("admin") + r.token("only-r1") + "robots = [\"r1\"]\n"
 	b := r.serve("a", r.address(), tokens+bridgeTable(ros, limitWhen(byFullName)))
-	c := b.client("operator-secret-1")
+	c := b.client("admin")
 	c.subscribe("named", "r1", byFullName)
 	c.state(1, "named", false)
 
 	// The same text stays blind for a token that covers one robot, although the topic is open.
-	restricted := b.client("only-r1-secret-22")
+	restricted := b.client("only-r1")
 	restricted.subscribe("named", "r1", byFullName)
 	restricted.await(1, `no topic[^ ]*/r2/cmd_vel[^ ]* .if it belongs to another robot, use a token for all robots`)
 	restricted.subscribe("own", "r1", byFullName+` || topic("/r1/cmd_vel").linear.x == 2`)
@@ -136,7 +135,6 @@ func TestROSRecipeTopicOfAnotherRobot(t *testing.T) {
 	c.state(1, "relative", true)
 	c.state(1, "absolute", true)
 	c.state(1, "named", true)
-	b.url = strings.Replace(b.url, "//", "//operator:operator-secret-1@", 1)
 	b.guardIs("active")
 	speeds[0].Store(2)
 	restricted.state(1, "own", true)
