@@ -77,6 +77,28 @@ func BenchmarkReading(b *testing.B) {
 	}
 }
 
+// BenchmarkSharedExpression compares 300 thresholds of one expression with a single one.
+func BenchmarkSharedExpression(b *testing.B) {
+	data := &iface.LaserData{MinAngle: -1, MaxAngle: 1, MaxRange: 8, Ranges: make([]float32, 181)}
+	for i := range data.Ranges {
+		data.Ranges[i] = float32(i)*0.03 + 0.5
+	}
+	for _, variants := range []int{1, 300} {
+		b.Run(fmt.Sprint(variants), func(b *testing.B) {
+			m := newMatcher(b)
+			for i := range variants {
+				condition := fmt.Sprintf("mean(filter(laser.ranges, # < laser.max_range)) < 0.%03d", i)
+				m.Install(Key(i), []*Subscription{compile(b, m, protocol.Subscription{ID: "a", Condition: condition})})
+			}
+			s := m.NewSession(SessionConfig{Robot: "r1", Emit: func(*Matched) {}})
+			s.Up([]*player.Device{laser0})
+			for i := 0; b.Loop(); i++ {
+				s.Arrive(player.Reading{Device: laser0, Time: float64(i), Payload: data})
+			}
+		})
+	}
+}
+
 func BenchmarkInstall(b *testing.B) {
 	m := newMatcher(b)
 	for i := range 100_000 {

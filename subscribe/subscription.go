@@ -50,7 +50,7 @@ func (s *Subscription) Cost() int {
 // it by values.
 func (s *Subscription) Load() int {
 	plan := s.program.Plan("", false)
-	if !s.temporal() && (plan.Never || len(plan.Accesses) > 0) {
+	if !s.temporal() && (plan.Never || len(plan.Accesses) > 0 && !plan.IsExpensive) {
 		return 1 + s.Cost()/100
 	}
 	return 1 + s.Cost()

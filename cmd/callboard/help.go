@@ -123,7 +123,7 @@ func (p *program) help() command {
 	return command{
 		name: "help", summary: "show help for a command or the condition language", args: "[COMMAND|conditions [PART]]",
 		about: `Shows help for a command or for the condition language. PART selects one section:
-an interface (such as laser or position), reading, functions, operators or
+an interface (such as laser or position), reading, functions, operators, differences or
 examples. --man prints all help as a man page.`,
 		examples: []string{
 			"callboard help watch",

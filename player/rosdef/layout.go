@@ -96,3 +96,6 @@ func (t *Type) checkLimits() error {
 	}
 	return nil
 }
+
+// IsFixed reports whether all values of the type have the same size.
+func (t *Type) IsFixed() bool { return t.fixed }

@@ -102,6 +102,9 @@ func (v Value) FieldAt(i int) Value {
 	return r.value(v.typ.Fields[i].Type)
 }
 
+// Offset returns how many bytes of the message precede the value.
+func (v Value) Offset() int { return len(v.before) }
+
 // Len returns the length of an array.
 func (v Value) Len() int {
 	if v.Kind() != Array {

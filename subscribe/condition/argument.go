@@ -57,7 +57,6 @@ type Evaluator struct {
 
 	number floatFunc
 	text   textFunc
-	expr   *exprProgram // if no closure knows the expression
 }
 
 // Evaluator compiles an argument.
@@ -77,7 +76,7 @@ func (c *Compiler) Evaluator(a Argument) (*Evaluator, *Error) {
 	enclosed := "(" + a.Text + "\n)" // the newline ends a comment
 	condition := enclosed + " + 0.0 < 0"
 	if a.Type == TextArgument {
-		k.coerce(root, String)
+		k.assume(root, String)
 		condition = enclosed + ` == ""`
 	} else if field := k.custom.nodes[root]; field != "" && !k.types[root.(*ast.MemberNode).Node].prev {
 		v.number = func(e *Env) float64 { return customAsNumber(e.Custom.Field(field)) }
@@ -89,14 +88,11 @@ func (c *Compiler) Evaluator(a Argument) (*Evaluator, *Error) {
 		return v, problem
 	}
 	ast.Walk(&k.tree.Node, resolver{k})
-	b := builder{compiler: c, types: k.types, fallible: true}
+	b := k.newBuilder()
 	if a.Type == TextArgument {
 		v.text = b.text(k.tree.Node)
 	} else {
 		v.number = b.float(k.tree.Node)
-	}
-	if v.number == nil && v.text == nil {
-		v.expr, problem = compileExpr(k.tree, c.exprConfig(), k.place)
 	}
 	return v, problem
 }
@@ -111,7 +107,7 @@ func customAsNumber(f iface.CustomField) float64 {
 
 // Evaluate returns the argument's number or string. True is 1.
 func (v *Evaluator) Evaluate(m *Machine, e *Env) (number float64, text string, err error) {
-	if v.number == nil && v.text == nil && v.expr == nil {
+	if v.number == nil && v.text == nil {
 		number, err = v.Condition.sample(m, e)
 		return number, "", err
 	}
@@ -121,28 +117,14 @@ func (v *Evaluator) Evaluate(m *Machine, e *Env) (number float64, text string, e
 	if err := v.Condition.ZoneError(); err != nil {
 		return math.NaN(), "", err
 	}
-	if v.expr != nil {
-		return v.run(m, e)
-	}
-	e.failure.failed = false
+	e.begin(v.Condition.meteredInputs())
 	if v.text != nil {
 		text = v.text(e)
 	} else {
 		number = v.number(e)
 	}
-	if e.failure.failed {
-		return math.NaN(), "", &e.failure
-	}
-	return number, text, nil
-}
-
-func (v *Evaluator) run(m *Machine, e *Env) (number float64, text string, err error) {
-	result, err := v.expr.run(m, e)
-	if err != nil {
+	if err := e.finish(); err != nil {
 		return math.NaN(), "", err
 	}
-	if text, ok := result.(string); ok {
-		return 0, text, nil
-	}
-	return toFloat(result), "", nil
+	return number, text, nil
 }

@@ -45,6 +45,12 @@ func (c *checker) call(k call) (Type, *Error) {
 		}
 		return Type{}, c.wrong(k.node, "unknown function %s%s", quoted(k.name), didYouMean(k.name, functionNames()))
 	}
+	if f.reads == readsFrame && c.predicate {
+		return Type{}, c.costly(k.node, "%s is too expensive to use in a loop over a list: name its value with `let`", quoted(k.name))
+	}
+	c.named |= f.reads.kinds
+	c.needs |= f.reads.kinds &^ view.KindPose.Set()
+	c.base = c.base || f.reads.kinds.Has(view.KindPosition.Set())
 	return f.check(c, k)
 }
 
@@ -61,151 +67,6 @@ func (c *checker) arity(k call, least, most int) *Error {
 	return nil
 }
 
-// loop counts a loop over a list, of so many steps for each element. A loop
-// in a predicate would be one for each element.
-func (c *checker) loop(n node, steps int) *Error {
-	if c.predicate {
-		return c.costly(n, "nested loops over lists are too expensive")
-	}
-	if c.cost += steps; c.cost > MaxCost {
-		return c.costly(n, "the loops over lists are too expensive in total: more than %d steps for each element", MaxCost)
-	}
-	return nil
-}
-
-// list checks an argument that must be a list.
-func (c *checker) list(k call, i int) (Type, *Error) {
-	t, err := c.value(k.args[i])
-	if err == nil && c.usePart(k.args[i], partList) {
-		return partList, nil
-	}
-	if err == nil && t.base != baseList {
-		err = c.wrong(k.args[i], "%s takes a list, got %s", quoted(k.name), t)
-	}
-	return t, err
-}
-
-// each checks an expression that is evaluated for each element of a list.
-func (c *checker) each(k call, list Type, body node) (Type, *Error) {
-	if err := c.loopOver(k.args[0], k.node, 0); err != nil {
-		return Type{}, err
-	}
-	before := c.visits
-	predicate := c.predicate
-	element := c.element
-	source := c.source
-	c.predicate, c.element, c.source = true, list.element(), &k.args[0]
-	t, err := c.value(body)
-	c.predicate = predicate
-	c.element = element
-	c.source = source
-	if err == nil {
-		err = c.loopOver(k.args[0], k.node, c.visits-before)
-	}
-	return t, err
-}
-
-// overList checks (list, predicate).
-func (c *checker) overList(k call) (Type, *Error) {
-	if err := c.arity(k, 2, 2); err != nil {
-		return Type{}, err
-	}
-	l, err := c.list(k, 0)
-	if err != nil {
-		return l, err
-	}
-	t, err := c.each(k, l, k.args[1])
-	if err == nil && c.coerce(k.args[1], Bool) != Bool {
-		err = c.wrong(k.args[1], "the predicate of %s returns %s; expected true or false, as in `# < 1`", quoted(k.name), t)
-	}
-	return l, err
-}
-
-func predicateTo(t Type) func(*checker, call) (Type, *Error) {
-	return func(c *checker, k call) (Type, *Error) {
-		_, err := c.overList(k)
-		return t, err
-	}
-}
-
-func checkFilter(c *checker, k call) (Type, *Error) {
-	l, err := c.overList(k)
-	if err == nil && l == partList {
-		return c.addPart(k.node, k.args[0]), nil
-	}
-	return l, err
-}
-
-func checkMap(c *checker, k call) (Type, *Error) {
-	if err := c.arity(k, 2, 2); err != nil {
-		return Type{}, err
-	}
-	l, err := c.list(k, 0)
-	if err != nil {
-		return l, err
-	}
-	t, err := c.each(k, l, k.args[1])
-	if err == nil && !t.number() && t != Bool {
-		err = c.wrong(k.args[1], "the expression of `map` returns %s; expected a number or a boolean", t)
-	}
-	return list(t), err
-}
-
-func checkSum(c *checker, k call) (Type, *Error) {
-	if err := c.arity(k, 1, 2); err != nil {
-		return Type{}, err
-	}
-	l, err := c.list(k, 0)
-	if err != nil {
-		return l, err
-	}
-	t := l.element()
-	if len(k.args) == 2 {
-		t, err = c.each(k, l, k.args[1])
-	} else {
-		if c.usePart(k.args[0], Floats) {
-			t = Float
-		}
-		err = c.loopOver(k.args[0], k.node, 1)
-	}
-	if err == nil && !t.number() {
-		err = c.wrong(k.args[len(k.args)-1], "`sum` takes numbers, got %s", t)
-	}
-	return t, err
-}
-
-// numbers checks a list of numbers.
-func (c *checker) numbers(k call) *Error {
-	l, err := c.list(k, 0)
-	if err != nil {
-		return err
-	}
-	if !c.usePart(k.args[0], Floats) && !l.element().number() {
-		return c.wrong(k.args[0], "%s takes numbers, got %s", quoted(k.name), l)
-	}
-	return c.loopOver(k.args[0], k.node, 1)
-}
-
-func listTo(t Type) func(*checker, call) (Type, *Error) {
-	return func(c *checker, k call) (Type, *Error) {
-		if err := c.arity(k, 1, 1); err != nil {
-			return Type{}, err
-		}
-		return t, c.numbers(k)
-	}
-}
-
-// checkExtreme checks min and max: of a list, or of two numbers or more.
-func checkExtreme(c *checker, k call) (Type, *Error) {
-	if len(k.args) == 1 {
-		return Float, c.numbers(k)
-	}
-	if err := c.arity(k, 2, MaxNodes); err != nil {
-		return Type{}, err
-	}
-	return Float, c.all(k, "numbers", Type.number)
-}
-
 // all checks that all arguments are of a kind.
 func (c *checker) all(k call, what string, is func(Type) bool) *Error {
 	for _, a := range k.args {
@@ -213,7 +74,7 @@ func (c *checker) all(k call, what string, is func(Type) bool) *Error {
 		if err != nil {
 			return err
 		}
-		if !is(t) && !is(c.coerceArgument(a, is)) {
+		if t != anyValue && !is(t) && !is(c.coerceArgument(a, is)) {
 			return c.wrong(a, "%s takes %s, got %s", quoted(k.name), what, t)
 		}
 	}
@@ -229,22 +90,35 @@ func numbersTo(n int, to Type) func(*checker, call) (Type, *Error) {
 	}
 }
 
-func textsTo(n int, to Type) func(*checker, call) (Type, *Error) {
+// takes checks a function with parameters of fixed types, of which the first are required.
+func takes(result Type, required int, parameters ...Type) func(*checker, call) (Type, *Error) {
 	return func(c *checker, k call) (Type, *Error) {
-		if err := c.arity(k, n, n); err != nil {
-			return Type{}, err
+		err := c.arity(k, required, len(parameters))
+		for i := 0; err == nil && i < len(k.args); i++ {
+			err = c.typedArgument(k, i, parameters[i])
 		}
-		return to, c.all(k, "strings", func(t Type) bool { return t == String })
+		return result, err
 	}
 }
 
-func checkLen(c *checker, k call) (Type, *Error) {
-	if err := c.arity(k, 1, 1); err != nil {
-		return Type{}, err
+// typedArgument checks an argument that must have a type.
+func (c *checker) typedArgument(k call, i int, want Type) *Error {
+	argument := k.args[i]
+	if want == Int {
+		return c.integer(argument, "this argument of "+quoted(k.name))
 	}
-	err := c.all(k, "a list or a string", func(t Type) bool { return t == String || t.base == baseList })
-	c.usePart(k.args[0], sizedPart)
-	return Int, err
+	t, err := c.value(argument)
+	if err != nil {
+		return err
+	}
+	if want.base == baseList && c.usePart(argument, want) || c.coerce(argument, want).mayBe(want) {
+		return nil
+	}
+	expected := want.String()
+	if want == String {
+		expected = "strings"
+	}
+	return c.wrong(argument, "%s takes %s, got %s", quoted(k.name), expected, t)
 }
 
 func checkAbs(c *checker, k call) (Type, *Error) {
@@ -254,7 +128,10 @@ func checkAbs(c *checker, k call) (Type, *Error) {
 	if err := c.all(k, "a number", Type.number); err != nil {
 		return Type{}, err
 	}
-	return c.types[k.args[0]], nil
+	if c.types[k.args[0]] == Int {
+		return Int, nil
+	}
+	return Float, nil
 }
 
 func checkConvert(to Type) func(*checker, call) (Type, *Error) {
@@ -262,7 +139,11 @@ func checkConvert(to Type) func(*checker, call) (Type, *Error) {
 		if err := c.arity(k, 1, 1); err != nil {
 			return Type{}, err
 		}
-		return to, c.all(k, "a number or a string", func(t Type) bool { return t.number() || t == String })
+		err := c.all(k, "a number or a string", func(t Type) bool { return t.number() || t == String })
+		if !c.usePart(k.args[0], scalarPart) {
+			c.coerce(k.args[0], anyValue)
+		}
+		return to, err
 	}
 }
 
@@ -284,26 +165,7 @@ func checkSector(c *checker, k call) (Type, *Error) {
 	return Float, c.all(bearings, "two bearings in degrees", Type.number)
 }
 
-// position notes that a function reads the robot's position.
-func (c *checker) position() {
-	c.base = true
-	c.named |= view.KindPosition.Set()
-	c.needs |= view.KindPosition.Set()
-}
-
-func checkDistance(c *checker, k call) (Type, *Error) {
-	if err := c.arity(k, 2, 2); err != nil {
-		return Type{}, err
-	}
-	c.position()
-	return Float, c.all(k, "numbers", Type.number)
-}
-
-func checkInside(c *checker, k call) (Type, *Error) {
-	c.position()
-	c.named |= view.KindPose.Set()
-	return Bool, c.zoneArgument(k)
-}
+func checkInside(c *checker, k call) (Type, *Error) { return Bool, c.zoneArgument(k) }
 
 // zoneArgument checks a call whose only argument names a zone.
 func (c *checker) zoneArgument(k call) *Error {
@@ -318,7 +180,7 @@ func (c *checker) zoneArgument(k call) *Error {
 		return err
 	}
 	if c.predicate {
-		return c.costly(k.node, "`inside` is too expensive to use in a loop over a list")
+		return c.costly(k.node, "`inside` is too expensive to use in a loop over a list: name its value with `let`")
 	}
 	zones := c.compiler.zones.Load()
 	z := zones.byName[name.Value]

@@ -42,9 +42,9 @@ type checker struct {
 	patterns int
 	zones    []*namedZone
 
-	element   Type  // of #, in a predicate
-	source    *node // the list that # ranges over
-	predicate bool
+	integers map[node]bool // the floats that are used as integers
+
+	loopScope
 }
 
 // local is a name that let made.
@@ -69,7 +69,7 @@ func (c *checker) root(n node, condition bool) (Type, *Error) {
 		return t, err
 	}
 	if condition {
-		t = c.coerce(n, Bool)
+		t = c.assume(n, Bool)
 	}
 	switch {
 	case condition && t.number():
@@ -161,16 +161,12 @@ func (c *checker) part(n node) (Type, *Error) {
 		return c.visit(n.Node)
 	case *ast.VariableDeclaratorNode:
 		return c.let(n)
-	case *ast.NilNode:
-		return Type{}, c.refuse(n, "nil")
-	case *ast.ChainNode:
-		return Type{}, c.wrong(n, "`?.` is not available: a condition is tested only when all its readings exist")
+	case *ast.NilNode, *ast.BytesNode:
+		return anyValue, nil
 	case *ast.SequenceNode:
-		return Type{}, c.wrong(n, "sequences with `;` are not available: write one expression")
+		return c.sequence(n)
 	case *ast.MapNode:
-		return Type{}, c.wrong(n, "maps are not available")
-	case *ast.BytesNode:
-		return Type{}, c.wrong(n, "bytes are not available: write a string as \"…\"")
+		return c.mapLiteral(n)
 	}
 	return Type{}, c.wrong(n, "this is not available in conditions")
 }
@@ -214,15 +210,12 @@ func (c *checker) identifier(n *ast.IdentifierNode) (Type, *Error) {
 }
 
 func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
-	if n.Optional {
-		return Type{}, c.wrong(n, "`?.` is not available: a condition is tested only when all its readings exist")
-	}
 	if id, ok := n.Node.(*ast.IdentifierNode); ok && id.Value == "$env" {
 		return Type{}, c.refuse(n.Node, "$env")
 	}
 	of, err := c.visit(n.Node)
 	if err != nil {
-		return of, c.unknownOwner(n, err)
+		return of, c.playerName(n, c.unknownOwner(n, err))
 	}
 	name, named := n.Property.(*ast.StringNode)
 	switch {
@@ -235,7 +228,7 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 			return c.customField(n, name)
 		}
 		if a == nil {
-			return Type{}, c.wrong(name, "%s has no %s%s", quoted(i.Name()), quoted(name.Value), didYouMean(name.Value, attributeNames(i)))
+			return Type{}, c.wrong(name, "%s has no %s%s", quoted(i.Name()), quoted(name.Value), fieldSuggestion(i, name.Value))
 		}
 		return a.Type, nil
 	case of.base == basePrev && named:
@@ -248,6 +241,10 @@ func (c *checker) member(n *ast.MemberNode) (Type, *Error) {
 		return Type{base: baseView, kind: i.Kind, prev: true}, nil
 	case of.base == baseView || of.base == basePrev:
 		return Type{}, c.wrong(n.Property, "expected a name, as in `%s`", firstAttribute(Type{kind: of.kind, prev: of.base == basePrev}))
+	case of.mayBe(anyMap):
+		_, err := c.value(n.Property)
+		c.coerce(n.Property, anyValue)
+		return anyValue, err
 	case named:
 		return Type{}, c.wrong(name, "%s has no %s", of, quoted(name.Value))
 	case of.base != baseList:
@@ -261,8 +258,11 @@ func (c *checker) slice(n *ast.SliceNode) (Type, *Error) {
 	if err != nil {
 		return of, err
 	}
-	if !c.usePart(n.Node, partList) && of.base != baseList {
-		return of, c.wrong(n, "this is %s; only lists have slices", of)
+	if !c.usePart(n.Node, partList) {
+		of = c.coerce(n.Node, String)
+	}
+	if !c.isPart(n.Node) && of.base != baseList && !of.mayBe(String) {
+		return of, c.wrong(n, "this is %s; only lists and strings have slices", of)
 	}
 	for _, bound := range []node{n.From, n.To} {
 		if bound == nil {
@@ -282,25 +282,25 @@ func (c *checker) pointer(n *ast.PointerNode) (Type, *Error) {
 	switch {
 	case !c.predicate:
 		return Type{}, c.wrong(n, "`#` stands for an element; expected it inside `any(…)`, `all(…)` or another list function")
+	case n.Name == "index":
+		return Int, nil
+	case n.Name == "acc" && c.inReduce:
+		return anyValue, nil
 	case n.Name != "":
-		return Type{}, c.wrong(n, "unknown name %s: an element is `#` alone", quoted("#"+n.Name))
+		return Type{}, c.wrong(n, "unknown name %s: expected `#`, `#index`, or `#acc` in `reduce`", quoted("#"+n.Name))
 	}
 	c.bind(n, c.source)
-	if c.isPart(*c.source) {
+	if c.types[*c.source] == partList {
 		return c.addPart(n, *c.source), nil
 	}
 	return c.element, nil
 }
 
-// let returns a name to a number, truth or list.
+// let gives a name to a value.
 func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 	t, err := c.value(n.Value)
 	if err != nil {
 		return t, err
-	}
-	if t == String {
-		// Text could double with each name.
-		return t, c.wrong(n.Value, "`let` takes a number, a list or a boolean, got a string")
 	}
 	c.usePart(n.Value, anyPart)
 	if c.taken(n.Name) {
@@ -310,4 +310,29 @@ func (c *checker) let(n *ast.VariableDeclaratorNode) (Type, *Error) {
 	t, err = c.value(n.Expr)
 	c.locals = c.locals[:len(c.locals)-1]
 	return t, err
+}
+
+func (c *checker) sequence(n *ast.SequenceNode) (t Type, err *Error) {
+	for i := 0; err == nil && i < len(n.Nodes); i++ {
+		t, err = c.value(n.Nodes[i])
+	}
+	return t, err
+}
+
+func (c *checker) mapLiteral(n *ast.MapNode) (Type, *Error) {
+	for _, p := range n.Pairs {
+		pair := p.(*ast.PairNode)
+		key, err := c.value(pair.Key)
+		if err != nil {
+			return key, err
+		}
+		if !c.coerce(pair.Key, String).mayBe(String) {
+			return key, c.wrong(pair.Key, "the key of a map is %s; expected a string", key)
+		}
+		if _, err := c.value(pair.Value); err != nil {
+			return key, err
+		}
+		c.coerce(pair.Value, anyValue)
+	}
+	return anyMap, nil
 }

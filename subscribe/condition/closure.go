@@ -10,16 +10,17 @@ import (
 )
 
 // builder turns checked parts into closures over the views, which neither box
-// numbers nor allocate. For what it does not know it returns nil, and the whole
-// expression runs in expr's machine. It must agree with expr on everything
+// numbers nor allocate. Its direct methods return nil for what they do not know,
+// which then runs in expr's machine. It must agree with expr on everything
 // that it knows, NaN included: a property test holds it to that.
 type builder struct {
 	compiler *Compiler
 	types    map[node]Type
+	integers map[node]bool // see checker
+	units    map[node]*unit
 
-	// fallible has it know what can fail while it runs, too: what does tells
-	// Env.fail.
-	fallible bool
+	mayFail bool // a closure that it has built may call Env.fail
+	inLoop  bool // closures are not metered, so those in a predicate must take constant time
 
 	// Operands of the condition's tests.
 	values   []*Value
@@ -37,8 +38,7 @@ type (
 	viewFunc  = func(*Env) view.View
 )
 
-// bool builds a closure that returns true or false.
-func (b *builder) bool(n node) boolFunc {
+func (b *builder) directBool(n node) boolFunc {
 	if read := readOf(n); read != nil {
 		return partClosure(b, read, datum.truth)
 	}
@@ -92,6 +92,13 @@ func (b *builder) boolBinary(n *ast.BinaryNode) boolFunc {
 			return func(e *Env) bool { return x(e) || y(e) }
 		}
 		return nil
+	}
+	if n.Operator == "??" || b.acceptsNil(n) {
+		return nil
+	}
+	switch n.Operator {
+	case "matches":
+		return nil
 	case "in":
 		return b.in(n)
 	case "contains", "startsWith", "endsWith":
@@ -111,7 +118,7 @@ func (b *builder) boolBinary(n *ast.BinaryNode) boolFunc {
 			return compare(n.Operator, x, y)
 		}
 	case l == String && r == String:
-		if x, y := b.text(n.Left), b.text(n.Right); x != nil && y != nil {
+		if x, y := b.directText(n.Left), b.directText(n.Right); x != nil && y != nil && !b.inLoop {
 			return compare(n.Operator, x, y)
 		}
 	case l == Bool && r == Bool:
@@ -125,6 +132,12 @@ func (b *builder) boolBinary(n *ast.BinaryNode) boolFunc {
 		return func(e *Env) bool { return x(e) != y(e) }
 	}
 	return nil
+}
+
+// acceptsNil reports whether an operator may get nil, and has a result then.
+func (b *builder) acceptsNil(n *ast.BinaryNode) bool {
+	isOrdering := flipped[n.Operator] != "" && flipped[n.Operator] != n.Operator
+	return !isOrdering && (b.mayBeNil(n.Left) || b.mayBeNil(n.Right))
 }
 
 // attribute finds the schema's attribute of a name such as laser.min, and
@@ -149,8 +162,7 @@ func reading[T any](get func(*view.State) T, prev bool) func(*Env) T {
 	return func(e *Env) T { return get(&e.State) }
 }
 
-// float builds a closure that returns a number, as float64.
-func (b *builder) float(n node) floatFunc {
+func (b *builder) directFloat(n node) floatFunc {
 	if read := readOf(n); read != nil && b.types[n] != Int {
 		return partClosure(b, read, datum.number)
 	}
@@ -161,7 +173,7 @@ func (b *builder) float(n node) floatFunc {
 		return func(e *Env) float64 { return e.History.Value(i, e) }
 	}
 	if b.types[n] == Int {
-		if x := b.int(n); x != nil {
+		if x := b.directInt(n); x != nil {
 			return func(e *Env) float64 { return float64(x(e)) }
 		}
 		return nil
@@ -180,7 +192,9 @@ func (b *builder) float(n node) floatFunc {
 		}
 		return b.elementOf(n)
 	case *ast.PointerNode:
-		return func(e *Env) float64 { return e.element }
+		if n.Name == "" {
+			return func(e *Env) float64 { return e.element }
+		}
 	case *ast.UnaryNode:
 		x := b.float(n.Node)
 		if x == nil || n.Operator == "+" {
@@ -188,6 +202,9 @@ func (b *builder) float(n node) floatFunc {
 		}
 		return func(e *Env) float64 { return -x(e) }
 	case *ast.BinaryNode:
+		if !b.types[n.Left].number() || !b.types[n.Right].number() || n.Operator == "??" {
+			return nil
+		}
 		if x, y := b.float(n.Left), b.float(n.Right); x != nil && y != nil {
 			return arithmetic(n.Operator, x, y)
 		}
@@ -242,8 +259,10 @@ func (b *builder) rounding(n *ast.BuiltinNode) floatFunc {
 	return func(e *Env) float64 { return f(x(e)) }
 }
 
-// int builds a closure that returns a whole number.
-func (b *builder) int(n node) intFunc {
+func (b *builder) directInt(n node) intFunc {
+	if b.types[n] != Int {
+		return nil
+	}
 	if read := readOf(n); read != nil {
 		return partClosure(b, read, datum.integer)
 	}
@@ -292,6 +311,9 @@ func (b *builder) int(n node) intFunc {
 }
 
 func (b *builder) intBinary(n *ast.BinaryNode) intFunc {
+	if n.Operator == "??" {
+		return nil
+	}
 	x, y := b.int(n.Left), b.int(n.Right)
 	if x == nil || y == nil {
 		return nil
@@ -307,15 +329,13 @@ func (b *builder) intBinary(n *ast.BinaryNode) intFunc {
 		if c, ok := n.Right.(*ast.IntegerNode); ok && c.Value != 0 {
 			return func(e *Env) int { return x(e) % c.Value }
 		}
-		if b.fallible {
-			return remainder(x, y)
-		}
+		b.mayFail = true
+		return remainder(x, y)
 	}
 	return nil
 }
 
-// text builds a closure that returns text.
-func (b *builder) text(n node) textFunc {
+func (b *builder) directText(n node) textFunc {
 	if read := readOf(n); read != nil {
 		return partClosure(b, read, datum.text)
 	}
@@ -358,26 +378,26 @@ func (b *builder) textList(n node) textsFunc {
 	return nil
 }
 
-// appender builds what appends the value as JSON.
-func (b *builder) appender(n node) func([]byte, *Env) []byte {
+func (b *builder) directAppender(n node) func([]byte, *Env) []byte {
 	if custom := b.customAppender(n); custom != nil {
 		return custom
 	}
 	switch t := b.types[n]; {
+	case b.mayBeNil(n):
 	case t == Bool:
-		if x := b.bool(n); x != nil {
+		if x := b.directBool(n); x != nil {
 			return func(dst []byte, e *Env) []byte { return strconv.AppendBool(dst, x(e)) }
 		}
 	case t == Int:
-		if x := b.int(n); x != nil {
+		if x := b.directInt(n); x != nil {
 			return func(dst []byte, e *Env) []byte { return strconv.AppendInt(dst, int64(x(e)), 10) }
 		}
 	case t == Float:
-		if x := b.float(n); x != nil {
+		if x := b.directFloat(n); x != nil {
 			return func(dst []byte, e *Env) []byte { return view.AppendFloat(dst, x(e)) }
 		}
 	case t == String:
-		if x := b.text(n); x != nil {
+		if x := b.directText(n); x != nil {
 			return func(dst []byte, e *Env) []byte { return view.AppendString(dst, x(e)) }
 		}
 	case t == Floats:

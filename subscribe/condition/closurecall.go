@@ -1,6 +1,8 @@
 package condition
 
 import (
+	"slices"
+
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/ast"
@@ -22,11 +24,17 @@ func (b *builder) call(n *ast.CallNode) floatFunc {
 	if !ok {
 		return nil
 	}
+	if b.inLoop && (id.Value == "sector" || id.Value == "corridor") {
+		return nil
+	}
 	if id.Value == "distance_to" {
 		return b.distanceTo(n)
 	}
 	if id.Value == "corridor" {
 		return b.corridor(n)
+	}
+	if id.Value != "sector" && id.Value != "distance" && !isMath(id.Value) {
+		return nil
 	}
 	var first viewFunc
 	numbers := n.Arguments
@@ -71,15 +79,21 @@ func (b *builder) inside(n *ast.CallNode) boolFunc {
 
 // each builds a list and a predicate of its elements.
 func (b *builder) each(n *ast.BuiltinNode) (listFunc, boolFunc) {
-	if len(n.Arguments) != 2 {
+	if len(n.Arguments) != 2 || b.inLoop || !slices.Contains([]string{"any", "all", "none", "one", "count"}, n.Name) {
 		return nil, nil
 	}
 	p, ok := n.Arguments[1].(*ast.PredicateNode)
 	if !ok {
 		return nil, nil
 	}
-	l, test := b.list(n.Arguments[0]), b.bool(p.Node)
-	if l == nil || test == nil {
+	l := b.list(n.Arguments[0])
+	if l == nil {
+		return nil, nil
+	}
+	b.inLoop = true
+	test := b.bool(p.Node)
+	b.inLoop = false
+	if test == nil {
 		return nil, nil
 	}
 	return l, test

@@ -1,11 +1,12 @@
 package condition
 
-import "github.com/expr-lang/expr/ast"
+import "slices"
 
 // test is one step of a condition: what it asks, and where it goes on. A
 // condition keeps nothing else of its text if all its parts are known.
 type test struct {
 	kind    testKind
+	mayFail bool
 	yes, no uint8  // number of the next test, or one of the ends
 	value   uint16 // of spans the value, of texts the variable, of closures which
 	text    uint16 // of texts, which
@@ -24,7 +25,8 @@ const (
 const (
 	endTrue = 250 + iota
 	endFalse
-	endRun   // expr's machine must say
+	endRun // the program is no condition, or a plan cannot see further
+	endFailed
 	maxTests = 240
 )
 
@@ -71,36 +73,15 @@ func (c *code) lay(f *formula, yes, no uint8) uint8 {
 	return uint8(len(c.tests) - 1)
 }
 
-// condition returns a program its tests. What may fail, or expr's machine alone
-// knows, is asked last, if the tests before it hold; it reports whether there is
-// such as only the machine knows.
-func (b *builder) condition(p *Program, n node) (run bool) {
-	var known []*formula
-	end := uint8(endTrue)
-	parts := conjuncts(n, nil)
-	for i, part := range parts {
-		f := b.formula(part)
-		if f == nil {
-			end, p.rest = endRun, b.all(parts[i:])
-			break
-		}
-		known = append(known, f)
-	}
+// condition gives a program its tests.
+func (b *builder) condition(p *Program, n node) {
 	var c code
-	p.start = c.lay(conjunction(known), end, endFalse)
+	p.start = c.lay(b.formula(n), endTrue, endFalse)
 	p.tests = append([]test(nil), c.tests...)
+	p.mayFail = slices.ContainsFunc(p.tests, func(t test) bool { return t.mayFail })
 	if len(b.values)+len(b.texts)+len(b.closures) > 0 {
 		p.operands = &operands{b.values, append([]string(nil), b.texts...), b.closures}
 	}
-	return end == endRun && p.rest == nil
-}
-
-// conjuncts takes apart what must all hold, in order.
-func conjuncts(n node, dst []node) []node {
-	if and, ok := isAnd(n); ok {
-		return conjuncts(and.Right, conjuncts(and.Left, dst))
-	}
-	return append(dst, n)
 }
 
 // value returns the value with a number.
@@ -125,7 +106,7 @@ func (p *Program) verdict(e *Env, slots []uint32) uint8 {
 			switch {
 			case own < 0:
 				v = schemaValues[t.value].read(e)
-			case slots == nil:
+			case slots == nil || t.mayFail: // the machine keeps what is expensive, with its failure
 				v = p.operands.values[own].read(e)
 			default:
 				v = e.Value(int(slots[own]), p.operands.values[own])
@@ -136,14 +117,12 @@ func (p *Program) verdict(e *Env, slots []uint32) uint8 {
 		case testClosure:
 			holds = p.operands.closures[t.value](e)
 		}
+		if t.mayFail && e.failure.failed {
+			return endFailed
+		}
 		if at = t.no; holds {
 			at = t.yes
 		}
 	}
 	return at
-}
-
-func isAnd(n node) (*ast.BinaryNode, bool) {
-	b, ok := n.(*ast.BinaryNode)
-	return b, ok && (b.Operator == "&&" || b.Operator == "and")
 }

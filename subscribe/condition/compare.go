@@ -60,8 +60,8 @@ func compareTo(op string, x floatFunc, c float64) boolFunc {
 }
 
 func (b *builder) textOperator(n *ast.BinaryNode) boolFunc {
-	x, y := b.text(n.Left), b.text(n.Right)
-	if x == nil || y == nil {
+	x, y := b.directText(n.Left), b.directText(n.Right)
+	if x == nil || y == nil || b.inLoop {
 		return nil
 	}
 	test := map[string]func(s, t string) bool{
@@ -72,10 +72,10 @@ func (b *builder) textOperator(n *ast.BinaryNode) boolFunc {
 
 // in builds a search in a list of constants or of the schema.
 func (b *builder) in(n *ast.BinaryNode) boolFunc {
-	if l := b.list(n.Right); l != nil && b.types[n.Left] == Float {
+	if l := b.list(n.Right); l != nil && b.types[n.Left] == Float && !b.inLoop {
 		return within(b.float(n.Left), l)
 	}
-	if l := b.textList(n.Right); l != nil && b.types[n.Left] == String {
+	if l := b.textList(n.Right); l != nil && b.types[n.Left] == String && !b.inLoop {
 		return within(b.text(n.Left), l)
 	}
 	array, ok := n.Right.(*ast.ArrayNode)

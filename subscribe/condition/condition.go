@@ -95,17 +95,13 @@ type Program struct {
 	needs view.Kinds
 	prev  view.Kinds
 
-	// What tests a condition: its parts, and for what they do not know closures
-	// that may fail, or expr's machine.
+	// What tests a condition.
 	tests    []test
 	start    uint8 // the first test, or an end
+	mayFail  bool
 	operands *operands
-	rest     func(*Env) (bool, error) // what may fail
 
-	// What evaluates an expression: closures over the views if they know all
-	// that it uses, else expr's machine.
-	append func([]byte, *Env) []byte
-	expr   *exprProgram
+	append func([]byte, *Env) []byte // what evaluates an expression
 
 	warnings []Warning
 	reads    *[]Need      // shared; see shareNeeds
@@ -116,6 +112,7 @@ type Program struct {
 	fleet   *[]*FleetCall // nil without fleet functions
 	past    *past         // nil without temporal operators
 	partial *partial      // nil: it needs all of its inputs
+	byTerms *lazyTerms    // nil: it is one term, or no term can be unknown alone
 	ages    bool          // it uses age
 
 	base, world bool // see UsesBase and UsesWorldFrame
@@ -124,8 +121,8 @@ type Program struct {
 // Text returns the expression's text.
 func (p *Program) Text() string { return p.text }
 
-// IsNumber reports whether the expression's result is a number.
-func (p *Program) IsNumber() bool { return p.typ.number() }
+// IsNumber reports whether the expression's result is a number, or has no type until it is evaluated.
+func (p *Program) IsNumber() bool { return p.typ.mayBeNumber() }
 
 // Named returns the kinds of readings that test the condition: those that it
 // names, also under prev or by a function. None means every reading.
@@ -180,7 +177,7 @@ func (c *Compiler) newChecker(text string) *checker {
 
 // build checks a tree and makes its program.
 func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Program, problem *Error) {
-	text, place := k.place.text, k.place
+	text := k.place.text
 	typ, problem := k.root(tree.Node, condition)
 	if problem != nil {
 		return nil, problem
@@ -201,34 +198,38 @@ func (c *Compiler) build(k *checker, tree *parser.Tree, condition bool) (p *Prog
 	if p.ages = k.ages; p.ages {
 		p.named = 0
 	}
-	if k.custom.names != nil {
-		p.custom = new(k.custom.names)
+	if names := k.custom.requiredNames(); names != nil {
+		p.custom = &names
 	}
 	p.reads = c.shareNeeds(k.findNeeds(tree.Node))
 	c.findPartial(k, p, tree.Node, condition)
+	hasTerms := !k.term && typ == Bool && logicOf(k.unwrap(tree.Node)) != opTest
 	ast.Walk(&tree.Node, resolver{k})
 	p.topics = k.topicInputs()
 	if k.fleet.resolved != nil {
 		p.fleet = new(k.fleet.resolved)
 	}
-	b := builder{compiler: c, types: k.types}
-	if condition {
-		if !b.condition(p, tree.Node) {
-			return p, nil
-		}
-	} else if k.argument {
-		b.fallible = true
-		if p.past.number = b.float(tree.Node); p.past.number != nil {
-			return p, nil
-		}
-	} else if p.append = b.appender(tree.Node); p.append != nil {
-		return p, nil
+	b := k.newBuilder()
+	switch {
+	case condition:
+		b.condition(p, tree.Node)
+	case k.argument:
+		p.past.number = b.float(tree.Node)
+	default:
+		p.append = b.appender(tree.Node)
 	}
-	if p.expr, problem = compileExpr(tree, c.exprConfig(), place); problem != nil {
-		return nil, problem
+	p.mayFail = p.mayFail || b.mayFail
+	if p.partial != nil || hasTerms && b.units != nil {
+		p.byTerms = &lazyTerms{compiler: c, root: k.within}
 	}
 	return p, nil
 }
+
+func (c *checker) newBuilder() *builder {
+	return &builder{compiler: c.compiler, types: c.types, integers: c.integers}
+}
+
+func (p *Program) meteredInputs() meteredInputs { return meteredInputs{p.needs, p.prev, p.topics} }
 
 // assumedRanges is how many ranges a scan has, for costs.
 const assumedRanges = 181
@@ -257,35 +258,35 @@ func (p *Program) Test(m *Machine, e *Env, slots []uint32) (bool, error) {
 	if err := p.ZoneError(); err != nil {
 		return false, err
 	}
-	if end := p.verdict(e, slots); end != endRun {
-		return end == endTrue, nil
+	if p.mayFail {
+		e.begin(p.meteredInputs())
 	}
-	if p.rest != nil {
-		return p.rest(e)
+	switch p.verdict(e, slots) {
+	case endTrue:
+		return true, nil
+	case endFalse:
+		return false, nil
+	case endFailed:
+		if !p.leavesTermUnknown(e) {
+			return false, &e.failure
+		}
+		result, err := p.decide(m, e)
+		return result == isTrue, err
 	}
-	if p.expr == nil {
-		return false, errNoTruth
-	}
-	v, err := p.expr.run(m, e)
-	if err != nil {
-		return false, err
-	}
-	b, ok := v.(bool)
-	if !ok {
-		return false, errNoTruth
-	}
-	return b, nil
+	return false, errNoTruth
+}
+
+// leavesTermUnknown reports whether the other terms may decide the condition after its failure.
+func (p *Program) leavesTermUnknown(e *Env) bool {
+	_, isEmptyList := e.failure.other.(*noElements)
+	return isEmptyList && p.byTerms != nil
 }
 
 // AppendValue evaluates an expression and appends its value as text for
 // protocol.Seal. What fails while it runs, or names what has no reading, is null.
 func (p *Program) AppendValue(dst []byte, m *Machine, e *Env) ([]byte, error) {
 	if p.partial != nil && !p.complete(e) {
-		result, err := p.decide(m, e)
-		if result == unknown {
-			return append(dst, "null"...), err
-		}
-		return strconv.AppendBool(dst, result == isTrue), nil
+		return p.appendDecision(dst, m, e)
 	}
 	if !p.Ready(e) {
 		return append(dst, "null"...), nil
@@ -293,16 +294,26 @@ func (p *Program) AppendValue(dst []byte, m *Machine, e *Env) ([]byte, error) {
 	if err := p.ZoneError(); err != nil {
 		return append(dst, "null"...), err
 	}
-	if p.append != nil {
-		return p.append(dst, e), nil
-	}
-	if p.start != endRun || p.expr == nil {
+	if p.append == nil {
 		truth, err := p.Test(m, e, nil)
 		return strconv.AppendBool(dst, truth), err
 	}
-	v, err := p.expr.run(m, e)
-	if err != nil {
+	e.begin(p.meteredInputs())
+	appended := p.append(dst, e)
+	switch err := e.finish(); {
+	case err == nil:
+		return appended, nil
+	case p.leavesTermUnknown(e):
+		return p.appendDecision(dst, m, e)
+	default:
 		return append(dst, "null"...), err
 	}
-	return appendAny(dst, v), nil
+}
+
+func (p *Program) appendDecision(dst []byte, m *Machine, e *Env) ([]byte, error) {
+	result, err := p.decide(m, e)
+	if result == unknown {
+		return append(dst, "null"...), err
+	}
+	return strconv.AppendBool(dst, result == isTrue), nil
 }

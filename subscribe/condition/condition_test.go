@@ -238,35 +238,24 @@ func TestErrors(t *testing.T) {
 		{"min < 1", "1:1: `min` is a function: write `min(list or numbers)`: did you mean `laser.min`?"},
 		{"any(laser.min, # < 1)", "1:11: `any` takes a list, got a number"},
 		{"any(laser.ranges, # + 1)", "1:19: the predicate of `any` returns a number; expected true or false, as in `# < 1`"},
-		{"any(laser.ranges, #foo < 1)", "1:19: unknown name `#foo`: an element is `#` alone"},
+		{"any(laser.ranges, #foo < 1)", "1:19: unknown name `#foo`: expected `#`, `#index`, or `#acc` in `reduce`"},
 		{"laser.min[0] < 1", "1:10: this is a number; only lists have elements"},
 		{`laser.ranges["a"] < 1`, "1:14: a list of numbers has no `a`"},
 		{"laser.ranges[0.5] < 1", "1:14: a list index must be an integer, got a floating-point number"},
-		{"[1, \"a\"] == 1", "1:5: the list has a number and a string; expected elements of one type"},
 		{"robot in [1]", "1:7: `in` cannot search for a string in a list of numbers"},
 		{"1 ? true : false", "1:1: the test of a conditional is a number; expected true or false"},
 		{"true ? 1 : robot", "1:12: the branches have different types: one is a number, the other a string"},
 		{"let laser = 1; laser < 2", "1:5: the name `laser` is already in use"},
-		{`let a = "x"; a == robot`, "1:9: `let` takes a number, a list or a boolean, got a string"},
 		{`robot matches "("`, "1:15: invalid regular expression: missing closing )"},
-		{"robot matches world", "1:15: the pattern of `matches` is not constant; expected a string in quotes"},
 
-		// What product.md refuses.
-		{"any(1..3, # > 1)", "1:6: `..` is not available: compare with both ends, as in `0.5 < laser.min && laser.min < 1`"},
+		// What conditions do not have.
 		{"$env.laser.min < 1", "1:1: `$env` is not available: use a field directly, such as `laser.min`"},
 		{"$env == 1", "1:1: `$env` is not available: use a field directly, such as `laser.min`"},
-		{`get(laser, "min") < 1`, "1:1: `get` is not available: use the field directly, such as `laser.min` or `laser.ranges[0]`"},
-		{"laser?.min < 1", "1:8: `?.` is not available: a condition is tested only when all its readings exist"},
-		{"laser?.ranges?.[0] < 1", "1:16: `?.` is not available: a condition is tested only when all its readings exist"},
+		{`get(laser, "min") < 1`, "1:5: this is a whole laser reading; use one of its fields, such as `laser.min`"},
 		{"now() > 1", "1:1: `now` is not available: use `time`, the timestamp of the reading"},
 		{`date("2020-01-01") == 1`, "1:1: `date` is not available: use `time`, the timestamp of the reading"},
-		{"laser.min < 1; true", "1:11: sequences with `;` are not available: write one expression"},
-		{"laser.min ?? 1 < 1", "1:16: `??` is not available: a condition is tested only when all its readings exist"},
-		{"nil == laser.min", "1:1: `nil` is not available: a condition is tested only when all its readings exist"},
-		{"{a: 1}", "1:1: maps are not available"},
-		{"reduce(laser.ranges, #acc + #) > 1", "1:1: `reduce` is not available: use `sum`, `count`, `any` or `all`"},
-		{`toJSON(laser) == ""`, "1:1: the function `toJSON` is not available in conditions"},
-		{`repeat("x", 1000000000) == ""`, "1:1: the function `repeat` is not available in conditions"},
+		{"laser.min ?? 1 < 1", "1:16: put `a ?? b` in brackets when another operator follows, as in `(custom.heat ?? 0) > 40`"},
+		{`toJSON(laser) == ""`, "1:8: this is a whole laser reading; use one of its fields, such as `laser.min`"},
 	}
 	c := newCompiler(t)
 	for _, tt := range tests {
@@ -295,21 +284,18 @@ func TestTooCostly(t *testing.T) {
 		elvis = "(" + elvis + " ?: false)"
 	}
 	tests := map[string]string{
-		"500,000 brackets":      strings.Repeat("(", 500_000) + "1" + strings.Repeat(")", 500_000),
-		"33 deep":               strings.Repeat("(", 33) + "true" + strings.Repeat(")", 33),
-		"any nested four deep":  nested,
-		"sum in a predicate":    "any(laser.ranges, sum(laser.ranges) > 1)",
-		"sector in a predicate": "any(laser.ranges, sector(laser, 0, 1) > #)",
-		"search in a predicate": "any(laser.ranges, # in sonar.ranges)",
-		"201 nodes":             "true" + strings.Repeat(" && true", 100),
-		"33 signs":              strings.Repeat("!", 33) + "true",
-		"signs, in words":       strings.Repeat("not (", 17) + strings.Repeat("! not ", 8) + "true" + strings.Repeat(")", 17),
-		"a long sum":            strings.Repeat("1 + ", 101) + "1 < 2",
-		"chained comparisons":   twice + " < 1",
-		"chained choices":       elvis,
-		"many patterns":         strings.Repeat(`robot matches "a" && `, 5) + "true",
-		"many loops":            strings.Repeat("sum(laser.ranges, # * # * #) > 1 && ", 12) + "true",
-		"4097 characters":       "true" + strings.Repeat(" ", 4093),
+		"500,000 brackets":     strings.Repeat("(", 500_000) + "1" + strings.Repeat(")", 500_000),
+		"33 deep":              strings.Repeat("(", 33) + "true" + strings.Repeat(")", 33),
+		"any nested four deep": nested,
+		"201 nodes":            "true" + strings.Repeat(" && true", 100),
+		"33 signs":             strings.Repeat("!", 33) + "true",
+		"signs, in words":      strings.Repeat("not (", 17) + strings.Repeat("! not ", 8) + "true" + strings.Repeat(")", 17),
+		"a long sum":           strings.Repeat("1 + ", 101) + "1 < 2",
+		"chained comparisons":  twice + " < 1",
+		"chained choices":      elvis,
+		"many patterns":        strings.Repeat(`robot matches "a" && `, 5) + "true",
+		"many loops":           strings.Repeat("sum(laser.ranges, # * # * #) > 1 && ", 12) + "true",
+		"4097 characters":      "true" + strings.Repeat(" ", 4093),
 	}
 	c := newCompiler(t)
 	for name, text := range tests {
@@ -371,8 +357,8 @@ func TestFailures(t *testing.T) {
 		"1 % laser.index == 0":       "division by zero",
 		"int(robot) == 1":            "cannot convert the string to a number: int(r1)",
 		"!(laser.ranges[9] < 1)":     "index out of range: 9 (array length is 4)",
-		"min(laser.ranges[:0]) < 1":  "the expression failed at run time",
-		"mean(laser.ranges[:0]) < 1": "",
+		"min(laser.ranges[:0]) < 1":  "`min` got an empty list; test its `len` first",
+		"mean(laser.ranges[:0]) < 1": "`mean` got an empty list; test its `len` first",
 	} {
 		p, problem := c.Condition(text)
 		if problem != nil {
@@ -380,12 +366,6 @@ func TestFailures(t *testing.T) {
 			continue
 		}
 		got, err := p.Test(m, testEnv(), nil)
-		if want == "" {
-			if err != nil {
-				t.Errorf("%s: %v", text, err)
-			}
-			continue
-		}
 		if got || err == nil || err.Error() != want {
 			t.Errorf("%s: %v, %v; expected %s", text, got, err, want)
 		}
@@ -444,6 +424,12 @@ var examples = map[string]struct{ yes, no func(*Env) }{
 		func(e *Env) { e.Laser.AngleMin, e.Laser.Ranges[0] = -3, 0.2 },
 		func(e *Env) { e.Laser.Ranges[0] = 0.2 }},
 	`any(laser.ranges, # < 0.4)`: {func(e *Env) { e.Laser.Ranges[2] = 0.3 }, func(e *Env) { e.Laser.Ranges[2] = 0.4 }},
+	`sort(laser.ranges)[5] < 0.8`: {
+		func(e *Env) { e.Laser.Ranges = []float64{0, 0, 0, 9, 0, 0, 0} },
+		func(e *Env) { e.Laser.Ranges = []float64{0, 0, 0, 9, 0, 0, 9} }},
+	`any(1..laser.count-1, abs(laser.ranges[#] - laser.ranges[#-1]) > 1.5)`: {
+		func(e *Env) { e.Laser.Ranges = []float64{1, 1, 1, 3} },
+		func(e *Env) { e.Laser.Ranges = []float64{1, 2, 3, 4} }},
 	`count(laser.ranges, # < 1) >= 10`: {
 		func(e *Env) { e.Laser.Ranges = []float64{0, 0, 0, 0, 0, 9, 0, 0, 0, 0, 0} },
 		func(e *Env) { e.Laser.Ranges = []float64{0, 0, 0, 0, 0, 9, 0, 0, 0, 0} }},
@@ -586,9 +572,12 @@ func FuzzCondition(f *testing.F) {
 // sameAsPlain holds a condition to plain expr, and its plan to both.
 func sameAsPlain(t *testing.T, p *Program) {
 	e := testEnv()
-	program, err := expr.Compile(p.Text(), expr.Env(plain(e)))
+	program, err := expr.Compile(p.Text(), expr.Env(plain(e)), expr.Optimize(false))
 	if err != nil && strings.Contains(err.Error(), "cannot redeclare") {
 		return // plain expr has no shadowing; see TestLetShadowsNewerNames
+	}
+	if mayDiffer.MatchString(p.Text()) {
+		return
 	}
 	if err != nil {
 		t.Fatalf("%s: plain expr refuses: %v", p.Text(), err)
@@ -597,6 +586,9 @@ func sameAsPlain(t *testing.T, p *Program) {
 	got, gotErr := p.Test(&Machine{}, e, nil)
 	if wantErr != nil {
 		want = false
+	}
+	if isListedFailure(gotErr) || lacksElements(newCompiler(t), p.Text()+"\n", e) {
+		return
 	}
 	if got != want || (gotErr != nil) != (wantErr != nil) {
 		t.Errorf("%s = %v, %v; plain expr: %v, %v", p.Text(), got, gotErr, want, wantErr)

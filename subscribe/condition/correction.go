@@ -44,7 +44,7 @@ func maxArity(name string) (int, bool) {
 	switch f := findFunction(name); {
 	case f == nil:
 		return 0, false
-	case name == "min" || name == "max":
+	case name == "min" || name == "max" || name == "concat" || name == "mean" || name == "median":
 		return MaxNodes, true
 	case name == "sum":
 		return 2, true

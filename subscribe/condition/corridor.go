@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"errors"
 	"math"
 
 	"callboard/subscribe/view"
@@ -9,7 +8,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-var errWidth = errors.New("`corridor` takes a finite width of more than 0 m")
+var errWidth = failuref("`corridor` takes a finite width of more than 0 m")
 
 func validWidth(w float64) bool { return w > 0 && w <= math.MaxFloat64 }
 
@@ -39,9 +38,11 @@ func checkCorridor(c *checker, k call) (Type, *Error) {
 // corridor builds a call of corridor. One with a computed width may fail.
 func (b *builder) corridor(n *ast.CallNode) floatFunc {
 	scan, width := b.view(n.Arguments[0]), b.float(n.Arguments[1])
-	if w, fixed := constant(n.Arguments[1]); scan == nil || width == nil || !(fixed && validWidth(w)) && !b.fallible {
+	if scan == nil || width == nil {
 		return nil
 	}
+	w, isFixed := b.fixed(n.Arguments[1])
+	b.mayFail = b.mayFail || !isFixed || !validWidth(w)
 	return func(e *Env) float64 {
 		w := width(e)
 		if !validWidth(w) {
@@ -52,10 +53,15 @@ func (b *builder) corridor(n *ast.CallNode) floatFunc {
 	}
 }
 
-func exprCorridor(args ...any) (any, error) {
-	w := toFloat(args[1])
+func runCorridor(m *machine, args []any) any {
+	m.chargeScan(args[0])
+	w := mustNumber(args[1])
 	if !validWidth(w) {
-		return nil, errWidth
+		panic(errWidth)
 	}
-	return args[0].(*view.Laser).Corridor(w), nil
+	return args[0].(*view.Laser).Corridor(w)
+}
+
+func corridorNeeds(c *checker, args []node) ([]view.Need, bool) {
+	return fieldNeeds(view.KindLaser, "front"), c.types[args[0]].prev
 }

@@ -12,7 +12,7 @@ import (
 // A field of custom has no declared type. The checker takes it for a number, and
 // changes that where the surrounding expression needs a string or a boolean.
 
-// CustomFields returns the fields of custom that the expression names.
+// CustomFields returns the fields of custom that the expression needs.
 func (p *Program) CustomFields() []string {
 	if p.custom == nil {
 		return nil
@@ -22,9 +22,11 @@ func (p *Program) CustomFields() []string {
 
 // customUses are the fields of custom in a tree.
 type customUses struct {
-	names   []string
+	order   []node          // the keys of nodes
 	nodes   map[node]string // the field that each reads
 	guarded map[node]bool   // comparisons that the resolver has handled
+
+	optional map[node]bool // the fields that are nil if they are absent
 }
 
 func (c *checker) customField(n *ast.MemberNode, name *ast.StringNode) (Type, *Error) {
@@ -32,16 +34,37 @@ func (c *checker) customField(n *ast.MemberNode, name *ast.StringNode) (Type, *E
 		return Type{}, c.wrong(name, "%s is not a field name; expected up to %d ASCII letters, digits and underscores", quoted(name.Value), iface.MaxCustomName)
 	}
 	c.allowCoercion()
-	if c.custom.nodes[n] = name.Value; !slices.Contains(c.custom.names, name.Value) {
-		c.custom.names = append(c.custom.names, name.Value)
-	}
+	c.custom.nodes[n] = name.Value
+	c.custom.order = append(c.custom.order, n)
 	return Float, nil
+}
+
+// requiredNames returns the fields that are read without a default.
+func (u *customUses) requiredNames() (names []string) {
+	for _, n := range u.order {
+		if !u.optional[n] {
+			names = appendNew(names, u.nodes[n])
+		}
+	}
+	return names
+}
+
+// allowAbsence makes a checked node nil if it is a field of custom that a reading lacks.
+func (c *checker) allowAbsence(n node) {
+	n = c.unwrap(n)
+	if c.custom.nodes[n] != "" {
+		c.custom.optional[n] = true
+	}
+	if chain, ok := n.(*ast.BinaryNode); ok && chain.Operator == "??" {
+		c.allowAbsence(chain.Right)
+	}
 }
 
 // allowCoercion makes coerce look at nodes, which most trees do not need.
 func (c *checker) allowCoercion() {
 	if c.custom.nodes == nil {
 		c.custom.nodes = map[node]string{}
+		c.custom.optional = map[node]bool{}
 		c.custom.guarded = map[node]bool{}
 	}
 }
@@ -49,12 +72,31 @@ func (c *checker) allowCoercion() {
 // coerce gives a checked node the wanted type if its value is a field of custom or a topic. It
 // returns the node's type.
 func (c *checker) coerce(n node, want Type) Type {
-	if c.custom.nodes != nil && (want == Bool || want == String) {
-		if path := map[node]bool{}; c.untyped(n, want, path) {
-			for part := range path {
-				c.types[part] = want
-			}
+	if c.custom.nodes == nil || want.number() {
+		return c.types[n]
+	}
+	if array, ok := n.(*ast.ArrayNode); ok && (want.base == baseList || want == anyValue) {
+		return c.coerceElements(array, want.element())
+	}
+	if c.isPart(n) && c.types[n].base == baseList { // typePartOperands has chosen
+		return c.types[n]
+	}
+	if want != Bool && want != String {
+		want = anyValue
+	}
+	if path := map[node]bool{}; c.untyped(n, want, path) {
+		for part := range path {
+			c.types[part] = want
 		}
+	}
+	return c.types[n]
+}
+
+// assume is coerce for a value that leaves the expression, such as its result. If only the
+// evaluation can tell its type, that fails unless it is the wanted one.
+func (c *checker) assume(n node, want Type) Type {
+	if c.coerce(n, want) == anyValue {
+		c.types[n] = want
 	}
 	return c.types[n]
 }
@@ -73,10 +115,12 @@ func (c *checker) untyped(n node, want Type, path map[node]bool) bool {
 		return c.untyped(n.Exp1, want, path) && c.untyped(n.Exp2, want, path)
 	case *ast.VariableDeclaratorNode:
 		return c.untyped(n.Expr, want, path)
+	case *ast.BinaryNode:
+		return n.Operator == "??" && c.untyped(n.Left, want, path) && c.untyped(n.Right, want, path)
 	case *ast.PredicateNode:
 		return c.untyped(n.Node, want, path)
 	case *ast.CallNode:
-		return passesOnCustom(n)
+		return passesOnCustom(n) && want != anyValue
 	case *ast.IdentifierNode:
 		return c.bound[n] != nil && c.untyped(*c.bound[n], want, path)
 	}
@@ -93,7 +137,13 @@ func (c *checker) coerceOperands(n *ast.BinaryNode, l, r Type) (Type, Type) {
 		l, r = Bool, Bool
 	case "contains", "startsWith", "endsWith", "matches":
 		l, r = String, String
+	case "-", "*", "/", "**", "^":
+		return l, r
 	case "in":
+		if r.base != baseList {
+			return c.coerce(n.Left, anyValue), r
+		}
+		r = c.coerce(n.Right, list(l))
 		return c.coerce(n.Left, r.element()), r
 	}
 	return c.coerce(n.Left, r), c.coerce(n.Right, l)

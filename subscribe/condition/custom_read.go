@@ -12,24 +12,45 @@ import (
 
 // accessor names a field of custom together with how it is read: as "number", as "text"
 // or by one of customTests. The checker accepts no such name in a text.
-func accessor(field, reader string) string { return field + " " + reader }
+func accessor(field, reader string) string { return field + accessorMark + reader }
+
+const accessorMark = " "
+
+// The readers that give a field in whichever type it has. If it is absent, they give NaN and nil.
+const (
+	anyReader      = "any value"
+	optionalReader = "optional"
+)
+
+// isCustomName reports whether a resolved node is custom or prev.custom, and not a map with any keys.
+func isCustomName(n node) bool {
+	switch n := n.(type) {
+	case *ast.IdentifierNode:
+		return n.Value == "custom"
+	case *ast.MemberNode:
+		owner, isName := n.Node.(*ast.IdentifierNode)
+		return isName && owner.Value == "prev"
+	}
+	return false
+}
 
 // splitAccessor is the inverse of accessor, for a resolved node.
 func splitAccessor(n node) (owner node, field, reader string, ok bool) {
 	if m, is := n.(*ast.MemberNode); is {
 		if name, is := m.Property.(*ast.StringNode); is {
-			field, reader, ok = strings.Cut(name.Value, " ")
-			return m.Node, field, reader, ok
+			field, reader, ok = strings.Cut(name.Value, accessorMark)
+			return m.Node, field, reader, ok && isCustomName(m.Node)
 		}
 	}
 	return nil, "", "", false
 }
 
 var customTests = map[string]func(iface.CustomField) bool{
-	"bool":      func(f iface.CustomField) bool { return f.Type == iface.CustomBool && f.Number != 0 },
-	"is bool":   func(f iface.CustomField) bool { return f.Type == iface.CustomBool },
-	"is text":   func(f iface.CustomField) bool { return f.Type == iface.CustomText },
-	"is number": func(f iface.CustomField) bool { return !math.IsNaN(customNumber(f)) },
+	"bool":         func(f iface.CustomField) bool { return f.Type == iface.CustomBool && f.Number != 0 },
+	"is any value": func(f iface.CustomField) bool { return f.Type != 0 },
+	"is bool":      func(f iface.CustomField) bool { return f.Type == iface.CustomBool },
+	"is text":      func(f iface.CustomField) bool { return f.Type == iface.CustomText },
+	"is number":    func(f iface.CustomField) bool { return !math.IsNaN(customNumber(f)) },
 }
 
 func customNumber(f iface.CustomField) float64 {
@@ -45,6 +66,7 @@ func customAttribute(field, reader string) *Attribute {
 	switch test := customTests[reader]; {
 	case test != nil:
 		f.Bool = func(s *view.State) bool { return test(s.Custom.Field(field)) }
+	case reader == anyReader || reader == optionalReader: // see dynamicCustom
 	case reader == "text":
 		f.Text = func(s *view.State) string { return s.Custom.Field(field).Text }
 	default:
@@ -63,22 +85,22 @@ func (b *builder) customAppender(n node) func([]byte, *Env) []byte {
 	return func(dst []byte, e *Env) []byte { return view.AppendCustomValue(dst, read(e)) }
 }
 
-// customCalls rewrites accessors to the functions of addCustom.
-type customCalls struct{}
-
-// Visit rewrites one node.
-func (customCalls) Visit(at *node) {
-	if owner, field, reader, ok := splitAccessor(*at); ok {
-		ast.Patch(at, &ast.CallNode{Callee: &ast.IdentifierNode{Value: "custom " + reader}, Arguments: []node{owner, &ast.StringNode{Value: field}}})
+// dynamicCustom builds the closure of anyReader or optionalReader. It returns nil for other nodes.
+func (b *builder) dynamicCustom(n node) func(*Env) any {
+	owner, field, reader, ok := splitAccessor(n)
+	if !ok || reader != anyReader && reader != optionalReader {
+		return nil
 	}
-}
-
-// addCustom declares the readers of fields to expr.
-func addCustom(add func(name string, fn func(...any) (any, error), types ...any)) {
-	field := func(a []any) iface.CustomField { return a[0].(*view.Custom).Field(a[1].(string)) }
-	add("custom number", func(a ...any) (any, error) { return customNumber(field(a)), nil }, (func(*view.Custom, string) float64)(nil))
-	add("custom text", func(a ...any) (any, error) { return field(a).Text, nil }, (func(*view.Custom, string) string)(nil))
-	for reader, test := range customTests {
-		add("custom "+reader, func(a ...any) (any, error) { return test(field(a)), nil }, (func(*view.Custom, string) bool)(nil))
-	}
+	return reading(func(s *view.State) any {
+		switch f := s.Custom.Field(field); {
+		case f.Type == iface.CustomBool:
+			return f.Number != 0
+		case f.Type == iface.CustomText:
+			return f.Text
+		case f.Type == 0 && reader == optionalReader:
+			return nil
+		default:
+			return customNumber(f)
+		}
+	}, b.types[owner].prev)
 }

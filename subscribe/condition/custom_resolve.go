@@ -15,7 +15,7 @@ func (c *checker) resolveCustom(at *node) {
 	switch n := (*at).(type) {
 	case *ast.MemberNode:
 		if name := c.custom.nodes[n]; name != "" {
-			n.Property = &ast.StringNode{Value: accessor(name, c.types[n].Name())}
+			n.Property = &ast.StringNode{Value: accessor(name, c.readerOf(n))}
 		}
 	case *ast.UnaryNode:
 		// The parser turns `a not in b` into a negation, but it is one comparison.
@@ -25,7 +25,7 @@ func (c *checker) resolveCustom(at *node) {
 		}
 	case *ast.BinaryNode:
 		switch {
-		case flipped[n.Operator] != "" && c.custom.nodes[n.Left] != "" && c.custom.nodes[n.Right] != "":
+		case flipped[n.Operator] != "" && c.isRequiredField(n.Left) && c.isRequiredField(n.Right):
 			*at = c.compareFields(n)
 		case flipped[n.Operator] != "" || slices.Contains([]string{"in", "contains", "startsWith", "endsWith", "matches"}, n.Operator):
 			*at = c.guard(n, n.Left, n.Right)
@@ -35,6 +35,18 @@ func (c *checker) resolveCustom(at *node) {
 			*at = c.guard(n, n.Arguments...)
 		}
 	}
+}
+
+func (c *checker) isRequiredField(n node) bool {
+	return c.custom.nodes[n] != "" && !c.custom.optional[n]
+}
+
+// readerOf returns how a field of custom is read.
+func (c *checker) readerOf(field node) string {
+	if c.custom.optional[field] {
+		return optionalReader
+	}
+	return c.types[field].Name()
 }
 
 // guard returns a comparison preceded by tests that the fields in its operands exist.
@@ -60,7 +72,7 @@ func (c *checker) fieldsIn(values []node, seen map[node]bool) (fields []node) {
 		if seen[n] {
 			continue
 		}
-		if seen[n] = true; c.custom.nodes[n] != "" {
+		if seen[n] = true; c.isRequiredField(n) {
 			fields = append(fields, n)
 		}
 		var parts []node
@@ -72,7 +84,13 @@ func (c *checker) fieldsIn(values []node, seen map[node]bool) (fields []node) {
 		case *ast.UnaryNode:
 			parts = []node{n.Node}
 		case *ast.BinaryNode:
-			parts = []node{n.Left, n.Right}
+			if n.Operator != "??" {
+				parts = []node{n.Left, n.Right}
+			}
+		case *ast.MemberNode:
+			parts = []node{n.Node, n.Property}
+		case *ast.SliceNode:
+			parts = []node{n.Node}
 		case *ast.BuiltinNode:
 			parts = n.Arguments
 		case *ast.CallNode:

@@ -32,12 +32,17 @@ func TestCustomConditions(t *testing.T) {
 			`upper(custom.mode) + "!" == "BAKE!"`, `custom.mode != prev.custom.mode`, `custom.on != custom.open`, `custom.heat >= prev.custom.heat`,
 			`!(custom.gone > 1)`, `not (custom.gone in [1])`, `custom.gone > 1 || custom.on`, `custom.time == 2`, `int(custom.heat) % 2 == 1`,
 			`let on = custom.on; on`, `let m = custom.mode; m == "bake"`, `let custom = 1; custom == 1`, `any([1], custom.on)`,
+			`(custom.gone ?? 7) == 7`, `(custom.heat ?? 7) == 41`, `custom.gone ?? true`, `!(custom.open ?? true)`, `(custom.gone ?? custom.mode ?? "") == "bake"`,
+			`custom.gone == nil`, `custom.on != nil`, `let g = custom.gone; (g ?? 2) > 1`, `custom.heat % 2 == 1`, `[5, 6][custom.heat - 40] == 6`,
+			`split(custom.mode, "k")[1] == "e"`, `custom.mode[:2] == "ba"`, `type(custom.on) == "bool"`, `"bake" in [custom.mode]`, `{"a b": 1}["a b"] == 1`,
+			`string(custom.heat) == "41"`, `fromJSON('{"ok": true}').ok`, `join([custom.mode, prev.custom.mode]) == "bakeidle"`,
 		},
 		false: {
 			`custom.heat > 41`, `custom.gone`, `custom.heat`, `custom.gone < 1`, `custom.gone != 1`, `custom.gone != "a"`, `custom.gone == ""`,
 			`custom.gone == false`, `custom.gone != true`, `custom.gone == custom.gone`, `custom.gone not in [1]`, `custom.gone not contains "a"`,
 			`custom.mode != 1`, `custom.heat != "a"`, `custom.on == 1`, `custom.heat != custom.mode`, `abs(custom.gone - 1) != 0`,
 			`len(custom.gone) == 0`, `int(custom.gone) < 1`, `hasPrefix(custom.gone, "")`, `let h = custom.gone * 2; h != 1`,
+			`custom.gone % 2 == 0`, `split(custom.gone, ",")[0] == ""`, `string(custom.gone) != ""`, `custom.gone ?? false`,
 		},
 	} {
 		for _, text := range texts {

@@ -35,6 +35,10 @@ type Env struct {
 	element float64 // #, in a predicate
 	failure failure // of what runs
 
+	machine        *machine // made on first use
+	metered        meteredInputs
+	isMachineReset bool // for the current evaluation
+
 	stamp uint64     // of the reading, for what is derived; 0 derives anew each time
 	lists []*derived // by number, those that were asked for
 	kept  []*page    // by slot
@@ -62,7 +66,7 @@ func (e *Env) Value(slot int, v *Value) float64 {
 	}
 	k := &e.kept[at][slot%pageSize]
 	if k.stamp != e.stamp || e.stamp == 0 {
-		*k = kept{e.stamp, v.read(e)}
+		*k = kept{e.stamp, v.Read(e)}
 	}
 	return k.value
 }

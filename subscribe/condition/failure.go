@@ -23,6 +23,9 @@ func (f *failure) Error() string {
 	return fmt.Sprintf("index out of range: %d (array length is %d)", f.at, f.of)
 }
 
+// Unwrap returns the cause, or nil.
+func (f *failure) Unwrap() error { return f.other }
+
 var errDivision = errors.New("division by zero")
 
 // fail notes a failure: the first one counts.
@@ -35,13 +38,14 @@ func (e *Env) fail(f failure) {
 
 // elementOf builds the element of a list with some number.
 func (b *builder) elementOf(n *ast.MemberNode) floatFunc {
-	if !b.fallible || b.types[n.Property] != Int {
+	if b.types[n.Node] != Floats || b.list(n.Node) == nil {
 		return nil
 	}
 	list, at := b.list(n.Node), b.int(n.Property)
 	if list == nil || at == nil {
 		return nil
 	}
+	b.mayFail = true
 	return func(e *Env) float64 {
 		l, i := list(e), at(e)
 		if i < 0 {
@@ -64,33 +68,5 @@ func remainder(x, y intFunc) intFunc {
 			return 0
 		}
 		return a % b
-	}
-}
-
-// all builds what tells that all parts hold, in order, of which some may
-// fail; nil if expr's machine must tell.
-func (b *builder) all(parts []node) func(*Env) (bool, error) {
-	b.fallible = true
-	defer func() { b.fallible = false }()
-	var tests []boolFunc
-	for _, n := range parts {
-		f := b.bool(n)
-		if f == nil {
-			return nil
-		}
-		tests = append(tests, f)
-	}
-	return func(e *Env) (bool, error) {
-		e.failure.failed = false
-		for _, f := range tests {
-			holds := f(e)
-			if e.failure.failed {
-				return false, &e.failure
-			}
-			if !holds {
-				return false, nil
-			}
-		}
-		return true, nil
 	}
 }

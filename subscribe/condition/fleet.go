@@ -174,14 +174,3 @@ func fleetLookup(n node) *FleetCall {
 	}
 	return nil
 }
-
-// addFleet declares the lookups to expr.
-func addFleet(add func(name string, fn func(...any) (any, error), types ...any)) {
-	lookup := func(t Type, signature any, value func(*FleetCall, *view.Nearest) any) {
-		add(fleetLookupName(t), func(a ...any) (any, error) { return value(a[1].(*FleetCall), a[0].(*view.Nearest)), nil }, signature)
-	}
-	lookup(Bool, (func(*view.Nearest, *FleetCall) bool)(nil), func(c *FleetCall, n *view.Nearest) any { return c.truth(n) })
-	lookup(Int, (func(*view.Nearest, *FleetCall) int)(nil), func(c *FleetCall, n *view.Nearest) any { return int(c.number(n)) })
-	lookup(Float, (func(*view.Nearest, *FleetCall) float64)(nil), func(c *FleetCall, n *view.Nearest) any { return c.number(n) })
-	lookup(String, (func(*view.Nearest, *FleetCall) string)(nil), func(c *FleetCall, n *view.Nearest) any { return c.text(n) })
-}

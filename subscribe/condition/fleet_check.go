@@ -18,13 +18,13 @@ import (
 
 func fleetFunctions() []Function {
 	return []Function{
-		{"other", `"robot", x`, "x evaluated on another robot, named by a string or by nearest.robot. Tested once a tick, like the fleet_ functions", acrossRobots(checkOther)},
-		{"fleet_count", `p, "pattern"`, "the number of robots in the world, including this one, for which p is true; the optional pattern selects them by name", acrossRobots(checkAggregate(Bool, Int))},
-		{"fleet_sum", `x, "pattern"`, "the sum of x over those robots; true counts as 1", acrossRobots(checkAggregate(Float, Float))},
-		{"fleet_avg", `x, "pattern"`, "the mean of x over those robots", acrossRobots(checkAggregate(Float, Float))},
-		{"fleet_min", `x, "pattern"`, "the smallest x of those robots", acrossRobots(checkAggregate(Float, Float))},
-		{"fleet_max", `x, "pattern"`, "the largest x of those robots", acrossRobots(checkAggregate(Float, Float))},
-		{"fleet_first", `p, "pattern"`, `the name of the robot for which p has been true longest, the first by name in a tie; "" if there is none`, acrossRobots(checkAggregate(Bool, String))},
+		{"other", `"robot", x`, "x evaluated on another robot, named by a string or by nearest.robot. Tested once a tick, like the fleet_ functions", readsFrame, checkOther, asLookup},
+		{"fleet_count", `p, "pattern"`, "the number of robots in the world, including this one, for which p is true; the optional pattern selects them by name", readsFrame, checkAggregate(Bool, Int), asLookup},
+		{"fleet_sum", `x, "pattern"`, "the sum of x over those robots; true counts as 1", readsFrame, checkAggregate(Float, Float), asLookup},
+		{"fleet_avg", `x, "pattern"`, "the mean of x over those robots", readsFrame, checkAggregate(Float, Float), asLookup},
+		{"fleet_min", `x, "pattern"`, "the smallest x of those robots", readsFrame, checkAggregate(Float, Float), asLookup},
+		{"fleet_max", `x, "pattern"`, "the largest x of those robots", readsFrame, checkAggregate(Float, Float), asLookup},
+		{"fleet_first", `p, "pattern"`, `the name of the robot for which p has been true longest, the first by name in a tie; "" if there is none`, readsFrame, checkAggregate(Bool, String), asLookup},
 	}
 }
 
@@ -142,7 +142,7 @@ func (c *checker) fleetArgument(k call, i int, target FleetCall, preferred Type)
 	c.zones = append(c.zones, inner.zones...)
 	target.Argument.Text = argumentText(c.place.text, k.node.Location().From, i)
 	target.Argument.Freshness = c.compiler.freshness
-	u := &uncheckedCall{call: target, typ: inner.coerce(tree, preferred), untyped: inner.untyped(tree, preferred, map[node]bool{})}
+	u := &uncheckedCall{call: target, typ: inner.assume(tree, preferred), untyped: inner.untyped(tree, preferred, map[node]bool{})}
 	c.fleet.warnings = append(c.fleet.warnings, inner.lint(tree, u.typ == Bool)...)
 	if u.typ == Float && target.function == "other" {
 		inner.useResult(tree, anyPart)

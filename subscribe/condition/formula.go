@@ -7,8 +7,8 @@ import (
 	"github.com/expr-lang/expr/ast"
 )
 
-// formula is a condition in terms of tests. What it may do: no part of it can
-// fail, so that its parts may be tested in any order.
+// formula is a condition in terms of tests. They keep their order, because one
+// may guard another that can fail.
 type formula struct {
 	op    operator
 	parts []*formula
@@ -64,41 +64,44 @@ func intervalOf(op string, c float64) (in interval, negated, ok bool) {
 // flipped are the comparisons with left and right exchanged.
 var flipped = map[string]string{"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// formula returns what a condition tests; nil if it has parts that only expr's
-// machine knows.
+// formula returns what a condition tests.
 func (b *builder) formula(n node) *formula {
 	switch n := n.(type) {
 	case *ast.BoolNode:
 		return yes(n.Value)
 	case *ast.UnaryNode:
-		if f := b.formula(n.Node); f != nil {
-			return not(f)
-		}
-		return nil
+		return not(b.formula(n.Node))
 	case *ast.BinaryNode:
 		if f, known := b.binaryFormula(n); known {
 			return f
 		}
 	case *ast.ConditionalNode:
 		c, x, y := b.formula(n.Cond), b.formula(n.Exp1), b.formula(n.Exp2)
-		if c == nil || x == nil || y == nil {
-			return nil
-		}
 		return &formula{op: opChoose, parts: []*formula{c, x, y}}
 	case *ast.MemberNode:
-		if v, ok := b.valueOf(n); ok && b.types[n] == Bool {
+		if a, _ := b.attribute(n); a != nil && a.Bool != nil && !isCustom(b.types[n.Node]) {
+			v, _ := b.valueOf(n)
 			return span(v, interval{1, 1})
 		}
 	case *ast.BuiltinNode:
 		if f := b.overElements(n); f != nil {
 			return f
 		}
+		if v, ok := b.valueOf(n); ok {
+			return b.ownSpan(v, interval{1, 1})
+		}
 	}
-	if closure := b.bool(n); closure != nil {
-		b.closures = append(b.closures, closure)
-		return &formula{op: opTest, test: test{kind: testClosure, value: uint16(len(b.closures) - 1)}}
-	}
-	return nil
+	b.mayFail = false
+	b.closures = append(b.closures, b.bool(n))
+	return &formula{op: opTest, test: test{kind: testClosure, mayFail: b.mayFail, value: uint16(len(b.closures) - 1)}}
+}
+
+// ownSpan is span for a value that may be the program's own, and may fail.
+func (b *builder) ownSpan(value int, in interval) *formula {
+	f := span(value, in)
+	own := value - len(schemaValues)
+	f.test.mayFail = own >= 0 && b.values[own].mayFail
+	return f
 }
 
 // binaryFormula returns the formula of an operator that it knows.
@@ -106,18 +109,16 @@ func (b *builder) binaryFormula(n *ast.BinaryNode) (f *formula, known bool) {
 	switch n.Operator {
 	case "&&", "and", "||", "or":
 		x := b.formula(n.Left)
-		if x == nil {
-			return nil, true
-		}
 		y := b.formula(n.Right)
-		if y == nil {
-			return nil, true
-		}
 		if n.Operator == "||" || n.Operator == "or" {
 			return &formula{op: opOr, parts: []*formula{x, y}}, true
 		}
 		return conjunction([]*formula{x, y}), true
-	case "in":
+	}
+	if b.acceptsNil(n) {
+		return nil, false
+	}
+	if n.Operator == "in" {
 		f = b.inFormula(n)
 		return f, f != nil
 	}
@@ -147,15 +148,22 @@ func conjunction(parts []*formula) *formula {
 
 func (f *formula) join(p *formula) {
 	if p.op == opTest && p.test.kind == testSpan {
-		for _, q := range f.parts {
+		for _, q := range slices.Backward(f.parts) {
+			if q.mayFail() && (q.op != opTest || q.test.kind != testSpan || q.test.value != p.test.value) {
+				break // an earlier test must not hide its failure
+			}
 			if q.op == opTest && q.test.kind == testSpan && q.test.value == p.test.value {
 				q.test.lo, q.test.hi = math.Max(q.test.lo, p.test.lo), math.Min(q.test.hi, p.test.hi)
 				return
 			}
 		}
-		p = span(int(p.test.value), interval{p.test.lo, p.test.hi})
+		p = &formula{op: opTest, test: p.test}
 	}
 	f.parts = append(f.parts, p)
+}
+
+func (f *formula) mayFail() bool {
+	return f.test.mayFail || slices.ContainsFunc(f.parts, (*formula).mayFail)
 }
 
 // exact is how large a whole number may be to be the same as float64.
@@ -171,7 +179,7 @@ func (b *builder) compareFormula(op string, x, y node) *formula {
 		return nil
 	}
 	c, ok := b.fixed(y)
-	if !ok || b.types[y] == Int && math.Abs(c) > exact {
+	if !ok || b.types[y] == Int && math.Abs(c) >= exact {
 		return nil
 	}
 	in, negated, ok := intervalOf(op, c)
@@ -185,7 +193,7 @@ func (b *builder) compareFormula(op string, x, y node) *formula {
 	if !ok {
 		return nil
 	}
-	return maybeNot(span(v, in), negated)
+	return maybeNot(b.ownSpan(v, in), negated)
 }
 
 func maybeNot(f *formula, negated bool) *formula {
@@ -207,8 +215,9 @@ func (b *builder) fixed(n node) (c float64, ok bool) {
 	if f == nil {
 		return 0, false
 	}
-	c = f(&Env{})
-	return c, !math.IsNaN(c) && !math.IsInf(c, 0)
+	var e Env
+	c = f(&e)
+	return c, !e.failure.failed && !math.IsNaN(c) && !math.IsInf(c, 0)
 }
 
 func isFixed(n node) bool {
@@ -218,7 +227,7 @@ func isFixed(n node) bool {
 	case *ast.UnaryNode:
 		return isFixed(n.Node)
 	case *ast.BinaryNode:
-		return n.Operator != "%" && isFixed(n.Left) && isFixed(n.Right)
+		return n.Operator != "%" && n.Operator != "??" && isFixed(n.Left) && isFixed(n.Right)
 	case *ast.CallNode:
 		id, ok := n.Callee.(*ast.IdentifierNode)
 		return ok && isMath(id.Value) && !slices.ContainsFunc(n.Arguments, func(a node) bool { return !isFixed(a) })
@@ -251,6 +260,14 @@ func (b *builder) inFormula(n *ast.BinaryNode) *formula {
 			return nil
 		}
 		return b.anyOf(list, interval{c, c}, false)
+	}
+	if bounds := rangeOf(n.Right); bounds != nil && b.types[n.Left] == Int {
+		atLeast := b.compareFormula(">=", n.Left, bounds.Left)
+		atMost := b.compareFormula("<=", n.Left, bounds.Right)
+		if atLeast == nil || atMost == nil {
+			return nil
+		}
+		return conjunction([]*formula{atLeast, atMost})
 	}
 	array, ok := n.Right.(*ast.ArrayNode)
 	if !ok || len(array.Nodes) == 0 || b.types[n.Right].element().number() != b.types[n.Left].number() {

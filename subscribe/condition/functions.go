@@ -3,82 +3,113 @@ package condition
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"callboard/subscribe/view"
 )
 
-// Function is a function of the schema.
+// Function is a function of the schema. One row of functionTable defines it completely; a closure
+// in builder only makes it faster.
 type Function struct {
 	Name string
 	Args string // as the help text shows them
 	Doc  string
 
+	reads *callInputs
 	// check checks a call's arguments and returns the type of its value.
 	check func(*checker, call) (Type, *Error)
+	run   implementation
 }
 
-// functions in the order of the help text: first our own, then those of the
-// language that conditions have.
-func functionTable() []Function {
-	return append([]Function{
-		{"sector", "laser, from, to", "the nearest range between two bearings in degrees, counter-clockwise; max_range if there is none. Takes laser, sonar, prev.laser or prev.sonar", checkSector},
-		{"corridor", "laser, w", "the distance along the robot's heading from its origin to the nearest return ahead, within a strip w metres wide, with the mount applied; max_range if there is none. Takes laser or prev.laser", checkCorridor},
-		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", checkDistance},
-		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", checkInside},
-		{"topic", `"name"`, "the latest message of a ROS topic, as in topic(\"cmd_vel\").linear.x. A relative name is in the robot's namespace", checkTopicName},
-		{"deg", "a", "converts degrees to radians", numbersTo(1, Float)},
-		{"angle_diff", "a, b", "a - b in radians, wrapped to between -pi and pi", numbersTo(2, Float)},
-		{"sqrt", "a", "the square root; NaN if a is negative", numbersTo(1, Float)},
-		{"hypot", "x, y", "the length of the vector (x, y)", numbersTo(2, Float)},
-		{"sin", "a", "the sine of an angle in radians", numbersTo(1, Float)},
-		{"cos", "a", "the cosine of an angle in radians", numbersTo(1, Float)},
-		{"atan2", "y, x", "the direction of the vector (x, y) in radians, from -pi to pi", numbersTo(2, Float)},
+// callInputs declares what a function reads of a robot, apart from the values of its arguments.
+type callInputs struct {
+	kinds view.Kinds // the readings that it uses without an argument for them
+	// needs returns the fields and sectors that must be valid, and whether they are those of the
+	// previous reading. It may be nil.
+	needs func(c *checker, args []node) (needs []view.Need, prev bool)
+}
 
-		{"any", "list, predicate", "true if the predicate holds for at least one element `#`", predicateTo(Bool)},
-		{"all", "list, predicate", "true if the predicate holds for every element", predicateTo(Bool)},
-		{"none", "list, predicate", "true if the predicate holds for no element", predicateTo(Bool)},
-		{"one", "list, predicate", "true if the predicate holds for exactly one element", predicateTo(Bool)},
-		{"count", "list, predicate", "the number of elements that match the predicate", predicateTo(Int)},
-		{"filter", "list, predicate", "the elements that match the predicate", checkFilter},
-		{"map", "list, expression", "the expression's value for each element", checkMap},
-		{"sum", "list", "the sum of the elements, or of an optional second argument evaluated for each", checkSum},
-		{"mean", "list", "the mean", listTo(Float)},
-		{"median", "list", "the median", listTo(Float)},
-		{"min", "list or numbers", "the smallest value", checkExtreme},
-		{"max", "list or numbers", "the largest value", checkExtreme},
-		{"len", "list or string", "the number of elements or characters", checkLen},
-		{"abs", "a", "the absolute value", checkAbs},
-		{"floor", "a", "rounds down", numbersTo(1, Float)},
-		{"ceil", "a", "rounds up", numbersTo(1, Float)},
-		{"round", "a", "rounds to the nearest integer", numbersTo(1, Float)},
-		{"int", "a", "truncates toward zero, or parses a string", checkConvert(Int)},
-		{"float", "a", "converts to a floating-point number", checkConvert(Float)},
-		{"lower", "text", "converts to lower case", textsTo(1, String)},
-		{"upper", "text", "converts to upper case", textsTo(1, String)},
-		{"trim", "text", "removes leading and trailing white space", textsTo(1, String)},
-		{"hasPrefix", "text, prefix", "true if the string starts with the prefix", textsTo(2, Bool)},
-		{"hasSuffix", "text, suffix", "true if the string ends with the suffix", textsTo(2, Bool)},
-	}, slices.Concat(temporalFunctions(), proximityFunctions(), fleetFunctions())...)
+// The inputs of functions.
+var (
+	onlyArguments = &callInputs{}
+	readsPose     = &callInputs{kinds: view.KindPosition.Set() | view.KindPose.Set()}
+	readsFrame    = &callInputs{kinds: view.KindNearest.Set()}
+	readsOdometry = &callInputs{kinds: view.KindPosition.Set(), needs: odometryNeeds}
+	readsSector   = &callInputs{needs: sectorNeeds}
+	readsCorridor = &callInputs{needs: corridorNeeds}
+)
+
+// implementation says how a function is evaluated.
+type implementation struct {
+	// call evaluates it in expr's machine. If it is nil, the function is either built into that
+	// machine, or a lookup.
+	call     operation
+	isLookup bool // its arguments are constant or resolved, so it always has a closure
+	isLoop   bool // it evaluates a predicate for each element
+	isCheap  bool // it takes constant time
+	mayBeNil bool
+
+	// A pure function of one or two numbers also serves closures and constant folding.
+	unary  func(float64) float64
+	binary func(a, b float64) float64
+}
+
+var asLookup = implementation{isLookup: true}
+
+func ofNumber(f func(float64) float64) implementation {
+	call := func(_ *machine, args []any) any { return f(mustNumber(args[0])) }
+	return implementation{call: call, isCheap: true, unary: f}
+}
+
+func ofNumbers(f func(a, b float64) float64) implementation {
+	call := func(_ *machine, args []any) any { return f(mustNumber(args[0]), mustNumber(args[1])) }
+	return implementation{call: call, isCheap: true, binary: f}
+}
+
+// robotFunctions are those about one robot's readings, and mathematics.
+func robotFunctions() []Function {
+	return []Function{
+		{"sector", "laser, from, to", "the nearest range between two bearings in degrees, counter-clockwise; max_range if there is none. Takes laser, sonar, prev.laser or prev.sonar", readsSector, checkSector, implementation{call: runSector}},
+		{"corridor", "laser, w", "the distance along the robot's heading from its origin to the nearest return ahead, within a strip w metres wide, with the mount applied; max_range if there is none. Takes laser or prev.laser", readsCorridor, checkCorridor, implementation{call: runCorridor}},
+		{"distance", "x, y", "the distance from the robot's base to a point in its odometry frame, in m", readsOdometry, numbersTo(2, Float), implementation{call: runDistance, isCheap: true}},
+		{"inside", `"zone"`, "true if the robot's pose is in a zone defined in the broker's configuration", readsPose, checkInside, asLookup},
+		{"topic", `"name"`, "the latest message of a ROS topic, as in topic(\"cmd_vel\").linear.x. A relative name is in the robot's namespace", onlyArguments, checkTopicName, asLookup},
+		{"deg", "a", "converts degrees to radians", onlyArguments, numbersTo(1, Float), ofNumber(radians)},
+		{"angle_diff", "a, b", "a - b in radians, wrapped to between -pi and pi", onlyArguments, numbersTo(2, Float), ofNumbers(angleDiff)},
+		{"sqrt", "a", "the square root; NaN if a is negative", onlyArguments, numbersTo(1, Float), ofNumber(math.Sqrt)},
+		{"exp", "a", "e to the power of a", onlyArguments, numbersTo(1, Float), ofNumber(math.Exp)},
+		{"log", "a", "the natural logarithm; NaN if a is negative", onlyArguments, numbersTo(1, Float), ofNumber(math.Log)},
+		{"hypot", "x, y", "the length of the vector (x, y)", onlyArguments, numbersTo(2, Float), ofNumbers(math.Hypot)},
+		{"sin", "a", "the sine of an angle in radians", onlyArguments, numbersTo(1, Float), ofNumber(math.Sin)},
+		{"cos", "a", "the cosine of an angle in radians", onlyArguments, numbersTo(1, Float), ofNumber(math.Cos)},
+		{"atan2", "y, x", "the direction of the vector (x, y) in radians, from -pi to pi", onlyArguments, numbersTo(2, Float), ofNumbers(math.Atan2)},
+	}
+}
+
+// functions is filled on first use, because the checks in its rows refer to it.
+var functions struct {
+	once   sync.Once
+	list   []Function
+	byName map[string]*Function
+}
+
+// functionTable returns all functions, in the order of the help text. Callers must not change them.
+func functionTable() []Function {
+	functions.once.Do(func() {
+		functions.list = slices.Concat(robotFunctions(), listFunctions(), numberFunctions(), textFunctions(), valueFunctions(),
+			temporalFunctions(), proximityFunctions(), fleetFunctions())
+		functions.byName = map[string]*Function{}
+		for i := range functions.list {
+			functions.byName[functions.list[i].Name] = &functions.list[i]
+		}
+	})
+	return functions.list
 }
 
 // findFunction finds a function by name.
 func findFunction(name string) *Function {
-	table := functionTable()
-	for k := range table {
-		if table[k].Name == name {
-			return &table[k]
-		}
-	}
-	return nil
-}
-
-// ours are the functions that are not the language's own.
-func ours(name string) bool {
-	switch name {
-	case "sector", "corridor", "distance", "inside":
-		return true
-	}
-	return isMath(name)
+	functionTable()
+	return functions.byName[name]
 }
 
 // Radians converts degrees to rad.
@@ -103,4 +134,22 @@ func sectorOf(v view.View, from, to float64) float64 {
 		return v.Sector(from, to)
 	}
 	return math.NaN()
+}
+
+func runSector(m *machine, args []any) any {
+	m.chargeScan(args[0])
+	return sectorOf(args[0].(view.View), mustNumber(args[1]), mustNumber(args[2]))
+}
+
+func sectorNeeds(c *checker, args []node) ([]view.Need, bool) {
+	scan := c.types[args[0]]
+	return []view.Need{view.SectorNeed(scan.kind, c.constantOrNaN(args[1]), c.constantOrNaN(args[2]))}, scan.prev
+}
+
+func runDistance(m *machine, args []any) any {
+	return m.env.Position.Distance(mustNumber(args[0]), mustNumber(args[1]))
+}
+
+func odometryNeeds(*checker, []node) ([]view.Need, bool) {
+	return fieldNeeds(view.KindPosition, "x", "y"), false
 }

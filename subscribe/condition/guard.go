@@ -109,10 +109,20 @@ func (s *signs) take(r rune, text string) {
 	}
 }
 
+// parserConfig is the configuration of expr's parser. It takes any function that expr lacks for a call.
+func parserConfig() *conf.Config {
+	config := conf.CreateNew()
+	config.MaxNodes = MaxNodes
+	return config
+}
+
 // parse parses a text that passed the guard.
 func parse(text string, open int, config *conf.Config) (*parser.Tree, *Error) {
 	tree, err := parser.ParseWithConfig(text, config)
 	if err == nil {
+		if strings.Contains(text, "?.") {
+			removeChains(&tree.Node, map[node]bool{})
+		}
 		return tree, nil
 	}
 	place := placer{text}
@@ -175,14 +185,14 @@ var parseWords = []struct{ has, say string }{
 	{"unclosed comment", "this comment is never closed"},
 	{"invalid char escape", "unknown escape sequence in this string"},
 	{"expected name", "expected a name after the dot"},
-	{"coalesce", "`??` is not available: a condition is tested only when all its readings exist"},
+	{"coalesce", "put `a ?? b` in brackets when another operator follows, as in `(custom.heat ?? 0) > 40`"},
 	{"literal is too large", "this number is too large"},
 	{"integer literal", "this number is too large"},
 	{"hex literal", "this number is too large"},
 	{"binary literal", "this number is too large"},
 	{"octal literal", "this number is too large"},
 	{"float literal", "this number is too large"},
-	{"map key", "maps are not available"},
+	{"map key", "the key of a map must be a name, a string, a number or an expression in brackets"},
 	{"wrap predicate", "expected the end of `{ … }` here"},
 }
 

@@ -18,6 +18,8 @@ func Examples() []Example {
 		{`sector(laser, 150, -150) < 0.3`, "an obstacle is close behind the robot; the sector wraps around at 180 degrees"},
 		{`any(laser.ranges, # < 0.4)`, "some range is below 0.4 m"},
 		{`count(laser.ranges, # < 1) >= 10`, "ten ranges or more are below 1 m"},
+		{`sort(laser.ranges)[5] < 0.8`, "an obstacle is close, ignoring five stray beams"},
+		{`any(1..laser.count-1, abs(laser.ranges[#] - laser.ranges[#-1]) > 1.5)`, "two neighbouring ranges differ, as at a doorway"},
 		{`sonar.nearest in [0, 1, 7] and sonar.min < 0.5`, "one of three sonars detects a close obstacle"},
 		{`position.stall`, "the motors are stalled"},
 		{`nearest.distance < 0.5`, "another robot is closer than 0.5 m"},
@@ -52,7 +54,7 @@ func Help() string {
 	for _, p := range helpParts() {
 		b.WriteString("\n" + p.text)
 	}
-	fmt.Fprintf(&b, helpLimits, DefaultLength, MaxDepth, MaxNodes)
+	fmt.Fprintf(&b, helpLimits, DefaultLength, MaxDepth, MaxNodes, MaxCost, baseSteps, stepsPerInput, maxSteps/1_000_000)
 	return b.String()
 }
 
@@ -66,7 +68,7 @@ func HelpParts() []string {
 }
 
 // HelpOn returns the part of Help of that name, and "" if there is none: of an
-// interface, or one of reading, functions, operators and examples.
+// interface, or one of reading, functions, operators, differences and examples.
 func HelpOn(name string) string {
 	for _, p := range helpParts() {
 		if p.name == name {
@@ -114,6 +116,8 @@ func helpParts() []helpPart {
 	end("functions")
 	b.WriteString(helpOperators)
 	end("operators")
+	writeDifferences(&b)
+	end("differences")
 	b.WriteString("Examples:\n\n")
 	for _, e := range append(Examples(), temporalExamples...) {
 		fmt.Fprintf(&b, "  %s\n      %s\n", e.Condition, e.Meaning)
@@ -174,12 +178,18 @@ To see a condition's errors and warnings, run callboard check --condition.
 
 const helpOperators = `Operators: + - * / % **   < <= > >= == !=   && || ! (and or not)   in   ? :
            contains startsWith endsWith matches (strings)   let name = value; …
-           list[0] list[-1] list[2:5]
+           list[0] list[-1] list[2:5]   1..5 (whole numbers)   list | sum()
+           a ?? default   a?.field   if a { … } else { … }
+Literals:  [1, 2]   {name: 1}   nil
 `
 
 const helpLimits = `
 Limits: %d characters (configurable), %d levels of brackets, and %d names,
-constants, operators and calls. Loops over lists cannot be nested, except over a
-field of a ROS message's element. A condition that fails at run time, for example
-with an index out of range, is false.
+constants, operators and calls, of which %d may be inside loops over lists. A loop
+over a laser's list cannot contain another.
+One evaluation may take %d steps, and %d more for each element of the lists and
+each byte of the ROS messages that it reads, up to %d million. A step is about one
+operator, or one word that is read; it takes up to about 100 ns and 100 bytes.
+A condition that needs more steps fails, as does one with an index out of range.
+It is then false and blind, and the error names the cause.
 `

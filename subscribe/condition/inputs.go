@@ -25,10 +25,14 @@ func (e *Env) inputs() inputs { return inputs(e.Have) | inputs(e.HavePrev)<<32 }
 
 // partial belongs to a condition that can be true although some of its inputs are missing.
 type partial struct {
+	required inputs // it is never true without these
+}
+
+// lazyTerms are the Terms of a condition, which are compiled when one is first unknown.
+type lazyTerms struct {
 	compiler *Compiler
 	root     part
-	required inputs                // it is never true without these
-	terms    atomic.Pointer[Terms] // compiled when an input is first missing
+	terms    atomic.Pointer[Terms]
 }
 
 // Partial reports whether the condition can be true although an interface that it names
@@ -76,7 +80,7 @@ func (c *Compiler) findPartial(k *checker, p *Program, n node, condition bool) {
 	}
 	needs := requirements{k, map[node][2]inputs{}}.of(n)
 	if needs[1]&all != all || either && needs[0]&all != all || k.fleet.found || len(k.topic.named) > 0 {
-		p.partial = &partial{compiler: c, root: k.within, required: needs[1] & all}
+		p.partial = &partial{required: needs[1] & all}
 	}
 }
 
@@ -176,16 +180,10 @@ func (r requirements) named(term node) (all inputs) {
 		if r.types[n].base == baseView {
 			views = append(views, n)
 		}
-		if k, ok := n.(*ast.CallNode); ok {
-			switch name := k.Callee.String(); {
-			case name == "age":
-				aged[k.Arguments[0]] = true
-			case name == "inside" || name == "moved":
-				all |= inputs(view.KindPosition.Set() | view.KindPose.Set())
-			case replacedArgument(k.Arguments) != nil:
-				all |= inputs(view.KindNearest.Set())
-			case implicitViews[name] != "":
-				all |= inputs(findInterface(implicitViews[name]).Kind.Set())
+		if f, args := calledFunction(n); f != nil {
+			all |= inputs(f.reads.kinds)
+			if f.Name == "age" {
+				aged[args[0]] = true
 			}
 		}
 	})

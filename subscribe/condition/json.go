@@ -1,7 +1,10 @@
 package condition
 
 import (
+	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 
 	"callboard/subscribe/view"
@@ -28,6 +31,12 @@ func appendAny(dst []byte, v any) []byte {
 		return view.AppendText(dst, v)
 	}
 	list := reflect.ValueOf(v)
+	if list.Kind() == reflect.Map {
+		return appendMap(dst, list)
+	}
+	if list.CanUint() {
+		return strconv.AppendUint(dst, list.Uint(), 10)
+	}
 	if list.Kind() != reflect.Slice {
 		return append(dst, "null"...)
 	}
@@ -39,6 +48,23 @@ func appendAny(dst []byte, v any) []byte {
 		dst = appendAny(dst, list.Index(i).Interface())
 	}
 	return append(dst, ']')
+}
+
+// appendMap appends an object with sorted keys.
+func appendMap(dst []byte, m reflect.Value) []byte {
+	members := map[string]any{}
+	for key, value := range m.Seq2() {
+		members[fmt.Sprint(key)] = value.Interface()
+	}
+	dst = append(dst, '{')
+	for i, key := range slices.Sorted(maps.Keys(members)) {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(view.AppendString(dst, key), ':')
+		dst = appendAny(dst, members[key])
+	}
+	return append(dst, '}')
 }
 
 // JSONSchema returns the JSON Schema of what an expression selects. That of a text which

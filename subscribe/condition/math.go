@@ -23,24 +23,19 @@ func findConstant(name string) *namedConstant {
 	return nil
 }
 
-// The pure functions of one and of two numbers. Closures, expr's machine and
-// constant folding all use these tables.
-var (
-	unaryMath  = map[string]func(float64) float64{"deg": radians, "sqrt": math.Sqrt, "sin": math.Sin, "cos": math.Cos}
-	binaryMath = map[string]func(a, b float64) float64{"angle_diff": angleDiff, "hypot": math.Hypot, "atan2": math.Atan2}
-)
+func isMath(name string) bool {
+	f := findFunction(name)
+	return f != nil && (f.run.unary != nil || f.run.binary != nil)
+}
 
-func isMath(name string) bool { return unaryMath[name] != nil || binaryMath[name] != nil }
-
-// mathCall builds a call of a pure function. It returns nil for other names.
+// mathCall builds a call of a pure function.
 func mathCall(name string, args []floatFunc) floatFunc {
-	if f := unaryMath[name]; f != nil {
-		x := args[0]
+	run := findFunction(name).run
+	x := args[0]
+	if f := run.unary; f != nil {
 		return func(e *Env) float64 { return f(x(e)) }
 	}
-	if f := binaryMath[name]; f != nil {
-		x, y := args[0], args[1]
-		return func(e *Env) float64 { return f(x(e), y(e)) }
-	}
-	return nil
+	f := run.binary
+	y := args[1]
+	return func(e *Env) float64 { return f(x(e), y(e)) }
 }

@@ -14,8 +14,9 @@ import (
 // Need is a field or sector that an expression reads.
 type Need struct {
 	view.Need
-	prev    bool // of the previous reading
-	sampled bool // by a temporal function
+	prev     bool // of the previous reading
+	sampled  bool // by a temporal function
+	optional bool // a field of custom that has a default
 }
 
 // Needs returns the fields and sectors that the expression reads. Callers must not change them.
@@ -81,7 +82,7 @@ func (c *checker) findNeeds(root node) (all []Need) {
 				return
 			}
 			for _, operand := range []node{n.Left, n.Right} {
-				anyType[operand] = c.custom.nodes[n.Left] != "" && c.custom.nodes[n.Right] != ""
+				anyType[operand] = c.isRequiredField(n.Left) && c.isRequiredField(n.Right)
 				nanTest[operand] = c.custom.nodes[operand] == "" && n.Left.String() == n.Right.String()
 			}
 		}
@@ -92,7 +93,7 @@ func (c *checker) findNeeds(root node) (all []Need) {
 			if index, ok := element[n]; ok {
 				one.Narrow(index)
 			}
-			need := Need{one, prev, sampled[n]}
+			need := Need{one, prev, sampled[n], c.custom.optional[n]}
 			if !slices.Contains(all, need) && (!nanTest[n] || one.IsScan()) {
 				all = append(all, need)
 			}
@@ -117,14 +118,8 @@ func (c *checker) needsOf(n node, anyType bool) (needs []view.Need, prev bool) {
 			return fieldNeeds(owner.kind, name.Value), owner.prev
 		}
 	case *ast.CallNode:
-		switch n.Callee.String() {
-		case "distance":
-			return fieldNeeds(view.KindPosition, "x", "y"), false
-		case "corridor":
-			return fieldNeeds(view.KindLaser, "front"), c.types[n.Arguments[0]].prev
-		case "sector":
-			scan := c.types[n.Arguments[0]]
-			return []view.Need{view.SectorNeed(scan.kind, c.constantOrNaN(n.Arguments[1]), c.constantOrNaN(n.Arguments[2]))}, scan.prev
+		if f, args := calledFunction(n); f != nil && f.reads.needs != nil {
+			return f.reads.needs(c, args)
 		}
 	}
 	return nil, false
@@ -172,7 +167,7 @@ func (e *Env) lackOf(n *Need) Lack {
 		return Lack{}
 	}
 	switch finding := n.Check(e.stateOf(n)); {
-	case finding == view.Valid, finding == view.Invalid && n.sampled:
+	case finding == view.Valid, finding == view.Elsewhere && n.optional, finding == view.Invalid && n.sampled:
 		return Lack{}
 	case finding == view.Invalid && e.Devices != nil && n.IsScan() && n.LacksDirection(e.stateOf(n)):
 		return Unmounted(e.Devices.NameOf(n.Kind))

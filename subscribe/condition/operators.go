@@ -11,10 +11,14 @@ func (c *checker) unary(n *ast.UnaryNode) (Type, *Error) {
 	}
 	switch n.Operator {
 	case "!", "not":
-		if t = c.coerce(n.Node, Bool); t != Bool {
+		if t = c.coerce(n.Node, Bool); !t.mayBe(Bool) {
 			return t, c.wrong(n, "%s takes true or false, got %s", quoted(n.Operator), t)
 		}
+		return Bool, nil
 	default:
+		if t == anyValue {
+			return Float, nil
+		}
 		if !t.number() {
 			return t, c.wrong(n, "%s takes a number, got %s", quoted(n.Operator), t)
 		}
@@ -22,26 +26,7 @@ func (c *checker) unary(n *ast.UnaryNode) (Type, *Error) {
 	return t, nil
 }
 
-// asCount makes gps.num_sats an integer. It is a float only so that it can be NaN.
-func asCount(n node) node {
-	if member, ok := n.(*ast.MemberNode); !ok || member.String() != "gps.num_sats" && member.String() != "prev.gps.num_sats" {
-		return n
-	}
-	count := &ast.BuiltinNode{Name: "int", Arguments: []node{n}}
-	count.SetLocation(n.Location())
-	return count
-}
-
 func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
-	switch n.Operator {
-	case "..":
-		return Type{}, c.wrong(n, "`..` is not available: compare with both ends, as in `0.5 < laser.min && laser.min < 1`")
-	case "??":
-		return Type{}, c.wrong(n, "`??` is not available: a condition is tested only when all its readings exist")
-	case "%":
-		n.Left = asCount(n.Left)
-		n.Right = asCount(n.Right)
-	}
 	l, err := c.value(n.Left)
 	if err != nil {
 		return l, err
@@ -50,23 +35,30 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 	if err != nil {
 		return r, err
 	}
-	if c.compareParts(n) {
+	switch {
+	case n.Operator == "??":
+		return c.withDefault(n)
+	case n.Operator == "%" || n.Operator == "..":
+		return c.integerOperator(n)
+	case c.compareParts(n):
 		return Bool, nil
 	}
+	c.noteNilTest(n)
 	c.typePartOperands(n)
 	l, r = c.coerceOperands(n, c.types[n.Left], c.types[n.Right])
 	mismatch := func(takes string) (Type, *Error) {
 		return Type{}, c.wrong(n, "%s takes %s; left is %s, right is %s", quoted(n.Operator), takes, l, r)
 	}
-	numbers, texts := l.number() && r.number(), l == String && r == String
+	numbers := l.mayBeNumber() && r.mayBeNumber()
+	texts := l.mayBe(String) && r.mayBe(String)
 	switch n.Operator {
 	case "&&", "||", "and", "or":
-		if l != Bool || r != Bool {
+		if !l.mayBe(Bool) || !r.mayBe(Bool) {
 			return mismatch("true or false on both sides")
 		}
 		return Bool, nil
 	case "==", "!=":
-		if !numbers && !texts && !(l == Bool && r == Bool) {
+		if !l.mayBe(r) {
 			return mismatch("two numbers, two strings or two booleans")
 		}
 		return Bool, nil
@@ -76,6 +68,9 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 		}
 		return Bool, nil
 	case "+":
+		if texts && numbers {
+			return anyValue, nil
+		}
 		if texts {
 			return String, nil
 		}
@@ -93,14 +88,6 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 			return mismatch("two numbers")
 		}
 		return Float, nil
-	case "%":
-		if l != Int || r != Int {
-			return Type{}, c.wrong(n, "`%%` takes two integers; left is %s, right is %s", l.precise(), r.precise())
-		}
-		if i, ok := fixedInt(n.Right); ok && i == 0 {
-			return Type{}, c.wrong(n.Right, "division by zero")
-		}
-		return Int, nil
 	case "in":
 		return c.in(n, l, r)
 	case "contains", "startsWith", "endsWith":
@@ -112,6 +99,46 @@ func (c *checker) binary(n *ast.BinaryNode) (Type, *Error) {
 		return c.matches(n, l, r)
 	}
 	return Type{}, c.wrong(n, "the operator %s is not available", quoted(n.Operator))
+}
+
+// integerOperator checks % and .., whose operands are checked.
+func (c *checker) integerOperator(n *ast.BinaryNode) (Type, *Error) {
+	if !c.useAsInteger(n.Left) || !c.useAsInteger(n.Right) {
+		hint := ""
+		if n.Operator == ".." {
+			hint = ". For an interval, write `0.5 <= x <= 1.5`"
+		}
+		return Type{}, c.wrong(n, "%s takes two integers; left is %s, right is %s%s", quoted(n.Operator), c.types[n.Left].precise(), c.types[n.Right].precise(), hint)
+	}
+	if n.Operator == ".." {
+		return list(Int), nil
+	}
+	if i, ok := fixedInt(n.Right); ok && i == 0 {
+		return Type{}, c.wrong(n.Right, "division by zero")
+	}
+	return Int, nil
+}
+
+// withDefault checks a ?? b, whose operands are checked.
+func (c *checker) withDefault(n *ast.BinaryNode) (Type, *Error) {
+	c.allowAbsence(n.Left)
+	left := c.coerce(n.Left, c.types[n.Right])
+	right := c.coerce(n.Right, left)
+	t, ok := commonType(left, right)
+	if !ok {
+		return t, c.wrong(n, "the default after `??` is %s, but the value is %s; put `a ?? b` in brackets inside a comparison", right, left)
+	}
+	return t, nil
+}
+
+// noteNilTest lets a field of custom be absent if it is compared with nil.
+func (c *checker) noteNilTest(n *ast.BinaryNode) {
+	if _, isNil := n.Right.(*ast.NilNode); isNil {
+		c.allowAbsence(n.Left)
+	}
+	if _, isNil := n.Left.(*ast.NilNode); isNil {
+		c.allowAbsence(n.Right)
+	}
 }
 
 // fixedInt returns the value of a whole number that no reading changes.
@@ -148,31 +175,28 @@ func fixedInt(n node) (int, bool) {
 }
 
 func (c *checker) in(n *ast.BinaryNode, l, r Type) (Type, *Error) {
-	if r.base != baseList {
-		return Type{}, c.wrong(n, "`in` takes a list on its right, got %s", r)
+	if r.mayBe(anyMap) {
+		return Bool, nil
 	}
-	e := r.element()
-	if e.base != baseNone && !(e == l || e.number() && l.number()) {
+	if r.base != baseList {
+		return Type{}, c.wrong(n, "`in` takes a list or a map on its right, got %s", r)
+	}
+	if !r.element().mayBe(l) {
 		return Type{}, c.wrong(n, "`in` cannot search for %s in %s", l, r)
 	}
-	if _, ok := n.Right.(*ast.ArrayNode); !ok {
-		if err := c.loopOver(n.Right, n, 1); err != nil {
-			return Type{}, err
-		}
+	if _, isLiteral := n.Right.(*ast.ArrayNode); !isLiteral && rangeOf(n.Right) == nil {
+		return Bool, c.loop(n, 1)
 	}
 	return Bool, nil
 }
 
 func (c *checker) matches(n *ast.BinaryNode, l, r Type) (Type, *Error) {
-	if l != String || r != String {
+	if !l.mayBe(String) || !r.mayBe(String) {
 		return Type{}, c.wrong(n, "`matches` takes a string and a pattern; left is %s, right is %s", l, r)
 	}
 	pattern, ok := n.Right.(*ast.StringNode)
 	if !ok {
-		return Type{}, c.wrong(n.Right, "the pattern of `matches` is not constant; expected a string in quotes")
-	}
-	if c.predicate {
-		return Type{}, c.costly(n, "`matches` is too expensive to use in a loop over a list")
+		return Bool, nil // it is checked at run time
 	}
 	const maxPatterns = 4 // each takes a while to compile
 	if c.patterns++; c.patterns > maxPatterns {
@@ -189,7 +213,7 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 	if err != nil {
 		return cond, err
 	}
-	if c.coerce(n.Cond, Bool) != Bool {
+	if !c.coerce(n.Cond, Bool).mayBe(Bool) {
 		return cond, c.wrong(n.Cond, "the test of a conditional is %s; expected true or false", cond)
 	}
 	a, err := c.value(n.Exp1)
@@ -197,36 +221,37 @@ func (c *checker) conditional(n *ast.ConditionalNode) (Type, *Error) {
 		return a, err
 	}
 	b, err := c.value(n.Exp2)
-	a, b = c.coerce(n.Exp1, b), c.coerce(n.Exp2, a)
-	switch {
-	case err != nil:
+	if err != nil {
 		return b, err
-	case a == b:
-		return a, nil
-	case a.number() && b.number():
-		return Float, nil
+	}
+	a = c.coerce(n.Exp1, b)
+	b = c.coerce(n.Exp2, a)
+	if t, ok := commonType(a, b); ok {
+		return t, nil
 	}
 	return b, c.wrong(n.Exp2, "the branches have different types: one is %s, the other %s", a, b)
 }
 
 func (c *checker) array(n *ast.ArrayNode) (Type, *Error) {
-	var elem Type
+	untypedAs := Float
 	for _, e := range n.Nodes {
 		t, err := c.value(e)
 		if err != nil {
 			return t, err
 		}
-		switch {
-		case t.base == baseList:
-			return t, c.wrong(e, "nested lists are not available")
-		case elem.base == baseNone:
-			elem = t
-		case elem == t:
-		case elem.number() && t.number():
-			elem = Float
-		default:
-			return t, c.wrong(e, "the list has %s and %s; expected elements of one type", elem, t)
+		if !t.number() {
+			untypedAs = t
 		}
 	}
-	return list(elem), nil
+	return c.coerceElements(n, untypedAs), nil
+}
+
+// coerceElements is coerce for each element of a checked list. It returns the type of the list.
+func (c *checker) coerceElements(n *ast.ArrayNode, want Type) Type {
+	t := list(Type{})
+	for _, e := range n.Nodes {
+		t, _ = commonType(t, list(c.coerce(e, want)))
+	}
+	c.types[n] = t
+	return t
 }

@@ -17,6 +17,8 @@ type Plan struct {
 	Exact bool
 	// Guards: if it is true, these are met too, of values of the schema.
 	Guards []Access
+	// IsExpensive: computing the value of the accesses may cost as much as the whole condition.
+	IsExpensive bool
 }
 
 // MaxGuards is how many guards a plan has at the most.
@@ -57,6 +59,9 @@ func (p *Program) Plan(robot string, known bool) Plan {
 	if start == endFalse {
 		return Plan{Never: true}
 	}
+	if start < endTrue && p.tests[start].mayFail {
+		return pl.planFirstTest(&p.tests[start])
+	}
 	if math.IsInf(pl.cut(start), 1) {
 		return Plan{}
 	}
@@ -69,6 +74,22 @@ func (p *Program) Plan(robot string, known bool) Plan {
 	if !out.Exact {
 		out.Guards = pl.guards(start, out.Accesses)
 	}
+	return out
+}
+
+// planFirstTest plans a condition that begins with a test that may fail. No later test can be
+// used, since the failure would go unreported. A value that fails is NaN for the index.
+func (pl *planner) planFirstTest(t *test) (out Plan) {
+	needsTrue := pl.next(t.no) == endFalse
+	needsFalse := pl.next(t.yes) == endFalse
+	if t.kind != testSpan || needsTrue == needsFalse {
+		return Plan{}
+	}
+	out.Accesses = appendAccess(nil, t, needsTrue)
+	for i := range out.Accesses {
+		out.Accesses[i].NaN = true
+	}
+	out.IsExpensive = true
 	return out
 }
 
@@ -102,7 +123,7 @@ func (pl *planner) without(at, test uint8, seen *[maxTests]bool) bool {
 	}
 	seen[at] = true
 	t := &pl.program.tests[at]
-	return at != test && pl.without(pl.next(t.yes), test, seen) || pl.without(pl.next(t.no), test, seen)
+	return t.mayFail || at != test && pl.without(pl.next(t.yes), test, seen) || pl.without(pl.next(t.no), test, seen)
 }
 
 func (p *Program) needsOnly(v *Value) bool { return v.now == p.needs && v.prev == p.prev }
@@ -127,6 +148,9 @@ func (pl *planner) cut(at uint8) float64 {
 		if at == endFalse {
 			return 0
 		}
+		return impossible
+	}
+	if pl.program.tests[at].mayFail { // its failure must be reported, whatever follows
 		return impossible
 	}
 	if pl.cuts[at] == 0 {

@@ -28,7 +28,7 @@ func TestSameAsExpr(t *testing.T) {
 			return
 		}
 		accepted++
-		if p.expr == nil {
+		if !p.mayFail {
 			closures++
 		}
 		e := drawEnv(t, text)

@@ -10,28 +10,16 @@ import (
 
 func proximityFunctions() []Function {
 	return []Function{
-		{"neighbours", `r, "pattern"`, "the number of other robots within r metres; the optional pattern selects them by name. Tested once a tick, like nearest", acrossRobots(checkNeighbours)},
-		{"neighbors", `r, "pattern"`, "another spelling of neighbours", acrossRobots(checkNeighbours)},
-		{"distance_to", `"robot"`, "the distance to that robot in m, or to the nearest other that matches a pattern; NaN if there is none. Tested once a tick", acrossRobots(textsTo(1, Float))},
-		{"occupancy", `"zone"`, "the number of robots in the zone, including this one. Tested once a tick", acrossRobots(checkOccupancy)},
+		{"neighbours", `r, "pattern"`, "the number of other robots within r metres; the optional pattern selects them by name. Tested once a tick, like nearest", readsFrame, checkNeighbours, implementation{call: runNeighbours}},
+		{"neighbors", `r, "pattern"`, "another spelling of neighbours", readsFrame, checkNeighbours, implementation{call: runNeighbours}},
+		{"distance_to", `"robot"`, "the distance to that robot in m, or to the nearest other that matches a pattern; NaN if there is none. Tested once a tick", readsFrame, takes(Float, 1, String), implementation{call: runDistanceTo}},
+		{"occupancy", `"zone"`, "the number of robots in the zone, including this one. Tested once a tick", readsFrame, checkOccupancy, asLookup},
 	}
 }
 
 // UsesProximity reports whether the expression uses nearest, neighbours, distance_to,
 // occupancy or a fleet function. Such a condition is tested on ticks only.
 func (p *Program) UsesProximity() bool { return p.Mentioned().Has(view.KindNearest.Set()) }
-
-// acrossRobots wraps the check of a function that reads the tick's frame.
-func acrossRobots(check func(*checker, call) (Type, *Error)) func(*checker, call) (Type, *Error) {
-	return func(c *checker, k call) (Type, *Error) {
-		if c.predicate {
-			return Type{}, c.costly(k.node, "%s is too expensive to use in a loop over a list: name its value with `let`", quoted(k.name))
-		}
-		c.named |= view.KindNearest.Set()
-		c.needs |= view.KindNearest.Set()
-		return check(c, k)
-	}
-}
 
 func checkNeighbours(c *checker, k call) (Type, *Error) {
 	if err := c.arity(k, 1, 2); err != nil {
@@ -101,20 +89,13 @@ func (b *builder) distanceTo(n *ast.CallNode) floatFunc {
 	return nil
 }
 
-// addProximity declares the functions to expr. Their first argument is implicit.
-func (c *Compiler) addProximity(add func(name string, fn func(...any) (any, error), types ...any)) {
-	for _, name := range []string{"neighbours", "neighbors"} {
-		add(name, func(a ...any) (any, error) {
-			if len(a) == 3 {
-				return neighboursMatching(a[0].(*view.Nearest), toFloat(a[1]), a[2].(string)), nil
-			}
-			return neighbours(a[0].(*view.Nearest), toFloat(a[1])), nil
-		}, (func(*view.Nearest, any) int)(nil), (func(*view.Nearest, any, string) int)(nil))
+func runNeighbours(m *machine, args []any) any {
+	if len(args) == 2 {
+		return neighboursMatching(m.env.Nearest, mustNumber(args[0]), must(asText(args[1])))
 	}
-	add("distance_to", func(a ...any) (any, error) {
-		return distanceTo(a[0].(*view.Nearest), a[1].(string)), nil
-	}, (func(*view.Nearest, string) float64)(nil))
-	add("occupancy", func(a ...any) (any, error) {
-		return occupancy(a[0].(*view.Nearest), c.zones.Load().byName[a[1].(string)]), nil
-	}, (func(*view.Nearest, string) int)(nil))
+	return neighbours(m.env.Nearest, mustNumber(args[0]))
+}
+
+func runDistanceTo(m *machine, args []any) any {
+	return distanceTo(m.env.Nearest, must(asText(args[0])))
 }

@@ -57,7 +57,7 @@ func (l *linter) infer(n node) quantity {
 		return combine(n.Operator, l.known[n.Left], l.known[n.Right])
 	case *ast.BuiltinNode:
 		switch n.Name {
-		case "abs", "min", "max", "mean", "median", "filter", "float", "round", "floor", "ceil":
+		case "abs", "min", "max", "mean", "median", "filter", "sort", "reverse", "take", "first", "last", "find", "findLast", "get", "float", "round", "floor", "ceil":
 			if q := l.known[n.Arguments[0]]; !q.fixed {
 				return q
 			}

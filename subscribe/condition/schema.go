@@ -102,14 +102,8 @@ func findVariable(name string) *Variable {
 // refused are names of the language that conditions do not have, and why.
 var refused = map[string]string{
 	"$env":     "use a field directly, such as `laser.min`",
-	"get":      "use the field directly, such as `laser.min` or `laser.ranges[0]`",
 	"now":      "use `time`, the timestamp of the reading",
 	"date":     "use `time`, the timestamp of the reading",
 	"duration": "times are numbers, in seconds",
 	"timezone": "times are numbers, in seconds",
-	"reduce":   "use `sum`, `count`, `any` or `all`",
-	"first":    "write `laser.ranges[0]`",
-	"last":     "write `laser.ranges[-1]`",
-	"find":     "use `any`, or `count`",
-	"nil":      "a condition is tested only when all its readings exist",
 }

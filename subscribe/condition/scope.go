@@ -33,6 +33,9 @@ func (c *checker) bind(id node, value *node) {
 	c.bound[id] = value
 }
 
+// localPrefix begins the name of a local in a resolved tree.
+const localPrefix = "let "
+
 // resolver rewrites a checked tree so that later stages need not track scopes.
 // Locals get names that cannot collide with the schema's, and named constants
 // become literals.
@@ -41,17 +44,16 @@ type resolver struct{ *checker }
 // Visit rewrites one node. Chained comparisons share nodes, so it may see a
 // node twice.
 func (r resolver) Visit(at *node) {
-	const prefix = "let "
 	r.resolveCustom(at)
 	switch n := (*at).(type) {
 	case *ast.VariableDeclaratorNode:
-		n.Name = prefix + strings.TrimPrefix(n.Name, prefix)
+		n.Name = localPrefix + strings.TrimPrefix(n.Name, localPrefix)
 	case *ast.CallNode:
 		r.resolveFleet(n)
 		r.resolveTemporal(n)
 	case *ast.IdentifierNode:
 		if r.bound[n] != nil {
-			n.Value = prefix + strings.TrimPrefix(n.Value, prefix)
+			n.Value = localPrefix + strings.TrimPrefix(n.Value, localPrefix)
 		} else if k := findConstant(n.Value); k != nil {
 			ast.Patch(at, &ast.FloatNode{Value: k.value})
 			r.types[*at] = Float

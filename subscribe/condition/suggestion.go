@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/player"
+	"callboard/subscribe/view"
+
 	"github.com/expr-lang/expr/ast"
 )
 
@@ -50,6 +53,65 @@ func (c *checker) unknownOwner(n *ast.MemberNode, err *Error) *Error {
 		return err
 	}
 	return c.wrong(id, "unknown name %s%s", quoted(id.Value), suggest(kind+"."+name))
+}
+
+// playerFields maps the names in Player's messages and client libraries to fields, by interface.
+var playerFields = map[string]map[string]string{
+	"position": {
+		"pos": "x", "px": "x", "py": "y", "pz": "z", "pa": "yaw", "pyaw": "yaw", "proll": "roll", "ppitch": "pitch",
+		"pos.px": "x", "pos.py": "y", "pos.pz": "z", "pos.pa": "yaw", "pos.pyaw": "yaw", "pos.proll": "roll", "pos.ppitch": "pitch",
+		"vel": "vx", "va": "vyaw", "vel.px": "vx", "vel.py": "vy", "vel.pz": "vz", "vel.pa": "vyaw", "vel.pyaw": "vyaw",
+		"vel.proll": "vroll", "vel.ppitch": "vpitch",
+	},
+	"laser": {
+		"scan": "ranges", "ranges_count": "count", "scan_count": "count", "intensity": "intensities", "min_angle": "angle_min",
+		"max_angle": "angle_max", "scan_start": "angle_min", "scan_res": "resolution", "angular_res": "resolution",
+		"min_left": "left", "min_right": "right",
+	},
+	"sonar":      {"scan": "ranges", "ranges_count": "count", "scan_count": "count"},
+	"ir":         {"ranges_count": "count"},
+	"bumper":     {"bumpers_count": "count", "bumper_count": "count"},
+	"fiducial":   {"fiducials": "ids", "fiducials_count": "count"},
+	"blobfinder": {"blobs_count": "count"},
+	"power":      {"charge": "volts"},
+	"gps":        {"lat": "latitude", "lon": "longitude", "alt": "altitude", "sat_count": "num_sats"},
+	"imu":        {"pose": "yaw", "pose.proll": "roll", "pose.ppitch": "pitch", "pose.pyaw": "yaw"},
+}
+
+// fieldSuggestion ends the message about a field that an interface lacks.
+func fieldSuggestion(i *Interface, name string) string {
+	if field := playerFields[i.Name()][name]; field != "" {
+		return suggest(field)
+	}
+	return didYouMean(name, attributeNames(i))
+}
+
+// playerName improves the error about a path with Player's names, such as position2d.pos.px.
+func (c *checker) playerName(n *ast.MemberNode, err *Error) *Error {
+	path, isPrevious := strings.CutPrefix(n.String(), "prev.")
+	owner, name, _ := strings.Cut(path, ".")
+	kind := owner
+	if interf, ok := player.ParseInterface(owner); ok && findInterface(owner) == nil {
+		kind = firstKindOf(interf)
+	}
+	field := playerFields[kind][name]
+	if field == "" {
+		return err
+	}
+	message, _, _ := strings.Cut(err.Message, ": ")
+	better := *err
+	better.Message = message + suggest(attributeKey(kind, field, isPrevious))
+	return &better
+}
+
+// firstKindOf returns the name that conditions use for one of Player's interfaces, or "".
+func firstKindOf(interf player.Interface) string {
+	for k := range view.Kind(view.NumKinds) {
+		if slices.Contains(k.Interfaces(), interf) {
+			return k.String()
+		}
+	}
+	return ""
 }
 
 // methodCall explains a call such as `prev.inside("dock")` or `laser.min()`.

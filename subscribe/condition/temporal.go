@@ -101,18 +101,12 @@ func (p *Program) sample(m *Machine, e *Env) (float64, error) {
 	if err := p.ZoneError(); err != nil {
 		return math.NaN(), err
 	}
-	if p.past.number != nil {
-		e.failure.failed = false
-		if v := p.past.number(e); !e.failure.failed {
-			return v, nil
-		}
-		return math.NaN(), &e.failure
-	}
-	v, err := p.expr.run(m, e)
-	if err != nil {
+	e.begin(p.meteredInputs())
+	v := p.past.number(e)
+	if err := e.finish(); err != nil {
 		return math.NaN(), err
 	}
-	return toFloat(v), nil
+	return v, nil
 }
 
 // compileOperators adds the operators of a text's calls to its program.
@@ -186,15 +180,4 @@ func recalled(n node) (operator int, ok bool) {
 		}
 	}
 	return 0, false
-}
-
-// addRecall declares the lookups to expr.
-func addRecall(add func(name string, fn func(...any) (any, error), types ...any)) {
-	value := func(a []any) float64 {
-		e := a[0].(*Env)
-		return e.History.Value(a[1].(int), e)
-	}
-	add(recallName(Bool), func(a ...any) (any, error) { return value(a) != 0, nil }, (func(any, int) bool)(nil))
-	add(recallName(Int), func(a ...any) (any, error) { return int(value(a)), nil }, (func(any, int) int)(nil))
-	add(recallName(Float), func(a ...any) (any, error) { return value(a), nil }, (func(any, int) float64)(nil))
 }

@@ -19,17 +19,17 @@ const assumedRate = 10
 
 func temporalFunctions() []Function {
 	return []Function{
-		{"avg_over", "x, T", "the mean of x over the last T seconds; NaN until T seconds of history exist", checkWindow(temporal.Avg, Float, Float)},
-		{"min_over", "x, T", "the smallest x in the last T seconds; NaN until T seconds of history exist", checkWindow(temporal.Min, Float, Float)},
-		{"max_over", "x, T", "the largest x in the last T seconds; NaN until T seconds of history exist", checkWindow(temporal.Max, Float, Float)},
-		{"delta", "x, T", "x now minus x at the latest sample at least T seconds old; NaN if there is none", checkWindow(temporal.Delta, Float, Float)},
-		{"moved", "T", "the straight distance in m from the pose T seconds ago; NaN until T seconds of history exist", checkMoved},
-		{"count_over", "p, T", "the number of samples in the last T seconds at which p was true", checkWindow(temporal.Count, Bool, Int)},
-		{"once", "p, a, b", "true if p held at some sample between a and b seconds ago. A single bound is b; with none, all history counts", checkPast(temporal.Once, 1)},
-		{"historically", "p, a, b", "true if p held at every sample between a and b seconds ago, or there is none. Bounds as in once", checkPast(temporal.Historically, 1)},
-		{"since", "p, q, a, b", "true if q held at some sample between a and b seconds ago, and p at every later one. Bounds as in once", checkPast(temporal.Since, 2)},
-		{"elapsed", "p", "the seconds since p last held; 0 while it holds, NaN if it never has", checkElapsed},
-		{"age", "laser", "the seconds since the latest reading of an interface or topic, or since history began. Every reading of the robot tests it", checkAge},
+		{"avg_over", "x, T", "the mean of x over the last T seconds; NaN until T seconds of history exist", onlyArguments, checkWindow(temporal.Avg, Float, Float), asLookup},
+		{"min_over", "x, T", "the smallest x in the last T seconds; NaN until T seconds of history exist", onlyArguments, checkWindow(temporal.Min, Float, Float), asLookup},
+		{"max_over", "x, T", "the largest x in the last T seconds; NaN until T seconds of history exist", onlyArguments, checkWindow(temporal.Max, Float, Float), asLookup},
+		{"delta", "x, T", "x now minus x at the latest sample at least T seconds old; NaN if there is none", onlyArguments, checkWindow(temporal.Delta, Float, Float), asLookup},
+		{"moved", "T", "the straight distance in m from the pose T seconds ago; NaN until T seconds of history exist", readsPose, checkMoved, asLookup},
+		{"count_over", "p, T", "the number of samples in the last T seconds at which p was true", onlyArguments, checkWindow(temporal.Count, Bool, Int), asLookup},
+		{"once", "p, a, b", "true if p held at some sample between a and b seconds ago. A single bound is b; with none, all history counts", onlyArguments, checkPast(temporal.Once, 1), asLookup},
+		{"historically", "p, a, b", "true if p held at every sample between a and b seconds ago, or there is none. Bounds as in once", onlyArguments, checkPast(temporal.Historically, 1), asLookup},
+		{"since", "p, q, a, b", "true if q held at some sample between a and b seconds ago, and p at every later one. Bounds as in once", onlyArguments, checkPast(temporal.Since, 2), asLookup},
+		{"elapsed", "p", "the seconds since p last held; 0 while it holds, NaN if it never has", onlyArguments, checkElapsed, asLookup},
+		{"age", "laser", "the seconds since the latest reading of an interface or topic, or since history began. Every reading of the robot tests it", onlyArguments, checkAge, asLookup},
 	}
 }
 
@@ -72,8 +72,6 @@ func checkMoved(c *checker, k call) (Type, *Error) {
 	if err := c.arity(k, 1, 1); err != nil {
 		return Float, err
 	}
-	c.position()
-	c.named |= view.KindPose.Set()
 	return Float, c.temporalCall(k, temporal.Moved, 0, Float)
 }
 
@@ -114,10 +112,10 @@ func (c *checker) temporalCall(k call, f temporal.Function, sampled int, of Type
 		what, is = "true or false, such as `laser.min < 1`", func(t Type) bool { return t == Bool }
 	}
 	// Arguments are evaluated once a reading, outside any surrounding loop.
-	predicate, element, source := c.predicate, c.element, c.source
-	c.predicate = false
+	outer := c.loopScope
+	c.loopScope = loopScope{}
 	err := c.all(call{k.node, k.name, k.args[:sampled]}, what, is)
-	c.predicate, c.element, c.source = predicate, element, source
+	c.loopScope = outer
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"errors"
 	"slices"
 
 	"callboard/subscribe/view"
@@ -167,10 +168,10 @@ func (c *checker) describe(t *termNode, term node) {
 		if i := callAt(c.calls, k.Callee.Location().From); i >= 0 {
 			t.operators, t.names = append(t.operators, i), append(t.names, name)
 		}
-		switch {
+		switch f := findFunction(name); {
 		case name == "distance_to":
 			t.others, t.targets = append(t.others, pattern(k, 0)), append(t.targets, pattern(k, 0))
-		case implicitViews[name] == "nearest":
+		case f != nil && f.reads == readsFrame && replacedArgument(k.Arguments) == nil:
 			t.others = append(t.others, pattern(k, 1))
 		}
 	})
@@ -188,6 +189,7 @@ type evaluation struct {
 	values    [MaxNodes + 1]truth
 	blame     [MaxNodes + 1]uint8 // the term that makes a node unknown
 	err       error
+	emptyList error // why a term is unknown although it has its inputs
 
 	lackedValue bool // with absent: a fleet function had none
 }
@@ -245,6 +247,10 @@ func (v *evaluation) term(n *termNode) truth {
 		return n.decideThreshold(e)
 	}
 	holds, err := n.program.Test(v.machine, e, nil)
+	if lack, ok := errors.AsType[*noElements](err); ok {
+		v.emptyList = lack
+		return unknown
+	}
 	if err != nil {
 		if v.err == nil {
 			v.err = err
@@ -260,22 +266,26 @@ func (p *Program) complete(e *Env) bool {
 		(p.topics == nil || p.topics.unread(e) == "")
 }
 
-// decide evaluates a partial condition that lacks some of its inputs.
+// decide evaluates a condition term by term, because an input is missing or a list is empty.
 func (p *Program) decide(m *Machine, e *Env) (truth, error) {
 	if err := p.ZoneError(); err != nil {
 		return unknown, err
 	}
-	t := p.partial.terms.Load()
+	t := p.byTerms.terms.Load()
 	if t == nil {
 		var problem *Error
-		if t, problem = p.partial.compiler.terms(p.text, p.partial.root); problem != nil {
+		if t, problem = p.byTerms.compiler.terms(p.text, p.byTerms.root); problem != nil {
 			return unknown, problem
 		}
-		p.partial.terms.Store(t)
+		p.byTerms.terms.Store(t)
 	}
 	v := evaluation{Terms: t, machine: m, env: e}
-	if result := v.value(len(t.nodes) - 1); v.err == nil {
+	switch result := v.value(len(t.nodes) - 1); {
+	case v.err != nil:
+		return unknown, v.err
+	case result == unknown:
+		return unknown, v.emptyList
+	default:
 		return result, nil
 	}
-	return unknown, v.err
 }

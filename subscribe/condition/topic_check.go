@@ -18,6 +18,8 @@ var (
 	partList  = Type{base: baseList, elem: basePart}
 	sizedPart = Type{base: basePart, elem: baseList} // the argument of len
 	tallyPart = Type{base: basePart, elem: baseBool} // a number, or a boolean that counts as 1
+
+	scalarPart = Type{base: basePart, elem: baseString} // a number or a string
 )
 
 const maxTopicName = 256
@@ -37,7 +39,7 @@ type topicPart struct {
 	topic    string // the name, if the node is the call of topic
 	previous bool
 	mayBeNaN bool // it is compared with itself, or sampled
-	inLoop   bool // it belongs to the element of an enclosing loop
+	isPicked bool // it belongs to an element that is chosen at run time
 }
 
 func (c *checker) isPart(n node) bool { return c.topic.parts[n] != nil }
@@ -50,7 +52,7 @@ func (c *checker) addPart(n, owner node) Type {
 	}
 	if !c.isPart(n) {
 		_, isElement := n.(*ast.PointerNode)
-		c.topic.parts[n] = &topicPart{text: n.String(), inLoop: isElement || owner != nil && c.topic.parts[owner].inLoop}
+		c.topic.parts[n] = &topicPart{text: n.String(), isPicked: !isElement && owner != nil && c.topic.parts[owner].isPicked}
 		c.topic.order = append(c.topic.order, n)
 	}
 	return Float
@@ -65,11 +67,17 @@ func (c *checker) usePart(n node, as Type) bool {
 }
 
 // useResult is usePart for the result of an expression, which may follow declarations.
-func (c *checker) useResult(root node, as Type) bool {
-	if let, ok := root.(*ast.VariableDeclaratorNode); ok {
-		return c.useResult(let.Expr, as)
+func (c *checker) useResult(root node, as Type) bool { return c.usePart(resultOf(root), as) }
+
+// resultOf returns the node that gives an expression its value.
+func resultOf(n node) node {
+	switch n := n.(type) {
+	case *ast.VariableDeclaratorNode:
+		return resultOf(n.Expr)
+	case *ast.SequenceNode:
+		return resultOf(n.Nodes[len(n.Nodes)-1])
 	}
-	return c.usePart(root, as)
+	return n
 }
 
 // isTopicCall reports whether a call is topic(…) or prev.topic(…).
@@ -120,32 +128,28 @@ func (c *checker) topicCall(n *ast.CallNode, previous bool) (Type, *Error) {
 // partMember checks a field or an element of a part.
 func (c *checker) partMember(n *ast.MemberNode) (Type, *Error) {
 	c.usePart(n.Node, anyPart)
-	if _, named := n.Property.(*ast.StringNode); !named {
-		if err := c.integer(n.Property, "a list index"); err != nil {
-			return Float, err
-		}
+	if _, named := n.Property.(*ast.StringNode); named {
+		return c.addPart(n, n.Node), nil
 	}
-	return c.addPart(n, n.Node), nil
-}
-
-// integer checks a node that must be a whole number.
-func (c *checker) integer(n node, what string) *Error {
-	t, err := c.value(n)
-	if err == nil && !c.usePart(n, Int) && t != Int {
-		return c.wrong(n, "%s must be an integer, got %s", what, t.precise())
+	if err := c.integer(n.Property, "a list index"); err != nil {
+		return Float, err
 	}
-	return err
+	t := c.addPart(n, n.Node)
+	if _, isFixed := fixedInt(n.Property); !isFixed && !c.predicate {
+		c.topic.parts[n].isPicked = true
+	}
+	return t, nil
 }
 
 // typePartOperands gives types to those operands that are parts, where coerceOperands cannot.
 func (c *checker) typePartOperands(n *ast.BinaryNode) {
 	switch {
-	case n.Operator == "%":
-		c.usePart(n.Left, Int)
-		c.usePart(n.Right, Int)
-	case n.Operator == "in" && c.types[n.Left].number():
+	case n.Operator != "in" || !c.isPart(n.Right):
+	case c.untyped(n.Left, anyValue, map[node]bool{}) || c.types[n.Left].mayBe(anyList) || c.types[n.Left] == anyMap:
+		c.usePart(n.Right, anyList)
+	case c.types[n.Left].number():
 		c.usePart(n.Right, Floats)
-	case n.Operator == "in":
+	default:
 		c.usePart(n.Right, list(c.types[n.Left]))
 	}
 }
@@ -162,18 +166,6 @@ func (c *checker) compareParts(n *ast.BinaryNode) bool {
 	left.mayBeNaN = left.text == right.text
 	right.mayBeNaN = left.mayBeNaN
 	return true
-}
-
-// loopOver is loop for a list that may belong to the element of an enclosing loop. Such a loop
-// takes no longer than the message is.
-func (c *checker) loopOver(list, n node, steps int) *Error {
-	predicate := c.predicate
-	if c.isPart(list) && c.topic.parts[list].inLoop {
-		c.predicate = false
-	}
-	err := c.loop(n, steps)
-	c.predicate = predicate
-	return err
 }
 
 // agedTopic returns the name in the checked argument of age, or "" if that is no topic.

@@ -71,8 +71,10 @@ func (s shape) String() string {
 func (s shape) fits(as Type) bool {
 	kind := s.kind()
 	switch as {
-	case anyPart:
+	case anyPart, anyValue:
 		return true
+	case scalarPart:
+		return s.isNumber() || kind == rosdef.String
 	case Float:
 		return s.isNumber()
 	case tallyPart:
@@ -98,7 +100,7 @@ func (s shape) usableAs(as Type, text string) error {
 	if s.kind() == rosdef.Message && len(s.typ.Fields) > 0 {
 		hint = ", such as its field " + quoted(s.typ.Fields[0].Name)
 	}
-	return topicErrorf("`%s` is %s; expected %s%s", text, s, partReaders[as].name, hint)
+	return failuref("`%s` is %s; expected %s%s", text, s, partReaders[as].name, hint)
 }
 
 // datum is a part of a message at run time.
@@ -215,13 +217,12 @@ func (d datum) appendJSON(dst []byte) []byte {
 
 // partReader converts a part to a type for expr's machine.
 type partReader struct {
-	name      string // as messages say it
-	signature any
-	convert   func(datum) any
+	name    string          // as messages say it
+	convert func(datum) any // nil: it gives plain values
 }
 
 func readerOf[T any](name string, convert func(datum) T) partReader {
-	return partReader{name, (func(any, any) T)(nil), func(d datum) any { return convert(d) }}
+	return partReader{name, func(d datum) any { return convert(d) }}
 }
 
 func listReader[T any](name string, convert func(datum) T) partReader {
@@ -236,6 +237,9 @@ var partReaders = map[Type]partReader{
 	Bool:       readerOf("a boolean", datum.truth),
 	String:     readerOf("a string", datum.text),
 	anyPart:    readerOf("any value", boxed),
+	anyValue:   {name: "a plain value"},
+	scalarPart: {name: "a number or a string"},
+	anyList:    {name: "a list"},
 	sizedPart:  readerOf("a list or a string", datum.integer),
 	tallyPart:  readerOf("a number or a boolean", datum.number),
 	partList:   listReader("a list", boxed),

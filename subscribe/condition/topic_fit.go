@@ -89,7 +89,10 @@ func (c *checker) shapesOf(n node, shapes map[node][]shape, topics []*player.Top
 	case *ast.SliceNode:
 		return shapes[n.Node], nil
 	case *ast.BuiltinNode:
-		return shapes[n.Arguments[0]], nil
+		if !findFunction(n.Name).run.mayBeNil { // it returns a list
+			return shapes[n.Arguments[0]], nil
+		}
+		owner = n.Arguments[0]
 	case *ast.PointerNode:
 		owner = *c.bound[n]
 	case *ast.MemberNode:
@@ -124,7 +127,7 @@ func fixedIndexError(n node, owner shape, text string) error {
 		return nil
 	}
 	if index, fixed := fixedInt(member.Property); fixed && (index >= owner.typ.Length || index < -owner.typ.Length) {
-		return topicErrorf("index out of range: %d (`%s` has %d elements)", index, text, owner.typ.Length)
+		return failuref("index out of range: %d (`%s` has %d elements)", index, text, owner.typ.Length)
 	}
 	return nil
 }
@@ -191,7 +194,6 @@ func topicHint(name string, topics []*player.Topic) string {
 
 // fieldHint ends the message about an unknown field of a message.
 func fieldHint(t *rosdef.Type, name string) string {
-	const maxListed = 12
 	known := t.FieldNames()
 	if view.ComponentType(t) != nil {
 		known = append(known, componentsField)
@@ -199,6 +201,12 @@ func fieldHint(t *rosdef.Type, name string) string {
 	for _, k := range t.Constants {
 		known = append(known, k.Name)
 	}
+	return listedHint(name, known)
+}
+
+// listedHint suggests the nearest known field, or else lists them.
+func listedHint(name string, known []string) string {
+	const maxListed = 12
 	if best := problem.Nearest(name, known); best != "" {
 		return suggest(best)
 	}

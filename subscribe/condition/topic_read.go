@@ -2,12 +2,13 @@ package condition
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"callboard/player/problem"
 	"callboard/player/rosdef"
 	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/vm/runtime"
 )
 
 // maxElements is the longest array that a condition may loop over.
@@ -15,14 +16,6 @@ const maxElements = 1 << 20
 
 // componentsField is what diagnostics have besides the fields of their message.
 const componentsField = "components"
-
-// topicError is a message that does not fit the expression which reads it.
-type topicError struct{ message string }
-
-// Error returns the message.
-func (e *topicError) Error() string { return e.message }
-
-func topicErrorf(format string, args ...any) error { return &topicError{fmt.Sprintf(format, args...)} }
 
 // topicRead reads a part of a message as a type. It is immutable.
 type topicRead struct {
@@ -32,6 +25,8 @@ type topicRead struct {
 	as       Type
 	text     string // of the part, for errors
 	mayBeNaN bool
+	// refusesNaN is set where Program.topicWithoutValue cannot know the element.
+	refusesNaN bool
 }
 
 // partStep is a field or an element in a path.
@@ -40,24 +35,18 @@ type partStep struct {
 	named bool
 	field string
 	index int
-}
 
-// from reads the path from an *Env or a part.
-func (r *topicRead) from(start any) (datum, error) {
-	if e, ok := start.(*Env); ok {
-		return r.fromTopic(e)
-	}
-	return r.follow(datumOf(start))
+	optional bool // it follows ?.
 }
 
 func (r *topicRead) fromTopic(e *Env) (datum, error) {
 	latest := e.Topics.Latest(r.topic, r.previous)
 	if latest == nil {
-		return datum{}, topicErrorf("`%s` has no message yet", r.text)
+		return datum{}, failuref("`%s` has no message yet", r.text)
 	}
 	message, err := latest.Message()
 	if err != nil {
-		return datum{}, &topicError{err.Error()}
+		return datum{}, &runFailure{err.Error()}
 	}
 	d := datumOfValue(message)
 	d.whole = latest
@@ -74,7 +63,7 @@ func (r *topicRead) follow(d datum) (_ datum, err error) {
 		return d, err
 	}
 	if r.as.base == baseList && d.length() > maxElements {
-		return d, topicErrorf("`%s` has %d elements; a condition can loop over at most %d", r.text, d.length(), maxElements)
+		return d, failuref("`%s` has %d elements; a condition can loop over at most %d", r.text, d.length(), maxElements)
 	}
 	return d, nil
 }
@@ -97,7 +86,7 @@ func (s *partStep) take(d datum) (datum, error) {
 		index += length
 	}
 	if index < 0 || index >= length {
-		return d, topicErrorf("index out of range: %d (`%s` has %d elements)", s.index, s.owner, length)
+		return d, failuref("index out of range: %d (`%s` has %d elements)", s.index, s.owner, length)
 	}
 	if d.chosen {
 		return datumOf(d.list[index]), nil
@@ -108,11 +97,11 @@ func (s *partStep) take(d datum) (datum, error) {
 // components returns the latest status of each component of a diagnostics topic.
 func (s *partStep) components(of datum, list shape) (datum, error) {
 	if of.whole == nil {
-		return of, topicErrorf("`%s` is only a part of a message, so it has no `%s`", s.owner, componentsField)
+		return of, failuref("`%s` is only a part of a message, so it has no `%s`", s.owner, componentsField)
 	}
 	statuses, err := of.whole.Components()
 	if err != nil {
-		return of, &topicError{err.Error()}
+		return of, &runFailure{err.Error()}
 	}
 	d := datum{shape: list, list: make([]any, len(statuses))}
 	for i, status := range statuses {
@@ -127,11 +116,11 @@ func (s *partStep) shapeIn(owner shape) (next shape, field int, err error) {
 	case !s.named && owner.kind() == rosdef.Array:
 		return owner.element(), 0, nil
 	case !s.named:
-		return next, 0, topicErrorf("`%s` is %s; only lists have elements", s.owner, owner)
+		return next, 0, failuref("`%s` is %s; only lists have elements", s.owner, owner)
 	case owner.kind() == rosdef.Array:
-		return next, 0, topicErrorf("`%s` is a list, so it has no %s: write `%[1]s[0].%[3]s`, or use a function such as `any`", s.owner, quoted(s.field), problem.Short(s.field))
+		return next, 0, failuref("`%s` is a list, so it has no %s: write `%[1]s[0].%[3]s`, or use a function such as `any`", s.owner, quoted(s.field), problem.Short(s.field))
 	case owner.kind() != rosdef.Message:
-		return next, 0, topicErrorf("`%s` is %s, so it has no %s", s.owner, owner, quoted(s.field))
+		return next, 0, failuref("`%s` is %s, so it has no %s", s.owner, owner, quoted(s.field))
 	}
 	t := owner.typ
 	if field = t.FieldIndex(s.field); field >= 0 {
@@ -143,7 +132,7 @@ func (s *partStep) shapeIn(owner shape) (next shape, field int, err error) {
 	if i := slices.IndexFunc(t.Constants, func(k rosdef.Constant) bool { return k.Name == s.field }); i >= 0 {
 		return shape{constant: &t.Constants[i]}, 0, nil
 	}
-	return next, 0, topicErrorf("`%s` (%s) has no %s%s", s.owner, t.Name, quoted(s.field), fieldHint(t, s.field))
+	return next, 0, failuref("`%s` (%s) has no %s%s", s.owner, t.Name, quoted(s.field), fieldHint(t, s.field))
 }
 
 // partComparison compares two parts in whichever type they share.
@@ -152,18 +141,21 @@ type partComparison struct{ operator, left, right string }
 // check reports an error if parts of two shapes cannot be compared.
 func (c *partComparison) check(x, y shape) error {
 	isEquality := c.operator == "==" || c.operator == "!="
-	if x.isNumber() && y.isNumber() || x.kind() == y.kind() && (x.kind() == rosdef.String || x.kind() == rosdef.Bool && isEquality) {
+	if x.isNumber() && y.isNumber() || x.kind() == y.kind() && (x.kind() == rosdef.String || isEquality) {
 		return nil
 	}
-	return topicErrorf("`%s` cannot compare `%s`, which is %s, with `%s`, which is %s", c.operator, c.left, x, c.right, y)
+	return failuref("`%s` cannot compare `%s`, which is %s, with `%s`, which is %s", c.operator, c.left, x, c.right, y)
 }
 
-func (c *partComparison) holds(x, y datum) (bool, error) {
+func (c *partComparison) holds(m *machine, x, y datum) (bool, error) {
 	if err := c.check(x.shape, y.shape); err != nil {
 		return false, err
 	}
 	if x.kind() == rosdef.String {
-		return ordered(c.operator, x.text(), y.text()), nil
+		return ordered(c.operator, m.plain(x).(string), m.plain(y).(string)), nil
+	}
+	if !x.isNumber() && x.kind() != rosdef.Bool {
+		return runtime.Equal(m.plain(x), m.plain(y)) == (c.operator == "=="), nil
 	}
 	return ordered(c.operator, x.number(), y.number()), nil
 }

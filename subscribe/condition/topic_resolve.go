@@ -56,10 +56,11 @@ func (c *checker) lower(n node) node {
 	read.text = part.text
 	read.as = c.types[n]
 	read.mayBeNaN = part.mayBeNaN
+	read.refusesNaN = part.isPicked && !part.mayBeNaN
 	if read.topic != "" && len(read.steps) > 0 && read.steps[0].field == componentsField {
 		c.topic.gathered = appendNew(c.topic.gathered, read.topic)
 	}
-	isSingle := read.as == Float || read.as == Int || read.as == Bool || read.as == String
+	isSingle := read.as == Float || read.as == Int || read.as == Bool || read.as == String || read.as == scalarPart
 	if isSingle {
 		c.topic.fields = appendRooted(c.topic.fields, read)
 	}
@@ -98,7 +99,7 @@ func (c *checker) pathOf(n node, part *topicPart) (start node, read *topicRead) 
 
 func (c *checker) memberPath(n *ast.MemberNode) (start node, read *topicRead) {
 	owner := readOf(n.Node)
-	step := partStep{owner: owner.text}
+	step := partStep{owner: owner.text, optional: n.Optional}
 	if name, named := n.Property.(*ast.StringNode); named {
 		step.field = name.Value
 		step.named = true
@@ -132,9 +133,10 @@ func readOf(n node) *topicRead {
 // partClosure builds the closure of a read that starts at a topic. It returns nil for the others,
 // which need expr's machine.
 func partClosure[T any](b *builder, read *topicRead, convert func(datum) T) func(*Env) T {
-	if !b.fallible || read.topic == "" {
+	if b.inLoop || read.topic == "" {
 		return nil
 	}
+	b.mayFail = true
 	return func(e *Env) (value T) {
 		d, err := read.fromTopic(e)
 		if err != nil {
@@ -143,25 +145,4 @@ func partClosure[T any](b *builder, read *topicRead, convert func(datum) T) func
 		}
 		return convert(d)
 	}
-}
-
-// addTopics declares the readers to expr.
-func addTopics(add func(name string, fn func(...any) (any, error), types ...any)) {
-	for as, reader := range partReaders {
-		add(readerName(as), func(a ...any) (any, error) {
-			d, err := a[1].(*topicRead).from(a[0])
-			if err != nil {
-				return nil, err
-			}
-			return reader.convert(d), nil
-		}, reader.signature)
-	}
-	add(partElementName, func(a ...any) (any, error) {
-		step := a[1].(partStep)
-		step.index = a[2].(int)
-		return step.take(datumOf(a[0]))
-	}, (func(any, any, int) any)(nil))
-	add(partCompareName, func(a ...any) (any, error) {
-		return a[2].(*partComparison).holds(datumOf(a[0]), datumOf(a[1]))
-	}, (func(any, any, any) bool)(nil))
 }

@@ -81,6 +81,14 @@ func TestTopicConditions(t *testing.T) {
 			`min(L.cells[0].loads) == -4`, `sum(L.cells[0].loads) == -1`, `mean(filter(L.cells[0].loads, # > 0)) == 3`, `3 in L.cells[0].loads`,
 			`sum(L.cells, len(.loads)) == 2`, `len(L.cells) > len(L.tags)`, `L.cells[0].name < L.cells[1].name`, `L.tilt != L.tilt`,
 			`time - L.stamp == 1.5`, `L.stamp.sec == 10`, `L.height - prev.L.height == 0.5`, `let c = L.cells[0]; c.name == "left" && len(c.loads) == 2`,
+			`L.cells[1].name == L.cells[findIndex(L.cells, len(.loads) == 0)].name`, `any(L.cells, .name == "left" && float(.loads[0]) > 2.5)`,
+			`find(L.cells, .name matches "^r").name == "right"`, `(find(L.cells, .name == "rear")?.loads[0] ?? 7) == 7`, `find(L.cells, false) == nil`,
+			`first(L.cells).loads == [3, -4]`, `last(L.tags) == "a"`, `get(L.cells, 5) == nil`, `sort(L.cells[0].loads)[0] == -4`, `L.forks != reverse(L.forks)`,
+			`"left" in map(L.cells, .name)`, `join(L.tags, "") == "a"`, `sortBy(L.cells, .name, "desc")[0].name == "right"`, `L.state in 1..2`,
+			`reduce(L.cells, #acc + #.name, "") == "leftright"`, `groupBy(L.cells, len(.loads))[2][0].name == "left"`, `(L.state + 1) % 2 == 1`,
+			`flatten(map(L.cells, .loads)) == [3, -4]`, `keys(L.cells[0]) == ["loads", "name"]`, `bitand(L.state, 3) == 2`, `L.KIND not in L.tags`,
+			`string(L.load)[:5] == "crate"`, `type(L.cells[0]) == "map"`, `count(L.forks) == 1`, `any(L.cells, let c = #; any(.loads, # == len(c.name) - 1))`,
+			`min(filter(L.cells[0].loads, # > 9)) == inf`, `max(map(filter(L.cells, false), len(.name))) == -inf`, `max(take(filter(L.cells[0].loads, false), 1)) == -inf`,
 			`topic("quiet").data || L.height > 1`, `!(topic("quiet").data && L.height > 2)`, `topic("/estop").data`, `let topic = 1; topic == 1`,
 		},
 		false: {`L.height > 2`, `topic("quiet").data`, `!topic("quiet").data`, `topic("estop").data`, `!(topic("quiet").data || L.height > 2)`, `prev.topic("/estop").data`},
@@ -159,16 +167,15 @@ func TestTopicMisfits(t *testing.T) {
 func TestTopicErrorsHaveAPlace(t *testing.T) {
 	compiler, _ := condition.New(condition.Config{})
 	for text, want := range map[string]string{
-		`topic("lfit").height > 1`:                   "1:7: unknown topic `lfit`: did you mean `lift`?",
-		`topic("estop").data`:                        "1:7: unknown topic `estop`: did you mean `/estop`?",
-		`topic("secret").x > 1`:                      "1:7: the topic `secret` cannot be decoded: no definition of cart_msgs/Secret",
-		`fleet_max(topic("lift").hieght) > 1`:        "1:25: ",
-		`avg_over(topic("lift").load, 1) > 1`:        "1:24: ",
-		`age(topic("lfit")) > 1`:                     "1:11: unknown topic",
-		`topic(robot).x > 1`:                         "1:7: `topic` takes the name",
-		`topic("").x > 1`:                            "1:7: `` is not the name of a topic",
-		`age(topic("lift").height) > 1`:              "`age` takes",
-		`any(laser.ranges, any(L.cells, .name==""))`: "nested loops",
+		`topic("lfit").height > 1`:            "1:7: unknown topic `lfit`: did you mean `lift`?",
+		`topic("estop").data`:                 "1:7: unknown topic `estop`: did you mean `/estop`?",
+		`topic("secret").x > 1`:               "1:7: the topic `secret` cannot be decoded: no definition of cart_msgs/Secret",
+		`fleet_max(topic("lift").hieght) > 1`: "1:25: ",
+		`avg_over(topic("lift").load, 1) > 1`: "1:24: ",
+		`age(topic("lfit")) > 1`:              "1:11: unknown topic",
+		`topic(robot).x > 1`:                  "1:7: `topic` takes the name",
+		`topic("").x > 1`:                     "1:7: `` is not the name of a topic",
+		`age(topic("lift").height) > 1`:       "`age` takes",
 	} {
 		p, problem := compiler.Condition(lift(text))
 		if problem == nil {

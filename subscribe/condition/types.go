@@ -22,6 +22,8 @@ const (
 	baseView // a whole reading
 	basePrev // the readings before
 	basePart // a part of a ROS message, of any type
+	baseMap
+	baseAny // known only at run time
 )
 
 // The types of values.
@@ -34,11 +36,57 @@ var (
 	Texts  = Type{base: baseList, elem: baseString}
 )
 
+// The types of values that are checked at run time.
+var (
+	anyValue = Type{base: baseAny}
+	anyList  = Type{base: baseList, elem: baseAny}
+	anyMap   = Type{base: baseMap}
+)
+
 // list is the type of lists of an elem.
-func list(elem Type) Type { return Type{base: baseList, elem: elem.base} }
+func list(elem Type) Type {
+	if elem.base == baseList || elem.base == baseMap {
+		return anyList
+	}
+	return Type{base: baseList, elem: elem.base}
+}
 
 // element is the type of a list's elements.
-func (t Type) element() Type { return Type{base: t.elem} }
+func (t Type) element() Type {
+	if t.elem == baseNone {
+		return anyValue
+	}
+	return Type{base: t.elem}
+}
+
+// mayBe reports whether a value of type t can have another type at run time.
+func (t Type) mayBe(other Type) bool {
+	if t.base == baseList && other.base == baseList {
+		return t.element().mayBe(other.element())
+	}
+	return t == other || t == anyValue || other == anyValue || t.number() && other.number()
+}
+
+func (t Type) mayBeNumber() bool { return t.number() || t == anyValue }
+
+// commonType returns the type of a value that has one of two types. It reports false if they
+// cannot be the same.
+func commonType(a, b Type) (Type, bool) {
+	switch {
+	case a == b:
+		return a, true
+	case a.number() && b.number():
+		return Float, true
+	case a.base != baseList || b.base != baseList:
+		return anyValue, a.mayBe(b)
+	case a.elem == baseNone:
+		return b, true
+	case b.elem == baseNone:
+		return a, true
+	}
+	element, ok := commonType(a.element(), b.element())
+	return list(element), ok
+}
 
 func (t Type) number() bool { return t.base == baseInt || t.base == baseFloat }
 
@@ -60,12 +108,16 @@ func (t Type) String() string {
 		case baseBool:
 			return "a list of booleans"
 		}
-		if t.elem == basePart {
+		if t.elem == basePart || t.elem == baseAny {
 			return "a list"
 		}
 		return "an empty list"
 	case baseView:
 		return "a whole " + t.kind.String() + " reading"
+	case baseMap:
+		return "a map"
+	case baseAny:
+		return "any value"
 	case basePrev:
 		return "the previous readings"
 	}

@@ -3,7 +3,7 @@ package condition
 import (
 	"fmt"
 	"math"
-	"strconv"
+	"slices"
 	"strings"
 
 	"callboard/subscribe/view"
@@ -20,6 +20,7 @@ type Value struct {
 	low, high float64 // between which it is as a rule
 	read      floatFunc
 	stored    bool // in the view, so reading it costs less than keeping it
+	mayFail   bool
 }
 
 // Key names the value: values with the same key are the same.
@@ -29,8 +30,17 @@ func (v *Value) Key() string { return v.key }
 // there is no value.
 func (v *Value) Needs() (now, prev view.Kinds) { return v.now, v.prev }
 
-// Read returns the value; Needs must be there.
-func (v *Value) Read(e *Env) float64 { return v.read(e) }
+// Read returns the value, or NaN if computing it fails; Needs must be there.
+func (v *Value) Read(e *Env) float64 {
+	if !v.mayFail {
+		return v.read(e)
+	}
+	e.begin(meteredInputs{now: v.now, prev: v.prev})
+	if x := v.read(e); e.finish() == nil {
+		return x
+	}
+	return math.NaN()
+}
 
 // The values of the schema, numbered, and their numbers by key.
 var (
@@ -193,87 +203,6 @@ func (l *listAttribute) needs(v *Value) {
 	}
 }
 
-// keyer writes the key of an expression with a number as its value, and notes which
-// readings it needs.
-type keyer struct {
-	strings.Builder
-	value Value
-	ok    bool
-}
-
-// key returns a value without its evaluation; false if the expression has parts
-// that have no key.
-func (b *builder) key(n node) (Value, bool) {
-	k := keyer{ok: true}
-	b.writeKey(&k, n)
-	k.value.key = k.String()
-	return k.value, k.ok
-}
-
-func (b *builder) writeKey(k *keyer, n node) {
-	many := func(name string, nodes ...node) {
-		k.WriteString(name)
-		k.WriteByte('(')
-		for _, a := range nodes {
-			b.writeKey(k, a)
-			k.WriteByte(',')
-		}
-		k.WriteByte(')')
-	}
-	switch n := n.(type) {
-	case *ast.IntegerNode:
-		k.WriteByte('i')
-		k.WriteString(strconv.Itoa(n.Value))
-	case *ast.FloatNode:
-		k.WriteString(strconv.FormatFloat(n.Value, 'x', -1, 64))
-	case *ast.IdentifierNode:
-		b.needs(k, b.types[n])
-		k.WriteString(n.Value)
-		k.ok = k.ok && (b.types[n].base == baseView || findVariable(n.Value) != nil)
-	case *ast.MemberNode:
-		name, ok := n.Property.(*ast.StringNode)
-		if !ok {
-			k.ok = false
-			return
-		}
-		if id, prev := n.Node.(*ast.IdentifierNode); prev && id.Value == "prev" {
-			b.needs(k, b.types[n])
-			k.WriteString("prev." + name.Value)
-			return
-		}
-		b.writeKey(k, n.Node)
-		k.WriteString("." + name.Value)
-	case *ast.UnaryNode:
-		many(n.Operator, n.Node)
-	case *ast.BinaryNode:
-		many(n.Operator, n.Left, n.Right)
-	case *ast.CallNode:
-		id, ok := n.Callee.(*ast.IdentifierNode)
-		if !ok {
-			k.ok = false
-			return
-		}
-		if id.Value == "distance" {
-			k.value.now |= view.KindPosition.Set()
-		}
-		many(id.Value, n.Arguments...)
-	case *ast.BuiltinNode:
-		many(n.Name, n.Arguments...)
-	default:
-		k.ok = false
-	}
-}
-
-func (b *builder) needs(k *keyer, t Type) {
-	switch {
-	case t.base != baseView:
-	case t.prev:
-		k.value.prev |= t.kind.Set()
-	default:
-		k.value.now |= t.kind.Set()
-	}
-}
-
 // valueOf returns the number of an expression's value, among the
 // schema's or the program's own; false if it has none.
 func (b *builder) valueOf(n node) (int, bool) {
@@ -286,24 +215,36 @@ func (b *builder) valueOf(n node) (int, bool) {
 			return attributeNumbers[numbered{a, prev}], true
 		}
 	}
-	v, ok := b.key(n)
-	if !ok {
+	// The index reads a value at each reading of its kinds, and only one of all topics concerns it.
+	s := b.signatureOf(n)
+	if s.isPrivate || s.readsTopics || s.readsZones {
 		return 0, false
 	}
+	v := Value{key: string(s.key), now: s.now, prev: s.prev, high: 8}
 	if number, ok := schemaNumbers[v.key]; ok {
 		return number, true
 	}
 	if number, ok := b.lengthOf(n); ok {
 		return number, true
 	}
-	if t != Float { // whole numbers may be too large for a float
-		return 0, false
+	b.mayFail = false
+	if t.number() {
+		v.read = b.float(n)
+	} else {
+		v.read = asFloat(b.bool(n))
+		v.high = 1
 	}
-	if v.read = b.float(n); v.read == nil {
-		return 0, false
-	}
-	v.low, v.high = 0, 8
+	v.mayFail = b.mayFail
 	return b.own(v), true
+}
+
+func asFloat(test boolFunc) floatFunc {
+	return func(e *Env) float64 {
+		if test(e) {
+			return 1
+		}
+		return 0
+	}
 }
 
 // lengthOf returns the value of len(list).
@@ -321,16 +262,13 @@ func (b *builder) lengthOf(n node) (int, bool) {
 
 // listNumber returns the number of a list of the schema.
 func (b *builder) listNumber(n node) (int, bool) {
-	v, ok := b.key(n)
-	if !ok {
+	member, ok := n.(*ast.MemberNode)
+	if !ok || b.types[member.Node].base != baseView {
 		return 0, false
 	}
-	for i := range listTable {
-		if listTable[i].key == v.key {
-			return i, true
-		}
-	}
-	return 0, false
+	key := string(b.signatureOf(n).key)
+	number := slices.IndexFunc(listTable, func(l listAttribute) bool { return l.key == key })
+	return number, number >= 0
 }
 
 // own returns the number of a value of the program's own.

@@ -55,7 +55,9 @@ func (l *linter) Visit(at *node) {
 	}
 	switch n := (*at).(type) {
 	case *ast.BinaryNode:
-		if list, ok := n.Right.(*ast.ArrayNode); ok {
+		if bounds := rangeOf(n.Right); bounds != nil && n.Operator == "in" {
+			l.searchedRange(n.Left, bounds)
+		} else if list, ok := n.Right.(*ast.ArrayNode); ok {
 			for _, element := range list.Nodes {
 				l.operands(n.Left, element)
 			}
@@ -87,6 +89,17 @@ func (l *linter) diagnostics(n *ast.MemberNode) {
 	if owner != nil && named && field.Value == "status" && path.Base(owner.topic) == "diagnostics" {
 		l.warn(field, "`status` has only the latest message, so any healthy node hides another's error: "+
 			"for the latest status of each component, write `%s.%s`", owner.text, componentsField)
+	}
+}
+
+// searchedRange checks x in 1..2, which holds for 1 and 2, but for nothing between them.
+func (l *linter) searchedRange(x node, bounds *ast.BinaryNode) {
+	f, _ := calledFunction(x)
+	isRounded := f != nil && slices.Contains([]string{"round", "floor", "ceil"}, f.Name)
+	q := l.known[x]
+	isCounted := q.name != "" && q.unit == "" && l.custom.nodes[x] == ""
+	if l.types[x] != Int && !isRounded && !isCounted {
+		l.warn(bounds, "`in %s` is true only for whole numbers: for an interval, write `%s <= %s <= %s`", bounds, bounds.Left, x, bounds.Right)
 	}
 }
 

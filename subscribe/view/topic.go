@@ -64,6 +64,16 @@ func (t *Topic) Message() (rosdef.Value, error) {
 	return t.schema.typ.View(t.data), nil
 }
 
+// Size returns the bytes of the message, and of the statuses that it stands for. It is 0 for nil.
+func (t *Topic) Size() int {
+	if t == nil {
+		return 0
+	}
+	statuses, _ := t.Components()
+	const statusSize = 256 // about
+	return len(t.data) + statusSize*len(statuses)
+}
+
 // appendFields appends the topic and its message as further members of a JSON object.
 func (t *Topic) appendFields(dst []byte) []byte {
 	dst = AppendString(append(dst, `,"topic":`...), t.schema.topic.Name)

@@ -147,7 +147,7 @@ func (g generator) list() string {
 	if rapid.IntRange(0, 2).Draw(g.t, "list") == 0 {
 		return g.further(g.names.lists)
 	}
-	return g.of("laser.ranges", "prev.laser.ranges", "sonar.ranges", "laser.ranges[1:3]", "filter(laser.ranges, # > 0)")
+	return g.of("laser.ranges", "prev.laser.ranges", "sonar.ranges", "concat(laser.ranges, [1, 2])[1:3]", "filter(laser.ranges, # > 0)")
 }
 
 func (g generator) number(depth int, in bool) string {
@@ -183,7 +183,8 @@ func (g generator) number(depth int, in bool) string {
 	if !in {
 		options = append(options,
 			func() string { return "count(" + g.list() + ", " + g.bool(d, true) + ")" },
-			func() string { return g.of("sum", "mean", "median") + "(" + g.list() + ")" },
+			func() string { return "sum(" + g.list() + ")" },
+			func() string { return g.of("mean", "median") + "(concat([1], " + g.list() + "))" }, // empty lists differ from expr
 			func() string {
 				return fmt.Sprintf("sector(%s, %s, %s)", g.of("laser", "sonar", "prev.laser"), g.number(d, in), g.number(d, in))
 			},

@@ -35,6 +35,8 @@ func (p Plain) Env() map[string]any {
 		"deg":        func(a any) float64 { return number(a) * (math.Pi / 180) },
 		"angle_diff": func(a, b any) float64 { return angleDiff(number(a), number(b)) },
 		"sqrt":       func(a any) float64 { return math.Sqrt(number(a)) },
+		"exp":        func(a any) float64 { return math.Exp(number(a)) },
+		"log":        func(a any) float64 { return math.Log(number(a)) },
 		"sin":        func(a any) float64 { return math.Sin(number(a)) },
 		"cos":        func(a any) float64 { return math.Cos(number(a)) },
 		"hypot":      func(x, y any) float64 { return math.Hypot(number(x), number(y)) },

@@ -1,0 +1,110 @@
+package condition
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+
+	"github.com/expr-lang/expr/vm/runtime"
+)
+
+// An empty list can be an answer, as in "no range is below 1 m", or a lack of readings. Only filter
+// gives the former, and it marks it by returning emptied.
+
+// emptied is the list that is empty as an answer. Its capacity gives it an address of its own.
+var emptied = make([]any, 0, 1)
+
+// noElements is the failure of a term whose list lacks the readings that it needs. Like a missing
+// reading, it leaves only that term unknown.
+type noElements struct{ message string }
+
+// Error returns the message.
+func (f *noElements) Error() string { return f.message }
+
+func noElementsf(format string, args ...any) error { return &noElements{fmt.Sprintf(format, args...)} }
+
+func isEmptied(v any) bool {
+	list, isList := v.([]any)
+	return isList && len(list) == 0 && cap(list) > 0 && &list[:1][0] == &emptied[:1][0]
+}
+
+func isEmptyList(v any) bool {
+	list := reflect.ValueOf(v)
+	return list.Kind() == reflect.Slice && list.Len() == 0
+}
+
+// keepEmptied returns the result of a function, which stays marked if it was made of a marked list.
+func keepEmptied(result any, args []any) any {
+	if slices.ContainsFunc(args, isEmptied) && isEmptyList(result) {
+		return emptied
+	}
+	return result
+}
+
+// runFiltered marks what filter has made of a list, if that had a valid element.
+func runFiltered(_ *machine, args []any) any {
+	source := reflect.ValueOf(args[0])
+	result := args[1]
+	for i := 0; isEmptyList(result) && i < source.Len(); i++ {
+		if !isNaN(source.Index(i).Interface()) {
+			return emptied
+		}
+	}
+	return result
+}
+
+// aggregate implements mean, median, min and max, which have a value for an emptied list.
+func aggregate(name string, ofEmptied float64) implementation {
+	call := builtinCall(name)
+	isExtreme := math.IsInf(ofEmptied, 0)
+	return implementation{call: func(m *machine, args []any) any {
+		if name == "median" {
+			m.chargeCopying(args...)
+		} else {
+			m.chargeReading(args...)
+		}
+		if len(args) == 1 && isEmptied(args[0]) {
+			return ofEmptied
+		}
+		if len(args) == 1 && isEmptyList(args[0]) {
+			panic(noElementsf("`%s` got an empty list; test its `len` first", name))
+		}
+		if len(args) == 1 && isExtreme {
+			return call(m, []any{withoutLeadingNaN(args[0])})
+		}
+		return call(m, args)
+	}}
+}
+
+// withoutLeadingNaN shortens a list, but never to nothing. expr's min and max skip each NaN, except
+// one that comes first.
+func withoutLeadingNaN(v any) any {
+	list := reflect.ValueOf(v)
+	if list.Kind() != reflect.Slice {
+		return v
+	}
+	first := 0
+	for first < list.Len()-1 && isNaN(list.Index(first).Interface()) {
+		first++
+	}
+	return list.Slice(first, list.Len()).Interface()
+}
+
+// runSlice takes a list or string, a start and an optional end.
+func runSlice(_ *machine, args []any) any {
+	length := lengthOf(args[0])
+	from := mustInteger(args[1])
+	to := length
+	startsBeyond := from > 0 && from >= length
+	endsBefore := false
+	if len(args) == 3 {
+		to = mustInteger(args[2])
+		startsBeyond = from >= length && to > from && (from > 0 || !isEmptied(args[0]))
+		endsBefore = from < to && to < 0 && to <= -length
+	}
+	if _, isText := args[0].(string); !isText && (startsBeyond || endsBefore) {
+		panic(noElementsf("the slice from %d is wholly beyond its list of %d elements", from, length))
+	}
+	return runtime.Slice(args[0], from, to)
+}

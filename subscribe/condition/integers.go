@@ -1,0 +1,70 @@
+package condition
+
+import (
+	"slices"
+
+	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
+)
+
+// integer checks a node that must be a whole number.
+func (c *checker) integer(n node, what string) *Error {
+	if _, err := c.value(n); err != nil {
+		return err
+	}
+	return c.needInteger(n, what)
+}
+
+// needInteger is integer for a node that is checked.
+func (c *checker) needInteger(n node, what string) *Error {
+	if !c.useAsInteger(n) {
+		return c.wrong(n, "%s must be an integer, got %s", what, c.types[n].precise())
+	}
+	return nil
+}
+
+// useAsInteger reports whether a checked node may be an integer. If its type does not say so, its
+// value is checked at run time.
+func (c *checker) useAsInteger(n node) bool {
+	if c.usePart(n, Int) || c.types[n] == Int {
+		return true
+	}
+	if c.integers == nil {
+		c.integers = map[node]bool{}
+	}
+	c.integers[n] = c.types[n].mayBeNumber() && c.mayBeWhole(n, map[node]bool{})
+	return c.integers[n]
+}
+
+// mayBeWhole reports whether a number is a float only because its source has no declared type, or
+// can be NaN, as gps.num_sats can.
+func (c *checker) mayBeWhole(n node, seen map[node]bool) bool {
+	if t := c.types[n]; seen[n] || t == Int || t == anyValue || t == list(Int) || t == anyList || c.isPart(n) || c.custom.nodes[n] != "" {
+		return true
+	}
+	seen[n] = true
+	all := func(nodes ...node) bool {
+		return !slices.ContainsFunc(nodes, func(n node) bool { return !c.mayBeWhole(n, seen) })
+	}
+	switch n := n.(type) {
+	case *ast.MemberNode:
+		name, named := n.Property.(*ast.StringNode)
+		return named && c.types[n.Node].kind == view.KindGPS && name.Value == "num_sats"
+	case *ast.IdentifierNode:
+		return c.bound[n] != nil && all(*c.bound[n])
+	case *ast.VariableDeclaratorNode:
+		return all(n.Expr)
+	case *ast.PredicateNode:
+		return all(n.Node)
+	case *ast.UnaryNode:
+		return all(n.Node)
+	case *ast.BinaryNode:
+		return slices.Contains([]string{"+", "-", "*", "??"}, n.Operator) && all(n.Left, n.Right)
+	case *ast.ConditionalNode:
+		return all(n.Exp1, n.Exp2)
+	case *ast.BuiltinNode:
+		return slices.Contains([]string{"abs", "min", "max", "sum", "reduce"}, n.Name) && all(n.Arguments...)
+	}
+	return false
+}
