@@ -36,6 +36,9 @@ type meter struct {
 	queued   time.Duration // how much longer than the quickest message it took
 	lateFrom time.Time     // when the first message of the present backlog arrived, or else the latest
 	isRecent bool          // the latest message follows the latest pong
+
+	stepped   time.Duration // by which the bridge's clock has just seemed to step back
+	steppedAt time.Time     // when it last did
 }
 
 // takeMessage takes a sensor's message that the bridge received at a Unix time in ns.
@@ -46,9 +49,14 @@ func (m *meter) takeMessage(now time.Time, received int64) {
 	hadBacklog := m.queued >= leastBacklog
 	if !m.arrived.IsZero() {
 		queued := time.Duration(m.estimateClock(now) - received)
+		queued += m.undoFalseStep(now, queued)
 		steppedBack := time.Duration(received-m.received) < -reordering
 		steppedForward := hadBacklog && queued < -leastBacklog // by more than the queue held
-		if !steppedBack && !steppedForward {
+		switch {
+		case steppedBack:
+			m.stepped += queued - m.queued
+			m.steppedAt = now
+		case !steppedForward:
 			m.queued = max(0, queued)
 		}
 	}
@@ -58,6 +66,21 @@ func (m *meter) takeMessage(now time.Time, received int64) {
 	m.received = received
 	m.arrived = now
 	m.isRecent = true
+}
+
+// undoFalseStep returns the size of a recent step back, if a message's wait fits the clock before
+// it better. The step was then only a reordered message. It requires mu.
+func (m *meter) undoFalseStep(now time.Time, queued time.Duration) time.Duration {
+	const longestReordering = time.Second
+	if now.Sub(m.steppedAt) > longestReordering {
+		m.stepped = 0
+	}
+	if m.queued-queued <= m.stepped/2 {
+		return 0
+	}
+	size := m.stepped
+	m.stepped = 0
+	return size
 }
 
 // estimateClock returns the receive time of a message that would arrive now without a wait. It requires mu.

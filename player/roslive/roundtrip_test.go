@@ -83,6 +83,20 @@ func TestClockStepHidesNoBacklog(t *testing.T) {
 	}
 }
 
+func TestReorderedMessagesKeepTheBacklog(t *testing.T) {
+	for _, lateOnes := range []time.Duration{1, 3} {
+		r := newMeterRig()
+		r.fillQueue()
+		for range 10 {
+			r.run(lateOnes*100*time.Millisecond, 3200*time.Millisecond)
+			r.run(200*time.Millisecond, 3*time.Second)
+		}
+		r.expectRoundTrip(t, 3*time.Second)
+		r.run(time.Second, 0)
+		r.expectRoundTrip(t, 0)
+	}
+}
+
 func TestPongsBetweenTwoMessagesKeepTheBacklog(t *testing.T) {
 	r := newMeterRig()
 	r.fillQueue()
