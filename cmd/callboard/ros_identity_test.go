@@ -337,6 +337,26 @@ func TestROSTopicWithTwoTypesIsNotReadInPart(t *testing.T) {
 	b.shows("/api/robots", `"name":"guard".*"state":"active"`, true)
 }
 
+func TestROSTopicGainsATypeWithoutDefinition(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	ros.Advertise("/estop", "std_msgs/Bool", "bool data")
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("estop").data`)))
+	publishUntil := func(state string) {
+		t.Helper()
+		until(t, "the rule shows "+state, func() bool {
+			ros.Publish("/estop", []byte{0})
+			return strings.Contains(b.get("/api/robots"), state)
+		})
+	}
+	publishUntil(`"state":"clear"`)
+	ros.Advertise("/estop", "lab/Stop", "module lab { module msg { struct Stop { boolean data; }; }; };")
+	publishUntil("messages of both std_msgs/Bool and lab/Stop")
+	b.guardIsBlind(".*messages of both")
+}
+
 func TestROSFrozenScannerStaysStaleAfterAReconnect(t *testing.T) {
 	t.Parallel()
 	r := newReloadRig(t)

@@ -59,10 +59,11 @@ type topic struct {
 
 	namesakes  []*topic // with other types
 	superseded bool     // another type has been offered since this one was withdrawn
-	wasRead    bool     // it has been followed on this connection
-	hasSent    bool     // a message has arrived while it was followed
+	wasRead    bool     // it has been open on this connection
+	hasSent    bool     // a message has arrived while it was open
 
-	followed bool // a device of topic() is open
+	isOpen   bool // a device of topic() is open
+	followed bool // it is open and has a definition
 	// The latest message while it is followed. The bridge sends a latched one only once.
 	latest         []byte
 	latestReceived int64
@@ -201,12 +202,12 @@ func (l *link) Message(m Message) {
 	for _, p := range l.ports {
 		p.drive.Message(m)
 	}
-	if t == nil || !t.followed && !t.mapped.IsNeeded() {
-		return
-	}
-	if t.followed && !t.hasSent {
+	if t != nil && t.isOpen && !t.hasSent {
 		t.hasSent = true
 		l.markOutdated() // a namesake may have sent too
+	}
+	if t == nil || !t.followed && !t.mapped.IsNeeded() {
+		return
 	}
 	if t.followed {
 		t.latest = append(t.latest[:0], m.Data...)
@@ -251,13 +252,15 @@ func (l *link) setOpen(p *port, index uint16, open bool) {
 func (l *link) follow(t *topic) {
 	var devices []*player.Device
 	for _, name := range slices.Sorted(maps.Keys(l.ports)) {
-		if p := l.ports[name]; p.open[t.index] && p.topics[t.index] != nil && t.definition != nil {
+		if p := l.ports[name]; p.open[t.index] && p.topics[t.index] != nil {
 			devices = append(devices, p.topics[t.index])
 		}
 	}
-	t.followed = len(devices) > 0
-	t.wasRead = t.wasRead || t.followed
+	t.isOpen = len(devices) > 0
+	t.wasRead = t.wasRead || t.isOpen
+	t.followed = t.isOpen && t.definition != nil
 	if !t.followed {
+		devices = nil
 		t.latest = nil
 	}
 	l.live.Follow(t.mapped, t.definition, devices)
@@ -266,7 +269,8 @@ func (l *link) follow(t *topic) {
 
 // subscribe keeps a topic subscribed while it is used. A failed write ends the connection.
 func (l *link) subscribe(t *topic) {
-	used := t.followed || t.mapped.IsNeeded()
+	mayConflict := t.isOpen && len(t.namesakes) > 0 // even if its messages cannot be decoded
+	used := t.followed || mayConflict || t.mapped.IsNeeded()
 	for _, p := range l.ports {
 		used = used || p.drive.Uses(t.name)
 	}
