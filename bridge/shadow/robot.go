@@ -454,7 +454,7 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 
 // Sound reports whether this side can go on with the robot as if it had been the
 // active.
-func (r *Robot) Sound() bool { return r.sound && r.up }
+func (r *Robot) Sound() bool { return r.sound && r.up && !r.lacksEvent }
 
 // GoOn goes on in the active's place: what that has tested is tested without telling
 // anybody, and what it has not is told (R4). It reports whether it knows what is

@@ -98,7 +98,7 @@ func topicAt(index uint16, name string) *player.Device {
 	}
 }
 
-func TestMissedEventAsksForStateAndStaysSound(t *testing.T) {
+func TestMissedEventIsUnsoundUntilStateArrives(t *testing.T) {
 	m, err := subscribe.New(subscribe.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestMissedEventAsksForStateAndStaysSound(t *testing.T) {
 		now += settled
 		r.Follow(now, x, by)
 		r.Advance()
-		if !r.Sound() || r.Wants(now) != wants {
+		if r.Sound() == wants || r.Wants(now) != wants {
 			t.Fatalf("after %T: sound %v, wants %v", x, r.Sound(), r.Wants(now))
 		}
 	}
@@ -135,6 +135,9 @@ func TestMissedEventAsksForStateAndStaysSound(t *testing.T) {
 	tested.Mark.Time++
 	follow(tested, false)
 	follow(&Flushed{}, true)
+	if r.GoOn() {
+		t.Error("it resumes on the message before the one that it has missed")
+	}
 	follow(state(), false)
 }
 
