@@ -105,6 +105,43 @@ func (f *feed) passUntil(now moment) (tested bool) {
 }
 
 func (f *feed) wait(arrival float64) {
+	f.retestUntil(arrival)
+	if f.robot.IsGathering() {
+		f.endGathering(arrival)
+	}
+}
+
+// endGathering has the diagnostics examined again whose nodes have had time to report.
+// No further message may come.
+func (f *feed) endGathering(arrival float64) {
+	f.begin()
+	defer f.end()
+	f.robot.Inputs().Advance(arrival)
+	for _, topic := range f.robot.EndGathering() {
+		for _, s := range f.sessions {
+			s.examineAgain(topic)
+		}
+	}
+}
+
+// examineAgain follows a change of what a device's latest reading lacks. No subscription's result has changed.
+func (s *Session) examineAgain(device player.Addr) {
+	if s.ticker != nil {
+		s.ticker.evaluateAgain(device, s.epoch)
+	}
+	a := s.robot.Last(device)
+	if a == nil || s.blind || s.config.Retested == nil {
+		return
+	}
+	events := &s.feed.health.events
+	if in := events.named(a.Name); in != nil {
+		a = s.retester.arrivalAt(in, in.time()+events.age(in, events.now()))
+	}
+	s.env.Take(a)
+	s.config.Retested(a)
+}
+
+func (f *feed) retestUntil(arrival float64) {
 	isWaiting := func(s *Session) bool { return !s.retester.isIdle() }
 	if f.health.events.kinds == 0 || !slices.ContainsFunc(f.sessions, isWaiting) {
 		return

@@ -158,6 +158,18 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	}
 }
 
+// evaluateAgain reports the arguments of fleet functions for a device's latest reading again.
+func (t *ticker) evaluateAgain(device player.Addr, epoch uint32) {
+	a := t.robot.Last(device)
+	if a == nil || len(t.contributor.contributions) == 0 {
+		return
+	}
+	time, ok := t.poses.timeOf(a.Steady() - t.robot.Lead(device))
+	if ok && t.contributor.takeAgain(a, view.Moment{Epoch: epoch, Time: time}) {
+		t.reportValues(epoch)
+	}
+}
+
 // keep delays a reading. The oldest goes into the histories if too many wait.
 func (t *ticker) keep(a *view.Arrival, at view.Moment) {
 	limit := maxDelayed

@@ -111,11 +111,30 @@ func (c *Compiler) terms(text string, of part) (*Terms, *Error) {
 		}
 		_, trees := whole.split(root)
 		whole.describe(&t.nodes[i], trees[i])
+		oneProves := of == part{} && whole.isAnyComponent(trees[i]) && !t.isNegated(i)
 		if t.nodes[i].program, problem = c.compilePart(whole, trees[i], func(k *checker) { k.term = true }, true); problem != nil {
 			return nil, problem
 		}
+		if topics := t.nodes[i].program.topics; topics != nil {
+			topics.oneProves = oneProves
+		}
 	}
 	return t, nil
+}
+
+// isNegated reports whether a node is anywhere under a `not`.
+func (t *Terms) isNegated(node int) bool {
+	negated := make([]bool, len(t.nodes))
+	for i, n := range slices.Backward(t.nodes) {
+		switch {
+		case n.op == opNot:
+			negated[n.x] = true
+		case n.op != opTest && negated[i]:
+			negated[n.x] = true
+			negated[n.y] = true
+		}
+	}
+	return negated[node]
 }
 
 // split returns the structure of a condition, and the tree of each of its nodes.
@@ -190,8 +209,6 @@ type evaluation struct {
 	blame     [MaxNodes + 1]uint8 // the term that makes a node unknown
 	err       error
 	emptyList error // why a term is unknown although it has its inputs
-
-	lackedValue bool // with absent: a fleet function had none
 }
 
 // value evaluates a node from left to right, and stops where the result is decided.
@@ -235,9 +252,6 @@ func (v *evaluation) term(n *termNode) truth {
 	e := v.env
 	if v.absent && n.needsPresence() {
 		return unknown
-	}
-	if v.absent && n.program.fleet != nil && !n.program.hasFleetValues(e) {
-		v.lackedValue = true
 	}
 	if !n.program.complete(e) || v.strict && v.lacks(n) != (Lack{}) {
 		// One sample decides once and historically, whatever else is missing.

@@ -6,6 +6,8 @@ import (
 
 	"callboard/player/rosdef"
 	"callboard/subscribe/view"
+
+	"github.com/expr-lang/expr/ast"
 )
 
 // topicInputs is what a program reads of ROS topics. Names are as written.
@@ -15,6 +17,8 @@ type topicInputs struct {
 	previous []string // whose message before that it needs
 	gathered []string // whose components it reads
 	fields   []*topicRead
+
+	oneProves bool // it is a term that one component makes true, whichever are still to come
 }
 
 // Topics returns the names of the topics that the expression reads on its own robot, as they are
@@ -83,11 +87,38 @@ func (p *Program) topicLack(e *Env, silent view.Kinds) Lack {
 		}
 	}
 	for _, name := range p.topics.gathered {
-		if latest := e.Topics.Latest(name, false); latest != nil && latest.IsGathering() {
+		if latest := e.Topics.Latest(name, false); latest != nil && latest.IsGathering() && !p.isProvenByOne(e) {
 			return Lack{Cause: Filling, Of: view.TopicInput(name) + "." + componentsField}
 		}
 	}
 	return Lack{}
+}
+
+func (p *Program) isProvenByOne(e *Env) bool {
+	if !p.topics.oneProves || !p.complete(e) {
+		return false
+	}
+	holds, err := p.Test(&Machine{}, e, nil)
+	return holds && err == nil
+}
+
+// isAnyComponent reports whether a term is `any` over components, with a test that reads no others.
+func (c *checker) isAnyComponent(term node) bool {
+	isComponents := func(n node) bool {
+		member, ok := n.(*ast.MemberNode)
+		if !ok {
+			return false
+		}
+		field, ok := member.Property.(*ast.StringNode)
+		return ok && field.Value == componentsField
+	}
+	call, ok := term.(*ast.BuiltinNode)
+	if !ok || call.Name != "any" || !isComponents(c.unwrap(call.Arguments[0])) {
+		return false
+	}
+	readsOthers := false
+	c.visitTerm(call.Arguments[1], func(n node) { readsOthers = readsOthers || isComponents(n) })
+	return !readsOthers
 }
 
 // topicWithoutValue returns the lack of the first field of a topic that is NaN.

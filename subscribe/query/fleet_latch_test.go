@@ -121,6 +121,47 @@ func TestFleetCountdown(t *testing.T) {
 	}
 }
 
+func TestSecondPressBesideATermWithoutValue(t *testing.T) {
+	const onDead = `other("dead", custom.pressed)`
+	for _, when := range []string{onButton + " or " + onDead, onDead + " or " + onButton} {
+		for name, c := range map[string]struct {
+			leavesFirst bool
+			releases    bool // or else the button's program restarts during the press
+			latches     int
+		}{
+			"two presses while away":    {true, true, 2},
+			"a press before it leaves":  {false, true, 2},
+			"a restart while away":      {true, false, 1},
+			"a restart after it leaves": {false, false, 1},
+		} {
+			t.Run(name, func(t *testing.T) {
+				forRunAndQuery(t, patientLatch(when+" or position.stall", 0), func(t *testing.T, h *hall) {
+					h.publish(0.05, 0)
+					h.pass(10)
+					if c.leavesFirst {
+						h.robots[0].Down()
+						h.pass(30)
+					}
+					h.publish(0.02, 1)
+					h.pass(10)
+					h.robots[0].Down()
+					if c.releases {
+						h.publish(0.02, 0)
+						h.pass(30)
+					} else {
+						h.button.Down()
+						h.pass(30)
+						h.button.Up("", []*player.Device{buttonDevice}, false)
+					}
+					h.publish(0.02, 1)
+					h.pass(30)
+					h.wantLatches(t, c.latches)
+				})
+			})
+		}
+	}
+}
+
 func TestLatchOfAbsentRobotAllocatesNothingPerRule(t *testing.T) {
 	allocations := func(latch bool) float64 {
 		var rules []query.Rule

@@ -5,14 +5,17 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 
+	"callboard/player"
+	"callboard/player/input"
 	"callboard/player/rosdef"
 )
 
 const (
 	maxComponents     = 4096
 	maxComponentBytes = 32 << 20 // of the messages that hold their statuses
-	// inheritedTime is how long, in s, a status of an earlier connection waits for its component
+	// inheritedTime is how long, in s, a status that expires waits for its component
 	// to report again. diagnostic_aggregator takes a status for stale after the same time.
 	inheritedTime = 5
 	// gatheringTime is how long, in s, it takes until all nodes have reported. They do so once a second by default.
@@ -25,15 +28,25 @@ type component struct {
 	status         rosdef.Value
 	message        *[]byte // that status refers to
 	inherited      bool    // it is from an earlier connection
+	expires        bool    // it is inherited, and is dropped after inheritedTime
 }
 
 // components is the state of a diagnostics topic after one message. It is immutable.
 type components struct {
-	list  []component // in the order of their first reports
-	began float64     // s, the first message of this connection; NaN before it
-	err   error       // it lasts, because a status has been lost
+	list      []component // in the order of their first reports
+	err       error       // it lasts, because a status has been lost
+	gathering *gathering  // nil with err
+}
 
-	gathered bool // every node has had time to report
+// gathering is the wait for a topic's nodes on one connection. All its states share it, because it
+// can end between two messages. Each node has its own clock, so it goes by the record's running time.
+type gathering struct {
+	began float64 // s, at the first message; NaN before it
+	ended bool    // every node has had time to report
+}
+
+func newComponents(isGathered bool) *components {
+	return &components{gathering: &gathering{began: math.NaN(), ended: isGathered}}
 }
 
 // ComponentType returns the type of a status if messages of a type are diagnostics, or else nil.
@@ -61,37 +74,64 @@ func (t *Topic) Components() ([]rosdef.Value, error) {
 }
 
 // IsGathering reports whether the components may still lack a node that has not had time to report.
-func (t *Topic) IsGathering() bool {
-	return t.components != nil && t.components.err == nil && !t.components.gathered
+func (t *Topic) IsGathering() bool { return t.components.isGathering() }
+
+func (c *components) isGathering() bool { return c != nil && c.err == nil && !c.gathering.ended }
+
+// IsGathering reports whether any topic is gathering its components.
+func (r *Robot) IsGathering() bool {
+	return slices.ContainsFunc(r.byKind[KindTopic], func(v *device) bool { return v.components.isGathering() })
+}
+
+// EndGathering follows an Advance of the record. It returns the topics whose gathering it has ended.
+func (r *Robot) EndGathering() (ended []player.Addr) {
+	for _, v := range r.byKind[KindTopic] {
+		if v.components.isGathering() && r.inputs.Running()-v.components.gathering.began >= gatheringTime {
+			v.components.gathering.ended = true
+			ended = append(ended, v.dev.Addr)
+		}
+	}
+	return ended
+}
+
+// ageComponents follows a message that the record has taken, before it is tested.
+func (r *Robot) ageComponents(v *device) {
+	c := v.components
+	if c == nil || c.err != nil {
+		return
+	}
+	if math.IsNaN(c.gathering.began) {
+		c.gathering.began = r.inputs.Running()
+	}
+	age := r.inputs.Running() - c.gathering.began
+	c.gathering.ended = c.gathering.ended || age >= gatheringTime
+	expires := func(old component) bool { return old.expires }
+	if age > inheritedTime && slices.ContainsFunc(c.list, expires) {
+		v.components = &components{list: slices.DeleteFunc(slices.Clone(c.list), expires), gathering: c.gathering}
+		v.latest.(*Topic).components = v.components
+	}
 }
 
 // takeComponents adds the statuses of a message to those of the device's earlier ones.
-func (v *device) takeComponents(t *Topic, time float64) {
+func (v *device) takeComponents(t *Topic) {
 	if ComponentType(v.schema.typ) == nil {
 		return
 	}
 	if _, err := t.Message(); err == nil { // otherwise a condition fails with that error
-		v.components = v.components.with(v.schema, bytes.Clone(t.data), time)
+		v.components = v.components.with(v.schema, bytes.Clone(t.data))
 	}
 	t.components = v.components
 }
 
 // with returns the state after a valid message, which it keeps. c may be nil.
-func (c *components) with(schema *topicSchema, data []byte, time float64) *components {
+func (c *components) with(schema *topicSchema, data []byte) *components {
 	if c == nil {
-		c = &components{began: math.NaN()}
+		c = newComponents(false)
 	}
 	if c.err != nil {
 		return c
 	}
-	next := &components{list: slices.Clone(c.list), began: c.began}
-	if !(time >= next.began) {
-		next.began = time
-	}
-	next.gathered = c.gathered || time-next.began >= gatheringTime
-	if time-next.began > inheritedTime {
-		next.list = slices.DeleteFunc(next.list, func(old component) bool { return old.inherited })
-	}
+	next := &components{list: slices.Clone(c.list), gathering: c.gathering}
 	statuses := schema.typ.View(data).Field("status")
 	status := statuses.Index(0)
 	for left := statuses.Len(); left > 0 && len(next.list) <= maxComponents; left-- {
@@ -140,15 +180,18 @@ func (c *components) size() (total int) {
 }
 
 // keepComponents remembers the statuses of a connection that ends. Otherwise the first healthy
-// node to report on the next would clear another's error.
+// node to report on the next would clear another's error. A real robot's fault never expires, because
+// its node may have died.
 func (r *Robot) keepComponents() {
 	for _, v := range r.sorted {
 		if v.components == nil || v.components.err != nil {
 			continue
 		}
-		kept := &components{list: slices.Clone(v.components.list), began: math.NaN(), gathered: v.components.gathered}
-		for i := range kept.list {
-			kept.list[i].inherited = true
+		kept := newComponents(v.components.gathering.ended)
+		for _, c := range v.components.list {
+			c.inherited = true
+			c.expires = c.expires || c.level() == 0 || r.inputs.Server != input.RealServer
+			kept.list = append(kept.list, c)
 		}
 		if r.formerComponents == nil {
 			r.formerComponents = map[string]*components{}
@@ -166,6 +209,32 @@ func (r *Robot) inheritComponents(v *device) {
 	v.components = r.formerComponents[v.name]
 	delete(r.formerComponents, v.name)
 	if v.components == nil && !r.inputs.Live && v.schema != nil && ComponentType(v.schema.typ) != nil {
-		v.components = &components{began: math.NaN(), gathered: true}
+		v.components = newComponents(true)
 	}
+}
+
+// forgetComponents lets the faults of earlier connections expire, and returns the names of their components.
+func (r *Robot) forgetComponents() (names []string) {
+	forget := func(c *components) *components {
+		if c == nil {
+			return nil
+		}
+		next := *c
+		next.list = slices.Clone(c.list)
+		for i, one := range next.list {
+			if one.inherited && !one.expires {
+				next.list[i].expires = true
+				names = append(names, "component "+strconv.Quote(one.name))
+			}
+		}
+		return &next
+	}
+	for _, v := range r.sorted {
+		v.components = forget(v.components)
+	}
+	for topic, former := range r.formerComponents {
+		r.formerComponents[topic] = forget(former)
+	}
+	slices.Sort(names)
+	return names
 }

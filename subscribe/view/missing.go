@@ -13,6 +13,7 @@ import (
 func (r *Robot) Succeed(ended *Robot) {
 	r.missing = ended.missing
 	r.inputs = ended.inputs
+	r.formerComponents = ended.formerComponents
 }
 
 // noteMissing remembers the sensors of a connection that ends.
@@ -54,8 +55,8 @@ func (r *Robot) ExpectSensors(sensors []Source) {
 	r.assign()
 }
 
-// ForgetFaults forgets the missing sensors, and the lag of those that are late since a reconnect
-// or a step of the clock. It returns their names.
+// ForgetFaults forgets the missing sensors, the lag of those that are late since a reconnect
+// or a step of the clock, and the faults in diagnostics of earlier connections. It returns their names.
 func (r *Robot) ForgetFaults() (names []string) {
 	for _, source := range r.missing {
 		if !r.hasSensor(source.Name) {
@@ -72,7 +73,7 @@ func (r *Robot) ForgetFaults() (names []string) {
 	if len(names) > 0 {
 		r.assign()
 	}
-	return names
+	return append(names, r.forgetComponents()...)
 }
 
 // hasSensor reports whether the present connection has a sensor, even if it cannot be read.

@@ -288,6 +288,7 @@ func (r *Robot) give(v *device) {
 	v.commit()
 	r.noteSight(v)
 	back := r.note(v, v.scan.time, v.arrived)
+	r.ageComponents(v)
 	r.have |= v.kind.Set()
 	a := r.arrive(v)
 	a.Back = back

@@ -11,7 +11,9 @@ import (
 // restarts it, although the condition may well have lasted. The rule then latches early, without being true.
 type countdown struct {
 	latched bool // it does not again until it has been shown false
-	lapsed  bool // since it latched, the fleet functions had values that did not make it true
+	lapsed  bool // since it latched, the terms of its proof had values that did not make it true
+	// proof is the fleet terms that made it true. A value that other terms lack cannot hide a release.
+	proof condition.TermSet
 	span
 }
 
@@ -113,23 +115,41 @@ func TakeFrame(m *Monitor, world string, f *proximity.Frame, absent bool, at flo
 		mayBeBlind := w.state.Blind() || absent && len(w.backlog) > 0 // late ticks never report an absence
 		if mayBeBlind {
 			m.decideAbsent(w, world, f, absent, at)
-		} else if w.countdown.isTrue && !absent {
+			continue
+		}
+		if w.countdown.isTrue || w.countdown.latched { // the robot may leave during this press
+			holds, _ := m.decideByFleet(w, world, f)
+			w.countdown.noteProof(m.absentee, holds)
+		}
+		if w.countdown.isTrue && !absent {
 			w.countdown.takeFrameTime(f.Time)
 		}
 	}
 	return len(m.earlyLatches) > 0
 }
 
-func (m *Monitor) decideAbsent(w *watch, world string, f *proximity.Frame, absent bool, at float64) {
+func (m *Monitor) decideByFleet(w *watch, world string, f *proximity.Frame) (holds, known bool) {
 	if m.absentee == nil {
 		m.absentee = &condition.Absentee{Robot: m.name, World: world}
 	}
-	holds, known := w.probe.DecideAbsent(m.absentee, f)
+	return w.probe.DecideAbsent(m.absentee, f)
+}
+
+// noteProof keeps the earlier proof only while that lacks a value.
+func (c *countdown) noteProof(a *condition.Absentee, holds bool) {
+	if holds || !a.LackedValue(c.proof) {
+		c.proof = a.Proof()
+	}
+}
+
+func (m *Monitor) decideAbsent(w *watch, world string, f *proximity.Frame, absent bool, at float64) {
+	holds, known := m.decideByFleet(w, world, f)
 	c := &w.countdown
 	if c.lapsed && known && holds { // a new press, although the robot's own terms cannot show the rule false
 		*c = countdown{}
 	}
-	c.lapsed = c.lapsed || c.latched && !known && !m.absentee.LackedValue()
+	c.lapsed = c.lapsed || c.latched && !known && !m.absentee.LackedValue(c.proof)
+	c.noteProof(m.absentee, holds)
 	switch {
 	case known && holds && !c.isTrue:
 		c.span = span{isTrue: true, since: math.Inf(1)}
