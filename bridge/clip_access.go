@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"slices"
@@ -17,6 +18,8 @@ import (
 	"callboard/bridge/internal/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
+	"callboard/player"
+	"callboard/player/problem"
 	"callboard/player/run"
 	"callboard/subscribe/protocol"
 )
@@ -41,7 +44,13 @@ type clips struct {
 	found   atomic.Pointer[foundClip]
 
 	mu       sync.Mutex // held during a survey, so that surveys use at most one CPU
-	surveyed map[robots.Clip][]string
+	surveyed map[robots.Clip]clipContents
+}
+
+// clipContents is what a token must cover to open a clip.
+type clipContents struct {
+	robots          []string
+	hasForeignTopic bool // one robot's topic was read on another
 }
 
 type foundClip struct {
@@ -65,13 +74,15 @@ func (c *clips) Find(ctx context.Context, name string, grant attach.Grant) (robo
 	if err != nil || grant.AllRobots() {
 		return clip, err
 	}
-	inside, err := c.robotsIn(ctx, clip)
+	inside, err := c.contentsOf(ctx, clip)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return robots.Clip{}, push.ErrNoClip
 	case err != nil:
 		return robots.Clip{}, fmt.Errorf("reading the clip: %w", err)
-	case slices.ContainsFunc(inside, func(robot string) bool { return !grant.Allows(robot) }):
+	case inside.hasForeignTopic:
+		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes a topic of another robot, so it needs a token for all robots"}
+	case slices.ContainsFunc(inside.robots, func(robot string) bool { return !grant.Allows(robot) }):
 		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes robots that the token does not allow"}
 	}
 	return clip, nil
@@ -91,31 +102,56 @@ func (c *clips) lookUp(name string, grant attach.Grant) (robots.Clip, error) {
 	return robots.Clip{}, cmp.Or(err, push.ErrNoClip)
 }
 
-// robotsIn reads the file, because the rule may have changed since it was written.
-func (c *clips) robotsIn(ctx context.Context, clip robots.Clip) ([]string, error) {
+// contentsOf reads the file, because the rule may have changed since it was written.
+func (c *clips) contentsOf(ctx context.Context, clip robots.Clip) (clipContents, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if names, ok := c.surveyed[clip]; ok {
-		return names, nil
+	if contents, ok := c.surveyed[clip]; ok {
+		return contents, nil
 	}
 	file, err := run.Open(clip.Path)
 	if err != nil {
-		return nil, err
+		return clipContents{}, err
 	}
 	defer file.Close()
 	survey, err := file.Survey(ctx, nil)
 	if err != nil {
-		return nil, err
+		return clipContents{}, err
 	}
-	var names []string
+	var contents clipContents
 	for _, r := range survey.Robots {
-		names = append(names, r.Name)
+		contents.robots = append(contents.robots, r.Name)
+	}
+	if contents.hasForeignTopic, err = hasForeignTopic(ctx, file); err != nil {
+		return clipContents{}, err
 	}
 	if c.surveyed == nil || len(c.surveyed) == maxSurveyed {
-		c.surveyed = map[robots.Clip][]string{}
+		c.surveyed = map[robots.Clip]clipContents{}
 	}
-	c.surveyed[clip] = names
-	return names, nil
+	c.surveyed[clip] = contents
+	return contents, nil
+}
+
+// hasForeignTopic looks at each message, because a survey has no description of a topic that was closed.
+func hasForeignTopic(ctx context.Context, file *run.File) (bool, error) {
+	reader, err := file.Reader(run.Options{Want: func(*player.Device, uint8) bool { return false }})
+	if err != nil {
+		return false, err
+	}
+	defer reader.Close()
+	for ctx.Err() == nil {
+		record, err := reader.Next()
+		switch {
+		case err == io.EOF:
+			return false, nil
+		case errors.As(err, new(*problem.Problem)): // skipped, as in a survey
+		case err != nil:
+			return false, err
+		case record.Kind == run.Data && record.Device.Annotation.Topic != nil && record.Device.Annotation.Topic.Foreign:
+			return true, nil
+		}
+	}
+	return false, ctx.Err()
 }
 
 func (c *clips) View(ctx context.Context, clip robots.Clip, opening string) (net.Conn, error) {

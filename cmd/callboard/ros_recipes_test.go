@@ -6,8 +6,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -71,6 +74,23 @@ limit = { speed = 0 }
 		}
 		d.base.Publish("/diagnostics", slices.Concat(recipeHeader(time.Now().UnixNano()), []byte{1, 0, 0, 0}, status, make([]byte, 12)))
 		d.base.keepsSpeed(0, 3)
+	}
+}
+
+func TestROSRecipeLatchedDiagnostics(t *testing.T) {
+	const anyError = `any(topic("/diagnostics").components, .level >= 2)`
+	for name, when := range map[string]string{"own": anyError, "argument": `other("r0", ` + anyError + `)`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newReloadRig(t)
+			ros := roslivetest.New(t, roslivetest.Config{})
+			addROSRobot(t, ros, "", "base_link")
+			ros.Advertise("/diagnostics", "diagnostic_msgs/DiagnosticArray")
+			status := append([]byte{0}, recipeString("lidar")...)
+			ros.Latch("/diagnostics", slices.Concat(recipeHeader(time.Now().UnixNano()), []byte{1, 0, 0, 0}, status, make([]byte, 12)))
+			b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(when)+"timeout = 600\n"))
+			b.guardIs("clear")
+		})
 	}
 }
 
@@ -163,6 +183,31 @@ func TestROSRecipesInView(t *testing.T) {
 			client := viewer.client("")
 			client.subscribe("recipe", c.robot, c.condition)
 			client.state(1, "recipe", true)
+		})
+	}
+}
+
+func TestROSClipWithTopicOfAnotherRobot(t *testing.T) {
+	for topic, want := range map[string]int{"/r1/alarm": http.StatusOK, "/r2/alarm": http.StatusForbidden} {
+		t.Run(topic, func(t *testing.T) {
+			t.Parallel()
+			r := newReloadRig(t)
+			ros := roslivetest.New(t, roslivetest.Config{})
+			addROSRobot(t, ros, "/r1", "base_link")
+			addROSRobot(t, ros, "/r2", "base_link")
+			repeatROS(t, ros, topic, "std_msgs/Bool", func(int64) []byte { return []byte{1} })
+			token := r.token("admin") + "robots = [\"r1\"]\n" // get uses it
+			rule := fmt.Sprintf("[[rule]]\nname = \"alarm\"\nrobots = [\"r1\"]\nwhen = 'topic(%q).data'\nrecord = { before = 1, after = 0.2 }\n", topic)
+			b := r.serve("a", r.address(), token+bridgeTable(ros, rule))
+			var name []string
+			until(t, "a clip is listed", func() bool {
+				name = regexp.MustCompile(`"name":"([^"]+)"`).FindStringSubmatch(b.get("/api/clips"))
+				return name != nil
+			})
+			status, _, _ := strings.Cut(b.get("/api/clips/"+name[1]), " ")
+			if status != fmt.Sprint(want) {
+				t.Errorf("a token for r1 got status %s, want %d", status, want)
+			}
 		})
 	}
 }
