@@ -13,6 +13,7 @@ type Annotation struct {
 	Simulated bool // the ranges come from a simulator, whatever the driver's name
 	Silent    bool // the device is away while the rest of its robot is up
 	Published bool // a client supplies the readings, each in one message
+	Distinct  bool // of a ranger: by their drivers, none of the robot's lasers and sonars mirrors it
 
 	HasMinRange bool
 	MinRange    float64 // m; replaces the minimum that the device declares
@@ -114,6 +115,7 @@ func (d *Device) Simulated() bool {
 func (d *Device) Resolved(robot []*Device) Annotation {
 	a := d.Annotation
 	a.Simulated = d.Simulated() || Converts(d.Driver) && slices.ContainsFunc(robot, (*Device).Simulated)
+	a.Distinct = a.Distinct || d.isDistinct(robot)
 	if unnamed := (Device{Geometry: d.Geometry, Addr: d.Addr, Annotation: a}); unnamed.Mount() != d.Mount() {
 		a.HasMount, a.Mount = true, d.Mount()
 	}

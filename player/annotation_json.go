@@ -22,6 +22,7 @@ type annotationJSON struct {
 	Lag        *float64  `json:"lag,omitempty"`
 
 	InvalidFree bool       `json:"invalid_free,omitempty"`
+	Distinct    bool       `json:"distinct,omitempty"`
 	Unreported  Unreported `json:"unreported,omitempty"`
 	Unopened    string     `json:"unopened,omitempty"`
 	Tilt        []float64  `json:"tilt,omitempty"`
@@ -33,6 +34,7 @@ type annotationJSON struct {
 func (a Annotation) MarshalJSON() ([]byte, error) {
 	j := annotationJSON{Simulated: a.Simulated, Silent: a.Silent, Published: a.Published, Base: a.Base, Pinned: a.Pinned, Pending: a.Pending, Ordinal: a.Ordinal}
 	j.InvalidFree = a.InvalidFree
+	j.Distinct = a.Distinct
 	j.Unreported = a.Unreported
 	j.Unopened = a.Unopened
 	j.Topic = a.Topic
@@ -76,6 +78,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	}
 	*a = Annotation{Simulated: j.Simulated, Silent: j.Silent, Published: j.Published, Base: j.Base, Source: source, Pinned: j.Pinned, Pending: j.Pending, Ordinal: j.Ordinal}
 	a.InvalidFree = j.InvalidFree
+	a.Distinct = j.Distinct
 	a.Unreported = j.Unreported
 	a.Unopened = j.Unopened
 	a.Topic = j.Topic

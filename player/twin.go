@@ -21,7 +21,12 @@ func TwinOf(driver string) (Addr, bool) {
 	if !ok {
 		return Addr{}, false
 	}
-	name, digits, _ := strings.Cut(of, ":")
+	return parseAddr(of)
+}
+
+// parseAddr is the inverse of Addr.String.
+func parseAddr(device string) (Addr, bool) {
+	name, digits, _ := strings.Cut(device, ":")
 	interf, known := ParseInterface(name)
 	index, err := strconv.ParseUint(digits, 10, 16)
 	return Addr{Interf: interf, Index: uint16(index)}, known && err == nil

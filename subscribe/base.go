@@ -29,12 +29,12 @@ func (s *Session) findInPasses(a *view.Arrival) {
 			s.findIn(base, b)
 		}
 	}
-	s.env.Take(a)
+	s.see(a)
 }
 
 // beginPass makes a reading the one that conditions see.
 func (s *Session) beginPass(pass int, a *view.Arrival) {
-	s.env.Take(a)
+	s.see(a)
 	s.reading++
 	s.results.begin()
 	s.pass, s.unplaced = pass, false
@@ -44,8 +44,8 @@ func (s *Session) beginPass(pass int, a *view.Arrival) {
 	}
 }
 
-// findIn runs one pass.
-func (s *Session) findIn(pass int, a *view.Arrival) {
+// findWithSelection runs one pass with the present selection of scanners.
+func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 	s.beginPass(pass, a)
 	before := len(s.sure)
 	for _, k := range [...]int{int(a.Kind), everyKind} {
@@ -56,7 +56,7 @@ func (s *Session) findIn(pass int, a *view.Arrival) {
 			s.watchers(k, a)
 		}
 	}
-	if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic {
+	if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
@@ -68,7 +68,9 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return a.Kind == view.KindNearest && slices.Equal(sub.Spec.Devices, s.ticker.patterns)
-	case sub.ignoresTopic(a), !sub.wantsDevice(a.Interface, a.Name), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
+	case sub.ignoresTopic(a), !sub.wantsArrival(a), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
+		return false
+	case a.HasSeveralScanners() && !s.testsWithScanners(sub, a):
 		return false
 	case s.pass == onlyPass:
 		return true
@@ -80,6 +82,7 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 
 // countBased adds n to the snapshot's counts that a subscription belongs to.
 func (s *snapshot) countBased(sub *Subscription, n int) {
+	s.countSelection(sub, n)
 	if sub.program.UsesBase() {
 		s.useBase += n
 		if len(sub.Spec.Devices) > 0 {

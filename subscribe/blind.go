@@ -39,7 +39,7 @@ func (s *Subscription) Lack(robot string, sight view.Sight) condition.Lack {
 
 func (s *Subscription) lack(sight view.Sight) condition.Lack {
 	inputs := s.program.Inputs()
-	selected := func(d view.Source) bool { return s.wantsDevice(d.Interface, d.Name) }
+	selected := s.wantsSource
 	tested := s.OnTicks() || s.Kinds() == 0 && slices.ContainsFunc(sight.Devices, selected)
 	later := s.topicLack(sight) // a device that is missing for good says more
 	if later.Cause == condition.NoDevice {
@@ -122,11 +122,11 @@ func (s *Subscription) NeedsDevice(sight view.Sight, d view.Source) bool {
 		return false
 	case kind == view.KindPosition && !d.Secondary && s.OnTicks():
 		return true
-	case s.wantsDevice(d.Interface, d.Name):
+	case s.wantsSource(d):
 		return !d.Secondary || len(s.Spec.Devices) > 0 // an idle planner's position is no input
 	}
 	return !d.Secondary && !slices.ContainsFunc(sight.Devices, func(other view.Source) bool {
-		return other.Kind == d.Kind && s.wantsDevice(other.Interface, other.Name)
+		return other.Kind == d.Kind && s.wantsSource(other)
 	})
 }
 
@@ -165,7 +165,7 @@ func (m *Matcher) NewProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 
 // Uses reports whether the condition reads a device, given the kind of its readings.
 func (s *Session) Uses(sub *Subscription, kind view.Kind, interf, name string) bool {
-	return sub.program.Inputs().Has(kind.Set()) && (sub.wantsDevice(interf, name) || !s.robot.Selects(kind.Set(), sub.wantsDevice))
+	return sub.program.Inputs().Has(kind.Set()) && (sub.wantsOfKind(kind, interf, name) || !s.robot.Selects(kind.Set(), sub.wantsDevice))
 }
 
 // Examine returns the input that leaves an installed subscription's result for the robot

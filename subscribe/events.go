@@ -308,7 +308,7 @@ func (e *eventInputs) sources() view.Sight {
 func (e *eventInputs) testing(sub *Subscription, do func(*eventInput)) bool {
 	sight := e.sources()
 	return !slices.ContainsFunc(sight.Devices, func(d view.Source) bool {
-		if !d.Read || !sub.wantsDevice(d.Interface, d.Name) || !sub.NeedsDevice(sight, d) {
+		if !d.Read || !sub.wantsSource(d) || !sub.NeedsDevice(sight, d) {
 			return false
 		}
 		in := e.named(d.Name)

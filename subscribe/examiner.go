@@ -82,11 +82,11 @@ func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l conditi
 		}
 		return l.Cause != ""
 	})
-	s.env.Take(a)
+	s.see(a)
 	if l.Cause == "" {
 		return l
 	}
-	defer s.env.Take(a)
+	defer s.see(a)
 	x.proving = true
 	proves := func(*view.Source) bool { return p.Terms.Proves(&s.machine, &s.env, operators, silent) }
 	// A combination that the matcher has not tested must not end the blindness.
@@ -101,7 +101,7 @@ func (x *examiner) lack(p *Probe, a *view.Arrival, silent view.Kinds) (l conditi
 // reports true. test gets a device of the combination that has no reading, or nil.
 func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test func(unread *view.Source) bool) bool {
 	if kinds == 0 {
-		x.session.env.Take(&x.combination)
+		x.session.see(&x.combination)
 		return test(unread)
 	}
 	kind := view.Kind(bits.TrailingZeros32(uint32(kinds)))
@@ -125,7 +125,7 @@ func (x *examiner) anyCombination(kinds view.Kinds, unread *view.Source, test fu
 }
 
 // take makes a reading the one that is examined.
-func (x *examiner) take(a *view.Arrival) { x.session.env.Take(a) }
+func (x *examiner) take(a *view.Arrival) { x.session.see(a) }
 
 // examineWith calls examine while the Env has the subscription's base and history.
 func (x *examiner) examineWith(sub *Subscription, a *view.Arrival, examine func(*view.Arrival) condition.Lack) (condition.Lack, bool) {
@@ -135,14 +135,18 @@ func (x *examiner) examineWith(sub *Subscription, a *view.Arrival, examine func(
 		if !s.tests(sub, a) {
 			return condition.Lack{}, false
 		}
-	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsDevice(a.Interface, a.Name):
+	case sub.ignoresTopic(a), a.Kind == view.KindNearest, named != 0 && !named.Has(a.Kind.Set()), !sub.wantsArrival(a):
 		return condition.Lack{}, false
 	case sub.program.UsesBase() && s.robot.Positions() > 1:
 		if a = s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind == view.KindPosition && !a.IsBase() {
 			return condition.Lack{}, false
 		}
-		s.env.Take(a)
-		defer func() { s.env.Take(s.robot.Last(a.Device.Addr)) }()
+		s.see(a)
+		defer func() { s.see(s.robot.Last(a.Device.Addr)) }()
+	}
+	s.seeAs(sub, a)
+	if FacesElsewhere(sub.program, a, &s.env.State) {
+		return condition.Lack{}, false
 	}
 	s.env.History = nil
 	if sub.program.Operators() != nil {

@@ -85,7 +85,7 @@ func (x *examiner) lowestValue(sub *Subscription, a *view.Arrival, evaluate func
 	if several == 0 {
 		return evaluate()
 	}
-	defer s.env.Take(a)
+	defer s.see(a)
 	isElsewhere := func(n condition.Need) bool {
 		return s.env.Have.Has(n.Kind.Set()) && n.Check(&s.env.State) == view.Elsewhere
 	}

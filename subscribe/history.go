@@ -1,6 +1,7 @@
 package subscribe
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/bits"
@@ -89,7 +90,11 @@ func (h *history) time(devices []deviceID, e *condition.Env) float64 {
 // admits only one device.
 func (h *history) devices(dst []deviceID, operator int, e *condition.Env) []deviceID {
 	for left := h.operators[operator].Kinds &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
-		if d := h.session.robot.Source(&e.State, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
+		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
+		if d := h.session.robot.Source(&e.State, kind); d != nil {
+			if (h.session.robot.Several() & scanKinds).Has(kind.Set()) {
+				d = cmp.Or(answeringScanner(&h.operators[operator], &e.State, kind, d), d)
+			}
 			dst = append(dst, deviceID{d.Interf, d.Index})
 		}
 	}

@@ -42,7 +42,7 @@ func (s *Session) primeFrom(first uint64) {
 	for _, d := range devices {
 		if s.found = due[d]; len(s.found) > 0 {
 			a := s.robot.Last(d.Addr)
-			s.env.Take(a)
+			s.see(a)
 			s.emit(a)
 		}
 	}
@@ -90,6 +90,7 @@ func (s *Session) retest(e *entry, a *view.Arrival) (tested *view.Arrival, truth
 			return nil, false
 		}
 	}
+	s.selectScanners(a, e.sub.scannerPatterns())
 	if s.beginPass(onlyPass, a); !s.tests(e.sub, a) {
 		return nil, false
 	}

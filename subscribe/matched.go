@@ -47,7 +47,7 @@ func (s *Session) emit(a *view.Arrival) { s.emitFound(a, false) }
 
 // emitBlind hands over states that have ended because an input is gone, with an earlier reading.
 func (s *Session) emitBlind(a *view.Arrival) {
-	s.env.Take(a)
+	s.see(a)
 	s.emitFound(a, true)
 }
 
@@ -139,9 +139,10 @@ func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 
 // values evaluates what a subscription selects.
 func (s *Session) values(e *entry, a *view.Arrival) []byte {
+	s.seeAs(e.sub, a)
 	if s.ahead != nil && s.ticker.matchedWith[e] != nil {
-		s.env.Take(s.ticker.matchedWith[e])
-		defer s.env.Take(a)
+		s.see(s.ticker.matchedWith[e])
+		defer s.see(a)
 	}
 	b := append(s.buffer[:0], '{')
 	for i, sel := range e.sub.selected {
@@ -152,7 +153,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		b = append(b, ':')
 		rebased := s.ahead == nil && s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
 		if rebased {
-			s.env.Take(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
+			s.see(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))
 		}
 		s.recall(e, sel.program)
 		if sel.program.UsesProximity() && s.ticker != nil {
@@ -164,7 +165,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 			s.failed(e, "select "+sel.name+": "+err.Error())
 		}
 		if rebased {
-			s.env.Take(a)
+			s.see(a)
 		}
 	}
 	s.buffer = append(b, '}')

@@ -39,7 +39,7 @@ func (s *Session) primeEvents(anyInput bool) {
 			continue
 		}
 		a := s.robot.Last(d.Addr)
-		s.env.Take(a)
+		s.see(a)
 		s.found = due[d]
 		s.emit(a)
 		if s.config.Retested != nil {

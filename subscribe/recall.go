@@ -41,7 +41,7 @@ func (s *Session) EndRecall(time, arrival float64) {
 
 // recallAges lets age count from the time at which a recalled reading was taken.
 func (s *Session) recallAges(a *view.Arrival) {
-	s.env.Take(a)
+	s.see(a)
 	for _, h := range s.histories {
 		for i := range h.operators {
 			if h.operators[i].Aged != 0 {

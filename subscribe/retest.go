@@ -245,7 +245,7 @@ func (r *retester) retestAll(in *eventInput, age float64, now moment) {
 		}
 	}
 	a := r.arrivalAt(in, time)
-	s.env.Take(a)
+	s.see(a)
 	if len(s.found) > 0 {
 		s.emit(a)
 	}
@@ -303,7 +303,8 @@ func (r *retester) judgeAgain(w *waiter, st *state, in *eventInput, time float64
 // evaluate returns a nil arrival if the input does not test the entry.
 func (r *retester) evaluate(w *waiter, in *eventInput, time float64) (*view.Arrival, bool) {
 	a := r.arrivalAt(in, time)
-	r.session.env.Take(a)
+	r.session.selectScanners(a, w.entry.sub.Spec.Devices)
+	r.session.see(a)
 	w.history.resample()
 	return r.session.retest(w.entry, a)
 }

@@ -61,7 +61,7 @@ func (s *Session) seed(all []*history) {
 	devices := s.robot.Reporting()
 	for i, d := range devices {
 		a := s.robot.Last(d.Addr)
-		s.env.Take(a)
+		s.see(a)
 		for _, h := range all {
 			h.sample(a, i == len(devices)-1)
 		}
@@ -83,7 +83,7 @@ func (s *Session) sample(a *view.Arrival) {
 	if len(s.histories) == 0 {
 		return
 	}
-	s.env.Take(a)
+	s.see(a)
 	for _, h := range s.histories {
 		if s.owns(h.entry) {
 			h.sample(a, true)
@@ -98,6 +98,7 @@ func (h *history) sample(a *view.Arrival, current bool) {
 		return
 	}
 	s, sub := h.session, h.entry.sub
+	s.seeAs(sub, a)
 	s.env.History = h
 	for i := 0; i < len(h.operators) && h.exceeded == ""; i++ {
 		switch o := &h.operators[i]; {
@@ -107,9 +108,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 			h.sampleOperator(i, a, current)
 		default:
 			if b := s.robot.Rebase(a, s.robot.Base(sub.wantsDevice)); a.Kind != view.KindPosition || b.IsBase() {
-				s.env.Take(b)
+				s.see(b)
 				h.sampleOperator(i, b, current)
-				s.env.Take(a)
+				s.see(a)
 			}
 		}
 	}
@@ -149,6 +150,9 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 	if o.Kinds != a.Kind.Set() && !h.selects(a, o.Kinds) {
 		return
 	}
+	if a.HasSeveralScanners() && h.skipsSample(o, a) {
+		return
+	}
 	if !o.Ready(&s.env) {
 		if x, ok := o.Decides(&s.machine, &s.env); ok {
 			h.add(i, x, 0)
@@ -169,7 +173,7 @@ func (h *history) sampleOperator(i int, a *view.Arrival, current bool) {
 // condition sees their latest readings.
 func (h *history) selects(a *view.Arrival, kinds view.Kinds) bool {
 	sub := h.entry.sub
-	return a.Kind == view.KindNearest || sub.wantsDevice(a.Interface, a.Name) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
+	return a.Kind == view.KindNearest || sub.wantsArrival(a) || kinds.Has(a.Kind.Set()) && !h.session.robot.Selects(kinds, sub.wantsDevice)
 }
 
 // history returns the history of one of an entry's expressions, or nil.

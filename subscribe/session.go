@@ -116,7 +116,8 @@ type Session struct {
 	found       []found                         // others that match
 	buffer      []byte
 
-	retester retester
+	retester   retester
+	selections *scannerSelections // nil until the robot has several scanners
 
 	histories    []*history
 	historyAt    map[*entry]int // the index of each temporal entry's first
@@ -216,6 +217,11 @@ func (s *Session) Counts(sub *Subscription) bool {
 	}
 	if !view.Kinds(s.have.Load()).Has(sub.program.Required()) || !sub.wantsRobot(s.config.Robot) {
 		return false
+	}
+	for _, kind := range [...]view.Kind{view.KindLaser, view.KindSonar} {
+		if view.Kinds(s.have.Load()).Has(kind.Set()) && sub.wantsDevice(kind.String(), "") { // it may be a ranger
+			return true
+		}
 	}
 	return slices.ContainsFunc(*s.devices.Load(), func(a player.Addr) bool {
 		return sub.wantsDevice(a.Interf.String(), a.String())

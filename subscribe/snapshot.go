@@ -28,6 +28,8 @@ type snapshot struct {
 	// messages are the entries that ask for the messages that readings came of.
 	messages []*entry
 	topical  trie[*entry] // those that name ROS topics, by number
+	// selections are the device patterns that can change a sector term, by their hash.
+	selections trie[countedSelection]
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
 	useBase, selectBase int
 	seed                maphash.Seed

@@ -140,6 +140,32 @@ func (s *Subscription) wantsDevice(interf, addr string) bool {
 	return WantsDevice(s.Spec.Devices, interf, addr)
 }
 
+// wantsOfKind is wantsDevice for a device whose readings are of a kind: the patterns laser and
+// sonar also select the rangers that conditions call so.
+func (s *Subscription) wantsOfKind(kind view.Kind, interf, addr string) bool {
+	return s.wantsDevice(interf, addr) || scanKinds.Has(kind.Set()) && s.wantsDevice(kind.String(), addr)
+}
+
+func (s *Subscription) wantsArrival(a *view.Arrival) bool {
+	return s.wantsOfKind(a.Kind, a.Interface, a.Name)
+}
+
+func (s *Subscription) wantsSource(d view.Source) bool {
+	isRanger := d.Interface == player.InterfaceRanger.String()
+	return s.wantsDevice(d.Interface, d.Name) || isRanger && s.wantsDevice(d.Kind, d.Name)
+}
+
+// SelectsDevice is WantsDevice for a described device, so that laser and sonar also select rangers.
+// A ranger whose geometry is unknown may be either.
+func SelectsDevice(patterns []string, d *player.Device) bool {
+	selectsAs := func(interf player.Interface) bool { return WantsDevice(patterns, interf.String(), d.Addr.String()) }
+	if d.Interf == player.InterfaceRanger && d.Geometry == nil {
+		return selectsAs(d.Interf) || selectsAs(player.InterfaceLaser) || selectsAs(player.InterfaceSonar)
+	}
+	as, isScanner := d.ConditionInterface()
+	return selectsAs(d.Interf) || isScanner && selectsAs(as)
+}
+
 // WantsDevice reports whether patterns ask for a device, by its interface
 // ("laser") and its address ("laser:0"); none ask for all.
 func WantsDevice(patterns []string, interf, addr string) bool {

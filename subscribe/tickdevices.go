@@ -82,9 +82,9 @@ func (h *history) sampleAlternatives(operator int, tick *view.Arrival) {
 			sampled = sampled || sameReadings(&all[i], &all[earlier], kinds)
 		}
 		if !sampled && h.exceeded == "" {
-			s.env.Take(&all[i])
+			s.see(&all[i])
 			h.sampleOperator(operator, &all[i], true)
-			s.env.Take(tick)
+			s.see(tick)
 		}
 	}
 }

@@ -299,7 +299,7 @@ func (t *ticker) arrival(at view.Moment, patterns []string) *view.Arrival {
 	t.alternatives = t.alternatives[:0]
 	clear(t.matchedWith)
 	if t.delay != nil {
-		selects := func(interf, name string) bool { return WantsDevice(patterns, interf, name) }
+		selects := deviceFilter(patterns)
 		t.delay.Tick(a, at, selects)
 		t.alternatives = t.delay.Alternatives(t.alternatives, a, at, selects)
 	}

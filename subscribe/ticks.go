@@ -67,6 +67,7 @@ func (s *Session) testTicks(at view.Moment) uint64 {
 func (s *Session) testTick(a *view.Arrival) {
 	t := s.ticker
 	s.sure, s.found = s.sure[:0], s.found[:0]
+	s.selectScanners(a, t.patterns)
 	s.beginPass(onlyPass, a)
 	for _, h := range s.histories {
 		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {

@@ -72,10 +72,14 @@ func (s *Session) judge(sub *Subscription, st *state, a *view.Arrival, truth boo
 	if sub.program.Topics() != nil { // all of its topics took part, so one verdict stands for them
 		st.verdicts = slices.DeleteFunc(st.verdicts, func(id deviceID) bool { return id.interf == player.InterfaceTopic })
 	}
+	if a.HasSeveralScanners() {
+		s.dropUnusedVerdicts(sub, st)
+	}
 	st.verdicts.set(a.Device, truth)
 	for left := named & a.Have &^ a.Kind.Set() &^ view.KindTopic.Set(); left != 0; left &= left - 1 {
-		if d, interf, name := s.robot.Standing(a, view.Kind(bits.TrailingZeros32(uint32(left)))); d != nil {
-			st.verdicts.set(d, truth && !d.Annotation.Silent && sub.wantsDevice(interf, name))
+		kind := view.Kind(bits.TrailingZeros32(uint32(left)))
+		if d, interf, name := s.robot.Standing(a, kind); d != nil {
+			st.verdicts.set(d, truth && !d.Annotation.Silent && sub.wantsOfKind(kind, interf, name))
 		}
 	}
 }

@@ -96,6 +96,7 @@ type Cutter struct {
 	risen        []int // rules that the test in progress has made true
 	open         []*Clip
 	devices      []*device
+	begun        []*player.Device // all that the session began with
 	inputs       input.Record
 	tape         tape
 	ticks        []tick
@@ -148,6 +149,7 @@ func (c *Cutter) restart(why Cause, devices []*player.Device) {
 	c.tape, c.ticks, c.tickBytes, c.devices, c.away = tape{}, nil, 0, nil, false
 	c.now, c.ticked, c.since, c.sinceBecause = math.NaN(), math.NaN(), math.NaN(), why
 	c.inputs.Clear()
+	c.begun = slices.Clone(devices)
 	for _, d := range devices {
 		c.slot(d)
 	}
@@ -177,7 +179,7 @@ func (c *Cutter) slot(given *player.Device) int {
 	if d := c.devices[i]; d.given != given {
 		known := given
 		if c.config.Annotate != nil {
-			known = c.config.Annotate(given)
+			known = given.Configured(c.begun, c.config.Annotate)
 		}
 		c.tape.describe(c.entry(described, i), d.known, known)
 		d.given, d.known = given, known

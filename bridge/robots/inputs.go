@@ -122,6 +122,7 @@ func (r *robot) advance(now float64) {
 	r.reviewStart(now)
 	r.reviewTopics()
 	r.warnOfClocks()
+	r.warnOfMirrors()
 	r.warnOfJumps()
 }
 
@@ -132,6 +133,13 @@ func (r *robot) warnOfClocks() {
 	if warning := r.matching.ClockWarning(); warning != "" {
 		r.warnedOfClocks = true
 		r.session.owner.comings.Warn("the clocks of a robot's devices differ", "robot", r.name, "detail", warning)
+	}
+}
+
+func (r *robot) warnOfMirrors() {
+	if warning := r.matching.MirrorWarning(); warning != "" && warning != r.mirrorWarning {
+		r.mirrorWarning = warning
+		r.session.owner.comings.Warn("cannot tell which ranger a device mirrors", "robot", r.name, "detail", warning)
 	}
 }
 

@@ -48,6 +48,7 @@ type robot struct {
 
 	paused         atomic.Bool
 	warnedOfClocks bool
+	mirrorWarning  string // the latest that was logged
 	loggedJumps    int
 	startingUntil  float64 // s, Unix; 0 unless its last supply was Starting
 

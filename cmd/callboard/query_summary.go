@@ -150,7 +150,7 @@ func (q *querier) anyDevice(patterns []string) bool {
 			return true // told by the search
 		}
 		for _, d := range list {
-			if subscribe.WantsDevice(patterns, d.Addr.Interf.String(), d.Addr.String()) {
+			if subscribe.SelectsDevice(patterns, d) {
 				return true
 			}
 		}

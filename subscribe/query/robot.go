@@ -74,6 +74,7 @@ type Robot struct {
 	resets     int         // of the clock
 	firstReset view.Reset
 	skew       string          // a warning about its devices' clocks
+	mirror     string          // a warning about a laser or sonar beside its rangers
 	outside    bool            // the latest message was not in the searched range
 	missed     condition.Cause // since that message, if it was
 	states     map[string]bool // that were last notified, by id
@@ -106,10 +107,12 @@ func (r *Robot) Up(world string, devices []*player.Device, continued bool) {
 	r.Flush()
 	r.up = true
 	r.devices = slices.Clone(devices)
+	clear(r.annotated)
+	annotated := make([]*player.Device, len(devices))
 	for i, d := range devices {
-		r.devices[i] = r.annotate(d)
+		annotated[i] = r.annotate(d)
 	}
-	r.core.Up(r.devices, input.AnyServer)
+	r.core.Up(annotated, input.AnyServer)
 	r.cut()
 }
 
@@ -124,7 +127,7 @@ func (r *Robot) annotate(d *player.Device) *player.Device {
 	if pair[0] != d {
 		named := *d
 		named.Robot = r.name // it may have been renamed
-		pair = [2]*player.Device{d, r.query.config.Annotate(&named)}
+		pair = [2]*player.Device{d, named.Configured(r.devices, r.query.config.Annotate)}
 		r.annotated[d.Addr] = pair
 	}
 	return pair[1]
@@ -165,11 +168,34 @@ func (r *Robot) config(world string) subscribe.SessionConfig {
 
 // Known takes what was learned of a device since.
 func (r *Robot) Known(d *player.Device) {
-	if r.up {
-		if !has(r.devices, d) {
-			r.devices = append(r.devices, d)
+	if !r.up {
+		return
+	}
+	i := slices.IndexFunc(r.devices, func(o *player.Device) bool { return o.Interf == d.Interf && o.Index == d.Index })
+	isNews := i < 0 || r.devices[i].Geometry != d.Geometry
+	if i < 0 {
+		r.devices = append(r.devices, d)
+	} else {
+		r.devices[i] = d
+	}
+	r.core.Known(r.annotate(d))
+	if isNews {
+		r.annotateRangersAgain()
+	}
+}
+
+// annotateRangersAgain follows a change of the devices, which decide whether the settings of
+// laser and sonar apply to a ranger.
+func (r *Robot) annotateRangersAgain() {
+	for _, d := range r.devices {
+		before := r.annotated[d.Addr]
+		if d.Interf != player.InterfaceRanger || before[0] == nil {
+			continue
 		}
-		r.core.Known(r.annotate(d))
+		delete(r.annotated, d.Addr)
+		if now := r.annotate(before[0]); now.Annotation != before[1].Annotation {
+			r.core.Known(now)
+		}
 	}
 }
 
@@ -243,7 +269,7 @@ func (r *Robot) Flush() { r.core.Flush() }
 func (r *Robot) Down() {
 	if r.up {
 		r.Flush()
-		r.noteClocks()
+		r.noteWarnings()
 		r.up = false
 		r.core.Down()
 	}
@@ -255,7 +281,7 @@ func (r *Robot) End() {
 	r.run.end()
 	if r.up {
 		r.session.Flush()
-		r.noteClocks()
+		r.noteWarnings()
 	}
 	for i := range r.held {
 		r.close(i, r.present(i), true)

@@ -160,17 +160,24 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 	}
 }
 
-func (r *Robot) noteClocks() {
+func (r *Robot) noteWarnings() {
 	if r.wanted && r.skew == "" {
 		r.skew = r.session.ClockWarning()
 	}
+	if r.wanted && r.mirror == "" {
+		r.mirror = r.session.MirrorWarning()
+	}
 }
 
-// ResetWarnings describes, after a run, the clock resets and differences that can have changed its results.
+// ResetWarnings describes, after a run, the clock resets, clock differences and duplicate scans
+// that can have changed its results.
 func (q *Query) ResetWarnings(robots []*Robot) []string {
 	all := q.describeResets(robots)
 	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.skew != "" }); i >= 0 {
 		all = append(all, robots[i].skew)
+	}
+	if i := slices.IndexFunc(robots, func(r *Robot) bool { return r.mirror != "" }); i >= 0 {
+		all = append(all, fmt.Sprintf("robot %q: %s", robots[i].name, robots[i].mirror))
 	}
 	return all
 }

@@ -5,7 +5,7 @@ package view
 func (d *Delay) Alternatives(dst []Arrival, tick *Arrival, at Moment, selects func(interf, name string) bool) []Arrival {
 	omitted := func(q *delayQueue) bool {
 		visible := q.latest != nil && q.at.Compare(at) <= 0
-		return visible && q.kind != KindPosition && q.kind != KindTopic && tick.Now.Of(q.kind) != q.latest && selects(q.interf, q.name)
+		return visible && q.kind != KindPosition && q.kind != KindTopic && tick.Now.Of(q.kind) != q.latest && q.isSelected(selects)
 	}
 	for _, q := range d.queues {
 		if !omitted(q) || q.standsIn(dst) {

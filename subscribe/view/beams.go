@@ -36,11 +36,18 @@ const beamsPerValid = 10
 func beamsOf(s *State, k Kind) beams {
 	switch k {
 	case KindSonar:
-		return beams{Count: s.Sonar.Count, Bearings: s.Sonar.bearings, Invalid: s.Sonar.unseen, Unmounted: s.Sonar.unmounted}
+		return s.Sonar.beams()
 	case KindIR:
 		return beams{Count: s.IR.Count, Invalid: s.IR.unseen}
 	}
-	l := s.Laser
+	return s.Laser.beams()
+}
+
+func (s *Sonar) beams() beams {
+	return beams{Count: s.Count, Bearings: s.bearings, Invalid: s.unseen, Unmounted: s.unmounted}
+}
+
+func (l *Laser) beams() beams {
 	b := beams{Count: l.Count, First: l.AngleMin, Step: l.Resolution, Yaw: l.axes.yaw, UpsideDown: l.axes.upsideDown, Invalid: l.unseen}
 	b.Unmounted = l.unmounted
 	if len(l.angles) == l.Count {
@@ -125,10 +132,12 @@ func (s *State) ClearReturns(k Kind) {
 	case KindLaser:
 		s.Laser = new(*s.Laser)
 		s.Laser.Ranges = slices.Repeat([]float64{s.Laser.MaxRange}, s.Laser.Count)
+		s.Laser.group = s.Laser.group.cleared()
 		s.Laser.derive()
 	case KindSonar:
 		s.Sonar = new(*s.Sonar)
 		s.Sonar.Ranges = slices.Repeat([]float64{s.Sonar.maxRange}, s.Sonar.Count)
+		s.Sonar.group = s.Sonar.group.cleared()
 		s.Sonar.derive()
 	case KindIR:
 		s.IR = new(*s.IR)

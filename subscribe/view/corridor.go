@@ -44,6 +44,17 @@ func (l *Laser) takeAngles(angles []float32) {
 // Corridor returns how far ahead of the robot's origin the nearest return lies, along its
 // heading and within a centred strip of a width in m, edges included; MaxRange if there is none.
 func (l *Laser) Corridor(width float64) float64 {
+	if l.group != nil {
+		return l.group.corridor(width)
+	}
+	if near := l.nearestInStrip(width); !math.IsInf(near, 1) {
+		return near
+	}
+	return l.MaxRange
+}
+
+// nearestInStrip is Corridor for this scan alone, but +Inf if there is no return.
+func (l *Laser) nearestInStrip(width float64) float64 {
 	p := l.plane
 	if !p.mounted {
 		p.ahead.x, p.left.y = 1, 1
@@ -61,9 +72,6 @@ func (l *Laser) Corridor(width float64) float64 {
 			}
 		}
 		beam = vector{beam.x*step.x - beam.y*step.y, beam.x*step.y + beam.y*step.x}
-	}
-	if math.IsInf(near, 1) {
-		return l.MaxRange
 	}
 	return near
 }

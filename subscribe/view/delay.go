@@ -92,11 +92,13 @@ func (d *Delay) index() {
 	r.sorted = nil
 	r.byKind = [AllKinds][]*device{}
 	r.have = 0
+	r.several = 0
 	var all []*player.Device
 	for _, q := range d.queues {
 		r.sorted = append(r.sorted, &q.device)
 		r.byKind[q.kind] = append(r.byKind[q.kind], &q.device)
 		all = append(all, q.dev)
+		r.several |= r.have & q.kind.Set()
 		r.have |= q.kind.Set()
 	}
 	base := player.Base(all)
@@ -187,6 +189,7 @@ func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
 func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bool) {
 	var chosen Kinds
 	a.Topics = Topics{&d.robot}
+	a.several = d.robot.several & scanKinds
 	for _, q := range d.queues {
 		switch k := q.kind; {
 		case q.latest == nil || q.at.Compare(at) > 0 || chosen.Has(k.Set()):
@@ -194,7 +197,7 @@ func (d *Delay) Tick(a *Arrival, at Moment, selects func(interf, name string) bo
 			if d.robot.byKind[k][d.robot.Base(selects)] == &q.device {
 				a.Have, a.HavePrev = a.Now.setPosition(q.latest, a.Have), a.Prev.setPosition(q.previous, a.HavePrev)
 			}
-		case selects(q.interf, q.name):
+		case q.isSelected(selects):
 			chosen |= k.Set()
 			fallthrough
 		case !a.Have.Has(k.Set()):

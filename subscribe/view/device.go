@@ -14,7 +14,7 @@ const (
 	NoView      Reason = iota // conditions do not know this interface, or this kind of message
 	NoGeometry                // the device's geometry is not known yet
 	NoConfig                  // the ranger's configuration is not known yet
-	StandsAside               // the robot's laser (sonar) counts instead of this ranger
+	StandsAside               // a laser or sonar mirrors this ranger, and counts instead
 	PartOfScan                // completed, or came too late to complete, a scan that is a reading
 	BadPayload                // the payload is not what the device's interface has
 	NumReasons  = iota
@@ -48,6 +48,7 @@ type device struct {
 	plane    scanPlane
 	elements []player.Pose // of a ring; each yaw is a bearing in the robot's axes
 	bearings []float64     // rad, the yaws of elements
+	field    sector        // of view, of a ring
 
 	aperture aperture // of its scans
 
@@ -92,6 +93,7 @@ func (v *device) resolve(robot []*player.Device) {
 		v.elements[i].Yaw, _ = e.Heading()
 		v.bearings[i] = v.elements[i].Yaw
 	}
+	v.field = ringField(v.bearings)
 }
 
 // isUnmounted reports whether the device's mount is unknown.
@@ -108,9 +110,8 @@ func (v *device) corrects(d *player.Device) bool {
 	return known == *d
 }
 
-// role says what the device stands for on a robot that has a laser device, a
-// sonar device, or not.
-func (v *device) role(hasLaser, hasSonar bool) (k Kind, usable bool, why Reason) {
+// role says what the device stands for on its robot.
+func (v *device) role(mirrors *mirrors) (k Kind, usable bool, why Reason) {
 	switch v.dev.Interf {
 	case player.InterfaceLaser:
 		return KindLaser, true, 0
@@ -126,11 +127,11 @@ func (v *device) role(hasLaser, hasSonar bool) (k Kind, usable bool, why Reason)
 	if v.geom == nil || len(v.geom.Elements) == 0 {
 		return 0, false, NoGeometry
 	}
-	k, aside := KindLaser, hasLaser
+	k = KindLaser
 	if len(v.geom.Elements) > 1 {
-		k, aside = KindSonar, hasSonar
+		k = KindSonar
 	}
-	if aside {
+	if mirrors.hides(v.name, k) {
 		return k, false, StandsAside
 	}
 	return k, v.config != nil, NoConfig
@@ -234,6 +235,7 @@ func (v *device) fill(m player.Reading) (bool, Reason) {
 	case *Sonar:
 		view.minRange = v.minRange
 		view.bearings = v.bearings
+		view.field = v.field
 		view.unseen = view.unseen[:0]
 		view.free = v.dev.Annotation.InvalidFree
 		view.unmounted = v.isUnmounted()

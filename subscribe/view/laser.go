@@ -37,6 +37,8 @@ type Laser struct {
 	free     bool    // see player.Annotation.InvalidFree
 
 	unmounted bool // its direction on the robot is unknown
+
+	group *group // nil unless Scanners has combined it with others
 }
 
 // limits returns the limits that the scan's ranges were cleaned with.
@@ -138,6 +140,10 @@ func (l *Laser) derive() {
 		l.Bearing = l.bearing(nearest)
 		l.Direction = l.axes.direction(l.Bearing)
 	}
+	l.deriveSectors()
+}
+
+func (l *Laser) deriveSectors() {
 	l.Front, l.Left, l.Right = l.Sector(-30, 30), l.Sector(30, 90), l.Sector(-90, -30)
 }
 
@@ -162,6 +168,13 @@ func extremes(ranges []float64, none float64) (nearest int, min, max float64) {
 // Sector returns the nearest range between two bearings in degrees, in the robot's
 // axes, counter-clockwise, both included; MaxRange if there is none.
 func (l *Laser) Sector(from, to float64) float64 {
+	if l.group != nil {
+		return l.group.sector(from, to)
+	}
+	return l.ownSector(from, to)
+}
+
+func (l *Laser) ownSector(from, to float64) float64 {
 	s, ok := newSector(from, to)
 	if !ok {
 		return l.MaxRange

@@ -83,6 +83,9 @@ func (n *Need) Check(s *State) Finding {
 	switch {
 	case n.IsScan():
 		b := beamsOf(s, n.Kind)
+		if g := groupOf(s, n.Kind); g != nil {
+			return g.check(n, b.meet(n))
+		}
 		return b.meet(n)
 	case n.Kind == KindCustom:
 		f := s.Custom.Field(n.Field)

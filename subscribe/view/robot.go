@@ -39,7 +39,8 @@ type Arrival struct {
 
 	Topics Topics // the latest message of each topic
 
-	secondary bool // the device is not the base
+	secondary bool  // the device is not the base
+	several   Kinds // of scanners; see HasSeveralScanners
 }
 
 // Robot is the state of one robot: its devices, which ranger stands for a
@@ -60,6 +61,8 @@ type Robot struct {
 	keeps   bool // the messages that readings came of
 
 	formerComponents map[string]*components // by topic; see keepComponents
+
+	mirrors mirrors
 
 	inputs  input.Record
 	arrived float64 // s; see SetArrival
@@ -193,21 +196,16 @@ func (r *Robot) add(d *player.Device) *device {
 // assign assigns all devices their roles anew.
 func (r *Robot) assign() {
 	r.changes++
-	hasLaser, hasSonar := false, false
+	r.mirrors = findMirrors(r.sorted)
 	all := make([]*player.Device, len(r.sorted))
 	for i, v := range r.sorted {
 		all[i] = v.dev
-		if v.dev.Annotation.Published { // it is no copy of a ranger
-			continue
-		}
-		hasLaser = hasLaser || v.dev.Interf == player.InterfaceLaser
-		hasSonar = hasSonar || v.dev.Interf == player.InterfaceSonar
 	}
 	for k := range r.byKind {
 		r.byKind[k] = r.byKind[k][:0]
 	}
 	for _, v := range r.sorted {
-		kind, usable, why := v.role(hasLaser, hasSonar)
+		kind, usable, why := v.role(&r.mirrors)
 		v.assign(kind, usable, why)
 		v.resolve(all)
 		if usable {
@@ -224,7 +222,7 @@ func (r *Robot) assign() {
 			}
 		}
 	}
-	r.findUnready(hasLaser, hasSonar)
+	r.findUnready()
 	base := player.Base(all)
 	r.base = slices.IndexFunc(r.byKind[KindPosition], func(v *device) bool { return v.dev == base })
 }
@@ -308,6 +306,7 @@ func (r *Robot) Last(of player.Addr) *Arrival {
 func (r *Robot) arrive(v *device) *Arrival {
 	a := &r.arrival
 	*a = Arrival{Device: v.dev, Interface: v.interf, Name: v.name, Kind: v.kind, Time: v.time, Offset: v.offset(), Slip: v.slip, View: v.latest, Messages: v.messages, Topics: Topics{r}}
+	a.several = r.several & scanKinds
 	for left := r.have | v.kind.Set(); left != 0; left &= left - 1 {
 		k := Kind(bits.TrailingZeros32(uint32(left)))
 		from := v

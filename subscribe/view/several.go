@@ -9,7 +9,7 @@ import (
 
 // findUnready lists the devices that the robot has but cannot read, and notes the kinds for
 // which one reading does not describe the whole robot.
-func (r *Robot) findUnready(hasLaser, hasSonar bool) {
+func (r *Robot) findUnready() {
 	r.unready = nil
 	r.several = 0
 	add := func(v *device, k Kind) {
@@ -20,13 +20,13 @@ func (r *Robot) findUnready(hasLaser, hasSonar bool) {
 		}
 	}
 	for _, v := range r.unreadable() {
-		kind, usable, why := v.role(hasLaser, hasSonar)
+		kind, usable, why := v.role(&r.mirrors)
 		switch {
 		case v.dev.Interf == player.InterfaceRanger && v.geom == nil: // it may be either
-			if !hasLaser {
+			if !r.mirrors.hides(v.name, KindLaser) {
 				add(v, KindLaser)
 			}
-			if !hasSonar {
+			if !r.mirrors.hides(v.name, KindSonar) {
 				add(v, KindSonar)
 			}
 		case usable, why == NoConfig, v.dev.Interf == player.InterfaceSonar:
@@ -92,10 +92,14 @@ func (s *State) replace(k Kind, v View, have Kinds) Kinds {
 	return have | k.Set()
 }
 
-// NameOf returns the name of the device whose latest reading is a state's view of a kind.
+// NameOf returns the name of the device whose latest reading is a state's view of a kind. After
+// Need.Check has found another scanner of a combined view invalid, it returns that one's.
 func (r *Robot) NameOf(s *State, k Kind) string {
+	if g := groupOf(s, k); g != nil && g.invalid != "" {
+		return g.invalid
+	}
 	for _, v := range r.byKind[k] {
-		if v.latest != nil && v.latest == s.Of(k) {
+		if v.latest != nil && v.latest == s.reading(k) {
 			return v.name
 		}
 	}

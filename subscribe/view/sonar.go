@@ -26,6 +26,8 @@ type Sonar struct {
 	free       bool          // see player.Annotation.InvalidFree
 	unmounted  bool          // its direction on the robot is unknown
 	unreported bool          // the ranges are placeholders
+	field      sector        // of view; see ringField
+	group      *group        // nil unless Scanners has combined it with others
 }
 
 // readSonar takes a sonar's ranges.
@@ -76,6 +78,13 @@ func (s *Sonar) bearing(i int) float64 {
 // Sector returns the nearest range between two bearings in degrees,
 // counter-clockwise, both included; the maximum if there is none.
 func (s *Sonar) Sector(from, to float64) float64 {
+	if s.group != nil {
+		return s.group.sector(from, to)
+	}
+	return s.ownSector(from, to)
+}
+
+func (s *Sonar) ownSector(from, to float64) float64 {
 	near := s.maxRange
 	sec, ok := newSector(from, to)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 func (r *Robot) Source(s *State, k Kind) *player.Device {
 	all := r.byKind[k]
 	for _, v := range all {
-		if len(all) == 1 || v.latest != nil && v.latest == s.Of(k) {
+		if len(all) == 1 || v.latest != nil && v.latest == s.reading(k) {
 			return v.dev
 		}
 	}
@@ -26,6 +26,6 @@ func (r *Robot) Gives(a player.Addr, kinds Kinds) bool {
 // Selects reports whether a selection includes a device of one of the kinds.
 func (r *Robot) Selects(kinds Kinds, selects func(interf, name string) bool) bool {
 	return slices.ContainsFunc(r.sorted, func(v *device) bool {
-		return v.usable && kinds.Has(v.kind.Set()) && selects(v.interf, v.name)
+		return v.usable && kinds.Has(v.kind.Set()) && v.isSelected(selects)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"callboard/bridge/config"
@@ -129,8 +130,11 @@ func (a *Annotator) Up(devices []client.Device) {
 	a.simulation = a.findSimulation()
 	a.simulated = a.simulation.client != nil || slices.ContainsFunc(devices, simulated)
 	annotated := make([]client.Device, len(devices))
+	for _, d := range devices { // a ranger's settings depend on the others
+		a.store(d)
+	}
 	for i, d := range devices {
-		annotated[i] = a.annotate(a.store(d))
+		annotated[i] = a.annotate(a.devices[key(d.Addr)])
 	}
 	a.warnUnused()
 	a.Handler.Up(annotated)
@@ -138,7 +142,13 @@ func (a *Annotator) Up(devices []client.Device) {
 
 // Changed implements client.Handler.
 func (a *Annotator) Changed(d client.Device) {
-	a.Handler.Changed(a.annotate(a.store(d)))
+	changed := a.store(d)
+	a.Handler.Changed(a.annotate(changed))
+	for _, other := range changed.robot.devices {
+		if other.Interf == player.InterfaceRanger && len(changed.robot.settings.Devices) > 0 {
+			a.refresh(other)
+		}
+	}
 	if !a.simulated && simulated(d) {
 		a.markSimulated()
 	}
@@ -221,12 +231,51 @@ func (a *Annotator) annotate(d *device) client.Device {
 		settings.Start = nil
 		n.Pinned = n.Pinned || !a.hasLocalizer(d.robot)
 	}
+	if alias, ok := d.settingsAlias(); ok {
+		*n = settings.Annotate(alias, *n)
+	}
 	*n = settings.Annotate(d.Addr, *n)
 	d.reported = *n
 	if a.gateway != nil {
 		a.gateway.Annotated(d.Addr, *n)
 	}
 	return out
+}
+
+// settingsAlias is player.Device.SettingsAlias, if the robot has settings for devices.
+func (d *device) settingsAlias() (player.Addr, bool) {
+	if d.Interf != player.InterfaceRanger || len(d.robot.settings.Devices) == 0 {
+		return player.Addr{}, false
+	}
+	robot := make([]*player.Device, len(d.robot.devices))
+	for i, other := range d.robot.devices {
+		robot[i] = other.described()
+	}
+	return d.described().SettingsAlias(robot)
+}
+
+func (d *device) described() *player.Device {
+	return &player.Device{Addr: d.Addr, Geometry: d.Geometry, Annotation: d.Annotation}
+}
+
+// namesDevice reports whether a key of a robot's settings applies to one of its devices.
+func (a *Annotator) namesDevice(robot, name string) bool {
+	isAlias := func(d *device) bool {
+		alias, ok := d.settingsAlias()
+		return ok && alias.Interf.String() == name
+	}
+	if r := a.robots[robot]; r != nil && slices.ContainsFunc(r.devices, isAlias) {
+		return true
+	}
+	if name == player.InterfaceLaser.String() || name == player.InterfaceSonar.String() { // a twin is listed, but not read
+		r := a.robots[robot]
+		return r != nil && slices.ContainsFunc(r.devices, func(d *device) bool {
+			return d.Interf.String() == name || strings.Contains(d.Annotation.Unopened, name+":")
+		})
+	}
+	return slices.ContainsFunc(a.listed, func(l player.Addr) bool {
+		return (l.String() == name || l.Interf.String() == name) && a.config.Client.Group(l) == robot
+	})
 }
 
 // refresh reports a device if its annotation has changed.
@@ -241,9 +290,7 @@ func (a *Annotator) refresh(d *device) {
 func (a *Annotator) warnUnused() {
 	for name, settings := range a.config.Robots {
 		for _, device := range append(slices.Sorted(maps.Keys(settings.Devices)), settings.Base) {
-			if device != "" && !slices.ContainsFunc(a.listed, func(l player.Addr) bool {
-				return (l.String() == device || l.Interf.String() == device) && a.config.Client.Group(l) == name
-			}) {
+			if device != "" && !a.namesDevice(name, device) {
 				a.log.Warn("the configuration names a device that the robot does not have", "robot", name, "device", device)
 			}
 		}

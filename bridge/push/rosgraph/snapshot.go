@@ -248,37 +248,55 @@ func (s *Snapshot) add(t *Topic) {
 	}
 }
 
-// kindsOf returns the kinds of topics of a device of a robot. A ranger stands aside
-// for a laser (sonar), as with conditions.
-func (r *Robot) kindsOf(d *Device) []*ros.Kind {
-	interf, _ := player.ParseInterface(d.Interface)
-	kinds := ros.KindsOf(&player.Device{Addr: player.Addr{Interf: interf}, Geometry: d.Geometry})
-	if interf == player.InterfaceRanger && len(kinds) > 0 {
-		for _, instead := range []player.Interface{player.InterfaceLaser, player.InterfaceSonar} {
-			if r.has(instead) && slices.Contains(ros.Interfaces(kinds[0].Name), instead) {
-				return nil
-			}
+// kinds returns the kinds of the device's topics.
+func (d *Device) kinds() []*ros.Kind {
+	return ros.KindsOf(&player.Device{Addr: player.Addr{Interf: d.known.Interf}, Geometry: d.Geometry})
+}
+
+// topicDevices returns the devices that have topics. As with conditions, a ranger stands aside for
+// the laser or sonar that mirrors it. Other rangers beside such a device are extra: they come
+// last, and do not change its topic's name.
+func (r *Robot) topicDevices() (main, extra []*Device) {
+	all := make([]*player.Device, len(r.Devices))
+	for i, d := range r.Devices {
+		all[i] = d.known
+	}
+	var mirrored []*player.Device
+	for _, d := range all {
+		if rangers := d.Mirrored(all); len(rangers) == 1 {
+			mirrored = append(mirrored, rangers[0])
 		}
 	}
-	return kinds
+	for _, d := range r.Devices {
+		as, isScanner := d.known.ConditionInterface()
+		switch {
+		case slices.Contains(mirrored, d.known):
+		case isScanner && r.has(as):
+			extra = append(extra, d)
+		default:
+			main = append(main, d)
+		}
+	}
+	return main, extra
 }
 
 // addRobot adds a robot's topics. Where several devices have topics of one name
 // they are numbered.
 func (s *Snapshot) addRobot(r *Robot) {
 	count, next := map[string]int{}, map[string]int{}
-	for _, d := range r.Devices {
-		for _, k := range r.kindsOf(d) {
+	main, extra := r.topicDevices()
+	for _, d := range main {
+		for _, k := range d.kinds() {
 			count[k.Name]++
 		}
 	}
-	for _, d := range r.Devices {
-		for _, k := range r.kindsOf(d) {
+	for _, d := range slices.Concat(main, extra) {
+		for _, k := range d.kinds() {
 			suffix := ""
-			if count[k.Name] > 1 {
+			if count[k.Name] > 1 || next[k.Name] > 0 {
 				suffix = "_" + strconv.Itoa(next[k.Name])
-				next[k.Name]++
 			}
+			next[k.Name]++
 			if k.Type == "sensor_msgs/LaserScan" {
 				d.Frame = ros.FrameLaser + suffix
 			}

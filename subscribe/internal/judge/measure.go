@@ -152,7 +152,10 @@ func (r *Robot) measure(a *view.Arrival) {
 		if !samples(m.program, a) || !subscribe.MatchesAny(m.Robots, r.name) {
 			continue
 		}
-		r.env.Take(a)
+		r.see(a)
+		if subscribe.FacesElsewhere(m.program, a, &r.env.State) {
+			continue
+		}
 		r.env.History = nil
 		isBlind := false
 		if m.probe != nil {
@@ -164,6 +167,18 @@ func (r *Robot) measure(a *view.Arrival) {
 			m.Sample(r.name, a.Time, v)
 		}
 	}
+}
+
+// see makes a reading or tick the one that measures see.
+func (r *Robot) see(a *view.Arrival) {
+	r.env.Take(a)
+	if !a.HasSeveralScanners() {
+		return
+	}
+	if r.scanners == nil {
+		r.scanners = new(view.Scanners)
+	}
+	r.scanners.Combine(a, &r.env.State, &r.env.Prev, nil)
 }
 
 // sample returns the value that it has counted, or NaN.

@@ -19,6 +19,7 @@ type Robot struct {
 	monitor  *Monitor
 	meters   []meter // by measure
 	env      condition.Env
+	scanners *view.Scanners // for env; nil until the robot has several
 	presence presence
 
 	unwatched  instant // the time of a robot that has no session

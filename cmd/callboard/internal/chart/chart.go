@@ -9,6 +9,7 @@ import (
 
 	"callboard/cmd/callboard/internal/scanmap"
 	"callboard/sim"
+	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/query"
@@ -83,6 +84,7 @@ func (d *Chart) Sink(name string) query.Sink {
 	r := &drawnRobot{name: name, spans: make([]spans, len(d.conditions)), series: make([]series, len(d.values))}
 	d.robots = append(d.robots, r)
 	env, machine := &condition.Env{Robot: name}, &condition.Machine{}
+	var scanners view.Scanners
 	var text []byte
 	onTicks := d.query.OnTicks()
 	var history func(string) condition.History
@@ -112,9 +114,13 @@ func (d *Chart) Sink(name string) query.Sink {
 				return
 			}
 			env.Take(a)
+			scanners.Combine(a, &env.State, &env.Prev, nil)
 			for i := range d.values {
 				p := d.values[i].program
 				if !onTicks && (p.UsesProximity() != tick || p.Named() != 0 && !p.Named().Has(a.Kind.Set())) {
+					continue
+				}
+				if subscribe.FacesElsewhere(p, a, &env.State) {
 					continue
 				}
 				env.History = history(p.Text())

@@ -111,7 +111,7 @@ func (t *trial) prepare(e *Experiment, record bool) (err error) {
 	t.injectFaults()
 	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
 	for _, name := range t.stepper.Robots() {
-		t.settings = append(t.settings, annotator(t.config.Scenario, name))
+		t.settings = append(t.settings, annotator(t.config.Scenario, name, t.stepper.Devices(len(t.settings))))
 	}
 	if t.judge, err = newJudging(t.config, t.clips, t.stepper, t.devices); err != nil || !record {
 		return err
@@ -179,14 +179,14 @@ func (t *trial) devices(robot int) []*player.Device {
 
 // annotator returns a function that applies a robot's settings to its devices, as a broker
 // would. It returns the same pointer until a device changes.
-func annotator(s *scenario.Scenario, robot string) func(*player.Device) *player.Device {
+func annotator(s *scenario.Scenario, robot string, devices []*player.Device) func(*player.Device) *player.Device {
 	if r := s.Robot(robot); r.Origin == nil && r.Base == "" && r.PoseSource == "" && len(r.Devices) == 0 {
 		return func(d *player.Device) *player.Device { return d }
 	}
 	latest := map[player.Addr][2]*player.Device{} // as simulated, and annotated
 	return func(d *player.Device) *player.Device {
 		if latest[d.Addr][0] != d {
-			latest[d.Addr] = [2]*player.Device{d, s.Annotate(d)}
+			latest[d.Addr] = [2]*player.Device{d, d.Configured(devices, s.Annotate)}
 		}
 		return latest[d.Addr][1]
 	}

@@ -148,9 +148,7 @@ func (c *Controller) install(from *client, in *overlay.Install) *overlay.Install
 // canMatch decides by the robot's devices, as there are no readings before the first step.
 func (r *robot) canMatch(s *subscribe.Subscription) bool {
 	has := func(patterns []string) bool {
-		return slices.ContainsFunc(r.devices, func(d *player.Device) bool {
-			return subscribe.WantsDevice(patterns, d.Interf.String(), d.Addr.String())
-		})
+		return slices.ContainsFunc(r.devices, func(d *player.Device) bool { return subscribe.SelectsDevice(patterns, d) })
 	}
 	for _, group := range s.Needs() {
 		if !has(group) {
