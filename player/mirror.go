@@ -104,6 +104,9 @@ func (d *Device) sitsAt(ranger *Device) bool {
 		return false
 	case d.Interf == InterfaceSonar:
 		elements := d.Geometry.Elements
+		if !slices.ContainsFunc(elements, func(p Pose) bool { return p != Pose{} }) { // placeholders
+			return len(elements) == len(ranger.Geometry.Elements)
+		}
 		return slices.EqualFunc(elements, ranger.Geometry.Elements, samePlace) || slices.EqualFunc(elements, reported.ElementMounts(), samePlace)
 	case d.Geometry == nil:
 		return samePlace(Pose{}, reported.Mount())

@@ -271,3 +271,20 @@ func TestCombiningScannersAllocatesNothing(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+func BenchmarkTwoScanners(b *testing.B) {
+	m, err := subscribe.New(subscribe.Config{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	sub, _ := m.Compile(protocol.Subscription{ID: "a", Condition: "laser.front < 1"})
+	m.Install(1, []*subscribe.Subscription{sub})
+	devices := []*player.Device{scanner(0, 0, 180), scanner(1, 180, 180)}
+	s := m.NewSession(subscribe.SessionConfig{Robot: "r0"})
+	s.Up(devices)
+	scan := evenScan(5)
+	b.ReportAllocs()
+	for i := 0; b.Loop(); i++ {
+		s.Arrive(player.Reading{Device: devices[i%2], Time: float64(i), Payload: scan})
+	}
+}
