@@ -312,3 +312,14 @@ func TestOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestRangerBesideAMirroredOneHasATopic(t *testing.T) {
+	const rear = `{"pose":[0,0,0,0,0,3.14],"size":[0,0,0],"elements":[[0,0,0,0,0,0]]}`
+	const devices = `[{"interface":"ranger","index":0,"geometry":` + rear + `},{"interface":"ranger","index":1,"geometry":` + one + `},` +
+		`{"interface":"laser","index":0,"driver":"rangertolaser","geometry":` + one + `}]`
+	r := build(known{robots: listed(t, `[{"robot":"r0","state":"up","devices":`+devices+`}]`)}).Robots[0]
+	got := [][]string{names(r.Device("laser", 0).Topics), names(r.Device("ranger", 0).Topics), names(r.Device("ranger", 1).Topics)}
+	if diff := cmp.Diff([][]string{{"/base_scan"}, {"/base_scan_1"}, nil}, got); diff != "" {
+		t.Errorf("topics (-want +got):\n%s", diff)
+	}
+}
