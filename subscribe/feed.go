@@ -137,7 +137,7 @@ func (s *Session) examineAgain(device player.Addr) {
 	if in := events.named(a.Name); in != nil {
 		a = s.retester.arrivalAt(in, in.time()+events.age(in, events.now()))
 	}
-	s.env.Take(a)
+	s.see(a)
 	s.config.Retested(a)
 }
 
