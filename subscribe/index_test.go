@@ -99,12 +99,22 @@ func (n *naive) arrive(a *view.Arrival) {
 		if !s.wantsRobot(n.robot) || !s.wantsDevice(a.Interface, a.Name) || p.named != 0 && !p.named.Has(a.Kind.Set()) {
 			continue
 		}
+		seen := *a
+		new(view.Scanners).Combine(a, &seen.Now, &seen.Prev, s.wantsDevice)
+		if FacesElsewhere(s.program, a, &seen.Now) {
+			continue
+		}
 		if n.states[p] == nil {
 			n.states[p] = &state{}
 		}
 		st := n.states[p]
 		st.dev = a.Device
-		truth := n.holds(p, a)
+		truth := n.holds(p, &seen)
+		for _, d := range []*player.Device{laser0, laser1} {
+			if deviceFacesElsewhere(s.program, &seen.Now, view.KindLaser, d.Addr) {
+				st.verdicts.set(d, false)
+			}
+		}
 		for _, d := range indexDevices {
 			if d == a.Device || tookPart(d, p, a) && s.wantsDevice(d.Interf.String(), d.Addr.String()) {
 				st.verdicts.set(d, truth)
@@ -162,7 +172,7 @@ func (n *naive) emit(interf string, index int, time float64, found []string) {
 func drawSpec(t *rapid.T, id string) protocol.Subscription {
 	s := protocol.Subscription{ID: id, Condition: conditiontest.ConditionOf(t, 3, someNames)}
 	s.Robots = rapid.SampledFrom([][]string{nil, nil, {"r1"}, {"r2", "r1"}, {"r*"}, {"x"}}).Draw(t, "robots")
-	s.Devices = rapid.SampledFrom([][]string{nil, nil, nil, {"laser:0"}, {"position*"}}).Draw(t, "devices")
+	s.Devices = rapid.SampledFrom([][]string{nil, nil, nil, {"laser:0"}, {"laser:1", "position*"}, {"position*"}}).Draw(t, "devices")
 	s.Trigger = rapid.SampledFrom([]string{"", "", "rising", "change"}).Draw(t, "trigger")
 	s.MinInterval = rapid.SampledFrom([]float64{0, 0, 0, 2}).Draw(t, "interval")
 	s.For = rapid.SampledFrom([]float64{0, 0, 0, 1.5}).Draw(t, "for")
