@@ -144,7 +144,7 @@ func deviceFacesElsewhere(p *condition.Program, now *view.State, kind view.Kind,
 		}
 		other, isAnswered := needs[i].AnsweredFor(now, device)
 		// A scanner may look across a corridor, and then no other reading would show its returns.
-		if !isAnswered || !other.HasReading && strings.Contains(p.Text(), "corridor") {
+		if !isAnswered || !other.HasReading && needs[i].IsStrip() {
 			return false
 		}
 		elsewhere = true

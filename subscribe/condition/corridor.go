@@ -63,5 +63,5 @@ func runCorridor(m *machine, args []any) any {
 }
 
 func corridorNeeds(c *checker, args []node) ([]view.Need, bool) {
-	return fieldNeeds(view.KindLaser, "front"), c.types[args[0]].prev
+	return []view.Need{view.StripNeed()}, c.types[args[0]].prev
 }
