@@ -17,6 +17,7 @@ var differences = []difference{
 	{"keys, values, toPairs", "random order", "in the order of the keys"},
 	{"toPairs, fromPairs", "never equal to a literal", "equal to the same list or map"},
 	{"#index", "in map and reduce", "in every predicate"},
+	{"# in the last argument of reduce, sortBy", "its own first element", "the element of the enclosing loop"},
 	{"a?.b.c", "fails if a.b is nil", "nil"},
 	{"x ? 1 : \"a\", x ?? \"a\"", "any two types", "both values need the same type"},
 	{"a whole reading, such as laser", "a value", "only in select, and in functions that take it"},

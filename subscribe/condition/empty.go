@@ -15,8 +15,8 @@ import (
 // emptied is the list that is empty as an answer. Its capacity gives it an address of its own.
 var emptied = make([]any, 0, 1)
 
-// noElements is the failure of a term whose list lacks the readings that it needs. Like a missing
-// reading, it leaves only that term unknown.
+// noElements is the failure of a term whose list or message lacks the values that it needs. Like a
+// missing reading, it leaves only that term unknown.
 type noElements struct{ message string }
 
 // Error returns the message.
@@ -34,16 +34,22 @@ func isEmptyList(v any) bool {
 	return list.Kind() == reflect.Slice && list.Len() == 0
 }
 
-// keepEmptied returns the result of a function, which stays marked if it was made of a marked list.
+// lacksReadings reports whether a value is an empty list that is no answer.
+func lacksReadings(v any) bool { return isEmptyList(v) && !isEmptied(v) }
+
+// keepEmptied returns the result of a function, which stays marked if it was made of marked lists.
 func keepEmptied(result any, args []any) any {
-	if slices.ContainsFunc(args, isEmptied) && isEmptyList(result) {
+	if slices.ContainsFunc(args, isEmptied) && isEmptyList(result) && !slices.ContainsFunc(args, lacksReadings) {
 		return emptied
 	}
 	return result
 }
 
+// runMapped takes a list and what a loop has made of it, which stays marked.
+func runMapped(_ *machine, args []any) any { return keepEmptied(args[1], args[:1]) }
+
 // runFiltered marks what filter has made of a list, if that had a valid element.
-func runFiltered(_ *machine, args []any) any {
+func runFiltered(m *machine, args []any) any {
 	source := reflect.ValueOf(args[0])
 	result := args[1]
 	for i := 0; isEmptyList(result) && i < source.Len(); i++ {
@@ -51,7 +57,7 @@ func runFiltered(_ *machine, args []any) any {
 			return emptied
 		}
 	}
-	return result
+	return runMapped(m, args)
 }
 
 // aggregate implements mean, median, min and max, which have a value for an emptied list.
@@ -64,17 +70,26 @@ func aggregate(name string, ofEmptied float64) implementation {
 		} else {
 			m.chargeReading(args...)
 		}
-		if len(args) == 1 && isEmptied(args[0]) {
+		if holdsOnly(args, isEmptied) {
 			return ofEmptied
 		}
-		if len(args) == 1 && isEmptyList(args[0]) {
+		if slices.ContainsFunc(args, lacksReadings) || holdsOnly(args, isEmptyList) {
 			panic(noElementsf("`%s` got an empty list; test its `len` first", name))
 		}
-		if len(args) == 1 && isExtreme {
-			return call(m, []any{withoutLeadingNaN(args[0])})
+		for i := 0; isExtreme && i < len(args); i++ {
+			args[i] = withoutLeadingNaN(args[i])
 		}
 		return call(m, args)
 	}}
+}
+
+// holdsOnly reports whether a value passes a test, or is a list that holds nothing but such values.
+func holdsOnly(v any, test func(any) bool) bool {
+	list, _ := v.([]any)
+	if len(list) == 0 {
+		return test(v)
+	}
+	return !slices.ContainsFunc(list, func(element any) bool { return !holdsOnly(element, test) })
 }
 
 // withoutLeadingNaN shortens a list, but never to nothing. expr's min and max skip each NaN, except
@@ -100,8 +115,8 @@ func runSlice(_ *machine, args []any) any {
 	endsBefore := false
 	if len(args) == 3 {
 		to = mustInteger(args[2])
-		startsBeyond = from >= length && to > from && (from > 0 || !isEmptied(args[0]))
-		endsBefore = from < to && to < 0 && to <= -length
+		startsBeyond = from >= length && (to > from || to < 0) && (from > 0 || !isEmptied(args[0]))
+		endsBefore = to < 0 && to <= -length && (from < to || from >= 0)
 	}
 	if _, isText := args[0].(string); !isText && (startsBeyond || endsBefore) {
 		panic(noElementsf("the slice from %d is wholly beyond its list of %d elements", from, length))

@@ -40,7 +40,7 @@ func listFunctions() []Function {
 		{"first", "list", "the first element, or nil", onlyArguments, checkEnd, pick},
 		{"last", "list", "the last element, or nil", onlyArguments, checkEnd, pick},
 		{"get", "list or map, index", "an element, or nil if there is none", onlyArguments, checkGet, pick},
-		{"take", "list, n", "the first n elements", onlyArguments, checkSelection(Int), implementation{call: builtinCall("take"), isCheap: true}},
+		{"take", "list, n", "the first n elements", onlyArguments, checkSelection(Int), implementation{call: runTake, isCheap: true}},
 		{"reverse", "list", "the elements in reverse order", onlyArguments, checkSelection(), copying("reverse", nil)},
 		{"sort", "list, order", `the elements in order; the optional order is "asc" or "desc"`, onlyArguments, checkSort, implementation{call: runSort}},
 		{"uniq", "list", "the elements without repetitions", onlyArguments, checkUniq, copying("uniq", uniqSteps)},
@@ -209,9 +209,17 @@ func runType(_ *machine, args []any) any {
 var (
 	callConcat    = builtinCall("concat")
 	callSort      = builtinCall("sort")
+	callTake      = builtinCall("take")
 	callToPairs   = builtinCall("toPairs")
 	callFromPairs = builtinCall("fromPairs")
 )
+
+func runTake(m *machine, args []any) any {
+	if count := mustInteger(args[1]); count < 0 {
+		panic(failuref("`take` got %d; expected 0 elements or more", count))
+	}
+	return callTake(m, args)
+}
 
 // runSort puts NaN last. In expr, one NaN leaves all elements in disorder.
 func runSort(m *machine, args []any) any {
@@ -240,6 +248,11 @@ func ofPairs(element func(pair [2]any) any) implementation {
 }
 
 func compareKeys(a, b any) int {
+	name, isText := a.(string)
+	otherName, isOtherText := b.(string)
+	if isText && isOtherText {
+		return cmp.Compare(name, otherName)
+	}
 	x, isNumber := toNumber(a)
 	y, isOtherNumber := toNumber(b)
 	if isNumber && isOtherNumber && x != y {

@@ -204,10 +204,30 @@ func (l *lowering) all(nodes []node) (lowered []node) {
 // weighed lowers an operand that is read whole. charge is runRead or runCopied.
 func (l *lowering) weighed(n node, charge operation) node {
 	text, isText := n.(*ast.StringNode)
-	if t := l.types[n]; t.number() || t == Bool || isText && len(text.Value) < 8*bytesPerStep {
+	if l.isScalar(n) || isText && len(text.Value) < 8*bytesPerStep {
 		return l.lower(n)
 	}
 	return invoke(charge, l.lower(n))
+}
+
+// isScalar reports whether a node can give nothing but a number or a boolean. Its type does not prove
+// that: `+x` and `false || x` pass on any value, and a field of custom with a default may be a string.
+func (l *lowering) isScalar(n node) bool {
+	if t := l.types[n]; !t.number() && t != Bool {
+		return false
+	}
+	switch n := n.(type) {
+	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode:
+		return true
+	case *ast.UnaryNode:
+		return n.Operator != "+"
+	case *ast.BinaryNode:
+		if n.Operator == "+" {
+			return l.isScalar(n.Left) || l.isScalar(n.Right)
+		}
+		return n.Operator != "??" && logicOf(n) == opTest
+	}
+	return l.isLeaf(n) && l.dynamicCustom(n) == nil
 }
 
 // integer lowers an operand that must be an integer.
@@ -230,7 +250,7 @@ func (l *lowering) binary(n *ast.BinaryNode) node {
 	case n.Operator == "%":
 		lowered.Left = l.integer(n.Left)
 		lowered.Right = l.integer(n.Right)
-	case n.Operator == "??" || logicOf(n) != opTest:
+	case n.Operator == "??" || logicOf(n) != opTest || l.takesConstantTime(n):
 		lowered.Left = l.lower(n.Left)
 		lowered.Right = l.lower(n.Right)
 	case n.Operator == "+":
@@ -241,6 +261,14 @@ func (l *lowering) binary(n *ast.BinaryNode) node {
 		lowered.Right = l.weighed(n.Right, runRead)
 	}
 	return lowered
+}
+
+// takesConstantTime reports whether an operator does so whatever its operands are.
+func (l *lowering) takesConstantTime(n *ast.BinaryNode) bool {
+	if n.Operator == "+" || flipped[n.Operator] != "" {
+		return l.isScalar(n.Left) || l.isScalar(n.Right)
+	}
+	return l.types[n].number()
 }
 
 func (l *lowering) member(n *ast.MemberNode) node {
@@ -298,7 +326,13 @@ func (l *lowering) loop(name string, args []node) node {
 		body := args[1].(*ast.PredicateNode).Node
 		steps += operatorsIn(body)
 		loop.Arguments = append(loop.Arguments, l.predicate(name, body))
-		loop.Arguments = append(loop.Arguments, l.all(args[2:])...)
+	}
+	outermost := let
+	if len(args) > 2 { // expr evaluates it inside the loop, where # is no longer the outer element
+		inner, extra := l.newLocal(l.lower(args[2]))
+		loop.Arguments = append(loop.Arguments, extra)
+		let.Expr = inner
+		let = inner
 	}
 	if name == "sortBy" || name == "groupBy" {
 		steps += copySteps
@@ -307,8 +341,8 @@ func (l *lowering) loop(name string, args []node) node {
 	switch name {
 	case "filter":
 		let.Expr = invoke(runFiltered, list, loop)
-	case "map", "sortBy": // an operation keeps an emptied list marked
-		let.Expr = invoke(func(_ *machine, args []any) any { return args[1] }, list, loop)
+	case "map", "sortBy":
+		let.Expr = invoke(runMapped, list, loop)
 	case "findLast":
 		let.Expr = lastMatch(loop, &ast.PointerNode{})
 	case "findLastIndex":
@@ -316,7 +350,7 @@ func (l *lowering) loop(name string, args []node) node {
 	default:
 		let.Expr = loop
 	}
-	return plainly(let)
+	return plainly(outermost)
 }
 
 // lastMatch replaces a backward search by reduce. In expr 1.17, that search leaves values on the
@@ -336,6 +370,9 @@ func (l *lowering) predicate(function string, body node) node {
 	return &ast.PredicateNode{Node: l.lower(body)}
 }
 
+// missSteps is what expr takes to find that a list lacks an element: it recovers from a panic.
+const missSteps = 16
+
 // operatorsIn counts the nodes of a tree that do more than name a value.
 func operatorsIn(root node) (count int) {
 	ast.Find(root, func(n node) bool {
@@ -344,6 +381,11 @@ func operatorsIn(root node) (count int) {
 			count += 1 + len(n.Nodes)
 		case *ast.PairNode:
 			count += copySteps
+		case *ast.BuiltinNode:
+			count++
+			if n.Name == "first" || n.Name == "last" || n.Name == "get" {
+				count += missSteps
+			}
 		case *ast.IdentifierNode:
 			if strings.HasPrefix(n.Value, localPrefix) {
 				count++

@@ -5,6 +5,9 @@ import (
 	"reflect"
 	"regexp"
 	"regexp/syntax"
+	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/vm/runtime"
@@ -124,10 +127,30 @@ func matchOperation(source node) operation {
 
 func (m *machine) compilePattern(text string) pattern {
 	m.charge(compileSteps * float64(20+len(text)))
+	m.charge(classSteps(text))
 	if why := checkPattern(text); why != "" {
 		panic(failuref("`matches` failed: %s", why))
 	}
 	p := compilePattern(text)
 	m.charge(compileSteps * p.size)
 	return p
+}
+
+// unicodeClassSteps is the cost of parsing a class such as \pL, which has hundreds of ranges.
+const unicodeClassSteps = 5000
+
+var ignoresCase = regexp.MustCompile(`\(\?[a-zA-Z]*i`)
+
+// classSteps bounds the cost of parsing the character classes of a pattern. If the pattern ignores
+// case, the parser visits each character of a range.
+func classSteps(text string) float64 {
+	steps := unicodeClassSteps * float64(strings.Count(text, `\p`)+strings.Count(text, `\P`))
+	if !ignoresCase.MatchString(text) {
+		return steps
+	}
+	highest := max(slices.Max([]rune(text)), 0o777) // the highest octal escape
+	if strings.Contains(text, `\x{`) {
+		highest = unicode.MaxRune
+	}
+	return steps + float64(highest)*float64(strings.Count(text, "-"))
 }

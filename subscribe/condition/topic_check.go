@@ -39,7 +39,9 @@ type topicPart struct {
 	topic    string // the name, if the node is the call of topic
 	previous bool
 	mayBeNaN bool // it is compared with itself, or sampled
-	isPicked bool // it belongs to an element that is chosen at run time
+	isPicked bool // it is reached through a local, or belongs to an element that is chosen at run time
+
+	isCompared bool // with another part
 }
 
 func (c *checker) isPart(n node) bool { return c.topic.parts[n] != nil }
@@ -51,11 +53,21 @@ func (c *checker) addPart(n, owner node) Type {
 		c.allowCoercion()
 	}
 	if !c.isPart(n) {
-		_, isElement := n.(*ast.PointerNode)
-		c.topic.parts[n] = &topicPart{text: n.String(), isPicked: !isElement && owner != nil && c.topic.parts[owner].isPicked}
+		c.topic.parts[n] = &topicPart{text: n.String(), isPicked: c.isPicked(n, owner)}
 		c.topic.order = append(c.topic.order, n)
 	}
 	return Float
+}
+
+// isPicked returns topicPart.isPicked for a new part. A loop or a temporal function skips NaN itself.
+func (c *checker) isPicked(n, owner node) bool {
+	switch n.(type) {
+	case *ast.CallNode, *ast.PointerNode:
+		return false
+	case *ast.MemberNode:
+		return c.topic.parts[owner].isPicked
+	}
+	return c.topic.parts[owner].isPicked || !c.predicate && !c.argument
 }
 
 // usePart gives a checked node a type if it is a part of a message, and reports whether it is.
@@ -165,6 +177,8 @@ func (c *checker) compareParts(n *ast.BinaryNode) bool {
 	right := c.topic.parts[n.Right]
 	left.mayBeNaN = left.text == right.text
 	right.mayBeNaN = left.mayBeNaN
+	left.isCompared = true
+	right.isCompared = true
 	return true
 }
 

@@ -56,7 +56,8 @@ func (c *checker) lower(n node) node {
 	read.text = part.text
 	read.as = c.types[n]
 	read.mayBeNaN = part.mayBeNaN
-	read.refusesNaN = part.isPicked && !part.mayBeNaN
+	isComputedWith := read.as == Float || read.as == scalarPart || part.isCompared
+	read.refusesNaN = isComputedWith && part.isPicked && !part.mayBeNaN
 	if read.topic != "" && len(read.steps) > 0 && read.steps[0].field == componentsField {
 		c.topic.gathered = appendNew(c.topic.gathered, read.topic)
 	}

@@ -40,8 +40,8 @@ func (r *topicRead) runFromPart(m *machine, args []any) any {
 	start := datumOf(args[0])
 	d := must(r.follow(start))
 	m.chargeWalk(start, d)
-	if r.refusesNaN && r.as == Float && math.IsNaN(d.number()) {
-		panic(failuref("`%s` has no value", r.text))
+	if r.refusesNaN && d.kind() == rosdef.Float && math.IsNaN(d.number()) {
+		panic(noElementsf("`%s` has no value", r.text))
 	}
 	return r.convert(m, d)
 }

@@ -203,3 +203,35 @@ func FuzzTopicCondition(f *testing.F) {
 		}
 	})
 }
+
+// Program.Terms cannot name a NaN that is reached through a local or a computed index.
+func TestTopicNaNAtRunTimeIsUnknown(t *testing.T) {
+	compiler, _ := condition.New(condition.Config{})
+	topic := &player.Topic{Name: "/joints", Type: "cart_msgs/Joints", Encoding: "ros1", Definition: "float64[] at"}
+	device := &player.Device{Addr: player.Addr{Interf: player.InterfaceTopic}}
+	device.Annotation.Topic = topic
+	e := &condition.Env{}
+	view.NewRobot(e.Take).Arrive(player.Reading{Device: device, Time: 1, Payload: &iface.TopicData{Data: ros1(2, math.NaN(), 1.0)}})
+	test := func(text string) (bool, error) {
+		p, problem := compiler.Condition(strings.ReplaceAll(text, "J.", `topic("/joints").`))
+		if problem != nil {
+			t.Fatal(problem)
+		}
+		return p.Test(&condition.Machine{}, e, nil)
+	}
+	for _, text := range []string{
+		`J.at[index] > 1`, `J.at[index] > J.at[1]`, `float(first(J.at)) > 1`, `take(J.at, 1)[0] > 1`, `let at = J.at; at[0] > 1`,
+	} {
+		if _, err := test(text); err == nil || !strings.Contains(err.Error(), "has no value") {
+			t.Errorf("%s: %v", text, err)
+		}
+		if holds, err := test(text + " || J.at[1] == 1"); !holds {
+			t.Errorf("%s hides another term: %v", text, err)
+		}
+	}
+	for _, text := range []string{`J.at[index] != J.at[index]`, `let x = J.at[0]; x != x`, `any(J.at, let x = #; x > 0)`, `any(0..1, J.at[#] > 0)`} {
+		if holds, err := test(text); !holds {
+			t.Errorf("%s is false: %v", text, err)
+		}
+	}
+}
