@@ -583,6 +583,9 @@ func sameAsPlain(t *testing.T, p *Program) {
 		t.Fatalf("%s: plain expr refuses: %v", p.Text(), err)
 	}
 	want, wantErr := expr.Run(program, plain(e))
+	if _, isTruth := want.(bool); !isTruth && wantErr == nil {
+		wantErr = errNoTruth
+	}
 	got, gotErr := p.Test(&Machine{}, e, nil)
 	if wantErr != nil {
 		want = false

@@ -19,7 +19,7 @@ import (
 )
 
 // mayDiffer matches the texts for which the table of differences lists another value than expr's.
-var mayDiffer = regexp.MustCompile(`#index|num_sats|custom|\?\.|keys|values|Pairs|(?s)(mean|median|min|max|sort)\s*\(.*(filter|\[\s*\]|/|sqrt|log|inf)`)
+var mayDiffer = regexp.MustCompile(`#index|num_sats|custom|\?\.|keys|values|Pairs|(?s)(mean|median|min|max|sort)\s*\(.*(filter|\[\s*\]|/|sqrt|log|inf)|\(.*(reduce|sortBy)\s*\(.*,.*,.*#`)
 
 func isListedFailure(err error) bool {
 	return errors.Is(err, errTooManySteps) || err != nil && regexp.MustCompile("got an empty list|wholly beyond").MatchString(err.Error())
@@ -113,6 +113,7 @@ func TestEmptyListsAndFailures(t *testing.T) {
 		"mean([sonar.ranges])":                         "failed: `mean` got an empty list; test its `len` first",
 		"min(concat(" + none + ", sonar.ranges))":      "failed: `min` got an empty list; test its `len` first",
 		`keys({"a b": 1, "a": 2})`:                     `["a","a b"]`,
+		"1 in {a: 1}":                                  "failed: a key has the type int; expected a string",
 		"take(laser.ranges, -1)":                       "failed: `take` got -1; expected 0 elements or more",
 		"map([10], reduce([1, 2], #acc + #, #))":       "[13]",
 		"laser.ranges[3:99]":                           "[1]",

@@ -117,7 +117,7 @@ func predicateTo(t Type) func(*checker, call) (Type, *Error) {
 
 // selection returns the type of a call that selects or orders the elements of a list.
 func (c *checker) selection(k call, list Type) Type {
-	if list == partList {
+	if len(k.args) > 0 && c.isPart(k.args[0]) {
 		return c.addPart(k.node, k.args[0])
 	}
 	return list
@@ -125,7 +125,7 @@ func (c *checker) selection(k call, list Type) Type {
 
 // picked returns the type of a call that gives one element of a list.
 func (c *checker) picked(k call, list Type) Type {
-	if list != partList {
+	if len(k.args) == 0 || !c.isPart(k.args[0]) {
 		return list.element()
 	}
 	t := c.addPart(k.node, k.args[0])

@@ -55,6 +55,7 @@ func runError(err error) error {
 var (
 	failedConversion = regexp.MustCompile(`^interface conversion: interface \{\} is (.+), not (.+)`)
 	failedListCall   = regexp.MustCompile(`^reflect: call of \S+ on (.+) Value`)
+	failedLookup     = regexp.MustCompile(`^reflect.Value.MapIndex: value of type (.+) is not assignable to type string`)
 	goWords          = strings.NewReplacer(
 		"map[string]interface {}", "map", "map[interface {}][]interface {}", "map", "map[interface {}]interface {}", "map",
 		"[]interface {}", "list", "[]float64", "list", "[]int", "list", "[]string", "list", "[]uint8", "bytes",
@@ -66,6 +67,7 @@ func plainWords(message string) string {
 	message = fmt.Sprintf("%.*s", maxFailureLength, message)
 	message = failedConversion.ReplaceAllString(message, "a value has the type $1; expected $2")
 	message = failedListCall.ReplaceAllString(message, "a value has the type $1; expected a list")
+	message = failedLookup.ReplaceAllString(message, "a key has the type $1; expected a string")
 	return goWords.Replace(message)
 }
 

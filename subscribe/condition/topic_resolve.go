@@ -37,10 +37,14 @@ func (c *checker) lower(n node) node {
 	case *ast.BinaryNode:
 		left := readOf(n.Left)
 		right := readOf(n.Right)
-		if flipped[n.Operator] != "" && left != nil && right != nil && left.as == anyPart {
+		if flipped[n.Operator] != "" && left != nil && right != nil && left.as == anyPart && right.as == anyPart {
 			c.topic.fields = appendRooted(c.topic.fields, left, right)
 			comparison := &partComparison{operator: n.Operator, left: left.text, right: right.text}
 			return c.hiddenCall(n, partCompareName, Bool, n.Left, n.Right, &ast.ConstantNode{Value: comparison})
+		}
+		if flipped[n.Operator] != "" {
+			n.Left = c.comparedWith(n.Left, c.types[n.Right])
+			n.Right = c.comparedWith(n.Right, c.types[n.Left])
 		}
 	case *ast.BuiltinNode:
 		if n.Name == "len" && readOf(n.Arguments[0]) != nil {
@@ -66,6 +70,22 @@ func (c *checker) lower(n node) node {
 		c.topic.fields = appendRooted(c.topic.fields, read)
 	}
 	return c.hiddenCall(n, readerName(read.as), read.as, start, &ast.ConstantNode{Value: read})
+}
+
+// comparedWith returns an operand that can be compared with a plain value. In `0 < a < b`, the two
+// comparisons share the node of a, which the checker has left unconverted for the second.
+func (c *checker) comparedWith(operand node, other Type) node {
+	shared := readOf(operand)
+	if shared == nil || shared.as != anyPart {
+		return operand
+	}
+	read := *shared
+	read.as = Float
+	if other == String {
+		read.as = String
+	}
+	c.topic.fields = appendRooted(c.topic.fields, &read)
+	return c.hiddenCall(operand, readerName(read.as), read.as, operand.(*ast.CallNode).Arguments[0], &ast.ConstantNode{Value: &read})
 }
 
 // appendRooted appends the reads that start at a topic.

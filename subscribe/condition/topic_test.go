@@ -88,6 +88,8 @@ func TestTopicConditions(t *testing.T) {
 			`reduce(L.cells, #acc + #.name, "") == "leftright"`, `groupBy(L.cells, len(.loads))[2][0].name == "left"`, `(L.state + 1) % 2 == 1`,
 			`flatten(map(L.cells, .loads)) == [3, -4]`, `keys(L.cells[0]) == ["loads", "name"]`, `bitand(L.state, 3) == 2`, `L.KIND not in L.tags`,
 			`string(L.load)[:5] == "crate"`, `type(L.cells[0]) == "map"`, `count(L.forks) == 1`, `any(L.cells, let c = #; any(.loads, # == len(c.name) - 1))`,
+			`1 < L.height < L.state`, `L.height < L.state < 3`, `"a" < L.cells[0].name < L.cells[1].name`, `L.cells[0].name < L.cells[1].name < "z"`,
+			`any(L.cells[0].loads, 0 < L.state < #)`, `1 < L.height < L.state <= L.RAISED < 3`,
 			`min(filter(L.cells[0].loads, # > 9)) == inf`, `max(map(filter(L.cells, false), len(.name))) == -inf`, `max(take(filter(L.cells[0].loads, false), 1)) == -inf`,
 			`topic("quiet").data || L.height > 1`, `!(topic("quiet").data && L.height > 2)`, `topic("/estop").data`, `let topic = 1; topic == 1`,
 		},
@@ -174,6 +176,7 @@ func TestTopicErrorsHaveAPlace(t *testing.T) {
 		`avg_over(topic("lift").load, 1) > 1`: "1:24: ",
 		`age(topic("lfit")) > 1`:              "1:11: unknown topic",
 		`topic(robot).x > 1`:                  "1:7: `topic` takes the name",
+		`first(take(L.forks, 0.5))`:           "must be an integer",
 		`topic("").x > 1`:                     "1:7: `` is not the name of a topic",
 		`age(topic("lift").height) > 1`:       "`age` takes",
 	} {
