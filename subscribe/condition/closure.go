@@ -2,6 +2,7 @@ package condition
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"callboard/subscribe/view"
@@ -59,6 +60,9 @@ func (b *builder) directBool(n node) boolFunc {
 	case *ast.BinaryNode:
 		return b.boolBinary(n)
 	case *ast.ConditionalNode:
+		if !b.choosesTruth(n) {
+			return nil
+		}
 		c, x, y := b.bool(n.Cond), b.bool(n.Exp1), b.bool(n.Exp2)
 		if c != nil && x != nil && y != nil {
 			return func(e *Env) bool {
@@ -78,6 +82,12 @@ func (b *builder) directBool(n node) boolFunc {
 		return b.inside(n)
 	}
 	return nil
+}
+
+// choosesTruth reports whether both branches can be true or false. Beside one of unknown type, the
+// checker accepts any other.
+func (b *builder) choosesTruth(n *ast.ConditionalNode) bool {
+	return b.types[n.Exp1].mayBe(Bool) && b.types[n.Exp2].mayBe(Bool)
 }
 
 func (b *builder) boolBinary(n *ast.BinaryNode) boolFunc {
@@ -196,13 +206,16 @@ func (b *builder) directFloat(n node) floatFunc {
 			return func(e *Env) float64 { return e.element }
 		}
 	case *ast.UnaryNode:
+		if b.mayBeInteger(n) {
+			return nil
+		}
 		x := b.float(n.Node)
 		if x == nil || n.Operator == "+" {
 			return x
 		}
 		return func(e *Env) float64 { return -x(e) }
 	case *ast.BinaryNode:
-		if !b.types[n.Left].number() || !b.types[n.Right].number() || n.Operator == "??" {
+		if !b.types[n.Left].number() || !b.types[n.Right].number() || b.mayBeInteger(n) {
 			return nil
 		}
 		if x, y := b.float(n.Left), b.float(n.Right); x != nil && y != nil {
@@ -214,6 +227,31 @@ func (b *builder) directFloat(n node) floatFunc {
 		return b.rounding(n)
 	}
 	return nil
+}
+
+// mayBeInteger reports whether a number can be an integer in expr, as the sum of an empty list is.
+// Its arithmetic then differs from a closure's, in overflow and in the sign of zero.
+func (b *builder) mayBeInteger(n node) bool {
+	if b.types[n] != Float {
+		return true
+	}
+	switch n := n.(type) {
+	case *ast.FloatNode, *ast.IdentifierNode, *ast.PointerNode, *ast.CallNode:
+		return false
+	case *ast.MemberNode:
+		return b.types[n.Node].base != baseView && b.list(n.Node) == nil
+	case *ast.UnaryNode:
+		return b.mayBeInteger(n.Node)
+	case *ast.BinaryNode:
+		keepsIntegers := n.Operator == "+" || n.Operator == "-" || n.Operator == "*"
+		return n.Operator == "??" || keepsIntegers && b.mayBeInteger(n.Left) && b.mayBeInteger(n.Right)
+	case *ast.BuiltinNode:
+		if n.Name == "abs" {
+			return b.mayBeInteger(n.Arguments[0])
+		}
+		return !slices.Contains([]string{"floor", "ceil", "round", "float", "mean", "median"}, n.Name)
+	}
+	return true
 }
 
 func arithmetic(op string, x, y floatFunc) floatFunc {

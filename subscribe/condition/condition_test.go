@@ -579,10 +579,13 @@ func sameAsPlain(t *testing.T, p *Program) {
 	if mayDiffer.MatchString(p.Text()) {
 		return
 	}
-	if err != nil {
+	if err != nil && !hasUntypedLiteral.MatchString(p.Text()) {
 		t.Fatalf("%s: plain expr refuses: %v", p.Text(), err)
 	}
-	want, wantErr := expr.Run(program, plain(e))
+	want, wantErr := expr.Eval(p.Text(), plain(e))
+	if err == nil {
+		want, wantErr = expr.Run(program, plain(e))
+	}
 	if _, isTruth := want.(bool); !isTruth && wantErr == nil {
 		wantErr = errNoTruth
 	}

@@ -76,6 +76,9 @@ func (b *builder) formula(n node) *formula {
 			return f
 		}
 	case *ast.ConditionalNode:
+		if !b.choosesTruth(n) {
+			break
+		}
 		c, x, y := b.formula(n.Cond), b.formula(n.Exp1), b.formula(n.Exp2)
 		return &formula{op: opChoose, parts: []*formula{c, x, y}}
 	case *ast.MemberNode:

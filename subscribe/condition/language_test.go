@@ -21,6 +21,9 @@ import (
 // mayDiffer matches the texts for which the table of differences lists another value than expr's.
 var mayDiffer = regexp.MustCompile(`#index|num_sats|custom|\?\.|keys|values|Pairs|(?s)(mean|median|min|max|sort)\s*\(.*(filter|\[\s*\]|/|sqrt|log|inf)|\(.*(reduce|sortBy)\s*\(.*,.*,.*#`)
 
+// hasUntypedLiteral matches nil and bytes, whose types conditions check only at run time.
+var hasUntypedLiteral = regexp.MustCompile(`\bnil\b|\b[bB]['"]`)
+
 func isListedFailure(err error) bool {
 	return errors.Is(err, errTooManySteps) || err != nil && regexp.MustCompile("got an empty list|wholly beyond").MatchString(err.Error())
 }
@@ -114,6 +117,8 @@ func TestEmptyListsAndFailures(t *testing.T) {
 		"min(concat(" + none + ", sonar.ranges))":      "failed: `min` got an empty list; test its `len` first",
 		`keys({"a b": 1, "a": 2})`:                     `["a","a b"]`,
 		"1 in {a: 1}":                                  "failed: a key has the type int; expected a string",
+		"1 / (sum(" + none + ") * -2)":                 infinity,
+		"1 / -sum(" + none + ")":                       infinity,
 		"take(laser.ranges, -1)":                       "failed: `take` got -1; expected 0 elements or more",
 		"map([10], reduce([1, 2], #acc + #, #))":       "[13]",
 		"laser.ranges[3:99]":                           "[1]",
@@ -136,6 +141,21 @@ func TestEmptyListsAndFailures(t *testing.T) {
 	} {
 		if got := valueText(t, text, e); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
+
+func TestNumberInABranchIsNoTruth(t *testing.T) {
+	const choice = `(false ? fromJSON("true") : last(laser.ranges))`
+	for _, text := range []string{choice, "!" + choice, `any(laser.ranges, false ? fromJSON("true") : avg_over(time, 1))`} {
+		p, problem := newCompiler(t).Condition(text)
+		if problem != nil {
+			t.Fatal(problem)
+		}
+		e := testEnv()
+		e.History = fixedHistory{1}
+		if holds, err := p.Test(&Machine{}, e, nil); holds || err == nil {
+			t.Errorf("%s = %v, %v; want a failure", text, holds, err)
 		}
 	}
 }
