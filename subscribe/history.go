@@ -80,6 +80,14 @@ func (h *history) Filled(operator int, e *condition.Env) bool {
 	return w.Function == temporal.Age || s != nil && s.Filled(&w, h.time(devices, e))
 }
 
+// HasLasted reports whether an operator has been sampled for as long as its window is.
+func (h *history) HasLasted(operator int, e *condition.Env) bool {
+	var room [4]deviceID
+	devices := h.devices(room[:0], operator, e)
+	s := h.find(operator, devices)
+	return s != nil && temporal.Micros(s.Span(h.time(devices, e))) > h.operators[operator].Window.Far
+}
+
 // time returns the time of a reading in µs, on the clock of a series' first device, or on
 // the robot's if it has none.
 func (h *history) time(devices []deviceID, e *condition.Env) float64 {

@@ -27,7 +27,7 @@ func (g Grant) MayCompare(compares bool) *protocol.Problem {
 	if !compares || g.AllRobots() {
 		return nil
 	}
-	return &protocol.Problem{Code: protocol.Forbidden, Message: "nearest, neighbours, distance_to and occupancy reveal other robots, so they need a token for all robots"}
+	return &protocol.Problem{Code: protocol.Forbidden, Message: "nearest, neighbours, distance_to, occupancy and the fleet functions reveal other robots, so they need a token for all robots"}
 }
 
 // Allows reports whether the grant covers the robot.

@@ -97,7 +97,7 @@ func (q *querier) tell(r *search.Result) {
 		fmt.Fprintf(q.p.stderr, "callboard query: "+format+"\n", values...)
 	}
 	for _, f := range r.Failures {
-		note("condition %s failed during evaluation and was treated as false: %s", f.ID, f.Message)
+		note("condition %s failed during evaluation, so those readings did not match: %s", f.ID, f.Message)
 	}
 	for i, c := range r.Verdict.Conditions {
 		for _, cause := range c.Causes() {

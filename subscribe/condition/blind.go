@@ -66,6 +66,8 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 	for i, operator := range n.operators {
 		switch {
 		case windows != nil && windows.Filled(operator, e):
+		case operators[operator].Window.Function <= temporal.Moved && hasLasted(operator, e):
+			return Lack{Cause: NoSample, Of: n.names[i], Why: "it skips NaN, such as the mean of nothing"}
 		case operators[operator].Window.Function <= temporal.Moved:
 			return Lack{Cause: Filling, Of: n.names[i]}
 		default:
@@ -73,6 +75,12 @@ func (n *termNode) lack(m *Machine, e *Env, operators []Operator, silent view.Ki
 		}
 	}
 	return Lack{}
+}
+
+// hasLasted reports whether an operator has been sampled for as long as its window is.
+func hasLasted(operator int, e *Env) bool {
+	windows, ok := e.History.(interface{ HasLasted(int, *Env) bool })
+	return ok && windows.HasLasted(operator, e)
 }
 
 // unplaced returns a robot that the term compares and that is missing in the tick.

@@ -100,6 +100,6 @@ func (b *builder) mayBeNil(n node) bool {
 		_, _, reader, _ := splitAccessor(inner)
 		name, isName := inner.(*ast.IdentifierNode)
 		isLocal := isName && strings.HasPrefix(name.Value, localPrefix)
-		return f != nil && f.run.mayBeNil || reader == optionalReader || isLocal || b.types[inner] == anyValue
+		return f != nil && f.run.mayBeNil || isDynamicReader(reader) || isLocal || b.types[inner] == anyValue
 	}) != nil
 }

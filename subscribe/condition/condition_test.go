@@ -254,7 +254,7 @@ func TestErrors(t *testing.T) {
 		{`get(laser, "min") < 1`, "1:5: this is a whole laser reading; use one of its fields, such as `laser.min`"},
 		{"now() > 1", "1:1: `now` is not available: use `time`, the timestamp of the reading"},
 		{`date("2020-01-01") == 1`, "1:1: `date` is not available: use `time`, the timestamp of the reading"},
-		{"laser.min ?? 1 < 1", "1:16: put `a ?? b` in brackets when another operator follows, as in `(custom.heat ?? 0) > 40`"},
+		{"laser.min ?? 1 < 1", "1:16: put `a ?? b` in brackets when another operator follows, as in `(a ?? 0) > 40`"},
 		{`toJSON(laser) == ""`, "1:8: this is a whole laser reading; use one of its fields, such as `laser.min`"},
 	}
 	c := newCompiler(t)
@@ -355,7 +355,7 @@ func TestFailures(t *testing.T) {
 	for text, want := range map[string]string{
 		"laser.ranges[9] < 1":        "index out of range: 9 (array length is 4)",
 		"1 % laser.index == 0":       "division by zero",
-		"int(robot) == 1":            "cannot convert the string to a number: int(r1)",
+		"int(robot) == 1":            "`int` cannot convert \"r1\" to a number",
 		"!(laser.ranges[9] < 1)":     "index out of range: 9 (array length is 4)",
 		"min(laser.ranges[:0]) < 1":  "`min` got an empty list; test its `len` first",
 		"mean(laser.ranges[:0]) < 1": "`mean` got an empty list; test its `len` first",

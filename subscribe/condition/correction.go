@@ -30,6 +30,9 @@ func (c *Compiler) compileOrCorrect(text string, condition bool) (*Program, *Err
 		if slices.Compare([]int{problem.Line, problem.Column}, []int{better.Line, better.Column}) < 0 {
 			return nil, problem // an unrelated error comes first
 		}
+		if strings.Contains(better.Message, "instead of `&`") || strings.Contains(better.Message, "instead of `|`") {
+			better.Message += "; for bits, use `bitand` and `bitor`"
+		}
 		if strings.HasPrefix(other.Message, "unknown ") {
 			better.Message += "; " + other.Message
 		}

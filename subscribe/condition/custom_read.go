@@ -16,11 +16,14 @@ func accessor(field, reader string) string { return field + accessorMark + reade
 
 const accessorMark = " "
 
-// The readers that give a field in whichever type it has. If it is absent, they give NaN and nil.
 const (
-	anyReader      = "any value"
-	optionalReader = "optional"
+	anyReader      = "any value" // gives a field in whichever type it has, or NaN
+	optionalPrefix = "optional " // before another reader; it gives nil for an absent field
 )
+
+func isDynamicReader(reader string) bool {
+	return reader == anyReader || strings.HasPrefix(reader, optionalPrefix)
+}
 
 // isCustomName reports whether a resolved node is custom or prev.custom, and not a map with any keys.
 func isCustomName(n node) bool {
@@ -48,6 +51,7 @@ func splitAccessor(n node) (owner node, field, reader string, ok bool) {
 var customTests = map[string]func(iface.CustomField) bool{
 	"bool":         func(f iface.CustomField) bool { return f.Type == iface.CustomBool && f.Number != 0 },
 	"is any value": func(f iface.CustomField) bool { return f.Type != 0 },
+	"is absent":    func(f iface.CustomField) bool { return f.Type == 0 },
 	"is bool":      func(f iface.CustomField) bool { return f.Type == iface.CustomBool },
 	"is text":      func(f iface.CustomField) bool { return f.Type == iface.CustomText },
 	"is number":    func(f iface.CustomField) bool { return !math.IsNaN(customNumber(f)) },
@@ -66,7 +70,7 @@ func customAttribute(field, reader string) *Attribute {
 	switch test := customTests[reader]; {
 	case test != nil:
 		f.Bool = func(s *view.State) bool { return test(s.Custom.Field(field)) }
-	case reader == anyReader || reader == optionalReader: // see dynamicCustom
+	case isDynamicReader(reader): // see dynamicCustom
 	case reader == "text":
 		f.Text = func(s *view.State) string { return s.Custom.Field(field).Text }
 	default:
@@ -85,20 +89,21 @@ func (b *builder) customAppender(n node) func([]byte, *Env) []byte {
 	return func(dst []byte, e *Env) []byte { return view.AppendCustomValue(dst, read(e)) }
 }
 
-// dynamicCustom builds the closure of anyReader or optionalReader. It returns nil for other nodes.
+// dynamicCustom builds the closure of a reader whose result has no single type. It returns nil for other nodes.
 func (b *builder) dynamicCustom(n node) func(*Env) any {
 	owner, field, reader, ok := splitAccessor(n)
-	if !ok || reader != anyReader && reader != optionalReader {
+	if !ok || !isDynamicReader(reader) {
 		return nil
 	}
+	reader, isOptional := strings.CutPrefix(reader, optionalPrefix)
 	return reading(func(s *view.State) any {
 		switch f := s.Custom.Field(field); {
-		case f.Type == iface.CustomBool:
-			return f.Number != 0
-		case f.Type == iface.CustomText:
-			return f.Text
-		case f.Type == 0 && reader == optionalReader:
+		case f.Type == 0 && isOptional:
 			return nil
+		case reader == Bool.Name(), reader == anyReader && f.Type == iface.CustomBool:
+			return customTests["bool"](f)
+		case reader == String.Name(), reader == anyReader && f.Type == iface.CustomText:
+			return f.Text
 		default:
 			return customNumber(f)
 		}

@@ -44,7 +44,7 @@ func (c *checker) isRequiredField(n node) bool {
 // readerOf returns how a field of custom is read.
 func (c *checker) readerOf(field node) string {
 	if c.custom.optional[field] {
-		return optionalReader
+		return optionalPrefix + c.types[field].Name()
 	}
 	return c.types[field].Name()
 }
@@ -72,7 +72,7 @@ func (c *checker) fieldsIn(values []node, seen map[node]bool) (fields []node) {
 		if seen[n] {
 			continue
 		}
-		if seen[n] = true; c.isRequiredField(n) {
+		if seen[n] = true; c.custom.nodes[n] != "" {
 			fields = append(fields, n)
 		}
 		var parts []node
@@ -84,8 +84,9 @@ func (c *checker) fieldsIn(values []node, seen map[node]bool) (fields []node) {
 		case *ast.UnaryNode:
 			parts = []node{n.Node}
 		case *ast.BinaryNode:
-			if n.Operator != "??" {
-				parts = []node{n.Left, n.Right}
+			parts = []node{n.Left, n.Right}
+			if n.Operator == "??" { // the default is read only if the field is absent
+				parts = parts[:1]
 			}
 		case *ast.MemberNode:
 			parts = []node{n.Node, n.Property}
@@ -116,7 +117,14 @@ func (c *checker) compareFields(n *ast.BinaryNode) node {
 	return ordered
 }
 
-func (c *checker) exists(field node, t Type) node { return c.access(field, "is "+t.Name(), Bool) }
+// exists tests that a field has a type, or is absent if it may be.
+func (c *checker) exists(field node, t Type) node {
+	hasType := c.access(field, "is "+t.Name(), Bool)
+	if c.custom.optional[field] {
+		return c.join("||", hasType, c.access(field, "is absent", Bool))
+	}
+	return hasType
+}
 
 func (c *checker) access(field node, reader string, result Type) node {
 	n := &ast.MemberNode{Node: field.(*ast.MemberNode).Node, Property: &ast.StringNode{Value: accessor(c.custom.nodes[field], reader)}}

@@ -43,6 +43,7 @@ func TestCustomConditions(t *testing.T) {
 			`custom.mode != 1`, `custom.heat != "a"`, `custom.on == 1`, `custom.heat != custom.mode`, `abs(custom.gone - 1) != 0`,
 			`len(custom.gone) == 0`, `int(custom.gone) < 1`, `hasPrefix(custom.gone, "")`, `let h = custom.gone * 2; h != 1`,
 			`custom.gone % 2 == 0`, `split(custom.gone, ",")[0] == ""`, `string(custom.gone) != ""`, `custom.gone ?? false`,
+			`(custom.mode ?? 0) > 40`, `(custom.mode ?? 0) != 40`, `custom.heat ?? true`,
 		},
 	} {
 		for _, text := range texts {

@@ -185,7 +185,7 @@ var parseWords = []struct{ has, say string }{
 	{"unclosed comment", "this comment is never closed"},
 	{"invalid char escape", "unknown escape sequence in this string"},
 	{"expected name", "expected a name after the dot"},
-	{"coalesce", "put `a ?? b` in brackets when another operator follows, as in `(custom.heat ?? 0) > 40`"},
+	{"coalesce", "put `a ?? b` in brackets when another operator follows, as in `(a ?? 0) > 40`"},
 	{"literal is too large", "this number is too large"},
 	{"integer literal", "this number is too large"},
 	{"hex literal", "this number is too large"},
@@ -203,8 +203,12 @@ func quoted(name string) string { return "`" + problem.Short(name) + "`" }
 // compile to something large.
 func checkPattern(pattern string) string {
 	const maxLength, maxSize = 200, 1000
+	const maxClassSteps = 400_000
 	if utf8.RuneCountInString(pattern) > maxLength {
 		return fmt.Sprintf("the pattern has more than %d characters", maxLength)
+	}
+	if classSteps(pattern) > maxClassSteps {
+		return "the pattern has too many large character classes"
 	}
 	re, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {

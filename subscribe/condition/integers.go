@@ -19,7 +19,11 @@ func (c *checker) integer(n node, what string) *Error {
 // needInteger is integer for a node that is checked.
 func (c *checker) needInteger(n node, what string) *Error {
 	if !c.useAsInteger(n) {
-		return c.wrong(n, "%s must be an integer, got %s", what, c.types[n].precise())
+		hint := ""
+		if _, isLiteral := constant(n); c.types[n] == Float && !isLiteral {
+			hint = ": convert it with `int(…)`"
+		}
+		return c.wrong(n, "%s must be an integer, got %s%s", what, c.types[n].precise(), hint)
 	}
 	return nil
 }

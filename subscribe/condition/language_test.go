@@ -2,6 +2,7 @@ package condition
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"callboard/subscribe/view"
 
@@ -136,6 +138,9 @@ func TestEmptyListsAndFailures(t *testing.T) {
 		"laser.min in 0.5..1":                          "refused: `..` takes two integers; left is a floating-point number, right is an integer. For an interval, write `0.5 <= x <= 1.5`",
 		"position.pos.px":                              "refused: `position` has no `pos`: did you mean `position.x`?",
 		"prev.position2d.vel.pa":                       "refused: `prev` has no `position2d`: did you mean `prev.position.vyaw`?",
+		"laser.ranges[laser.count/2]":                  "refused: a list index must be an integer, got a floating-point number: convert it with `int(…)`",
+		"power.valid & 8 != 0":                         "refused: write `&&` instead of `&`; for bits, use `bitand` and `bitor`",
+		`robot matches "(?i)[b-𞤀b-𞤀b-𞤀b-𞤀]"`:     "refused: the pattern has too many large character classes",
 		"position.pa":                                  "refused: `position` has no `pa`: did you mean `yaw`?",
 		"laser.ranges_count":                           "refused: `laser` has no `ranges_count`: did you mean `count`?",
 	} {
@@ -182,6 +187,13 @@ func TestRangeOfWholeNumbersWarns(t *testing.T) {
 		if got := strings.Contains(fmt.Sprint(p.Warnings()), "only for whole numbers"); got != warns {
 			t.Errorf("%s: %v", text, p.Warnings())
 		}
+	}
+}
+
+func TestComparingASearchWithMinusOneWarns(t *testing.T) {
+	p, _ := newCompiler(t).Condition("findIndex(laser.ranges, # < 0.1) != -1")
+	if !strings.Contains(fmt.Sprint(p.Warnings()), "gives nil") {
+		t.Error(p.Warnings())
 	}
 }
 
@@ -317,10 +329,30 @@ func FuzzLimits(f *testing.F) {
 		if made := after.TotalAlloc - before.TotalAlloc; made > uint64(100*allowed) {
 			t.Errorf("%s made %d bytes for at most %d steps", text, made, allowed)
 		}
+		if isFuzzing() {
+			checkTime(t, c, text, allowed)
+		}
 		if err == nil && e.machine != nil && e.machine.steps > float64(allowed) {
 			t.Errorf("%s took %g steps of %d", text, e.machine.steps, allowed)
 		}
 	})
+}
+
+func isFuzzing() bool { return flag.Lookup("test.fuzzworker").Value.String() == "true" }
+
+// checkTime allows 5 times the stated 100 ns for a step, and 50 ms for compiling. It takes the least
+// of several runs. An ordinary test run does not call it, because the machine may be busy.
+func checkTime(t *testing.T, c *Compiler, text string, steps int) {
+	limit := 50*time.Millisecond + time.Duration(steps)*500*time.Nanosecond
+	for range 10 {
+		began := time.Now()
+		p, _ := c.Expression(text)
+		_, _ = p.AppendValue(nil, &Machine{}, testEnv())
+		if time.Since(began) < limit {
+			return
+		}
+	}
+	t.Errorf("%s takes over %v", text, limit)
 }
 
 // BenchmarkExpensive measures the time until each fails.

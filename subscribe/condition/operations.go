@@ -152,5 +152,6 @@ func classSteps(text string) float64 {
 	if strings.Contains(text, `\x{`) {
 		highest = unicode.MaxRune
 	}
-	return steps + float64(highest)*float64(strings.Count(text, "-"))
+	const lastWithCase = 0x1E943 // the parser visits none beyond it
+	return steps + float64(min(highest, lastWithCase))*float64(strings.Count(text, "-"))
 }

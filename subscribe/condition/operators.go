@@ -175,7 +175,7 @@ func fixedInt(n node) (int, bool) {
 }
 
 func (c *checker) in(n *ast.BinaryNode, l, r Type) (Type, *Error) {
-	if r.mayBe(anyMap) {
+	if r.mayBe(anyMap) || r == keyedPart {
 		return Bool, nil
 	}
 	if r.base != baseList {
@@ -243,7 +243,13 @@ func (c *checker) array(n *ast.ArrayNode) (Type, *Error) {
 			untypedAs = t
 		}
 	}
-	return c.coerceElements(n, untypedAs), nil
+	t := c.coerceElements(n, untypedAs)
+	for _, e := range n.Nodes {
+		if untypedAs == Float && c.usePart(e, scalarPart) { // each keeps its own type, as in [.key, .value]
+			t = anyList
+		}
+	}
+	return t, nil
 }
 
 // coerceElements is coerce for each element of a checked list. It returns the type of the list.

@@ -43,7 +43,8 @@ func runError(err error) error {
 	case strings.Contains(message, "<nil>"), strings.Contains(message, "is nil"), strings.Contains(message, "zero Value"):
 		return errNil
 	case strings.HasPrefix(message, "invalid operation: int("), strings.HasPrefix(message, "invalid operation: float("):
-		return failuref("cannot convert the string to a number: %s", plainWords(strings.TrimPrefix(message, "invalid operation: ")))
+		function, text, _ := strings.Cut(strings.TrimPrefix(message, "invalid operation: "), "(")
+		return failuref("`%s` cannot convert %.*q to a number", function, maxFailureLength, strings.TrimSuffix(text, ")"))
 	case strings.Contains(message, "divide by zero"):
 		return failuref("%v", errDivision)
 	case strings.Contains(message, "memory budget"):

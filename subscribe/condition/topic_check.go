@@ -19,7 +19,8 @@ var (
 	sizedPart = Type{base: basePart, elem: baseList} // the argument of len
 	tallyPart = Type{base: basePart, elem: baseBool} // a number, or a boolean that counts as 1
 
-	scalarPart = Type{base: basePart, elem: baseString} // a number or a string
+	scalarPart = Type{base: basePart, elem: baseString} // a number, a string or a boolean
+	keyedPart  = Type{base: basePart, elem: baseMap}    // a list of strings, or a message with its field names
 )
 
 const maxTopicName = 256
@@ -159,6 +160,8 @@ func (c *checker) typePartOperands(n *ast.BinaryNode) {
 	case n.Operator != "in" || !c.isPart(n.Right):
 	case c.untyped(n.Left, anyValue, map[node]bool{}) || c.types[n.Left].mayBe(anyList) || c.types[n.Left] == anyMap:
 		c.usePart(n.Right, anyList)
+	case c.types[n.Left] == String:
+		c.usePart(n.Right, keyedPart)
 	case c.types[n.Left].number():
 		c.usePart(n.Right, Floats)
 	default:

@@ -74,7 +74,9 @@ func (s shape) fits(as Type) bool {
 	case anyPart, anyValue:
 		return true
 	case scalarPart:
-		return s.isNumber() || kind == rosdef.String
+		return s.isNumber() || kind == rosdef.String || kind == rosdef.Bool
+	case keyedPart:
+		return kind == rosdef.Message || s.fits(Texts)
 	case Float:
 		return s.isNumber()
 	case tallyPart:
@@ -97,7 +99,10 @@ func (s shape) usableAs(as Type, text string) error {
 		return nil
 	}
 	hint := ""
-	if s.kind() == rosdef.Message && len(s.typ.Fields) > 0 {
+	if s.kind() == rosdef.String && (as == partList || as == Float) {
+		hint = "; to use it as a string, write `string(" + text + ")`"
+	}
+	if s.kind() == rosdef.Message && as.base != baseList && len(s.typ.Fields) > 0 {
 		hint = ", such as its field " + quoted(s.typ.Fields[0].Name)
 	}
 	return failuref("`%s` is %s; expected %s%s", text, s, partReaders[as].name, hint)
@@ -239,6 +244,7 @@ var partReaders = map[Type]partReader{
 	anyPart:    readerOf("any value", boxed),
 	anyValue:   {name: "a plain value"},
 	scalarPart: {name: "a number or a string"},
+	keyedPart:  {name: "a list of strings or a message"},
 	anyList:    {name: "a list"},
 	sizedPart:  readerOf("a list or a string", datum.integer),
 	tallyPart:  readerOf("a number or a boolean", datum.number),

@@ -91,6 +91,7 @@ func TestTopicConditions(t *testing.T) {
 			`1 < L.height < L.state`, `L.height < L.state < 3`, `"a" < L.cells[0].name < L.cells[1].name`, `L.cells[0].name < L.cells[1].name < "z"`,
 			`any(L.cells[0].loads, 0 < L.state < #)`, `1 < L.height < L.state <= L.RAISED < 3`,
 			`min(filter(L.cells[0].loads, # > 9)) == inf`, `max(map(filter(L.cells, false), len(.name))) == -inf`, `max(take(filter(L.cells[0].loads, false), 1)) == -inf`,
+			`fromPairs(map(L.cells, [.name, len(.loads)])).left == 2`, `"name" in L.cells[0]`, `max([L.height, L.state]) == 2`, `"crate" not in [L.load]`,
 			`topic("quiet").data || L.height > 1`, `!(topic("quiet").data && L.height > 2)`, `topic("/estop").data`, `let topic = 1; topic == 1`,
 		},
 		false: {`L.height > 2`, `topic("quiet").data`, `!topic("quiet").data`, `topic("estop").data`, `!(topic("quiet").data || L.height > 2)`, `prev.topic("/estop").data`},

@@ -62,6 +62,8 @@ func (l *linter) Visit(at *node) {
 				l.operands(n.Left, element)
 			}
 		} else if flipped[n.Operator] != "" || n.Operator == "-" || n.Operator == "+" {
+			l.searchResult(n.Left, n.Right)
+			l.searchResult(n.Right, n.Left)
 			l.operands(n.Left, n.Right)
 			l.operands(n.Right, n.Left)
 		}
@@ -89,6 +91,14 @@ func (l *linter) diagnostics(n *ast.MemberNode) {
 	if owner != nil && named && field.Value == "status" && path.Base(owner.topic) == "diagnostics" {
 		l.warn(field, "`status` has only the latest message, so any healthy node hides another's error: "+
 			"for the latest status of each component, write `%s.%s`", owner.text, componentsField)
+	}
+}
+
+// searchResult checks for findIndex(…) != -1, which is always true.
+func (l *linter) searchResult(x, y node) {
+	f, _ := calledFunction(x)
+	if q := l.known[y]; f != nil && (f.Name == "findIndex" || f.Name == "findLastIndex") && q.fixed && q.value == -1 {
+		l.warn(x, "`%s` gives nil if no element matches, not -1: compare it with `nil`, or use `any`", f.Name)
 	}
 }
 
