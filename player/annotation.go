@@ -119,6 +119,10 @@ func (d *Device) Resolved(robot []*Device) Annotation {
 	if unnamed := (Device{Geometry: d.Geometry, Addr: d.Addr, Annotation: a}); unnamed.Mount() != d.Mount() {
 		a.HasMount, a.Mount = true, d.Mount()
 	}
+	if mount, differs := d.mirroredMount(robot); differs {
+		a.HasMount = true
+		a.Mount = mount
+	}
 	return a
 }
 

@@ -64,6 +64,20 @@ func (d *Device) Mirrored(robot []*Device) []*Device {
 	return slices.DeleteFunc(rangers, func(ranger *Device) bool { return ranger.Geometry != nil && !d.sitsAt(ranger) })
 }
 
+// mirroredMount returns the mount of the ranger that a laser mirrors, and whether the laser needs
+// it. rangertolaser reports the ranger's own pose, without that of its element.
+func (d *Device) mirroredMount(robot []*Device) (Pose, bool) {
+	if d.Interf != InterfaceLaser || d.Annotation.HasMount {
+		return Pose{}, false
+	}
+	rangers := d.Mirrored(robot)
+	if len(rangers) != 1 || rangers[0].Geometry == nil {
+		return Pose{}, false
+	}
+	mount := rangers[0].Mount()
+	return mount, !samePlace(mount, d.Mount())
+}
+
 // isDistinct reports whether the device is a ranger beside lasers or sonars whose drivers rule
 // out that they mirror it.
 func (d *Device) isDistinct(robot []*Device) bool {

@@ -142,9 +142,7 @@ func deviceFacesElsewhere(p *condition.Program, now *view.State, kind view.Kind,
 		if needs[i].Kind != kind {
 			continue
 		}
-		other, isAnswered := needs[i].AnsweredFor(now, device)
-		// A scanner may look across a corridor, and then no other reading would show its returns.
-		if !isAnswered || !other.HasReading && needs[i].IsStrip() {
+		if _, isAnswered := needs[i].AnsweredFor(now, device); !isAnswered {
 			return false
 		}
 		elsewhere = true
@@ -169,10 +167,10 @@ func answeringScanner(o *condition.Operator, now *view.State, kind view.Kind, ow
 		if n.Kind != kind || !isElsewhere {
 			return
 		}
-		var other view.StandIn
+		var other *player.Device
 		other, isElsewhere = n.AnsweredFor(now, own.Addr)
 		if answering == nil {
-			answering = other.Device
+			answering = other
 		}
 	})
 	if !isElsewhere {

@@ -254,6 +254,20 @@ func TestOnlyTheMirroredRangerStandsAside(t *testing.T) {
 	}
 }
 
+func TestMirrorFacesAsItsRangerDoes(t *testing.T) {
+	laser := sensor(player.InterfaceLaser, 0)
+	laser.Driver = "rangertolaser"
+	laser.Geometry = &player.Geometry{}
+	ranger := scanner(0, 0, 180)
+	ranger.Geometry.Elements[0].Yaw = math.Pi
+	p := newProbe(t, []*player.Device{laser, ranger}, when(behind+" < 1 && laser.front > 2"))
+	p.send(laser, 1, &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{0.5, 0.5, 0.5}})
+	p.Flush()
+	if len(p.got) != 1 {
+		t.Errorf("notifications: %v; want one, for the wall behind", p.got)
+	}
+}
+
 func TestCombiningScannersAllocatesNothing(t *testing.T) {
 	devices := []*player.Device{scanner(0, 90, 180), scanner(1, -90, 180)}
 	p := newProbe(t, devices, when("corridor(laser, 0.6) < 1"), when("laser.front < 1", "ranger:0"))

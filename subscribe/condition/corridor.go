@@ -63,5 +63,6 @@ func runCorridor(m *machine, args []any) any {
 }
 
 func corridorNeeds(c *checker, args []node) ([]view.Need, bool) {
-	return []view.Need{view.StripNeed()}, c.types[args[0]].prev
+	acrossStrip := view.CoverageNeed(-85, 85) // a scanner that faces sideways can have a return in it
+	return append(fieldNeeds(view.KindLaser, "front"), acrossStrip), c.types[args[0]].prev
 }

@@ -3,7 +3,7 @@ package condition
 import (
 	"math"
 	"slices"
-	"sync"
+	"sync/atomic"
 
 	"callboard/subscribe/view"
 )
@@ -86,31 +86,34 @@ func robotFunctions() []Function {
 	}
 }
 
-// functions is filled on first use, because the checks in its rows refer to it.
-var functions struct {
-	once   sync.Once
+// functionIndex is all functions. It is immutable.
+type functionIndex struct {
 	list   []Function
 	byName map[string]*Function
 }
 
-// functionTable returns all functions, in the order of the help text. Callers must not change them.
-func functionTable() []Function {
-	functions.once.Do(func() {
-		functions.list = slices.Concat(robotFunctions(), listFunctions(), numberFunctions(), textFunctions(), valueFunctions(),
-			temporalFunctions(), proximityFunctions(), fleetFunctions())
-		functions.byName = map[string]*Function{}
-		for i := range functions.list {
-			functions.byName[functions.list[i].Name] = &functions.list[i]
-		}
-	})
-	return functions.list
+// indexed is set on first use, because the checks in the rows refer to it.
+var indexed atomic.Pointer[functionIndex]
+
+func allFunctions() *functionIndex {
+	if all := indexed.Load(); all != nil {
+		return all
+	}
+	all := &functionIndex{byName: map[string]*Function{}}
+	all.list = slices.Concat(robotFunctions(), listFunctions(), numberFunctions(), textFunctions(), valueFunctions(),
+		temporalFunctions(), proximityFunctions(), fleetFunctions())
+	for i := range all.list {
+		all.byName[all.list[i].Name] = &all.list[i]
+	}
+	indexed.Store(all)
+	return all
 }
 
+// functionTable returns all functions, in the order of the help text. Callers must not change them.
+func functionTable() []Function { return allFunctions().list }
+
 // findFunction finds a function by name.
-func findFunction(name string) *Function {
-	functionTable()
-	return functions.byName[name]
-}
+func findFunction(name string) *Function { return allFunctions().byName[name] }
 
 // Radians converts degrees to rad.
 func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }

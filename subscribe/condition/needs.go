@@ -132,6 +132,9 @@ func fieldNeeds(k view.Kind, names ...string) (needs []view.Need) {
 		if need, ok := view.FieldNeed(k, name); ok {
 			needs = append(needs, need)
 		}
+		if k == view.KindLaser && name == "front" { // the edges of that sector do not show the way ahead
+			needs = append(needs, view.CoverageNeed(-5, 5))
+		}
 	}
 	return needs
 }

@@ -78,10 +78,16 @@ var playerFields = map[string]map[string]string{
 	"imu":        {"pose": "yaw", "pose.proll": "roll", "pose.ppitch": "pitch", "pose.pyaw": "yaw"},
 }
 
+// sonarSectors are the bearings of the fields that only a laser has.
+var sonarSectors = map[string]string{"front": "-30, 30", "left": "30, 90", "right": "-90, -30"}
+
 // fieldSuggestion ends the message about a field that an interface lacks.
 func fieldSuggestion(i *Interface, name string) string {
 	if field := playerFields[i.Name()][name]; field != "" {
 		return suggest(field)
+	}
+	if bearings := sonarSectors[name]; i.Kind == view.KindSonar && bearings != "" {
+		return suggest("sector(sonar, " + bearings + ")")
 	}
 	return didYouMean(name, attributeNames(i))
 }

@@ -58,10 +58,26 @@ func (l *Laser) beams() beams {
 
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
+	if n.onlyCoverage {
+		return b.checkCoverage(n.look)
+	}
 	if b.Unmounted && n.directed {
 		return Invalid
 	}
 	return b.check(n.look)
+}
+
+// checkCoverage reports whether the field of view reaches into a sector. The term's other needs
+// report invalid beams and an unknown mount.
+func (b beams) checkCoverage(look sector) Finding {
+	b.Invalid = nil
+	between := min(math.Abs(b.Step), turn/4) // a sparse scan may have no beam in a narrow sector
+	look.from -= between / 2
+	look.width += between
+	if !b.Unmounted && b.check(look) == Elsewhere {
+		return Elsewhere
+	}
+	return Valid
 }
 
 // check reports whether enough beams are valid in a sector of the robot.

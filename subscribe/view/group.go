@@ -184,18 +184,12 @@ func (s *State) reading(k Kind) View {
 	return s.Of(k)
 }
 
-// StandIn names the scanner that answers a need in place of another.
-type StandIn struct {
-	Device     *player.Device // nil if it cannot be read
-	HasReading bool
-}
-
 // AnsweredFor returns the scanner that answers the need in place of one that faces wholly
-// elsewhere. It reports false if there is none, or Scanners has not combined the state.
-func (n *Need) AnsweredFor(s *State, device player.Addr) (StandIn, bool) {
+// elsewhere, which is nil if it cannot be read. It reports false if there is none, or Scanners has not combined the state.
+func (n *Need) AnsweredFor(s *State, device player.Addr) (*player.Device, bool) {
 	g := groupOf(s, n.Kind)
 	if g == nil || !n.IsScan() || n.look.width >= turn {
-		return StandIn{}, false
+		return nil, false
 	}
 	isDevice := func(m *scanner) bool {
 		return m.dev != nil && m.dev.Interf == device.Interf && m.dev.Index == device.Index
@@ -203,15 +197,15 @@ func (n *Need) AnsweredFor(s *State, device player.Addr) (StandIn, bool) {
 	own := &g.tested
 	for i := 0; !isDevice(own); i++ {
 		if i == len(g.members) {
-			return StandIn{}, false
+			return nil, false
 		}
 		own = &g.members[i]
 	}
 	other := g.answering(n.look, own)
 	if other == nil {
-		return StandIn{}, false
+		return nil, false
 	}
-	return StandIn{Device: other.dev, HasReading: other.reading != nil}, true
+	return other.dev, true
 }
 
 // Awaits reports whether the need's sector has no value in a state, because one of the scanners

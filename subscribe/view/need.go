@@ -20,7 +20,8 @@ type Need struct {
 	typ      uint8 // of a custom field; 0: any
 	element  uint8 // of a list, from 1; 0: all
 	directed bool  // it depends on where the sensor points
-	isStrip  bool
+
+	onlyCoverage bool // see CoverageNeed
 }
 
 // Finding says whether a reading meets a Need.
@@ -46,15 +47,13 @@ func SectorNeed(k Kind, from, to float64) Need {
 	return Need{Kind: k, look: look, directed: !ok || look.width < turn}
 }
 
-// StripNeed returns what corridor needs: valid beams in the sector ahead.
-func StripNeed() Need {
-	need := SectorNeed(KindLaser, -30, 30)
-	need.isStrip = true
+// CoverageNeed returns the need for a laser that faces some of a sector, whatever its ranges are.
+// The term then depends on each laser that does.
+func CoverageNeed(from, to float64) Need {
+	need := SectorNeed(KindLaser, from, to)
+	need.onlyCoverage = true
 	return need
 }
-
-// IsStrip reports whether returns outside the need's sector can count too.
-func (n *Need) IsStrip() bool { return n.isStrip }
 
 // CustomNeed returns the need for a custom field of a type, or of any type if that is 0.
 func CustomNeed(name string, typ uint8) Need {
