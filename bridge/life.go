@@ -166,6 +166,9 @@ func (b *life) newRobots() error {
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges,
 	}
+	if !b.config.Recorded {
+		c.Skipping = b.node.Skipping
+	}
 	var err error
 	b.robots, err = robots.New(c)
 	if err == nil && b.config.Config.Broker.Data != "" {

@@ -21,8 +21,9 @@ func (m *Matcher) sharedProbe(sub *Subscription) (*Probe, *protocol.Problem) {
 
 // lacksInput reports whether a change subscription's result for a reading is unknown.
 // As in blind messages, an incomplete window does not count.
-func (s *Session) lacksInput(sub *Subscription, a *view.Arrival) bool {
-	if _, failed := s.Fails(sub); failed {
+func (s *Session) lacksInput(e *entry, a *view.Arrival) bool {
+	sub := e.sub
+	if _, failed := s.Fails(sub); failed || s.isRecovering(e) || s.skips(e) {
 		return true
 	}
 	probe := *sub.probe

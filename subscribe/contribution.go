@@ -23,7 +23,12 @@ type contribution struct {
 	lack   condition.Lack  // at the latest test
 	value  proximity.Value // likewise
 	streak streak
+
+	isSkipped bool // see Session.skipsArgument
 }
+
+// skippedArgument is what an argument lacks during a skip, and while its windows reach into one.
+var skippedArgument = condition.Lack{Cause: condition.Failed, Of: "its tests were skipped because matching fell behind"}
 
 // argumentInput is a device that an argument reads.
 type argumentInput struct {
@@ -47,8 +52,9 @@ func (c *contribution) reset() {
 	if c.history != nil {
 		c.history.release()
 		c.history.exceeded = ""
+		c.history.endRecovery()
 	}
-	*c = contribution{argument: c.argument, history: c.history, streak: c.streak}
+	*c = contribution{argument: c.argument, history: c.history, streak: c.streak, isSkipped: c.isSkipped}
 	c.streak.interrupted = true
 }
 
@@ -92,6 +98,9 @@ func (c *contribution) take(x *examiner, a *view.Arrival, at int64) bool {
 			c.inputs[i].reached = at
 		}
 	}
+	if c.isSkipped {
+		return false
+	}
 	failures := x.session.counts.failures
 	if c.history != nil {
 		c.history.sample(a, true)
@@ -113,6 +122,9 @@ func (c *contribution) evaluate(x *examiner, a *view.Arrival, at int64) conditio
 	if c.history != nil {
 		if c.history.exceeded != "" {
 			return condition.Lack{Cause: condition.Failed, Of: c.history.exceeded}
+		}
+		if c.history.recovery != nil {
+			return skippedArgument
 		}
 		x.session.env.History = c.history
 	}
@@ -158,6 +170,8 @@ func (c *contribution) testLack() condition.Lack {
 	switch {
 	case c.probe == nil:
 		return condition.Lack{Cause: condition.Failed, Of: c.failure}
+	case c.isSkipped:
+		return skippedArgument
 	case c.supply.Cause == condition.Silent:
 		return c.supply
 	case c.tested && (c.lack.Cause == "" || c.supply.Cause != condition.NoDevice):

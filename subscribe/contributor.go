@@ -177,8 +177,40 @@ func (c *contributor) evaluate(all []*contribution, a *view.Arrival, at int64) (
 	c.examiner.take(a)
 	for _, k := range all {
 		tested = k.take(c.examiner, a, at) || tested
+		if s := c.examiner.session; s.isLapDue() && !c.servesRule(k) {
+			s.charge(s.usersOf(k.argument))
+		}
 	}
 	return tested
+}
+
+// servesRule reports whether a rule has an argument.
+func (c *contributor) servesRule(k *contribution) bool {
+	return slices.ContainsFunc(c.listings, func(l listing) bool { return l.of == k && l.policy != nil })
+}
+
+// skip sets which arguments are not evaluated, and reports whether that has changed.
+func (c *contributor) skip(skips func(*contribution) bool, timeOf func(float64) (int64, bool)) bool {
+	var changed []*contribution
+	for _, k := range c.contributions {
+		if skips(k) != k.isSkipped {
+			k.reset()
+			k.streak = streak{}
+			k.isSkipped = !k.isSkipped
+			changed = append(changed, k)
+		}
+	}
+	if len(changed) == 0 {
+		return false
+	}
+	c.seed(changed, timeOf)
+	for _, k := range changed {
+		if !k.isSkipped && k.history != nil {
+			k.history.beginRecovery()
+			k.lack = skippedArgument
+		}
+	}
+	return true
 }
 
 // through returns the time in µs up to which all devices that the arguments read have reported.

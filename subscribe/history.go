@@ -34,6 +34,7 @@ type history struct {
 	holds      bool // the condition did at its latest test
 	isWithheld bool // a retest made it true, but min_interval has kept that from being reported
 	polling    polling
+	recovery   *skipRecovery // nil unless its windows reach into a skip
 
 	lateTerms *condition.Terms // see termsFor
 }
@@ -138,6 +139,9 @@ func (h *history) open(operator int, devices []deviceID) *series {
 
 // add takes a sample on the session's current reading.
 func (h *history) add(operator int, x, y float64) {
+	if h.recovery != nil && h.withholds(operator) {
+		return
+	}
 	var room [4]deviceID
 	e := &h.session.env
 	devices, w := h.devices(room[:0], operator, e), h.operators[operator].Window

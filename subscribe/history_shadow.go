@@ -16,6 +16,8 @@ type History struct {
 	Series   []Series `wire:"5"`
 	// Value is set, instead of Key, ID and Text, for the argument of a fleet function.
 	Value *proximity.Value `wire:"6"`
+	// Recovering is set while its windows reach into a skip.
+	Recovering bool `wire:"7"`
 }
 
 // Series is the state of one temporal operator on some devices.
@@ -29,7 +31,7 @@ type Series struct {
 // right after Policies: it describes the same version.
 func (s *Session) Histories() (all []History) {
 	for _, h := range s.histories {
-		all = append(all, History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded, Series: h.save()})
+		all = append(all, History{Key: h.entry.key, ID: h.entry.sub.Spec.ID, Text: h.track.program.Text(), Exceeded: h.exceeded, Series: h.save(), Recovering: h.recovery != nil})
 	}
 	if s.ticker != nil {
 		all = append(all, s.ticker.contributor.histories()...)
@@ -78,6 +80,10 @@ func (s *Session) SetHistories(all []History) {
 func (h *history) replace(from History) {
 	h.release()
 	h.exceeded = from.Exceeded
+	h.endRecovery()
+	if from.Recovering {
+		h.beginRecovery()
+	}
 	if !h.restore(from.Series) {
 		h.release()
 		h.exceeded = cmp.Or(h.exceeded, "the standby could not read the subscription's history: subscribe again")

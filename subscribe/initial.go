@@ -19,13 +19,13 @@ func (s *Session) Prime() {
 	s.end()
 }
 
-// primeFrom tests the initial entries from a number on.
-func (s *Session) primeFrom(first uint64) {
+// primeEntries tests the initial or stateful entries from a number on, as far as they are wanted.
+func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	fresh := map[uint64]*entry{}
 	for k := range s.indexes {
 		for _, r := range s.indexes[k] {
 			r.states.each(first, func(n uint64, e *entry) {
-				if e.sub.Initial() {
+				if wanted(e) {
 					fresh[n] = e
 				}
 			})
@@ -51,6 +51,10 @@ func (s *Session) primeFrom(first uint64) {
 // prime tests an entry on each device's latest reading, oldest first, and adds its
 // notifications to due. A state is reported once, after all verdicts are known.
 func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Device][]found) {
+	if s.skips(e) {
+		return
+	}
+	defer s.lapEntry(e)
 	report := func(a *view.Arrival, truth bool) {
 		if s.found = nil; truth {
 			s.match(e, a)

@@ -296,3 +296,23 @@ func (l entries) each(do func(*entry)) {
 		l.more.each(0, func(_ uint64, e *entry) { do(e) })
 	}
 }
+
+// all passes the entries to yield until that returns false, and reports whether it never has. The
+// methods of that name below do the same, and may pass an entry more than once.
+func (l entries) all(yield func(*entry) bool) bool {
+	if l.one != nil {
+		return yield(l.one)
+	}
+	return l.more == nil || l.more.all(yield)
+}
+
+func (g *group) all(yield func(*entry) bool) bool { return g.plain.all(yield) && g.state.all(yield) }
+
+func (v valued) all(yield func(*entry) bool) bool {
+	ofGroup := func(c candidate) bool { return c.group.all(yield) }
+	return v.sure.all(yield) && v.sureNaN.all(yield) && v.check.all(ofGroup) && v.checkNaN.all(ofGroup)
+}
+
+func (r *kindIndex) all(yield func(*entry) bool) bool {
+	return r.values.all(func(v valued) bool { return v.all(yield) }) && r.rest.all(func(g *group) bool { return g.all(yield) })
+}

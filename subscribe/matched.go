@@ -61,6 +61,9 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		}
 		return cmp.Compare(x.entry.sub.Spec.ID, y.entry.sub.Spec.ID)
 	})
+	if s.isLapDue() {
+		s.charge(s.sampleOfFound)
+	}
 	one := new(struct { // most readings match once: that takes one allocation
 		Matched
 		key   [1]KeyMatches
@@ -76,6 +79,12 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		whole = whole || f.entry.sub.whole()
 		messages = messages || f.entry.sub.Spec.Messages
 		matches = append(matches, s.content(f, a, inputLost))
+		s.lapEntry(f.entry)
+	}
+	if s.skipping.pending {
+		if matches = s.dropSkipped(matches); len(matches) == 0 {
+			return
+		}
 	}
 	m.Matches = slices.Grow(one.key[:0], keys)
 	for i := 0; i < len(s.found); {
@@ -93,6 +102,7 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 		m.Messages = slices.Clone(a.Messages)
 	}
 	s.config.Emit(m)
+	s.startLap()
 }
 
 // encode encodes a reading for all that match it. A robot's readings of one kind are
@@ -125,7 +135,7 @@ func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 		if f.state {
 			m.State = &isTrue
 		} else {
-			m.Blind = inputLost || s.lacksInput(f.entry.sub, a)
+			m.Blind = inputLost || s.lacksInput(f.entry, a)
 		}
 	}
 	switch {
@@ -151,6 +161,10 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		}
 		b = view.AppendString(b, sel.name)
 		b = append(b, ':')
+		if s.skips(e) {
+			b = append(b, "null"...)
+			continue
+		}
 		rebased := s.ahead == nil && s.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
 		if rebased {
 			s.see(s.robot.Rebase(a, s.robot.Base(e.sub.wantsDevice)))

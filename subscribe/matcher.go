@@ -103,10 +103,14 @@ func (m *Matcher) Version() uint64 { return m.snapshot.Load().version }
 // Size counts what is installed. Safe for concurrent use.
 func (m *Matcher) Size() (conditions int) { return m.snapshot.Load().texts.size }
 
+// Keys counts the keys that have subscriptions. Safe for concurrent use.
+func (m *Matcher) Keys() int { return m.snapshot.Load().keys }
+
 // change puts entries and takes others away, in one snapshot.
 func (m *Matcher) change(put, gone []*entry) *snapshot {
 	s := *m.newest
 	s.version++
+	s.keys = len(m.keys)
 	s.ended += uint64(len(gone))
 	slices.SortFunc(gone, func(a, b *entry) int { return cmp.Compare(a.number, b.number) })
 	asks := func(e *entry) bool { return e.sub.Spec.Messages }
@@ -117,6 +121,9 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		m.place(&s, e, false)
 		s.countBased(e.sub, -1)
 		s.countTopics(e, -1)
+		if len(e.sub.arguments) > 0 {
+			s.fleet = s.fleet.without(e.number)
+		}
 		s.demand = s.demand.add(e.sub, -1)
 		s.temporal -= len(e.sub.tracks)
 		m.release(&s, e)
@@ -132,6 +139,9 @@ func (m *Matcher) change(put, gone []*entry) *snapshot {
 		m.place(&s, e, true)
 		s.countBased(e.sub, 1)
 		s.countTopics(e, 1)
+		if len(e.sub.arguments) > 0 {
+			s.fleet = s.fleet.with(s.version, e.number, e)
+		}
 		s.demand = s.demand.add(e.sub, 1)
 		if asks(e) {
 			s.messages = append(slices.Clip(s.messages), e)

@@ -131,6 +131,7 @@ func (s *Session) followDemand(sharing *demand) {
 	}
 	s.ticker.follow(d, s.epoch)
 	s.ticker.contributor.follow(wanted, s.epoch, s.ticker.poses.timeOf)
+	s.ticker.contributor.skip(s.skipsArgument, s.ticker.poses.timeOf)
 	s.reportStanding()
 }
 

@@ -120,7 +120,7 @@ func (r *retester) schedule(w *waiter) {
 	if st := r.session.states[w.entry]; st != nil && sub.stateful() {
 		w.due = max(0, st.due(&sub.Spec)-sub.policyTime(w.input.stamp, w.input.offset))
 	}
-	if h := w.history; h != nil && (h.polling.done <= h.polling.end || h.isWithheld) {
+	if h := w.history; h != nil && (h.polling.done <= h.polling.end || h.isWithheld || h.recovery != nil) {
 		w.due = min(w.due, nextPoll(h.polling.done, w.limit))
 	}
 }
@@ -233,12 +233,17 @@ func (r *retester) retestAll(in *eventInput, age float64, now moment) {
 		if w.input != in || !w.isDue() || w.due > age+instant/4 {
 			continue
 		}
+		if s.skips(w.entry) {
+			w.due = math.Inf(1)
+			continue
+		}
 		if w.history != nil {
 			w.history.polling.done = max(w.history.polling.done, age)
 			r.retestWindows(w, time)
 		} else if st := s.states[w.entry]; st != nil {
 			r.advancePolicy(w, st, time)
 		}
+		s.lapEntry(w.entry)
 		r.schedule(w)
 		if w.due <= age { // a stamp can be too large for so short a step
 			w.due = math.Inf(1)
@@ -306,6 +311,9 @@ func (r *retester) evaluate(w *waiter, in *eventInput, time float64) (*view.Arri
 	r.session.selectScanners(a, w.entry.sub.Spec.Devices)
 	r.session.see(a)
 	w.history.resample()
+	if w.history.recovery != nil {
+		w.history.advanceRecovery()
+	}
 	return r.session.retest(w.entry, a)
 }
 

@@ -49,6 +49,7 @@ func (s *Session) takeHistories() {
 	}
 	for _, h := range old {
 		h.release()
+		h.endRecovery()
 	}
 	s.seed(initial)
 }
@@ -64,6 +65,7 @@ func (s *Session) seed(all []*history) {
 		s.see(a)
 		for _, h := range all {
 			h.sample(a, i == len(devices)-1)
+			s.lapEntry(h.entry)
 		}
 	}
 }
@@ -74,6 +76,7 @@ func (s *Session) resetHistories() {
 		if s.owns(h.entry) {
 			h.release()
 			h.exceeded = ""
+			h.endRecovery()
 		}
 	}
 }
@@ -87,6 +90,7 @@ func (s *Session) sample(a *view.Arrival) {
 	for _, h := range s.histories {
 		if s.owns(h.entry) {
 			h.sample(a, true)
+			s.lapEntry(h.entry)
 		}
 	}
 }
@@ -94,7 +98,7 @@ func (s *Session) sample(a *view.Arrival) {
 // sample updates the operators, innermost first. current is false for a reading
 // that is older than the history, from which age must not count.
 func (h *history) sample(a *view.Arrival, current bool) {
-	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) {
+	if math.IsNaN(a.Time) || math.IsInf(a.Time, 0) || h.session.skips(h.entry) {
 		return
 	}
 	s, sub := h.session, h.entry.sub
@@ -116,6 +120,9 @@ func (h *history) sample(a *view.Arrival, current bool) {
 	}
 	if len(h.operators) > 1 && h.polling.reading == 0 {
 		h.resample()
+	}
+	if h.recovery != nil && !sub.OnTicks() {
+		h.advanceRecovery()
 	}
 	h.reportExceeded()
 }
@@ -193,7 +200,7 @@ func (s *Session) recall(e *entry, p *condition.Program) {
 		return
 	}
 	s.env.History = nil
-	if h := s.history(e, p.Text()); h != nil && h.exceeded == "" {
+	if h := s.history(e, p.Text()); h != nil && h.exceeded == "" && h.recovery == nil {
 		s.env.History = h
 	}
 }
@@ -222,9 +229,10 @@ func (s *Session) verdict(e *entry) result {
 // temporalGroup tests a reading against each entry with one temporal condition.
 func (s *Session) temporalGroup(g *group, a *view.Arrival) {
 	test := func(e *entry) {
-		if s.tests(e.sub, a) && s.verdict(e).truth {
+		if !s.skips(e) && s.tests(e.sub, a) && s.verdict(e).truth {
 			s.match(e, a)
 		}
+		s.lapEntry(e)
 	}
 	g.plain.each(test)
 	g.state.each(test)

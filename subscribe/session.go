@@ -82,6 +82,9 @@ type Session struct {
 	mute    bool    // nobody is told what matches
 	blind   bool    // nothing is tested
 
+	meter    Meter // nil: the work is not measured
+	skipping skipping
+
 	demand, sharing *demand     // that ticker follows
 	ticker          *ticker     // nil while no poses are needed
 	ahead           *view.Robot // during a tick, when robot is the delayed state: the current one
@@ -115,6 +118,7 @@ type Session struct {
 	candidates  []candidate                     // to be evaluated
 	found       []found                         // others that match
 	buffer      []byte
+	payers      []Key // see charge
 
 	retester   retester
 	selections *scannerSelections // nil until the robot has several scanners
@@ -185,6 +189,7 @@ func (s *Session) Find(a *view.Arrival) (matches int) {
 }
 
 func (s *Session) begin() {
+	s.startLap()
 	snap := s.matcher.snapshot.Load()
 	if s.by != nil {
 		snap = s.by.snapshot
@@ -196,6 +201,9 @@ func (s *Session) begin() {
 	s.take(snap)
 	if sharing := s.matcher.sharing.Load(); snap.demand != s.demand || sharing != s.sharing {
 		s.followDemand(sharing)
+	}
+	if s.skipping.pending {
+		s.applySkips()
 	}
 }
 
@@ -247,15 +255,9 @@ func (s *Session) take(snap *snapshot) {
 			s.scopes = append(s.scopes, n)
 		}
 	})
-	for k := range s.indexes {
-		clear(s.indexes[k])
-		s.indexes[k] = s.indexes[k][:0]
-	}
-	own, _ := snap.robot(s.config.Robot)
-	s.enter(&own)
-	for _, n := range s.scopes {
-		in, _ := snap.scopes.get(n)
-		s.enter(&in.bucket)
+	s.enterIndexes()
+	if len(s.skipping.applied) > 0 {
+		s.supplyChanged()
 	}
 	clear(s.told)
 	// States of what has ended go when they may be as many as those in use.
@@ -269,13 +271,38 @@ func (s *Session) take(snap *snapshot) {
 	s.takeHistories()
 	s.watchFrom(before+1, nil)
 	if s.config.Initial {
-		s.primeFrom(before + 1)
+		s.primeEntries(before+1, func(e *entry) bool { return e.sub.Initial() })
+	}
+}
+
+// enterIndexes has readings test what the snapshot has for the robot.
+func (s *Session) enterIndexes() {
+	for k := range s.indexes {
+		clear(s.indexes[k])
+		s.indexes[k] = s.indexes[k][:0]
+	}
+	s.skipping.conditions = nil
+	s.eachBucket(func(b bucket) { s.enter(&b) })
+}
+
+// eachBucket calls do for each bucket of the snapshot that concerns the robot.
+func (s *Session) eachBucket(do func(bucket)) {
+	own, _ := s.snapshot.robot(s.config.Robot)
+	do(own)
+	for _, n := range s.scopes {
+		in, _ := s.snapshot.scopes.get(n)
+		do(in.bucket)
 	}
 }
 
 // enter has readings test what is in a bucket.
 func (s *Session) enter(b *bucket) {
-	b.each(func(k int, r *kindIndex) { s.indexes[k] = append(s.indexes[k], r) })
+	b.each(func(k int, r *kindIndex) {
+		if len(s.skipping.keys) > 0 {
+			r = s.reduce(r)
+		}
+		s.indexes[k] = append(s.indexes[k], r)
+	})
 }
 
 // over reports that an entry is not in the snapshot any more.

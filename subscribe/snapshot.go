@@ -30,6 +30,8 @@ type snapshot struct {
 	topical  trie[*entry] // those that name ROS topics, by number
 	// selections are the device patterns that can change a sector term, by their hash.
 	selections trie[countedSelection]
+	fleet      trie[*entry] // those with arguments of fleet functions, by number
+	keys       int          // that have entries
 	// useBase counts the entries that use a robot's base, selectBase those of them that select devices.
 	useBase, selectBase int
 	seed                maphash.Seed

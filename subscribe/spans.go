@@ -279,3 +279,20 @@ func (n *spanNode[T]) appendAll(dst []T) []T {
 	}
 	return dst
 }
+
+// all passes the items to yield until that returns false, and reports whether it never has.
+func (s spans[T]) all(yield func(T) bool) bool { return s.root == nil || s.root.all(yield) }
+
+func (n *spanNode[T]) all(yield func(T) bool) bool {
+	for _, item := range n.items {
+		if !yield(item) {
+			return false
+		}
+	}
+	for i := range n.children {
+		if !n.children[i].node.all(yield) {
+			return false
+		}
+	}
+	return true
+}

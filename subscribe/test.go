@@ -1,6 +1,8 @@
 package subscribe
 
 import (
+	"slices"
+
 	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"
@@ -8,6 +10,7 @@ import (
 
 // test tests one reading against all that it may match.
 func (s *Session) test(a *view.Arrival) {
+	s.startLap()
 	if s.ticker != nil {
 		if a.Back {
 			s.epoch++
@@ -31,6 +34,9 @@ func (s *Session) test(a *view.Arrival) {
 	s.find(a)
 	if len(s.failures) > 0 && s.failures.review(a) {
 		s.supplyChanged()
+	}
+	if len(s.skipping.keys) > 0 {
+		s.sure = slices.DeleteFunc(s.sure, s.skips)
 	}
 	for _, e := range s.sure {
 		s.found = append(s.found, found{e.key, e, true})
@@ -63,7 +69,13 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 		if now, prev := v.value.Needs(); !a.Have.Has(now) || !a.HavePrev.Has(prev) {
 			return
 		}
+		if s.skipping.pending && v.all(s.skips) {
+			return
+		}
 		x := s.env.Value(int(slot), v.value)
+		if s.isLapDue() {
+			s.chargeValue(v)
+		}
 		if x != x {
 			s.sure, s.candidates = v.sureNaN.appendAll(s.sure), v.checkNaN.appendAll(s.candidates)
 			return
@@ -77,6 +89,7 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 	for i := range s.candidates {
 		c := &s.candidates[i]
 		if !s.passes(c, a) {
+			s.lapGroup(c.group)
 			continue
 		}
 		g := c.group
@@ -86,8 +99,12 @@ func (s *Session) look(r *kindIndex, a *view.Arrival) {
 			}
 		}
 		s.group(g, a)
+		s.lapGroup(g)
 	}
-	r.rest.each(0, func(_ uint64, g *group) { s.group(g, a) })
+	r.rest.each(0, func(_ uint64, g *group) {
+		s.group(g, a)
+		s.lapGroup(g)
+	})
 }
 
 // passes reports whether a reading meets a candidate's guards.
@@ -114,6 +131,9 @@ func (s *Session) group(g *group, a *view.Arrival) {
 		return
 	}
 	if a.Kind == view.KindTopic && g.program.program.Named() != 0 && a.IsOtherTopic(g.program.program.Topics()) {
+		return
+	}
+	if len(s.skipping.keys) > 0 && g.all(s.skips) {
 		return
 	}
 	if g.program.program.Operators() != nil {
@@ -156,6 +176,9 @@ func (s *Session) evaluate(p *program) result {
 
 // match takes an entry whose condition holds.
 func (s *Session) match(e *entry, a *view.Arrival) {
+	if s.skips(e) {
+		return
+	}
 	if s.ahead != nil && s.ticker.collecting {
 		s.ticker.collect(e, a)
 		return
@@ -214,6 +237,12 @@ func (s *Session) leave() {
 			s.found = append(s.found, found{e.key, e, false})
 		}
 	}
+	s.emitEnded()
+	s.restart()
+}
+
+// emitEnded reports the states in found as ended, each with the last reading of the device that tested it.
+func (s *Session) emitEnded() {
 	ended := s.found
 	s.found = nil
 	for len(ended) > 0 {
@@ -238,7 +267,6 @@ func (s *Session) leave() {
 			s.emitBlind(a)
 		}
 	}
-	s.restart()
 }
 
 // before orders devices.

@@ -71,9 +71,10 @@ func (s *Session) testTick(a *view.Arrival) {
 	s.beginPass(onlyPass, a)
 	for _, h := range s.histories {
 		if e := h.entry; h.track.program.UsesProximity() || e.sub.OnTicks() {
-			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) {
+			if slices.Equal(e.sub.Spec.Devices, t.patterns) && (!t.preview || e.sub.Initial() && e.number > t.primed) && !s.skips(e) {
 				h.sampleTick(a)
 			}
+			s.lapEntry(e)
 		}
 	}
 	switch {
@@ -106,6 +107,9 @@ func (h *history) sampleTick(a *view.Arrival) {
 			h.sampleAlternatives(i, a)
 		}
 	}
+	if h.recovery != nil && h.entry.sub.OnTicks() {
+		h.advanceRecovery()
+	}
 	h.reportExceeded()
 }
 
@@ -115,7 +119,7 @@ func (s *Session) primeTick(a *view.Arrival) {
 	for _, r := range s.indexes[view.KindNearest] {
 		r.states.each(s.ticker.ticked+1, func(n uint64, e *entry) {
 			switch {
-			case !s.config.Initial || !e.sub.Initial() || !s.tests(e.sub, a):
+			case !s.config.Initial || !e.sub.Initial() || s.skips(e) || !s.tests(e.sub, a):
 			case n <= s.ticker.primed && !e.sub.tellsFalse():
 			case s.holdsAtTick(e, a):
 				s.match(e, a)
@@ -127,7 +131,10 @@ func (s *Session) primeTick(a *view.Arrival) {
 }
 
 // endTickStates makes the states of a robot that is left out false.
-func (s *Session) endTickStates() {
+func (s *Session) endTickStates() { s.endTickStatesOf(func(*entry) bool { return true }) }
+
+// endTickStatesOf makes the states of some of the entries that ticks test false.
+func (s *Session) endTickStatesOf(ends func(*entry) bool) {
 	t := s.ticker
 	if t.now == nil {
 		return
@@ -135,7 +142,7 @@ func (s *Session) endTickStates() {
 	for _, selection := range s.demand.selections {
 		s.found = s.found[:0]
 		for e, st := range s.states { // emit sorts
-			if !s.owns(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
+			if !s.owns(e) || !ends(e) || !slices.Equal(e.sub.Spec.Devices, selection.patterns) {
 				continue
 			}
 			s.endState(e, st)

@@ -187,3 +187,20 @@ func (b *branch[V]) each(first, prefix uint64, level uint, do func(uint64, V)) {
 		i++
 	}
 }
+
+// all passes the values to yield until that returns false, and reports whether it never has.
+func (t trie[V]) all(yield func(V) bool) bool { return t.root == nil || t.root.all(yield) }
+
+func (b *branch[V]) all(yield func(V) bool) bool {
+	for _, v := range b.values {
+		if !yield(v) {
+			return false
+		}
+	}
+	for _, child := range b.children {
+		if !child.all(yield) {
+			return false
+		}
+	}
+	return true
+}

@@ -35,8 +35,9 @@ type blindness struct {
 
 // blindEdits are the changes of one connection that the tracker has not seen.
 type blindEdits struct {
-	gone bool
-	subs map[string]blindEdit
+	gone   bool
+	client blind.ClientID // 0: no subscription was added
+	subs   map[string]blindEdit
 }
 
 // blindEdit is the newest form of a subscription.
@@ -92,6 +93,7 @@ func (n *Node) noteSent(c *conn, message any) {
 			n.blindness.edit(c, func(e *blindEdits) {
 				edit.repeat = edit.repeat || e.subs[m.ID].repeat
 				e.subs[m.ID] = edit
+				e.client = blind.IDOf(n.broker.ClientAt(c.id))
 			})
 		}
 	case *protocol.Error:
@@ -169,6 +171,9 @@ func (b *blindness) apply(now time.Duration) (idle bool) {
 			} else {
 				b.tracker.Put(now, uint64(c.id), edit.program, edit.repeat)
 			}
+		}
+		if e.client != 0 {
+			b.tracker.Identify(uint64(c.id), e.client)
 		}
 	}
 	return b.tracker.Idle()

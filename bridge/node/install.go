@@ -71,6 +71,7 @@ func (n *Node) prepareInstall(o *overlay.Install) {
 func (n *Node) uninstall(h overlay.Handle) {
 	n.endWaiting(h)
 	delete(n.tested, h)
+	n.skips.forget(h)
 	n.installs.must(&install{Install: &overlay.Install{Handle: h}, ends: true})
 }
 
@@ -126,6 +127,9 @@ func (i *installer) run(ctx context.Context) {
 func (i *installer) install(ctx context.Context, some []*install) bool {
 	newest, edits := i.change(some)
 	change := i.node.config.Matcher.PrepareEdits(edits)
+	for key := range edits {
+		i.node.robots.Installing(key)
+	}
 	if !i.publish(ctx, change, newest, some) {
 		return false
 	}

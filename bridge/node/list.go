@@ -71,6 +71,8 @@ type Broker struct {
 	Queues        []Queue              `json:"queues"` // that live there, as far as the token allows them
 
 	Proximity *poses.Stats `json:"proximity,omitempty"` // once a tick has closed; needs a token for all robots
+
+	Skipped []SkippedClient `json:"skipped,omitempty"` // clients whose tests it has skipped, wherever they are connected
 }
 
 // OtherBroker is another broker of the network that did not tell of itself.
@@ -368,6 +370,7 @@ func (n *Node) listBroker(ctx context.Context, grant attach.Grant) (Broker, []ov
 		Neighbours: n.neighbours(), Coverage: n.config.Coverage, Sessions: []Session{}, Routes: []Route{},
 	}
 	b.Standing = n.standingHolds(grant)
+	b.Skipped = n.skips.list(grant)
 	if b.RegistryMode == string(overlay.ModeOne) {
 		b.Registry = cmp.Or(b.Registry, b.ID)
 	}

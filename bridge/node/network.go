@@ -38,6 +38,7 @@ type question struct {
 	Publishing *publishQuestion `json:"publishing,omitempty"`
 	Members    *membersQuestion `json:"members,omitempty"`
 	Supplies   *blind.Cursor    `json:"supplies,omitempty"` // asks for the blind.Changes after it, instead of List
+	Skips      bool             `json:"skips,omitempty"`    // with Supplies: the asker knows blind.Robot.Skips
 }
 
 // askBroker has another broker answer a question, the one that reads the robot if
@@ -169,7 +170,7 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 		return n.answerMembers(ctx, q.Members)
 	}
 	if q.Supplies != nil {
-		return n.answerSupplies(ctx, *q.Supplies)
+		return n.answerSupplies(ctx, *q.Supplies, q.Skips)
 	}
 	if q.Publishing != nil {
 		result, err := n.answerPublishing(ctx, q.Publishing)

@@ -119,6 +119,7 @@ type Node struct {
 	urgent       urgentInputs
 	supplies     supplies
 	blindness    blindness
+	skips        skips
 	publishing   publishing
 	members      membership
 	commands     commands

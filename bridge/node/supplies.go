@@ -57,6 +57,7 @@ func (n *Node) refreshRobots() {
 		return
 	}
 	all := slices.DeleteFunc(n.robots.Supplies(), func(r blind.Robot) bool { return !n.reads(r.Name) })
+	n.identifySkipped(all)
 	s.board.SetRobots(all)
 	worlds := map[string][]string{}
 	s.changes = changes
@@ -82,9 +83,12 @@ func (n *Node) refreshUnplaced() {
 }
 
 // answerSupplies answers another broker's poll, as soon as something has changed.
-func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor) ([]byte, error) {
+func (n *Node) answerSupplies(ctx context.Context, c blind.Cursor, knowsSkips bool) ([]byte, error) {
 	for deadline := time.Now().Add(n.untilMultiple(supplyWait) - blindEvery/2); ; {
 		if changes := n.suppliesSince(c); changes.Cursor != c || !time.Now().Before(deadline) {
+			if !knowsSkips {
+				changes = changes.SkipsAsFailures()
+			}
 			return json.Marshal(changes)
 		}
 		if !pause(ctx, n.untilMultiple(blindEvery)) {
@@ -219,7 +223,7 @@ const (
 )
 
 func supplyQuestion(c blind.Cursor) question {
-	return question{Supplies: &c, List: "robots"} // an older broker answers the list
+	return question{Supplies: &c, Skips: true, List: "robots"} // an older broker answers the list
 }
 
 // askSupplies polls a broker once, and returns how long to wait before the next time.

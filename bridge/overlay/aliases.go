@@ -63,6 +63,7 @@ type (
 	Hit           = api.Hit
 	Installed     = api.Installed
 	RunFailed     = api.RunFailed
+	TestsSkipped  = api.TestsSkipped
 	LinkUp        = api.LinkUp
 	LinkCosts     = api.LinkCosts
 	LinkCost      = api.LinkCost

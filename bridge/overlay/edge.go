@@ -70,9 +70,13 @@ func (b *edge) Notified(r *Reading, h *KeyHit) {
 	}
 }
 
-// event takes what is not numbered: a subscription that failed, or how many robots
-// match.
+// event takes what is not numbered: a subscription that failed, how many robots
+// match, or a skip.
 func (b *edge) event(s *session, m *EventMessage) {
+	if len(m.Skipped) > 0 {
+		b.tellSkipped(s, m.Key.Source, m.Skipped)
+		return
+	}
 	if m.Error != nil {
 		if sub := s.subs[m.Error.ID]; sub != nil {
 			b.tellFailed(s, sub, m.Error)

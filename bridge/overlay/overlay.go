@@ -154,6 +154,8 @@ func (b *Broker) do(in Input) {
 		b.source.robotState(in)
 	case *RunFailed:
 		b.source.runFailed(in)
+	case *TestsSkipped:
+		b.source.testsSkipped(in)
 	case *FrameReceived:
 		b.network.FrameReceived(in)
 	case *Ask:

@@ -57,6 +57,7 @@ func (r *Robots) keepTime(ctx context.Context) {
 	for {
 		select {
 		case <-advances.C:
+			r.fairness.advance()
 			r.advanceQuiet(&advancing)
 		case <-odometry.C:
 			r.warnOfOdometry()
@@ -108,11 +109,13 @@ func (s *session) advance(now float64) {
 }
 
 func (r *robot) advance(now float64) {
+	r.session.stopwatch.start(r, &r.session.lane, time.Now())
 	r.core.Advance(now)
 	if r.delayed {
 		r.matching.Review(now)
 	}
 	r.post()
+	r.session.stopwatch.stop()
 	if paused := r.matching.Inputs().Paused(); paused != r.paused.Load() {
 		r.paused.Store(paused)
 	}

@@ -44,6 +44,8 @@ func (r *Robots) primeNamed(names []string) {
 // prime requires the session's testing lock.
 func (r *robot) prime() {
 	r.session.decoded = time.Now() // the reading's age is not delivery latency
+	r.session.stopwatch.start(r, &r.session.lane, r.session.decoded)
+	defer r.session.stopwatch.stop()
 	r.matching.Prime()
 	if len(r.matched) > 0 {
 		r.trail.Primed(r.matching.Version())

@@ -214,8 +214,9 @@ func (s *session) setPace(pace poses.Pace) {
 	}
 	s.owner.comparing.hub.ChangePace(s.server.World, s.pace, pace)
 	s.pace = pace
+	s.waits.Store(pace == poses.Waiting || pace == poses.Streaming)
 	for _, r := range s.robots {
-		r.matching.Inputs().Unpaced = pace == poses.Waiting || pace == poses.Streaming
+		r.matching.Inputs().Unpaced = s.waits.Load()
 	}
 }
 
@@ -242,11 +243,13 @@ func (r *robot) tick(f *proximity.Frame, number uint64, closed time.Time) {
 	r.core.Tick(f, r.matching.Epoch())
 	decoded := s.decoded
 	s.decoded = closed
+	s.stopwatch.start(r, &s.stopwatch.fairness.ticks, time.Now())
 	r.matching.Tick(f)
 	if r.trail != nil {
 		r.trail.Ticked(r.matching.Version(), number, r.matching.Epoch())
 		r.post()
 	}
+	s.stopwatch.stop()
 	s.decoded = decoded
 	if r.departed != nil && !r.matching.AwaitsTick() {
 		close(r.departed)

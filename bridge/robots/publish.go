@@ -146,6 +146,8 @@ func (r *Robots) Publish(name string, all []*published.Reading, post func([]*sub
 		if slices.ContainsFunc(all, func(x *published.Reading) bool { return one.publishedDevice(x.Addr()) == nil }) {
 			return fail(protocol.Unavailable, "%s went away before the reading was tested", name)
 		}
+		one.session.stopwatch.start(one, &one.session.lane, one.session.decoded)
+		defer one.session.stopwatch.stop()
 		one.collects = true
 		for i, x := range all {
 			m := shadow.Message{Subtype: published.Subtype, Time: one.timeOf(x), Body: x.Body}

@@ -38,6 +38,8 @@ type robot struct {
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
+	skipsChanged bool // since the last applySkips
+
 	published  []*player.Device
 	collects   bool    // matches go to matched, also outside a pair
 	playerTime float64 // s, of the latest Player reading

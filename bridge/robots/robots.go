@@ -98,6 +98,9 @@ type Config struct {
 	// Room is asked before readings of a server that waits for its clients are
 	// read, see client.Config. Default: there is always room.
 	Room func() <-chan struct{}
+	// Skipping takes the decisions to skip a client's tests when matching falls behind. It must not
+	// block or call the Robots. Default: nobody is skipped.
+	Skipping func(SkipEvent)
 	// Deprecated: Burst is never called.
 	Burst func(read func())
 	// Owe durably records whether a robot is owed a stop. A motion that must end
@@ -177,6 +180,7 @@ type Robots struct {
 	active  gate         // open unless this is a standby
 
 	supplyChanges atomic.Uint64
+	fairness      *fairness
 
 	rulebook atomic.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
@@ -206,6 +210,7 @@ func New(c Config) (*Robots, error) {
 		c.Clock = clock.New()
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
+	r.fairness = newFairness(r)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
 	if !c.Shadow {

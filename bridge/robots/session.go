@@ -53,6 +53,10 @@ type session struct {
 
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
 	pace     poses.Pace   // as reported to the hub
+	waits    atomic.Bool  // that pace is a replay's that waits for the broker
+
+	lane      lane
+	stopwatch stopwatch
 
 	// testing is held while readings are tested, see Robots.Barrier.
 	testing    sync.Mutex
@@ -309,7 +313,10 @@ func (s *session) Message(h player.Header, payload any) {
 		o.noteVelocity(state.Vel)
 	}
 	reading := player.Reading{Device: o.known, Subtype: h.Subtype, Time: h.Timestamp, Payload: payload, Body: s.raw}
+	s.stopwatch.noteReading(s.decoded)
+	s.stopwatch.start(o.robot, &s.lane, s.decoded)
 	s.holds = o.robot.arrive(reading)
+	s.stopwatch.stop()
 	o.robot.countReading(o.known.Addr, h.Subtype, h.Timestamp)
 	if s.advanceDue.Load() {
 		s.advanceDue.Store(false)
@@ -371,6 +378,7 @@ func (s *session) Down(err error) {
 }
 
 func (s *session) addRobot(name string, patterns []string) *robot {
+	s.stopwatch.fairness = s.owner.fairness
 	r := &robot{name: name, patterns: patterns, session: s, state: protocol.RobotAway, since: s.now()}
 	r.pilot = s.owner.newPilot(r, len(s.robots))
 	s.robots = append(s.robots, r)

@@ -135,6 +135,8 @@ func (r *robot) flush() {
 	if r.behind() || !r.matching.Holding() {
 		return
 	}
+	r.session.stopwatch.start(r, &r.session.lane, time.Now())
+	defer r.session.stopwatch.stop()
 	r.past.add(entry{at: r.session.decoded})
 	r.matching.Flush()
 	if r.trail != nil {
@@ -191,6 +193,7 @@ func (r *robot) postState() {
 	policies, version := r.matching.Policies()
 	r.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
+	state.Skipped = r.matching.SkippedKeys()
 	state.NoPlayer, state.World = r.session.client == nil, r.session.server.World
 	r.session.owner.config.Post(r.name, nil, r.session.decoded, r.trail.Post(state))
 }
@@ -243,6 +246,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 	case *shadow.State:
 		return x.Robot, x.Version
 	case *shadow.Primed:
+		return x.Robot, x.Version
+	case *shadow.Skipped:
 		return x.Robot, x.Version
 	case *shadow.Ticked:
 		return x.Robot, x.Version

@@ -65,6 +65,15 @@ type Primed struct {
 	Version uint64 `wire:"2"`
 }
 
+// Skipped says whose tests the active skips on a robot from now on.
+type Skipped struct {
+	Robot   string          `wire:"1"`
+	Version uint64          `wire:"2"` // of the matcher
+	Keys    []subscribe.Key `wire:"3"`
+}
+
+func (*Skipped) item() {}
+
 // Anew says that the active's session with a robot has begun, or has ended.
 type Anew struct {
 	Robot string `wire:"1"`
@@ -89,6 +98,7 @@ type State struct {
 	Published []Published         `wire:"10"`
 	NoPlayer  bool                `wire:"11"` // the robot exists only through its publishers
 	World     string              `wire:"12"`
+	Skipped   []subscribe.Key     `wire:"13"` // whose tests are skipped
 }
 
 // DeviceState is the newest of a device.
@@ -149,6 +159,7 @@ var codec = frame.NewCodec(frame.Types{
 	13: reflect.TypeFor[Limits](),
 	14: reflect.TypeFor[Arguments](),
 	15: reflect.TypeFor[Forgot](),
+	16: reflect.TypeFor[Skipped](),
 })
 
 // Append appends an item.

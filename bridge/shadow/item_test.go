@@ -29,6 +29,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Forgot{"r"},
 		&Tested{Robot: "r", Mark: mark3, Topic: "/estop std_msgs/Bool"},
 		&State{Robot: "r", Devices: []DeviceState{{Mark: mark3, Topic: "/estop std_msgs/Bool"}}},
+		&Skipped{Robot: "r", Version: 3, Keys: []subscribe.Key{4}},
 	}
 	var current [][]byte
 	var later []byte

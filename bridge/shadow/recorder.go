@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/standby"
 	"callboard/player"
+	"callboard/subscribe"
 )
 
 // Recorder notes what an active's sessions with its robots have tested, until that
@@ -150,6 +151,11 @@ func (t *Trail) Forgot() { t.note(&Forgot{t.robot}) }
 
 // Primed notes that a version's initial notifications were given.
 func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }
+
+// Skipped notes whose tests are skipped from now on.
+func (t *Trail) Skipped(version uint64, keys []subscribe.Key) {
+	t.note(&Skipped{t.robot, version, keys})
+}
 
 // Anew notes that the session with the robot has begun, or has ended.
 func (t *Trail) Anew(up bool) {

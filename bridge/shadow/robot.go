@@ -318,7 +318,7 @@ func (r *Robot) aligned() bool {
 // hasVersion reports whether an item that ends a group was done by a version of the matcher.
 func hasVersion(then Item) bool {
 	switch then.(type) {
-	case *Primed, *Ticked, *Published:
+	case *Primed, *Skipped, *Ticked, *Published:
 		return true
 	}
 	return false
@@ -331,6 +331,9 @@ func (r *Robot) do(then Item) {
 			r.session.FollowTick(x.frame, x.Epoch)
 		}
 	case *Primed:
+		r.session.Prime()
+	case *Skipped:
+		r.session.Skip(x.Keys)
 		r.session.Prime()
 	case *Published:
 		r.publish(x)
@@ -436,6 +439,7 @@ func (r *Robot) take(now overlay.Instant, s *State, by *subscribe.Change) {
 	slices.SortStableFunc(feed, func(a, b fed) int { return cmp.Compare(a.m.Time, b.m.Time) })
 	r.by = by
 	r.session.Shadow(by)
+	r.session.Skip(s.Skipped)
 	r.session.Up(r.all())
 	r.trail.Anew(true)
 	for i := range s.Published {

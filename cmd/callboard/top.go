@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
 
@@ -21,7 +22,8 @@ func (p *program) top() command {
 		name: "top", summary: "show live rates, subscriptions and client lag",
 		about: `Shows the activity of a broker and all brokers reachable from it, every second:
 readings and matches per robot (busiest first), notifications and lag per client, and
-subscriptions. On a terminal, the display refreshes in place until q or Ctrl-C.
+subscriptions. Clients whose tests were skipped because matching fell behind come first.
+On a terminal, the display refreshes in place until q or Ctrl-C.
 Otherwise it prints one line per item, or with --json one object per update.`,
 		examples: []string{
 			"callboard top",
@@ -87,6 +89,13 @@ type load struct {
 	Robots        []robotLoad        `json:"robots"`
 	Clients       []clientLoad       `json:"clients"`
 	Subscriptions []subscriptionLoad `json:"subscriptions"`
+	Skipped       []skippedLoad      `json:"skipped,omitempty"`
+}
+
+// skippedLoad is a client whose tests a broker has skipped because matching fell behind.
+type skippedLoad struct {
+	node.SkippedClient
+	Broker string `json:"broker"` // that has skipped them
 }
 
 type robotLoad struct {
@@ -168,6 +177,11 @@ func (c *counts) since(before *counts) load {
 	slices.SortFunc(l.Subscriptions, func(a, b subscriptionLoad) int {
 		return cmp.Or(phrase.Compare(a.Client, b.Client), phrase.Compare(a.ID, b.ID))
 	})
+	for _, b := range c.network.brokers {
+		for _, client := range b.Skipped {
+			l.Skipped = append(l.Skipped, skippedLoad{client, b.ID})
+		}
+	}
 	return l
 }
 
@@ -205,7 +219,23 @@ func (l load) tables() []part {
 	for _, s := range l.Subscriptions {
 		subscriptions.add(dash(s.Client), s.ID, strconv.Itoa(s.Matching), s.Condition)
 	}
-	return []part{{"robot", "Robots", robots}, {"client", "Clients", clients}, {"subscription", "Subscriptions", subscriptions}}
+	parts := []part{{"robot", "Robots", robots}, {"client", "Clients", clients}, {"subscription", "Subscriptions", subscriptions}}
+	if len(l.Skipped) > 0 {
+		parts = slices.Insert(parts, 0, part{"skipped", "Clients skipped because matching fell behind", l.skippedTable()})
+	}
+	return parts
+}
+
+func (l load) skippedTable() table {
+	t := table{headings: []string{"CLIENT", "STATE", "SKIPS", "BROKER"}, right: numbers(2)}
+	for _, c := range l.Skipped {
+		state := "resumed"
+		if c.Ongoing {
+			state = "skipped"
+		}
+		t.add(c.Client, state, strconv.FormatUint(c.Skips, 10), c.Broker)
+	}
+	return t
 }
 
 // printLoad prints a load: on a terminal as much of each table as there is room for.

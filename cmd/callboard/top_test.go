@@ -78,3 +78,13 @@ func TestFitFields(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestLoadNamesSkippedClients(t *testing.T) {
+	skipped := []node.SkippedClient{{Client: "greedy", Ongoing: true, Skips: 3}}
+	parts := countsOf(network{brokers: []node.Broker{{ID: "b1", Skipped: skipped}}}, time.Unix(1000, 0)).since(nil).tables()
+	var got strings.Builder
+	parts[0].table.lines(&got, parts[0].kind)
+	if want := "skipped greedy state=skipped skips=3 broker=b1\n"; got.String() != want {
+		t.Errorf("got %q; want %q", got.String(), want)
+	}
+}

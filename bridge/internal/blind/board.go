@@ -20,6 +20,10 @@ type Robot struct {
 	Away     bool `json:"away,omitempty"`
 	Silent   bool `json:"silent,omitempty"`   // it is connected, but all of its devices are silent
 	Starting bool `json:"starting,omitempty"` // it is within its Allowance
+	// Skips are the clients that a skip makes blind. Older brokers neither send nor read it.
+	Skips map[ClientID]Skip `json:"skips,omitempty"`
+	// SkippedKeys is the same as the robot's own broker knows it.
+	SkippedKeys map[subscribe.Key]subscribe.Skipped `json:"-"`
 	// Unplaced are the robots that are missing from the ticks that test this one, sorted.
 	Unplaced []string `json:"-"`
 	// AnyWorld is set if World may not be the one in which the robot is compared.

@@ -1,6 +1,7 @@
 package blind
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -51,6 +52,7 @@ type digest [16]byte
 type class struct {
 	key             string
 	sub             *subscribe.Subscription // any of them
+	skipped         ClientID                // whose they all are, if a skip makes that client blind; else 0
 	candidates      []string                // sorted; nil: all robots
 	compared, named []string                // see condition.Terms.Others
 	members         map[*member]struct{}
@@ -83,7 +85,7 @@ func (c *class) lack(f *fleet, name string) (l condition.Lack, unsettled bool) {
 	if l == (condition.Lack{}) || c.sub.Excludes(name) {
 		return condition.Lack{}, false
 	}
-	if r == nil || !r.Starting {
+	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow {
 		return l, r == nil || l.Cause == condition.OtherRobot && f.robots[l.Of] == nil
 	}
 	if before := f.before[name]; before != nil {
@@ -99,7 +101,7 @@ func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 	case r.Away:
 		return condition.Lack{Cause: condition.Away}
 	}
-	if l := c.sub.SupplyLack(r.Name, &r.Supply); l != (condition.Lack{}) || !c.sub.OnTicks() {
+	if l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub)); l != (condition.Lack{}) || !c.sub.OnTicks() {
 		return l
 	}
 	if _, unplaced := slices.BinarySearch(r.Unplaced, r.Name); unplaced {

@@ -15,6 +15,7 @@ type fleet struct {
 	before   map[string]*Robot // of robots that are starting: their last state before that
 	names    []string          // sorted
 	failures map[uint64]bool   // digests of the conditions that fail, or have a blind window, anywhere
+	skipped  map[ClientID]bool // the clients that a skip makes blind anywhere
 	targets  map[target][]string
 }
 
@@ -25,7 +26,7 @@ type target struct{ world, pattern string }
 func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 	next = &fleet{
 		robots: robots, before: map[string]*Robot{}, names: slices.Sorted(maps.Keys(robots)),
-		failures: map[uint64]bool{}, targets: map[target][]string{},
+		failures: map[uint64]bool{}, skipped: map[ClientID]bool{}, targets: map[target][]string{},
 	}
 	for name, r := range robots {
 		old := f.robots[name]
@@ -43,6 +44,12 @@ func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 		}
 		for digest := range r.Windows {
 			next.failures[digest] = true
+		}
+		for client, skip := range r.Skips {
+			next.skipped[client] = true
+			for _, digest := range skip.Windows {
+				next.failures[digest] = true
+			}
 		}
 	}
 	for name := range f.robots {

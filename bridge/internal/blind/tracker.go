@@ -33,6 +33,7 @@ type Tracker struct {
 
 type client struct {
 	id      uint64
+	known   ClientID // see Identify; 0: it is never skipped
 	members few.Map[string, *member]
 	queue   []*member // whose state the client may not know, oldest first
 }
@@ -72,6 +73,13 @@ func (t *Tracker) Put(now time.Duration, conn uint64, sub *subscribe.Subscriptio
 	}
 	m.sub, m.repeat, m.until = sub, m.repeat || repeat || m.told != digest{}, now+Allowance
 	t.joining = append(t.joining, m)
+}
+
+// Identify says which client of Robot.Skips a connection has. Call it after Put, and before Review.
+func (t *Tracker) Identify(conn uint64, id ClientID) {
+	if c := t.clients[conn]; c != nil {
+		c.known = id
+	}
 }
 
 // Remove ends a subscription.
@@ -115,10 +123,11 @@ func (t *Tracker) SetRobots(robots map[string]*Robot) {
 	if len(changed) == 0 {
 		return
 	}
-	if !maps.Equal(next.failures, t.fleet.failures) {
+	if !maps.Equal(next.failures, t.fleet.failures) || !maps.Equal(next.skipped, t.fleet.skipped) {
 		for _, c := range t.clients {
+			skipChanged := next.skipped[c.known] != t.fleet.skipped[c.known]
 			for _, m := range c.members.All() {
-				if d := m.sub.Digest(); next.failures[d] != t.fleet.failures[d] {
+				if d := m.sub.Digest(); skipChanged || next.failures[d] != t.fleet.failures[d] {
 					t.joining = append(t.joining, m)
 				}
 			}
@@ -157,6 +166,10 @@ func (t *Tracker) join(m *member) {
 	}
 	if d := m.sub.Digest(); t.fleet.failures[d] {
 		c.key += fmt.Sprint(" ", d)
+	}
+	if id := m.client.known; t.fleet.skipped[id] {
+		c.skipped = id
+		c.key += fmt.Sprint(" client ", id)
 	}
 	t.leave(m)
 	if known := t.classes[c.key]; known != nil {

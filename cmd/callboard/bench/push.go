@@ -30,6 +30,8 @@ func push() Workload {
              takes 6 s. mosquitto is skipped if it is not in PATH or /usr/sbin
   subscribe  time from subscribe to subscribed for one more subscription, when a client
              holds a tenth of --subscriptions, and when it holds nearly all
+  fairness   one client's delay, from when a scan is due to when the client reads it, while
+             another subscribes to more than the broker can test. All are in one process
 
 With --against, other builds take turns in the same run. This program's broker shares its
 code pages with the benchmark, which saves it about 3 % of latency; list a copy to avoid that.`,
@@ -39,14 +41,14 @@ code pages with the benchmark, which saves it about 3 % of latency; list a copy 
 			"callboard bench push --only robots --robots 200",
 		},
 		Parameters: []Parameter{
-			{"only", "`PART` to measure: robots, rules, latency or subscribe (default all)", ""},
+			{"only", "`PART` to measure: robots, rules, latency, subscribe or fairness (default all)", ""},
 			{"beams", "number `N` of ranges per scan", 181},
 			{"robots", "number `N` of concurrent robots", 1000},
 			{"rate", "reading rate per robot, in `HZ`", 10.0},
 			{"robots-time", "how long all robots send, in `SECONDS`", 8 * time.Second},
 			{"latency-robots", "number `N` of robots in the latency part", 10},
 			{"latency-subscribers", "number `N` of subscribers that each get all readings", 10},
-			{"latency-time", "how long the latency is measured, in `SECONDS`", 15 * time.Second},
+			{"latency-time", "how long the latency, and each case of fairness, is measured, in `SECONDS`", 15 * time.Second},
 			{"subscriptions", "number `N` of subscriptions in the subscribe part", 10_000},
 			{"against", "other callboard `PROGRAMS` for the latency and subscribe parts, separated as in PATH", ""},
 			{"lasting", "use durable subscribers in the latency and subscribe parts", false},
@@ -64,6 +66,7 @@ var parts = []struct {
 	{"rules", runRuled},
 	{"latency", runLatency},
 	{"subscribe", runSubscribe},
+	{"fairness", runFairness},
 }
 
 func runPush(ctx context.Context, v Values, report func(Result)) error {
@@ -86,7 +89,7 @@ func runPush(ctx context.Context, v Values, report func(Result)) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("--only is %q, expected robots, rules, latency or subscribe", only)
+		return fmt.Errorf("--only is %q, expected robots, rules, latency, subscribe or fairness", only)
 	}
 	return nil
 }

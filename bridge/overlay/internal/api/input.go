@@ -164,6 +164,13 @@ type RunFailed struct {
 	Position *protocol.Position
 }
 
+// TestsSkipped says that a key's subscriptions are not tested on some robots' readings for a
+// while, because matching has fallen behind.
+type TestsSkipped struct {
+	Handle Handle
+	Robots []string
+}
+
 // LinkUp says that a session of the link with a neighbour has begun. Both
 // ends must see it; a session that goes on at one end only is none.
 type LinkUp struct {
@@ -279,6 +286,8 @@ func (*Matched) input() {}
 func (*Installed) input() {}
 
 func (*RunFailed) input() {}
+
+func (*TestsSkipped) input() {}
 
 func (*LinkUp) input() {}
 

@@ -170,12 +170,14 @@ func SizeOfItem(it *Item) int {
 }
 
 // EventMessage tells a client's edge something that is not numbered: a
-// condition that failed, or how many robots match.
+// condition that failed, how many robots match, or that its tests are skipped.
 type EventMessage struct {
 	Key    Key             `wire:"1"`
 	Error  *protocol.Error `wire:"2"` // ID is the subscription's
 	Counts []RobotCount    `wire:"3"`
 	Set    Epoch           `wire:"4"` // of the set that is counted for
+	// Skipped are the robots on whose readings the client's tests are being skipped.
+	Skipped []string `wire:"5"`
 }
 
 // RobotCount tells how many robots of the source broker match a subscription.

@@ -1,0 +1,61 @@
+//go:build unix
+
+package bridge_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	callboard "callboard/clients/go"
+)
+
+// The standby must know that the skip has made the state false, or it would never report it as true again.
+func TestATakeoverDuringASkip(t *testing.T) {
+	p := newPuppets(t, "r0")
+	beams := keepScanningWith(t, p)
+	w := newTwinsAt(t, true, p.player.Address)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	defer cancel()
+	active := w.inStep(ctx)
+	urls := []string{"ws://" + w.listens[0] + "/ws", "ws://" + w.listens[1] + "/ws"}
+	subscribe(t, dialAs(t, "modest", urls...), seesWall)
+	greedy := dialAs(t, "greedy", urls...)
+	subscribeCostly(t, greedy, 100)
+	subscribe(t, greedy, seesWall)
+	awaitState(t, greedy, true)
+	w.aligned(ctx, 1-active)
+
+	beams.Store(overloadBeams / 10)
+	awaitState(t, greedy, false)
+	beams.Store(3)
+	w.lose("switched", active)
+	awaitState(t, greedy, true)
+}
+
+// An edge of the last release passes on the gap, and reports the conditions as blind.
+func TestBesideReleaseSkip(t *testing.T) {
+	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
+		if strings.HasSuffix(t.Name(), "first") {
+			t.Skip("the release skips nobody")
+		}
+		d := newDeployment(t, "", "link")
+		p := newPuppets(t, "r0")
+		beams := keepScanningWith(t, p)
+		edge := freeAddress(t)
+		links := []string{freeAddress(t), freeAddress(t)}
+		const network = "links = %q\n[registry]\nbroker = \"b1\"\n[[neighbour]]\nid = %q\naddress = %q\n"
+		player := fmt.Sprintf("[[player]]\naddress = %q\nrobot = \"r0\"\n", p.player.Address)
+		start(0, d.configure("b1", freeAddress(t), fmt.Sprintf(network, links[0], "b2", links[1])+player))
+		start(1, d.configure("b2", edge, fmt.Sprintf(network, links[1], "b1", links[0])))
+		d.awaitRobot(edge)
+		greedy := dialAs(t, "greedy", "ws://"+edge+"/ws")
+		subscribeCostly(t, greedy, 100)
+		beams.Store(overloadBeams)
+		awaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
+		awaitBlind(t, greedy, "costly7", "[r0] the evaluation failed: skipped")
+		beams.Store(3)
+		awaitBlind(t, greedy, "costly7")
+	})
+}

@@ -1,0 +1,148 @@
+package robots
+
+import (
+	"runtime"
+	"runtime/metrics"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/internal/fair"
+	"callboard/subscribe"
+)
+
+// SkipEvent is a change in whether a client's subscriptions are tested.
+type SkipEvent struct {
+	Key   subscribe.Key
+	State SkipState
+	// The rest is set for SkipBegun.
+	Length time.Duration // after which the client resumes
+	Again  bool          // there was no SkipCleared since its last skip
+	Robots []string      // whose readings are skipped
+}
+
+// SkipState is the kind of a SkipEvent.
+type SkipState int
+
+// The states, in their order.
+const (
+	SkipBegun   SkipState = iota
+	SkipEnded             // the client is tested again
+	SkipCleared           // and matching has kept up since
+)
+
+// fairness runs the policy that skips the costliest client when matching falls behind.
+type fairness struct {
+	owner *Robots
+	began time.Time
+
+	skipped      atomic.Pointer[[]subscribe.Key] // the policy's
+	meteredUntil atomic.Int64                    // likewise
+
+	mu     sync.Mutex // guards the policy and all its queues
+	policy *fair.Policy
+	ticks  lane
+
+	runnable  [1]metrics.Sample
+	sampledAt time.Duration
+}
+
+// lane is a queue of the policy, for work that is done one piece after another.
+type lane struct {
+	queue        fair.Queue
+	meteredUntil atomic.Int64 // the queue's
+}
+
+func newFairness(owner *Robots) *fairness {
+	f := &fairness{owner: owner, began: time.Now(), policy: fair.New(runtime.GOMAXPROCS(0))}
+	f.skipped.Store(new([]subscribe.Key))
+	f.runnable[0].Name = "/sched/goroutines/runnable:goroutines"
+	return f
+}
+
+func (f *fairness) now() time.Duration { return time.Since(f.began) }
+
+// Installing is called before the subscriptions of a key change.
+func (r *Robots) Installing(key subscribe.Key) {
+	f := r.fairness
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.policy.Changed(f.now(), key)
+	f.publish()
+}
+
+// publish lets the sessions see the policy's decisions. It requires mu.
+func (f *fairness) publish() {
+	if until := int64(f.policy.MeteredUntil()); until != f.meteredUntil.Load() {
+		f.meteredUntil.Store(until)
+	}
+	if !slices.Equal(f.policy.Skipped(), *f.skipped.Load()) {
+		f.skipped.Store(new(f.policy.Skipped()))
+	}
+}
+
+// sampleRunnable gives the policy the length of the scheduler's queue, now and then. It requires mu.
+func (f *fairness) sampleRunnable(now time.Duration) {
+	const interval = 2 * time.Millisecond
+	if now-f.sampledAt >= interval {
+		f.sampledAt = now
+		metrics.Read(f.runnable[:])
+		f.policy.SetRunnable(int(f.runnable[0].Value.Uint64()))
+	}
+}
+
+// advance resumes the clients whose skip is over.
+func (f *fairness) advance() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	resumed, cleared := f.policy.Advance(f.now())
+	f.publish()
+	for _, key := range resumed {
+		f.owner.config.Skipping(SkipEvent{Key: key, State: SkipEnded})
+	}
+	for _, key := range cleared {
+		f.owner.config.Skipping(SkipEvent{Key: key, State: SkipCleared})
+	}
+}
+
+func (f *fairness) observe(l *lane, from, to time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sampleRunnable(to)
+	f.policy.Observe(&l.queue, from, to)
+	l.meteredUntil.Store(int64(l.queue.MeteredUntil()))
+	f.publish()
+}
+
+func (f *fairness) stalled(now, gap time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.policy.Stalled(now, gap)
+}
+
+func (f *fairness) charge(l *lane, w fair.Work) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sampleRunnable(w.To)
+	audience := fair.Audience{
+		Clients: f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1,
+		Rules:   len(f.owner.rulebook.Load().rules) > 0,
+	}
+	skip, isSkipped := f.policy.Charge(&l.queue, w, audience)
+	if isSkipped {
+		f.owner.config.Skipping(SkipEvent{Key: skip.Key, State: SkipBegun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
+		f.publish()
+	}
+}
+
+// skippableRobots lists the robots whose readings come, and cannot wait.
+func (r *Robots) skippableRobots() (names []string) {
+	all := r.now()
+	for _, name := range all.names {
+		if s := all.byName[name].session; !s.waits.Load() && all.byName[name].isUp() {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,129 @@
+package robots
+
+import (
+	"slices"
+	"time"
+
+	"callboard/bridge/internal/fair"
+	"callboard/subscribe"
+)
+
+const (
+	negligible = 50 * time.Microsecond  // shorter matching is not reported, so that it takes no lock
+	quantum    = 100 * time.Microsecond // short laps are charged together, to the one that completes this much
+)
+
+// stopwatch times the matching of a connection's robots for the fairness policy. It is their
+// subscribe.Meter, and is guarded by the testing lock. Its times are those of fairness.now.
+type stopwatch struct {
+	fairness *fairness
+	lane     *lane  // nil: it is not running
+	robot    *robot // that is being tested
+
+	startedAt   time.Duration
+	lastReading time.Duration // 0: none yet
+
+	isMetering bool
+	reportedAt time.Duration // up to which the policy knows of the work
+	lapAt      time.Duration // when the current lap began
+	lap        time.Duration // the length of the last one
+	earlier    time.Duration // the sum of the uncharged laps before that
+}
+
+// noteReading takes the arrival of a reading.
+func (w *stopwatch) noteReading(at time.Time) {
+	now := at.Sub(w.fairness.began)
+	if gap := now - w.lastReading; gap >= fair.StallGap && w.lastReading != 0 {
+		w.fairness.stalled(now, gap)
+	}
+	w.lastReading = now
+}
+
+// start begins to time a robot's matching, which has begun at a time, and applies the policy's
+// decisions to it. A standby's robot follows the active broker's decisions instead.
+func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
+	if r.behind() {
+		return
+	}
+	if !r.session.waits.Load() && w.fairness.owner.config.Skipping != nil {
+		w.lane = l
+		w.robot = r
+		w.startedAt = at.Sub(w.fairness.began)
+		w.reportedAt = w.startedAt
+		w.isMetering = int64(w.startedAt) < max(l.meteredUntil.Load(), w.fairness.meteredUntil.Load())
+	}
+	if w.isMetering {
+		r.matching.SetMeter(w)
+	}
+	r.applySkips()
+}
+
+// stop ends what start has begun.
+func (w *stopwatch) stop() {
+	if w.lane == nil {
+		return
+	}
+	w.robot.applySkips()
+	if now := w.fairness.now(); now-w.startedAt >= negligible {
+		w.fairness.observe(w.lane, w.startedAt, now)
+		if w.isMetering {
+			w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: now})
+		}
+	}
+	if w.isMetering {
+		w.robot.matching.SetMeter(nil)
+	}
+	w.isMetering = false
+	w.lane = nil
+}
+
+// Start implements subscribe.Meter.
+func (w *stopwatch) Start() { w.lapAt = w.fairness.now() }
+
+// Lap implements subscribe.Meter.
+func (w *stopwatch) Lap() bool {
+	now := w.fairness.now()
+	if w.earlier+w.lap >= quantum { // it was charged, or was a rule's
+		w.earlier = 0
+	} else {
+		w.earlier += w.lap
+	}
+	w.lap = now - w.lapAt
+	w.lapAt = now
+	return w.earlier+w.lap >= quantum
+}
+
+// Charge implements subscribe.Meter.
+func (w *stopwatch) Charge(payers []subscribe.Key) {
+	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: w.lap, Earlier: w.earlier, Payers: payers})
+	w.reportedAt = w.lapAt
+	w.robot.takeSkips()
+	w.Start()
+}
+
+// takeSkips passes the keys that the policy skips to the robot's session. A replay that waits skips none.
+func (r *robot) takeSkips() {
+	var keys []subscribe.Key
+	if !r.session.waits.Load() {
+		keys = *r.session.stopwatch.fairness.skipped.Load()
+	}
+	if !slices.Equal(keys, r.matching.SkippedKeys()) {
+		r.matching.Skip(keys)
+		r.skipsChanged = true
+	}
+}
+
+// applySkips reports the states that change with the skips, and has a standby do the same.
+func (r *robot) applySkips() {
+	r.takeSkips()
+	if !r.skipsChanged {
+		return
+	}
+	r.skipsChanged = false
+	keys := r.matching.SkippedKeys()
+	r.matching.Prime()
+	if r.trail != nil {
+		r.trail.Skipped(r.matching.Version(), keys)
+		r.post()
+	}
+}

@@ -1,0 +1,100 @@
+package subscribe
+
+import (
+	"math"
+
+	"callboard/subscribe/internal/temporal"
+)
+
+// skipRecovery is the progress of a history whose windows reach into a skip. Its expression has no value
+// meanwhile. The operators recover one after another, because each may sample those before it.
+type skipRecovery struct {
+	operator int     // the first that has not recovered
+	since    float64 // s on the robot's clock, from when that has seen all samples
+	started  bool    // a test has set since; before, it is only a lower bound
+}
+
+// beginRecovery makes a history blind that has missed samples.
+func (h *history) beginRecovery() {
+	h.recovery = &skipRecovery{since: math.Inf(-1)}
+	events := &h.session.feed.health.events
+	for _, in := range events.inputs { // retests begin at the last event, which may be long ago
+		if !in.steady {
+			h.recovery.since = max(h.recovery.since, in.time()+events.age(in, events.now()))
+		}
+	}
+	h.session.supplyChanged()
+}
+
+func (h *history) endRecovery() {
+	if h.recovery != nil {
+		h.recovery = nil
+		h.session.supplyChanged()
+	}
+}
+
+// advanceRecovery takes the time of the session's current reading.
+func (h *history) advanceRecovery() {
+	r := h.recovery
+	now := h.session.env.Time + h.session.env.Offset
+	if !r.started {
+		r.since = max(r.since, now)
+		r.started = true
+	}
+	for r.operator < len(h.operators) && h.hasRecovered(r.operator, temporal.Micros(now-r.since)) {
+		r.operator++
+		r.since = max(r.since, now)
+	}
+	if r.operator == len(h.operators) {
+		h.endRecovery()
+	}
+}
+
+// hasRecovered reports whether an operator's value is independent of the skipped samples, after it
+// has seen all samples for some µs.
+func (h *history) hasRecovered(operator int, seen float64) bool {
+	w := &h.operators[operator].Window
+	switch {
+	case w.Function == temporal.Age: // the latest reading tells it
+		return true
+	case !isUnbounded(w):
+		return seen >= w.Far
+	case h.series == nil || len(h.series[operator]) == 0:
+		return false
+	}
+	for i := range h.series[operator] {
+		if !h.series[operator][i].isDecided(w) {
+			return false
+		}
+	}
+	return true
+}
+
+// withholds reports whether an operator must not sample yet. It would never forget a sample that an
+// operator before it has got wrong.
+func (h *history) withholds(operator int) bool {
+	w := &h.operators[operator].Window
+	return operator > h.recovery.operator && w.Function != temporal.Age && isUnbounded(w)
+}
+
+func isUnbounded(w *temporal.Window) bool { return math.IsInf(w.Reach(), 1) || math.IsInf(w.Far, 1) }
+
+// isDecided reports whether the samples of an unbounded window give its value, whatever came before them.
+func (s *series) isDecided(w *temporal.Window) bool {
+	value := s.Value(w, s.Latest())
+	switch w.Function {
+	case temporal.Elapsed:
+		return !math.IsNaN(value)
+	case temporal.Historically:
+		return value == 0
+	case temporal.Since:
+		return value != 0 || math.Float64frombits(s.latest[0]) == 0
+	}
+	return value != 0
+}
+
+// isRecovering reports whether a window of an entry's condition reaches into a skip.
+func (s *Session) isRecovering(e *entry) bool {
+	h := s.history(e, e.sub.program.Text())
+	return h != nil && h.recovery != nil
+}

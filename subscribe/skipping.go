@@ -1,0 +1,222 @@
+package subscribe
+
+import "slices"
+
+// skipping is the keys whose subscriptions a session does not test.
+type skipping struct {
+	keys    []Key // skipped now
+	wanted  []Key // by the latest call of Skip
+	applied []Key // that the indexes, states and histories reflect
+	pending bool  // wanted is not applied yet
+
+	conditions map[Key][]uint64 // see skippedConditions; nil: not worked out
+}
+
+// Skip sets the keys whose subscriptions are not tested. The session keeps the slice.
+//
+// A skip begins at once, also within a reading if Meter.Charge calls Skip. At the next Prime or
+// reading, the key's states become false as for a missing input, and keys that are left out resume.
+// Their windows stay blind until they no longer reach into the skip.
+func (s *Session) Skip(keys []Key) {
+	if slices.Equal(keys, s.skipping.wanted) {
+		return
+	}
+	s.skipping.wanted = keys
+	s.skipping.pending = true
+	s.skipping.keys = slices.Concat(s.skipping.keys, without(keys, s.skipping.keys))
+}
+
+// SkippedKeys returns the argument of the latest Skip.
+func (s *Session) SkippedKeys() []Key { return s.skipping.wanted }
+
+// without returns the keys that are not among others.
+func without(keys, others []Key) []Key {
+	return slices.DeleteFunc(slices.Clone(keys), func(k Key) bool { return slices.Contains(others, k) })
+}
+
+// skips reports whether an entry is skipped. The entry of a fleet function's argument has no key.
+func (s *Session) skips(e *entry) bool {
+	return len(s.skipping.keys) > 0 && slices.Contains(s.skipping.keys, e.key) && !e.sub.isArgument
+}
+
+// applySkips begins and ends the skips that Skip has asked for.
+func (s *Session) applySkips() {
+	k := &s.skipping
+	begun := without(k.keys, k.applied)
+	resumed := without(k.keys, k.wanted)
+	s.interrupt(begun)
+	k.keys = k.wanted
+	k.applied = k.wanted
+	k.pending = false
+	s.enterIndexes()
+	s.retester.invalidate()
+	s.supplyChanged()
+	s.skipArguments()
+	s.resume(resumed)
+}
+
+// interrupt ends the states of some keys, and drops their histories.
+func (s *Session) interrupt(keys []Key) {
+	for _, h := range s.histories {
+		if slices.Contains(keys, h.entry.key) {
+			h.release()
+			h.holds = false
+		}
+	}
+	s.found = s.found[:0]
+	for e, st := range s.states { // emit sorts
+		if slices.Contains(keys, e.key) && !e.sub.OnTicks() {
+			s.endState(e, st)
+		}
+	}
+	s.emitEnded()
+	if s.ticker != nil {
+		s.enterTick()
+		s.endTickStatesOf(func(e *entry) bool { return slices.Contains(keys, e.key) })
+		s.leaveTick()
+	}
+}
+
+// resume starts the histories and states of some keys from the latest readings, because an input
+// that reports only changes may send no other for hours.
+func (s *Session) resume(keys []Key) {
+	if len(keys) == 0 {
+		return
+	}
+	isResumed := func(e *entry) bool { return slices.Contains(keys, e.key) }
+	histories := slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !isResumed(h.entry) })
+	s.seed(slices.DeleteFunc(slices.Clone(histories), func(h *history) bool { return h.entry.sub.OnTicks() }))
+	for _, h := range histories {
+		h.beginRecovery()
+	}
+	s.primeEntries(0, func(e *entry) bool { return isResumed(e) && e.sub.stateful() && !e.sub.OnTicks() })
+}
+
+// reduce returns an index without the values and conditions that only skipped entries need, so
+// that readings do not visit them.
+func (s *Session) reduce(r *kindIndex) *kindIndex {
+	const edit = 1 // any but 0: nothing else has the new tries
+	reduced := *r
+	reduced.values = trie[valued]{}
+	reduced.rest = trie[*group]{}
+	r.values.each(0, func(slot uint64, v valued) {
+		if !v.all(s.skips) {
+			reduced.values = reduced.values.with(edit, slot, v)
+		}
+	})
+	r.rest.each(0, func(number uint64, g *group) {
+		if !g.all(s.skips) {
+			reduced.rest = reduced.rest.with(edit, number, g)
+		}
+	})
+	return &reduced
+}
+
+// dropSkipped removes the matches of keys whose skip has begun within the reading, from found and
+// from their contents. A state stays, because the next one must alternate with it.
+func (s *Session) dropSkipped(contents []Match) []Match {
+	kept := 0
+	for i, f := range s.found {
+		if !s.skips(f.entry) || contents[i].State != nil {
+			s.found[kept] = f
+			contents[kept] = contents[i]
+			kept++
+		}
+	}
+	s.found = s.found[:kept]
+	return contents[:kept]
+}
+
+// Skipped describes how a skip makes one key's subscriptions blind for a robot.
+type Skipped struct {
+	// Ongoing reports that none of them is tested. Otherwise the skip has ended.
+	Ongoing bool
+	// Conditions has values of Subscription.Digest, sorted. During the skip, they are those that no tested
+	// subscription has. Afterwards, they are those whose windows still reach into it.
+	Conditions []uint64
+}
+
+// Skipped returns the keys that a skip makes blind. SessionConfig.Sight is called when they change.
+func (s *Session) Skipped() map[Key]Skipped {
+	var all map[Key]Skipped
+	put := func(key Key, skipped Skipped) {
+		if all == nil {
+			all = map[Key]Skipped{}
+		}
+		all[key] = skipped
+	}
+	for _, h := range s.histories {
+		if h.recovery != nil && h.isOfCondition() {
+			put(h.entry.key, Skipped{Conditions: append(all[h.entry.key].Conditions, h.entry.sub.Digest())})
+		}
+	}
+	for _, skipped := range all {
+		slices.Sort(skipped.Conditions)
+	}
+	for _, key := range s.skipping.applied {
+		put(key, Skipped{Ongoing: true, Conditions: s.skippedConditions()[key]})
+	}
+	return all
+}
+
+// skippedConditions returns, by key, the sorted digests of the conditions that only skipped entries have.
+func (s *Session) skippedConditions() map[Key][]uint64 {
+	if s.skipping.conditions != nil {
+		return s.skipping.conditions
+	}
+	var skipped []*entry
+	isTested := map[*program]bool{}
+	s.eachBucket(func(b bucket) {
+		b.each(func(_ int, r *kindIndex) {
+			r.all(func(e *entry) bool {
+				if s.skips(e) {
+					skipped = append(skipped, e)
+				} else {
+					isTested[e.program] = true
+				}
+				return true
+			})
+		})
+	})
+	conditions := map[Key][]uint64{}
+	for _, e := range skipped {
+		if !isTested[e.program] {
+			conditions[e.key] = append(conditions[e.key], e.sub.Digest())
+		}
+	}
+	for key, digests := range conditions {
+		slices.Sort(digests)
+		conditions[key] = slices.Compact(digests)
+	}
+	s.skipping.conditions = conditions
+	return conditions
+}
+
+// usersOf returns the installed entries that use an argument of fleet functions.
+func (s *Session) usersOf(a *argument) entrySource {
+	return func(yield func(*entry) bool) bool {
+		return s.snapshot.fleet.all(func(e *entry) bool {
+			uses := slices.ContainsFunc(e.sub.arguments, func(other *argument) bool { return other.plainID == a.plainID })
+			return !uses || yield(e)
+		})
+	}
+}
+
+// skipsArgument reports whether only skipped entries are known to use an argument. One that a
+// rule has, here or at another broker, is never skipped.
+func (s *Session) skipsArgument(k *contribution) bool {
+	if len(s.skipping.keys) == 0 || s.ticker.contributor.servesRule(k) {
+		return false
+	}
+	users := s.usersOf(k.argument)
+	isUnused := users(func(*entry) bool { return false })
+	return !isUnused && users(s.skips)
+}
+
+// skipArguments stops or resumes the evaluation of each argument of fleet functions.
+func (s *Session) skipArguments() {
+	t := s.ticker
+	if t != nil && t.contributor.skip(s.skipsArgument, t.poses.timeOf) {
+		t.reportValues(s.epoch)
+	}
+}
