@@ -69,7 +69,8 @@ func (t *matchTexts) text(i int) string {
 	switch {
 	case t.kind == "residue" && robot == "":
 		beam := more.IntN(beams - 1)
-		return fmt.Sprintf("laser.ranges[%d] + laser.ranges[%d] < %v", beam, beam+1, 2*maxRange*t.part*more.Float64())
+		// The index takes any expression that is compared with a constant.
+		return fmt.Sprintf("laser.ranges[%d] + laser.ranges[%d] < %v * laser.max_range", beam, beam+1, 2*t.part*more.Float64())
 	case t.kind != "mixed":
 		return fmt.Sprintf(`robot == "%s" && laser.min < %v`, robot, threshold)
 	}
