@@ -140,7 +140,7 @@ func TestEmptyListsAndFailures(t *testing.T) {
 		"prev.position2d.vel.pa":                       "refused: `prev` has no `position2d`: did you mean `prev.position.vyaw`?",
 		"laser.ranges[laser.count/2]":                  "refused: a list index must be an integer, got a floating-point number: convert it with `int(…)`",
 		"power.valid & 8 != 0":                         "refused: write `&&` instead of `&`; for bits, use `bitand` and `bitor`",
-		`robot matches "(?i)[b-𞤀b-𞤀b-𞤀b-𞤀]"`:     "refused: the pattern has too many large character classes",
+		`robot matches "(?i)[b-𞤀b-𞤀b-𞤀b-𞤀]"`:           "refused: the pattern has too many large character classes",
 		"position.pa":                                  "refused: `position` has no `pa`: did you mean `yaw`?",
 		"laser.ranges_count":                           "refused: `laser` has no `ranges_count`: did you mean `count`?",
 	} {
