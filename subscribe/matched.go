@@ -181,6 +181,7 @@ func (s *Session) values(e *entry, a *view.Arrival) []byte {
 		if rebased {
 			s.see(a)
 		}
+		s.lapEntry(e)
 	}
 	s.buffer = append(b, '}')
 	return slices.Clone(protocol.Seal(s.buffer))

@@ -3,6 +3,7 @@ package subscribe
 import (
 	"math"
 
+	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
 )
 
@@ -97,4 +98,24 @@ func (s *series) isDecided(w *temporal.Window) bool {
 func (s *Session) isRecovering(e *entry) bool {
 	h := s.history(e, e.sub.program.Text())
 	return h != nil && h.recovery != nil
+}
+
+// testWhileRecovering tests a condition term by term, so that what was read since the skip can decide it.
+func (h *history) testWhileRecovering() (bool, error) {
+	if h.exceeded != "" {
+		return false, nil
+	}
+	s := h.session
+	terms := h.track.termsAfterSkip.Load()
+	if terms == nil {
+		var problem *condition.Error
+		terms, problem = s.matcher.compiler.Terms(h.track.program)
+		if problem != nil {
+			return false, problem
+		}
+		h.track.termsAfterSkip.Store(terms)
+	}
+	s.env.History = h
+	defer func() { s.env.History = nil }()
+	return terms.TestAfterGap(&s.machine, &s.env, h.recovery.operator)
 }

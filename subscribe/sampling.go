@@ -214,6 +214,9 @@ func (s *Session) verdict(e *entry) result {
 	}
 	s.recall(e, p.program)
 	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
+	if s.env.History == nil && err == nil && !truth && s.isRecovering(e) {
+		truth, err = s.history(e, p.program.Text()).testWhileRecovering()
+	}
 	if err != nil {
 		s.counts.failures++
 		s.noteFailure(e.sub.program, err.Error)

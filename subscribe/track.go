@@ -13,7 +13,9 @@ type track struct {
 	program *condition.Program
 	bytes   atomic.Int64                    // of its histories on all robots
 	terms   atomic.Pointer[condition.Terms] // set once it has a Probe; samples are then examined
-	rule    atomic.Bool                     // see Probe.MarkRule
+
+	termsAfterSkip atomic.Pointer[condition.Terms] // set once a skip has interrupted it
+	rule           atomic.Bool                     // see Probe.MarkRule
 }
 
 // addTrack registers the condition or a selected expression, if it is temporal.

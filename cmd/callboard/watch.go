@@ -382,7 +382,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 			}
 			return
 		}
-		w.note("%d notifications were lost: %s", *e.To-e.From+1, e.Why)
+		w.note("%s", gapText(*e.To-e.From+1, e.Why))
 		if w.resumed && e.Why == gapAcknowledged {
 			w.note("another watch has received them: %s is an older copy of its session", w.session.Name())
 		}
@@ -448,7 +448,7 @@ func robotState(e *callboard.Robot) string {
 		if e.Lost != nil {
 			return fmt.Sprintf("robot %s lost %d readings before they reached the broker", e.Robot.Robot, *e.Lost)
 		}
-		return "robot " + e.Robot.Robot + " lost readings before they reached the broker"
+		return "some readings of robot " + e.Robot.Robot + " were lost or skipped, and so not tested"
 	}
 	return "robot " + e.Robot.Robot + ": " + e.State
 }

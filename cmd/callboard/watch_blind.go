@@ -7,6 +7,7 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/phrase"
+	"callboard/subscribe/protocol"
 )
 
 // blindChanges describes how a subscription's blindness has changed.
@@ -53,4 +54,15 @@ func someRobots(names []string, count int) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), count-len(names))
 	}
 	return strings.Join(names, ", ")
+}
+
+// gapText describes a gap. One number stands for all the matches that a skip of the client misses.
+func gapText(count uint64, why string) string {
+	switch {
+	case count > 1:
+		return fmt.Sprintf("%d notifications were lost: %s", count, why)
+	case why == protocol.RobotOverflow:
+		return "1 or more notifications were lost: " + why
+	}
+	return "1 notification was lost: " + why
 }

@@ -17,7 +17,7 @@ type Skip struct {
 
 // What subscriptions lack during a skip and after it.
 var (
-	skippedTests  = condition.Lack{Cause: condition.Failed, Of: "the client's tests are skipped because matching fell behind"}
+	skippedTests  = condition.Lack{Cause: condition.Failed, Of: "matching fell behind, so this client is skipped; use fewer or cheaper conditions and selected values"}
 	skippedWindow = condition.Lack{Cause: condition.Failed, Of: "a window reaches back to readings that were skipped"}
 )
 
