@@ -220,3 +220,16 @@ func (b *edge) tellEvent(s *session, v *roster, e reconcile.Event) *protocol.Rob
 	}
 	return m
 }
+
+// tellSkipped sends a client an overflow for each of a source's robots that it selects.
+func (b *edge) tellSkipped(s *session, source BrokerID, robots []string) {
+	v := b.rosters[source]
+	if s.conn == nil || v == nil {
+		return
+	}
+	for _, robot := range robots {
+		if s.wants(robot) {
+			b.tellEvent(s, v, reconcile.Event{Name: robot, State: protocol.RobotOverflow})
+		}
+	}
+}

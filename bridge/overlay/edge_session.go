@@ -199,3 +199,11 @@ func (b *edge) newSession(client string, birth Session, epoch Epoch) *session {
 	b.order = slices.Insert(b.order, at, s)
 	return s
 }
+
+// ClientAt returns the Key.Client of a connection's client, or "" if it has no session.
+func (b *Broker) ClientAt(c Conn) string {
+	if conn := b.edge.conns[c]; conn != nil {
+		return conn.session.client
+	}
+	return ""
+}
