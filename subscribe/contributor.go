@@ -198,6 +198,9 @@ func (c *contributor) skip(skips func(*contribution) bool, timeOf func(float64) 
 			k.streak = streak{}
 			k.isSkipped = !k.isSkipped
 			changed = append(changed, k)
+			if !k.isSkipped && k.history != nil {
+				k.history.postponeRecovery()
+			}
 		}
 	}
 	if len(changed) == 0 {

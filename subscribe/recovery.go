@@ -1,10 +1,13 @@
 package subscribe
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/temporal"
+	"callboard/subscribe/view"
 )
 
 // skipRecovery is the progress of a history whose windows reach into a skip. Its expression has no value
@@ -14,6 +17,47 @@ type skipRecovery struct {
 	since    float64 // s on the robot's clock, from when that has seen all samples
 	started  bool    // a test has set since; before, it is only a lower bound
 }
+
+// releaseWindows drops all samples except those of age, which must go on counting if no reading follows.
+func (h *history) releaseWindows() {
+	before := h.series
+	h.release()
+	for operator, list := range before {
+		if h.operators[operator].Window.Function != temporal.Age {
+			continue
+		}
+		for _, old := range list {
+			if kept := h.open(operator, old.devices); kept != nil {
+				*kept = old
+			}
+		}
+	}
+}
+
+// seedAges has age count from the latest readings, including those of devices that have fallen silent.
+func (s *Session) seedAges(all []*history) {
+	var latest []view.Arrival
+	for _, addr := range *s.devices.Load() {
+		if a := s.robot.Last(addr); a != nil {
+			latest = append(latest, *a)
+		}
+	}
+	slices.SortStableFunc(latest, func(a, b view.Arrival) int { return cmp.Compare(a.Steady()+a.Offset, b.Steady()+b.Offset) })
+	for i := range latest {
+		s.see(&latest[i])
+		for _, h := range all {
+			for operator := range h.operators {
+				if h.operators[operator].Aged != 0 && h.exceeded == "" {
+					h.sampleOperator(operator, &latest[i], false)
+				}
+			}
+		}
+	}
+}
+
+// postponeRecovery keeps windows from counting as filled until beginRecovery. Sampling the latest
+// readings meanwhile gives no operator a wrong sample that it would never forget.
+func (h *history) postponeRecovery() { h.recovery = &skipRecovery{since: math.Inf(1)} }
 
 // beginRecovery makes a history blind that has missed samples.
 func (h *history) beginRecovery() {

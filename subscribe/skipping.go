@@ -59,7 +59,7 @@ func (s *Session) applySkips() {
 func (s *Session) interrupt(keys []Key) {
 	for _, h := range s.histories {
 		if slices.Contains(keys, h.entry.key) {
-			h.release()
+			h.releaseWindows()
 			h.holds = false
 		}
 	}
@@ -85,7 +85,11 @@ func (s *Session) resume(keys []Key) {
 	}
 	isResumed := func(e *entry) bool { return slices.Contains(keys, e.key) }
 	histories := slices.DeleteFunc(slices.Clone(s.histories), func(h *history) bool { return !isResumed(h.entry) })
+	for _, h := range histories {
+		h.postponeRecovery()
+	}
 	s.seed(slices.DeleteFunc(slices.Clone(histories), func(h *history) bool { return h.entry.sub.OnTicks() }))
+	s.seedAges(histories)
 	for _, h := range histories {
 		h.beginRecovery()
 	}

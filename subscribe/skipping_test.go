@@ -68,10 +68,12 @@ func TestASkipClaimsNothingUnseen(t *testing.T) {
 		"always":             {protocol.Subscription{Condition: "historically(P)"}, held, "0 1"},
 		"ever":               {protocol.Subscription{Condition: "once(P)"}, held, "0 1 4 5 6 7"},
 		"ever, of a window":  {protocol.Subscription{Condition: "once(!once(P, 9))"}, "0 2, skip, 1 2, resume, 2 0, 3 0, 10 2, 11 2, 12 2", ""},
-		"elapsed":            {protocol.Subscription{Condition: "elapsed(P) > 1.5"}, "0 2, 1 0, skip, 2 2, 3 0, resume, 4 0, 5 2, 6 0, 7 0", "7"},
-		"age":                {protocol.Subscription{Condition: "P && age(position) < 1"}, held, "0 1 4 5 6 7"},
-		"a new connection":   {protocol.Subscription{Condition: "!once(P)"}, "0 0, skip, 1 2, resume, 2 0, up, 3 0", "0 3"},
-		"select":             {protocol.Subscription{Condition: "position.x < 9", Select: map[string]string{"n": "count_over(position.x > 1, 1)"}}, "1 0, skip, 2 2, resume, 3 0, 4 0", `1{"n":0} 3{"n":null} 4{"n":0}`},
+		"ever, of a window that the skip ends in": {protocol.Subscription{Condition: "once(!once(P, 9))"}, "0 2, skip, 1 2, 2 0, resume, 3 0, 10 2, 11 2, 12 2", ""},
+		"age without a reading":                   {protocol.Subscription{Condition: "P && age(laser) < 3"}, held, "0 1"},
+		"elapsed":                                 {protocol.Subscription{Condition: "elapsed(P) > 1.5"}, "0 2, 1 0, skip, 2 2, 3 0, resume, 4 0, 5 2, 6 0, 7 0", "7"},
+		"age":                                     {protocol.Subscription{Condition: "P && age(position) < 1"}, held, "0 1 4 5 6 7"},
+		"a new connection":                        {protocol.Subscription{Condition: "!once(P)"}, "0 0, skip, 1 2, resume, 2 0, up, 3 0", "0 3"},
+		"select":                                  {protocol.Subscription{Condition: "position.x < 9", Select: map[string]string{"n": "count_over(position.x > 1, 1)"}}, "1 0, skip, 2 2, resume, 3 0, 4 0", `1{"n":0} 3{"n":null} 4{"n":0}`},
 	}
 	shorten := strings.NewReplacer("position2d:0@", "", " 1[a", "", "]", "")
 	for name, test := range tests {
@@ -212,4 +214,23 @@ func TestAStandbyKeepsWindowsBlind(t *testing.T) {
 	standby.at(3, 0)
 	standby.at(5, 0)
 	expect(t, standby, "position2d:0@5 1[a]")
+}
+
+func TestAgeOfALaserThatDiesDuringASkip(t *testing.T) {
+	m := newMatcher(t)
+	install(t, m, 1, protocol.Subscription{Condition: "position.x > 1 && age(laser) > 4.5 && age(laser) < 5.5"})
+	r := newRobot(m, "r0")
+	r.sees(laser0, 0, 2)
+	r.at(0, 2)
+	r.Skip([]Key{1})
+	r.sees(laser0, 1, 2)
+	silent := *laser0
+	silent.Annotation.Silent = true
+	r.Changed(&silent)
+	r.at(3, 2)
+	r.Skip(nil)
+	for time := 4.0; time < 10; time++ {
+		r.at(time, 2)
+	}
+	expect(t, r, "position2d:0@6 1[a]")
 }

@@ -81,3 +81,17 @@ func TestASkipOfFleetArguments(t *testing.T) {
 		t.Errorf("got %q; want the resumed user's notification", w.got)
 	}
 }
+
+func TestAnArgumentClaimsNothingUnseen(t *testing.T) {
+	w := newTickWorld(t, 2, proximity.Config{}, false)
+	w.install(protocol.Subscription{Condition: "fleet_count(once(!once(pose.x > 5, 0.35))) > 1", Robots: []string{"a"}})
+	w.step(0, 7)
+	w.skip(1)
+	w.step(0.1, 7)
+	w.step(0.2, 1)
+	w.skip()
+	for _, at := range []float64{0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9} {
+		w.step(at, 7)
+	}
+	w.expect()
+}
