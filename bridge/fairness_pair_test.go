@@ -27,7 +27,7 @@ func TestATakeoverDuringASkip(t *testing.T) {
 	awaitState(t, greedy, true)
 	w.aligned(ctx, 1-active)
 
-	beams.Store(overloadBeams / 10)
+	beams.Store(overloadBeams / 2)
 	awaitState(t, greedy, false)
 	beams.Store(3)
 	w.lose("switched", active)

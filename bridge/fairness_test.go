@@ -22,7 +22,7 @@ import (
 )
 
 // overloadBeams is the length of a scan on which subscribeCostly's conditions take far too long.
-const overloadBeams = 50_000
+const overloadBeams = 10_000
 
 func scanOf(beams int) *iface.LaserData {
 	return &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 2 / float32(beams-1), MaxRange: 8, Ranges: slices.Repeat([]float32{2}, beams)}
@@ -105,22 +105,32 @@ func TestTheCostliestClientIsSkipped(t *testing.T) {
 			beams.Store(3)
 			awaitBlind(t, greedy, "wall")
 			subscribe(t, modest, protocol.Subscription{ID: "last", Condition: "laser.count == 3", Robots: []string{"r0"}})
+			var states []string
+			wasSilent := false // as a stalled machine makes a laser, which ends its states
 			awaitEvent(t, modest, func(e callboard.Event) bool {
 				switch e := e.(type) {
-				case *callboard.Gap, *callboard.Robot:
+				case *callboard.Gap:
 					t.Errorf("the other client got %+v", e)
+				case *callboard.Robot:
+					wasSilent = wasSilent || e.State == protocol.RobotAway
+					if e.State == protocol.RobotOverflow {
+						t.Errorf("the other client got %+v", e)
+					}
 				case *callboard.Blind:
 					if strings.Contains(fmt.Sprint(e.Causes), "skipped") {
 						t.Errorf("the other client got %+v", e)
 					}
 				case *callboard.Notification:
 					if e.Subscriptions[0].ID == "wall" {
-						t.Errorf("the other client got %s", e.Raw)
+						states = append(states, string(e.Raw))
 					}
 					return e.Subscriptions[0].ID == "last"
 				}
 				return false
 			})
+			if len(states) > 0 && !wasSilent {
+				t.Errorf("the other client got %q", states)
+			}
 		})
 	}
 }
@@ -163,4 +173,35 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 		}
 		return got == scans
 	})
+}
+
+func TestRulesAndStopsBesideACostlyClient(t *testing.T) {
+	base := newScanningBase(t)
+	var scan atomic.Pointer[iface.LaserData]
+	scan.Store(scanOf(3))
+	keepScanning(t, func(at float64) { base.pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, scan.Load()) })
+	b := base.broker("b", func(c *config.Config) {
+		c.Players = []config.Player{{Address: base.address, Robot: "r0"}}
+		c.Rules = nearRule(0.25)
+		c.Rules[0].Blind = config.BlindIgnore // only the wall may slow the robot
+	})
+	operator := base.client(b)
+	awaitRule(t, b.URL(), "near", "clear")
+	greedy := dialAs(t, "greedy", b.WebSocketURL())
+	subscribeCostly(t, greedy, 100)
+	_, err := operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}})
+	base.must(err)
+	base.gets(0.5)
+
+	scan.Store(scanOf(overloadBeams))
+	for range 2 { // the second skip ends an attempt to resume
+		awaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
+	}
+	wall := scanOf(overloadBeams)
+	wall.Ranges[overloadBeams/2] = 0.5
+	scan.Store(wall)
+	base.gets(0.25)
+	_, err = operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "stop"})
+	base.must(err)
+	base.gets(0)
 }
