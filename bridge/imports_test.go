@@ -57,7 +57,7 @@ var siblings = map[string]map[string]string{
 		"gateway":             "attach config",
 		"link":                "link/frame multicast overlay",
 		"link/frame":          "overlay",
-		"node":                "attach internal/blind internal/members internal/owed internal/poses internal/published link overlay robots shadow internal/transit",
+		"node":                "attach internal/blind internal/fair internal/members internal/owed internal/poses internal/published link overlay robots shadow internal/transit",
 		"pair":                "link/frame overlay spool standby standby/format",
 		"push":                "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph robots internal/transit",
 		"push/callboardv1":    "attach",

@@ -1,5 +1,7 @@
 package subscribe
 
+import "slices"
+
 // Meter measures what each key's subscriptions cost a session. The session divides its work into
 // laps: one value, condition, sample or notification each. The meter has the clock.
 type Meter interface {
@@ -14,6 +16,32 @@ type Meter interface {
 
 // SetMeter sets who measures the session's work; nil is nobody.
 func (s *Session) SetMeter(m Meter) { s.meter = m }
+
+// ServeSeveralKeys reports whether more than one key that is not skipped may wait for the readings of
+// some sessions. It assumes so if they take part in ticks, or have too many subscriptions to tell quickly.
+func ServeSeveralKeys(sessions []*Session) bool {
+	const maxVisits = 20_000
+	var first *entry
+	visits := 0
+	for _, s := range sessions {
+		if s.ticker != nil {
+			return true
+		}
+		isOfFirstKey := func(e *entry) bool {
+			visits++
+			if first == nil && !s.skips(e) {
+				first = e
+			}
+			return visits < maxVisits && (s.skips(e) || e.key == first.key)
+		}
+		for _, index := range slices.Concat(s.indexes[:]...) {
+			if !index.all(isOfFirstKey) {
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // maxPayers bounds the work of a charge. More subscriptions are represented by that many.
 const maxPayers = 64

@@ -234,3 +234,18 @@ func TestAgeOfALaserThatDiesDuringASkip(t *testing.T) {
 	}
 	expect(t, r, "position2d:0@6 1[a]")
 }
+
+func TestServeSeveralKeys(t *testing.T) {
+	m := newMatcher(t)
+	install(t, m, 1, protocol.Subscription{Condition: "laser.min < 5", Robots: []string{"r0"}}, protocol.Subscription{Condition: "position.x > 1", Robots: []string{"r0"}})
+	install(t, m, 2, protocol.Subscription{Condition: "laser.min < 5", Robots: []string{"r1"}})
+	r0 := newRobot(m, "r0")
+	both := []*Session{r0.Session, newRobot(m, "r1").Session}
+	if ServeSeveralKeys(both[:1]) || !ServeSeveralKeys(both) {
+		t.Errorf("one robot: %t, both: %t; want only both", ServeSeveralKeys(both[:1]), ServeSeveralKeys(both))
+	}
+	r0.Skip([]Key{1})
+	if ServeSeveralKeys(both) {
+		t.Error("a skipped key counts")
+	}
+}

@@ -173,7 +173,7 @@ func (b *blindness) apply(now time.Duration) (idle bool) {
 			}
 		}
 		if e.client != 0 {
-			b.tracker.Identify(uint64(c.id), e.client)
+			blind.IdentifyConnection(b.tracker, uint64(c.id), e.client)
 		}
 	}
 	return b.tracker.Idle()

@@ -10,9 +10,9 @@ import (
 
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
+	"callboard/bridge/internal/fair"
 	"callboard/bridge/metric"
 	"callboard/bridge/overlay"
-	"callboard/bridge/robots"
 	"callboard/subscribe"
 )
 
@@ -33,12 +33,12 @@ type skips struct {
 }
 
 // Skipping takes a change in whether a client's subscriptions are tested. It never waits.
-func (n *Node) Skipping(e robots.SkipEvent) {
+func (n *Node) Skipping(e fair.Event) {
 	n.queue.must(item{ask: func() { n.reportSkip(e) }})
 }
 
 // reportSkip runs in the broker's goroutine.
-func (n *Node) reportSkip(e robots.SkipEvent) {
+func (n *Node) reportSkip(e fair.Event) {
 	handle := overlay.Handle(e.Key)
 	key, known := n.broker.KeyOf(handle)
 	if !known {
@@ -46,11 +46,11 @@ func (n *Node) reportSkip(e robots.SkipEvent) {
 	}
 	client := n.skips.note(handle, e.State, func() SkippedClient { return n.describeClient(key) })
 	switch e.State {
-	case robots.SkipBegun:
+	case fair.Begun:
 		n.take(n.instant(), &overlay.TestsSkipped{Handle: handle, Robots: e.Robots})
 		n.log.Warn("matching is behind, so the costliest client's tests are skipped; give it fewer or cheaper conditions, or fewer robots",
 			"client", client.Client, "for", e.Length, "again", e.Again)
-	case robots.SkipCleared:
+	case fair.Cleared:
 		n.log.Info("matching keeps up with a client that was skipped", "client", client.Client)
 	}
 }
@@ -72,14 +72,14 @@ func (n *Node) describeClient(key overlay.Key) SkippedClient {
 }
 
 // note updates a client, and returns it.
-func (s *skips) note(h overlay.Handle, state robots.SkipState, describe func() SkippedClient) SkippedClient {
+func (s *skips) note(h overlay.Handle, state fair.State, describe func() SkippedClient) SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	client, known := s.clients[h]
 	if !known {
 		client = describe()
 	}
-	client.Ongoing = state == robots.SkipBegun
+	client.Ongoing = state == fair.Begun
 	if client.Ongoing {
 		client.Skips++
 	}
@@ -131,7 +131,7 @@ func (n *Node) identifySkipped(all []blind.Robot) {
 	n.stepping.Lock()
 	defer n.stepping.Unlock()
 	for i := range all {
-		all[i].Identify(func(k subscribe.Key) (string, bool) {
+		blind.IdentifyClients(&all[i], func(k subscribe.Key) (string, bool) {
 			key, known := n.broker.KeyOf(overlay.Handle(k))
 			return key.Client, known
 		})

@@ -12,26 +12,6 @@ import (
 	"callboard/subscribe"
 )
 
-// SkipEvent is a change in whether a client's subscriptions are tested.
-type SkipEvent struct {
-	Key   subscribe.Key
-	State SkipState
-	// The rest is set for SkipBegun.
-	Length time.Duration // after which the client resumes
-	Again  bool          // there was no SkipCleared since its last skip
-	Robots []string      // whose readings are skipped
-}
-
-// SkipState is the kind of a SkipEvent.
-type SkipState int
-
-// The states, in their order.
-const (
-	SkipBegun   SkipState = iota
-	SkipEnded             // the client is tested again
-	SkipCleared           // and matching has kept up since
-)
-
 // fairness runs the policy that skips the costliest client when matching falls behind.
 type fairness struct {
 	owner *Robots
@@ -99,10 +79,10 @@ func (f *fairness) advance() {
 	resumed, cleared := f.policy.Advance(f.now())
 	f.publish()
 	for _, key := range resumed {
-		f.owner.config.Skipping(SkipEvent{Key: key, State: SkipEnded})
+		f.owner.config.Skipping(fair.Event{Key: key, State: fair.Ended})
 	}
 	for _, key := range cleared {
-		f.owner.config.Skipping(SkipEvent{Key: key, State: SkipCleared})
+		f.owner.config.Skipping(fair.Event{Key: key, State: fair.Cleared})
 	}
 }
 
@@ -121,17 +101,18 @@ func (f *fairness) stalled(now, gap time.Duration) {
 	f.policy.Stalled(now, gap)
 }
 
-func (f *fairness) charge(l *lane, w fair.Work) {
+func (f *fairness) charge(l *lane, w fair.Work, isShared bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.sampleRunnable(w.To)
 	audience := fair.Audience{
-		Clients: f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1,
-		Rules:   len(f.owner.rulebook.Load().rules) > 0,
+		Clients:   f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1,
+		Rules:     len(f.owner.rulebook.Load().rules) > 0,
+		Elsewhere: !isShared,
 	}
 	skip, isSkipped := f.policy.Charge(&l.queue, w, audience)
 	if isSkipped {
-		f.owner.config.Skipping(SkipEvent{Key: skip.Key, State: SkipBegun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
+		f.owner.config.Skipping(fair.Event{Key: skip.Key, State: fair.Begun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
 		f.publish()
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/internal/annotate"
 	"callboard/bridge/internal/clipwriter"
+	"callboard/bridge/internal/fair"
 	"callboard/bridge/internal/holds"
 	"callboard/bridge/internal/ledger"
 	"callboard/bridge/internal/members"
@@ -100,7 +101,7 @@ type Config struct {
 	Room func() <-chan struct{}
 	// Skipping takes the decisions to skip a client's tests when matching falls behind. It must not
 	// block or call the Robots. Default: nobody is skipped.
-	Skipping func(SkipEvent)
+	Skipping func(fair.Event)
 	// Deprecated: Burst is never called.
 	Burst func(read func())
 	// Owe durably records whether a robot is owed a stop. A motion that must end

@@ -11,6 +11,8 @@ import (
 const (
 	negligible = 50 * time.Microsecond  // shorter matching is not reported, so that it takes no lock
 	quantum    = 100 * time.Microsecond // short laps are charged together, to the one that completes this much
+
+	lapsPerCheck = 16 // between two looks at the clock while laps are not timed
 )
 
 // stopwatch times the matching of a connection's robots for the fairness policy. It is their
@@ -23,11 +25,15 @@ type stopwatch struct {
 	startedAt   time.Duration
 	lastReading time.Duration // 0: none yet
 
-	isMetering bool
-	reportedAt time.Duration // up to which the policy knows of the work
-	lapAt      time.Duration // when the current lap began
-	lap        time.Duration // the length of the last one
-	earlier    time.Duration // the sum of the uncharged laps before that
+	isShared   bool          // several clients wait for the connection's readings
+	nextReview time.Duration // of that
+
+	isMetering  bool
+	untimedLaps int           // since start
+	reportedAt  time.Duration // up to which the policy knows of the work
+	lapAt       time.Duration // when the current lap began
+	lap         time.Duration // the length of the last one
+	earlier     time.Duration // the sum of the uncharged laps before that
 }
 
 // noteReading takes the arrival of a reading.
@@ -51,11 +57,27 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 		w.startedAt = at.Sub(w.fairness.began)
 		w.reportedAt = w.startedAt
 		w.isMetering = int64(w.startedAt) < max(l.meteredUntil.Load(), w.fairness.meteredUntil.Load())
-	}
-	if w.isMetering {
+		w.untimedLaps = 0
 		r.matching.SetMeter(w)
 	}
+	if w.isMetering {
+		w.reviewSharing()
+	}
 	r.applySkips()
+}
+
+// reviewSharing updates isShared, now and then.
+func (w *stopwatch) reviewSharing() {
+	const interval = 100 * time.Millisecond
+	if w.startedAt < w.nextReview {
+		return
+	}
+	w.nextReview = w.startedAt + interval
+	sessions := make([]*subscribe.Session, len(w.robot.session.robots))
+	for i, r := range w.robot.session.robots {
+		sessions[i] = r.matching
+	}
+	w.isShared = subscribe.ServeSeveralKeys(sessions)
 }
 
 // stop ends what start has begun.
@@ -67,21 +89,40 @@ func (w *stopwatch) stop() {
 	if now := w.fairness.now(); now-w.startedAt >= negligible {
 		w.fairness.observe(w.lane, w.startedAt, now)
 		if w.isMetering {
-			w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: now})
+			w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: now}, w.isShared)
 		}
 	}
-	if w.isMetering {
-		w.robot.matching.SetMeter(nil)
-	}
+	w.robot.matching.SetMeter(nil)
 	w.isMetering = false
 	w.lane = nil
 }
 
 // Start implements subscribe.Meter.
-func (w *stopwatch) Start() { w.lapAt = w.fairness.now() }
+func (w *stopwatch) Start() {
+	if w.isMetering {
+		w.lapAt = w.fairness.now()
+	}
+}
+
+// meterIfLong begins the metering within a reading that has taken long, so that rules need not wait for its end.
+func (w *stopwatch) meterIfLong() {
+	now := w.fairness.now()
+	if now-w.startedAt > fair.Suspicious {
+		w.isMetering = true
+		w.lapAt = now
+		w.reviewSharing()
+	}
+}
 
 // Lap implements subscribe.Meter.
 func (w *stopwatch) Lap() bool {
+	if !w.isMetering {
+		w.untimedLaps++
+		if w.untimedLaps%lapsPerCheck == 0 {
+			w.meterIfLong()
+		}
+		return false
+	}
 	now := w.fairness.now()
 	if w.earlier+w.lap >= quantum { // it was charged, or was a rule's
 		w.earlier = 0
@@ -95,7 +136,7 @@ func (w *stopwatch) Lap() bool {
 
 // Charge implements subscribe.Meter.
 func (w *stopwatch) Charge(payers []subscribe.Key) {
-	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: w.lap, Earlier: w.earlier, Payers: payers})
+	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: w.lap, Earlier: w.earlier, Payers: payers}, w.isShared)
 	w.reportedAt = w.lapAt
 	w.robot.takeSkips()
 	w.Start()

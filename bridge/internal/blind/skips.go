@@ -31,8 +31,8 @@ func IDOf(client string) ClientID {
 	return ClientID(h.Sum64() | 1)
 }
 
-// Identify sets Skips from SkippedKeys. clientOf reports false for a key that has ended.
-func (r *Robot) Identify(clientOf func(subscribe.Key) (string, bool)) {
+// IdentifyClients sets a robot's Skips from SkippedKeys. clientOf reports false for a key that has ended.
+func IdentifyClients(r *Robot, clientOf func(subscribe.Key) (string, bool)) {
 	for key, skipped := range r.SkippedKeys {
 		client, known := clientOf(key)
 		if !known {

@@ -33,7 +33,7 @@ type Tracker struct {
 
 type client struct {
 	id      uint64
-	known   ClientID // see Identify; 0: it is never skipped
+	known   ClientID // see IdentifyConnection; 0: it is never skipped
 	members few.Map[string, *member]
 	queue   []*member // whose state the client may not know, oldest first
 }
@@ -75,8 +75,8 @@ func (t *Tracker) Put(now time.Duration, conn uint64, sub *subscribe.Subscriptio
 	t.joining = append(t.joining, m)
 }
 
-// Identify says which client of Robot.Skips a connection has. Call it after Put, and before Review.
-func (t *Tracker) Identify(conn uint64, id ClientID) {
+// IdentifyConnection says which client of Robot.Skips a connection has. Call it after Put, and before Review.
+func IdentifyConnection(t *Tracker, conn uint64, id ClientID) {
 	if c := t.clients[conn]; c != nil {
 		c.known = id
 	}

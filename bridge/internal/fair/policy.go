@@ -11,14 +11,16 @@ import (
 
 // When matching is measured.
 const (
-	suspicious   = 5 * time.Millisecond // a stretch of matching that starts the metering
-	meteringTime = 2 * time.Second      // for which that lasts
+	Suspicious      = 5 * time.Millisecond // a stretch of matching that starts the metering
+	meteringTime    = 2 * time.Second      // for which that lasts at least
+	longestMetering = 2 * time.Minute
 )
 
 // When a client is skipped.
 const (
-	patience = 50 * time.Millisecond // lateness that a queue may gather
-	cheap    = 10 * time.Millisecond // a client with a lower cost is never skipped: under 1 % of a CPU
+	lateShare = 100                   // one part in so many of the time may be late
+	patience  = 50 * time.Millisecond // lateness that a queue may gather
+	cheap     = 10 * time.Millisecond // a client with a lower cost is never skipped: under 1 % of a CPU
 
 	// StallGap is the pause in a connection's readings after which they may come all at once.
 	StallGap    = 500 * time.Millisecond
@@ -39,6 +41,13 @@ const (
 type Audience struct {
 	Clients bool // other clients that are not skipped
 	Rules   bool
+	// Elsewhere says that none of those clients waits at the work's own queue. They only need a CPU.
+	Elsewhere bool
+}
+
+// atQueue returns who waits at the work's own queue.
+func (a Audience) atQueue() Audience {
+	return Audience{Clients: a.Clients && !a.Elsewhere, Rules: a.Rules}
 }
 
 // tolerance returns the longest stretch of work that is not late.
@@ -137,7 +146,7 @@ func (p *Policy) Charge(q *Queue, w Work, audience Audience) (Skip, bool) {
 	if len(w.Payers) > 0 && !p.isSkipped(w.Payers[0]) { // a session may not know of a skip yet
 		work = w.Earlier + q.believe(w.Lap, w.Payers[0])
 	}
-	isLate := q.charge(w, work, audience.tolerance(), false)
+	isLate := q.charge(w, work, audience.atQueue().tolerance(), false)
 	areCPUsLate := p.cpus.charge(w, work, audience.tolerance(), p.isContended)
 	var key subscribe.Key
 	found := false

@@ -135,16 +135,18 @@ func TestWhoPays(t *testing.T) {
 		clients  []client
 		want     []subscribe.Key
 	}{
-		"70 % of the CPUs fit":         {100, Audience{Clients: true}, []client{modest, {2, 14, 100 * us}}, nil},
-		"10 ms on one robot fit":       {1, Audience{Clients: true}, []client{modest, {2, 100, 100 * us}}, nil},
-		"60 ms fit beside a rule":      {1, Audience{Rules: true}, []client{{2, 60, ms}}, nil},
-		"60 ms delay another client":   {1, Audience{Clients: true}, []client{modest, {2, 60, ms}}, []subscribe.Key{2}},
-		"one long lap":                 {1, Audience{Clients: true}, []client{modest, {2, 1, 60 * ms}}, []subscribe.Key{2}},
-		"more than the CPUs":           {100, Audience{Clients: true}, []client{modest, {2, 25, 100 * us}}, []subscribe.Key{2}},
-		"alone, but behind":            {100, Audience{}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
-		"only the costlier of two":     {100, Audience{Clients: true}, []client{{2, 20, 100 * us}, {3, 8, 100 * us}}, []subscribe.Key{2}},
-		"both, if either is too much":  {100, Audience{Clients: true}, []client{modest, {2, 30, 100 * us}, {3, 25, 100 * us}}, []subscribe.Key{2, 3}},
-		"a second on a single reading": {1, Audience{Rules: true}, []client{{2, 1000, ms}}, []subscribe.Key{2}},
+		"70 % of the CPUs fit":            {100, Audience{Clients: true}, []client{modest, {2, 14, 100 * us}}, nil},
+		"10 ms on one robot fit":          {1, Audience{Clients: true}, []client{modest, {2, 100, 100 * us}}, nil},
+		"60 ms fit beside a rule":         {1, Audience{Rules: true}, []client{{2, 60, ms}}, nil},
+		"60 ms delay another client":      {1, Audience{Clients: true}, []client{modest, {2, 60, ms}}, []subscribe.Key{2}},
+		"60 ms fit on a robot of its own": {1, Audience{Clients: true, Elsewhere: true}, []client{{2, 60, ms}}, nil},
+		"but others need a CPU":           {100, Audience{Clients: true, Elsewhere: true}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
+		"one long lap":                    {1, Audience{Clients: true}, []client{modest, {2, 1, 60 * ms}}, []subscribe.Key{2}},
+		"more than the CPUs":              {100, Audience{Clients: true}, []client{modest, {2, 25, 100 * us}}, []subscribe.Key{2}},
+		"alone, but behind":               {100, Audience{}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
+		"only the costlier of two":        {100, Audience{Clients: true}, []client{{2, 20, 100 * us}, {3, 8, 100 * us}}, []subscribe.Key{2}},
+		"both, if either is too much":     {100, Audience{Clients: true}, []client{modest, {2, 30, 100 * us}, {3, 25, 100 * us}}, []subscribe.Key{2, 3}},
+		"a second on a single reading":    {1, Audience{Rules: true}, []client{{2, 1000, ms}}, []subscribe.Key{2}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -284,5 +286,14 @@ func TestMeteringStartsWithALongStretch(t *testing.T) {
 	p.Observe(&q, time.Second, time.Second+8*ms)
 	if q.MeteredUntil() < 2*time.Second || p.MeteredUntil() != 0 {
 		t.Errorf("metered until %v at the queue, %v everywhere; want only the first", q.MeteredUntil(), p.MeteredUntil())
+	}
+}
+
+func TestMeteringLastsUntilTheNextRareReading(t *testing.T) {
+	p := New(2)
+	var q Queue
+	p.Observe(&q, 0, 300*ms)
+	if next := 10 * time.Second; q.MeteredUntil() <= next {
+		t.Errorf("metered until %v; want beyond the next reading at %v", q.MeteredUntil(), next)
 	}
 }

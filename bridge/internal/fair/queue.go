@@ -59,10 +59,16 @@ func (s *stretch) extend(from, to, work time.Duration, servers int, contended bo
 // observe takes a span of matching, and starts the metering if readings may be waiting.
 func (q *Queue) observe(from, to time.Duration, contended bool) {
 	q.span.extend(from, to, to-from, q.servers, contended)
-	if q.span.length > suspicious {
-		q.span.length = min(q.span.length, 2*suspicious) // a long overload must not prolong the metering
-		q.meteredUntil = max(q.meteredUntil, to+meteringTime)
+	if q.span.length > Suspicious {
+		q.span.length = min(q.span.length, 2*Suspicious) // a long overload must not prolong the metering
+		q.meteredUntil = max(q.meteredUntil, to+meteringAfter(to-from))
 	}
+}
+
+// meteringAfter returns how long to meter after a span of matching. That must reach the next reading
+// of a slow device, if such spans can take more than the share of the time that may be late.
+func meteringAfter(span time.Duration) time.Duration {
+	return min(max(meteringTime, lateShare*span), longestMetering)
 }
 
 // believe returns how much of a lap to count. A stall of the process or its thread looks like an
@@ -109,7 +115,6 @@ func (q *Queue) age(now time.Duration) {
 
 // charge takes a busy time and the work in it that is believed. It reports whether that was late.
 func (q *Queue) charge(w Work, work, tolerance time.Duration, contended bool) (late bool) {
-	const lateShare = 100 // one part in so many of the time may be late
 	q.work.extend(w.From, w.To, work, q.servers, contended)
 	added := work / time.Duration(max(q.servers, 1))
 	if q.work.length <= added {
