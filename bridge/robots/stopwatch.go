@@ -34,6 +34,7 @@ type stopwatch struct {
 	lapAt       time.Duration // when the current lap began
 	lap         time.Duration // the length of the last one
 	earlier     time.Duration // the sum of the uncharged laps before that
+	cpu         cpuTime       // runs while isMetering
 }
 
 // noteReading takes the arrival of a reading.
@@ -61,6 +62,7 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 		r.matching.SetMeter(w)
 	}
 	if w.isMetering {
+		w.cpu.start()
 		w.reviewSharing()
 	}
 	r.applySkips()
@@ -93,6 +95,7 @@ func (w *stopwatch) stop() {
 		}
 	}
 	w.robot.matching.SetMeter(nil)
+	w.cpu.stop()
 	w.isMetering = false
 	w.lane = nil
 }
@@ -110,6 +113,7 @@ func (w *stopwatch) meterIfLong() {
 	if now-w.startedAt > fair.Suspicious {
 		w.isMetering = true
 		w.lapAt = now
+		w.cpu.start()
 		w.reviewSharing()
 	}
 }
@@ -136,7 +140,8 @@ func (w *stopwatch) Lap() bool {
 
 // Charge implements subscribe.Meter.
 func (w *stopwatch) Charge(payers []subscribe.Key) {
-	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: w.lap, Earlier: w.earlier, Payers: payers}, w.isShared)
+	lap, earlier := w.cpu.limit(w.lap, w.earlier)
+	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: lap, Earlier: earlier, Payers: payers}, w.isShared)
 	w.reportedAt = w.lapAt
 	w.robot.takeSkips()
 	w.Start()

@@ -20,6 +20,7 @@ func TestMeteringBeginsWithinALongReading(t *testing.T) {
 		for range 100 {
 			w.Lap()
 		}
+		w.cpu.stop()
 		if w.isMetering != test.want {
 			t.Errorf("in a %s reading, isMetering is %t", test.name, w.isMetering)
 		}

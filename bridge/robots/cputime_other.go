@@ -1,0 +1,7 @@
+//go:build !linux && !darwin
+
+package robots
+
+import "time"
+
+func threadTime() (time.Duration, bool) { return 0, false }

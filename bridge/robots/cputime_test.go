@@ -1,0 +1,26 @@
+package robots
+
+import (
+	"testing"
+	"time"
+)
+
+func TestALapWithoutTheCPUCostsNothing(t *testing.T) {
+	if _, known := threadTime(); !known {
+		t.Skip("this system does not report the CPU time of a thread")
+	}
+	var cpu cpuTime
+	cpu.start()
+	defer cpu.stop()
+	if lap, earlier := cpu.limit(time.Hour, time.Minute); lap+earlier > time.Second {
+		t.Errorf("laps in which the thread has hardly run cost %v and %v", lap, earlier)
+	}
+	const work = 20 * time.Millisecond
+	begun, _ := threadTime()
+	for now := begun; now-begun < work; {
+		now, _ = threadTime()
+	}
+	if lap, _ := cpu.limit(work, 0); lap != work {
+		t.Errorf("%v of work cost %v", work, lap)
+	}
+}
