@@ -93,7 +93,7 @@ func TestTheCostliestClientIsSkipped(t *testing.T) {
 				}
 				return gap && overflow && ended
 			})
-			awaitBlind(t, greedy, "wall", "[r0] the evaluation failed: the client's tests are skipped")
+			awaitBlind(t, greedy, "wall", "[r0] the evaluation failed: matching fell behind, so this client is skipped")
 			listed := apiList[node.Broker](t, brokers[0].URL(), "brokers")[0].Skipped
 			if len(listed) != 1 || listed[0].Client != "greedy" {
 				t.Errorf("the broker lists %+v as skipped", listed)
