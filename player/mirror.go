@@ -100,10 +100,9 @@ func driversMayMirror(d, ranger *Device) bool {
 	switch d.Driver {
 	case "rangertolaser", "rangertosonar", "passthrough", "readlog", "": // the last three hide the real driver
 		return true
-	case stageDriver:
-		if ranger.Driver == stageDriver {
-			return true
-		}
+	}
+	if ranger.Driver == stageDriver { // beside it, a driver of any name is a converter
+		return true
 	}
 	return ranger.Driver == "lasertoranger" || ranger.Driver == "sonartoranger" || ranger.Driver == "passthrough"
 }
