@@ -214,7 +214,7 @@ func (b *Bridge) newPush(broker attach.Broker) error {
 	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: b.extra, Actions: b.config.Actions, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		RequirePongs: c.Broker.RequirePongs, Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 	}

@@ -47,7 +47,7 @@ var rooms = map[string][]string{
 // tests (…test) may import all of their room.
 var siblings = map[string]map[string]string{
 	"bridge": {
-		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview internal/members link node overlay pair push robots segment shadow spool standby stream virtual witness",
+		".":                   "adhoc attach beacon config fleet gateway internal/certdates internal/clipview internal/members why link node overlay pair push robots segment shadow spool standby stream virtual witness",
 		"adhoc":               "overlay",
 		"clip":                "config",
 		"clip/folder":         "clip",
@@ -57,19 +57,20 @@ var siblings = map[string]map[string]string{
 		"gateway":             "attach config",
 		"link":                "link/frame multicast overlay",
 		"link/frame":          "overlay",
-		"node":                "attach internal/blind internal/fair internal/members internal/owed internal/poses internal/published link overlay robots shadow internal/transit",
+		"node":                "attach internal/blind internal/fair internal/members internal/owed internal/poses internal/published link overlay robots shadow internal/transit why",
 		"pair":                "link/frame overlay spool standby standby/format",
 		"push":                "attach push/callboardv1 push/foxglove push/rosbridge push/rosgraph robots internal/transit",
 		"push/callboardv1":    "attach",
 		"push/foxglove":       "attach push/ros push/rosgraph",
 		"push/rosbridge":      "attach push/ros push/rosgraph",
 		"push/rosgraph":       "attach internal/guide push/ros robots",
-		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/fair internal/guide internal/layout internal/ledger internal/members internal/motion internal/owed internal/pilot internal/poses internal/published internal/redial overlay shadow",
+		"robots":              "clip config internal/annotate internal/blind internal/clipwriter internal/fair internal/guide internal/layout internal/ledger internal/members internal/motion internal/owed internal/pilot internal/poses internal/published internal/redial overlay shadow why",
 		"internal/clipwriter": "clip clip/folder config",
 		"internal/guide":      "internal/motion",
 		"internal/layout":     "internal/guide",
 		"internal/ledger":     "internal/layout internal/owed",
-		"internal/pilot":      "config internal/guide internal/layout internal/ledger internal/motion internal/transit",
+		"internal/pilot":      "config internal/guide internal/layout internal/ledger internal/motion internal/transit why",
+		"why":                 "internal/motion",
 		"internal/poses":      "internal/members link/frame",
 		"record":              "config internal/annotate internal/redial",
 		"internal/annotate":   "config internal/guide",
@@ -158,7 +159,7 @@ var shared = map[string]string{
 }
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
+var pure = []string{"player/problem", "player/problem/lexer", "bridge/adhoc", "bridge/clip", "bridge/few", "bridge/internal/blind", "bridge/internal/fair", "bridge/internal/layout", "bridge/internal/motion", "bridge/multicast", "bridge/overlay", "bridge/standby", "bridge/why", "subscribe", "sim", "player", "player/xdr", "player/input", "player/iface", "bridge/push/ros"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

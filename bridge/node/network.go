@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/attach"
 	"callboard/bridge/internal/blind"
 	"callboard/bridge/overlay"
+	"callboard/bridge/why"
 	"callboard/subscribe/protocol"
 )
 
@@ -34,6 +35,7 @@ type question struct {
 	Queues  []string  `json:"queues,omitempty"` // likewise
 	Token   string    `json:"token,omitempty"`
 
+	Why        *why.Question    `json:"why,omitempty"`
 	Orders     *orderNews       `json:"orders,omitempty"`
 	Publishing *publishQuestion `json:"publishing,omitempty"`
 	Members    *membersQuestion `json:"members,omitempty"`
@@ -159,6 +161,9 @@ func (n *Node) answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	if q.Clock != "" {
 		return json.Marshal(clockAnswer{Nonce: q.Clock, Clock: n.clockID(), Time: n.clockAt(time.Now())})
+	}
+	if q.Why != nil {
+		return n.answerWhy(ctx, q)
 	}
 	if q.Orders != nil {
 		return n.answerOrders(q.Orders)

@@ -67,6 +67,11 @@ func (s *Server) handler() http.Handler {
 			return s.config.LookBack(ctx, body, ctx.Value(grantKey{}).(attach.Grant))
 		}))))
 	}
+	if s.config.Why != nil {
+		mux.Handle("POST /api/why", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
+			return s.config.Why(ctx, body, ctx.Value(grantKey{}).(attach.Grant))
+		}))))
+	}
 	api("worlds/{name}", http.HandlerFunc(s.world))
 	api("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, protocol.NotFound, "no such path: "+r.URL.Path)
@@ -118,7 +123,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, do func(context.
 	var problem *protocol.Problem
 	switch {
 	case errors.As(err, &problem):
-		refuse(w, http.StatusBadRequest, problem.Code, problem.Message)
+		answerJSON(w, http.StatusBadRequest, protocol.AppendJSON(nil, &protocol.ErrorInfo{Code: problem.Code, Message: problem.Message, Position: problem.Position}))
 	case err != nil:
 		refuse(w, http.StatusConflict, protocol.Conflict, err.Error())
 	case result == nil:

@@ -67,6 +67,8 @@ type Config struct {
 	// LookBack answers POST /api/lookback as one of Actions does, but for all who may
 	// subscribe; nil: nothing does.
 	LookBack func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
+	// Why answers POST /api/why in the same way; nil: nothing does.
+	Why func(ctx context.Context, body []byte, grant attach.Grant) (any, error)
 	// Clips are served at /api/clips and /clips/; nil: there are none.
 	Clips Clips
 	// Extra adds objects at /api/NAME, for those who may see all robots: what to

@@ -182,6 +182,7 @@ type Robots struct {
 
 	supplyChanges atomic.Uint64
 	fairness      *fairness
+	explaining    chan struct{} // holds one while Why works or rests
 
 	rulebook atomic.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
@@ -212,6 +213,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	r.fairness = newFairness(r)
+	r.explaining = make(chan struct{}, 1)
 	r.ledger = ledger.New(ledger.Config{Stops: c.Stops, Holds: c.Holds, Owe: c.Owe, Owed: c.Owed, Logger: c.Logger})
 	r.comparing.hub = poses.New(poses.Config{Stage: c.Proximity, Standby: c.Shadow, Deliver: r.deliver, Room: c.Room, Logger: c.Logger})
 	if !c.Shadow {

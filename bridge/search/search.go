@@ -252,3 +252,11 @@ func errReading(f *run.File, err error) error {
 	}
 	return fmt.Errorf("reading %s: %w", f.Name(), err)
 }
+
+// Robot returns a robot as Run has left it, or nil if Run has not met it.
+func (s *Search) Robot(name string) *query.Robot {
+	if r := s.robots[name]; r != nil {
+		return r.Robot
+	}
+	return nil
+}

@@ -68,7 +68,7 @@ func (c command) fullName() string { return strings.TrimPrefix(c.parent+" "+c.na
 func (p *program) commands() []command {
 	return []command{
 		p.demo(), p.serve(), p.initCommand(), p.sim(), p.worldsCommand(), p.runCommand(), p.replay(), p.view(),
-		p.watch(), p.send(), p.publish(), p.status(), p.top(), p.standby(), p.fleet(),
+		p.watch(), p.send(), p.publish(), p.status(), p.why(), p.top(), p.standby(), p.fleet(),
 		p.record(), p.query(),
 		p.request(), p.work(), p.relay(),
 		p.check(), p.bench(), p.help(), p.completion(), p.versionCommand(),

@@ -139,6 +139,8 @@ func (q *querier) tell(r *search.Result) {
 		note("the condition was never evaluated; it needs %s of %s; %s", strings.Join(q.reads(), ", "), q.robotsAsked(), q.there())
 	} else if patterns := q.devices; r.Notifications == 0 && !q.anyDevice(patterns) {
 		note("--device %s matches no device; %s", strings.Join(patterns, ", "), q.there())
+	} else if r.Notifications == 0 && q.out.kind == printLines {
+		note("no match in %s; callboard why --file shows the terms at a moment", plural(int(tested), "reading"))
 	}
 }
 

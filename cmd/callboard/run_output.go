@@ -54,6 +54,12 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 	if r.Recording != "" {
 		r.View = fmt.Sprintf("%s view %s --at %s", program, shellPath(r.Recording), r.Moment())
 	}
+	if r.Recording != "" && r.Robot != "" {
+		r.Why = fmt.Sprintf("%s why %s --file %s --at @%s", program, shellWord(r.Robot), shellPath(r.Recording), r.Moment())
+		for _, file := range textsOf(c, "config") {
+			r.Why += shellFlag("config", file)
+		}
+	}
 }
 
 var shellSafe = regexp.MustCompile(`^[\w./][\w./:,=+@-]*$`)

@@ -48,7 +48,7 @@ func TestScripts(t *testing.T) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"serve": startServing, "down": stopServing, "absent": absent,
 			"ended": waitEnded, "endless": writeEndless, "address": takeAddress, "certificate": certificate, "sequences": sequences,
-			"plan": waitPlan,
+			"plan": waitPlan, "until": repeatUntil,
 		},
 	})
 }
@@ -112,7 +112,8 @@ func startServing(ts *testscript.TestScript, neg bool, args []string) {
 				ts.Setenv(name+"_ADDRESS", host)
 			}
 			if rest, ok := strings.CutPrefix(line, "player://"); ok {
-				address, _, _ := strings.Cut(rest, " ")
+				address, robot, _ := strings.Cut(rest, " ")
+				ts.Setenv(name+"_"+robot, address)
 				ts.Setenv(name+"_PLAYER", address)
 			}
 		case <-time.After(limit):

@@ -5,16 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"callboard/bridge"
 	callboard "callboard/clients/go"
-	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
 )
@@ -69,46 +65,14 @@ active side fails. Configure this with [standby]; see docs/high-availability.md.
 
 // sideCall asks one side something over HTTP.
 func sideCall(ctx context.Context, config callboard.Config, broker, method, path string) ([]byte, error) {
-	address, err := callboard.BrokerURL(broker)
-	if err != nil {
-		return nil, err
-	}
-	u, err := url.Parse(address)
-	if err != nil {
-		return nil, err
-	}
-	u.Scheme = strings.Replace(u.Scheme, "ws", "http", 1)
-	u.Path, u.RawQuery = "/api/standby"+path, ""
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, u.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-	if config.Token != "" {
-		request.Header.Set("Authorization", "Bearer "+config.Token)
-	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: config.TLS, DisableKeepAlives: true}}
-	answer, err := client.Do(request)
-	if err != nil {
-		return nil, fmt.Errorf("broker %s: %w", broker, errors.Unwrap(err))
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
-	if err != nil {
-		return nil, fmt.Errorf("broker %s: %w", broker, err)
-	}
-	if answer.StatusCode == http.StatusOK {
-		return text, nil
-	}
-	var refused protocol.ErrorInfo
-	if answer.StatusCode == http.StatusNotFound || answer.StatusCode == http.StatusMethodNotAllowed {
+	text, err := callAPI(ctx, config, broker, method, "standby"+path, nil)
+	if errors.Is(err, errNoRoute) {
 		return nil, fmt.Errorf("broker %s is not part of a pair; expected one with [standby]", broker)
 	}
-	if json.Unmarshal(text, &refused) != nil || refused.Message == "" {
-		refused.Message = answer.Status
+	if refused, ok := errors.AsType[*callboard.Error](err); ok {
+		return nil, fmt.Errorf("broker %s: %s", broker, refused.Message)
 	}
-	return nil, fmt.Errorf("broker %s: %s", broker, refused.Message)
+	return text, err
 }
 
 func standing(ctx context.Context, config callboard.Config, broker string) (s bridge.Standing, err error) {

@@ -189,6 +189,7 @@ type watcher struct {
 	printed      int
 	blind        []callboard.BlindCause
 	failure      error // why printing ended
+	hasMatched   atomic.Bool
 
 	session *sessionfile.File // nil without --resume
 	resumed bool              // the file had a subscription
@@ -328,11 +329,19 @@ func (w *watcher) attached(ctx context.Context, client *callboard.Client) error 
 			return err
 		}
 	}
-	select {
-	case <-ctx.Done():
-		return nil
-	case <-client.Done():
-		return client.Err()
+	var silence <-chan time.Time
+	if w.p.terminal(w.p.stdout) && w.p.terminal(w.p.stderr) && w.exec == nil && !w.resumed {
+		silence = time.After(explainAfter)
+	}
+	for {
+		select {
+		case <-silence:
+			w.explainSilence(ctx, client)
+		case <-ctx.Done():
+			return nil
+		case <-client.Done():
+			return client.Err()
+		}
 	}
 }
 
@@ -349,6 +358,7 @@ func matchingNow(s callboard.Subscribed) string {
 
 // print reports whether it has written a notification to stdout.
 func (w *watcher) print(n *callboard.Notification, end context.CancelCauseFunc) bool {
+	w.noteMatch(n)
 	if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
 		return false
 	}

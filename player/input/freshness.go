@@ -198,6 +198,14 @@ func (r *Record) Expiry(in *Input, need Need) Expiry {
 	return expiry
 }
 
+// Age returns the time in s since an input's latest reading. A live robot's counts on during a pause.
+func (r *Record) Age(in *Input) float64 {
+	if r.Live {
+		return max(0, r.now.arrival-in.arrival.arrived)
+	}
+	return max(0, r.now.running-in.running.arrived)
+}
+
 // leftBehind reports whether a simulator's other readings show that an input has expired.
 func (r *Record) leftBehind(in *Input, need Need) bool {
 	age := r.clock - in.stamp

@@ -72,6 +72,7 @@ type Machine struct {
 	restriction
 	holding
 	repetition
+	diary     diary
 	preempted []string // senders whose leased goals were replaced, oldest first
 
 	connected, inherited, ending bool

@@ -248,6 +248,9 @@ func (m *Machine) start(now time.Time, c *Command) {
 	if c.Kind == Other {
 		return
 	}
+	if limitable(c.Device) {
+		m.diary.noteStart(now, c)
+	}
 	m.answerHeld(nil)
 	m.reject(ErrReplaced, func(o *Command) bool {
 		rivals := o.Device == c.Device || c.Scope == Robot || m.drives(o.Device) && m.drives(c.Device)
@@ -280,6 +283,7 @@ func (m *Machine) replace(now time.Time, a player.Addr, c *Command) *device {
 	before := *d
 	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided, certain: true}
 	m.noteReplacement(now, d, before)
+	m.noteEnding(now, before)
 	if limitable(a) {
 		m.last = a
 	}

@@ -74,6 +74,7 @@ func (w *world) judge(robot int) {
 	}
 	w.checkEvidence(robot)
 	w.checkWork(robot)
+	w.checkReason(robot)
 	w.checkSubscriber(robot)
 }
 

@@ -85,10 +85,10 @@ var (
 )
 
 var kinds = []kind{
-	{name: "Sensors", faults: sensorFaults, marks: []string{"blind subscriber", "same coverage", "clip"}},
+	{name: "Sensors", faults: sensorFaults, marks: []string{"blind subscriber", "same coverage", "clip", "why limit", "why blind"}},
 	{name: "Clocks", faults: []faultKind{stepClock, stepClock, freezeClock, lagScans, dropScans, throttle}, marks: []string{"same coverage"}},
 	{name: "Reconnects", faults: []faultKind{disconnect, disconnect, freezeScans, lagScans, lagOdometry, loseScanner, stepClock}, marks: []string{"remedy"}},
-	{name: "Orders", faults: slices.Concat(orders, orders, brokerFaults, linkFaults), marks: []string{"held", "latched"}},
+	{name: "Orders", faults: slices.Concat(orders, orders, brokerFaults, linkFaults), marks: []string{"held", "latched", "why hold", "why latch"}},
 	{name: "Buttons", faults: []faultKind{press, press, stepClock, stepClock, freezeClock, reload}, marks: []string{"latched"}},
 	{name: "Pauses", simulated: true, faults: []faultKind{pause, pause, newWorld, freezeScans, stall}, marks: []string{"paused", "resumed"}},
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},

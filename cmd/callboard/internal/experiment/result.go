@@ -51,9 +51,10 @@ type Result struct {
 
 	Warnings []string `json:"warnings,omitempty"`
 
-	// Repeat and View are command lines, which the caller fills in.
+	// Repeat, View and Why are command lines, which the caller fills in.
 	Repeat string `json:"repeat,omitempty"`
 	View   string `json:"view,omitempty"`
+	Why    string `json:"why,omitempty"`
 
 	Took time.Duration `json:"-"` // wall time
 
@@ -123,6 +124,9 @@ func (r *Result) Details() (lines []string) {
 	}
 	if r.View != "" {
 		lines = append(lines, "view:   "+r.View)
+	}
+	if r.Why != "" {
+		lines = append(lines, "why:    "+r.Why)
 	}
 	return lines
 }

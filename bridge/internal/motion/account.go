@@ -1,0 +1,91 @@
+package motion
+
+import (
+	"time"
+
+	"callboard/bridge/internal/sender"
+)
+
+// rivalTime is how long a sender counts as a rival after another has replaced its command.
+const rivalTime = 2 * time.Second
+
+// Account describes the latest command that has moved or stopped the robot's wheels.
+// No decision depends on it.
+type Account struct {
+	Kind   Kind // Velocity, Goal or Stop; Other: there has been none
+	From   sender.Sender
+	Since  time.Time      // from when that sender has sent commands of this kind
+	Asked  Twist          // of a Velocity
+	Ended  Ending         // of a Velocity or Goal
+	Rival  *sender.Sender // another sender, whose command it has replaced
+	Limits []Limit        // in force
+
+	// These describe a motion that has not ended.
+	Sent      Twist
+	LimitedBy []string
+	PausedBy  []string
+	IsInDoubt bool // the robot may have lost it with a connection
+}
+
+// Ending is the end of a motion without a command.
+type Ending struct {
+	At     time.Time // zero: it has not ended
+	Reason Reason    // "": its guide has reached the goal
+	Rules  []string  // whose limits were in force then
+}
+
+// diary is what an Account needs of the past.
+type diary struct {
+	latest  *Command
+	asked   Twist
+	since   time.Time
+	ended   Ending
+	rival   *sender.Sender
+	rivalAt time.Time
+}
+
+// noteStart takes a command that is being sent, before any limit reduces it.
+func (d *diary) noteStart(now time.Time, c *Command) {
+	before := d.latest
+	isRunning := before != nil && d.ended.At.IsZero()
+	if isRunning && before.From.ID != c.From.ID && (before.moves() || now.Sub(d.since) < rivalTime) {
+		d.rival = &before.From
+		d.rivalAt = now
+	}
+	if !isRunning || before.From.ID != c.From.ID || before.Kind != c.Kind {
+		d.since = now
+	}
+	d.latest = c
+	d.asked = c.Twist
+	d.ended = Ending{}
+}
+
+// noteEnding takes the end of a device's motion.
+func (m *Machine) noteEnding(now time.Time, before device) {
+	if before.motion != nil && before.motion == m.diary.latest {
+		m.diary.ended = Ending{At: now, Reason: before.due, Rules: rulesOf(m.limits)}
+	}
+}
+
+// Account returns what explains the robot's motion or rest.
+func (m *Machine) Account(now time.Time) Account {
+	if goal, rules := m.Paused(); rules != nil {
+		return Account{Kind: Goal, From: goal.From, PausedBy: rules, Limits: m.limits}
+	}
+	c := m.diary.latest
+	if c == nil {
+		return Account{Limits: m.limits}
+	}
+	account := Account{Kind: c.Kind, From: c.From, Since: m.diary.since, Asked: m.diary.asked, Ended: m.diary.ended, Limits: m.limits}
+	if now.Sub(m.diary.rivalAt) < rivalTime {
+		account.Rival = m.diary.rival
+	}
+	for _, d := range m.devices {
+		if d.motion == c {
+			account.Sent = c.Twist
+			account.LimitedBy = c.limitedBy
+			account.IsInDoubt = !d.certain
+		}
+	}
+	return account
+}

@@ -1,0 +1,60 @@
+package node
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"callboard/bridge/attach"
+	"callboard/bridge/why"
+	"callboard/subscribe/protocol"
+)
+
+// whyAnswer is what another broker answers to a why.Question. A refusal keeps its position this way.
+type whyAnswer struct {
+	Answer  *why.Answer       `json:"answer,omitempty"`
+	Refusal *protocol.Problem `json:"refusal,omitempty"`
+}
+
+// Why answers a question about a robot of any broker.
+func (n *Node) Why(ctx context.Context, q why.Question, grant attach.Grant) (why.Answer, error) {
+	if !grant.Allows(q.Robot) {
+		return why.Answer{}, &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow robot %q", q.Robot)}
+	}
+	ctx, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	if !n.networked() || n.reads(q.Robot) {
+		return n.robots.Why(ctx, q, grant.Robots)
+	}
+	// A broker that does not know Why takes the question for one about an unknown list.
+	body, err := n.askBroker(ctx, "", q.Robot, question{Why: &q, List: "why", Robots: grant.Robots, Token: grant.Token})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return why.Answer{}, &protocol.Problem{Code: protocol.Unavailable, Message: fmt.Sprintf("the broker that reads %s did not answer within %v", q.Robot, listTime)}
+	}
+	if p, ok := errors.AsType[*protocol.Problem](err); ok && p.Code == protocol.BadMessage {
+		return why.Answer{}, &protocol.Problem{Code: protocol.Conflict, Message: fmt.Sprintf("the broker that reads %s is too old for why; upgrade it", q.Robot)}
+	}
+	if err != nil {
+		return why.Answer{}, err
+	}
+	var reply whyAnswer
+	if err := json.Unmarshal(body, &reply); err != nil || reply.Answer == nil && reply.Refusal == nil {
+		return why.Answer{}, fmt.Errorf("the answer of the broker that reads %s is not an explanation", q.Robot)
+	}
+	if reply.Refusal != nil {
+		return why.Answer{}, reply.Refusal
+	}
+	return *reply.Answer, nil
+}
+
+func (n *Node) answerWhy(ctx context.Context, q question) ([]byte, error) {
+	answer, err := n.robots.Why(ctx, *q.Why, q.Robots)
+	if refusal, ok := errors.AsType[*protocol.Problem](err); ok {
+		return json.Marshal(whyAnswer{Refusal: refusal})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(whyAnswer{Answer: &answer})
+}

@@ -1,0 +1,172 @@
+package robots
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"callboard/bridge/config"
+	"callboard/bridge/internal/pilot"
+	"callboard/bridge/why"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/query"
+)
+
+// An explanation keeps a robot's readings waiting, so explanations take turns, and rest after their work.
+const (
+	explainTime = 50 * time.Millisecond // after which no further term of a condition is evaluated
+	explainRest = 20                    // times as long as the work has taken
+)
+
+// Why answers a question about one of the robots. allowed has the patterns of the asker's token; nil is all.
+func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why.Answer, error) {
+	one := r.find(q.Robot)
+	if one == nil {
+		return why.Answer{}, noRobot(q.Robot)
+	}
+	select {
+	case r.explaining <- struct{}{}:
+	case <-ctx.Done():
+		return why.Answer{}, fail(protocol.Overloaded, "the broker is busy with other explanations")
+	}
+	e := &explanation{owner: r, robot: one, allowed: allowed, book: r.rulebook.Load(), facts: one.facts()}
+	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
+	if q.Condition == "" {
+		return e.motion()
+	}
+	if slices.ContainsFunc(e.book.rules, func(rule config.Rule) bool { return rule.Name == q.Condition }) {
+		return e.rule(q.Condition)
+	}
+	return e.condition(q)
+}
+
+// facts gathers what is known of the robot's motion.
+func (r *robot) facts() why.Facts {
+	listed := r.describe(1)
+	facts := why.Facts{Robot: r.name, WorldPaused: listed.Paused}
+	if listed.State != protocol.RobotUp {
+		facts.Absence = cmp.Or(listed.Error, "it is not connected")
+	}
+	for _, s := range listed.Rules {
+		facts.Rules = append(facts.Rules, why.Rule{Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since})
+	}
+	if r.session.client != nil && !r.session.owner.config.Recorded {
+		pilot.AddFacts(r.pilot, &facts)
+	} else {
+		facts.Limits = r.guard.wouldLimit(listed.Rules)
+	}
+	r.session.testing.Lock()
+	defer r.session.testing.Unlock()
+	if base, ok := r.matching.BaseReading(); ok {
+		facts.Base = &base
+	}
+	return facts
+}
+
+// wouldLimit returns the limits that apply, even if they are passive.
+func (g *guard) wouldLimit(states []RuleState) (limits []query.Limit) {
+	for _, s := range states {
+		if s.Limit != nil && (s.Limiting || s.Exceeded) {
+			limits = append(limits, query.Limit(Hold{Rule: s.Name, Limit: *s.Limit, Blind: s.Cause}.motionLimit()))
+		}
+	}
+	return limits
+}
+
+// explanation is the work on one question.
+type explanation struct {
+	owner   *Robots
+	robot   *robot
+	allowed []string
+	book    *rulebook
+	facts   why.Facts
+	worked  time.Duration // with the testing lock
+}
+
+func (e *explanation) motion() (why.Answer, error) {
+	answer := why.ExplainMotion(e.facts)
+	for _, name := range answer.Rules() {
+		terms, withheld, err := e.ruleTerms(name)
+		if err != nil {
+			return why.Answer{}, err
+		}
+		answer.Terms = append(answer.Terms, why.TermsOf(name, terms)...)
+		answer.Reasons = append(answer.Reasons, withheld...)
+	}
+	return answer, nil
+}
+
+func (e *explanation) rule(name string) (why.Answer, error) {
+	i := slices.IndexFunc(e.facts.Rules, func(r why.Rule) bool { return r.Name == name })
+	if i < 0 {
+		return why.Answer{}, fail(protocol.NotFound, "rule %q does not select %s", name, e.robot.name)
+	}
+	terms, withheld, err := e.ruleTerms(name)
+	if err != nil {
+		return why.Answer{}, err
+	}
+	state := e.facts.Rules[i]
+	state.For = e.book.rules[e.indexOf(name)].For
+	answer := why.ExplainRule(e.robot.name, state, terms)
+	answer.Reasons = append(answer.Reasons, withheld...)
+	return answer, nil
+}
+
+func (e *explanation) indexOf(rule string) int {
+	return slices.IndexFunc(e.book.rules, func(r config.Rule) bool { return r.Name == rule })
+}
+
+// ruleTerms explains a rule's condition, unless that may reveal what the token does not allow.
+// A latch may name a rule that no longer exists, and so has no terms.
+func (e *explanation) ruleTerms(name string) (terms subscribe.Explanation, withheld []why.Reason, err error) {
+	i := e.indexOf(name)
+	if i < 0 {
+		return terms, nil, nil
+	}
+	sub := e.book.compiled.Subscriptions()[i]
+	if !e.allowsAll() && (sub.OnTicks() || len(sub.InputTopics()) > 0) {
+		message := fmt.Sprintf("rule %q reads topics or other robots, so its terms need a token for all robots", name)
+		return terms, []why.Reason{{Code: why.Withheld, Message: message}}, nil
+	}
+	x, problem := e.owner.config.RuleMatcher.NewExplainer(sub)
+	if problem != nil {
+		return terms, nil, problem
+	}
+	e.betweenReadings(func(isOverdue func() bool) { terms, _ = query.ExplainRule(e.robot.core, x, isOverdue) })
+	return terms, nil, nil
+}
+
+func (e *explanation) allowsAll() bool { return e.allowed == nil || slices.Contains(e.allowed, "*") }
+
+func (e *explanation) condition(q why.Question) (why.Answer, error) {
+	matcher := e.owner.config.Matcher
+	sub, problem := matcher.CompileFor(protocol.Subscription{ID: "why", Condition: q.Condition, Devices: q.Devices}, e.allowed)
+	if problem != nil {
+		return why.Answer{}, problem
+	}
+	if sub.UsesProximity() && !e.allowsAll() {
+		return why.Answer{}, fail(protocol.Forbidden, "this condition reveals other robots, so it needs a token for all robots")
+	}
+	if e.facts.Absence != "" {
+		return why.ExplainMotion(e.facts), nil
+	}
+	x, problem := matcher.NewExplainer(sub)
+	if problem != nil {
+		return why.Answer{}, problem
+	}
+	var terms subscribe.Explanation
+	e.betweenReadings(func(isOverdue func() bool) { terms = e.robot.matching.Explain(x, isOverdue) })
+	return why.ExplainCondition(e.robot.name, terms), nil
+}
+
+// betweenReadings calls work while the robot's readings wait.
+func (e *explanation) betweenReadings(work func(isOverdue func() bool)) {
+	e.robot.session.testing.Lock()
+	defer e.robot.session.testing.Unlock()
+	start := time.Now()
+	work(func() bool { return time.Since(start) > explainTime })
+	e.worked += min(time.Since(start), 2*explainTime)
+}

@@ -1,0 +1,83 @@
+// Package why explains why a robot does not move, or why a condition is not true. It only words what
+// the robot core and the motion owner know, and is pure. Programs decode an Answer from POST /api/why.
+package why
+
+import "encoding/json"
+
+// Question is the body of POST /api/why.
+type Question struct {
+	Robot string `json:"robot"`
+	// Condition is a condition or the name of a rule. Default: explain the robot's motion.
+	Condition string `json:"condition,omitempty"`
+	// Devices has patterns for Condition, as in a subscription. Default: all.
+	Devices []string `json:"devices,omitempty"`
+}
+
+// Answer explains a robot's motion, a condition or a rule.
+type Answer struct {
+	Robot   string   `json:"robot"`
+	Summary string   `json:"summary"`
+	Reasons []Reason `json:"reasons"` // the main one first
+	Terms   []Term   `json:"terms"`
+
+	Value *bool `json:"value,omitempty"` // of a condition or rule; nil: it is unknown
+
+	Moving   *bool     `json:"moving,omitempty"` // nil: it is unknown
+	Sender   string    `json:"sender,omitempty"` // of the latest command
+	Asked    *Velocity `json:"asked,omitempty"`  // nil unless that is a velocity
+	Sent     *Velocity `json:"sent,omitempty"`
+	Measured *Velocity `json:"measured,omitempty"`
+}
+
+// Reason is one cause.
+type Reason struct {
+	Code    Code   `json:"code"`
+	Message string `json:"message"`
+	Remedy  string `json:"remedy,omitempty"`
+	Rule    string `json:"rule,omitempty"`
+}
+
+// Code identifies a kind of Reason.
+type Code string
+
+// The codes.
+const (
+	Absent       Code = "absent"
+	PausedWorld  Code = "paused_world"
+	Hold         Code = "hold"
+	Latch        Code = "latch"
+	NoCommand    Code = "no_command"
+	Stopped      Code = "stopped"
+	Expired      Code = "expired"
+	Ended        Code = "ended"
+	PausedGoal   Code = "paused_goal"
+	Limit        Code = "limit"
+	Blind        Code = "blind"
+	EarlierLimit Code = "earlier_limit"
+	OtherSender  Code = "other_sender"
+	MotorsOff    Code = "motors_off"
+	Stall        Code = "stall"
+	Sideways     Code = "sideways"
+	Starting     Code = "starting"
+	Unknown      Code = "unknown"
+	Waiting      Code = "waiting"  // a rule's condition has not been true for long enough
+	Withheld     Code = "withheld" // the token may not see a rule's terms
+)
+
+// Term is a part of a condition without &&, || and !.
+type Term struct {
+	Text     string    `json:"text"`
+	Value    *bool     `json:"value"`              // nil: it is unknown
+	Operands []Operand `json:"operands,omitempty"` // of a comparison, apart from constants
+	Device   string    `json:"device,omitempty"`   // if it reads only one
+	Age      *float64  `json:"age,omitempty"`      // s since that device's latest reading
+	Lack     string    `json:"lack,omitempty"`     // a missing input, or a window that is still filling
+	Rule     string    `json:"rule,omitempty"`
+	Detail   string    `json:"detail"` // Operands, Device, Age and Lack, for people
+}
+
+// Operand is one side of a comparison.
+type Operand struct {
+	Text  string          `json:"text"`
+	Value json.RawMessage `json:"value"`
+}

@@ -1,0 +1,116 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+)
+
+const sendAgain = "Send the command again."
+
+var stall = Reason{Code: Stall, Message: "it reports a stall", Remedy: "Check for an obstacle, and back away from it."}
+
+func nameOf(s sender.Sender) string {
+	if s.Name == "" {
+		return "a client without a name"
+	}
+	return "client " + s.Name
+}
+
+// endReasons explains a robot without a motion.
+func (f *Facts) endReasons() []Reason {
+	account := &f.Live.Account
+	switch account.Kind {
+	case motion.Other:
+		return []Reason{{Code: NoCommand, Message: "this broker has sent it no command", Remedy: fmt.Sprintf("For example: callboard send %s velocity 0.2 0 0 2", f.Robot)}}
+	case motion.Stop:
+		ago := formatSeconds(f.Live.Now.Sub(account.Since).Seconds())
+		stopped := Reason{Code: Stopped, Message: fmt.Sprintf("%s stopped it %s ago", nameOf(account.From), ago)}
+		return append(f.rivalReasons(), stopped)
+	}
+	return []Reason{f.endingReason()}
+}
+
+// endingReason explains a motion that has ended without a command.
+func (f *Facts) endingReason() Reason {
+	account := &f.Live.Account
+	what := "the velocity of " + nameOf(account.From)
+	if account.Kind == motion.Goal {
+		what = "the goal of " + nameOf(account.From)
+	}
+	ago := formatSeconds(f.Live.Now.Sub(account.Ended.At).Seconds()) + " ago"
+	var cause string
+	switch account.Ended.Reason {
+	case "":
+		return Reason{Code: Ended, Message: fmt.Sprintf("it reached %s %s", what, ago)}
+	case motion.Deadline:
+		return Reason{Code: Expired, Message: fmt.Sprintf("%s expired %s", what, ago), Remedy: "Repeat the command, or give it a longer duration."}
+	case motion.Timeout:
+		return Reason{Code: Expired, Message: fmt.Sprintf("%s expired %s, by command_timeout", what, ago), Remedy: "Repeat the command, or give it a duration."}
+	case motion.Limited, motion.Unknown:
+		return Reason{Code: EarlierLimit, Message: fmt.Sprintf("a limit of %s ended %s %s", nameRules(account.Ended.Rules), what, ago), Remedy: sendAgain}
+	case motion.Held:
+		cause = "of a hold"
+	case motion.Disconnect:
+		cause = "that client disconnected"
+	case motion.Reconnect:
+		cause = "the connection to the robot was lost"
+	case motion.Failure:
+		cause = "a command to the robot failed"
+	default:
+		cause = "of an automatic stop (" + string(account.Ended.Reason) + ")"
+	}
+	return Reason{Code: Ended, Message: fmt.Sprintf("%s ended %s because %s", what, ago, cause), Remedy: sendAgain}
+}
+
+func (f *Facts) rivalReasons() []Reason {
+	account := &f.Live.Account
+	if account.Rival == nil || account.Rival.ID == account.From.ID {
+		return nil
+	}
+	return []Reason{{
+		Code:    OtherSender,
+		Message: fmt.Sprintf("%s has replaced the command of %s", nameOf(account.From), nameOf(*account.Rival)),
+		Remedy:  "If both keep sending, end one of them.",
+	}}
+}
+
+func (f *Facts) motorReasons() []Reason {
+	if !f.Live.MotorsOff {
+		return nil
+	}
+	return []Reason{{Code: MotorsOff, Message: "a client has switched its motors off", Remedy: fmt.Sprintf("callboard send %s motor_power on", f.Robot)}}
+}
+
+// baseReasons explains a robot that was sent a motion, and does not show it.
+func (f *Facts) baseReasons() []Reason {
+	account := &f.Live.Account
+	known := f.motorReasons()
+	if f.Base != nil && f.Base.Stall {
+		known = append(known, stall)
+	}
+	if account.IsInDoubt {
+		known = append(known, Reason{Code: Ended, Message: "it may have lost its command when its connection failed", Remedy: sendAgain})
+	}
+	known = slices.Concat(known, f.rivalReasons())
+	sent := velocityOf(account.Sent)
+	switch {
+	case known != nil || f.WorldPaused:
+		return known
+	case f.Base == nil:
+		return []Reason{{Code: Unknown, Message: "it has a command, but whether it follows that is not known"}}
+	case account.Kind == motion.Velocity && sent.Sideways != 0 && sent.Forward == 0 && sent.Turn == 0:
+		return []Reason{{Code: Sideways, Message: "it was sent only a sideways velocity, which most bases cannot follow", Remedy: "To turn, use the third value of velocity."}}
+	case f.Live.Now.Sub(account.Since) < startTime:
+		return []Reason{{Code: Starting, Message: "it has only just been sent a command"}}
+	case account.Kind == motion.Goal:
+		return []Reason{{Code: Unknown, Message: "the cause is not known; it has a goal", Remedy: "It may have arrived. Otherwise, check that its motors are on and that its driver follows goals."}}
+	}
+	return []Reason{{
+		Code:    Unknown,
+		Message: fmt.Sprintf("the cause is not known; it was sent %s", sent),
+		Remedy:  "Check that its motors are on, that its base can drive that way, and that no other program commands it.",
+	}}
+}

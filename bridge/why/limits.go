@@ -1,0 +1,84 @@
+package why
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"callboard/bridge/internal/motion"
+)
+
+// limitReason describes a limit in force. verb is "limits", or another form of it.
+func (f *Facts) limitReason(l motion.Limit, verb string) Reason {
+	var duration string
+	if i := slices.IndexFunc(f.Rules, func(r Rule) bool { return r.Name == l.Rule }); i >= 0 {
+		duration = " (for " + formatSeconds(f.Rules[i].Seconds) + ")"
+	}
+	if l.Blind == "" {
+		return Reason{Code: Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, describeBounds(l), duration)}
+	}
+	return Reason{
+		Code: Blind, Rule: l.Rule,
+		Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind),
+		Remedy:  "Restore that input. If the rule is not meant for this robot, set its robots.",
+	}
+}
+
+func (f *Facts) limitReasons(limits []motion.Limit) (all []Reason) {
+	for _, l := range limits {
+		all = append(all, f.limitReason(l, "limits"))
+	}
+	return all
+}
+
+// reductionReasons explains why the velocity that was sent is lower than the one asked for.
+func (f *Facts) reductionReasons() []Reason {
+	account := &f.Live.Account
+	if account.LimitedBy == nil {
+		return nil
+	}
+	allowedBy := func(l motion.Limit) motion.Twist { return motion.Within(account.Asked, []motion.Limit{l}) }
+	binding := slices.DeleteFunc(slices.Clone(account.Limits), func(l motion.Limit) bool { return allowedBy(l) == account.Asked })
+	slices.SortStableFunc(binding, func(a, b motion.Limit) int {
+		return cmp.Compare(velocityOf(allowedBy(a)).rate(), velocityOf(allowedBy(b)).rate())
+	})
+	reasons := f.limitReasons(binding)
+	allowed := velocityOf(motion.Within(account.Asked, binding))
+	sent := velocityOf(account.Sent)
+	if allowed.String() == sent.String() {
+		return reasons
+	}
+	earlier := Reason{
+		Code:    EarlierLimit,
+		Message: fmt.Sprintf("an earlier limit of %s reduced its velocity to %s, and a velocity never rises by itself", nameRules(account.LimitedBy), sent),
+		Remedy:  "Send the velocity again.",
+	}
+	return append([]Reason{earlier}, reasons...)
+}
+
+func (f *Facts) pauseReasons() []Reason {
+	account := &f.Live.Account
+	pause := Reason{
+		Code:    PausedGoal,
+		Message: fmt.Sprintf("its goal is paused by %s", nameRules(account.PausedBy)),
+		Remedy:  fmt.Sprintf("It resumes by itself if the limit ends within %.0f s.", motion.LongestPause.Seconds()),
+	}
+	return append([]Reason{pause}, f.limitReasons(account.Limits)...)
+}
+
+// nameRules returns a phrase such as `rules "a" and "b"`.
+func nameRules(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = strconv.Quote(name)
+	}
+	switch len(names) {
+	case 0:
+		return "a rule"
+	case 1:
+		return "rule " + quoted[0]
+	}
+	return "rules " + strings.Join(quoted, " and ")
+}

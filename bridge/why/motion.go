@@ -1,0 +1,173 @@
+package why
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"callboard/bridge/internal/motion"
+	"callboard/subscribe/query"
+	"callboard/subscribe/view"
+)
+
+// startTime is how long a robot may take to show that it follows a command.
+const startTime = time.Second
+
+// Facts are what is known of a robot's motion.
+type Facts struct {
+	Robot       string
+	Absence     string // why it is not connected; "": it is
+	WorldPaused bool
+	Base        *view.Position // the current reading of its base; nil: there is none
+	Rules       []Rule
+	Limits      []query.Limit // in force
+	Latches     []string      // rules that hold it
+
+	// Live is nil for a robot whose commands are not known, as in a recording.
+	Live *Live
+}
+
+// Live is what the owner of a robot's motion knows.
+type Live struct {
+	Now       time.Time // on the clock of Account
+	Account   motion.Account
+	Holds     string // describes those that are no latches
+	IsTaken   bool   // one sender may drive despite the holds
+	MotorsOff bool   // a client has switched them off
+}
+
+// ExplainMotion says why a robot stands, or moves differently from its command. The terms of the
+// answer's Rules are left to the caller.
+func ExplainMotion(f Facts) Answer {
+	a := Answer{Robot: f.Robot, Terms: []Term{}}
+	if f.Absence != "" {
+		a.Reasons = []Reason{{Code: Absent, Message: f.Absence, Remedy: "Check that its server runs and can be reached; callboard status shows the address."}}
+		a.Summary = fmt.Sprintf("%s is absent: %s.", f.Robot, f.Absence)
+		return a
+	}
+	f.addVelocities(&a)
+	isMoving := a.Moving != nil && *a.Moving
+	a.Reasons = append([]Reason{}, f.reasons(isMoving)...)
+	switch {
+	case a.Moving == nil:
+		a.Summary = f.Robot + " reports no current velocity"
+	case isMoving:
+		a.Summary = fmt.Sprintf("%s is moving at %s", f.Robot, a.Measured)
+	default:
+		a.Summary = f.Robot + " is not moving"
+	}
+	if len(a.Reasons) > 0 && a.Moving == nil {
+		a.Summary += "; " + a.Reasons[0].Message
+	} else if len(a.Reasons) > 0 {
+		a.Summary += ": " + a.Reasons[0].Message
+	}
+	a.Summary += "."
+	return a
+}
+
+// Rules returns the rules that the reasons name, each once.
+func (a *Answer) Rules() (names []string) {
+	for _, reason := range a.Reasons {
+		if reason.Rule != "" && !slices.Contains(names, reason.Rule) {
+			names = append(names, reason.Rule)
+		}
+	}
+	return names
+}
+
+func (f *Facts) addVelocities(a *Answer) {
+	threshold := visibleRate
+	if f.Live != nil && f.Live.Account.Kind != motion.Other {
+		account := &f.Live.Account
+		a.Sender = nameOf(account.From)
+		if account.Kind == motion.Velocity {
+			a.Asked = new(velocityOf(account.Asked))
+			a.Sent = new(velocityOf(account.Sent))
+		}
+		if a.Sent != nil && a.Sent.rate() > 0 {
+			threshold = min(threshold, a.Sent.rate()/2)
+		}
+	}
+	if f.Base != nil {
+		a.Measured = &Velocity{Forward: f.Base.VX, Sideways: f.Base.VY, Turn: f.Base.VYaw}
+		a.Moving = new(max(a.Measured.rate(), f.Base.Speed) >= threshold && !f.Base.Stall) // a stalled base may report its command
+	}
+	if f.WorldPaused {
+		a.Moving = new(false)
+	}
+}
+
+// reasons returns the causes, from the one that would still stop the robot without the others.
+func (f *Facts) reasons(isMoving bool) []Reason {
+	var all []Reason
+	if f.WorldPaused {
+		all = append(all, Reason{Code: PausedWorld, Message: "its world is paused", Remedy: "Resume the simulator or the replay."})
+	}
+	if f.Live == nil {
+		return append(all, f.uncommandedReasons(isMoving)...)
+	}
+	holds := f.holdReasons()
+	if isMoving {
+		return f.movingReasons(holds)
+	}
+	if holds != nil && !f.Live.IsTaken {
+		return slices.Concat(all, holds, f.motorReasons(), f.limitReasons(f.Live.Account.Limits))
+	}
+	return slices.Concat(all, f.restReasons(), holds)
+}
+
+// uncommandedReasons explains a robot whose commands are not known.
+func (f *Facts) uncommandedReasons(isMoving bool) (all []Reason) {
+	if f.Base != nil && f.Base.Stall {
+		all = append(all, stall)
+	}
+	for _, rule := range f.Latches {
+		all = append(all, Reason{Code: Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and would hold it until a release", rule)})
+	}
+	for _, limit := range f.Limits {
+		all = append(all, f.limitReason(motion.Limit(limit), "would limit"))
+	}
+	if all != nil || isMoving || f.WorldPaused {
+		return all
+	}
+	if f.Rules == nil {
+		return []Reason{{Code: Unknown, Message: "the cause is not known; its commands are not examined, and no rule selects it", Remedy: "If it ran under rules, give them with --config."}}
+	}
+	return []Reason{{Code: Unknown, Message: "the cause is not known; its commands are not examined, and no rule limits it"}}
+}
+
+func (f *Facts) holdReasons() (all []Reason) {
+	release := fmt.Sprintf("callboard send %s release", f.Robot)
+	for _, rule := range f.Latches {
+		all = append(all, Reason{Code: Latch, Rule: rule, Message: fmt.Sprintf("rule %q has latched, and holds it", rule), Remedy: "When it is safe: " + release})
+	}
+	if f.Live.Holds != "" {
+		all = append(all, Reason{Code: Hold, Message: "it is held by " + f.Live.Holds, Remedy: "When it is safe: " + release})
+	}
+	return all
+}
+
+// movingReasons explains how a moving robot differs from its command.
+func (f *Facts) movingReasons(holds []Reason) []Reason {
+	account := &f.Live.Account
+	isDriven := account.Kind == motion.Goal && account.PausedBy == nil || account.Kind == motion.Velocity && account.Sent != motion.Twist{}
+	if isDriven && account.Ended.At.IsZero() {
+		return slices.Concat(f.reductionReasons(), f.rivalReasons())
+	}
+	unexplained := Reason{Code: OtherSender, Message: "no command of this broker drives it, so it is still braking, or another program drives it"}
+	return slices.Concat([]Reason{unexplained}, holds, f.limitReasons(account.Limits))
+}
+
+// restReasons explains a robot at rest that no hold keeps from moving.
+func (f *Facts) restReasons() []Reason {
+	account := &f.Live.Account
+	switch {
+	case account.PausedBy != nil:
+		return slices.Concat(f.pauseReasons(), f.motorReasons())
+	case account.Kind == motion.Other, account.Kind == motion.Stop, !account.Ended.At.IsZero():
+		return slices.Concat(f.endReasons(), f.motorReasons(), f.limitReasons(account.Limits))
+	case account.Kind == motion.Velocity && account.Sent == motion.Twist{} && account.LimitedBy != nil:
+		return slices.Concat(f.reductionReasons(), f.motorReasons(), f.rivalReasons())
+	}
+	return slices.Concat(f.baseReasons(), f.reductionReasons())
+}

@@ -1,0 +1,110 @@
+package why
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"callboard/subscribe"
+)
+
+// Rule is the state of one rule on a robot.
+type Rule struct {
+	Name    string
+	Holds   bool
+	Lack    string  // the input that it lacks; "": it is not blind
+	For     float64 // s for which its condition must be true
+	Seconds float64 // for which it has been clear, active or blind
+}
+
+// ExplainCondition words the explanation of a condition.
+func ExplainCondition(robot string, x subscribe.Explanation) Answer {
+	a := Answer{Robot: robot, Summary: ValueText(x.Value), Value: x.Value, Reasons: []Reason{}, Terms: TermsOf("", x)}
+	for _, term := range a.Terms {
+		if x.Value == nil && term.Value == nil {
+			a.Reasons = append(a.Reasons, Reason{Code: Blind, Message: term.Lack})
+		}
+	}
+	if len(a.Reasons) > 0 {
+		a.Summary += ": " + a.Reasons[0].Message
+	}
+	return a
+}
+
+// ExplainRule words the state of a rule, which the robot core has decided, and its terms.
+func ExplainRule(robot string, rule Rule, x subscribe.Explanation) Answer {
+	a := Answer{Robot: robot, Value: &rule.Holds, Reasons: []Reason{}, Terms: TermsOf(rule.Name, x)}
+	state := "clear"
+	switch {
+	case rule.Lack != "":
+		state = "blind"
+		a.Value = nil
+		a.Reasons = append(a.Reasons, Reason{Code: Blind, Rule: rule.Name, Message: rule.Lack})
+	case rule.Holds:
+		state = "active"
+	case rule.For > 0 && x.Value != nil && *x.Value:
+		message := fmt.Sprintf("its condition has not been true for %s s yet", formatNumber(rule.For))
+		a.Reasons = append(a.Reasons, Reason{Code: Waiting, Rule: rule.Name, Message: message})
+	}
+	a.Summary = fmt.Sprintf("rule %q is %s on %s (for %s)", rule.Name, state, robot, formatSeconds(rule.Seconds))
+	if len(a.Reasons) > 0 {
+		a.Summary += ": " + a.Reasons[0].Message
+	}
+	a.Summary += "."
+	return a
+}
+
+// ValueText returns "true", "false" or "unknown".
+func ValueText(value *bool) string {
+	if value == nil {
+		return "unknown"
+	}
+	return strconv.FormatBool(*value)
+}
+
+// TermsOf words the terms of a rule, or with "" of a condition.
+func TermsOf(rule string, x subscribe.Explanation) []Term {
+	terms := []Term{}
+	for _, t := range x.Terms {
+		term := Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: t.Lack.String(), Rule: rule}
+		if t.Device != "" {
+			term.Age = &t.Age
+		}
+		for _, operand := range t.Operands {
+			value := json.RawMessage(operand.JSON)
+			if !json.Valid(value) { // a number that is not finite
+				value = json.RawMessage("null")
+			}
+			term.Operands = append(term.Operands, Operand{Text: operand.Text, Value: value})
+		}
+		term.Detail = detailOf(t)
+		terms = append(terms, term)
+	}
+	return terms
+}
+
+func detailOf(t subscribe.Term) string {
+	var parts []string
+	for _, operand := range t.Operands {
+		if len(t.Operands) > 1 {
+			parts = append(parts, operand.Text+" = "+formatValue(operand.JSON))
+		} else {
+			parts = append(parts, formatValue(operand.JSON))
+		}
+	}
+	if t.Device != "" && t.Value != nil {
+		parts = append(parts, fmt.Sprintf("from %s, %.2f s ago", t.Device, t.Age))
+	}
+	if t.Lack.Cause != "" {
+		parts = append(parts, t.Lack.String())
+	}
+	return strings.Join(parts, ", ")
+}
+
+func formatValue(value string) string {
+	if number, err := strconv.ParseFloat(value, 64); err == nil {
+		return formatNumber(number)
+	}
+	return value
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"callboard/bridge/node"
+	"callboard/bridge/why"
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe"
+	"callboard/subscribe/protocol"
+)
+
+// explainAfter is how long a watch on a terminal stays silent without a match.
+const explainAfter = 5 * time.Second
+
+// noteMatch takes a notification. A state that is false is no match.
+func (w *watcher) noteMatch(n *callboard.Notification) {
+	if slices.ContainsFunc(n.Subscriptions, func(m protocol.Matched) bool { return m.State == nil || *m.State }) {
+		w.hasMatched.Store(true)
+	}
+}
+
+// explainSilence shows the terms for one robot, unless something has matched.
+func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) {
+	if w.hasMatched.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	var robots []node.Robot
+	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil {
+		return
+	}
+	first := slices.IndexFunc(robots, func(r node.Robot) bool {
+		return r.State == protocol.RobotUp && subscribe.MatchesAny(w.subscription.Robots, r.Robot.Robot)
+	})
+	if first < 0 {
+		return // hint and the robots' states have said why
+	}
+	question := why.Question{Robot: robots[first].Robot.Robot, Condition: w.subscription.Condition, Devices: w.subscription.Devices}
+	answer, err := askWhy(ctx, w.config, question)
+	if err != nil || w.hasMatched.Load() {
+		return // the watch itself is not affected
+	}
+	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
+	_ = printTerms(w.p.stderr, answer) // as for any note
+}

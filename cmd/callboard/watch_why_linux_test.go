@@ -1,0 +1,24 @@
+package main
+
+import (
+	"bufio"
+	"regexp"
+	"testing"
+	"time"
+)
+
+func TestWatchShowsTheTermsWithoutAMatch(t *testing.T) {
+	terminal, _ := onTerminal(t, 120, 24, "watch", "position.speed > 90", "--robot", "r0", "--broker", newBroker(t))
+	if err := terminal.SetReadDeadline(time.Now().Add(limit + explainAfter)); err != nil {
+		t.Fatal(err)
+	}
+	term := regexp.MustCompile(`^  position.speed > 90 +false `)
+	var said []string
+	for lines := bufio.NewScanner(terminal); lines.Scan(); {
+		if term.MatchString(lines.Text()) {
+			return
+		}
+		said = append(said, lines.Text())
+	}
+	t.Errorf("the term is missing in %q", said)
+}

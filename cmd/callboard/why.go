@@ -1,0 +1,160 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"callboard/bridge/why"
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/safetext"
+	"callboard/subscribe/protocol"
+
+	"github.com/urfave/cli/v2"
+)
+
+func (p *program) why() command {
+	at := point()
+	return command{
+		name: "why", summary: "explain why a robot stands, or a condition is false", args: "ROBOT [CONDITION|RULE]",
+		about: `Says why a robot is not moving, or is slower than it was told: the cause, a remedy,
+the velocities that were asked for, sent and measured, and the terms of the rules involved.
+
+With a condition or the name of a rule, it prints the value of each term instead.
+With --file, it explains a moment of a recording.`,
+		examples: []string{
+			"callboard why r0",
+			"callboard why r0 'laser.front < 1 && position.speed > 0.2'",
+			"callboard why r0 obstacle --json",
+			"callboard why r0 --file run.mcap --at 12.5",
+		},
+		flags: slices.Concat([]cli.Flag{
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object"},
+			repeated("device", "test the condition only on devices that match `PATTERN` (repeatable)"),
+			&cli.StringFlag{Name: "file", Usage: "explain a `RECORDING` instead of asking a broker"},
+			&cli.GenericFlag{Name: "at", Value: at, Usage: "with --file: this `TIME` into the recording, or timestamp @T"},
+			repeated("config", "with --file: configuration `FILE` with rules, zones and robot settings (repeatable)"),
+			msgPathFlag(),
+		}, connectFlags(), logFlags("error")),
+		run: func(ctx context.Context, c *cli.Context) error {
+			args, config, err := p.attaching(c, 1, 2, "ROBOT")
+			if err != nil {
+				return err
+			}
+			q := why.Question{Robot: args[0], Condition: strings.Join(args[1:], ""), Devices: textsOf(c, "device")}
+			if err := checkWhyFlags(c, q); err != nil {
+				return err
+			}
+			var answer why.Answer
+			if c.IsSet("file") {
+				answer, err = p.explainRecording(ctx, c, q, at.v)
+			} else {
+				answer, err = askWhy(ctx, config, q)
+			}
+			if err != nil {
+				return explainCondition(protocol.Subscription{Condition: q.Condition}, err)
+			}
+			if c.Bool("json") {
+				return json.NewEncoder(p.stdout).Encode(answer)
+			}
+			return printWhy(p.stdout, answer)
+		},
+	}
+}
+
+func checkWhyFlags(c *cli.Context, q why.Question) error {
+	if q.Condition == "" && c.IsSet("device") {
+		return usagef("--device needs a CONDITION")
+	}
+	if c.IsSet("file") && !c.IsSet("at") {
+		return usagef("--file needs --at, such as --at 12.5")
+	}
+	for _, flag := range []string{"at", "config", "msg-path"} {
+		if c.IsSet(flag) && !c.IsSet("file") {
+			return usagef("--%s needs --file", flag)
+		}
+	}
+	if c.IsSet("file") && c.IsSet("broker") {
+		return usagef("--file and --broker cannot be combined")
+	}
+	return nil
+}
+
+// askWhy asks the first broker that is in reach and active.
+func askWhy(ctx context.Context, config callboard.Config, q why.Question) (answer why.Answer, err error) {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return answer, err
+	}
+	for _, broker := range config.Brokers {
+		var text []byte
+		text, err = callAPI(ctx, config, broker, http.MethodPost, "why", bytes.NewReader(body))
+		if err == nil {
+			return answer, json.Unmarshal(text, &answer)
+		}
+		if errors.Is(err, errNoRoute) {
+			err = fmt.Errorf("broker %s is too old for why; upgrade it", broker)
+		}
+		if refusal, ok := errors.AsType[*callboard.Error](err); ok && refusal.Code != protocol.Conflict {
+			break
+		}
+	}
+	return answer, explainDial(config, err)
+}
+
+func printWhy(w io.Writer, a why.Answer) error {
+	lines := []string{a.Summary}
+	for i, reason := range a.Reasons {
+		isInSummary := strings.Contains(a.Summary, reason.Message)
+		isInTerms := slices.ContainsFunc(a.Terms, func(t why.Term) bool { return t.Lack == reason.Message })
+		if i > 0 && !isInTerms || !isInSummary && !isInTerms {
+			lines = append(lines, "  Also, "+reason.Message+".")
+		}
+		if reason.Remedy != "" {
+			lines = append(lines, "  "+reason.Remedy)
+		}
+	}
+	if a.Asked != nil {
+		line := fmt.Sprintf("  asked %s (%s)   sent %s", a.Asked, a.Sender, a.Sent)
+		if a.Measured != nil {
+			line += "   measured " + a.Measured.String()
+		}
+		lines = append(lines, line)
+	}
+	for _, line := range lines {
+		if _, err := fmt.Fprintln(w, safetext.Line(line)); err != nil {
+			return err
+		}
+	}
+	return printTerms(w, a)
+}
+
+// printTerms prints a table, and names the rule of each term if there are several.
+func printTerms(w io.Writer, a why.Answer) error {
+	var text strings.Builder
+	columns := tabwriter.NewWriter(&text, 0, 0, 4, ' ', 0)
+	hasSeveralRules := slices.ContainsFunc(a.Terms, func(t why.Term) bool { return t.Rule != a.Terms[0].Rule })
+	for _, term := range a.Terms {
+		label := term.Text
+		if hasSeveralRules {
+			label = term.Rule + ": " + label
+		}
+		fmt.Fprintf(columns, "  %s\t%s\t%s\n", safetext.Line(label), why.ValueText(term.Value), safetext.Line(term.Detail))
+	}
+	if err := columns.Flush(); err != nil {
+		return err
+	}
+	for line := range strings.Lines(text.String()) {
+		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
+			return err
+		}
+	}
+	return nil
+}

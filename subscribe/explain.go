@@ -1,0 +1,187 @@
+package subscribe
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"callboard/player"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+// noDevice is the source of the empty reading of a robot that has none.
+var noDevice = new(player.Device)
+
+// needsSubscriber is the remedy for an input that is only kept on demand.
+const needsSubscriber = "it is only followed while a client subscribes to the condition, as watch does"
+
+// Explainer explains one subscription's condition, which need not be installed. It is immutable.
+type Explainer struct {
+	sub   *Subscription
+	terms *condition.Explainer
+}
+
+// Explanation is the present value of a condition for a robot, and of its terms. A nil value is unknown.
+type Explanation struct {
+	Value *bool
+	Terms []Term
+}
+
+// Term is a term's value, and the reading that it comes from.
+type Term struct {
+	condition.Term
+	Device string  // "": it reads none, or several
+	Age    float64 // s since that device's latest reading
+}
+
+// NewExplainer returns the explainer of a subscription. Safe for concurrent use.
+func (m *Matcher) NewExplainer(sub *Subscription) (*Explainer, *protocol.Problem) {
+	terms, err := m.compiler.NewExplainer(sub.program)
+	if err != nil {
+		return nil, problemOf(err)
+	}
+	return &Explainer{sub: sub, terms: terms}, nil
+}
+
+// Explain evaluates a condition on the latest readings, and changes nothing. Its windows are those of
+// an installed subscription with the same condition and devices. It evaluates no further term once
+// isOverdue reports true.
+func (s *Session) Explain(x *Explainer, isOverdue func() bool) Explanation {
+	var best *Explanation
+	explain := func(*view.Arrival) condition.Lack {
+		found := s.explainSeen(x, isOverdue)
+		if best == nil || rankOf(found.Value) >= rankOf(best.Value) {
+			best = &found
+		}
+		return condition.Lack{}
+	}
+	devices := s.robot.Reporting()
+	for _, d := range devices {
+		a := s.robot.Last(d.Addr)
+		s.see(a)
+		if !x.sub.OnTicks() {
+			s.examiner().examineWith(x.sub, a, explain)
+		}
+	}
+	if best != nil {
+		return *best
+	}
+	if len(devices) == 0 {
+		s.see(&view.Arrival{Device: noDevice})
+	}
+	if x.sub.OnTicks() && s.ticker != nil {
+		s.ticker.lend(&s.env)
+	}
+	return s.explainSeen(x, isOverdue)
+}
+
+// rankOf orders the results of several devices: one that is true decides, and an unknown one may.
+func rankOf(value *bool) int {
+	switch {
+	case value == nil:
+		return 1
+	case *value:
+		return 2
+	}
+	return 0
+}
+
+// explainSeen explains the reading that the Env has.
+func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
+	s.examiner().begin(x.sub)
+	s.env.History = s.historyLike(x.sub)
+	sight := s.robot.Sight()
+	result := x.terms.Explain(&s.machine, &s.env, s.silentKinds(x.sub), func(kinds view.Kinds) condition.Lack {
+		if isOverdue() {
+			return condition.Lack{Cause: condition.Failed, Of: "the other terms have used up the time for an explanation"}
+		}
+		return cmp.Or(x.sub.faultOf(sight, kinds), x.sub.selectionLack(sight))
+	})
+	explanation := Explanation{Value: result.Value}
+	for _, term := range result.Terms {
+		explanation.Terms = append(explanation.Terms, s.describeTerm(term))
+	}
+	return explanation
+}
+
+// historyLike returns the complete history of a subscription, or else of an equal one, or nil.
+func (s *Session) historyLike(sub *Subscription) (found condition.History) {
+	for _, h := range s.histories {
+		other := h.entry.sub
+		isEqual := h.track.program.Text() == sub.program.Text() && slices.Equal(other.Spec.Devices, sub.Spec.Devices)
+		isComplete := h.exceeded == "" && h.recovery == nil && !s.skips(h.entry)
+		if isEqual && isComplete && (found == nil || other == sub) {
+			found = h
+		}
+	}
+	return found
+}
+
+// faultOf returns a device of some kinds that the robot lacks, or that is silent or stale.
+func (s *Subscription) faultOf(sight view.Sight, kinds view.Kinds) condition.Lack {
+	for kind := range view.Kind(view.NumKinds) {
+		if !kinds.Has(kind.Set()) || kind == view.KindPose {
+			continue
+		}
+		if !slices.ContainsFunc(sight.Devices, func(d view.Source) bool { return d.Kind == kind.String() }) {
+			return condition.Lack{Cause: condition.NoDevice, Of: kind.String()}
+		}
+		if lack := s.deviceLack(sight, kind); lack.Cause == condition.Silent || lack.Cause == condition.Stale {
+			return lack
+		}
+	}
+	return condition.Lack{}
+}
+
+// selectionLack returns the lack of a subscription whose devices exclude all that could test it.
+func (s *Subscription) selectionLack(sight view.Sight) condition.Lack {
+	isTesting := func(d view.Source) bool {
+		kind, _ := view.KindNamed(d.Kind)
+		return s.wantsSource(d) && (s.Kinds() == 0 || s.Kinds().Has(kind.Set()))
+	}
+	if len(s.Spec.Devices) == 0 || s.OnTicks() || slices.ContainsFunc(sight.Devices, isTesting) {
+		return condition.Lack{}
+	}
+	return condition.Lack{Cause: condition.NoDevice, Of: "device " + strings.Join(s.Spec.Devices, " or ") + " that the condition uses"}
+}
+
+// describeTerm adds a term's reading, or the remedy for an input that nobody has asked for.
+func (s *Session) describeTerm(term condition.Term) Term {
+	described := Term{Term: term}
+	hasNoWindow := s.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
+	hasNoTick := s.ticker == nil && term.Inputs.Has(view.KindNearest.Set())
+	if term.Value == nil && (hasNoWindow || hasNoTick) {
+		described.Lack.Why = needsSubscriber
+	}
+	inputs := term.Inputs
+	if inputs.Has(view.KindPose.Set()) {
+		inputs = inputs&^view.KindPose.Set() | view.KindPosition.Set()
+	}
+	for kind := range view.Kind(view.NumKinds) {
+		if inputs != kind.Set() {
+			continue
+		}
+		if in := s.Inputs().Find(s.robot.NameOf(&s.env.State, kind)); in != nil && s.env.Have.Has(inputs) {
+			described.Device = in.Name
+			described.Age = s.Inputs().Age(in)
+		}
+	}
+	return described
+}
+
+// BaseReading returns the latest reading of the robot's base. It reports false if there is none
+// that is current and has a velocity.
+func (s *Session) BaseReading() (view.Position, bool) {
+	velocityNeed, _ := view.FieldNeed(view.KindPosition, "speed")
+	for _, d := range s.robot.Reporting() {
+		a := s.robot.Last(d.Addr)
+		if !a.IsBase() || velocityNeed.Check(&a.Now) != view.Valid {
+			continue
+		}
+		isFaulty := func(source view.Source) bool { return source.Name == a.Name && (source.Silent || source.Stale) }
+		return *a.Now.Position, !slices.ContainsFunc(s.robot.Sight().Devices, isFaulty)
+	}
+	return view.Position{}, false
+}

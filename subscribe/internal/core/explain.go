@@ -1,0 +1,14 @@
+package core
+
+import "callboard/subscribe"
+
+// Explain explains a rule's condition with the windows of the rules. It reports false if no rule
+// selects the robot. It must not overlap a reading.
+func Explain(r *Robot, x *subscribe.Explainer, isOverdue func() bool) (subscribe.Explanation, bool) {
+	if r.session == nil {
+		return subscribe.Explanation{}, false
+	}
+	r.config.Exclusion.Lock()
+	defer r.config.Exclusion.Unlock()
+	return r.session.Explain(x, isOverdue), true
+}
