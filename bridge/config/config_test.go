@@ -243,7 +243,7 @@ devices = "laser:0"
 [nonsense]
 `, `2:1: broker.id: is the integer 7; expected a string
 3:1: broker.lisen: unknown key; expected perhaps listen
-4:1: broker.heartbeat: is the string "1"; expected a number
+4:1: broker.heartbeat: is the string "1"; expected a number of seconds, or a time with a unit, such as "2s"
 7:1: player[0].adress: unknown key; expected perhaps address
 9:1: player[1].address: "localhost" is not an address; expected HOST:PORT
 10:1: player[1].devices: is the string "laser:0"; expected an array of strings, such as ["r*"]

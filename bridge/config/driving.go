@@ -24,15 +24,15 @@ func (d Driving) with(over Driving) Driving {
 }
 
 func (t *table) driving() (d Driving) {
-	limit := func(key string, into *float64) {
-		t.number(key, into)
-		if v, ok := asFloat(t.keys[key]); ok && v == 0 {
+	limit := func(key string, into *float64, read func(string, *float64)) {
+		read(key, into)
+		if t.isZero(key) {
 			t.r.problem(join(t.path, key), "is 0; expected a positive number, or omit the key for no limit")
 		}
 	}
-	limit("command_timeout", &d.CommandTimeout)
-	limit("max_speed", &d.MaxSpeed)
-	limit("max_turn_rate", &d.MaxTurnRate)
+	limit("command_timeout", &d.CommandTimeout, t.seconds)
+	limit("max_speed", &d.MaxSpeed, t.number)
+	limit("max_turn_rate", &d.MaxTurnRate, t.number)
 	var power bool
 	if t.boolean("motor_power", &power); t.keys["motor_power"] != nil {
 		d.MotorPower = &power

@@ -157,7 +157,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.text("url", &c.Broker.URL)
 		t.text("links", &c.Broker.Links)
 		t.filePath("data", &c.Broker.Data)
-		t.number("heartbeat", &c.Broker.Heartbeat)
+		t.seconds("heartbeat", &c.Broker.Heartbeat)
 		t.boolean("insecure", &c.Broker.Insecure)
 		t.boolean("require_pongs", &c.Broker.RequirePongs)
 		t.texts("origins", &c.Broker.Origins)
@@ -173,7 +173,7 @@ func (r *reader) document(t *table, c *Config) {
 		t.sub("inbox", func(t *table) {
 			t.integer("count", &c.Limits.Inbox.Count)
 			t.integer("bytes", &c.Limits.Inbox.Bytes)
-			t.number("seconds", &c.Limits.Inbox.Seconds)
+			t.seconds("seconds", &c.Limits.Inbox.Seconds)
 		})
 		t.size("memory", &c.Limits.Memory)
 		t.size("disk", &c.Limits.Disk)
@@ -229,8 +229,8 @@ func (r *reader) document(t *table, c *Config) {
 		t.texts("on_active", &c.Standby.OnActive)
 		t.text("witness", &c.Standby.Witness)
 		t.text("reference", &c.Standby.Reference)
-		t.number("heartbeat", &c.Standby.Heartbeat)
-		t.number("take_over_after", &c.Standby.TakeOverAfter)
+		t.seconds("heartbeat", &c.Standby.Heartbeat)
+		t.seconds("take_over_after", &c.Standby.TakeOverAfter)
 		if _, given := t.keys["side"]; !given {
 			r.problem("standby", "names no side; expected side = %q at one broker of the pair and %q at the other", SideA, SideB)
 		}
@@ -270,7 +270,7 @@ func (r *reader) player(t *table) Player {
 			p.Robots[name] = devices
 		}
 	})
-	t.number("open_timeout", &p.OpenTimeout)
+	t.seconds("open_timeout", &p.OpenTimeout)
 	p.Driving = t.driving()
 	t.singleRobot(&p)
 	return p

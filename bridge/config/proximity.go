@@ -27,7 +27,7 @@ const proximityRange = "is %v; expected 0.001 to 3600 s"
 
 func (p *Proximity) read(t *table) {
 	seconds := func(key string, into *float64) {
-		if t.number(key, into); t.isZero(key) {
+		if t.seconds(key, into); t.isZero(key) {
 			t.r.problem(join(t.path, key), proximityRange, 0)
 		}
 	}

@@ -118,19 +118,19 @@ func (t *table) rule() (r Rule) {
 	t.text("when", &r.When)
 	t.texts("robots", &r.Robots)
 	t.texts("devices", &r.Devices)
-	t.number("for", &r.For)
+	t.seconds("for", &r.For)
 	t.timeout(&r)
 	t.text("expect", &r.Expect)
 	t.text("blind", &r.Blind)
 	t.text("goals", &r.Goals)
 	t.boolean("latch", &r.Latch)
-	t.sub("limit", func(t *table) { r.Limit = t.limit() })
+	t.subLike("limit", "a table, such as { speed = 0.2 }", func(t *table) { r.Limit = t.limit() })
 	t.sub("record", func(t *table) {
 		c := &Record{Before: 10, After: 5, Keep: 1e9}
-		t.number("before", &c.Before)
-		t.number("after", &c.After)
+		t.seconds("before", &c.Before)
+		t.seconds("after", &c.After)
 		c.Longest = max(120, c.Before+c.After)
-		t.number("longest", &c.Longest)
+		t.seconds("longest", &c.Longest)
 		t.filePath("dir", &c.Dir)
 		t.size("keep", &c.Keep)
 		c.Dir, r.Record = cmp.Or(c.Dir, filepath.Join(t.r.dir, "clips")), c
@@ -140,7 +140,7 @@ func (t *table) rule() (r Rule) {
 
 // isZero reports whether a key is set to 0.
 func (t *table) isZero(key string) bool {
-	v, ok := asFloat(t.keys[key])
+	v, ok := asSeconds(t.keys[key])
 	return ok && v == 0
 }
 

@@ -21,7 +21,7 @@ const (
 // timeout reads a rule's timeout: a number, or a table of them by input.
 func (t *table) timeout(r *Rule) {
 	if _, byInput := t.keys["timeout"].(map[string]any); !byInput {
-		t.number("timeout", &r.Timeout)
+		t.seconds("timeout", &r.Timeout)
 		if t.isZero("timeout") {
 			t.r.problem(join(t.path, "timeout"), proximityRange, 0)
 		}
@@ -31,7 +31,7 @@ func (t *table) timeout(r *Rule) {
 		r.Timeouts = map[string]float64{}
 		for _, name := range slices.Sorted(maps.Keys(t.keys)) {
 			seconds := float64(minTimeout) // so that a wrong type is only one problem
-			t.number(name, &seconds)
+			t.seconds(name, &seconds)
 			r.Timeouts[name] = seconds
 		}
 	})

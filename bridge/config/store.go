@@ -19,7 +19,7 @@ func (r *reader) store(t *table) *Store {
 	r.nats(t, &s.NATS)
 	t.text("stream", &s.Stream)
 	t.integer("replicas", &s.Replicas)
-	t.number("lease", &s.Lease)
+	t.seconds("lease", &s.Lease)
 	return s
 }
 

@@ -174,11 +174,14 @@ func (r *reader) textList(path string, v any) ([]string, bool) {
 }
 
 // sub reads a table inside.
-func (t *table) sub(key string, read func(*table)) {
+func (t *table) sub(key string, read func(*table)) { t.subLike(key, "a table", read) }
+
+// subLike is sub, with the words for what is expected.
+func (t *table) subLike(key, expected string, read func(*table)) {
 	if v, path, ok := t.get(key); ok {
 		keys, isTable := v.(map[string]any)
 		if !isTable {
-			t.wrong(path, v, "a table")
+			t.wrong(path, v, expected)
 			return
 		}
 		t.r.table(path, keys, read)
