@@ -47,6 +47,9 @@ func (q *querier) printLimits(rules []experiment.RuleResult) {
 				q.csvRow(append(cells, numberCell(&i.From), numberCell(&i.To), state, safetext.Cell(i.Cause))...)
 				continue
 			}
+			if state == limiting.Held { // for people, only a hold or a latch holds a robot
+				state = "limited"
+			}
 			if rows++; i.Cause != "" {
 				state += ": " + i.Cause
 			}

@@ -23,13 +23,14 @@ import (
 func (p *program) status() command {
 	period := seconds()
 	return command{
-		name: "status", summary: "show brokers, links, robots, queues, clients and subscriptions",
+		name: "status", summary: "show brokers, links, robots, queues, clients and subscriptions", args: "[ROBOT]",
 		about: `Shows the state of a running broker and all brokers reachable from it: links, robots,
 task queues, clients, pending notifications and subscriptions. Each robot and client
 is listed with the broker that it is connected to. Robots on which a rule has the
-same state share a row under Rules; select one with --robot.`,
+same state share a row under Rules; select one with ROBOT or --robot.`,
 		examples: []string{
 			"callboard status",
+			"callboard status r0",
 			"callboard status --robot 'r1*'",
 			"callboard status --watch",
 			"callboard status --broker ws://127.0.0.1:8800/ws --json",
@@ -42,11 +43,17 @@ same state share a row under Rules; select one with --robot.`,
 			&cli.BoolFlag{Name: "json", Usage: "print one object: brokers, robots, subscriptions"},
 		}, logFlags("error")),
 		run: func(ctx context.Context, c *cli.Context) error {
-			_, config, err := p.attaching(c, 0, 0, "")
+			args, config, err := p.attaching(c, 0, 1, "")
 			if err != nil {
 				return err
 			}
 			pattern := c.String("robot")
+			if len(args) > 0 && c.IsSet("robot") {
+				return usagef("ROBOT and --robot cannot be combined")
+			}
+			if len(args) > 0 {
+				pattern = args[0]
+			}
 			if _, err := path.Match(pattern, ""); err != nil {
 				return usagef("--robot: %q is not a valid pattern; expected a name, with * for any characters and ? for one", pattern)
 			}

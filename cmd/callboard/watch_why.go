@@ -35,17 +35,24 @@ func (w *watcher) explainSilence(ctx context.Context, client *callboard.Client) 
 	if list, err := client.List(ctx, "robots"); err != nil || json.Unmarshal(list, &robots) != nil {
 		return
 	}
+	answer, ok := w.explain(ctx, robots)
+	if !ok || w.hasMatched.Load() {
+		return
+	}
+	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
+	_ = printTerms(w.p.stderr, answer) // as for any note
+}
+
+// explain explains the condition for the first selected robot that is up. It reports false if
+// there is none, or the broker does not answer, which does not affect the watch itself.
+func (w *watcher) explain(ctx context.Context, robots []node.Robot) (why.Answer, bool) {
 	first := slices.IndexFunc(robots, func(r node.Robot) bool {
 		return r.State == protocol.RobotUp && subscribe.MatchesAny(w.subscription.Robots, r.Robot.Robot)
 	})
 	if first < 0 {
-		return // hint and the robots' states have said why
+		return why.Answer{}, false
 	}
 	question := why.Question{Robot: robots[first].Robot.Robot, Condition: w.subscription.Condition, Devices: w.subscription.Devices}
 	answer, err := askWhy(ctx, w.config, question)
-	if err != nil || w.hasMatched.Load() {
-		return // the watch itself is not affected
-	}
-	w.note("nothing has matched for %.0f s; for %s, the condition is %s", explainAfter.Seconds(), safetext.Line(answer.Robot), why.ValueText(answer.Value))
-	_ = printTerms(w.p.stderr, answer) // as for any note
+	return answer, err == nil
 }

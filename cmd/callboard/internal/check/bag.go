@@ -120,7 +120,7 @@ func (k *Checker) topic(file string, t run.Topic) {
 	switch {
 	case t.Use != "skipped" || t.Messages == 0:
 	case t.Queryable && t.Reason == "unsupported type":
-		use += " for a sensor; readable with topic()"
+		use = "readable with topic()"
 	case t.Queryable:
 		use += "; readable with topic()"
 	default:
