@@ -43,7 +43,8 @@ class Client:
     """A client of Callboard. Its methods are for one event loop.
 
     brokers are addresses ("host:port", ws://…, wss://…), best first; those that
-    a welcome names are known besides. The default is $CALLBOARD_URL.
+    a welcome names are known besides. The default is $CALLBOARD_URL, or else
+    ws://127.0.0.1:8800/ws.
 
     client is the lasting id of this program; the default is a random one, which
     ends with the program. anonymous attaches without one: nothing is
@@ -87,10 +88,8 @@ class Client:
         queue_count: int = 1 << 16,
         queue_bytes: int = 64 << 20,
     ) -> None:
-        if not brokers and (url := os.environ.get("CALLBOARD_URL")):
-            brokers = (url,)
         if not brokers:
-            raise ValueError("callboard: no broker URL given, and CALLBOARD_URL is not set")
+            brokers = (os.environ.get("CALLBOARD_URL") or "ws://127.0.0.1:8800/ws",)
         if anonymous and (client or resume):
             raise ValueError("callboard: an anonymous client cannot have an id or a state to resume")
         config = _Config(

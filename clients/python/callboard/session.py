@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 import secrets
 from typing import Any, Callable
 
@@ -24,6 +25,8 @@ from .serve import Servers
 from .sides import Terms
 from .subscription import Change, Subscription
 from .tasks import Tasks
+
+log = logging.getLogger("callboard")
 
 MAX_FIRST = 64 << 10  # bytes that a hello may have of a client whose token is not known yet
 MAX_SOURCES = 1 << 16  # that a broker may name
@@ -342,6 +345,8 @@ class Session:
             return  # of a subscription that has ended since
         fields = (m["id"], m.get("sources") or [], int(m.get("robots") or 0), m.get("warning"))
         if s.change and not s.listed:
+            if m.get("warning"):
+                log.warning("callboard: subscription %r: %s", m["id"], m["warning"])
             s.answered(Subscribed(*fields))
             return
         s.listed = False  # it answers the hello, not an update that follows it

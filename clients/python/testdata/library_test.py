@@ -2,12 +2,14 @@
 
 import asyncio
 import json
+import os
 import queue
 import sys
 import threading
 import unittest
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
@@ -56,6 +58,8 @@ class Broker:
                     await say(op="subscribed", id=m["id"], sources=["s"], robots=2)
                     for seq in range(1, 4):
                         await say(op="notify", source="s", seq=seq, robot="r0", interface="laser", index=0, time=seq, subscriptions=[{"id": m["id"]}])
+                case "subscribe" if m["condition"] == "false":
+                    await say(op="subscribed", id=m["id"], sources=[], robots=0, warning="it is never true")
                 case "subscribe":
                     await say(op="error", id=m["id"], code="bad_condition", message="no", position={"line": 1, "column": 2})
                 case "list":
@@ -158,6 +162,18 @@ class Blocking(unittest.TestCase):
                     if isinstance(event, callboard.Notification) and event.seq == 2:
                         event.seq / 0
         self.assertEqual(client.state()["num"], {"s": 1})
+
+
+class Defaults(unittest.TestCase):
+    def test_a_warning_is_logged(self) -> None:
+        with Client(Broker().url) as client, self.assertLogs("callboard") as logged:
+            client.subscribe("false")
+        self.assertIn("it is never true", "".join(logged.output))
+
+    def test_the_default_address(self) -> None:
+        with mock.patch.dict(os.environ, CALLBOARD_URL=""), mock.patch("callboard.client._Config", side_effect=LookupError) as config:
+            self.assertRaises(LookupError, callboard.Client)
+        self.assertIn("ws://127.0.0.1:8800/ws", repr(config.call_args))
 
 
 class Lost:
