@@ -166,8 +166,10 @@ class Blocking(unittest.TestCase):
 
 class Defaults(unittest.TestCase):
     def test_a_warning_is_logged(self) -> None:
-        with Client(Broker().url) as client, self.assertLogs("callboard") as logged:
-            client.subscribe("false")
+        broker = Broker()
+        self.addCleanup(broker.end)
+        with Client(broker.url) as client, self.assertLogs("callboard") as logged:
+            client.subscribe("never", "false")
         self.assertIn("it is never true", "".join(logged.output))
 
     def test_the_default_address(self) -> None:
