@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/bridge/node"
+	"callboard/bridge/why"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/phrase"
 	"callboard/cmd/callboard/internal/safetext"
@@ -30,7 +31,7 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 		w.note("%s", safetext.Line(line))
 		return
 	}
-	if answer, ok := w.explain(ctx, robots); ok && answer.Value != nil && !*answer.Value {
+	if answer, ok := w.explain(ctx, robots); ok && isFalseWithAllInputs(answer) {
 		w.note("the condition cannot become true, given the robots' names and the ranges of their devices; for %s:", safetext.Line(answer.Robot))
 		_ = printTerms(w.p.stderr, answer) // as for any note
 		return
@@ -38,6 +39,11 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 	for _, line := range robotHints(robots, w.subscription.Condition) {
 		w.note("%s", line)
 	}
+}
+
+func isFalseWithAllInputs(a why.Answer) bool {
+	isUnknown := func(t why.Term) bool { return t.Value == nil }
+	return a.Value != nil && !*a.Value && !slices.ContainsFunc(a.Terms, isUnknown)
 }
 
 // patternHint explains robot patterns that select none of the robots. It returns "" if they select one.
