@@ -20,8 +20,8 @@ func (b *Bridge) why(ctx context.Context, body []byte, grant attach.Grant) (any,
 	var q why.Question
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&q); err != nil {
-		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: err.Error() + `; expected an object such as {"robot": "r0"}`}
+	if err := decoder.Decode(&q); err != nil || decoder.More() {
+		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: `expected one object with the strings "robot" and "condition" and the list "devices"; only "robot" is required`}
 	}
 	if q.Robot == "" {
 		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "robot is missing"}

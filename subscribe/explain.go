@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/player"
+	"callboard/player/input"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -14,13 +15,19 @@ import (
 // noDevice is the source of the empty reading of a robot that has none.
 var noDevice = new(player.Device)
 
-// needsSubscriber is the remedy for an input that is only kept on demand.
-const needsSubscriber = "it is only followed while a client subscribes to the condition, as watch does"
-
 // Explainer explains one subscription's condition, which need not be installed. It is immutable.
 type Explainer struct {
 	sub   *Subscription
 	terms *condition.Explainer
+
+	hasCurrentInputs bool
+}
+
+// WithCurrentInputs returns an explainer that takes no input for silent or stale. It is for a rule
+// that is not blind, because a rule has timeouts of its own.
+func (x Explainer) WithCurrentInputs() *Explainer {
+	x.hasCurrentInputs = true
+	return &x
 }
 
 // Explanation is the present value of a condition for a robot, and of its terms. A nil value is unknown.
@@ -34,6 +41,8 @@ type Term struct {
 	condition.Term
 	Device string  // "": it reads none, or several
 	Age    float64 // s since that device's latest reading
+
+	NeedsSubscriber bool // it is unknown because its window or the other robots are only followed on demand
 }
 
 // NewExplainer returns the explainer of a subscription. Safe for concurrent use.
@@ -93,7 +102,16 @@ func (s *Session) explainSeen(x *Explainer, isOverdue func() bool) Explanation {
 	s.examiner().begin(x.sub)
 	s.env.History = s.historyLike(x.sub)
 	sight := s.robot.Sight()
-	result := x.terms.Explain(&s.machine, &s.env, s.silentKinds(x.sub), func(kinds view.Kinds) condition.Lack {
+	sight.Devices = slices.Clone(sight.Devices)
+	silent := s.silentKinds(x.sub)
+	if x.hasCurrentInputs {
+		silent = 0
+		for i := range sight.Devices {
+			sight.Devices[i].Silent = false
+			sight.Devices[i].Stale = false
+		}
+	}
+	result := x.terms.Explain(&s.machine, &s.env, silent, func(kinds view.Kinds) condition.Lack {
 		if isOverdue() {
 			return condition.Lack{Cause: condition.Failed, Of: "the other terms have used up the time for an explanation"}
 		}
@@ -147,14 +165,12 @@ func (s *Subscription) selectionLack(sight view.Sight) condition.Lack {
 	return condition.Lack{Cause: condition.NoDevice, Of: "device " + strings.Join(s.Spec.Devices, " or ") + " that the condition uses"}
 }
 
-// describeTerm adds a term's reading, or the remedy for an input that nobody has asked for.
+// describeTerm adds where a term's value comes from.
 func (s *Session) describeTerm(term condition.Term) Term {
 	described := Term{Term: term}
 	hasNoWindow := s.env.History == nil && (term.Lack.Cause == condition.Filling || term.Lack.Cause == condition.NoSample)
-	hasNoTick := s.ticker == nil && term.Inputs.Has(view.KindNearest.Set())
-	if term.Value == nil && (hasNoWindow || hasNoTick) {
-		described.Lack.Why = needsSubscriber
-	}
+	hasNoTick := term.Lack == condition.Lack{Cause: condition.NoReading, Of: view.KindNearest.String()}
+	described.NeedsSubscriber = term.Value == nil && (hasNoWindow || hasNoTick && (s.ticker == nil || !s.ticker.selected))
 	inputs := term.Inputs
 	if inputs.Has(view.KindPose.Set()) {
 		inputs = inputs&^view.KindPose.Set() | view.KindPosition.Set()
@@ -180,8 +196,8 @@ func (s *Session) BaseReading() (view.Position, bool) {
 		if !a.IsBase() || velocityNeed.Check(&a.Now) != view.Valid {
 			continue
 		}
-		isFaulty := func(source view.Source) bool { return source.Name == a.Name && (source.Silent || source.Stale) }
-		return *a.Now.Position, !slices.ContainsFunc(s.robot.Sight().Devices, isFaulty)
+		in := s.Inputs().Find(a.Name)
+		return *a.Now.Position, in != nil && s.Inputs().Expiry(in, input.Need{RealTime: true}).Current()
 	}
 	return view.Position{}, false
 }

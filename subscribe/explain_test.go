@@ -28,7 +28,11 @@ func explain(t *testing.T, m *Matcher, r *robot, text string, isOverdue bool) st
 		for _, operand := range term.Operands {
 			part += " " + operand.JSON
 		}
-		parts = append(parts, strings.Join(strings.Fields(part+" "+term.Device+" "+term.Lack.String()), " "))
+		part += " " + term.Device + " " + term.Lack.String()
+		if term.NeedsSubscriber {
+			part += " (no subscriber)"
+		}
+		parts = append(parts, strings.Join(strings.Fields(part), " "))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -54,7 +58,9 @@ func TestExplain(t *testing.T) {
 		"position.x > 1 || bumper.any":         "true; position.x > 1 true 4 position2d:0; bumper.any unknown no bumper",
 		"position.x > 1 && robot not in ['a']": `true; position.x > 1 true 4 position2d:0; not (robot in ["a"]) true "r0"`,
 		window:                                 "false; " + window + " false NaN position2d:0 the window of avg_over is still filling",
-		"max_over(position.x, 9) > 2":          "unknown; max_over(position.x, 9) > 2 unknown position2d:0 the window of max_over is still filling (" + needsSubscriber + ")",
+		"max_over(position.x, 9) > 2":          "unknown; max_over(position.x, 9) > 2 unknown position2d:0 the window of max_over is still filling (no subscriber)",
+		"position.x > 9 && moved(9) > 2":       "false; position.x > 9 false 4 position2d:0; moved(9) > 2 unknown position2d:0 the window of moved is still filling (no subscriber)",
+		"nearest.distance < 1":                 "unknown; nearest.distance < 1 unknown position2d:0 no reading of nearest (no subscriber)",
 	} {
 		if got := explain(t, m, r, text, false); got != want {
 			t.Errorf("%s:\n got %s\nwant %s", text, got, want)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"callboard/bridge/config"
@@ -48,7 +49,7 @@ func (r *robot) facts() why.Facts {
 	listed := r.describe(1)
 	facts := why.Facts{Robot: r.name, WorldPaused: listed.Paused}
 	if listed.State != protocol.RobotUp {
-		facts.Absence = cmp.Or(listed.Error, "it is not connected")
+		facts.Absence = cmp.Or(strings.TrimPrefix(listed.Error, "client: "), "it is not connected")
 	}
 	for _, s := range listed.Rules {
 		facts.Rules = append(facts.Rules, why.Rule{Name: s.Name, Holds: s.State == RuleActive, Lack: s.Cause, Seconds: r.session.now() - s.Since})
@@ -134,6 +135,9 @@ func (e *explanation) ruleTerms(name string) (terms subscribe.Explanation, withh
 	x, problem := e.owner.config.RuleMatcher.NewExplainer(sub)
 	if problem != nil {
 		return terms, nil, problem
+	}
+	if slices.ContainsFunc(e.facts.Rules, func(r why.Rule) bool { return r.Name == name && r.Lack == "" }) {
+		x = x.WithCurrentInputs()
 	}
 	e.betweenReadings(func(isOverdue func() bool) { terms, _ = query.ExplainRule(e.robot.core, x, isOverdue) })
 	return terms, nil, nil

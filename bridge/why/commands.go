@@ -50,7 +50,7 @@ func (f *Facts) endingReason() Reason {
 	case motion.Timeout:
 		return Reason{Code: Expired, Message: fmt.Sprintf("%s expired %s, by command_timeout", what, ago), Remedy: "Repeat the command, or give it a duration."}
 	case motion.Limited, motion.Unknown:
-		return Reason{Code: EarlierLimit, Message: fmt.Sprintf("a limit of %s ended %s %s", nameRules(account.Ended.Rules), what, ago), Remedy: sendAgain}
+		return Reason{Code: EarlierLimit, Message: fmt.Sprintf("a limit of %s ended %s %s", nameRules(account.Ended.Rules), what, ago), Remedy: "Send the command again once no limit forbids it."}
 	case motion.Held:
 		cause = "of a hold"
 	case motion.Disconnect:
@@ -58,7 +58,7 @@ func (f *Facts) endingReason() Reason {
 	case motion.Reconnect:
 		cause = "the connection to the robot was lost"
 	case motion.Failure:
-		cause = "a command to the robot failed"
+		return Reason{Code: Ended, Message: fmt.Sprintf("%s failed %s", what, ago), Remedy: "Its sender, or the broker's log, has the error."}
 	default:
 		cause = "of an automatic stop (" + string(account.Ended.Reason) + ")"
 	}
@@ -67,13 +67,13 @@ func (f *Facts) endingReason() Reason {
 
 func (f *Facts) rivalReasons() []Reason {
 	account := &f.Live.Account
-	if account.Rival == nil || account.Rival.ID == account.From.ID {
+	if !account.IsFight {
 		return nil
 	}
 	return []Reason{{
 		Code:    OtherSender,
-		Message: fmt.Sprintf("%s has replaced the command of %s", nameOf(account.From), nameOf(*account.Rival)),
-		Remedy:  "If both keep sending, end one of them.",
+		Message: fmt.Sprintf("%s and %s keep replacing each other's commands", nameOf(account.From), nameOf(*account.Rival)),
+		Remedy:  "End one of them.",
 	}}
 }
 
@@ -87,10 +87,11 @@ func (f *Facts) motorReasons() []Reason {
 // baseReasons explains a robot that was sent a motion, and does not show it.
 func (f *Facts) baseReasons() []Reason {
 	account := &f.Live.Account
-	known := f.motorReasons()
-	if f.Base != nil && f.Base.Stall {
+	var known []Reason
+	if f.Base != nil && f.Base.Stall { // first, because simulators ignore motor power
 		known = append(known, stall)
 	}
+	known = append(known, f.motorReasons()...)
 	if account.IsInDoubt {
 		known = append(known, Reason{Code: Ended, Message: "it may have lost its command when its connection failed", Remedy: sendAgain})
 	}
@@ -106,7 +107,7 @@ func (f *Facts) baseReasons() []Reason {
 	case f.Live.Now.Sub(account.Since) < startTime:
 		return []Reason{{Code: Starting, Message: "it has only just been sent a command"}}
 	case account.Kind == motion.Goal:
-		return []Reason{{Code: Unknown, Message: "the cause is not known; it has a goal", Remedy: "It may have arrived. Otherwise, check that its motors are on and that its driver follows goals."}}
+		return []Reason{{Code: Unknown, Message: "the cause is not known; it was sent to a pose", Remedy: "It may have arrived. Otherwise, check that its motors are on and that its driver follows goals."}}
 	}
 	return []Reason{{
 		Code:    Unknown,

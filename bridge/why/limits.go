@@ -19,11 +19,11 @@ func (f *Facts) limitReason(l motion.Limit, verb string) Reason {
 	if l.Blind == "" {
 		return Reason{Code: Limit, Rule: l.Rule, Message: fmt.Sprintf("rule %q %s %s%s", l.Rule, verb, describeBounds(l), duration)}
 	}
-	return Reason{
-		Code: Blind, Rule: l.Rule,
-		Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind),
-		Remedy:  "Restore that input. If the rule is not meant for this robot, set its robots.",
+	blind := Reason{Code: Blind, Rule: l.Rule, Message: fmt.Sprintf("rule %q is blind%s and %s %s: %s", l.Rule, duration, verb, describeBounds(l), l.Blind)}
+	if !strings.HasSuffix(l.Blind, "still filling") { // that only takes time
+		blind.Remedy = "Restore that input. If the rule is not meant for this robot, set its robots."
 	}
+	return blind
 }
 
 func (f *Facts) limitReasons(limits []motion.Limit) (all []Reason) {

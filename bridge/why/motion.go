@@ -56,7 +56,8 @@ func ExplainMotion(f Facts) Answer {
 	default:
 		a.Summary = f.Robot + " is not moving"
 	}
-	if len(a.Reasons) > 0 && a.Moving == nil {
+	isCause := a.Moving != nil && (f.Live != nil || !isMoving) // a limit may not concern a recorded motion
+	if len(a.Reasons) > 0 && !isCause {
 		a.Summary += "; " + a.Reasons[0].Message
 	} else if len(a.Reasons) > 0 {
 		a.Summary += ": " + a.Reasons[0].Message
@@ -80,7 +81,7 @@ func (f *Facts) addVelocities(a *Answer) {
 	if f.Live != nil && f.Live.Account.Kind != motion.Other {
 		account := &f.Live.Account
 		a.Sender = nameOf(account.From)
-		if account.Kind == motion.Velocity {
+		if account.Kind == motion.Velocity && account.Ended.At.IsZero() {
 			a.Asked = new(velocityOf(account.Asked))
 			a.Sent = new(velocityOf(account.Sent))
 		}
@@ -154,7 +155,7 @@ func (f *Facts) movingReasons(holds []Reason) []Reason {
 	if isDriven && account.Ended.At.IsZero() {
 		return slices.Concat(f.reductionReasons(), f.rivalReasons())
 	}
-	unexplained := Reason{Code: OtherSender, Message: "no command of this broker drives it, so it is still braking, or another program drives it"}
+	unexplained := Reason{Code: OtherSender, Message: "no command of this broker drives it, so it is still braking, or something else drives it, such as another program"}
 	return slices.Concat([]Reason{unexplained}, holds, f.limitReasons(account.Limits))
 }
 

@@ -67,7 +67,7 @@ func ValueText(value *bool) string {
 func TermsOf(rule string, x subscribe.Explanation) []Term {
 	terms := []Term{}
 	for _, t := range x.Terms {
-		term := Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: t.Lack.String(), Rule: rule}
+		term := Term{Text: t.Text, Value: t.Value, Device: t.Device, Lack: lackOf(t), Rule: rule}
 		if t.Device != "" {
 			term.Age = &t.Age
 		}
@@ -84,6 +84,13 @@ func TermsOf(rule string, x subscribe.Explanation) []Term {
 	return terms
 }
 
+func lackOf(t subscribe.Term) string {
+	if t.NeedsSubscriber {
+		return "it has a value only while a client subscribes to this condition, as watch does"
+	}
+	return t.Lack.String()
+}
+
 func detailOf(t subscribe.Term) string {
 	var parts []string
 	for _, operand := range t.Operands {
@@ -97,7 +104,7 @@ func detailOf(t subscribe.Term) string {
 		parts = append(parts, fmt.Sprintf("from %s, %.2f s ago", t.Device, t.Age))
 	}
 	if t.Lack.Cause != "" {
-		parts = append(parts, t.Lack.String())
+		parts = append(parts, lackOf(t))
 	}
 	return strings.Join(parts, ", ")
 }

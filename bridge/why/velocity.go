@@ -32,6 +32,8 @@ func (v Velocity) String() string {
 	}{{v.Forward, "m/s"}, {v.Sideways, "m/s sideways"}, {v.Turn, "rad/s"}} {
 		if math.Abs(part.value) >= 0.005 {
 			parts = append(parts, fmt.Sprintf("%.2f %s", part.value, part.unit))
+		} else if math.Abs(part.value) >= 0.0005 {
+			parts = append(parts, fmt.Sprintf("%.3f %s", part.value, part.unit))
 		}
 	}
 	if parts == nil {

@@ -55,11 +55,24 @@ func (p *program) addCommands(c *cli.Context, plan experiment.Config, r *experim
 		r.View = fmt.Sprintf("%s view %s --at %s", program, shellPath(r.Recording), r.Moment())
 	}
 	if r.Recording != "" && r.Robot != "" {
-		r.Why = fmt.Sprintf("%s why %s --file %s --at @%s", program, shellWord(r.Robot), shellPath(r.Recording), r.Moment())
+		r.Why = fmt.Sprintf("%s why %s%s --file %s --at @%s", program, shellWord(r.Robot), subjectOf(r.Rule), shellPath(r.Recording), r.Moment())
 		for _, file := range textsOf(c, "config") {
 			r.Why += shellFlag("config", file)
 		}
 	}
+}
+
+// subjectOf returns the argument of why for a rule that has failed. For a goal that was not
+// reached, the robot's motion says more than the terms.
+func subjectOf(rule string) string {
+	if rule == "" || strings.HasPrefix(rule, "eventually ") {
+		return ""
+	}
+	subject := strings.TrimPrefix(rule, "never ")
+	if strings.HasPrefix(subject, "-") { // it would be read as a flag
+		subject = "(" + subject + ")"
+	}
+	return " " + shellWord(subject)
 }
 
 var shellSafe = regexp.MustCompile(`^[\w./][\w./:,=+@-]*$`)

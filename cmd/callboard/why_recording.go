@@ -90,7 +90,7 @@ func (q *querier) readUntil(ctx context.Context, file string, question why.Quest
 	}
 	const longestPause = 1 // s between a recording's last message and a moment in it
 	if late := *momentOf(q.to, q.worlds.start(ctx, "")) - result.Last; late > longestPause {
-		return nil, usagef("--at: %s has no message in the %.1f s before that time", file, late)
+		return nil, usagef("--at is %.1f s beyond %s: its last message before that time is at @%.3f", late, file, result.Last)
 	}
 	return m, nil
 }

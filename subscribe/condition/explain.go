@@ -40,7 +40,7 @@ type Term struct {
 	Text     string
 	Value    *bool
 	Operands []Operand // of a comparison, apart from constants
-	Lack     Lack      // why Value is nil; or a window that is still filling
+	Lack     Lack      // why Value is nil, or is no evidence
 	Inputs   view.Kinds
 }
 
@@ -114,8 +114,14 @@ func (c *Compiler) compileOperand(text string, term, side int) (shownOperand, bo
 func (x *Explainer) Explain(m *Machine, e *Env, silent view.Kinds, deviceLack func(view.Kinds) Lack) Explanation {
 	var result Explanation
 	whole := evaluation{Terms: x.terms, machine: m, env: e}
+	history := e.History
+	defer func() { e.History = history }()
 	for _, shown := range x.shown {
 		n := &x.terms.nodes[shown.node]
+		e.History = history
+		if history == nil && len(n.operators) == 0 { // it needs none, although other terms do
+			e.History = fixedHistory(nil)
+		}
 		term := Term{Text: shown.text, Inputs: n.program.Inputs(), Lack: deviceLack(n.program.Inputs())}
 		value := unknown
 		if term.Lack.Cause == "" {
@@ -132,17 +138,16 @@ func (x *Explainer) Explain(m *Machine, e *Env, silent view.Kinds, deviceLack fu
 	return result
 }
 
-// evaluate returns a term's value and lack. As for subscribers, a window that is filling has a value.
+// evaluate returns a term's value, as subscribers get it, and its lack.
 func (x *Explainer) evaluate(n *termNode, m *Machine, e *Env, silent view.Kinds) (truth, Lack) {
 	v := evaluation{Terms: x.terms, machine: m, env: e, operators: x.program.Operators(), silent: silent}
 	lack := v.lacks(n)
-	v.strict = lack.Cause != Filling
+	if lack.Cause == Silent {
+		return unknown, lack
+	}
 	value := v.term(n)
 	if err := cmp.Or(v.err, v.emptyList); err != nil {
 		return unknown, Lack{Cause: Failed, Of: err.Error()}
-	}
-	if value != unknown && v.strict {
-		return value, Lack{} // a sample or a threshold has decided it
 	}
 	return value, lack
 }

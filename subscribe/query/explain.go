@@ -2,6 +2,7 @@ package query
 
 import (
 	"errors"
+	"slices"
 
 	"callboard/subscribe"
 	"callboard/subscribe/internal/core"
@@ -27,21 +28,25 @@ func (r *Robot) BaseReading() (view.Position, bool) {
 
 // ExplainCondition explains one of Config.Subscriptions, by index, at the end of the search.
 func (r *Robot) ExplainCondition(index int) (subscribe.Explanation, error) {
-	return r.explain(r.query.subs[index])
+	return r.explain(r.query.subs[index], false)
 }
 
 // ExplainRule explains one of Config.Rules, by index, at the end of the search.
 func (r *Robot) ExplainRule(index int) (subscribe.Explanation, error) {
-	return r.explain(r.query.criteria.Subscriptions()[index])
+	isSighted := slices.ContainsFunc(r.core.Statuses(), func(s RuleStatus) bool { return s.Rule == index && !s.State.Blind() })
+	return r.explain(r.query.criteria.Subscriptions()[index], isSighted)
 }
 
-func (r *Robot) explain(sub *subscribe.Subscription) (subscribe.Explanation, error) {
+func (r *Robot) explain(sub *subscribe.Subscription, hasCurrentInputs bool) (subscribe.Explanation, error) {
 	if r.session == nil {
 		return subscribe.Explanation{}, errors.New("the search has not read this robot")
 	}
 	x, problem := r.query.matcher.NewExplainer(sub)
 	if problem != nil {
 		return subscribe.Explanation{}, problem
+	}
+	if hasCurrentInputs {
+		x = x.WithCurrentInputs()
 	}
 	return r.session.Explain(x, func() bool { return false }), nil
 }

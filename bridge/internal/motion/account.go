@@ -12,13 +12,14 @@ const rivalTime = 2 * time.Second
 // Account describes the latest command that has moved or stopped the robot's wheels.
 // No decision depends on it.
 type Account struct {
-	Kind   Kind // Velocity, Goal or Stop; Other: there has been none
-	From   sender.Sender
-	Since  time.Time      // from when that sender has sent commands of this kind
-	Asked  Twist          // of a Velocity
-	Ended  Ending         // of a Velocity or Goal
-	Rival  *sender.Sender // another sender, whose command it has replaced
-	Limits []Limit        // in force
+	Kind    Kind // Velocity, Goal or Stop; Other: there has been none
+	From    sender.Sender
+	Since   time.Time      // from when that sender has sent commands of this kind
+	Asked   Twist          // of a Velocity
+	Ended   Ending         // of a Velocity or Goal
+	Rival   *sender.Sender // another sender, whose command it has replaced
+	IsFight bool           // the two have replaced each other's commands
+	Limits  []Limit        // in force
 
 	// These describe a motion that has not ended.
 	Sent      Twist
@@ -39,16 +40,19 @@ type diary struct {
 	latest  *Command
 	asked   Twist
 	since   time.Time
+	sentAt  time.Time
 	ended   Ending
 	rival   *sender.Sender
 	rivalAt time.Time
+	isFight bool
 }
 
 // noteStart takes a command that is being sent, before any limit reduces it.
 func (d *diary) noteStart(now time.Time, c *Command) {
 	before := d.latest
 	isRunning := before != nil && d.ended.At.IsZero()
-	if isRunning && before.From.ID != c.From.ID && (before.moves() || now.Sub(d.since) < rivalTime) {
+	if isRunning && before.From.ID != c.From.ID && (before.moves() || now.Sub(d.sentAt) < rivalTime) {
+		d.isFight = d.rival != nil && d.rival.ID == c.From.ID && now.Sub(d.rivalAt) < rivalTime
 		d.rival = &before.From
 		d.rivalAt = now
 	}
@@ -56,6 +60,7 @@ func (d *diary) noteStart(now time.Time, c *Command) {
 		d.since = now
 	}
 	d.latest = c
+	d.sentAt = now
 	d.asked = c.Twist
 	d.ended = Ending{}
 }
@@ -79,6 +84,7 @@ func (m *Machine) Account(now time.Time) Account {
 	account := Account{Kind: c.Kind, From: c.From, Since: m.diary.since, Asked: m.diary.asked, Ended: m.diary.ended, Limits: m.limits}
 	if now.Sub(m.diary.rivalAt) < rivalTime {
 		account.Rival = m.diary.rival
+		account.IsFight = m.diary.isFight
 	}
 	for _, d := range m.devices {
 		if d.motion == c {

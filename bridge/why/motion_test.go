@@ -1,0 +1,104 @@
+package why
+
+import (
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"callboard/bridge/internal/motion"
+	"callboard/bridge/internal/sender"
+	"callboard/player"
+	"callboard/subscribe/view"
+)
+
+var base = player.Addr{Interf: player.InterfacePosition2D}
+
+// rig is a motion owner whose writes all succeed.
+type rig struct {
+	motion.Machine
+	now time.Time
+}
+
+func (r *rig) send(from string, kind motion.Kind, forward float64) {
+	r.now = r.now.Add(100 * time.Millisecond)
+	r.Submit(r.now, &motion.Command{From: sender.Sender{ID: from, Name: from}, Kind: kind, Device: base, Expires: r.now.Add(time.Second), Twist: motion.Twist{Linear: [3]float64{forward}}})
+	r.settle()
+}
+
+func (r *rig) limit(pauses bool) {
+	none := math.Inf(1)
+	r.Restrict([]motion.Limit{{Rule: "wall", Backward: none, Sideways: none, Speed: none, Turn: none, Pauses: pauses}})
+	r.settle()
+}
+
+func (r *rig) settle() {
+	for {
+		a := r.Next(r.now)
+		for a.Op == motion.Fence {
+			a = r.Fenced(r.now, nil)
+		}
+		switch a.Op {
+		case motion.Wait:
+			return
+		case motion.Send:
+			r.Sent(r.now, a.Command, nil)
+		case motion.Halt:
+			r.Halted(r.now, a, nil)
+		case motion.Confirm:
+			r.Confirmed(r.now, nil)
+		case motion.Record:
+			r.Recorded(r.now, a.Owed, nil)
+		}
+	}
+}
+
+func TestReasonsOfARobotAtRest(t *testing.T) {
+	for name, test := range map[string]struct {
+		steps func(*rig)
+		want  []Code
+	}{
+		"a stop by another client": {func(r *rig) {
+			r.send("a", motion.Velocity, 0.5)
+			r.send("b", motion.Stop, 0)
+		}, []Code{Stopped}},
+		"two clients that fight": {func(r *rig) {
+			for range 2 {
+				r.send("a", motion.Velocity, 0.5)
+				r.send("b", motion.Stop, 0)
+			}
+		}, []Code{OtherSender, Stopped}},
+		"a paused goal": {func(r *rig) {
+			r.send("a", motion.Goal, 0)
+			r.limit(true)
+		}, []Code{PausedGoal, Limit}},
+		"a goal that a limit has ended": {func(r *rig) {
+			r.send("a", motion.Goal, 0)
+			r.limit(false)
+		}, []Code{EarlierLimit, Limit}},
+		"a new velocity": {func(r *rig) { r.send("a", motion.Velocity, 0.5) }, []Code{Starting}},
+		"a velocity without effect, that a limit allows": {func(r *rig) {
+			r.limit(false)
+			r.send("a", motion.Velocity, -0.5)
+			r.now = r.now.Add(time.Minute)
+		}, []Code{Unknown}},
+		"a lost connection": {func(r *rig) {
+			r.send("a", motion.Velocity, 0.5)
+			r.Disconnected()
+			r.Connected([]player.Addr{base})
+		}, []Code{Ended}},
+	} {
+		r := &rig{now: time.Unix(1000, 0)}
+		r.Connected([]player.Addr{base})
+		r.AtRest()
+		test.steps(r)
+		answer := ExplainMotion(Facts{Robot: "r0", Base: &view.Position{}, Live: &Live{Now: r.now, Account: r.Account(r.now)}})
+		var got []Code
+		for _, reason := range answer.Reasons {
+			got = append(got, reason.Code)
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v; want %v: %s", name, got, test.want, answer.Summary)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package subscribe
+
+import (
+	"testing"
+
+	"callboard/player"
+	"callboard/player/iface"
+	"callboard/player/input"
+)
+
+func TestAFrozenSimulatorHasNoBaseReading(t *testing.T) {
+	now := 100.0
+	s := newMatcher(t).NewSession(SessionConfig{Robot: "r0", Live: true, Arrival: func() float64 { return now }, Emit: func(*Matched) {}})
+	s.Inputs().Server = input.SimulatedServer
+	s.Up([]*player.Device{position0})
+	for range 10 {
+		now += 0.1
+		s.Arrive(player.Reading{Device: position0, Subtype: 1, Time: now, Payload: &iface.Position2DData{Vel: iface.Pose2D{Px: 0.3}}})
+	}
+	if base, ok := s.BaseReading(); !ok || base.VX != 0.3 {
+		t.Errorf("got %+v, %v; want the latest reading", base, ok)
+	}
+	s.Review(now + 2)
+	if _, ok := s.BaseReading(); ok {
+		t.Error("a reading that is 2 s old counts as current")
+	}
+}
