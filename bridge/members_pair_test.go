@@ -93,6 +93,7 @@ func TestMembersForgetOutlastsTakeover(t *testing.T) {
 			}
 			awaitCause(fault)
 			awaitCause("forget")
+			r0.awaitReaders(2) // the standby reconnects in its own time
 			w.inStep(ctx)
 			s.wantForgotten("r0", `{"forgotten":[{"broker":"p","devices":["laser:1"]}]}`)
 			awaitDriving(s)

@@ -33,6 +33,7 @@ type rover struct {
 	stamps  [2]float64   // s, of each laser's latest scan
 	speed   atomic.Value // float64, m/s
 	pub     server.Publisher
+	server  *server.Server
 	stop    func()
 }
 
@@ -51,7 +52,16 @@ func (r *rover) start() {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	r.server = s
 	r.stop = runUntilStopped(r.t, s.Run)
+}
+
+// awaitReaders waits until some clients are connected, and have been sent readings for a while.
+func (r *rover) awaitReaders(clients int) {
+	const readings = 100
+	until(r.t, "all clients are connected", func() bool { return r.server.Stats().Clients == clients })
+	before := r.server.Stats().Published
+	until(r.t, "they have been sent readings", func() bool { return r.server.Stats().Published > before+readings })
 }
 
 func (r *rover) restartWith(lasers int) {
