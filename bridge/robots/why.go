@@ -128,7 +128,7 @@ func (e *explanation) ruleTerms(name string) (terms subscribe.Explanation, withh
 		return terms, nil, nil
 	}
 	sub := e.book.compiled.Subscriptions()[i]
-	if !e.allowsAll() && (sub.OnTicks() || len(sub.InputTopics()) > 0) {
+	if !e.allowsAll() && (sub.OnTicks() || len(sub.Topics()) > 0) {
 		message := fmt.Sprintf("rule %q reads topics or other robots, so its terms need a token for all robots", name)
 		return terms, []why.Reason{{Code: why.Withheld, Message: message}}, nil
 	}
