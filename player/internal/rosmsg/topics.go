@@ -132,8 +132,7 @@ type topicDevice struct {
 func (c *Converter) Follow(t *Topic, messageType *rosdef.Type, devices []*player.Device) {
 	f := &followed{messageType: messageType}
 	for _, d := range devices {
-		// Another robot's stamps must not move this one's clock.
-		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats || d.Annotation.Topic.Foreign}
+		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats, isForeign: d.Annotation.Topic.Foreign}
 		f.devices = append(f.devices, &topicDevice{device: d, clock: clock})
 	}
 	c.followed[t] = f
