@@ -145,13 +145,14 @@ func (c *checker) topicShapes(n node, topics []*player.Topic) (possible []shape,
 		}
 		failure = cmp.Or(failure, err)
 	}
+	written := player.PlainTopicName(name)
 	switch {
 	case possible != nil:
 		return possible, nil
 	case failure != nil:
-		return nil, c.wrong(placeOf(n), "the topic %s cannot be decoded: %v", quoted(name), failure)
+		return nil, c.wrong(placeOf(n), "the topic %s cannot be decoded: %v", quoted(written), failure)
 	}
-	return nil, c.wrong(placeOf(n), "unknown topic %s%s", quoted(name), topicHint(name, topics))
+	return nil, c.wrong(placeOf(n), "unknown topic %s%s", quoted(written), topicHint(written, topics))
 }
 
 func (c *checker) fitComparison(n node, shapes map[node][]shape) *Error {

@@ -161,6 +161,11 @@ func TestTopicMisfits(t *testing.T) {
 			t.Errorf("%s: CheckTopics = %v, want %q", text, problem, want)
 		}
 	}
+	restricted, _ := compiler.Condition(condition.WithOwnTopics(`topic("/r1/lfit").height > 1`))
+	const unknown = "unknown topic `/r1/lfit`: did you mean `/r1/lift`?"
+	if problem := compiler.CheckTopics(restricted, cartTopics); problem == nil || problem.Message != unknown {
+		t.Errorf("got %v, want %q", problem, unknown)
+	}
 	p, _ := compiler.Condition(`topic("cut").data < 1`)
 	if _, err := p.Test(&condition.Machine{}, cartEnv(), nil); err == nil || !strings.Contains(err.Error(), `topic("/r1/cut") cannot be decoded`) {
 		t.Errorf("a short message gives %v", err)
