@@ -42,6 +42,10 @@ func (s *session) annotation(h player.Header, body []byte) error {
 	if relay, ok := s.cfg.Relay.(AnnotationRelay); ok && !s.upAt.IsZero() {
 		relay.Annotated(d.Addr, a)
 	}
+	if d.byName && d.Dormant {
+		s.topicDescribed(d)
+		return nil
+	}
 	s.changed(d)
 	return nil
 }

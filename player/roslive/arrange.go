@@ -203,7 +203,7 @@ func (l *link) serve(ctx context.Context, name string, robot *rosmsg.LiveRobot) 
 		}
 		switch {
 		case t.isReplaced():
-		case p.topics[t.index] == nil: // the server keeps the first description
+		case p.needsDescription(m.Device): // otherwise the server keeps the one that it has
 			topics[t.index] = l.describe(t, *m.Device)
 		default:
 			topics[t.index] = m.Device

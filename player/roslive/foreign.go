@@ -3,6 +3,7 @@ package roslive
 import (
 	"slices"
 
+	"callboard/player"
 	"callboard/player/internal/rosmsg"
 )
 
@@ -20,14 +21,15 @@ func (s *Source) ShareTopics(robot string, names []string) {
 	}
 }
 
-// withForeignTopics returns a robot that also has the topics that are shared with it.
+// withForeignTopics returns a robot that also has the topics that are shared with it, and those that
+// it had before their own robot appeared.
 func (l *link) withForeignTopics(name string, robot *rosmsg.LiveRobot) *rosmsg.LiveRobot {
 	extended := *robot
 	extended.Topics = slices.Clip(robot.Topics)
 	earlier := l.ports[name]
 	for _, t := range l.topics {
-		wasShared := earlier != nil && earlier.isForeign[t.index]
-		if !wasShared && !slices.Contains(l.source.sharedTopics[name], t.name) {
+		isDescribed := earlier != nil && earlier.topics[t.index] != nil
+		if !isDescribed && !slices.Contains(l.source.sharedTopics[name], t.name) {
 			continue
 		}
 		if m, isForeign := l.live.ForeignTopic(robot, t.mapped); isForeign {
@@ -37,14 +39,9 @@ func (l *link) withForeignTopics(name string, robot *rosmsg.LiveRobot) *rosmsg.L
 	return &extended
 }
 
-// hasSameOwners reports whether each topic that the port has described is still its robot's own,
-// or still foreign. A server keeps the first description, and a token's rights depend on it.
-func (p *port) hasSameOwners(robot *rosmsg.LiveRobot) bool {
-	for _, m := range robot.Topics {
-		wasForeign, isDescribed := p.isForeign[m.Device.Index]
-		if isDescribed && wasForeign != m.Device.Annotation.Topic.Foreign {
-			return false
-		}
-	}
-	return true
+// needsDescription reports whether a topic's device is new to the port, or has changed its owner.
+// A token's rights depend on that.
+func (p *port) needsDescription(d *player.Device) bool {
+	earlier := p.topics[d.Index]
+	return earlier == nil || earlier.Annotation.Topic.Foreign != d.Annotation.Topic.Foreign
 }

@@ -33,7 +33,6 @@ type port struct {
 	open      map[uint16]bool           // of those
 
 	unreadable map[uint16]string // see link.unreadableTypes
-	isForeign  map[uint16]bool   // of each topic that it has described
 
 	geometries atomic.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
@@ -60,7 +59,6 @@ func sensorsOf(robot *rosmsg.LiveRobot) map[player.Addr]string {
 // newPort starts a server without devices.
 func (l *link) newPort(ctx context.Context, robot *rosmsg.LiveRobot, drive *Drive) (*port, error) {
 	p := &port{link: l, pipe: server.NewPipeListener(robot.Name, 0), drive: drive, namespace: robot.Namespace, sensors: sensorsOf(robot), open: map[uint16]bool{}}
-	p.isForeign = map[uint16]bool{}
 	p.unreadable = l.unreadableTypes(robot)
 	made, err := server.New(server.Config{Listener: p.pipe, Drivers: []server.Driver{p}, Clock: p.clock})
 	if err != nil {
@@ -74,7 +72,7 @@ func (l *link) newPort(ctx context.Context, robot *rosmsg.LiveRobot, drive *Driv
 // fits reports whether the port can go on serving a robot. A client lists the sensors only once.
 func (p *port) fits(robot *rosmsg.LiveRobot) bool {
 	hasSameSensors := p.namespace == robot.Namespace && maps.Equal(p.sensors, sensorsOf(robot))
-	return hasSameSensors && p.hasSameOwners(robot) && maps.Equal(p.unreadable, p.link.unreadableTypes(robot))
+	return hasSameSensors && maps.Equal(p.unreadable, p.link.unreadableTypes(robot))
 }
 
 // provide updates the devices, and announces new topics.
@@ -99,10 +97,9 @@ func (p *port) provide(sensors []*player.Device, topics map[uint16]*player.Devic
 			server.Annotate(p.pub, d.Addr, d.Annotation)
 		}
 	}
-	for index, d := range topics {
-		if p.topics[index] == nil {
+	for _, d := range topics {
+		if p.needsDescription(d) {
 			server.Annotate(p.pub, d.Addr, d.Annotation)
-			p.isForeign[index] = d.Annotation.Topic.Foreign
 			server.Announce(p.pub, d.Addr)
 		}
 	}

@@ -94,12 +94,21 @@ func (v *device) learnTopic(t *player.Topic) {
 	if t == nil || v.schema != nil && v.schema.topic.Equal(t) {
 		return
 	}
+	if v.schema != nil && isSameButForOwner(*v.schema.topic, *t) {
+		v.schema = &topicSchema{topic: t, typ: v.schema.typ, err: v.schema.err}
+		return
+	}
 	v.forget()
 	v.name = TopicInput(t.Name)
 	v.input.Name = v.name
 	v.input.Describe(t)
 	v.schema = &topicSchema{topic: t}
 	v.schema.typ, v.schema.err = TopicType(t)
+}
+
+func isSameButForOwner(a, b player.Topic) bool {
+	a.Foreign = b.Foreign
+	return a == b
 }
 
 func (v *device) fillTopic(t *Topic, m player.Reading) bool {
