@@ -12,13 +12,12 @@ func (s *Session) ExpectSensors(sensors []view.Source) {
 	s.feed.robot.ExpectSensors(sensors)
 }
 
-// ForgetFaults forgets the missing sensors, and the lag of those that are late since a reconnect
-// or a step of the clock. It returns their names. A robot that is away also loses its place in fleet_first.
-func (s *Session) ForgetFaults() []string {
+// ForgetFaults is view.Robot.ForgetFaults. A robot that is away also loses its place in fleet_first.
+func (s *Session) ForgetFaults(isChosen func(name string) bool) []string {
 	s.feed.begin()
 	defer s.feed.end()
 	if s.ticker != nil && s.feed.robot.Devices() == 0 {
 		s.ticker.contributor.forgetStreaks()
 	}
-	return s.feed.robot.ForgetFaults()
+	return s.feed.robot.ForgetFaults(isChosen)
 }

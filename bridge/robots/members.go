@@ -134,12 +134,12 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one.session.client == nil {
 		return dropped, isUp
 	}
-	dropped.Devices, dropped.Warnings = one.forgetROS()
-	dropped.Devices = append(dropped.Devices, one.forgetFaults()...)
+	dropped.Devices, dropped.Warnings = one.forgetROS(anyFault)
+	dropped.Devices = append(dropped.Devices, one.forgetFaults(anyFault)...)
 	slices.Sort(dropped.Devices)
 	dropped.Devices = slices.Compact(dropped.Devices)
 	if one.trail != nil {
-		one.trail.Forgot()
+		one.trail.Forgot(dropped.Devices)
 	}
 	if !isUp && !one.forgotten {
 		one.dismiss()
@@ -149,10 +149,19 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	return dropped, isUp
 }
 
+func anyFault(string) bool { return true }
+
+// followForget forgets only what the active has. A standby's own link may lack more. It requires the testing lock.
+func (r *robot) followForget(names []string) {
+	isNamed := func(name string) bool { return slices.Contains(names, name) }
+	r.forgetROS(isNamed)
+	r.forgetFaults(isNamed)
+}
+
 // forgetFaults returns the sorted names of the sensors whose faults it has ended. It requires the testing lock.
-func (r *robot) forgetFaults() (names []string) {
+func (r *robot) forgetFaults(isChosen func(name string) bool) (names []string) {
 	for _, v := range r.views() {
-		names = append(names, v.ForgetFaults()...)
+		names = append(names, v.ForgetFaults(isChosen)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

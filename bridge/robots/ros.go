@@ -18,19 +18,28 @@ func (r *robot) beginROS() {
 	r.measureLink(trip.Quickest)
 	r.measureLink(trip.Duration)
 	if r.forgetting {
-		r.forgetFaults()
+		r.forgetSensors()
 	}
 	r.forgetting = false
 	r.expectROSSensors()
 }
 
+// forgetSensors makes the views miss no sensor. The session that a forget has ended still had the
+// withdrawn ones. Its other faults are not those that the command named, so they stay.
+func (r *robot) forgetSensors() {
+	sensors := r.views()[0].Sensors()
+	r.forgetFaults(func(name string) bool {
+		return slices.ContainsFunc(sensors, func(s view.Source) bool { return s.Name == name })
+	})
+}
+
 // forgetROS passes a forget to the robot's ROS source, if it has one. It requires the testing lock.
-func (r *robot) forgetROS() (dropped, warnings []string) {
+func (r *robot) forgetROS(isChosen func(name string) bool) (dropped, warnings []string) {
 	source := r.session.server.ROSSource
 	if source == nil {
 		return nil, nil
 	}
-	dropped, warnings, restarts := source.Forget(r.name)
+	dropped, warnings, restarts := source.Forget(r.name, isChosen)
 	r.forgetting = r.forgetting || restarts
 	return dropped, warnings
 }

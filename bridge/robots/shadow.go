@@ -271,11 +271,8 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	}
 	r.core.ActiveProgress()
 	for _, x := range items {
-		if _, is := x.(*shadow.Forgot); is {
-			if r.isUp() { // otherwise it would lose its namespace, which the active may have kept
-				r.forgetROS()
-			}
-			r.forgetFaults()
+		if forgot, is := x.(*shadow.Forgot); is {
+			r.followForget(forgot.Names)
 			continue
 		}
 		_, version := of(x)

@@ -80,9 +80,10 @@ type Anew struct {
 	Up    bool   `wire:"2"`
 }
 
-// Forgot says that the active has carried out a forget of a robot. The standby has seen the same faults.
+// Forgot says that the active has carried out a forget of a robot.
 type Forgot struct {
-	Robot string `wire:"1"`
+	Robot string   `wire:"1"`
+	Names []string `wire:"2"` // of what it has dropped
 }
 
 func (*Forgot) item() {}

@@ -146,8 +146,8 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 // Flushed notes that what was held was given.
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
-// Forgot notes that the robot's faults were forgotten.
-func (t *Trail) Forgot() { t.note(&Forgot{t.robot}) }
+// Forgot notes the names of the robot's faults that were forgotten.
+func (t *Trail) Forgot(names []string) { t.note(&Forgot{t.robot, names}) }
 
 // Primed notes that a version's initial notifications were given.
 func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }

@@ -273,7 +273,7 @@ func (p *rosPair) kill(i int) {
 func (p *rosPair) awaitStandby() *reloadable {
 	standby := p.sides[1-p.active]
 	standby.await(1, "robot up")
-	standby.shows("/api/standby", `"in_step":true`, true)
+	standby.shows("/api/standby", `"in_step":true.*"robots_unaligned":0`, true)
 	return standby
 }
 

@@ -211,3 +211,91 @@ func TestROSClipWithTopicOfAnotherRobot(t *testing.T) {
 		})
 	}
 }
+
+// A stamp that falls behind shows a delay, whatever the other robot's clock says.
+func TestROSLateTopicOfAnotherRobot(t *testing.T) {
+	for _, ahead := range []time.Duration{0, 8 * time.Second, -8 * time.Second} {
+		t.Run(ahead.String(), func(t *testing.T) {
+			t.Parallel()
+			r := newReloadRig(t)
+			ros := roslivetest.New(t, roslivetest.Config{})
+			addROSRobot(t, ros, "/r1", "base_link")
+			addROSRobot(t, ros, "/r2", "base_link")
+			var delay, sent atomic.Int64
+			repeatROS(t, ros, "/r2/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
+				sent.Add(1)
+				return append(recipeHeader(stamp+int64(ahead)-delay.Load()), make([]byte, 48)...)
+			})
+			rule := limitWhen(`topic("/r2/speed").twist.linear.x > 1 || laser.min < 0.5`) + "robots = [\"r1\"]\n"
+			b := r.serve("a", r.address(), bridgeTable(ros, rule))
+			b.guardIs("clear")
+			withRate := sent.Load() + 20
+			until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
+			b.guardIs("clear")
+			delay.Store(int64(5 * time.Second))
+			b.guardIsBlind(`topic[^ ]*/r2/speed[^ ]* is stale`)
+			delay.Store(0)
+			b.guardIs("clear")
+		})
+	}
+}
+
+// Until r2 has a sensor, its namespace is no robot's, and r1 has the topic as its own.
+func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "/r1", "base_link")
+	ros.Advertise("/r2/busy", "std_msgs/Bool")
+	ros.Advertise("/r2/docked", "std_msgs/Bool")
+	tokens := r.token("admin") + r.token("only-r1") + "robots = [\"r1\"]\n"
+	b := r.serve("a", r.address(), tokens+bridgeTable(ros, limitWhen(`topic("/r2/busy").data`)+"robots = [\"r1\"]\n"))
+	restricted := b.client("only-r1")
+	restricted.subscribe("busy", "r1", `topic("/r2/busy").data`)
+	until(t, "the topic is read", func() bool { return ros.Subscribed("/r2/busy") })
+	ros.Publish("/r2/busy", []byte{1})
+	restricted.state(1, "busy", true)
+	b.guardIs("active")
+
+	addROSRobot(t, ros, "/r2", "base_link")
+	restricted.await(1, `no topic[^ ]*/r2/busy[^ ]* .if it belongs to another robot`)
+	b.guardIs("active")
+	c := b.client("admin")
+	c.subscribe("docked", "r1", `topic("/r2/docked").data`)
+	until(t, "the second topic is read", func() bool { return ros.Subscribed("/r2/docked") })
+	ros.Publish("/r2/docked", []byte{1})
+	c.state(1, "docked", true)
+	ros.Publish("/r2/busy", []byte{0})
+	b.guardIs("clear")
+	if sessions := b.find(`robot up.*r1`); len(sessions) != 1 {
+		t.Errorf("r1 had %d sessions, want 1", len(sessions))
+	}
+}
+
+// Forgetting a scanner restarts the session. The motor's node has died after its error.
+func TestROSForgetKeepsAnErrorOfThePresentConnection(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
+	diagnostics := func(stamp int64, name string, level byte) []byte {
+		return slices.Concat(recipeHeader(stamp), []byte{1, 0, 0, 0, level}, recipeString(name), make([]byte, 12))
+	}
+	repeatROS(t, ros, "/diagnostics", "diagnostic_msgs/DiagnosticArray", func(stamp int64) []byte { return diagnostics(stamp, "lidar", 0) })
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`any(topic("/diagnostics").components, .level >= 2)`)))
+	b.guardIs("clear")
+	ros.Publish("/diagnostics", diagnostics(time.Now().UnixNano(), "camera", 0))
+	ros.Publish("/diagnostics", diagnostics(time.Now().UnixNano(), "motor", 2))
+	b.guardIs("active")
+
+	ros.Unadvertise("/scan_rear")
+	b.prints("forgot laser:1 of r0", "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
+	b.await(2, "robot up")
+	c := b.client("")
+	c.subscribe("expired", "r0", `all(topic("/diagnostics").components, .name != "camera")`)
+	c.state(1, "expired", true)
+	c.subscribe("motor", "r0", `any(topic("/diagnostics").components, .name == "motor")`)
+	c.state(1, "motor", true)
+	b.guardIs("active")
+}

@@ -44,10 +44,10 @@ func (s *Source) Remember(robot, identity string) error {
 }
 
 // Forget drops a robot's sensors that are missing or withdrawn, and the transforms that it has lacked
-// since a reconnect. A robot that is away or has no sensor left loses its whole identity. It returns
-// the names of what it has dropped, and the consequences. restarts reports whether the robot's
-// Player server is replaced.
-func (s *Source) Forget(robot string) (dropped, warnings []string, restarts bool) {
+// since a reconnect. A robot that is away or has no sensor left loses its whole identity. It drops only
+// what is chosen by name, and returns those names and the consequences. restarts reports whether
+// the robot's Player server is replaced.
+func (s *Source) Forget(robot string, isChosen func(name string) bool) (dropped, warnings []string, restarts bool) {
 	s.arranging.Lock()
 	defer s.arranging.Unlock()
 	id, known := s.identities[robot]
@@ -58,14 +58,15 @@ func (s *Source) Forget(robot string) (dropped, warnings []string, restarts bool
 	l := s.link
 	var sensors []rosmsg.KnownSensor
 	if l != nil {
-		sensors, dropped = l.live.Forget(id, l.isGone)
+		sensors, dropped = l.live.Forget(id, l.isGone, isChosen)
 	}
 	for _, sensor := range sensors {
 		dropped = append(dropped, sensor.Addr().String())
 	}
 	hasLostAll := len(sensors) > 0 && len(sensors) == len(id.Sensors)
-	if before == nil || hasLostAll {
-		dropped = append(dropped, "namespace "+id.Namespace)
+	namespace := "namespace " + id.Namespace
+	if (before == nil || hasLostAll) && isChosen(namespace) {
+		dropped = append(dropped, namespace)
 		warnings = warnOfRenumbering(robot, id.Sensors)
 		s.changeIdentities(func() { delete(s.identities, robot) })
 	} else {

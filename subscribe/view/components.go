@@ -213,8 +213,8 @@ func (r *Robot) inheritComponents(v *device) {
 	}
 }
 
-// forgetComponents lets the faults of earlier connections expire, and returns the names of their components.
-func (r *Robot) forgetComponents() (names []string) {
+// forgetComponents lets the chosen faults of earlier connections expire, and returns the names of their components.
+func (r *Robot) forgetComponents(isChosen func(name string) bool) (names []string) {
 	forget := func(c *components) *components {
 		if c == nil {
 			return nil
@@ -222,9 +222,10 @@ func (r *Robot) forgetComponents() (names []string) {
 		next := *c
 		next.list = slices.Clone(c.list)
 		for i, one := range next.list {
-			if one.inherited && !one.expires {
+			name := "component " + strconv.Quote(one.name)
+			if one.inherited && !one.expires && isChosen(name) {
 				next.list[i].expires = true
-				names = append(names, "component "+strconv.Quote(one.name))
+				names = append(names, name)
 			}
 		}
 		return &next

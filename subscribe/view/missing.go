@@ -56,16 +56,21 @@ func (r *Robot) ExpectSensors(sensors []Source) {
 }
 
 // ForgetFaults forgets the missing sensors, the lag of those that are late since a reconnect
-// or a step of the clock, and the faults in diagnostics of earlier connections. It returns their names.
-func (r *Robot) ForgetFaults() (names []string) {
+// or a step of the clock, and the faults in diagnostics of earlier connections, as far as their
+// names are chosen. It returns those names.
+func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
+	var kept []Source
 	for _, source := range r.missing {
-		if !r.hasSensor(source.Name) {
+		switch {
+		case !isChosen(source.Name):
+			kept = append(kept, source)
+		case !r.hasSensor(source.Name):
 			names = append(names, source.Name)
 		}
 	}
-	r.missing = nil
+	r.missing = kept
 	for _, v := range r.sorted {
-		if v.input.LateSinceRestart() {
+		if v.input.LateSinceRestart() && isChosen(v.name) {
 			v.input.Forget()
 			names = append(names, v.name)
 		}
@@ -73,7 +78,7 @@ func (r *Robot) ForgetFaults() (names []string) {
 	if len(names) > 0 {
 		r.assign()
 	}
-	return append(names, r.forgetComponents()...)
+	return append(names, r.forgetComponents(isChosen)...)
 }
 
 // hasSensor reports whether the present connection has a sensor, even if it cannot be read.

@@ -103,11 +103,14 @@ func (l *Live) find(known KnownTopic) *LiveTopic {
 }
 
 // Forget drops the sensors and transforms of an Identity that this connection has not shown, and the
-// sensors that are gone. The others keep their indexes, so that no rule reads another sensor instead.
-func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool) (sensors []KnownSensor, transforms []string) {
+// sensors that are gone, if they are chosen. The others keep their indexes, so that no rule reads another sensor instead.
+func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool, isChosen func(name string) bool) (sensors []KnownSensor, transforms []string) {
 	for _, known := range id.Sensors {
 		t := l.find(known.KnownTopic)
-		if t == nil || !t.surveyed.Empty && !isGone(known.KnownTopic) {
+		if t == nil || !isChosen(known.Addr().String()) {
+			continue
+		}
+		if !t.surveyed.Empty && !isGone(known.KnownTopic) {
 			continue
 		}
 		l.resetSurvey(t, known.Name, known.Type, t.surveyed.Encoding)
@@ -118,9 +121,13 @@ func (l *Live) Forget(id Identity, isGone func(KnownTopic) bool) (sensors []Know
 	}
 	for _, known := range id.Edges {
 		child := frame{known.Tree, known.Child}
-		if e := l.survey.frames[child]; e != nil && e.inherited {
+		e := l.survey.frames[child]
+		if e == nil || !e.inherited {
+			continue
+		}
+		if name := e.parent + " -> " + child.name; isChosen(name) {
 			delete(l.survey.frames, child)
-			transforms = append(transforms, e.parent+" -> "+child.name)
+			transforms = append(transforms, name)
 		}
 	}
 	l.outdated = true

@@ -108,14 +108,17 @@ func TestErrorOutlastsAReconnectUntilForget(t *testing.T) {
 	r.diagnose("motor", 2, 0)
 	r.diagnose("camera", 0, 0)
 	reportLidar()
-	if names := r.input().ForgetFaults(); len(names) > 0 {
+	if names := r.input().ForgetFaults(func(string) bool { return true }); len(names) > 0 {
 		t.Errorf("forgot %q of the present connection", names)
 	}
 	r.Down()
 	r.Up([]*player.Device{base, diagnostics}, input.RealServer)
+	if names := r.input().ForgetFaults(func(name string) bool { return name == "laser:1" }); len(names) > 0 {
+		t.Errorf("forgot %q, which were not chosen", names)
+	}
 	reportLidar()
 	r.wantState(t, "active")
-	if names := r.input().ForgetFaults(); !slices.Equal(names, []string{`component "motor"`}) {
+	if names := r.input().ForgetFaults(func(string) bool { return true }); !slices.Equal(names, []string{`component "motor"`}) {
 		t.Errorf("forgot %q", names)
 	}
 	r.diagnose("lidar", 0, 0)
