@@ -39,7 +39,7 @@ func (in *Input) Stamps() Stamps { return in.stamps }
 // behind them. It returns nil if the clocks agree.
 func (r *Record) Skewed() (in *Input, seconds float64) {
 	for _, in := range r.inputs {
-		if in.offset != 0 && in.running.period.Regular() {
+		if in.offset != 0 && !in.isForeign && in.running.period.Regular() {
 			return in, in.offset
 		}
 		if lead := in.Lead(); lead > 0 && lead <= MaxLag {
@@ -67,7 +67,8 @@ func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
 func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset bool) {
 	previous := in.stamps.highest
 	first := !in.stamps.begun
-	if in.Topic && !first && stamp < previous && r.hasDeviceClock() { // only a device shows a reset then
+	cannotReset := in.Topic && r.hasDeviceClock() || in.isForeign && r.hasOwnClock() // a better input would show it
+	if cannotReset && !first && stamp < previous {
 		stamp = previous
 	}
 	steady, reset = in.stamps.Take(stamp)
@@ -96,6 +97,12 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 		in.offset = max(0, r.clock-steady)
 	}
 	in.reading = r.readings
+	if in.isForeign && r.hasOwnClock() {
+		if steady+in.offset-r.clock > MaxLag {
+			in.offset = r.clock - steady
+		}
+		return steady, reset
+	}
 	if steady+in.offset-r.clock > MaxLag && !r.isOnTime(in, stamp, arrival) {
 		r.leaptAt = r.readings
 	}
@@ -140,6 +147,11 @@ func (r *Record) hasDeviceClock() bool {
 	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.Topic && in.stamps.begun })
 }
 
+// hasOwnClock is hasDeviceClock, with the robot's own topics too.
+func (r *Record) hasOwnClock() bool {
+	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.isForeign && in.stamps.begun })
+}
+
 func (r *Record) allSparse() bool {
 	return !slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.Sparse })
 }
@@ -147,7 +159,7 @@ func (r *Record) allSparse() bool {
 // CompareWith measures each input's Lead. Call it after each reading of the robot's base.
 func (r *Record) CompareWith(base *Input) {
 	for _, in := range r.inputs {
-		if in != base && in.reading > in.comparedAt && base.stamps.begun {
+		if in != base && !in.isForeign && in.reading > in.comparedAt && base.stamps.begun {
 			in.leads[in.leadCount%len(in.leads)] = in.stamps.highest - base.stamps.highest
 			in.leadCount++
 			in.comparedAt = in.reading

@@ -14,6 +14,7 @@ const diagnosticsPeriod = 1
 // Describe takes what is known of a topic before its messages. Some topics report events, however
 // evenly they come for a while.
 func (in *Input) Describe(t *player.Topic) {
+	in.isForeign = t.Foreign
 	switch strings.Replace(t.Type, "/msg/", "/", 1) {
 	case "rosgraph_msgs/Log", "rcl_interfaces/Log", "rcl_interfaces/ParameterEvent", "lifecycle_msgs/TransitionEvent",
 		"nav2_msgs/BehaviorTreeLog", "nav2_msgs/ParticleCloud":

@@ -51,6 +51,7 @@ type Input struct {
 
 	isEventTopic bool    // see Describe
 	leastPeriod  float64 // likewise
+	isForeign    bool    // it is another robot's topic, so its stamps do not move this robot's clock
 
 	alignment
 	freshness
@@ -59,7 +60,9 @@ type Input struct {
 // Of returns the input of a device.
 func Of(d *player.Device) *Input {
 	isTopic := d.Interf == player.InterfaceTopic
-	return &Input{Name: d.Addr.String(), Published: d.Annotation.Published, Sparse: isTopic || d.Interf == player.InterfaceCustom, Topic: isTopic}
+	in := &Input{Name: d.Addr.String(), Published: d.Annotation.Published, Sparse: isTopic || d.Interf == player.InterfaceCustom, Topic: isTopic}
+	in.isForeign = d.Annotation.Topic != nil && d.Annotation.Topic.Foreign
+	return in
 }
 
 // Add adds an input that has had no reading.

@@ -91,3 +91,25 @@ func TestUnevenEventsHaveNoRate(t *testing.T) {
 		t.Error("three similar gaps among five show a rate")
 	}
 }
+
+func TestForeignTopicDoesNotMoveTheClock(t *testing.T) {
+	for _, ahead := range []float64{0.5, 8, -8} {
+		record := &Record{Live: true}
+		base := &Input{}
+		foreign := Of(&player.Device{
+			Addr:       player.Addr{Interf: player.InterfaceTopic},
+			Annotation: player.Annotation{Topic: &player.Topic{Foreign: true}},
+		})
+		record.Add(base)
+		record.Add(foreign)
+		for i := range 30 {
+			now := 100 + 0.1*float64(i)
+			record.Take(base, now, now)
+			stamp, _ := record.Take(foreign, now+ahead, now)
+			clock, _ := record.Clock()
+			if clock != now || base.Offset() != 0 || math.Abs(stamp+foreign.Offset()-now) > MaxLag {
+				t.Fatalf("%v s ahead, at %v: the clock is %v, and the offsets are %v and %v", ahead, now, clock, base.Offset(), foreign.Offset())
+			}
+		}
+	}
+}

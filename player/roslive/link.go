@@ -95,6 +95,11 @@ func (l *link) run(ctx context.Context) error {
 	l.mu.Lock()
 	l.source.link = nil
 	l.ctx = nil
+	for _, t := range l.topics {
+		if t.mapped.UsesStamps {
+			l.source.usesStamps[t.topicKey] = true
+		}
+	}
 	l.mu.Unlock()
 	cancel()
 	l.running.Wait()
@@ -132,6 +137,7 @@ func (l *link) ChannelsChanged() {
 func (l *link) addTopic(key topicKey, channel *Channel) *topic {
 	encoding := cmp.Or(channel.Encoding, l.conn.Encoding()) // ROS 2 omits it with a missing definition
 	t := &topic{topicKey: key, mapped: l.live.Add(key.name, key.messageType, encoding), index: uint16(len(l.topics))}
+	t.mapped.UsesStamps = l.source.usesStamps[key]
 	var err error
 	if encoding != rosdef.ROS1 && encoding != rosdef.CDR {
 		err = fmt.Errorf("the encoding is %q, expected ros1 or cdr", encoding)

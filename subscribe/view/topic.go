@@ -95,6 +95,7 @@ func (v *device) learnTopic(t *player.Topic) {
 		return
 	}
 	if v.schema != nil && isSameButForOwner(*v.schema.topic, *t) {
+		v.input.Describe(t)
 		v.schema = &topicSchema{topic: t, typ: v.schema.typ, err: v.schema.err}
 		return
 	}

@@ -33,9 +33,6 @@ type topicClock struct {
 	robot            *robotClock
 	judged, unusable bool
 	last             int64 // ns
-
-	isForeign bool  // it belongs to another robot
-	lead      int64 // ns by which its first stamp was ahead, if it is foreign
 }
 
 // time returns the stamp in s. If that is zero, frozen or from another clock, it
@@ -44,15 +41,10 @@ func (c *topicClock) time(stamp, received int64) float64 {
 	estimate := received + c.robot.offset
 	if stamp != 0 && !c.judged {
 		c.judged, c.unusable = true, c.unusable || c.robot.known && distant(stamp-estimate)
-		c.lead = max(0, stamp-estimate)
 	}
-	isUsable := stamp != 0 && !c.unusable
-	switch {
-	case isUsable && c.isForeign: // its stamps show its delay, but must not advance this robot's clock
-		c.last = min(stamp-c.lead, estimate)
-	case isUsable:
+	if stamp != 0 && !c.unusable {
 		c.last, *c.robot = stamp, robotClock{true, stamp - received}
-	case estimate > c.last || c.last-estimate > clockReset:
+	} else if estimate > c.last || c.last-estimate > clockReset {
 		c.last = estimate
 	}
 	return float64(c.last/1e9) + float64(c.last%1e9)/1e9

@@ -35,6 +35,10 @@ type LiveTopic struct {
 	expected *KnownSensor // what an earlier connection has shown of it, or nil
 	pin      pin
 	stamped  bool // see KnownSensor
+
+	// UsesStamps says that its topic devices have used its stamps. Later devices do so too, because
+	// a stamp that has frozen or fallen far behind looks like one of another clock.
+	UsesStamps bool
 }
 
 // LiveRobot is a robot of the current Layout.
@@ -139,7 +143,11 @@ func (l *Live) Convert(out []Reading, t *LiveTopic, received int64, data []byte)
 		return out, nil
 	}
 	t.arranged.percentage = t.surveyed.percentage
-	return l.converter.Convert(out, t.arranged, received, data)
+	out, err := l.converter.Convert(out, t.arranged, received, data)
+	if f := l.converter.followed[t.arranged]; f != nil && f.usesStamps() {
+		t.UsesStamps = true
+	}
+	return out, err
 }
 
 func (l *Live) surveyTransforms(t *LiveTopic, received int64, data []byte) {
@@ -304,6 +312,9 @@ func (l *Live) Follow(t *LiveTopic, messageType *rosdef.Type, devices []*player.
 		return
 	}
 	l.converter.Follow(t.arranged, messageType, devices)
+	if t.UsesStamps {
+		l.converter.followed[t.arranged].trustStamps()
+	}
 }
 
 // Repeat appends the reading of one followed device for an earlier message.

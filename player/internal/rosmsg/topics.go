@@ -127,12 +127,25 @@ type topicDevice struct {
 	clock  topicClock
 }
 
+// usesStamps reports whether a device has found the topic's stamps usable.
+func (f *followed) usesStamps() bool {
+	return slices.ContainsFunc(f.devices, func(d *topicDevice) bool { return d.clock.judged && !d.clock.unusable })
+}
+
+// trustStamps makes the devices use the topic's stamps, however far those are from their robots' clocks.
+func (f *followed) trustStamps() {
+	for _, d := range f.devices {
+		d.clock.judged = true
+		d.clock.unusable = false
+	}
+}
+
 // Follow makes Convert pass on the messages of a topic, as readings of some of
 // its TopicDevices. That changes no other reading.
 func (c *Converter) Follow(t *Topic, messageType *rosdef.Type, devices []*player.Device) {
 	f := &followed{messageType: messageType}
 	for _, d := range devices {
-		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats, isForeign: d.Annotation.Topic.Foreign}
+		clock := topicClock{robot: c.clocks[d.Addr.Robot], unusable: t.sample.repeats}
 		f.devices = append(f.devices, &topicDevice{device: d, clock: clock})
 	}
 	c.followed[t] = f
