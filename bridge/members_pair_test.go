@@ -54,7 +54,7 @@ func TestMembersAcrossTakeovers(t *testing.T) {
 
 // The standby has seen the fault itself.
 func TestMembersForgetOutlastsTakeover(t *testing.T) {
-	for _, fault := range []string{"no laser:1", "laser:1 is stale"} {
+	for fault, warning := range map[string]string{"no laser:1": "", "laser:1 is stale": acceptedDelay} {
 		t.Run(fault, func(t *testing.T) {
 			r0 := newRover(t, "r0", 0)
 			w := newTwinsWith(t, true, r0.address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
@@ -95,7 +95,7 @@ func TestMembersForgetOutlastsTakeover(t *testing.T) {
 			awaitCause("forget")
 			r0.awaitReaders(2) // the standby reconnects in its own time
 			w.inStep(ctx)
-			s.wantForgotten("r0", `{"forgotten":[{"broker":"p","devices":["laser:1"]}]}`)
+			s.wantForgotten("r0", `{"forgotten":[{"broker":"p","devices":["laser:1"]`+warning+`}]}`)
 			awaitDriving(s)
 			w.inStep(ctx)
 			w.lose("killed", active)()

@@ -240,6 +240,8 @@ func TestMembersSensorLostWhileBrokerIsDown(t *testing.T) {
 	a.neverDrives(r0, "no laser:1", "forget")
 }
 
+const acceptedDelay = `,"warnings":["rules now ignore the fault of laser:1: a delay counts as a clock difference, and an old error as ended"]`
+
 func TestMembersForgetLateSensor(t *testing.T) {
 	t.Parallel()
 	r0 := newRover(t, "r0", 0)
@@ -250,7 +252,7 @@ func TestMembersForgetLateSensor(t *testing.T) {
 	a.awaitStopped(r0, "laser:1 is stale")
 	r0.restartWith(2)
 	a.awaitStopped(r0, "laser:1 is stale", "forget")
-	a.wantForgotten("r0", `{"forgotten":[{"broker":"a","devices":["laser:1"]}]}`)
+	a.wantForgotten("r0", `{"forgotten":[{"broker":"a","devices":["laser:1"]`+acceptedDelay+`}]}`)
 	a.awaitDriving(r0)
 }
 

@@ -205,11 +205,11 @@ func TestForgottenRobotLosesItsPlace(t *testing.T) {
 		w.run(5, 2)
 		w.is(true, "")
 		if !isAway {
-			w.sessions[0].ForgetFaults(func(string) bool { return true })
+			w.sessions[0].ForgetPlaces()
 		}
 		w.sessions[0].Down()
 		if isAway {
-			w.sessions[0].ForgetFaults(func(string) bool { return true })
+			w.sessions[0].ForgetPlaces()
 		}
 		w.sessions[0].Up(tickDevices[:2])
 		w.run(5, 2)

@@ -12,12 +12,23 @@ func (s *Session) ExpectSensors(sensors []view.Source) {
 	s.feed.robot.ExpectSensors(sensors)
 }
 
-// ForgetFaults is view.Robot.ForgetFaults. A robot that is away also loses its place in fleet_first.
+// ForgetMissing is view.Robot.ForgetMissing.
+func (s *Session) ForgetMissing(isChosen func(name string) bool) []string {
+	s.feed.begin()
+	defer s.feed.end()
+	return s.feed.robot.ForgetMissing(isChosen)
+}
+
+// ForgetFaults is view.Robot.ForgetFaults.
 func (s *Session) ForgetFaults(isChosen func(name string) bool) []string {
 	s.feed.begin()
 	defer s.feed.end()
+	return s.feed.robot.ForgetFaults(isChosen)
+}
+
+// ForgetPlaces takes the places in fleet_first away from a robot that has no devices.
+func (s *Session) ForgetPlaces() {
 	if s.ticker != nil && s.feed.robot.Devices() == 0 {
 		s.ticker.contributor.forgetStreaks()
 	}
-	return s.feed.robot.ForgetFaults(isChosen)
 }

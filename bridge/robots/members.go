@@ -121,52 +121,6 @@ func (r *robot) recall() {
 	}
 }
 
-// Forget drops a robot's missing sensors and inherited lags. If it is away and not published, it also
-// leaves its world until it is up again.
-func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
-	one := m.robots.find(robot)
-	if one == nil {
-		return dropped, false
-	}
-	one.session.testing.Lock()
-	defer one.session.testing.Unlock()
-	isUp = one.isUp()
-	if one.session.client == nil {
-		return dropped, isUp
-	}
-	dropped.Devices, dropped.Warnings = one.forgetROS(anyFault)
-	dropped.Devices = append(dropped.Devices, one.forgetFaults(anyFault)...)
-	slices.Sort(dropped.Devices)
-	dropped.Devices = slices.Compact(dropped.Devices)
-	if one.trail != nil {
-		one.trail.Forgot(dropped.Devices)
-	}
-	if !isUp && !one.forgotten {
-		one.dismiss()
-		dropped.Robot = true
-	}
-	m.robots.supplyChanges.Add(1)
-	return dropped, isUp
-}
-
-func anyFault(string) bool { return true }
-
-// followForget forgets only what the active has. A standby's own link may lack more. It requires the testing lock.
-func (r *robot) followForget(names []string) {
-	isNamed := func(name string) bool { return slices.Contains(names, name) }
-	r.forgetROS(isNamed)
-	r.forgetFaults(isNamed)
-}
-
-// forgetFaults returns the sorted names of the sensors whose faults it has ended. It requires the testing lock.
-func (r *robot) forgetFaults(isChosen func(name string) bool) (names []string) {
-	for _, v := range r.views() {
-		names = append(names, v.ForgetFaults(isChosen)...)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
 // Presence returns a robot's world, and whether it can have no pose. found is false if no world misses it.
 func (m Memory) Presence(robot string) (world string, poseless, found bool) {
 	one := m.robots.find(robot)

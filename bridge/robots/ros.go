@@ -17,20 +17,11 @@ func (r *robot) beginROS() {
 	trip := source.LatestRoundTrip(r.name)
 	r.measureLink(trip.Quickest)
 	r.measureLink(trip.Duration)
-	if r.forgetting {
-		r.forgetSensors()
+	if r.forgetting { // the session that the command has ended still had the withdrawn sensors
+		r.forgetMissing(anyName)
 	}
 	r.forgetting = false
 	r.expectROSSensors()
-}
-
-// forgetSensors makes the views miss no sensor. The session that a forget has ended still had the
-// withdrawn ones. Its other faults are not those that the command named, so they stay.
-func (r *robot) forgetSensors() {
-	sensors := r.views()[0].Sensors()
-	r.forgetFaults(func(name string) bool {
-		return slices.ContainsFunc(sensors, func(s view.Source) bool { return s.Name == name })
-	})
 }
 
 // forgetROS passes a forget to the robot's ROS source, if it has one. It requires the testing lock.

@@ -272,7 +272,7 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 	r.core.ActiveProgress()
 	for _, x := range items {
 		if forgot, is := x.(*shadow.Forgot); is {
-			r.followForget(forgot.Names)
+			r.followForget(forgot)
 			continue
 		}
 		_, version := of(x)

@@ -82,8 +82,9 @@ type Anew struct {
 
 // Forgot says that the active has carried out a forget of a robot.
 type Forgot struct {
-	Robot string   `wire:"1"`
-	Names []string `wire:"2"` // of what it has dropped
+	Robot   string   `wire:"1"`
+	Names   []string `wire:"2"` // of what it has dropped
+	WasAway bool     `wire:"3"`
 }
 
 func (*Forgot) item() {}

@@ -147,7 +147,7 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
 // Forgot notes the names of the robot's faults that were forgotten.
-func (t *Trail) Forgot(names []string) { t.note(&Forgot{t.robot, names}) }
+func (t *Trail) Forgot(names []string, wasAway bool) { t.note(&Forgot{t.robot, names, wasAway}) }
 
 // Primed notes that a version's initial notifications were given.
 func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }

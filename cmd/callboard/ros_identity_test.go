@@ -239,17 +239,22 @@ func TestStatusListsAReopenedDeviceOnce(t *testing.T) {
 type rosPair struct {
 	rig           *reloadRig
 	ros           *roslivetest.Bridge
+	bridges       [2]*roslivetest.Bridge // by side; usually both are ros
 	listen, inner [2]string
 	sides         [2]*reloadable
 	active        int
 }
 
 func newROSPair(t *testing.T) *rosPair {
-	r := newReloadRig(t)
 	ros := roslivetest.New(t, roslivetest.Config{})
 	addROSRobot(t, ros, "", "base_link")
 	repeatROS(t, ros, "/scan_rear", "sensor_msgs/LaserScan", func(stamp int64) []byte { return ros.Scan(stamp, "base_link", 3, 3, 3) })
-	p := &rosPair{rig: r, ros: ros, listen: [2]string{r.address(), r.address()}, inner: [2]string{r.address(), r.address()}}
+	return startROSPair(t, [2]*roslivetest.Bridge{ros, ros})
+}
+
+func startROSPair(t *testing.T, bridges [2]*roslivetest.Bridge) *rosPair {
+	r := newReloadRig(t)
+	p := &rosPair{rig: r, ros: bridges[0], bridges: bridges, listen: [2]string{r.address(), r.address()}, inner: [2]string{r.address(), r.address()}}
 	p.start(0)
 	p.start(1)
 	until(t, "a side is active", func() bool {
@@ -262,7 +267,7 @@ func newROSPair(t *testing.T) *rosPair {
 
 func (p *rosPair) start(i int) {
 	pair := fmt.Sprintf("[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n", 'A'+i, p.inner[i], p.inner[1-i], p.listen[1-i])
-	p.sides[i] = p.rig.serve("b", p.listen[i], pair+bridgeTable(p.ros, "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
+	p.sides[i] = p.rig.serve("b", p.listen[i], pair+bridgeTable(p.bridges[i], "robot = \"r0\"\n"+withOutput+limitWhen("laser.min < 0.5")))
 }
 
 func (p *rosPair) kill(i int) {
@@ -521,4 +526,32 @@ func TestROSInitWaitsForDiscovery(t *testing.T) {
 	if n := strings.Count(string(text), "/scan is laser:0"); n != 3 {
 		t.Errorf("init found %d of 3 robots:\n%s", n, text)
 	}
+}
+
+// Each side has its own link to the robot, and only the standby's has lost laser:1.
+func TestROSStandbyForgetsOnlyWhatTheActiveHas(t *testing.T) {
+	t.Parallel()
+	bridges := [2]*roslivetest.Bridge{roslivetest.New(t, roslivetest.Config{}), roslivetest.New(t, roslivetest.Config{})}
+	for _, topic := range []string{"/scan0", "/scan1", "/scan2"} {
+		bridges[1].Advertise(topic, "sensor_msgs/LaserScan")
+		repeatROS(t, bridges[0], topic, "sensor_msgs/LaserScan", func(stamp int64) []byte {
+			scan := bridges[0].Scan(stamp, "base_link", 3, 3, 3)
+			bridges[1].Publish(topic, scan)
+			return scan
+		})
+	}
+	p := startROSPair(t, bridges)
+	standby := p.awaitStandby()
+	active := p.sides[p.active]
+	bridges[1-p.active].Unadvertise("/scan1")
+	bridges[0].Unadvertise("/scan2")
+	bridges[1].Unadvertise("/scan2")
+	active.guardIsBlind(".*laser:2")
+	active.forgetROS("r0")
+	active.guardIs("clear")
+	standby.await(2, "robot up") // without laser:2
+
+	p.kill(p.active)
+	standby.shows("/readyz", "^200", true)
+	standby.guardIsBlind(".*laser:1")
 }

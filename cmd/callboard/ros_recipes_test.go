@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -234,10 +235,68 @@ func TestROSLateTopicOfAnotherRobot(t *testing.T) {
 			b.guardIs("clear")
 			delay.Store(int64(5 * time.Second))
 			b.guardIsBlind(`topic[^ ]*/r2/speed[^ ]* is stale`)
+			ros.Advertise("/r2/new", "std_msgs/Bool") // the robots are laid out again
+			b.staysBlind(&sent)
 			delay.Store(0)
 			b.guardIs("clear")
 		})
 	}
+}
+
+// staysBlind checks that no rule is clear during the next 20 messages.
+func (b *reloadable) staysBlind(sent *atomic.Int64) {
+	b.Helper()
+	last := sent.Load() + 20
+	until(b.T, "20 messages are sent", func() bool {
+		if listed := b.get("/api/robots"); strings.Contains(listed, `"state":"clear"`) {
+			b.Fatalf("a rule is clear on an old message: %s", listed)
+		}
+		return sent.Load() > last
+	})
+}
+
+// Stamps that are over 60 s from the robot's clock would count as those of another clock.
+func TestROSFrozenTopicStaysStale(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	var frozenAt, sent atomic.Int64
+	repeatROS(t, ros, "/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
+		sent.Add(1)
+		return append(recipeHeader(cmp.Or(frozenAt.Load(), stamp)-int64(59*time.Second)), make([]byte, 48)...)
+	})
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)))
+	b.guardIs("clear")
+	withRate := sent.Load() + 20
+	until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
+	frozenAt.Store(time.Now().UnixNano())
+	b.guardIsBlind(".*is stale")
+	b.staysBlind(&sent)
+	ros.Advertise("/new", "std_msgs/Bool")
+	b.staysBlind(&sent)
+	b.reconnectROS(ros)
+	b.staysBlind(&sent)
+}
+
+func TestROSTopicWhoseClockStepsBackIsStaleUntilForget(t *testing.T) {
+	t.Parallel()
+	r := newReloadRig(t)
+	ros := roslivetest.New(t, roslivetest.Config{})
+	addROSRobot(t, ros, "", "base_link")
+	var step, sent atomic.Int64
+	repeatROS(t, ros, "/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
+		sent.Add(1)
+		return append(recipeHeader(stamp-step.Load()), make([]byte, 48)...)
+	})
+	b := r.serve("a", r.address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)))
+	b.guardIs("clear")
+	withRate := sent.Load() + 20
+	until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
+	step.Store(int64(2 * time.Second))
+	b.guardIsBlind(".*is stale.*forget")
+	b.forgetROS("r0")
+	b.guardIs("clear")
 }
 
 // Until r2 has a sensor, its namespace is no robot's, and r1 has the topic as its own.
@@ -248,14 +307,21 @@ func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
 	addROSRobot(t, ros, "/r1", "base_link")
 	ros.Advertise("/r2/busy", "std_msgs/Bool")
 	ros.Advertise("/r2/docked", "std_msgs/Bool")
+	var sent atomic.Int64
+	repeatROS(t, ros, "/r2/speed", "geometry_msgs/TwistStamped", func(stamp int64) []byte {
+		sent.Add(1)
+		return append(recipeHeader(stamp+int64(3*time.Second)), make([]byte, 48)...)
+	})
 	tokens := r.token("admin") + r.token("only-r1") + "robots = [\"r1\"]\n"
-	b := r.serve("a", r.address(), tokens+bridgeTable(ros, limitWhen(`topic("/r2/busy").data`)+"robots = [\"r1\"]\n"))
+	b := r.serve("a", r.address(), tokens+bridgeTable(ros, limitWhen(`topic("/r2/busy").data || topic("/r2/speed").twist.linear.x > 1`)+"robots = [\"r1\"]\n"))
 	restricted := b.client("only-r1")
 	restricted.subscribe("busy", "r1", `topic("/r2/busy").data`)
 	until(t, "the topic is read", func() bool { return ros.Subscribed("/r2/busy") })
 	ros.Publish("/r2/busy", []byte{1})
 	restricted.state(1, "busy", true)
 	b.guardIs("active")
+	withRate := sent.Load() + 20
+	until(t, "the speed has a rate", func() bool { return sent.Load() > withRate })
 
 	addROSRobot(t, ros, "/r2", "base_link")
 	restricted.await(1, `no topic[^ ]*/r2/busy[^ ]* .if it belongs to another robot`)
@@ -265,6 +331,8 @@ func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
 	until(t, "the second topic is read", func() bool { return ros.Subscribed("/r2/docked") })
 	ros.Publish("/r2/docked", []byte{1})
 	c.state(1, "docked", true)
+	afterTimeout := sent.Load() + 20
+	until(t, "the speed could have expired", func() bool { return sent.Load() > afterTimeout })
 	ros.Publish("/r2/busy", []byte{0})
 	b.guardIs("clear")
 	if sessions := b.find(`robot up.*r1`); len(sessions) != 1 {
@@ -290,7 +358,8 @@ func TestROSForgetKeepsAnErrorOfThePresentConnection(t *testing.T) {
 	b.guardIs("active")
 
 	ros.Unadvertise("/scan_rear")
-	b.prints("forgot laser:1 of r0", "send", "r0", "forget", "--broker", "ws"+strings.TrimPrefix(b.url, "http")+"/ws")
+	forget := []string{"send", "r0", "forget", "--broker", "ws" + strings.TrimPrefix(b.url, "http") + "/ws"}
+	b.prints("forgot laser:1 of r0", forget...)
 	b.await(2, "robot up")
 	c := b.client("")
 	c.subscribe("expired", "r0", `all(topic("/diagnostics").components, .name != "camera")`)
@@ -298,4 +367,11 @@ func TestROSForgetKeepsAnErrorOfThePresentConnection(t *testing.T) {
 	c.subscribe("motor", "r0", `any(topic("/diagnostics").components, .name == "motor")`)
 	c.state(1, "motor", true)
 	b.guardIs("active")
+
+	// The restart has made the error one that forget can drop, but not together with a sensor.
+	ros.Unadvertise("/scan")
+	b.prints(`(?s)forgot laser:0 of r0\n.*warning: r0 still has a fault of component "motor"`, forget...)
+	b.await(3, "robot up")
+	b.prints(`forgot component "motor" of r0\nwarning: rules now ignore the fault of component "motor"`, forget...)
+	b.guardIs("clear")
 }

@@ -55,10 +55,8 @@ func (r *Robot) ExpectSensors(sensors []Source) {
 	r.assign()
 }
 
-// ForgetFaults forgets the missing sensors, the lag of those that are late since a reconnect
-// or a step of the clock, and the faults in diagnostics of earlier connections, as far as their
-// names are chosen. It returns those names.
-func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
+// ForgetMissing forgets the missing sensors whose names are chosen, and returns those names.
+func (r *Robot) ForgetMissing(isChosen func(name string) bool) (names []string) {
 	var kept []Source
 	for _, source := range r.missing {
 		switch {
@@ -69,6 +67,15 @@ func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
 		}
 	}
 	r.missing = kept
+	if len(names) > 0 {
+		r.assign()
+	}
+	return names
+}
+
+// ForgetFaults forgets the lag of inputs that are late since a reconnect or a step of the clock, and the
+// faults in diagnostics of earlier connections. It asks isChosen about each, and returns the chosen names.
+func (r *Robot) ForgetFaults(isChosen func(name string) bool) (names []string) {
 	for _, v := range r.sorted {
 		if v.input.LateSinceRestart() && isChosen(v.name) {
 			v.input.Forget()

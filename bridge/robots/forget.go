@@ -1,0 +1,97 @@
+package robots
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"callboard/bridge/shadow"
+	"callboard/subscribe/protocol"
+)
+
+// Forget drops a robot's missing sensors, or else its inherited lags and errors. If it is away and not
+// published, it loses both, and leaves its world until it is up again.
+func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
+	one := m.robots.find(robot)
+	if one == nil {
+		return dropped, false
+	}
+	one.session.testing.Lock()
+	defer one.session.testing.Unlock()
+	isUp = one.isUp()
+	if one.session.client == nil {
+		return dropped, isUp
+	}
+	dropped = one.forget(isUp)
+	if one.trail != nil {
+		one.trail.Forgot(dropped.Devices, !isUp)
+	}
+	if !isUp && !one.forgotten {
+		one.dismiss()
+		dropped.Robot = true
+	}
+	m.robots.supplyChanges.Add(1)
+	return dropped, isUp
+}
+
+// What follows requires the testing lock.
+
+// forget never drops a connected robot's faults together with a sensor, because the operator may
+// know only of the sensor.
+func (r *robot) forget(isUp bool) (dropped protocol.Forgotten) {
+	sensors, warnings := r.forgetROS(anyName)
+	sensors = append(sensors, r.forgetMissing(anyName)...)
+	keepsFaults := isUp && len(sensors) > 0
+	var faults []string
+	forgotten := r.forgetFaults(func(name string) bool {
+		faults = append(faults, name)
+		return !keepsFaults
+	})
+	r.forgetPlaces()
+	list := strings.Join(sortedSet(faults), ", ")
+	switch {
+	case len(faults) == 0:
+	case keepsFaults:
+		warnings = append(warnings, fmt.Sprintf("%s still has a fault of %s; if its cause is gone, send forget again", r.name, list))
+	default:
+		warnings = append(warnings, fmt.Sprintf("rules now ignore the fault of %s: a delay counts as a clock difference, and an old error as ended", list))
+	}
+	return protocol.Forgotten{Devices: sortedSet(append(sensors, forgotten...)), Warnings: warnings}
+}
+
+// followForget forgets only what the active has. A standby's own link may lack more.
+func (r *robot) followForget(forgot *shadow.Forgot) {
+	isNamed := func(name string) bool { return slices.Contains(forgot.Names, name) }
+	r.forgetROS(isNamed)
+	r.forgetMissing(isNamed)
+	r.forgetFaults(isNamed)
+	if forgot.WasAway {
+		r.forgetPlaces()
+	}
+}
+
+func (r *robot) forgetMissing(isChosen func(name string) bool) (names []string) {
+	for _, v := range r.views() {
+		names = append(names, v.ForgetMissing(isChosen)...)
+	}
+	return names
+}
+
+func (r *robot) forgetFaults(isChosen func(name string) bool) (names []string) {
+	for _, v := range r.views() {
+		names = append(names, v.ForgetFaults(isChosen)...)
+	}
+	return names
+}
+
+func (r *robot) forgetPlaces() {
+	for _, v := range r.views() {
+		v.ForgetPlaces()
+	}
+}
+
+func anyName(string) bool { return true }
+
+func sortedSet(names []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
