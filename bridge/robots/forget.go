@@ -22,9 +22,11 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 	if one.session.client == nil {
 		return dropped, isUp
 	}
-	dropped = one.forget(isUp)
+	forgot, warnings := one.forget(isUp)
+	dropped.Devices = sortedSet(slices.Concat(forgot.Sensors, forgot.Faults))
+	dropped.Warnings = warnings
 	if one.trail != nil {
-		one.trail.Forgot(dropped.Devices, !isUp)
+		one.trail.Forgot(forgot)
 	}
 	if !isUp && !one.forgotten {
 		one.dismiss()
@@ -38,7 +40,7 @@ func (m Memory) Forget(robot string) (dropped protocol.Forgotten, isUp bool) {
 
 // forget never drops a connected robot's faults together with a sensor, because the operator may
 // know only of the sensor.
-func (r *robot) forget(isUp bool) (dropped protocol.Forgotten) {
+func (r *robot) forget(isUp bool) (_ *shadow.Forgot, warnings []string) {
 	sensors, warnings := r.forgetROS(anyName)
 	sensors = append(sensors, r.forgetMissing(anyName)...)
 	keepsFaults := isUp && len(sensors) > 0
@@ -56,15 +58,14 @@ func (r *robot) forget(isUp bool) (dropped protocol.Forgotten) {
 	default:
 		warnings = append(warnings, fmt.Sprintf("rules now ignore the fault of %s: a delay counts as a clock difference, and an old error as ended", list))
 	}
-	return protocol.Forgotten{Devices: sortedSet(append(sensors, forgotten...)), Warnings: warnings}
+	return &shadow.Forgot{Robot: r.name, Sensors: sensors, Faults: forgotten, WasAway: !isUp}, warnings
 }
 
 // followForget forgets only what the active has. A standby's own link may lack more.
 func (r *robot) followForget(forgot *shadow.Forgot) {
-	isNamed := func(name string) bool { return slices.Contains(forgot.Names, name) }
-	r.forgetROS(isNamed)
-	r.forgetMissing(isNamed)
-	r.forgetFaults(isNamed)
+	r.forgetROS(oneOf(forgot.Sensors))
+	r.forgetMissing(oneOf(forgot.Sensors))
+	r.forgetFaults(oneOf(forgot.Faults))
 	if forgot.WasAway {
 		r.forgetPlaces()
 	}
@@ -91,6 +92,10 @@ func (r *robot) forgetPlaces() {
 }
 
 func anyName(string) bool { return true }
+
+func oneOf(names []string) func(string) bool {
+	return func(name string) bool { return slices.Contains(names, name) }
+}
 
 func sortedSet(names []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(names)))

@@ -83,8 +83,9 @@ type Anew struct {
 // Forgot says that the active has carried out a forget of a robot.
 type Forgot struct {
 	Robot   string   `wire:"1"`
-	Names   []string `wire:"2"` // of what it has dropped
+	Sensors []string `wire:"2"` // the missing sensors and transforms that it has dropped
 	WasAway bool     `wire:"3"`
+	Faults  []string `wire:"4"` // the late inputs and the components whose faults it has ended
 }
 
 func (*Forgot) item() {}

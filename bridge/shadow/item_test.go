@@ -26,7 +26,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Ticked{Robot: "r", Version: 9, Number: 2, Epoch: 1},
 		&Limits{"0a1b"},
 		&Arguments{[]condition.Argument{{Text: "pose.x", Type: condition.NumberArgument, Freshness: "{}"}}},
-		&Forgot{"r", []string{"laser:1"}, true},
+		&Forgot{"r", []string{"laser:1"}, true, []string{"sonar:0"}},
 		&Tested{Robot: "r", Mark: mark3, Topic: "/estop std_msgs/Bool"},
 		&State{Robot: "r", Devices: []DeviceState{{Mark: mark3, Topic: "/estop std_msgs/Bool"}}},
 		&Skipped{Robot: "r", Version: 3, Keys: []subscribe.Key{4}},

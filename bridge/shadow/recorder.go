@@ -146,8 +146,8 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 // Flushed notes that what was held was given.
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
-// Forgot notes the names of the robot's faults that were forgotten.
-func (t *Trail) Forgot(names []string, wasAway bool) { t.note(&Forgot{t.robot, names, wasAway}) }
+// Forgot notes what a forget of the robot has dropped.
+func (t *Trail) Forgot(forgot *Forgot) { t.note(forgot) }
 
 // Primed notes that a version's initial notifications were given.
 func (t *Trail) Primed(version uint64) { t.note(&Primed{t.robot, version}) }
