@@ -293,7 +293,7 @@ func TestROSTopicWhoseClockStepsBackIsStaleUntilForget(t *testing.T) {
 	b.guardIs("clear")
 	withRate := sent.Load() + 20
 	until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
-	step.Store(int64(2 * time.Second))
+	step.Store(int64(time.Hour))
 	b.guardIsBlind(".*is stale.*forget")
 	b.forgetROS("r0")
 	b.guardIs("clear")

@@ -147,9 +147,9 @@ func (r *Record) hasDeviceClock() bool {
 	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.Topic && in.stamps.begun })
 }
 
-// hasOwnClock is hasDeviceClock, with the robot's own topics too.
+// hasOwnClock reports whether a device or a steady topic of the robot itself advances its clock.
 func (r *Record) hasOwnClock() bool {
-	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.isForeign && in.stamps.begun })
+	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.isForeign && in.stamps.begun && (!in.Topic || in.HasRate()) })
 }
 
 func (r *Record) allSparse() bool {

@@ -63,6 +63,7 @@ type freshness struct {
 	ownSteps
 
 	arrival, running pace
+	hadRate          bool   // it is a topic that has been steady at some time
 	messages         Period // of a topic: between all its messages, whether or not the stamp advanced
 }
 
@@ -130,6 +131,9 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	}
 	in.arrival.arrived = at.arrival
 	in.running.arrived = at.running
+	if in.Topic && !in.hadRate {
+		in.hadRate = in.HasRate()
+	}
 }
 
 func (in *Input) measureDelay(now float64, byStamps bool) {

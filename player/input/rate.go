@@ -35,6 +35,8 @@ func (in *Input) HasRate() bool {
 	switch {
 	case in.isEventTopic:
 		return false
+	case in.Topic && in.hadRate && in.delay > MinTimeout: // whatever delays its messages may also make them uneven
+		return true
 	case in.Topic:
 		// A simulated clock advances in steps, so steady messages can have uneven stamps. A burst
 		// within one step is not steady.

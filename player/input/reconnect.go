@@ -61,4 +61,8 @@ func (r *Record) forgetSimulation() {
 
 // LateSinceRestart reports whether the input has been late ever since a reconnect or a step of the clock.
 // Its driver may have restarted on another clock, which looks the same.
-func (in *Input) LateSinceRestart() bool { return in.inherited && in.delay > MinTimeout }
+func (in *Input) LateSinceRestart() bool {
+	// A topic has no delay until its stamps have passed those from before the step.
+	isBelowOldStamps := in.Topic && in.hasLower && in.arrival.arrived-in.arrival.advanced > MinTimeout
+	return in.inherited && (in.delay > MinTimeout || isBelowOldStamps)
+}

@@ -113,3 +113,46 @@ func TestForeignTopicDoesNotMoveTheClock(t *testing.T) {
 		}
 	}
 }
+
+// Windows and `for` would never end on a clock that stands still.
+func TestForeignTopicAdvancesTheClockOfARobotWithOnlyEvents(t *testing.T) {
+	record := &Record{Live: true}
+	button := &Input{Topic: true, Sparse: true}
+	foreign := &Input{Topic: true, Sparse: true, isForeign: true}
+	record.Add(button)
+	record.Add(foreign)
+	record.Take(button, 100, 100)
+	for now := 100.0; now <= 105; now += 0.25 {
+		record.Take(foreign, now, now)
+	}
+	if clock, _ := record.Clock(); clock != 105 {
+		t.Errorf("the clock is %v, want 105", clock)
+	}
+}
+
+// A congested link delays a topic's messages, and makes them uneven.
+func TestLateTopicStaysStaleWithoutItsRate(t *testing.T) {
+	record := &Record{Live: true}
+	topic := &Input{Topic: true, Sparse: true}
+	record.Add(topic)
+	now := 100.0
+	for range 30 {
+		now += 0.1
+		record.Take(topic, now, now)
+	}
+	now += 5
+	sendUnevenly := func(i int, delay float64) {
+		now += []float64{0.1, 0.3, 0.1, 0.1, 0.4, 0.2, 0.1, 0.5}[i%8]
+		record.Take(topic, now-delay, now)
+	}
+	for i := range 200 {
+		sendUnevenly(i, 5)
+		if record.Expiry(topic, Need{}).Current() {
+			t.Fatalf("late message %d is current", i)
+		}
+	}
+	sendUnevenly(0, 0)
+	if !record.Expiry(topic, Need{}).Current() {
+		t.Error("a message that is on time is not current")
+	}
+}

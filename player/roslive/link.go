@@ -96,8 +96,8 @@ func (l *link) run(ctx context.Context) error {
 	l.source.link = nil
 	l.ctx = nil
 	for _, t := range l.topics {
-		if t.mapped.UsesStamps {
-			l.source.usesStamps[t.topicKey] = true
+		if len(t.mapped.StampUsers) > 0 {
+			l.source.stampUsers[t.topicKey] = t.mapped.StampUsers
 		}
 	}
 	l.mu.Unlock()
@@ -137,7 +137,7 @@ func (l *link) ChannelsChanged() {
 func (l *link) addTopic(key topicKey, channel *Channel) *topic {
 	encoding := cmp.Or(channel.Encoding, l.conn.Encoding()) // ROS 2 omits it with a missing definition
 	t := &topic{topicKey: key, mapped: l.live.Add(key.name, key.messageType, encoding), index: uint16(len(l.topics))}
-	t.mapped.UsesStamps = l.source.usesStamps[key]
+	t.mapped.StampUsers = l.source.stampUsers[key]
 	var err error
 	if encoding != rosdef.ROS1 && encoding != rosdef.CDR {
 		err = fmt.Errorf("the encoding is %q, expected ros1 or cdr", encoding)

@@ -65,8 +65,8 @@ type Source struct {
 	link      *link           // nil: there is no connection
 	others    map[string]bool // the namespaces of robots that were seen beside Config.Robot
 
-	sharedTopics map[string][]string // by robot; see ShareTopics
-	usesStamps   map[topicKey]bool   // rosmsg.LiveTopic.UsesStamps of earlier connections
+	sharedTopics map[string][]string   // by robot; see ShareTopics
+	stampUsers   map[topicKey][]string // rosmsg.LiveTopic.StampUsers of earlier connections
 
 	mu         sync.Mutex
 	failure    error                      // why there is no connection, or why it has no robot
@@ -88,7 +88,7 @@ func New(config Config) *Source {
 	s := &Source{config: config, log: config.Logger.With("bridge", config.Address), changed: make(chan struct{})}
 	s.identities = map[string]rosmsg.Identity{}
 	s.sharedTopics = map[string][]string{}
-	s.usesStamps = map[topicKey]bool{}
+	s.stampUsers = map[topicKey][]string{}
 	s.others = map[string]bool{}
 	s.drives = map[string]*Drive{}
 	s.names = config.Known

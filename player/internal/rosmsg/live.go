@@ -36,9 +36,9 @@ type LiveTopic struct {
 	pin      pin
 	stamped  bool // see KnownSensor
 
-	// UsesStamps says that its topic devices have used its stamps. Later devices do so too, because
-	// a stamp that has frozen or fallen far behind looks like one of another clock.
-	UsesStamps bool
+	// StampUsers are the namespaces of the robots whose topic devices have used its stamps. Their later
+	// devices do so too, because a stamp that has frozen or fallen far behind looks like one of another clock.
+	StampUsers []string
 }
 
 // LiveRobot is a robot of the current Layout.
@@ -144,10 +144,19 @@ func (l *Live) Convert(out []Reading, t *LiveTopic, received int64, data []byte)
 	}
 	t.arranged.percentage = t.surveyed.percentage
 	out, err := l.converter.Convert(out, t.arranged, received, data)
-	if f := l.converter.followed[t.arranged]; f != nil && f.usesStamps() {
-		t.UsesStamps = true
+	if f := l.converter.followed[t.arranged]; f != nil {
+		t.noteStampUsers(f.devices)
 	}
 	return out, err
+}
+
+func (t *LiveTopic) noteStampUsers(devices []*topicDevice) {
+	for _, d := range devices {
+		user := d.device.Annotation.Topic.Namespace
+		if d.clock.judged && !d.clock.unusable && !slices.Contains(t.StampUsers, user) {
+			t.StampUsers = append(t.StampUsers, user)
+		}
+	}
 }
 
 func (l *Live) surveyTransforms(t *LiveTopic, received int64, data []byte) {
@@ -312,8 +321,11 @@ func (l *Live) Follow(t *LiveTopic, messageType *rosdef.Type, devices []*player.
 		return
 	}
 	l.converter.Follow(t.arranged, messageType, devices)
-	if t.UsesStamps {
-		l.converter.followed[t.arranged].trustStamps()
+	for _, d := range l.converter.followed[t.arranged].devices {
+		if slices.Contains(t.StampUsers, d.device.Annotation.Topic.Namespace) {
+			d.clock.judged = true
+			d.clock.unusable = false
+		}
 	}
 }
 

@@ -127,19 +127,6 @@ type topicDevice struct {
 	clock  topicClock
 }
 
-// usesStamps reports whether a device has found the topic's stamps usable.
-func (f *followed) usesStamps() bool {
-	return slices.ContainsFunc(f.devices, func(d *topicDevice) bool { return d.clock.judged && !d.clock.unusable })
-}
-
-// trustStamps makes the devices use the topic's stamps, however far those are from their robots' clocks.
-func (f *followed) trustStamps() {
-	for _, d := range f.devices {
-		d.clock.judged = true
-		d.clock.unusable = false
-	}
-}
-
 // Follow makes Convert pass on the messages of a topic, as readings of some of
 // its TopicDevices. That changes no other reading.
 func (c *Converter) Follow(t *Topic, messageType *rosdef.Type, devices []*player.Device) {
