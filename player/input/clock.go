@@ -67,7 +67,7 @@ func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
 func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset bool) {
 	previous := in.stamps.highest
 	first := !in.stamps.begun
-	cannotReset := in.Topic && r.hasDeviceClock() || in.isForeign && r.hasOwnClock() // a better input would show it
+	cannotReset := in.Topic && r.hasDeviceClock() || in.isForeign && r.hasOwnInput() // a better input would show it
 	if cannotReset && !first && stamp < previous {
 		stamp = previous
 	}
@@ -97,11 +97,14 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 		in.offset = max(0, r.clock-steady)
 	}
 	in.reading = r.readings
-	if in.isForeign && r.hasOwnClock() {
-		if steady+in.offset-r.clock > MaxLag {
+	if in.isForeign && r.hasOwnInput() {
+		hasOwnClock := r.hasOwnClock()
+		if (first || hasOwnClock) && steady+in.offset-r.clock > MaxLag {
 			in.offset = r.clock - steady
 		}
-		return steady, reset
+		if hasOwnClock {
+			return steady, reset
+		}
 	}
 	if steady+in.offset-r.clock > MaxLag && !r.isOnTime(in, stamp, arrival) {
 		r.leaptAt = r.readings
@@ -145,6 +148,11 @@ func (r *Record) resetClock(in *Input, from, to float64) {
 // hasDeviceClock reports whether an input other than a topic has had a reading since the last reset.
 func (r *Record) hasDeviceClock() bool {
 	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.Topic && in.stamps.begun })
+}
+
+// hasOwnInput is hasDeviceClock, with the robot's own topics too.
+func (r *Record) hasOwnInput() bool {
+	return slices.ContainsFunc(r.inputs, func(in *Input) bool { return !in.isForeign && in.stamps.begun })
 }
 
 // hasOwnClock reports whether a device or a steady topic of the robot itself advances its clock.

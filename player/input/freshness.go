@@ -63,7 +63,7 @@ type freshness struct {
 	ownSteps
 
 	arrival, running pace
-	hadRate          bool   // it is a topic that has been steady at some time
+	rateMemory       int    // positive if it is a topic that has lately had a rate
 	messages         Period // of a topic: between all its messages, whether or not the stamp advanced
 }
 
@@ -131,8 +131,8 @@ func (r *Record) take(in *Input, stamp float64, at moment, restarted, byStamps b
 	}
 	in.arrival.arrived = at.arrival
 	in.running.arrived = at.running
-	if in.Topic && !in.hadRate {
-		in.hadRate = in.HasRate()
+	if in.Topic {
+		in.rememberRate()
 	}
 }
 

@@ -35,7 +35,7 @@ func (in *Input) HasRate() bool {
 	switch {
 	case in.isEventTopic:
 		return false
-	case in.Topic && in.hadRate && in.delay > MinTimeout: // whatever delays its messages may also make them uneven
+	case in.Topic && in.rateMemory > 0 && in.delay > MinTimeout: // whatever delays its messages may also make them uneven
 		return true
 	case in.Topic:
 		// A simulated clock advances in steps, so steady messages can have uneven stamps. A burst
@@ -45,6 +45,16 @@ func (in *Input) HasRate() bool {
 		return stamps.proven()
 	}
 	return stamps.regular && (stamps.proven() || stamps.timed)
+}
+
+// rememberRate follows each message of a topic.
+func (in *Input) rememberRate() {
+	const timelyMessages = 8 // without a rate, after which a late one is only an event
+	if in.HasRate() {
+		in.rateMemory = timelyMessages
+	} else {
+		in.rateMemory = max(0, in.rateMemory-1)
+	}
 }
 
 // isSteadyBy reports whether one of a topic's periods shows a rate. A switch that has rested needs more evidence.

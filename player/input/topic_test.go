@@ -123,7 +123,7 @@ func TestForeignTopicAdvancesTheClockOfARobotWithOnlyEvents(t *testing.T) {
 	record.Add(foreign)
 	record.Take(button, 100, 100)
 	for now := 100.0; now <= 105; now += 0.25 {
-		record.Take(foreign, now, now)
+		record.Take(foreign, now+8, now)
 	}
 	if clock, _ := record.Clock(); clock != 105 {
 		t.Errorf("the clock is %v, want 105", clock)
@@ -154,5 +154,25 @@ func TestLateTopicStaysStaleWithoutItsRate(t *testing.T) {
 	sendUnevenly(0, 0)
 	if !record.Expiry(topic, Need{}).Current() {
 		t.Error("a message that is on time is not current")
+	}
+}
+
+// A detector sends evenly while it sees something, and stamps each event with its image's time.
+func TestOneLateEventLongAfterABurstIsCurrent(t *testing.T) {
+	record := &Record{Live: true}
+	topic := &Input{Topic: true, Sparse: true}
+	record.Add(topic)
+	now := 100.0
+	for range 7 {
+		now += 0.1
+		record.Take(topic, now, now)
+	}
+	for i := range 30 {
+		now += []float64{1, 9, 3, 27, 0.4}[i%5]
+		record.Take(topic, now, now)
+	}
+	record.Take(topic, now+5, now+5.8)
+	if left := record.Expiry(topic, Need{}).Left; !math.IsInf(left, 1) {
+		t.Errorf("the event expires in %v s", left)
 	}
 }
