@@ -25,6 +25,8 @@ func (c *cpuTime) start() {
 func (c *cpuTime) stop() {
 	if c.isRunning {
 		c.isRunning = false
+		now, _ := threadTime()                                    // start has read it
+		c.unspent += min(now-c.readAt, max(0, quantum-c.unspent)) // for the short laps that a later reading charges
 		runtime.UnlockOSThread()
 	}
 }

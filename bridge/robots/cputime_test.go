@@ -24,3 +24,21 @@ func TestALapWithoutTheCPUCostsNothing(t *testing.T) {
 		t.Errorf("%v of work cost %v", work, lap)
 	}
 }
+
+func TestShortReadingsAreChargedTogether(t *testing.T) {
+	if _, known := threadTime(); !known {
+		t.Skip("this system does not report the CPU time of a thread")
+	}
+	var cpu cpuTime
+	cpu.start()
+	begun, _ := threadTime()
+	for now := begun; now-begun < quantum; {
+		now, _ = threadTime()
+	}
+	cpu.stop()
+	cpu.start()
+	defer cpu.stop()
+	if _, earlier := cpu.limit(0, quantum); earlier != quantum {
+		t.Errorf("%v of work on the reading before cost %v", quantum, earlier)
+	}
+}

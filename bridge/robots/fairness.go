@@ -105,11 +105,10 @@ func (f *fairness) charge(l *lane, w fair.Work, isShared bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.sampleRunnable(w.To)
-	audience := fair.Audience{
-		Clients:   f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1,
-		Rules:     len(f.owner.rulebook.Load().rules) > 0,
-		Elsewhere: !isShared,
-	}
+	hasOtherClients := f.owner.config.Matcher.Keys()-len(f.policy.Skipped()) > 1
+	hasRules := len(f.owner.rulebook.Load().rules) > 0
+	audience := fair.Audience{Anywhere: hasOtherClients || hasRules}
+	audience.AtQueue = audience.Anywhere && isShared
 	skip, isSkipped := f.policy.Charge(&l.queue, w, audience)
 	if isSkipped {
 		f.owner.config.Skipping(fair.Event{Key: skip.Key, State: fair.Begun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})

@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/metric"
+	"callboard/subscribe"
 	"callboard/subscribe/query"
 )
 
@@ -17,6 +18,16 @@ type rulebook struct {
 }
 
 func (b *rulebook) compares(rule int) bool { return b.compiled.Subscriptions()[rule].OnTicks() }
+
+// reads reports whether any rule applies to a robot, or may compare another with it.
+func (b *rulebook) reads(robot string) bool {
+	for i, rule := range b.rules {
+		if b.compares(i) || subscribe.MatchesAny(rule.Robots, robot) {
+			return true
+		}
+	}
+	return false
+}
 
 func (b *rulebook) restricts() bool {
 	return slices.ContainsFunc(b.rules, func(rule config.Rule) bool { return rule.Restricts() })

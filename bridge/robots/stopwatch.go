@@ -25,7 +25,7 @@ type stopwatch struct {
 	startedAt   time.Duration
 	lastReading time.Duration // 0: none yet
 
-	isShared   bool          // several clients wait for the connection's readings
+	isShared   bool          // several clients, or a rule, wait for the connection's readings
 	nextReview time.Duration // of that
 
 	isMetering  bool
@@ -61,25 +61,32 @@ func (w *stopwatch) start(r *robot, l *lane, at time.Time) {
 		w.untimedLaps = 0
 		r.matching.SetMeter(w)
 	}
+	r.takeSkips()
+	if r.skipsChanged {
+		w.nextReview = 0
+	}
 	if w.isMetering {
 		w.cpu.start()
-		w.reviewSharing()
+		w.reviewSharing(w.startedAt)
 	}
 	r.applySkips()
 }
 
 // reviewSharing updates isShared, now and then.
-func (w *stopwatch) reviewSharing() {
+func (w *stopwatch) reviewSharing(now time.Duration) {
 	const interval = 100 * time.Millisecond
-	if w.startedAt < w.nextReview {
+	if now < w.nextReview {
 		return
 	}
-	w.nextReview = w.startedAt + interval
+	w.nextReview = now + interval
+	book := w.fairness.owner.rulebook.Load()
+	hasRules := false
 	sessions := make([]*subscribe.Session, len(w.robot.session.robots))
 	for i, r := range w.robot.session.robots {
 		sessions[i] = r.matching
+		hasRules = hasRules || book.reads(r.name)
 	}
-	w.isShared = subscribe.ServeSeveralKeys(sessions)
+	w.isShared = hasRules || subscribe.ServeSeveralKeys(sessions)
 }
 
 // stop ends what start has begun.
@@ -114,7 +121,7 @@ func (w *stopwatch) meterIfLong() {
 		w.isMetering = true
 		w.lapAt = now
 		w.cpu.start()
-		w.reviewSharing()
+		w.reviewSharing(now)
 	}
 }
 
@@ -141,6 +148,7 @@ func (w *stopwatch) Lap() bool {
 // Charge implements subscribe.Meter.
 func (w *stopwatch) Charge(payers []subscribe.Key) {
 	lap, earlier := w.cpu.limit(w.lap, w.earlier)
+	w.reviewSharing(w.lapAt)
 	w.fairness.charge(w.lane, fair.Work{From: w.reportedAt, To: w.lapAt, Lap: lap, Earlier: earlier, Payers: payers}, w.isShared)
 	w.reportedAt = w.lapAt
 	w.robot.takeSkips()

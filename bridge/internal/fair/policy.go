@@ -37,28 +37,24 @@ const (
 	probation   = 5 * time.Second // after a skip, during which there is no patience with the client
 )
 
-// Audience is who else waits for the readings that a client's tests delay.
+// The longest stretches of work that are not late.
+const (
+	sharedTolerance = 100 * time.Millisecond // the period of most devices, so that a load that keeps up is never late
+	aloneTolerance  = 500 * time.Millisecond // while nobody else waits
+	retryTolerance  = 15 * time.Millisecond  // see penalty.isQuickRetry
+)
+
+// Audience says where other clients or rules wait for the readings that a client's tests delay.
 type Audience struct {
-	Clients bool // other clients that are not skipped
-	Rules   bool
-	// Elsewhere says that none of those clients waits at the work's own queue. They only need a CPU.
-	Elsewhere bool
+	AtQueue  bool // at the work's own queue
+	Anywhere bool // they may only need a CPU
 }
 
-// atQueue returns who waits at the work's own queue.
-func (a Audience) atQueue() Audience {
-	return Audience{Clients: a.Clients && !a.Elsewhere, Rules: a.Rules}
-}
-
-// tolerance returns the longest stretch of work that is not late.
-func (a Audience) tolerance() time.Duration {
-	switch {
-	case a.Clients:
-		return 15 * time.Millisecond
-	case a.Rules:
-		return 100 * time.Millisecond
+func tolerance(othersWait bool) time.Duration {
+	if othersWait {
+		return sharedTolerance
 	}
-	return 500 * time.Millisecond
+	return aloneTolerance
 }
 
 // Work is a time for which one goroutine was matching.
@@ -89,7 +85,12 @@ type Policy struct {
 }
 
 // penalty is a client's latest skip. It is kept until the probation ends.
-type penalty struct{ from, until time.Duration }
+type penalty struct {
+	from, until time.Duration
+	// isQuickRetry says that the client has not fitted twice, and that its next attempt ends at
+	// retryTolerance. After the longest skip or a change of its subscriptions, it gets a full one.
+	isQuickRetry bool
+}
 
 // New returns the policy of a process that runs on some CPUs.
 func New(cpus int) *Policy {
@@ -132,6 +133,9 @@ func (p *Policy) Changed(now time.Duration, key subscribe.Key) {
 		latest := p.penalties[key]
 		latest.until = min(latest.until, max(now, latest.from+firstSkip))
 	}
+	if latest := p.penalties[key]; latest != nil {
+		latest.isQuickRetry = false
+	}
 }
 
 func (p *Policy) meterUntil(end time.Duration) { p.cpus.meteredUntil = max(p.cpus.meteredUntil, end) }
@@ -146,8 +150,9 @@ func (p *Policy) Charge(q *Queue, w Work, audience Audience) (Skip, bool) {
 	if len(w.Payers) > 0 && !p.isSkipped(w.Payers[0]) { // a session may not know of a skip yet
 		work = w.Earlier + q.believe(w.Lap, w.Payers[0])
 	}
-	isLate := q.charge(w, work, audience.atQueue().tolerance(), false)
-	areCPUsLate := p.cpus.charge(w, work, audience.tolerance(), p.isContended)
+	othersNeedCPU := audience.Anywhere && p.isContended
+	isLate := q.charge(w, work, tolerance(audience.AtQueue), false)
+	areCPUsLate := p.cpus.charge(w, work, tolerance(othersNeedCPU), p.isContended)
 	var key subscribe.Key
 	found := false
 	if isLate {
@@ -155,6 +160,12 @@ func (p *Policy) Charge(q *Queue, w Work, audience Audience) (Skip, bool) {
 	}
 	if areCPUsLate && !found {
 		key, found = p.culprit(&p.cpus, w.To)
+	}
+	if audience.AtQueue && !found {
+		key, found = p.failedRetry(q)
+	}
+	if othersNeedCPU && !found {
+		key, found = p.failedRetry(&p.cpus)
 	}
 	if !found {
 		return Skip{}, false
@@ -174,12 +185,24 @@ func (p *Policy) culprit(q *Queue, now time.Duration) (subscribe.Key, bool) {
 		p.excuse -= excused
 	}
 	isPatient := q.lateness <= patience
-	if isPatient && len(p.penalties) == len(p.skipped) { // nobody is on probation
+	if isPatient && !p.hasProbation() {
 		return 0, false
 	}
 	key, cost := q.costliest(p.isSkipped)
 	return key, cost >= cheap && (!isPatient || p.penalties[key] != nil)
 }
+
+// failedRetry returns the client whose quick retry keeps others waiting at a queue, if there is one.
+func (p *Policy) failedRetry(q *Queue) (subscribe.Key, bool) {
+	if q.work.length <= retryTolerance || !p.hasProbation() {
+		return 0, false
+	}
+	key, cost := q.costliest(p.isSkipped)
+	latest := p.penalties[key]
+	return key, cost >= cheap && latest != nil && latest.isQuickRetry
+}
+
+func (p *Policy) hasProbation() bool { return len(p.penalties) > len(p.skipped) }
 
 func (p *Policy) skip(key subscribe.Key, now time.Duration) Skip {
 	skip := Skip{Key: key, Length: firstSkip}
@@ -187,7 +210,7 @@ func (p *Policy) skip(key subscribe.Key, now time.Duration) Skip {
 		skip.Again = true
 		skip.Length = min(2*(last.until-last.from), longestSkip)
 	}
-	p.penalties[key] = &penalty{from: now, until: now + skip.Length}
+	p.penalties[key] = &penalty{from: now, until: now + skip.Length, isQuickRetry: skip.Again && skip.Length < longestSkip}
 	p.skipped = slices.Sorted(slices.Values(append(slices.Clone(p.skipped), key)))
 	return skip
 }

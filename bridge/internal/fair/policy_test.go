@@ -48,7 +48,7 @@ type broker struct {
 }
 
 func newBroker(cpus, robots int) *broker {
-	b := &broker{Policy: New(cpus), audience: Audience{Clients: true}, queues: make([]Queue, robots)}
+	b := &broker{Policy: New(cpus), audience: shared, queues: make([]Queue, robots)}
 	for range cpus {
 		b.cpus = append(b.cpus, new(cpu))
 	}
@@ -70,6 +70,7 @@ func (b *broker) reading(robot int, clients ...client) {
 
 // step has a CPU take a reading, do one lap of it, or end it.
 func (b *broker) step(c *cpu) {
+	b.SetRunnable(len(b.waiting))
 	r := c.reading
 	switch {
 	case r == nil:
@@ -126,6 +127,8 @@ func (b *broker) expectSkipped(t *testing.T, want ...subscribe.Key) {
 	}
 }
 
+var shared = Audience{AtQueue: true, Anywhere: true}
+
 var modest = client{key: 1, laps: 1, lap: 20 * us}
 
 func TestWhoPays(t *testing.T) {
@@ -135,18 +138,17 @@ func TestWhoPays(t *testing.T) {
 		clients  []client
 		want     []subscribe.Key
 	}{
-		"70 % of the CPUs fit":            {100, Audience{Clients: true}, []client{modest, {2, 14, 100 * us}}, nil},
-		"10 ms on one robot fit":          {1, Audience{Clients: true}, []client{modest, {2, 100, 100 * us}}, nil},
-		"60 ms fit beside a rule":         {1, Audience{Rules: true}, []client{{2, 60, ms}}, nil},
-		"60 ms delay another client":      {1, Audience{Clients: true}, []client{modest, {2, 60, ms}}, []subscribe.Key{2}},
-		"60 ms fit on a robot of its own": {1, Audience{Clients: true, Elsewhere: true}, []client{{2, 60, ms}}, nil},
-		"but others need a CPU":           {100, Audience{Clients: true, Elsewhere: true}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
-		"one long lap":                    {1, Audience{Clients: true}, []client{modest, {2, 1, 60 * ms}}, []subscribe.Key{2}},
-		"more than the CPUs":              {100, Audience{Clients: true}, []client{modest, {2, 25, 100 * us}}, []subscribe.Key{2}},
+		"70 % of the CPUs fit":            {100, shared, []client{modest, {2, 14, 100 * us}}, nil},
+		"60 ms fit beside another client": {1, shared, []client{modest, {2, 60, ms}}, nil},
+		"one lap of 60 ms fits":           {1, shared, []client{modest, {2, 1, 60 * ms}}, nil},
+		"five clients of 12 ms fit":       {1, shared, []client{{2, 12, ms}, {3, 12, ms}, {4, 12, ms}, {5, 12, ms}, {6, 12, ms}}, nil},
+		"others need a CPU":               {100, Audience{Anywhere: true}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
+		"one lap beyond the period":       {1, shared, []client{modest, {2, 1, 120 * ms}}, []subscribe.Key{2}},
+		"more than the CPUs":              {100, shared, []client{modest, {2, 25, 100 * us}}, []subscribe.Key{2}},
 		"alone, but behind":               {100, Audience{}, []client{{2, 25, 100 * us}}, []subscribe.Key{2}},
-		"only the costlier of two":        {100, Audience{Clients: true}, []client{{2, 20, 100 * us}, {3, 8, 100 * us}}, []subscribe.Key{2}},
-		"both, if either is too much":     {100, Audience{Clients: true}, []client{modest, {2, 30, 100 * us}, {3, 25, 100 * us}}, []subscribe.Key{2, 3}},
-		"a second on a single reading":    {1, Audience{Rules: true}, []client{{2, 1000, ms}}, []subscribe.Key{2}},
+		"only the costlier of two":        {100, shared, []client{{2, 20, 100 * us}, {3, 8, 100 * us}}, []subscribe.Key{2}},
+		"both, if either is too much":     {100, shared, []client{modest, {2, 30, 100 * us}, {3, 25, 100 * us}}, []subscribe.Key{2, 3}},
+		"a second on a single reading":    {1, shared, []client{{2, 1000, ms}}, []subscribe.Key{2}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -176,7 +178,7 @@ func TestTheLateQueueFindsItsOwnCulprit(t *testing.T) {
 		for robot := range b.queues {
 			b.now += ms
 			if robot == 0 {
-				b.reading(robot, everywhere, client{3, 40, ms})
+				b.reading(robot, everywhere, client{3, 110, ms})
 			} else {
 				b.reading(robot, everywhere)
 			}
@@ -194,13 +196,49 @@ func TestANewcomerPaysForItself(t *testing.T) {
 }
 
 func TestOtherWorkLeavesLessRoom(t *testing.T) {
-	for _, runnable := range []int{0, 50} {
+	for _, overhead := range []time.Duration{0, ms} {
 		b := newBroker(2, 100)
-		b.overhead = ms
-		b.SetRunnable(runnable)
+		b.overhead = overhead
 		b.run(time.Second, modest, client{2, 14, 100 * us})
-		if skipped := len(b.skips) > 0; skipped != (runnable > 0) {
-			t.Errorf("with %d goroutines waiting, skipped is %t", runnable, skipped)
+		if skipped := len(b.skips) > 0; skipped != (overhead > 0) {
+			t.Errorf("with %v of other work, skipped is %t", overhead, skipped)
+		}
+	}
+}
+
+// runInBursts has all robots report at the same instant.
+func (b *broker) runInBursts(length, period time.Duration, clients ...client) {
+	for end := b.now + length; b.now < end; b.now += period {
+		for robot := range b.queues {
+			b.reading(robot, clients...)
+		}
+	}
+}
+
+func TestALoadThatKeepsUpIsNotSkipped(t *testing.T) {
+	t.Run("robots that report at once", func(t *testing.T) {
+		b := newBroker(2, 100)
+		b.runInBursts(10*time.Second, 100*ms, modest, client{2, 14, 100 * us})
+		b.expectSkipped(t)
+	})
+	t.Run("a slow device of its own", func(t *testing.T) {
+		b := newBroker(2, 1)
+		b.audience = Audience{Anywhere: true}
+		b.runInBursts(20*time.Second, time.Second, client{2, 1, 400 * ms})
+		b.expectSkipped(t)
+	})
+}
+
+func TestAClientThatFitsAgainResumes(t *testing.T) {
+	for _, overload := range []time.Duration{500 * ms, 5 * time.Second} {
+		b := newBroker(2, 100)
+		b.runInBursts(overload, 100*ms, modest, client{2, 50, 100 * us})
+		b.runInBursts(time.Minute, 100*ms, modest, client{2, 10, 100 * us})
+		if len(b.Skipped()) > 0 || len(b.penalties) > 0 {
+			t.Errorf("after an overload of %v, the client has not resumed: %v", overload, b.skips)
+		}
+		if overload < firstSkip && len(b.skips) != 1 {
+			t.Errorf("a short overload caused the skips %v; want one", b.skips)
 		}
 	}
 }
@@ -231,12 +269,12 @@ func TestAStallSkipsNobody(t *testing.T) {
 func TestAnOverloadIsNoStall(t *testing.T) {
 	b := newBroker(2, 100)
 	greedy := client{2, 100, 100 * us}
-	for robot := range 100 {
+	for reading := range 200 {
 		b.now += ms
-		if robot == 30 {
+		if reading == 115 { // the work has just become late
 			b.Stalled(b.now, 2*time.Second)
 		}
-		b.reading(robot, modest, greedy)
+		b.reading(reading%100, modest, greedy)
 	}
 	b.expectSkipped(t, 2)
 }
