@@ -23,6 +23,7 @@ type Annotation struct {
 	InvalidFree bool       // an invalid range means that nothing is in range
 	Unreported  Unreported // fields of Player's message that the source does not have
 	// Unopened names the robot's other devices that are listed but not open, such as "laser:0 ir:0".
+	// A name after ExcludedMark is that of a ranger that is not meant to be opened.
 	Unopened string
 	// Topic describes a device of InterfaceTopic. Keep the pointer while the description stays the same.
 	Topic *Topic

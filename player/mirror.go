@@ -45,6 +45,20 @@ func withUnopened(robot []*Device) []*Device {
 	return all
 }
 
+// ExcludedMark precedes the name of an unwanted ranger in Annotation.Unopened. Earlier releases skip such a name.
+const ExcludedMark = "-"
+
+// excludedRangers returns the unwanted rangers beside a device. Their geometry is empty.
+func (d *Device) excludedRangers() (rangers []*Device) {
+	for marked := range strings.FieldsSeq(d.Annotation.Unopened) {
+		name, isExcluded := strings.CutPrefix(marked, ExcludedMark)
+		if addr, ok := parseAddr(name); isExcluded && ok {
+			rangers = append(rangers, &Device{Addr: addr, Geometry: &Geometry{}})
+		}
+	}
+	return rangers
+}
+
 // Mirrored returns the rangers of a robot whose readings a laser or sonar may repeat. Player does
 // not say which device a converter reads, so this goes by drivers and reported geometry. A single
 // result is the mirrored ranger; with several, that cannot be told.
@@ -61,7 +75,11 @@ func (d *Device) Mirrored(robot []*Device) []*Device {
 	if d.Geometry == nil && len(rangers) > 1 {
 		return rangers
 	}
-	return slices.DeleteFunc(rangers, func(ranger *Device) bool { return ranger.Geometry != nil && !d.sitsAt(ranger) })
+	rangers = slices.DeleteFunc(rangers, func(ranger *Device) bool { return ranger.Geometry != nil && !d.sitsAt(ranger) })
+	if _, isTwin := TwinOf(d.Driver); len(rangers) == 0 || isTwin {
+		return rangers
+	}
+	return append(rangers, d.excludedRangers()...) // nothing rules them out
 }
 
 // mirroredMount returns the mount of the ranger that a laser mirrors, and whether the laser needs

@@ -3,6 +3,8 @@ package client
 import (
 	"slices"
 	"strings"
+
+	"callboard/player"
 )
 
 // findUnopened notes the wanted devices that are not open when the session comes up.
@@ -14,6 +16,23 @@ func (s *session) findUnopened() {
 	for _, d := range s.devices {
 		if d.wanted && !d.Dormant && d.state != opened {
 			s.setup.unopened[d.group] = append(s.setup.unopened[d.group], d.Addr.String())
+		}
+	}
+	s.findExcludedRangers()
+}
+
+// findExcludedRangers notes the rangers that are not wanted, in each group whose laser or sonar may mirror one.
+func (s *session) findExcludedRangers() {
+	for _, addr := range s.listed {
+		if addr.Interf != player.InterfaceRanger || s.cfg.Open(addr) {
+			continue
+		}
+		name := player.ExcludedMark + addr.String()
+		for _, d := range s.devices {
+			isScanner := d.Interf == player.InterfaceLaser || d.Interf == player.InterfaceSonar
+			if isScanner && d.wanted && !slices.Contains(s.setup.unopened[d.group], name) {
+				s.setup.unopened[d.group] = append(s.setup.unopened[d.group], name)
+			}
 		}
 	}
 }

@@ -58,13 +58,19 @@ func (l *Laser) beams() beams {
 
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
-	if n.onlyCoverage {
+	if n.onlyCoverage && !b.facesOnlySideways() {
 		return b.checkCoverage(n.look)
 	}
 	if b.Unmounted && n.directed {
 		return Invalid
 	}
 	return b.check(n.look)
+}
+
+// facesOnlySideways reports whether the sector ahead, whose need reports invalid beams, has none of these.
+func (b *beams) facesOnlySideways() bool {
+	ahead, _ := newSector(-30, 30)
+	return len(b.Invalid) > 0 && !b.Unmounted && b.check(ahead) == Elsewhere
 }
 
 // checkCoverage reports whether the field of view reaches into a sector. The term's other needs

@@ -47,8 +47,8 @@ func SectorNeed(k Kind, from, to float64) Need {
 	return Need{Kind: k, look: look, directed: !ok || look.width < turn}
 }
 
-// CoverageNeed returns the need for a laser that faces some of a sector, whatever its ranges are.
-// The term then depends on each laser that does.
+// CoverageNeed returns the need for a laser that faces some of a sector. The term then depends on
+// each laser that does. Invalid beams count only in a laser that has none in the sector ahead.
 func CoverageNeed(from, to float64) Need {
 	need := SectorNeed(KindLaser, from, to)
 	need.onlyCoverage = true
