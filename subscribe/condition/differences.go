@@ -13,7 +13,7 @@ var differences = []difference{
 	{"mean, median of an empty list", "0", "NaN if filter has emptied a list with a valid element; otherwise unknown"},
 	{"min, max of an empty list", "nil", "inf and -inf if filter has emptied it; otherwise unknown"},
 	{"a slice wholly beyond its list", "an empty list", "unknown"},
-	{"NaN in the list of sort, min, max", "spoils the result", "sort puts it last; min and max skip it"},
+	{"NaN in sort, min, max", "can spoil the result", "sort puts it last; min and max skip it"},
 	{"keys, values, toPairs", "random order", "in the order of the keys"},
 	{"toPairs, fromPairs", "never equal to a literal", "equal to the same list or map"},
 	{"#index", "in map and reduce", "in every predicate"},

@@ -76,8 +76,9 @@ func aggregate(name string, ofEmptied float64) implementation {
 		if slices.ContainsFunc(args, lacksReadings) || holdsOnly(args, isEmptyList) {
 			panic(noElementsf("`%s` got an empty list; test its `len` first", name))
 		}
-		for i := 0; isExtreme && i < len(args); i++ {
-			args[i] = withoutLeadingNaN(args[i])
+		if isExtreme && holdsNaN(args) {
+			m.chargeCopying(args...)
+			args = []any{withoutNaN(args)}
 		}
 		return call(m, args)
 	}}
@@ -92,18 +93,36 @@ func holdsOnly(v any, test func(any) bool) bool {
 	return !slices.ContainsFunc(list, func(element any) bool { return !holdsOnly(element, test) })
 }
 
-// withoutLeadingNaN shortens a list, but never to nothing. expr's min and max skip each NaN, except
-// one that comes first.
-func withoutLeadingNaN(v any) any {
+// holdsNaN reports whether a value is NaN, or a list with one at any depth.
+func holdsNaN(v any) bool {
+	switch list := v.(type) {
+	case []any:
+		return slices.ContainsFunc(list, holdsNaN)
+	case []float64:
+		return slices.ContainsFunc(list, math.IsNaN)
+	}
+	return isNaN(v)
+}
+
+// withoutNaN returns the other values of nested lists, or else one NaN. In expr's min and max, a NaN
+// that comes first hides the rest of its list.
+func withoutNaN(lists []any) []any {
+	values := slices.DeleteFunc(appendLeaves(nil, lists), isNaN)
+	if len(values) == 0 {
+		return []any{math.NaN()}
+	}
+	return values
+}
+
+func appendLeaves(leaves []any, v any) []any {
 	list := reflect.ValueOf(v)
 	if list.Kind() != reflect.Slice {
-		return v
+		return append(leaves, v)
 	}
-	first := 0
-	for first < list.Len()-1 && isNaN(list.Index(first).Interface()) {
-		first++
+	for i := range list.Len() {
+		leaves = appendLeaves(leaves, list.Index(i).Interface())
 	}
-	return list.Slice(first, list.Len()).Interface()
+	return leaves
 }
 
 // runSlice takes a list or string, a start and an optional end.
@@ -115,8 +134,9 @@ func runSlice(_ *machine, args []any) any {
 	endsBefore := false
 	if len(args) == 3 {
 		to = mustInteger(args[2])
-		startsBeyond = from >= length && (to > from || to < 0) && (from > 0 || !isEmptied(args[0]))
-		endsBefore = to < 0 && to <= -length && (from < to || from >= 0)
+		isAnswer := from <= 0 && isEmptied(args[0])
+		startsBeyond = from >= length && (to > from || to < 0) && !isAnswer
+		endsBefore = to < 0 && to <= -length && (from < to || from >= 0) && !isAnswer
 	}
 	if _, isText := args[0].(string); !isText && (startsBeyond || endsBefore) {
 		panic(noElementsf("the slice from %d is wholly beyond its list of %d elements", from, length))
