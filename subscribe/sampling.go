@@ -215,7 +215,10 @@ func (s *Session) verdict(e *entry) result {
 	s.recall(e, p.program)
 	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
 	if s.env.History == nil && err == nil && !truth && s.isRecovering(e) {
-		truth, err = s.history(e, p.program.Text()).testWhileRecovering()
+		h := s.history(e, p.program.Text())
+		truth, err = h.testWhileRecovering()
+		h.holds = truth
+		h.isWithheld = false
 	}
 	if err != nil {
 		s.counts.failures++

@@ -72,6 +72,7 @@ func TestASkipClaimsNothingUnseen(t *testing.T) {
 		"age without a reading":                   {protocol.Subscription{Condition: "P && age(laser) < 3"}, held, "0 1"},
 		"elapsed":                                 {protocol.Subscription{Condition: "elapsed(P) > 1.5"}, "0 2, 1 0, skip, 2 2, 3 0, resume, 4 0, 5 2, 6 0, 7 0", "7"},
 		"age":                                     {protocol.Subscription{Condition: "P && age(position) < 1"}, held, "0 1 4 5 6 7"},
+		"age beside a window":                     {protocol.Subscription{Condition: "elapsed(position.x > 9) > 1 || age(position) < 1"}, "0 2, skip, 1 2, resume, 2 2", "0 2"},
 		"a new connection":                        {protocol.Subscription{Condition: "!once(P)"}, "0 0, skip, 1 2, resume, 2 0, up, 3 0", "0 3"},
 		"select":                                  {protocol.Subscription{Condition: "position.x < 9", Select: map[string]string{"n": "count_over(position.x > 1, 1)"}}, "1 0, skip, 2 2, resume, 3 0, 4 0", `1{"n":0} 3{"n":null} 4{"n":0}`},
 	}
@@ -198,6 +199,28 @@ func TestASkipOfEvents(t *testing.T) {
 	if got := r.take(); len(got) != 2 || got[0] != "bumper:0@3.5 1[a=true]" || !slices.Contains([]string{"bumper:0@9.9 1[c]", "bumper:0@9.95 1[c]"}, got[1]) {
 		t.Errorf("got %q; want the release at once, and the window 2 s after the skip", got)
 	}
+}
+
+func TestOneEventAfterASkipNotifiesOnce(t *testing.T) {
+	m := newMatcher(t)
+	install(t, m, 1, protocol.Subscription{Condition: "once(bumper.pressed == 1, 600)"})
+	r := newRobot(m, "r0")
+	r.Up([]*player.Device{position0, switches["bumper.pressed"](0).Device})
+	for tenths := range 100 {
+		now := float64(tenths) / 10
+		switch tenths {
+		case 0, 40:
+			reading := switches["bumper.pressed"](byte(tenths / 40))
+			reading.Time = now
+			r.Arrive(reading)
+		case 10:
+			r.Skip([]Key{1})
+		case 20:
+			r.Skip(nil)
+		}
+		r.at(now, 0)
+	}
+	expect(t, r, "bumper:0@4 1[a]")
 }
 
 func TestAStandbyKeepsWindowsBlind(t *testing.T) {

@@ -1,14 +1,17 @@
 package condition
 
-import "slices"
-
 // gap describes windows that have missed samples.
 type gap struct {
 	firstOperator int // whose value may depend on them; later ones may too
 }
 
 func (g *gap) affects(n *termNode) bool {
-	return slices.ContainsFunc(n.operators, func(operator int) bool { return operator >= g.firstOperator })
+	for i, operator := range n.operators {
+		if operator >= g.firstOperator && n.names[i] != "age" { // an age needs no samples
+			return true
+		}
+	}
+	return false
 }
 
 // TestAfterGap is Program.Test while the temporal operators from some number on have missed samples.
