@@ -99,7 +99,8 @@ func (r *Record) align(in *Input, stamp, arrival float64) (steady float64, reset
 	in.reading = r.readings
 	if in.isForeign && r.hasOwnInput() {
 		hasOwnClock := r.hasOwnClock()
-		if (first || hasOwnClock) && steady+in.offset-r.clock > MaxLag {
+		isOnOtherClock := first && !r.isOnTime(in, stamp, arrival)
+		if (isOnOtherClock || hasOwnClock) && steady+in.offset-r.clock > MaxLag {
 			in.offset = r.clock - steady
 		}
 		if hasOwnClock {

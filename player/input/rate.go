@@ -50,9 +50,11 @@ func (in *Input) HasRate() bool {
 // rememberRate follows each message of a topic.
 func (in *Input) rememberRate() {
 	const timelyMessages = 8 // without a rate, after which a late one is only an event
-	if in.HasRate() {
+	switch {
+	case in.delay > MinTimeout:
+	case in.HasRate():
 		in.rateMemory = timelyMessages
-	} else {
+	default:
 		in.rateMemory = max(0, in.rateMemory-1)
 	}
 }

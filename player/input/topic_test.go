@@ -116,17 +116,19 @@ func TestForeignTopicDoesNotMoveTheClock(t *testing.T) {
 
 // Windows and `for` would never end on a clock that stands still.
 func TestForeignTopicAdvancesTheClockOfARobotWithOnlyEvents(t *testing.T) {
-	record := &Record{Live: true}
-	button := &Input{Topic: true, Sparse: true}
-	foreign := &Input{Topic: true, Sparse: true, isForeign: true}
-	record.Add(button)
-	record.Add(foreign)
-	record.Take(button, 100, 100)
-	for now := 100.0; now <= 105; now += 0.25 {
-		record.Take(foreign, now+8, now)
-	}
-	if clock, _ := record.Clock(); clock != 105 {
-		t.Errorf("the clock is %v, want 105", clock)
+	for _, c := range []struct{ start, ahead float64 }{{100, 8}, {150, 0}} {
+		record := &Record{Live: true}
+		button := &Input{Topic: true, Sparse: true}
+		foreign := &Input{Topic: true, Sparse: true, isForeign: true}
+		record.Add(button)
+		record.Add(foreign)
+		record.Take(button, 100, 100)
+		for now := c.start; now <= c.start+5; now += 0.25 {
+			record.Take(foreign, now+c.ahead, now)
+		}
+		if clock, _ := record.Clock(); clock != c.start+5 {
+			t.Errorf("%+v: the clock is %v, want %v", c, clock, c.start+5)
+		}
 	}
 }
 
