@@ -214,9 +214,11 @@ func (s *Session) verdict(e *entry) result {
 	}
 	s.recall(e, p.program)
 	truth, err := p.program.Test(&s.machine, &s.env, p.slots)
-	if s.env.History == nil && err == nil && !truth && s.isRecovering(e) {
+	if s.env.History == nil && s.isRecovering(e) {
 		h := s.history(e, p.program.Text())
-		truth, err = h.testWhileRecovering()
+		if err == nil && !truth {
+			truth, err = h.testWhileRecovering()
+		}
 		h.holds = truth
 		h.isWithheld = false
 	}

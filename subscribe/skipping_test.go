@@ -203,7 +203,9 @@ func TestASkipOfEvents(t *testing.T) {
 
 func TestOneEventAfterASkipNotifiesOnce(t *testing.T) {
 	m := newMatcher(t)
-	install(t, m, 1, protocol.Subscription{Condition: "once(bumper.pressed == 1, 600)"})
+	install(t, m, 1,
+		protocol.Subscription{Condition: "once(bumper.pressed == 1, 600)"},
+		protocol.Subscription{Condition: "bumper.pressed == 1 || once(bumper.pressed == 2, 600)"})
 	r := newRobot(m, "r0")
 	r.Up([]*player.Device{position0, switches["bumper.pressed"](0).Device})
 	for tenths := range 100 {
@@ -220,7 +222,7 @@ func TestOneEventAfterASkipNotifiesOnce(t *testing.T) {
 		}
 		r.at(now, 0)
 	}
-	expect(t, r, "bumper:0@4 1[a]")
+	expect(t, r, "bumper:0@4 1[a b]")
 }
 
 func TestAStandbyKeepsWindowsBlind(t *testing.T) {

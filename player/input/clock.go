@@ -53,7 +53,10 @@ func (r *Record) Skewed() (in *Input, seconds float64) {
 // ones, or before those, as another input's.
 func (r *Record) isOnTime(in *Input, stamp, arrival float64) bool {
 	lag := arrival - r.lost - stamp
-	agrees := func(other *Input) bool { return other.lagCount > 0 && math.Abs(lag-other.usualLag) < MinTimeout }
+	agrees := func(other *Input) bool {
+		isOnForeignClock := other != in && other.isForeign && other.offset != 0
+		return other.lagCount > 0 && !isOnForeignClock && math.Abs(lag-other.usualLag) < MinTimeout
+	}
 	switch {
 	case !r.timed || r.Unpaced:
 		return false

@@ -51,7 +51,7 @@ func (in *Input) HasRate() bool {
 func (in *Input) rememberRate() {
 	const timelyMessages = 8 // without a rate, after which a late one is only an event
 	switch {
-	case in.delay > MinTimeout:
+	case in.delay > MinTimeout && in.rateMemory > 0:
 	case in.HasRate():
 		in.rateMemory = timelyMessages
 	default:

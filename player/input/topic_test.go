@@ -120,11 +120,14 @@ func TestForeignTopicAdvancesTheClockOfARobotWithOnlyEvents(t *testing.T) {
 		record := &Record{Live: true}
 		button := &Input{Topic: true, Sparse: true}
 		foreign := &Input{Topic: true, Sparse: true, isForeign: true}
+		second := &Input{Topic: true, Sparse: true, isForeign: true}
 		record.Add(button)
 		record.Add(foreign)
+		record.Add(second)
 		record.Take(button, 100, 100)
 		for now := c.start; now <= c.start+5; now += 0.25 {
 			record.Take(foreign, now+c.ahead, now)
+			record.Take(second, now+c.ahead, now)
 		}
 		if clock, _ := record.Clock(); clock != c.start+5 {
 			t.Errorf("%+v: the clock is %v, want %v", c, clock, c.start+5)

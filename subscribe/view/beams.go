@@ -58,7 +58,7 @@ func (l *Laser) beams() beams {
 
 // meet checks a need for valid beams.
 func (b *beams) meet(n *Need) Finding {
-	if n.onlyCoverage && !b.facesOnlySideways() {
+	if n.onlyCoverage && !b.isBlindedSideways() {
 		return b.checkCoverage(n.look)
 	}
 	if b.Unmounted && n.directed {
@@ -67,10 +67,14 @@ func (b *beams) meet(n *Need) Finding {
 	return b.check(n.look)
 }
 
-// facesOnlySideways reports whether the sector ahead, whose need reports invalid beams, has none of these.
-func (b *beams) facesOnlySideways() bool {
+// isBlindedSideways reports whether the whole scan has too few valid beams, and the need for the sector
+// ahead cannot report that. The edges of a healthy rear scanner are often masked.
+func (b *beams) isBlindedSideways() bool {
+	if len(b.Invalid) == 0 || b.Unmounted {
+		return false
+	}
 	ahead, _ := newSector(-30, 30)
-	return len(b.Invalid) > 0 && !b.Unmounted && b.check(ahead) == Elsewhere
+	return b.check(sector{width: turn}) == Invalid && b.check(ahead) == Elsewhere
 }
 
 // checkCoverage reports whether the field of view reaches into a sector. The term's other needs

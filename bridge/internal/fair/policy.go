@@ -39,7 +39,7 @@ const (
 
 // The longest stretches of work that are not late.
 const (
-	sharedTolerance = 100 * time.Millisecond // the period of most devices, so that a load that keeps up is never late
+	sharedTolerance = 100 * time.Millisecond // the period of most devices, so that a load that keeps up with them is not late
 	aloneTolerance  = 500 * time.Millisecond // while nobody else waits
 	retryTolerance  = 15 * time.Millisecond  // see penalty.isQuickRetry
 )
