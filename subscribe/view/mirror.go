@@ -45,7 +45,7 @@ func findMirrors(devices []*device) (m mirrors) {
 		case len(names) == 1:
 			m.list = append(m.list, mirror{names[0], kind})
 		case len(names) > 1 && isSettled:
-			m.warning = fmt.Sprintf("%s may mirror %s; conditions see all of them, so one scan can count twice, also in a wrong direction; to avoid that, open only the rangers with `devices` in the [[player]]",
+			m.warning = fmt.Sprintf("%s may mirror %s; conditions see each of them that is open, so one scan can count twice, also in a wrong direction; to avoid that, open only the rangers with `devices` in the [[player]]",
 				d.Addr.String(), strings.Join(names, " or "))
 		}
 	}
